@@ -112,7 +112,7 @@ func (r Registration) plainBody() []byte {
 
 // topicTable returns the part of a registration that describes the topics. A broker saves its topics in the same format.
 func (r Registration) topicTable() map[string]any {
-	topics := make(map[string]topicConfig, len(r.Topics))
+	topics := make(javaTable, len(r.Topics))
 	for i, name := range r.Topics {
 		n := r.queues(i)
 		topics[name] = topicConfig{Attributes: map[string]string{}, Perm: 6, Read: n, Filter: "SINGLE_TAG", Name: name, Write: n}

@@ -8,18 +8,15 @@ import (
 	"namesrv/internal/rocketmq"
 )
 
-const (
-	startRounds  = 5
-	memoryRounds = 3
-	settle       = 5 * time.Second // pause between the last registration and reading the memory usage
-)
+// settle is the pause between the last registration and reading the memory usage of a server.
+const settle = 5 * time.Second
 
 // measureStart measures how long a server with an empty data directory takes from its start to its first answer.
 func measureStart(ctx context.Context, o options, dir string, r *results) error {
 	if !o.isSelected(rowStart) {
 		return nil
 	}
-	for range min(startRounds, o.rounds) {
+	for range o.rounds {
 		for _, name := range []string{stock, ours} {
 			begin := time.Now()
 			s, err := start(ctx, o, dir, name)
@@ -44,30 +41,32 @@ func measureMemory(ctx context.Context, o options, dir string, r *results) error
 	if !o.isSelected(rowFill, rowEmpty, rowMemory) {
 		return nil
 	}
-	for i := range min(memoryRounds, o.rounds) * len(o.systems()) {
+	brokers := newBrokers(o.large)
+	for i := range o.rounds * len(o.systems()) {
 		name := o.systems()[i%len(o.systems())]
 		if name == echo {
 			continue
 		}
 		progress("memory of %s with %d brokers × %d topics", name, o.large.brokers, o.large.topics)
-		if err := memoryOf(ctx, o, dir, name, r); err != nil {
+		s, err := start(ctx, o, dir, name)
+		if err != nil {
+			return err
+		}
+		err = memoryOf(ctx, s, brokers, r)
+		s.stop()
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func memoryOf(ctx context.Context, o options, dir, name string, r *results) error {
-	s, err := start(ctx, o, dir, name)
-	if err != nil {
-		return err
-	}
-	defer s.stop()
+func memoryOf(ctx context.Context, s *system, brokers []broker, r *results) error {
+	name := s.names[0]
 	empty, err := s.residentMemory()
 	if err != nil {
 		return err
 	}
-	brokers := newBrokers(o.large)
 	begin := time.Now()
 	release, err := registerAll(ctx, s, brokers)
 	if err != nil {
