@@ -83,10 +83,11 @@ func (e *Event) shorten() {
 	size := 0
 	for i, name := range e.Topics {
 		if size += len(name); size > nameBytes || i == maxNames {
-			e.Topics, e.MoreTopics = e.Topics[:i:i], e.MoreTopics+len(e.Topics)-i
-			return
+			e.Topics, e.MoreTopics = e.Topics[:i], e.MoreTopics+len(e.Topics)-i
+			break
 		}
 	}
+	e.Topics = slices.Clone(e.Topics) // without a copy, the event would keep the names that were cut off in memory
 }
 
 // size estimates the memory of the event in bytes.

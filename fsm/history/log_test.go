@@ -150,3 +150,24 @@ func BenchmarkWithFullLog(b *testing.B) {
 		l = l.With(limits, eventOf(i))
 	}
 }
+
+// TestEventsDoNotKeepOmittedTopics promises that an event about 100,000 topics takes only the memory of the few topic
+// names that it lists. Otherwise, a client could use up the memory by changing the permission of a large broker again
+// and again.
+func TestEventsDoNotKeepOmittedTopics(t *testing.T) {
+	heap := func() int64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int64(m.HeapAlloc)
+	}
+	before := heap()
+	var l Log
+	for range 50 {
+		l = l.With(roomy(), &Event{Index: l.Last() + 1, Topics: make([]string, 100_000)})
+	}
+	if used := heap() - before; used > 2*l.bytes {
+		t.Errorf("the events take %d bytes, but count as %d", used, l.bytes)
+	}
+	runtime.KeepAlive(l)
+}
