@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"os"
+	"runtime"
 	"runtime/debug"
 	runtimemetrics "runtime/metrics"
 	"time"
@@ -13,23 +14,34 @@ const (
 	usualGarbage    = 100 // default of GOGC: the next garbage collection begins when the heap has grown by 100 % of the data in use
 	leastGarbage    = 25  // minimum of GOGC that this server sets; with less, garbage collection would need too much processor time
 	garbageInterval = time.Second
+
+	ballastBytes = 16 << 20 // garbage that may always accumulate between two collections, however small the heap is
+	idleBytes    = 2 << 20  // a server that allocates less than this in a second counts as idle
 )
 
-// limitGarbage makes the Go runtime collect garbage more often while the heap is large. It returns when ctx ends. By
-// default, the heap grows to twice the size of the data in use. With full tables, this would use up the memory of a
-// small container. If the environment variable GOGC is set, limitGarbage does nothing.
-func limitGarbage(ctx context.Context) {
+// tuneGarbageCollector adapts the garbage collector to the size of the heap until ctx ends. It does nothing if the
+// environment variable GOGC is set.
+//
+// By default, the heap grows to twice the size of the data in use. With full tables, this would use up the memory of a
+// small container. With small tables, a busy server would collect garbage dozens of times a second.
+func tuneGarbageCollector(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
+	ballast := make([]byte, ballastBytes) // counts as data in use, but takes no physical memory, because nothing writes to it
+	defer runtime.KeepAlive(ballast)
 	tick := time.NewTicker(garbageInterval)
 	defer tick.Stop()
-	inUse := []runtimemetrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	var load burstDetector
 	for now := usualGarbage; ; {
-		runtimemetrics.Read(inUse)
-		if next := garbagePercent(inUse[0].Value.Uint64(), debug.SetMemoryLimit(-1)); next != now {
+		inUse, allocated := heapBytes()
+		if next := garbagePercent(inUse, debug.SetMemoryLimit(-1)); next != now {
 			debug.SetGCPercent(next)
 			now = next
+		}
+		if load.hasEnded(inUse, allocated) {
+			runtime.GC() // the buffers in a sync.Pool survive one garbage collection, and the next line runs a second one
+			debug.FreeOSMemory()
 		}
 		select {
 		case <-tick.C:
@@ -37,6 +49,30 @@ func limitGarbage(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// heapBytes returns the size of the data that remained after the last garbage collection, and the sum of all allocations
+// since the start of the process.
+func heapBytes() (inUse, allocated uint64) {
+	samples := []runtimemetrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	runtimemetrics.Read(samples)
+	return samples[0].Value.Uint64(), samples[1].Value.Uint64()
+}
+
+// burstDetector notices when the server becomes idle after much work, for example after all brokers have registered.
+// The server then returns unused memory to the operating system, for which the Go runtime would need minutes.
+type burstDetector struct {
+	allocated uint64 // bytes that the process had allocated one second ago
+	busy      bool   // a burst of work has begun and has not ended yet
+}
+
+// hasEnded must be called once a second. It returns true in the first idle second after a burst of work. A burst is a
+// second in which the server allocates more memory than it has in use.
+func (b *burstDetector) hasEnded(inUse, allocated uint64) bool {
+	recent := allocated - b.allocated
+	ended := b.busy && recent < idleBytes
+	b.allocated, b.busy = allocated, !ended && (b.busy || recent > inUse)
+	return ended
 }
 
 // garbagePercent returns by how many percent the heap may grow before the next garbage collection. Garbage should take

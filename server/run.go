@@ -53,7 +53,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.sessions.Run(ctx, p.node, p.cfg.Logger.Named("liveness")) })
 	tasks.Go(func() { p.service.Controller.Run(ctx) })
 	tasks.Go(func() { p.doctor.run(ctx) })
-	tasks.Go(func() { limitGarbage(ctx) })
+	tasks.Go(func() { tuneGarbageCollector(ctx) })
 
 	// Open the client port only when this peer's data is current. Clients that find the port closed
 	// try another peer. That is better than an answer from outdated data.
