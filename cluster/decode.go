@@ -13,6 +13,21 @@ import (
 // change is a function that applies a decoded log entry to the replicated state. It cannot fail.
 type change func(l *raft.Log) applyResult
 
+// decodedEntry is an encoded log entry together with the function that applies it.
+type decodedEntry struct {
+	raw   []byte
+	apply change
+}
+
+// check returns an error if this binary could not apply a log entry. The leader calls it before it logs the entry.
+func (m *machine) check(e entry) error {
+	apply, err := m.decode(e.envelope)
+	if err == nil {
+		m.checked.Store(&decodedEntry{raw: e.raw, apply: apply})
+	}
+	return err
+}
+
 // decode returns the function that applies a log entry, or an error if this binary cannot apply it. The result depends
 // only on the entry, and not on the state. If the leader can decode an entry, every peer with the same binary can
 // therefore apply it, also after a restart.

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -41,6 +42,10 @@ type machine struct {
 	// noopTerm is the term of the newest no-op entry that this member wrote as the leader and has applied. When this
 	// entry is applied, everything that was committed in earlier terms is applied, too.
 	noopTerm atomic.Uint64
+
+	// checked is the last log entry that this member has decoded as the leader, before it logged the entry. Applying it
+	// then needs no second decoding. Only one entry is kept, because a decoded entry can take many megabytes.
+	checked atomic.Pointer[decodedEntry]
 
 	mu      sync.Mutex // this mutex guards the fields below
 	state   state
@@ -109,6 +114,9 @@ func (m *machine) applyEntry(l *raft.Log) (applyResult, error) {
 	}
 	if e.Term != 0 && e.Term != l.Term {
 		return applyResult{err: ErrFenced}, nil // the entry was only valid in an earlier Raft term, so it has no effect and its command is not decoded
+	}
+	if c := m.checked.Load(); c != nil && bytes.Equal(c.raw, l.Data) && m.checked.CompareAndSwap(c, nil) {
+		return c.apply(l), nil
 	}
 	apply, err := m.decode(e)
 	if err != nil {

@@ -152,7 +152,7 @@ func (n *Node) applyAsLeader(ctx context.Context, e entry) (index uint64, res []
 	if err != nil {
 		return 0, nil, err
 	}
-	if _, err := n.machine.decode(e.envelope); err != nil {
+	if err := n.machine.check(e); err != nil {
 		release()
 		return 0, nil, fmt.Errorf("%w: %w", ErrInvalidEntry, err)
 	}
