@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"google.golang.org/protobuf/proto"
@@ -32,8 +31,7 @@ const (
 // compression, and peers apply the command faster.
 func EncodeRegister(r *Registration) []byte {
 	sorted := *r
-	sorted.Topics = slices.Clone(r.Topics)
-	slices.SortStableFunc(sorted.Topics, func(a, b protocol.TopicConfig) int { return strings.Compare(a.Name, b.Name) })
+	sorted.Topics = protocol.SortedTopics(r.Topics)
 	m := storeRegistration(&sorted)
 	plain := marshal(m)
 	if len(plain) < deflateFrom {

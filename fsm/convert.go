@@ -28,7 +28,7 @@ func storeRegistration(r *Registration) *fsmpb.Register {
 		DataVersion:   storeDataVersion(r.DataVersion),
 		HasTable:      r.HasTable,
 		Topics:        make([]string, len(r.Topics)),
-		Queues:        new(fsmpb.Queues),
+		Queues:        newRows(len(r.Topics)),
 		Filters:       r.Filters,
 		HasFilters:    r.HasFilters,
 		Request:       r.Request,
@@ -92,6 +92,12 @@ func loadDataVersion(m *fsmpb.DataVersion) protocol.DataVersion {
 	return protocol.DataVersion{
 		StateVersion: m.GetStateVersion(), Timestamp: m.GetTimestamp(), Counter: m.GetCounter(),
 	}
+}
+
+// newRows returns an empty list of queue settings with room for n topics.
+func newRows(n int) *fsmpb.Queues {
+	column := func() []int32 { return make([]int32, 0, n) }
+	return &fsmpb.Queues{Read: column(), Write: column(), Perm: column(), SysFlag: column()}
 }
 
 func appendRow(q *fsmpb.Queues, v QueueSettings) {

@@ -1,6 +1,10 @@
 package fsm
 
-import "namesrv/remoting/protocol"
+import (
+	"iter"
+
+	"namesrv/remoting/protocol"
+)
 
 // Difference returns a shorter version of the registration r for the Raft log. It contains only the topics that change the
 // tables in s, and has the same effect as r. This saves much space, because a broker sends its complete topic table
@@ -18,35 +22,44 @@ func (s *State) Difference(r *Registration, applied uint64) *Registration {
 	if isComplete {
 		return r
 	}
-	changed := make(map[string]bool)
-	hint := 0
-	for i := range r.Topics {
-		at, same := s.hasAsDeclared(r.Broker, &r.Topics[i], hint)
-		if hint = at; !same {
-			changed[r.Topics[i].Name] = true
-		}
-	}
 	changes := *r
-	changes.Compared, changes.Topics = applied, make([]protocol.TopicConfig, 0, len(changed))
-	for i := range r.Topics {
-		if len(changed) > 0 && changed[r.Topics[i].Name] { // a registration can contain a topic twice
-			changes.Topics = append(changes.Topics, r.Topics[i])
+	changes.Compared, changes.Topics = applied, nil
+	for t := range declaredTopics(r, s.topics.cursor()) {
+		if want := settingsOf(t.config); t.entry == nil || t.entry.Declared != want || t.entry.Settings != want {
+			changes.Topics = append(changes.Topics, *t.config)
 		}
 	}
 	return &changes
 }
 
-// hasAsDeclared reports whether a broker has already registered a topic with the settings in the parameter c, and no
-// administrator has changed them since then. The result at is the position of the broker in the list of the topic's
-// queue entries. The search begins at the position hint, because a broker often has the same position in all topics.
-func (s *State) hasAsDeclared(broker string, c *protocol.TopicConfig, hint int) (at int, same bool) {
-	t := s.Topic(c.Name)
-	if t == nil {
-		return hint, false
+// declaredTopic is a topic in a broker's registration, together with what the tables know about this topic.
+type declaredTopic struct {
+	config *protocol.TopicConfig
+	stored *Topic      // the topic in the tables; nil if no broker has it
+	entry  *QueueEntry // stored settings of the topic on this broker; nil if the topic is new on this broker
+	at     int         // position in stored.Queues at which the entry of this broker is, or must be inserted
+}
+
+// declaredTopics looks up each topic of a registration in the topic table, in the order of their names. If the
+// registration contains a topic twice, only the last one counts.
+func declaredTopics(r *Registration, table *cursor[*Topic]) iter.Seq[declaredTopic] {
+	return func(yield func(declaredTopic) bool) {
+		topics := protocol.SortedTopics(r.Topics)
+		var last declaredTopic
+		for i := range topics {
+			if i+1 < len(topics) && topics[i+1].Name == topics[i].Name {
+				continue
+			}
+			stored, _ := table.get(topics[i].Name)
+			if !sharesQueues(stored, last.stored) { // in the same list of queues, the broker has the same entry
+				last.entry, last.at = stored.entryOf(r.Broker, last.at)
+			}
+			last.config, last.stored = &topics[i], stored
+			if !yield(last) {
+				return
+			}
+		}
 	}
-	at, found := t.find(broker, hint)
-	want := settingsOf(c)
-	return at, found && t.Queues[at].Declared == want && t.Queues[at].Settings == want
 }
 
 // isComparedWithThis reports whether the broker group and its topics are unchanged since [State.Difference] shortened

@@ -28,12 +28,12 @@ type brokerIndex struct {
 // entry, which saves most of the memory. A command calls the method get for each topic that it changes, and then the
 // method keep once.
 type entrySource struct {
-	d       *draft
-	broker  string
-	known   map[QueueEntry]*QueueEntry // shared queue entries by their content; nil until the first call of get
-	fresh   []*QueueEntry              // queue entries that this command has created
-	lists   queueLists                 // lists to which this command has added these queue entries
-	changed bool
+	d      *draft
+	broker string
+	known  map[QueueEntry]*QueueEntry // shared queue entries by their content; nil until the first call of get
+	fresh  []*QueueEntry              // queue entries that this command has created
+	lists  queueLists                 // lists to which this command has added these queue entries
+	last   *QueueEntry                // queue entry of the topic that this command has changed last; nil if it has changed none
 }
 
 func (d *draft) entriesOf(broker string) *entrySource {
@@ -43,7 +43,9 @@ func (d *draft) entriesOf(broker string) *entrySource {
 // get returns the queue entry with the given settings. All topics of the broker with these settings share this entry.
 // get also marks the topics of the broker as changed, because its callers store the entry in a topic.
 func (es *entrySource) get(declared, settings QueueSettings) *QueueEntry {
-	es.changed = true
+	if e := es.last; e != nil && e.Declared == declared && e.Settings == settings {
+		return e
+	}
 	if es.known == nil {
 		es.known = make(map[QueueEntry]*QueueEntry)
 		before, _ := es.d.index.get(es.broker)
@@ -54,10 +56,11 @@ func (es *entrySource) get(declared, settings QueueSettings) *QueueEntry {
 	want := QueueEntry{Broker: es.broker, Declared: declared, Settings: settings}
 	e, ok := es.known[want]
 	if !ok {
-		e = &want
+		e = new(want)
 		es.known[want] = e
 		es.fresh = append(es.fresh, e)
 	}
+	es.last = e
 	return e
 }
 
@@ -65,7 +68,7 @@ func (es *entrySource) get(declared, settings QueueSettings) *QueueEntry {
 // queue entries in these topics, keep gives the topics of the broker a new [Version]. It also remembers up to maxShared
 // queue entries of the broker, so that later commands can use them for other topics with the same settings.
 func (es *entrySource) keep() {
-	if !es.changed {
+	if es.last == nil {
 		return
 	}
 	next, _ := es.d.index.get(es.broker)

@@ -23,6 +23,9 @@ func (f *FSM) Apply(index uint64, millis int64, c Command) Result {
 	before := f.State()
 	base := *before
 	base.applying, base.changes = index, new(changedTopics)
+	if register, ok := c.command.(registerCommand); ok {
+		base.changes.topics = make([]topicChange, 0, len(register.r.Topics))
+	}
 	next, res := c.apply(&base, index)
 	if next == &base {
 		next = before

@@ -29,3 +29,8 @@ func (l queueLists) changed(before []*QueueEntry, added *QueueEntry, change func
 	}
 	return after
 }
+
+// sharesQueues reports whether two topics exist and use the same memory for their lists of queue entries.
+func sharesQueues(a, b *Topic) bool {
+	return a != nil && b != nil && len(a.Queues) > 0 && len(a.Queues) == len(b.Queues) && &a.Queues[0] == &b.Queues[0]
+}

@@ -37,9 +37,7 @@ func (g *registering) registerTopics() {
 	if g.s.options.DeleteTopicWithBrokerRegistration {
 		g.dropDeleted(isNew)
 	}
-	if isNew || g.declaresNew() {
-		g.putTopics(isNew)
-	}
+	g.putTopics(isNew)
 	if !g.isForeign() && g.r.ID >= masterID { // a client on another host must not turn topics of the broker into static topics
 		g.putMappings()
 	}
@@ -105,56 +103,27 @@ func (g *registering) topicLimit() int64 {
 	return 2 * g.s.options.MaxTopicsPerRegistration
 }
 
-// declaresNew reports whether the registration contains a topic that the broker has not registered yet, or with other
-// settings than before.
-//
-// Most registrations change nothing, and this method takes nearly all of the time that they need. It looks up many
-// topics in one short loop, because the processor can then wait for several memory accesses at once. That saves a third
-// of the time.
-func (g *registering) declaresNew() bool {
-	var batch [128]*Topic
-	hint := 0
-	for rest := g.r.Topics; len(rest) > 0; {
-		n := min(len(rest), len(batch))
-		for i := range n {
-			if batch[i] = g.s.Topic(rest[i].Name); batch[i] == nil {
-				return true
-			}
-		}
-		for i, t := range batch[:n] {
-			at, found := t.find(g.after.Name, hint)
-			if !found || t.Queues[at].Declared != settingsOf(&rest[i]) {
-				return true
-			}
-			hint = at
-		}
-		rest = rest[n:]
-	}
-	return false
-}
-
 // putTopics stores the topics of the registration. isNew says that the DataVersion is new, so that the
 // settings of all these topics take effect.
 func (g *registering) putTopics(isNew bool) {
 	readOnly := g.isReadOnly()
 	entries := g.d.entriesOf(g.after.Name)
-	var added []nameChange // topics that are new on this broker
-	hint := 0
-	for i := range g.r.Topics {
-		config := &g.r.Topics[i]
-		if i+1 < len(g.r.Topics) && g.r.Topics[i+1].Name == config.Name {
-			continue // if a topic is listed twice, the last one counts; EncodeRegister has sorted the list
-		}
-		declared := settingsOf(config)
+	added := g.d.moved[g.after.Name]
+	if g.before == nil {
+		added = slices.Grow(added, len(g.r.Topics))
+	}
+	for t := range declaredTopics(g.r, g.d.topics.cursor()) {
+		declared := settingsOf(t.config)
 		settings := declared
 		if readOnly {
 			settings.Perm &^= permWrite
 		}
-		topic := g.d.topic(config.Name)
-		at, found := topic.find(g.after.Name, hint)
-		hint = at
-		if found && topic.Queues[at].Declared == declared && (!isNew || topic.Queues[at].Settings == settings) {
+		topic, found := t.stored, t.entry != nil
+		if found && t.entry.Declared == declared && (!isNew || t.entry.Settings == settings) {
 			continue
+		}
+		if topic == nil {
+			topic = &Topic{Name: t.config.Name}
 		}
 		next := topic
 		if !found && len(topic.Mappings) > 0 {
@@ -163,10 +132,10 @@ func (g *registering) putTopics(isNew bool) {
 		if _, isMapped := topic.findMapping(g.after.Name); !found && !isMapped {
 			added = append(added, nameChange{name: topic.Name, add: true})
 		}
-		g.d.store(topic, next.withQueue(at, found, entries.get(declared, settings), entries.lists))
+		g.d.store(topic, next.withQueue(t.at, found, entries.get(declared, settings), entries.lists))
 	}
-	if added != nil {
-		g.d.moved[g.after.Name] = append(g.d.moved[g.after.Name], added...)
+	if len(added) > 0 {
+		g.d.moved[g.after.Name] = added
 	}
 	entries.keep()
 }

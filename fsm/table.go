@@ -43,6 +43,20 @@ func (t *table[T]) all() iter.Seq[T] {
 // pairs returns the keys and values of the table, sorted by key.
 func (t *table[T]) pairs() iter.Seq2[string, T] { return t.tree.Scan }
 
+// cursor looks up many keys in a table. It works for keys in any order, but is fastest for sorted keys, because it tries
+// the entry after the last result before it searches the tree.
+type cursor[T any] struct{ entries btree.MapIter[string, T] }
+
+func (t *table[T]) cursor() *cursor[T] { return &cursor[T]{t.tree.Iter()} }
+
+func (c *cursor[T]) get(key string) (v T, found bool) {
+	e := &c.entries
+	if e.Next() && e.Key() == key || e.Seek(key) && e.Key() == key {
+		return e.Value(), true
+	}
+	return v, false
+}
+
 // edit collects the changes that one command makes to a table.
 type edit[T any] struct {
 	base  table[T]
@@ -57,6 +71,14 @@ func (e *edit[T]) get(key string) (T, bool) {
 		return e.base.get(key)
 	}
 	return e.next.Get(key)
+}
+
+// cursor returns a cursor for the table with all changes so far. The cursor does not see later changes.
+func (e *edit[T]) cursor() *cursor[T] {
+	if e.next == nil {
+		return e.base.cursor()
+	}
+	return &cursor[T]{e.next.Copy().Iter()}
 }
 
 // len returns the number of entries in the table, including the changes that the present command has made so far.

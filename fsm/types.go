@@ -73,6 +73,19 @@ func (t *Topic) find(broker string, hint int) (int, bool) {
 	return slices.BinarySearchFunc(t.Queues, broker, compareBroker)
 }
 
+// entryOf returns the queue entry of a broker, or nil. It also returns the same position as [Topic.find]. The topic may
+// be nil.
+func (t *Topic) entryOf(broker string, hint int) (*QueueEntry, int) {
+	if t == nil {
+		return nil, 0
+	}
+	at, found := t.find(broker, hint)
+	if !found {
+		return nil, at
+	}
+	return t.Queues[at], at
+}
+
 func compareBroker(e *QueueEntry, broker string) int { return strings.Compare(e.Broker, broker) }
 
 // withQueue returns the topic with a new queue entry. The parameters at and found are the results of the method find.

@@ -223,7 +223,7 @@ func decodeRegistration(req *protocol.Command, who brokerID, limits protocol.Reg
 	reg := &fsm.Registration{
 		Broker: who.broker, Addr: who.addr, Cluster: who.cluster, HAServerAddr: f["haServerAddr"],
 		ID: who.id, TimeoutMillis: timeoutOf(timeout).Milliseconds(), Acting: actingOf(f), Zone: f["__ZONE_NAME"],
-		DataVersion: body.DataVersion, HasTable: body.HasTable, Topics: body.Topics, Mappings: body.Mappings,
+		DataVersion: body.DataVersion, HasTable: body.HasTable, Topics: protocol.SortedTopics(body.Topics), Mappings: body.Mappings,
 		Filters: body.Filters, HasFilters: body.HasFilters,
 	}
 	if err := reg.CheckSize(); err != nil {
