@@ -22,6 +22,7 @@ type Registration struct {
 	Queues     int      // number of queues of the topic with the index Changed; 0 means 8
 	Changed    int      // index in Topics of the only topic that can have another number of queues than 8
 	Counter    int64    // counter in the DataVersion; it must change whenever the topics change
+	LaterMS    int64    // milliseconds that are added to the timestamp in the DataVersion
 	Epoch      int      // master epoch of a broker in controller mode; if two brokers register with the same ID, the name server keeps the one with the greater epoch
 	Version    int      // MQVersion number of the broker's release; 0 means 5.5.0
 	Compressed bool     // whether to compress the request, like a broker with compressedRegister=true
@@ -34,8 +35,8 @@ const (
 	legacyOrdinal = 317 // a RocketMQ release before 4.9.4, whose clients do not understand standard JSON
 )
 
-// stampMS is the timestamp in the DataVersion of every registration, in milliseconds since 1970. A real broker changes
-// the timestamp and the counter in the DataVersion whenever its topics change. The tests change only the counter, which
+// stampMS is the timestamp in the DataVersion of a registration, in milliseconds since 1970. A real broker changes
+// the timestamp and the counter in the DataVersion whenever its topics change. The tests change only one of them, which
 // is enough for a name server to notice the new topics.
 const stampMS = 1700000000000
 
@@ -96,7 +97,7 @@ func (r Registration) Unregister() *Frame {
 }
 
 func (r Registration) dataVersion() dataVersion {
-	return dataVersion{Counter: r.Counter, StateVersion: int64(r.Epoch), Timestamp: stampMS}
+	return dataVersion{Counter: r.Counter, StateVersion: int64(r.Epoch), Timestamp: stampMS + r.LaterMS}
 }
 
 func (r Registration) queues(topic int) int {

@@ -112,7 +112,9 @@ func registerFrames(kind string, variants int) [][][]byte {
 			r.Topics[i] = kind + "-" + name // do not use the topics of the route queries, because their routes must not change
 		}
 		for v := range variants {
-			r.Counter, r.Queues, r.Changed = int64(v+1), 4, v*len(names)/variants // each registration changes another topic
+			// The registrations are sent in a loop, so their DataVersion differs only in the timestamp. A counter that
+			// starts again would mean that the broker has lost its files.
+			r.LaterMS, r.Queues, r.Changed = int64(v+1), 4, v*len(names)/variants // each registration changes another topic
 			all[c] = append(all[c], r.Frame().Encode())
 		}
 	}
