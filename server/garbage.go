@@ -17,6 +17,7 @@ const (
 
 	ballastBytes = 16 << 20 // garbage that may always accumulate between two collections, however small the heap is
 	idleBytes    = 2 << 20  // a server that allocates less than this in a second counts as idle
+	releasePause = 300      // minimum number of seconds between two returns of memory, because getting it back slows down the next burst
 )
 
 // tuneGarbageCollector adapts the garbage collector to the size of the heap until ctx ends. It does nothing if the
@@ -64,13 +65,18 @@ func heapBytes() (inUse, allocated uint64) {
 type burstDetector struct {
 	allocated uint64 // bytes that the process had allocated one second ago
 	busy      bool   // a burst of work has begun and has not ended yet
+	pause     int    // seconds until the server may return memory again
 }
 
-// hasEnded must be called once a second. It returns true in the first idle second after a burst of work. A burst is a
-// second in which the server allocates more memory than it has in use.
+// hasEnded must be called once a second. It returns true in the first idle second after a burst of work, but at most
+// once in five minutes. A burst is a second in which the server allocates more memory than it has in use.
 func (b *burstDetector) hasEnded(inUse, allocated uint64) bool {
 	recent := allocated - b.allocated
-	ended := b.busy && recent < idleBytes
+	b.pause = max(b.pause-1, 0)
+	ended := b.busy && recent < idleBytes && b.pause == 0
+	if ended {
+		b.pause = releasePause
+	}
 	b.allocated, b.busy = allocated, !ended && (b.busy || recent > inUse)
 	return ended
 }
