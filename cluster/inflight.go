@@ -1,9 +1,15 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
 
+	"github.com/hashicorp/raft"
 	"golang.org/x/sync/semaphore"
 )
 
@@ -12,11 +18,15 @@ import (
 // without this limit.
 const maxInFlight = 4 * MaxCommand
 
-// inFlight limits the size of the commands that this peer has proposed or forwarded and that are not
-// committed yet.
+// inFlight manages the commands that this peer has proposed or forwarded and that are not committed yet. It limits their
+// size. On the leader, it also passes them to Raft in batches.
 type inFlight struct {
 	bytes *semaphore.Weighted
 	stop  context.Context // this context ends when this peer stops; all calls of admit then return
+
+	mu      sync.Mutex  // this mutex guards the fields below
+	waiting []*proposal // log entries for the next batch
+	running bool        // a goroutine is passing batches to Raft
 }
 
 func newInFlight(stop context.Context) *inFlight {
@@ -35,7 +45,105 @@ func (f *inFlight) admit(ctx context.Context, size int) (release func(), err err
 	defer cancel()
 	defer context.AfterFunc(f.stop, cancel)()
 	if err := f.bytes.Acquire(ctx, int64(size)); err != nil {
-		return nil, fmt.Errorf("%w that stores changes fast enough: %w", ErrNoLeader, err)
+		return nil, errTooSlow(err)
 	}
 	return release, nil
+}
+
+// proposal is a log entry that the leader has checked and wants to commit.
+type proposal struct {
+	ctx     context.Context // the entry is not given to Raft after this context has ended
+	raft    *raft.Raft
+	data    []byte
+	release func() // called when the entry is applied or has finally failed
+
+	// claimed decides a race between the batch that gives the entry to Raft, and a caller that stops waiting. If the
+	// caller sets this flag first, the entry is never logged.
+	claimed atomic.Bool
+
+	done   chan struct{}    // closed when the entry is applied or has finally failed
+	future raft.ApplyFuture // nil if Raft has not got the entry
+}
+
+// commit writes an entry to the leader's log, and returns its index and result when the leader has applied it.
+//
+// Entries that arrive while earlier ones are being committed wait, and then go to Raft together. Otherwise, each peer
+// would spend most of its time on many small writes to its disk. On an idle leader, an entry does not wait.
+func (f *inFlight) commit(p *proposal) (index uint64, res []byte, err error) {
+	p.done = make(chan struct{})
+	f.enqueue(p)
+	select {
+	case <-p.done:
+		return p.result()
+	case <-p.ctx.Done():
+		err = p.ctx.Err()
+	case <-f.stop.Done():
+		err = ErrStopped
+	}
+	if p.claimed.CompareAndSwap(false, true) {
+		return 0, nil, errTooSlow(err)
+	}
+	return 0, nil, raftError(err)
+}
+
+func (f *inFlight) enqueue(p *proposal) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.waiting = append(f.waiting, p)
+	if !f.running {
+		f.running = true
+		go f.commitBatches()
+	}
+}
+
+// commitBatches commits one batch of log entries after another, until no entry is waiting.
+func (f *inFlight) commitBatches() {
+	for batch := f.nextBatch(); batch != nil; batch = f.nextBatch() {
+		for _, p := range batch {
+			p.submit()
+		}
+		for _, p := range batch {
+			if p.future != nil {
+				_ = p.future.Error() // this call only waits for Raft; the goroutine that proposed the entry reads the error
+			}
+			p.release()
+			close(p.done)
+		}
+	}
+}
+
+func (f *inFlight) nextBatch() []*proposal {
+	runtime.Gosched() // let requests that are ready to run add their log entries to this batch
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	batch := f.waiting
+	f.waiting, f.running = nil, batch != nil
+	return batch
+}
+
+// submit gives a log entry to Raft, unless its deadline has passed or its caller has stopped waiting.
+func (p *proposal) submit() {
+	left := time.Second // how long Raft may take to accept an entry without a deadline
+	if deadline, ok := p.ctx.Deadline(); ok {
+		left = time.Until(deadline)
+	}
+	if left > 0 && p.ctx.Err() == nil && p.claimed.CompareAndSwap(false, true) {
+		p.future = p.raft.ApplyLog(raft.Log{Data: p.data}, left)
+	}
+}
+
+func (p *proposal) result() (index uint64, res []byte, err error) {
+	if p.future == nil {
+		return 0, nil, errTooSlow(cmp.Or(p.ctx.Err(), context.DeadlineExceeded))
+	}
+	if err := p.future.Error(); err != nil {
+		return 0, nil, raftError(err)
+	}
+	applied := p.future.Response().(applyResult)
+	return p.future.Index(), applied.result, applied.err
+}
+
+// errTooSlow returns the error for a command that was not logged, because earlier commands took too long.
+func errTooSlow(cause error) error {
+	return fmt.Errorf("%w that stores changes fast enough: %w", ErrNoLeader, cause)
 }

@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 )
@@ -34,4 +36,28 @@ func TestCommandsWaitForRoomOnTheirWayIntoTheLog(t *testing.T) {
 		t.Errorf("once there is room: %v", err)
 	}
 	eventually(t, "committed commands take no room", func() bool { return n.unlogged.bytes.TryAcquire(maxInFlight) })
+}
+
+// TestCommandThatMissesItsBatchIsNeverLogged promises that the leader drops a command whose sender has given up while an
+// earlier batch of commands was being committed.
+func TestCommandThatMissesItsBatchIsNeverLogged(t *testing.T) {
+	n := single(t)
+	began, end := make(chan struct{}), make(chan struct{})
+	expired, cancel := context.WithCancel(t.Context())
+	cancel()
+	n.unlogged.enqueue(&proposal{ctx: expired, done: make(chan struct{}), release: func() { close(began); <-end }})
+	<-began
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	if _, err := n.Propose(ctx, []byte("late")); !errors.Is(err, ErrNoLeader) || errors.Is(err, ErrUnknownOutcome) {
+		t.Errorf("behind a slow batch: %v, want %v", err, ErrNoLeader)
+	}
+	close(end)
+	if _, err := n.Propose(soon(t), []byte("next")); err != nil {
+		t.Fatal(err)
+	}
+	var applied bytes.Buffer
+	if err := n.cfg.Machine.Snapshot()(&applied); err != nil || strings.Contains(applied.String(), "late") || !strings.Contains(applied.String(), "next") {
+		t.Errorf("applied %q, %v; want only the second command", &applied, err)
+	}
 }

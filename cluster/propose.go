@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -156,20 +155,7 @@ func (n *Node) applyAsLeader(ctx context.Context, e entry) (index uint64, res []
 		release()
 		return 0, nil, fmt.Errorf("%w: %w", ErrInvalidEntry, err)
 	}
-	left := time.Second // how long Raft may take to accept the entry, unless ctx has a deadline
-	if deadline, ok := ctx.Deadline(); ok {
-		left = time.Until(deadline)
-	}
-	if left <= 0 || ctx.Err() != nil { // for Raft, 0 means no time limit
-		release()
-		return 0, nil, fmt.Errorf("%w: %w", ErrNoLeader, cmp.Or(ctx.Err(), context.DeadlineExceeded))
-	}
-	f := r.ApplyLog(raft.Log{Data: e.raw}, left)
-	if err := awaitFuture(ctx, n.ctx.Done(), f, release); err != nil {
-		return 0, nil, raftError(err)
-	}
-	applied := f.Response().(applyResult)
-	return f.Index(), applied.result, applied.err
+	return n.unlogged.commit(&proposal{ctx: ctx, raft: r, data: e.raw, release: release})
 }
 
 // newOwnEntry returns a log entry that changes the data of package cluster, such as the addresses of a member.

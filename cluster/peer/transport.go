@@ -75,6 +75,9 @@ func (t *Transport) receive(ctx context.Context) {
 				t.installSnapshot(ctx, rpc, snapshot)
 				continue
 			}
+			if req, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+				t.commitFirst(ctx, *req)
+			}
 			t.deliver(ctx, rpc)
 		case <-ctx.Done():
 			return
@@ -86,6 +89,16 @@ func (t *Transport) deliver(ctx context.Context, rpc raft.RPC) {
 	select {
 	case t.messages <- rpc:
 	case <-ctx.Done():
+	}
+}
+
+// commitFirst passes a copy of the leader's request to Raft, without the new log entries. Raft then starts to apply the
+// entries that the leader has committed. Otherwise, their clients would wait until the new entries are on the disk.
+func (t *Transport) commitFirst(ctx context.Context, req raft.AppendEntriesRequest) {
+	if len(req.Entries) > 0 {
+		req.Entries = nil
+		limitCommit(&req)
+		t.ask(ctx, raft.RPC{Command: &req})
 	}
 }
 
