@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"path"
 	"strings"
+	"sync"
 	"time"
 
 	"namesrv/findings"
@@ -72,7 +73,7 @@ func (a rendered) write(w http.ResponseWriter) {
 
 func render(status int, c *content) rendered {
 	var out bytes.Buffer
-	if err := layouts[c.layout].ExecuteTemplate(&out, "layout.html", c); err != nil {
+	if err := layouts()[c.layout].ExecuteTemplate(&out, "layout.html", c); err != nil {
 		return rendered{status: http.StatusInternalServerError, body: []byte("This page cannot be shown: " + template.HTMLEscapeString(err.Error()))}
 	}
 	return rendered{status: status, body: out.Bytes()}
@@ -81,8 +82,9 @@ func render(status int, c *content) rendered {
 // navigation contains the entries of the navigation bar.
 var navigation = []link{{"/", "Overview"}, {"/brokers", "Brokers"}, {"/topics", "Topics"}, {"/changes", "Changes"}, {"/clients", "Clients"}, {"/peers", "Peers"}, {"/kv", "KV"}}
 
-// layouts contains a template for each kind of page. Each consists of layout.html, parts.html and a file of its own.
-var layouts = parseLayouts()
+// layouts returns a template for each kind of page. Each consists of layout.html, parts.html and a file of its own.
+// The templates are parsed when the first page is shown, because this would delay every namesrv command.
+var layouts = sync.OnceValue(parseLayouts)
 
 func parseLayouts() map[string]*template.Template {
 	common := template.Must(template.New("").Funcs(template.FuncMap{
