@@ -10,21 +10,23 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// causeKey is the context key of the client that has sent the current request. The value is a request for clients of
+// causeKey is the context key of the client that has sent the current request. The value is a sender for clients of
 // the RocketMQ port, and a history.Cause for clients of the HTTP port.
 type causeKey struct{}
 
-// request is a request on the client port, and the connection over which it came.
-type request struct {
-	from *remoting.Conn
-	req  *protocol.Command
+// sender describes the client that has sent a request to the client port. It must not refer to the request itself, which
+// can take megabytes: the timer of a cancelled context can keep the values of the context in memory until its deadline.
+type sender struct {
+	from     *remoting.Conn
+	language protocol.Language
+	version  int32
 }
 
 // withClientName returns a handler that stores the client in the context before it calls h. The replicated history of
 // changes can then name the client whose request has changed the tables.
 func withClientName(h remoting.Handler) remoting.Handler {
 	return func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
-		return h(context.WithValue(ctx, causeKey{}, request{c, req}), c, req)
+		return h(context.WithValue(ctx, causeKey{}, sender{c, req.Language, req.Version}), c, req)
 	}
 }
 
@@ -36,8 +38,8 @@ func WithClient(ctx context.Context, addr, program string) context.Context {
 
 func causeOf(ctx context.Context) history.Cause {
 	switch cause := ctx.Value(causeKey{}).(type) {
-	case request:
-		program := cause.req.Language.String() + " " + protocol.VersionName(int(cause.req.Version))
+	case sender:
+		program := cause.language.String() + " " + protocol.VersionName(int(cause.version))
 		return history.Cause{Client: cause.from.RemoteAddr(), Host: cause.from.Host(), Program: strings.TrimSpace(program)}
 	case history.Cause:
 		return cause
