@@ -1,6 +1,7 @@
 package nameserver
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"runtime"
@@ -43,6 +44,10 @@ const maxRegistration = 32 << 20
 // estimate.
 const jsonFactor = 4
 
+// quickBody is the size up to which an uncompressed registration is decoded so quickly that it need not wait for a free
+// CPU core, in bytes.
+const quickBody = 256 << 10
+
 func newRegistrationDecoder(tables *Tables) *registrationDecoder {
 	return &registrationDecoder{tables: tables, cores: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), lookups: sizeClass{slots: make(chan struct{}, 16)}, sizes: []*sizeClass{
 		{bytes: 32 << 10}, // enough for a registration with several hundred topics
@@ -56,6 +61,7 @@ var errDecoderBusy = errors.New("other large requests are being worked on: try a
 // decode decodes the body of a registration. The caller must call release when it no longer uses the result.
 func (d *registrationDecoder) decode(ctx context.Context, req *protocol.Command, who brokerID) (reg *fsm.Registration, release func(), err error) {
 	limits := protocol.RegisterLimits{Topics: int(d.tables.State().Options().MaxTopicsPerRegistration)}
+	isJSON := bytes.HasPrefix(req.Body, []byte("{"))
 	for _, size := range d.sizes {
 		if len(req.Body) > jsonFactor*size.bytes {
 			continue // this limit would not be enough, and the body would be decoded again with the next one
@@ -64,11 +70,12 @@ func (d *registrationDecoder) decode(ctx context.Context, req *protocol.Command,
 			return nil, noRelease, err
 		}
 		limits.Bytes = size.bytes
-		if size.slots != nil {
+		isSlow := size.slots != nil && (len(req.Body) > quickBody || !isJSON)
+		if isSlow {
 			d.cores <- struct{}{} // this wait is short, because the size classes admit only few large registrations
 		}
 		reg, err = decodeRegistration(req, who, limits)
-		if size.slots != nil {
+		if isSlow {
 			<-d.cores
 		}
 		if err == nil {

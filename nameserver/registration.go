@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unsafe"
 
 	"namesrv/fsm"
 	"namesrv/remoting"
@@ -150,8 +151,9 @@ func digestOf(req *protocol.Command, host string, seed maphash.Seed) uint64 {
 		}
 	}
 	before, after, _ := bytes.Cut(req.Body, []byte(`"mappingDataVersion":{`))
-	h.Write(before)
-	h.Write(after[bytes.IndexByte(after, '}')+1:])
+	for _, part := range [][]byte{before, after[bytes.IndexByte(after, '}')+1:]} {
+		maphash.WriteComparable(&h, unsafe.String(unsafe.SliceData(part), len(part))) // h.Write is slower, because it hashes 128 bytes at a time
+	}
 	return h.Sum64()
 }
 
@@ -223,7 +225,7 @@ func decodeRegistration(req *protocol.Command, who brokerID, limits protocol.Reg
 	reg := &fsm.Registration{
 		Broker: who.broker, Addr: who.addr, Cluster: who.cluster, HAServerAddr: f["haServerAddr"],
 		ID: who.id, TimeoutMillis: timeoutOf(timeout).Milliseconds(), Acting: actingOf(f), Zone: f["__ZONE_NAME"],
-		DataVersion: body.DataVersion, HasTable: body.HasTable, Topics: protocol.SortedTopics(body.Topics), Mappings: body.Mappings,
+		DataVersion: body.DataVersion, HasTable: body.HasTable, Topics: body.Topics, Mappings: body.Mappings,
 		Filters: body.Filters, HasFilters: body.HasFilters,
 	}
 	if err := reg.CheckSize(); err != nil {

@@ -12,8 +12,12 @@ import (
 // readBuffer is the size of the buffer that each open connection has, in bytes. A larger frame gets its own memory.
 const readBuffer = 4 << 10
 
-// frameReader splits a stream into frames. It never reserves more than twice the memory of the bytes that have
-// arrived, whatever length a frame claims.
+// maxExpected limits the memory that a new frame gets in advance because the previous frame of its connection was large,
+// in bytes. Brokers send registrations of similar size again and again, and growing a buffer for each takes time.
+const maxExpected = 256 << 10
+
+// frameReader splits a stream into frames. Whatever length a frame claims, it gets at most twice the memory of the bytes
+// that have arrived, or as much as the previous large frame.
 type frameReader struct {
 	src io.Reader
 	max int // maximum size of a frame, with its length field
@@ -21,8 +25,9 @@ type frameReader struct {
 	buf  []byte
 	r, w int // buf[r:w] holds the bytes that are read but not yet returned
 
-	large []byte // the part of a large frame that has arrived
-	size  int    // size of the large frame when it is complete, with its length field; 0 if there is no large frame
+	large    []byte // the part of a large frame that has arrived
+	size     int    // size of the large frame when it is complete, with its length field; 0 if there is no large frame
+	previous int    // size of the last complete large frame, at most maxExpected
 }
 
 func newFrameReader(src io.Reader, limit int) *frameReader {
@@ -53,7 +58,7 @@ func (f *frameReader) next() (frame, memory []byte, err error) {
 	}
 	if size > readBuffer {
 		f.size = size
-		f.large = append(newFrameMemory(min(size, firstMemory)), avail...)
+		f.large = append(newFrameMemory(min(size, max(firstMemory, f.previous))), avail...)
 		f.r, f.w = 0, 0
 	}
 	return nil, nil, nil
@@ -64,7 +69,7 @@ func (f *frameReader) nextLarge() (frame, memory []byte) {
 		return nil, nil
 	}
 	memory, frame = f.large, f.large[4:]
-	f.large, f.size = nil, 0
+	f.large, f.size, f.previous = nil, 0, min(f.size, maxExpected)
 	return frame, memory
 }
 

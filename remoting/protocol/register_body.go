@@ -32,7 +32,7 @@ type IDPair struct{ Logic, Phys int32 }
 type RegisterBody struct {
 	DataVersion DataVersion
 	HasTable    bool           // false if the broker has sent null instead of a topic table, which is not the same as an empty table
-	Topics      []TopicConfig  // in the order of the body; of duplicates, the last one counts
+	Topics      []TopicConfig  // sorted by name; of duplicates, the last one counts
 	Mappings    []QueueMapping // static topics in the order of the body
 	Filters     []string       // addresses of the broker's filter servers
 	HasFilters  bool           // if false, Filters is meaningless, and the broker's earlier filter servers stay registered
@@ -73,6 +73,7 @@ func DecodeRegisterBody(body []byte, version int32, compressed bool, limits Regi
 	left := &budget{entries: limits.Topics, bytes: limits.Bytes}
 	if b.HasFilters && (compressed || body[0] == zlibHeader) {
 		err = b.decodeCompressed(body, version, left)
+		b.Topics = SortedTopics(b.Topics)
 	} else {
 		err = b.decodeJSON(body, left)
 	}
@@ -136,7 +137,7 @@ func (b *RegisterBody) decodeObject(s *scanner) {
 			}
 		case "topicConfigTable":
 			if b.HasTable = !s.null(); b.HasTable {
-				b.Topics = s.topics()
+				b.Topics = s.sortedTopics()
 			}
 		case "topicQueueMappingInfoMap":
 			if !s.null() {
@@ -160,29 +161,40 @@ func (s *scanner) strings() (list []string) {
 	return list
 }
 
-// topics reads a JSON table of topics. If an element contains no topicName, its key is the name.
-func (s *scanner) topics() (list []TopicConfig) {
+// topicTable decodes and sorts all topics in a JSON table. The text in the result is not a copy.
+func (s *scanner) topicTable() *knownTable {
 	var last topicText
-	begin := s.pos
+	var list []TopicConfig
+	table, begin := &knownTable{depth: s.depth}, s.pos
 	for m := s.object(); m.next(); {
-		if s.null() {
-			s.err = errTopicName
-			return nil
-		}
-		t, same := s.likeLast(&last)
-		if !same {
-			t = s.topic(&last)
-		}
-		if t.Name == "" {
-			t.Name = s.str(m.key)
-		}
-		s.take(1, topicBytes+len(t.Name))
+		t := s.tableEntry(m.key, &last)
 		if list == nil {
 			list = make([]TopicConfig, 0, s.estimateTopics(s.pos-begin))
 		}
-		list = append(list, t)
+		list, table.ends = append(list, t), append(table.ends, int32(s.pos-begin))
 	}
-	return list
+	if s.err == nil && list != nil {
+		table.text = s.data[begin:s.pos]
+		table.sorted, table.order = sortTopics(list)
+	}
+	return table
+}
+
+// tableEntry reads one topic of a JSON table. If the topic contains no topicName, its key in the table is the name.
+func (s *scanner) tableEntry(key []byte, last *topicText) TopicConfig {
+	if s.null() {
+		s.err = errTopicName
+		return TopicConfig{}
+	}
+	t, same := s.likeLast(last)
+	if !same {
+		t = s.topic(last)
+	}
+	if t.Name == "" {
+		t.Name = s.str(key)
+	}
+	s.take(1, topicBytes+len(t.Name))
+	return t
 }
 
 // mappings reads a JSON table of static topics. If an element contains no topic name, its key is the name.

@@ -165,7 +165,7 @@ func TestDecodeCompressedBody(t *testing.T) {
 		{"4.x with something behind", compress(t, dv, 1, ct, "[]", []byte("garbage")), 401, one(ctTopic)},
 		{"attributes", compress(t, dv, 1, ct+` {"a b":"c d"}`, "[]"), 401, one(ctTopic)},
 		{"attributes that do not parse", compress(t, dv, 1, "CT 3 5 6 MULTI_TAG {x", "[]"), 401, one(ctTopic)},
-		{"a text longer than the buffer", compress(t, dv, 2, long+" 1 1 7 SINGLE_TAG "+strings.Repeat("a", 40000), ct, "[]"), 401, one(TopicConfig{long, 1, 1, 7, 0}, ctTopic)},
+		{"a text longer than the buffer", compress(t, dv, 2, long+" 1 1 7 SINGLE_TAG "+strings.Repeat("a", 40000), ct, "[]"), 401, one(ctTopic, TopicConfig{long, 1, 1, 7, 0})},
 		{"a topic name above the limit", compress(t, dv, 1, long+"n 1 1 7 SINGLE_TAG", "[]"), 401, nil},
 		{"a topic name that grows above the limit", compress(t, dv, 1, long[1:]+"\xff 1 1 7 SINGLE_TAG", "[]"), 401, nil},
 		{"a static topic with a long name", compress(t, dv, 0, "[]", 1, `{"bname":"b","topic":"`+long+`n"}`), 479, nil},

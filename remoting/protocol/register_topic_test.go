@@ -40,7 +40,7 @@ func TestTopicAfterSimilarTopic(t *testing.T) {
 			one, err1 := decode(first)
 			other, err2 := decode(second)
 			both, err := decode(first, second)
-			if (err != nil) != (err1 != nil || err2 != nil) || err == nil && !slices.Equal(both, slices.Concat(one, other)) {
+			if (err != nil) != (err1 != nil || err2 != nil) || err == nil && !slices.Equal(both, SortedTopics(slices.Concat(one, other))) {
 				t.Errorf("%s after %s: %+v, %v; want %+v, %v", second, first, both, err, other, err2)
 			}
 		}

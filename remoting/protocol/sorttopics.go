@@ -11,20 +11,28 @@ import (
 // Brokers send thousands of topics in the order of a hash map, and many names begin with the same text. For such lists,
 // a radix sort is several times as fast as package slices, see BenchmarkSortedTopics.
 func SortedTopics(topics []TopicConfig) []TopicConfig {
-	if slices.IsSortedFunc(topics, func(a, b TopicConfig) int { return strings.Compare(a.Name, b.Name) }) {
-		return topics
+	for i := 1; i < len(topics); i++ {
+		if topics[i-1].Name > topics[i].Name {
+			sorted, _ := sortTopics(topics)
+			return sorted
+		}
 	}
-	order := make([]int32, len(topics))
+	return topics
+}
+
+// sortTopics returns a sorted copy of the topics, and for each sorted topic its position in the given list.
+func sortTopics(topics []TopicConfig) (sorted []TopicConfig, order []int32) {
+	order = make([]int32, len(topics))
 	for i := range order {
 		order[i] = int32(i)
 	}
 	sorter := topicSorter{topics: topics, spare: make([]int32, len(topics))}
 	sorter.sort(order, 0)
-	sorted := make([]TopicConfig, len(topics))
+	sorted = make([]TopicConfig, len(topics))
 	for i, from := range order {
 		sorted[i] = topics[from]
 	}
-	return sorted
+	return sorted, order
 }
 
 // topicSorter sorts positions in a list of topics by the names of these topics.
