@@ -143,7 +143,7 @@ func seeds(f *testing.F) [][]byte {
 		fsm.EncodeRegisterTopic("t3", []protocol.QueueData{{BrokerName: "a", Read: 1}, {BrokerName: "a", Read: 2}}), fsm.EncodeDeleteTopic("t1", "c"), nil,
 		fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("c", "a", "a1:1"), Registered: 3}}), fsm.EncodeSetOptions(map[string]string{"deleteTopicWithBrokerRegistration": "true"}),
 		reg("a", 0, "t4", "t5"), fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("c", "b", "b0:1"), Registered: 4}}),
-		fsm.EncodePutKV("n", "", ""), fsm.EncodeDeleteKV("n", "k"),
+		fsm.EncodePutKV("n", "", ""), fsm.EncodeDeleteKV("n", "k"), fsm.EncodeKVBatch("n", []fsm.KVWrite{{Key: "a"}, {Key: "b", Value: "v"}}),
 	}
 	empty, err := fsm.EncodeRestore(fsm.New().State())
 	if err != nil {

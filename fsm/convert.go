@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"errors"
+	"math"
 
 	"namesrv/fsm/fsmpb"
 	"namesrv/remoting/protocol"
@@ -12,6 +13,7 @@ var (
 	errColumns  = errors.New("columns of different length")
 	errMapping  = errors.New("mapping with columns of different length")
 	errActing   = errors.New("unknown value of the acting flag")
+	errPrefix   = errors.New("shared prefix is longer than the previous topic name")
 	errRowCount = errors.New("number of queue settings differs from the number of names")
 )
 
@@ -27,7 +29,6 @@ func storeRegistration(r *Registration) *fsmpb.Register {
 		Zone:          r.Zone,
 		DataVersion:   storeDataVersion(r.DataVersion),
 		HasTable:      r.HasTable,
-		Topics:        make([]string, len(r.Topics)),
 		Queues:        newRows(len(r.Topics)),
 		Filters:       r.Filters,
 		HasFilters:    r.HasFilters,
@@ -35,8 +36,8 @@ func storeRegistration(r *Registration) *fsmpb.Register {
 		Compared:      r.Compared,
 		AtAddr:        r.AtAddr,
 	}
+	m.Topics, m.SharedPrefixes = cutPrefixes(r.Topics)
 	for i := range r.Topics {
-		m.Topics[i] = r.Topics[i].Name
 		appendRow(m.Queues, settingsOf(&r.Topics[i]))
 	}
 	for _, mapping := range r.Mappings {
@@ -73,6 +74,9 @@ func loadRegistration(m *fsmpb.Register) (*Registration, error) {
 	if rows != len(m.Topics) {
 		return nil, errRowCount
 	}
+	if err := restorePrefixes(m.Topics, m.SharedPrefixes); err != nil {
+		return nil, err
+	}
 	r.Topics = make([]protocol.TopicConfig, rows)
 	for i := range r.Topics {
 		q := row(m.Queues, i)
@@ -82,6 +86,41 @@ func loadRegistration(m *fsmpb.Register) (*Registration, error) {
 	}
 	r.Mappings, err = loadMappings(m.Mappings)
 	return r, err
+}
+
+// cutPrefixes removes from each topic name the beginning that it shares with the name before it. It returns what remains,
+// and the lengths of the removed parts. Sorted names become much shorter, so that compressing them takes less time.
+func cutPrefixes(topics []protocol.TopicConfig) (rests []string, shared []byte) {
+	rests, shared = make([]string, len(topics)), make([]byte, len(topics))
+	previous := ""
+	for i := range topics {
+		name, n := topics[i].Name, 0
+		for most := min(len(name), len(previous), math.MaxUint8); n < most && name[n] == previous[n]; {
+			n++
+		}
+		rests[i], shared[i], previous = name[n:], byte(n), name
+	}
+	return rests, shared
+}
+
+// restorePrefixes completes the topic names that cutPrefixes has shortened. It refuses names that would together be
+// larger than a registration may be.
+func restorePrefixes(names []string, shared []byte) error {
+	if len(shared) > len(names) {
+		return errColumns
+	}
+	previous, total := "", 0
+	for i, n := range shared {
+		if int(n) > len(previous) {
+			return errPrefix
+		}
+		if total += int(n) + len(names[i]); total > maxInflated {
+			return ErrRegistrationTooLarge
+		}
+		names[i] = previous[:n] + names[i]
+		previous = names[i]
+	}
+	return nil
 }
 
 func storeDataVersion(v protocol.DataVersion) *fsmpb.DataVersion {

@@ -108,6 +108,8 @@ func loadCommand(m *fsmpb.Command) (command, error) {
 		return setPermCommand{kind.SetPerm}, nil
 	case *fsmpb.Command_PutKv:
 		return putKVCommand{kind.PutKv}, nil
+	case *fsmpb.Command_PutKvBatch:
+		return loadKVBatch(kind.PutKvBatch)
 	case *fsmpb.Command_DeleteKv:
 		return deleteKVCommand{kind.DeleteKv}, nil
 	case *fsmpb.Command_SetOptions:
@@ -214,18 +216,20 @@ func hasUnknown(m protoreflect.Message) bool {
 	if len(m.GetUnknown()) > 0 {
 		return true
 	}
-	found := false
-	m.Range(func(field protoreflect.FieldDescriptor, v protoreflect.Value) bool {
-		switch {
-		case field.Message() == nil:
+	fields := m.Descriptor().Fields()
+	for i := range fields.Len() {
+		switch field := fields.Get(i); {
+		case field.Kind() != protoreflect.MessageKind || !m.Has(field):
 		case field.IsList():
-			for i := range v.List().Len() {
-				found = found || hasUnknown(v.List().Get(i).Message())
+			list := m.Get(field).List()
+			for i := range list.Len() {
+				if hasUnknown(list.Get(i).Message()) {
+					return true
+				}
 			}
-		default:
-			found = hasUnknown(v.Message())
+		case hasUnknown(m.Get(field).Message()):
+			return true
 		}
-		return !found
-	})
-	return found
+	}
+	return false
 }

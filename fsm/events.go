@@ -3,7 +3,9 @@ package fsm
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"namesrv/fsm/history"
@@ -28,9 +30,10 @@ func (s *State) recordEvents(c Command, done effect, index uint64, millis int64)
 		return
 	}
 	for _, e := range events {
-		host := e.Host
-		e.Index, e.Millis, e.Cause = index, millis, c.cause
-		e.Host = cmp.Or(e.Host, host)
+		e.Index, e.Millis, e.Peer = index, millis, c.cause.Peer
+		if e.Client == "" { // the events of a batch of KV writes already name their clients
+			e.Client, e.Host, e.Program = c.cause.Client, cmp.Or(c.cause.Host, e.Host), c.cause.Program
+		}
 	}
 	limits := history.Limits{Bytes: s.options.MaxHistoryBytes, AddressDays: s.options.HistoryAddressDays}
 	s.history = s.history.With(limits, events...)
@@ -224,7 +227,8 @@ func describeValue(value string, exists bool) string {
 	if !exists {
 		return "none"
 	}
-	return fmt.Sprintf("%s (SHA-256 %.6x)", counted(len(value), "byte"), sha256.Sum256([]byte(value)))
+	hash := sha256.Sum256([]byte(value))
+	return counted(len(value), "byte") + " (SHA-256 " + hex.EncodeToString(hash[:6]) + ")"
 }
 
 func (c setOptionsCommand) events(done effect) (events []*history.Event) {
@@ -270,5 +274,5 @@ func counted(n int, what string) string {
 	if n == 1 {
 		return "1 " + what
 	}
-	return fmt.Sprintf("%d %ss", n, what)
+	return strconv.Itoa(n) + " " + what + "s"
 }

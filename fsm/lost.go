@@ -57,13 +57,15 @@ func (s *State) Lost(broker string) []LostTopic {
 func (d *draft) loseTopics(g *BrokerGroup) {
 	of, _ := d.index.get(g.Name)
 	lost, _ := d.lost.get(g.Name)
-	var declared []LostTopic
+	declared, topics := make([]LostTopic, 0, of.topics.len()), d.topics.cursor()
+	var e *QueueEntry
+	at := 0
 	for name := range of.topics.all() {
-		at, found := d.topic(name).find(g.Name, 0)
-		if !found || of.foreign.has(name) || protocol.IsSystemTopic(name) || name == g.Name || name == g.Cluster {
+		t, _ := topics.get(name)
+		if e, at = t.entryOf(g.Name, at); e == nil || e.Declared == (QueueSettings{}) {
 			continue
 		}
-		if e := d.topic(name).Queues[at]; e.Declared != (QueueSettings{}) {
+		if !of.foreign.has(name) && !protocol.IsSystemTopic(name) && name != g.Name && name != g.Cluster {
 			declared = append(declared, LostTopic{Name: name, Declared: e.Declared})
 		}
 	}
@@ -144,11 +146,13 @@ func (g *registering) findLost() {
 	if !found {
 		return
 	}
-	named := make(map[string]struct{}, len(g.r.Topics))
-	for i := range g.r.Topics {
-		named[g.r.Topics[i].Name] = struct{}{}
-	}
-	lost.topics = remaining(lost.topics, func(t LostTopic) bool { _, ok := named[t.Name]; return ok })
+	named := protocol.SortedTopics(g.r.Topics)
+	lost.topics = remaining(lost.topics, func(t LostTopic) bool { // both lists are sorted, so one pass is enough
+		for len(named) > 0 && named[0].Name < t.Name {
+			named = named[1:]
+		}
+		return len(named) > 0 && named[0].Name == t.Name
+	})
 	g.d.setLost(g.after.Name, lost)
 }
 

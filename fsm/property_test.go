@@ -146,6 +146,10 @@ func drawKV(t *rapid.T) step {
 		return step{command: encodePutNullKV(ns, key), model: succeed(func(m *model) { m.putKV(ns, key, nil) })}
 	}
 	value := drawText.Draw(t, "value")
+	if rapid.Bool().Draw(t, "batch") {
+		batch := EncodeKVBatch(ns, []KVWrite{{Key: key, Value: value}, {Key: key + "2", Value: value}})
+		return step{command: batch, model: succeed(func(m *model) { m.putKV(ns, key, &value); m.putKV(ns, key+"2", &value) })}
+	}
 	return step{command: EncodePutKV(ns, key, value), model: succeed(func(m *model) { m.putKV(ns, key, &value) })}
 }
 

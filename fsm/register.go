@@ -14,7 +14,7 @@ const DefaultTimeoutMillis = 120_000
 // Remarks in the responses to refused registrations. remarkRefused has the text of the Apache name server.
 const (
 	// RemarkOutdated is the remark if [State.Difference] has left out the unchanged topics of a registration, but the
-	// tables have changed since. The peer then proposes the registration again with all topics.
+	// tables have changed since. The peer then proposes the registration again, at the third attempt with all topics.
 	RemarkOutdated = "register broker failed: the tables have changed"
 
 	remarkRefused    = "register broker failed"

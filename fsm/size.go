@@ -95,7 +95,7 @@ func (s *State) canUseReserve(c command, next *State) bool {
 	switch c := c.(type) {
 	case putKVCommand:
 		return c.Namespace == DrainNamespace // only administrators can write to this namespace
-	case registerTopicCommand:
+	case registerTopicCommand, kvBatchCommand:
 		return false
 	case registerCommand:
 		l := next.Live(c.r.Cluster, c.r.Broker, c.r.Addr)
@@ -171,7 +171,7 @@ func (r *Registration) CheckSize() error {
 const (
 	textSize    = 6
 	fixedSize   = 200 // all fields of a registration that are not lists
-	topicSize   = textSize + 4*5
+	topicSize   = textSize + 1 + 4*5
 	mappingSize = 4*textSize + 3*11
 	idPairSize  = 2 * 5
 )

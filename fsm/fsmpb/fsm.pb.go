@@ -102,6 +102,7 @@ type Command struct {
 	//	*Command_ForgetLost
 	//	*Command_ReplicaChange
 	//	*Command_MemberChange
+	//	*Command_PutKvBatch
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -284,6 +285,15 @@ func (x *Command) GetMemberChange() *MemberChange {
 	return nil
 }
 
+func (x *Command) GetPutKvBatch() *PutKVBatch {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_PutKvBatch); ok {
+			return x.PutKvBatch
+		}
+	}
+	return nil
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -344,6 +354,10 @@ type Command_MemberChange struct {
 	MemberChange *MemberChange `protobuf:"bytes,18,opt,name=member_change,json=memberChange,oneof"`
 }
 
+type Command_PutKvBatch struct {
+	PutKvBatch *PutKVBatch `protobuf:"bytes,19,opt,name=put_kv_batch,json=putKvBatch,oneof"`
+}
+
 func (*Command_Register) isCommand_Kind() {}
 
 func (*Command_RegisterDeflated) isCommand_Kind() {}
@@ -371,6 +385,8 @@ func (*Command_ForgetLost) isCommand_Kind() {}
 func (*Command_ReplicaChange) isCommand_Kind() {}
 
 func (*Command_MemberChange) isCommand_Kind() {}
+
+func (*Command_PutKvBatch) isCommand_Kind() {}
 
 // Cause says who asked for a change. See package history.
 type Cause struct {
@@ -777,27 +793,28 @@ func (x *Mapping) GetPhys() []int32 {
 }
 
 type Register struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Broker        string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
-	Addr          string                 `protobuf:"bytes,2,opt,name=addr" json:"addr,omitempty"`
-	Cluster       string                 `protobuf:"bytes,3,opt,name=cluster" json:"cluster,omitempty"`
-	HaServerAddr  string                 `protobuf:"bytes,4,opt,name=ha_server_addr,json=haServerAddr" json:"ha_server_addr,omitempty"`
-	Id            int64                  `protobuf:"zigzag64,5,opt,name=id" json:"id,omitempty"`
-	TimeoutMillis int64                  `protobuf:"zigzag64,6,opt,name=timeout_millis,json=timeoutMillis" json:"timeout_millis,omitempty"`
-	Acting        Acting                 `protobuf:"varint,7,opt,name=acting,enum=namesrv.fsm.Acting" json:"acting,omitempty"`
-	Zone          string                 `protobuf:"bytes,8,opt,name=zone" json:"zone,omitempty"`
-	DataVersion   *DataVersion           `protobuf:"bytes,9,opt,name=data_version,json=dataVersion" json:"data_version,omitempty"`
-	HasTable      bool                   `protobuf:"varint,10,opt,name=has_table,json=hasTable" json:"has_table,omitempty"`
-	Topics        []string               `protobuf:"bytes,11,rep,name=topics" json:"topics,omitempty"`
-	Queues        *Queues                `protobuf:"bytes,12,opt,name=queues" json:"queues,omitempty"` // one row for each topic
-	Mappings      []*Mapping             `protobuf:"bytes,13,rep,name=mappings" json:"mappings,omitempty"`
-	Filters       []string               `protobuf:"bytes,14,rep,name=filters" json:"filters,omitempty"`
-	HasFilters    bool                   `protobuf:"varint,15,opt,name=has_filters,json=hasFilters" json:"has_filters,omitempty"`
-	Request       uint64                 `protobuf:"fixed64,17,opt,name=request" json:"request,omitempty"`            // see fsm.Registration
-	Compared      uint64                 `protobuf:"varint,18,opt,name=compared" json:"compared,omitempty"`           // see fsm.Registration
-	AtAddr        bool                   `protobuf:"varint,19,opt,name=at_addr,json=atAddr" json:"at_addr,omitempty"` // see fsm.Registration
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Broker         string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
+	Addr           string                 `protobuf:"bytes,2,opt,name=addr" json:"addr,omitempty"`
+	Cluster        string                 `protobuf:"bytes,3,opt,name=cluster" json:"cluster,omitempty"`
+	HaServerAddr   string                 `protobuf:"bytes,4,opt,name=ha_server_addr,json=haServerAddr" json:"ha_server_addr,omitempty"`
+	Id             int64                  `protobuf:"zigzag64,5,opt,name=id" json:"id,omitempty"`
+	TimeoutMillis  int64                  `protobuf:"zigzag64,6,opt,name=timeout_millis,json=timeoutMillis" json:"timeout_millis,omitempty"`
+	Acting         Acting                 `protobuf:"varint,7,opt,name=acting,enum=namesrv.fsm.Acting" json:"acting,omitempty"`
+	Zone           string                 `protobuf:"bytes,8,opt,name=zone" json:"zone,omitempty"`
+	DataVersion    *DataVersion           `protobuf:"bytes,9,opt,name=data_version,json=dataVersion" json:"data_version,omitempty"`
+	HasTable       bool                   `protobuf:"varint,10,opt,name=has_table,json=hasTable" json:"has_table,omitempty"`
+	Topics         []string               `protobuf:"bytes,11,rep,name=topics" json:"topics,omitempty"` // names of the topics, without their shared prefix
+	Queues         *Queues                `protobuf:"bytes,12,opt,name=queues" json:"queues,omitempty"` // one row for each topic
+	Mappings       []*Mapping             `protobuf:"bytes,13,rep,name=mappings" json:"mappings,omitempty"`
+	Filters        []string               `protobuf:"bytes,14,rep,name=filters" json:"filters,omitempty"`
+	HasFilters     bool                   `protobuf:"varint,15,opt,name=has_filters,json=hasFilters" json:"has_filters,omitempty"`
+	Request        uint64                 `protobuf:"fixed64,17,opt,name=request" json:"request,omitempty"`                                   // see fsm.Registration
+	Compared       uint64                 `protobuf:"varint,18,opt,name=compared" json:"compared,omitempty"`                                  // see fsm.Registration
+	AtAddr         bool                   `protobuf:"varint,19,opt,name=at_addr,json=atAddr" json:"at_addr,omitempty"`                        // see fsm.Registration
+	SharedPrefixes []byte                 `protobuf:"bytes,20,opt,name=shared_prefixes,json=sharedPrefixes" json:"shared_prefixes,omitempty"` // for each topic, how many bytes of its name are taken from the start of the name before it
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Register) Reset() {
@@ -954,6 +971,13 @@ func (x *Register) GetAtAddr() bool {
 		return x.AtAddr
 	}
 	return false
+}
+
+func (x *Register) GetSharedPrefixes() []byte {
+	if x != nil {
+		return x.SharedPrefixes
+	}
+	return nil
 }
 
 type Remove struct {
@@ -1240,6 +1264,91 @@ func (x *PutKV) GetValue() string {
 	return ""
 }
 
+// PutKVBatch stores several keys of one namespace. All columns have the same length.
+type PutKVBatch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace" json:"namespace,omitempty"`
+	Keys          []string               `protobuf:"bytes,2,rep,name=keys" json:"keys,omitempty"`
+	Values        []string               `protobuf:"bytes,3,rep,name=values" json:"values,omitempty"`
+	Clients       []string               `protobuf:"bytes,4,rep,name=clients" json:"clients,omitempty"`   // see Cause
+	Hosts         []string               `protobuf:"bytes,5,rep,name=hosts" json:"hosts,omitempty"`       // see Cause
+	Programs      []string               `protobuf:"bytes,6,rep,name=programs" json:"programs,omitempty"` // see Cause
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutKVBatch) Reset() {
+	*x = PutKVBatch{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutKVBatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutKVBatch) ProtoMessage() {}
+
+func (x *PutKVBatch) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutKVBatch.ProtoReflect.Descriptor instead.
+func (*PutKVBatch) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *PutKVBatch) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *PutKVBatch) GetKeys() []string {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+func (x *PutKVBatch) GetValues() []string {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+func (x *PutKVBatch) GetClients() []string {
+	if x != nil {
+		return x.Clients
+	}
+	return nil
+}
+
+func (x *PutKVBatch) GetHosts() []string {
+	if x != nil {
+		return x.Hosts
+	}
+	return nil
+}
+
+func (x *PutKVBatch) GetPrograms() []string {
+	if x != nil {
+		return x.Programs
+	}
+	return nil
+}
+
 type DeleteKV struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace" json:"namespace,omitempty"`
@@ -1250,7 +1359,7 @@ type DeleteKV struct {
 
 func (x *DeleteKV) Reset() {
 	*x = DeleteKV{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[13]
+	mi := &file_fsmpb_fsm_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1262,7 +1371,7 @@ func (x *DeleteKV) String() string {
 func (*DeleteKV) ProtoMessage() {}
 
 func (x *DeleteKV) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[13]
+	mi := &file_fsmpb_fsm_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1275,7 +1384,7 @@ func (x *DeleteKV) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteKV.ProtoReflect.Descriptor instead.
 func (*DeleteKV) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{13}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeleteKV) GetNamespace() string {
@@ -1314,7 +1423,7 @@ type Options struct {
 
 func (x *Options) Reset() {
 	*x = Options{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsmpb_fsm_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1435,7 @@ func (x *Options) String() string {
 func (*Options) ProtoMessage() {}
 
 func (x *Options) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsmpb_fsm_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1448,7 @@ func (x *Options) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Options.ProtoReflect.Descriptor instead.
 func (*Options) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Options) GetOrderMessageEnable() bool {
@@ -1443,7 +1552,7 @@ type Pair struct {
 
 func (x *Pair) Reset() {
 	*x = Pair{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsmpb_fsm_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1564,7 @@ func (x *Pair) String() string {
 func (*Pair) ProtoMessage() {}
 
 func (x *Pair) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsmpb_fsm_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1577,7 @@ func (x *Pair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pair.ProtoReflect.Descriptor instead.
 func (*Pair) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Pair) GetKey() string {
@@ -1495,7 +1604,7 @@ type Namespace struct {
 
 func (x *Namespace) Reset() {
 	*x = Namespace{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsmpb_fsm_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1616,7 @@ func (x *Namespace) String() string {
 func (*Namespace) ProtoMessage() {}
 
 func (x *Namespace) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsmpb_fsm_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1629,7 @@ func (x *Namespace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Namespace.ProtoReflect.Descriptor instead.
 func (*Namespace) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Namespace) GetName() string {
@@ -1547,7 +1656,7 @@ type Init struct {
 
 func (x *Init) Reset() {
 	*x = Init{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsmpb_fsm_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1668,7 @@ func (x *Init) String() string {
 func (*Init) ProtoMessage() {}
 
 func (x *Init) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsmpb_fsm_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1681,7 @@ func (x *Init) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Init.ProtoReflect.Descriptor instead.
 func (*Init) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Init) GetOptions() *Options {
@@ -1600,7 +1709,7 @@ type Restore struct {
 
 func (x *Restore) Reset() {
 	*x = Restore{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsmpb_fsm_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1612,7 +1721,7 @@ func (x *Restore) String() string {
 func (*Restore) ProtoMessage() {}
 
 func (x *Restore) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsmpb_fsm_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1625,7 +1734,7 @@ func (x *Restore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Restore.ProtoReflect.Descriptor instead.
 func (*Restore) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Restore) GetSnapshot() []byte {
@@ -1652,7 +1761,7 @@ type ForgetLost struct {
 
 func (x *ForgetLost) Reset() {
 	*x = ForgetLost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsmpb_fsm_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1664,7 +1773,7 @@ func (x *ForgetLost) String() string {
 func (*ForgetLost) ProtoMessage() {}
 
 func (x *ForgetLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsmpb_fsm_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1677,7 +1786,7 @@ func (x *ForgetLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetLost.ProtoReflect.Descriptor instead.
 func (*ForgetLost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ForgetLost) GetBroker() string {
@@ -1706,7 +1815,7 @@ type ReplicaChange struct {
 
 func (x *ReplicaChange) Reset() {
 	*x = ReplicaChange{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsmpb_fsm_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1827,7 @@ func (x *ReplicaChange) String() string {
 func (*ReplicaChange) ProtoMessage() {}
 
 func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsmpb_fsm_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1840,7 @@ func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaChange.ProtoReflect.Descriptor instead.
 func (*ReplicaChange) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReplicaChange) GetBroker() string {
@@ -1839,7 +1948,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsmpb_fsm_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1851,7 +1960,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsmpb_fsm_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1864,7 +1973,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Replica) GetId() int64 {
@@ -1905,7 +2014,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsmpb_fsm_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1917,7 +2026,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsmpb_fsm_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1930,7 +2039,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Claim) GetCluster() string {
@@ -1961,7 +2070,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsmpb_fsm_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1973,7 +2082,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsmpb_fsm_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1986,7 +2095,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Join) GetCluster() string {
@@ -2043,7 +2152,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2055,7 +2164,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2068,7 +2177,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Sync) GetMaster() int64 {
@@ -2110,7 +2219,7 @@ type Elect struct {
 
 func (x *Elect) Reset() {
 	*x = Elect{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2122,7 +2231,7 @@ func (x *Elect) String() string {
 func (*Elect) ProtoMessage() {}
 
 func (x *Elect) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2135,7 +2244,7 @@ func (x *Elect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Elect.ProtoReflect.Descriptor instead.
 func (*Elect) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Elect) GetWinner() int64 {
@@ -2168,7 +2277,7 @@ type Clean struct {
 
 func (x *Clean) Reset() {
 	*x = Clean{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2289,7 @@ func (x *Clean) String() string {
 func (*Clean) ProtoMessage() {}
 
 func (x *Clean) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2193,7 +2302,7 @@ func (x *Clean) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Clean.ProtoReflect.Descriptor instead.
 func (*Clean) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Clean) GetIds() []int64 {
@@ -2217,7 +2326,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2229,7 +2338,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2242,7 +2351,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Result) GetCode() int32 {
@@ -2296,7 +2405,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2308,7 +2417,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2321,7 +2430,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Header) GetKind() string {
@@ -2392,7 +2501,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2404,7 +2513,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2417,7 +2526,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -2593,7 +2702,7 @@ type Meta struct {
 
 func (x *Meta) Reset() {
 	*x = Meta{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2605,7 +2714,7 @@ func (x *Meta) String() string {
 func (*Meta) ProtoMessage() {}
 
 func (x *Meta) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2618,7 +2727,7 @@ func (x *Meta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meta.ProtoReflect.Descriptor instead.
 func (*Meta) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Meta) GetInitialized() bool {
@@ -2668,7 +2777,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2680,7 +2789,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2693,7 +2802,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Broker) GetName() string {
@@ -2791,7 +2900,7 @@ type Live struct {
 
 func (x *Live) Reset() {
 	*x = Live{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2803,7 +2912,7 @@ func (x *Live) String() string {
 func (*Live) ProtoMessage() {}
 
 func (x *Live) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2816,7 +2925,7 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Live.ProtoReflect.Descriptor instead.
 func (*Live) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Live) GetCluster() string {
@@ -2902,7 +3011,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2914,7 +3023,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2927,7 +3036,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Topic) GetName() string {
@@ -2979,7 +3088,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2991,7 +3100,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3004,7 +3113,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Lost) GetBroker() string {
@@ -3066,7 +3175,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3078,7 +3187,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3091,7 +3200,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -3217,7 +3326,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3229,7 +3338,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3242,7 +3351,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Replicas) GetBroker() string {
@@ -3312,7 +3421,7 @@ var File_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xf0\x06\n" +
+	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xad\a\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12(\n" +
 	"\x05cause\x18e \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x123\n" +
@@ -3332,7 +3441,9 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\vforget_lost\x18\x10 \x01(\v2\x17.namesrv.fsm.ForgetLostH\x00R\n" +
 	"forgetLost\x12C\n" +
 	"\x0ereplica_change\x18\x11 \x01(\v2\x1a.namesrv.fsm.ReplicaChangeH\x00R\rreplicaChange\x12@\n" +
-	"\rmember_change\x18\x12 \x01(\v2\x19.namesrv.fsm.MemberChangeH\x00R\fmemberChangeB\x06\n" +
+	"\rmember_change\x18\x12 \x01(\v2\x19.namesrv.fsm.MemberChangeH\x00R\fmemberChange\x12;\n" +
+	"\fput_kv_batch\x18\x13 \x01(\v2\x17.namesrv.fsm.PutKVBatchH\x00R\n" +
+	"putKvBatchB\x06\n" +
 	"\x04kind\"a\n" +
 	"\x05Cause\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\tR\x06client\x12\x12\n" +
@@ -3362,7 +3473,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05epoch\x18\x05 \x01(\x12R\x05epoch\x12\x14\n" +
 	"\x05dirty\x18\x06 \x01(\bR\x05dirty\x12\x14\n" +
 	"\x05logic\x18\a \x03(\x11R\x05logic\x12\x12\n" +
-	"\x04phys\x18\b \x03(\x11R\x04phys\"\xc9\x04\n" +
+	"\x04phys\x18\b \x03(\x11R\x04phys\"\xf2\x04\n" +
 	"\bRegister\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x12\n" +
 	"\x04addr\x18\x02 \x01(\tR\x04addr\x12\x18\n" +
@@ -3383,7 +3494,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"hasFilters\x12\x18\n" +
 	"\arequest\x18\x11 \x01(\x06R\arequest\x12\x1a\n" +
 	"\bcompared\x18\x12 \x01(\x04R\bcompared\x12\x17\n" +
-	"\aat_addr\x18\x13 \x01(\bR\x06atAddr\"N\n" +
+	"\aat_addr\x18\x13 \x01(\bR\x06atAddr\x12'\n" +
+	"\x0fshared_prefixes\x18\x14 \x01(\fR\x0esharedPrefixes\"N\n" +
 	"\x06Remove\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\tR\x04keys\x12\x1e\n" +
 	"\n" +
@@ -3403,7 +3515,15 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05PutKV\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1b\n" +
-	"\x05value\x18\x03 \x01(\tB\x05\xaa\x01\x02\b\x01R\x05value\":\n" +
+	"\x05value\x18\x03 \x01(\tB\x05\xaa\x01\x02\b\x01R\x05value\"\xa2\x01\n" +
+	"\n" +
+	"PutKVBatch\x12\x1c\n" +
+	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
+	"\x04keys\x18\x02 \x03(\tR\x04keys\x12\x16\n" +
+	"\x06values\x18\x03 \x03(\tR\x06values\x12\x18\n" +
+	"\aclients\x18\x04 \x03(\tR\aclients\x12\x14\n" +
+	"\x05hosts\x18\x05 \x03(\tR\x05hosts\x12\x1a\n" +
+	"\bprograms\x18\x06 \x03(\tR\bprograms\":\n" +
 	"\bDeleteKV\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\"\xcd\x06\n" +
@@ -3597,7 +3717,7 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 }
 
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_fsmpb_fsm_proto_goTypes = []any{
 	(Acting)(0),           // 0: namesrv.fsm.Acting
 	(*Command)(nil),       // 1: namesrv.fsm.Command
@@ -3613,30 +3733,31 @@ var file_fsmpb_fsm_proto_goTypes = []any{
 	(*RegisterTopic)(nil), // 11: namesrv.fsm.RegisterTopic
 	(*SetPerm)(nil),       // 12: namesrv.fsm.SetPerm
 	(*PutKV)(nil),         // 13: namesrv.fsm.PutKV
-	(*DeleteKV)(nil),      // 14: namesrv.fsm.DeleteKV
-	(*Options)(nil),       // 15: namesrv.fsm.Options
-	(*Pair)(nil),          // 16: namesrv.fsm.Pair
-	(*Namespace)(nil),     // 17: namesrv.fsm.Namespace
-	(*Init)(nil),          // 18: namesrv.fsm.Init
-	(*Restore)(nil),       // 19: namesrv.fsm.Restore
-	(*ForgetLost)(nil),    // 20: namesrv.fsm.ForgetLost
-	(*ReplicaChange)(nil), // 21: namesrv.fsm.ReplicaChange
-	(*Replica)(nil),       // 22: namesrv.fsm.Replica
-	(*Claim)(nil),         // 23: namesrv.fsm.Claim
-	(*Join)(nil),          // 24: namesrv.fsm.Join
-	(*Sync)(nil),          // 25: namesrv.fsm.Sync
-	(*Elect)(nil),         // 26: namesrv.fsm.Elect
-	(*Clean)(nil),         // 27: namesrv.fsm.Clean
-	(*Result)(nil),        // 28: namesrv.fsm.Result
-	(*Header)(nil),        // 29: namesrv.fsm.Header
-	(*Record)(nil),        // 30: namesrv.fsm.Record
-	(*Meta)(nil),          // 31: namesrv.fsm.Meta
-	(*Broker)(nil),        // 32: namesrv.fsm.Broker
-	(*Live)(nil),          // 33: namesrv.fsm.Live
-	(*Topic)(nil),         // 34: namesrv.fsm.Topic
-	(*Lost)(nil),          // 35: namesrv.fsm.Lost
-	(*Event)(nil),         // 36: namesrv.fsm.Event
-	(*Replicas)(nil),      // 37: namesrv.fsm.Replicas
+	(*PutKVBatch)(nil),    // 14: namesrv.fsm.PutKVBatch
+	(*DeleteKV)(nil),      // 15: namesrv.fsm.DeleteKV
+	(*Options)(nil),       // 16: namesrv.fsm.Options
+	(*Pair)(nil),          // 17: namesrv.fsm.Pair
+	(*Namespace)(nil),     // 18: namesrv.fsm.Namespace
+	(*Init)(nil),          // 19: namesrv.fsm.Init
+	(*Restore)(nil),       // 20: namesrv.fsm.Restore
+	(*ForgetLost)(nil),    // 21: namesrv.fsm.ForgetLost
+	(*ReplicaChange)(nil), // 22: namesrv.fsm.ReplicaChange
+	(*Replica)(nil),       // 23: namesrv.fsm.Replica
+	(*Claim)(nil),         // 24: namesrv.fsm.Claim
+	(*Join)(nil),          // 25: namesrv.fsm.Join
+	(*Sync)(nil),          // 26: namesrv.fsm.Sync
+	(*Elect)(nil),         // 27: namesrv.fsm.Elect
+	(*Clean)(nil),         // 28: namesrv.fsm.Clean
+	(*Result)(nil),        // 29: namesrv.fsm.Result
+	(*Header)(nil),        // 30: namesrv.fsm.Header
+	(*Record)(nil),        // 31: namesrv.fsm.Record
+	(*Meta)(nil),          // 32: namesrv.fsm.Meta
+	(*Broker)(nil),        // 33: namesrv.fsm.Broker
+	(*Live)(nil),          // 34: namesrv.fsm.Live
+	(*Topic)(nil),         // 35: namesrv.fsm.Topic
+	(*Lost)(nil),          // 36: namesrv.fsm.Lost
+	(*Event)(nil),         // 37: namesrv.fsm.Event
+	(*Replicas)(nil),      // 38: namesrv.fsm.Replicas
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
 	2,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
@@ -3647,48 +3768,49 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	11, // 5: namesrv.fsm.Command.register_topic:type_name -> namesrv.fsm.RegisterTopic
 	12, // 6: namesrv.fsm.Command.set_perm:type_name -> namesrv.fsm.SetPerm
 	13, // 7: namesrv.fsm.Command.put_kv:type_name -> namesrv.fsm.PutKV
-	14, // 8: namesrv.fsm.Command.delete_kv:type_name -> namesrv.fsm.DeleteKV
-	15, // 9: namesrv.fsm.Command.set_options:type_name -> namesrv.fsm.Options
-	18, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
-	19, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
-	20, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
-	21, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
+	15, // 8: namesrv.fsm.Command.delete_kv:type_name -> namesrv.fsm.DeleteKV
+	16, // 9: namesrv.fsm.Command.set_options:type_name -> namesrv.fsm.Options
+	19, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
+	20, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
+	21, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
+	22, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
 	3,  // 14: namesrv.fsm.Command.member_change:type_name -> namesrv.fsm.MemberChange
-	0,  // 15: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
-	5,  // 16: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
-	6,  // 17: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
-	7,  // 18: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
-	6,  // 19: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
-	16, // 20: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
-	15, // 21: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
-	17, // 22: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
-	23, // 23: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
-	24, // 24: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
-	25, // 25: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
-	26, // 26: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
-	27, // 27: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
-	22, // 28: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
-	31, // 29: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	32, // 30: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	33, // 31: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
-	34, // 32: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
-	16, // 33: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	35, // 34: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	36, // 35: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	37, // 36: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
-	15, // 37: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
-	5,  // 38: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
-	6,  // 39: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	7,  // 40: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	6,  // 41: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	6,  // 42: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	2,  // 43: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	22, // 44: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
-	45, // [45:45] is the sub-list for method output_type
-	45, // [45:45] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	14, // 15: namesrv.fsm.Command.put_kv_batch:type_name -> namesrv.fsm.PutKVBatch
+	0,  // 16: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
+	5,  // 17: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
+	6,  // 18: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
+	7,  // 19: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
+	6,  // 20: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
+	17, // 21: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
+	16, // 22: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
+	18, // 23: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
+	24, // 24: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
+	25, // 25: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
+	26, // 26: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
+	27, // 27: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
+	28, // 28: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
+	23, // 29: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
+	32, // 30: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
+	33, // 31: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	34, // 32: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
+	35, // 33: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	17, // 34: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
+	36, // 35: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	37, // 36: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	38, // 37: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
+	16, // 38: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
+	5,  // 39: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
+	6,  // 40: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	7,  // 41: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	6,  // 42: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	6,  // 43: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	2,  // 44: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	23, // 45: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
+	46, // [46:46] is the sub-list for method output_type
+	46, // [46:46] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -3711,15 +3833,16 @@ func file_fsmpb_fsm_proto_init() {
 		(*Command_ForgetLost)(nil),
 		(*Command_ReplicaChange)(nil),
 		(*Command_MemberChange)(nil),
+		(*Command_PutKvBatch)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[20].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[21].OneofWrappers = []any{
 		(*ReplicaChange_Claim)(nil),
 		(*ReplicaChange_Join)(nil),
 		(*ReplicaChange_Sync)(nil),
 		(*ReplicaChange_Elect)(nil),
 		(*ReplicaChange_Clean)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[29].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[30].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Broker)(nil),
 		(*Record_Live)(nil),
@@ -3737,7 +3860,7 @@ func file_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   37,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
