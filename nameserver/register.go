@@ -185,6 +185,10 @@ func (h *registrationHandlers) proposeRegistration(ctx context.Context, r *fsm.R
 	}
 	res, err := h.Change(ctx, fsm.EncodeRegister(changes), isDone)
 	if err == nil && res.Remark == fsm.RemarkOutdated {
+		// Usually, another peer has just logged its copy of the same registration, and the new difference is empty.
+		res, err = h.Change(ctx, fsm.EncodeRegister(difference()), isDone)
+	}
+	if err == nil && res.Remark == fsm.RemarkOutdated {
 		res, err = h.Change(ctx, fsm.EncodeRegister(r), isDone)
 	}
 	return res, err
