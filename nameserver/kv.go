@@ -2,6 +2,7 @@ package nameserver
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"weak"
@@ -15,9 +16,17 @@ import (
 // kvHandlers answers requests that read or change key-value (KV) settings.
 type kvHandlers struct {
 	*store
-	audit *auditLog
-	list  sharedBody // cached body of the last answer to GET_KVLIST_BY_NAMESPACE
-	large sizeClass  // admits only one change to a large value at a time
+	audit   *auditLog
+	batches kvBatcher
+	list    sharedBody // cached body of the last answer to GET_KVLIST_BY_NAMESPACE
+	large   sizeClass  // admits only one change to a large value at a time
+}
+
+func newKVHandlers(data *store, audit *auditLog) *kvHandlers {
+	return &kvHandlers{
+		store: data, audit: audit, large: sizeClass{slots: make(chan struct{}, 1)},
+		batches: kvBatcher{store: data, running: make(chan struct{}, runningKVBatches)},
+	}
 }
 
 // largeValue is the size of a KV value, in bytes, above which it counts as large. Large values are written one after
@@ -41,7 +50,10 @@ func (h *kvHandlers) putKV(ctx context.Context, c *remoting.Conn, req *protocol.
 	case !okValue:
 		return failure("value is null") // if the value is missing, the Apache name server stores null and reports success
 	}
-	err := h.PutKV(ctx, namespace, key, value)
+	err := h.batches.put(ctx, namespace, key, value)
+	if errors.Is(err, errNotBatched) {
+		err = h.PutKV(ctx, namespace, key, value)
+	}
 	h.audit.record("put kv", c, err, "namespace", namespace, "key", key)
 	return answerChange(err)
 }

@@ -64,7 +64,7 @@ func NewService(cfg Config, tables *Tables, group Group, sessions *Sessions) *Se
 		store:           data,
 		topicHandlers:   &topicHandlers{store: data, audit: audit},
 		brokerHandlers:  &brokerHandlers{store: data, audit: audit, brokers: cfg.Brokers},
-		kvHandlers:      &kvHandlers{store: data, audit: audit, large: sizeClass{slots: make(chan struct{}, 1)}},
+		kvHandlers:      newKVHandlers(data, audit),
 		settingHandlers: newSettingHandlers(cfg, data, audit),
 		changesFrom:     cfg.ChangesFrom,
 		log:             cfg.Logger,

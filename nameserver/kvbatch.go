@@ -1,0 +1,99 @@
+package nameserver
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"namesrv/cluster"
+	"namesrv/fsm"
+)
+
+const (
+	runningKVBatches = 2       // number of batches of KV writes that one peer replicates at the same time
+	maxKVBatch       = 512     // number of KV writes in one batch
+	maxBatchedWrite  = 1 << 10 // bytes of key and value above which a KV write gets a log entry of its own
+)
+
+// kvBatcher combines the KV writes of many clients into one Raft log entry, because a log entry costs each peer much
+// more time than a small write. Writes wait for each other only while earlier batches are being replicated.
+type kvBatcher struct {
+	store   *store
+	running chan struct{} // holds an element for each batch that is being replicated
+
+	mu   sync.Mutex // this mutex guards the field below, and the batch to which it points
+	open *kvBatch   // batch that further writes can join; nil if no write is waiting
+}
+
+// kvBatch contains writes to different keys of one KV namespace.
+type kvBatch struct {
+	namespace string
+	writes    []fsm.KVWrite
+	keys      map[string]bool
+	done      chan struct{} // closed when the batch is applied or has failed
+	err       error
+}
+
+// errNotBatched means that a KV write was certainly not stored as part of a batch, and needs a log entry of its own.
+var errNotBatched = errors.New("not stored in a batch")
+
+// put stores a KV entry together with other waiting writes. The first write of a batch replicates the whole batch, with
+// its own context. Therefore all callers must have the same time limit, and must not cancel their contexts earlier.
+func (b *kvBatcher) put(ctx context.Context, namespace, key, value string) error {
+	batch, isFirst := b.join(namespace, fsm.KVWrite{Key: key, Value: value, Cause: causeOf(ctx)})
+	if batch == nil {
+		return errNotBatched
+	}
+	if isFirst {
+		b.replicate(ctx, batch)
+	}
+	<-batch.done
+	if errors.Is(batch.err, ErrRefused) && len(batch.writes) > 1 || errors.Is(batch.err, cluster.ErrNoLeader) && !isFirst {
+		return errNotBatched // alone, this write may fit into the tables, or have time left to wait for a leader
+	}
+	return batch.err
+}
+
+// join adds a KV write to the open batch, or begins a new batch. It returns nil if the write does not fit in.
+func (b *kvBatcher) join(namespace string, w fsm.KVWrite) (batch *kvBatch, isFirst bool) {
+	if len(namespace)+len(w.Key)+len(w.Value) > maxBatchedWrite {
+		return nil, false
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.open == nil {
+		b.open = &kvBatch{namespace: namespace, keys: make(map[string]bool), done: make(chan struct{}), err: cluster.ErrUnknownOutcome}
+	}
+	batch = b.open
+	if batch.namespace != namespace || batch.keys[w.Key] || len(batch.writes) == maxKVBatch {
+		return nil, false
+	}
+	batch.writes, batch.keys[w.Key] = append(batch.writes, w), true
+	return batch, len(batch.writes) == 1
+}
+
+// replicate waits until another batch may run, closes the batch for further writes, and writes it to the Raft log.
+func (b *kvBatcher) replicate(ctx context.Context, batch *kvBatch) {
+	defer close(batch.done)
+	b.running <- struct{}{} // this wait ends in time, because the running batches have earlier deadlines
+	defer func() { <-b.running }()
+	b.mu.Lock()
+	b.open = nil
+	b.mu.Unlock()
+	_, batch.err = b.store.change(ctx, batch.command(), batch.isStored)
+}
+
+func (b *kvBatch) command() []byte {
+	if len(b.writes) == 1 {
+		return fsm.EncodePutKV(b.namespace, b.writes[0].Key, b.writes[0].Value)
+	}
+	return fsm.EncodeKVBatch(b.namespace, b.writes)
+}
+
+func (b *kvBatch) isStored(s *fsm.State) bool {
+	return !slices.ContainsFunc(b.writes, func(w fsm.KVWrite) bool {
+		value, found := s.KV(b.namespace, w.Key)
+		return !found || value != w.Value
+	})
+}
