@@ -1,0 +1,40 @@
+//go:build !race
+
+// The tests in this file measure memory. They do not run with the race detector, because it would change the results.
+
+package fsm
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+// checkCounted checks that the function fill leaves at most 2 MiB more in memory than State.Bytes estimates.
+func checkCounted(t *testing.T, fill func(w *world)) {
+	t.Helper()
+	before, w := heap(), newWorld(t)
+	fill(w)
+	if used, counted := int64(heap()-before), w.state().Bytes(); used > counted+2<<20 {
+		t.Errorf("%d bytes of memory count as %d", used, counted)
+	}
+	runtime.KeepAlive(w)
+}
+
+func longNames(n int) (names []string) {
+	for i := range n {
+		names = append(names, fmt.Sprint(i, strings.Repeat("x", 1000)))
+	}
+	return names
+}
+
+func TestEventsFreeOmittedNames(t *testing.T) {
+	checkCounted(t, func(w *world) {
+		w.register(fullTable(0))
+		for range 25 {
+			w.apply(EncodeWipeWrite("broker-000"))
+			w.apply(EncodeAddWrite("broker-000"))
+		}
+	})
+}
