@@ -60,7 +60,7 @@ var rules = []rule{
 	},
 	{
 		dir: "fsm", rooms: []string{"remoting/protocol"}, forbidden: impure, noGo: true,
-		modules: []string{"github.com/tidwall/btree", "google.golang.org/protobuf"},
+		modules: []string{"google.golang.org/protobuf"},
 		why:     "it must compute the same tables from the same log on every peer: no clock, no chance, no I/O, no goroutine",
 	},
 	{

@@ -38,3 +38,19 @@ func TestEventsFreeOmittedNames(t *testing.T) {
 		}
 	})
 }
+
+// TestTablesFreeReplacedValues fills a node of the tree until it splits, and then changes only the first half.
+func TestTablesFreeReplacedValues(t *testing.T) {
+	checkCounted(t, func(w *world) {
+		for _, keys := range []int{33, 64} {
+			put := func(from, to, size int) {
+				for i := from; i < to; i++ {
+					w.apply(EncodePutKV(fmt.Sprint(keys), fmt.Sprint(100+i), strings.Repeat("v", size)))
+				}
+			}
+			put(0, 10, 1<<20)
+			put(10, keys, 1)
+			put(0, 10, 1)
+		}
+	})
+}

@@ -3,7 +3,7 @@ package fsm
 import (
 	"iter"
 
-	"github.com/tidwall/btree"
+	"namesrv/fsm/btree"
 )
 
 // Version identifies a version of a table. Two versions of the same table are equal (==) if no command wrote to the
@@ -15,7 +15,7 @@ func newVersion() Version { return Version{mark: new(byte)} }
 // table is an immutable map that is sorted by key. It is a B-tree whose versions share all
 // unchanged nodes. DESIGN.md explains why it is no hash map and no radix tree.
 type table[T any] struct {
-	tree    btree.Map[string, T] // this tree is never changed; edit writes to a copy
+	tree    btree.Map[T] // this tree is never changed; edit writes to a copy
 	version Version
 	sizeOf  sizeFunc[T]
 	bytes   int64 // estimated size of all entries
@@ -43,25 +43,18 @@ func (t *table[T]) all() iter.Seq[T] {
 // pairs returns the keys and values of the table, sorted by key.
 func (t *table[T]) pairs() iter.Seq2[string, T] { return t.tree.Scan }
 
-// cursor looks up many keys in a table. It works for keys in any order, but is fastest for sorted keys, because it tries
-// the entry after the last result before it searches the tree.
-type cursor[T any] struct{ entries btree.MapIter[string, T] }
+// cursor looks up many keys in a table. It is fastest for sorted keys.
+type cursor[T any] struct{ entries *btree.Cursor[T] }
 
-func (t *table[T]) cursor() *cursor[T] { return &cursor[T]{t.tree.Iter()} }
+func (t *table[T]) cursor() *cursor[T] { return &cursor[T]{t.tree.Cursor()} }
 
-func (c *cursor[T]) get(key string) (v T, found bool) {
-	e := &c.entries
-	if e.Next() && e.Key() == key || e.Seek(key) && e.Key() == key {
-		return e.Value(), true
-	}
-	return v, false
-}
+func (c *cursor[T]) get(key string) (T, bool) { return c.entries.Get(key) }
 
 // edit collects the changes that one command makes to a table.
 type edit[T any] struct {
 	base  table[T]
-	next  *btree.Map[string, T] // changed copy of the tree; nil until the first change
-	grown int64                 // bytes by which the changes increase the estimated size of the table
+	next  *btree.Map[T] // changed copy of the tree; nil until the first change
+	grown int64         // bytes by which the changes increase the estimated size of the table
 }
 
 func (e *edit[T]) dirty() bool { return e.next != nil }
@@ -78,7 +71,7 @@ func (e *edit[T]) cursor() *cursor[T] {
 	if e.next == nil {
 		return e.base.cursor()
 	}
-	return &cursor[T]{e.next.Copy().Iter()}
+	return &cursor[T]{e.next.Copy().Cursor()}
 }
 
 // len returns the number of entries in the table, including the changes that the present command has made so far.

@@ -1,0 +1,184 @@
+package btree
+
+import "slices"
+
+// maxKeys is the largest number of entries in a leaf, and of children in an inner node.
+const maxKeys = 32
+
+// Map is a B+ tree with strings as keys. The zero value is empty. Any number of goroutines can read a Map while
+// none changes it.
+type Map[T any] struct {
+	root  *node[T]
+	count int
+	owner *byte // identifies the nodes that this Map has created, and may therefore change in place
+}
+
+// node is a leaf or an inner node. Only the root can be empty. Two nodes never share an array.
+type node[T any] struct {
+	keys     []string   // sorted; in an inner node, the smallest key of each child
+	values   []T        // only in a leaf
+	children []*node[T] // only in an inner node
+	owner    *byte
+}
+
+// Copy returns a copy in constant time. It counts as a change of m, because m gives up its nodes.
+func (m *Map[T]) Copy() *Map[T] {
+	m.owner = new(byte)
+	return &Map[T]{root: m.root, count: m.count, owner: new(byte)}
+}
+
+// Len returns the number of keys.
+func (m *Map[T]) Len() int { return m.count }
+
+// Get returns the value of a key.
+func (m *Map[T]) Get(key string) (value T, found bool) { return m.Cursor().Get(key) }
+
+// Cursor looks up many keys. It works for keys in any order, but is fastest for sorted keys, because it tries the entry
+// after the last result before it searches the tree.
+type Cursor[T any] struct {
+	root, leaf *node[T]
+	at         int // position of the last result in the leaf
+}
+
+// Cursor returns a new Cursor. The Map must not change while the Cursor is in use.
+func (m *Map[T]) Cursor() *Cursor[T] { return &Cursor[T]{root: m.root} }
+
+// Get returns the value of a key.
+func (c *Cursor[T]) Get(key string) (value T, found bool) {
+	if n := c.leaf; n != nil && c.at+1 < len(n.keys) && n.keys[c.at+1] == key {
+		c.at++
+		return n.values[c.at], true
+	}
+	n := c.root
+	if n == nil {
+		return value, false
+	}
+	for len(n.children) > 0 {
+		n = n.children[max(n.floor(key), 0)]
+	}
+	if c.leaf, c.at = n, n.floor(key); c.at < 0 || n.keys[c.at] != key {
+		return value, false
+	}
+	return n.values[c.at], true
+}
+
+// floor returns the position of the last key that is not greater than the given one, or -1.
+func (n *node[T]) floor(key string) int {
+	low, high := 0, len(n.keys)
+	for low < high {
+		if middle := int(uint(low+high) / 2); key < n.keys[middle] {
+			high = middle
+		} else {
+			low = middle + 1
+		}
+	}
+	return low - 1
+}
+
+// Scan calls yield for each entry in the order of the keys, until yield returns false.
+func (m *Map[T]) Scan(yield func(string, T) bool) {
+	if m.root != nil {
+		m.root.scan(yield)
+	}
+}
+
+func (n *node[T]) scan(yield func(string, T) bool) bool {
+	for i := range n.values {
+		if !yield(n.keys[i], n.values[i]) {
+			return false
+		}
+	}
+	for _, child := range n.children {
+		if !child.scan(yield) {
+			return false
+		}
+	}
+	return true
+}
+
+// Set stores a value, and returns the value that the key had before.
+func (m *Map[T]) Set(key string, value T) (old T, replaced bool) {
+	if m.root == nil {
+		m.root = &node[T]{owner: m.owner}
+	}
+	if old, replaced = m.set(m.writable(&m.root), key, value); !replaced {
+		m.count++
+	}
+	if len(m.root.keys) > maxKeys {
+		m.root = &node[T]{keys: []string{""}, children: []*node[T]{m.root}, owner: m.owner}
+		m.rebalance(m.root, 0)
+	}
+	return old, replaced
+}
+
+func (m *Map[T]) set(n *node[T], key string, value T) (old T, replaced bool) {
+	switch at := n.floor(key); {
+	case len(n.children) > 0:
+		at = max(at, 0)
+		old, replaced = m.set(m.writable(&n.children[at]), key, value)
+		m.rebalance(n, at)
+	case at >= 0 && n.keys[at] == key:
+		old, replaced = n.values[at], true
+		n.keys[at], n.values[at] = key, value // the new key often shares its memory with the new value
+	default:
+		n.keys, n.values = slices.Insert(n.keys, at+1, key), slices.Insert(n.values, at+1, value)
+	}
+	return old, replaced
+}
+
+// Delete removes a key, and returns its value.
+func (m *Map[T]) Delete(key string) (old T, found bool) {
+	if old, found = m.Get(key); found {
+		m.delete(m.writable(&m.root), key)
+		m.count--
+		if len(m.root.children) == 1 {
+			m.root = m.root.children[0]
+		}
+	}
+	return old, found
+}
+
+func (m *Map[T]) delete(n *node[T], key string) {
+	at := n.floor(key)
+	if len(n.children) == 0 {
+		n.keys, n.values = slices.Delete(n.keys, at, at+1), slices.Delete(n.values, at, at+1)
+		return
+	}
+	m.delete(m.writable(&n.children[at]), key)
+	m.rebalance(n, at)
+}
+
+// rebalance must be called when a child of n has changed. It merges a small child with a neighbour, and splits a large
+// one.
+func (m *Map[T]) rebalance(n *node[T], at int) {
+	if len(n.children[at].keys) < maxKeys/4 {
+		at = max(at-1, 0)
+		a, b := n.children[at], n.children[at+1]
+		n.children[at] = &node[T]{slices.Concat(a.keys, b.keys), slices.Concat(a.values, b.values), slices.Concat(a.children, b.children), m.owner}
+		n.keys, n.children = slices.Delete(n.keys, at+1, at+2), slices.Delete(n.children, at+1, at+2)
+	}
+	child := n.children[at]
+	n.keys[at] = child.keys[0]
+	if size := len(child.keys); size > maxKeys {
+		n.keys = slices.Insert(n.keys, at+1, child.keys[size/2])
+		n.children = slices.Replace(n.children, at, at+1, m.copyRange(child, 0, size/2), m.copyRange(child, size/2, size))
+	}
+}
+
+// writable returns the node *n, after replacing it by a copy if another Map shares it.
+func (m *Map[T]) writable(n **node[T]) *node[T] {
+	if (*n).owner != m.owner {
+		*n = m.copyRange(*n, 0, len((*n).keys))
+	}
+	return *n
+}
+
+func (m *Map[T]) copyRange(n *node[T], from, to int) *node[T] {
+	part := &node[T]{keys: slices.Clone(n.keys[from:to]), owner: m.owner}
+	if len(n.children) > 0 {
+		part.children = slices.Clone(n.children[from:to])
+	} else {
+		part.values = slices.Clone(n.values[from:to])
+	}
+	return part
+}
