@@ -1,6 +1,10 @@
 package fsm
 
-import "namesrv/fsm/elections"
+import (
+	"weak"
+
+	"namesrv/fsm/elections"
+)
 
 // maxShared is the maximum number of different queue entries that are remembered for each broker, so that topics with
 // equal settings can share them. Most brokers need only a few. The limit bounds the memory for brokers whose topics
@@ -81,12 +85,13 @@ func (es *entrySource) keep() {
 
 // Basis identifies the data with which a registration is compared: the earlier registration of the broker, its group,
 // its topics, the elected master and the options. Two values are equal (==) only if they stand for the same data.
+// A caller can keep a Basis for a long time, because it does not keep this data in memory.
 type Basis struct {
-	group   *BrokerGroup
-	live    *Live
+	group   weak.Pointer[BrokerGroup]
+	live    weak.Pointer[Live]
 	entries Version
 	options Options
-	elected *elections.Set
+	elected weak.Pointer[elections.Set]
 }
 
 // Basis returns the [Basis] for registrations of the broker with the given names and address. It saves work when a
@@ -95,10 +100,10 @@ type Basis struct {
 func (s *State) Basis(cluster, broker, addr string) Basis {
 	index, _ := s.index.get(broker)
 	return Basis{
-		group:   s.Broker(broker),
-		live:    s.Live(cluster, broker, addr),
+		group:   weak.Make(s.Broker(broker)),
+		live:    weak.Make(s.Live(cluster, broker, addr)),
 		entries: index.version,
 		options: s.options,
-		elected: s.Replicas(broker),
+		elected: weak.Make(s.Replicas(broker)),
 	}
 }

@@ -54,3 +54,14 @@ func TestTablesFreeReplacedValues(t *testing.T) {
 		}
 	})
 }
+
+func TestBasisFreesOldGroups(t *testing.T) {
+	var kept []Basis
+	checkCounted(t, func(w *world) {
+		for id := range int64(1000) {
+			w.register(reg("x", id, fmt.Sprint(id)))
+			kept = append(kept, w.state().Basis("c", "x", fmt.Sprint(id)))
+		}
+	})
+	runtime.KeepAlive(kept)
+}
