@@ -65,3 +65,35 @@ func TestBasisFreesOldGroups(t *testing.T) {
 	})
 	runtime.KeepAlive(kept)
 }
+
+// TestRepeatedTopicNamesAreCounted covers the cases in which each broker has its own copy of the name of a topic.
+func TestRepeatedTopicNamesAreCounted(t *testing.T) {
+	names := longNames(500)
+	for name, register := range map[string]func(w *world, broker string){
+		"static topics": func(w *world, broker string) {
+			r := reg(broker, 0, "A")
+			for _, topic := range names {
+				r.Mappings = append(r.Mappings, mapping(topic, broker, 1))
+			}
+			w.register(r)
+		},
+		"topics that the last registration lacks": func(w *world, broker string) {
+			w.set("deleteTopicWithBrokerRegistration", "true")
+			w.register(reg(broker, 0, "A", topics(names...)))
+			w.register(reg(broker, 0, "A", version(0, 2, 2)))
+		},
+		"topics from another host": func(w *world, broker string) {
+			w.apply(from("10.0.0.1", EncodeRegister(reg(broker, 0, "A"))))
+			w.apply(from("10.0.0.2", EncodeRegister(reg(broker, 0, "A", topics(names...)))))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			checkCounted(t, func(w *world) {
+				for i := range 15 {
+					register(w, fmt.Sprint(i))
+				}
+				must(0, w.f.RestoreSnapshot(reader(w.snapshot())))
+			})
+		})
+	}
+}

@@ -23,6 +23,7 @@ const (
 	liveBytes      = 256
 	filterBytes    = 24
 	namespaceBytes = 192
+	nameBytes      = 24
 	valueBytes     = 80
 )
 
@@ -30,7 +31,7 @@ func sizeOfTopic(name string, t *Topic) int {
 	n := topicBytes + len(name) + queueBytes*len(t.Queues)
 	for i := range t.Mappings {
 		m := &t.Mappings[i]
-		n += mappingBytes + len(m.Scope) + len(m.BrokerName) + idPairBytes*len(m.CurrIDs)
+		n += mappingBytes + len(m.Topic) + len(m.Scope) + len(m.BrokerName) + idPairBytes*len(m.CurrIDs)
 	}
 	return n
 }
@@ -57,18 +58,26 @@ func sizeOfNamespace(name string, ns *Namespace) int {
 
 func sizeOfValue(key, value string) int { return valueBytes + len(key) + len(value) }
 
-// sizeOfIndex returns 0 for the list of a broker's topics, because sizeOfTopic already counts the memory for this list.
-func sizeOfIndex(string, brokerIndex) int { return 0 }
+// sizeOfIndex counts the topic names that a snapshot repeats for a broker. Each of them has its own memory after a
+// restart. sizeOfTopic already counts the list of all topics of the broker.
+func sizeOfIndex(_ string, of brokerIndex) (n int) {
+	for _, names := range []nameSet{of.undeclared, of.foreign} {
+		for name := range names.all() {
+			n += nameBytes + len(name)
+		}
+	}
+	return n
+}
 
 // Bytes estimates the memory that the tables take. All peers that have applied the same
 // commands get the same result, also after a restart from a snapshot.
 func (s *State) Bytes() int64 {
-	return s.topics.bytes + s.brokers.bytes + s.lives.bytes + s.kv.bytes
+	return s.topics.bytes + s.brokers.bytes + s.lives.bytes + s.kv.bytes + s.index.bytes
 }
 
 // bytes estimates the memory of the tables, including the changes that the present command has made so far.
 func (d *draft) bytes() int64 {
-	return d.topics.bytes() + d.brokers.bytes() + d.lives.bytes() + d.kv.bytes()
+	return d.topics.bytes() + d.brokers.bytes() + d.lives.bytes() + d.kv.bytes() + d.index.bytes()
 }
 
 // enforceSize refuses the command c if it would make the tables larger than the limit. The other arguments are the
