@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"sync"
 	"sync/atomic"
+	"weak"
 
 	"namesrv/fsm"
 	"namesrv/remoting/protocol"
@@ -54,11 +55,12 @@ type routeKey struct {
 	dialect protocol.Dialect
 }
 
-// routeEntry is one cached answer to route queries, with the data from which it was built.
+// routeEntry is one cached answer to route queries, with the data from which it was built. Topic and groups can be much
+// larger than the answer. The pointers to them are weak, so that outdated answers do not keep them in memory.
 type routeEntry struct {
 	answer   *protocol.Command // encoded answer, shared by all queries for the route
-	topic    *fsm.Topic
-	groups   []*fsm.BrokerGroup // broker groups of topic.Queues, in the same order; nil for an unknown group
+	topic    weak.Pointer[fsm.Topic]
+	groups   []weak.Pointer[fsm.BrokerGroup] // broker groups of topic.Queues, in the same order; nil for an unknown group
 	order    string
 	ordered  bool
 	drained  *fsm.Namespace             // names of drained brokers
@@ -176,9 +178,9 @@ func isLarge(r *protocol.TopicRoute) bool {
 }
 
 func newRouteEntry(state *fsm.State, now *routeBasis, t *fsm.Topic, body []byte) *routeEntry {
-	e := &routeEntry{answer: withBody(body), topic: t, groups: make([]*fsm.BrokerGroup, len(t.Queues)), drained: state.Namespace(fsm.DrainNamespace)}
+	e := &routeEntry{answer: withBody(body), topic: weak.Make(t), groups: make([]weak.Pointer[fsm.BrokerGroup], len(t.Queues)), drained: state.Namespace(fsm.DrainNamespace)}
 	for i, q := range t.Queues {
-		e.groups[i] = state.Broker(q.Broker)
+		e.groups[i] = weak.Make(state.Broker(q.Broker))
 	}
 	if now.opts.OrderMessageEnable {
 		e.order, e.ordered = state.KV(fsm.OrderNamespace, t.Name)
@@ -191,7 +193,7 @@ func newRouteEntry(state *fsm.State, now *routeBasis, t *fsm.Topic, body []byte)
 // the versions of the tables, so that the next check is fast.
 func (e *routeEntry) isValid(state *fsm.State, now *routeBasis, t *fsm.Topic) bool {
 	then := e.validFor.Load()
-	if e.topic != t || then.opts != now.opts || then.filters != now.filters {
+	if e.topic.Value() != t || then.opts != now.opts || then.filters != now.filters {
 		return false
 	}
 	if then.kv != now.kv && state.Namespace(fsm.DrainNamespace) != e.drained {
@@ -202,16 +204,16 @@ func (e *routeEntry) isValid(state *fsm.State, now *routeBasis, t *fsm.Topic) bo
 			return false
 		}
 	}
-	if then.brokers != now.brokers && !e.hasGroups(state) {
+	if then.brokers != now.brokers && !e.hasGroups(state, t) {
 		return false
 	}
 	e.validFor.Store(now)
 	return true
 }
 
-func (e *routeEntry) hasGroups(state *fsm.State) bool {
-	for i, q := range e.topic.Queues {
-		if state.Broker(q.Broker) != e.groups[i] {
+func (e *routeEntry) hasGroups(state *fsm.State, t *fsm.Topic) bool {
+	for i, q := range t.Queues {
+		if state.Broker(q.Broker) != e.groups[i].Value() {
 			return false
 		}
 	}
@@ -238,5 +240,5 @@ func (s *routeShard) put(k routeKey, e *routeEntry, limit int) {
 }
 
 func (e *routeEntry) size(k routeKey) int {
-	return len(e.answer.Body) + len(k.topic) + 8*len(e.groups) + 280
+	return len(e.answer.Body) + len(k.topic) + len(e.order) + 8*len(e.groups) + 280
 }

@@ -1,7 +1,9 @@
 package nameserver
 
 import (
+	"runtime"
 	"testing"
+	"weak"
 
 	"namesrv/fsm"
 	"namesrv/remoting/protocol"
@@ -86,4 +88,18 @@ func decoded(t testing.TB, command []byte) fsm.Command {
 		t.Fatal(err)
 	}
 	return c
+}
+
+func TestRouteCacheFreesOldTables(t *testing.T) {
+	f, c := fsm.New(), newRouteCache(1<<20)
+	r := &fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: "U"}}}
+	f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
+	c.get(f.State(), "T", protocol.Standard)
+	topic, group := weak.Make(f.State().Topic("T")), weak.Make(f.State().Broker("b"))
+	f.Apply(2, 0, decoded(t, fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("c", "b", "a:1"), Registered: 1}})))
+	runtime.GC()
+	if topic.Value() != nil || group.Value() != nil {
+		t.Error("the topic or the group of a removed broker is still in memory")
+	}
+	runtime.KeepAlive(c)
 }
