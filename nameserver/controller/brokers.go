@@ -187,7 +187,7 @@ func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req 
 	if h.Heartbeats.isForeign(c.Host(), member{name, master}) {
 		return answer(protocol.InvalidMaster, "broker "+strconv.FormatInt(master, 10)+" of "+name+" sends its heartbeats from another host", failed)
 	}
-	h.Heartbeats.alive(originOf(c), member{name, master}, nil)
+	h.Heartbeats.alive(originOf(c), member{next.Name, master}, nil)
 	if id, alive := h.areAlive(ctx, next, next.InSync...); !alive {
 		return answer(protocol.BrokerNotAlive, "broker "+strconv.FormatInt(id, 10)+" is not alive", failed)
 	}

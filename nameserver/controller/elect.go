@@ -34,8 +34,9 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 		}
 	}
 	name := req.ExtFields["brokerName"]
-	if _, known := h.Store.State().Replicas(name).Member(w.id); known && !w.designated {
-		h.Heartbeats.alive(originOf(c), member{name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
+	before := h.Store.State().Replicas(name)
+	if _, known := before.Member(w.id); known && !w.designated {
+		h.Heartbeats.alive(originOf(c), member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
 	}
 	set, err := h.Elect(ctx, name, w.id, w.designated)
 	if w.designated {

@@ -112,8 +112,8 @@ const (
 
 func checkFields(req *protocol.Command) error {
 	for name, value := range req.ExtFields {
-		if len(value) > maxField {
-			return fmt.Errorf("the field %.80q has %d bytes and may have %d", name, len(value), maxField)
+		if n := max(len(name), len(value)); n > maxField {
+			return fmt.Errorf("the field %.80q has %d bytes and may have %d", name, n, maxField)
 		}
 	}
 	if len(req.Body) > maxBody {

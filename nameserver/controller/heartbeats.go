@@ -51,7 +51,7 @@ type Heartbeats struct {
 
 // member identifies a broker by its broker name and the id that the controller gave it.
 type member struct {
-	broker string
+	broker string // if it is stored, it must come from the tables: a name from a request keeps the whole header in memory
 	id     int64
 }
 
