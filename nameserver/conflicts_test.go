@@ -2,6 +2,7 @@ package nameserver
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -161,5 +162,20 @@ func TestFloodDoesNotHideTheClient(t *testing.T) {
 	lines := log.since(0)
 	if !strings.Contains(lines[len(lines)-1], "not every change is logged: connection=127.0.0.1:") {
 		t.Errorf("the last of %d lines is %s, want one that names the client", len(lines), lines[len(lines)-1])
+	}
+}
+
+// TestRemovalByConflictIsLogged promises that the log names a client that removes a broker by registering it with the
+// id of another broker.
+func TestRemovalByConflictIsLogged(t *testing.T) {
+	r, c, log := newAuditedRig(t)
+	victim, holder := master("T", "V"), master("T", "V")
+	victim.id, holder.id, holder.addr = 7, 7, "127.0.0.9:1"
+	c.send(holder.elected(9))
+	r.dialFrom("127.0.0.2").send(victim.elected(1))
+	if !slices.ContainsFunc(log.warnings(), func(line string) bool {
+		return strings.Contains(line, "broker removed") && strings.Contains(line, victim.addr) && strings.Contains(line, "=127.0.0.2:")
+	}) {
+		t.Errorf("no line names the removed broker and the client: %q", log.warnings())
 	}
 }

@@ -157,6 +157,9 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 	if res.Changed && !res.Conflict {
 		h.logChange(r.from, hclog.Info, what, "broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr, "topics", len(r.reg.Topics))
 	}
+	if res.Changed && res.Conflict {
+		h.logChange(r.from, hclog.Warn, "broker removed, because it registered with the id of another broker", "broker", r.who.broker, "id", r.who.id, "address", r.who.addr)
+	}
 	return fsm.RegisterOutcome{Conflict: res.Conflict, Changed: res.Changed}, nil
 }
 
