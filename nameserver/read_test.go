@@ -169,6 +169,21 @@ func TestManyBrokersOfAHost(t *testing.T) {
 	}
 }
 
+// TestAddedQueuesDisplaceNoBroker promises that a client cannot remove a broker from a route by adding many queues to
+// other brokers on the same host.
+func TestAddedQueuesDisplaceNoBroker(t *testing.T) {
+	f := fsm.New()
+	for i := range uint64(6) {
+		name := fmt.Sprint("b", i)
+		r := &fsm.Registration{Cluster: "c", Broker: name, Addr: name, HasTable: true, Topics: []protocol.TopicConfig{{Name: "of-" + name, Perm: 6}, {Name: "u"}}}
+		f.Apply(2*i+1, 0, decoded(t, fsm.WithCause(fsm.EncodeRegister(r), history.Cause{Host: fmt.Sprint("host", i/5)})))
+		f.Apply(2*i+2, 0, decoded(t, fsm.EncodeRegisterTopic("of-b0", []protocol.QueueData{{BrokerName: name, Read: maxQueues}})))
+	}
+	if route := buildRoute(f.State(), "of-b0"); route.Brokers[0].Name != "b0" {
+		t.Errorf("%+v, want b0", route.Brokers)
+	}
+}
+
 func TestRouteCacheIsBounded(t *testing.T) {
 	r := newRig(t)
 	r.dial().register(master(manyTopics(500)...))

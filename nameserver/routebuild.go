@@ -25,18 +25,28 @@ const maxQueues = 1 << 16
 // buildRoute returns the route of a topic, or nil if it has none. As in RocketMQ's RouteInfoManager, a topic has no route
 // when none of its brokers is registered.
 func buildRoute(state *fsm.State, topic string) *protocol.TopicRoute {
-	r := routeWithout(state, topic, nil)
-	if r != nil && isLarge(r) {
-		if hosts := crowd(state, state.Topic(topic)); len(hosts) > 0 {
-			return routeWithout(state, topic, hosts)
-		}
+	t := state.Topic(topic)
+	r := routeWithout(state, t, nil)
+	if r != nil && isLarge(r) && len(crowd(state, t)) > 0 {
+		t = onlyDeclared(t)
+		return routeWithout(state, t, crowd(state, t))
 	}
 	return r
 }
 
+// onlyDeclared returns a topic without the brokers that have not registered it themselves, unless no broker would
+// remain. Any client can add queues to such brokers (request code 217). In a route that is too large, these queues must
+// not count against the hosts of the real brokers.
+func onlyDeclared(t *fsm.Topic) *fsm.Topic {
+	queues := slices.DeleteFunc(slices.Clone(t.Queues), func(q *fsm.QueueEntry) bool { return q.Declared == fsm.QueueSettings{} })
+	if len(queues) == 0 {
+		return t
+	}
+	return &fsm.Topic{Name: t.Name, Queues: queues, Mappings: t.Mappings}
+}
+
 // routeWithout returns the route of a topic, but leaves out the brokers on the given hosts.
-func routeWithout(state *fsm.State, topic string, hosts map[string]bool) *protocol.TopicRoute {
-	t := state.Topic(topic)
+func routeWithout(state *fsm.State, t *fsm.Topic, hosts map[string]bool) *protocol.TopicRoute {
 	if t == nil || len(t.Queues) == 0 {
 		return nil
 	}
@@ -65,11 +75,11 @@ func routeWithout(state *fsm.State, topic string, hosts map[string]bool) *protoc
 	slices.SortStableFunc(r.Filters, func(a, b protocol.FilterServers) int { return strings.Compare(a.Addr, b.Addr) })
 	opts := state.Options()
 	if opts.OrderMessageEnable {
-		if conf, ok := state.KV(fsm.OrderNamespace, topic); len(conf) <= maxOrderConf {
+		if conf, ok := state.KV(fsm.OrderNamespace, t.Name); len(conf) <= maxOrderConf {
 			r.OrderConf, r.HasOrderConf = withoutDrained(state, conf), ok
 		}
 	}
-	if opts.SupportActingMaster && !strings.HasPrefix(topic, protocol.SyncTopicPrefix) {
+	if opts.SupportActingMaster && !strings.HasPrefix(t.Name, protocol.SyncTopicPrefix) {
 		actMasters(r)
 	}
 	return r
