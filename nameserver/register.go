@@ -27,6 +27,7 @@ type registrationHandlers struct {
 	sessions  *Sessions
 	elections *controller.Handlers
 	decoder   *registrationDecoder
+	previews  chan struct{} // holds an element for each running call of preview
 	conflicts conflictLog
 	refusals  loglimit.PerClient // limits the log lines about refused registrations
 	changes   loglimit.PerClient // limits the log lines about changed registrations
@@ -41,6 +42,7 @@ type registrationHandlers struct {
 func newRegistrationHandlers(data *store, a *admission, sessions *Sessions, elections *controller.Handlers, logger hclog.Logger) *registrationHandlers {
 	return &registrationHandlers{
 		store: data, admission: a, sessions: sessions, elections: elections, decoder: newRegistrationDecoder(data.tables), log: logger, hashSeed: maphash.MakeSeed(),
+		previews: make(chan struct{}, maxPreviews),
 	}
 }
 
@@ -142,8 +144,8 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 	isDone := func(st *fsm.State) bool {
 		again := *r.reg
 		again.Request = 0 // 0 tells State.Register that this is not a repeated request of the broker
-		_, out := st.Register(&again, 0)
-		return !out.Changed && !out.Conflict && out.Refused == "" && st.LiveByKey(key) != nil
+		out, err := h.preview(ctx, st, &again)
+		return err == nil && !out.Changed && !out.Conflict && out.Refused == "" && st.LiveByKey(key) != nil
 	}
 	res, err := h.proposeRegistration(ctx, r.reg, isDone)
 	if err != nil {

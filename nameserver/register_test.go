@@ -2,7 +2,9 @@ package nameserver
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -217,5 +219,18 @@ func TestLargeOrderConfigurationIsNotSent(t *testing.T) {
 		if sent := len(c.register(master("t1", "t2")).Body) > 0; sent != (size == 10) {
 			t.Errorf("%d bytes: sent %v", size, sent)
 		}
+	}
+}
+
+// TestComparisonsAreLimited promises that a registration is not compared with the tables while too many others are.
+func TestComparisonsAreLimited(t *testing.T) {
+	h := newRegistrationHandlers(&store{tables: NewTables()}, nil, nil, nil, nil)
+	for range maxPreviews {
+		h.previews <- struct{}{}
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := h.compare(ctx, &registration{reg: new(fsm.Registration)}, h.State(), nil); !errors.Is(err, errDecoderBusy) {
+		t.Errorf("%v, want errDecoderBusy", err)
 	}
 }

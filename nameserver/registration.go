@@ -120,10 +120,29 @@ func (h *registrationHandlers) compare(ctx context.Context, r *registration, sta
 	if r.hasNewVersion(live) {
 		return fsm.RegisterOutcome{Changed: true}, nil // an invalid registration is refused when its log entry is applied
 	}
-	_, outcome := state.Register(r.reg, 0)
+	outcome, err := h.preview(ctx, state, r.reg)
+	if err != nil {
+		return outcome, err
+	}
 	if !outcome.Changed && !outcome.Conflict && outcome.Refused == "" {
 		h.sessions.setComparison(r.who.key(), comparison{digest: r.digest, basis: basis})
 	}
+	return outcome, nil
+}
+
+// maxPreviews is how many registrations are compared with the tables at the same time. Even an empty registration can
+// affect all topics of a broker, and its comparison then needs tens of megabytes.
+const maxPreviews = 4
+
+// preview returns the outcome that a registration would have, without changing the tables.
+func (h *registrationHandlers) preview(ctx context.Context, state *fsm.State, r *fsm.Registration) (fsm.RegisterOutcome, error) {
+	select {
+	case h.previews <- struct{}{}:
+		defer func() { <-h.previews }()
+	case <-ctx.Done():
+		return fsm.RegisterOutcome{}, errDecoderBusy
+	}
+	_, outcome := state.Register(r, 0)
 	return outcome, nil
 }
 
