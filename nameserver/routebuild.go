@@ -201,7 +201,10 @@ func zoneOf(req *protocol.Command) (zone string, ok bool) {
 // answer. As in RocketMQ's ZoneRouteRPCHook, the list of brokers can be empty, and the JSON always has the format for
 // clients before 4.9.4.
 func (c *routeCache) zoneAnswer(state *fsm.State, topic, zone string) *protocol.Command {
-	r := buildRoute(state, topic)
+	r, err := c.build(state, topic)
+	if err != nil {
+		return failure(err.Error())
+	}
 	if r == nil {
 		return noRoute(topic)
 	}

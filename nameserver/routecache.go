@@ -30,6 +30,8 @@ type routeCache struct {
 	// for the cache.
 	encoding  sizeClass
 	oversized atomic.Pointer[oversizedRoute] // latest answer that is too large for the cache
+
+	building sizeClass // lets only one route with more than manyBrokers be built at a time
 }
 
 type oversizedRoute struct {
@@ -68,7 +70,7 @@ type routeEntry struct {
 }
 
 func newRouteCache(limit int) *routeCache {
-	c := &routeCache{seed: maphash.MakeSeed(), encoding: sizeClass{slots: make(chan struct{}, 1)}, limit: limit / routeShards}
+	c := &routeCache{seed: maphash.MakeSeed(), building: sizeClass{slots: make(chan struct{}, 1)}, encoding: sizeClass{slots: make(chan struct{}, 1)}, limit: limit / routeShards}
 	for i := range c.shards {
 		c.shards[i].byKey = make(map[routeKey]*routeEntry)
 	}
@@ -105,7 +107,10 @@ func (c *routeCache) get(state *fsm.State, topic string, d protocol.Dialect) *pr
 	if e != nil && e.isValid(state, now, t) {
 		return e.answer
 	}
-	r := buildRoute(state, topic)
+	r, err := c.build(state, topic)
+	if err != nil {
+		return failure(err.Error())
+	}
 	if r == nil {
 		return nil
 	}
@@ -144,6 +149,37 @@ func (c *routeCache) put(k routeKey, e *routeEntry) {
 
 func (c *routeCache) shard(k routeKey) *routeShard {
 	return &c.shards[maphash.String(c.seed, k.topic)%routeShards]
+}
+
+// manyBrokers is the number of broker addresses above which routes are built one after another. Each connection can
+// build a route at the same time, and a route with thousands of brokers needs megabytes even before it is encoded.
+const manyBrokers = 1000
+
+// build returns the route of a topic, or nil if it has none. It fails if too many queries wait for large routes.
+func (c *routeCache) build(state *fsm.State, topic string) (*protocol.TopicRoute, error) {
+	if t := state.Topic(topic); t != nil && hasManyBrokers(state, t) {
+		ctx, cancel := context.WithTimeout(context.Background(), requestLimit)
+		defer cancel()
+		release, err := c.building.acquire(ctx)
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+	}
+	return buildRoute(state, topic), nil
+}
+
+func hasManyBrokers(state *fsm.State, t *fsm.Topic) bool {
+	count := 0
+	for _, q := range t.Queues {
+		if g := state.Broker(q.Broker); g != nil {
+			count += len(g.Addrs)
+		}
+		if count > manyBrokers {
+			return true
+		}
+	}
+	return false
 }
 
 // turn waits until a route may be encoded. Large routes are encoded one after another, and small ones do not wait. The

@@ -2,6 +2,7 @@ package nameserver
 
 import (
 	"runtime"
+	"strconv"
 	"testing"
 	"weak"
 
@@ -102,4 +103,22 @@ func TestRouteCacheFreesOldTables(t *testing.T) {
 		t.Error("the topic or the group of a removed broker is still in memory")
 	}
 	runtime.KeepAlive(c)
+}
+
+// TestLargeRoutesAreBuiltInTurn promises that a route with many brokers is refused while too many such routes wait, and
+// that other routes are still answered.
+func TestLargeRoutesAreBuiltInTurn(t *testing.T) {
+	f, c := fsm.New(), newRouteCache(1<<20)
+	for i := range manyBrokers + 1 {
+		name := strconv.Itoa(i)
+		r := &fsm.Registration{Broker: name, Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: name}}}
+		f.Apply(uint64(i+1), 0, decoded(t, fsm.EncodeRegister(r)))
+	}
+	c.building.slots <- struct{}{}
+	c.building.waiting.Store(maxWaiting)
+	for topic, want := range map[string]protocol.Code{"T": protocol.SystemError, "0": protocol.Success} {
+		if all, zone := c.get(f.State(), topic, protocol.Standard), c.zoneAnswer(f.State(), topic, "z"); all.Code != want || zone.Code != want {
+			t.Errorf("topic %s: codes %d and %d, want %d", topic, all.Code, zone.Code, want)
+		}
+	}
 }
