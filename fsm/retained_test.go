@@ -97,3 +97,32 @@ func TestRepeatedTopicNamesAreCounted(t *testing.T) {
 		})
 	}
 }
+
+func TestBrokersAreCounted(t *testing.T) {
+	t.Run("long names", func(t *testing.T) {
+		checkCounted(t, func(w *world) {
+			w.set("maxHistoryBytes", "1")
+			for _, name := range longNames(200) {
+				for i := range int64(60) {
+					w.register(reg(name, i/2, fmt.Sprint(i/2), version(0, 1, i)))
+				}
+			}
+		})
+	})
+	t.Run("queue entries of deleted topics", func(t *testing.T) {
+		checkCounted(t, func(w *world) {
+			w.set("maxHistoryBytes", "1")
+			r := reg("x", 0, "A", topics(manyNames(maxShared)...))
+			for i := range r.Topics {
+				r.Topics[i].Perm = int32(i)
+			}
+			for i := range 1000 {
+				r.Broker = fmt.Sprint(i)
+				w.register(r)
+			}
+			for _, topic := range r.Topics {
+				w.apply(EncodeDeleteTopic(topic.Name, ""))
+			}
+		})
+	})
+}

@@ -18,9 +18,9 @@ const (
 	queueBytes     = 72  // memory of a queue entry, counted for each topic although topics share queue entries
 	mappingBytes   = 272 // memory of a static mapping, including the broker name although mappings can share it
 	idPairBytes    = 8
-	groupBytes     = 376
+	groupBytes     = 376 + 56*maxShared // includes the shared queue entries, which stay when their topics are deleted
 	memberBytes    = 40
-	liveBytes      = 256
+	liveBytes      = 256 + 1024 // includes the session and the deadline that a peer has for each registration
 	filterBytes    = 24
 	namespaceBytes = 192
 	nameBytes      = 24
@@ -44,8 +44,12 @@ func sizeOfGroup(name string, g *BrokerGroup) int {
 	return n
 }
 
+// keyCopies is how often a peer can have the key of a registration in memory: in two tables, in the session, in the
+// deadline, and in the last check for problems.
+const keyCopies = 5
+
 func sizeOfLive(key string, l *Live) int {
-	n := liveBytes + len(key) + len(l.Cluster) + len(l.Addr) + len(l.HAServerAddr) + len(l.Host)
+	n := liveBytes + keyCopies*len(key) + len(l.Cluster) + len(l.Addr) + len(l.HAServerAddr) + len(l.Host)
 	for _, f := range l.Filters {
 		n += filterBytes + len(f)
 	}
@@ -120,7 +124,7 @@ func (s *State) hostNeeds(host string, size int64) bool {
 	for key := range keys.all() {
 		l := s.LiveByKey(key)
 		of, _ := s.index.get(l.Broker)
-		size -= int64(sizeOfLive(key, l) + of.topics.bytes() - of.foreign.bytes())
+		size -= int64(groupBytes + sizeOfLive(key, l) + of.topics.bytes() - of.foreign.bytes())
 		if size < 0 {
 			return true
 		}

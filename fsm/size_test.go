@@ -21,7 +21,7 @@ import (
 func TestFullTables(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := New(), New()
-		first := rapid.Int64Range(1, 3000).Draw(t, "limit")
+		first := rapid.Int64Range(1, 15_000).Draw(t, "limit")
 		applyBoth(t, a, b, 0, EncodeSetOptions(map[string]string{"maxTableBytes": strconv.FormatInt(first, 10)}))
 		for index := range uint64(rapid.IntRange(1, 40).Draw(t, "commands")) {
 			before := a.State()
