@@ -25,6 +25,10 @@ const (
 	maxFunctionLines = 80
 )
 
+// maxPackageFiles is the largest number of files in a package, without tests. Programs in cmd may have more, because each
+// command has a file of its own.
+const maxPackageFiles = 35
+
 // The entry "*" in the lists rule.rooms and rule.modules allows all imports.
 const everything = "*"
 
@@ -139,7 +143,7 @@ func TestArchitecture(t *testing.T) {
 
 // check reads every Go file below a folder and returns a message for each violation of the rules.
 func check(tree fs.FS, rules []rule) ([]string, error) {
-	c := &checker{rules: rules, documented: make(map[string]bool)}
+	c := &checker{rules: rules, documented: make(map[string]bool), files: make(map[string]int)}
 	err := fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -179,6 +183,7 @@ type checker struct {
 	rules      []rule
 	problems   []string
 	documented map[string]bool // whether a package has a package comment in doc.go, by folder
+	files      map[string]int  // number of files without tests, by folder
 }
 
 func (c *checker) problem(where, format string, args ...any) {
@@ -200,6 +205,9 @@ func (c *checker) file(name string, text []byte) error {
 	}
 	dir := path.Dir(name)
 	c.documented[dir] = c.documented[dir] || path.Base(name) == "doc.go" && file.Doc != nil
+	if c.files[dir]++; c.files[dir] == maxPackageFiles+1 && !isWithin(dir, "cmd") {
+		c.problem(dir, "has more than %d files: move a part of it to a package of its own", maxPackageFiles)
+	}
 	if !generated {
 		c.functions(files, name, file)
 	}

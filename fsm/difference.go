@@ -3,6 +3,7 @@ package fsm
 import (
 	"iter"
 
+	"namesrv/fsm/btree"
 	"namesrv/remoting/protocol"
 )
 
@@ -42,7 +43,7 @@ type declaredTopic struct {
 
 // declaredTopics looks up each topic of a registration in the topic table, in the order of their names. If the
 // registration contains a topic twice, only the last one counts.
-func declaredTopics(r *Registration, table *cursor[*Topic]) iter.Seq[declaredTopic] {
+func declaredTopics(r *Registration, table *btree.Cursor[*Topic]) iter.Seq[declaredTopic] {
 	return func(yield func(declaredTopic) bool) {
 		topics := protocol.SortedTopics(r.Topics)
 		var last declaredTopic
@@ -50,7 +51,7 @@ func declaredTopics(r *Registration, table *cursor[*Topic]) iter.Seq[declaredTop
 			if i+1 < len(topics) && topics[i+1].Name == topics[i].Name {
 				continue
 			}
-			stored, _ := table.get(topics[i].Name)
+			stored, _ := table.Get(topics[i].Name)
 			if !sharesQueues(stored, last.stored) { // in the same list of queues, the broker has the same entry
 				last.entry, last.at = stored.entryOf(r.Broker, last.at)
 			}

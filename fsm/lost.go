@@ -61,7 +61,7 @@ func (d *draft) loseTopics(g *BrokerGroup) {
 	var e *QueueEntry
 	at := 0
 	for name := range of.topics.all() {
-		t, _ := topics.get(name)
+		t, _ := topics.Get(name)
 		if e, at = t.entryOf(g.Name, at); e == nil || e.Declared == (QueueSettings{}) {
 			continue
 		}

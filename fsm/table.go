@@ -43,12 +43,8 @@ func (t *table[T]) all() iter.Seq[T] {
 // pairs returns the keys and values of the table, sorted by key.
 func (t *table[T]) pairs() iter.Seq2[string, T] { return t.tree.Scan }
 
-// cursor looks up many keys in a table. It is fastest for sorted keys.
-type cursor[T any] struct{ entries *btree.Cursor[T] }
-
-func (t *table[T]) cursor() *cursor[T] { return &cursor[T]{t.tree.Cursor()} }
-
-func (c *cursor[T]) get(key string) (T, bool) { return c.entries.Get(key) }
+// cursor returns a cursor that looks up many keys of the table. It is fastest for sorted keys.
+func (t *table[T]) cursor() *btree.Cursor[T] { return t.tree.Cursor() }
 
 // edit collects the changes that one command makes to a table.
 type edit[T any] struct {
@@ -67,11 +63,11 @@ func (e *edit[T]) get(key string) (T, bool) {
 }
 
 // cursor returns a cursor for the table with all changes so far. The cursor does not see later changes.
-func (e *edit[T]) cursor() *cursor[T] {
+func (e *edit[T]) cursor() *btree.Cursor[T] {
 	if e.next == nil {
 		return e.base.cursor()
 	}
-	return &cursor[T]{e.next.Copy().Cursor()}
+	return e.next.Copy().Cursor()
 }
 
 // len returns the number of entries in the table, including the changes that the present command has made so far.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+	"strconv"
 	"strings"
 
 	"namesrv/remoting/protocol"
@@ -277,3 +278,9 @@ func (n *Namespace) Len() int { return n.values.len() }
 
 // All returns all keys and values of this KV namespace, sorted by key.
 func (n *Namespace) All() iter.Seq2[string, string] { return n.values.pairs() }
+
+// Key returns the key of a broker's registration. Brokers with different clusters, names or addresses always have
+// different keys.
+func Key(cluster, broker, addr string) string {
+	return strconv.Itoa(len(cluster)) + ":" + cluster + strconv.Itoa(len(broker)) + ":" + broker + addr
+}
