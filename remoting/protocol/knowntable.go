@@ -28,10 +28,13 @@ var lastTable atomic.Pointer[weak.Pointer[knownTable]]
 // A decoded table of topics is remembered only if its JSON text has a size in this range, in bytes.
 const minKnownTable, maxKnownTable = 16 << 10, 4 << 20
 
-// sortedTopics reads a JSON table of topics, and returns the topics sorted by name.
-func (s *scanner) sortedTopics() []TopicConfig {
-	if last := lastTable.Load(); last != nil && len(s.data)-s.pos >= minKnownTable && !s.compared {
-		s.compared = true
+// topics reads a JSON table of topics, and returns the topics sorted by name.
+func (s *scanner) topics() []TopicConfig {
+	if s.hasTable { // each table reserves memory for the rest of the body, and a malicious body can contain 100,000 tables
+		s.fail("a second table of topics")
+	}
+	s.hasTable = true
+	if last := lastTable.Load(); last != nil && len(s.data)-s.pos >= minKnownTable {
 		if topics, ok := s.topicsLike(last.Value()); ok {
 			return topics
 		}
@@ -87,7 +90,7 @@ func (s *scanner) compareWith(known *knownTable) (repeated []bool, others []Topi
 }
 
 // merge returns one sorted list with the repeated topics of a known table and with other topics, which must be sorted.
-// The scanner fails if both may contain the same name, because it cannot tell which of these topics came last.
+// If a topic name can be in both lists, the scanner fails, because merge does not know which duplicate came last.
 func (s *scanner) merge(known *knownTable, repeated []bool, others []TopicConfig) []TopicConfig {
 	all := make([]TopicConfig, 0, min(len(repeated), s.budget.bytes/topicBytes)+len(others))
 	next := 0

@@ -1,7 +1,9 @@
 package protocol
 
 import (
+	"errors"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -64,5 +66,40 @@ func TestOnlyChangedTopicsAreDecoded(t *testing.T) {
 	}
 	if topics, _ := tableScanner(members, largeBudget).topicsLike(known); len(topics) != 1000 {
 		t.Errorf("%d topics, want 1000", len(topics))
+	}
+}
+
+// TestKnownTableHasItsOwnMemory promises that a caller may overwrite a request and its decoded topics without changing
+// the topics of a later request.
+func TestKnownTableHasItsOwnMemory(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a garbage collection would free the known table
+	table := func(perm int) (members []string) {
+		for i := range 1000 {
+			members = append(members, tableMember(i, perm))
+		}
+		return members
+	}
+	for _, perm := range []int{6, 4} {
+		lastTable.Store(nil)
+		first, second := tableScanner(table(6), largeBudget), tableScanner(table(perm), largeBudget)
+		topics := first.topics()
+		topics[500].Perm = 0
+		copy(first.data, second.data)
+		if !slices.Equal(second.topics(), tableScanner(table(perm), largeBudget).topicTable().sorted) {
+			t.Errorf("wrong topics in a table with the permission %d", perm)
+		}
+	}
+}
+
+// TestCostlyTablesAreRefusedEarly covers two bodies that would take minutes to decode: one with many tables of topics,
+// and one with huge topic names that must be sorted.
+func TestCostlyTablesAreRefusedEarly(t *testing.T) {
+	twice := []byte(`{"topicConfigTable":{"a":{}},"topicConfigTable":{"a":{}}}`)
+	if _, err := decodeRegisterBody(twice, Version, false, RegisterLimits{}); !errors.Is(err, errSyntax) {
+		t.Errorf("two tables: %v", err)
+	}
+	s := tableScanner([]string{`"` + strings.Repeat("a", MaxTopicName+1) + `":{}`}, largeBudget)
+	if s.topics(); !errors.Is(s.err, errLongName) {
+		t.Errorf("long name: %v", s.err)
 	}
 }

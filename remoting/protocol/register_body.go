@@ -137,7 +137,7 @@ func (b *RegisterBody) decodeObject(s *scanner) {
 			}
 		case "topicConfigTable":
 			if b.HasTable = !s.null(); b.HasTable {
-				b.Topics = s.sortedTopics()
+				b.Topics = s.topics()
 			}
 		case "topicQueueMappingInfoMap":
 			if !s.null() {
@@ -175,7 +175,7 @@ func (s *scanner) topicTable() *knownTable {
 	}
 	if s.err == nil && list != nil {
 		table.text = s.data[begin:s.pos]
-		table.sorted, table.order = sortTopics(list)
+		table.sorted, table.order = radixSort(list)
 	}
 	return table
 }
@@ -194,6 +194,9 @@ func (s *scanner) tableEntry(key []byte, last *topicText) TopicConfig {
 		t.Name = s.str(key)
 	}
 	s.take(1, topicBytes+len(t.Name))
+	if s.err == nil && len(t.Name) > MaxTopicName {
+		s.err = errLongName // refuse the name before the topics are sorted, which takes long with huge names
+	}
 	return t
 }
 

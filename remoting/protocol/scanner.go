@@ -22,9 +22,7 @@ type scanner struct {
 	names  strings.Builder // memory that topic names share
 	err    error
 
-	// compared is set when the scanner has compared a table of topics with an earlier one. It does this only once, because
-	// a malicious body can contain a million small tables.
-	compared bool
+	hasTable bool // the scanner has already read a table of topics
 }
 
 // newScanner returns a scanner for data. The strings that it returns are valid UTF-8, with U+FFFD in place of invalid bytes.

@@ -13,15 +13,15 @@ import (
 func SortedTopics(topics []TopicConfig) []TopicConfig {
 	for i := 1; i < len(topics); i++ {
 		if topics[i-1].Name > topics[i].Name {
-			sorted, _ := sortTopics(topics)
+			sorted, _ := radixSort(topics)
 			return sorted
 		}
 	}
 	return topics
 }
 
-// sortTopics returns a sorted copy of the topics, and for each sorted topic its position in the given list.
-func sortTopics(topics []TopicConfig) (sorted []TopicConfig, order []int32) {
+// radixSort returns a sorted copy of the topics, and for each sorted topic its position in the given list.
+func radixSort(topics []TopicConfig) (sorted []TopicConfig, order []int32) {
 	order = make([]int32, len(topics))
 	for i := range order {
 		order[i] = int32(i)
@@ -92,8 +92,12 @@ func (s *topicSorter) groupOf(at int32, depth int) int {
 func (s *topicSorter) commonPrefix(order []int32, equal int) int {
 	prefix := s.topics[order[0]].Name
 	for _, at := range order[1:] {
-		for !strings.HasPrefix(s.topics[at].Name, prefix) {
-			prefix = prefix[:len(prefix)-1]
+		if name := s.topics[at].Name; !strings.HasPrefix(name, prefix) {
+			n := equal
+			for n < len(name) && name[n] == prefix[n] {
+				n++
+			}
+			prefix = prefix[:n]
 		}
 		if len(prefix) == equal {
 			break
