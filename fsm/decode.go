@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"sync"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -160,6 +161,10 @@ func loadDeflated(d *fsmpb.Deflated) (command, error) {
 	}
 	if hasUnknown(m.ProtoReflect()) {
 		return nil, fmt.Errorf("%w: register has unknown fields", ErrUnknownCommand)
+	}
+	if d.Size <= largeRegistration && len(m.SharedPrefixes)*math.MaxUint8 > largeRegistration { // the complete names can be large
+		inflating.Lock()
+		defer inflating.Unlock()
 	}
 	return loadRegister(&m)
 }

@@ -14,13 +14,7 @@ import (
 // The parameter applied is the log index up to which s contains all changes. If the broker group or its topics change
 // after this index, but before the short registration is applied, [State.Register] refuses it with [RemarkOutdated].
 func (s *State) Difference(r *Registration, applied uint64) *Registration {
-	known := s.Live(r.Cluster, r.Broker, r.Addr)
-	_, hasLost := s.lost.get(r.Broker)
-	of, _ := s.index.get(r.Broker)
-	isComplete := known == nil || hasLost || len(of.foreign) > 0 || of.host != r.Host && !r.isForeignTo(known) || r.DataVersion.Counter < known.DataVersion.Counter || known.ID != r.ID || !r.HasTable || applied == 0 ||
-		s.Broker(r.Broker).Acting != (r.Acting == ActingTrue) || // the setting slave acting master influences the permissions of all topics
-		s.options.DeleteTopicWithBrokerRegistration || r.topicCount() > s.options.MaxTopicsPerRegistration
-	if isComplete {
+	if applied == 0 || s.needsAllTopics(r) {
 		return r
 	}
 	changes := *r
@@ -31,6 +25,20 @@ func (s *State) Difference(r *Registration, applied uint64) *Registration {
 		}
 	}
 	return &changes
+}
+
+// needsAllTopics reports whether the effect of a registration also depends on its unchanged topics.
+func (s *State) needsAllTopics(r *Registration) bool {
+	known := s.Live(r.Cluster, r.Broker, r.Addr)
+	if known == nil || !r.HasTable || s.options.DeleteTopicWithBrokerRegistration || r.topicCount() > s.options.MaxTopicsPerRegistration {
+		return true
+	}
+	_, hasLost := s.lost.get(r.Broker)
+	of, _ := s.index.get(r.Broker)
+	mayHaveLostTopics := hasLost || r.DataVersion.Counter < known.DataVersion.Counter
+	undoesOtherHost := len(of.foreign) > 0 || of.host != r.Host && !r.isForeignTo(known)
+	changesRole := known.ID != r.ID || s.Broker(r.Broker).Acting != (r.Acting == ActingTrue)
+	return mayHaveLostTopics || undoesOtherHost || changesRole
 }
 
 // declaredTopic is a topic in a broker's registration, together with what the tables know about this topic.

@@ -18,7 +18,7 @@ const (
 	queueBytes     = 72  // memory of a queue entry, counted for each topic although topics share queue entries
 	mappingBytes   = 272 // memory of a static mapping, including the broker name although mappings can share it
 	idPairBytes    = 8
-	groupBytes     = 376 + 56*maxShared // includes the shared queue entries, which stay when their topics are deleted
+	groupBytes     = 376 + 56*maxShared + prepaidNames // includes the shared queue entries, which stay when their topics are deleted
 	memberBytes    = 40
 	liveBytes      = 256 + 1024 // includes the session and the deadline that a peer has for each registration
 	filterBytes    = 24
@@ -70,8 +70,12 @@ func sizeOfIndex(_ string, of brokerIndex) (n int) {
 			n += nameBytes + len(name)
 		}
 	}
-	return n
+	return max(0, n-prepaidNames)
 }
+
+// prepaidNames is the memory for repeated topic names that the size of each broker group includes, in bytes. A topic that
+// a broker has deleted is first added to such a list of names. This must also work if the tables are full.
+const prepaidNames = 1 << 10
 
 // Bytes estimates the memory that the tables take. All peers that have applied the same
 // commands get the same result, also after a restart from a snapshot.

@@ -254,3 +254,17 @@ func TestCheckSize(t *testing.T) {
 		t.Errorf("%v, want ErrRegistrationTooLarge", err)
 	}
 }
+
+// TestBrokerDeletesATopicFromFullTables promises that deleteTopicWithBrokerRegistration needs no free memory.
+func TestBrokerDeletesATopicFromFullTables(t *testing.T) {
+	w := newWorld(t)
+	w.set("deleteTopicWithBrokerRegistration", "true")
+	w.register(reg("x", 0, "A", topics("a", "b", "c")))
+	w.set("maxTableBytes", "1")
+	r := reg("x", 0, "A", topics("a", "b"), version(0, 2, 2))
+	r.Request = 1
+	w.register(r)
+	if res := w.register(r); w.state().Topic("c") != nil {
+		t.Errorf("the topic is still there: %+v", res)
+	}
+}

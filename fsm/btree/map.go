@@ -21,7 +21,8 @@ type node[T any] struct {
 	owner    *byte
 }
 
-// Copy returns a copy in constant time. It counts as a change of m, because m gives up its nodes.
+// Copy returns a copy in constant time. It also writes to the original Map, so no other goroutine may use that Map
+// meanwhile.
 func (m *Map[T]) Copy() *Map[T] {
 	m.owner = new(byte)
 	return &Map[T]{root: m.root, count: m.count, owner: new(byte)}
