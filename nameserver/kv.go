@@ -125,11 +125,13 @@ func (h *kvHandlers) PutKV(ctx context.Context, namespace, key, value string) er
 		}
 		defer release()
 	}
-	_, err := h.change(ctx, fsm.EncodePutKV(namespace, key, value), func(st *fsm.State) bool {
-		have, ok := st.KV(namespace, key)
-		return ok && have == value
-	})
+	_, err := h.change(ctx, fsm.EncodePutKV(namespace, key, value), func(st *fsm.State) bool { return hasKV(st, namespace, key, value) })
 	return err
+}
+
+func hasKV(st *fsm.State, namespace, key, value string) bool {
+	stored, found := st.KV(namespace, key)
+	return found && stored == value
 }
 
 // DeleteKV removes a key from a KV namespace. The error is ErrAbsent if the key does not exist.

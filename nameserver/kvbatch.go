@@ -3,8 +3,8 @@ package nameserver
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
+	"time"
 
 	"namesrv/cluster"
 	"namesrv/fsm"
@@ -13,7 +13,10 @@ import (
 const (
 	runningKVBatches = 2       // number of batches of KV writes that one peer replicates at the same time
 	maxKVBatch       = 512     // number of KV writes in one batch
-	maxBatchedWrite  = 1 << 10 // bytes of key and value above which a KV write gets a log entry of its own
+	maxBatchedWrite  = 1 << 10 // bytes of namespace, key and value above which a KV write gets a log entry of its own
+
+	// maxKVBatchAge is how long a waiting batch accepts further writes. All writes of a batch get the deadline of the first.
+	maxKVBatchAge = 250 * time.Millisecond
 )
 
 // kvBatcher combines the KV writes of many clients into one Raft log entry, because a log entry costs each peer much
@@ -29,10 +32,12 @@ type kvBatcher struct {
 // kvBatch contains writes to different keys of one KV namespace.
 type kvBatch struct {
 	namespace string
+	began     time.Time
 	writes    []fsm.KVWrite
 	keys      map[string]bool
 	done      chan struct{} // closed when the batch is applied or has failed
 	err       error
+	tables    *fsm.State // up-to-date tables if the outcome of the batch is unknown, otherwise nil
 }
 
 // errNotBatched means that a KV write was certainly not stored as part of a batch, and needs a log entry of its own.
@@ -49,8 +54,11 @@ func (b *kvBatcher) put(ctx context.Context, namespace, key, value string) error
 		b.replicate(ctx, batch)
 	}
 	<-batch.done
+	if batch.tables != nil && hasKV(batch.tables, namespace, key, value) {
+		return nil
+	}
 	if errors.Is(batch.err, ErrRefused) && len(batch.writes) > 1 || errors.Is(batch.err, cluster.ErrNoLeader) && !isFirst {
-		return errNotBatched // alone, this write may fit into the tables, or have time left to wait for a leader
+		return errNotBatched // a single write can still succeed, because it needs less room than the batch and has a later deadline
 	}
 	return batch.err
 }
@@ -63,10 +71,10 @@ func (b *kvBatcher) join(namespace string, w fsm.KVWrite) (batch *kvBatch, isFir
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.open == nil {
-		b.open = &kvBatch{namespace: namespace, keys: make(map[string]bool), done: make(chan struct{}), err: cluster.ErrUnknownOutcome}
+		b.open = &kvBatch{namespace: namespace, began: time.Now(), keys: make(map[string]bool), done: make(chan struct{}), err: cluster.ErrUnknownOutcome}
 	}
 	batch = b.open
-	if batch.namespace != namespace || batch.keys[w.Key] || len(batch.writes) == maxKVBatch {
+	if batch.namespace != namespace || batch.keys[w.Key] || len(batch.writes) == maxKVBatch || time.Since(batch.began) > maxKVBatchAge {
 		return nil, false
 	}
 	batch.writes, batch.keys[w.Key] = append(batch.writes, w), true
@@ -81,7 +89,10 @@ func (b *kvBatcher) replicate(ctx context.Context, batch *kvBatch) {
 	b.mu.Lock()
 	b.open = nil
 	b.mu.Unlock()
-	_, batch.err = b.store.change(ctx, batch.command(), batch.isStored)
+	_, batch.err = b.store.change(ctx, batch.command(), func(current *fsm.State) bool {
+		batch.tables = current
+		return false // each write of the batch looks for its own key in these tables
+	})
 }
 
 func (b *kvBatch) command() []byte {
@@ -89,11 +100,4 @@ func (b *kvBatch) command() []byte {
 		return fsm.EncodePutKV(b.namespace, b.writes[0].Key, b.writes[0].Value)
 	}
 	return fsm.EncodeKVBatch(b.namespace, b.writes)
-}
-
-func (b *kvBatch) isStored(s *fsm.State) bool {
-	return !slices.ContainsFunc(b.writes, func(w fsm.KVWrite) bool {
-		value, found := s.KV(b.namespace, w.Key)
-		return !found || value != w.Value
-	})
 }

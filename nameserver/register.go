@@ -125,7 +125,7 @@ func (h *registrationHandlers) registerBroker(ctx context.Context, r *registrati
 	return outcome, nil
 }
 
-// logRegistration writes a registration with all its topics to the Raft log.
+// logRegistration writes a registration to the Raft log.
 func (h *registrationHandlers) logRegistration(ctx context.Context, r *registration) (fsm.RegisterOutcome, error) {
 	if err := r.decode(ctx); err != nil {
 		return fsm.RegisterOutcome{Refused: err.Error()}, nil

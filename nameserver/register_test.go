@@ -222,7 +222,8 @@ func TestLargeOrderConfigurationIsNotSent(t *testing.T) {
 	}
 }
 
-// TestComparisonsAreLimited promises that a registration is not compared with the tables while too many others are.
+// TestComparisonsAreLimited promises that the server compares only a few registrations with its topics at the same time.
+// Further registrations wait.
 func TestComparisonsAreLimited(t *testing.T) {
 	h := newRegistrationHandlers(&store{tables: NewTables()}, nil, nil, nil, nil)
 	for range maxPreviews {
@@ -232,5 +233,39 @@ func TestComparisonsAreLimited(t *testing.T) {
 	cancel()
 	if _, err := h.compare(ctx, &registration{reg: new(fsm.Registration)}, h.State(), nil); !errors.Is(err, errDecoderBusy) {
 		t.Errorf("%v, want errDecoderBusy", err)
+	}
+}
+
+// lateGroup is a cluster in which another peer is faster: it logs the same command just before each of the first
+// commands of this peer.
+type lateGroup struct {
+	*fakeGroup
+	overtaken int // number of commands that the other peer still logs first
+}
+
+func (g *lateGroup) Propose(ctx context.Context, command []byte) ([]byte, error) {
+	if g.overtaken--; g.overtaken >= 0 {
+		_, _ = g.fakeGroup.Propose(ctx, command)
+	}
+	return g.fakeGroup.Propose(ctx, command)
+}
+
+// TestRegistrationAtSeveralPeers promises that a registration succeeds if other peers log their copies of it first, and
+// that the complete topic table is logged only after two failed attempts.
+func TestRegistrationAtSeveralPeers(t *testing.T) {
+	for overtaken, wantAll := range []bool{false, false, true} {
+		g := &lateGroup{fakeGroup: &fakeGroup{tables: NewTables()}}
+		h := newRegistrationHandlers(&store{tables: g.tables, group: g}, nil, nil, nil, nil)
+		r := &fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true, Topics: []protocol.TopicConfig{{Name: "unchanged"}}}
+		for _, topic := range []string{"first", "second"} {
+			r.Topics = append(r.Topics, protocol.TopicConfig{Name: topic})
+			if res, err := h.proposeRegistration(t.Context(), r, nil); err != nil || res.Code != protocol.Success {
+				t.Fatalf("overtaken %d times: %+v, %v", overtaken, res, err)
+			}
+			g.overtaken = overtaken
+		}
+		if all := strings.Contains(string(g.logged[len(g.logged)-1]), "unchanged"); all != wantAll {
+			t.Errorf("overtaken %d times: complete table logged: %t, want %t", overtaken, all, wantAll)
+		}
 	}
 }

@@ -42,7 +42,7 @@ type Record struct {
 type host struct {
 	connected map[*client]struct{}
 	gone      map[program]*client // clients that have disconnected
-	size      int                 // memory of the entries in bytes
+	size      int                 // bytes of memory that the clients of this host take
 }
 
 // program identifies a client program by its host, language and version. Disconnected clients with the same values

@@ -51,7 +51,7 @@ type Heartbeats struct {
 
 // member identifies a broker by its broker name and the id that the controller gave it.
 type member struct {
-	broker string // if it is stored, it must come from the tables: a name from a request keeps the whole header in memory
+	broker string // broker name; store only strings from the tables here, because a string from a request keeps the request in memory
 	id     int64
 }
 
