@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 
@@ -26,6 +27,13 @@ func (m *machine) check(e entry) error {
 		m.checked.Store(&decodedEntry{raw: e.raw, apply: apply})
 	}
 	return err
+}
+
+// forgetChecked frees the decoded form of a log entry that the leader has checked, but not applied.
+func (m *machine) forgetChecked(e entry) {
+	if c := m.checked.Load(); c != nil && bytes.Equal(c.raw, e.raw) {
+		m.checked.CompareAndSwap(c, nil)
+	}
 }
 
 // decode returns the function that applies a log entry, or an error if this binary cannot apply it. The result depends

@@ -100,7 +100,7 @@ func FuzzLog(f *testing.F) {
 			}
 			envelope, err := decodeEnvelope(raw)
 			if err == nil {
-				_, err = leader.decode(envelope)
+				err = leader.check(entry{raw: raw, envelope: envelope})
 			}
 			if err != nil {
 				continue // the leader has refused the entry

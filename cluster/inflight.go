@@ -78,7 +78,7 @@ func (f *inFlight) commit(p *proposal) (index uint64, res []byte, err error) {
 	case <-p.ctx.Done():
 		err = p.ctx.Err()
 	case <-f.stop.Done():
-		err = ErrStopped
+		return 0, nil, raftError(ErrStopped)
 	}
 	if p.claimed.CompareAndSwap(false, true) {
 		return 0, nil, errTooSlow(err)

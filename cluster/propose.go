@@ -18,8 +18,8 @@ import (
 //
 // After [ErrNoLeader], [ErrTooLarge], [ErrTooNew] and [ErrInvalidEntry], the command was certainly not applied. After
 // [ErrUnknownOutcome] or the error of the context, nobody knows whether it was or will be applied. Propose never sends
-// a command twice. After Propose has returned, the command can no longer be logged, unless the caller has cancelled the
-// context before its deadline.
+// a command twice. A command that is still waiting when Propose returns cannot be logged after a newer one, unless the
+// caller has cancelled the context before its deadline.
 func (n *Node) Propose(ctx context.Context, command []byte) ([]byte, error) {
 	began := time.Now()
 	e, err := newEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: command})
@@ -84,9 +84,8 @@ func (n *Node) proposeOnce(ctx context.Context, e entry) (index uint64, res []by
 	return n.forwardToLeader(ctx, r, e)
 }
 
-// forwardToLeader sends an entry to the leader. The entry is logged before forwardToLeader returns, or never, because
-// it is not valid in a later term or after its deadline. After an error, the caller can find out with ReadIndex whether
-// the entry was applied.
+// forwardToLeader sends an entry to the leader. The leader accepts the entry before forwardToLeader returns, or never,
+// because it is not valid in a later term or after its deadline.
 func (n *Node) forwardToLeader(ctx context.Context, r *raft.Raft, e entry) (uint64, []byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, maxForward)
 	defer cancel()
@@ -155,6 +154,7 @@ func (n *Node) applyAsLeader(ctx context.Context, e entry) (index uint64, res []
 		release()
 		return 0, nil, fmt.Errorf("%w: %w", ErrInvalidEntry, err)
 	}
+	defer n.machine.forgetChecked(e)
 	return n.unlogged.commit(&proposal{ctx: ctx, raft: r, data: e.raw, release: release})
 }
 

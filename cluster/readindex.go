@@ -134,13 +134,13 @@ func (n *Node) readIndexOnce(ctx context.Context, r *round) (res readIndex, err 
 //
 // raft.VerifyLeader is not enough: it also counts answers to earlier requests, and answers of members that are not
 // voters.
-func (n *Node) readIndexAsLeader(ctx context.Context, member string, term uint64, renew []string) (readIndex, error) {
+func (n *Node) readIndexAsLeader(ctx context.Context, member string, memberTerm uint64, renew []string) (readIndex, error) {
 	own := n.machine.noopTerm.Load()
 	if !n.leadsIn(own) {
 		return readIndex{}, ErrNoLeader
 	}
 	res := readIndex{index: n.raft().CommitIndex()}
-	if !n.majorityIn(ctx, own, member, term) || !n.leadsIn(own) {
+	if !n.majorityIn(ctx, own, member, memberTerm) || !n.leadsIn(own) {
 		return readIndex{}, ErrNoLeader
 	}
 	if len(renew) > 0 {
@@ -151,10 +151,10 @@ func (n *Node) readIndexAsLeader(ctx context.Context, member string, term uint64
 
 // majorityIn reports whether a majority of the voters is still in the term in which this node leads. It does not ask
 // the member that wants the read index, because that member's request already contained its term.
-func (n *Node) majorityIn(ctx context.Context, term uint64, member string, known uint64) bool {
+func (n *Node) majorityIn(ctx context.Context, term uint64, member string, memberTerm uint64) bool {
 	voters := n.members().voters()
 	others := voters.without(n.MemberID())
-	if known == term {
+	if memberTerm == term {
 		others = others.without(member)
 	}
 	missing := voters.majority() - (len(voters) - len(others))

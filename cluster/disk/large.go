@@ -19,7 +19,7 @@ type lightLog struct {
 	raft.LogStore
 
 	mu      sync.Mutex          // this mutex guards the fields below
-	large   map[uint64]raft.Log // large entries that were read before, by log index and without their data; saves reading them from the disk again
+	large   map[uint64]raft.Log // cached results of GetLog for large entries; the key is the log index
 	changes int                 // number of writes and deletions in the log
 }
 

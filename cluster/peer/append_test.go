@@ -82,3 +82,15 @@ func TestOnlyKnownEntriesAreCommitted(t *testing.T) {
 		}
 	}
 }
+
+// TestCommitIndexArrivesBeforeTheEntries promises that a follower learns the commit index before it stores new entries,
+// but only up to the entry before them. Later entries in its own log can be those of a former leader.
+func TestCommitIndexArrivesBeforeTheEntries(t *testing.T) {
+	follower := &Transport{messages: make(chan raft.RPC)}
+	go follower.commitFirst(t.Context(), raft.AppendEntriesRequest{PrevLogEntry: 5, PrevLogTerm: 2, LeaderCommitIndex: 6, Entries: []*raft.Log{{Index: 6}}})
+	rpc := <-follower.messages
+	rpc.Respond(nil, nil)
+	if got := rpc.Command.(*raft.AppendEntriesRequest); got.LeaderCommitIndex != 5 || got.PrevLogTerm != 2 || len(got.Entries) > 0 {
+		t.Errorf("Raft got %+v, want commit index 5 and no entries", got)
+	}
+}
