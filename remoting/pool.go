@@ -65,9 +65,9 @@ func (p *Pool) submit(task func()) bool {
 	return true
 }
 
-// requeue lets waiting tasks run before the rest of a long task. It puts the rest at the end of the queue, even if the
-// queue is full. Only the long task itself may call this method, and must then return. If no task is waiting, the
-// result is false, and the long task must continue instead.
+// requeue is called by a long task to let waiting tasks run first. If tasks are waiting, it puts the rest of the long task
+// at the end of the queue, even if the queue is full, and returns true. Otherwise, it returns false, and the caller must
+// do the rest itself.
 func (p *Pool) requeue(rest func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -39,19 +39,22 @@ func (q *queries) refresh() {
 // answer answers the queries, and sends the answers. If the argument is false, the data could not be updated. The
 // queries then go to the goroutine pools of their processors, where their Handlers answer them.
 func (q *queries) answer(current bool) {
-	c, answered, size := q.conn, 0, 0
+	c, finished, size := q.conn, 0, 0
 	for _, j := range q.jobs {
-		if c.isOpen() && (!current || !c.answerInline(j, q.began)) { // if the client has gone, nobody needs the answers
-			c.dispatcher.submit(j)
-			continue
+		done := !c.isOpen() // if the client has gone, nobody needs the answer
+		if !done && current {
+			done = c.answerInline(j, q.began)
 		}
-		answered++
-		size += j.size
+		if done {
+			finished, size = finished+1, size+j.size
+		} else {
+			c.dispatcher.submit(j)
+		}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.answers.flushLocked()
-	c.dispatcher.doneLocked(answered, size)
+	c.dispatcher.doneLocked(finished, size)
 }
 
 // requests is a pool of request objects, so that new requests can reuse the memory of answered ones.

@@ -17,7 +17,7 @@ const (
 
 	ballastBytes = 16 << 20 // garbage that may always accumulate between two collections, however small the heap is
 	idleBytes    = 2 << 20  // a server that allocates less than this in a second counts as idle
-	releasePause = 300      // minimum number of seconds between two returns of memory, because getting it back slows down the next burst
+	releasePause = 300      // seconds until the server may return memory to the operating system again; each return slows down the next requests
 )
 
 // tuneGarbageCollector adapts the garbage collector to the size of the heap until ctx ends. It does nothing if the

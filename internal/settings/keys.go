@@ -25,7 +25,7 @@ type Key struct {
 	Cluster bool   // whether all peers of the cluster share one replicated value
 	Own     bool   // whether the Apache name server does not read the setting from its property file
 	Secret  bool   // whether the value is never shown
-	Extra   bool   // whether "namesrv config set" may change the setting, but requests on the client port may not
+	Extra   bool   // true for settings that can be changed with "namesrv config set", but not over the client port
 
 	min, max int64 // allowed range of an Int or Long, inclusive
 }
