@@ -114,6 +114,9 @@ func (n *Node) forwardToLeader(ctx context.Context, r *raft.Raft, e entry) (uint
 	if err := proto.Unmarshal(response.Payload, &reply); err != nil {
 		return 0, nil, fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 	}
+	if r.CommitIndex() < reply.Index {
+		n.running.Load().transport.Committed(ctx, reply.Index, term)
+	}
 	return reply.Index, reply.Result, nil
 }
 

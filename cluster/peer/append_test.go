@@ -94,3 +94,19 @@ func TestCommitIndexArrivesBeforeTheEntries(t *testing.T) {
 		t.Errorf("Raft got %+v, want commit index 5 and no entries", got)
 	}
 }
+
+// TestCommittedNamesTheTermOfTheEntry promises that a follower treats a forwarded entry as committed only if the entry in
+// its own log has the same term, and only while it follows the leader of this term.
+func TestCommittedNamesTheTermOfTheEntry(t *testing.T) {
+	follower := &Transport{messages: make(chan raft.RPC)}
+	follower.lastAppend.Store(&raft.AppendEntriesRequest{Term: 3, PrevLogEntry: 5, PrevLogTerm: 2})
+	go func() {
+		follower.Committed(t.Context(), 6, 2)
+		follower.Committed(t.Context(), 7, 3)
+	}()
+	rpc := <-follower.messages
+	rpc.Respond(nil, nil)
+	if got := rpc.Command.(*raft.AppendEntriesRequest); got.LeaderCommitIndex != 7 || got.PrevLogEntry != 7 || got.PrevLogTerm != 3 {
+		t.Errorf("Raft got %+v, want entry 7 of term 3", got)
+	}
+}

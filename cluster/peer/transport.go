@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -46,6 +47,8 @@ type Transport struct {
 	messages chan raft.RPC
 	wg       sync.WaitGroup
 	stop     context.CancelFunc
+
+	lastAppend atomic.Pointer[raft.AppendEntriesRequest] // newest request in which a leader has sent log entries, without these entries
 }
 
 // NewTransport returns a Transport that works until Close. A Network has at most one Transport at a time.
@@ -89,16 +92,6 @@ func (t *Transport) deliver(ctx context.Context, rpc raft.RPC) {
 	select {
 	case t.messages <- rpc:
 	case <-ctx.Done():
-	}
-}
-
-// commitFirst passes a copy of the leader's request to Raft, without the new log entries. Raft then starts to apply the
-// entries that the leader has committed. Otherwise, their clients would wait until the new entries are on the disk.
-func (t *Transport) commitFirst(ctx context.Context, req raft.AppendEntriesRequest) {
-	if len(req.Entries) > 0 {
-		req.Entries = nil
-		limitCommit(&req)
-		t.ask(ctx, raft.RPC{Command: &req})
 	}
 }
 

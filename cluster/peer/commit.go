@@ -1,0 +1,34 @@
+package peer
+
+import (
+	"context"
+
+	"github.com/hashicorp/raft"
+)
+
+// A follower answers a client only when it has applied the client's change. The methods in this file tell Raft as early
+// as possible that a change is committed. They create only requests that the leader could have sent, and Raft checks
+// them against its term and its log as usual.
+
+// commitFirst passes a copy of the leader's request to Raft, without the new log entries. Raft then starts to apply the
+// entries that the leader has committed. Otherwise, their clients would wait until the new entries are on the disk.
+func (t *Transport) commitFirst(ctx context.Context, req raft.AppendEntriesRequest) {
+	if len(req.Entries) > 0 {
+		req.Entries = nil
+		limitCommit(&req)
+		t.lastAppend.Store(&req)
+		t.ask(ctx, raft.RPC{Command: &req})
+	}
+}
+
+// Committed must be called when the leader has answered that it has logged and committed an entry in the given term.
+// Without this call, an idle follower would apply the entry only with the leader's next request, up to 10 ms later.
+func (t *Transport) Committed(ctx context.Context, index, term uint64) {
+	last := t.lastAppend.Load()
+	if last == nil || last.Term != term || last.LeaderCommitIndex >= index {
+		return
+	}
+	req := *last
+	req.PrevLogEntry, req.PrevLogTerm, req.LeaderCommitIndex = index, term, index
+	t.ask(ctx, raft.RPC{Command: &req})
+}
