@@ -98,35 +98,76 @@ func (l Log) withoutAddresses(day int64) Log {
 // The newest event of a broker stays even if it is larger than the broker's share. Older events of the same host are
 // dropped instead.
 func (l Log) reduceTo(size int64) Log {
-	sizes := make(map[string]map[string]int64) // bytes of all events, by host and broker
-	ofHosts := make(map[string]int64)
-	for _, e := range l.events {
-		if sizes[e.Host] == nil {
-			sizes[e.Host] = make(map[string]int64)
-		}
-		sizes[e.Host][e.Broker] += e.bytes
-		ofHosts[e.Host] += e.bytes
-	}
-	ofHosts = Shares(ofHosts, size)
-	left := make(map[string]map[string]int64)
-	for host, share := range ofHosts {
-		left[host] = Shares(sizes[host], share)
-	}
-	kept, dropped := make([]*Event, 0, len(l.events)), l.dropped
-	for _, e := range slices.Backward(l.events) {
-		of := left[e.Host]
-		of[e.Broker] -= e.bytes
-		_, isNewest := sizes[e.Host][e.Broker]
-		delete(sizes[e.Host], e.Broker)
-		if (of[e.Broker] >= 0 || isNewest) && ofHosts[e.Host] >= e.bytes {
-			ofHosts[e.Host] -= e.bytes
-			kept = append(kept, e)
+	sources := sourcesOf(l.events, size)
+	next := Log{events: make([]*Event, 0, len(l.events)), dropped: l.dropped}
+	for i, e := range slices.Backward(l.events) {
+		if sources[i].keeps(e) {
+			next.events, next.bytes = append(next.events, e), next.bytes+e.bytes
 		} else {
-			dropped = max(dropped, e.Index)
+			next.dropped = max(next.dropped, e.Index)
 		}
 	}
-	slices.Reverse(kept)
-	return logOf(kept, dropped)
+	slices.Reverse(next.events)
+	return next
+}
+
+// source stands for the events that one host has caused about one broker, while a full history is reduced.
+type source struct {
+	bytes    int64  // size of all events of this source
+	left     int64  // bytes that remain of this source's share of the history
+	hostLeft *int64 // bytes that remain for all sources of the same host together
+	seen     bool   // the newest event of this source was already checked
+}
+
+// keeps reports whether an event stays in the history. It must be called for each event of a source, newest first.
+func (s *source) keeps(e *Event) bool {
+	isNewest := !s.seen
+	s.left, s.seen = s.left-e.bytes, true
+	if s.left < 0 && !isNewest || *s.hostLeft < e.bytes {
+		return false
+	}
+	*s.hostLeft -= e.bytes
+	return true
+}
+
+// sourcesOf returns the source of each event, and divides the given number of bytes among these sources.
+func sourcesOf(events []*Event, size int64) []*source {
+	all, byHost := make([]*source, len(events)), make(map[string]map[string]*source)
+	var s *source
+	for i, e := range events {
+		if i == 0 || e.Host != events[i-1].Host || e.Broker != events[i-1].Broker {
+			if byHost[e.Host] == nil {
+				byHost[e.Host] = make(map[string]*source)
+			}
+			if s = byHost[e.Host][e.Broker]; s == nil {
+				s = new(source)
+				byHost[e.Host][e.Broker] = s
+			}
+		}
+		all[i], s.bytes = s, s.bytes+e.bytes
+	}
+	divide(byHost, size)
+	return all
+}
+
+// divide gives each host an equal share of the history, and divides this share equally among the brokers of the host.
+func divide(byHost map[string]map[string]*source, size int64) {
+	ofHosts := make(map[string]int64)
+	for host, sources := range byHost {
+		for _, s := range sources {
+			ofHosts[host] += s.bytes
+		}
+	}
+	for host, hostShare := range Shares(ofHosts, size) {
+		ofBrokers := make(map[string]int64)
+		for broker, s := range byHost[host] {
+			ofBrokers[broker] = s.bytes
+		}
+		for broker, share := range Shares(ofBrokers, hostShare) {
+			s := byHost[host][broker]
+			s.left, s.hostLeft = share, &hostShare
+		}
+	}
 }
 
 // Shares divides a limited size equally among hosts or brokers, and returns how much each of them may use. The caller
