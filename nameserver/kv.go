@@ -25,7 +25,7 @@ type kvHandlers struct {
 func newKVHandlers(data *store, audit *auditLog) *kvHandlers {
 	return &kvHandlers{
 		store: data, audit: audit, large: sizeClass{slots: make(chan struct{}, 1)},
-		batches: kvBatcher{store: data, running: make(chan struct{}, runningKVBatches)},
+		batches: kvBatcher{store: data, running: make(chan struct{}, 1)},
 	}
 }
 

@@ -11,19 +11,18 @@ import (
 )
 
 const (
-	runningKVBatches = 2       // number of batches of KV writes that one peer replicates at the same time
-	maxKVBatch       = 512     // number of KV writes in one batch
-	maxBatchedWrite  = 1 << 10 // bytes of namespace, key and value above which a KV write gets a log entry of its own
+	maxKVBatch      = 512     // number of KV writes in one batch
+	maxBatchedWrite = 1 << 10 // bytes of namespace, key and value above which a KV write gets a log entry of its own
 
 	// maxKVBatchAge is how long a waiting batch accepts further writes. All writes of a batch get the deadline of the first.
 	maxKVBatchAge = 250 * time.Millisecond
 )
 
 // kvBatcher combines the KV writes of many clients into one Raft log entry, because a log entry costs each peer much
-// more time than a small write. Writes wait for each other only while earlier batches are being replicated.
+// more time than a small write. Writes wait for each other only while an earlier batch is being replicated.
 type kvBatcher struct {
 	store   *store
-	running chan struct{} // holds an element for each batch that is being replicated
+	running chan struct{} // holds an element while a batch is being replicated
 
 	mu   sync.Mutex // this mutex guards the field below, and the batch to which it points
 	open *kvBatch   // batch that further writes can join; nil if no write is waiting
@@ -81,10 +80,10 @@ func (b *kvBatcher) join(namespace string, w fsm.KVWrite) (batch *kvBatch, isFir
 	return batch, len(batch.writes) == 1
 }
 
-// replicate waits until another batch may run, closes the batch for further writes, and writes it to the Raft log.
+// replicate waits for the end of the previous batch, closes the given one for further writes, and writes it to the Raft log.
 func (b *kvBatcher) replicate(ctx context.Context, batch *kvBatch) {
 	defer close(batch.done)
-	b.running <- struct{}{} // this wait ends in time, because the running batches have earlier deadlines
+	b.running <- struct{}{} // this wait ends in time, because the running batch has an earlier deadline
 	defer func() { <-b.running }()
 	b.mu.Lock()
 	b.open = nil
