@@ -18,7 +18,8 @@ const (
 )
 
 // TestClientsThatHoldMemory promises that clients cannot exhaust the memory of a server if they do not read their
-// answers or do not finish their requests. Meanwhile, the server still answers other clients.
+// answers or do not finish their requests. Meanwhile, the server still answers other clients. Afterwards, it
+// restarts and accepts a write.
 func TestClientsThatHoldMemory(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", composeGoLimit)
 	n := harness.StartNode(t, "n1")
@@ -51,6 +52,10 @@ func TestClientsThatHoldMemory(t *testing.T) {
 			checkMemory(t, "during the attack", n)
 		})
 	}
+	n.Kill()
+	harness.Start(t, n)
+	harness.Put(t, n.Client, "after", "the restart")
+	checkMemory(t, "after the restart", n)
 }
 
 // checkMemory fails the test if a server has ever used more memory than the limit of its container in

@@ -14,7 +14,7 @@ import (
 // entry may be. Afterwards, the cluster still accepts writes, even after a restart.
 func TestRegistrationTooLargeForTheLog(t *testing.T) {
 	harness.Parallel(t)
-	c := harness.StartCluster(t)
+	c := startWithLimits(t, "export GOMEMLIMIT="+composeGoLimit)
 	harness.Put(t, c.Nodes[0].Client, "before", "kept")
 	registration := rocketmq.InvalidUTF8Registration()
 	for _, n := range c.Nodes {
@@ -26,6 +26,7 @@ func TestRegistrationTooLargeForTheLog(t *testing.T) {
 	for _, n := range c.Nodes {
 		harness.Put(t, n.Client, "after-"+n.ID, "kept")
 	}
+	checkMemory(t, "after the registrations", c.Nodes...)
 	c.Kill()
 	harness.StartAll(t, c)
 	harness.Put(t, c.Nodes[0].Client, "restarted", "kept")

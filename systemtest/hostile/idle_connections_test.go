@@ -19,17 +19,7 @@ import (
 func TestIdleConnectionsUseUpFiles(t *testing.T) {
 	harness.Parallel(t)
 	const maxFiles = 256
-	limited := filepath.Join(t.TempDir(), "namesrv")
-	script := fmt.Sprintf("#!/bin/sh\nulimit -n %d\nexec %s \"$@\"\n", maxFiles, harness.Binary(t))
-	if err := os.WriteFile(limited, []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	c, err := harness.NewCluster(limited, t.TempDir(), 3)
-	if err != nil {
-		t.Fatal(err)
-	}
-	harness.CleanUp(t, c.Nodes...)
-	harness.StartAll(t, c)
+	c := startWithLimits(t, fmt.Sprint("ulimit -n ", maxFiles))
 	leader, followers := harness.Leader(t, c)
 	for _, n := range c.Nodes {
 		for _, addr := range []string{n.Client, n.Peer, n.Admin} {
@@ -43,6 +33,24 @@ func TestIdleConnectionsUseUpFiles(t *testing.T) {
 	for _, n := range followers {
 		harness.Put(t, n.Client, n.ID, "value")
 	}
+}
+
+// startWithLimits starts a cluster of three servers. A shell command sets the limits of each server before every start.
+// Unlike t.Setenv, this also works in parallel tests.
+func startWithLimits(t *testing.T, command string) *harness.Cluster {
+	t.Helper()
+	limited := filepath.Join(t.TempDir(), "namesrv")
+	script := fmt.Sprintf("#!/bin/sh\n%s\nexec %s \"$@\"\n", command, harness.Binary(t))
+	if err := os.WriteFile(limited, []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	c, err := harness.NewCluster(limited, t.TempDir(), 3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	harness.CleanUp(t, c.Nodes...)
+	harness.StartAll(t, c)
+	return c
 }
 
 // TestConnectionsWithoutARequest promises that a server soon closes a connection if the client sends only a part of its
