@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"bufio"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -34,6 +35,12 @@ func (f *frame) encode() []byte {
 	out = append(out, f.kind)
 	out = binary.BigEndian.AppendUint64(out, uint64(max(f.deadline, 0)))
 	return append(out, f.payload...)
+}
+
+// hasFrame reports whether the buffer of r contains a complete frame.
+func hasFrame(r *bufio.Reader) bool {
+	b, _ := r.Peek(r.Buffered()) // Peek cannot fail for buffered bytes
+	return len(b) >= frameHead && uint32(len(b)-4) >= binary.BigEndian.Uint32(b)
 }
 
 // readFrame reads one frame of at most limit bytes.

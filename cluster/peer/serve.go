@@ -17,6 +17,10 @@ const (
 	unitSize            = 32 << 10
 )
 
+// frameTimeout is how long a request may take from its first byte to its last. On slow networks, the sender waits
+// longer than this for a response, and the request then gets the longer time.
+const frameTimeout = 10 * time.Second
+
 // server answers the requests that arrive on one connection.
 type server struct {
 	network *Network
@@ -41,7 +45,7 @@ func (n *Network) serve(c net.Conn, from sender) {
 	busy := make(chan struct{}, room)
 	r := bufio.NewReader(c)
 	for {
-		f, err := readFrame(r, limit)
+		f, err := s.readRequest(r, limit)
 		if err != nil {
 			return
 		}
@@ -60,6 +64,19 @@ func (n *Network) serve(c net.Conn, from sender) {
 			}
 		})
 	}
+}
+
+// readRequest reads the next request of at most limit bytes. A connection may be idle for any time, but a request that
+// has begun must arrive in time. Otherwise, its sender could hold the memory for the request for ever.
+func (s *server) readRequest(r *bufio.Reader, limit int) (frame, error) {
+	if _, err := r.Peek(1); err != nil {
+		return frame{}, err
+	}
+	if !hasFrame(r) { // most requests arrive in one piece and need no timer
+		s.conn.SetReadDeadline(time.Now().Add(max(frameTimeout, s.network.limits.silence)))
+		defer s.conn.SetReadDeadline(time.Time{})
+	}
+	return readFrame(r, limit)
 }
 
 func (s *server) respond(id uint64, r Response) {

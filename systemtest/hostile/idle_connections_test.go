@@ -89,6 +89,8 @@ func unfinished(n *harness.Node) []beginning {
 		{"an announced frame", n.Client, string(frame(16*mib-4, 1*mib, "{"))},
 		{"nothing, to the peer port", n.Peer, ""},
 		{"half a handshake of a peer", n.Peer, "C\x00\x00\x10\x00"},
+		{"half a frame header after the handshake of a peer", n.Peer, string(handshake) + "\x00\x00"},
+		{"a frame without its end after the handshake of a peer", n.Peer, string(handshake) + string(peerMessage(1)[:22])},
 		{"half an HTTP request", n.Admin, "GET /readyz HTTP/1.1\r\nHost"},
 	}
 }
