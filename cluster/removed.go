@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"namesrv/cluster/disk"
@@ -90,14 +91,17 @@ func (n *Node) confirmRemoval(conf configuration) uint64 {
 	self := n.MemberID()
 	others := n.members().voters().without(self)
 	var removed uint64
-	count := 0
-	for _, st := range n.askStatuses(n.ctx, others) {
+	var claimedBy []string
+	for i, st := range n.askStatuses(n.ctx, others) {
 		if st != nil && st.ConfigurationIndex > conf.memberSince && !slices.Contains(st.Members, self) {
 			removed = max(removed, st.ConfigurationIndex)
-			count++
+			claimedBy = append(claimedBy, string(others[i].ID))
 		}
 	}
-	if len(others) == 0 || count < others.majority() {
+	if len(others) == 0 || len(claimedBy) < others.majority() {
+		if len(claimedBy) > 0 && n.warnings.Allow("removal") {
+			n.log.Warn("a minority claims that this peer was removed: it keeps its data", "claimed_by", strings.Join(claimedBy, ","), "index", removed)
+		}
 		return 0
 	}
 	return removed
