@@ -1,0 +1,94 @@
+package hostile
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"net"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"google.golang.org/protobuf/proto"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/disk"
+	"namesrv/cluster/peer"
+	"namesrv/fsm"
+	"namesrv/systemtest/harness"
+)
+
+// fakePeer speaks the protocol of the peer port, so that a test can send messages that no real server sends. It
+// implements peer.Local.
+type fakePeer struct {
+	network   *peer.Network
+	id        disk.Identity
+	addresses map[string]string // peer addresses by member ID
+
+	status  atomic.Pointer[[]byte] // encoded answer to status requests; nil = refuse them like all other requests
+	answers atomic.Int64           // number of answered status requests
+}
+
+// start listens at addr until the test ends. Without a TLS configuration, all connections use plain text.
+func (f *fakePeer) start(t *testing.T, addr string, conf *tls.Config) {
+	t.Helper()
+	listener, err := net.Listen("tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.network = peer.New(peer.Config{Listener: listener, Advertise: listener.Addr().String(), TLS: conf, RoundTrip: 5 * time.Second,
+		Local: f, Logger: hclog.NewNullLogger(), Advise: func(error) string { return "" }})
+	f.network.Start()
+	t.Cleanup(f.network.Close)
+}
+
+func (f *fakePeer) Identity() (member, cluster string)     { return f.id.MemberID, f.id.UUID }
+func (*fakePeer) Levels() (known, cluster uint32)          { return fsm.Level, 0 }
+func (*fakePeer) CheckLevels(string, uint32, uint32) error { return nil }
+func (*fakePeer) Disconnected(string)                      {}
+func (*fakePeer) Duplicated(*peer.DuplicateError)          {}
+
+func (f *fakePeer) Address(member string) (addr string, ok bool) {
+	addr, ok = f.addresses[member]
+	return addr, ok
+}
+
+func (f *fakePeer) Serve(_ context.Context, req peer.Request) peer.Response {
+	status := f.status.Load()
+	if req.Kind != peer.KindStatus || status == nil {
+		return peer.Response{Status: peer.StatusForbidden}
+	}
+	f.answers.Add(1)
+	return peer.Response{Payload: *status}
+}
+
+// identityOf reads the member ID and the cluster UUID from the data directory of a server.
+func identityOf(t *testing.T, n *harness.Node) (id disk.Identity) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(n.DataDir(), "identity.json"))
+	if err == nil {
+		err = json.Unmarshal(text, &id)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return id
+}
+
+// logEntry returns the Raft log entry for a command of package fsm.
+func logEntry(t *testing.T, command []byte) []byte {
+	t.Helper()
+	return marshal(t, &clusterpb.Envelope{Version: 1, Kind: clusterpb.Envelope_KIND_APP, Payload: command})
+}
+
+func marshal(t *testing.T, m proto.Message) []byte {
+	t.Helper()
+	raw, err := proto.Marshal(m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return raw
+}
