@@ -14,11 +14,23 @@ import (
 // ms. In the long form of the test, a fourth peer joins the cluster, and the leader is killed.
 func TestPeersFarApart(t *testing.T) {
 	harness.Parallel(t)
-	c := harness.PrepareCluster(t, "--raft-profile", "wan")
-	n4 := harness.PrepareNode(t, "n4", "--bootstrap-expect", "0", "--raft-profile", "wan")
+	checkFarApart(t, 300*time.Millisecond)
+}
+
+// TestPeersFarApartWithTLS promises that peers with a secret form a cluster and accept writes if each message takes 200
+// ms. TLS adds a round trip to each new connection.
+func TestPeersFarApartWithTLS(t *testing.T) {
+	harness.Parallel(t)
+	checkFarApart(t, 200*time.Millisecond, harness.SecretFlags(t)...)
+}
+
+func checkFarApart(t *testing.T, delay time.Duration, flags ...string) {
+	flags = append(flags, "--raft-profile", "wan")
+	c := harness.PrepareCluster(t, flags...)
+	n4 := harness.PrepareNode(t, "n4", append(flags, "--bootstrap-expect", "0")...)
 	var peers []string
 	for _, n := range append(c.Nodes[:3:3], n4) {
-		relay, err := latency.Start(n.Peer, 300*time.Millisecond)
+		relay, err := latency.Start(n.Peer, delay)
 		if err != nil {
 			t.Fatal(err)
 		}
