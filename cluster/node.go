@@ -14,7 +14,6 @@ import (
 	"namesrv/cluster/disk"
 	"namesrv/cluster/peer"
 	"namesrv/internal/awake"
-	"namesrv/internal/loglimit"
 )
 
 // Node is one member of a cluster, or a peer that waits to become one. Open returns it.
@@ -47,7 +46,6 @@ type Node struct {
 	sole      soleMember
 	replacing atomic.Uint64 // Raft term in which this node last checked whether the leader's process has ended; 0 if the process was still running
 	unlogged  *inFlight
-	warnings  loglimit.Limit // limits how often similar warnings are logged
 
 	failing sync.Once
 	closing sync.Once

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"namesrv/cluster/disk"
+	"namesrv/internal/loglimit"
 )
 
 const (
@@ -26,6 +27,7 @@ func removedError(id disk.Identity, dir string) error {
 func (n *Node) watchMembership() {
 	t := time.NewTicker(removalCheck)
 	defer t.Stop()
+	var warnings loglimit.Limit
 	for {
 		s, changed := n.machine.currentState()
 		if err := n.storeMembership(s.conf); err != nil {
@@ -46,7 +48,7 @@ func (n *Node) watchMembership() {
 		if _, leader := n.raft().LeaderWithID(); leader != "" && !n.leader.missing.Load() {
 			continue
 		}
-		if index := n.confirmRemoval(s.conf); index > 0 {
+		if index := n.confirmRemoval(s.conf, &warnings); index > 0 {
 			n.endRemoved(index)
 			return
 		}
@@ -84,7 +86,7 @@ func (n *Node) endRemoved(index uint64) {
 // confirmRemoval asks the other voters for their newest committed Raft configurations. If the configurations of a
 // majority do not contain this member, confirmRemoval returns the newest log index of these configurations, and
 // otherwise 0. A minority is not enough, because a removed member can never use its data directory again.
-func (n *Node) confirmRemoval(conf configuration) uint64 {
+func (n *Node) confirmRemoval(conf configuration, warnings *loglimit.Limit) uint64 {
 	if conf.memberSince == 0 {
 		return 0 // this peer is no member yet
 	}
@@ -99,7 +101,7 @@ func (n *Node) confirmRemoval(conf configuration) uint64 {
 		}
 	}
 	if len(others) == 0 || len(claimedBy) < others.majority() {
-		if len(claimedBy) > 0 && n.warnings.Allow("removal") {
+		if len(claimedBy) > 0 && warnings.Allow("removal") {
 			n.log.Warn("a minority claims that this peer was removed: it keeps its data", "claimed_by", strings.Join(claimedBy, ","), "index", removed)
 		}
 		return 0

@@ -15,6 +15,7 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/internal/awake"
+	"namesrv/internal/loglimit"
 )
 
 // removeUnchecked removes a member from the Raft configuration without the checks of Node.Remove.
@@ -98,7 +99,7 @@ func TestRemovalNeedsAMajority(t *testing.T) {
 		st, err := back.statusOf(soon(t), raft.Server{ID: raft.ServerID(last.MemberID()), Address: raft.ServerAddress(last.cfg.Advertise)}, 0)
 		return err == nil && !slices.Contains(st.Members, back.MemberID())
 	})
-	if index := back.confirmRemoval(back.Node.machine.now().conf); index != 0 || back.leader.isRemoved() {
+	if index := back.confirmRemoval(back.Node.machine.now().conf, new(loglimit.Limit)); index != 0 || back.leader.isRemoved() {
 		t.Error("it believes one of two members")
 	}
 }
@@ -118,7 +119,7 @@ func TestUnreachableIsNotRemoved(t *testing.T) {
 	nodes[0].Close()
 	nodes[1].Close()
 	eventually(t, "nobody answers", func() bool { _, err := nodes[2].ReadIndex(soon(t)); return errors.Is(err, ErrNoLeader) })
-	if n := nodes[2].confirmRemoval(nodes[2].Node.machine.now().conf); n != 0 {
+	if n := nodes[2].confirmRemoval(nodes[2].Node.machine.now().conf, new(loglimit.Limit)); n != 0 {
 		t.Errorf("takes silence for entry %d", n)
 	}
 	reopen(t, nodes[0])
