@@ -39,7 +39,10 @@ func startElections(ctx context.Context, seed uint64, servers []string) *electio
 // later.
 func disturb(ctx context.Context, g *harness.ReplicaGroup, rng *rand.Rand) {
 	for wait(ctx, randomDuration(rng, replicaTimeout)) {
-		master := max(1, g.Master().Master)
+		master := g.Master().Master
+		if master == 0 {
+			continue // the brokers may have no IDs yet, and a real broker sends no heartbeats before it has one
+		}
 		if rng.IntN(2) == 0 {
 			g.SetSilent(master, true)
 			wait(ctx, randomDuration(rng, 3*replicaTimeout))
@@ -67,15 +70,15 @@ func (e *electionLoad) stop() {
 // check waits until all brokers of each group are in-sync replicas. It returns a description of each group that does
 // not reach this state in time, and of each wrong election (see harness.ReplicaGroup.Problems).
 func (e *electionLoad) check(ctx context.Context) (violations []string) {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
 	for _, g := range e.groups {
+		ctx, cancel := context.WithTimeout(ctx, time.Minute)
 		err := harness.Poll(ctx, func() error {
 			if now := g.Master(); len(now.InSync) < 3 {
 				return fmt.Errorf("a group has not recovered: %+v", now)
 			}
 			return nil
 		})
+		cancel()
 		if err != nil {
 			violations = append(violations, err.Error())
 		}
