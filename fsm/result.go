@@ -24,6 +24,10 @@ type Result struct {
 	Changed  bool // the command changed anything that clients or brokers can see
 	Conflict bool // another address has the same broker id, see RegisterOutcome.Conflict
 	Notices  []MinIDNotice
+
+	// Unknown is set by a peer that has proposed the command, but has not received its result. The command may have
+	// changed the tables. The state machine never sets this field, and it is not encoded.
+	Unknown bool
 }
 
 // EncodeResult encodes a result, but not its notifications to brokers (Notices). Package cluster sends the encoded

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"namesrv/cluster"
 	"namesrv/remoting/protocol"
 )
 
@@ -177,5 +178,22 @@ func TestRemovalByConflictIsLogged(t *testing.T) {
 		return strings.Contains(line, "broker removed") && strings.Contains(line, victim.addr) && strings.Contains(line, "=127.0.0.2:")
 	}) {
 		t.Errorf("no line names the removed broker and the client: %q", log.warnings())
+	}
+}
+
+// TestUnknownOutcomeIsLogged promises that the log names a client even if the result of its request gets lost.
+func TestUnknownOutcomeIsLogged(t *testing.T) {
+	for applied, code := range map[bool]protocol.Code{true: protocol.Success, false: protocol.SystemError} {
+		r, c, log := newAuditedRig(t)
+		r.group.set(func(g *fakeGroup) { g.propose, g.apply = cluster.ErrUnknownOutcome, applied })
+		c.send(master("T", "W").request())
+		c.want(code, protocol.UnregisterBroker, master().unregister())
+		for _, what := range []string{"a registration may have", "an unregistration may have"} {
+			if !slices.ContainsFunc(log.since(0), func(line string) bool {
+				return strings.Contains(line, what) && strings.Contains(line, "connection=127.0.0.1:")
+			}) {
+				t.Errorf("applied=%v: no line with %q names the client", applied, what)
+			}
+		}
 	}
 }

@@ -148,6 +148,9 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 		return err == nil && !out.Changed && !out.Conflict && out.Refused == "" && st.LiveByKey(key) != nil
 	}
 	res, err := h.proposeRegistration(ctx, r.reg, isDone)
+	if res.Unknown {
+		h.logChange(r.from, hclog.Info, "a registration may have changed the routes", "broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr)
+	}
 	if err != nil {
 		return fsm.RegisterOutcome{}, err
 	}

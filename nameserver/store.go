@@ -195,7 +195,7 @@ func (s *store) change(ctx context.Context, command []byte, done func(*fsm.State
 //
 // Change never sends a command twice. If it does not learn the outcome, it passes current tables to the given function,
 // which reports whether the command has taken effect. A fifth of the time limit is reserved for this check. If the
-// function is nil, Change returns cluster.ErrUnknownOutcome instead.
+// function is nil, Change returns cluster.ErrUnknownOutcome instead. In both cases, it sets Result.Unknown.
 func (s *store) Change(ctx context.Context, command []byte, done func(*fsm.State) bool) (fsm.Result, error) {
 	proposing, cancel := context.WithTimeout(ctx, mostOf(ctx))
 	defer cancel()
@@ -204,11 +204,11 @@ func (s *store) Change(ctx context.Context, command []byte, done func(*fsm.State
 	raw, err := s.group.Propose(proposing, fsm.WithCause(command, cause))
 	if errors.Is(err, cluster.ErrUnknownOutcome) && done != nil {
 		if _, cerr := s.group.ReadIndex(ctx); cerr == nil && done(s.tables.State()) {
-			return fsm.Result{}, nil
+			return fsm.Result{Unknown: true}, nil
 		}
 	}
 	if err != nil {
-		return fsm.Result{}, err
+		return fsm.Result{Unknown: errors.Is(err, cluster.ErrUnknownOutcome)}, err
 	}
 	return fsm.DecodeResult(raw)
 }

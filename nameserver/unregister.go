@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/hashicorp/go-hclog"
+
 	"namesrv/fsm"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
@@ -86,6 +88,9 @@ func (h *registrationHandlers) removeFor(ctx context.Context, c *remoting.Conn, 
 	removal := []fsm.Removal{{Key: key, Registered: live.Registered, Why: "unregistered: the broker was stopped"}}
 	isGone := func(st *fsm.State) bool { return st.LiveByKey(key) == nil }
 	res, err := h.change(ctx, fsm.EncodeRemove(removal), isGone)
+	if res.Unknown {
+		h.logChange(c, hclog.Info, "an unregistration may have removed a broker", brokerFields(live)...)
+	}
 	if err != nil {
 		return false, err
 	}
