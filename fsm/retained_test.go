@@ -126,3 +126,17 @@ func TestBrokersAreCounted(t *testing.T) {
 		})
 	})
 }
+
+func TestPermissionChangesShareTheBrokerName(t *testing.T) {
+	checkCounted(t, func(w *world) {
+		w.set("maxHistoryBytes", "1")
+		for _, broker := range longNames(100) {
+			for i := range 50 {
+				r := reg(broker, 0, "A", topics(fmt.Sprint(i), "other"))
+				r.Topics[0].ReadQueueNums = int32(i)
+				w.register(r)
+				w.apply(EncodeWipeWrite(broker))
+			}
+		}
+	})
+}

@@ -103,6 +103,9 @@ func readWrite(int32) int32 { return permReadWrite }
 
 // setPerm changes the permission of all queue entries of a broker and returns their number.
 func (d *draft) setPerm(broker string, change func(int32) int32) (count int) {
+	if g := d.base.Broker(broker); g != nil {
+		broker = g.Name // share the memory of the name, because the estimated size of a queue entry includes no copy of it
+	}
 	entries := d.entriesOf(broker)
 	for name := range d.base.topicsWith([]string{broker}) {
 		if t := d.topic(name); t.has(broker) {
