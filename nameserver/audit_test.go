@@ -217,3 +217,18 @@ func TestFloodDoesNotHideChanges(t *testing.T) {
 		}
 	}
 }
+
+// TestManyHostsDoNotHideTheClient promises that the log names a client that replaces a broker, even if hundreds of other
+// hosts have used up the limits of the log.
+func TestManyHostsDoNotHideTheClient(t *testing.T) {
+	r, _, log := newAuditedRig(t)
+	b := master("T", "V")
+	for i := range 700 {
+		b.addr = fmt.Sprint("10.6.6.6:", i)
+		r.dialFrom(fmt.Sprintf("127.1.%d.%d", i/200, 1+i%200)).register(b)
+	}
+	r.dialFrom("127.0.0.66").register(master("T", "V"))
+	if !slices.ContainsFunc(log.since(0), func(line string) bool { return strings.Contains(line, "connection=127.0.0.66:") }) {
+		t.Error("no line names the last client")
+	}
+}

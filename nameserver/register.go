@@ -29,9 +29,9 @@ type registrationHandlers struct {
 	decoder   *registrationDecoder
 	previews  chan struct{} // holds an element for each running call of preview
 	conflicts conflictLog
-	refusals  loglimit.PerClient // limits the log lines about refused registrations
-	changes   loglimit.PerClient // limits the log lines about changed registrations
-	more      loglimit.PerClient // limits the log lines which say that other lines were left out
+	refusals  loglimit.PerClient  // limits the log lines about refused registrations
+	changes   loglimit.PerClient  // limits the log lines about changed registrations
+	more      loglimit.EachClient // limits the log lines which say that other lines were left out
 	log       hclog.Logger
 	hashSeed  maphash.Seed // seed for the hashes of requests
 	orderList sharedBody   // encoded configuration of ordered topics, for the answers to registrations
@@ -217,8 +217,8 @@ func (h *registrationHandlers) logChange(c *remoting.Conn, level hclog.Level, wh
 	switch {
 	case h.changes.Allow(host, what+fmt.Sprintf(" %q", fields)):
 		h.log.Log(level, what, append(fields, "index", h.group.Applied(), "connection", c.RemoteAddr())...)
-	case h.more.Allow(host, ""):
-		h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr())
+	case h.more.Allow(c.Host()):
+		h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr(), "broker", fields[1])
 	}
 }
 

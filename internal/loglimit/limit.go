@@ -90,3 +90,28 @@ func (p *PerClient) Allow(client, subject string) bool {
 	p.lines++
 	return true
 }
+
+// maxNamed is the number of clients that an EachClient remembers.
+const maxNamed = 1 << 16
+
+// EachClient allows one log line a minute for each client, however many clients there are. Use it only for lines that
+// an attacker with many addresses must not be able to suppress. Its zero value is ready to use. Allow may be called
+// from any goroutine.
+type EachClient struct {
+	mu    sync.Mutex      // this mutex guards the fields below
+	named map[uint64]bool // hashes of the clients that have caused a line since the last reset
+	since time.Time       // time of the last reset, which happens once a minute, or after maxNamed clients
+}
+
+// Allow reports whether a log line about the client may be written now.
+func (e *EachClient) Allow(client string) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if now := time.Now(); now.Sub(e.since) >= pause || len(e.named) == maxNamed {
+		e.named, e.since = make(map[uint64]bool), now
+	}
+	key := maphash.String(seed, client)
+	isNew := !e.named[key]
+	e.named[key] = true
+	return isNew
+}
