@@ -147,6 +147,15 @@ func (c *routeCache) put(k routeKey, e *routeEntry) {
 	c.shard(k).put(k, e, c.limit)
 }
 
+func (c *routeCache) clear() {
+	for i := range c.shards {
+		s := &c.shards[i]
+		s.mu.Lock()
+		s.byKey, s.bytes = make(map[routeKey]*routeEntry), 0
+		s.mu.Unlock()
+	}
+}
+
 func (c *routeCache) shard(k routeKey) *routeShard {
 	return &c.shards[maphash.String(c.seed, k.topic)%routeShards]
 }

@@ -16,6 +16,8 @@ type Tables struct {
 	fsm     *fsm.FSM
 	notices chan entryNotices // notices that the leader has to send to brokers
 
+	writing sync.Mutex // this mutex is held while the state machine gets a new state; readers do not need it
+
 	mu      sync.Mutex    // this mutex guards the field below
 	changed chan struct{} // this channel is closed and replaced when the history changes
 }
@@ -42,7 +44,9 @@ func (t *Tables) Decode(command []byte) (decoded any, err error) {
 // Apply implements cluster.StateMachine.
 func (t *Tables) Apply(index uint64, logged time.Time, decoded any) []byte {
 	before := t.State().History().Last()
+	t.writing.Lock()
 	res := t.fsm.Apply(index, logged.UnixMilli(), decoded.(fsm.Command))
+	t.writing.Unlock()
 	if t.State().History().Last() != before {
 		t.announce()
 	}
@@ -93,7 +97,9 @@ func (t *Tables) Snapshot() func(io.Writer) error {
 
 // Restore implements cluster.StateMachine.
 func (t *Tables) Restore(r io.Reader) error {
+	t.writing.Lock()
 	err := t.fsm.RestoreSnapshot(r)
+	t.writing.Unlock()
 	switch {
 	case errors.Is(err, fsm.ErrSnapshotVersion):
 		return fmt.Errorf("tables: %w: %w", cluster.ErrNewerSnapshot, err)
@@ -102,4 +108,17 @@ func (t *Tables) Restore(r io.Reader) error {
 	}
 	t.announce()
 	return nil
+}
+
+// Compact moves the tables of this peer into new memory, so that the garbage collector can free pages that are almost
+// empty. Log entries wait in the meantime. Compact also clears the route cache, which shares names with the old tables.
+func (s *Service) Compact() error {
+	defer s.cache.clear()
+	s.tables.writing.Lock()
+	defer s.tables.writing.Unlock()
+	write := s.tables.Snapshot()
+	r, w := io.Pipe()
+	defer r.Close()
+	go func() { w.CloseWithError(write(w)) }()
+	return s.tables.fsm.Compact(r)
 }

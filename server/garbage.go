@@ -90,3 +90,42 @@ func garbagePercent(inUse uint64, limit int64) int {
 	}
 	return int(min(max(uint64(limit)/6*100/max(inUse, 1), leastGarbage), usualGarbage))
 }
+
+// limitFragmentation compacts the tables whenever the gaps in the heap have grown by a quarter of the memory limit. It
+// returns when ctx ends.
+//
+// Go never moves objects, and uses each page of memory only for objects of one size. A client can fill the tables with
+// names of one length, delete all but one in each page, and repeat this with other lengths. Small tables then occupy
+// gigabytes, see TestFragmentedHeap.
+func (p *runningPeer) limitFragmentation(ctx context.Context) {
+	tick := time.NewTicker(garbageInterval)
+	defer tick.Stop()
+	for least := int64(0); ; { // smallest size of the gaps since the last compaction
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+		gaps := heapGaps()
+		if least = min(least, gaps); gaps-least < max(debug.SetMemoryLimit(-1)/4, minGaps) {
+			continue
+		}
+		began := time.Now()
+		if err := p.service.Compact(); err != nil {
+			p.cfg.Logger.Error("the tables cannot be compacted", "error", err)
+		}
+		runtime.GC()
+		least = heapGaps()
+		p.cfg.Logger.Info("memory was fragmented: tables compacted", "freed_bytes", gaps-least, "took", time.Since(began))
+	}
+}
+
+// minGaps is the size of the gaps in the heap that never causes a compaction of the tables, in bytes.
+const minGaps = 64 << 20
+
+// heapGaps returns the number of free bytes in those pages of the heap that still contain an object.
+func heapGaps() int64 {
+	samples := []runtimemetrics.Sample{{Name: "/memory/classes/heap/unused:bytes"}}
+	runtimemetrics.Read(samples)
+	return int64(samples[0].Value.Uint64())
+}

@@ -54,6 +54,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.service.Controller.Run(ctx) })
 	tasks.Go(func() { p.doctor.run(ctx) })
 	tasks.Go(func() { tuneGarbageCollector(ctx) })
+	tasks.Go(func() { p.limitFragmentation(ctx) })
 
 	// Open the client port only when this peer's data is current. Clients that find the port closed
 	// try another peer. That is better than an answer from outdated data.
