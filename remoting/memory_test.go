@@ -294,3 +294,16 @@ func TestSmallAnswersTakeLittleMemory(t *testing.T) {
 		t.Errorf("the answer takes %d bytes of memory", size)
 	}
 }
+
+// TestFrameOfAPausedConnectionIsCounted covers a frame that begins just before the server stops reading from its
+// connection. The frame has already got as much memory as the one before it.
+func TestFrameOfAPausedConnectionIsCounted(t *testing.T) {
+	s := newTestServer(ServerConfig{HighWater: 1, Default: Processor{Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command {
+		<-t.Context().Done()
+		return nil
+	}}})
+	ignored := protocol.AppendFrame(nil, &protocol.Command{Flag: protocol.FlagResponse, Body: make([]byte, maxExpected/2)})
+	blocking := protocol.AppendFrame(nil, &protocol.Command{Code: codeLarge})
+	dial(t, serve(t, s)).write(slices.Concat(ignored, blocking, ignored[:8]))
+	eventually(t, "the request and the frame counted", func() bool { return s.MemoryUsed() > maxExpected })
+}

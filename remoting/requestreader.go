@@ -29,11 +29,11 @@ func (r *requestReader) read() (EventKind, error) {
 		if r.isTrickling() {
 			return Idle, nil
 		}
+		c.memory.setArriving(r.frames.needs()) // count the memory first, because a client that does not read can block the next two steps
 		c.answers.flush()
 		if !r.awaitRoom() {
 			return c.finish()
 		}
-		c.memory.setArriving(r.frames.needs())
 		n, err := r.frames.fill()
 		if n > 0 {
 			c.touch()
