@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -306,4 +307,43 @@ func TestFrameOfAPausedConnectionIsCounted(t *testing.T) {
 	blocking := protocol.AppendFrame(nil, &protocol.Command{Code: codeLarge})
 	dial(t, serve(t, s)).write(slices.Concat(ignored, blocking, ignored[:8]))
 	eventually(t, "the request and the frame counted", func() bool { return s.MemoryUsed() > maxExpected })
+}
+
+// TestWaitingRequestsKeepNoLargeMaps covers small requests that follow requests with many header fields.
+func TestWaitingRequestsKeepNoLargeMaps(t *testing.T) {
+	var fields []string
+	for i := range 64 {
+		fields = append(fields, `"`+strconv.Itoa(i)+`":""`)
+	}
+	frame := func(header string) []byte {
+		size := uint32(len(header))
+		return append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, 4+size), size), header...)
+	}
+	heap := func() int {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int(m.HeapAlloc)
+	}
+	addr := serve(t, newTestServer(ServerConfig{Default: Processor{
+		Inline: func(_ *Conn, req *protocol.Command) (*protocol.Command, bool) {
+			return new(protocol.Command), req.Code == 1
+		},
+		Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command {
+			<-t.Context().Done()
+			return nil
+		},
+		Ordered: true,
+	}}))
+	for _, end := range []string{`}}`, `},"extFields":{}}`} {
+		p, before := dial(t, addr), heap()
+		for range 1000 {
+			p.write(slices.Concat(frame(`{"code":1,"extFields":{}}`), frame(`{"code":1,"extFields":{`+strings.Join(fields, ",")+end), frame(`{"code":2,"extFields":{}}`)))
+			p.mustReceive()
+			p.mustReceive()
+		}
+		if used := heap() - before; used > 2<<20 {
+			t.Errorf("1000 small requests take %d bytes after headers that end with %s", used, end)
+		}
+	}
 }

@@ -60,6 +60,10 @@ func (q *queries) answer(current bool) {
 // requests is a pool of request objects, so that new requests can reuse the memory of answered ones.
 var requests = sync.Pool{New: func() any { return new(protocol.Command) }}
 
+// maxReusedFields is the largest number of header fields in a request whose memory is reused. A map never shrinks. With
+// a larger map, the next request could take ten times the memory that the server counts for it.
+const maxReusedFields = 8
+
 // answerInline calls the Inline function of the request's processor. It returns false if this function has not
 // answered, so that the request must go to a goroutine pool. Otherwise, it queues the answer, and the caller must flush
 // Conn.answers to send it.
@@ -82,7 +86,9 @@ func (c *Conn) answerInline(j job, began time.Duration) bool {
 	if unsent > uncounted {
 		c.srv.freeMemory()
 	}
-	requests.Put(j.req)
+	if len(j.req.ExtFields) <= maxReusedFields {
+		requests.Put(j.req)
+	}
 	return true
 }
 

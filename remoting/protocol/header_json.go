@@ -57,6 +57,7 @@ func decodeJSONHeader(header []byte, c *Command, reuse map[string]string) error 
 			c.Code = Code(s.int32(0))
 		case "extFields":
 			c.ExtFields = s.fields(reuse, maxFields)
+			reuse = nil // if extFields appears again with fewer fields, they must not get the larger map
 		case "flag":
 			c.Flag = s.int32(0)
 		case "language":
