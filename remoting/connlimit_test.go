@@ -133,3 +133,15 @@ func TestTLSConnectionsTakeMorePlaces(t *testing.T) {
 		t.Errorf("%d places are taken after the end", left)
 	}
 }
+
+func TestUnfinishedHandshakeIsCounted(t *testing.T) {
+	s := newTestServer(ServerConfig{Default: Processor{Handle: echo}, Wrap: func(nc net.Conn) (net.Conn, error) {
+		_, _ = nc.Write([]byte("hello"))
+		_, err := nc.Read(make([]byte, 1))
+		return nc, err
+	}})
+	p := dial(t, serve(t, s))
+	eventually(t, "the handshake counted", func() bool { return s.MemoryUsed() > uncounted })
+	p.write([]byte{0})
+	eventually(t, "nothing counted", func() bool { return s.MemoryUsed() == 0 })
+}

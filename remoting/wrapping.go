@@ -7,6 +7,10 @@ import "net"
 // handshake is complete.
 const handshakeMemory = 16
 
+// handshakeBase is the memory in bytes that even the smallest TLS handshake needs once the server has answered: keys,
+// buffers and a larger stack.
+const handshakeBase = 64 << 10
+
 // wrapping is the connection that the server passes to ServerConfig.Wrap. It gives the client the whole idle timeout to
 // send the first byte, because some Java programs, such as RocketMQ's proxy, connect to all name servers but send
 // requests to only one. A TLS handshake that has begun must be complete within ServerConfig.FirstRequest.
@@ -14,6 +18,7 @@ type wrapping struct {
 	net.Conn
 	requests *requestReader // sets the deadlines of the connection while Wrap runs; nil afterwards
 	read     int            // number of bytes that ServerConfig.Wrap has read from the connection
+	base     int            // handshakeBase if ServerConfig.Wrap has written to the connection, and otherwise 0
 }
 
 func (w *wrapping) Read(b []byte) (int, error) {
@@ -22,9 +27,17 @@ func (w *wrapping) Read(b []byte) (int, error) {
 		w.requests.conn.touch()
 		w.requests.startTimeout()
 		w.read += n
-		w.requests.conn.memory.setArriving(w.read * handshakeMemory)
+		w.requests.conn.memory.setArriving(w.base + w.read*handshakeMemory)
 	}
 	return n, err
+}
+
+func (w *wrapping) Write(b []byte) (int, error) {
+	if w.requests != nil {
+		w.base = handshakeBase
+		w.requests.conn.memory.setArriving(w.base + w.read*handshakeMemory)
+	}
+	return w.Conn.Write(b)
 }
 
 // Rest tells the server that the client has finished one step, for example a PROXY header, and may pause. Until the
