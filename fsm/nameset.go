@@ -86,7 +86,10 @@ func (s nameSet) with(changes []nameChange) nameSet {
 		next = next.appendNames(mergeNames(block, changes[:here]))
 		changes = changes[here:]
 	}
-	return append(next, s...)
+	if next = append(next, s...); cap(next) > 2*len(next)+1 {
+		return slices.Clone(next) // free the room that removed names would have needed, because no estimate includes it
+	}
+	return next
 }
 
 // This method saves memory: if a block of s and the block at the same position in the other set contain the same names,

@@ -56,6 +56,7 @@ func (d *draft) remove(lives []*Live) (notices []MinIDNotice) {
 			gone = append(gone, name)
 			continue
 		}
+		g.Addrs, g.clusters = slices.Clone(g.Addrs), slices.Clone(g.clusters) // free the room of the removed members
 		d.putGroup(g)
 		if g.Acting && g.masterless() {
 			d.setPerm(name, withoutWrite)

@@ -140,3 +140,19 @@ func TestPermissionChangesShareTheBrokerName(t *testing.T) {
 		}
 	})
 }
+
+func TestShrunkListsFreeTheirRoom(t *testing.T) {
+	if room := cap(nameSet(nil).with(make([]nameChange, 100_000))); room > 1 {
+		t.Errorf("an empty set has room for %d blocks", room)
+	}
+	w := newWorld(t)
+	var removals []Removal
+	for id := range int64(100) {
+		w.register(reg("x", id, fmt.Sprint(id)))
+		removals = append(removals, Removal{Key: Key("c", "x", fmt.Sprint(id)), Registered: w.index})
+	}
+	w.apply(EncodeRemove(removals[1:]))
+	if room := cap(w.state().Broker("x").Addrs); room > 2 {
+		t.Errorf("a group with one member has room for %d", room)
+	}
+}
