@@ -145,3 +145,18 @@ func TestUnfinishedHandshakeIsCounted(t *testing.T) {
 	p.write([]byte{0})
 	eventually(t, "nothing counted", func() bool { return s.MemoryUsed() == 0 })
 }
+
+func TestShedLeavesAQuarter(t *testing.T) {
+	s := newTestServer(ServerConfig{MaxConns: 16, Default: Processor{Handle: echo}})
+	addr := serve(t, s)
+	for range 15 {
+		dial(t, addr)
+	}
+	good := dial(t, addr)
+	for range 3 {
+		good.send(&protocol.Command{Code: codeEcho})
+		good.mustReceive()
+		s.Shed()
+	}
+	eventually(t, "four connections are open", func() bool { return s.Conns() == 4 })
+}

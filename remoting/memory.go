@@ -153,14 +153,7 @@ func (s *Server) freeMemory() {
 	if !m.exceeded() || m.failed > 0 && s.now()-m.failed < freeMemoryPause {
 		return
 	}
-	closed := 0
-	for _, slow := range s.slowConns() {
-		if m.used.Load() <= m.limit*3/4 {
-			break
-		}
-		slow.conn.shut(Evicted, nil)
-		closed++
-	}
+	closed := s.closeSlow(m.limit * 3 / 4)
 	m.failed = 0
 	if m.exceeded() {
 		m.failed = s.now()
@@ -168,6 +161,25 @@ func (s *Server) freeMemory() {
 	if closed > 0 {
 		s.warn("the slowest connections are closed: requests and unsent answers hold too much memory", "closed", closed, "limit_bytes", m.limit)
 	}
+}
+
+// closeSlow closes the slowest connections until at most the given number of bytes of the memory budget is in use.
+func (s *Server) closeSlow(bytes int64) (closed int) {
+	for _, slow := range s.slowConns() {
+		if s.memory.used.Load() <= bytes {
+			break
+		}
+		slow.conn.shut(Evicted, nil)
+		closed++
+	}
+	return closed
+}
+
+// Shed closes connections until the others use at most a quarter of ServerConfig.Memory and of ServerConfig.MaxConns.
+// Call it when the process is about to run out of memory.
+func (s *Server) Shed() {
+	s.closeSlow(s.memory.limit / 4)
+	s.admit(s.limit.max / 4 * 3)
 }
 
 // slowConn is a connection whose client reads answers or sends a request so slowly that the server must keep them in memory

@@ -8,6 +8,8 @@ import (
 	"runtime/debug"
 	runtimemetrics "runtime/metrics"
 	"time"
+
+	"namesrv/internal/loglimit"
 )
 
 const (
@@ -128,4 +130,36 @@ func heapGaps() int64 {
 	samples := []runtimemetrics.Sample{{Name: "/memory/classes/heap/unused:bytes"}}
 	runtimemetrics.Read(samples)
 	return int64(samples[0].Value.Uint64())
+}
+
+// shedInterval is the time between two checks of shedClients. Reading a snapshot allocates about 50 MB in this time.
+const shedInterval = 200 * time.Millisecond
+
+// shedClients closes client connections whenever the memory that garbage collection cannot free exceeds three quarters
+// of the memory limit. It returns when ctx ends.
+//
+// Tables, caches and connections each have their own limit. If all are full, there is no room for the second copy of
+// the tables that a peer needs while it restores a snapshot.
+func (p *runningPeer) shedClients(ctx context.Context) {
+	tick := time.NewTicker(shedInterval)
+	defer tick.Stop()
+	var warnings loglimit.Limit
+	samples := []runtimemetrics.Sample{
+		{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/unused:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"},
+	}
+	limit := uint64(debug.SetMemoryLimit(-1))
+	for {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+		runtimemetrics.Read(samples)
+		if used := samples[0].Value.Uint64() + samples[1].Value.Uint64() + samples[2].Value.Uint64(); used > limit/4*3 {
+			p.clients.Shed()
+			if warnings.Allow("") {
+				p.cfg.Logger.Warn("memory is almost used up: fewer connections stay open. If this lasts, raise GOMEMLIMIT", "used_bytes", used, "limit_bytes", limit)
+			}
+		}
+	}
 }
