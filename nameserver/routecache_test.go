@@ -122,3 +122,19 @@ func TestLargeRoutesAreBuiltInTurn(t *testing.T) {
 		}
 	}
 }
+
+func TestCompactFreesTablesAndRoutes(t *testing.T) {
+	r := newRig(t)
+	r.dial().register(master("t1", "t2"))
+	before := r.tables.State()
+	route := r.service.cache.get(before, "t1", protocol.Standard)
+	if err := r.service.Compact(); err != nil {
+		t.Fatal(err)
+	}
+	if r.tables.State().Topic("t1") == before.Topic("t1") || r.service.cache.find(routeKey{"t1", protocol.Standard}) != nil {
+		t.Error("the old topic or its route is still in use")
+	}
+	if now := r.service.cache.get(r.tables.State(), "t1", protocol.Standard); string(now.Body) != string(route.Body) {
+		t.Errorf("the route has changed to %s", now.Body)
+	}
+}

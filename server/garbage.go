@@ -9,6 +9,8 @@ import (
 	runtimemetrics "runtime/metrics"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"namesrv/internal/loglimit"
 )
 
@@ -99,7 +101,7 @@ func garbagePercent(inUse uint64, limit int64) int {
 // Go never moves objects, and uses each page of memory only for objects of one size. A client can fill the tables with
 // names of one length, delete all but one in each page, and repeat this with other lengths. Small tables then occupy
 // gigabytes, see TestFragmentedHeap.
-func (p *runningPeer) limitFragmentation(ctx context.Context) {
+func limitFragmentation(ctx context.Context, compact func() error, log hclog.Logger) {
 	tick := time.NewTicker(garbageInterval)
 	defer tick.Stop()
 	for least := int64(0); ; { // smallest size of the gaps since the last compaction
@@ -113,12 +115,12 @@ func (p *runningPeer) limitFragmentation(ctx context.Context) {
 			continue
 		}
 		began := time.Now()
-		if err := p.service.Compact(); err != nil {
-			p.cfg.Logger.Error("the tables cannot be compacted", "error", err)
+		if err := compact(); err != nil {
+			log.Error("the tables cannot be compacted", "error", err)
 		}
 		runtime.GC()
 		least = heapGaps()
-		p.cfg.Logger.Info("memory was fragmented: tables compacted", "freed_bytes", gaps-least, "took", time.Since(began))
+		log.Info("memory was fragmented: tables compacted", "freed_bytes", gaps-least, "took", time.Since(began))
 	}
 }
 

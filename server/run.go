@@ -54,7 +54,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.service.Controller.Run(ctx) })
 	tasks.Go(func() { p.doctor.run(ctx) })
 	tasks.Go(func() { tuneGarbageCollector(ctx) })
-	tasks.Go(func() { p.limitFragmentation(ctx) })
+	tasks.Go(func() { limitFragmentation(ctx, p.service.Compact, p.cfg.Logger) })
 	tasks.Go(func() { p.shedClients(ctx) })
 
 	// Open the client port only when this peer's data is current. Clients that find the port closed

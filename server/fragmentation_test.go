@@ -1,0 +1,36 @@
+package server
+
+import (
+	"context"
+	"runtime"
+	"runtime/debug"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// TestFragmentedHeap promises that large gaps in the heap cause a compaction of the tables, but only one if it does not
+// close them.
+func TestFragmentedHeap(t *testing.T) {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(4 * minGaps))
+	names := make([]*[1024]byte, 2*minGaps/1024)
+	for i := range names {
+		names[i] = new([1024]byte)
+	}
+	for i := range names {
+		names[i] = names[i/8*8] // keep one object in each page
+	}
+	runtime.GC()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		count := 0
+		limitFragmentation(ctx, func() error { count++; return nil }, hclog.NewNullLogger())
+		if count != 1 {
+			t.Errorf("%d compactions, want 1", count)
+		}
+	})
+	runtime.KeepAlive(names)
+}
