@@ -83,6 +83,17 @@ func (es *entrySource) keep() {
 	es.d.index.put(es.broker, next)
 }
 
+// trim forgets all but the first maxShared new queue entries, so that the entrySource needs little memory. Topics
+// cannot share the others any more.
+func (es *entrySource) trim() {
+	if len(es.fresh) > maxShared {
+		for _, e := range es.fresh[maxShared:] {
+			delete(es.known, *e)
+		}
+		es.fresh = es.fresh[:maxShared]
+	}
+}
+
 // Basis identifies the data with which a registration is compared: the earlier registration of the broker, its group,
 // its topics, the elected master and the options. Two values are equal (==) only if they stand for the same data.
 // A caller can keep a Basis for a long time, because it does not keep this data in memory.

@@ -40,6 +40,8 @@ type loader struct {
 	listed  int                      // number of addresses in all broker groups
 	covered map[listing]struct{}     // addresses whose registration was read
 
+	listBytes int // estimated memory of the map lists
+
 	namespace *Namespace
 	values    edit[string]
 	lastValue string
@@ -47,6 +49,13 @@ type loader struct {
 	events  []*history.Event
 	dropped uint64 // highest log index of an event that is missing in the history
 }
+
+// The loader remembers lists of queue entries so that topics can share them. If all topics differ, remembering all lists
+// would take as much memory as the tables.
+const (
+	maxListBytes = 4 << 20
+	listOverhead = 80 // bytes that a remembered list takes in addition to its encoded content
+)
 
 // listing identifies an address in a broker group by the name of the group and the broker id.
 type listing struct {
@@ -213,6 +222,11 @@ func (l *loader) loadQueues(m *fsmpb.Topic) ([]*QueueEntry, error) {
 			return nil, errOrder
 		}
 		queues[i] = l.entries[pos].get(row(m.Declared, i), row(m.Queues, i))
+		l.entries[pos].trim()
+	}
+	if l.listBytes += listOverhead + len(content); l.listBytes > maxListBytes {
+		clear(l.lists)
+		l.listBytes = 0
 	}
 	l.lists[content] = queues
 	return queues, nil
