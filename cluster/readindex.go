@@ -210,7 +210,7 @@ func (n *Node) IsSoleMember() bool {
 // node can add members. Therefore the stored value is correct, except while this node changes the Raft configuration.
 type soleMember struct {
 	is       atomic.Bool
-	changing atomic.Int32 // number of changes of the Raft configuration that may be under way
+	changing atomic.Int32 // counts the changes of the Raft configuration that have begun and are not known to have ended
 }
 
 func (s *soleMember) holds() bool { return s.changing.Load() == 0 && s.is.Load() }

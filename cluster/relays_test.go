@@ -42,7 +42,7 @@ type relays struct {
 
 	mu      sync.Mutex // this mutex guards the fields below
 	rule    func(packet) fate
-	delay   time.Duration // maximum delay of a packet; requests can overtake each other
+	delay   time.Duration // maximum of the random time for which the simulated network delays data
 	changed chan struct{} // this channel is closed when the rule for packets is replaced
 	held    []func()      // functions that send the delayed requests and responses
 	linger  bool          // whether delayed requests still arrive after their sender has closed the connection

@@ -127,7 +127,7 @@ func (s nameSet) appendNames(names []string) nameSet {
 	}
 	blocks := (len(names) + maxBlock - 1) / maxBlock
 	for block := range slices.Chunk(names, (len(names)+blocks-1)/blocks) {
-		s = append(s, slices.Clone(block)) // copy the names, because a block would otherwise keep the memory of all blocks in use
+		s = append(s, slices.Clone(block)) // copy this part of the list, so that the garbage collector can free the other parts separately
 	}
 	return s
 }

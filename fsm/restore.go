@@ -32,8 +32,8 @@ type Restore struct {
 // envelopeSize is an upper bound for the bytes that package cluster adds to a command.
 const envelopeSize = 1 << 10
 
-// EncodeRestore returns the command that restores a backup. The command nearly always contains the whole backup: a
-// million queue entries take less than 0.3 MB, because similar topics compress well.
+// EncodeRestore returns the command that restores a backup. If the compressed backup exceeds 4 MiB, the command leaves
+// out parts of it, see [Restore]. This is rare, because a million queue entries compress to less than 0.3 MB.
 func EncodeRestore(saved *State) (Restore, error) {
 	return encodeRestore(saved, MaxCommand-envelopeSize)
 }

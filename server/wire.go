@@ -17,8 +17,8 @@ import (
 )
 
 // Sizes of the worker pools. The pool for requests that return whole lists, such as all topics, is small, because each
-// of these requests can hold a large list in memory. The settings for the thread pools of the Apache name server have no
-// effect here: anyone can change them, and a peer would be unusable with too few or too many workers.
+// of these requests can hold a large list in memory. This server ignores the Apache name server's settings for thread
+// pools. Otherwise, any client could make a peer unusable by setting too few or too many workers.
 const (
 	routeWorkers, routeQueue     = 512, 50_000
 	listWorkers, listQueue       = 32, 1000

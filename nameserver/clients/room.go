@@ -6,8 +6,8 @@ import (
 	"namesrv/fsm/history"
 )
 
-// makeRoomLocked forgets requests until the record takes at most 7/8 of its memory limit. Each client host gets an
-// equal share of this memory. Hosts that need less than their share leave the rest to the others.
+// makeRoomLocked forgets route queries until the remaining ones take at most 7/8 of the memory limit. Each client host
+// may keep an equal share. Hosts that need less than their share leave the rest to the others.
 func (r *Record) makeRoomLocked() {
 	sizes := make(map[string]int64, len(r.hosts))
 	for name, h := range r.hosts {

@@ -19,7 +19,7 @@ type Relay struct {
 	mu       sync.Mutex // guards the fields below
 	target   string
 	listener net.Listener      // accepts connections; nil after [Relay.Cut]
-	conns    map[net.Conn]bool // connections from clients and to the server
+	conns    map[net.Conn]bool // open connections on both sides of the relay
 }
 
 // inspectedBytes is the number of bytes that the callback of [StartInspector] gets for each connection.
