@@ -48,13 +48,13 @@ func TestFixesForNamesLikeOptions(t *testing.T) {
 	for _, rule := range findings.Rules() {
 		for _, f := range rule.Find(s) {
 			for line := range strings.Lines(f.Fix) {
-				if at := strings.Index(line, "namesrv "); at == 0 || at > 0 && line[at-2:at] == ": " {
+				if at := strings.Index(line, "namesrv "); at == 0 || at > 0 && (line[:at] == "# " || line[at-2:at] == ": ") {
 					commands = append(commands, line[at:])
 				}
 			}
 		}
 	}
-	if len(commands) != 7 {
+	if len(commands) != 8 {
 		t.Errorf("commands: %q", commands)
 	}
 	for _, command := range commands {
