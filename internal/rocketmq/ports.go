@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
+	"syscall"
+	"time"
 )
 
 // Range of the ports for servers that tests start. It ends below 32768, because Linux uses higher ports for outgoing
@@ -53,11 +55,12 @@ next:
 	return 0, ErrNoPort
 }
 
+// isFree reports whether a port refuses connections. It must not try to listen on the port: a child process that starts
+// at this moment would inherit the socket, and block the port for a short time.
 func isFree(port int) bool {
-	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-	if err != nil {
-		return false
+	c, err := net.DialTimeout("tcp", fmt.Sprintf("127.0.0.1:%d", port), time.Second)
+	if err == nil {
+		c.Close()
 	}
-	l.Close()
-	return true
+	return errors.Is(err, syscall.ECONNREFUSED)
 }
