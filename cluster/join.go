@@ -152,6 +152,10 @@ func (a *admission) checkLoopback() error {
 		return nil
 	}
 	node := nodeOf(string(s.ID))
+	if string(s.ID) == a.node.MemberID() && !isLoopback(a.node.cfg.Advertise) {
+		// The leader has just restarted with a new address and is about to store it. requestChange tries again.
+		return refusal(MembersChanged, "member %s has not yet stored its new address, %s", node, a.node.cfg.Advertise)
+	}
 	return refusal(LoopbackAddress, "member %s is known as %s, where another machine cannot reach it", node, s.Address).forPeer(node, string(s.Address))
 }
 
