@@ -28,7 +28,7 @@ func TestHalfOfAllMastersVanish(t *testing.T) {
 	// Wait until each broker has sent another heartbeat. Otherwise, when its connection closes, a peer could assume
 	// that the broker has already opened another one, and would elect a new master three seconds later.
 	harness.Sleep(t, heartbeatTimeout/4)
-	lost, began := map[int]int{}, time.Now()
+	lost, began := make([]int, len(groups)), time.Now() // ID of the vanished master of each group, or 0
 	var vanishing sync.WaitGroup
 	for i := 0; i < len(groups); i += 2 {
 		lost[i] = groups[i].Master().Master
@@ -36,7 +36,7 @@ func TestHalfOfAllMastersVanish(t *testing.T) {
 	}
 	vanishing.Wait()
 	awaitMasters(t, groups, c.Clients(), func(group int, e rocketmq.Elected) bool { return e.Master != lost[group] })
-	t.Logf("all %d masters were replaced at all peers after %v", len(lost), harness.Since(began))
+	t.Logf("all %d masters were replaced at all peers after %v", len(groups)/2, harness.Since(began))
 	for _, g := range groups {
 		for _, problem := range g.Problems() {
 			t.Error(problem)
