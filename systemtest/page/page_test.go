@@ -121,9 +121,9 @@ func TestSignIn(t *testing.T) {
 	n := harness.StartNode(t, "n1", "--admin-token-file", harness.WriteFile(t, "token", "correct-horse\n"))
 	b := openBrowser(t, "status of 401") // status 401 is expected: for a wrong token, and for the request to the API
 	b.open("http://" + n.Admin + "/topics?q=x")
-	b.pressKeys("wrong" + kb.Enter)
+	b.enterToken("wrong")
 	b.await("the page refuses a wrong token", "document.querySelector('[role=alert]') !== null")
-	b.pressKeys("correct-horse" + kb.Enter)
+	b.enterToken("correct-horse")
 	b.await("the requested page opens", "document.querySelector('h1')?.textContent.startsWith('Topics') === true && location.search === '?q=x'")
 	if status := eval[int](b, "(() => { const r = new XMLHttpRequest(); r.open('GET', '/v1/topics', false); r.send(); return r.status })()"); status != 401 {
 		t.Errorf("the cookie opens the API with status %d, want 401", status)
@@ -131,4 +131,12 @@ func TestSignIn(t *testing.T) {
 	if cookies := eval[string](b, "document.cookie"); cookies != "" {
 		t.Errorf("scripts can read the cookie %q", cookies)
 	}
+}
+
+// enterToken types a token into the sign-in page and sends it. It first waits for the focus, because the browser focuses
+// the field only when it draws the page. Earlier keys would be lost.
+func (b *browser) enterToken(token string) {
+	b.t.Helper()
+	b.await("the field for the token has the focus", "document.activeElement?.id === 'token'")
+	b.pressKeys(token + kb.Enter)
 }
