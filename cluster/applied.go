@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+
+	"github.com/hashicorp/raft"
 )
 
 // appliedIndex is the index of the newest log entry that the state machine has applied. Raft's own applied index also
@@ -58,3 +60,6 @@ func (a *appliedIndex) wait(ctx context.Context, index uint64) error {
 		return ctx.Err()
 	}
 }
+
+// hasBacklog reports whether Raft holds committed log entries that wait for the state machine. r is nil while Raft starts.
+func hasBacklog(r *raft.Raft) bool { return r != nil && r.Stats()["fsm_pending"] != "0" }

@@ -34,6 +34,8 @@ type TransportConfig struct {
 	// SnapshotEnd returns a placeholder for the log entry with the given index and term. After this member has
 	// installed a snapshot from the leader, its log begins with a placeholder for the last entry in the snapshot.
 	SnapshotEnd func(index, term uint64) *raft.Log
+	// HasBacklog reports whether Raft holds committed log entries that wait for the state machine.
+	HasBacklog func() bool
 
 	Logger hclog.Logger // logger for the Raft library
 }
@@ -67,6 +69,7 @@ func (n *Network) NewTransport(cfg TransportConfig) *Transport {
 
 // receive passes messages from other members to Raft.
 func (t *Transport) receive(ctx context.Context) {
+	pace := applyPace{hasBacklog: t.cfg.HasBacklog}
 	for {
 		select {
 		case rpc := <-t.NetworkTransport.Consumer():
@@ -80,6 +83,7 @@ func (t *Transport) receive(ctx context.Context) {
 			}
 			if req, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
 				t.commitFirst(ctx, *req)
+				pace.admit(ctx, req.Entries)
 			}
 			t.deliver(ctx, rpc)
 		case <-ctx.Done():
