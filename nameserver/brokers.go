@@ -23,16 +23,16 @@ type brokerHandlers struct {
 
 // clusterInfo answers GET_BROKER_CLUSTER_INFO.
 func (h *brokerHandlers) clusterInfo(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
-	v, err := h.read(ctx)
-	if err != nil {
+	if _, err := h.read(ctx); err != nil {
 		return readErrorAnswer(err)
 	}
-	return withBody(h.list.get(bodyBasis{brokers: v.BrokersVersion()}, func() []byte {
+	basisOf := func(st *fsm.State) bodyBasis { return bodyBasis{brokers: st.BrokersVersion()} }
+	return withBody(h.list.get(h.tables, basisOf, func(st *fsm.State) []byte {
 		var brokers []protocol.BrokerData
-		for g := range v.Brokers() {
+		for g := range st.Brokers() {
 			brokers = append(brokers, protocol.BrokerData{Name: g.Name, Cluster: g.Cluster, Zone: g.Zone, ActingMaster: g.Acting, Addrs: g.Addrs})
 		}
-		return protocol.AppendClusterInfo(nil, brokers, v.Clusters())
+		return protocol.AppendClusterInfo(nil, brokers, st.Clusters())
 	}))
 }
 

@@ -22,20 +22,30 @@ type conflictLog struct {
 	warnings loglimit.PerClient
 }
 
+// rivals are the stored registrations that a new registration can replace. A request keeps only these while it waits,
+// because a whole version of the tables can take hundreds of megabytes.
+type rivals struct {
+	sameID   *fsm.Live // has the same broker id, but another address; can be nil
+	sameAddr *fsm.Live // has the same address, possibly in another cluster; can be nil
+}
+
+func rivalsOf(st *fsm.State, who brokerID) (found rivals) {
+	group := st.Broker(who.broker)
+	if group == nil {
+		return found
+	}
+	if holder, held := group.Addr(who.id); held && holder != who.addr {
+		found.sameID = st.LiveOf(group, holder)
+	}
+	found.sameAddr = st.LiveOf(group, who.addr)
+	return found
+}
+
 // warnOfConflicts logs a warning in two cases: a registration claims the broker id of another live broker, or it
-// changes the registration of a broker that has another open connection. The first argument must contain the tables as
-// they were before the registration.
-func (h *registrationHandlers) warnOfConflicts(before *fsm.State, r *registration, res fsm.Result) {
-	group := before.Broker(r.who.broker)
-	if group != nil {
-		if holder, held := group.Addr(r.who.id); held && holder != r.who.addr {
-			h.warnOfSameID(before.LiveOf(group, holder), r, res)
-		}
-	}
-	old := before.LiveByKey(r.who.key())
-	if old == nil && group != nil {
-		old = before.LiveOf(group, r.who.addr) // the broker was registered for another cluster until now
-	}
+// changes the registration of a broker that has another open connection.
+func (h *registrationHandlers) warnOfConflicts(before rivals, r *registration, res fsm.Result) {
+	h.warnOfSameID(before.sameID, r, res)
+	old := before.sameAddr
 	if old == nil || !res.Changed {
 		return
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"weak"
 
 	"namesrv/fsm"
 	"namesrv/fsm/history"
@@ -102,10 +101,12 @@ func (h *kvHandlers) listKV(ctx context.Context, _ *remoting.Conn, req *protocol
 	if err != nil {
 		return readErrorAnswer(err)
 	}
-	if ns == nil {
-		return protocol.NewResponse(protocol.QueryNotFound, "No config item, Namespace: "+history.Cut(namespace, maxEcho))
+	if ns != nil {
+		if body := h.list.namespace(h.tables, ns.Name); body != nil {
+			return withBody(body)
+		}
 	}
-	return withBody(h.list.get(bodyBasis{namespace: weak.Make(ns)}, func() []byte { return appendNamespace(nil, ns) }))
+	return protocol.NewResponse(protocol.QueryNotFound, "No config item, Namespace: "+history.Cut(namespace, maxEcho))
 }
 
 func appendNamespace(dst []byte, ns *fsm.Namespace) []byte {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"hash/maphash"
 	"sync/atomic"
-	"weak"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -107,9 +106,8 @@ func (h *registrationHandlers) registerBroker(ctx context.Context, r *registrati
 	if err != nil && (!withoutLeader || h.withoutLeader == AnswerNothing || !h.group.HasBeenCurrent()) {
 		return fsm.RegisterOutcome{}, err
 	}
-	state := h.tables.State()
-	live := state.LiveByKey(key)
-	outcome, derr := h.compare(ctx, r, state, live)
+	live := h.tables.State().LiveByKey(key)
+	outcome, derr := h.compare(ctx, r, live)
 	changes := outcome.Changed || outcome.Conflict || expiring || live == nil
 	switch {
 	case derr != nil:
@@ -137,14 +135,14 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 		return h.ignoreOtherMaster(r), nil
 	}
 	key := r.who.key()
-	what, before := "broker registered", h.tables.State()
-	if before.LiveByKey(key) != nil {
+	what, before := "broker registered", rivalsOf(h.tables.State(), r.who)
+	if before.sameAddr != nil && before.sameAddr.Cluster == r.who.cluster {
 		what = "a broker's registration changed"
 	}
-	isDone := func(st *fsm.State) bool {
+	isDone := func(*fsm.State) bool {
 		again := *r.reg
 		again.Request = 0 // 0 tells State.Register that this is not a repeated request of the broker
-		out, err := h.preview(ctx, st, &again)
+		out, st, err := h.preview(ctx, &again)
 		return err == nil && !out.Changed && !out.Conflict && out.Refused == "" && st.LiveByKey(key) != nil
 	}
 	res, err := h.proposeRegistration(ctx, r.reg, isDone)
@@ -234,12 +232,9 @@ func (h *registrationHandlers) registerAnswer(who brokerID, conflict bool) *prot
 	if addr, ha, ok := state.Master(who.cluster, who.broker, who.addr, who.id); ok && !conflict {
 		c.ExtFields["masterAddr"], c.ExtFields["haServerAddr"] = addr, ha
 	}
-	if state.Options().ReturnOrderTopicConfigToBroker {
-		if ns := state.Namespace(fsm.OrderNamespace); ns != nil {
-			body := h.orderList.get(bodyBasis{namespace: weak.Make(ns)}, func() []byte { return appendNamespace(nil, ns) })
-			if len(body) <= maxOrderList {
-				c.Body = body
-			}
+	if state.Options().ReturnOrderTopicConfigToBroker && state.Namespace(fsm.OrderNamespace) != nil {
+		if body := h.orderList.namespace(h.tables, fsm.OrderNamespace); len(body) <= maxOrderList {
+			c.Body = body
 		}
 	}
 	return c

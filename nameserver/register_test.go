@@ -231,7 +231,7 @@ func TestComparisonsAreLimited(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := h.compare(ctx, &registration{reg: new(fsm.Registration)}, h.State(), nil); !errors.Is(err, errDecoderBusy) {
+	if _, err := h.compare(ctx, &registration{reg: new(fsm.Registration)}, nil); !errors.Is(err, errDecoderBusy) {
 		t.Errorf("%v, want errDecoderBusy", err)
 	}
 }

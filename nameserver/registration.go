@@ -109,9 +109,9 @@ func (r *registration) isAtAddr(ctx context.Context) bool {
 // compare returns what a registration would change in the tables. It avoids comparing all topics if the result is
 // certain. Nothing changes if the broker has sent the same bytes before, and the tables are still the same. Something
 // certainly changes if the registration has a new DataVersion.
-func (h *registrationHandlers) compare(ctx context.Context, r *registration, state *fsm.State, live *fsm.Live) (fsm.RegisterOutcome, error) {
-	basis := state.Basis(r.who.cluster, r.who.broker, r.who.addr)
-	if live != nil && r.reg == nil && r.last.basis == basis {
+func (h *registrationHandlers) compare(ctx context.Context, r *registration, live *fsm.Live) (fsm.RegisterOutcome, error) {
+	basisIn := func(st *fsm.State) fsm.Basis { return st.Basis(r.who.cluster, r.who.broker, r.who.addr) }
+	if live != nil && r.reg == nil && r.last.basis == basisIn(h.State()) {
 		return fsm.RegisterOutcome{}, nil
 	}
 	if err := r.decode(ctx); err != nil {
@@ -120,12 +120,12 @@ func (h *registrationHandlers) compare(ctx context.Context, r *registration, sta
 	if r.hasNewVersion(live) {
 		return fsm.RegisterOutcome{Changed: true}, nil // an invalid registration is refused when its log entry is applied
 	}
-	outcome, err := h.preview(ctx, state, r.reg)
+	outcome, state, err := h.preview(ctx, r.reg)
 	if err != nil {
 		return outcome, err
 	}
 	if !outcome.Changed && !outcome.Conflict && outcome.Refused == "" {
-		h.sessions.setComparison(r.who.key(), comparison{digest: r.digest, basis: basis})
+		h.sessions.setComparison(r.who.key(), comparison{digest: r.digest, basis: basisIn(state)})
 	}
 	return outcome, nil
 }
@@ -134,16 +134,18 @@ func (h *registrationHandlers) compare(ctx context.Context, r *registration, sta
 // affect all topics of a broker, and its comparison then needs tens of megabytes.
 const maxPreviews = 4
 
-// preview returns the outcome that a registration would have, without changing the tables.
-func (h *registrationHandlers) preview(ctx context.Context, state *fsm.State, r *fsm.Registration) (fsm.RegisterOutcome, error) {
+// preview returns the outcome that a registration would have, without changing the tables. It also returns the version of
+// the tables for which this outcome is valid.
+func (h *registrationHandlers) preview(ctx context.Context, r *fsm.Registration) (fsm.RegisterOutcome, *fsm.State, error) {
 	select {
 	case h.previews <- struct{}{}:
 		defer func() { <-h.previews }()
 	case <-ctx.Done():
-		return fsm.RegisterOutcome{}, errDecoderBusy
+		return fsm.RegisterOutcome{}, nil, errDecoderBusy
 	}
+	state := h.State()
 	_, outcome := state.Register(r, 0)
-	return outcome, nil
+	return outcome, state, nil
 }
 
 // hasNewVersion reports whether the registration certainly changes the tables, because its DataVersion is new.

@@ -2,6 +2,7 @@ package nameserver
 
 import (
 	"sync"
+	"sync/atomic"
 	"weak"
 
 	"namesrv/fsm"
@@ -11,6 +12,8 @@ import (
 // sharedBody caches the body of one large answer until the tables change. Only one goroutine builds it. If many clients
 // ask at the same time, they share one copy.
 type sharedBody struct {
+	builds atomic.Uint64 // how often a body was built; counts before the tables for the body are read
+
 	mu   sync.Mutex // this mutex guards the fields below, and is held while a body is built
 	from bodyBasis
 	body []byte
@@ -26,17 +29,37 @@ type bodyBasis struct {
 // tooLarge is cached instead of an answer that does not fit into a frame, so that the useless answer takes no memory.
 var tooLarge = []byte{}
 
-// get returns the cached body of an answer. If the tables have changed since the last call, it first builds a new body.
-// The result is empty if the body does not fit into a frame.
-func (s *sharedBody) get(basis bodyBasis, build func() []byte) []byte {
+// get returns the body of an answer, from tables that are at least as new as at the time of the call. The result is empty
+// if the body does not fit into a frame.
+//
+// get reads the tables itself, after it has waited for other callers. If each waiting caller brought its own version of
+// the tables, all these versions would stay in memory.
+func (s *sharedBody) get(tables *Tables, basisOf func(*fsm.State) bodyBasis, build func(*fsm.State) []byte) []byte {
+	before := s.builds.Load()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.body == nil || s.from != basis {
-		s.body = nil // free the old body before building the new one
-		s.from, s.body = basis, build()
-		if len(s.body) > protocol.MaxFrame {
-			s.body = tooLarge
-		}
+	basis := basisOf(tables.State())
+	isBuiltMeanwhile := s.builds.Load() > before && s.from.name == basis.name
+	if s.body != nil && (s.from == basis || isBuiltMeanwhile) {
+		return s.body
+	}
+	s.body = nil // free the old body before building the new one
+	s.builds.Add(1)
+	state := tables.State()
+	s.from, s.body = basisOf(state), build(state)
+	if len(s.body) > protocol.MaxFrame {
+		s.body = tooLarge
 	}
 	return s.body
+}
+
+// namespace returns a body that lists all entries of a KV namespace, or nil if the namespace does not exist.
+func (s *sharedBody) namespace(tables *Tables, name string) []byte {
+	basisOf := func(st *fsm.State) bodyBasis { return bodyBasis{namespace: weak.Make(st.Namespace(name)), name: name} }
+	return s.get(tables, basisOf, func(st *fsm.State) []byte {
+		if ns := st.Namespace(name); ns != nil {
+			return appendNamespace(nil, ns)
+		}
+		return nil
+	})
 }

@@ -40,9 +40,14 @@ func (h *topicHandlers) listIf(ctx context.Context, enabled func(fsm.Options) bo
 
 // allTopics answers GET_ALL_TOPIC_LIST_FROM_NAMESERVER.
 func (h *topicHandlers) allTopics(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
-	return h.listIf(ctx, func(o fsm.Options) bool { return o.EnableAllTopicList }, func(st *fsm.State) []byte {
-		return h.all.get(bodyBasis{topics: st.TopicsVersion()}, func() []byte { return protocol.AppendTopicList(nil, topicNames(st), "") })
+	return h.listIf(ctx, func(o fsm.Options) bool { return o.EnableAllTopicList }, func(*fsm.State) []byte {
+		return h.all.get(h.tables, topicsBasis("all"), func(st *fsm.State) []byte { return protocol.AppendTopicList(nil, topicNames(st), "") })
 	})
+}
+
+// topicsBasis is for sharedBody.get. It describes a named list that depends only on the table of topics.
+func topicsBasis(name string) func(*fsm.State) bodyBasis {
+	return func(st *fsm.State) bodyBasis { return bodyBasis{topics: st.TopicsVersion(), name: name} }
 }
 
 func topicNames(st *fsm.State) []string {
@@ -57,12 +62,15 @@ func topicNames(st *fsm.State) []string {
 func (h *topicHandlers) topicsByCluster(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
 	cluster := req.ExtFields["cluster"]
 	return h.listIf(ctx, topicListEnabled, func(st *fsm.State) []byte {
-		brokers := st.ClusterBrokers(cluster)
-		if len(brokers) == 0 {
+		if len(st.ClusterBrokers(cluster)) == 0 {
 			return protocol.AppendTopicList(nil, nil, "")
 		}
-		basis := bodyBasis{topics: st.TopicsVersion(), brokers: st.BrokersVersion(), name: "cluster " + cluster}
-		return h.filtered.get(basis, func() []byte { return protocol.AppendTopicList(nil, st.TopicsOf(brokers), "") })
+		basisOf := func(st *fsm.State) bodyBasis {
+			return bodyBasis{topics: st.TopicsVersion(), brokers: st.BrokersVersion(), name: "cluster " + cluster}
+		}
+		return h.filtered.get(h.tables, basisOf, func(st *fsm.State) []byte {
+			return protocol.AppendTopicList(nil, st.TopicsOf(st.ClusterBrokers(cluster)), "")
+		})
 	})
 }
 
@@ -73,8 +81,8 @@ func topicListEnabled(o fsm.Options) bool { return o.EnableTopicList }
 // first broker by name, so that all peers give the same answer.
 func (h *topicHandlers) unitTopics(kind string, match func(flag int32) bool) remoting.Handler {
 	return func(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
-		return h.listIf(ctx, topicListEnabled, func(st *fsm.State) []byte {
-			return h.filtered.get(bodyBasis{topics: st.TopicsVersion(), name: kind}, func() []byte {
+		return h.listIf(ctx, topicListEnabled, func(*fsm.State) []byte {
+			return h.filtered.get(h.tables, topicsBasis(kind), func(st *fsm.State) []byte {
 				var names []string
 				for t := range st.Topics() {
 					if match(t.Queues[0].Settings.SysFlag) {
@@ -95,12 +103,16 @@ func (h *topicHandlers) systemTopics(ctx context.Context, _ *remoting.Conn, _ *p
 	if err != nil {
 		return readErrorAnswer(err)
 	}
+	return withBody(h.buildBody(ctx, 2*maxName*v.Counts().Brokers, func() []byte { return systemTopicList(h.State()) }))
+}
+
+func systemTopicList(st *fsm.State) []byte {
 	var names []string
-	for _, c := range v.Clusters() {
+	for _, c := range st.Clusters() {
 		names = append(names, c.Name)
 	}
 	addr, master := "", false
-	for g := range v.Brokers() {
+	for g := range st.Brokers() {
 		names = append(names, g.Name)
 		if a, ok := g.Addr(0); ok && !master {
 			addr, master = a, true
@@ -108,7 +120,7 @@ func (h *topicHandlers) systemTopics(ctx context.Context, _ *remoting.Conn, _ *p
 			addr = g.Addrs[0].Addr
 		}
 	}
-	return withBody(h.buildBody(ctx, 1024*len(names), func() []byte { return protocol.AppendTopicList(nil, slices.Compact(names), addr) }))
+	return protocol.AppendTopicList(nil, slices.Compact(names), addr)
 }
 
 // deleteTopic answers DELETE_TOPIC_IN_NAMESRV. It succeeds also when the topic does not exist.

@@ -1,0 +1,91 @@
+package nameserver
+
+import (
+	"runtime"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+	"weak"
+
+	"namesrv/fsm"
+	"namesrv/remoting/protocol"
+)
+
+// TestWaitingRequestsHoldNoTables promises that deleted data is freed while requests wait for their turn. Otherwise, a
+// client could fill the memory by replacing its data again and again.
+func TestWaitingRequestsHoldNoTables(t *testing.T) {
+	lock := func(mu *sync.Mutex) func() { mu.Lock(); return mu.Unlock }
+	changed, repeated := master(manyTopics(2*slowTopics)...), master("t1", "t2")
+	changed.counter++
+	tests := map[string]struct {
+		request *protocol.Command
+		block   func(*Service) (unblock func())
+		waitsIn string
+	}{
+		"changed registration":  {changed.request(), func(s *Service) func() { return fill(s.slowChange.slots) }, "acquire"},
+		"repeated registration": {repeated.request(), func(s *Service) func() { return fill(s.previews) }, "preview"},
+		"topics":                {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(&s.all.mu) }, "get"},
+		"brokers":               {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(&s.brokerHandlers.list.mu) }, "get"},
+	}
+	for name, tt := range tests {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			c := r.dial()
+			c.register(repeated)
+			var sending sync.WaitGroup
+			defer sending.Wait()
+			defer tt.block(r.service)()
+			sending.Go(func() { c.send(tt.request) })
+			awaitCall(t, tt.waitsIn)
+			old := weak.Make(r.tables.State())
+			r.dial().want(protocol.Success, protocol.PutKVConfig, fields{"namespace": "n", "key": "k", "value": "v"})
+			if runtime.GC(); old.Value() != nil {
+				t.Error("the old tables are still in memory")
+			}
+		})
+	}
+}
+
+// fill takes all places of a semaphore.
+func fill(slots chan struct{}) (freeOne func()) {
+	for range cap(slots) {
+		slots <- struct{}{}
+	}
+	return func() { <-slots }
+}
+
+// awaitCall waits until a goroutine runs a method with the given name.
+func awaitCall(t *testing.T, method string) {
+	t.Helper()
+	stacks, end := make([]byte, 1<<20), time.Now().Add(time.Minute)
+	for !strings.Contains(string(stacks[:runtime.Stack(stacks, true)]), ")."+method+"(") {
+		if time.Now().After(end) {
+			t.Fatal("no goroutine calls ", method)
+		}
+		runtime.Gosched()
+	}
+}
+
+// TestSharedBodyIsNeverOutdated promises that a list contains every change that was made before it was requested, although
+// waiting requests share one body.
+func TestSharedBodyIsNeverOutdated(t *testing.T) {
+	group := &fakeGroup{tables: NewTables()}
+	var shared sharedBody
+	var clients sync.WaitGroup
+	for client := range 8 {
+		clients.Go(func() {
+			namespace, key := strconv.Itoa(client%2), strconv.Itoa(client)
+			for i := range 500 {
+				value := key + "-" + strconv.Itoa(i)
+				_, err := group.Propose(t.Context(), fsm.EncodePutKV(namespace, key, value))
+				if body := shared.namespace(group.tables, namespace); err != nil || !strings.Contains(string(body), value) {
+					t.Errorf("%s lacks %s: %v", body, value, err)
+					return
+				}
+			}
+		})
+	}
+	clients.Wait()
+}
