@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,7 +21,7 @@ import (
 // Otherwise, an attacker could open thousands of connections and register a broker that does not exist over each of them,
 // and no client could connect any more.
 type connLimit struct {
-	max int // maximum number of connections; 0 means no limit. A connection with TLS counts as tlsPlaces connections
+	max atomic.Int64 // maximum number of connections; 0 means no limit. A connection with TLS counts as tlsPlaces connections
 
 	mu     sync.Mutex    // this mutex guards the fields below
 	next   []victim      // connections that are closed next to make room for new ones
@@ -63,7 +64,8 @@ const tlsPlaces = 3
 // parameter places is the number of connections without TLS that need the same memory. If too many connections are open,
 // admit closes some of them. It returns false if it cannot close enough, so that the connection must be refused.
 func (s *Server) admit(places int) bool {
-	if s.limit.max <= 0 || int(s.places.Load())+places <= s.limit.max {
+	limit := int(s.limit.max.Load())
+	if limit <= 0 || int(s.places.Load())+places <= limit {
 		return true
 	}
 	s.limit.mu.Lock()
@@ -71,17 +73,17 @@ func (s *Server) admit(places int) bool {
 	if s.now()-s.limit.listed > victimsLife {
 		s.limit.next = nil
 	}
-	for int(s.places.Load())+places > s.limit.max {
+	for int(s.places.Load())+places > limit {
 		if s.limit.closeNextLocked() {
 			continue
 		}
 		s.limit.next, s.limit.listed = s.victims(), s.now()
 		if !s.limit.closeNextLocked() {
-			s.warn("connections are refused: as many as allowed are open, and none could be closed", "limit", s.limit.max)
+			s.warn("connections are refused: as many as allowed are open, and none could be closed", "limit", limit)
 			return false
 		}
 	}
-	s.warn("connections are closed to make room for new ones: as many as allowed are open", "limit", s.limit.max)
+	s.warn("connections are closed to make room for new ones: as many as allowed are open", "limit", limit)
 	return true
 }
 
@@ -144,7 +146,7 @@ func (s *Server) victims() []victim {
 		found = append(found, v)
 	}
 	slices.SortFunc(found, victim.compare)
-	return slices.Clone(found[:min(len(found), s.limit.max/64+1)])
+	return slices.Clone(found[:min(len(found), int(s.limit.max.Load())/64+1)])
 }
 
 // compare returns a negative number if the connection v must be closed before w. Connections without a request are

@@ -146,7 +146,7 @@ func TestUnfinishedHandshakeIsCounted(t *testing.T) {
 	eventually(t, "nothing counted", func() bool { return s.MemoryUsed() == 0 })
 }
 
-func TestShedLeavesAQuarter(t *testing.T) {
+func TestSaveMemoryLeavesAQuarter(t *testing.T) {
 	s := newTestServer(ServerConfig{MaxConns: 16, Default: Processor{Handle: echo}})
 	addr := serve(t, s)
 	for range 15 {
@@ -156,7 +156,16 @@ func TestShedLeavesAQuarter(t *testing.T) {
 	for range 3 {
 		good.send(&protocol.Command{Code: codeEcho})
 		good.mustReceive()
-		s.Shed()
+		s.SaveMemory(true)
 	}
+	connect := func() {
+		c := dial(t, addr)
+		c.send(&protocol.Command{Code: codeEcho})
+		c.mustReceive()
+	}
+	connect()
 	eventually(t, "four connections are open", func() bool { return s.Conns() == 4 })
+	s.SaveMemory(false)
+	connect()
+	eventually(t, "five connections are open", func() bool { return s.Conns() == 5 })
 }

@@ -27,7 +27,7 @@ const (
 // memoryBudget is shared by all connections of a server. It counts the memory of incomplete frames, of requests that
 // wait or run, and of unsent answers.
 type memoryBudget struct {
-	limit    int64
+	limit    atomic.Int64
 	used     atomic.Int64
 	requests atomic.Int64 // how much of the used memory belongs to complete requests, which keep their memory until they are done
 
@@ -38,12 +38,12 @@ type memoryBudget struct {
 	bodies map[*byte]int
 }
 
-func (m *memoryBudget) exceeded() bool { return m.used.Load() > m.limit }
+func (m *memoryBudget) exceeded() bool { return m.used.Load() > m.limit.Load() }
 
 // hasRoomForRequests reports whether complete requests use at most half of the memory budget. The server can free the
 // memory of slow connections by closing them, but not that of requests that are being executed. Therefore it must
 // refuse requests before they use up the budget.
-func (m *memoryBudget) hasRoomForRequests() bool { return m.requests.Load() <= m.limit/2 }
+func (m *memoryBudget) hasRoomForRequests() bool { return m.requests.Load() <= m.limit.Load()/2 }
 
 // countShared must be called for each answer with a large body that waits to be sent. It counts the body in the memory
 // budget, but only once if several waiting answers share the same body.
@@ -153,13 +153,13 @@ func (s *Server) freeMemory() {
 	if !m.exceeded() || m.failed > 0 && s.now()-m.failed < freeMemoryPause {
 		return
 	}
-	closed := s.closeSlow(m.limit * 3 / 4)
+	closed := s.closeSlow(m.limit.Load() * 3 / 4)
 	m.failed = 0
 	if m.exceeded() {
 		m.failed = s.now()
 	}
 	if closed > 0 {
-		s.warn("the slowest connections are closed: requests and unsent answers hold too much memory", "closed", closed, "limit_bytes", m.limit)
+		s.warn("the slowest connections are closed: requests and unsent answers hold too much memory", "closed", closed, "limit_bytes", m.limit.Load())
 	}
 }
 
@@ -175,11 +175,17 @@ func (s *Server) closeSlow(bytes int64) (closed int) {
 	return closed
 }
 
-// Shed closes connections until the others use at most a quarter of ServerConfig.Memory and of ServerConfig.MaxConns.
-// Call it when the process is about to run out of memory.
-func (s *Server) Shed() {
-	s.closeSlow(s.memory.limit / 4)
-	s.admit(s.limit.max / 4 * 3)
+// SaveMemory lowers the limits of the server to a quarter of ServerConfig.Memory and of ServerConfig.MaxConns, and closes
+// the connections that no longer fit. SaveMemory(false) restores the full limits.
+func (s *Server) SaveMemory(save bool) {
+	memory, conns := s.cfg.Memory, s.cfg.MaxConns
+	if save {
+		memory, conns = memory/4, (conns+3)/4 // round up, because 0 would mean no limit
+	}
+	s.memory.limit.Store(int64(memory))
+	s.limit.max.Store(int64(conns))
+	s.freeMemory()
+	s.admit(0)
 }
 
 // slowConn is a connection whose client reads answers or sends a request so slowly that the server must keep them in memory

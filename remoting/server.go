@@ -167,7 +167,7 @@ func NewServer(cfg ServerConfig) *Server {
 		conns:      map[*Conn]struct{}{},
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}
-	s.memory.limit, s.limit.max = int64(cfg.Memory), cfg.MaxConns
+	s.SaveMemory(false)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	for code, p := range cfg.Processors {
 		s.processors[code] = &p

@@ -2,16 +2,13 @@ package server
 
 import (
 	"context"
+	"iter"
 	"math"
 	"os"
 	"runtime"
 	"runtime/debug"
 	runtimemetrics "runtime/metrics"
 	"time"
-
-	"github.com/hashicorp/go-hclog"
-
-	"namesrv/internal/loglimit"
 )
 
 const (
@@ -35,10 +32,9 @@ func tuneGarbageCollector(ctx context.Context) {
 	}
 	ballast := make([]byte, ballastBytes) // counts as data in use, but takes no physical memory, because nothing writes to it
 	defer runtime.KeepAlive(ballast)
-	tick := time.NewTicker(garbageInterval)
-	defer tick.Stop()
 	var load burstDetector
-	for now := usualGarbage; ; {
+	now := usualGarbage
+	for range ticks(ctx, garbageInterval) {
 		inUse, allocated := heapBytes()
 		if next := garbagePercent(inUse, debug.SetMemoryLimit(-1)); next != now {
 			debug.SetGCPercent(next)
@@ -47,11 +43,6 @@ func tuneGarbageCollector(ctx context.Context) {
 		if load.hasEnded(inUse, allocated) {
 			runtime.GC() // the buffers in a sync.Pool survive one garbage collection, and the next line runs a second one
 			debug.FreeOSMemory()
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
 		}
 	}
 }
@@ -95,72 +86,19 @@ func garbagePercent(inUse uint64, limit int64) int {
 	return int(min(max(uint64(limit)/6*100/max(inUse, 1), leastGarbage), usualGarbage))
 }
 
-// limitFragmentation compacts the tables whenever the gaps in the heap have grown by a quarter of the memory limit. It
-// returns when ctx ends.
-//
-// Go never moves objects, and uses each page of memory only for objects of one size. A client can fill the tables with
-// names of one length, delete all but one in each page, and repeat this with other lengths. Small tables then occupy
-// gigabytes, see TestFragmentedHeap.
-func limitFragmentation(ctx context.Context, compact func() error, log hclog.Logger) {
-	tick := time.NewTicker(garbageInterval)
-	defer tick.Stop()
-	for least := int64(0); ; { // smallest size of the gaps since the last compaction
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-		gaps := heapGaps()
-		if least = min(least, gaps); gaps-least < max(debug.SetMemoryLimit(-1)/4, minGaps) {
-			continue
-		}
-		began := time.Now()
-		if err := compact(); err != nil {
-			log.Error("the tables cannot be compacted", "error", err)
-		}
-		runtime.GC()
-		least = heapGaps()
-		log.Info("memory was fragmented: tables compacted", "freed_bytes", gaps-least, "took", time.Since(began))
-	}
-}
-
-// minGaps is the size of the gaps in the heap that never causes a compaction of the tables, in bytes.
-const minGaps = 64 << 20
-
-// heapGaps returns the number of free bytes in those pages of the heap that still contain an object.
-func heapGaps() int64 {
-	samples := []runtimemetrics.Sample{{Name: "/memory/classes/heap/unused:bytes"}}
-	runtimemetrics.Read(samples)
-	return int64(samples[0].Value.Uint64())
-}
-
-// shedInterval is the time between two checks of shedClients. Reading a snapshot allocates about 50 MB in this time.
-const shedInterval = 200 * time.Millisecond
-
-// shedClients closes client connections whenever the memory that garbage collection cannot free exceeds three quarters
-// of the memory limit. It returns when ctx ends.
-//
-// Tables, caches and connections each have their own limit. If all are full, there is no room for the second copy of
-// the tables that a peer needs while it restores a snapshot.
-func (p *runningPeer) shedClients(ctx context.Context) {
-	tick := time.NewTicker(shedInterval)
-	defer tick.Stop()
-	var warnings loglimit.Limit
-	samples := []runtimemetrics.Sample{
-		{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/unused:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"},
-	}
-	limit := uint64(debug.SetMemoryLimit(-1))
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-		runtimemetrics.Read(samples)
-		if used := samples[0].Value.Uint64() + samples[1].Value.Uint64() + samples[2].Value.Uint64(); used > limit/4*3 {
-			p.clients.Shed()
-			if warnings.Allow("") {
-				p.cfg.Logger.Warn("memory is almost used up: fewer connections stay open. If this lasts, raise GOMEMLIMIT", "used_bytes", used, "limit_bytes", limit)
+// ticks yields the current time at regular intervals until ctx ends.
+func ticks(ctx context.Context, interval time.Duration) iter.Seq[time.Time] {
+	return func(yield func(time.Time) bool) {
+		tick := time.NewTicker(interval)
+		defer tick.Stop()
+		for {
+			select {
+			case now := <-tick.C:
+				if !yield(now) {
+					return
+				}
+			case <-ctx.Done():
+				return
 			}
 		}
 	}

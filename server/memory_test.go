@@ -14,7 +14,7 @@ import (
 // TestFragmentedHeap promises that large gaps in the heap cause a compaction of the tables, but only one if it does not
 // close them.
 func TestFragmentedHeap(t *testing.T) {
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(4 * minGaps))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(3 * minGaps))
 	names := make([]*[1024]byte, 2*minGaps/1024)
 	for i := range names {
 		names[i] = new([1024]byte)

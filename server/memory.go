@@ -1,0 +1,82 @@
+package server
+
+import (
+	"context"
+	"runtime"
+	"runtime/debug"
+	runtimemetrics "runtime/metrics"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/internal/loglimit"
+)
+
+// Tables, caches and connections each have a limit for their memory, but these limits rely on estimates. The functions in
+// this file are the second line of defence: they measure what the process really uses.
+
+const (
+	memoryInterval = 200 * time.Millisecond // time between two measurements; reading a snapshot allocates about 50 MB in this time
+	savingTime     = 10 * time.Second       // how long a peer continues to save memory after a shortage has ended
+	minGaps        = 64 << 20               // gaps in the heap never cause a compaction below this size, in bytes
+)
+
+// memoryUse is a measurement of the memory of this process, in bytes.
+type memoryUse struct {
+	held  int64 // memory that garbage collection cannot free: data in use, stacks and gaps
+	gaps  int64 // free space in those pages of the heap that still contain an object
+	limit int64 // memory limit of the Go runtime
+}
+
+func measureMemory() memoryUse {
+	samples := []runtimemetrics.Sample{
+		{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}, {Name: "/memory/classes/heap/unused:bytes"},
+	}
+	runtimemetrics.Read(samples)
+	live, stacks, gaps := samples[0].Value.Uint64(), samples[1].Value.Uint64(), samples[2].Value.Uint64()
+	return memoryUse{held: int64(live + stacks + gaps), gaps: int64(gaps), limit: debug.SetMemoryLimit(-1)}
+}
+
+// saveMemoryWhenShort lowers the limits of the client port and empties the route cache while the process holds more than
+// two thirds of its memory limit. It returns when ctx ends.
+//
+// If tables, caches and connections were all full, there would be no room for the second copy of the tables that a peer
+// needs while it restores a snapshot.
+func (p *runningPeer) saveMemoryWhenShort(ctx context.Context) {
+	var warnings loglimit.Limit
+	var until time.Time
+	for now := range ticks(ctx, memoryInterval) {
+		if m := measureMemory(); m.held > m.limit/3*2 {
+			until = now.Add(savingTime)
+			p.service.ClearRouteCache()
+			if warnings.Allow("") {
+				p.cfg.Logger.Warn("memory is almost used up: fewer connections stay open. If this lasts, raise GOMEMLIMIT", "used_bytes", m.held, "limit_bytes", m.limit)
+			}
+		}
+		p.clients.SaveMemory(now.Before(until))
+	}
+}
+
+// limitFragmentation compacts the tables if the process holds half of its memory limit, and the gaps in the heap have
+// grown by a sixth of this limit. It returns when ctx ends.
+//
+// Go never moves objects, and uses each page of memory only for objects of one size. A client can fill the tables with
+// names of one length, delete all but one in each page, and repeat this with other lengths. Small tables then occupy
+// gigabytes, see TestFragmentedTables.
+func limitFragmentation(ctx context.Context, compact func() error, log hclog.Logger) {
+	var least int64 // smallest size of the gaps since the last compaction
+	for range ticks(ctx, memoryInterval) {
+		m := measureMemory()
+		least = min(least, m.gaps)
+		if m.held < m.limit/2 || m.gaps-least < max(m.limit/6, minGaps) {
+			continue
+		}
+		began := time.Now()
+		if err := compact(); err != nil {
+			log.Error("the tables cannot be compacted", "error", err)
+		}
+		runtime.GC()
+		least = measureMemory().gaps
+		log.Info("memory was fragmented: tables compacted", "freed_bytes", m.gaps-least, "took", time.Since(began))
+	}
+}
