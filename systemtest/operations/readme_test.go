@@ -37,6 +37,9 @@ kill -INT -- -$server
 wait $server || true
 `
 
+// compileTime is the time limit for commands that compile the program while other tests keep the machine busy.
+const compileTime = 10 * time.Minute
+
 // TestReadme promises that a user can run all commands in README.md in one shell, one after the other. It also promises
 // that a broker can register at the first server.
 func TestReadme(t *testing.T) {
@@ -68,7 +71,7 @@ func TestReadme(t *testing.T) {
 	host := harness.StartHosts(t, "machine")["machine"]
 	commands := host.Start(t, root, script.String(), "NAMESRV_CLUSTER_DIR="+t.TempDir(), "GOCACHE="+goEnv(t, "GOCACHE"), "GOMODCACHE="+goEnv(t, "GOMODCACHE"))
 	registerAt(t, host.Address+":9876")
-	code, err := commands.ExitCode(harness.Context(t, 3*time.Minute))
+	code, err := commands.ExitCode(harness.Context(t, compileTime))
 	if err != nil || code != 0 {
 		t.Fatal(errors.Join(err, errors.New("a command of README.md failed")))
 	}
@@ -81,7 +84,7 @@ func TestReadme(t *testing.T) {
 func registerAt(t *testing.T, nameServer string) {
 	t.Helper()
 	registration := rocketmq.Registration{Cluster: "DefaultCluster", Broker: "broker-a", Addr: "10.0.0.1:10911", Topics: []string{"Orders", "Payments"}}
-	harness.Eventually(t, 3*time.Minute, "the registration of a broker", func() error {
+	harness.Eventually(t, compileTime, "the registration of a broker", func() error {
 		conn, err := rocketmq.Dial(t.Context(), nameServer)
 		if err != nil {
 			return err
