@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,19 +19,29 @@ import (
 // without this limit.
 const maxInFlight = 4 * MaxCommand
 
+// Limits for a batch of log entries. Every peer must apply a committed batch before it answers the next read, and a small
+// command can take a tenth of a second to apply. Without limits, one burst of such commands would stop the cluster for
+// minutes. Commands that wait for a later batch do no such harm, because they are dropped at their deadline.
+const (
+	maxBatch  = 64                     // number of entries
+	batchTime = 200 * time.Millisecond // time in which a batch should be applied
+)
+
 // inFlight manages the commands that this peer has proposed or forwarded and that are not committed yet. It limits their
 // size. On the leader, it also passes them to Raft in batches.
 type inFlight struct {
 	bytes *semaphore.Weighted
 	stop  context.Context // this context ends when this peer stops; all calls of admit then return
 
+	batchSize int // maximum number of entries in the next batch; only the goroutine of commitBatches uses it
+
 	mu      sync.Mutex  // this mutex guards the fields below
-	waiting []*proposal // log entries for the next batch
+	waiting []*proposal // log entries for the next batches
 	running bool        // a goroutine is passing batches to Raft
 }
 
 func newInFlight(stop context.Context) *inFlight {
-	return &inFlight{bytes: semaphore.NewWeighted(maxInFlight), stop: stop}
+	return &inFlight{bytes: semaphore.NewWeighted(maxInFlight), stop: stop, batchSize: maxBatch}
 }
 
 // admit waits while the commands that are not committed yet take too much memory. If ctx ends before that changes, the
@@ -102,22 +113,33 @@ func (f *inFlight) commitBatches() {
 		for _, p := range batch {
 			p.submit()
 		}
+		applied, took := 0, time.Duration(0)
 		for _, p := range batch {
-			if p.future != nil {
-				_ = p.future.Error() // this call only waits for Raft; the goroutine that proposed the entry reads the error
+			if p.future != nil && p.future.Error() == nil { // Error waits for Raft; the goroutine that proposed the entry handles the error
+				applied, took = applied+1, took+p.future.Response().(applyResult).took
 			}
 			p.release()
 			close(p.done)
 		}
+		average := max(took/time.Duration(max(applied, 1)), batchTime/maxBatch)
+		f.batchSize = max(1, min(2*f.batchSize, int(batchTime/average)))
 	}
 }
 
+// nextBatch returns the entries that have waited longest, or nil if none is waiting. Entries whose callers have given up
+// do not count towards the size of the batch.
 func (f *inFlight) nextBatch() []*proposal {
 	runtime.Gosched() // let requests that are ready to run add their log entries to this batch
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	batch := f.waiting
-	f.waiting, f.running = nil, batch != nil
+	var batch []*proposal
+	for room := f.batchSize; room > 0 && len(batch) < len(f.waiting); {
+		p := f.waiting[len(batch)]
+		if batch = append(batch, p); p.ctx.Err() == nil {
+			room--
+		}
+	}
+	f.waiting, f.running = slices.Delete(f.waiting, 0, len(batch)), batch != nil
 	return batch
 }
 

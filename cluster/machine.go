@@ -65,6 +65,7 @@ type state struct {
 type applyResult struct {
 	result []byte
 	err    error
+	took   time.Duration // how long the entry took to apply
 }
 
 // newMachine returns the state machine of a member. memberSince is the log index of a Raft
@@ -104,6 +105,7 @@ func (m *machine) Apply(l *raft.Log) any {
 	if m.entryApplied != nil {
 		m.entryApplied(l, took)
 	}
+	res.took = took
 	return res
 }
 
