@@ -189,7 +189,7 @@ func kindOf(err error, byClient EventKind) EventKind {
 func (c *Conn) owesAnswer() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.dispatcher.running > c.dispatcher.oneWay || c.answers.pending != nil {
+	if c.dispatcher.running > c.dispatcher.oneWay || c.answers.pending != nil || c.srv.now() < c.dispatcher.awaitedUntil {
 		return true
 	}
 	for c.answers.sending != nil && !c.closed { // if the write fails, sendLocked closes the connection with the event Abandoned

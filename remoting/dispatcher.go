@@ -22,6 +22,9 @@ const (
 	fieldBytes = 100
 )
 
+// clientTimeout is the longest time that a client is expected to wait for an answer. Brokers wait 3 s for most answers.
+const clientTimeout = 10 * time.Second
+
 // dispatcher runs the requests of one connection in goroutine pools. Conn.mu guards its fields.
 type dispatcher struct {
 	conn *Conn
@@ -29,6 +32,8 @@ type dispatcher struct {
 	running int // number of unfinished requests: waiting or running
 	oneWay  int // number of unfinished one-way requests, which get no answer
 	bytes   int // total memory of all unfinished requests in bytes
+
+	awaitedUntil time.Duration // until when the client may wait for an answer that a Handler has withheld, counted from the start of the server
 
 	ordered   lane // requests with Processor.Ordered, which run one after another
 	unordered lane // all other requests
@@ -237,6 +242,8 @@ func (d *dispatcher) finish(j job, resp *protocol.Command) {
 	defer c.mu.Unlock()
 	if j.req.OneWay() {
 		d.oneWay--
+	} else if resp == nil {
+		d.awaitedUntil = c.srv.now() + clientTimeout
 	}
 	c.answers.addLocked(j.req, resp)
 	d.doneLocked(1, j.size)

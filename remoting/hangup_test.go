@@ -56,6 +56,20 @@ func TestAbandoned(t *testing.T) {
 	}
 }
 
+// TestWithheldAnswerIsAbandoned promises that a client that gets no answer, and closes the connection after its timeout,
+// does not count as gone.
+func TestWithheldAnswerIsAbandoned(t *testing.T) {
+	var events recorder
+	p := dial(t, serve(t, newTestServer(ServerConfig{OnEvent: events.record, Processors: map[protocol.Code]Processor{
+		codeEcho: {Ordered: true, Handle: echo},
+		codeWait: {Ordered: true, Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command { return nil }},
+	}})))
+	p.send(&protocol.Command{Code: codeWait}, &protocol.Command{Code: codeEcho})
+	p.mustReceive()
+	_ = p.nc.Close()
+	events.await(t, "connected", "abandoned")
+}
+
 // TestAnsweredClientHasNotAbandoned promises that the last event of a connection is Closed if the client closes it as
 // soon as it has read the answer. At that moment, the server possibly does not know yet that it has sent the whole
 // answer.
