@@ -12,7 +12,22 @@ const maxBlock = 128
 // nameSet is an immutable sorted set of names. It consists of blocks, so that a change copies
 // only some of the names. A B-tree would need twice the memory, because sorted insertion leaves
 // its nodes half empty.
-type nameSet [][]string
+type nameSet []nameBlock
+
+// nameBlock is a part of a nameSet.
+type nameBlock struct {
+	names  []string // sorted; never empty
+	length int      // total length of the names in bytes
+}
+
+// newBlock copies the list of names, so that the garbage collector can free each block separately.
+func newBlock(names []string) nameBlock {
+	block := nameBlock{names: slices.Clone(names)}
+	for _, name := range names {
+		block.length += len(name)
+	}
+	return block
+}
 
 // nameChange adds a name to a nameSet or removes it.
 type nameChange struct {
@@ -31,7 +46,16 @@ func nameSetOf(names []string) nameSet {
 func (s nameSet) len() int {
 	n := 0
 	for _, block := range s {
-		n += len(block)
+		n += len(block.names)
+	}
+	return n
+}
+
+// bytes returns the total length of all names, plus the given number of bytes for each name. It must not read the
+// names, because one small command can ask for the size of hundreds of large sets.
+func (s nameSet) bytes(perName int) (n int) {
+	for _, block := range s {
+		n += perName*len(block.names) + block.length
 	}
 	return n
 }
@@ -39,7 +63,7 @@ func (s nameSet) len() int {
 func (s nameSet) all() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, block := range s {
-			for _, name := range block {
+			for _, name := range block.names {
 				if !yield(name) {
 					return
 				}
@@ -53,7 +77,7 @@ func (s nameSet) has(name string) bool {
 	if at < 0 {
 		return false
 	}
-	_, found := slices.BinarySearch(s[at], name)
+	_, found := slices.BinarySearch(s[at].names, name)
 	return found
 }
 
@@ -76,10 +100,10 @@ func (s nameSet) with(changes []nameChange) nameSet {
 		var block []string
 		here := len(changes)
 		if len(s) > 0 {
-			block, s = s[0], s[1:]
+			block, s = s[0].names, s[1:]
 		}
 		if len(s) > 0 {
-			here, _ = slices.BinarySearchFunc(changes, s[0][0], func(c nameChange, name string) int {
+			here, _ = slices.BinarySearchFunc(changes, s[0].names[0], func(c nameChange, name string) int {
 				return strings.Compare(c.name, name)
 			})
 		}
@@ -97,8 +121,8 @@ func (s nameSet) with(changes []nameChange) nameSet {
 // their sets of topic names would take half of the memory of the tables.
 func (s nameSet) share(other nameSet) {
 	for i := range min(len(s), len(other)) {
-		isShared := &s[i][0] == &other[i][0] // checked first, because comparing all names in the two blocks takes longer
-		if !isShared && slices.Equal(s[i], other[i]) {
+		isShared := &s[i].names[0] == &other[i].names[0] // checked first, because comparing all names in the two blocks takes longer
+		if !isShared && slices.Equal(s[i].names, other[i].names) {
 			s[i] = other[i]
 		}
 	}
@@ -106,8 +130,8 @@ func (s nameSet) share(other nameSet) {
 
 // blocksUpTo returns the number of blocks that begin with the given name or a smaller one.
 func (s nameSet) blocksUpTo(name string) int {
-	at, found := slices.BinarySearchFunc(s, name, func(block []string, name string) int {
-		return strings.Compare(block[0], name)
+	at, found := slices.BinarySearchFunc(s, name, func(block nameBlock, name string) int {
+		return strings.Compare(block.names[0], name)
 	})
 	if found {
 		at++
@@ -118,8 +142,8 @@ func (s nameSet) blocksUpTo(name string) int {
 // appendNames appends sorted names in blocks of similar size. If the last block of the set and the new names are small
 // enough together, they become one block.
 func (s nameSet) appendNames(names []string) nameSet {
-	if last := len(s) - 1; last >= 0 && len(s[last])+len(names) <= maxBlock/2 {
-		names = slices.Concat(s[last], names)
+	if last := len(s) - 1; last >= 0 && len(s[last].names)+len(names) <= maxBlock/2 {
+		names = slices.Concat(s[last].names, names)
 		s = s[:last]
 	}
 	if len(names) == 0 {
@@ -127,7 +151,7 @@ func (s nameSet) appendNames(names []string) nameSet {
 	}
 	blocks := (len(names) + maxBlock - 1) / maxBlock
 	for block := range slices.Chunk(names, (len(names)+blocks-1)/blocks) {
-		s = append(s, slices.Clone(block)) // copy this part of the list, so that the garbage collector can free the other parts separately
+		s = append(s, newBlock(block))
 	}
 	return s
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -38,11 +39,26 @@ func TestNameSet(t *testing.T) {
 			if !slices.Equal(got, slices.Sorted(maps.Keys(want))) || set.len() != len(got) {
 				t.Fatalf("%d names, want %d", len(got), len(want))
 			}
+			if size, want := set.bytes(3), 3*len(got)+len(strings.Join(got, "")); size != want {
+				t.Fatalf("%d bytes, want %d", size, want)
+			}
 			for _, block := range set {
-				if len(block) == 0 || len(block) > maxBlock {
-					t.Fatalf("a block has %d names", len(block))
+				if len(block.names) == 0 || len(block.names) > maxBlock {
+					t.Fatalf("a block has %d names", len(block.names))
 				}
 			}
 		}
 	})
+}
+
+// TestSizeOfIndexReadsNoNames promises that a change of one topic does not read all topic names of its brokers.
+func TestSizeOfIndexReadsNoNames(t *testing.T) {
+	of := brokerIndex{foreign: nameSetOf(manyNames(1000))}
+	want := sizeOfIndex("", of)
+	for _, block := range of.foreign {
+		clear(block.names)
+	}
+	if got := sizeOfIndex("", of); got != want {
+		t.Errorf("%d bytes after the names were overwritten, want %d", got, want)
+	}
 }

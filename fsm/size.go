@@ -64,13 +64,8 @@ func sizeOfValue(key, value string) int { return valueBytes + len(key) + len(val
 
 // sizeOfIndex counts the topic names that a snapshot repeats for a broker. Each of them has its own memory after a
 // restart. sizeOfTopic already counts the list of all topics of the broker.
-func sizeOfIndex(_ string, of brokerIndex) (n int) {
-	for _, names := range []nameSet{of.undeclared, of.foreign} {
-		for name := range names.all() {
-			n += nameBytes + len(name)
-		}
-	}
-	return max(0, n-prepaidNames)
+func sizeOfIndex(_ string, of brokerIndex) int {
+	return max(0, of.undeclared.bytes(nameBytes)+of.foreign.bytes(nameBytes)-prepaidNames)
 }
 
 // prepaidNames is the memory for repeated topic names that the size of each broker group includes, in bytes. A topic that
@@ -128,20 +123,12 @@ func (s *State) hostNeeds(host string, size int64) bool {
 	for key := range keys.all() {
 		l := s.LiveByKey(key)
 		of, _ := s.index.get(l.Broker)
-		size -= int64(groupBytes + sizeOfLive(key, l) + of.topics.bytes() - of.foreign.bytes())
+		size -= int64(groupBytes + sizeOfLive(key, l) + of.topics.bytes(topicBytes+queueBytes) - of.foreign.bytes(topicBytes+queueBytes))
 		if size < 0 {
 			return true
 		}
 	}
 	return false
-}
-
-// bytes estimates the memory of topics with these names that have queues on one broker.
-func (s nameSet) bytes() (n int) {
-	for name := range s.all() {
-		n += topicBytes + queueBytes + len(name)
-	}
-	return n
 }
 
 func remarkFull(size, limit int64) string {
