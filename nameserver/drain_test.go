@@ -103,6 +103,13 @@ func TestSlowChangesWaitForEarlierOnes(t *testing.T) {
 	c.register(b)
 	large := broker{cluster: "c", name: "large", addr: "l:1", counter: 2, topics: manyTopics(slowTopics + 1)}
 	c.register(large)
+	gone := broker{cluster: "c", name: "gone", addr: "g:1", counter: 1, topics: large.topics}
+	c.register(gone)
+	if _, err := r.service.Evict(t.Context(), gone.addr, ""); err != nil {
+		t.Fatal(err)
+	}
+	gone.topics = []string{"t", "u"}
+	c.register(gone)
 	r.group.set(func(g *fakeGroup) { g.confirm = context.DeadlineExceeded })
 	before := r.group.entries()
 	c.want(protocol.SystemError, protocol.WipeWritePermOfBroker, fields{"brokerName": "b"})
@@ -113,6 +120,10 @@ func TestSlowChangesWaitForEarlierOnes(t *testing.T) {
 	large.counter, large.topics = 1, []string{"t", "u"}
 	if res := c.send(large.request()); res.Code != protocol.SystemError {
 		t.Errorf("code %d for a registration that shows the loss of many topics", res.Code)
+	}
+	gone.counter++
+	if res := c.send(gone.request()); res.Code != protocol.SystemError {
+		t.Errorf("code %d for the registration of a broker with many lost topics", res.Code)
 	}
 	if after := r.group.entries(); after != before {
 		t.Errorf("%d changes were logged", after-before)

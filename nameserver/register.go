@@ -179,7 +179,8 @@ func (h *registrationHandlers) proposeRegistration(ctx context.Context, r *fsm.R
 	changes := difference()
 	slow := len(changes.Topics) > slowTopics
 	if changes.Compared == 0 { // the registration can change all topics of the broker, for example if it shows that the broker has lost its files
-		slow = slow || h.tables.State().TopicsAt(r.Broker) > slowTopics
+		state := h.tables.State()
+		slow = slow || state.TopicsAt(r.Broker) > slowTopics || len(state.Lost(r.Broker)) > slowTopics
 	}
 	if slow {
 		release, err := h.awaitTurn(ctx)
