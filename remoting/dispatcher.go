@@ -44,6 +44,7 @@ type dispatcher struct {
 type lane struct {
 	limit   int
 	pooled  int   // number of requests in pools
+	newest  int   // memory of the request that went to a pool last, in bytes; 0 once a request has left its pool and none follows
 	waiting []job // requests that wait until the number in pools is below the limit
 }
 
@@ -62,9 +63,11 @@ func (d *dispatcher) lane(j job) *lane {
 	return &d.unordered
 }
 
-// isFullLocked reports whether the server must stop reading requests from the connection.
+// isFullLocked reports whether the server must stop reading requests from the connection. The ordered request
+// that is in a pool does not count. Otherwise, the heartbeats of a broker would stay unread while its large registration
+// waits for other clients.
 func (d *dispatcher) isFullLocked() bool {
-	return d.bytes > d.conn.srv.cfg.HighWater || d.running >= maxUnanswered
+	return d.bytes-d.ordered.newest > d.conn.srv.cfg.HighWater || d.running >= maxUnanswered
 }
 
 // admit must be called for requests that cannot be answered immediately. It adds their number, and their memory in
@@ -121,6 +124,7 @@ func (d *dispatcher) submit(j job) {
 		return
 	}
 	l.pooled++
+	l.newest = j.size
 	d.conn.mu.Unlock()
 	d.submitCounted(j)
 }
@@ -145,14 +149,15 @@ func (d *dispatcher) nextWaiting(l *lane) (job, bool) {
 	d.conn.mu.Lock()
 	defer d.conn.mu.Unlock()
 	if len(l.waiting) == 0 {
-		l.waiting = nil
+		l.waiting, l.newest = nil, 0
 		l.pooled--
 		d.conn.progress.Broadcast()
 		return job{}, false
 	}
 	j := l.waiting[0]
 	l.waiting[0] = job{}
-	l.waiting = l.waiting[1:]
+	l.waiting, l.newest = l.waiting[1:], j.size
+	d.conn.progress.Broadcast()
 	return j, true
 }
 

@@ -129,3 +129,18 @@ func TestClientIsThere(t *testing.T) {
 		})
 	}
 }
+
+// TestLargeOrderedRequestDoesNotPauseItsConnection promises that the server reads the heartbeats of a broker while its
+// large registration waits.
+func TestLargeOrderedRequestDoesNotPauseItsConnection(t *testing.T) {
+	g := newGate()
+	defer close(g.open)
+	p := dial(t, serve(t, newTestServer(ServerConfig{HighWater: 64 << 10, Processors: map[protocol.Code]Processor{
+		codeEcho: {Inline: inlineEcho, Handle: echo},
+		codeWait: {Ordered: true, Handle: g.handle},
+	}})))
+	p.send(&protocol.Command{Code: codeWait, Body: make([]byte, 128<<10)})
+	<-g.entered
+	p.send(&protocol.Command{Code: codeEcho})
+	p.mustReceive()
+}
