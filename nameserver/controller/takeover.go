@@ -143,9 +143,9 @@ func checkClaim(state *fsm.State, broker, host string) error {
 	if g == nil || state.Replicas(broker) != nil {
 		return nil
 	}
-	for _, a := range g.Addrs {
-		if !state.LiveOf(g, a.Addr).IsFrom(host) {
-			return &elections.Refusal{Code: protocol.BrokerIDInvalid, Remark: "the broker name " + broker + " is in use at " + a.Addr + "; stop that broker first, or choose another name"}
+	for l := range state.LivesOf(g) {
+		if !l.IsFrom(host) {
+			return &elections.Refusal{Code: protocol.BrokerIDInvalid, Remark: "the broker name " + broker + " is in use at " + l.Addr + "; stop that broker first, or choose another name"}
 		}
 	}
 	return nil
