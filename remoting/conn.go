@@ -133,6 +133,9 @@ func (c *Conn) serve() {
 	_ = c.nc.Close()
 	c.shut(kind, err)
 	kind, err = c.dispatcher.awaitOrdered()
+	if kind == Evicted {
+		c.requests.reportIncomplete()
+	}
 	c.srv.cfg.Logger.Debug("connection ended", "remote", c.remote, "kind", kind, "error", err)
 	c.srv.cfg.OnEvent(kind, c)
 	c.dispatcher.awaitAll()

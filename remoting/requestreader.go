@@ -115,6 +115,21 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	return nil
 }
 
+// reportIncomplete calls Processor.Arrived with the header of a large request whose connection was evicted before the
+// body was complete. Other clients can fill the memory budget, so that this happens to every registration of a broker.
+// The header still shows that the broker is alive.
+func (r *requestReader) reportIncomplete() {
+	frame := r.frames.large
+	var req protocol.Command
+	if len(frame) < 4 || req.Decode(frame[4:min(len(frame), readBuffer)]) != nil || req.IsResponse() {
+		return
+	}
+	req.Body = nil
+	if proc := r.conn.srv.processors[req.Code]; proc != nil && proc.Arrived != nil {
+		proc.Arrived(r.conn, &req)
+	}
+}
+
 // isTrickling reports whether a client has been sending the same frame for longer than the idle timeout. The server then
 // closes the connection. Otherwise, a client could keep it open forever by sending a byte now and then.
 func (r *requestReader) isTrickling() bool {

@@ -43,7 +43,8 @@ type Processor struct {
 
 	// Arrived, if not nil, is called for each request as soon as it is decoded, even if the request then waits for a
 	// long time or is refused. It runs on the goroutine that reads the connection, must not block, and must not use the
-	// request after it has returned.
+	// request after it has returned. If a connection is evicted in the middle of a large body, Arrived gets the request
+	// without its body.
 	Arrived func(c *Conn, req *protocol.Command)
 
 	// Query means that the requests must be answered from up-to-date data, see ServerConfig.IsCurrent. Inline is then
