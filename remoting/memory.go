@@ -114,6 +114,13 @@ func (m *connMemory) setArriving(bytes int) {
 	m.conn.srv.freeMemory()
 }
 
+// bytes returns how much of the memory budget this connection uses, without the bodies that it shares with others.
+func (m *connMemory) bytes() int64 {
+	m.conn.mu.Lock()
+	defer m.conn.mu.Unlock()
+	return int64(m.counted)
+}
+
 // heldSince returns the time since which a slow client has kept memory of the server in use, either because it has not
 // sent the rest of a large frame, or because it has not read its answers. The second result is false if the client
 // keeps no memory in use.
@@ -193,17 +200,26 @@ func (s *Server) SaveMemory(save bool) {
 type slowConn struct {
 	conn  *Conn
 	since time.Duration
+	rank  int // 0 if the slow connections of this host together hold more than half of the memory budget, otherwise 1
 }
 
-// slowConns returns the connections that the server can close to free memory, the slowest first.
+// slowConns returns the connections that the server can close to free memory, the slowest first. A host that holds most of
+// the memory comes before all others. Otherwise, its many small frames would push out every large registration.
 func (s *Server) slowConns() []slowConn {
 	var found []slowConn
+	perHost := map[string]int64{}
 	for _, c := range s.openConns() {
 		if since, ok := c.memory.heldSince(); ok {
-			found = append(found, slowConn{c, since})
+			found = append(found, slowConn{conn: c, since: since})
+			perHost[c.Host()] += c.memory.bytes()
 		}
 	}
-	slices.SortFunc(found, func(a, b slowConn) int { return cmp.Compare(a.since, b.since) })
+	for i := range found {
+		if perHost[found[i].conn.Host()] <= s.memory.limit.Load()/2 {
+			found[i].rank = 1
+		}
+	}
+	slices.SortFunc(found, func(a, b slowConn) int { return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.since, b.since)) })
 	return found
 }
 

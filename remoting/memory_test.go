@@ -347,3 +347,17 @@ func TestWaitingRequestsKeepNoLargeMaps(t *testing.T) {
 		}
 	}
 }
+
+// TestHostWithMostMemoryMakesRoom promises that a client cannot cut off the large registration of a broker by filling the
+// memory budget with many small frames.
+func TestHostWithMostMemoryMakesRoom(t *testing.T) {
+	s := newTestServer(ServerConfig{Memory: 16 << 20})
+	for range 60 {
+		newTestConn(t, s, "10.0.0.66").memory.setArriving(256 << 10)
+	}
+	broker := newTestConn(t, s, "10.0.0.1")
+	broker.memory.setArriving(4 << 20)
+	if !broker.isOpen() || s.memory.exceeded() {
+		t.Errorf("the broker is connected: %v; %d bytes are in use", broker.isOpen(), s.MemoryUsed())
+	}
+}
