@@ -84,6 +84,10 @@ func (k EventKind) String() string {
 // DefaultMemory is the recommended value of ServerConfig.Memory if the process has no memory limit.
 const DefaultMemory = 512 << 20
 
+// DefaultHighWater is the default of ServerConfig.HighWater. With much less, a few waiting requests of a broker would keep
+// the server from reading its heartbeats.
+const DefaultHighWater = 4 << 20
+
 // ServerConfig configures a Server. All fields are required unless noted otherwise.
 type ServerConfig struct {
 	Processors map[protocol.Code]Processor // processors by request code; each must have a Handle and a Pool
@@ -92,7 +96,7 @@ type ServerConfig struct {
 	Serialize protocol.SerializeType // encoding of the headers of all answers, independent of the request
 	Idle      func() time.Duration   // called for each new connection; returns its idle timeout
 	MaxFrame  int                    // largest frame in bytes, in either direction; 0 means 16 MiB
-	HighWater int                    // bytes of unsent answers, or of waiting requests, at which the server stops reading from a connection; 0 means 4 MiB
+	HighWater int                    // bytes of unsent answers, or of waiting requests, at which the server stops reading from a connection; 0 means DefaultHighWater
 
 	// FirstRequest is how long a client may take to send a TLS handshake, a PROXY header or the first request of a
 	// connection, counted from the first byte; 0 means 10 s. When more than 64 KiB of a large first request have
@@ -158,7 +162,7 @@ type Server struct {
 // NewServer returns a server that does not listen on any address yet.
 func NewServer(cfg ServerConfig) *Server {
 	cfg.MaxFrame = cmp.Or(cfg.MaxFrame, protocol.MaxFrame)
-	cfg.HighWater = cmp.Or(cfg.HighWater, 4<<20)
+	cfg.HighWater = cmp.Or(cfg.HighWater, DefaultHighWater)
 	cfg.FirstRequest = cmp.Or(cfg.FirstRequest, 10*time.Second)
 	s := &Server{
 		cfg:        cfg,

@@ -105,7 +105,7 @@ func (p *runningPeer) newClientServer() *remoting.Server {
 	server := remoting.NewServer(remoting.ServerConfig{
 		MaxConns: limits.conns, Memory: limits.memory,
 		Processors: processors, Default: p.service.Default(pools), Serialize: p.cfg.Serialize,
-		Idle: p.service.IdleTimeout, HighWater: s.Int(settings.HighWaterMark),
+		Idle: p.service.IdleTimeout, HighWater: max(s.Int(settings.HighWaterMark), remoting.DefaultHighWater),
 		IsCurrent: p.service.IsCurrent, Refresh: p.service.Refresh, OnRequest: p.metrics.countRequest,
 		Wrap: p.refusals.observe(p.gate.Wrap),
 		OnEvent: func(kind remoting.EventKind, c *remoting.Conn) {
