@@ -122,3 +122,12 @@ func decodeRegisterBody(body []byte, version int32, compressed bool, limits Regi
 	limits.Topics, limits.Bytes = cmp.Or(limits.Topics, math.MaxInt), cmp.Or(limits.Bytes, math.MaxInt)
 	return DecodeRegisterBody(body, version, compressed, limits)
 }
+
+// TestDecodedQueueDatasAreSmall promises that a request that registers a topic takes little memory in addition to its frame.
+func TestDecodedQueueDatasAreSmall(t *testing.T) {
+	for element, count := range map[string]int{`{},`: 2000, `{"brokerName":"` + strings.Repeat("x", 1000) + `"},`: 64} {
+		if list, err := DecodeQueueDatas([]byte(`{"queueDatas":[` + strings.Repeat(element, count) + `{}]}`)); err == nil {
+			t.Errorf("%d elements of %d bytes are accepted", len(list), len(element))
+		}
+	}
+}

@@ -102,18 +102,19 @@ func (q *QueueMapping) appendJSON(dst []byte, d Dialect) []byte {
 	return append(dst, '}')
 }
 
-// maxQueueDatas is the maximum number of brokers in one REGISTER_TOPIC_IN_NAMESRV. Real requests contain one.
-const maxQueueDatas = 10_000
+// maxQueueDatas is the maximum number of brokers in one REGISTER_TOPIC_IN_NAMESRV. Real requests contain one. A
+// decoded element can take ten times the memory of its JSON, and a thousand requests can run at the same time.
+const maxQueueDatas = 256
 
 // DecodeQueueDatas decodes the queueDatas in the body of REGISTER_TOPIC_IN_NAMESRV, and ignores the rest of the body.
-// It returns ErrBody if the body is malformed, or if the queueDatas have more than 10,000 elements or need more than 1
-// MiB of memory.
+// It returns ErrBody if the body is malformed, or if the queueDatas have more than 256 elements or need more than 32
+// KiB of memory.
 func DecodeQueueDatas(body []byte) ([]QueueData, error) {
 	if len(body) == 0 {
 		return nil, nil
 	}
 	s := newScanner(body)
-	s.budget = &budget{entries: maxQueueDatas, bytes: 1 << 20}
+	s.budget = &budget{entries: maxQueueDatas, bytes: 32 << 10}
 	var list []QueueData
 	for m := s.object(); m.next(); {
 		if string(m.key) != "queueDatas" {
