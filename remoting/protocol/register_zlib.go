@@ -66,7 +66,7 @@ func (b *RegisterBody) readSections(in *textReader, version int32) {
 // textReader reads a decompressed registration, in which each string follows its length. After the first error, it
 // returns only empty strings and the number 0.
 type textReader struct {
-	src    io.Reader
+	src    *io.LimitedReader
 	buf    []byte  // buffer for one text, reused for the next
 	budget *budget // limits the size of the decoded result
 	err    error
@@ -96,6 +96,10 @@ func (r *textReader) text() []byte {
 	n := r.int32()
 	if n < 0 || n > maxText {
 		r.fail(fmt.Errorf("a text of %d bytes", n))
+		return nil
+	}
+	if int64(n) > r.src.N { // refuse the text before its buffer is allocated
+		r.fail(ErrTooMuchMemory)
 		return nil
 	}
 	return r.readBytes(int(n))
