@@ -28,8 +28,8 @@ func newKVHandlers(data *store, audit *auditLog) *kvHandlers {
 	}
 }
 
-// largeValue is the size of a KV value, in bytes, above which it counts as large. Large values are written one after
-// another, because each is copied about ten times on its way into the Raft log.
+// largeValue is the size in bytes above which a KV value counts as large, including its namespace and key. Large values
+// are written one after another, because each is copied about ten times on its way into the Raft log.
 const largeValue = 64 << 10
 
 // remarkDrain is the error text for clients that try to drain or undrain a broker by changing a KV setting. Only
@@ -119,15 +119,21 @@ func appendNamespace(dst []byte, ns *fsm.Namespace) []byte {
 
 // PutKV stores a value in a KV namespace. It returns when this peer's tables include the value.
 func (h *kvHandlers) PutKV(ctx context.Context, namespace, key, value string) error {
-	if len(value) > largeValue {
-		release, err := h.large.acquire(ctx)
-		if err != nil {
-			return err
-		}
-		defer release()
+	release, err := h.admit(ctx, len(namespace)+len(key)+len(value))
+	if err != nil {
+		return err
 	}
-	_, err := h.change(ctx, fsm.EncodePutKV(namespace, key, value), func(st *fsm.State) bool { return hasKV(st, namespace, key, value) })
+	defer release()
+	_, err = h.change(ctx, fsm.EncodePutKV(namespace, key, value), func(st *fsm.State) bool { return hasKV(st, namespace, key, value) })
 	return err
+}
+
+// admit waits until a KV change of the given size in bytes may be replicated. The caller must call release afterwards.
+func (h *kvHandlers) admit(ctx context.Context, size int) (release func(), err error) {
+	if size <= largeValue {
+		return noRelease, nil
+	}
+	return h.large.acquire(ctx)
 }
 
 func hasKV(st *fsm.State, namespace, key, value string) bool {
@@ -137,6 +143,11 @@ func hasKV(st *fsm.State, namespace, key, value string) bool {
 
 // DeleteKV removes a key from a KV namespace. The error is ErrAbsent if the key does not exist.
 func (h *kvHandlers) DeleteKV(ctx context.Context, namespace, key string) error {
+	release, err := h.admit(ctx, len(namespace)+len(key))
+	if err != nil {
+		return err
+	}
+	defer release()
 	state, err := h.Current(ctx)
 	if err == nil {
 		if _, ok := state.KV(namespace, key); !ok {

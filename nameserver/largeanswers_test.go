@@ -78,6 +78,11 @@ func TestLargeValuesAreWrittenOneByOne(t *testing.T) {
 	if err := r.service.PutKV(ctx, "N", "large", large); !errors.Is(err, errDecoderBusy) {
 		t.Errorf("a large value during another one: %v, want %v", err, errDecoderBusy)
 	}
+	for i, err := range []error{r.service.PutKV(ctx, "N", large, "v"), r.service.PutKV(ctx, large, "k", "v"), r.service.DeleteKV(ctx, "N", large)} {
+		if !errors.Is(err, errDecoderBusy) {
+			t.Errorf("change %d with a large key or namespace: %v, want %v", i, err, errDecoderBusy)
+		}
+	}
 	if err := r.service.PutKV(t.Context(), "N", "small", "v"); err != nil {
 		t.Errorf("a small value: %v", err)
 	}
