@@ -36,7 +36,7 @@ func TestLargeAnswersAreBuiltOneByOne(t *testing.T) {
 	}{
 		{"members of a broker group", &r.service.store.large, protocol.GetBrokerMemberGroup,
 			fields{"clusterName": "c", "brokerName": "large"}, fields{"clusterName": "c", "brokerName": "small"}},
-		{"route", &r.service.cache.encoding, protocol.GetRouteInfoByTopic, fields{"topic": "T"}, fields{"topic": "V"}},
+		{"route", &r.service.cache.building, protocol.GetRouteInfoByTopic, fields{"topic": "T"}, fields{"topic": "V"}},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {

@@ -19,6 +19,7 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 	lock := func(mu *sync.Mutex) func() { mu.Lock(); return mu.Unlock }
 	changed, repeated := master(manyTopics(2*slowTopics)...), master("t1", "t2")
 	changed.counter++
+	route := &protocol.Command{Code: protocol.GetRouteInfoByTopic, ExtFields: fields{"topic": "large"}}
 	tests := map[string]struct {
 		request *protocol.Command
 		block   func(*Service) (unblock func())
@@ -26,6 +27,7 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 	}{
 		"changed registration":  {changed.request(), func(s *Service) func() { return fill(s.slowChange.slots) }, "acquire"},
 		"repeated registration": {repeated.request(), func(s *Service) func() { return fill(s.previews) }, "preview"},
+		"large route":           {route, func(s *Service) func() { return fill(s.cache.building.slots) }, "acquire"},
 		"topics":                {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(&s.all.mu) }, "get"},
 		"brokers":               {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(&s.brokerHandlers.list.mu) }, "get"},
 	}
@@ -34,6 +36,10 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 			r := newRig(t)
 			c := r.dial()
 			c.register(repeated)
+			queues := []protocol.QueueData{{BrokerName: repeated.request().ExtFields["brokerName"], Read: maxQueues}}
+			if _, err := r.service.change(t.Context(), fsm.EncodeRegisterTopic("large", queues), nil); err != nil {
+				t.Fatal(err)
+			}
 			var sending sync.WaitGroup
 			defer sending.Wait()
 			defer tt.block(r.service)()

@@ -190,7 +190,7 @@ func TestRouteCacheIsBounded(t *testing.T) {
 	cache := newRouteCache(routeShards * 4096)
 	for range 2 {
 		for _, topic := range manyTopics(500) {
-			if cache.get(r.tables.State(), topic, protocol.Standard) == nil {
+			if cache.get(r.tables, topic, protocol.Standard) == nil {
 				t.Fatalf("no route of %s", topic)
 			}
 		}
@@ -216,8 +216,8 @@ func TestLargeRoutesAreShared(t *testing.T) {
 	r.enableOrders()
 	c.want(0, protocol.PutKVConfig, fields{"namespace": fsm.OrderNamespace, "key": "t1", "value": strings.Repeat("\x01", maxOrderConf+1)})
 	cache := newRouteCache(0) // every route is too large for this cache
-	first := cache.get(r.tables.State(), "t1", protocol.Standard)
-	if second := cache.get(r.tables.State(), "t1", protocol.Standard); first == nil || first != second {
+	first := cache.get(r.tables, "t1", protocol.Standard)
+	if second := cache.get(r.tables, "t1", protocol.Standard); first == nil || first != second {
 		t.Error("the second query got another copy")
 	}
 	if len(first.Body) > maxOrderConf {

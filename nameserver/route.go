@@ -26,7 +26,7 @@ type routeHandlers struct {
 // only up-to-date tables can show that a topic does not exist.
 func (h *routeHandlers) routeInline(conn *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
 	h.clients.Asks(conn, req, h.group.Applied()) // read the index before the tables, so that they include all log entries up to it
-	c := h.routeAnswer(h.tables.State(), req)
+	c := h.routeAnswer(req)
 	return c, !h.localReads || c.Code == protocol.Success && h.group.HasBeenCurrent()
 }
 
@@ -34,8 +34,8 @@ func (h *routeHandlers) routeInline(conn *remoting.Conn, req *protocol.Command) 
 // outdated.
 func (h *routeHandlers) route(ctx context.Context, conn *remoting.Conn, req *protocol.Command) *protocol.Command {
 	h.clients.Asks(conn, req, h.group.Applied())
-	answer, _, err := lookUp(ctx, h.store, h.read, func(st *fsm.State) (*protocol.Command, bool) {
-		c := h.routeAnswer(st, req)
+	answer, _, err := lookUp(ctx, h.store, h.read, func(*fsm.State) (*protocol.Command, bool) {
+		c := h.routeAnswer(req)
 		return c, c.Code == protocol.Success
 	})
 	if err != nil {
@@ -54,25 +54,25 @@ func noCertainRoute(req *protocol.Command) *protocol.Command {
 	return failure(remarkNotReady)
 }
 
-// routeAnswer answers a route query from the given tables. While the server waits for brokers after its start (setting
+// routeAnswer answers a route query from this peer's tables. While the server waits for brokers after its start (setting
 // needWaitForService), it answers a query for an unknown topic with "not ready". Known topics are answered, since the
 // tables survive a restart.
-func (h *routeHandlers) routeAnswer(state *fsm.State, req *protocol.Command) *protocol.Command {
-	c := h.lookUpRoute(state, req)
+func (h *routeHandlers) routeAnswer(req *protocol.Command) *protocol.Command {
+	c := h.lookUpRoute(req)
 	if c.Code == protocol.TopicNotExist && h.isWarmingUp() {
 		return failure(remarkNotReady)
 	}
 	return c
 }
 
-func (h *routeHandlers) lookUpRoute(state *fsm.State, req *protocol.Command) *protocol.Command {
+func (h *routeHandlers) lookUpRoute(req *protocol.Command) *protocol.Command {
 	topic := textOf(req, "topic")
 	zone, zoned := zoneOf(req)
 	if zoned {
-		return h.cache.zoneAnswer(state, topic, zone)
+		return h.cache.zoneAnswer(h.tables, topic, zone)
 	}
 	d := protocol.DialectFor(req.Version, isTrue(req.ExtFields["acceptStandardJsonOnly"]))
-	if answer := h.cache.get(state, topic, d); answer != nil {
+	if answer := h.cache.get(h.tables, topic, d); answer != nil {
 		return answer
 	}
 	return noRoute(topic)
@@ -86,8 +86,8 @@ func noRoute(topic string) *protocol.Command {
 
 // Route returns the route of a topic as standard JSON, or false if the topic has no route.
 func (h *routeHandlers) Route(ctx context.Context, topic string) (body json.RawMessage, found bool, err error) {
-	answer, found, err := lookUp(ctx, h.store, h.read, func(st *fsm.State) (*protocol.Command, bool) {
-		c := h.cache.get(st, topic, protocol.Standard)
+	answer, found, err := lookUp(ctx, h.store, h.read, func(*fsm.State) (*protocol.Command, bool) {
+		c := h.cache.get(h.tables, topic, protocol.Standard)
 		return c, c != nil
 	})
 	if err != nil || !found {

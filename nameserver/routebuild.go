@@ -200,14 +200,17 @@ func zoneOf(req *protocol.Command) (zone string, ok bool) {
 // zoneAnswer answers a route query with the brokers of one zone. Broker groups without a master are part of every
 // answer. As in RocketMQ's ZoneRouteRPCHook, the list of brokers can be empty, and the JSON always has the format for
 // clients before 4.9.4.
-func (c *routeCache) zoneAnswer(state *fsm.State, topic, zone string) *protocol.Command {
-	r, err := c.build(state, topic)
-	if err != nil {
-		return failure(err.Error())
-	}
-	if r == nil {
-		return noRoute(topic)
-	}
+func (c *routeCache) zoneAnswer(tables routeSource, topic, zone string) *protocol.Command {
+	return c.build(tables, topic, func(_ *fsm.State, r *protocol.TopicRoute) *protocol.Command {
+		if r == nil {
+			return noRoute(topic)
+		}
+		return withBody(inZone(r, zone).AppendJSON(nil, protocol.Legacy))
+	})
+}
+
+// inZone returns a route without the broker groups that have a master and belong to another zone.
+func inZone(r *protocol.TopicRoute, zone string) *protocol.TopicRoute {
 	kept := &protocol.TopicRoute{OrderConf: r.OrderConf, HasOrderConf: r.HasOrderConf, Mappings: r.Mappings}
 	dropped := map[string]bool{}
 	droppedAddrs := map[string]bool{}
@@ -231,10 +234,5 @@ func (c *routeCache) zoneAnswer(state *fsm.State, topic, zone string) *protocol.
 			kept.Filters = append(kept.Filters, f)
 		}
 	}
-	release, err := c.turn(kept)
-	if err != nil {
-		return failure(err.Error())
-	}
-	defer release()
-	return withBody(kept.AppendJSON(nil, protocol.Legacy))
+	return kept
 }

@@ -25,13 +25,16 @@ type routeCache struct {
 	latest atomic.Pointer[routeBasis] // versions of the tables at the last query
 	shards [routeShards]routeShard
 
-	// These two fields limit the memory for large routes. The field encoding lets only one large route be encoded at a
-	// time. The field oversized lets all queries that wait for the same route share one answer, even if it is too large
-	// for the cache.
-	encoding  sizeClass
+	// These two fields limit the memory for large routes. The field building lets only one large route be built and encoded
+	// at a time. The field oversized lets all queries that wait for the same route share one answer, even if it is too
+	// large for the cache.
+	building  sizeClass
 	oversized atomic.Pointer[oversizedRoute] // latest answer that is too large for the cache
+}
 
-	building sizeClass // lets only one route with more than manyBrokers be built at a time
+// routeSource provides the newest version of the tables.
+type routeSource interface {
+	State() *fsm.State
 }
 
 type oversizedRoute struct {
@@ -70,7 +73,7 @@ type routeEntry struct {
 }
 
 func newRouteCache(limit int) *routeCache {
-	c := &routeCache{seed: maphash.MakeSeed(), building: sizeClass{slots: make(chan struct{}, 1)}, encoding: sizeClass{slots: make(chan struct{}, 1)}, limit: limit / routeShards}
+	c := &routeCache{seed: maphash.MakeSeed(), building: sizeClass{slots: make(chan struct{}, 1)}, limit: limit / routeShards}
 	for i := range c.shards {
 		c.shards[i].byKey = make(map[routeKey]*routeEntry)
 	}
@@ -93,7 +96,8 @@ func (c *routeCache) basisOf(state *fsm.State) *routeBasis {
 }
 
 // get returns the answer with the route of a topic, or nil if there is no route.
-func (c *routeCache) get(state *fsm.State, topic string, d protocol.Dialect) *protocol.Command {
+func (c *routeCache) get(tables routeSource, topic string, d protocol.Dialect) *protocol.Command {
+	state := tables.State()
 	k := routeKey{topic: topic, dialect: d}
 	now := c.basisOf(state)
 	e := c.find(k)
@@ -107,23 +111,20 @@ func (c *routeCache) get(state *fsm.State, topic string, d protocol.Dialect) *pr
 	if e != nil && e.isValid(state, now, t) {
 		return e.answer
 	}
-	r, err := c.build(state, topic)
-	if err != nil {
-		return failure(err.Error())
-	}
+	return c.build(tables, topic, func(state *fsm.State, r *protocol.TopicRoute) *protocol.Command { return c.encode(state, k, r) })
+}
+
+// encode returns the answer with a route that was built from the given tables, and adds it to the cache.
+func (c *routeCache) encode(state *fsm.State, k routeKey, r *protocol.TopicRoute) *protocol.Command {
 	if r == nil {
 		return nil
 	}
-	release, err := c.turn(r)
-	if err != nil {
-		return failure(err.Error())
-	}
-	defer release()
+	now, t := c.basisOf(state), state.Topic(k.topic)
 	if e := c.find(k); e != nil && e.isValid(state, now, t) {
 		return e.answer // another query has encoded the route meanwhile
 	}
 	k.topic = t.Name // do not keep the string from the request, because it would keep the whole request in memory
-	e = newRouteEntry(state, now, t, r.AppendJSON(nil, d))
+	e := newRouteEntry(state, now, t, r.AppendJSON(nil, k.dialect))
 	c.put(k, e)
 	return e.answer
 }
@@ -164,18 +165,26 @@ func (c *routeCache) shard(k routeKey) *routeShard {
 // build a route at the same time, and a route with thousands of brokers needs megabytes even before it is encoded.
 const manyBrokers = 1000
 
-// build returns the route of a topic, or nil if it has none. It fails if too many queries wait for large routes.
-func (c *routeCache) build(state *fsm.State, topic string) (*protocol.TopicRoute, error) {
-	if t := state.Topic(topic); t != nil && hasManyBrokers(state, t) {
-		ctx, cancel := context.WithTimeout(context.Background(), requestLimit)
-		defer cancel()
-		release, err := c.building.acquire(ctx)
-		if err != nil {
-			return nil, err
+// build builds the route of a topic, and returns the answer that the function encode makes of it. The route is nil if
+// the topic has none. Large routes are built one after another, and the answer is an error if too many queries wait.
+//
+// A waiting query holds neither tables nor a route, because they would keep deleted data in memory.
+func (c *routeCache) build(tables routeSource, topic string, encode func(*fsm.State, *protocol.TopicRoute) *protocol.Command) *protocol.Command {
+	state := tables.State()
+	if t := state.Topic(topic); t == nil || !hasManyBrokers(state, t) {
+		if r := buildRoute(state, topic); r == nil || !isLarge(r) {
+			return encode(state, r)
 		}
-		defer release()
 	}
-	return buildRoute(state, topic), nil
+	ctx, cancel := context.WithTimeout(context.Background(), requestLimit)
+	defer cancel()
+	release, err := c.building.acquire(ctx)
+	if err != nil {
+		return failure(err.Error())
+	}
+	defer release()
+	state = tables.State()
+	return encode(state, buildRoute(state, topic))
 }
 
 func hasManyBrokers(state *fsm.State, t *fsm.Topic) bool {
@@ -189,17 +198,6 @@ func hasManyBrokers(state *fsm.State, t *fsm.Topic) bool {
 		}
 	}
 	return false
-}
-
-// turn waits until a route may be encoded. Large routes are encoded one after another, and small ones do not wait. The
-// caller must call release when the route is encoded.
-func (c *routeCache) turn(r *protocol.TopicRoute) (release func(), err error) {
-	if !isLarge(r) {
-		return func() {}, nil
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), requestLimit)
-	defer cancel()
-	return c.encoding.acquire(ctx)
 }
 
 // isLarge reports whether a route has more than about 100 kB when it is encoded as JSON, or more than about 12,000

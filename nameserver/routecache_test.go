@@ -45,16 +45,16 @@ func TestRouteCacheFollowsTheTables(t *testing.T) {
 			f.Apply(1, 0, decoded(t, fsm.EncodeSetOptions(map[string]string{"orderMessageEnable": "true"})))
 			f.Apply(2, 0, decoded(t, fsm.EncodeRegister(registration("b0", "10.0.0.1:1", 6, "T", "U"))))
 			c := newRouteCache(1 << 20)
-			before := c.get(f.State(), "T", protocol.Standard)
+			before := c.get(f, "T", protocol.Standard)
 			f.Apply(3, 0, decoded(t, tt.change))
-			after := c.get(f.State(), "T", protocol.Standard)
+			after := c.get(f, "T", protocol.Standard)
 			if (after == before) != tt.kept {
 				t.Errorf("kept: %v, want %v\nbefore %s\nafter  %s", after == before, tt.kept, before.Body, after.Body)
 			}
-			if fresh := newRouteCache(1<<20).get(f.State(), "T", protocol.Standard); string(fresh.Body) != string(after.Body) {
+			if fresh := newRouteCache(1<<20).get(f, "T", protocol.Standard); string(fresh.Body) != string(after.Body) {
 				t.Errorf("answered %s, want %s", after.Body, fresh.Body)
 			}
-			if again := c.get(f.State(), "T", protocol.Standard); again != after {
+			if again := c.get(f, "T", protocol.Standard); again != after {
 				t.Error("built twice for the same tables")
 			}
 		})
@@ -69,9 +69,9 @@ func TestRouteCacheAsksTheTablesOnce(t *testing.T) {
 		Topics: []protocol.TopicConfig{{Name: "T", Perm: 6}, {Name: "U", Perm: 6}}}
 	f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
 	c := newRouteCache(1 << 20)
-	c.get(f.State(), "T", protocol.Standard)
+	c.get(f, "T", protocol.Standard)
 	f.Apply(2, 0, decoded(t, fsm.EncodePutKV("N", "K", "v")))
-	c.get(f.State(), "T", protocol.Standard)
+	c.get(f, "T", protocol.Standard)
 	for i := range c.shards {
 		shard := &c.shards[i]
 		for _, e := range shard.byKey {
@@ -95,7 +95,7 @@ func TestRouteCacheFreesOldTables(t *testing.T) {
 	f, c := fsm.New(), newRouteCache(1<<20)
 	r := &fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: "U"}}}
 	f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
-	c.get(f.State(), "T", protocol.Standard)
+	c.get(f, "T", protocol.Standard)
 	topic, group := weak.Make(f.State().Topic("T")), weak.Make(f.State().Broker("b"))
 	f.Apply(2, 0, decoded(t, fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("c", "b", "a:1"), Registered: 1}})))
 	runtime.GC()
@@ -117,7 +117,7 @@ func TestLargeRoutesAreBuiltInTurn(t *testing.T) {
 	c.building.slots <- struct{}{}
 	c.building.waiting.Store(maxWaiting)
 	for topic, want := range map[string]protocol.Code{"T": protocol.SystemError, "0": protocol.Success} {
-		if all, zone := c.get(f.State(), topic, protocol.Standard), c.zoneAnswer(f.State(), topic, "z"); all.Code != want || zone.Code != want {
+		if all, zone := c.get(f, topic, protocol.Standard), c.zoneAnswer(f, topic, "z"); all.Code != want || zone.Code != want {
 			t.Errorf("topic %s: codes %d and %d, want %d", topic, all.Code, zone.Code, want)
 		}
 	}
@@ -127,14 +127,14 @@ func TestCompactFreesTablesAndRoutes(t *testing.T) {
 	r := newRig(t)
 	r.dial().register(master("t1", "t2"))
 	before := r.tables.State()
-	route := r.service.cache.get(before, "t1", protocol.Standard)
+	route := r.service.cache.get(r.tables, "t1", protocol.Standard)
 	if err := r.service.Compact(); err != nil {
 		t.Fatal(err)
 	}
 	if r.tables.State().Topic("t1") == before.Topic("t1") || r.service.cache.find(routeKey{"t1", protocol.Standard}) != nil {
 		t.Error("the old topic or its route is still in use")
 	}
-	if now := r.service.cache.get(r.tables.State(), "t1", protocol.Standard); string(now.Body) != string(route.Body) {
+	if now := r.service.cache.get(r.tables, "t1", protocol.Standard); string(now.Body) != string(route.Body) {
 		t.Errorf("the route has changed to %s", now.Body)
 	}
 }
