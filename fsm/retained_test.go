@@ -10,6 +10,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"namesrv/remoting/protocol"
 )
 
 // checkCounted checks that the function fill leaves at most 2 MiB more in memory than State.Bytes estimates.
@@ -184,4 +186,31 @@ func TestRestoreOfUnequalQueuesNeedsLittleMemory(t *testing.T) {
 		t.Errorf("restoring tables of %d bytes takes %d", counted, used)
 	}
 	runtime.KeepAlive(saved)
+}
+
+// peakWriter discards its input, and stores the largest size that the heap has during a write.
+type peakWriter struct{ bytes int64 }
+
+func (p *peakWriter) Write(b []byte) (int, error) {
+	p.bytes = max(p.bytes, int64(heap()))
+	runtime.KeepAlive(b)
+	return len(b), nil
+}
+
+// TestSnapshotOfStaticTopicIsCounted covers tables that consist of one topic, which is a single record in a snapshot.
+func TestSnapshotOfStaticTopicIsCounted(t *testing.T) {
+	before, w, peak := int64(heap()), newWorld(t), new(peakWriter)
+	for i := range 20 {
+		r := reg(fmt.Sprint(i), 0, "A")
+		m := protocol.QueueMapping{Topic: "t1", BrokerName: r.Broker}
+		for id := range int32(30_000) {
+			m.CurrIDs = append(m.CurrIDs, protocol.IDPair{Logic: 1<<30 + id, Phys: 1 << 30})
+		}
+		r.Mappings = append(r.Mappings, m)
+		w.register(r)
+	}
+	must(0, w.state().WriteSnapshot(peak, Origin{}))
+	if used, counted := peak.bytes-before, w.state().Bytes(); used > counted {
+		t.Errorf("tables that count as %d bytes take %d during a snapshot", counted, used)
+	}
 }

@@ -15,9 +15,9 @@ import (
 // estimates would get different tables. Therefore a change here needs a new [Level].
 const (
 	topicBytes     = 128
-	queueBytes     = 72  // memory of a queue entry, counted for each topic although topics share queue entries
-	mappingBytes   = 272 // memory of a static mapping, including the broker name although mappings can share it
-	idPairBytes    = 8
+	queueBytes     = 72                                // memory of a queue entry, counted for each topic although topics share queue entries
+	mappingBytes   = 272                               // memory of a static mapping, including the broker name although mappings can share it
+	idPairBytes    = 32                                // a pair takes 8 bytes, but writing or reading a snapshot makes two more copies of all pairs of a topic
 	groupBytes     = 376 + 56*maxShared + prepaidNames // includes the shared queue entries, which stay when their topics are deleted
 	memberBytes    = 40
 	liveBytes      = 256 + 1024 // includes the session and the deadline that a peer has for each registration
