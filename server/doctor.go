@@ -137,7 +137,9 @@ func (d *doctor) checkNow(ctx context.Context) (*web.Check, error) {
 		}
 	}
 	addTables(s, tables.State(), connections)
-	return &web.Check{Began: began, Findings: d.history.Check(s, others...), Snapshot: *s, Peers: pagePeers(members, s.Peers),
+	found := d.history.Check(s, others...)
+	s.Topics = nil // the iterator would keep this version of the tables in memory until the next check has ended
+	return &web.Check{Began: began, Findings: found, Snapshot: *s, Peers: pagePeers(members, s.Peers),
 		Contacts: contactsOf(connections, s.Now)}, nil
 }
 

@@ -35,7 +35,7 @@ type Source interface {
 // Check is what a peer finds out when it asks all peers for their state and looks for problems.
 type Check struct {
 	Began    time.Time
-	Snapshot findings.Snapshot  // data of the cluster in which this peer has looked for problems
+	Snapshot findings.Snapshot  // data of the cluster in which this peer has looked for problems, without the topics
 	Findings []findings.Finding // problems of the cluster, the most urgent ones first
 	Peers    []Peer             // all members of the cluster, sorted by node ID
 	Contacts map[string]Contact // connected brokers, by their keys in the tables
