@@ -220,6 +220,9 @@ func TestLargeRoutesAreShared(t *testing.T) {
 	if second := cache.get(r.tables, "t1", protocol.Standard); first == nil || first != second {
 		t.Error("the second query got another copy")
 	}
+	if cache.clear(); cache.find(routeKey{"t1", protocol.Standard}) != nil {
+		t.Error("the route is still in memory after the cache was cleared")
+	}
 	if len(first.Body) > maxOrderConf {
 		t.Errorf("the route has %d bytes", len(first.Body))
 	}

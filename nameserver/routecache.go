@@ -149,6 +149,7 @@ func (c *routeCache) put(k routeKey, e *routeEntry) {
 }
 
 func (c *routeCache) clear() {
+	c.oversized.Store(nil)
 	for i := range c.shards {
 		s := &c.shards[i]
 		s.mu.Lock()
