@@ -8,7 +8,7 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 	for _, d := range s.Died {
 		affects := "Other brokers have all its topics."
 		if len(d.Unrouted) > 0 {
-			affects = sentenceStart(d.Unrouted, "Clients find no route for topic %s.", "Clients find no route for topics %s.")
+			affects = sentenceStart(d.Unrouted, len(d.Unrouted), "Clients find no route for topic %s.", "Clients find no route for topics %s.")
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s at %s is gone", d.Name, d.Address),

@@ -139,8 +139,9 @@ func find(s *Snapshot) (all []Finding) {
 
 const maxAbout = 20
 
-// This function returns one Object for each name. All have the same kind, such as broker.
+// This function returns one Object for each of the first maxAbout names. All have the same kind, such as broker.
 func about(kind string, names ...string) []Object {
+	names = names[:min(len(names), maxAbout)]
 	objects := make([]Object, len(names))
 	for i, name := range names {
 		objects[i] = Object{Kind: kind, Name: name}

@@ -30,6 +30,10 @@ func TopicsOnOneBroker(s *Snapshot) (found []Finding) {
 			if alone[cluster] == nil {
 				alone[cluster] = &Finding{Affects: "If the only broker of a topic fails, nobody can send to the topic.", detail: cluster}
 			}
+			if f := alone[cluster]; len(f.About) == maxAbout {
+				f.commands++ // only count further topics, because all clusters together can have millions
+				continue
+			}
 			alone[cluster].add(Object{Kind: kindTopic, Name: t.Name}, func() string {
 				return fmt.Sprintf("mqadmin updateTopic -n %s %s %s -r %d -w %d", Word(s.ClientAddresses()), Option("-c", cluster), Option("-t", t.Name), q.Read, q.Write)
 			})
@@ -37,7 +41,7 @@ func TopicsOnOneBroker(s *Snapshot) (found []Finding) {
 	}
 	for _, cluster := range slices.Sorted(maps.Keys(alone)) {
 		f := alone[cluster]
-		f.Title = sentenceStart(f.names(kindTopic), "Topic %s is", "Topics %s are") + " on only one broker of cluster " + cluster
+		f.Title = sentenceStart(f.names(kindTopic), f.commands, "Topic %s is", "Topics %s are") + " on only one broker of cluster " + cluster
 		found = append(found, *f)
 	}
 	return found

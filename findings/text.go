@@ -65,18 +65,21 @@ func withNoun(n int, one, many string) string {
 	return fmt.Sprintf("%d %s", n, many)
 }
 
-// sentenceStart returns the beginning of a sentence about the given names. It uses the format string singular for one
-// name, and plural for several.
-func sentenceStart(names []string, singular, plural string) string {
-	if len(names) == 1 {
+// sentenceStart returns the beginning of a sentence about n names, of which it gets at least the first three. It uses
+// the format string singular for one name, and plural for several.
+func sentenceStart(names []string, n int, singular, plural string) string {
+	if n == 1 {
 		return fmt.Sprintf(singular, names[0])
 	}
-	return fmt.Sprintf(plural, joinNames(names))
+	return fmt.Sprintf(plural, joinFirst(names, n))
 }
 
 // joinNames joins names for a sentence, such as "a, b and c". It includes at most three names.
-func joinNames(names []string) string {
-	switch n := len(names); {
+func joinNames(names []string) string { return joinFirst(names, len(names)) }
+
+// joinFirst is like joinNames for a list of n names, but needs only the first three of them.
+func joinFirst(names []string, n int) string {
+	switch {
 	case n == 0:
 		return "none"
 	case n == 1:

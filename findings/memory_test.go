@@ -1,0 +1,28 @@
+package findings
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// TestFindingsAboutManyTopicsAreSmall promises that a finding counts all its topics, but takes memory only for a few.
+func TestFindingsAboutManyTopicsAreSmall(t *testing.T) {
+	for _, stopped := range []bool{false, true} {
+		s := &Snapshot{Groups: []Group{{Name: "a", Brokers: []Broker{{Address: "a:1"}}}, {Name: "b", Brokers: []Broker{{Address: "b:1"}}}}}
+		s.Topics = func(yield func(Topic) bool) {
+			for i := range 1000 {
+				if !yield(Topic{Name: strconv.Itoa(i), Queues: []Queue{{Group: "a", Stopped: stopped}}}) {
+					return
+				}
+			}
+		}
+		found := find(s)
+		if len(found) != 1 {
+			t.Fatalf("%d findings, want 1", len(found))
+		}
+		if f := found[0]; cap(f.About) > 2*maxAbout || !strings.Contains(f.Title, "and 997 more") {
+			t.Errorf("%q has room for %d objects", f.Title, cap(f.About))
+		}
+	}
+}
