@@ -21,6 +21,12 @@ var ErrClientClosed = errors.New("remoting client closed")
 // brokers, and the name server would keep a connection to each of them.
 const maxLinks = 64
 
+// maxBusyLinks is how many connections a client may have if all are in use. Further calls fail, so that requests about
+// invented brokers cannot use up the file descriptors of the name server.
+const maxBusyLinks = 512
+
+var errTooManyLinks = errors.New("calls to too many other addresses are running")
+
 // ClientConfig configures a Client. The zero value of each field means its default.
 type ClientConfig struct {
 	// Dial connects to an address, and must return when ctx ends. If Dial is nil, the client uses TCP.
@@ -110,6 +116,9 @@ func (c *Client) acquire(addr string) (*link, error) {
 	if l == nil || l.ctx.Err() != nil { // a connection that has ended stays in the map for a moment, but cannot be used any more
 		if len(c.links) >= maxLinks {
 			c.closeUnusedLocked()
+		}
+		if len(c.links) >= maxBusyLinks {
+			return nil, errTooManyLinks
 		}
 		l = &link{ready: make(chan struct{})}
 		l.ctx, l.end = context.WithCancelCause(c.ctx)

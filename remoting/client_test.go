@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -332,4 +333,17 @@ func BenchmarkInvokeSync(b *testing.B) {
 			}
 		}
 	})
+}
+
+func TestBusyConnectionsAreLimited(t *testing.T) {
+	c := NewClient(ClientConfig{Timeout: time.Minute, Dial: func(ctx context.Context, _ string) (net.Conn, error) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}})
+	defer c.Close()
+	for i := range maxBusyLinks + 1 {
+		if _, err := c.acquire(strconv.Itoa(i)); errors.Is(err, errTooManyLinks) != (i == maxBusyLinks) {
+			t.Fatalf("connection %d: %v", i+1, err)
+		}
+	}
 }
