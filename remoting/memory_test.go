@@ -361,3 +361,11 @@ func TestHostWithMostMemoryMakesRoom(t *testing.T) {
 		t.Errorf("the broker is connected: %v; %d bytes are in use", broker.isOpen(), s.MemoryUsed())
 	}
 }
+
+func TestDecodedTextsAreCounted(t *testing.T) {
+	frame := make([]byte, 10_000)
+	req := &protocol.Command{ExtFields: map[string]string{"value": strings.Repeat("\uFFFD", 9000)}}
+	if size := sizeOfRequest(req, frame); size < 37_000 {
+		t.Errorf("%d bytes are counted for a frame of 10,000 and a text of 27,000", size)
+	}
+}

@@ -100,7 +100,7 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	if proc.Arrived != nil {
 		proc.Arrived(r.conn, req)
 	}
-	j := job{proc: proc, req: req, memory: memory, size: cap(frame) + jobBytes + fieldBytes*len(req.ExtFields)}
+	j := job{proc: proc, req: req, memory: memory, size: sizeOfRequest(req, frame)}
 	switch {
 	case memory != nil: // large requests run in a pool, because they could delay small requests on this goroutine
 		r.conn.dispatcher.enqueue(j)
@@ -113,6 +113,22 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 		r.conn.dispatcher.enqueue(j)
 	}
 	return nil
+}
+
+// usualHeader is the size of a header, in bytes, up to which the texts in it are too short to be worth counting.
+const usualHeader = 512
+
+// sizeOfRequest returns the memory of a request and its frame, in bytes. The texts of the header are copies, and invalid
+// UTF-8 makes them up to three times as long as in the frame.
+func sizeOfRequest(req *protocol.Command, frame []byte) int {
+	size := cap(frame) + jobBytes + fieldBytes*len(req.ExtFields)
+	if len(frame)-len(req.Body) > usualHeader {
+		size += len(req.Remark)
+		for name, value := range req.ExtFields {
+			size += len(name) + len(value)
+		}
+	}
+	return size
 }
 
 // reportIncomplete calls Processor.Arrived with the header of a large request whose connection was evicted before the
