@@ -129,17 +129,18 @@ func splitRemovals(s *fsm.State, marked []liveness.Marked) (parts [][]liveness.M
 // meantime, its new registration stays.
 func (e *expirer) remove(ctx context.Context, lead cluster.Leadership, marked []liveness.Marked) {
 	list := make([]fsm.Removal, len(marked))
+	before := make([]*fsm.Live, len(marked))
 	for i, k := range marked {
 		list[i] = fsm.Removal{Key: k.ID, Registered: k.Registered, Why: explainRemoval(k)}
+		before[i] = e.tables.State().LiveByKey(k.ID)
 	}
-	before := e.tables.State()
 	if _, err := lead.Node.ProposeInTerm(ctx, lead.Term, fsm.EncodeRemove(list)); err != nil {
 		e.log.Warn("silent brokers could not be removed", "brokers", len(marked), "error", err)
 		return
 	}
 	state, hidden := e.tables.State(), false
-	for _, k := range marked {
-		removed := before.LiveByKey(k.ID)
+	for i, k := range marked {
+		removed := before[i]
 		if removed == nil || state.LiveByKey(k.ID) != nil {
 			continue // this broker was not removed by the command: it was unregistered before, or has registered again
 		}

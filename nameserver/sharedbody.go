@@ -12,7 +12,7 @@ import (
 // sharedBody caches the body of one large answer until the tables change. Only one goroutine builds it. If many clients
 // ask at the same time, they share one copy.
 type sharedBody struct {
-	builds atomic.Uint64 // how often a body was built; counts before the tables for the body are read
+	builds atomic.Uint64 // number of builds that have begun; a build reads the tables only after it has raised this number
 
 	mu   sync.Mutex // this mutex guards the fields below, and is held while a body is built
 	from bodyBasis

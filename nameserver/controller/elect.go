@@ -5,7 +5,6 @@ import (
 	"errors"
 	"strconv"
 
-	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
@@ -82,7 +81,7 @@ func (h *Handlers) Elect(ctx context.Context, broker string, id int64, designate
 			return nil, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
 		}
 		known := askAll(ctx, h.Group, []string{broker})[0]
-		winner, err := h.choose(ctx, state, set, known, wish{id, designated})
+		winner, err := h.choose(ctx, set, known, wish{id, designated})
 		if err != nil {
 			return set, err
 		}
@@ -103,7 +102,7 @@ func (h *Handlers) Elect(ctx context.Context, broker string, id int64, designate
 }
 
 // choose returns the id of the broker that should become master.
-func (h *Handlers) choose(ctx context.Context, state *fsm.State, set *elections.Set, known map[int64]Status, w wish) (int64, error) {
+func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int64]Status, w wish) (int64, error) {
 	nobody := &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: "Failed to elect a new master: no broker that has all messages is alive"}
 	if w.id == noBroker {
 		nobody.Code = protocol.MasterNotAvailable
@@ -123,7 +122,7 @@ func (h *Handlers) choose(ctx context.Context, state *fsm.State, set *elections.
 	case len(set.InSync) == 0:
 		return 0, nobody // another broker can have more messages: the one with the longest log must become the first master
 	}
-	winner, ok := choose(ctx, h.Brokers, state, set, known)
+	winner, ok := choose(ctx, h.Brokers, h.Store.State(), set, known)
 	if !ok {
 		return 0, nobody
 	}

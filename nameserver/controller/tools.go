@@ -132,7 +132,7 @@ func (h *Handlers) Clean(ctx context.Context, broker string, ids []int64, lossy 
 				return &elections.Refusal{Code: protocol.InvalidCleanRequest, Remark: "broker " + strconv.FormatInt(c.ID, 10) + " of " + broker + " is alive; stop it, then use: namesrv controller clean"}
 			}
 		}
-		if next, err := change.Apply(broker, set, state.ElectionRules()); err == nil && next != nil && next.Inherited && !set.Inherited && !lossy {
+		if next, err := change.Apply(broker, set, h.Store.State().ElectionRules()); err == nil && next != nil && next.Inherited && !set.Inherited && !lossy {
 			return &elections.Refusal{Code: protocol.InvalidCleanRequest, Remark: "the other brokers of " + broker + " lack messages; to delete the last one that has them, use: namesrv controller clean"}
 		}
 	}
