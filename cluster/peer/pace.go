@@ -19,7 +19,8 @@ type applyPace struct {
 	accepted   int // bytes of log entries since the state machine last had no backlog
 }
 
-// admit returns when the follower may accept the given log entries, or when ctx ends. Heartbeats are answered meanwhile.
+// admit returns when the follower may accept the given log entries, or when ctx ends. Heartbeats are answered meanwhile,
+// but requests for votes wait.
 func (p *applyPace) admit(ctx context.Context, entries []*raft.Log) {
 	for _, l := range entries {
 		p.accepted += len(l.Data)
