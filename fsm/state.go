@@ -125,7 +125,7 @@ func (s *State) CountTopics() map[string]TopicCount {
 }
 
 // topicsWith returns at least the names of all topics with a queue entry or a static mapping of one of the brokers. It
-// can return a name several times. If the brokers have many topics, it returns all topics that exist, because this is
+// returns each name only once. If the brokers have many topics, it returns all topics that exist, because this is
 // faster.
 func (s *State) topicsWith(brokers []string) iter.Seq[string] {
 	return func(yield func(string) bool) {
@@ -141,9 +141,16 @@ func (s *State) topicsWith(brokers []string) iter.Seq[string] {
 			}
 			return
 		}
-		for _, broker := range brokers {
+		seen := make(map[string]bool)
+		for i, broker := range brokers {
 			of, _ := s.index.get(broker)
 			for name := range of.topics.all() {
+				if seen[name] {
+					continue
+				}
+				if i+1 < len(brokers) { // most calls are about one broker, and need no map
+					seen[name] = true
+				}
 				if !yield(name) {
 					return
 				}

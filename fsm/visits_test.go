@@ -53,3 +53,20 @@ func TestCommandsIgnoreOtherBrokers(t *testing.T) {
 		})
 	}
 }
+
+// TestSharedTopicIsVisitedOnce promises that the removal of many brokers does not copy a topic once for each of them.
+func TestSharedTopicIsVisitedOnce(t *testing.T) {
+	w := newWorld(t)
+	w.register(reg("other", 0, "O", topics(manyNames(100)...)))
+	brokers := []string{"x", "y", "z"}
+	for _, name := range brokers {
+		w.register(reg(name, 0, "A", topics("shared", "only-"+name)))
+	}
+	visits := 0
+	for range w.state().topicsWith(brokers) {
+		visits++
+	}
+	if visits != 4 {
+		t.Errorf("%d visits of 4 topics", visits)
+	}
+}
