@@ -46,7 +46,7 @@ func (d *draft) remove(lives []*Live) (notices []MinIDNotice) {
 		}
 		lost[l.Broker][l.ID] = true
 	}
-	var gone []string
+	var gone, masterless []string
 	for _, name := range slices.Sorted(maps.Keys(lost)) {
 		before, _ := d.brokers.get(name)
 		g := before.without(func(a protocol.BrokerAddr) bool { return lost[name][a.ID] })
@@ -59,7 +59,7 @@ func (d *draft) remove(lives []*Live) (notices []MinIDNotice) {
 		g.Addrs, g.clusters = slices.Clone(g.Addrs), slices.Clone(g.clusters) // free the room of the removed members
 		d.putGroup(g)
 		if g.Acting && g.masterless() {
-			d.setPerm(name, withoutWrite)
+			masterless = append(masterless, name)
 		}
 		if g.Acting && g.MinID() != before.MinID() && d.next.options.NotifyMinBrokerIDChanged {
 			notices = append(notices, MinIDNotice{
@@ -71,8 +71,48 @@ func (d *draft) remove(lives []*Live) (notices []MinIDNotice) {
 			})
 		}
 	}
+	d.stopWrites(masterless)
 	d.sweep(gone)
 	return notices
+}
+
+// stopWrites removes the write permission from all topics of several broker groups. It copies each topic only once. With
+// one copy for each group, a single log entry could need gigabytes, and no peer could apply it.
+func (d *draft) stopWrites(brokers []string) {
+	if len(brokers) == 0 {
+		return
+	}
+	sources, lists := make(map[string]*entrySource), make(queueLists)
+	for _, broker := range brokers {
+		sources[broker] = d.entriesOf(d.base.Broker(broker).Name)
+	}
+	for name := range d.base.topicsWith(brokers) {
+		t := d.topic(name)
+		queues := lists.changed(t.Queues, nil, func() []*QueueEntry { return readOnlyQueues(t.Queues, sources) })
+		if queues != nil {
+			d.replaceTopic(t, &Topic{Name: t.Name, Queues: queues, Mappings: t.Mappings})
+		}
+	}
+	for _, broker := range brokers {
+		sources[broker].keep()
+	}
+}
+
+// readOnlyQueues returns a copy of a list of queue entries in which the brokers in sources have no write permission. It
+// returns nil if none of them has this permission.
+func readOnlyQueues(queues []*QueueEntry, sources map[string]*entrySource) (changed []*QueueEntry) {
+	for i, e := range queues {
+		if e.Settings.Perm&permWrite == 0 || sources[e.Broker] == nil {
+			continue
+		}
+		if changed == nil {
+			changed = slices.Clone(queues)
+		}
+		settings := e.Settings
+		settings.Perm = withoutWrite(settings.Perm)
+		changed[i] = sources[e.Broker].get(e.Declared, settings)
+	}
+	return changed
 }
 
 // sweep removes all queue entries and static mappings of several brokers from the topic table. The parameter gone

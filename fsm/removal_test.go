@@ -123,3 +123,29 @@ func TestNotices(t *testing.T) {
 		})
 	}
 }
+
+// TestManyMastersAreRemovedWithOneCopy promises that a topic is copied once when many of its groups lose their masters. All
+// copies stay in memory until the command has ended.
+func TestManyMastersAreRemovedWithOneCopy(t *testing.T) {
+	w := newWorld(t)
+	w.register(reg("other", 0, "O"))
+	var masters []*Live
+	for _, name := range manyNames(50) {
+		master := reg(name, 0, "A", acting(ActingTrue))
+		w.register(master)
+		w.register(reg(name, 1, "B", acting(ActingTrue)))
+		masters = append(masters, w.registrationOf(master))
+	}
+	before := *w.state()
+	before.changes = new(changedTopics)
+	d := before.edit()
+	d.remove(masters)
+	if got, want := len(before.changes.topics), before.Counts().Topics; got != want {
+		t.Errorf("%d copies of %d topics", got, want)
+	}
+	for _, e := range d.commit().Topic("t1").Queues {
+		if writable := e.Settings.Perm&permWrite != 0; writable != (e.Broker == "other") {
+			t.Errorf("broker %s has the permission %d", e.Broker, e.Settings.Perm)
+		}
+	}
+}
