@@ -11,7 +11,8 @@ import (
 // connLimit limits the number of open connections. When the limit is reached, the server closes another connection for
 // each new one, so that a flood of connections does not lock out real clients and brokers. It closes, in this order:
 //
-//  1. connections without a complete request so far, the oldest first
+//  1. connections without a complete request so far: first those from the address with the most such connections, and
+//     of these the oldest. The last of them, up to an eighth of all connections, belong to the next group
 //  2. other connections: first those from the address with the most connections, and of these the one that is idle
 //     longest
 //  3. connections that Conn.Keep protects: first those from the address with the most connections, and of these the
@@ -123,8 +124,9 @@ func (l *connLimit) closeNextLocked() bool {
 type victim struct {
 	conn     *Conn
 	was      int   // rank of the connection when the server made the list of connections to close
-	rank     int   // rank for sorting: rankClient instead of rankKept if too many connections have the same address
+	rank     int   // rank for sorting; connLimit explains when it is rankClient instead of the real rank
 	sameHost int   // number of connections from the same address
+	silent   int   // number of connections from the same address that have not sent a complete request
 	active   int64 // when a byte was last read or written, counted from the start of the server
 }
 
@@ -132,35 +134,54 @@ type victim struct {
 // all open connections, which is slow. Therefore the list is long enough for many new connections.
 func (s *Server) victims() []victim {
 	conns := slices.DeleteFunc(s.openConns(), func(c *Conn) bool { return !c.isOpen() }) // s.openConns also returns closed connections whose goroutines have not ended yet
-	perHost := map[string]int{}
+	perHost, silent := map[string]int{}, map[string]int{}
 	for _, c := range conns {
 		perHost[c.Host()]++
+		if c.rank() == rankSilent {
+			silent[c.Host()]++
+		}
 	}
 	found := make([]victim, 0, len(conns))
 	for _, c := range conns {
-		v := victim{conn: c, was: c.rank(), sameHost: perHost[c.Host()], active: c.active.Load()}
+		v := victim{conn: c, was: c.rank(), sameHost: perHost[c.Host()], silent: silent[c.Host()], active: c.active.Load()}
 		v.rank = v.was
 		if v.rank == rankKept && v.sameHost > len(conns)/maxCrowd {
 			v.rank = rankClient
 		}
 		found = append(found, v)
 	}
+	spareNewcomers(found)
 	slices.SortFunc(found, victim.compare)
 	return slices.Clone(found[:min(len(found), int(s.limit.max.Load())/64+1)])
 }
 
+// spareNewcomers lets some connections without a request count as normal clients. A broker needs time for its TLS
+// handshake and its first registration. If an attacker holds all other places, each new connection of the attacker would
+// otherwise replace that of the broker, until the broker expires.
+func spareNewcomers(all []victim) {
+	var silent []*victim
+	for i := range all {
+		if all[i].rank == rankSilent {
+			silent = append(silent, &all[i])
+		}
+	}
+	slices.SortFunc(silent, func(a, b *victim) int { return b.compare(*a) })
+	for _, v := range silent[:min(len(silent), len(all)/maxCrowd)] {
+		v.rank = rankClient
+	}
+}
+
 // compare returns a negative number if the connection v must be closed before w. Connections without a request are
-// compared only by age, because an attacker could influence the other criteria, such as the time of the last received
-// byte.
+// not compared by the time of the last received byte, because an attacker could influence it.
 func (v victim) compare(w victim) int {
 	switch {
 	case v.rank != w.rank:
 		return cmp.Compare(v.rank, w.rank)
 	case v.rank == rankSilent:
-		return cmp.Compare(v.conn.id, w.conn.id)
+		return cmp.Or(cmp.Compare(w.silent, v.silent), cmp.Compare(v.conn.id, w.conn.id))
 	case v.sameHost != w.sameHost:
 		return cmp.Compare(w.sameHost, v.sameHost)
-	case v.was != w.was:
+	case (v.was == rankKept) != (w.was == rankKept):
 		return cmp.Compare(v.was, w.was)
 	case v.was == rankKept:
 		return cmp.Compare(w.conn.id, v.conn.id)

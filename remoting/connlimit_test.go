@@ -59,12 +59,16 @@ func TestOrderOfEvictions(t *testing.T) {
 	alone := conn("10.0.0.2", rankClient, 99)
 	old := conn("10.0.0.3", rankSilent, 1)
 	young := conn("10.0.0.3", rankSilent, 50)
-	check(append([]*Conn{old, young, idle, busy, alone}, brokers...)...)
+	new1, new2 := conn("10.0.0.4", rankSilent, 3), conn("10.0.0.5", rankSilent, 2) // an eighth of all connections
+	check(append([]*Conn{old, young, idle, busy, alone, new1, new2}, brokers...)...)
+	for _, c := range []*Conn{old, young} {
+		delete(s.conns, c)
+	}
 
 	for i := range 40 { // an attacker with two addresses, who has registered a broker over each connection
 		crowds = append([]*Conn{conn(fmt.Sprint("10.0.1.", i%2), rankKept, 0)}, crowds...)
 	}
-	check(slices.Concat([]*Conn{old, young}, crowds, []*Conn{idle, busy, alone}, brokers)...)
+	check(slices.Concat(crowds, []*Conn{idle, busy, alone, new1, new2}, brokers)...)
 }
 
 // TestNewConnectionsReplaceSilentOnes promises that, when the maximum number of connections is open, the server makes
@@ -168,4 +172,24 @@ func TestSaveMemoryLeavesAQuarter(t *testing.T) {
 	s.SaveMemory(false)
 	connect()
 	eventually(t, "five connections are open", func() bool { return s.Conns() == 5 })
+}
+
+// TestFloodLeavesTimeForFirstRequest promises that a broker can connect while another host keeps replacing all other
+// connections, whether or not that host sends requests.
+func TestFloodLeavesTimeForFirstRequest(t *testing.T) {
+	for _, asks := range []bool{true, false} {
+		s := newTestServer(ServerConfig{MaxConns: 32})
+		connect := func(ip string) *Conn {
+			s.admit(1)
+			s.places.Add(1)
+			return newTestConn(t, s, ip)
+		}
+		broker := connect("10.0.0.1")
+		for range 100 {
+			connect("10.0.0.2").asked.Store(asks)
+		}
+		if !broker.isOpen() {
+			t.Errorf("flood with requests %v: the connection of the broker was closed", asks)
+		}
+	}
 }
