@@ -25,6 +25,9 @@ const (
 // clientTimeout is the longest time that a client is expected to wait for an answer. Brokers wait 3 s for most answers.
 const clientTimeout = 10 * time.Second
 
+// orderedTimeout replaces clientTimeout for requests with Processor.Ordered. Brokers wait 24 s for a registration.
+const orderedTimeout = 30 * time.Second
+
 // dispatcher runs the requests of one connection in goroutine pools. Conn.mu guards its fields.
 type dispatcher struct {
 	conn *Conn
@@ -54,6 +57,16 @@ type job struct {
 	req    *protocol.Command
 	memory []byte // memory of the request's frame, if the frame is large
 	size   int    // memory of the request in bytes
+
+	queued time.Duration // when the request began to wait for a pool, counted from the start of the server
+}
+
+// isOverdue reports whether the request has waited for so long that its sender has given up.
+func (j job) isOverdue(now time.Duration) bool {
+	if j.proc.Ordered {
+		return now-j.queued > orderedTimeout
+	}
+	return now-j.queued > clientTimeout
 }
 
 func (d *dispatcher) lane(j job) *lane {
@@ -116,6 +129,7 @@ func (d *dispatcher) enqueue(j job) {
 // submit gives a request to the goroutine pool of its processor. If too many requests of this connection are already in
 // pools, the request first waits in the dispatcher.
 func (d *dispatcher) submit(j job) {
+	j.queued = d.conn.srv.now()
 	d.conn.mu.Lock()
 	l := d.lane(j)
 	if l.pooled >= l.limit {
@@ -205,8 +219,8 @@ func (d *dispatcher) awaitOrdered() (EventKind, error) {
 }
 
 // handle executes a request and sends its answer. If the client has already disconnected, requests that need an answer
-// are skipped. Otherwise, a client could send thousands of slow requests at once, disconnect, and keep the server busy
-// for minutes.
+// are skipped. Requests that have waited too long are refused. Otherwise, a client could send thousands of slow requests
+// at once, and keep the server busy for minutes.
 func (d *dispatcher) handle(j job) {
 	if !j.req.OneWay() && !d.conn.isOpen() {
 		d.finish(j, nil)
@@ -214,6 +228,10 @@ func (d *dispatcher) handle(j job) {
 	}
 	srv := d.conn.srv
 	began := srv.now()
+	if j.isOverdue(began) {
+		d.refuse(j)
+		return
+	}
 	resp := d.call(j)
 	srv.observe(j.req, resp, began)
 	d.finish(j, resp)

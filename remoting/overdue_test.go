@@ -1,0 +1,37 @@
+package remoting
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"namesrv/remoting/protocol"
+)
+
+// TestBacklogEndsSoon promises that a burst of slow requests does not occupy a pool for long after it has arrived.
+func TestBacklogEndsSoon(t *testing.T) {
+	for ordered, want := range map[bool]int32{false: 11, true: 31} {
+		synctest.Test(t, func(t *testing.T) {
+			var handled atomic.Int32
+			slow := func(context.Context, *Conn, *protocol.Command) *protocol.Command {
+				handled.Add(1)
+				time.Sleep(time.Second)
+				return nil
+			}
+			proc := Processor{Handle: slow, Pool: NewPool("slow", 1, 1000), Ordered: ordered}
+			s := newTestServer(ServerConfig{Default: proc})
+			defer s.Close()
+			defer proc.Pool.close()
+			c := newTestConn(t, s, "10.0.0.1")
+			for range 1000 {
+				c.dispatcher.enqueue(job{proc: &proc, req: &protocol.Command{Flag: protocol.FlagOneWay}})
+			}
+			c.dispatcher.awaitAll()
+			if got := handled.Load(); got != want {
+				t.Errorf("ordered %v: %d requests were executed, want %d", ordered, got, want)
+			}
+		})
+	}
+}
