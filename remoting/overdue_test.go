@@ -35,3 +35,25 @@ func TestBacklogEndsSoon(t *testing.T) {
 		})
 	}
 }
+
+// TestBacklogOfQueriesEndsSoon promises that the server gives up slow queries whose client no longer waits for them.
+func TestBacklogOfQueriesEndsSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := Processor{Inline: func(*Conn, *protocol.Command) (*protocol.Command, bool) {
+			time.Sleep(time.Second)
+			return nil, true
+		}}
+		s := newTestServer(ServerConfig{Default: Processor{Handle: echo}})
+		defer s.Close()
+		q := queries{conn: newTestConn(t, s, "10.0.0.1")}
+		for range 1000 {
+			q.add(job{proc: &slow, req: &protocol.Command{Flag: protocol.FlagOneWay}})
+		}
+		q.conn.dispatcher.admit(len(q.jobs), q.size)
+		q.answer(true)
+		q.conn.dispatcher.awaitAll()
+		if took := s.now(); took > 2*clientTimeout {
+			t.Errorf("the queries took %v", took)
+		}
+	})
+}
