@@ -184,8 +184,10 @@ func hasMaster(addrs []protocol.BrokerAddr) bool {
 	return slices.ContainsFunc(addrs, func(a protocol.BrokerAddr) bool { return a.ID == 0 })
 }
 
+// isWritable reports whether a broker accepts messages. The queues must be sorted by broker name.
 func isWritable(queues []protocol.QueueData, broker string) bool {
-	return slices.ContainsFunc(queues, func(q protocol.QueueData) bool { return q.BrokerName == broker && q.Perm&permWrite != 0 })
+	at, found := slices.BinarySearchFunc(queues, broker, func(q protocol.QueueData, name string) int { return strings.Compare(q.BrokerName, name) })
+	return found && queues[at].Perm&permWrite != 0
 }
 
 // zoneOf returns the zone of a client that asks only for the brokers of its zone.

@@ -1,7 +1,9 @@
 package nameserver
 
 import (
+	"strconv"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -22,5 +24,21 @@ func TestFilterServersAreSorted(t *testing.T) {
 	want := []protocol.FilterServers{{Addr: "10.0.0.1:1", Servers: []string{"10.0.0.1:11"}}, {Addr: "10.0.0.2:1", Servers: []string{"10.0.0.2:11"}}}
 	if diff := cmp.Diff(want, buildRoute(f.State(), "T").Filters); diff != "" {
 		t.Error(diff)
+	}
+}
+
+// TestManyActingMasters promises that the time to build a route is not quadratic in the number of its brokers. The test
+// normally takes milliseconds.
+func TestManyActingMasters(t *testing.T) {
+	var r protocol.TopicRoute
+	for i := range 60_000 {
+		name := strconv.Itoa(100_000 + i)
+		r.Queues = append(r.Queues, protocol.QueueData{BrokerName: name, Perm: 4})
+		r.Brokers = append(r.Brokers, protocol.BrokerData{Name: name, ActingMaster: true, Addrs: []protocol.BrokerAddr{{ID: 1}}})
+	}
+	began := time.Now()
+	actMasters(&r)
+	if took := time.Since(began); took > 5*time.Second {
+		t.Errorf("took %v", took)
 	}
 }
