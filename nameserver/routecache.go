@@ -3,6 +3,7 @@ package nameserver
 import (
 	"context"
 	"hash/maphash"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"weak"
@@ -30,6 +31,8 @@ type routeCache struct {
 	// large for the cache.
 	building  sizeClass
 	oversized atomic.Pointer[oversizedRoute] // latest answer that is too large for the cache
+
+	cores chan struct{} // holds an element for each route with more than fewBrokers that is being built
 }
 
 // routeSource provides the newest version of the tables.
@@ -74,6 +77,7 @@ type routeEntry struct {
 
 func newRouteCache(limit int) *routeCache {
 	c := &routeCache{seed: maphash.MakeSeed(), building: sizeClass{slots: make(chan struct{}, 1)}, limit: limit / routeShards}
+	c.cores = make(chan struct{}, runtime.GOMAXPROCS(0))
 	for i := range c.shards {
 		c.shards[i].byKey = make(map[routeKey]*routeEntry)
 	}
@@ -166,16 +170,17 @@ func (c *routeCache) shard(k routeKey) *routeShard {
 // build a route at the same time, and a route with thousands of brokers needs megabytes even before it is encoded.
 const manyBrokers = 1000
 
+// fewBrokers is the number of broker addresses above which each CPU builds only one route at a time. Otherwise, thousands
+// of goroutines could compete with Raft for the CPUs, and the cluster would stop answering.
+const fewBrokers = 32
+
 // build builds the route of a topic, and returns the answer that the function encode makes of it. The route is nil if
 // the topic has none. Large routes are built one after another, and the answer is an error if too many queries wait.
 //
 // A waiting query holds neither tables nor a route, because they would keep deleted data in memory.
 func (c *routeCache) build(tables routeSource, topic string, encode func(*fsm.State, *protocol.TopicRoute) *protocol.Command) *protocol.Command {
-	state := tables.State()
-	if t := state.Topic(topic); t == nil || !hasManyBrokers(state, t) {
-		if r := buildRoute(state, topic); r == nil || !isLarge(r) {
-			return encode(state, r)
-		}
+	if answer, done := c.buildUnlessLarge(tables, topic, encode); done {
+		return answer
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestLimit)
 	defer cancel()
@@ -184,17 +189,39 @@ func (c *routeCache) build(tables routeSource, topic string, encode func(*fsm.St
 		return failure(err.Error())
 	}
 	defer release()
-	state = tables.State()
+	state := tables.State()
 	return encode(state, buildRoute(state, topic))
 }
 
-func hasManyBrokers(state *fsm.State, t *fsm.Topic) bool {
+// buildUnlessLarge does the work of build for routes that are not large. For large ones, it returns false.
+func (c *routeCache) buildUnlessLarge(tables routeSource, topic string, encode func(*fsm.State, *protocol.TopicRoute) *protocol.Command) (*protocol.Command, bool) {
+	state := tables.State()
+	if hasMoreBrokers(state, topic, fewBrokers) {
+		c.cores <- struct{}{}
+		defer func() { <-c.cores }()
+		if state = tables.State(); hasMoreBrokers(state, topic, manyBrokers) {
+			return nil, false
+		}
+	}
+	r := buildRoute(state, topic)
+	if r != nil && isLarge(r) {
+		return nil, false
+	}
+	return encode(state, r), true
+}
+
+// hasMoreBrokers reports whether a topic has more than limit broker addresses.
+func hasMoreBrokers(state *fsm.State, topic string, limit int) bool {
+	t := state.Topic(topic)
+	if t == nil {
+		return false
+	}
 	count := 0
 	for _, q := range t.Queues {
 		if g := state.Broker(q.Broker); g != nil {
 			count += len(g.Addrs)
 		}
-		if count > manyBrokers {
+		if count > limit {
 			return true
 		}
 	}

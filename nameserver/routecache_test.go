@@ -3,7 +3,9 @@ package nameserver
 import (
 	"runtime"
 	"strconv"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"weak"
 
 	"namesrv/fsm"
@@ -137,4 +139,28 @@ func TestCompactFreesTablesAndRoutes(t *testing.T) {
 	if now := r.service.cache.get(r.tables, "t1", protocol.Standard); string(now.Body) != string(route.Body) {
 		t.Errorf("the route has changed to %s", now.Body)
 	}
+}
+
+// TestOneRouteIsBuiltPerCPU promises that queries for a route with a hundred brokers wait for a free CPU.
+func TestOneRouteIsBuiltPerCPU(t *testing.T) {
+	f := fsm.New()
+	for i := range 100 {
+		r := &fsm.Registration{Broker: strconv.Itoa(i), Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: "U"}}}
+		f.Apply(uint64(i+1), 0, decoded(t, fsm.EncodeRegister(r)))
+	}
+	synctest.Test(t, func(t *testing.T) {
+		c, cpus, finish := newRouteCache(1<<20), runtime.GOMAXPROCS(0), make(chan *protocol.Command)
+		defer close(finish)
+		var running atomic.Int32
+		for range cpus + 10 {
+			go c.build(f, "T", func(*fsm.State, *protocol.TopicRoute) *protocol.Command {
+				running.Add(1)
+				return <-finish
+			})
+		}
+		synctest.Wait()
+		if got := int(running.Load()); got != cpus {
+			t.Errorf("%d routes are built on %d CPUs", got, cpus)
+		}
+	})
 }
