@@ -146,11 +146,22 @@ func (d *draft) move(old, next *Topic) {
 		}
 	}
 	if len(old.Mappings) != len(next.Mappings) {
-		for i := range old.Mappings {
-			d.moveOne(old.Mappings[i].BrokerName, old, next)
-		}
-		for i := range next.Mappings {
-			d.moveOne(next.Mappings[i].BrokerName, old, next)
+		d.moveMappings(old, next)
+	}
+}
+
+// moveMappings does the work of move for the brokers that have a static mapping in only one version of the topic. Like
+// queue entries, mappings are either added or removed, so the longer list contains the shorter one.
+func (d *draft) moveMappings(old, next *Topic) {
+	shorter, longer := old.Mappings, next.Mappings
+	if len(shorter) > len(longer) {
+		shorter, longer = longer, shorter
+	}
+	for i := range longer {
+		if broker := longer[i].BrokerName; len(shorter) > 0 && shorter[0].BrokerName == broker {
+			shorter = shorter[1:]
+		} else {
+			d.moveOne(broker, old, next)
 		}
 	}
 }
