@@ -210,13 +210,13 @@ func (c *routeCache) buildUnlessLarge(tables routeSource, topic string, encode f
 	return encode(state, r), true
 }
 
-// hasMoreBrokers reports whether a topic has more than limit broker addresses.
+// hasMoreBrokers reports whether a topic has more than limit broker addresses and static mappings together.
 func hasMoreBrokers(state *fsm.State, topic string, limit int) bool {
 	t := state.Topic(topic)
 	if t == nil {
 		return false
 	}
-	count := 0
+	count := len(t.Mappings)
 	for _, q := range t.Queues {
 		if g := state.Broker(q.Broker); g != nil {
 			count += len(g.Addrs)
