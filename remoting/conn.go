@@ -132,6 +132,7 @@ func (c *Conn) serve() {
 	}
 	_ = c.nc.Close()
 	c.shut(kind, err)
+	c.requests.frames.discardBody() // the memory budget no longer counts the frame, and earlier requests can take minutes
 	kind, err = c.dispatcher.awaitOrdered()
 	if kind == Evicted {
 		c.requests.reportIncomplete()

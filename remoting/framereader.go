@@ -73,6 +73,12 @@ func (f *frameReader) nextLarge() (frame, memory []byte) {
 	return frame, memory
 }
 
+// discardBody frees the memory of a connection that has ended. Only the beginning of an incomplete large frame stays,
+// which contains its header. The frameReader cannot read afterwards.
+func (f *frameReader) discardBody() {
+	*f = frameReader{large: slices.Clone(f.large[:min(len(f.large), readBuffer)])}
+}
+
 // hasPartial reports whether the beginning of a frame has arrived. Call it only if frameReader.next has returned nil.
 func (f *frameReader) hasPartial() bool { return f.size > 0 || f.r < f.w }
 
