@@ -129,7 +129,7 @@ func (w *answerWriter) sendLocked() {
 		w.sent.Store(0)
 		c.memory.sendingSince = c.srv.now()
 		c.mu.Unlock()
-		c.srv.freeMemory()
+		c.srv.freeMemory(c.ended)
 		if err := batch.write(w.write, w.encode); err != nil {
 			c.shut(kindOf(err, Abandoned), err)
 		}
@@ -147,9 +147,11 @@ func (w *answerWriter) sendLocked() {
 // the memory budget until it is written.
 func (w *answerWriter) encode(answer *protocol.Command) error {
 	srv := w.conn.srv
-	srv.encoding.Lock()
+	if !srv.encoding.take(w.conn.ended) {
+		return net.ErrClosed
+	}
 	if !w.conn.isOpen() {
-		srv.encoding.Unlock()
+		srv.encoding.release()
 		return net.ErrClosed
 	}
 	frame := protocol.AppendFrame(make([]byte, 0, headerSize(answer)+len(answer.Body)+maxCopied), answer)
@@ -157,9 +159,9 @@ func (w *answerWriter) encode(answer *protocol.Command) error {
 		frame = protocol.AppendFrame(nil, tooLarge(answer))
 	}
 	w.setEncoded(cap(frame))
-	srv.encoding.Unlock()
+	srv.encoding.release()
 	defer w.setEncoded(0)
-	srv.freeMemory()
+	srv.freeMemory(w.conn.ended)
 	return w.write(frame)
 }
 

@@ -3,6 +3,7 @@ package remoting
 import (
 	"context"
 	"runtime"
+	"sync/atomic"
 	"testing"
 
 	"namesrv/remoting/protocol"
@@ -37,4 +38,27 @@ func TestClosedConnectionKeepsNoFrame(t *testing.T) {
 		_ = p.nc.Close()
 	}
 	eventually(t, "the frames freed", func() bool { return liveHeap() < before+size })
+}
+
+// TestNoAnswersWhileMemoryIsFreed promises that connections build no answers while the server is freeing memory, and that
+// a closed connection does not wait for this.
+func TestNoAnswersWhileMemoryIsFreed(t *testing.T) {
+	var arrived, built atomic.Bool
+	s := newTestServer(ServerConfig{Default: Processor{
+		Arrived: func(*Conn, *protocol.Command) { arrived.Store(true) },
+		Inline: func(c *Conn, req *protocol.Command) (*protocol.Command, bool) {
+			built.Store(c.isOpen())
+			return inlineEcho(c, req)
+		},
+	}})
+	s.memory.used.Add(2 * DefaultMemory)
+	s.memory.freeing.take(nil)
+	defer s.memory.freeing.release()
+	dial(t, serve(t, s)).send(&protocol.Command{})
+	eventually(t, "the request read", arrived.Load)
+	_ = newest(s).Close()
+	eventually(t, "the connection freed", func() bool { return s.Conns() == 0 })
+	if built.Load() {
+		t.Error("an answer was built although the memory budget was exceeded")
+	}
 }

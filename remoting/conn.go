@@ -32,6 +32,7 @@ type Conn struct {
 	remote string
 	host   string
 	idle   time.Duration // idle timeout of this connection
+	ended  chan struct{} // this channel is closed when the connection is closed
 
 	// Data is a value that the user of this package can attach to the connection. It must be set while
 	// ServerConfig.OnEvent handles the event Connected, and must not change later.
@@ -57,7 +58,7 @@ type Conn struct {
 }
 
 func newConn(s *Server, nc net.Conn) *Conn {
-	c := &Conn{id: s.lastID.Add(1), srv: s, raw: nc, nc: nc, remote: nc.RemoteAddr().String(), idle: s.cfg.Idle(), places: 1}
+	c := &Conn{id: s.lastID.Add(1), srv: s, raw: nc, nc: nc, remote: nc.RemoteAddr().String(), idle: s.cfg.Idle(), places: 1, ended: make(chan struct{})}
 	c.host = protocol.HostOf(c.remote)
 	c.requests.conn, c.dispatcher.conn, c.answers.conn, c.memory.conn = c, c, c, c
 	c.dispatcher.ordered.limit, c.dispatcher.unordered.limit = 1, maxPooled
@@ -258,6 +259,7 @@ func (c *Conn) shut(kind EventKind, err error) bool {
 		return false
 	}
 	c.closed, c.kind, c.err = true, kind, err
+	close(c.ended)
 	if tcp, ok := c.raw.(*net.TCPConn); ok && c.answers.sending != nil {
 		_ = tcp.SetLinger(0) // otherwise the kernel keeps the unsent bytes and goes on trying to send them
 	}

@@ -98,7 +98,7 @@ func (d *dispatcher) admit(requests, size int) bool {
 	if many && !c.srv.memory.hasRoomForRequests() {
 		return false
 	}
-	c.srv.freeMemory()
+	c.srv.freeMemory(c.ended)
 	return !many || !c.srv.memory.exceeded() // if the memory budget is still exceeded, there is no slow connection left to close
 }
 
@@ -235,7 +235,7 @@ func (d *dispatcher) handle(j job) {
 	resp := d.call(j)
 	srv.observe(j.req, resp, began)
 	d.finish(j, resp)
-	srv.freeMemory()
+	srv.freeMemory(d.conn.ended)
 }
 
 func (d *dispatcher) call(j job) (resp *protocol.Command) {

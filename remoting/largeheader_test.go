@@ -24,7 +24,7 @@ func TestLargeHeadersAreEncodedOneByOne(t *testing.T) {
 		codeEcho: {Handle: echo, Pool: NewPool("echo", 4, 4)}, codeLarge: {Handle: large, Pool: NewPool("large", 4, 4)},
 	}})
 	addr := serve(t, s)
-	s.encoding.Lock() // hold the lock, as if another large header were being encoded
+	s.encoding.take(nil) // hold the lock, as if another large header were being encoded
 	waiting, other := dial(t, addr), dial(t, addr)
 	waiting.send(&protocol.Command{Code: codeLarge, Version: protocol.Version})
 	<-handled
@@ -35,7 +35,7 @@ func TestLargeHeadersAreEncodedOneByOne(t *testing.T) {
 	if used := s.MemoryUsed(); used > 1<<20 {
 		t.Errorf("%d bytes are in use: the large header was encoded at once", used)
 	}
-	s.encoding.Unlock()
+	s.encoding.release()
 	if resp := waiting.mustReceive(); len(resp.ExtFields["value"]) != 1<<20 {
 		t.Errorf("%d bytes in the field", len(resp.ExtFields["value"]))
 	}

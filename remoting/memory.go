@@ -24,6 +24,24 @@ const (
 	freeMemoryPause = 10 * time.Millisecond
 )
 
+// turn is a lock for which a connection stops waiting when it is closed. The memory budget does not count the frames and
+// answers of closed connections. With a mutex, thousands of them could wait and keep this memory.
+type turn chan struct{}
+
+func newTurn() turn { return make(turn, 1) }
+
+// take waits for the lock. It returns false if the channel ended is closed first.
+func (t turn) take(ended <-chan struct{}) bool {
+	select {
+	case t <- struct{}{}:
+		return true
+	case <-ended:
+		return false
+	}
+}
+
+func (t turn) release() { <-t }
+
 // memoryBudget is shared by all connections of a server. It counts the memory of incomplete frames, of requests that
 // wait or run, and of unsent answers.
 type memoryBudget struct {
@@ -31,7 +49,7 @@ type memoryBudget struct {
 	used     atomic.Int64
 	requests atomic.Int64 // how much of the used memory belongs to complete requests, which keep their memory until they are done
 
-	freeing sync.Mutex    // mutex that is held while slow connections are closed; guards the next field
+	freeing turn          // held while slow connections are closed; guards the next field
 	failed  time.Duration // time of the last attempt to free memory, counted from the start of the server; 0 if it freed enough
 
 	mu     sync.Mutex // this mutex guards the field below
@@ -111,7 +129,7 @@ func (m *connMemory) setArriving(bytes int) {
 	m.arriving = bytes
 	m.updateLocked()
 	m.conn.mu.Unlock()
-	m.conn.srv.freeMemory()
+	m.conn.srv.freeMemory(m.conn.ended)
 }
 
 // bytes returns how much of the memory budget this connection uses, without the bodies that it shares with others.
@@ -149,14 +167,14 @@ func (m *connMemory) heldSince() (since time.Duration, ok bool) {
 func patienceFor(bytes int) time.Duration { return patience * time.Duration(bytes) >> 20 }
 
 // freeMemory closes the slowest connections if the memory budget is exceeded, until a quarter of it is free. Complete
-// requests keep their memory until they are done. The caller must not hold a lock.
-func (s *Server) freeMemory() {
+// requests keep their memory until they are done. The caller must not hold a lock. If another goroutine is already
+// freeing memory, freeMemory waits for it, but only until the channel ended is closed.
+func (s *Server) freeMemory(ended <-chan struct{}) {
 	m := &s.memory
-	if !m.exceeded() {
+	if !m.exceeded() || !m.freeing.take(ended) {
 		return
 	}
-	m.freeing.Lock()
-	defer m.freeing.Unlock()
+	defer m.freeing.release()
 	if !m.exceeded() || m.failed > 0 && s.now()-m.failed < freeMemoryPause {
 		return
 	}
@@ -191,7 +209,7 @@ func (s *Server) SaveMemory(save bool) {
 	}
 	s.memory.limit.Store(int64(memory))
 	s.limit.max.Store(int64(conns))
-	s.freeMemory()
+	s.freeMemory(nil)
 	s.admit(0)
 }
 

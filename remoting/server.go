@@ -143,7 +143,7 @@ type Server struct {
 	lastID     atomic.Uint64
 	memory     memoryBudget
 	limit      connLimit
-	encoding   sync.Mutex   // allows only one large header to be encoded at a time, because this needs much memory
+	encoding   turn         // allows only one large header to be encoded at a time, because this needs much memory
 	places     atomic.Int64 // number of open connections, in which one with TLS counts as tlsPlaces
 	warnings   loglimit.Limit
 
@@ -170,6 +170,8 @@ func NewServer(cfg ServerConfig) *Server {
 		start:      time.Now(),
 		listeners:  map[net.Listener]struct{}{},
 		conns:      map[*Conn]struct{}{},
+		memory:     memoryBudget{freeing: newTurn()},
+		encoding:   newTurn(),
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}
 	s.SaveMemory(false)
