@@ -3,6 +3,7 @@ package remoting
 import (
 	"context"
 	"runtime"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -60,5 +61,22 @@ func TestNoAnswersWhileMemoryIsFreed(t *testing.T) {
 	eventually(t, "the connection freed", func() bool { return s.Conns() == 0 })
 	if built.Load() {
 		t.Error("an answer was built although the memory budget was exceeded")
+	}
+}
+
+// TestLargeHeadersAreDecodedInTurn promises that only large headers wait while another one is decoded, and that they are
+// dropped when their connection is closed.
+func TestLargeHeadersAreDecodedInTurn(t *testing.T) {
+	s := newTestServer(ServerConfig{})
+	p := dial(t, serve(t, s))
+	s.decoding.take(nil)
+	defer s.decoding.release()
+	p.send(&protocol.Command{Body: make([]byte, 1<<20)})
+	p.mustReceive()
+	c := newest(s)
+	_ = c.Close()
+	frame := protocol.AppendFrame(nil, &protocol.Command{Remark: strings.Repeat("x", 1<<20)})
+	if err := c.requests.handleFrame(frame[4:], frame); err == nil {
+		t.Error("two large headers were decoded at the same time")
 	}
 }

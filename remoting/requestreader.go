@@ -3,6 +3,7 @@ package remoting
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"time"
 
@@ -81,10 +82,7 @@ func (r *requestReader) execute() error {
 // close the connection.
 func (r *requestReader) handleFrame(frame, memory []byte) error {
 	req := requests.Get().(*protocol.Command)
-	if len(frame) > protocol.MaxRequestHeader && protocol.HeaderSize(frame) > protocol.MaxRequestHeader {
-		return fmt.Errorf("%w: the header of a request has %d bytes", protocol.ErrFrame, protocol.HeaderSize(frame))
-	}
-	if err := decode(req, frame, memory); err != nil {
+	if err := r.decode(req, frame, memory); err != nil {
 		return err
 	}
 	if !r.conn.asked.Load() { // mark the connection as used before the client can receive an answer
@@ -113,6 +111,23 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 		r.conn.dispatcher.enqueue(j)
 	}
 	return nil
+}
+
+// decode decodes the frame of a request. Large headers are decoded one after another, because escapes and invalid UTF-8
+// need several times the memory that the budget counts for the frame.
+func (r *requestReader) decode(req *protocol.Command, frame, memory []byte) error {
+	size := protocol.HeaderSize(frame)
+	if min(size, len(frame)) <= maxCopied {
+		return decode(req, frame, memory)
+	}
+	if size > protocol.MaxRequestHeader {
+		return fmt.Errorf("%w: the header of a request has %d bytes", protocol.ErrFrame, size)
+	}
+	if !r.conn.srv.decoding.take(r.conn.ended) {
+		return net.ErrClosed
+	}
+	defer r.conn.srv.decoding.release()
+	return decode(req, frame, memory)
 }
 
 // usualHeader is the size of a header, in bytes, up to which the texts in it are too short to be worth counting.

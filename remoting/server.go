@@ -144,6 +144,7 @@ type Server struct {
 	memory     memoryBudget
 	limit      connLimit
 	encoding   turn         // allows only one large header to be encoded at a time, because this needs much memory
+	decoding   turn         // the same for decoding a large header
 	places     atomic.Int64 // number of open connections, in which one with TLS counts as tlsPlaces
 	warnings   loglimit.Limit
 
@@ -172,6 +173,7 @@ func NewServer(cfg ServerConfig) *Server {
 		conns:      map[*Conn]struct{}{},
 		memory:     memoryBudget{freeing: newTurn()},
 		encoding:   newTurn(),
+		decoding:   newTurn(),
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}
 	s.SaveMemory(false)
