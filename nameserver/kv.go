@@ -151,7 +151,7 @@ func (h *kvHandlers) DeleteKV(ctx context.Context, namespace, key string) error 
 	state, err := h.Current(ctx)
 	if err == nil {
 		if _, ok := state.KV(namespace, key); !ok {
-			return fmt.Errorf("no key %q in namespace %q: %w", key, namespace, ErrAbsent)
+			return fmt.Errorf("no key %.1024q in namespace %.1024q: %w", key, namespace, ErrAbsent)
 		}
 	}
 	_, err = h.change(ctx, fsm.EncodeDeleteKV(namespace, key), func(st *fsm.State) bool {

@@ -192,7 +192,11 @@ const (
 // several bytes, because they need more space in answers.
 func checkNames(req *protocol.Command, names ...string) error {
 	for _, name := range names {
-		if n := len(strconv.Quote(req.ExtFields[name])) - len(`""`); n > maxName {
+		n := len(req.ExtFields[name])
+		if n <= maxName { // quoting a longer name could take tens of megabytes
+			n = len(strconv.Quote(req.ExtFields[name])) - len(`""`)
+		}
+		if n > maxName {
 			return fmt.Errorf("%s has %d bytes and may have %d", name, n, maxName)
 		}
 	}

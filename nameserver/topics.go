@@ -151,9 +151,9 @@ func (h *topicHandlers) DeleteTopic(ctx context.Context, topic, cluster string) 
 	state, err := h.Current(ctx)
 	switch absent := err == nil && gone(state); {
 	case absent && cluster != "":
-		return fmt.Errorf("no topic %q in cluster %q: %w", topic, cluster, ErrAbsent)
+		return fmt.Errorf("no topic %.1024q in cluster %.1024q: %w", topic, cluster, ErrAbsent)
 	case absent:
-		return fmt.Errorf("no topic %q: %w", topic, ErrAbsent)
+		return fmt.Errorf("no topic %.1024q: %w", topic, ErrAbsent)
 	}
 	_, err = h.change(ctx, fsm.EncodeDeleteTopic(topic, cluster), gone)
 	return err
