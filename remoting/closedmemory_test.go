@@ -2,6 +2,7 @@ package remoting
 
 import (
 	"context"
+	"net"
 	"runtime"
 	"strings"
 	"sync/atomic"
@@ -79,4 +80,19 @@ func TestLargeHeadersAreDecodedInTurn(t *testing.T) {
 	if err := c.requests.handleFrame(frame[4:], frame); err == nil {
 		t.Error("two large headers were decoded at the same time")
 	}
+}
+
+// TestClosedConnectionKeepsNoTLSState promises that the result of ServerConfig.Wrap is freed when the connection ends, even
+// if a request is still running.
+func TestClosedConnectionKeepsNoTLSState(t *testing.T) {
+	var freed atomic.Bool
+	s := newTestServer(ServerConfig{Default: blockedUntilEnd(t), Wrap: func(nc net.Conn) (net.Conn, error) {
+		wrapped := &struct{ net.Conn }{nc}
+		runtime.AddCleanup(wrapped, freed.Store, true)
+		return wrapped, nil
+	}})
+	p := dial(t, serve(t, s))
+	p.send(&protocol.Command{Flag: protocol.FlagOneWay})
+	_ = p.nc.Close()
+	eventually(t, "the wrapped connection freed", func() bool { runtime.GC(); return freed.Load() })
 }

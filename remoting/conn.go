@@ -133,7 +133,7 @@ func (c *Conn) serve() {
 	}
 	_ = c.nc.Close()
 	c.shut(kind, err)
-	c.requests.frames.discardBody() // the memory budget no longer counts the frame, and earlier requests can take minutes
+	c.freeBuffers()
 	kind, err = c.dispatcher.awaitOrdered()
 	if kind == Evicted {
 		c.requests.reportIncomplete()
@@ -141,6 +141,18 @@ func (c *Conn) serve() {
 	c.srv.cfg.Logger.Debug("connection ended", "remote", c.remote, "kind", kind, "error", err)
 	c.srv.cfg.OnEvent(kind, c)
 	c.dispatcher.awaitAll()
+}
+
+// freeBuffers frees the incomplete frame and the TLS state of a closed connection. No limit counts this memory any more,
+// and the requests of the connection can wait for minutes.
+func (c *Conn) freeBuffers() {
+	c.requests.frames.discardBody()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for c.answers.sending != nil { // the last write still uses c.nc, and fails soon
+		c.progress.Wait()
+	}
+	c.nc = c.raw
 }
 
 // open calls ServerConfig.Wrap for a new connection, and sets the first read deadline. It returns false if the
