@@ -20,6 +20,10 @@ const (
 	// immediately. Below this size, it first answers all requests that have arrived together, and then sends all
 	// answers with one write.
 	earlyFlush = 64 << 10
+
+	// largeHeader is the size of the texts in a header, in bytes, above which answers are encoded one after another.
+	// Escapes can make a text six times as long, and all connections can encode smaller headers at the same time.
+	largeHeader = 4 << 10
 )
 
 // answerWriter sends the answers of one connection. Conn.mu guards its fields, except sent and deadline.
@@ -47,7 +51,7 @@ func (w *answerWriter) addLocked(req, resp *protocol.Command) {
 	if w.pending == nil {
 		w.pending = buffers.Get().(*buffer)
 	}
-	if size := headerSize(resp); size > maxCopied {
+	if size := headerSize(resp); size > largeHeader {
 		w.pending.appendLater(&answer, size+len(resp.Body))
 		return
 	}
@@ -154,7 +158,7 @@ func (w *answerWriter) encode(answer *protocol.Command) error {
 		srv.encoding.release()
 		return net.ErrClosed
 	}
-	frame := protocol.AppendFrame(make([]byte, 0, headerSize(answer)+len(answer.Body)+maxCopied), answer)
+	frame := protocol.AppendFrame(make([]byte, 0, headerSize(answer)+len(answer.Body)+usualHeader), answer)
 	if len(frame) > srv.cfg.MaxFrame {
 		frame = protocol.AppendFrame(nil, tooLarge(answer))
 	}
