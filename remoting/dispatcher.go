@@ -222,6 +222,7 @@ func (d *dispatcher) awaitOrdered() (EventKind, error) {
 // are skipped. Requests that have waited too long are refused. Otherwise, a client could send thousands of slow requests
 // at once, and keep the server busy for minutes.
 func (d *dispatcher) handle(j job) {
+	d.conn.srv.freeMemory(nil) // also waits for the end of Server.Pause
 	if !j.req.OneWay() && !d.conn.isOpen() {
 		d.finish(j, nil)
 		return

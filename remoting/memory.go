@@ -47,6 +47,7 @@ func (t turn) release() { <-t }
 type memoryBudget struct {
 	limit    atomic.Int64
 	used     atomic.Int64
+	paused   atomic.Bool  // Server.Pause holds the lock freeing, and all connections must wait for it
 	requests atomic.Int64 // how much of the used memory belongs to complete requests, which keep their memory until they are done
 
 	freeing turn          // held while slow connections are closed; guards the next field
@@ -171,7 +172,7 @@ func patienceFor(bytes int) time.Duration { return patience * time.Duration(byte
 // freeing memory, freeMemory waits for it, but only until the channel ended is closed.
 func (s *Server) freeMemory(ended <-chan struct{}) {
 	m := &s.memory
-	if !m.exceeded() || !m.freeing.take(ended) {
+	if mustWait := m.exceeded() || m.paused.Load(); !mustWait || !m.freeing.take(ended) {
 		return
 	}
 	defer m.freeing.release()
@@ -211,6 +212,17 @@ func (s *Server) SaveMemory(save bool) {
 	s.limit.max.Store(int64(conns))
 	s.freeMemory(nil)
 	s.admit(0)
+}
+
+// Pause calls a function, for example a garbage collection. Meanwhile, the server starts no requests and reads no large
+// frames. Running requests continue.
+func (s *Server) Pause(during func()) {
+	m := &s.memory
+	m.paused.Store(true)
+	m.freeing.take(nil)
+	defer m.freeing.release()
+	defer m.paused.Store(false)
+	during()
 }
 
 // slowConn is a connection whose client reads answers or sends a request so slowly that the server must keep them in memory

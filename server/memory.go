@@ -24,6 +24,7 @@ const (
 // memoryUse is a measurement of the memory of this process, in bytes.
 type memoryUse struct {
 	held  int64 // memory that garbage collection cannot free: data in use, stacks and gaps
+	used  int64 // like held, but including garbage; unlike held, it also changes between garbage collections
 	gaps  int64 // free space in those pages of the heap that still contain an object
 	limit int64 // memory limit of the Go runtime
 }
@@ -31,10 +32,12 @@ type memoryUse struct {
 func measureMemory() memoryUse {
 	samples := []runtimemetrics.Sample{
 		{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}, {Name: "/memory/classes/heap/unused:bytes"},
+		{Name: "/memory/classes/heap/objects:bytes"},
 	}
 	runtimemetrics.Read(samples)
-	live, stacks, gaps := samples[0].Value.Uint64(), samples[1].Value.Uint64(), samples[2].Value.Uint64()
-	return memoryUse{held: int64(live + stacks + gaps), gaps: int64(gaps), limit: debug.SetMemoryLimit(-1)}
+	value := func(i int) int64 { return int64(samples[i].Value.Uint64()) }
+	live, stacks, gaps, objects := value(0), value(1), value(2), value(3)
+	return memoryUse{held: live + stacks + gaps, used: objects + stacks + gaps, gaps: gaps, limit: debug.SetMemoryLimit(-1)}
 }
 
 // saveMemoryWhenShort lowers the limits of the client port and empties the route cache while the process holds more than
@@ -54,6 +57,28 @@ func (p *runningPeer) saveMemoryWhenShort(ctx context.Context) {
 			}
 		}
 		p.clients.SaveMemory(now.Before(until))
+	}
+}
+
+// burstInterval is the time between two checks of pauseForGarbage. Requests can allocate tens of megabytes in this time.
+const burstInterval = 20 * time.Millisecond
+
+// pauseForGarbage pauses the client port for one garbage collection whenever the process uses more than five sixths of its
+// memory limit. It returns when ctx ends.
+//
+// The limit of the Go runtime is soft: if thousands of requests allocate memory at once, the heap grows beyond it. During
+// the pause, the running requests end, and their memory becomes free.
+func pauseForGarbage(ctx context.Context, pause func(during func())) {
+	var least int64 // lowest memory use since the last pause
+	for range ticks(ctx, burstInterval) {
+		m := measureMemory()
+		least = min(least, m.used)
+		if m.used > m.limit/6*5 && m.used-least > m.limit/20 { // the second condition lets a peer work whose tables alone are too large
+			pause(func() {
+				runtime.GC()
+				least = measureMemory().used
+			})
+		}
 	}
 }
 

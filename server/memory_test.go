@@ -34,3 +34,20 @@ func TestFragmentedHeap(t *testing.T) {
 	})
 	runtime.KeepAlive(names)
 }
+
+// TestPauseForGarbage promises that a peer near its memory limit pauses its clients for a garbage collection, but only once
+// if this frees nothing.
+func TestPauseForGarbage(t *testing.T) {
+	tables := make([]byte, 200<<20)
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(230 << 20))
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		count := 0
+		pauseForGarbage(ctx, func(during func()) { count++; during() })
+		if count != 1 {
+			t.Errorf("%d pauses, want 1", count)
+		}
+	})
+	runtime.KeepAlive(tables)
+}

@@ -55,6 +55,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.doctor.run(ctx) })
 	tasks.Go(func() { tuneGarbageCollector(ctx) })
 	tasks.Go(func() { limitFragmentation(ctx, p.service.Compact, p.cfg.Logger) })
+	tasks.Go(func() { pauseForGarbage(ctx, p.clients.Pause) })
 	tasks.Go(func() { p.saveMemoryWhenShort(ctx) })
 
 	// Open the client port only when this peer's data is current. Clients that find the port closed
