@@ -137,6 +137,8 @@ const maxPreviews = 4
 // preview returns the outcome that a registration would have, without changing the tables. It also returns the version of
 // the tables for which this outcome is valid.
 func (h *registrationHandlers) preview(ctx context.Context, r *fsm.Registration) (fsm.RegisterOutcome, *fsm.State, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestLimit) // each waiting registration occupies a worker that other requests need
+	defer cancel()
 	select {
 	case h.previews <- struct{}{}:
 		defer func() { <-h.previews }()

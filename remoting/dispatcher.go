@@ -28,6 +28,9 @@ const clientTimeout = 10 * time.Second
 // orderedTimeout replaces clientTimeout for requests with Processor.Ordered. Brokers wait 24 s for a registration.
 const orderedTimeout = 30 * time.Second
 
+// closedTimeout is how long a one-way request may wait if its connection is closed.
+const closedTimeout = 3 * time.Second
+
 // dispatcher runs the requests of one connection in goroutine pools. Conn.mu guards its fields.
 type dispatcher struct {
 	conn *Conn
@@ -222,13 +225,13 @@ func (d *dispatcher) awaitOrdered() (EventKind, error) {
 // are skipped. Requests that have waited too long are refused. Otherwise, a client could send thousands of slow requests
 // at once, and keep the server busy for minutes.
 func (d *dispatcher) handle(j job) {
-	d.conn.srv.freeMemory(nil) // also waits for the end of Server.Pause
-	if !j.req.OneWay() && !d.conn.isOpen() {
+	srv := d.conn.srv
+	srv.freeMemory(nil) // also waits for the end of Server.Pause
+	began := srv.now()
+	if !d.conn.isOpen() && (!j.req.OneWay() || began-j.queued > closedTimeout) {
 		d.finish(j, nil)
 		return
 	}
-	srv := d.conn.srv
-	began := srv.now()
 	if j.isOverdue(began) {
 		d.refuse(j)
 		return
