@@ -232,7 +232,8 @@ func hasMoreBrokers(state *fsm.State, topic string, limit int) bool {
 // queues. Clients can create very large routes. With static queue mappings, a route can contain millions of queue ids.
 // For an ordered topic, it can contain a long configuration.
 func isLarge(r *protocol.TopicRoute) bool {
-	n := 6*len(r.OrderConf) + 100*len(r.Queues) // a character of the order configuration can need six bytes in JSON
+	const escaped = 6 // bytes that a control character needs in JSON
+	n := escaped*len(r.OrderConf) + 100*len(r.Queues)
 	for i := range r.Brokers {
 		n += sizeOfAddrs(r.Brokers[i].Addrs) + 2*len(r.Brokers[i].Name) + len(r.Brokers[i].Cluster) + len(r.Brokers[i].Zone)
 	}
@@ -240,10 +241,10 @@ func isLarge(r *protocol.TopicRoute) bool {
 		n += sizeOfQueues(r.Queues[i].Read, r.Queues[i].Write)
 	}
 	for i := range r.Mappings {
-		n += 10*len(r.Mappings[i].CurrIDs) + len(r.Mappings[i].BrokerName) + len(r.Mappings[i].Scope) + len(r.Mappings[i].Topic)
+		n += 10*len(r.Mappings[i].CurrIDs) + escaped*(len(r.Mappings[i].BrokerName)+len(r.Mappings[i].Scope)+len(r.Mappings[i].Topic))
 	}
 	for i := range r.Filters {
-		n += sizeOfList(r.Filters[i].Servers)
+		n += escaped * sizeOfList(r.Filters[i].Servers)
 	}
 	return n > 100_000
 }

@@ -164,3 +164,13 @@ func TestOneRouteIsBuiltPerCPU(t *testing.T) {
 		}
 	})
 }
+
+func TestEscapesMakeARouteLarge(t *testing.T) {
+	r := new(protocol.TopicRoute)
+	for range 80 {
+		r.Mappings = append(r.Mappings, protocol.QueueMapping{Scope: string(make([]byte, 1000))})
+	}
+	if !isLarge(r) {
+		t.Errorf("a route of %d bytes counts as small", len(r.AppendJSON(nil, protocol.Legacy)))
+	}
+}
