@@ -1,13 +1,13 @@
 package nameserver
 
 import (
-	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"namesrv/cluster/liveness"
 	"namesrv/internal/awake"
+	"namesrv/internal/sets"
 	"namesrv/nameserver/clients"
 	"namesrv/nameserver/controller"
 	"namesrv/remoting"
@@ -51,9 +51,9 @@ type Sessions struct {
 
 	mu       sync.Mutex // this mutex guards the fields below
 	byBroker map[string]*session
-	byConn   map[uint64]sessionSet // brokers that registered over each open connection
-	size     int                   // memory of byBroker in bytes
-	cleaned  int                   // value of size after unregistered brokers were last removed
+	byConn   sets.ByKey[uint64, *session] // brokers that registered over each open connection
+	size     int                          // memory of byBroker in bytes
+	cleaned  int                          // value of size after unregistered brokers were last removed
 }
 
 // session is what this peer knows about one registered broker. All times are measured by the field Sessions.clock.
@@ -80,7 +80,7 @@ func NewSessions(tables *Tables, clock *awake.Clock) *Sessions {
 	return &Sessions{
 		clients: clients.New(tables.State), tables: tables, clock: clock, ended: make(chan struct{}, 1),
 		replicas: controller.NewHeartbeats(tables, clock),
-		byBroker: make(map[string]*session), byConn: make(map[uint64]sessionSet),
+		byBroker: make(map[string]*session), byConn: make(sets.ByKey[uint64, *session]),
 	}
 }
 
@@ -108,7 +108,7 @@ func (s *Sessions) cleanLocked() {
 	for key, e := range s.byBroker {
 		if !s.isRegistered(key) {
 			for _, c := range e.conns {
-				s.unlinkLocked(e, c.id)
+				s.byConn.Remove(c.id, e)
 			}
 			delete(s.byBroker, key)
 			s.size -= sessionBytes + len(key)
@@ -132,12 +132,12 @@ func (s *Sessions) recordRegistration(key string, c *remoting.Conn, version int3
 		return
 	}
 	if len(e.conns) == maxConns {
-		s.unlinkLocked(e, e.conns[0].id)
+		s.byConn.Remove(e.conns[0].id, e)
 		e.conns = slices.Delete(e.conns, 0, 1)
 		e.forgot = max(e.heard, 1)
 	}
 	e.conns = append(e.conns, brokerConn{id: c.ID(), remote: c.RemoteAddr(), since: e.heard, version: uint32(max(version, 0))})
-	s.linkLocked(e, c.ID())
+	s.byConn.Add(c.ID(), e)
 }
 
 // recordRequest stores the time at which a registered broker has sent a request that is not a registration. Such a
@@ -177,7 +177,7 @@ func (s *Sessions) connectionEnded(conn uint64, byBroker bool) (gone []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.clock.Now()
-	for e := range s.byConn[conn].all {
+	for e := range s.byConn[conn].All() {
 		if s.disconnectLocked(e, conn); byBroker && !e.isConnected(now) {
 			e.ended = now
 			gone = append(gone, e.key)
@@ -202,37 +202,8 @@ func (e *session) isConnected(now time.Duration) bool {
 
 // disconnectLocked removes a connection from the session of a broker.
 func (s *Sessions) disconnectLocked(e *session, conn uint64) {
-	s.unlinkLocked(e, conn)
+	s.byConn.Remove(conn, e)
 	e.conns = slices.DeleteFunc(e.conns, func(c brokerConn) bool { return c.id == conn })
-}
-
-// sessionSet contains the brokers that have registered over one connection.
-type sessionSet struct {
-	all  map[*session]struct{}
-	most int // largest number of brokers that the map has contained
-}
-
-func (s *Sessions) linkLocked(e *session, conn uint64) {
-	set := s.byConn[conn]
-	if set.all == nil {
-		set.all = make(map[*session]struct{}, 1)
-	}
-	set.all[e] = struct{}{}
-	set.most = max(set.most, len(set.all))
-	s.byConn[conn] = set
-}
-
-// unlinkLocked removes a broker from the set of a connection. A map never shrinks, so a half-empty one is replaced.
-// Otherwise, a client could move many brokers from one connection to the next, and leave a large map behind at each.
-func (s *Sessions) unlinkLocked(e *session, conn uint64) {
-	set := s.byConn[conn]
-	delete(set.all, e)
-	switch n := len(set.all); {
-	case n == 0:
-		delete(s.byConn, conn)
-	case n < set.most/2:
-		s.byConn[conn] = sessionSet{all: maps.Collect(maps.All(set.all)), most: n}
-	}
 }
 
 // isGone reports whether the broker has closed its last connection to this peer, and has sent nothing since then.
@@ -278,8 +249,7 @@ func (s *Sessions) otherClients(key string, conn uint64) []string {
 func (s *Sessions) isConnected(key string, conn uint64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, found := s.byConn[conn].all[s.byBroker[key]]
-	return found
+	return s.byConn[conn].Has(s.byBroker[key])
 }
 
 // hasClosed reports whether a broker has closed its last connection to this peer.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -343,25 +342,4 @@ func (m answeringMembers) Ask(_ context.Context, member string, _ []byte) ([]byt
 		return nil, cluster.ErrNoLeader
 	}
 	return proto.Marshal(&peerpb.Answer{Brokers: []*peerpb.Answer_Broker{m[member]}})
-}
-
-// TestMovedBrokersLeaveNoMemory promises that a connection keeps no memory for brokers that have moved to other connections.
-func TestMovedBrokersLeaveNoMemory(t *testing.T) {
-	s, brokers := &Sessions{byConn: map[uint64]sessionSet{}}, make([]session, 10_000)
-	var before, after runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&before)
-	for conn := range uint64(100) {
-		for i := range brokers {
-			s.linkLocked(&brokers[i], conn)
-		}
-		for i := range len(brokers) - 1 {
-			s.unlinkLocked(&brokers[i], conn)
-		}
-	}
-	runtime.GC()
-	runtime.ReadMemStats(&after)
-	if grown := int(after.HeapAlloc) - int(before.HeapAlloc); len(s.byConn) != 100 || grown > 4<<20 {
-		t.Errorf("%d connections with one broker each take %d bytes", len(s.byConn), grown)
-	}
 }

@@ -52,7 +52,7 @@ func (r *Record) allClients() (clients []*client, complete time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, h := range r.hosts {
-		for c := range h.connected {
+		for c := range h.connected.All() {
 			clients = append(clients, c)
 		}
 		for _, c := range h.gone {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"namesrv/fsm"
+	"namesrv/internal/sets"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -40,7 +41,7 @@ type Record struct {
 
 // host contains the clients with the same IP address.
 type host struct {
-	connected map[*client]struct{}
+	connected sets.Set[*client]
 	gone      map[program]*client // clients that have disconnected
 	size      int                 // bytes of memory that the clients of this host take
 }
@@ -123,7 +124,7 @@ func (r *Record) add(c *client, req *protocol.Command, q *query) {
 	defer r.mu.Unlock()
 	h := r.hosts[c.host]
 	if h == nil {
-		h = &host{connected: make(map[*client]struct{}), gone: make(map[program]*client)}
+		h = &host{gone: make(map[program]*client)}
 		r.hosts[c.host] = h
 	}
 	c.mu.Lock()
@@ -131,7 +132,7 @@ func (r *Record) add(c *client, req *protocol.Command, q *query) {
 		if c.topics == nil {
 			c.topics = make(map[string]*query)
 			c.program = program{address: withoutPorts(c.remote), language: req.Language, version: req.Version}
-			h.connected[c] = struct{}{}
+			h.connected.Add(c)
 		}
 		c.topics[topic] = q
 		r.growLocked(h, queryBytes+len(topic))
@@ -163,7 +164,7 @@ func (r *Record) Disconnected(conn *remoting.Conn) {
 	if h == nil {
 		return
 	}
-	delete(h.connected, c)
+	h.connected.Remove(c)
 	if earlier := h.gone[c.program]; earlier != nil {
 		r.mergeLocked(h, earlier, c)
 	} else if len(c.topics) > 0 {
@@ -195,7 +196,7 @@ func (r *Record) mergeLocked(h *host, earlier, c *client) {
 }
 
 func (r *Record) dropEmptyLocked(name string) {
-	if h := r.hosts[name]; h != nil && len(h.connected) == 0 && len(h.gone) == 0 {
+	if h := r.hosts[name]; h != nil && h.connected.Len() == 0 && len(h.gone) == 0 {
 		delete(r.hosts, name)
 	}
 }

@@ -58,7 +58,7 @@ func TestFloodDoesNotPushOutClients(t *testing.T) {
 	}
 	size := 0
 	for _, h := range r.hosts {
-		for c := range h.connected {
+		for c := range h.connected.All() {
 			for topic := range c.topics {
 				size += queryBytes + len(topic)
 			}

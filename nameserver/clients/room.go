@@ -45,7 +45,7 @@ func (r *Record) forgetLocked(h *host, size int, canForget func(topic string, q 
 			r.growLocked(h, -goneBytes)
 		}
 	}
-	for c := range h.connected {
+	for c := range h.connected.All() {
 		r.forgetTopicsLocked(h, c, size, canForget)
 	}
 }

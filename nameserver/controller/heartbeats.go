@@ -7,6 +7,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/internal/awake"
+	"namesrv/internal/sets"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -45,8 +46,8 @@ type Heartbeats struct {
 
 	mu       sync.Mutex // this mutex guards the fields below
 	byMember map[member]*heartbeat
-	byConn   map[uint64]map[member]struct{} // brokers to which each open connection belongs, see the type heartbeat
-	waiting  map[string]int                 // number of heartbeats in the channel others, by the host that has sent them
+	byConn   sets.ByKey[uint64, member] // brokers to which each open connection belongs, see the type heartbeat
+	waiting  map[string]int             // number of heartbeats in the channel others, by the host that has sent them
 }
 
 // member identifies a broker by its broker name and the id that the controller gave it.
@@ -91,7 +92,7 @@ type sign struct {
 // only correct while this method runs.
 func NewHeartbeats(tables Tables, clock *awake.Clock) *Heartbeats {
 	return &Heartbeats{tables: tables, clock: clock, wake: make(chan struct{}, 1), others: make(chan sender, maxOthers),
-		byMember: make(map[member]*heartbeat), byConn: make(map[uint64]map[member]struct{}), waiting: make(map[string]int)}
+		byMember: make(map[member]*heartbeat), byConn: make(sets.ByKey[uint64, member]), waiting: make(map[string]int)}
 }
 
 // alive must be called when a request in the name of a broker has arrived. The broker then counts as alive, unless the
@@ -115,12 +116,9 @@ func (h *Heartbeats) alive(from origin, m member, content *sign) (returned bool)
 	b.proven = b.proven && b.host == from.host || isHostOf(from.host, h.tables.State(), m)
 	now := h.clock.Now()
 	returned = b.heard > 0 && now >= b.goneAt()
-	if _, open := h.byConn[b.conn][m]; !open || b.stopping || b.host != from.host || now >= b.used+b.timeout {
-		h.unlinkLocked(m, b.conn)
-		if h.byConn[from.conn] == nil {
-			h.byConn[from.conn] = make(map[member]struct{}, 1)
-		}
-		h.byConn[from.conn][m] = struct{}{}
+	if !h.byConn[b.conn].Has(m) || b.stopping || b.host != from.host || now >= b.used+b.timeout {
+		h.byConn.Remove(b.conn, m)
+		h.byConn.Add(from.conn, m)
 		b.origin = from
 	}
 	b.heard, b.gone, b.stopping, b.told = now, 0, false, false
@@ -209,7 +207,7 @@ func (h *Heartbeats) cleanLocked() {
 	state := h.tables.State()
 	for m, b := range h.byMember {
 		if !isMember(state, m) {
-			h.unlinkLocked(m, b.conn)
+			h.byConn.Remove(b.conn, m)
 			delete(h.byMember, m)
 		}
 	}
@@ -224,13 +222,6 @@ func isMember(state *fsm.State, m member) bool {
 	return found
 }
 
-func (h *Heartbeats) unlinkLocked(m member, conn uint64) {
-	delete(h.byConn[conn], m)
-	if len(h.byConn[conn]) == 0 {
-		delete(h.byConn, conn)
-	}
-}
-
 // Disconnected must be called when a connection has ended. A broker that has closed its connection counts as dead at
 // once, with two exceptions: this peer has received a newer request of the broker over another connection, or the
 // broker was waiting for an answer when it closed the connection. In these cases, the broker counts as dead only if it
@@ -239,7 +230,7 @@ func (h *Heartbeats) Disconnected(conn uint64, kind remoting.EventKind) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := max(h.clock.Now(), 1)
-	for m := range h.byConn[conn] {
+	for m := range h.byConn[conn].All() {
 		b := h.byMember[m]
 		switch {
 		case kind == remoting.Abandoned, kind == remoting.Closed && b.heard > b.used:
@@ -248,7 +239,7 @@ func (h *Heartbeats) Disconnected(conn uint64, kind remoting.EventKind) {
 			b.gone = now
 		}
 	}
-	if len(h.byConn[conn]) > 0 {
+	if h.byConn[conn].Len() > 0 {
 		h.wakeUp()
 	}
 	delete(h.byConn, conn)
