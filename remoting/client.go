@@ -25,7 +25,8 @@ const maxLinks = 64
 // invented brokers cannot use up the file descriptors of the name server.
 const maxBusyLinks = 512
 
-var errTooManyLinks = errors.New("calls to too many other addresses are running")
+// ErrClientBusy says that a request was not sent, because the client has too many connections in use.
+var ErrClientBusy = errors.New("calls to too many other addresses are running")
 
 // ClientConfig configures a Client. The zero value of each field means its default.
 type ClientConfig struct {
@@ -118,7 +119,7 @@ func (c *Client) acquire(addr string) (*link, error) {
 			c.closeUnusedLocked()
 		}
 		if len(c.links) >= maxBusyLinks {
-			return nil, errTooManyLinks
+			return nil, ErrClientBusy
 		}
 		l = &link{ready: make(chan struct{})}
 		l.ctx, l.end = context.WithCancelCause(c.ctx)

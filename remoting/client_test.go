@@ -342,7 +342,7 @@ func TestBusyConnectionsAreLimited(t *testing.T) {
 	}})
 	defer c.Close()
 	for i := range maxBusyLinks + 1 {
-		if _, err := c.acquire(strconv.Itoa(i)); errors.Is(err, errTooManyLinks) != (i == maxBusyLinks) {
+		if _, err := c.acquire(strconv.Itoa(i)); errors.Is(err, ErrClientBusy) != (i == maxBusyLinks) {
 			t.Fatalf("connection %d: %v", i+1, err)
 		}
 	}

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 	"namesrv/internal/loglimit"
 	"namesrv/internal/panics"
 	"namesrv/nameserver/peers"
+	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
@@ -181,7 +183,7 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 	if set == nil || l.heartbeats.hasMaster(set, known) {
 		return true
 	}
-	if l.heartbeats.isStopping(member{name, set.Master}) && l.answers(ctx, set.MasterAddr()) {
+	if l.heartbeats.isStopping(member{name, set.Master}) && l.mayAnswer(ctx, set.MasterAddr()) {
 		return true // the stopping master still accepts messages, which would be lost after an election; the next scan tries again
 	}
 	winner, ok := choose(ctx, l.notices.brokers, state, set, known)
@@ -208,11 +210,12 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 	return true
 }
 
-func (l *leader) answers(ctx context.Context, broker string) bool {
+// mayAnswer reports whether a broker still answers. It also returns true if this peer is too busy to ask.
+func (l *leader) mayAnswer(ctx context.Context, broker string) bool {
 	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
 	defer cancel()
 	_, err := l.notices.brokers.InvokeSync(ctx, broker, &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
-	return err == nil
+	return err == nil || errors.Is(err, remoting.ErrClientBusy)
 }
 
 func (l *leader) fail(what string, fields ...any) {
