@@ -206,7 +206,8 @@ func (s *Server) closeSlow(bytes int64) (closed int) {
 func (s *Server) SaveMemory(save bool) {
 	memory, conns := s.cfg.Memory, s.cfg.MaxConns
 	if save {
-		memory, conns = memory/4, (conns+3)/4 // round up, because 0 would mean no limit
+		memory = min(memory, max(memory/4, 3*s.cfg.MaxFrame)) // the largest request must still fit
+		conns = (conns + 3) / 4                               // round up, because 0 would mean no limit
 	}
 	s.memory.limit.Store(int64(memory))
 	s.limit.max.Store(int64(conns))
@@ -214,8 +215,8 @@ func (s *Server) SaveMemory(save bool) {
 	s.admit(0)
 }
 
-// Pause calls a function, for example a garbage collection. Meanwhile, the server starts no requests and reads no large
-// frames. Running requests continue.
+// Pause calls a function, for example a garbage collection. Meanwhile, the server starts no requests, reads no large
+// frames and sends no answers. Running requests continue.
 func (s *Server) Pause(during func()) {
 	m := &s.memory
 	m.paused.Store(true)

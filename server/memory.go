@@ -17,7 +17,7 @@ import (
 
 const (
 	memoryInterval = 200 * time.Millisecond // time between two measurements; reading a snapshot allocates about 50 MB in this time
-	savingTime     = 10 * time.Second       // how long a peer continues to save memory after a shortage has ended
+	savingTime     = 10 * time.Second       // how long a peer saves memory before it measures again
 	minGaps        = 64 << 20               // gaps in the heap never cause a compaction below this size, in bytes
 )
 
@@ -47,16 +47,22 @@ func measureMemory() memoryUse {
 // needs while it restores a snapshot.
 func (p *runningPeer) saveMemoryWhenShort(ctx context.Context) {
 	var warnings loglimit.Limit
-	var until time.Time
-	for now := range ticks(ctx, memoryInterval) {
-		if m := measureMemory(); m.held > m.limit/3*2 {
-			until = now.Add(savingTime)
-			p.service.ClearRouteCache()
-			if warnings.Allow("") {
-				p.cfg.Logger.Warn("memory is almost used up: fewer connections stay open. If this lasts, raise GOMEMLIMIT", "used_bytes", m.held, "limit_bytes", m.limit)
-			}
+	for range ticks(ctx, memoryInterval) {
+		m := measureMemory()
+		isShort := m.held > m.limit/3*2
+		p.clients.SaveMemory(isShort)
+		if !isShort {
+			continue
 		}
-		p.clients.SaveMemory(now.Before(until))
+		if warnings.Allow("") {
+			p.cfg.Logger.Warn("memory is almost used up: fewer connections stay open. If this lasts, raise GOMEMLIMIT", "used_bytes", m.held, "limit_bytes", m.limit)
+		}
+		p.service.ClearRouteCache()
+		select {
+		case <-time.After(savingTime):
+			runtime.GC() // updates the measurement; a quiet peer would collect garbage only after two minutes
+		case <-ctx.Done():
+		}
 	}
 }
 
@@ -73,13 +79,28 @@ func pauseForGarbage(ctx context.Context, pause func(during func())) {
 	for range ticks(ctx, burstInterval) {
 		m := measureMemory()
 		least = min(least, m.used)
-		if m.used > m.limit/6*5 && m.used-least > m.limit/20 { // the second condition lets a peer work whose tables alone are too large
-			pause(func() {
-				runtime.GC()
-				least = measureMemory().used
-			})
+		hasGrown := m.used-least > m.limit/20 // without this condition, a peer with very large tables would pause all the time
+		if m.used > m.limit/6*5 && hasGrown {
+			collectPaused(pause)
+			least = measureMemory().used
 		}
 	}
+}
+
+// maxPause limits a pause of the client port, because heartbeats wait, too. The shortest timeout of a broker is 3 s.
+const maxPause = time.Second
+
+// collectPaused collects garbage, and pauses the client port until that is done or maxPause has passed.
+func collectPaused(pause func(during func())) {
+	collected := make(chan struct{})
+	pause(func() {
+		go func() { runtime.GC(); close(collected) }()
+		select {
+		case <-collected:
+		case <-time.After(maxPause):
+		}
+	})
+	<-collected
 }
 
 // limitFragmentation compacts the tables if the process holds half of its memory limit, and the gaps in the heap have
