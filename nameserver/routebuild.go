@@ -203,11 +203,15 @@ func zoneOf(req *protocol.Command) (zone string, ok bool) {
 // answer. As in RocketMQ's ZoneRouteRPCHook, the list of brokers can be empty, and the JSON always has the format for
 // clients before 4.9.4.
 func (c *routeCache) zoneAnswer(tables routeSource, topic, zone string) *protocol.Command {
-	return c.build(tables, topic, func(_ *fsm.State, r *protocol.TopicRoute) *protocol.Command {
+	return c.build(tables, topic, func(state *fsm.State, mayBeLarge bool) (*protocol.Command, bool) {
+		r := buildRoute(state, topic)
 		if r == nil {
-			return noRoute(topic)
+			return noRoute(topic), true
 		}
-		return withBody(inZone(r, zone).AppendJSON(nil, protocol.Legacy))
+		if r = inZone(r, zone); !mayBeLarge && isLarge(r) {
+			return nil, false
+		}
+		return withBody(r.AppendJSON(nil, protocol.Legacy)), true
 	})
 }
 

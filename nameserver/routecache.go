@@ -101,21 +101,35 @@ func (c *routeCache) basisOf(state *fsm.State) *routeBasis {
 
 // get returns the answer with the route of a topic, or nil if there is no route.
 func (c *routeCache) get(tables routeSource, topic string, d protocol.Dialect) *protocol.Command {
-	state := tables.State()
 	k := routeKey{topic: topic, dialect: d}
+	if answer, known := c.lookUp(tables.State(), k); known {
+		return answer
+	}
+	return c.build(tables, topic, func(state *fsm.State, mayBeLarge bool) (*protocol.Command, bool) {
+		if answer, known := c.lookUp(state, k); known {
+			return answer, true // another query has built the route while this one waited
+		}
+		r := buildRoute(state, topic)
+		if r != nil && !mayBeLarge && isLarge(r) {
+			return nil, false
+		}
+		return c.encode(state, k, r), true
+	})
+}
+
+// lookUp returns a cached answer that is still valid, or nil if the topic does not exist. The second result is false if the
+// route must be built.
+func (c *routeCache) lookUp(state *fsm.State, k routeKey) (answer *protocol.Command, known bool) {
 	now := c.basisOf(state)
 	e := c.find(k)
 	if e != nil && e.validFor.Load() == now {
-		return e.answer // fast path: no table has changed since the last query
+		return e.answer, true // fast path: no table has changed since the last query
 	}
-	t := state.Topic(topic)
-	if t == nil {
-		return nil
+	t := state.Topic(k.topic)
+	if t != nil && e != nil && e.isValid(state, now, t) {
+		return e.answer, true
 	}
-	if e != nil && e.isValid(state, now, t) {
-		return e.answer
-	}
-	return c.build(tables, topic, func(state *fsm.State, r *protocol.TopicRoute) *protocol.Command { return c.encode(state, k, r) })
+	return nil, t == nil
 }
 
 // encode returns the answer with a route that was built from the given tables, and adds it to the cache.
@@ -124,9 +138,6 @@ func (c *routeCache) encode(state *fsm.State, k routeKey, r *protocol.TopicRoute
 		return nil
 	}
 	now, t := c.basisOf(state), state.Topic(k.topic)
-	if e := c.find(k); e != nil && e.isValid(state, now, t) {
-		return e.answer // another query has encoded the route meanwhile
-	}
 	k.topic = t.Name // do not keep the string from the request, because it would keep the whole request in memory
 	e := newRouteEntry(state, now, t, r.AppendJSON(nil, k.dialect))
 	c.put(k, e)
@@ -174,12 +185,15 @@ const manyBrokers = 1000
 // of goroutines could compete with Raft for the CPUs, and the cluster would stop answering.
 const fewBrokers = 32
 
-// build builds the route of a topic, and returns the answer that the function encode makes of it. The route is nil if
-// the topic has none. Large routes are built one after another, and the answer is an error if too many queries wait.
+// routeBuilder makes the answer to a route query. It returns false instead if the route is large, unless mayBeLarge is set.
+type routeBuilder func(state *fsm.State, mayBeLarge bool) (answer *protocol.Command, done bool)
+
+// build runs the builder for the route of a topic. Large routes are built one after another, and the answer is an error
+// if too many queries wait.
 //
 // A waiting query holds neither tables nor a route, because they would keep deleted data in memory.
-func (c *routeCache) build(tables routeSource, topic string, encode func(*fsm.State, *protocol.TopicRoute) *protocol.Command) *protocol.Command {
-	if answer, done := c.buildUnlessLarge(tables, topic, encode); done {
+func (c *routeCache) build(tables routeSource, topic string, builder routeBuilder) *protocol.Command {
+	if answer, done := c.buildUnlessLarge(tables, topic, builder); done {
 		return answer
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestLimit)
@@ -189,12 +203,12 @@ func (c *routeCache) build(tables routeSource, topic string, encode func(*fsm.St
 		return failure(err.Error())
 	}
 	defer release()
-	state := tables.State()
-	return encode(state, buildRoute(state, topic))
+	answer, _ := builder(tables.State(), true)
+	return answer
 }
 
 // buildUnlessLarge does the work of build for routes that are not large. For large ones, it returns false.
-func (c *routeCache) buildUnlessLarge(tables routeSource, topic string, encode func(*fsm.State, *protocol.TopicRoute) *protocol.Command) (*protocol.Command, bool) {
+func (c *routeCache) buildUnlessLarge(tables routeSource, topic string, builder routeBuilder) (*protocol.Command, bool) {
 	state := tables.State()
 	if hasMoreBrokers(state, topic, fewBrokers) {
 		c.cores <- struct{}{}
@@ -203,11 +217,7 @@ func (c *routeCache) buildUnlessLarge(tables routeSource, topic string, encode f
 			return nil, false
 		}
 	}
-	r := buildRoute(state, topic)
-	if r != nil && isLarge(r) {
-		return nil, false
-	}
-	return encode(state, r), true
+	return builder(state, false)
 }
 
 // hasMoreBrokers reports whether a topic has more than limit broker addresses and static mappings together.

@@ -153,9 +153,9 @@ func TestOneRouteIsBuiltPerCPU(t *testing.T) {
 		defer close(finish)
 		var running atomic.Int32
 		for range cpus + 10 {
-			go c.build(f, "T", func(*fsm.State, *protocol.TopicRoute) *protocol.Command {
+			go c.build(f, "T", func(*fsm.State, bool) (*protocol.Command, bool) {
 				running.Add(1)
-				return <-finish
+				return <-finish, true
 			})
 		}
 		synctest.Wait()

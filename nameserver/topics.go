@@ -103,7 +103,7 @@ func (h *topicHandlers) systemTopics(ctx context.Context, _ *remoting.Conn, _ *p
 	if err != nil {
 		return readErrorAnswer(err)
 	}
-	return withBody(h.buildBody(ctx, 2*maxName*v.Counts().Brokers, func() []byte { return systemTopicList(h.State()) }))
+	return withBody(h.buildBody(ctx, maxName*v.Counts().Brokers, func() []byte { return systemTopicList(h.State()) }))
 }
 
 func systemTopicList(st *fsm.State) []byte {
