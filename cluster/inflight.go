@@ -122,8 +122,10 @@ func (f *inFlight) commitBatches() {
 			p.release()
 			close(p.done)
 		}
-		average := max(took/time.Duration(max(applied, 1)), batchTime/maxBatch)
-		f.batchSize = max(1, min(2*f.batchSize, int(batchTime/average)))
+		if applied > 0 {
+			average := max(took/time.Duration(applied), batchTime/maxBatch)
+			f.batchSize = max(1, min(2*f.batchSize, int(batchTime/average)))
+		}
 	}
 }
 
