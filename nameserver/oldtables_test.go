@@ -25,11 +25,11 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 		block   func(*Service) (unblock func())
 		waitsIn string
 	}{
-		"changed registration":  {changed.request(), func(s *Service) func() { return fill(s.slowChange.slots) }, "acquire"},
-		"repeated registration": {repeated.request(), func(s *Service) func() { return fill(s.previews) }, "preview"},
-		"large route":           {route, func(s *Service) func() { return fill(s.cache.building.slots) }, "acquire"},
-		"topics":                {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(&s.all.mu) }, "get"},
-		"brokers":               {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(&s.brokerHandlers.list.mu) }, "get"},
+		"changed registration":  {changed.request(), func(s *Service) func() { return fill(s.slowChange.slots) }, "(*store).awaitTurn"},
+		"repeated registration": {repeated.request(), func(s *Service) func() { return fill(s.previews) }, "(*registrationHandlers).preview"},
+		"large route":           {route, func(s *Service) func() { return fill(s.cache.building.slots) }, "(*sizeClass).acquire"},
+		"topics":                {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(&s.all.mu) }, "(*sharedBody).get"},
+		"brokers":               {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(&s.brokerHandlers.list.mu) }, "(*sharedBody).get"},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -47,7 +47,10 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 			awaitCall(t, tt.waitsIn)
 			old := weak.Make(r.tables.State())
 			r.dial().want(protocol.Success, protocol.PutKVConfig, fields{"namespace": "n", "key": "k", "value": "v"})
-			if runtime.GC(); old.Value() != nil {
+			for try := 0; try < 20 && old.Value() != nil; try++ { // the request may not have reached its wait yet
+				runtime.GC()
+			}
+			if old.Value() != nil {
 				t.Error("the old tables are still in memory")
 			}
 		})
@@ -66,7 +69,7 @@ func fill(slots chan struct{}) (freeOne func()) {
 func awaitCall(t *testing.T, method string) {
 	t.Helper()
 	stacks, end := make([]byte, 1<<20), time.Now().Add(time.Minute)
-	for !strings.Contains(string(stacks[:runtime.Stack(stacks, true)]), ")."+method+"(") {
+	for !strings.Contains(string(stacks[:runtime.Stack(stacks, true)]), method+"(") {
 		if time.Now().After(end) {
 			t.Fatal("no goroutine calls ", method)
 		}

@@ -27,8 +27,7 @@ func TestLastCheckHoldsNoTables(t *testing.T) {
 		}
 	}
 	put("old")
-	check, err := p.doctor.checkNow(ctx)
-	if err != nil {
+	if _, err := p.doctor.check(ctx); err != nil {
 		t.Fatal(err)
 	}
 	old := weak.Make(p.tables.State().Namespace("n"))
@@ -38,5 +37,4 @@ func TestLastCheckHoldsNoTables(t *testing.T) {
 			t.Fatal("the old tables are still in memory")
 		}
 	}
-	runtime.KeepAlive(check)
 }

@@ -28,7 +28,7 @@ func TestFragmentedTables(t *testing.T) {
 		harness.MustCall(t, conn, b.Unregister())
 	}
 	harness.Eventually(t, time.Minute, "a compaction", func() error {
-		harness.MustCall(t, conn, rocketmq.PutKV("big", "key", strings.Repeat("v", mib))) // gaps appear only with the next garbage collection
+		makeGarbage(t, conn)
 		return harness.Contains([]byte(harness.Log(t, n)), "tables compacted")
 	})
 	if queues := harness.Queues(t, n, keeper.Topics[0]); queues != 8 {
@@ -47,13 +47,19 @@ func TestShortMemory(t *testing.T) {
 		harness.DialTCP(t, n.Client)
 	}
 	harness.Eventually(t, time.Minute, "fewer connections", func() error {
-		harness.MustCall(t, conn, brokers[0].Frame())
+		makeGarbage(t, conn)
 		if open := harness.Metric(t, n, "namesrv_connections"); open != 640 {
 			return fmt.Errorf("%v are open, want 640", open)
 		}
 		return nil
 	})
+	harness.MustCall(t, conn, brokers[0].Heartbeat())
 	harness.CheckWords(t, harness.Log(t, n), "memory is almost used up")
+}
+
+// makeGarbage brings the next garbage collection of the server closer. Only a collection shows how much memory is in use.
+func makeGarbage(t *testing.T, conn *rocketmq.Conn) {
+	_, _ = conn.Call(t.Context(), rocketmq.PutKV("big", "key", strings.Repeat("v", mib))) // a busy server may refuse the request
 }
 
 // registerLongNames registers brokers whose topic names take 140 MB together.
