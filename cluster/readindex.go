@@ -135,7 +135,7 @@ func (n *Node) readIndexOnce(ctx context.Context, r *round) (res readIndex, err 
 // raft.VerifyLeader is not enough: it also counts answers to earlier requests, and answers of members that are not
 // voters.
 func (n *Node) readIndexAsLeader(ctx context.Context, member string, memberTerm uint64, renew []string) (readIndex, error) {
-	own := n.machine.noopTerm.Load()
+	own := n.machine.noopTerm.Load() // a new leader knows the commit index only after it has applied an entry of its own term
 	if !n.leadsIn(own) {
 		return readIndex{}, ErrNoLeader
 	}
@@ -157,7 +157,8 @@ func (n *Node) majorityIn(ctx context.Context, term uint64, member string, membe
 	if memberTerm == term {
 		others = others.without(member)
 	}
-	missing := voters.majority() - (len(voters) - len(others))
+	alreadyAgree := len(voters) - len(others)
+	missing := voters.majority() - alreadyAgree
 	return others.enoughAgree(ctx, missing, func(ctx context.Context, s raft.Server) bool { return n.termOf(ctx, s) == term })
 }
 

@@ -65,8 +65,8 @@ func withNoun(n int, one, many string) string {
 	return fmt.Sprintf("%d %s", n, many)
 }
 
-// sentenceStart returns the beginning of a sentence about n names, of which it gets at least the first three. It uses
-// the format string singular for one name, and plural for several.
+// sentenceStart returns the beginning of a sentence about n names. The slice must contain at least the first three.
+// It uses the format string singular for one name, and plural for several.
 func sentenceStart(names []string, n int, singular, plural string) string {
 	if n == 1 {
 		return fmt.Sprintf(singular, names[0])

@@ -9,7 +9,7 @@ package fsm
 type queueLists map[listChange][]*QueueEntry
 
 // listChange identifies a changed list of queue entries: the list before the change, and the queue entry that the change
-// added to it. The field added is nil if the change has only removed queue entries.
+// added to it. The field added is nil if the change has only removed queue entries or write permissions.
 type listChange struct {
 	before **QueueEntry // address of the first element, because two lists never share an element; nil for the empty list
 	added  *QueueEntry

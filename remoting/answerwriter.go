@@ -22,7 +22,7 @@ const (
 	earlyFlush = 64 << 10
 
 	// largeHeader is the size of the texts in a header, in bytes, above which answers are encoded one after another.
-	// Escapes can make a text six times as long, and all connections can encode smaller headers at the same time.
+	// The limit is low, because escapes make a text up to six times as long, and every connection can encode at once.
 	largeHeader = 4 << 10
 )
 

@@ -111,8 +111,8 @@ func (c *Conn) ClientIsThere() bool {
 	return err == nil && established // the error means that this server has closed the connection
 }
 
-// Close closes the connection immediately. Requests that wait for a goroutine pool or run in one are still executed,
-// but not answered. The last event of the connection is Stopped, unless the connection had already ended for another
+// Close closes the connection immediately. Running requests finish without an answer. Waiting ones are dropped,
+// except recent one-way requests. The last event of the connection is Stopped, unless the connection had already ended for another
 // reason.
 func (c *Conn) Close() error {
 	c.shut(Stopped, nil)
@@ -144,7 +144,7 @@ func (c *Conn) serve() {
 }
 
 // freeBuffers frees the incomplete frame and the TLS state of a closed connection. No limit counts this memory any more,
-// and the requests of the connection can wait for minutes.
+// but a running request keeps the Conn alive.
 func (c *Conn) freeBuffers() {
 	c.requests.frames.discardBody()
 	c.mu.Lock()

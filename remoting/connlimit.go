@@ -12,7 +12,8 @@ import (
 // each new one, so that a flood of connections does not lock out real clients and brokers. It closes, in this order:
 //
 //  1. connections without a complete request so far: first those from the address with the most such connections, and
-//     of these the oldest. The last of them, up to an eighth of all connections, belong to the next group
+//     of these the oldest. Up to an eighth of all connections count as group 2 instead, so that new clients have time
+//     for a request
 //  2. other connections: first those from the address with the most connections, and of these the one that is idle
 //     longest
 //  3. connections that Conn.Keep protects: first those from the address with the most connections, and of these the

@@ -16,7 +16,7 @@ const maxUnanswered = 1024
 const maxPooled = 64
 
 // The server estimates the memory of a waiting request as the size of its frame, plus jobBytes, plus fieldBytes for
-// each field of its header.
+// each field of its header. Long texts in the header count, too, see sizeOfRequest.
 const (
 	jobBytes   = 512
 	fieldBytes = 100
@@ -50,7 +50,7 @@ type dispatcher struct {
 type lane struct {
 	limit   int
 	pooled  int   // number of requests in pools
-	newest  int   // memory of the request that went to a pool last, in bytes; 0 once a request has left its pool and none follows
+	newest  int   // memory of the ordered request that is in a pool, in bytes, or 0; has no meaning for unordered requests
 	waiting []job // requests that wait until the number in pools is below the limit
 }
 

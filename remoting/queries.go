@@ -36,8 +36,8 @@ func (q *queries) refresh() {
 	srv.cfg.Refresh(func(current bool) { srv.writers.submit(func() { q.answer(current) }) })
 }
 
-// clockInterval is the number of queries after which the server checks again whether the rest has waited too long.
-const clockInterval = 4
+// queriesPerCheck is how many queries are answered between two checks of clientTimeout.
+const queriesPerCheck = 4
 
 // answer answers the queries, and sends the answers. If the argument is false, the data could not be updated. The
 // queries then go to the goroutine pools of their processors, where their Handlers answer them.
@@ -45,7 +45,7 @@ func (q *queries) answer(current bool) {
 	c, finished, size := q.conn, 0, 0
 	late := false
 	for i, j := range q.jobs {
-		if late = late || i%clockInterval == 0 && c.srv.now()-q.began > clientTimeout; late {
+		if late = late || i%queriesPerCheck == 0 && c.srv.now()-q.began > clientTimeout; late {
 			c.dispatcher.refuse(j) // otherwise, one burst of slow queries could keep all CPUs busy for minutes
 			continue
 		}

@@ -24,7 +24,7 @@ import (
 // this Body either. If the handler panics, the server logs the panic and answers with SystemError.
 //
 // ctx ends when the server is closed, or when Shutdown runs out of time. It does not end with the connection: a one-way
-// request is executed even if its sender is gone.
+// request still runs after its sender has gone, unless it has waited for more than three seconds.
 type Handler func(ctx context.Context, c *Conn, req *protocol.Command) *protocol.Command
 
 // Inline answers a request immediately, without a goroutine pool. It must not block, since all other requests of the

@@ -21,7 +21,8 @@ func (t *Transport) commitFirst(ctx context.Context, req raft.AppendEntriesReque
 	}
 }
 
-// Committed must be called when the leader has answered that it has logged and committed an entry in the given term.
+// Committed tells Raft that the leader has committed the forwarded entry with this index and term. It has no effect if
+// the log of this member lacks the entry.
 // Without this call, an idle follower would apply the entry only with the leader's next request, up to 10 ms later.
 func (t *Transport) Committed(ctx context.Context, index, term uint64) {
 	last := t.lastAppend.Load()
