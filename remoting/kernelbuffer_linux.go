@@ -2,6 +2,7 @@ package remoting
 
 import (
 	"net"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -22,4 +23,20 @@ func limitKernelBuffer(nc net.Conn) {
 			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, maxInKernel)
 		})
 	}
+}
+
+// sinceLastData returns how long ago the kernel last received data on a connection, or 0 if this is unknown.
+func sinceLastData(nc net.Conn) (ago time.Duration) {
+	tcp, ok := nc.(*net.TCPConn)
+	if !ok {
+		return 0
+	}
+	if raw, err := tcp.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { // an error means that the connection is closed
+			if info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
+				ago = time.Duration(info.Last_data_recv) * time.Millisecond
+			}
+		})
+	}
+	return ago
 }

@@ -2,7 +2,13 @@
 
 package remoting
 
-import "net"
+import (
+	"net"
+	"time"
+)
 
 // limitKernelBuffer does nothing, because package remoting limits the buffers of the kernel only on Linux.
 func limitKernelBuffer(net.Conn) {}
+
+// sinceLastData returns 0, because only Linux reports when it last received data on a connection.
+func sinceLastData(net.Conn) time.Duration { return 0 }

@@ -17,6 +17,7 @@ type requestReader struct {
 	frames  *frameReader
 	queries *queries      // queries that have arrived since the last read; nil if there are none
 	partial time.Duration // when the first byte of an incomplete frame, TLS handshake or PROXY header arrived, counted from the start of the server; 0 if none is incomplete
+	oneWay  int           // number of frames that need no answer since hasOldBacklog last asked the kernel
 }
 
 // read reads and executes requests until the connection ends. It returns the last event of the connection, and the
@@ -27,7 +28,7 @@ func (r *requestReader) read() (EventKind, error) {
 		if err := r.execute(); err != nil {
 			return Errored, err
 		}
-		if r.isTrickling() {
+		if r.isTrickling() || r.hasOldBacklog() {
 			return Idle, nil
 		}
 		c.memory.setArriving(r.frames.needs()) // count the memory first, because a client that does not read can block the next two steps
@@ -87,6 +88,9 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	}
 	if !r.conn.asked.Load() { // mark the connection as used before the client can receive an answer
 		r.conn.asked.Store(true)
+	}
+	if req.OneWay() || req.IsResponse() {
+		r.oneWay++
 	}
 	if req.IsResponse() {
 		return nil
@@ -169,6 +173,20 @@ func (r *requestReader) isTrickling() bool {
 	}
 	r.startTimeout()
 	return r.conn.srv.now()-r.partial >= r.conn.idle
+}
+
+// backlogInterval is the number of one-way requests after which hasOldBacklog asks the kernel again.
+const backlogInterval = 32
+
+// hasOldBacklog reports whether the server is reading one-way requests that have waited too long in the kernel. The
+// server then closes the connection. The kernel can hold millions of requests, even after their clients have left.
+// Other requests need no check, because their answers cannot be written once the client has left.
+func (r *requestReader) hasOldBacklog() bool {
+	if r.oneWay < backlogInterval {
+		return false
+	}
+	r.oneWay = 0
+	return sinceLastData(r.conn.raw) > r.conn.srv.maxBacklog
 }
 
 // startTimeout must be called when the first byte of a frame, TLS handshake or PROXY header has arrived. It starts the

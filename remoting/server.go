@@ -71,7 +71,7 @@ const (
 	Closed                     // the client has closed or reset the connection, and had all its answers
 	Abandoned                  // the client has closed or reset the connection while it waited for an answer
 	Errored                    // the server closed the connection after a malformed frame, an answer that was not read for 30 s, or a network error
-	Idle                       // the server closed the connection because it was unused for the idle timeout, or a frame took longer to arrive
+	Idle                       // the server closed the connection because it was unused for the idle timeout, a frame took longer to arrive, or its unread one-way requests were too old
 	Stopped                    // the server closed the connection because it stops, or because of Conn.Close
 	Evicted                    // the server closed the connection to free memory, or to accept another connection
 )
@@ -143,9 +143,10 @@ type Server struct {
 	lastID     atomic.Uint64
 	memory     memoryBudget
 	limit      connLimit
-	encoding   turn         // allows only one large header to be encoded at a time, because this needs much memory
-	decoding   turn         // the same for decoding a large header
-	places     atomic.Int64 // number of open connections, in which one with TLS counts as tlsPlaces
+	encoding   turn          // allows only one large header to be encoded at a time, because this needs much memory
+	decoding   turn          // the same for decoding a large header
+	places     atomic.Int64  // number of open connections, in which one with TLS counts as tlsPlaces
+	maxBacklog time.Duration // how long one-way requests may wait in the kernel
 	warnings   loglimit.Limit
 
 	ctx    context.Context // context for all handlers
@@ -174,6 +175,7 @@ func NewServer(cfg ServerConfig) *Server {
 		memory:     memoryBudget{freeing: newTurn()},
 		encoding:   newTurn(),
 		decoding:   newTurn(),
+		maxBacklog: clientTimeout,
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}
 	s.SaveMemory(false)
