@@ -2,6 +2,7 @@ package nameserver
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"runtime"
@@ -30,6 +31,7 @@ type sizeClass struct {
 	bytes   int           // memory limit of one decoded registration
 	slots   chan struct{} // holds an element for each registration that is being handled; nil means that their number is not limited
 	waiting atomic.Int32  // number of registrations that wait for a slot
+	queue   int32         // how many may wait for a slot; 0 means maxWaiting
 }
 
 // maxWaiting is how many registrations of one size class may wait for a slot. Further ones are refused immediately,
@@ -107,7 +109,7 @@ func (s *sizeClass) acquire(ctx context.Context) (release func(), err error) {
 	default:
 	}
 	defer s.waiting.Add(-1)
-	if s.waiting.Add(1) > maxWaiting {
+	if s.waiting.Add(1) > cmp.Or(s.queue, maxWaiting) {
 		return noRelease, errDecoderBusy
 	}
 	select {

@@ -32,7 +32,7 @@ type routeCache struct {
 	building  sizeClass
 	oversized atomic.Pointer[oversizedRoute] // latest answer that is too large for the cache
 
-	cores chan struct{} // holds an element for each route with more than fewBrokers that is being built
+	cores sizeClass // limits how many routes with more than fewBrokers are built at the same time
 }
 
 // routeSource provides the newest version of the tables.
@@ -77,7 +77,7 @@ type routeEntry struct {
 
 func newRouteCache(limit int) *routeCache {
 	c := &routeCache{seed: maphash.MakeSeed(), building: sizeClass{slots: make(chan struct{}, 1)}, limit: limit / routeShards}
-	c.cores = make(chan struct{}, runtime.GOMAXPROCS(0))
+	c.cores = sizeClass{slots: make(chan struct{}, runtime.GOMAXPROCS(0)), queue: maxWaitingRoutes}
 	for i := range c.shards {
 		c.shards[i].byKey = make(map[routeKey]*routeEntry)
 	}
@@ -185,6 +185,10 @@ const manyBrokers = 1000
 // of goroutines could compete with Raft for the CPUs, and the cluster would stop answering.
 const fewBrokers = 32
 
+// maxWaitingRoutes is how many queries may wait for a CPU that builds their route. Each of them occupies a goroutine,
+// even after its connection has ended, and no other limit counts this memory.
+const maxWaitingRoutes = 4096
+
 // routeBuilder makes the answer to a route query. It returns false instead if the route is large, unless mayBeLarge is set.
 type routeBuilder func(state *fsm.State, mayBeLarge bool) (answer *protocol.Command, done bool)
 
@@ -211,8 +215,13 @@ func (c *routeCache) build(tables routeSource, topic string, builder routeBuilde
 func (c *routeCache) buildUnlessLarge(tables routeSource, topic string, builder routeBuilder) (*protocol.Command, bool) {
 	state := tables.State()
 	if hasMoreBrokers(state, topic, fewBrokers) {
-		c.cores <- struct{}{}
-		defer func() { <-c.cores }()
+		ctx, cancel := context.WithTimeout(context.Background(), requestLimit)
+		defer cancel()
+		release, err := c.cores.acquire(ctx)
+		if err != nil {
+			return failure(err.Error()), true
+		}
+		defer release()
 		if state = tables.State(); hasMoreBrokers(state, topic, manyBrokers) {
 			return nil, false
 		}

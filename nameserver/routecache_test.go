@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 	"weak"
 
 	"namesrv/fsm"
@@ -141,7 +142,8 @@ func TestCompactFreesTablesAndRoutes(t *testing.T) {
 	}
 }
 
-// TestOneRouteIsBuiltPerCPU promises that queries for a route with a hundred brokers wait for a free CPU.
+// TestOneRouteIsBuiltPerCPU promises that queries for a route with a hundred brokers wait for a free CPU, and that
+// their number and their waiting time are limited.
 func TestOneRouteIsBuiltPerCPU(t *testing.T) {
 	f := fsm.New()
 	for i := range 100 {
@@ -151,16 +153,28 @@ func TestOneRouteIsBuiltPerCPU(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, cpus, finish := newRouteCache(1<<20), runtime.GOMAXPROCS(0), make(chan *protocol.Command)
 		defer close(finish)
-		var running atomic.Int32
-		for range cpus + 10 {
-			go c.build(f, "T", func(*fsm.State, bool) (*protocol.Command, bool) {
-				running.Add(1)
-				return <-finish, true
-			})
+		var running, refused atomic.Int32
+		for range cpus + maxWaitingRoutes + 10 {
+			go func() {
+				answer := c.build(f, "T", func(*fsm.State, bool) (*protocol.Command, bool) {
+					running.Add(1)
+					return <-finish, true
+				})
+				if answer != nil && answer.Code == protocol.SystemError {
+					refused.Add(1)
+				}
+			}()
 		}
 		synctest.Wait()
 		if got := int(running.Load()); got != cpus {
 			t.Errorf("%d routes are built on %d CPUs", got, cpus)
+		}
+		if got := refused.Load(); got != 10 {
+			t.Errorf("%d queries were refused immediately, want 10", got)
+		}
+		time.Sleep(2 * requestLimit)
+		if got := refused.Load(); got != maxWaitingRoutes+10 {
+			t.Errorf("only %d queries were refused after the time limit", got)
 		}
 	})
 }
