@@ -58,7 +58,7 @@ func (f *frameReader) next() (frame, memory []byte, err error) {
 	}
 	if size > readBuffer {
 		f.size = size
-		f.large = append(newFrameMemory(min(size, max(firstMemory, f.previous))), avail...)
+		f.large = slices.Clip(avail) // fillLarge allocates the memory of the frame, after the memory budget has counted it
 		f.r, f.w = 0, 0
 	}
 	return nil, nil, nil
@@ -108,7 +108,7 @@ func (f *frameReader) makeRoom() {
 // frameReader.fill. Otherwise, it returns 0.
 func (f *frameReader) needs() int {
 	if f.size > 0 && len(f.large) == cap(f.large) {
-		return roundUp(min(f.size, 2*len(f.large)))
+		return roundUp(min(f.size, max(2*len(f.large), firstMemory, f.previous)))
 	}
 	return cap(f.large)
 }
@@ -117,7 +117,9 @@ func (f *frameReader) fillLarge() (int, error) {
 	have := len(f.large)
 	if have == cap(f.large) {
 		grown := append(newFrameMemory(f.needs()), f.large...)
-		reuseFrameMemory(f.large)
+		if have > readBuffer { // a shorter beginning still lies in f.buf
+			reuseFrameMemory(f.large)
+		}
 		f.large = grown
 	}
 	n, err := f.src.Read(f.large[have:min(cap(f.large), f.size)])

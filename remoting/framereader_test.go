@@ -105,3 +105,16 @@ func TestFrameReaderRefuses(t *testing.T) {
 		}
 	}
 }
+
+// TestLargeFrameIsCountedBeforeItGetsMemory promises that four bytes from each of many connections cannot make the server
+// allocate more than its budget.
+func TestLargeFrameIsCountedBeforeItGetsMemory(t *testing.T) {
+	f := newFrameReader(bytes.NewReader([]byte{0, 16, 0, 0}), protocol.MaxFrame)
+	f.previous = maxExpected
+	if _, err := f.fill(); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := f.next(); err != nil || cap(f.large) > readBuffer || f.needs() != maxExpected {
+		t.Errorf("the frame has %d bytes and asks for %d: %v", cap(f.large), f.needs(), err)
+	}
+}
