@@ -133,7 +133,7 @@ func (w *answerWriter) sendLocked() {
 		w.sent.Store(0)
 		c.memory.sendingSince = c.srv.now()
 		c.mu.Unlock()
-		c.srv.freeMemory(c.ended)
+		c.srv.awaitMemory(c.ended)
 		if err := batch.write(w.write, w.encode); err != nil {
 			c.shut(kindOf(err, Abandoned), err)
 		}
@@ -165,7 +165,7 @@ func (w *answerWriter) encode(answer *protocol.Command) error {
 	w.setEncoded(cap(frame))
 	srv.encoding.release()
 	defer w.setEncoded(0)
-	srv.freeMemory(w.conn.ended)
+	srv.awaitMemory(w.conn.ended)
 	return w.write(frame)
 }
 

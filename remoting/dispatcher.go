@@ -101,7 +101,7 @@ func (d *dispatcher) admit(requests, size int) bool {
 	if many && !c.srv.memory.hasRoomForRequests() {
 		return false
 	}
-	c.srv.freeMemory(c.ended)
+	c.srv.awaitMemory(c.ended)
 	return !many || !c.srv.memory.exceeded() // if the memory budget is still exceeded, there is no slow connection left to close
 }
 
@@ -226,7 +226,7 @@ func (d *dispatcher) awaitOrdered() (EventKind, error) {
 // at once, and keep the server busy for minutes.
 func (d *dispatcher) handle(j job) {
 	srv := d.conn.srv
-	srv.freeMemory(nil) // also waits for the end of Server.Pause
+	srv.awaitMemory(nil)
 	began := srv.now()
 	if !d.conn.isOpen() && (!j.req.OneWay() || began-j.queued > closedTimeout) {
 		d.finish(j, nil)
@@ -239,7 +239,7 @@ func (d *dispatcher) handle(j job) {
 	resp := d.call(j)
 	srv.observe(j.req, resp, began)
 	d.finish(j, resp)
-	srv.freeMemory(d.conn.ended)
+	srv.awaitMemory(d.conn.ended)
 }
 
 func (d *dispatcher) call(j job) (resp *protocol.Command) {

@@ -130,7 +130,7 @@ func (m *connMemory) setArriving(bytes int) {
 	m.arriving = bytes
 	m.updateLocked()
 	m.conn.mu.Unlock()
-	m.conn.srv.freeMemory(m.conn.ended)
+	m.conn.srv.awaitMemory(m.conn.ended)
 }
 
 // bytes returns how much of the memory budget this connection uses, without the bodies that it shares with others.
@@ -167,10 +167,11 @@ func (m *connMemory) heldSince() (since time.Duration, ok bool) {
 
 func patienceFor(bytes int) time.Duration { return patience * time.Duration(bytes) >> 20 }
 
-// freeMemory closes the slowest connections if the memory budget is exceeded, until a quarter of it is free. Complete
+// awaitMemory waits for the end of Server.Pause.
+// It also closes the slowest connections if the memory budget is exceeded, until a quarter of it is free. Complete
 // requests keep their memory until they are done. The caller must not hold a lock. If another goroutine is already
-// freeing memory, freeMemory waits for it, but only until the channel ended is closed.
-func (s *Server) freeMemory(ended <-chan struct{}) {
+// freeing memory, awaitMemory waits for it, but only until the channel ended is closed.
+func (s *Server) awaitMemory(ended <-chan struct{}) {
 	m := &s.memory
 	if mustWait := m.exceeded() || m.paused.Load(); !mustWait || !m.freeing.take(ended) {
 		return
@@ -211,7 +212,7 @@ func (s *Server) SaveMemory(save bool) {
 	}
 	s.memory.limit.Store(int64(memory))
 	s.limit.max.Store(int64(conns))
-	s.freeMemory(nil)
+	s.awaitMemory(nil)
 	s.admit(0)
 }
 

@@ -276,7 +276,7 @@ func TestUnfinishedHandshakesMakeRoom(t *testing.T) {
 	}
 	oldest.mustEnd()
 	eventually(t, "the budget kept", func() bool {
-		s.freeMemory(nil) // after a failed attempt to free memory, the server itself tries again only when clients send more
+		s.awaitMemory(nil) // after a failed attempt to free memory, the server itself tries again only when clients send more
 		return s.MemoryUsed() <= budget
 	})
 }

@@ -76,7 +76,7 @@ const maxReusedFields = 8
 // answered, so that the request must go to a goroutine pool. Otherwise, it queues the answer, and the caller must flush
 // Conn.answers to send it.
 func (c *Conn) answerInline(j job, began time.Duration) bool {
-	c.srv.freeMemory(c.ended) // wait before the answer takes memory, because all connections can get here at the same time
+	c.srv.awaitMemory(c.ended) // wait before the answer takes memory, because all connections can get here at the same time
 	resp, ok := c.callInline(j)
 	if !ok {
 		return false
@@ -93,7 +93,7 @@ func (c *Conn) answerInline(j job, began time.Duration) bool {
 	}
 	c.mu.Unlock()
 	if unsent > uncounted {
-		c.srv.freeMemory(c.ended)
+		c.srv.awaitMemory(c.ended)
 	}
 	if len(j.req.ExtFields) <= maxReusedFields {
 		requests.Put(j.req)
