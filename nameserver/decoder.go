@@ -2,11 +2,9 @@ package nameserver
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"runtime"
-	"sync/atomic"
 
 	"namesrv/fsm"
 	"namesrv/remoting/protocol"
@@ -23,20 +21,14 @@ type registrationDecoder struct {
 	sizes  []*sizeClass  // size classes of registrations, from the smallest to the largest
 	cores  chan struct{} // limits how many large bodies are decoded at the same time, so that CPU cores stay free for other requests
 
-	lookups sizeClass // limits how many host names of brokers are looked up at the same time, see registration.isAtAddr
+	lookups limiter // limits how many host names of brokers are looked up at the same time, see registration.isAtAddr
 }
 
-// sizeClass limits how many registrations of similar size are decoded at the same time.
+// sizeClass limits how many registrations of similar size are handled at the same time.
 type sizeClass struct {
-	bytes   int           // memory limit of one decoded registration
-	slots   chan struct{} // holds an element for each registration that is being handled; nil means that their number is not limited
-	waiting atomic.Int32  // number of registrations that wait for a slot
-	queue   int32         // how many may wait for a slot; 0 means maxWaiting
+	limiter
+	bytes int // memory limit of one decoded registration
 }
-
-// maxWaiting is how many registrations of one size class may wait for a slot. Further ones are refused immediately,
-// because each waiting registration occupies a worker that other requests need.
-const maxWaiting = 32
 
 // maxRegistration is the memory limit of the largest decoded registration, in bytes. It is enough for 100,000 topics with
 // names of 250 bytes.
@@ -51,14 +43,12 @@ const jsonFactor = 4
 const quickBody = 256 << 10
 
 func newRegistrationDecoder(tables *Tables) *registrationDecoder {
-	return &registrationDecoder{tables: tables, cores: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), lookups: sizeClass{slots: make(chan struct{}, 16)}, sizes: []*sizeClass{
-		{bytes: 32 << 10}, // enough for a registration with several hundred topics
-		{bytes: 2 << 20, slots: make(chan struct{}, 16)}, // enough for a registration with 10,000 topics and names of 150 bytes
-		{bytes: maxRegistration, slots: make(chan struct{}, 1)},
+	return &registrationDecoder{tables: tables, cores: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), lookups: newLimiter(16), sizes: []*sizeClass{
+		{bytes: 32 << 10},                         // enough for a registration with several hundred topics
+		{bytes: 2 << 20, limiter: newLimiter(16)}, // enough for a registration with 10,000 topics and names of 150 bytes
+		{bytes: maxRegistration, limiter: newLimiter(1)},
 	}}
 }
-
-var errDecoderBusy = errors.New("other large requests are being worked on: try again")
 
 // decode decodes the body of a registration. The caller must call release when it no longer uses the result.
 func (d *registrationDecoder) decode(ctx context.Context, req *protocol.Command, who brokerID) (reg *fsm.Registration, release func(), err error) {
@@ -92,30 +82,4 @@ func (d *registrationDecoder) decode(ctx context.Context, req *protocol.Command,
 		err = errors.New(fsm.RemarkTooManyTopics(int64(limits.Topics)))
 	}
 	return nil, noRelease, err
-}
-
-func noRelease() {}
-
-// acquire waits until one more registration of this size class may be decoded. It fails if too many registrations wait
-// already.
-func (s *sizeClass) acquire(ctx context.Context) (release func(), err error) {
-	if s.slots == nil {
-		return noRelease, nil
-	}
-	release = func() { <-s.slots }
-	select {
-	case s.slots <- struct{}{}:
-		return release, nil
-	default:
-	}
-	defer s.waiting.Add(-1)
-	if s.waiting.Add(1) > cmp.Or(s.queue, maxWaiting) {
-		return noRelease, errDecoderBusy
-	}
-	select {
-	case s.slots <- struct{}{}:
-		return release, nil
-	case <-ctx.Done():
-		return noRelease, errDecoderBusy
-	}
 }

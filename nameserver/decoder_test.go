@@ -43,7 +43,7 @@ func TestLargeRegistrationsTakeTurns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := decode(large, 10*time.Millisecond); !errors.Is(err, errDecoderBusy) {
+	if _, err := decode(large, 10*time.Millisecond); !errors.Is(err, errBusy) {
 		t.Errorf("a second large one beside the first: %v", err)
 	}
 	if _, err := decode(small, 0); err != nil {
@@ -61,7 +61,7 @@ func TestLargeRegistrationsTakeTurns(t *testing.T) {
 // already.
 func TestFewRegistrationsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		size := &sizeClass{slots: make(chan struct{}, 1)}
+		size := newLimiter(1)
 		release, err := size.acquire(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -76,7 +76,7 @@ func TestFewRegistrationsWait(t *testing.T) {
 			}()
 		}
 		synctest.Wait()
-		if _, err := size.acquire(t.Context()); !errors.Is(err, errDecoderBusy) {
+		if _, err := size.acquire(t.Context()); !errors.Is(err, errBusy) {
 			t.Errorf("one more than may wait: %v", err)
 		}
 		release()

@@ -18,12 +18,12 @@ type kvHandlers struct {
 	audit   *auditLog
 	batches kvBatcher
 	list    sharedBody // cached body of the last answer to GET_KVLIST_BY_NAMESPACE
-	large   sizeClass  // admits only one change to a large value at a time
+	large   limiter    // admits only one change to a large value at a time
 }
 
 func newKVHandlers(data *store, audit *auditLog) *kvHandlers {
 	return &kvHandlers{
-		store: data, audit: audit, large: sizeClass{slots: make(chan struct{}, 1)},
+		store: data, audit: audit, large: newLimiter(1),
 		batches: kvBatcher{store: data, running: make(chan struct{}, 1)},
 	}
 }

@@ -30,7 +30,7 @@ func TestLargeAnswersAreBuiltOneByOne(t *testing.T) {
 	}
 	tests := []struct {
 		name         string
-		class        *sizeClass
+		class        *limiter
 		code         protocol.Code
 		large, small fields
 	}{
@@ -75,12 +75,12 @@ func TestLargeValuesAreWrittenOneByOne(t *testing.T) {
 	large := strings.Repeat("v", largeValue+1)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
-	if err := r.service.PutKV(ctx, "N", "large", large); !errors.Is(err, errDecoderBusy) {
-		t.Errorf("a large value during another one: %v, want %v", err, errDecoderBusy)
+	if err := r.service.PutKV(ctx, "N", "large", large); !errors.Is(err, errBusy) {
+		t.Errorf("a large value during another one: %v, want %v", err, errBusy)
 	}
 	for i, err := range []error{r.service.PutKV(ctx, "N", large, "v"), r.service.PutKV(ctx, large, "k", "v"), r.service.DeleteKV(ctx, "N", large)} {
-		if !errors.Is(err, errDecoderBusy) {
-			t.Errorf("change %d with a large key or namespace: %v, want %v", i, err, errDecoderBusy)
+		if !errors.Is(err, errBusy) {
+			t.Errorf("change %d with a large key or namespace: %v, want %v", i, err, errBusy)
 		}
 	}
 	if err := r.service.PutKV(t.Context(), "N", "small", "v"); err != nil {

@@ -27,7 +27,7 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 	}{
 		"changed registration":  {changed.request(), func(s *Service) func() { return fill(s.slowChange.slots) }, "(*store).awaitTurn"},
 		"repeated registration": {repeated.request(), func(s *Service) func() { return fill(s.previews) }, "(*registrationHandlers).preview"},
-		"large route":           {route, func(s *Service) func() { return fill(s.cache.building.slots) }, "(*sizeClass).acquire"},
+		"large route":           {route, func(s *Service) func() { return fill(s.cache.building.slots) }, "(*limiter).acquire"},
 		"topics":                {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(&s.all.mu) }, "(*sharedBody).get"},
 		"brokers":               {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(&s.brokerHandlers.list.mu) }, "(*sharedBody).get"},
 	}

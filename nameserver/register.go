@@ -110,7 +110,7 @@ func (h *registrationHandlers) registerBroker(ctx context.Context, r *registrati
 	outcome, derr := h.compare(ctx, r, live)
 	changes := outcome.Changed || outcome.Conflict || expiring || live == nil
 	switch {
-	case expiring && live != nil && errors.Is(derr, errDecoderBusy) && r.reg != nil:
+	case expiring && live != nil && errors.Is(derr, errBusy) && r.reg != nil:
 		return h.logRegistration(ctx, r) // only a log entry keeps the broker in the routes, whatever the comparison would say
 	case derr != nil:
 		return fsm.RegisterOutcome{Refused: derr.Error()}, nil

@@ -231,8 +231,8 @@ func TestComparisonsAreLimited(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := h.compare(ctx, &registration{reg: new(fsm.Registration)}, nil); !errors.Is(err, errDecoderBusy) {
-		t.Errorf("%v, want errDecoderBusy", err)
+	if _, err := h.compare(ctx, &registration{reg: new(fsm.Registration)}, nil); !errors.Is(err, errBusy) {
+		t.Errorf("%v, want errBusy", err)
 	}
 }
 

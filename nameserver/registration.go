@@ -143,7 +143,7 @@ func (h *registrationHandlers) preview(ctx context.Context, r *fsm.Registration)
 	case h.previews <- struct{}{}:
 		defer func() { <-h.previews }()
 	case <-ctx.Done():
-		return fsm.RegisterOutcome{}, nil, errDecoderBusy
+		return fsm.RegisterOutcome{}, nil, errBusy
 	}
 	state := h.State()
 	_, outcome := state.Register(r, 0)

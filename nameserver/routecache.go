@@ -29,10 +29,10 @@ type routeCache struct {
 	// These two fields limit the memory for large routes. The field building lets only one large route be built and encoded
 	// at a time. The field oversized lets all queries that wait for the same route share one answer, even if it is too
 	// large for the cache.
-	building  sizeClass
+	building  limiter
 	oversized atomic.Pointer[oversizedRoute] // latest answer that is too large for the cache
 
-	cores sizeClass // limits how many routes with more than fewBrokers are built at the same time
+	cores limiter // limits how many routes with more than fewBrokers are built at the same time
 }
 
 // routeSource provides the newest version of the tables.
@@ -76,8 +76,8 @@ type routeEntry struct {
 }
 
 func newRouteCache(limit int) *routeCache {
-	c := &routeCache{seed: maphash.MakeSeed(), building: sizeClass{slots: make(chan struct{}, 1)}, limit: limit / routeShards}
-	c.cores = sizeClass{slots: make(chan struct{}, runtime.GOMAXPROCS(0)), queue: maxWaitingRoutes}
+	c := &routeCache{seed: maphash.MakeSeed(), building: newLimiter(1), limit: limit / routeShards}
+	c.cores = limiter{slots: make(chan struct{}, runtime.GOMAXPROCS(0)), queue: maxWaitingRoutes}
 	for i := range c.shards {
 		c.shards[i].byKey = make(map[routeKey]*routeEntry)
 	}

@@ -58,7 +58,7 @@ type Service struct {
 
 // NewService returns the name server of one peer.
 func NewService(cfg Config, tables *Tables, group Group, sessions *Sessions) *Service {
-	data := &store{tables: tables, group: group, nodeID: cfg.NodeID, localReads: cfg.LocalReads, withoutLeader: cfg.WithoutLeader, large: sizeClass{slots: make(chan struct{}, 1)}, slowChange: sizeClass{slots: make(chan struct{}, 1)}}
+	data := &store{tables: tables, group: group, nodeID: cfg.NodeID, localReads: cfg.LocalReads, withoutLeader: cfg.WithoutLeader, large: newLimiter(1), slowChange: newLimiter(1)}
 	audit := &auditLog{log: cfg.Logger.Named("audit"), group: group, tables: tables}
 	s := &Service{
 		store:           data,

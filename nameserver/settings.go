@@ -30,14 +30,14 @@ type settingHandlers struct {
 	started time.Time
 	atStart settings.Settings
 	live    *liveSettings
-	updates sizeClass // limits how many requests to change settings run at the same time, see maxUpdates
+	updates limiter // limits how many requests to change settings run at the same time, see maxUpdates
 }
 
 func newSettingHandlers(cfg Config, data *store, audit *auditLog) *settingHandlers {
 	return &settingHandlers{
 		store: data, audit: audit, log: cfg.Logger, started: time.Now(),
 		atStart: cfg.Settings, live: newLiveSettings(cfg.Settings, cfg.SaveSettings),
-		updates: sizeClass{slots: make(chan struct{}, maxUpdates)},
+		updates: newLimiter(maxUpdates),
 	}
 }
 

@@ -64,8 +64,8 @@ type store struct {
 
 	localReads    bool            // answer reads without a read index, see Config.LocalReads
 	withoutLeader LeaderlessReads // reads that are answered without a leader, see Config.WithoutLeader
-	large         sizeClass       // limits how many large answers are built at the same time, see build
-	slowChange    sizeClass       // admits only one change of thousands of topics at a time, see awaitTurn
+	large         limiter         // limits how many large answers are built at the same time, see build
+	slowChange    limiter         // admits only one change of thousands of topics at a time, see awaitTurn
 	unconfirmed   atomic.Uint64   // number of answers from tables that may be outdated, because there was no leader
 }
 
