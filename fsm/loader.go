@@ -185,16 +185,18 @@ func (l *loader) addTopic(m *fsmpb.Topic) error {
 	if t.Queues, err = l.loadQueues(m); err != nil {
 		return fmt.Errorf("topic %q: %w", t.Name, err)
 	}
-	if t.Mappings, err = loadMappings(m.Mappings); err != nil {
+	mappings, err := loadMappings(m.Mappings)
+	if err != nil {
 		return fmt.Errorf("topic %q: %w", t.Name, err)
 	}
-	for i, mapping := range t.Mappings {
-		if mapping.Topic != t.Name || i > 0 && mapping.BrokerName <= t.Mappings[i-1].BrokerName {
+	for i, mapping := range mappings {
+		if mapping.Topic != t.Name || i > 0 && mapping.BrokerName <= mappings[i-1].BrokerName {
 			return fmt.Errorf("topic %q: mappings: %w", t.Name, errOrder)
 		}
 		if _, ok := l.d.brokers.get(mapping.BrokerName); !ok {
 			return fmt.Errorf("topic %q: mapping of an unknown broker %q", t.Name, mapping.BrokerName)
 		}
+		t.Mappings = append(t.Mappings, new(mapping)) // a pointer into the slice would keep deleted mappings in memory
 	}
 	l.d.replaceTopic(&Topic{Name: t.Name}, t)
 	return nil

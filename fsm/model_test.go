@@ -55,7 +55,7 @@ func modelOf(s *State) *model {
 			put(m.Topics, t.Name, e.Broker, *e)
 		}
 		for _, x := range t.Mappings {
-			put(m.Mappings, t.Name, x.BrokerName, x)
+			put(m.Mappings, t.Name, x.BrokerName, *x)
 		}
 	}
 	for g := range s.Brokers() {

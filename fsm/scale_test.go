@@ -285,3 +285,28 @@ func BenchmarkMillion(b *testing.B) {
 		}
 	})
 }
+
+// TestMappingsOfOtherBrokersAreShared promises that a registration does not copy the static mappings of other brokers. A
+// peer compares several registrations with its tables at the same time, and their copies would use up its memory.
+func TestMappingsOfOtherBrokersAreShared(t *testing.T) {
+	const groups, shared = 100, 100
+	static := func(broker string) *Registration {
+		r := reg(broker, 0, "A")
+		for _, topic := range manyNames(shared) {
+			r.Mappings = append(r.Mappings, mapping(topic, broker, 1))
+		}
+		return r
+	}
+	s := emptyState()
+	for _, broker := range manyNames(groups) {
+		s, _ = s.Register(static(broker), 1)
+	}
+	r := static("other")
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	s.Register(r, 2)
+	runtime.ReadMemStats(&after)
+	if each := (after.TotalAlloc - before.TotalAlloc) / (groups * shared); each > 48 {
+		t.Errorf("the registration has allocated %d bytes for each mapping of another broker", each)
+	}
+}

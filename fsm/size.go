@@ -29,8 +29,7 @@ const (
 
 func sizeOfTopic(name string, t *Topic) int {
 	n := topicBytes + len(name) + queueBytes*len(t.Queues)
-	for i := range t.Mappings {
-		m := &t.Mappings[i]
+	for _, m := range t.Mappings {
 		n += mappingBytes + len(m.Topic) + len(m.Scope) + len(m.BrokerName) + idPairBytes*len(m.CurrIDs)
 	}
 	return n

@@ -143,7 +143,7 @@ func (sw *snapshotWriter) topics(s *State) {
 			appendRow(m.Declared, e.Declared)
 		}
 		for _, mapping := range t.Mappings {
-			m.Mappings = append(m.Mappings, storeMapping(mapping))
+			m.Mappings = append(m.Mappings, storeMapping(*mapping))
 		}
 		sw.message(&fsmpb.Record{Kind: &fsmpb.Record_Topic{Topic: m}})
 	}

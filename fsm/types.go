@@ -30,11 +30,12 @@ type QueueEntry struct {
 	Settings QueueSettings // settings in effect: those declared, or those that an administrator has set since
 }
 
-// Topic is a topic with its queues on all brokers.
+// Topic is a topic with its queues on all brokers. Both lists contain pointers, because one registration can copy the
+// lists of all topics.
 type Topic struct {
 	Name     string
-	Queues   []*QueueEntry           // queue settings on each broker, sorted by broker name
-	Mappings []protocol.QueueMapping // static mappings, sorted by broker name
+	Queues   []*QueueEntry            // queue settings on each broker, sorted by broker name
+	Mappings []*protocol.QueueMapping // static mappings, sorted by broker name
 }
 
 // Queue returns the queue settings that the topic has on a broker, or nil.
@@ -60,7 +61,7 @@ func (t *Topic) names(broker string) bool {
 }
 
 func (t *Topic) findMapping(broker string) (int, bool) {
-	return slices.BinarySearchFunc(t.Mappings, broker, func(m protocol.QueueMapping, name string) int {
+	return slices.BinarySearchFunc(t.Mappings, broker, func(m *protocol.QueueMapping, name string) int {
 		return strings.Compare(m.BrokerName, name)
 	})
 }
@@ -108,7 +109,7 @@ func (t *Topic) without(gone func(broker string) bool, lists queueLists) *Topic 
 	queues := lists.changed(t.Queues, nil, func() []*QueueEntry {
 		return remaining(t.Queues, func(e *QueueEntry) bool { return gone(e.Broker) })
 	})
-	mappings := remaining(t.Mappings, func(m protocol.QueueMapping) bool { return gone(m.BrokerName) })
+	mappings := remaining(t.Mappings, func(m *protocol.QueueMapping) bool { return gone(m.BrokerName) })
 	if len(queues) == len(t.Queues) && len(mappings) == len(t.Mappings) {
 		return t
 	}
@@ -146,21 +147,19 @@ func (t *Topic) withQueues(entries []*QueueEntry) *Topic {
 // the topic itself if nothing changes.
 func (t *Topic) withMapping(m protocol.QueueMapping) *Topic {
 	at, found := t.findMapping(m.BrokerName)
-	if found && (m.Epoch < t.Mappings[at].Epoch || sameMapping(m, t.Mappings[at])) {
+	if found && (m.Epoch < t.Mappings[at].Epoch || sameMapping(&m, t.Mappings[at])) {
 		return t
 	}
-	next := *t
-	next.Mappings = slices.Clone(t.Mappings)
+	next, after := *t, t.Mappings[at:]
 	if found {
-		next.Mappings[at] = m
-	} else {
-		next.Mappings = slices.Insert(next.Mappings, at, m)
+		after = after[1:]
 	}
+	next.Mappings = slices.Concat(t.Mappings[:at], []*protocol.QueueMapping{new(m)}, after)
 	return &next
 }
 
-func sameMapping(a, b protocol.QueueMapping) bool {
-	return a.Topic == b.Topic && a.Scope == b.Scope && a.TotalQueues == b.TotalQueues &&
+func sameMapping(a, b *protocol.QueueMapping) bool {
+	return a == b || a.Topic == b.Topic && a.Scope == b.Scope && a.TotalQueues == b.TotalQueues &&
 		a.BrokerName == b.BrokerName && a.Epoch == b.Epoch && a.Dirty == b.Dirty &&
 		slices.Equal(a.CurrIDs, b.CurrIDs)
 }

@@ -105,13 +105,17 @@ func withoutDrained(state *fsm.State, order string) string {
 func mappingsOf(t *fsm.Topic) []protocol.QueueMapping {
 	rest := t.Mappings // both lists are sorted by broker name
 	for _, q := range t.Queues {
-		at := slices.IndexFunc(rest, func(m protocol.QueueMapping) bool { return m.BrokerName >= q.Broker })
+		at := slices.IndexFunc(rest, func(m *protocol.QueueMapping) bool { return m.BrokerName >= q.Broker })
 		if at < 0 || rest[at].BrokerName != q.Broker {
 			return nil
 		}
 		rest = rest[at+1:]
 	}
-	return t.Mappings
+	mappings := make([]protocol.QueueMapping, len(t.Mappings))
+	for i, m := range t.Mappings {
+		mappings[i] = *m
+	}
+	return mappings
 }
 
 // membersOf returns the addresses of the brokers in a group, and their filter servers. It leaves out brokers on the
