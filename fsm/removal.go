@@ -151,7 +151,7 @@ func joinNotice(g *BrokerGroup, haAddr string) MinIDNotice {
 }
 
 // maxRecipients is how many brokers of a group get a notification about its smallest broker id. Real groups have fewer
-// than ten members. The limit saves memory, because every peer keeps the notifications of some hundred log entries.
+// than ten members. The limit saves memory, because every peer keeps some hundred notifications.
 // Brokers that get no notification still learn the smallest id, because they regularly ask for the members of their
 // group.
 const maxRecipients = 64

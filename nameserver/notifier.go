@@ -15,23 +15,23 @@ import (
 )
 
 const (
-	maxNotices    = 256             // number of log entries whose notices may wait; older ones are dropped, because brokers also ask regularly
+	maxNotices    = 256             // number of notices that may wait; older ones are dropped, because brokers also ask regularly
 	noticeTimeout = 3 * time.Second // time limit for connecting to a broker and sending one notice
 	noticeSenders = 16
 )
 
-// entryNotices contains the notices that brokers must get after one Raft log entry, because it has changed the smallest
-// broker id of their group.
-type entryNotices struct {
-	index uint64
-	list  []fsm.MinIDNotice
+// queuedNotice is a notice for the brokers of one group, with the index of the Raft log entry that has changed the
+// smallest broker id of this group.
+type queuedNotice struct {
+	index  uint64
+	notice fsm.MinIDNotice
 }
 
 // notifier tells brokers when the smallest broker id of their group (a master and its slaves) has changed, so that
 // another broker can stand in for a master that is gone. Every peer applies the log entry that causes a notice, but
 // only the leader sends the notice.
 type notifier struct {
-	notices <-chan entryNotices
+	notices <-chan queuedNotice
 	sender  controller.Brokers // sends the notices; if it is nil, none is sent
 	log     hclog.Logger
 
@@ -53,17 +53,15 @@ func (n *notifier) run(ctx context.Context, applied uint64) {
 			return
 		case entry := <-n.notices:
 			if entry.index > applied {
-				n.sendAll(ctx, &sending, entry.list)
+				n.sendAll(ctx, &sending, entry.notice)
 			}
 		}
 	}
 }
 
-func (n *notifier) sendAll(ctx context.Context, sending *errgroup.Group, list []fsm.MinIDNotice) {
-	for _, notice := range list {
-		for _, addr := range notice.Recipients {
-			sending.Go(func() error { n.send(ctx, addr, notice); return nil })
-		}
+func (n *notifier) sendAll(ctx context.Context, sending *errgroup.Group, notice fsm.MinIDNotice) {
+	for _, addr := range notice.Recipients {
+		sending.Go(func() error { n.send(ctx, addr, notice); return nil })
 	}
 }
 

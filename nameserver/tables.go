@@ -14,7 +14,7 @@ import (
 // Tables is the state machine that the Raft cluster replicates. It adapts package fsm to cluster.StateMachine.
 type Tables struct {
 	fsm     *fsm.FSM
-	notices chan entryNotices // notices that the leader has to send to brokers
+	notices chan queuedNotice // notices that the leader has to send to brokers
 
 	writing sync.Mutex // this mutex is held while the state machine gets a new state; readers do not need it
 
@@ -24,7 +24,7 @@ type Tables struct {
 
 // NewTables returns empty tables.
 func NewTables() *Tables {
-	return &Tables{fsm: fsm.New(), notices: make(chan entryNotices, maxNotices), changed: make(chan struct{})}
+	return &Tables{fsm: fsm.New(), notices: make(chan queuedNotice, maxNotices), changed: make(chan struct{})}
 }
 
 // State returns the newest tables. A State never changes: a later command makes a new one.
@@ -54,7 +54,9 @@ func (t *Tables) Apply(index uint64, logged time.Time, decoded any) []byte {
 		t.announce()
 	}
 	if t.State().Options().NotifyMinBrokerIDChanged {
-		t.queueNotices(index, res.Notices)
+		for _, notice := range res.Notices {
+			t.queueNotice(index, notice)
+		}
 	}
 	return fsm.EncodeResult(res)
 }
@@ -73,15 +75,12 @@ func (t *Tables) announce() {
 	t.changed = make(chan struct{})
 }
 
-// queueNotices queues the notices to brokers that a log entry has caused. Only the leader sends them. On a follower,
+// queueNotice queues a notice to brokers that a log entry has caused. Only the leader sends notices. On a follower,
 // the queue becomes full and drops its oldest notices.
-func (t *Tables) queueNotices(index uint64, notices []fsm.MinIDNotice) {
-	if len(notices) == 0 {
-		return
-	}
+func (t *Tables) queueNotice(index uint64, notice fsm.MinIDNotice) {
 	for {
 		select {
-		case t.notices <- entryNotices{index: index, list: notices}:
+		case t.notices <- queuedNotice{index: index, notice: notice}:
 			return
 		default:
 		}
