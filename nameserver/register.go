@@ -179,7 +179,7 @@ func (h *registrationHandlers) proposeRegistration(ctx context.Context, r *fsm.R
 		return h.tables.State().Difference(r, applied)
 	}
 	changes := difference()
-	slow := len(changes.Topics) > slowTopics
+	slow := len(changes.Topics)+len(changes.Mappings) > slowTopics
 	if changes.Compared == 0 { // the registration can change all topics of the broker, for example if it shows that the broker has lost its files
 		state := h.tables.State()
 		slow = slow || state.TopicsAt(r.Broker) > slowTopics || len(state.Lost(r.Broker)) > slowTopics
