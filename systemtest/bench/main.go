@@ -35,12 +35,13 @@ func main() {
 	flag.StringVar(&o.binary, "binary", "", "path of the name server; required")
 	flag.StringVar(&o.other, "against", "", "compare with another build of the name server instead of the stock server")
 	flag.StringVar(&o.only, "only", "", "only measure the rows of the table whose name contains `TEXT`, such as route or memory")
+	rounds := flag.Int("rounds", 5, "measure each server `N` times")
 	flag.Parse()
 	if *echo != "" {
 		fail(serveEcho(*echo))
 		return
 	}
-	o.rounds, o.each, o.warm, o.large = 5, time.Second, 12*time.Second, tableSize{100, 10000}
+	o.rounds, o.each, o.warm, o.large = max(*rounds, 1), time.Second, 12*time.Second, tableSize{100, 10000}
 	if *quick {
 		o.rounds, o.each, o.warm, o.large = 1, time.Second, 2*time.Second, tableSize{20, 1000}
 	}
