@@ -82,9 +82,6 @@ type StateMachine interface {
 	// Needs returns the feature level that the binaries of all voters must have before the command may be logged. It is
 	// at least 1. Needs is called for each command, so it must be fast.
 	Needs(command []byte) uint32
-	// IsQuick reports whether a command is fast to apply, whatever the state contains. Quick commands do not count
-	// towards the limit for a batch of log entries.
-	IsQuick(command []byte) bool
 	// Decode returns the command in the form that Apply takes, or an error if this binary cannot apply the command. The
 	// result must depend only on the command. Decode is called from many goroutines. The leader refuses commands that
 	// it cannot decode. Any other member stops if it finds such a command in its log, because its state would differ

@@ -23,7 +23,7 @@ const maxInFlight = 4 * MaxCommand
 // command can take a tenth of a second to apply. Without limits, one burst of such commands would stop the cluster for
 // minutes. Commands that wait for a later batch do no such harm, because they are dropped at their deadline.
 const (
-	maxBatch  = 64                     // number of entries, not counting quick ones
+	maxBatch  = 64                     // number of entries
 	batchTime = 200 * time.Millisecond // time in which a batch should be applied
 )
 
@@ -66,7 +66,6 @@ type proposal struct {
 	ctx     context.Context // the entry is not given to Raft after this context has ended
 	raft    *raft.Raft
 	data    []byte
-	quick   bool   // see StateMachine.IsQuick
 	release func() // called when the entry is applied or has finally failed
 
 	// claimed decides a race between the batch that gives the entry to Raft, and a caller that stops waiting. If the
@@ -116,7 +115,7 @@ func (f *inFlight) commitBatches() {
 		}
 		applied, took := 0, time.Duration(0)
 		for _, p := range batch {
-			if p.future != nil && p.future.Error() == nil && !p.quick { // Error waits for Raft; the goroutine that proposed the entry handles the error
+			if p.future != nil && p.future.Error() == nil { // Error waits for Raft; the goroutine that proposed the entry handles the error
 				applied, took = applied+1, took+p.future.Response().(applyResult).took
 			}
 			p.release()
@@ -129,8 +128,8 @@ func (f *inFlight) commitBatches() {
 	}
 }
 
-// nextBatch returns the entries that have waited longest, or nil if none is waiting. Quick entries, and those whose callers
-// have given up, do not count towards the size of the batch.
+// nextBatch returns the entries that have waited longest, or nil if none is waiting. Entries whose callers have given up
+// do not count towards the size of the batch.
 func (f *inFlight) nextBatch() []*proposal {
 	runtime.Gosched() // let requests that are ready to run add their log entries to this batch
 	f.mu.Lock()
@@ -138,7 +137,7 @@ func (f *inFlight) nextBatch() []*proposal {
 	var batch []*proposal
 	for room := f.batchSize; room > 0 && len(batch) < len(f.waiting); {
 		p := f.waiting[len(batch)]
-		if batch = append(batch, p); !p.quick && p.ctx.Err() == nil {
+		if batch = append(batch, p); p.ctx.Err() == nil {
 			room--
 		}
 	}

@@ -91,13 +91,3 @@ func TestBurstOfSlowCommandsIsNotLoggedAtOnce(t *testing.T) {
 		t.Errorf("%d commands were logged in the time for 100", logged)
 	}
 }
-
-func TestQuickCommandsShareOneBatch(t *testing.T) {
-	f := newInFlight(t.Context())
-	for i := range 10 * maxBatch {
-		f.waiting = append(f.waiting, &proposal{ctx: t.Context(), quick: i < 5*maxBatch})
-	}
-	if size := len(f.nextBatch()); size != 6*maxBatch {
-		t.Errorf("the batch has %d entries, want %d", size, 6*maxBatch)
-	}
-}

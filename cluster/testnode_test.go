@@ -32,8 +32,6 @@ type listMachine struct {
 
 func (l *listMachine) Knows() uint32 { return max(l.knows, firstLevel) }
 
-func (l *listMachine) IsQuick([]byte) bool { return false }
-
 // Needs reads the feature level from commands such as "level 3: text".
 func (l *listMachine) Needs(c []byte) uint32 {
 	needs := uint32(firstLevel)

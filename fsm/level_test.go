@@ -57,12 +57,3 @@ func TestUnknownCommandSaysWhich(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlyKVChangesAreQuick(t *testing.T) {
-	if !IsQuick(EncodePutKV("n", "k", "v")) || !IsQuick(EncodeDeleteKV("n", "k")) {
-		t.Error("a change of a KV entry does not count as quick")
-	}
-	if IsQuick(EncodeWipeWrite("b")) || IsQuick(EncodeDeleteTopic("t", "")) {
-		t.Error("a change of topics counts as quick")
-	}
-}

@@ -36,9 +36,6 @@ func (t *Tables) Knows() uint32 { return fsm.Level }
 // Needs implements cluster.StateMachine.
 func (t *Tables) Needs(command []byte) uint32 { return fsm.Needs(command) }
 
-// IsQuick implements cluster.StateMachine.
-func (t *Tables) IsQuick(command []byte) bool { return fsm.IsQuick(command) }
-
 // Decode implements cluster.StateMachine.
 func (t *Tables) Decode(command []byte) (decoded any, err error) {
 	return fsm.Decode(command)
