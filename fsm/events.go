@@ -210,15 +210,21 @@ func (done effect) keyChanged(namespace, key string) []*history.Event {
 		e.Topics, e.MoreTopics = done.after.firstTopics(key)
 		return []*history.Event{e}
 	}
-	e := &history.Event{Kind: history.KV, Namespace: namespace, Key: key, Title: "KV key " + short(key) + " was set in " + short(namespace), Why: "a program wrote to KV"}
+	e := keySetEvent(namespace, key, describeValue(before, had), describeValue(after, has))
 	if !has {
 		e.Title = "KV key " + short(key) + " was deleted in " + short(namespace)
 	}
-	e.Detail = describeValue(before, had) + " → " + describeValue(after, has)
+	return []*history.Event{e}
+}
+
+// keySetEvent returns the event for a new value of a KV key. The last two arguments come from describeValue.
+func keySetEvent(namespace, key, before, after string) *history.Event {
+	e := &history.Event{Kind: history.KV, Namespace: namespace, Key: key, Title: "KV key " + short(key) + " was set in " + short(namespace),
+		Detail: before + " → " + after, Why: "a program wrote to KV"}
 	if namespace == OrderNamespace {
 		e.Topics = []string{key}
 	}
-	return []*history.Event{e}
+	return e
 }
 
 // describeValue describes a KV value by its length and hash. The history can then show that a value has changed without

@@ -49,12 +49,11 @@ func (c kvBatchCommand) apply(s *State, _ uint64) (*State, Result) {
 	return d.commit(), Result{Code: protocol.Success, Changed: d.dirty()}
 }
 
-func (c kvBatchCommand) events(done effect) (events []*history.Event) {
+func (c kvBatchCommand) events(done effect) []*history.Event {
+	events := make([]*history.Event, 0, len(c.Keys))
 	for i, key := range c.Keys {
-		if old, had := done.before.KV(c.Namespace, key); had && old == c.Values[i] {
-			continue
-		}
-		for _, e := range done.keyChanged(c.Namespace, key) {
+		if old, had := done.before.KV(c.Namespace, key); !had || old != c.Values[i] {
+			e := keySetEvent(c.Namespace, key, describeValue(old, had), describeValue(c.Values[i], true))
 			e.Cause = history.Cause{Client: c.Clients[i], Host: c.Hosts[i], Program: c.Programs[i]}
 			events = append(events, e)
 		}
