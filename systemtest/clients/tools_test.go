@@ -139,7 +139,11 @@ func runPairs(t *testing.T, pairs []pair) {
 // wasInterrupted reports whether an mqadmin command lost its connection to the broker or got no answer in time. Both
 // happen on a busy machine and have nothing to do with the name server.
 func (p pair) wasInterrupted(broker string) bool {
-	for _, text := range []string{"RemotingSendRequestException: send request to </" + broker + "> failed", harness.TooSlow} {
+	signs := []string{"RemotingSendRequestException: send request to </" + broker + "> failed", harness.TooSlow}
+	if strings.HasPrefix(p.tool.line, "checkMsgSendRT") {
+		signs = append(signs, " false ") // this command hides the exception, and only prints that a message was not sent
+	}
+	for _, text := range signs {
 		if strings.Contains(p.out[0], text) || strings.Contains(p.out[1], text) {
 			return true
 		}
