@@ -210,31 +210,44 @@ func (done effect) keyChanged(namespace, key string) []*history.Event {
 		e.Topics, e.MoreTopics = done.after.firstTopics(key)
 		return []*history.Event{e}
 	}
-	e := keySetEvent(namespace, key, describeValue(before, had), describeValue(after, has))
+	e := keySetEvent(namespace, key, kvValue{before, had}, kvValue{after, has})
 	if !has {
 		e.Title = "KV key " + short(key) + " was deleted in " + short(namespace)
 	}
 	return []*history.Event{e}
 }
 
-// keySetEvent returns the event for a new value of a KV key. The last two arguments come from describeValue.
-func keySetEvent(namespace, key, before, after string) *history.Event {
+// keySetEvent returns the event for a new value of a KV key. It avoids temporary strings, because every peer calls it
+// for every KV write.
+func keySetEvent(namespace, key string, before, after kvValue) *history.Event {
+	detail := before.appendSummary(make([]byte, 0, 128))
+	detail = after.appendSummary(append(detail, " → "...))
 	e := &history.Event{Kind: history.KV, Namespace: namespace, Key: key, Title: "KV key " + short(key) + " was set in " + short(namespace),
-		Detail: before + " → " + after, Why: "a program wrote to KV"}
+		Detail: string(detail), Why: "a program wrote to KV"}
 	if namespace == OrderNamespace {
 		e.Topics = []string{key}
 	}
 	return e
 }
 
-// describeValue describes a KV value by its length and hash. The history can then show that a value has changed without
+// kvValue is the value of a KV key that may not exist.
+type kvValue struct {
+	text   string
+	exists bool
+}
+
+// appendSummary appends the length and hash of a KV value. The history can then show that a value has changed without
 // revealing it.
-func describeValue(value string, exists bool) string {
-	if !exists {
-		return "none"
+func (v kvValue) appendSummary(dst []byte) []byte {
+	if !v.exists {
+		return append(dst, "none"...)
 	}
-	hash := sha256.Sum256([]byte(value))
-	return counted(len(value), "byte") + " (SHA-256 " + hex.EncodeToString(hash[:6]) + ")"
+	dst = append(strconv.AppendInt(dst, int64(len(v.text)), 10), " byte"...)
+	if len(v.text) != 1 {
+		dst = append(dst, 's')
+	}
+	hash := sha256.Sum256([]byte(v.text))
+	return append(hex.AppendEncode(append(dst, " (SHA-256 "...), hash[:6]), ')')
 }
 
 func (c setOptionsCommand) events(done effect) (events []*history.Event) {
@@ -270,7 +283,7 @@ func (c forgetLostCommand) events(done effect) []*history.Event {
 // like a part of the sentence, because anyone can register such names.
 func short(name string) string {
 	name = history.Cut(name, 80)
-	if name != "" && !strings.ContainsAny(name, " \"") {
+	if name != "" && !strings.Contains(name, " ") && !strings.Contains(name, `"`) {
 		return name
 	}
 	return `"` + strings.ReplaceAll(name, `"`, "'") + `"`

@@ -31,7 +31,19 @@ func loadKVBatch(m *fsmpb.PutKVBatch) (command, error) {
 	if n := len(m.Keys); len(m.Values) != n || len(m.Clients) != n || len(m.Hosts) != n || len(m.Programs) != n {
 		return nil, fmt.Errorf("%w: batch of KV writes: %w", ErrBadCommand, errColumns)
 	}
+	shareRepeated(m.Hosts)
+	shareRepeated(m.Programs)
 	return kvBatchCommand{m}, nil
+}
+
+// shareRepeated lets equal neighbours in a list use the same memory. The history keeps these texts and compares them often,
+// which is much faster if they have the same address.
+func shareRepeated(texts []string) {
+	for i := 1; i < len(texts); i++ {
+		if texts[i] == texts[i-1] {
+			texts[i] = texts[i-1]
+		}
+	}
 }
 
 func (c kvBatchCommand) apply(s *State, _ uint64) (*State, Result) {
@@ -53,7 +65,7 @@ func (c kvBatchCommand) events(done effect) []*history.Event {
 	events := make([]*history.Event, 0, len(c.Keys))
 	for i, key := range c.Keys {
 		if old, had := done.before.KV(c.Namespace, key); !had || old != c.Values[i] {
-			e := keySetEvent(c.Namespace, key, describeValue(old, had), describeValue(c.Values[i], true))
+			e := keySetEvent(c.Namespace, key, kvValue{old, had}, kvValue{c.Values[i], true})
 			e.Cause = history.Cause{Client: c.Clients[i], Host: c.Hosts[i], Program: c.Programs[i]}
 			events = append(events, e)
 		}
