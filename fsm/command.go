@@ -34,10 +34,10 @@ func EncodeRegister(r *Registration) []byte {
 	sorted := *r
 	sorted.Topics = protocol.SortedTopics(r.Topics)
 	m := storeRegistration(&sorted)
-	plain := marshal(m)
-	if len(plain) < deflateFrom {
+	if proto.Size(m) < deflateFrom {
 		return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_Register{Register: m}})
 	}
+	plain := marshal(m)
 	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_RegisterDeflated{
 		RegisterDeflated: &fsmpb.Deflated{Size: uint32(len(plain)), Data: deflate(plain)},
 	}})

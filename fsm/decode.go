@@ -222,9 +222,13 @@ func hasUnknown(m protoreflect.Message) bool {
 		return true
 	}
 	fields := m.Descriptor().Fields()
-	for i := range fields.Len() {
-		switch field := fields.Get(i); {
-		case field.Kind() != protoreflect.MessageKind || !m.Has(field):
+	for i := 0; i < fields.Len(); i++ {
+		field := fields.Get(i)
+		if oneof := field.ContainingOneof(); oneof != nil { // the fields of a oneof are neighbours, and at most one is set
+			field, i = m.WhichOneof(oneof), i+oneof.Fields().Len()-1
+		}
+		switch {
+		case field == nil || field.Kind() != protoreflect.MessageKind || !m.Has(field):
 		case field.IsList():
 			list := m.Get(field).List()
 			for i := range list.Len() {

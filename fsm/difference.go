@@ -9,7 +9,8 @@ import (
 
 // Difference returns a shorter version of the registration r for the Raft log. It contains only the topics that change the
 // tables in s, and has the same effect as r. This saves much space, because a broker sends its complete topic table
-// after each change of one topic. Difference returns r itself if the complete table is needed.
+// after each change of one topic. Difference returns r itself if the complete table is needed. The topics of r must
+// be sorted by name, as protocol.DecodeRegisterBody returns them.
 //
 // The parameter applied is the log index up to which s contains all changes. If the broker group or its topics change
 // after this index, but before the short registration is applied, [State.Register] refuses it with [RemarkOutdated].
@@ -19,7 +20,7 @@ func (s *State) Difference(r *Registration, applied uint64) *Registration {
 	}
 	changes := *r
 	changes.Compared, changes.Topics = applied, nil
-	for t := range declaredTopics(r, s.topics.cursor()) {
+	for t := range declaredTopics(r.Broker, r.Topics, s.topics.cursor()) {
 		if want := settingsOf(t.config); t.entry == nil || t.entry.Declared != want || t.entry.Settings != want {
 			changes.Topics = append(changes.Topics, *t.config)
 		}
@@ -49,11 +50,10 @@ type declaredTopic struct {
 	at     int         // position in stored.Queues at which the entry of this broker is, or must be inserted
 }
 
-// declaredTopics looks up each topic of a registration in the topic table, in the order of their names. If the
+// declaredTopics looks up each topic of a registration in the topic table. The topics must be sorted by name. If the
 // registration contains a topic twice, only the last one counts.
-func declaredTopics(r *Registration, table *btree.Cursor[*Topic]) iter.Seq[declaredTopic] {
+func declaredTopics(broker string, topics []protocol.TopicConfig, table *btree.Cursor[*Topic]) iter.Seq[declaredTopic] {
 	return func(yield func(declaredTopic) bool) {
-		topics := protocol.SortedTopics(r.Topics)
 		var last declaredTopic
 		for i := range topics {
 			if i+1 < len(topics) && topics[i+1].Name == topics[i].Name {
@@ -61,7 +61,7 @@ func declaredTopics(r *Registration, table *btree.Cursor[*Topic]) iter.Seq[decla
 			}
 			stored, _ := table.Get(topics[i].Name)
 			if !sharesQueues(stored, last.stored) { // in the same list of queues, the broker has the same entry
-				last.entry, last.at = stored.entryOf(r.Broker, last.at)
+				last.entry, last.at = stored.entryOf(broker, last.at)
 			}
 			last.config, last.stored = &topics[i], stored
 			if !yield(last) {

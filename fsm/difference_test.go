@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"namesrv/remoting/protocol"
 )
 
 // TestDifferenceHasTheSameEffect promises that a registration with only the changed topics leads to the same tables as
@@ -30,6 +32,7 @@ func TestDifferenceHasTheSameEffect(t *testing.T) {
 			old := rapid.SampledFrom(past).Draw(t, "registration")
 			r.Broker, r.Addr, r.Cluster, r.ID = old.Broker, old.Addr, old.Cluster, old.ID
 		}
+		r.Topics = protocol.SortedTopics(r.Topics)
 		short := f.State().Difference(r, index-1)
 		if rapid.Bool().Draw(t, "another command") {
 			apply(f, drawStep(t, f.State(), past).command)

@@ -112,7 +112,7 @@ func (g *registering) putTopics(isNew bool) {
 	if g.before == nil {
 		added = slices.Grow(added, len(g.r.Topics))
 	}
-	for t := range declaredTopics(g.r, g.d.topics.cursor()) {
+	for t := range declaredTopics(g.r.Broker, protocol.SortedTopics(g.r.Topics), g.d.topics.cursor()) {
 		declared := settingsOf(t.config)
 		settings := declared
 		if readOnly {

@@ -37,8 +37,9 @@ func (m *Map[T]) Get(key string) (value T, found bool) { return m.Cursor().Get(k
 // Cursor looks up many keys. It works for keys in any order, but is fastest for sorted keys, because it tries the entry
 // after the last result before it searches the tree.
 type Cursor[T any] struct {
-	root, leaf *node[T]
-	at         int // position of the last result in the leaf
+	root         *node[T]
+	leaf, parent *node[T] // leaf of the last result, and the node above it
+	at, leafAt   int      // positions of the last result in the leaf, and of the leaf in its parent
 }
 
 // Cursor returns a new Cursor. The Map must not change while the Cursor is in use.
@@ -46,6 +47,9 @@ func (m *Map[T]) Cursor() *Cursor[T] { return &Cursor[T]{root: m.root} }
 
 // Get returns the value of a key.
 func (c *Cursor[T]) Get(key string) (value T, found bool) {
+	if p := c.parent; p != nil && c.at+1 == len(c.leaf.keys) && c.leafAt+1 < len(p.children) {
+		c.leaf, c.leafAt, c.at = p.children[c.leafAt+1], c.leafAt+1, -1
+	}
 	if n := c.leaf; n != nil && c.at+1 < len(n.keys) && n.keys[c.at+1] == key {
 		c.at++
 		return n.values[c.at], true
@@ -55,7 +59,8 @@ func (c *Cursor[T]) Get(key string) (value T, found bool) {
 		return value, false
 	}
 	for len(n.children) > 0 {
-		n = n.children[max(n.floor(key), 0)]
+		c.parent, c.leafAt = n, max(n.floor(key), 0)
+		n = n.children[c.leafAt]
 	}
 	if c.leaf, c.at = n, n.floor(key); c.at < 0 || n.keys[c.at] != key {
 		return value, false

@@ -50,6 +50,11 @@ func checkEqual(t *testing.T, m *Map[int], want map[string]int) {
 		if got, _ := cursor.Get(key); got != want[key] || value != got {
 			t.Fatalf("key %s has %d and %d, want %d", key, value, got, want[key])
 		}
+		if value%3 == 0 {
+			if _, found := cursor.Get(key + " missing"); found {
+				t.Fatalf("the cursor finds a missing key after %s", key)
+			}
+		}
 	}
 	if m.Len() != len(want) || !slices.Equal(keys, slices.Sorted(maps.Keys(want))) {
 		t.Fatalf("%d keys, counted as %d, want %d in order", len(keys), m.Len(), len(want))

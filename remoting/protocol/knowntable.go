@@ -54,7 +54,7 @@ func (s *scanner) topicsLike(known *knownTable) (topics []TopicConfig, ok bool) 
 	if known == nil || known.depth != s.depth || s.err != nil {
 		return nil, false
 	}
-	trial := scanner{data: s.data, valid: s.valid, pos: s.pos, depth: s.depth, budget: new(*s.budget)}
+	trial := scanner{data: s.data, pos: s.pos, depth: s.depth, budget: new(*s.budget)}
 	repeated, others := trial.compareWith(known)
 	if trial.err == nil {
 		topics = trial.merge(known, repeated, SortedTopics(others))
@@ -80,13 +80,23 @@ func (s *scanner) compareWith(known *knownTable) (repeated []bool, others []Topi
 		if at, found := known.find(t.Name); found {
 			next = max(next, int(known.order[at])+1)
 		}
-		for ; next < len(repeated) && bytes.HasPrefix(s.data[s.pos:], known.textOf(next)); next++ {
-			s.pos += len(known.textOf(next))
+		end := s.skipRepeated(known, next)
+		for matches += end - next; next < end; next++ {
 			repeated[next] = true
-			matches++
 		}
 	}
 	return repeated, others
+}
+
+// skipRepeated skips the text that repeats the topics of a known table from the index next on. It returns the index of the
+// first topic that differs. It begins with many topics at a time, because one long comparison is faster than many short ones.
+func (s *scanner) skipRepeated(known *knownTable, next int) int {
+	for _, count := range [...]int{32, 1} {
+		for ; next+count <= len(known.ends) && bytes.HasPrefix(s.data[s.pos:], known.textOf(next, count)); next += count {
+			s.pos += len(known.textOf(next, count))
+		}
+	}
+	return next
 }
 
 // merge returns one sorted list with the repeated topics of a known table and with other topics, which must be sorted.
@@ -94,28 +104,35 @@ func (s *scanner) compareWith(known *knownTable) (repeated []bool, others []Topi
 func (s *scanner) merge(known *knownTable, repeated []bool, others []TopicConfig) []TopicConfig {
 	all := make([]TopicConfig, 0, min(len(repeated), s.budget.bytes/topicBytes)+len(others))
 	next := 0
-	appendKnown := func(end int) {
-		for ; next < end && s.err == nil; next++ {
-			if repeated[known.order[next]] {
-				s.take(1, topicBytes+len(known.sorted[next].Name))
-				all = append(all, known.sorted[next])
-			}
-		}
-	}
 	for _, t := range others {
 		at, found := known.find(t.Name)
 		if found && (repeated[known.order[at]] || at+1 < len(repeated) && known.sorted[at+1].Name == t.Name) {
 			s.fail("duplicate topic")
 		}
-		appendKnown(at)
-		all = append(all, t)
+		all, next = append(s.appendRepeated(all, known, repeated, next, at), t), at
 	}
-	appendKnown(len(repeated))
+	return s.appendRepeated(all, known, repeated, next, len(repeated))
+}
+
+// appendRepeated appends those topics of known.sorted[from:to] that the new table repeats. It copies neighbours together.
+func (s *scanner) appendRepeated(all []TopicConfig, known *knownTable, repeated []bool, from, to int) []TopicConfig {
+	for from < to {
+		end, size := from, 0
+		for ; end < to && repeated[known.order[end]]; end++ {
+			size += topicBytes + len(known.sorted[end].Name)
+		}
+		if s.take(end-from, size); s.err != nil {
+			break
+		}
+		all, from = append(all, known.sorted[from:end]...), end+1
+	}
 	return all
 }
 
-// textOf returns the JSON text of the topic with the given index, beginning with the comma before it.
-func (k *knownTable) textOf(index int) []byte { return k.text[k.ends[index-1]:k.ends[index]] }
+// textOf returns the JSON text of count topics from the given index on, beginning with the comma before them.
+func (k *knownTable) textOf(index, count int) []byte {
+	return k.text[k.ends[index-1]:k.ends[index+count-1]]
+}
 
 // find returns the position in the sorted list at which a topic is, or would have to be inserted.
 func (k *knownTable) find(name string) (at int, found bool) {

@@ -64,8 +64,8 @@ func TestOnlyChangedTopicsAreDecoded(t *testing.T) {
 	if _, decoded := tableScanner(members, largeBudget).compareWith(known); len(decoded) != 4 {
 		t.Errorf("decoded %v, want the first topic and one for each change", decoded)
 	}
-	if topics, _ := tableScanner(members, largeBudget).topicsLike(known); len(topics) != 1000 {
-		t.Errorf("%d topics, want 1000", len(topics))
+	if topics, _ := tableScanner(members, largeBudget).topicsLike(known); !slices.Equal(topics, tableScanner(members, largeBudget).topicTable().sorted) {
+		t.Error("the topics differ from those that are decoded without a known table")
 	}
 }
 

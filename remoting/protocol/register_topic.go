@@ -3,6 +3,7 @@ package protocol
 import (
 	"bytes"
 	"strings"
+	"unicode/utf8"
 )
 
 // topicText is the JSON text of a topic before and after its name. Most topics of a broker differ only in their names, and
@@ -67,7 +68,7 @@ const nameBlock = 4 << 10
 // memory for each name takes longer than reading it. A name that is kept for long must be copied, since otherwise it
 // keeps the whole block in memory.
 func (s *scanner) topicName(text []byte) string {
-	if !s.valid || len(text) > MaxTopicName {
+	if len(text) > MaxTopicName || !utf8.Valid(text) {
 		return s.str(text)
 	}
 	if s.names.Cap()-s.names.Len() < len(text) {

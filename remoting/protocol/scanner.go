@@ -3,7 +3,6 @@ package protocol
 import (
 	"fmt"
 	"strings"
-	"unicode/utf8"
 )
 
 // maxDepth limits nested objects and arrays, so that a malicious body cannot exhaust the stack. Real bodies have five
@@ -15,7 +14,6 @@ const maxDepth = 128
 // only once, when they call finalError.
 type scanner struct {
 	data   []byte
-	valid  bool // data is valid UTF-8
 	pos    int
 	depth  int
 	budget *budget         // limits the size of decoded lists; may be nil
@@ -26,7 +24,7 @@ type scanner struct {
 }
 
 // newScanner returns a scanner for data. The strings that it returns are valid UTF-8, with U+FFFD in place of invalid bytes.
-func newScanner(data []byte) scanner { return scanner{data: data, valid: utf8.Valid(data)} }
+func newScanner(data []byte) scanner { return scanner{data: data} }
 
 func (s *scanner) fail(what string) {
 	if s.err == nil {
@@ -42,18 +40,18 @@ func (s *scanner) finalError() error {
 	return s.err
 }
 
+var whiteSpace = [256]bool{' ': true, '\t': true, '\n': true, '\r': true, '\f': true, '\b': true}
+
 // peek skips white space and returns the next byte without reading it, or 0 at the end and after an error.
 func (s *scanner) peek() byte {
 	if s.err != nil {
 		return 0
 	}
 	for s.pos < len(s.data) {
-		switch c := s.data[s.pos]; c {
-		case ' ', '\t', '\n', '\r', '\f', '\b':
-			s.pos++
-		default:
+		if c := s.data[s.pos]; !whiteSpace[c] {
 			return c
 		}
+		s.pos++
 	}
 	return 0
 }

@@ -17,7 +17,7 @@ func (s *scanner) str(text []byte) string {
 	case s.budget != nil && len(text) > s.budget.bytes:
 		s.take(0, len(text))
 		return ""
-	case s.valid:
+	case utf8.Valid(text):
 		return string(text)
 	}
 	return string(bytes.ToValidUTF8(text, []byte("\uFFFD")))
