@@ -75,7 +75,7 @@ func (c *Command) Decode(frame []byte) error {
 	var err error
 	switch c.Serialize {
 	case JSON:
-		if !decodeJavaHeader(header, c, fields) {
+		if !decodePlainHeader(header, c, fields) {
 			*c = Command{Serialize: JSON}
 			err = decodeJSONHeader(header, c, fields)
 		}

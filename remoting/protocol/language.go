@@ -30,7 +30,7 @@ func (l Language) String() string {
 // Other.
 func languageNamed(name string) Language {
 	for i, known := range languageNames {
-		if strings.EqualFold(known, name) {
+		if len(known) == len(name) && strings.EqualFold(known, name) {
 			return Language(i)
 		}
 	}
@@ -43,9 +43,6 @@ func (s *scanner) language() Language {
 		return Java
 	}
 	tok := s.scalar()
-	if string(tok) == "JAVA" { // check for JAVA first, because nearly all clients send it
-		return Java
-	}
 	if n, ok := parseInt(tok); ok {
 		if n < 0 || n >= int64(len(languageNames)) {
 			return Other

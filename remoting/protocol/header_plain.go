@@ -5,44 +5,68 @@ import (
 	"unicode/utf8"
 )
 
-// decodeJavaHeader decodes headers that look exactly like those of RocketMQ's Java clients, as nearly all headers do.
-// It is five times as fast as decodeJSONHeader. For any other header, it returns false. The caller must then reset c
-// and call decodeJSONHeader.
-func decodeJavaHeader(header []byte, c *Command, reuse map[string]string) bool {
-	r := javaHeader{rest: header}
-	r.literal(`{"code":`)
-	c.Code = Code(r.int32())
-	if bytes.HasPrefix(r.rest, []byte(`,"extFields":{`)) {
-		r.literal(`,"extFields":{`)
-		c.ExtFields = r.fields(reuse)
+// decodePlainHeader decodes JSON headers without white space, escapes and unusual members, as RocketMQ's clients write
+// nearly all of them. It is faster than decodeJSONHeader. For any other header, it returns false. The caller must then
+// reset c and call decodeJSONHeader.
+func decodePlainHeader(header []byte, c *Command, reuse map[string]string) bool {
+	r := plainHeader{rest: header}
+	for more := r.skip(`{`); more; more = r.skip(`,`) {
+		switch {
+		case r.skip(`"code":`):
+			c.Code = Code(r.int32())
+		case c.ExtFields == nil && r.skip(`"extFields":{`):
+			c.ExtFields = r.fields(reuse)
+		case r.skip(`"flag":`):
+			c.Flag = r.int32()
+		case r.skip(`"language":"`):
+			c.Language = r.language()
+		case r.skip(`"opaque":`):
+			c.Opaque = r.int32()
+		case r.skip(`"version":`):
+			c.Version = r.int32()
+		case r.skip(`"serializeTypeCurrentRPC":"JSON"`), r.skip(`"remark":""`):
+		default:
+			return false
+		}
+		if string(r.rest) == `}` {
+			return !r.odd
+		}
 	}
-	r.literal(`,"flag":`)
-	c.Flag = r.int32()
-	r.literal(`,"language":"JAVA","opaque":`)
-	c.Language = Java
-	c.Opaque = r.int32()
-	r.literal(`,"serializeTypeCurrentRPC":"JSON","version":`)
-	c.Version = r.int32()
-	r.literal(`}`)
-	return !r.odd && len(r.rest) == 0
+	return false
 }
 
-// javaHeader reads a JSON header that has exactly the form that Java clients write.
-type javaHeader struct {
+// plainHeader reads the parts of a JSON header for decodePlainHeader.
+type plainHeader struct {
 	rest []byte // text that is not read yet
-	odd  bool   // the header has another form; then rest is empty
+	odd  bool   // the header needs decodeJSONHeader
 }
 
-func (r *javaHeader) literal(text string) {
+// skip reads the given text if the header continues with it.
+func (r *plainHeader) skip(text string) bool {
 	if len(r.rest) < len(text) || string(r.rest[:len(text)]) != text {
-		*r = javaHeader{odd: true}
-		return
+		return false
 	}
 	r.rest = r.rest[len(text):]
+	return true
+}
+
+// language reads the name of a language in upper case, and the quote after it.
+func (r *plainHeader) language() Language {
+	if r.skip(`JAVA"`) {
+		return Java
+	}
+	n := 0
+	for n < len(r.rest) && 'A' <= r.rest[n] && r.rest[n] <= 'Z' {
+		n++
+	}
+	language := languageNamed(string(r.rest[:n]))
+	r.rest = r.rest[n:]
+	r.odd = !r.skip(`"`) || r.odd
+	return language
 }
 
 // int32 reads a number of at most nine digits, so that it cannot overflow.
-func (r *javaHeader) int32() int32 {
+func (r *plainHeader) int32() int32 {
 	sign, n, i := int32(1), int32(0), 0
 	if len(r.rest) > 0 && r.rest[0] == '-' {
 		sign, i = -1, 1
@@ -59,14 +83,14 @@ func (r *javaHeader) int32() int32 {
 
 // fields reads an object whose values are strings without escapes. It copies the whole text once, and all strings are
 // parts of this copy.
-func (r *javaHeader) fields(reuse map[string]string) map[string]string {
+func (r *plainHeader) fields(reuse map[string]string) map[string]string {
 	if reuse == nil {
 		reuse = map[string]string{}
 	}
 	clear(reuse)
 	end := bytes.IndexByte(r.rest, '}')
 	if end < 0 || !utf8.Valid(r.rest[:end]) {
-		*r = javaHeader{odd: true}
+		*r = plainHeader{odd: true}
 		return reuse
 	}
 	text := string(r.rest[:end])
