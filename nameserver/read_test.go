@@ -198,8 +198,8 @@ func TestRouteCacheIsBounded(t *testing.T) {
 	for i := range cache.shards {
 		s := &cache.shards[i]
 		sum := 0
-		for k, e := range s.byKey {
-			sum += e.size(k)
+		for _, e := range s.byHash {
+			sum += e.size()
 		}
 		if s.bytes != sum || s.bytes > 4096 {
 			t.Errorf("shard %d counts %d bytes, holds %d, may hold 4096", i, s.bytes, sum)

@@ -25,17 +25,19 @@ type routeHandlers struct {
 // allows outdated answers. In the second case, it leaves queries for unknown topics to routeHandlers.route, because
 // only up-to-date tables can show that a topic does not exist.
 func (h *routeHandlers) routeInline(conn *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
-	h.clients.Asks(conn, req, h.group.Applied()) // read the index before the tables, so that they include all log entries up to it
-	c := h.routeAnswer(req)
+	topic := textOf(req, "topic")
+	h.clients.Asks(conn, req, topic, h.group.Applied()) // read the index before the tables, so that they include all log entries up to it
+	c := h.routeAnswer(req, topic)
 	return c, !h.localReads || c.Code == protocol.Success && h.group.HasBeenCurrent()
 }
 
 // route answers those GET_ROUTEINFO_BY_TOPIC requests that routeInline cannot answer, because the tables may be
 // outdated.
 func (h *routeHandlers) route(ctx context.Context, conn *remoting.Conn, req *protocol.Command) *protocol.Command {
-	h.clients.Asks(conn, req, h.group.Applied())
+	topic := textOf(req, "topic")
+	h.clients.Asks(conn, req, topic, h.group.Applied())
 	answer, _, err := lookUp(ctx, h.store, h.read, func(*fsm.State) (*protocol.Command, bool) {
-		c := h.routeAnswer(req)
+		c := h.routeAnswer(req, topic)
 		return c, c.Code == protocol.Success
 	})
 	if err != nil {
@@ -57,16 +59,15 @@ func noCertainRoute(req *protocol.Command) *protocol.Command {
 // routeAnswer answers a route query from this peer's tables. While the server waits for brokers after its start (setting
 // needWaitForService), it answers a query for an unknown topic with "not ready". Known topics are answered, since the
 // tables survive a restart.
-func (h *routeHandlers) routeAnswer(req *protocol.Command) *protocol.Command {
-	c := h.lookUpRoute(req)
+func (h *routeHandlers) routeAnswer(req *protocol.Command, topic string) *protocol.Command {
+	c := h.lookUpRoute(req, topic)
 	if c.Code == protocol.TopicNotExist && h.isWarmingUp() {
 		return failure(remarkNotReady)
 	}
 	return c
 }
 
-func (h *routeHandlers) lookUpRoute(req *protocol.Command) *protocol.Command {
-	topic := textOf(req, "topic")
+func (h *routeHandlers) lookUpRoute(req *protocol.Command, topic string) *protocol.Command {
 	zone, zoned := zoneOf(req)
 	if zoned {
 		return h.cache.zoneAnswer(h.tables, topic, zone)

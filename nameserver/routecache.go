@@ -30,7 +30,7 @@ type routeCache struct {
 	// at a time. The field oversized lets all queries that wait for the same route share one answer, even if it is too
 	// large for the cache.
 	building  limiter
-	oversized atomic.Pointer[oversizedRoute] // latest answer that is too large for the cache
+	oversized atomic.Pointer[routeEntry] // latest answer that is too large for the cache
 
 	cores limiter // limits how many routes with more than fewBrokers are built at the same time
 }
@@ -38,11 +38,6 @@ type routeCache struct {
 // routeSource provides the newest version of the tables.
 type routeSource interface {
 	State() *fsm.State
-}
-
-type oversizedRoute struct {
-	key   routeKey
-	entry *routeEntry
 }
 
 // routeBasis contains the versions of all tables from which routes are built. As long as they stay the same, no route
@@ -53,9 +48,9 @@ type routeBasis struct {
 }
 
 type routeShard struct {
-	mu    sync.Mutex // this mutex guards the fields below
-	byKey map[routeKey]*routeEntry
-	bytes int
+	mu     sync.Mutex             // this mutex guards the fields below
+	byHash map[uint64]*routeEntry // answers by the hash of their key; of two keys with the same hash, only one is cached
+	bytes  int
 }
 
 type routeKey struct {
@@ -66,6 +61,7 @@ type routeKey struct {
 // routeEntry is one cached answer to route queries, with the data from which it was built. Topic and groups can be much
 // larger than the answer. The pointers to them are weak, so that outdated answers do not keep them in memory.
 type routeEntry struct {
+	key      routeKey
 	answer   *protocol.Command // encoded answer, shared by all queries for the route
 	topic    weak.Pointer[fsm.Topic]
 	groups   []weak.Pointer[fsm.BrokerGroup] // broker groups of topic.Queues, in the same order; nil for an unknown group
@@ -79,7 +75,7 @@ func newRouteCache(limit int) *routeCache {
 	c := &routeCache{seed: maphash.MakeSeed(), building: newLimiter(1), limit: limit / routeShards}
 	c.cores = limiter{slots: make(chan struct{}, runtime.GOMAXPROCS(0)), queue: maxWaitingRoutes}
 	for i := range c.shards {
-		c.shards[i].byKey = make(map[routeKey]*routeEntry)
+		c.shards[i].byHash = make(map[uint64]*routeEntry)
 	}
 	return c
 }
@@ -140,27 +136,33 @@ func (c *routeCache) encode(state *fsm.State, k routeKey, r *protocol.TopicRoute
 	now, t := c.basisOf(state), state.Topic(k.topic)
 	k.topic = t.Name // do not keep the string from the request, because it would keep the whole request in memory
 	e := newRouteEntry(state, now, t, r.AppendJSON(nil, k.dialect))
-	c.put(k, e)
+	e.key = k
+	c.put(e)
 	return e.answer
 }
 
 // find returns the cached answer for a key, or nil if there is none. The answer may be outdated.
 func (c *routeCache) find(k routeKey) *routeEntry {
 	if large := c.oversized.Load(); large != nil && large.key == k {
-		return large.entry
+		return large
 	}
-	shard := c.shard(k)
+	shard, hash := c.shard(k)
 	shard.mu.Lock()
-	defer shard.mu.Unlock()
-	return shard.byKey[k]
+	e := shard.byHash[hash]
+	shard.mu.Unlock()
+	if e == nil || e.key != k {
+		return nil
+	}
+	return e
 }
 
-func (c *routeCache) put(k routeKey, e *routeEntry) {
-	if e.size(k) > c.limit {
-		c.oversized.Store(&oversizedRoute{k, e})
+func (c *routeCache) put(e *routeEntry) {
+	if e.size() > c.limit {
+		c.oversized.Store(e)
 		return
 	}
-	c.shard(k).put(k, e, c.limit)
+	shard, hash := c.shard(e.key)
+	shard.put(hash, e, c.limit)
 }
 
 func (c *routeCache) clear() {
@@ -168,13 +170,14 @@ func (c *routeCache) clear() {
 	for i := range c.shards {
 		s := &c.shards[i]
 		s.mu.Lock()
-		s.byKey, s.bytes = make(map[routeKey]*routeEntry), 0
+		s.byHash, s.bytes = make(map[uint64]*routeEntry), 0
 		s.mu.Unlock()
 	}
 }
 
-func (c *routeCache) shard(k routeKey) *routeShard {
-	return &c.shards[maphash.String(c.seed, k.topic)%routeShards]
+func (c *routeCache) shard(k routeKey) (shard *routeShard, hash uint64) {
+	hash = maphash.String(c.seed, k.topic) + uint64(k.dialect)
+	return &c.shards[hash%routeShards], hash
 }
 
 // manyBrokers is the number of broker addresses above which routes are built one after another. Each connection can
@@ -313,23 +316,23 @@ func (e *routeEntry) hasGroups(state *fsm.State, t *fsm.Topic) bool {
 
 // put adds an answer to one shard of the cache. If the shard then exceeds its limit, put removes other answers at random.
 // They are built again when needed.
-func (s *routeShard) put(k routeKey, e *routeEntry, limit int) {
+func (s *routeShard) put(hash uint64, e *routeEntry, limit int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if old := s.byKey[k]; old != nil {
-		s.bytes -= old.size(k)
+	if old := s.byHash[hash]; old != nil {
+		s.bytes -= old.size()
 	}
-	s.byKey[k] = e
-	s.bytes += e.size(k)
-	for other, oe := range s.byKey {
+	s.byHash[hash] = e
+	s.bytes += e.size()
+	for other, oe := range s.byHash {
 		if s.bytes <= limit {
 			break
 		}
-		delete(s.byKey, other)
-		s.bytes -= oe.size(other)
+		delete(s.byHash, other)
+		s.bytes -= oe.size()
 	}
 }
 
-func (e *routeEntry) size(k routeKey) int {
-	return len(e.answer.Body) + len(k.topic) + len(e.order) + 8*len(e.groups) + 280
+func (e *routeEntry) size() int {
+	return len(e.answer.Body) + len(e.key.topic) + len(e.order) + 8*len(e.groups) + 280
 }

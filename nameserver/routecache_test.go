@@ -77,7 +77,7 @@ func TestRouteCacheAsksTheTablesOnce(t *testing.T) {
 	c.get(f, "T", protocol.Standard)
 	for i := range c.shards {
 		shard := &c.shards[i]
-		for _, e := range shard.byKey {
+		for _, e := range shard.byHash {
 			if e.validFor.Load() != c.basisOf(f.State()) {
 				t.Error("the tables of the second question were not remembered")
 			}

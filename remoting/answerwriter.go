@@ -52,7 +52,7 @@ func (w *answerWriter) addLocked(req, resp *protocol.Command) {
 		w.pending = buffers.Get().(*buffer)
 	}
 	if size := headerSize(resp); size > largeHeader {
-		w.pending.appendLater(&answer, size+len(resp.Body))
+		w.pending.appendLater(answer, size+len(resp.Body))
 		return
 	}
 	if !w.pending.append(&answer, srv.cfg.MaxFrame, &srv.memory) {

@@ -58,9 +58,10 @@ func (b *buffer) append(cmd *protocol.Command, limit int, budget *memoryBudget) 
 }
 
 // appendLater adds an answer that is encoded only when it is written. The given size must be the number of bytes in its
-// remark, header fields and body.
-func (b *buffer) appendLater(cmd *protocol.Command, size int) {
-	b.large = append(b.large, largePart{at: len(b.b), answer: cmd})
+// remark, header fields and body. The answer is passed by value, because a pointer would move every answer of the caller
+// to the heap.
+func (b *buffer) appendLater(cmd protocol.Command, size int) {
+	b.large = append(b.large, largePart{at: len(b.b), answer: &cmd})
 	b.outside += size
 	b.fields += size
 }

@@ -16,6 +16,7 @@ type requestReader struct {
 	conn    *Conn
 	frames  *frameReader
 	queries *queries      // queries that have arrived since the last read; nil if there are none
+	arrived time.Duration // when the last read ended, counted from the start of the server
 	partial time.Duration // when the first byte of an incomplete frame, TLS handshake or PROXY header arrived, counted from the start of the server; 0 if none is incomplete
 	oneWay  int           // number of frames that need no answer since hasOldBacklog last asked the kernel
 }
@@ -58,6 +59,7 @@ func (r *requestReader) read() (EventKind, error) {
 // execute decodes all requests that have arrived completely, and answers each of them or gives it to a goroutine pool.
 // Requests that need up-to-date data wait for it together, see ServerConfig.Refresh.
 func (r *requestReader) execute() error {
+	r.arrived = r.conn.srv.now()
 	for {
 		frame, memory, err := r.frames.next()
 		if err != nil {
@@ -108,10 +110,10 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 		r.conn.dispatcher.enqueue(j)
 	case proc.Query && !r.conn.srv.cfg.IsCurrent():
 		if r.queries == nil {
-			r.queries = &queries{conn: r.conn, began: r.conn.srv.now()}
+			r.queries = &queries{conn: r.conn, began: r.arrived}
 		}
 		r.queries.add(j)
-	case proc.Inline == nil || !r.conn.answerInline(j, r.conn.srv.now()):
+	case proc.Inline == nil || !r.conn.answerInline(j, r.arrived):
 		r.conn.dispatcher.enqueue(j)
 	}
 	return nil

@@ -97,12 +97,12 @@ func (r *Record) Connected(conn *remoting.Conn) {
 //
 // A peer answers some hundred thousand requests per second. Therefore a repeated request takes no lock that connections
 // share, and allocates no memory.
-func (r *Record) Asks(conn *remoting.Conn, req *protocol.Command, applied uint64) {
+func (r *Record) Asks(conn *remoting.Conn, req *protocol.Command, topic string, applied uint64) {
 	c, ok := conn.Data.(*client)
 	if !ok {
 		return
 	}
-	topic, at := req.ExtFields["topic"], conn.Active().Sub(r.start)
+	at := conn.Active().Sub(r.start)
 	c.mu.Lock()
 	known := c.topics[topic]
 	if known != nil {
@@ -110,13 +110,12 @@ func (r *Record) Asks(conn *remoting.Conn, req *protocol.Command, applied uint64
 	}
 	c.mu.Unlock()
 	if known == nil && topic != "" && len(topic) <= maxTopicBytes {
-		r.add(c, req, &query{at: at, applied: applied})
+		r.add(c, req, strings.Clone(topic), &query{at: at, applied: applied})
 	}
 }
 
 // add stores the first request of a client for the route of a topic.
-func (r *Record) add(c *client, req *protocol.Command, q *query) {
-	topic := strings.Clone(req.ExtFields["topic"])
+func (r *Record) add(c *client, req *protocol.Command, topic string, q *query) {
 	if t := r.tables().Topic(topic); t != nil {
 		topic = t.Name // this string is in memory anyway, as part of the tables
 	}

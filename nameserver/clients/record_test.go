@@ -29,7 +29,7 @@ func newRecord(t *testing.T, limit int) (*Record, func(host string, number int, 
 		if known[key] == nil {
 			known[key] = &client{host: host, remote: key}
 		}
-		r.add(known[key], &protocol.Command{ExtFields: map[string]string{"topic": topic}}, &query{at: r.now()})
+		r.add(known[key], new(protocol.Command), topic, &query{at: r.now()})
 	}
 }
 
