@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -219,6 +220,16 @@ func (c *Conn) isOpen() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return !c.closed
+}
+
+// yield lets other goroutines run before a busy connection continues. Connections yield one after another, so that they
+// wait here and not in the queue of the Go scheduler. With thousands of them in that queue, heartbeats of brokers and
+// messages of peers would wait for many seconds, and the leader would remove live brokers.
+func (c *Conn) yield() {
+	if c.srv.yielding.take(c.ended) {
+		runtime.Gosched()
+		c.srv.yielding.release()
+	}
 }
 
 // touch must be called when bytes were read or written. It restarts the idle timeout of the connection.

@@ -39,10 +39,16 @@ func (q *queries) refresh() {
 // queriesPerCheck is how many queries are answered between two checks of clientTimeout.
 const queriesPerCheck = 4
 
+// fewQueries is how many queries can arrive together before their connection counts as busy, see Conn.yield.
+const fewQueries = 4
+
 // answer answers the queries, and sends the answers. If the argument is false, the data could not be updated. The
 // queries then go to the goroutine pools of their processors, where their Handlers answer them.
 func (q *queries) answer(current bool) {
 	c, finished, size := q.conn, 0, 0
+	if len(q.jobs) > fewQueries {
+		c.yield()
+	}
 	late := false
 	for i, j := range q.jobs {
 		if late = late || i%queriesPerCheck == 0 && c.srv.now()-q.began > clientTimeout; late {

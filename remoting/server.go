@@ -145,6 +145,7 @@ type Server struct {
 	limit      connLimit
 	encoding   turn          // allows only one large header to be encoded at a time, because this needs much memory
 	decoding   turn          // the same for decoding a large header
+	yielding   turn          // busy connections wait here for a CPU, see Conn.yield
 	places     atomic.Int64  // number of open connections, in which one with TLS counts as tlsPlaces
 	maxBacklog time.Duration // how long one-way requests may wait in the kernel
 	warnings   loglimit.Limit
@@ -175,6 +176,7 @@ func NewServer(cfg ServerConfig) *Server {
 		memory:     memoryBudget{freeing: newTurn()},
 		encoding:   newTurn(),
 		decoding:   newTurn(),
+		yielding:   newTurn(),
 		maxBacklog: clientTimeout,
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}

@@ -1,0 +1,56 @@
+package remoting
+
+import (
+	"bytes"
+	"runtime"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"namesrv/remoting/protocol"
+)
+
+// TestBusyConnectionsYield promises that a single request, such as a heartbeat, does not wait for the backlog of all
+// other connections.
+func TestBusyConnectionsYield(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	const conns, perConn = 100, 400
+	backlog := bytes.Repeat(protocol.AppendFrame(nil, &protocol.Command{Code: codeQuery, Flag: protocol.FlagOneWay}), perConn)
+	for name, isQuery := range map[string]bool{"inline": false, "queries": true} {
+		t.Run(name, func(t *testing.T) {
+			var arrived, executed atomic.Int32
+			start, refreshing := make(chan struct{}), make(refreshes, conns*perConn)
+			cfg := refreshing.config()
+			cfg.Processors[codeQuery] = Processor{Query: isQuery, Handle: echo,
+				Arrived: func(*Conn, *protocol.Command) { arrived.Add(1) },
+				Inline: func(*Conn, *protocol.Command) (*protocol.Command, bool) {
+					<-start
+					for began := time.Now(); time.Since(began) < 25*time.Microsecond; {
+					}
+					executed.Add(1)
+					return nil, true
+				}}
+			addr := serve(t, newTestServer(cfg))
+			quiet := dial(t, addr)
+			for range conns {
+				dial(t, addr).write(backlog)
+			}
+			eventually(t, "all connections have work", func() bool {
+				return arrived.Load() == conns*perConn || !isQuery && arrived.Load() == conns
+			})
+			close(start)
+			go func() {
+				for done := range refreshing {
+					done(true)
+				}
+			}()
+			quiet.send(&protocol.Command{Code: codeInline})
+			quiet.mustReceive()
+			if got := executed.Load(); got > conns*perConn/2 {
+				t.Errorf("the request waited for %d of %d others", got, conns*perConn)
+			}
+			eventually(t, "all requests are executed", func() bool { return executed.Load() == conns*perConn })
+			close(refreshing)
+		})
+	}
+}
