@@ -6,7 +6,6 @@ import (
 	"io"
 	"net"
 	"net/netip"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -41,6 +40,7 @@ type Conn struct {
 
 	active  atomic.Int64 // when a byte was last read or written, counted from the start of the server
 	asked   atomic.Bool  // the client has sent at least one complete request
+	busy    atomic.Bool  // the connection must yield before its next requests, see Conn.workedSince
 	keeping atomic.Bool  // close this connection last if room for new ones is needed, see Conn.Keep
 
 	requests requestReader
@@ -110,6 +110,15 @@ func (c *Conn) ClientIsThere() bool {
 	established := false
 	err = socket.Control(func(fd uintptr) { established = isEstablished(int(fd)) })
 	return err == nil && established // the error means that this server has closed the connection
+}
+
+// Unread reports whether bytes of the client wait in the kernel, and how long ago the last of them arrived. On systems
+// other than Linux, it always reports that there are none.
+func (c *Conn) Unread() (ago time.Duration, found bool) {
+	if !hasUnread(c.raw) {
+		return 0, false
+	}
+	return sinceLastData(c.raw), true
 }
 
 // Close closes the connection immediately. Running requests finish without an answer. Waiting ones are dropped,
@@ -220,16 +229,6 @@ func (c *Conn) isOpen() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return !c.closed
-}
-
-// yield lets other goroutines run before a busy connection continues. Connections yield one after another, so that they
-// wait here and not in the queue of the Go scheduler. With thousands of them in that queue, heartbeats of brokers and
-// messages of peers would wait for many seconds, and the leader would remove live brokers.
-func (c *Conn) yield() {
-	if c.srv.yielding.take(c.ended) {
-		runtime.Gosched()
-		c.srv.yielding.release()
-	}
 }
 
 // touch must be called when bytes were read or written. It restarts the idle timeout of the connection.

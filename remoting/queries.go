@@ -39,17 +39,14 @@ func (q *queries) refresh() {
 // queriesPerCheck is how many queries are answered between two checks of clientTimeout.
 const queriesPerCheck = 4
 
-// fewQueries is how many queries can arrive together before their connection counts as busy, see Conn.yield.
-const fewQueries = 4
-
 // answer answers the queries, and sends the answers. If the argument is false, the data could not be updated. The
 // queries then go to the goroutine pools of their processors, where their Handlers answer them.
 func (q *queries) answer(current bool) {
 	c, finished, size := q.conn, 0, 0
-	if len(q.jobs) > fewQueries {
+	if len(q.jobs) > fewQueries && c.srv.now()-q.began > shortWait {
 		c.yield()
 	}
-	late := false
+	began, late := c.srv.now(), false
 	for i, j := range q.jobs {
 		if late = late || i%queriesPerCheck == 0 && c.srv.now()-q.began > clientTimeout; late {
 			c.dispatcher.refuse(j) // otherwise, one burst of slow queries could keep all CPUs busy for minutes
@@ -65,6 +62,7 @@ func (q *queries) answer(current bool) {
 			c.dispatcher.submit(j)
 		}
 	}
+	c.workedSince(began)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.answers.flushLocked()

@@ -62,8 +62,12 @@ func (r *requestReader) read() (EventKind, error) {
 // execute decodes all requests that have arrived completely, and answers each of them or gives it to a goroutine pool.
 // Requests that need up-to-date data wait for it together, see ServerConfig.Refresh.
 func (r *requestReader) execute() error {
+	if r.conn.busy.Swap(false) {
+		r.conn.yield()
+	}
 	r.arrived = r.conn.srv.now()
-	for {
+	count := 0
+	for ; ; count++ {
 		frame, memory, err := r.frames.next()
 		if err != nil {
 			return err
@@ -79,6 +83,9 @@ func (r *requestReader) execute() error {
 	if r.queries != nil {
 		r.queries.refresh()
 		r.queries = nil
+	}
+	if count > 1 { // a single request, such as a heartbeat, must not make its connection wait
+		r.conn.workedSince(r.arrived)
 	}
 	return nil
 }

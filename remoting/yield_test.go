@@ -54,3 +54,28 @@ func TestBusyConnectionsYield(t *testing.T) {
 		})
 	}
 }
+
+// TestSlowQueryMakesItsConnectionYield promises that a client cannot avoid the queue of busy connections by sending its
+// expensive queries one at a time.
+func TestSlowQueryMakesItsConnectionYield(t *testing.T) {
+	refreshing, conns := make(refreshes, 1), make(chan *Conn, 1)
+	cfg := refreshing.config()
+	cfg.Processors[codeQuery] = Processor{Query: true, Handle: echo, Inline: func(c *Conn, _ *protocol.Command) (*protocol.Command, bool) {
+		for began := time.Now(); time.Since(began) < 2*timeSlice; {
+		}
+		conns <- c
+		return protocol.NewResponse(protocol.Success, ""), true
+	}}
+	client := dial(t, serve(t, newTestServer(cfg)))
+	client.send(&protocol.Command{Code: codeQuery})
+	(<-refreshing)(true)
+	client.mustReceive()
+	c := <-conns
+	if !c.busy.Load() {
+		t.Error("the connection does not count as busy")
+	}
+	client.send(&protocol.Command{Code: codeInline})
+	if client.mustReceive(); c.busy.Load() {
+		t.Error("the connection has not yielded")
+	}
+}
