@@ -416,7 +416,7 @@ func TestAddressOfLiveBroker(t *testing.T) {
 	})
 }
 
-func (r *controllerRig) eventually(what string, done func() bool) {
+func (r *rig) eventually(what string, done func() bool) {
 	r.t.Helper()
 	for end := time.Now().Add(20 * time.Second); !done(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(end) {

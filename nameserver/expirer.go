@@ -98,7 +98,9 @@ func (e *expirer) scan(ctx context.Context, lead cluster.Leadership) (more bool)
 	}
 	marked := t.MarkDue(due.Keys)
 	for _, part := range splitRemovals(e.tables.State(), marked) {
-		e.remove(ctx, lead, part)
+		if e.remove(ctx, lead, part); ctx.Err() != nil {
+			return true
+		}
 	}
 	return len(marked) < len(due.Keys)
 }

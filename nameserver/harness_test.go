@@ -171,6 +171,7 @@ type rig struct {
 	sessions *Sessions
 	service  *Service
 	addr     string
+	server   *remoting.Server
 	newest   atomic.Pointer[remoting.Conn] // connection that the server accepted last
 }
 
@@ -216,7 +217,7 @@ func (r *rig) serve(t testing.TB) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.addr = l.Addr().String()
+	r.server, r.addr = server, l.Addr().String()
 	done := make(chan struct{})
 	go func() { defer close(done); server.Serve(l) }()
 	t.Cleanup(func() { server.Close(); <-done })

@@ -129,11 +129,11 @@ func (s *Sessions) answerQuestion(q *peerpb.Question) *peerpb.Answer {
 			a.Brokers[i].Connected = e.isConnected(now)
 			if len(e.conns) > 0 {
 				newest := e.conns[len(e.conns)-1]
-				a.Brokers[i].Source = newest.remote
+				a.Brokers[i].Source = newest.RemoteAddr()
 				a.Brokers[i].ConnectedAgoMillis = uint64((now - newest.since) / time.Millisecond)
 				a.Brokers[i].Version = newest.version
 			}
-			a.Brokers[i].HeardAgoMillis = proto.Uint64(uint64((now - e.heard) / time.Millisecond))
+			a.Brokers[i].HeardAgoMillis = proto.Uint64(uint64(e.silentFor(now) / time.Millisecond))
 		}
 	}
 	return a

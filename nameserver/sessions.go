@@ -68,8 +68,7 @@ type session struct {
 
 // brokerConn is an open connection over which a broker has registered.
 type brokerConn struct {
-	id      uint64
-	remote  string        // address of the client, for logs
+	*remoting.Conn
 	since   time.Duration // time of the first registration over the connection
 	version uint32        // protocol version of the broker, such as 513 for 5.5.0
 }
@@ -108,7 +107,7 @@ func (s *Sessions) cleanLocked() {
 	for key, e := range s.byBroker {
 		if !s.isRegistered(key) {
 			for _, c := range e.conns {
-				s.byConn.Remove(c.id, e)
+				s.byConn.Remove(c.ID(), e)
 			}
 			delete(s.byBroker, key)
 			s.size -= sessionBytes + len(key)
@@ -128,15 +127,15 @@ func (s *Sessions) recordRegistration(key string, c *remoting.Conn, version int3
 	defer s.mu.Unlock()
 	e := s.getLocked(key)
 	e.heard = s.clock.Now()
-	if slices.ContainsFunc(e.conns, func(o brokerConn) bool { return o.id == c.ID() }) {
+	if slices.ContainsFunc(e.conns, func(o brokerConn) bool { return o.ID() == c.ID() }) {
 		return
 	}
 	if len(e.conns) == maxConns {
-		s.byConn.Remove(e.conns[0].id, e)
+		s.byConn.Remove(e.conns[0].ID(), e)
 		e.conns = slices.Delete(e.conns, 0, 1)
 		e.forgot = max(e.heard, 1)
 	}
-	e.conns = append(e.conns, brokerConn{id: c.ID(), remote: c.RemoteAddr(), since: e.heard, version: uint32(max(version, 0))})
+	e.conns = append(e.conns, brokerConn{Conn: c, since: e.heard, version: uint32(max(version, 0))})
 	s.byConn.Add(c.ID(), e)
 }
 
@@ -200,10 +199,22 @@ func (e *session) isConnected(now time.Duration) bool {
 	return len(e.conns) > 0 || e.forgot > 0 && now-e.forgot < knownAgain
 }
 
+// silentFor returns how long the broker has sent nothing to this peer. Requests that an overloaded peer has not read yet
+// count, too. Otherwise, a flood from other clients could make the leader remove a live broker.
+func (e *session) silentFor(now time.Duration) time.Duration {
+	silent := now - e.heard
+	for _, c := range e.conns {
+		if ago, found := c.Unread(); found {
+			silent = min(silent, ago)
+		}
+	}
+	return silent
+}
+
 // disconnectLocked removes a connection from the session of a broker.
 func (s *Sessions) disconnectLocked(e *session, conn uint64) {
 	s.byConn.Remove(conn, e)
-	e.conns = slices.DeleteFunc(e.conns, func(c brokerConn) bool { return c.id == conn })
+	e.conns = slices.DeleteFunc(e.conns, func(c brokerConn) bool { return c.ID() == conn })
 }
 
 // isGone reports whether the broker has closed its last connection to this peer, and has sent nothing since then.
@@ -236,8 +247,8 @@ func (s *Sessions) otherClients(key string, conn uint64) []string {
 	var remotes []string
 	if e := s.byBroker[key]; e != nil {
 		for _, c := range e.conns {
-			if c.id != conn {
-				remotes = append(remotes, c.remote)
+			if c.ID() != conn {
+				remotes = append(remotes, c.RemoteAddr())
 			}
 		}
 	}
