@@ -168,7 +168,7 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 	return fsm.RegisterOutcome{Conflict: res.Conflict, Changed: res.Changed}, nil
 }
 
-// slowTopics is the number of changed topics above which a registration takes long to apply. Such registrations are
+// slowTopics is the number of changed or static topics above which a registration takes long to apply. Such registrations are
 // replicated one after another, see awaitTurn.
 const slowTopics = 1000
 

@@ -34,7 +34,9 @@ func TestUnreadHeartbeatsCount(t *testing.T) {
 		return found
 	}
 	send(b.request())
-	r.awaitConns(b, 1)
+	if _, err := nc.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
 	forgetRequests()
 	r.server.Pause(func() {
 		heartbeat := &protocol.Command{Code: protocol.BrokerHeartbeat, ExtFields: b.unregister()}

@@ -38,10 +38,11 @@ type Conn struct {
 	// ServerConfig.OnEvent handles the event Connected, and must not change later.
 	Data any
 
-	active  atomic.Int64 // when a byte was last read or written, counted from the start of the server
-	asked   atomic.Bool  // the client has sent at least one complete request
-	busy    atomic.Bool  // the connection must yield before its next requests, see Conn.workedSince
-	keeping atomic.Bool  // close this connection last if room for new ones is needed, see Conn.Keep
+	active    atomic.Int64 // when a byte was last read or written, counted from the start of the server
+	asked     atomic.Bool  // the client has sent at least one complete request
+	busy      atomic.Bool  // the connection must yield before its next requests, see Conn.markBusyIfSlow
+	undecoded atomic.Bool  // requests wait in the read buffer while the connection yields
+	keeping   atomic.Bool  // close this connection last if room for new ones is needed, see Conn.Keep
 
 	requests requestReader
 
@@ -112,10 +113,10 @@ func (c *Conn) ClientIsThere() bool {
 	return err == nil && established // the error means that this server has closed the connection
 }
 
-// Unread reports whether bytes of the client wait in the kernel, and how long ago the last of them arrived. On systems
-// other than Linux, it always reports that there are none.
+// Unread reports whether the client has sent bytes that the server has not looked at yet, and how long ago the last of
+// them arrived. Only Linux reports this time and the bytes that wait in the kernel.
 func (c *Conn) Unread() (ago time.Duration, found bool) {
-	if !hasUnread(c.raw) {
+	if !hasUnread(c.raw) && !c.undecoded.Load() {
 		return 0, false
 	}
 	return sinceLastData(c.raw), true

@@ -120,7 +120,7 @@ func (f *frameReader) fillLarge() (int, error) {
 	have := len(f.large)
 	if have == cap(f.large) {
 		grown := append(newFrameMemory(f.needs()), f.large...)
-		if have > readBuffer { // a shorter beginning still lies in f.buf
+		if have > readBuffer { // up to this size, f.large points into f.buf, which must not be reused
 			reuseFrameMemory(f.large)
 		}
 		f.large = grown

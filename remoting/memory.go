@@ -167,9 +167,8 @@ func (m *connMemory) heldSince() (since time.Duration, ok bool) {
 
 func patienceFor(bytes int) time.Duration { return patience * time.Duration(bytes) >> 20 }
 
-// awaitMemory waits for the end of Server.Pause.
-// It also closes the slowest connections if the memory budget is exceeded, until a quarter of it is free. Complete
-// requests keep their memory until they are done. The caller must not hold a lock. If another goroutine is already
+// awaitMemory closes the slowest connections if the memory budget is exceeded, until a quarter of it is free. It also
+// blocks during Server.Pause. The caller must not hold a lock. If another goroutine is already
 // freeing memory, awaitMemory waits for it, but only until the channel ended is closed.
 func (s *Server) awaitMemory(ended <-chan struct{}) {
 	m := &s.memory

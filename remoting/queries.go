@@ -48,7 +48,10 @@ func (q *queries) answer(current bool) {
 	}
 	began, late := c.srv.now(), false
 	for i, j := range q.jobs {
-		if late = late || i%queriesPerCheck == 0 && c.srv.now()-q.began > clientTimeout; late {
+		if i%queriesPerCheck == 0 {
+			late = c.srv.now()-q.began > clientTimeout
+		}
+		if late {
 			c.dispatcher.refuse(j) // otherwise, one burst of slow queries could keep all CPUs busy for minutes
 			continue
 		}
@@ -62,7 +65,7 @@ func (q *queries) answer(current bool) {
 			c.dispatcher.submit(j)
 		}
 	}
-	c.workedSince(began)
+	c.markBusyIfSlow(began)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.answers.flushLocked()

@@ -16,7 +16,7 @@ type requestReader struct {
 	conn    *Conn
 	frames  *frameReader
 	queries *queries      // queries that have arrived since the last read; nil if there are none
-	arrived time.Duration // when the last read ended, counted from the start of the server
+	arrived time.Duration // when execute began to decode the last read, counted from the start of the server
 	partial time.Duration // when the first byte of an incomplete frame, TLS handshake or PROXY header arrived, counted from the start of the server; 0 if none is incomplete
 	oneWay  int           // number of frames that need no answer since hasOldBacklog last asked the kernel
 }
@@ -60,11 +60,9 @@ func (r *requestReader) read() (EventKind, error) {
 }
 
 // execute decodes all requests that have arrived completely, and answers each of them or gives it to a goroutine pool.
-// Requests that need up-to-date data wait for it together, see ServerConfig.Refresh.
+// Requests that need up-to-date data wait together for one read index, see ServerConfig.Refresh.
 func (r *requestReader) execute() error {
-	if r.conn.busy.Swap(false) {
-		r.conn.yield()
-	}
+	r.conn.yieldIfBusy()
 	r.arrived = r.conn.srv.now()
 	count := 0
 	for ; ; count++ {
@@ -85,7 +83,7 @@ func (r *requestReader) execute() error {
 		r.queries = nil
 	}
 	if count > 1 { // a single request, such as a heartbeat, must not make its connection wait
-		r.conn.workedSince(r.arrived)
+		r.conn.markBusyIfSlow(r.arrived)
 	}
 	return nil
 }
@@ -198,7 +196,7 @@ func (r *requestReader) hasOldBacklog() bool {
 		return false
 	}
 	r.oneWay = 0
-	return sinceLastData(r.conn.raw) > r.conn.srv.maxBacklog
+	return hasUnread(r.conn.raw) && sinceLastData(r.conn.raw) > r.conn.srv.maxBacklog
 }
 
 // startTimeout must be called when the first byte of a frame, TLS handshake or PROXY header has arrived. It starts the

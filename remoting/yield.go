@@ -6,12 +6,10 @@ import (
 )
 
 const (
-	// timeSlice is how long the requests of one read may take before their connection counts as busy. With 10,000
-	// connections, a quiet connection then waits at most about a second for a CPU.
+	// timeSlice is how long the requests of one read may take before their connection counts as busy.
 	timeSlice = 100 * time.Microsecond
 
-	// If more than fewQueries queries arrive together, they yield before they are answered. They skip this if they have
-	// waited less than shortWait, because the server is then not overloaded.
+	// A batch yields if it has more than fewQueries queries and has waited longer than shortWait, which indicates overload.
 	fewQueries = 4
 	shortWait  = 20 * time.Millisecond
 )
@@ -19,6 +17,9 @@ const (
 // yield lets other goroutines run before a busy connection continues. Connections yield one after another, so that they
 // wait here and not in the queue of the Go scheduler. With thousands of them in that queue, heartbeats of brokers and
 // messages of peers would wait for many seconds, and the leader would remove live brokers.
+//
+// A connection yields in three cases: its last requests were slow, its requests have filled the read buffer, or a batch
+// of its queries has waited long.
 func (c *Conn) yield() {
 	if c.srv.yielding.take(c.ended) {
 		runtime.Gosched()
@@ -26,10 +27,19 @@ func (c *Conn) yield() {
 	}
 }
 
-// workedSince must be called when the requests of one read are executed. If this took longer than timeSlice, the
+// markBusyIfSlow must be called after executing the requests of one read. If this took longer than timeSlice, the
 // connection yields before its next requests.
-func (c *Conn) workedSince(began time.Duration) {
+func (c *Conn) markBusyIfSlow(began time.Duration) {
 	if c.srv.now()-began > timeSlice {
 		c.busy.Store(true)
+	}
+}
+
+// yieldIfBusy must be called between reading requests and decoding them.
+func (c *Conn) yieldIfBusy() {
+	if c.busy.Swap(false) {
+		c.undecoded.Store(true)
+		c.yield()
+		c.undecoded.Store(false)
 	}
 }

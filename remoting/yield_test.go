@@ -55,7 +55,7 @@ func TestBusyConnectionsYield(t *testing.T) {
 	}
 }
 
-// TestSlowQueryMakesItsConnectionYield promises that a client cannot avoid the queue of busy connections by sending its
+// TestSlowQueryMakesItsConnectionYield promises that a client of a cluster cannot avoid the queue of busy connections by sending its
 // expensive queries one at a time.
 func TestSlowQueryMakesItsConnectionYield(t *testing.T) {
 	refreshing, conns := make(refreshes, 1), make(chan *Conn, 1)
@@ -71,11 +71,15 @@ func TestSlowQueryMakesItsConnectionYield(t *testing.T) {
 	(<-refreshing)(true)
 	client.mustReceive()
 	c := <-conns
-	if !c.busy.Load() {
-		t.Error("the connection does not count as busy")
-	}
+	c.srv.yielding.take(nil)
 	client.send(&protocol.Command{Code: codeInline})
-	if client.mustReceive(); c.busy.Load() {
-		t.Error("the connection has not yielded")
+	eventually(t, "the busy connection waits", c.undecoded.Load)
+	quiet := dial(t, c.raw.LocalAddr().String())
+	quiet.send(&protocol.Command{Code: codeInline})
+	quiet.mustReceive()
+	if _, found := c.Unread(); !found {
+		t.Error("the request of the busy connection does not count as unread")
 	}
+	c.srv.yielding.release()
+	client.mustReceive()
 }

@@ -56,7 +56,7 @@ func (m *metrics) registerRequests(codes []protocol.Code) {
 	m.requests = prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "requests_total",
 		Help: "Requests of brokers, clients and tools, by request code and response code."}, []string{"code", "result"})
 	took := prometheus.NewHistogramVec(prometheus.HistogramOpts{Namespace: metricsNamespace, Name: "request_seconds",
-		Help: "Time to process a request, without its wait in a queue.", Buckets: prometheus.ExponentialBuckets(5e-6, 4, 11)}, []string{"code"})
+		Help: "Time to process a request, without its wait for a worker; includes earlier requests that arrived with it.", Buckets: prometheus.ExponentialBuckets(5e-6, 4, 11)}, []string{"code"})
 	m.registry.MustRegister(m.requests, took)
 	of := func(code string) *requestMetrics {
 		return &requestMetrics{code, took.WithLabelValues(code), m.requests.WithLabelValues(code, "0")} // the counter exists from now on, so that monitoring sees 0 before the first request

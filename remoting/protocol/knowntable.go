@@ -89,7 +89,7 @@ func (s *scanner) compareWith(known *knownTable) (repeated []bool, others []Topi
 }
 
 // skipRepeated skips the text that repeats the topics of a known table from the index next on. It returns the index of the
-// first topic that differs. It begins with many topics at a time, because one long comparison is faster than many short ones.
+// first topic that differs. For speed, it compares 32 topics at a time, and then single topics.
 func (s *scanner) skipRepeated(known *knownTable, next int) int {
 	for _, count := range [...]int{32, 1} {
 		for ; next+count <= len(known.ends) && bytes.HasPrefix(s.data[s.pos:], known.textOf(next, count)); next += count {
