@@ -2,9 +2,11 @@ package remoting
 
 import (
 	"context"
+	"runtime"
 	"sync/atomic"
 	"testing"
 	"time"
+	"weak"
 
 	"namesrv/remoting/protocol"
 )
@@ -126,4 +128,25 @@ func TestQueriesOfClosedConnections(t *testing.T) {
 	if n := answered.Load(); n > 0 {
 		t.Errorf("%d queries of a closed connection were answered", n)
 	}
+}
+
+// TestAnsweredQueriesAreFreed promises that an answered query does not stay in memory while a later query of the same
+// read is blocked. The server reuses the request object, possibly for a frame of 16 MiB.
+func TestAnsweredQueriesAreFreed(t *testing.T) {
+	started, seen := make(refreshes, 1), make(chan weak.Pointer[protocol.Command], 3)
+	cfg := started.config()
+	query := cfg.Processors[codeQuery]
+	query.Inline = func(_ *Conn, req *protocol.Command) (*protocol.Command, bool) {
+		seen <- weak.Make(req)
+		if req.Opaque == 2 {
+			<-t.Context().Done()
+		}
+		return nil, true
+	}
+	cfg.Processors[codeQuery] = query
+	p := dial(t, serve(t, newTestServer(cfg)))
+	p.send(&protocol.Command{Code: codeQuery, Opaque: 1}, &protocol.Command{Code: codeQuery, Opaque: 2}, &protocol.Command{Code: codeQuery, Opaque: 3})
+	(<-started)(true)
+	first := <-seen
+	eventually(t, "the answered query is freed", func() bool { runtime.GC(); return first.Value() == nil })
 }
