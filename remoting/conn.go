@@ -154,10 +154,11 @@ func (c *Conn) serve() {
 	c.dispatcher.awaitAll()
 }
 
-// freeBuffers frees the incomplete frame and the TLS state of a closed connection. No limit counts this memory any more,
-// but a running request keeps the Conn alive.
+// freeBuffers frees the incomplete frame, the queries before a malformed frame, and the TLS state of a closed connection.
+// No limit counts this memory any more, but a running request keeps the Conn alive.
 func (c *Conn) freeBuffers() {
 	c.requests.frames.discardBody()
+	c.requests.queries = nil
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for c.answers.sending != nil { // the last write still uses c.nc, and fails soon

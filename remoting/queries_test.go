@@ -150,3 +150,25 @@ func TestAnsweredQueriesAreFreed(t *testing.T) {
 	first := <-seen
 	eventually(t, "the answered query is freed", func() bool { runtime.GC(); return first.Value() == nil })
 }
+
+// TestQueriesBeforeBadFrameAreFreed promises that the queries which arrive together with a malformed frame do not stay
+// in memory while another request keeps the closed connection alive. No limit counts these queries.
+func TestQueriesBeforeBadFrameAreFreed(t *testing.T) {
+	running, seen := make(chan struct{}), make(chan weak.Pointer[protocol.Command], 1)
+	cfg := make(refreshes).config()
+	cfg.Refresh = func(done func(bool)) { done(true) }
+	cfg.Default.Handle = func(context.Context, *Conn, *protocol.Command) *protocol.Command {
+		close(running)
+		<-t.Context().Done()
+		return nil
+	}
+	query := cfg.Processors[codeQuery]
+	query.Arrived = func(_ *Conn, req *protocol.Command) { seen <- weak.Make(req) }
+	cfg.Processors[codeQuery] = query
+	p := dial(t, serve(t, newTestServer(cfg)))
+	p.send(&protocol.Command{Code: codeEcho})
+	<-running
+	p.write(append(protocol.AppendFrame(nil, &protocol.Command{Code: codeQuery}), 0xff, 0, 0, 0))
+	dropped := <-seen
+	eventually(t, "the dropped query is freed", func() bool { runtime.GC(); return dropped.Value() == nil })
+}
