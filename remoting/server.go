@@ -146,6 +146,7 @@ type Server struct {
 	encoding   turn          // allows only one large header to be encoded at a time, because this needs much memory
 	decoding   turn          // the same for decoding a large header
 	yielding   turn          // busy connections wait here for a CPU, see Conn.yield
+	hosts      *hostTurns    // busy connections first wait here for others of their host
 	places     atomic.Int64  // number of open connections, in which one with TLS counts as tlsPlaces
 	maxBacklog time.Duration // how long one-way requests may wait in the kernel
 	warnings   loglimit.Limit
@@ -177,6 +178,7 @@ func NewServer(cfg ServerConfig) *Server {
 		encoding:   newTurn(),
 		decoding:   newTurn(),
 		yielding:   newTurn(),
+		hosts:      newHostTurns(),
 		maxBacklog: clientTimeout,
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}

@@ -1,6 +1,7 @@
 package remoting
 
 import (
+	"hash/maphash"
 	"runtime"
 	"time"
 )
@@ -14,6 +15,25 @@ const (
 	shortWait  = 20 * time.Millisecond
 )
 
+// hostTurns lets only one connection of each host wait for Server.yielding. The connection of a broker then waits for one
+// busy connection of a flooding host, not for thousands. Hosts with the same hash share a lock.
+type hostTurns struct {
+	seed  maphash.Seed
+	turns [256]turn
+}
+
+func newHostTurns() *hostTurns {
+	h := &hostTurns{seed: maphash.MakeSeed()}
+	for i := range h.turns {
+		h.turns[i] = newTurn()
+	}
+	return h
+}
+
+func (h *hostTurns) of(host string) turn {
+	return h.turns[maphash.String(h.seed, host)%uint64(len(h.turns))]
+}
+
 // yield lets other goroutines run before a busy connection continues. Connections yield one after another, so that they
 // wait here and not in the queue of the Go scheduler. With thousands of them in that queue, heartbeats of brokers and
 // messages of peers would wait for many seconds, and the leader would remove live brokers.
@@ -21,6 +41,11 @@ const (
 // A connection yields in three cases: its last requests were slow, its requests have filled the read buffer, or a batch
 // of its queries has waited long.
 func (c *Conn) yield() {
+	host := c.srv.hosts.of(c.host)
+	if !host.take(c.ended) {
+		return
+	}
+	defer host.release()
 	if c.srv.yielding.take(c.ended) {
 		runtime.Gosched()
 		c.srv.yielding.release()

@@ -2,9 +2,11 @@ package remoting
 
 import (
 	"bytes"
+	"fmt"
 	"runtime"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"namesrv/remoting/protocol"
@@ -82,4 +84,28 @@ func TestSlowQueryMakesItsConnectionYield(t *testing.T) {
 	}
 	c.srv.yielding.release()
 	client.mustReceive()
+}
+
+// TestHostsTakeTurns promises that a busy connection of a broker does not wait for all busy connections of another host.
+func TestHostsTakeTurns(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	synctest.Test(t, func(t *testing.T) {
+		const flood, brokers = 200, 5 // several brokers, because one can have the same hash as the flooding host
+		s := newTestServer(ServerConfig{})
+		s.yielding.take(nil)
+		order := make(chan int, flood+brokers)
+		for i := range flood + brokers {
+			c := newTestConn(t, s, fmt.Sprint("10.0.0.", max(i+1, flood)))
+			go func() { c.yield(); order <- i }()
+			synctest.Wait()
+		}
+		s.yielding.release()
+		synctest.Wait()
+		for range flood / 2 {
+			if <-order >= flood {
+				return
+			}
+		}
+		t.Error("the brokers waited for most connections of the other host")
+	})
 }
