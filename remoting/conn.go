@@ -171,6 +171,7 @@ func (c *Conn) freeBuffers() {
 // connection must be closed.
 func (c *Conn) open() bool {
 	limitKernelBuffer(c.raw)
+	c.nc = &yieldingConn{Conn: c.raw, owner: c}
 	if c.srv.cfg.Wrap != nil && !c.wrap() {
 		return false
 	}
@@ -182,7 +183,7 @@ func (c *Conn) wrap() bool {
 	if !c.requests.extendDeadline() {
 		return false
 	}
-	accepted := &wrapping{Conn: c.raw, requests: &c.requests}
+	accepted := &wrapping{Conn: c.nc, requests: &c.requests}
 	nc, err := c.srv.cfg.Wrap(accepted)
 	accepted.requests, c.requests.partial = nil, 0
 	if err != nil {

@@ -82,9 +82,6 @@ func (f *frameReader) discardBody() {
 // hasPartial reports whether the beginning of a frame has arrived. Call it only if frameReader.next has returned nil.
 func (f *frameReader) hasPartial() bool { return f.size > 0 || f.r < f.w }
 
-// isFull reports whether small frames have filled the whole buffer, so that more of them probably wait in the kernel.
-func (f *frameReader) isFull() bool { return f.w == len(f.buf) }
-
 // fill reads once from the connection. Call it only if frameReader.next has returned nil. After a temporary error, such
 // as a passed deadline, it may be called again.
 func (f *frameReader) fill() (int, error) {

@@ -34,9 +34,6 @@ func (r *requestReader) read() (EventKind, error) {
 		}
 		c.memory.setArriving(r.frames.needs()) // count the memory first, because a client that does not read can block the next two steps
 		c.answers.flush()
-		if r.frames.isFull() {
-			c.yield()
-		}
 		if !r.awaitRoom() {
 			return c.finish()
 		}

@@ -2,6 +2,7 @@ package remoting
 
 import (
 	"hash/maphash"
+	"net"
 	"runtime"
 	"time"
 )
@@ -67,4 +68,21 @@ func (c *Conn) yieldIfBusy() {
 		c.yield()
 		c.undecoded.Store(false)
 	}
+}
+
+// yieldingConn makes a connection yield between reads while it has a backlog in the kernel. It lies below TLS, so that
+// the sizes of frames and TLS records do not matter.
+type yieldingConn struct {
+	net.Conn
+	owner *Conn
+	full  bool // the last read has filled its buffer, so more bytes probably wait in the kernel
+}
+
+func (y *yieldingConn) Read(b []byte) (int, error) {
+	if y.full {
+		y.owner.yield()
+	}
+	n, err := y.Conn.Read(b)
+	y.full = n == len(b)
+	return n, err
 }

@@ -3,6 +3,7 @@ package remoting
 import (
 	"bytes"
 	"fmt"
+	"net"
 	"runtime"
 	"sync/atomic"
 	"testing"
@@ -108,4 +109,30 @@ func TestHostsTakeTurns(t *testing.T) {
 		}
 		t.Error("the brokers waited for most connections of the other host")
 	})
+}
+
+// waitsForTurn reports whether a new connection yields after its client has sent the given bytes.
+func waitsForTurn(t *testing.T, cfg ServerConfig, sent []byte) (waits bool) {
+	synctest.Test(t, func(*testing.T) {
+		s := newTestServer(cfg)
+		defer s.Close()
+		s.yielding.take(nil)
+		nc, client := net.Pipe()
+		s.accept(connFrom{nc, "10.0.0.1"})
+		go func() { _, _ = client.Write(sent) }()
+		synctest.Wait()
+		waits = len(s.hosts.of("10.0.0.1")) > 0
+	})
+	return waits
+}
+
+// TestLargeFramesYield promises that a client cannot avoid the queue of busy connections with frames that do not fit into
+// the read buffer.
+func TestLargeFramesYield(t *testing.T) {
+	for size, want := range map[int]bool{10: false, 2 * readBuffer: true} {
+		frame := protocol.AppendFrame(nil, &protocol.Command{Code: codeEcho, Flag: protocol.FlagOneWay, Body: make([]byte, size)})
+		if got := waitsForTurn(t, ServerConfig{}, bytes.Repeat(frame, 3)); got != want {
+			t.Errorf("bodies of %d bytes: the connection yields: %v, want %v", size, got, want)
+		}
+	}
 }
