@@ -47,3 +47,17 @@ func (w *wrapping) Rest() {
 	w.requests.partial = 0
 	w.requests.extendDeadline()
 }
+
+// Yield waits until it is the turn of this connection to use a CPU for a TLS handshake, which can take milliseconds. It
+// returns an error if the connection has ended in the meantime. It does nothing after ServerConfig.Wrap has returned.
+func (w *wrapping) Yield() error {
+	if w.requests == nil {
+		return nil
+	}
+	c := w.requests.conn
+	c.yield()
+	if w.base == 0 && !c.ClientIsThere() { // after an answer of the server, the client may have sent one-way requests before it left
+		return net.ErrClosed
+	}
+	return nil
+}

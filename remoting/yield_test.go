@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	tlsgate "namesrv/remoting/gate"
 	"namesrv/remoting/protocol"
 )
 
@@ -133,6 +134,20 @@ func TestLargeFramesYield(t *testing.T) {
 		frame := protocol.AppendFrame(nil, &protocol.Command{Code: codeEcho, Flag: protocol.FlagOneWay, Body: make([]byte, size)})
 		if got := waitsForTurn(t, ServerConfig{}, bytes.Repeat(frame, 3)); got != want {
 			t.Errorf("bodies of %d bytes: the connection yields: %v, want %v", size, got, want)
+		}
+	}
+}
+
+// TestHandshakesYield promises that TLS handshakes wait in the queue of busy connections, and new plain connections do not.
+func TestHandshakesYield(t *testing.T) {
+	g, err := tlsgate.New(tlsgate.Config{TLS: tlsgate.ServerTLS{SelfSigned: true}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for first, want := range map[byte]bool{0: false, 0x16: true} {
+		sent := append([]byte{first, 3, 1, 1}, make([]byte, 50)...)
+		if got := waitsForTurn(t, ServerConfig{Wrap: g.Wrap}, sent); got != want {
+			t.Errorf("first byte %#x: the connection yields: %v, want %v", first, got, want)
 		}
 	}
 }

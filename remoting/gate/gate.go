@@ -115,6 +115,9 @@ func (g *Gate) secure(c *conn) (net.Conn, error) {
 		return nil, ErrNoTLS
 	}
 	secured := newTLSConn(c, cfg)
+	if yielder, ok := c.Conn.(interface{ Yield() error }); ok {
+		secured.in.yield = yielder.Yield
+	}
 	if err := secured.handshake(); err != nil { // the deadline of the connection limits the handshake
 		return nil, fmt.Errorf("TLS handshake: %w", err)
 	}

@@ -44,7 +44,8 @@ func (c *tlsConn) Read(b []byte) (int, error) {
 // before it sends data for the RocketMQ protocol.
 type tlsInput struct {
 	net.Conn
-	withoutData int // number of encrypted bytes that were read since tlsConn.Read last returned data
+	withoutData int          // number of encrypted bytes that were read since tlsConn.Read last returned data
+	yield       func() error // if not nil, called after each read, so that a flood of handshakes cannot occupy all CPUs
 }
 
 // Read reads encrypted bytes. It returns ErrTLSMessage if the last maxWithoutData bytes contained no data for the
@@ -56,5 +57,10 @@ func (i *tlsInput) Read(b []byte) (int, error) {
 	}
 	n, err := i.Conn.Read(b[:min(len(b), left)])
 	i.withoutData += n
+	if err == nil && i.yield != nil {
+		if err := i.yield(); err != nil {
+			return 0, err
+		}
+	}
 	return n, err
 }
