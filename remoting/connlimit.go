@@ -21,7 +21,8 @@ import (
 //
 // If more than an eighth of all connections come from the same address, Conn.Keep does not protect these connections.
 // Otherwise, an attacker could open thousands of connections and register a broker that does not exist over each of them,
-// and no client could connect any more.
+// and no client could connect any more. For an attacker with many addresses, the protection also ends if more than half
+// of all connections have it. Among addresses with equally many connections, those of brokers are still closed last.
 type connLimit struct {
 	max atomic.Int64 // maximum number of connections; 0 means no limit. A connection with TLS counts as tlsPlaces connections
 
@@ -135,18 +136,21 @@ type victim struct {
 // all open connections, which is slow. Therefore the list is long enough for many new connections.
 func (s *Server) victims() []victim {
 	conns := slices.DeleteFunc(s.openConns(), func(c *Conn) bool { return !c.isOpen() }) // s.openConns also returns closed connections whose goroutines have not ended yet
-	perHost, silent := map[string]int{}, map[string]int{}
+	perHost, silent, kept := map[string]int{}, map[string]int{}, 0
 	for _, c := range conns {
 		perHost[c.Host()]++
-		if c.rank() == rankSilent {
+		switch c.rank() {
+		case rankSilent:
 			silent[c.Host()]++
+		case rankKept:
+			kept++
 		}
 	}
 	found := make([]victim, 0, len(conns))
 	for _, c := range conns {
 		v := victim{conn: c, was: c.rank(), sameHost: perHost[c.Host()], silent: silent[c.Host()], active: c.active.Load()}
 		v.rank = v.was
-		if v.rank == rankKept && v.sameHost > len(conns)/maxCrowd {
+		if v.rank == rankKept && (v.sameHost > len(conns)/maxCrowd || kept > len(conns)/2) {
 			v.rank = rankClient
 		}
 		found = append(found, v)

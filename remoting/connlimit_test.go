@@ -193,3 +193,21 @@ func TestFloodLeavesTimeForFirstRequest(t *testing.T) {
 		}
 	}
 }
+
+// TestInventedBrokersLeaveTimeForFirstRequest promises that a broker can connect while many hosts keep replacing all other
+// connections, and register a broker over each of them.
+func TestInventedBrokersLeaveTimeForFirstRequest(t *testing.T) {
+	s := newTestServer(ServerConfig{MaxConns: 100})
+	connect := func(ip string) *Conn {
+		s.admit(1)
+		s.places.Add(1)
+		return newTestConn(t, s, ip)
+	}
+	broker := connect("10.0.0.1")
+	for i := range 300 {
+		connect(fmt.Sprint("10.0.1.", i%20)).Keep()
+	}
+	if !broker.isOpen() {
+		t.Error("the connection of the broker was closed")
+	}
+}
