@@ -128,6 +128,9 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 // need several times the memory that the budget counts for the frame.
 func (r *requestReader) decode(req *protocol.Command, frame, memory []byte) error {
 	size := protocol.HeaderSize(frame)
+	if size > slowHeader {
+		r.conn.yield()
+	}
 	if min(size, len(frame)) <= maxCopied {
 		return decode(req, frame, memory)
 	}

@@ -11,6 +11,10 @@ const (
 	// timeSlice is how long the requests of one read may take before their connection counts as busy.
 	timeSlice = 100 * time.Microsecond
 
+	// slowHeader is the size of a header, in bytes, above which decoding can take longer than timeSlice. The connection
+	// yields first, because thousands of clients can complete such a header at the same moment.
+	slowHeader = 2 << 10
+
 	// A batch yields if it has more than fewQueries queries and has waited longer than shortWait, which indicates overload.
 	fewQueries = 4
 	shortWait  = 20 * time.Millisecond
@@ -39,8 +43,8 @@ func (h *hostTurns) of(host string) turn {
 // wait here and not in the queue of the Go scheduler. With thousands of them in that queue, heartbeats of brokers and
 // messages of peers would wait for many seconds, and the leader would remove live brokers.
 //
-// A connection yields in three cases: its last requests were slow, its requests have filled the read buffer, or a batch
-// of its queries has waited long.
+// A connection yields after slow requests, between the reads of a backlog, before a long header, during a TLS handshake,
+// and before a batch of queries that has waited long.
 func (c *Conn) yield() {
 	host := c.srv.hosts.of(c.host)
 	if !host.take(c.ended) {

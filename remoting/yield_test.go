@@ -151,3 +151,10 @@ func TestHandshakesYield(t *testing.T) {
 		}
 	}
 }
+
+func TestSingleSlowHeaderYields(t *testing.T) {
+	req := &protocol.Command{Code: codeEcho, ExtFields: map[string]string{"a": string(bytes.Repeat([]byte("x"), slowHeader))}}
+	if !waitsForTurn(t, ServerConfig{}, protocol.AppendFrame(nil, req)) {
+		t.Error("the connection does not yield")
+	}
+}
