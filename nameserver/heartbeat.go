@@ -42,7 +42,7 @@ func (h *registrationHandlers) recordArrival(c *remoting.Conn, req *protocol.Com
 	case req.Code == protocol.RegisterBroker:
 		h.sessions.recordRegistration(key, c, req.Version)
 	default:
-		h.sessions.recordRequest(key, c)
+		h.sessions.recordRequest(key, c, req.Version)
 	}
 }
 

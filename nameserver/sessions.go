@@ -51,7 +51,7 @@ type Sessions struct {
 
 	mu       sync.Mutex // this mutex guards the fields below
 	byBroker map[string]*session
-	byConn   sets.ByKey[uint64, *session] // brokers that registered over each open connection
+	byConn   sets.ByKey[uint64, *session] // brokers that use each open connection
 	size     int                          // memory of byBroker in bytes
 	cleaned  int                          // value of size after unregistered brokers were last removed
 }
@@ -59,17 +59,17 @@ type Sessions struct {
 // session is what this peer knows about one registered broker. All times are measured by the field Sessions.clock.
 type session struct {
 	key    string        // key of the broker in the tables
-	conns  []brokerConn  // open connections over which the broker has registered, oldest first
+	conns  []brokerConn  // open connections of the broker, oldest first
 	heard  time.Duration // time of the last request that this peer has received from the broker
 	ended  time.Duration // when the broker closed its last connection to this peer; 0 if it has not, or has moved to another peer
 	forgot time.Duration // when an open connection was last dropped from conns, because there were too many; 0 if never
 	last   comparison    // last registration that did not change the tables
 }
 
-// brokerConn is an open connection over which a broker has registered.
+// brokerConn is an open connection over which a broker has registered, or has sent a heartbeat from its own host.
 type brokerConn struct {
 	*remoting.Conn
-	since   time.Duration // time of the first registration over the connection
+	since   time.Duration // time of the first request of the broker over the connection
 	version uint32        // protocol version of the broker, such as 513 for 5.5.0
 }
 
@@ -120,9 +120,13 @@ func (s *Sessions) cleanLocked() {
 // arrives, and again when the registration is accepted. It does nothing if the tables do not contain the broker.
 // Otherwise, clients could use up the memory with registrations that are refused.
 func (s *Sessions) recordRegistration(key string, c *remoting.Conn, version int32) {
-	if !s.isRegistered(key) {
-		return
+	if s.isRegistered(key) {
+		s.record(key, c, version)
 	}
+}
+
+// record stores that a request of a broker has just arrived over a connection.
+func (s *Sessions) record(key string, c *remoting.Conn, version int32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.getLocked(key)
@@ -142,13 +146,14 @@ func (s *Sessions) recordRegistration(key string, c *remoting.Conn, version int3
 // recordRequest stores the time at which a registered broker has sent a request that is not a registration. Such a
 // request shows that the broker is alive. The method does nothing if another client could have sent the request, see
 // isFrom.
-func (s *Sessions) recordRequest(key string, c *remoting.Conn) {
-	if !s.isFrom(key, c) {
-		return
+//
+// The connection then counts as one of the broker. A broker that has connected again sends only heartbeats for up to
+// 30 s, and must not seem disconnected in this time.
+func (s *Sessions) recordRequest(key string, c *remoting.Conn, version int32) {
+	if s.isFrom(key, c) {
+		s.record(key, c, version)
+		c.Keep()
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.getLocked(key).heard = s.clock.Now()
 }
 
 // isFrom reports whether a connection belongs to a registered broker: it comes from the broker's host, or the broker
@@ -239,8 +244,7 @@ func (s *Sessions) recentlyGone() (keys []string) {
 	return keys[:min(len(keys), maxGone)]
 }
 
-// otherClients returns the client addresses of the open connections over which a broker has registered, except the
-// given connection.
+// otherClients returns the client addresses of the open connections of a broker, except the given connection.
 func (s *Sessions) otherClients(key string, conn uint64) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -256,7 +260,7 @@ func (s *Sessions) otherClients(key string, conn uint64) []string {
 	return remotes
 }
 
-// isConnected reports whether a broker has registered over the given connection, and the connection is still open.
+// isConnected reports whether a broker uses the given connection, and the connection is still open.
 func (s *Sessions) isConnected(key string, conn uint64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

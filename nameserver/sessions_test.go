@@ -343,3 +343,16 @@ func (m answeringMembers) Ask(_ context.Context, member string, _ []byte) ([]byt
 	}
 	return proto.Marshal(&peerpb.Answer{Brokers: []*peerpb.Answer_Broker{m[member]}})
 }
+
+// TestHeartbeatsConnect covers a broker that has connected again, and has sent only heartbeats since then. The end of
+// another connection must not make it seem dead.
+func TestHeartbeatsConnect(t *testing.T) {
+	r, b := newRig(t), master("t1", "t2")
+	r.dial().register(b)
+	old := r.newest.Load()
+	r.dial().want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
+	r.service.OnEvent(remoting.Closed, old)
+	if !r.isConnected(b) || len(r.sessions.recentlyGone()) > 0 {
+		t.Errorf("connected %v, gone %q; the broker is still connected", r.isConnected(b), r.sessions.recentlyGone())
+	}
+}
