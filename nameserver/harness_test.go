@@ -172,6 +172,7 @@ type rig struct {
 	service  *Service
 	addr     string
 	server   *remoting.Server
+	maxConns int                           // limit of the server that serve starts; 0 means no limit
 	newest   atomic.Pointer[remoting.Conn] // connection that the server accepted last
 }
 
@@ -205,7 +206,7 @@ func (r *rig) serve(t testing.TB) {
 	server := remoting.NewServer(remoting.ServerConfig{
 		Processors: r.service.Processors(pools), Default: r.service.Default(pools),
 		IsCurrent: r.service.IsCurrent, Refresh: r.service.Refresh, Idle: r.service.IdleTimeout,
-		Memory: remoting.DefaultMemory, Logger: hclog.NewNullLogger(), OnRequest: func(_, _ protocol.Code, _ time.Duration) {},
+		MaxConns: r.maxConns, Memory: remoting.DefaultMemory, Logger: hclog.NewNullLogger(), OnRequest: func(_, _ protocol.Code, _ time.Duration) {},
 		OnEvent: func(kind remoting.EventKind, c *remoting.Conn) {
 			if kind == remoting.Connected {
 				r.newest.Store(c)

@@ -64,6 +64,8 @@ type session struct {
 	ended  time.Duration // when the broker closed its last connection to this peer; 0 if it has not, or has moved to another peer
 	forgot time.Duration // when an open connection was last dropped from conns, because there were too many; 0 if never
 	last   comparison    // last registration that did not change the tables
+
+	delays remoting.Delays // when this peer was too busy for the host of the broker
 }
 
 // brokerConn is an open connection over which a broker has registered, or has sent a heartbeat from its own host.
@@ -133,6 +135,9 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32) {
 	e.heard = s.clock.Now()
 	if slices.ContainsFunc(e.conns, func(o brokerConn) bool { return o.ID() == c.ID() }) {
 		return
+	}
+	if live := s.tables.State().LiveByKey(key); e.delays == (remoting.Delays{}) || live != nil && live.IsFrom(c.Host()) {
+		e.delays = c.Delays()
 	}
 	if len(e.conns) == maxConns {
 		s.byConn.Remove(e.conns[0].ID(), e)
@@ -205,9 +210,13 @@ func (e *session) isConnected(now time.Duration) bool {
 }
 
 // silentFor returns how long the broker has sent nothing to this peer. Requests that an overloaded peer has not read yet
-// count, too. Otherwise, a flood from other clients could make the leader remove a live broker.
+// count, too. So does a delayed or evicted connection from the broker's host, because its requests may be those of the
+// broker. Otherwise, a flood from other clients could make the leader remove a live broker.
 func (e *session) silentFor(now time.Duration) time.Duration {
 	silent := now - e.heard
+	if ago, found := e.delays.Last(); found {
+		silent = min(silent, ago)
+	}
 	for _, c := range e.conns {
 		if ago, found := c.Unread(); found {
 			silent = min(silent, ago)

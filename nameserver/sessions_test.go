@@ -356,3 +356,19 @@ func TestHeartbeatsConnect(t *testing.T) {
 		t.Errorf("connected %v, gone %q; the broker is still connected", r.isConnected(b), r.sessions.recentlyGone())
 	}
 }
+
+// TestEvictedBrokerIsNotSilent promises that a broker does not expire while this peer closes the connections of its host
+// before they show who has opened them.
+func TestEvictedBrokerIsNotSilent(t *testing.T) {
+	r, b := newRig(t), master("t1", "t2")
+	r.maxConns = 1
+	r.serve(t)
+	r.dial().register(b)
+	r.dial().call(protocol.GetBrokerClusterInfo, nil)
+	r.dialFrom("127.0.0.2").register(b)
+	r.sessions.mu.Lock()
+	defer r.sessions.mu.Unlock()
+	if silent := r.sessions.byBroker[b.key()].silentFor(r.sessions.clock.Now() + time.Hour); silent > time.Minute {
+		t.Errorf("the broker has been silent for %v", silent)
+	}
+}

@@ -31,6 +31,7 @@ type Conn struct {
 	nc     net.Conn // connection that ServerConfig.Wrap has returned; set before the event Connected
 	remote string
 	host   string
+	delays Delays
 	idle   time.Duration // idle timeout of this connection
 	ended  chan struct{} // this channel is closed when the connection is closed
 
@@ -62,6 +63,7 @@ type Conn struct {
 func newConn(s *Server, nc net.Conn) *Conn {
 	c := &Conn{id: s.lastID.Add(1), srv: s, raw: nc, nc: nc, remote: nc.RemoteAddr().String(), idle: s.cfg.Idle(), places: 1, ended: make(chan struct{})}
 	c.host = protocol.HostOf(c.remote)
+	c.delays = s.delaysOf(c.host)
 	c.requests.conn, c.dispatcher.conn, c.answers.conn, c.memory.conn = c, c, c, c
 	c.dispatcher.ordered.limit, c.dispatcher.unordered.limit = 1, maxPooled
 	c.progress.L = &c.mu
@@ -284,6 +286,9 @@ func (c *Conn) shut(kind EventKind, err error) bool {
 		return false
 	}
 	c.closed, c.kind, c.err = true, kind, err
+	if kind == Evicted {
+		c.delays.record()
+	}
 	close(c.ended)
 	if tcp, ok := c.raw.(*net.TCPConn); ok && c.answers.sending != nil {
 		_ = tcp.SetLinger(0) // otherwise the kernel keeps the unsent bytes and goes on trying to send them

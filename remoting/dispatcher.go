@@ -39,7 +39,7 @@ type dispatcher struct {
 	oneWay  int // number of unfinished one-way requests, which get no answer
 	bytes   int // total memory of all unfinished requests in bytes
 
-	awaitedUntil time.Duration // until when the client may wait for an answer that a Handler has withheld, counted from the start of the server
+	awaitedUntil time.Duration // until when the client may wait for an answer that is late or that a Handler has withheld, counted from the start of the server
 
 	ordered   lane // requests with Processor.Ordered, which run one after another
 	unordered lane // all other requests

@@ -147,6 +147,7 @@ type Server struct {
 	decoding   turn          // the same for decoding a large header
 	yielding   turn          // busy connections wait here for a CPU, see Conn.yield
 	hosts      *hostTurns    // busy connections first wait here for others of their host
+	delays     *delayTable   // when each host last suffered from an overload
 	places     atomic.Int64  // number of open connections, in which one with TLS counts as tlsPlaces
 	maxBacklog time.Duration // how long one-way requests may wait in the kernel
 	warnings   loglimit.Limit
@@ -179,6 +180,7 @@ func NewServer(cfg ServerConfig) *Server {
 		decoding:   newTurn(),
 		yielding:   newTurn(),
 		hosts:      newHostTurns(),
+		delays:     new(delayTable),
 		maxBacklog: clientTimeout,
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}

@@ -46,6 +46,7 @@ func (h *hostTurns) of(host string) turn {
 // A connection yields after slow requests, between the reads of a backlog, before a long header, during a TLS handshake,
 // and before a batch of queries that has waited long.
 func (c *Conn) yield() {
+	defer c.endYield(c.beginYield())
 	host := c.srv.hosts.of(c.host)
 	if !host.take(c.ended) {
 		return
