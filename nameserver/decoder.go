@@ -1,7 +1,6 @@
 package nameserver
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"runtime"
@@ -21,7 +20,8 @@ type registrationDecoder struct {
 	sizes  []*sizeClass  // size classes of registrations, from the smallest to the largest
 	cores  chan struct{} // limits how many large bodies are decoded at the same time, so that CPU cores stay free for other requests
 
-	lookups limiter // limits how many host names of brokers are looked up at the same time, see registration.isAtAddr
+	inflating limiter // limits how many small compressed bodies are decoded at the same time
+	lookups   limiter // limits how many host names of brokers are looked up at the same time, see registration.isAtAddr
 }
 
 // sizeClass limits how many registrations of similar size are handled at the same time.
@@ -42,18 +42,22 @@ const jsonFactor = 4
 // CPU core, in bytes.
 const quickBody = 256 << 10
 
+// maxWaitingCompressed is how many small compressed registrations may wait for a CPU core. Each of them occupies a worker.
+const maxWaitingCompressed = 256
+
 func newRegistrationDecoder(tables *Tables) *registrationDecoder {
-	return &registrationDecoder{tables: tables, cores: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), lookups: newLimiter(16), sizes: []*sizeClass{
+	d := &registrationDecoder{tables: tables, cores: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), lookups: newLimiter(16), sizes: []*sizeClass{
 		{bytes: 32 << 10},                         // enough for a registration with several hundred topics
 		{bytes: 2 << 20, limiter: newLimiter(16)}, // enough for a registration with 10,000 topics and names of 150 bytes
 		{bytes: maxRegistration, limiter: newLimiter(1)},
 	}}
+	d.inflating = limiter{slots: make(chan struct{}, runtime.GOMAXPROCS(0)), queue: maxWaitingCompressed}
+	return d
 }
 
 // decode decodes the body of a registration. The caller must call release when it no longer uses the result.
 func (d *registrationDecoder) decode(ctx context.Context, req *protocol.Command, who brokerID) (reg *fsm.Registration, release func(), err error) {
 	limits := protocol.RegisterLimits{Topics: int(d.tables.State().Options().MaxTopicsPerRegistration)}
-	isJSON := bytes.HasPrefix(req.Body, []byte("{"))
 	for _, size := range d.sizes {
 		if len(req.Body) > jsonFactor*size.bytes {
 			continue // this limit would not be enough, and the body would be decoded again with the next one
@@ -62,13 +66,10 @@ func (d *registrationDecoder) decode(ctx context.Context, req *protocol.Command,
 			return nil, noRelease, err
 		}
 		limits.Bytes = size.bytes
-		isSlow := size.slots != nil && (len(req.Body) > quickBody || !isJSON)
-		if isSlow {
-			d.cores <- struct{}{} // this wait is short, because the size classes admit only few large registrations
-		}
-		reg, err = decodeRegistration(req, who, limits)
-		if isSlow {
-			<-d.cores
+		var releaseCore func()
+		if releaseCore, err = d.awaitCore(ctx, size, req.Body); err == nil {
+			reg, err = decodeRegistration(req, who, limits)
+			releaseCore()
 		}
 		if err == nil {
 			return reg, release, nil
@@ -82,4 +83,17 @@ func (d *registrationDecoder) decode(ctx context.Context, req *protocol.Command,
 		err = errors.New(fsm.RemarkTooManyTopics(int64(limits.Topics)))
 	}
 	return nil, noRelease, err
+}
+
+// awaitCore waits for a CPU core if a body can take long to decode. Even a small compressed body can take more than 10 ms.
+// If hundreds of workers decoded such bodies at once, this peer would not answer the leader for seconds.
+func (d *registrationDecoder) awaitCore(ctx context.Context, size *sizeClass, body []byte) (release func(), err error) {
+	switch {
+	case len(body) == 0, body[0] == '{' && len(body) <= quickBody:
+		return noRelease, nil
+	case size.slots == nil:
+		return d.inflating.acquire(ctx)
+	}
+	d.cores <- struct{}{} // this wait is short, because the size classes admit only few large registrations
+	return func() { <-d.cores }, nil
 }

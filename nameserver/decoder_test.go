@@ -155,3 +155,21 @@ func TestRepeatedRegistrationFreesItsSlot(t *testing.T) {
 		}
 	}
 }
+
+// TestCompressedRegistrationsWaitForACore promises that small compressed bodies cannot occupy the CPUs with hundreds of
+// workers, and that uncompressed ones do not wait for them.
+func TestCompressedRegistrationsWaitForACore(t *testing.T) {
+	d := newRegistrationDecoder(NewTables())
+	for range cap(d.inflating.slots) {
+		d.inflating.slots <- struct{}{}
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for body, waits := range map[string]bool{"": false, "{}": false, "\x78\x9c": true} {
+		req := master().request()
+		req.Body = []byte(body)
+		if _, _, err := d.decode(ctx, req, brokerID{}); errors.Is(err, errBusy) != waits {
+			t.Errorf("body %q: %v", body, err)
+		}
+	}
+}
