@@ -147,6 +147,8 @@ func (c *Conn) serve() {
 	_ = c.nc.Close()
 	c.shut(kind, err)
 	c.freeBuffers()
+	c.srv.closed.Add(1)
+	defer c.srv.closed.Add(-1)
 	kind, err = c.dispatcher.awaitOrdered()
 	if kind == Evicted {
 		c.requests.reportIncomplete()

@@ -200,3 +200,13 @@ func (s *Server) warn(text string, fields ...any) {
 		s.cfg.Logger.Warn(text, fields...)
 	}
 }
+
+// minClosed is the number of closed connections that may always wait for their requests.
+const minClosed = 1024
+
+// isClogged reports whether the queue of a pool must count as full, because too many closed connections wait for their
+// requests. Each of them keeps up to 30 kB, which neither the limit of connections nor the memory budget counts.
+func (s *Server) isClogged(p *Pool) bool {
+	closed := s.closed.Load()
+	return closed > minClosed && closed > s.limit.max.Load()/4 && p.Queued() > p.workers
+}

@@ -152,7 +152,7 @@ func (d *dispatcher) submit(j job) {
 func (d *dispatcher) submitCounted(j job) {
 	l := d.lane(j)
 	for ok := true; ok; j, ok = d.nextWaiting(l) {
-		if next := j; next.proc.Pool.submit(func() { d.run(next) }) {
+		if next := j; !d.conn.srv.isClogged(j.proc.Pool) && next.proc.Pool.submit(func() { d.run(next) }) {
 			return
 		}
 		d.refuse(j)

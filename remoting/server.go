@@ -149,6 +149,7 @@ type Server struct {
 	hosts      *hostTurns    // busy connections first wait here for others of their host
 	delays     *delayTable   // when each host last suffered from an overload
 	places     atomic.Int64  // number of open connections, in which one with TLS counts as tlsPlaces
+	closed     atomic.Int64  // number of closed connections that wait for their requests
 	maxBacklog time.Duration // how long one-way requests may wait in the kernel
 	warnings   loglimit.Limit
 
