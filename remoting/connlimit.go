@@ -21,8 +21,10 @@ import (
 //
 // If more than an eighth of all connections come from the same address, Conn.Keep does not protect these connections.
 // Otherwise, an attacker could open thousands of connections and register a broker that does not exist over each of them,
-// and no client could connect any more. For an attacker with many addresses, the protection also ends if more than half
-// of all connections have it. Among addresses with equally many connections, those of brokers are still closed last.
+// and no client could connect any more. An attacker can also use many addresses. Therefore Conn.Keep protects no
+// connection if more than half are marked with it.
+//
+// Among addresses with equally many connections, those of brokers are still closed last.
 type connLimit struct {
 	max atomic.Int64 // maximum number of connections; 0 means no limit. A connection with TLS counts as tlsPlaces connections
 
@@ -201,7 +203,7 @@ func (s *Server) warn(text string, fields ...any) {
 	}
 }
 
-// minClosed is the number of closed connections that may always wait for their requests.
+// minClosed is how many closed connections may have unfinished requests before the server can refuse new ones, see isClogged.
 const minClosed = 1024
 
 // isClogged reports whether the queue of a pool must count as full, because too many closed connections wait for their

@@ -48,7 +48,7 @@ func (q *queries) answer(current bool) {
 	}
 	began, late := c.srv.now(), false
 	for i, j := range q.jobs {
-		q.jobs[i] = job{} // a slow client can block this loop while a large frame reuses the request object, see TestAnsweredQueriesAreFreed
+		q.jobs[i] = job{} // drop the reference: the request object is reused, and could keep a large frame alive while this loop blocks
 		if i%queriesPerCheck == 0 {
 			late = c.srv.now()-q.began > clientTimeout
 		}

@@ -49,14 +49,15 @@ func (w *wrapping) Rest() {
 }
 
 // Yield waits until it is the turn of this connection to use a CPU for a TLS handshake, which can take milliseconds. It
-// returns an error if the connection has ended in the meantime. It does nothing after ServerConfig.Wrap has returned.
+// returns an error if the connection ended before the server's first handshake message. It does nothing after
+// ServerConfig.Wrap has returned.
 func (w *wrapping) Yield() error {
 	if w.requests == nil {
 		return nil
 	}
 	c := w.requests.conn
 	c.yield()
-	if w.base == 0 && !c.ClientIsThere() { // after an answer of the server, the client may have sent one-way requests before it left
+	if w.base == 0 && !c.ClientIsThere() { // later, a client that has left may have sent one-way requests, which must still run
 		return net.ErrClosed
 	}
 	return nil
