@@ -112,7 +112,8 @@ func (h *registrationHandlers) logDisconnected(c *remoting.Conn, keys []string) 
 	}
 }
 
-// isOnlyConnection reports whether the broker uses the given connection, and no other connection to this peer.
+// isOnlyConnection reports whether the broker has registered over the given connection, and over no other connection to
+// this peer.
 func (h *registrationHandlers) isOnlyConnection(c *remoting.Conn, key string) bool {
 	return h.sessions.isConnected(key, c.ID()) && len(h.sessions.otherClients(key, c.ID())) == 0
 }

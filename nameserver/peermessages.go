@@ -117,7 +117,7 @@ func (l *LeaderTasks) answerPeer(payload []byte) ([]byte, error) {
 }
 
 // answerQuestion answers the question of another peer about some brokers: whether each of them is connected to this
-// peer, and when this peer last received a request from it.
+// peer, and how long it has been silent, see session.silentFor.
 func (s *Sessions) answerQuestion(q *peerpb.Question) *peerpb.Answer {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -37,6 +37,10 @@ const (
 	// connections. A live broker registers again at least once a minute, and this peer then stores its connection
 	// again.
 	knownAgain = 90 * time.Second
+
+	// maxDelay is how long after a broker's last request the delays of its host count as signs of life. Behind NAT, clients
+	// share this host. On a peer that is always overloaded, they would otherwise keep a dead broker in the routes forever.
+	maxDelay = 10 * time.Minute
 )
 
 // Sessions records which brokers are connected to this peer, and when this peer last heard from them. It is kept in memory
@@ -73,6 +77,8 @@ type brokerConn struct {
 	*remoting.Conn
 	since   time.Duration // time of the first request of the broker over the connection
 	version uint32        // protocol version of the broker, such as 513 for 5.5.0
+
+	registered bool // false if the broker has sent only heartbeats over the connection
 }
 
 // NewSessions returns an empty record of connected brokers. The caller must run the method clock.Run in a goroutine,
@@ -123,19 +129,21 @@ func (s *Sessions) cleanLocked() {
 // Otherwise, clients could use up the memory with registrations that are refused.
 func (s *Sessions) recordRegistration(key string, c *remoting.Conn, version int32) {
 	if s.isRegistered(key) {
-		s.record(key, c, version)
+		s.record(key, c, version, true)
 	}
 }
 
 // record stores that a request of a broker has just arrived over a connection.
-func (s *Sessions) record(key string, c *remoting.Conn, version int32) {
+func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistration bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.getLocked(key)
 	e.heard = s.clock.Now()
-	if slices.ContainsFunc(e.conns, func(o brokerConn) bool { return o.ID() == c.ID() }) {
+	if known := e.find(c.ID()); known != nil {
+		known.registered = known.registered || isRegistration
 		return
 	}
+	// Track the delays of the broker's own host. Until this host connects, use the host of the first connection.
 	if live := s.tables.State().LiveByKey(key); e.delays == (remoting.Delays{}) || live != nil && live.IsFrom(c.Host()) {
 		e.delays = c.Delays()
 	}
@@ -144,7 +152,7 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32) {
 		e.conns = slices.Delete(e.conns, 0, 1)
 		e.forgot = max(e.heard, 1)
 	}
-	e.conns = append(e.conns, brokerConn{Conn: c, since: e.heard, version: uint32(max(version, 0))})
+	e.conns = append(e.conns, brokerConn{Conn: c, since: e.heard, version: uint32(max(version, 0)), registered: isRegistration})
 	s.byConn.Add(c.ID(), e)
 }
 
@@ -152,11 +160,11 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32) {
 // request shows that the broker is alive. The method does nothing if another client could have sent the request, see
 // isFrom.
 //
-// The connection then counts as one of the broker. A broker that has connected again sends only heartbeats for up to
-// 30 s, and must not seem disconnected in this time.
+// recordRequest also adds the connection to the broker's session, and protects it from eviction. A broker that has
+// connected again sends only heartbeats for up to 30 s, and must not seem disconnected in this time.
 func (s *Sessions) recordRequest(key string, c *remoting.Conn, version int32) {
 	if s.isFrom(key, c) {
-		s.record(key, c, version)
+		s.record(key, c, version, false)
 		c.Keep()
 	}
 }
@@ -209,12 +217,22 @@ func (e *session) isConnected(now time.Duration) bool {
 	return len(e.conns) > 0 || e.forgot > 0 && now-e.forgot < knownAgain
 }
 
+// find returns the open connection of a broker with the given ID, or nil. The session may be nil.
+func (e *session) find(conn uint64) *brokerConn {
+	for i := 0; e != nil && i < len(e.conns); i++ {
+		if e.conns[i].ID() == conn {
+			return &e.conns[i]
+		}
+	}
+	return nil
+}
+
 // silentFor returns how long the broker has sent nothing to this peer. Requests that an overloaded peer has not read yet
 // count, too. So does a delayed or evicted connection from the broker's host, because its requests may be those of the
 // broker. Otherwise, a flood from other clients could make the leader remove a live broker.
 func (e *session) silentFor(now time.Duration) time.Duration {
 	silent := now - e.heard
-	if ago, found := e.delays.Last(); found {
+	if ago, found := e.delays.Last(); found && silent < maxDelay {
 		silent = min(silent, ago)
 	}
 	for _, c := range e.conns {
@@ -253,14 +271,15 @@ func (s *Sessions) recentlyGone() (keys []string) {
 	return keys[:min(len(keys), maxGone)]
 }
 
-// otherClients returns the client addresses of the open connections of a broker, except the given connection.
+// otherClients returns the client addresses of the open connections over which a broker has registered, except the
+// given connection.
 func (s *Sessions) otherClients(key string, conn uint64) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var remotes []string
 	if e := s.byBroker[key]; e != nil {
 		for _, c := range e.conns {
-			if c.ID() != conn {
+			if c.registered && c.ID() != conn {
 				remotes = append(remotes, c.RemoteAddr())
 			}
 		}
@@ -269,11 +288,12 @@ func (s *Sessions) otherClients(key string, conn uint64) []string {
 	return remotes
 }
 
-// isConnected reports whether a broker uses the given connection, and the connection is still open.
+// isConnected reports whether a broker has registered over the given connection, and the connection is still open.
 func (s *Sessions) isConnected(key string, conn uint64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.byConn[conn].Has(s.byBroker[key])
+	c := s.byBroker[key].find(conn)
+	return c != nil && c.registered
 }
 
 // hasClosed reports whether a broker has closed its last connection to this peer.

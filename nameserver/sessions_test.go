@@ -351,6 +351,9 @@ func TestHeartbeatsConnect(t *testing.T) {
 	r.dial().register(b)
 	old := r.newest.Load()
 	r.dial().want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
+	if !r.service.isOnlyConnection(old, b.key()) || r.sessions.isConnected(b.key(), r.newest.Load().ID()) {
+		t.Error("a heartbeat counts as a registration")
+	}
 	r.service.OnEvent(remoting.Closed, old)
 	if !r.isConnected(b) || len(r.sessions.recentlyGone()) > 0 {
 		t.Errorf("connected %v, gone %q; the broker is still connected", r.isConnected(b), r.sessions.recentlyGone())
@@ -368,7 +371,10 @@ func TestEvictedBrokerIsNotSilent(t *testing.T) {
 	r.dialFrom("127.0.0.2").register(b)
 	r.sessions.mu.Lock()
 	defer r.sessions.mu.Unlock()
-	if silent := r.sessions.byBroker[b.key()].silentFor(r.sessions.clock.Now() + time.Hour); silent > time.Minute {
+	if silent := r.sessions.byBroker[b.key()].silentFor(r.sessions.clock.Now() + maxDelay/2); silent > time.Minute {
 		t.Errorf("the broker has been silent for %v", silent)
+	}
+	if silent := r.sessions.byBroker[b.key()].silentFor(r.sessions.clock.Now() + maxDelay); silent < maxDelay {
+		t.Error("evictions keep a dead broker forever")
 	}
 }

@@ -34,6 +34,7 @@ func TestUnreadHeartbeatsCount(t *testing.T) {
 		return found
 	}
 	send(b.request())
+	_ = nc.SetDeadline(time.Now().Add(time.Minute))
 	if _, err := nc.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}

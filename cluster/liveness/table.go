@@ -155,7 +155,7 @@ func (t *Table) Disconnected(keys []string) {
 type Sighting struct {
 	Connected bool          // the broker has an open connection to some peer
 	Heard     bool          // the broker has sent a request to some peer
-	Ago       time.Duration // time since the newest request of the broker; only set if Heard is true
+	Ago       time.Duration // time since the last sign of life of the broker; only set if Heard is true
 }
 
 // Seen stores what all peers have answered to the question whether a broker is still alive. MarkDue then takes these
