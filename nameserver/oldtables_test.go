@@ -26,7 +26,7 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 		waitsIn string
 	}{
 		"changed registration":  {changed.request(), func(s *Service) func() { return fill(s.slowChange.slots) }, "(*store).awaitTurn"},
-		"repeated registration": {repeated.request(), func(s *Service) func() { return fill(s.previews) }, "(*registrationHandlers).preview"},
+		"repeated registration": {repeated.request(), func(s *Service) func() { return fill(s.previews.slots) }, "(*registrationHandlers).preview"},
 		"large route":           {route, func(s *Service) func() { return fill(s.cache.building.slots) }, "(*limiter).acquire"},
 		"topics":                {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(&s.all.mu) }, "(*sharedBody).get"},
 		"brokers":               {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(&s.brokerHandlers.list.mu) }, "(*sharedBody).get"},

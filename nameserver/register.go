@@ -26,7 +26,7 @@ type registrationHandlers struct {
 	sessions  *Sessions
 	elections *controller.Handlers
 	decoder   *registrationDecoder
-	previews  chan struct{} // holds an element for each running call of preview
+	previews  limiter // limits the running calls of preview
 	conflicts conflictLog
 	refusals  loglimit.PerClient  // limits the log lines about refused registrations
 	changes   loglimit.PerClient  // limits the log lines about changed registrations
@@ -41,7 +41,7 @@ type registrationHandlers struct {
 func newRegistrationHandlers(data *store, a *admission, sessions *Sessions, elections *controller.Handlers, logger hclog.Logger) *registrationHandlers {
 	return &registrationHandlers{
 		store: data, admission: a, sessions: sessions, elections: elections, decoder: newRegistrationDecoder(data.tables), log: logger, hashSeed: maphash.MakeSeed(),
-		previews: make(chan struct{}, maxPreviews),
+		previews: limiter{slots: make(chan struct{}, maxPreviews), queue: maxWaitingPreviews},
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"namesrv/cluster"
 	"namesrv/fsm"
@@ -227,13 +228,30 @@ func TestLargeOrderConfigurationIsNotSent(t *testing.T) {
 func TestComparisonsAreLimited(t *testing.T) {
 	h := newRegistrationHandlers(&store{tables: NewTables()}, nil, nil, nil, nil)
 	for range maxPreviews {
-		h.previews <- struct{}{}
+		h.previews.slots <- struct{}{}
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := h.compare(ctx, &registration{reg: new(fsm.Registration)}, nil); !errors.Is(err, errBusy) {
 		t.Errorf("%v, want errBusy", err)
 	}
+}
+
+// TestFewComparisonsWait promises that registrations cannot occupy all workers while they wait for their comparison.
+func TestFewComparisonsWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newRegistrationHandlers(&store{tables: NewTables()}, nil, nil, nil, nil)
+		for range maxPreviews {
+			h.previews.slots <- struct{}{}
+		}
+		refused := make(chan error, maxWaitingPreviews+1)
+		for range cap(refused) {
+			go func() { _, _, err := h.preview(t.Context(), new(fsm.Registration)); refused <- err }()
+		}
+		if synctest.Wait(); len(refused) != 1 {
+			t.Errorf("%d registrations were refused at once, want 1", len(refused))
+		}
+	})
 }
 
 // lateGroup is a cluster in which another peer is faster: it logs the same command just before each of the first

@@ -134,17 +134,19 @@ func (h *registrationHandlers) compare(ctx context.Context, r *registration, liv
 // affect all topics of a broker, and its comparison then needs tens of megabytes.
 const maxPreviews = 4
 
+// maxWaitingPreviews is how many registrations may wait for their comparison. They must leave workers for other requests.
+const maxWaitingPreviews = 512
+
 // preview returns the outcome that a registration would have, without changing the tables. It also returns the version of
 // the tables for which this outcome is valid.
 func (h *registrationHandlers) preview(ctx context.Context, r *fsm.Registration) (fsm.RegisterOutcome, *fsm.State, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit) // each waiting registration occupies a worker that other requests need
 	defer cancel()
-	select {
-	case h.previews <- struct{}{}:
-		defer func() { <-h.previews }()
-	case <-ctx.Done():
-		return fsm.RegisterOutcome{}, nil, errBusy
+	release, err := h.previews.acquire(ctx)
+	if err != nil {
+		return fsm.RegisterOutcome{}, nil, err
 	}
+	defer release()
 	state := h.State()
 	_, outcome := state.Register(r, 0)
 	return outcome, state, nil
