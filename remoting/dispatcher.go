@@ -25,8 +25,9 @@ const (
 // clientTimeout is the longest time that a client is expected to wait for an answer. Brokers wait 3 s for most answers.
 const clientTimeout = 10 * time.Second
 
-// orderedTimeout replaces clientTimeout for requests with Processor.Ordered. Brokers wait 24 s for a registration.
-const orderedTimeout = 30 * time.Second
+// orderedTimeout replaces clientTimeout for requests with Processor.Ordered. Brokers wait 24 s for a registration, which
+// must also cover its execution. After a flood of slow registrations, other changes wait for at least this time.
+const orderedTimeout = 15 * time.Second
 
 // closedTimeout is how long a one-way request may wait if its connection is closed.
 const closedTimeout = 3 * time.Second

@@ -12,7 +12,7 @@ import (
 
 // TestBacklogEndsSoon promises that a burst of slow requests does not occupy a pool for long after it has arrived.
 func TestBacklogEndsSoon(t *testing.T) {
-	for ordered, want := range map[bool]int32{false: 11, true: 31} {
+	for ordered, want := range map[bool]int32{false: 11, true: 16} {
 		synctest.Test(t, func(t *testing.T) {
 			var handled atomic.Int32
 			slow := func(context.Context, *Conn, *protocol.Command) *protocol.Command {

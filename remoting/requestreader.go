@@ -18,7 +18,7 @@ type requestReader struct {
 	queries *queries      // queries that have arrived since the last read; nil if there are none
 	arrived time.Duration // when execute began to decode the last read, counted from the start of the server
 	partial time.Duration // when the first byte of an incomplete frame, TLS handshake or PROXY header arrived, counted from the start of the server; 0 if none is incomplete
-	oneWay  int           // number of frames that need no answer since hasOldBacklog last asked the kernel
+	oneWay  int           // number of frames that need no answer since hasOldBacklog last asked the kernel, see also orderedWeight
 }
 
 // read reads and executes requests until the connection ends. It returns the last event of the connection, and the
@@ -106,6 +106,9 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	if proc == nil {
 		proc = &r.conn.srv.cfg.Default
 	}
+	if proc.Ordered {
+		r.oneWay += orderedWeight
+	}
 	if proc.Arrived != nil {
 		proc.Arrived(r.conn, req)
 	}
@@ -188,7 +191,11 @@ func (r *requestReader) isTrickling() bool {
 // backlogInterval is the number of one-way requests after which hasOldBacklog asks the kernel again.
 const backlogInterval = 32
 
-// hasOldBacklog reports whether the server is reading one-way requests that have waited too long in the kernel. The
+// orderedWeight is how many one-way requests a request with Processor.Ordered counts as. Ordered requests can be so slow
+// that their backlog lasts for minutes, if the client keeps its connections open.
+const orderedWeight = 8
+
+// hasOldBacklog reports whether the server is reading one-way or ordered requests that have waited too long in the kernel. The
 // server then closes the connection. The kernel can hold millions of requests, even after their clients have left.
 // Other requests need no check, because their answers cannot be written once the client has left.
 func (r *requestReader) hasOldBacklog() bool {

@@ -71,7 +71,7 @@ const (
 	Closed                     // the client has closed or reset the connection, and had all its answers
 	Abandoned                  // the client has closed or reset the connection while it waited for an answer
 	Errored                    // the server closed the connection after a malformed frame, an answer that was not read for 30 s, or a network error
-	Idle                       // the server closed the connection because it was unused for the idle timeout, a frame took longer to arrive, or its unread one-way requests were too old
+	Idle                       // the server closed the connection because it was unused for the idle timeout, a frame took longer to arrive, or its unread requests were too old
 	Stopped                    // the server closed the connection because it stops, or because of Conn.Close
 	Evicted                    // the server closed the connection to free memory, or to accept another connection
 )
