@@ -181,6 +181,10 @@ var deviations = []deviation{
 		reason: "a name is not listed under a cluster that has no broker of it; tools stumble over names without an address",
 	},
 	{
+		key: "heartbeat-connection", scenario: "closed", label: "only the connection with heartbeats is open", stock: `"brokerAddrs":\{\}`, ours: `"brokerAddrs":\{"0":`,
+		reason: "a live broker that has connected again sends only heartbeats until its next registration",
+	},
+	{
 		key: "shared-connection", scenario: "sharedconn", stock: `sharedconn-(one|two)":|^1 of 2`, ours: `"brokerAddrTable":\{\}|^0 of 2`,
 		reason: "all brokers of a container go with its connection; on the stock server all but one stay until their time-out",
 	},
