@@ -203,7 +203,7 @@ func (s *Server) warn(text string, fields ...any) {
 	}
 }
 
-// minClosed is how many closed connections may have unfinished requests before the server can refuse new ones, see isClogged.
+// minClosed is how many closed connections may have unfinished requests before the server can refuse further requests.
 const minClosed = 1024
 
 // isClogged reports whether the queue of a pool must count as full, because too many closed connections wait for their

@@ -174,19 +174,21 @@ func TestSaveMemoryLeavesAQuarter(t *testing.T) {
 	eventually(t, "five connections are open", func() bool { return s.Conns() == 5 })
 }
 
+// admitTestConn adds a connection from the given address. A full server first closes another one.
+func admitTestConn(t *testing.T, s *Server, ip string) *Conn {
+	s.admit(1)
+	s.places.Add(1)
+	return newTestConn(t, s, ip)
+}
+
 // TestFloodLeavesTimeForFirstRequest promises that a broker can connect while another host keeps replacing all other
 // connections, whether or not that host sends requests.
 func TestFloodLeavesTimeForFirstRequest(t *testing.T) {
 	for _, asks := range []bool{true, false} {
 		s := newTestServer(ServerConfig{MaxConns: 32})
-		connect := func(ip string) *Conn {
-			s.admit(1)
-			s.places.Add(1)
-			return newTestConn(t, s, ip)
-		}
-		broker := connect("10.0.0.1")
+		broker := admitTestConn(t, s, "10.0.0.1")
 		for range 100 {
-			connect("10.0.0.2").asked.Store(asks)
+			admitTestConn(t, s, "10.0.0.2").asked.Store(asks)
 		}
 		if !broker.isOpen() {
 			t.Errorf("flood with requests %v: the connection of the broker was closed", asks)
@@ -198,14 +200,9 @@ func TestFloodLeavesTimeForFirstRequest(t *testing.T) {
 // connections, and register a broker over each of them.
 func TestInventedBrokersLeaveTimeForFirstRequest(t *testing.T) {
 	s := newTestServer(ServerConfig{MaxConns: 100})
-	connect := func(ip string) *Conn {
-		s.admit(1)
-		s.places.Add(1)
-		return newTestConn(t, s, ip)
-	}
-	broker := connect("10.0.0.1")
+	broker := admitTestConn(t, s, "10.0.0.1")
 	for i := range 300 {
-		connect(fmt.Sprint("10.0.1.", i%20)).Keep()
+		admitTestConn(t, s, fmt.Sprint("10.0.1.", i%20)).Keep()
 	}
 	if !broker.isOpen() {
 		t.Error("the connection of the broker was closed")
