@@ -253,11 +253,13 @@ func (s *Server) openConns() []*Conn {
 	return slices.Collect(maps.Keys(s.conns))
 }
 
+// cut closes connections, and then ends the context of the handlers. In the opposite order, some clients would receive the
+// error of an interrupted handler.
 func (s *Server) cut(conns []*Conn) {
-	s.cancel()
 	for _, c := range conns {
 		c.shut(Stopped, nil)
 	}
+	s.cancel()
 }
 
 // wait waits until all goroutines of the server have ended. The pools close after the connections, because the last
