@@ -141,11 +141,14 @@ func (s *Sessions) answerQuestion(q *peerpb.Question) *peerpb.Answer {
 
 // askAll asks all members whether the given brokers are connected to them, and when each broker has last sent them a
 // request. It combines the answers: a broker is connected if it is connected to any member, and its newest request to
-// any member counts. A member that does not answer is ignored.
+// any member counts.
 func askAll(ctx context.Context, members peers.Members, keys []string) []liveness.Sighting {
 	seen := make([]liveness.Sighting, len(keys))
-	for _, brokers := range askEach(ctx, members, keys) {
+	answers := askEach(ctx, members, keys)
+	missing := len(answers) < len(members.MemberIDs())
+	for _, brokers := range answers {
 		for i, b := range brokers {
+			seen[i].Incomplete = seen[i].Incomplete || missing && !b.Connected
 			seen[i].Connected = seen[i].Connected || b.Connected
 			if b.HeardAgoMillis == nil {
 				continue

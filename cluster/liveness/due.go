@@ -82,6 +82,13 @@ func (t *Table) isDisconnected(e *entry, now time.Duration) bool {
 	return e.disconnected != 0 && now-e.disconnected >= settleTime
 }
 
+func (e *entry) hasExpired(now time.Duration) bool {
+	if e.incomplete {
+		return now > e.deadline+max(0, incompleteTimeout-e.timeout)
+	}
+	return now > e.deadline
+}
+
 // postponeLocked gives each silent broker a second timeout in which to send a request. It is called when most brokers
 // are silent, because the cause is then more likely the network than a failure of so many brokers. The first result
 // contains the brokers that had their second timeout before.
@@ -105,8 +112,8 @@ type Marked struct {
 }
 
 // MarkDue checks again which of the given brokers seem to be dead, and marks their registrations for removal. It marks
-// at most a quarter of all registrations at a time, or ten if that is more. If a broker has closed a connection after
-// the last call of Due, this does not count yet: the leader must first ask the peers about this broker again.
+// at most a quarter of all registrations at a time, or ten if that is more. A disconnection or a deadline after the
+// last call of Due does not count yet: the leader must first ask the peers about this broker again.
 //
 // A marked broker can register again before its removal is logged. This registration gets a new log index, because
 // Renew does not extend marked registrations. The removal names the old log index, and therefore has no effect.
@@ -118,7 +125,7 @@ func (t *Table) MarkDue(keys []string) []Marked {
 	var marked []Marked
 	for _, id := range keys {
 		e := t.entries[id]
-		if e == nil || now <= e.deadline && !t.isDisconnected(e, t.scanned) {
+		if e == nil || !e.hasExpired(t.scanned) && !t.isDisconnected(e, t.scanned) {
 			continue
 		}
 		if len(marked) == most {

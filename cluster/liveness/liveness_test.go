@@ -105,6 +105,7 @@ func TestOldRequestDoesNotExtendTheDeadline(t *testing.T) {
 	check(t, func(t *testing.T) {
 		table := newTable(1)
 		elapse(table, timeout+2*time.Second)
+		wantDue(t, table, "k00")
 		table.Seen("k00", Sighting{Heard: true, Ago: timeout + time.Second})
 		if len(table.MarkDue([]string{"k00"})) != 1 {
 			t.Error("a broker that no peer has heard in time stays")
@@ -271,4 +272,33 @@ func TestPausedLeader(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestAnswersOfPeersGetOld covers a busy leader that needs longer than a broker's timeout between asking the peers and
+// marking the broker. The broker may have sent further heartbeats in this time.
+func TestAnswersOfPeersGetOld(t *testing.T) {
+	check(t, func(t *testing.T) {
+		table := lateInGrace(slices.Values([]Key{{ID: "k", Registered: 1, Timeout: 3 * time.Second}}))
+		elapse(table, 5*time.Second)
+		wantDue(t, table, "k")
+		table.Seen("k", Sighting{Connected: true, Heard: true})
+		elapse(table, 4*time.Second)
+		if len(table.MarkDue([]string{"k"})) > 0 {
+			t.Error("the broker is marked, although it was alive when the leader asked")
+		}
+	})
+}
+
+func TestMissingPeerExtendsShortTimeouts(t *testing.T) {
+	check(t, func(t *testing.T) {
+		table := lateInGrace(slices.Values([]Key{{ID: "k", Registered: 1, Timeout: 3 * time.Second}}))
+		for _, want := range []int{0, 0, 1} {
+			elapse(table, incompleteTimeout/2)
+			wantDue(t, table, "k")
+			table.Seen("k", Sighting{Incomplete: true})
+			if got := len(table.MarkDue([]string{"k"})); got != want {
+				t.Errorf("after %v, %d brokers are marked, want %d", table.clock.Now(), got, want)
+			}
+		}
+	})
 }

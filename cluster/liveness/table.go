@@ -18,6 +18,10 @@ const (
 // refused, because a peer stops if a write to the log takes longer than 10 s.
 const markTime = 30 * time.Second
 
+// incompleteTimeout is the shortest timeout of a broker whose heartbeats may go to a peer that does not answer, see
+// Sighting.Incomplete. Otherwise, a client could remove a live broker by overloading one follower for a few seconds.
+const incompleteTimeout = 2 * time.Minute
+
 // Key describes one broker registration in the replicated tables.
 type Key struct {
 	ID         string
@@ -44,6 +48,7 @@ type entry struct {
 	timeout      time.Duration
 	deadline     time.Duration // time at which the registration expires
 	extended     bool          // the deadline was extended because most brokers were silent; this happens only once until the broker sends a request
+	incomplete   bool          // the last Sighting was incomplete
 	disconnected time.Duration // when the leader learned that the broker has closed its last connection to a peer; 0 if the broker is connected, as far as the leader knows
 	marked       time.Duration // the registration is marked for removal until this time; 0 = it is not marked
 }
@@ -156,6 +161,10 @@ type Sighting struct {
 	Connected bool          // the broker has an open connection to some peer
 	Heard     bool          // the broker has sent a request to some peer
 	Ago       time.Duration // time since the last sign of life of the broker; only set if Heard is true
+
+	// Incomplete means that a peer has not answered, and that the broker is not connected to all other peers. Its
+	// heartbeats may then go only to the missing peer, for example through a load balancer.
+	Incomplete bool
 }
 
 // Seen stores what all peers have answered to the question whether a broker is still alive. MarkDue then takes these
@@ -167,6 +176,7 @@ func (t *Table) Seen(id string, s Sighting) {
 	if e == nil {
 		return
 	}
+	e.incomplete = s.Incomplete
 	if s.Connected {
 		e.disconnected = 0
 	}
