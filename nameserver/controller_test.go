@@ -75,7 +75,7 @@ func (r *controllerRig) start(group string, brokers int) (list []*client) {
 // brokerCalls simulates brokers that the controller calls. It records the notices that they receive. When the
 // controller asks for the length of their logs, the broker at port N reports N messages.
 type brokerCalls struct {
-	stopping atomic.Int64 // number of requests that the first broker answers after it has unregistered
+	stopping atomic.Int64 // number of requests that the first broker answers before it dies
 
 	mu      sync.Mutex // guards the field below
 	notices []string
@@ -121,6 +121,11 @@ func (r *controllerRig) lead(t *testing.T) {
 func TestMasterIsReplaced(t *testing.T) {
 	for name, end := range map[string]func(*controllerRig){
 		"killed": func(r *controllerRig) { r.brokers[0].Close() },
+		"disconnected, but answering for a while": func(r *controllerRig) {
+			r.calls.stopping.Store(2)
+			r.dial().register(broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}})
+			r.brokers[0].Close()
+		},
 		"stopped": func(r *controllerRig) {
 			r.calls.stopping.Store(1)
 			r.brokers[0].register(broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}})

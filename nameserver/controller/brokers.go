@@ -33,7 +33,7 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 		if h.isAlive(set.Name, id) && !hasReturned(set, m, who) {
 			return
 		}
-	case !h.alive(who.origin, member{set.Name, id}, signOf(req)):
+	case !h.alive(who.origin, member{set.Name, id}, signOf(c, req)):
 		return
 	}
 	h.queue(who)
@@ -64,8 +64,8 @@ func (h *Heartbeats) dequeued(host string) {
 	}
 }
 
-func signOf(req *protocol.Command) *sign {
-	s := &sign{timeout: defaultTimeout, priority: 1<<31 - 1}
+func signOf(c *remoting.Conn, req *protocol.Command) *sign {
+	s := &sign{backlog: c, timeout: defaultTimeout, priority: 1<<31 - 1}
 	if millis, err := numberOf[int32](req, "heartbeatTimeoutMills"); err == nil {
 		s.timeout = min(max(time.Duration(millis)*time.Millisecond, minTimeout), maxTimeout)
 	}

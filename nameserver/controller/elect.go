@@ -111,7 +111,8 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 	switch {
 	case w.id != noBroker && !isMember && !w.designated:
 		return 0, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: set.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
-	case h.Heartbeats.hasMaster(set, known) && (!w.designated || w.id == set.Master):
+	case h.Heartbeats.hasMaster(set, known) && (!w.designated || w.id == set.Master),
+		!w.designated && h.Heartbeats.masterAnswers(ctx, h.Brokers, set):
 		return 0, errMasterStays
 	case w.designated && set.IsInSync(w.id) && known[w.id].Alive:
 		return w.id, nil

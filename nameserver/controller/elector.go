@@ -2,7 +2,6 @@ package controller
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -16,7 +15,6 @@ import (
 	"namesrv/internal/loglimit"
 	"namesrv/internal/panics"
 	"namesrv/nameserver/peers"
-	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
@@ -183,8 +181,8 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 	if set == nil || l.heartbeats.hasMaster(set, known) {
 		return true
 	}
-	if l.heartbeats.isStopping(member{name, set.Master}) && l.mayAnswer(ctx, set.MasterAddr()) {
-		return true // the stopping master still accepts messages, which would be lost after an election; the next scan tries again
+	if l.heartbeats.masterAnswers(ctx, l.notices.brokers, set) {
+		return true // the next scan tries again
 	}
 	winner, ok := choose(ctx, l.notices.brokers, state, set, known)
 	if !ok {
@@ -208,14 +206,6 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 		l.replaced.Add(1)
 	}
 	return true
-}
-
-// mayAnswer reports whether a broker still answers. It also returns true if this peer is too busy to ask.
-func (l *leader) mayAnswer(ctx context.Context, broker string) bool {
-	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
-	defer cancel()
-	_, err := l.notices.brokers.InvokeSync(ctx, broker, &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
-	return err == nil || errors.Is(err, remoting.ErrClientBusy)
 }
 
 func (l *leader) fail(what string, fields ...any) {

@@ -62,6 +62,11 @@ type origin struct {
 	host string // IP address from which the request came, as [protocol.HostOf] returns it
 }
 
+// backlog tells whether requests wait unread on a connection. remoting.Conn implements it.
+type backlog interface {
+	Unread() (ago time.Duration, found bool)
+}
+
 func originOf(c *remoting.Conn) origin { return origin{c.ID(), c.Host()} }
 
 // heartbeat contains what this peer has learned about one broker from its requests.
@@ -83,6 +88,7 @@ type heartbeat struct {
 
 // sign is the content of a heartbeat.
 type sign struct {
+	backlog  backlog // connection over which the heartbeat has arrived; nil when it has ended
 	timeout  time.Duration
 	end      protocol.LogEnd
 	priority int32 // if several brokers have equally long logs, the one with the lowest number becomes master
@@ -119,7 +125,7 @@ func (h *Heartbeats) alive(from origin, m member, content *sign) (returned bool)
 	if !h.byConn[b.conn].Has(m) || b.stopping || b.host != from.host || now >= b.used+b.timeout {
 		h.byConn.Remove(b.conn, m)
 		h.byConn.Add(from.conn, m)
-		b.origin = from
+		b.origin, b.backlog = from, nil
 	}
 	b.heard, b.gone, b.stopping, b.told = now, 0, false, false
 	if b.origin == from {
@@ -166,7 +172,7 @@ func (h *Heartbeats) isForeignLocked(host string, m member) bool {
 	switch {
 	case protocol.IsAt(known.Addr, host):
 		return false
-	case deadFor < 0:
+	case b.isAlive(h.clock.Now()):
 		return b.proven || !isHostOf(host, state, m)
 	case set.IsInSync(m.id):
 		return deadFor < reserveTime
@@ -232,6 +238,7 @@ func (h *Heartbeats) Disconnected(conn uint64, kind remoting.EventKind) {
 	now := max(h.clock.Now(), 1)
 	for m := range h.byConn[conn].All() {
 		b := h.byMember[m]
+		b.backlog = nil
 		switch {
 		case kind == remoting.Abandoned, kind == remoting.Closed && b.heard > b.used:
 			b.gone = now + returnTime
@@ -288,6 +295,18 @@ func (b *heartbeat) goneAt() time.Duration {
 	return b.heard + b.timeout
 }
 
+// isAlive reports whether the broker counts as alive. Heartbeats that an overloaded peer has not read yet count, too.
+func (b *heartbeat) isAlive(now time.Duration) bool {
+	if now < b.goneAt() {
+		return true
+	}
+	if b.gone > 0 || b.backlog == nil {
+		return false
+	}
+	ago, found := b.backlog.Unread()
+	return found && ago < b.timeout
+}
+
 // Status is what is known about one member of a broker group.
 type Status struct {
 	Alive    bool
@@ -304,7 +323,7 @@ func (h *Heartbeats) of(set *elections.Set) map[int64]Status {
 	known := make(map[int64]Status)
 	for _, m := range set.Members {
 		if b := h.byMember[member{set.Name, m.ID}]; b != nil {
-			known[m.ID] = Status{Alive: now < b.goneAt(), End: b.end, Priority: b.priority}
+			known[m.ID] = Status{Alive: b.isAlive(now), End: b.end, Priority: b.priority}
 		}
 	}
 	return known
@@ -326,5 +345,5 @@ func (h *Heartbeats) isAlive(broker string, id int64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	b := h.byMember[member{broker, id}]
-	return b != nil && h.clock.Now() < b.goneAt()
+	return b != nil && b.isAlive(h.clock.Now())
 }

@@ -56,3 +56,17 @@ func TestFloodFromOneHost(t *testing.T) {
 		}
 	}
 }
+
+// unreadFor is a connection whose last bytes have arrived the given time ago, and are still unread.
+type unreadFor time.Duration
+
+func (u unreadFor) Unread() (time.Duration, bool) { return time.Duration(u), true }
+
+func TestUnreadHeartbeatsCount(t *testing.T) {
+	for ago, want := range map[time.Duration]bool{time.Second: true, 2 * defaultTimeout: false} {
+		b := heartbeat{sign: sign{timeout: defaultTimeout, backlog: unreadFor(ago)}}
+		if got := b.isAlive(time.Minute); got != want {
+			t.Errorf("with a heartbeat that has been unread for %v, alive is %t", ago, got)
+		}
+	}
+}
