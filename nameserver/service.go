@@ -165,11 +165,14 @@ func (s *Service) Codes() []protocol.Code {
 func (s *Service) OnEvent(kind remoting.EventKind, c *remoting.Conn) {
 	if kind == remoting.Connected {
 		s.clients.Connected(c)
-	} else {
-		s.clients.Disconnected(c)
-		s.sessions.replicas.Disconnected(c.ID(), kind)
-		s.logDisconnected(c, s.sessions.connectionEnded(c.ID(), kind == remoting.Closed && !s.admission.leaving.Load()))
+		return
 	}
+	s.clients.Disconnected(c)
+	s.sessions.replicas.Disconnected(c.ID(), kind)
+	if kind != remoting.Closed {
+		s.sessions.connectionLost(c, kind)
+	}
+	s.logDisconnected(c, s.sessions.connectionEnded(c.ID(), kind == remoting.Closed && !s.admission.leaving.Load()))
 }
 
 // Leave makes the service answer every request with GO_AWAY, if the client understands it. The client then opens

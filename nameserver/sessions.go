@@ -38,8 +38,8 @@ const (
 	// again.
 	knownAgain = 90 * time.Second
 
-	// maxDelay is how long after a broker's last request the delays of its host count as signs of life. Behind NAT, clients
-	// share this host. On a peer that is always overloaded, they would otherwise keep a dead broker in the routes forever.
+	// maxDelay is how long an overload of this peer can explain the silence of a broker that has lost a connection. A peer
+	// that is always overloaded would otherwise keep a dead broker in the routes forever.
 	maxDelay = 10 * time.Minute
 )
 
@@ -69,7 +69,8 @@ type session struct {
 	forgot time.Duration // when an open connection was last dropped from conns, because there were too many; 0 if never
 	last   comparison    // last registration that did not change the tables
 
-	delays remoting.Delays // when this peer was too busy for the host of the broker
+	lost     time.Duration      // when a connection last ended in a way that an overload can cause, see connectionLost
+	overload *remoting.Overload // overload record of the server; nil if the broker has not lost a connection
 }
 
 // brokerConn is an open connection over which a broker has registered, or has sent a heartbeat from its own host.
@@ -143,10 +144,6 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 		known.registered = known.registered || isRegistration
 		return
 	}
-	// Track the delays of the broker's own host. Until this host connects, use the host of the first connection.
-	if live := s.tables.State().LiveByKey(key); e.delays == (remoting.Delays{}) || live != nil && live.IsFrom(c.Host()) {
-		e.delays = c.Delays()
-	}
 	if len(e.conns) == maxConns {
 		s.byConn.Remove(e.conns[0].ID(), e)
 		e.conns = slices.Delete(e.conns, 0, 1)
@@ -187,6 +184,19 @@ func (s *Sessions) detach(key string, conn uint64) {
 	}
 }
 
+// connectionLost must be called before connectionEnded if the server has closed a connection, or the client has given up
+// waiting for an answer. The brokers of this connection must connect again, which an overload can prevent.
+func (s *Sessions) connectionLost(c *remoting.Conn, kind remoting.EventKind) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.clock.Now()
+	for e := range s.byConn[c.ID()].All() {
+		if kind != remoting.Idle || now-e.heard < knownAgain { // if the broker was really idle, no overload has ended the connection
+			e.lost, e.overload = now, c.Overload()
+		}
+	}
+}
+
 // connectionEnded must be called when a connection has ended. It returns the keys of the brokers that may be dead,
 // because they have closed their last connection to this peer. The last argument must be false if the end of the
 // connection does not show that a broker is gone, for example because this server has closed it.
@@ -195,7 +205,7 @@ func (s *Sessions) connectionEnded(conn uint64, byBroker bool) (gone []string) {
 	defer s.mu.Unlock()
 	now := s.clock.Now()
 	for e := range s.byConn[conn].All() {
-		if s.disconnectLocked(e, conn); byBroker && !e.isConnected(now) {
+		if s.disconnectLocked(e, conn); byBroker && !e.isConnected(now) && !e.mayBeLockedOut(now) {
 			e.ended = now
 			gone = append(gone, e.key)
 		}
@@ -227,12 +237,26 @@ func (e *session) find(conn uint64) *brokerConn {
 	return nil
 }
 
-// silentFor returns how long the broker has sent nothing to this peer. Requests that an overloaded peer has not read yet
-// count, too. So does a delayed or evicted connection from the broker's host, because its requests may be those of the
-// broker. Otherwise, a flood from other clients could make the leader remove a live broker.
+// lastLockout reports how long ago an overload may last have kept the broker from replacing a lost connection.
+func (e *session) lastLockout(now time.Duration) (ago time.Duration, found bool) {
+	if e.overload == nil || now-e.lost >= maxDelay {
+		return 0, false
+	}
+	return e.overload.Last()
+}
+
+// mayBeLockedOut reports whether a recent overload may be the reason why the broker has no connection. Otherwise, a
+// client could get the broker evicted, send a request in its name, and close what seems to be its last connection.
+func (e *session) mayBeLockedOut(now time.Duration) bool {
+	ago, found := e.lastLockout(now)
+	return found && ago < knownAgain
+}
+
+// silentFor returns how long the broker has sent nothing to this peer although it could have. Requests that this peer has
+// not read yet count, too. Otherwise, a flood from other clients could make the leader remove a live broker.
 func (e *session) silentFor(now time.Duration) time.Duration {
 	silent := now - e.heard
-	if ago, found := e.delays.Last(); found && silent < maxDelay {
+	if ago, found := e.lastLockout(now); found {
 		silent = min(silent, ago)
 	}
 	for _, c := range e.conns {

@@ -360,15 +360,22 @@ func TestHeartbeatsConnect(t *testing.T) {
 	}
 }
 
-// TestEvictedBrokerIsNotSilent promises that a broker does not expire while this peer closes the connections of its host
-// before they show who has opened them.
+// TestEvictedBrokerIsNotSilent promises that a broker is not removed while an overloaded peer keeps it from connecting, not
+// even if another client registers in its name and disconnects.
 func TestEvictedBrokerIsNotSilent(t *testing.T) {
 	r, b := newRig(t), master("t1", "t2")
 	r.maxConns = 1
 	r.serve(t)
 	r.dial().register(b)
 	r.dial().call(protocol.GetBrokerClusterInfo, nil)
-	r.dialFrom("127.0.0.2").register(b)
+	r.awaitConns(b, 0)
+	other := r.dialFrom("127.0.0.2")
+	other.register(b)
+	other.Close()
+	r.awaitConns(b, 0)
+	if r.sessions.hasClosed(b.key()) {
+		t.Error("the broker counts as disconnected")
+	}
 	r.sessions.mu.Lock()
 	defer r.sessions.mu.Unlock()
 	if silent := r.sessions.byBroker[b.key()].silentFor(r.sessions.clock.Now() + maxDelay/2); silent > time.Minute {

@@ -31,7 +31,6 @@ type Conn struct {
 	nc     net.Conn // connection that ServerConfig.Wrap has returned; set before the event Connected
 	remote string
 	host   string
-	delays Delays
 	idle   time.Duration // idle timeout of this connection
 	ended  chan struct{} // this channel is closed when the connection is closed
 
@@ -63,7 +62,7 @@ type Conn struct {
 func newConn(s *Server, nc net.Conn) *Conn {
 	c := &Conn{id: s.lastID.Add(1), srv: s, raw: nc, nc: nc, remote: nc.RemoteAddr().String(), idle: s.cfg.Idle(), places: 1, ended: make(chan struct{})}
 	c.host = protocol.HostOf(c.remote)
-	c.delays = s.delaysOf(c.host)
+	s.overload.accepted(c.id)
 	c.requests.conn, c.dispatcher.conn, c.answers.conn, c.memory.conn = c, c, c, c
 	c.dispatcher.ordered.limit, c.dispatcher.unordered.limit = 1, maxPooled
 	c.progress.L = &c.mu
@@ -116,12 +115,17 @@ func (c *Conn) ClientIsThere() bool {
 }
 
 // Unread reports whether the client has sent bytes that the server has not looked at yet, and how long ago the last of
-// them arrived. Only Linux reports this time and the bytes that wait in the kernel.
+// them arrived. Only Linux reports this time and the bytes that wait in the kernel. If the server was overloaded more
+// recently, Unread returns that time, because the client may be unable to send more.
 func (c *Conn) Unread() (ago time.Duration, found bool) {
 	if !hasUnread(c.raw) && !c.undecoded.Load() {
 		return 0, false
 	}
-	return sinceLastData(c.raw), true
+	ago = sinceLastData(c.raw)
+	if overloaded, found := c.srv.overload.Last(); found {
+		ago = min(ago, overloaded)
+	}
+	return ago, true
 }
 
 // Close closes the connection immediately. Running requests finish without an answer. Waiting ones are dropped,
@@ -289,7 +293,7 @@ func (c *Conn) shut(kind EventKind, err error) bool {
 	}
 	c.closed, c.kind, c.err = true, kind, err
 	if kind == Evicted {
-		c.delays.record()
+		c.srv.overload.record()
 	}
 	close(c.ended)
 	if tcp, ok := c.raw.(*net.TCPConn); ok && c.answers.sending != nil {

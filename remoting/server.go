@@ -143,11 +143,11 @@ type Server struct {
 	lastID     atomic.Uint64
 	memory     memoryBudget
 	limit      connLimit
-	encoding   turn          // allows only one large header to be encoded at a time, because this needs much memory
-	decoding   turn          // the same for decoding a large header
-	yielding   turn          // busy connections wait here for a CPU, see Conn.yield
-	hosts      *hostTurns    // busy connections first wait here for others of their host
-	delays     *delayTable   // when each host last suffered from an overload
+	encoding   turn       // allows only one large header to be encoded at a time, because this needs much memory
+	decoding   turn       // the same for decoding a large header
+	yielding   turn       // busy connections wait here for a CPU, see Conn.yield
+	hosts      *hostTurns // busy connections first wait here for others of their host
+	overload   Overload
 	places     atomic.Int64  // number of open connections, in which one with TLS counts as tlsPlaces
 	closed     atomic.Int64  // number of closed connections that wait for their requests
 	maxBacklog time.Duration // how long one-way requests may wait in the kernel
@@ -181,10 +181,10 @@ func NewServer(cfg ServerConfig) *Server {
 		decoding:   newTurn(),
 		yielding:   newTurn(),
 		hosts:      newHostTurns(),
-		delays:     new(delayTable),
 		maxBacklog: clientTimeout,
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}
+	s.overload.start = s.start
 	s.SaveMemory(false)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	for code, p := range cfg.Processors {
