@@ -3,6 +3,7 @@ package nameserver
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -127,6 +128,8 @@ func (s *Sessions) answerQuestion(q *peerpb.Question) *peerpb.Answer {
 		a.Brokers[i] = new(peerpb.Answer_Broker)
 		if e := s.byBroker[key]; e != nil {
 			a.Brokers[i].Connected = e.isConnected(now)
+			a.Brokers[i].FromOwnHost = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return s.isOwnHost(key, c.Conn) })
+			a.Brokers[i].LockedOut = e.mayBeLockedOut(now)
 			if len(e.conns) > 0 {
 				newest := e.conns[len(e.conns)-1]
 				a.Brokers[i].Source = newest.RemoteAddr()
@@ -148,8 +151,8 @@ func askAll(ctx context.Context, members peers.Members, keys []string) []livenes
 	missing := len(answers) < len(members.MemberIDs())
 	for _, brokers := range answers {
 		for i, b := range brokers {
-			seen[i].Incomplete = seen[i].Incomplete || missing && !b.Connected
-			seen[i].Connected = seen[i].Connected || b.Connected
+			seen[i].Incomplete = seen[i].Incomplete || missing && !b.FromOwnHost
+			seen[i].Connected = seen[i].Connected || b.Connected || b.LockedOut
 			if b.HeardAgoMillis == nil {
 				continue
 			}

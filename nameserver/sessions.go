@@ -70,7 +70,7 @@ type session struct {
 	last   comparison    // last registration that did not change the tables
 
 	lost     time.Duration      // when a connection last ended in a way that an overload can cause, see connectionLost
-	overload *remoting.Overload // overload record of the server; nil if the broker has not lost a connection
+	overload *remoting.Overload // overload record of the server; nil if the broker has lost no connection since its last registration
 }
 
 // brokerConn is an open connection over which a broker has registered, or has sent a heartbeat from its own host.
@@ -140,6 +140,9 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 	defer s.mu.Unlock()
 	e := s.getLocked(key)
 	e.heard = s.clock.Now()
+	if isRegistration && e.overload != nil && s.isOwnHost(key, c) {
+		e.overload = nil // the broker has replaced its lost connection
+	}
 	if known := e.find(c.ID()); known != nil {
 		known.registered = known.registered || isRegistration
 		return
@@ -148,6 +151,7 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 		s.byConn.Remove(e.conns[0].ID(), e)
 		e.conns = slices.Delete(e.conns, 0, 1)
 		e.forgot = max(e.heard, 1)
+		e.lost, e.overload = e.heard, c.Overload() // this peer will not notice if the forgotten connection is evicted
 	}
 	e.conns = append(e.conns, brokerConn{Conn: c, since: e.heard, version: uint32(max(version, 0)), registered: isRegistration})
 	s.byConn.Add(c.ID(), e)
@@ -170,8 +174,13 @@ func (s *Sessions) recordRequest(key string, c *remoting.Conn, version int32) {
 // has registered over it. Without this check, any client could send requests in the name of a dead broker, and keep it
 // in the routes.
 func (s *Sessions) isFrom(key string, c *remoting.Conn) bool {
+	return s.isOwnHost(key, c) || s.isRegistered(key) && s.isConnected(key, c.ID())
+}
+
+// isOwnHost reports whether a connection comes from the host of a registered broker.
+func (s *Sessions) isOwnHost(key string, c *remoting.Conn) bool {
 	live := s.tables.State().LiveByKey(key)
-	return live != nil && (live.IsFrom(c.Host()) || s.isConnected(key, c.ID()))
+	return live != nil && live.IsFrom(c.Host())
 }
 
 // detach must be called when a broker has unregistered over a connection, or could not register over it because another
@@ -191,7 +200,8 @@ func (s *Sessions) connectionLost(c *remoting.Conn, kind remoting.EventKind) {
 	defer s.mu.Unlock()
 	now := s.clock.Now()
 	for e := range s.byConn[c.ID()].All() {
-		if kind != remoting.Idle || now-e.heard < knownAgain { // if the broker was really idle, no overload has ended the connection
+		// The kind Idle also ends connections whose requests have stayed unread for too long.
+		if reallyIdle := kind == remoting.Idle && now-e.heard > time.Minute; !reallyIdle {
 			e.lost, e.overload = now, c.Overload()
 		}
 	}
@@ -205,7 +215,7 @@ func (s *Sessions) connectionEnded(conn uint64, byBroker bool) (gone []string) {
 	defer s.mu.Unlock()
 	now := s.clock.Now()
 	for e := range s.byConn[conn].All() {
-		if s.disconnectLocked(e, conn); byBroker && !e.isConnected(now) && !e.mayBeLockedOut(now) {
+		if s.disconnectLocked(e, conn); byBroker && !e.isConnected(now) {
 			e.ended = now
 			gone = append(gone, e.key)
 		}
@@ -245,8 +255,8 @@ func (e *session) lastLockout(now time.Duration) (ago time.Duration, found bool)
 	return e.overload.Last()
 }
 
-// mayBeLockedOut reports whether a recent overload may be the reason why the broker has no connection. Otherwise, a
-// client could get the broker evicted, send a request in its name, and close what seems to be its last connection.
+// mayBeLockedOut reports whether a recent overload may be the reason why the broker has no connection. Such a broker
+// counts as connected, because any client can send a request in its name, and close what seems to be its last connection.
 func (e *session) mayBeLockedOut(now time.Duration) bool {
 	ago, found := e.lastLockout(now)
 	return found && ago < knownAgain

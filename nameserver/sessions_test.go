@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster"
+	"namesrv/cluster/liveness"
 	"namesrv/fsm"
 	"namesrv/nameserver/peerpb"
 	"namesrv/remoting"
@@ -373,7 +374,7 @@ func TestEvictedBrokerIsNotSilent(t *testing.T) {
 	other.register(b)
 	other.Close()
 	r.awaitConns(b, 0)
-	if r.sessions.hasClosed(b.key()) {
+	if !r.sighting(b).Connected {
 		t.Error("the broker counts as disconnected")
 	}
 	r.sessions.mu.Lock()
@@ -384,4 +385,35 @@ func TestEvictedBrokerIsNotSilent(t *testing.T) {
 	if silent := r.sessions.byBroker[b.key()].silentFor(r.sessions.clock.Now() + maxDelay); silent < maxDelay {
 		t.Error("evictions keep a dead broker forever")
 	}
+}
+
+// sighting returns what the leader learns about a broker from this peer, while a second peer does not answer.
+func (r *rig) sighting(b broker) liveness.Sighting {
+	keys := []string{b.key()}
+	answer := r.sessions.answerQuestion(&peerpb.Question{Brokers: keys})
+	return askAll(r.t.Context(), answeringMembers{"n1": answer.Brokers[0], "n2": nil}, keys)[0]
+}
+
+// TestForeignConnectionsHideNothing covers a client that registers in a broker's name so often that the peer forgets the
+// broker's own connection. The broker must keep its protection against overloaded peers until it registers again.
+func TestForeignConnectionsHideNothing(t *testing.T) {
+	r, b := newRig(t), master("t1", "t2")
+	own := r.dial()
+	own.register(b)
+	check := func(want bool) {
+		t.Helper()
+		incomplete := r.sighting(b).Incomplete
+		r.sessions.mu.Lock()
+		defer r.sessions.mu.Unlock()
+		if lost := r.sessions.byBroker[b.key()].overload != nil; incomplete != want || lost != want {
+			t.Errorf("incomplete sighting: %v, lost connection: %v; want %v", incomplete, lost, want)
+		}
+	}
+	check(false)
+	for range maxConns {
+		r.dialFrom("127.0.0.2").register(b)
+	}
+	check(true)
+	own.register(b)
+	check(false)
 }

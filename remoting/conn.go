@@ -115,8 +115,8 @@ func (c *Conn) ClientIsThere() bool {
 }
 
 // Unread reports whether the client has sent bytes that the server has not looked at yet, and how long ago the last of
-// them arrived. Only Linux reports this time and the bytes that wait in the kernel. If the server was overloaded more
-// recently, Unread returns that time, because the client may be unable to send more.
+// them arrived. Only Linux reports this time and the bytes that wait in the kernel. While the server is overloaded, unread
+// bytes do not age, because the client may be unable to send more.
 func (c *Conn) Unread() (ago time.Duration, found bool) {
 	if !hasUnread(c.raw) && !c.undecoded.Load() {
 		return 0, false

@@ -20,10 +20,10 @@ const (
 type Overload struct {
 	start time.Time // the times below count from here
 
-	last    atomic.Int64 // last sign of overload; 0 if there was none
-	waiting atomic.Int32 // number of connections in Conn.yield
-	moved   atomic.Int64 // when the first of these connections began to wait, or when one last left Conn.yield
-	counted atomic.Int64 // when the number of accepted connections was last a multiple of manyAccepts
+	last         atomic.Int64 // last sign of overload; 0 if there was none
+	waiting      atomic.Int32 // number of connections in Conn.yield
+	stuckSince   atomic.Int64 // when the first of these connections began to wait, or when one last left Conn.yield
+	acceptsSince atomic.Int64 // when the number of accepted connections was last a multiple of manyAccepts
 }
 
 // Overload returns the overload record of the connection's server.
@@ -31,7 +31,7 @@ func (c *Conn) Overload() *Overload { return &c.srv.overload }
 
 // Last reports how long ago the server was last overloaded.
 func (o *Overload) Last() (ago time.Duration, found bool) {
-	if o.waiting.Load() > 0 && o.now()-time.Duration(o.moved.Load()) > longYield {
+	if o.waiting.Load() > 0 && o.now()-time.Duration(o.stuckSince.Load()) > longYield {
 		return 0, true
 	}
 	last := time.Duration(o.last.Load())
@@ -47,7 +47,7 @@ func (o *Overload) accepted(count uint64) {
 	if count%manyAccepts != 0 {
 		return
 	}
-	if now := o.now(); now-time.Duration(o.counted.Swap(int64(now))) < time.Second {
+	if now := o.now(); now-time.Duration(o.acceptsSince.Swap(int64(now))) < time.Second {
 		o.record()
 	}
 }
@@ -57,7 +57,7 @@ func (c *Conn) beginYield() time.Duration {
 	o := c.Overload()
 	began := o.now()
 	if o.waiting.Add(1) == 1 {
-		o.moved.Store(int64(began))
+		o.stuckSince.Store(int64(began))
 	}
 	return began
 }
@@ -68,7 +68,7 @@ func (c *Conn) endYield(began time.Duration) {
 	o := c.Overload()
 	defer o.waiting.Add(-1)
 	now := o.now()
-	o.moved.Store(int64(now))
+	o.stuckSince.Store(int64(now))
 	if now-began <= longYield {
 		return
 	}

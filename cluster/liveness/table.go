@@ -19,7 +19,7 @@ const (
 const markTime = 30 * time.Second
 
 // incompleteTimeout is the shortest timeout of a broker whose heartbeats may go to a peer that does not answer, see
-// Sighting.Incomplete. Otherwise, a client could remove a live broker by overloading one follower for a few seconds.
+// Sighting.Incomplete. With a timeout of seconds, a client could remove a live broker by briefly overloading a follower.
 const incompleteTimeout = 2 * time.Minute
 
 // Key describes one broker registration in the replicated tables.
@@ -38,7 +38,7 @@ type Table struct {
 
 	mu      sync.Mutex // this mutex guards the fields below
 	entries map[string]*entry
-	scanned time.Duration // when Due was last called; the leader has not asked the peers about later disconnections yet
+	scanned time.Duration // when Due was last called; the leader has not asked the peers about later disconnections and deadlines yet
 }
 
 // entry is what the leader knows about one registered broker. All times are those of Table.clock.
@@ -158,11 +158,11 @@ func (t *Table) Disconnected(keys []string) {
 
 // Sighting combines the answers of all peers to the question whether a broker is still alive.
 type Sighting struct {
-	Connected bool          // the broker has an open connection to some peer
+	Connected bool          // the broker has an open connection to some peer, or an overloaded peer may keep it from opening one
 	Heard     bool          // the broker has sent a request to some peer
 	Ago       time.Duration // time since the last sign of life of the broker; only set if Heard is true
 
-	// Incomplete means that a peer has not answered, and that the broker is not connected to all other peers. Its
+	// Incomplete means that one peer has not answered, and another one has no connection from the broker's host. The
 	// heartbeats may then go only to the missing peer, for example through a load balancer.
 	Incomplete bool
 }

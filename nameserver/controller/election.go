@@ -40,20 +40,22 @@ func alive(members []elections.Member, known map[int64]Status) (list []candidate
 	return list
 }
 
-// masterAnswers sends a request to a master whose heartbeats are missing. It returns true if the master answers, or if this
-// peer is too busy to ask. Only two kinds of masters are asked:
+// masterAnswers sends a request to a master whose heartbeats are missing. It returns true if the master answers, even with
+// an error of its access control. Only two kinds of masters are asked:
 //
 //   - A master that is still in the routes. Its heartbeats may be missing because peers are overloaded.
-//   - A master that is stopping. It may still accept messages, which would be lost after an election.
+//   - A master that is stopping. It may still accept messages, which would be lost after an election. For such a
+//     master, the result is also true if this peer is too busy to ask.
 func (h *Heartbeats) masterAnswers(ctx context.Context, brokers Brokers, set *elections.Set) bool {
+	stopping := h.isStopping(member{set.Name, set.Master})
 	routed := h.tables.State().MasterOf(set.Cluster, set.Name)
-	if (routed == nil || routed.Addr != set.MasterAddr()) && !h.isStopping(member{set.Name, set.Master}) {
+	if (routed == nil || routed.Addr != set.MasterAddr()) && !stopping {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
 	defer cancel()
 	_, err := brokers.InvokeSync(ctx, set.MasterAddr(), &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
-	return err == nil || errors.Is(err, remoting.ErrClientBusy)
+	return err == nil || stopping && errors.Is(err, remoting.ErrClientBusy)
 }
 
 // choose returns the broker that should become master: the one with the longest log of all living brokers that have

@@ -88,7 +88,7 @@ type heartbeat struct {
 
 // sign is the content of a heartbeat.
 type sign struct {
-	backlog  backlog // connection over which the heartbeat has arrived; nil when it has ended
+	backlog  backlog // unread requests behind this heartbeat; nil once the connection has ended
 	timeout  time.Duration
 	end      protocol.LogEnd
 	priority int32 // if several brokers have equally long logs, the one with the lowest number becomes master

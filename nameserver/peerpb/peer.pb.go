@@ -1056,6 +1056,8 @@ type Answer_Broker struct {
 	Source             string  `protobuf:"bytes,3,opt,name=source" json:"source,omitempty"`                                                      // HOST:PORT from which the broker has connected last; empty if there is no open connection
 	ConnectedAgoMillis uint64  `protobuf:"varint,4,opt,name=connected_ago_millis,json=connectedAgoMillis" json:"connected_ago_millis,omitempty"` // time since the first registration over that connection
 	Version            uint32  `protobuf:"varint,5,opt,name=version" json:"version,omitempty"`                                                   // protocol version of the broker, such as 513 for 5.5.0
+	FromOwnHost        bool    `protobuf:"varint,6,opt,name=from_own_host,json=fromOwnHost" json:"from_own_host,omitempty"`                      // one of the open connections comes from the host of the broker
+	LockedOut          bool    `protobuf:"varint,7,opt,name=locked_out,json=lockedOut" json:"locked_out,omitempty"`                              // the broker has lost a connection, and an overload may keep it from opening another one
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1123,6 +1125,20 @@ func (x *Answer_Broker) GetVersion() uint32 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *Answer_Broker) GetFromOwnHost() bool {
+	if x != nil {
+		return x.FromOwnHost
+	}
+	return false
+}
+
+func (x *Answer_Broker) GetLockedOut() bool {
+	if x != nil {
+		return x.LockedOut
+	}
+	return false
 }
 
 type ReplicaAnswer_Member struct {
@@ -1265,15 +1281,18 @@ const file_peer_proto_rawDesc = "" +
 	"\fDisconnected\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\"$\n" +
 	"\bQuestion\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\x80\x02\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xc3\x02\n" +
 	"\x06Answer\x128\n" +
-	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xbb\x01\n" +
+	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xfe\x01\n" +
 	"\x06Broker\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12/\n" +
 	"\x10heard_ago_millis\x18\x02 \x01(\x04B\x05\xaa\x01\x02\b\x01R\x0eheardAgoMillis\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x120\n" +
 	"\x14connected_ago_millis\x18\x04 \x01(\x04R\x12connectedAgoMillis\x12\x18\n" +
-	"\aversion\x18\x05 \x01(\rR\aversion\">\n" +
+	"\aversion\x18\x05 \x01(\rR\aversion\x12\"\n" +
+	"\rfrom_own_host\x18\x06 \x01(\bR\vfromOwnHost\x12\x1d\n" +
+	"\n" +
+	"locked_out\x18\a \x01(\bR\tlockedOut\">\n" +
 	"\x04Mark\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x1e\n" +
 	"\n" +

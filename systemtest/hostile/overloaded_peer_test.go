@@ -45,10 +45,10 @@ func TestLockedOutBrokerStays(t *testing.T) {
 	if _, err := harness.Exchange(nc, lockedOut.Frame()); err != nil {
 		t.Fatal(err)
 	}
+	stop := floodFrom(t, net.IPv4(127, 0, 0, 2), followers[0])
 	if _, err := nc.Write(frame(0xffffffff, 0, "")); err != nil { // makes the peer close the connection
 		t.Fatal(err)
 	}
-	stop := floodFrom(t, net.IPv4(127, 0, 0, 2), followers[0])
 	awaitExpiry(t, silent, leader)
 	if err := leader.Lists(t.Context(), lockedOut); err != nil {
 		t.Error(err)
