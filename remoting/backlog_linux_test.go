@@ -32,15 +32,17 @@ func TestBacklogInTheKernelEndsSoon(t *testing.T) {
 	}
 }
 
-// TestBacklogOfOrderedRequestsEnds promises that old ordered requests are dropped even if their client stays connected.
-func TestBacklogOfOrderedRequestsEnds(t *testing.T) {
-	var arrived atomic.Int32
-	s := newTestServer(ServerConfig{Default: Processor{Handle: echo, Ordered: true, Arrived: func(*Conn, *protocol.Command) {
-		if arrived.Add(1) == 1 {
-			time.Sleep(300 * time.Millisecond)
-		}
-	}}})
-	s.maxBacklog = 50 * time.Millisecond
-	dial(t, serve(t, s)).write(bytes.Repeat(protocol.AppendFrame(nil, &protocol.Command{}), 300))
-	eventually(t, "the connection has ended", func() bool { return arrived.Load() > 0 && s.Conns() == 0 })
+// TestBacklogOfOpenConnectionEnds promises that old requests are dropped even if their client stays connected.
+func TestBacklogOfOpenConnectionEnds(t *testing.T) {
+	for _, ordered := range []bool{false, true} {
+		var arrived atomic.Int32
+		s := newTestServer(ServerConfig{Default: Processor{Handle: echo, Ordered: ordered, Arrived: func(*Conn, *protocol.Command) {
+			if arrived.Add(1) == 1 {
+				time.Sleep(300 * time.Millisecond)
+			}
+		}}})
+		s.maxBacklog = 50 * time.Millisecond
+		dial(t, serve(t, s)).write(bytes.Repeat(protocol.AppendFrame(nil, &protocol.Command{}), 300))
+		eventually(t, "the connection has ended", func() bool { return arrived.Load() > 0 && s.Conns() == 0 })
+	}
 }

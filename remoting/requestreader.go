@@ -18,7 +18,9 @@ type requestReader struct {
 	queries *queries      // queries that have arrived since the last read; nil if there are none
 	arrived time.Duration // when execute began to decode the last read, counted from the start of the server
 	partial time.Duration // when the first byte of an incomplete frame, TLS handshake or PROXY header arrived, counted from the start of the server; 0 if none is incomplete
-	oneWay  int           // number of frames that need no answer since hasOldBacklog last asked the kernel, see also orderedWeight
+
+	unchecked int           // number of frames since the last check of hasOldBacklog, see also orderedWeight
+	nextCheck time.Duration // when hasOldBacklog may ask the kernel again, counted from the start of the server
 }
 
 // read reads and executes requests until the connection ends. It returns the last event of the connection, and the
@@ -96,9 +98,7 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	if !r.conn.asked.Load() { // mark the connection as used before the client can receive an answer
 		r.conn.asked.Store(true)
 	}
-	if req.OneWay() || req.IsResponse() {
-		r.oneWay++
-	}
+	r.unchecked++
 	if req.IsResponse() {
 		return nil
 	}
@@ -107,7 +107,7 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 		proc = &r.conn.srv.cfg.Default
 	}
 	if proc.Ordered {
-		r.oneWay += orderedWeight
+		r.unchecked += orderedWeight
 	}
 	if proc.Arrived != nil {
 		proc.Arrived(r.conn, req)
@@ -188,21 +188,24 @@ func (r *requestReader) isTrickling() bool {
 	return r.conn.srv.now()-r.partial >= r.conn.idle
 }
 
-// backlogInterval is the number of one-way requests after which hasOldBacklog asks the kernel again.
+// backlogInterval is the number of frames after which hasOldBacklog may ask the kernel again.
 const backlogInterval = 32
 
-// orderedWeight is how many one-way requests a request with Processor.Ordered counts as. Ordered requests can be so slow
-// that their backlog lasts for minutes, if the client keeps its connections open.
-const orderedWeight = 8
+// orderedWeight is how many further frames a request with Processor.Ordered counts as, because it can be very slow.
+const orderedWeight = 7
 
-// hasOldBacklog reports whether the server is reading one-way or ordered requests that have waited too long in the kernel. The
-// server then closes the connection. The kernel can hold millions of requests, even after their clients have left.
-// Other requests need no check, because their answers cannot be written once the client has left.
+// hasOldBacklog reports whether the server is reading requests that have waited too long in the kernel. The server then
+// closes the connection. The kernel can hold millions of requests, and even refusing them all can take a minute.
 func (r *requestReader) hasOldBacklog() bool {
-	if r.oneWay < backlogInterval {
+	if r.unchecked < backlogInterval {
 		return false
 	}
-	r.oneWay = 0
+	r.unchecked = 0
+	now := r.conn.srv.now()
+	if now < r.nextCheck {
+		return false
+	}
+	r.nextCheck = now + r.conn.srv.maxBacklog/100 // saves system calls on fast connections
 	return hasUnread(r.conn.raw) && sinceLastData(r.conn.raw) > r.conn.srv.maxBacklog
 }
 

@@ -150,7 +150,7 @@ type Server struct {
 	overload   Overload
 	places     atomic.Int64  // number of open connections, in which one with TLS counts as tlsPlaces
 	closed     atomic.Int64  // number of closed connections that wait for their requests
-	maxBacklog time.Duration // how long one-way requests may wait in the kernel
+	maxBacklog time.Duration // how long requests may wait in the kernel
 	warnings   loglimit.Limit
 
 	ctx    context.Context // context for all handlers
