@@ -79,9 +79,16 @@ func (d *draft) loseTopics(g *BrokerGroup) {
 // mergeLost merges two sorted lists of lost topics. If both contain a topic, the result has the settings from the
 // second list.
 func mergeLost(a, b []LostTopic) []LostTopic {
-	all := slices.Concat(b, a)
-	slices.SortStableFunc(all, func(x, y LostTopic) int { return strings.Compare(x.Name, y.Name) })
-	return slices.CompactFunc(all, func(x, y LostTopic) bool { return x.Name == y.Name })
+	all := make([]LostTopic, 0, max(len(a), len(b)))
+	for _, t := range b {
+		for ; len(a) > 0 && a[0].Name <= t.Name; a = a[1:] {
+			if a[0].Name != t.Name {
+				all = append(all, a[0])
+			}
+		}
+		all = append(all, t)
+	}
+	return append(all, a...)
 }
 
 // setLost stores the lost topics of a broker group if they have changed.
