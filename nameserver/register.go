@@ -54,8 +54,11 @@ func (h *registrationHandlers) register(ctx context.Context, c *remoting.Conn, r
 	if h.admission.isLate(limit) {
 		return failure(remarkStale)
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithDeadline(ctx, c.OrderedArrival().Add(limit))
 	defer cancel()
+	if ctx.Err() != nil {
+		return failureOf(errBusy)
+	}
 	r, err := h.newRegistration(ctx, c, req)
 	if r != nil {
 		defer func() { r.release() }() // r.release must be read when this function returns, because decoding the body replaces it

@@ -97,6 +97,10 @@ func (c *Conn) IP() netip.Addr {
 // as the approximate arrival time of its request, because calling Active is much faster than calling time.Now.
 func (c *Conn) Active() time.Time { return c.srv.start.Add(time.Duration(c.active.Load())) }
 
+// OrderedArrival returns when the server read the running request with Processor.Ordered. Only the Handler of this
+// request may call it.
+func (c *Conn) OrderedArrival() time.Time { return c.srv.start.Add(c.dispatcher.orderedSince) }
+
 // ClientIsThere reports whether the TCP connection is still open at both ends. It is false as soon as the client has hung
 // up, even if requests of the client are still unread. On systems other than Linux and macOS, it is true until this server
 // closes the connection.

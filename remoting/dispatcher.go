@@ -42,6 +42,8 @@ type dispatcher struct {
 
 	awaitedUntil time.Duration // until when the client may wait for an answer that is late or that a Handler has withheld, counted from the start of the server
 
+	orderedSince time.Duration // job.queued of the running ordered request; only its goroutine uses the field, without Conn.mu
+
 	ordered   lane // requests with Processor.Ordered, which run one after another
 	unordered lane // all other requests
 }
@@ -236,6 +238,9 @@ func (d *dispatcher) handle(j job) {
 	if j.isOverdue(began) {
 		d.refuse(j)
 		return
+	}
+	if j.proc.Ordered {
+		d.orderedSince = j.queued
 	}
 	resp := d.call(j)
 	srv.observe(j.req, resp, began)

@@ -57,3 +57,27 @@ func TestBacklogOfQueriesEndsSoon(t *testing.T) {
 		}
 	})
 }
+
+// TestOrderedArrivalIncludesTheQueue promises that a handler can find out how long its request has waited.
+func TestOrderedArrivalIncludesTheQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var waited time.Duration
+		slow := func(_ context.Context, c *Conn, _ *protocol.Command) *protocol.Command {
+			waited = time.Since(c.OrderedArrival())
+			time.Sleep(time.Second)
+			return nil
+		}
+		proc := Processor{Handle: slow, Pool: NewPool("slow", 1, 10), Ordered: true}
+		s := newTestServer(ServerConfig{Default: proc})
+		defer s.Close()
+		defer proc.Pool.close()
+		c := newTestConn(t, s, "10.0.0.1")
+		time.Sleep(time.Minute)
+		for range 3 {
+			c.dispatcher.enqueue(job{proc: &proc, req: new(protocol.Command)})
+		}
+		if c.dispatcher.awaitAll(); waited != 2*time.Second {
+			t.Errorf("the third request has waited %v, want 2s", waited)
+		}
+	})
+}
