@@ -15,7 +15,7 @@ import (
 // The parameter applied is the log index up to which s contains all changes. If the broker group or its topics change
 // after this index, but before the short registration is applied, [State.Register] refuses it with [RemarkOutdated].
 func (s *State) Difference(r *Registration, applied uint64) *Registration {
-	if applied == 0 || s.needsAllTopics(r) {
+	if applied == 0 || s.NeedsAllTopics(r) {
 		return r
 	}
 	changes := *r
@@ -28,8 +28,8 @@ func (s *State) Difference(r *Registration, applied uint64) *Registration {
 	return &changes
 }
 
-// needsAllTopics reports whether the effect of a registration also depends on its unchanged topics.
-func (s *State) needsAllTopics(r *Registration) bool {
+// NeedsAllTopics reports whether the effect of a registration also depends on its unchanged topics.
+func (s *State) NeedsAllTopics(r *Registration) bool {
 	known := s.Live(r.Cluster, r.Broker, r.Addr)
 	if known == nil || !r.HasTable || s.options.DeleteTopicWithBrokerRegistration || r.topicCount() > s.options.MaxTopicsPerRegistration {
 		return true

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -27,6 +28,7 @@ type registrationHandlers struct {
 	elections *controller.Handlers
 	decoder   *registrationDecoder
 	previews  limiter // limits the running calls of preview
+	costly    limiter // limits small registrations that affect thousands of topics, see admitCostly
 	conflicts conflictLog
 	refusals  loglimit.PerClient  // limits the log lines about refused registrations
 	changes   loglimit.PerClient  // limits the log lines about changed registrations
@@ -41,7 +43,7 @@ type registrationHandlers struct {
 func newRegistrationHandlers(data *store, a *admission, sessions *Sessions, elections *controller.Handlers, logger hclog.Logger) *registrationHandlers {
 	return &registrationHandlers{
 		store: data, admission: a, sessions: sessions, elections: elections, decoder: newRegistrationDecoder(data.tables), log: logger, hashSeed: maphash.MakeSeed(),
-		previews: limiter{slots: make(chan struct{}, maxPreviews), queue: maxWaitingPreviews},
+		previews: limiter{slots: make(chan struct{}, maxPreviews), queue: maxWaitingPreviews}, costly: newLimiter(maxCostly),
 	}
 }
 
@@ -100,6 +102,11 @@ func (h *registrationHandlers) refuse(c *remoting.Conn, req *protocol.Command, r
 // registerBroker replicates a registration only if it changes the tables. Most do not: brokers send the same registration
 // every 30 s. The comparison uses State.Register, the same function that applies a registration from the log.
 func (h *registrationHandlers) registerBroker(ctx context.Context, r *registration) (fsm.RegisterOutcome, error) {
+	release, err := h.admitCostly(ctx, r)
+	if err != nil {
+		return fsm.RegisterOutcome{Refused: err.Error()}, nil
+	}
+	defer release()
 	key := r.who.key()
 	if live := h.tables.State().LiveByKey(key); live != nil && r.hasNewVersion(live) {
 		return h.logRegistration(ctx, r) // skips the read index, because the registration needs a Raft log entry anyway
@@ -175,6 +182,43 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 // replicated one after another, see awaitTurn.
 const slowTopics = 1000
 
+func hasManyTopics(state *fsm.State, broker string) bool {
+	return state.TopicsAt(broker) > slowTopics || len(state.Lost(broker)) > slowTopics
+}
+
+// Limits of admitCostly.
+const (
+	maxCostly    = 2               // registrations that run at the same time
+	costlyLimit  = 5 * time.Second // time after its arrival in which a registration must be admitted
+	maxPipelined = 10              // requests that may wait behind a refused registration; a broker registers with at most 10 threads
+)
+
+// admitCostly limits small registrations that can affect thousands of stored topics. Most of a flood of them is refused
+// here, before it occupies all workers by waiting for read indexes and previews. The decoder does the same for large
+// registrations. The caller must call release when the registration is done.
+func (h *registrationHandlers) admitCostly(ctx context.Context, r *registration) (release func(), err error) {
+	if len(r.req.Body) > quickBody || !hasManyTopics(h.State(), r.who.broker) || r.isKnownUnchanged(h.State()) {
+		return noRelease, nil
+	}
+	if err := r.decode(ctx); err != nil {
+		return noRelease, err
+	}
+	if len(r.reg.Topics) > slowTopics || !h.State().NeedsAllTopics(r.reg) {
+		return noRelease, nil
+	}
+	ctx, cancel := context.WithDeadline(ctx, r.from.OrderedArrival().Add(costlyLimit))
+	defer cancel()
+	if ctx.Err() == nil {
+		if release, err := h.costly.acquire(ctx); err == nil {
+			return release, nil
+		}
+	}
+	if r.from.OrderedWaiting() > maxPipelined {
+		_ = r.from.Close() // refusing a million requests one by one takes so much CPU time that the peers lose their leader
+	}
+	return noRelease, errBusy
+}
+
 // proposeRegistration writes a registration to the Raft log, without the topics that it does not change.
 func (h *registrationHandlers) proposeRegistration(ctx context.Context, r *fsm.Registration, isDone func(*fsm.State) bool) (fsm.Result, error) {
 	difference := func() *fsm.Registration {
@@ -184,8 +228,7 @@ func (h *registrationHandlers) proposeRegistration(ctx context.Context, r *fsm.R
 	changes := difference()
 	slow := len(changes.Topics)+len(changes.Mappings) > slowTopics
 	if changes.Compared == 0 { // the registration can change all topics of the broker, for example if it shows that the broker has lost its files
-		state := h.tables.State()
-		slow = slow || state.TopicsAt(r.Broker) > slowTopics || len(state.Lost(r.Broker)) > slowTopics
+		slow = slow || hasManyTopics(h.State(), r.Broker)
 	}
 	if slow {
 		release, err := h.awaitTurn(ctx)

@@ -6,11 +6,14 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"namesrv/cluster"
 	"namesrv/fsm"
@@ -252,6 +255,36 @@ func TestFewComparisonsWait(t *testing.T) {
 			t.Errorf("%d registrations were refused at once, want 1", len(refused))
 		}
 	})
+}
+
+// TestCostlyRegistrationsAreLimited promises that a flood of small registrations that affect thousands of topics is
+// refused, while usual registrations of the same broker succeed.
+func TestCostlyRegistrationsAreLimited(t *testing.T) {
+	r := newRig(t)
+	c := r.dial()
+	full, incremental, other := master(manyTopics(2*slowTopics)...), master("new"), master("t1", "t2")
+	incremental.counter++
+	other.addr = "10.9.9.9:1"
+	c.register(full)
+	fill(r.service.costly.slots)
+	r.service.costly.waiting.Store(maxWaiting)
+	if res := c.send(other.request()); res.Remark != errBusy.Error() {
+		t.Errorf("the costly registration got %d %q", res.Code, res.Remark)
+	}
+	c.register(full)
+	c.register(incremental)
+
+	flood, err := net.Dial("tcp", r.addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer flood.Close()
+	r.service.costly.waiting.Store(0) // the first request now waits for costlyLimit, while the server reads the others
+	_ = flood.SetDeadline(time.Now().Add(4 * costlyLimit))
+	_, _ = flood.Write(bytes.Repeat(protocol.AppendFrame(nil, other.request()), 2*maxPipelined))
+	if _, err := flood.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
+		t.Errorf("the connection with a backlog was not closed: %v", err)
+	}
 }
 
 // lateGroup is a cluster in which another peer is faster: it logs the same command just before each of the first

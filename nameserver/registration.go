@@ -110,8 +110,7 @@ func (r *registration) isAtAddr(ctx context.Context) bool {
 // certain. Nothing changes if the broker has sent the same bytes before, and the tables are still the same. Something
 // certainly changes if the registration has a new DataVersion.
 func (h *registrationHandlers) compare(ctx context.Context, r *registration, live *fsm.Live) (fsm.RegisterOutcome, error) {
-	basisIn := func(st *fsm.State) fsm.Basis { return st.Basis(r.who.cluster, r.who.broker, r.who.addr) }
-	if live != nil && r.reg == nil && r.last.basis == basisIn(h.State()) {
+	if live != nil && r.isKnownUnchanged(h.State()) {
 		return fsm.RegisterOutcome{}, nil
 	}
 	if err := r.decode(ctx); err != nil {
@@ -125,9 +124,18 @@ func (h *registrationHandlers) compare(ctx context.Context, r *registration, liv
 		return outcome, err
 	}
 	if !outcome.Changed && !outcome.Conflict && outcome.Refused == "" {
-		h.sessions.setComparison(r.who.key(), comparison{digest: r.digest, basis: basisIn(state)})
+		h.sessions.setComparison(r.who.key(), comparison{digest: r.digest, basis: r.basisIn(state)})
 	}
 	return outcome, nil
+}
+
+func (r *registration) basisIn(state *fsm.State) fsm.Basis {
+	return state.Basis(r.who.cluster, r.who.broker, r.who.addr)
+}
+
+// isKnownUnchanged reports whether the same request was compared with the same tables before, and changed nothing.
+func (r *registration) isKnownUnchanged(state *fsm.State) bool {
+	return r.reg == nil && r.last.basis == r.basisIn(state)
 }
 
 // maxPreviews is how many registrations are compared with the tables at the same time. Even an empty registration can

@@ -101,6 +101,13 @@ func (c *Conn) Active() time.Time { return c.srv.start.Add(time.Duration(c.activ
 // request may call it.
 func (c *Conn) OrderedArrival() time.Time { return c.srv.start.Add(c.dispatcher.orderedSince) }
 
+// OrderedWaiting returns how many requests with Processor.Ordered wait for an earlier one of this connection.
+func (c *Conn) OrderedWaiting() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.dispatcher.ordered.waiting)
+}
+
 // ClientIsThere reports whether the TCP connection is still open at both ends. It is false as soon as the client has hung
 // up, even if requests of the client are still unread. On systems other than Linux and macOS, it is true until this server
 // closes the connection.
