@@ -102,6 +102,7 @@ func (r *plainHeader) fields(reuse map[string]string) map[string]string {
 			break
 		}
 		reuse[key], text = value, rest
+		r.odd = r.odd || len(reuse) <= n // after a duplicate name, the copy is larger than the fields, whose size the server counts
 	}
 	return reuse
 }

@@ -12,7 +12,7 @@ var plainHeaders = map[string]bool{
 	routeHeader: true,
 	`{"code":-1,"flag":2,"language":"JAVA","opaque":-7,"serializeTypeCurrentRPC":"JSON","version":999}`:                                              true,
 	`{"code":105,"extFields":{},"flag":0,"language":"JAVA","opaque":1,"serializeTypeCurrentRPC":"JSON","version":1}`:                                 true,
-	`{"code":105,"extFields":{"a":"1","b":"é","a":"2"},"flag":0,"language":"JAVA","opaque":1,"serializeTypeCurrentRPC":"JSON","version":1}`:          true,
+	`{"code":105,"extFields":{"a":"1","b":"é","c":"2"},"flag":0,"language":"JAVA","opaque":1,"serializeTypeCurrentRPC":"JSON","version":1}`:          true,
 	`{"code":105,"extFields":{"a":"1",},"flag":0,"language":"JAVA","opaque":1,"serializeTypeCurrentRPC":"JSON","version":1}`:                         false,
 	`{"code":105,"extFields":{,"a":"1"},"flag":0,"language":"JAVA","opaque":1,"serializeTypeCurrentRPC":"JSON","version":1}`:                         false,
 	`{"code":105,"extFields":{"a":"1""b":"2"},"flag":0,"language":"JAVA","opaque":1,"serializeTypeCurrentRPC":"JSON","version":1}`:                   false,
@@ -68,4 +68,11 @@ func sameAsGeneral(t *testing.T, header string) bool {
 		t.Errorf("%s (-general +plain):\n%s", header, diff)
 	}
 	return true
+}
+
+// TestDuplicateFieldIsNotPlain promises that the overwritten value of a field does not stay in memory.
+func TestDuplicateFieldIsNotPlain(t *testing.T) {
+	if decodePlainHeader([]byte(`{"extFields":{"a":"long","a":""}}`), new(Command), nil) {
+		t.Error("the header was accepted")
+	}
 }
