@@ -37,7 +37,7 @@ type dispatcher struct {
 	conn *Conn
 
 	running int // number of unfinished requests: waiting or running
-	oneWay  int // number of unfinished one-way requests, which get no answer
+	oneWay  int // number of unfinished one-way requests, which get no answer, without queries that needed a refresh
 	bytes   int // total memory of all unfinished requests in bytes
 
 	awaitedUntil time.Duration // until when the client may wait for an answer that is late or that a Handler has withheld, counted from the start of the server
@@ -64,7 +64,8 @@ type job struct {
 	memory []byte // memory of the request's frame, if the frame is large
 	size   int    // memory of the request in bytes
 
-	queued time.Duration // when the request began to wait for a pool, counted from the start of the server
+	inOneWay bool          // dispatcher.oneWay counts the request
+	queued   time.Duration // when the request began to wait for a pool, counted from the start of the server
 }
 
 // isOverdue reports whether the request has waited for so long that its sender has given up.
@@ -121,6 +122,7 @@ func (d *dispatcher) doneLocked(requests, size int) {
 // up.
 func (d *dispatcher) enqueue(j job) {
 	if j.req.OneWay() {
+		j.inOneWay = true
 		d.conn.mu.Lock()
 		d.oneWay++
 		d.conn.mu.Unlock()
@@ -273,9 +275,9 @@ func (d *dispatcher) finish(j job, resp *protocol.Command) {
 	c := d.conn
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if j.req.OneWay() {
+	if j.inOneWay {
 		d.oneWay--
-	} else if resp == nil {
+	} else if resp == nil && !j.req.OneWay() {
 		d.awaitedUntil = c.srv.now() + clientTimeout
 	}
 	c.answers.addLocked(j.req, resp)

@@ -55,6 +55,9 @@ func TestBacklogOfQueriesEndsSoon(t *testing.T) {
 		if took := s.now(); took > 2*clientTimeout {
 			t.Errorf("the queries took %v", took)
 		}
+		if n := q.conn.dispatcher.oneWay; n != 0 {
+			t.Errorf("%d one-way requests count as unfinished", n)
+		}
 	})
 }
 
