@@ -154,13 +154,16 @@ func (g *registering) findLost() {
 		return
 	}
 	named := protocol.SortedTopics(g.r.Topics)
-	lost.topics = remaining(lost.topics, func(t LostTopic) bool { // both lists are sorted, so one pass is enough
+	kept := slices.DeleteFunc(slices.Clone(lost.topics), func(t LostTopic) bool { // both lists are sorted, so one pass is enough
 		for len(named) > 0 && named[0].Name < t.Name {
 			named = named[1:]
 		}
 		return len(named) > 0 && named[0].Name == t.Name
 	})
-	g.d.setLost(g.after.Name, lost)
+	if len(kept) < len(lost.topics) {
+		lost.topics = slices.Clone(kept) // frees the unused capacity, which sizeOfLost does not count
+		g.d.setLost(g.after.Name, lost)
+	}
 }
 
 // forgetLost removes a deleted topic from the lists of lost topics, because no broker needs it any more. If a cluster
