@@ -62,7 +62,7 @@ func (s *Server) isClosing() bool {
 // accept starts the goroutine of a new connection. It calls newConn without holding Server.mu, because newConn calls
 // functions of the ServerConfig, which may block.
 func (s *Server) accept(nc net.Conn) {
-	if !s.admit(1) {
+	if !s.takePlace() {
 		_ = nc.Close()
 		return
 	}
@@ -71,10 +71,10 @@ func (s *Server) accept(nc net.Conn) {
 	defer s.mu.Unlock()
 	if s.closing {
 		_ = nc.Close()
+		s.places.Add(-1)
 		return
 	}
 	s.conns[c] = struct{}{}
-	s.places.Add(1)
 	s.serving.Go(c.serve)
 }
 

@@ -313,9 +313,8 @@ func (c *Conn) shut(kind EventKind, err error) bool {
 	c.answers.discardLocked()
 	c.memory.updateLocked()
 	c.progress.Broadcast()
-	places := c.places
+	c.srv.places.Add(-int64(c.places)) // under the lock, so that makeRoom never sees a closed connection that still takes places
 	c.mu.Unlock()
 	_ = c.raw.Close()
-	c.srv.places.Add(-int64(places))
 	return true
 }

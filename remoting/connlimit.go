@@ -65,12 +65,13 @@ func (c *Conn) rank() int {
 // tlsPlaces is how many connections without TLS can need as much memory as one with TLS.
 const tlsPlaces = 3
 
-// admit makes room for a new connection, or for the additional memory of a connection that begins to use TLS. The
-// parameter places is the number of connections without TLS that need the same memory. If too many connections are open,
-// admit closes some of them. It returns false if it cannot close enough, so that the connection must be refused.
-func (s *Server) admit(places int) bool {
-	limit := int(s.limit.max.Load())
-	if limit <= 0 || int(s.places.Load())+places <= limit {
+// makeRoom closes connections until the remaining ones fit into the limit. It returns false if it cannot close enough.
+//
+// Callers add to Server.places before they call makeRoom. In the opposite order, two connections could see the same free
+// place and both take it.
+func (s *Server) makeRoom() bool {
+	limit := s.limit.max.Load()
+	if limit <= 0 || s.places.Load() <= limit {
 		return true
 	}
 	s.limit.mu.Lock()
@@ -78,12 +79,12 @@ func (s *Server) admit(places int) bool {
 	if s.now()-s.limit.listed > victimsLife {
 		s.limit.next = nil
 	}
-	for int(s.places.Load())+places > limit {
+	for s.places.Load() > limit {
 		if s.limit.closeNextLocked() {
 			continue
 		}
 		s.limit.next, s.limit.listed = s.victims(), s.now()
-		if !s.limit.closeNextLocked() {
+		if len(s.limit.next) == 0 {
 			s.warn("connections are refused: as many as allowed are open, and none could be closed", "limit", limit)
 			return false
 		}
@@ -92,21 +93,26 @@ func (s *Server) admit(places int) bool {
 	return true
 }
 
+// takePlace counts a new connection, and makes room for it. It returns false if the connection must be refused.
+func (s *Server) takePlace() bool {
+	s.places.Add(1)
+	if !s.makeRoom() {
+		s.places.Add(-1)
+		return false
+	}
+	return true
+}
+
 // usesTLS must be called when the TLS handshake of a connection is complete. It returns false if the connection must be
 // closed.
 func (c *Conn) usesTLS() bool {
-	const more = tlsPlaces - 1
-	if !c.srv.admit(more) {
-		return false
-	}
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed {
-		return false
+	if !c.closed {
+		c.srv.places.Add(int64(tlsPlaces - c.places))
+		c.places = tlsPlaces
 	}
-	c.places += more
-	c.srv.places.Add(more)
-	return true
+	c.mu.Unlock()
+	return c.srv.makeRoom() && c.isOpen()
 }
 
 // closeNextLocked closes the first connection in the list connLimit.next. It skips connections that have already ended,

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -123,18 +125,47 @@ func TestFirstRequestMustComeSoon(t *testing.T) {
 // needs more memory.
 func TestTLSConnectionsTakeMorePlaces(t *testing.T) {
 	const places = 4 * tlsPlaces
-	s := newTestServer(ServerConfig{MaxConns: places, Default: Processor{Handle: echo}, Wrap: func(nc net.Conn) (net.Conn, error) {
+	var connected atomic.Int64
+	onEvent := func(kind EventKind, _ *Conn) {
+		if kind == Connected {
+			connected.Add(1)
+		}
+	}
+	s := newTestServer(ServerConfig{MaxConns: places, OnEvent: onEvent, Wrap: func(nc net.Conn) (net.Conn, error) {
 		_, err := nc.Read(make([]byte, 1))
 		return tls.Server(nc, nil), err
 	}})
 	addr := serve(t, s)
-	for range places {
+	for i := range int64(places) { // one at a time: in a burst, more connections than necessary can be closed
 		dial(t, addr).write([]byte{0})
+		eventually(t, "the handshake is complete", func() bool { return connected.Load() == i+1 })
 	}
 	eventually(t, "only four connections are open", func() bool { return s.Conns() == places/tlsPlaces && s.places.Load() == places })
 	s.Close()
 	if left := s.places.Load(); left != 0 {
 		t.Errorf("%d places are taken after the end", left)
+	}
+}
+
+// TestSimultaneousHandshakesKeepTheLimit promises that connections do not take the same free places if their TLS
+// handshakes end at the same moment.
+func TestSimultaneousHandshakesKeepTheLimit(t *testing.T) {
+	const places = 4 * tlsPlaces
+	for range 500 {
+		s := newTestServer(ServerConfig{MaxConns: places})
+		var conns []*Conn
+		for range places {
+			conns = append(conns, admitTestConn(t, s, "10.0.0.1"))
+		}
+		var handshakes sync.WaitGroup
+		for _, c := range conns {
+			handshakes.Go(func() { c.usesTLS() })
+		}
+		handshakes.Wait()
+		open := slices.DeleteFunc(conns, func(c *Conn) bool { return !c.isOpen() })
+		if taken := s.places.Load(); taken > places || taken != int64(len(open)*tlsPlaces) {
+			t.Fatalf("%d connections with TLS take %d of %d places", len(open), taken, places)
+		}
 	}
 }
 
@@ -176,8 +207,7 @@ func TestSaveMemoryLeavesAQuarter(t *testing.T) {
 
 // admitTestConn adds a connection from the given address. A full server first closes another one.
 func admitTestConn(t *testing.T, s *Server, ip string) *Conn {
-	s.admit(1)
-	s.places.Add(1)
+	s.takePlace()
 	return newTestConn(t, s, ip)
 }
 

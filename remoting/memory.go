@@ -212,7 +212,7 @@ func (s *Server) SaveMemory(save bool) {
 	s.memory.limit.Store(int64(memory))
 	s.limit.max.Store(int64(conns))
 	s.awaitMemory(nil)
-	s.admit(0)
+	s.makeRoom()
 }
 
 // Pause calls a function, for example a garbage collection. Meanwhile, the server starts no requests, reads no large
