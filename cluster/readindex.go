@@ -23,7 +23,7 @@ import (
 // about to be removed.
 //
 // ReadIndex returns [ErrNoLeader] if no leader answers within 2 s, or within 8 s with the WAN profile. Later calls then
-// fail immediately, until a leader answers again.
+// fail immediately, until a leader answers again. Meanwhile, leaderWatch keeps searching for one.
 func (n *Node) ReadIndex(ctx context.Context, renew ...string) (expiring bool, err error) {
 	ended := make(chan roundResult, 1)
 	n.rounds.add(renew, func(res roundResult) { ended <- res })
@@ -135,12 +135,12 @@ func (n *Node) readIndexOnce(ctx context.Context, r *round) (res readIndex, err 
 // raft.VerifyLeader is not enough: it also counts answers to earlier requests, and answers of members that are not
 // voters.
 func (n *Node) readIndexAsLeader(ctx context.Context, member string, memberTerm uint64, renew []string) (readIndex, error) {
-	own := n.machine.noopTerm.Load() // a new leader knows the commit index only after it has applied an entry of its own term
-	if !n.leadsIn(own) {
+	leaderTerm := n.machine.noopTerm.Load() // a new leader knows the commit index only after it has applied an entry of its own term
+	if !n.leadsIn(leaderTerm) {
 		return readIndex{}, ErrNoLeader
 	}
 	res := readIndex{index: n.raft().CommitIndex()}
-	if !n.majorityIn(ctx, own, member, memberTerm) || !n.leadsIn(own) {
+	if !n.majorityIn(ctx, leaderTerm, member, memberTerm) || !n.leadsIn(leaderTerm) {
 		return readIndex{}, ErrNoLeader
 	}
 	if len(renew) > 0 {
@@ -157,7 +157,7 @@ func (n *Node) majorityIn(ctx context.Context, term uint64, member string, membe
 	if memberTerm == term {
 		others = others.without(member)
 	}
-	alreadyAgree := len(voters) - len(others)
+	alreadyAgree := len(voters) - len(others) // this leader, and usually the member that asks
 	missing := voters.majority() - alreadyAgree
 	return others.enoughAgree(ctx, missing, func(ctx context.Context, s raft.Server) bool { return n.termOf(ctx, s) == term })
 }

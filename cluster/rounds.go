@@ -53,7 +53,8 @@ func (r *rounds) beginRound() *round {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	next := r.next
-	r.next, r.running = nil, next != nil
+	r.next = nil // no read can join this round any more
+	r.running = next != nil
 	return next
 }
 

@@ -92,7 +92,7 @@ func (d *dispatcher) isFullLocked() bool {
 
 // admit must be called for requests that cannot be answered immediately. It adds their number, and their memory in
 // bytes, to the totals of the connection. If it returns false, the memory budget of the server is used up, and the
-// caller must answer the requests with an error.
+// caller must call refuse for each request, which also subtracts it from these totals.
 func (d *dispatcher) admit(requests, size int) bool {
 	c := d.conn
 	c.mu.Lock()

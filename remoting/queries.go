@@ -24,7 +24,7 @@ func (q *queries) add(j job) {
 
 // refresh begins to update the data for the queries, and does not wait for the end of the update. A goroutine of the
 // pool Server.writers then answers the queries. Starting a new goroutine would take more time, because its stack would
-// have to grow.
+// have to grow. This pool has no limit, so it always accepts the task.
 func (q *queries) refresh() {
 	if !q.conn.dispatcher.admit(len(q.jobs), q.size) {
 		for _, j := range q.jobs {
@@ -56,11 +56,8 @@ func (q *queries) answer(current bool) {
 			c.dispatcher.refuse(j) // otherwise, one burst of slow queries could keep all CPUs busy for minutes
 			continue
 		}
-		done := !c.isOpen() // if the client has gone, nobody needs the answer
-		if !done && current {
-			done = c.answerInline(j, q.began)
-		}
-		if done {
+		isGone := !c.isOpen() // if the client has gone, nobody needs the answer
+		if answered := !isGone && current && c.answerInline(j, q.began); answered || isGone {
 			finished, size = finished+1, size+j.size
 		} else {
 			c.dispatcher.submit(j)

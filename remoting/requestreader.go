@@ -34,7 +34,7 @@ func (r *requestReader) read() (EventKind, error) {
 		if r.isTrickling() || r.hasOldBacklog() {
 			return Idle, nil
 		}
-		c.memory.setArriving(r.frames.needs()) // count the memory first, because a client that does not read can block the next two steps
+		c.memory.setArriving(r.frames.needs()) // count the memory first, because a client that does not read can block flush and awaitRoom
 		c.answers.flush()
 		if !r.awaitRoom() {
 			return c.finish()
@@ -121,7 +121,11 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 			r.queries = &queries{conn: r.conn, began: r.arrived}
 		}
 		r.queries.add(j)
-	case proc.Inline == nil || !r.conn.answerInline(j, r.arrived):
+	case proc.Inline != nil:
+		if answered := r.conn.answerInline(j, r.arrived); !answered {
+			r.conn.dispatcher.enqueue(j)
+		}
+	default:
 		r.conn.dispatcher.enqueue(j)
 	}
 	return nil
@@ -195,7 +199,8 @@ const backlogInterval = 32
 const orderedWeight = 7
 
 // hasOldBacklog reports whether the server is reading requests that have waited too long in the kernel. The server then
-// closes the connection. The kernel can hold millions of requests, and even refusing them all can take a minute.
+// closes the connection. The kernel can hold millions of requests, and even refusing them all can take a minute. The age of
+// the backlog is the time since its newest byte arrived.
 func (r *requestReader) hasOldBacklog() bool {
 	if r.unchecked < backlogInterval {
 		return false
@@ -228,7 +233,8 @@ func (r *requestReader) timeLeft() time.Duration {
 	c := r.conn
 	now := c.srv.now()
 	left := c.idle - (now - time.Duration(c.active.Load()))
-	if r.partial == 0 || c.asked.Load() || r.frames != nil && len(r.frames.large) > maxCopied {
+	isLarge := r.frames != nil && len(r.frames.large) > maxCopied // r.frames is nil while ServerConfig.Wrap runs
+	if r.partial == 0 || c.asked.Load() || isLarge {
 		return left
 	}
 	return min(left, c.srv.cfg.FirstRequest-(now-r.partial))
