@@ -76,17 +76,21 @@ func (r *controllerRig) start(group string, brokers int) (list []*client) {
 // controller asks for the length of their logs, the broker at port N reports N messages.
 type brokerCalls struct {
 	stopping atomic.Int64 // number of requests that the first broker answers before it dies
+	replaced atomic.Bool  // a broker of another group answers at the address of the first broker
 
 	mu      sync.Mutex // guards the field below
 	notices []string
 }
 
 func (b *brokerCalls) InvokeSync(_ context.Context, addr string, _ *protocol.Command) (*protocol.Command, error) {
+	if addr == "host:1" && b.replaced.Load() {
+		return &protocol.Command{Body: []byte(`{"brokerName":"other"}`)}, nil
+	}
 	if addr == "host:1" && b.stopping.Add(-1) < 0 {
 		return nil, errors.New("connection refused")
 	}
 	answer := protocol.NewResponse(protocol.Success, "")
-	answer.Body = []byte(`{"epochList":[{"epoch":1,"startOffset":0,"endOffset":9}],"maxOffset":` + strings.TrimPrefix(addr, "host:") + `}`)
+	answer.Body = []byte(`{"brokerName":"g","epochList":[{"epoch":1,"startOffset":0,"endOffset":9}],"maxOffset":` + strings.TrimPrefix(addr, "host:") + `}`)
 	return answer, nil
 }
 
@@ -123,6 +127,11 @@ func TestMasterIsReplaced(t *testing.T) {
 		"killed": func(r *controllerRig) { r.brokers[0].Close() },
 		"disconnected, but answering for a while": func(r *controllerRig) {
 			r.calls.stopping.Store(2)
+			r.dial().register(broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}})
+			r.brokers[0].Close()
+		},
+		"address taken by another broker": func(r *controllerRig) {
+			r.calls.replaced.Store(true)
 			r.dial().register(broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}})
 			r.brokers[0].Close()
 		},

@@ -54,8 +54,12 @@ func (h *Heartbeats) masterAnswers(ctx context.Context, brokers Brokers, set *el
 	}
 	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
 	defer cancel()
-	_, err := brokers.InvokeSync(ctx, set.MasterAddr(), &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
-	return err == nil || stopping && errors.Is(err, remoting.ErrClientBusy)
+	answer, err := brokers.InvokeSync(ctx, set.MasterAddr(), &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
+	if err != nil {
+		return stopping && errors.Is(err, remoting.ErrClientBusy)
+	}
+	name := protocol.BrokerNameIn(answer.Body)
+	return name == "" || name == set.Name // a broker of another group can have got the IP address of a dead master
 }
 
 // choose returns the broker that should become master: the one with the longest log of all living brokers that have

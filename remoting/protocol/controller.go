@@ -131,6 +131,20 @@ func (e LogEnd) Compare(o LogEnd) int {
 	return cmp.Or(cmp.Compare(e.Epoch, o.Epoch), cmp.Compare(e.Offset, o.Offset))
 }
 
+// BrokerNameIn returns the name of the broker that has sent an answer to GET_BROKER_EPOCH_CACHE, or "" if the answer names
+// none.
+func BrokerNameIn(body []byte) (name string) {
+	s := newScanner(body)
+	for m := s.object(); m.next(); {
+		if string(m.key) == "brokerName" {
+			name = s.string()
+		} else {
+			s.skip()
+		}
+	}
+	return name
+}
+
 // ParseLogEnd decodes the answer of a broker to GET_BROKER_EPOCH_CACHE.
 func ParseLogEnd(body []byte) (end LogEnd, err error) {
 	s := newScanner(body)
