@@ -178,8 +178,8 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 	return fsm.RegisterOutcome{Conflict: res.Conflict, Changed: res.Changed}, nil
 }
 
-// slowTopics is the number of changed or static topics above which a registration takes long to apply. Such registrations are
-// replicated one after another, see awaitTurn.
+// slowTopics is how many topics a registration may affect before it counts as slow to apply. These can be changed, static,
+// stored or lost topics. Slow registrations are replicated one after another, see awaitTurn.
 const slowTopics = 1000
 
 func hasManyTopics(state *fsm.State, broker string) bool {
@@ -208,12 +208,13 @@ func (h *registrationHandlers) admitCostly(ctx context.Context, r *registration)
 	}
 	ctx, cancel := context.WithDeadline(ctx, r.from.OrderedArrival().Add(costlyLimit))
 	defer cancel()
-	if ctx.Err() == nil {
+	isFlood := func() bool { return r.from.OrderedWaiting() > maxPipelined }
+	if ctx.Err() == nil || !isFlood() { // a real broker may still take a free slot if other requests have delayed it
 		if release, err := h.costly.acquire(ctx); err == nil {
 			return release, nil
 		}
 	}
-	if r.from.OrderedWaiting() > maxPipelined {
+	if isFlood() {
 		_ = r.from.Close() // refusing a million requests one by one takes so much CPU time that the peers lose their leader
 	}
 	return noRelease, errBusy
