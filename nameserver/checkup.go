@@ -57,7 +57,7 @@ func AskConnections(ctx context.Context, members peers.Members, keys []string) m
 				host, _, _ := net.SplitHostPort(b.Source)
 				found[keys[i]] = append(found[keys[i]], Connection{
 					Member: member, Source: host, Version: int(b.Version),
-					Open: fromMillis(b.ConnectedAgoMillis), Heard: fromMillis(b.GetHeardAgoMillis()),
+					Open: fromMillis(b.ConnectedAgoMillis), Heard: fromMillis(b.RequestAgoMillis),
 				})
 			}
 		}

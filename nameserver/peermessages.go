@@ -136,6 +136,7 @@ func (s *Sessions) answerQuestion(q *peerpb.Question) *peerpb.Answer {
 				a.Brokers[i].ConnectedAgoMillis = uint64((now - newest.since) / time.Millisecond)
 				a.Brokers[i].Version = newest.version
 			}
+			a.Brokers[i].RequestAgoMillis = uint64((now - e.heard) / time.Millisecond)
 			a.Brokers[i].HeardAgoMillis = proto.Uint64(uint64(e.silentFor(now) / time.Millisecond))
 		}
 	}

@@ -48,5 +48,8 @@ func TestUnreadHeartbeatsCount(t *testing.T) {
 		}
 		send(heartbeat)
 		r.eventually("an unread heartbeat counts", looksAlive)
+		if shown := r.sessions.answerQuestion(&peerpb.Question{Brokers: []string{b.key()}}).Brokers[0].RequestAgoMillis; shown < 60_000 {
+			t.Errorf("operators see a request %d ms ago, which the server has not read", shown)
+		}
 	})
 }
