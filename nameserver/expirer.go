@@ -98,7 +98,8 @@ func (e *expirer) scan(ctx context.Context, lead cluster.Leadership) (more bool)
 	}
 	marked := t.MarkDue(due.Keys)
 	for _, part := range splitRemovals(e.tables.State(), marked) {
-		if e.remove(ctx, lead, part); ctx.Err() != nil {
+		e.remove(ctx, lead, part)
+		if ctx.Err() != nil {
 			return true
 		}
 	}

@@ -41,6 +41,12 @@ const (
 	// maxDelay is how long an overload of this peer can explain the silence of a broker that has lost a connection. A peer
 	// that is always overloaded would otherwise keep a dead broker in the routes forever.
 	maxDelay = 10 * time.Minute
+
+	// overloadEffect is how long after its end an overload can still be the reason why a connection is lost.
+	overloadEffect = 5 * time.Second
+
+	// longestPause is the longest time between two requests of a live broker.
+	longestPause = time.Minute
 )
 
 // Sessions records which brokers are connected to this peer, and when this peer last heard from them. It is kept in memory
@@ -67,6 +73,7 @@ type session struct {
 	heard  time.Duration // time of the last request that this peer has received from the broker
 	ended  time.Duration // when the broker closed its last connection to this peer; 0 if it has not, or has moved to another peer
 	forgot time.Duration // when an open connection was last dropped from conns, because there were too many; 0 if never
+	closed bool          // the broker has closed a connection over which it had registered, but has others that are still open
 	last   comparison    // last registration that did not change the tables
 
 	lost     time.Duration      // when a connection last ended in a way that an overload can cause, see connectionLost
@@ -148,10 +155,13 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 		return
 	}
 	if len(e.conns) == maxConns {
-		s.byConn.Remove(e.conns[0].ID(), e)
-		e.conns = slices.Delete(e.conns, 0, 1)
 		e.forgot = max(e.heard, 1)
 		e.lost, e.overload = e.heard, c.Overload() // this peer will not notice if the forgotten connection is evicted
+		at := slices.IndexFunc(e.conns, func(c brokerConn) bool { return !c.registered })
+		if at < 0 && !isRegistration {
+			return // a connection with only heartbeats must not replace one over which the broker has registered
+		}
+		s.disconnectLocked(e, e.conns[max(at, 0)].ID())
 	}
 	e.conns = append(e.conns, brokerConn{Conn: c, since: e.heard, version: uint32(max(version, 0)), registered: isRegistration})
 	s.byConn.Add(c.ID(), e)
@@ -200,8 +210,8 @@ func (s *Sessions) connectionLost(c *remoting.Conn, kind remoting.EventKind) {
 	defer s.mu.Unlock()
 	now := s.clock.Now()
 	for e := range s.byConn[c.ID()].All() {
-		// The kind Idle also ends connections whose requests have stayed unread for too long.
-		if reallyIdle := kind == remoting.Idle && now-e.heard > time.Minute; !reallyIdle {
+		// Idle can mean that an overloaded peer has left requests unread for too long, or that the broker has fallen silent.
+		if fellSilent := kind == remoting.Idle && now-e.heard > longestPause; !fellSilent {
 			e.lost, e.overload = now, c.Overload()
 		}
 	}
@@ -210,13 +220,18 @@ func (s *Sessions) connectionLost(c *remoting.Conn, kind remoting.EventKind) {
 // connectionEnded must be called when a connection has ended. It returns the keys of the brokers that may be dead,
 // because they have closed their last connection to this peer. The last argument must be false if the end of the
 // connection does not show that a broker is gone, for example because this server has closed it.
+//
+// The broker must also have closed a connection over which it had registered. Otherwise, a client on the host of a broker
+// without a connection could remove this broker, by sending one heartbeat in its name and disconnecting.
 func (s *Sessions) connectionEnded(conn uint64, byBroker bool) (gone []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.clock.Now()
 	for e := range s.byConn[conn].All() {
-		if s.disconnectLocked(e, conn); byBroker && !e.isConnected(now) {
-			e.ended = now
+		e.closed = byBroker && (e.closed || e.find(conn).registered)
+		s.disconnectLocked(e, conn)
+		if e.closed && !e.isConnected(now) {
+			e.ended, e.closed = now, false
 			gone = append(gone, e.key)
 		}
 	}
@@ -249,14 +264,20 @@ func (e *session) find(conn uint64) *brokerConn {
 
 // lastLockout reports how long ago an overload may last have kept the broker from replacing a lost connection.
 func (e *session) lastLockout(now time.Duration) (ago time.Duration, found bool) {
+	for _, c := range e.conns {
+		if !c.IsOpen() { // connectionLost is called only when the waiting registrations of the connection are done
+			return c.Overload().Last()
+		}
+	}
 	if e.overload == nil || now-e.lost >= maxDelay {
 		return 0, false
 	}
-	return e.overload.Last()
+	ago, found = e.overload.Last()
+	return ago, found && ago <= now-e.lost+overloadEffect
 }
 
 // mayBeLockedOut reports whether a recent overload may be the reason why the broker has no connection. Such a broker
-// counts as connected, because any client can send a request in its name, and close what seems to be its last connection.
+// counts as connected. Otherwise, a client could register in its name and disconnect, and the leader would remove it.
 func (e *session) mayBeLockedOut(now time.Duration) bool {
 	ago, found := e.lastLockout(now)
 	return found && ago < knownAgain
@@ -270,6 +291,9 @@ func (e *session) silentFor(now time.Duration) time.Duration {
 		silent = min(silent, ago)
 	}
 	for _, c := range e.conns {
+		if silent < time.Second {
+			break // saves system calls while the caller holds Sessions.mu
+		}
 		if ago, found := c.Unread(); found {
 			silent = min(silent, ago)
 		}

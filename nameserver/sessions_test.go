@@ -417,3 +417,53 @@ func TestForeignConnectionsHideNothing(t *testing.T) {
 	own.register(b)
 	check(false)
 }
+
+// TestEndOfHeartbeatsProvesNothing covers a broker whose connection this peer has closed. A client on the same host must
+// not make it seem dead by sending a heartbeat in its name and disconnecting.
+func TestEndOfHeartbeatsProvesNothing(t *testing.T) {
+	for first, wantGone := range map[remoting.EventKind]bool{remoting.Stopped: false, remoting.Closed: true} {
+		r, b := newRig(t), master("t1", "t2")
+		r.dial().register(b)
+		registered := r.newest.Load()
+		r.dial().want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
+		r.service.OnEvent(first, registered)
+		r.service.OnEvent(remoting.Closed, r.newest.Load())
+		if gone := len(r.sessions.recentlyGone()) == 1; gone != wantGone {
+			t.Errorf("the connection with the registration ended as %v: gone %v, want %v", first, gone, wantGone)
+		}
+	}
+}
+
+func TestHeartbeatsDoNotReplaceARegistration(t *testing.T) {
+	r, b := newRig(t), master("t1", "t2")
+	r.dial().register(b)
+	own := r.newest.Load()
+	for range 2 * maxConns {
+		r.dial().want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
+	}
+	if !r.sessions.isConnected(b.key(), own.ID()) {
+		t.Error("the connection of the broker was forgotten")
+	}
+}
+
+// TestOnlyARecentOverloadLocksOut promises that a killed broker is not kept because of an overload that had ended before.
+// It also covers a connection that is closed, but whose last event has not come yet.
+func TestOnlyARecentOverloadLocksOut(t *testing.T) {
+	r, b := newRig(t), master("t1", "t2")
+	r.maxConns = 1
+	r.serve(t)
+	r.dial().register(b)
+	evicted := r.newest.Load()
+	r.dial().call(protocol.GetBrokerClusterInfo, nil)
+	r.awaitConns(b, 0)
+	const now = time.Hour
+	if e := (&session{conns: []brokerConn{{Conn: evicted}}}); !e.mayBeLockedOut(now) {
+		t.Error("an evicted broker is not protected before the last event of its connection")
+	}
+	if e := (&session{lost: now, overload: evicted.Overload()}); !e.mayBeLockedOut(now) {
+		t.Error("an evicted broker is not protected")
+	}
+	if e := (&session{lost: now + overloadEffect, overload: evicted.Overload()}); e.mayBeLockedOut(now) {
+		t.Error("an overload protects a broker that has lost its connection later")
+	}
+}

@@ -154,7 +154,7 @@ func (w *answerWriter) encode(answer *protocol.Command) error {
 	if !srv.encoding.take(w.conn.ended) {
 		return net.ErrClosed
 	}
-	if !w.conn.isOpen() {
+	if !w.conn.IsOpen() {
 		srv.encoding.release()
 		return net.ErrClosed
 	}

@@ -42,7 +42,11 @@ func TestBacklogOfOpenConnectionEnds(t *testing.T) {
 			}
 		}}})
 		s.maxBacklog = 50 * time.Millisecond
-		dial(t, serve(t, s)).write(bytes.Repeat(protocol.AppendFrame(nil, &protocol.Command{}), 300))
+		req, count := &protocol.Command{}, 300
+		if ordered {
+			req.Body, count = make([]byte, 500), backlogInterval-1 // too few frames, unless ordered requests count more
+		}
+		dial(t, serve(t, s)).write(bytes.Repeat(protocol.AppendFrame(nil, req), count))
 		eventually(t, "the connection has ended", func() bool { return arrived.Load() > 0 && s.Conns() == 0 })
 	}
 }

@@ -49,7 +49,7 @@ func TestNoAnswersWhileMemoryIsFreed(t *testing.T) {
 	s := newTestServer(ServerConfig{Default: Processor{
 		Arrived: func(*Conn, *protocol.Command) { arrived.Store(true) },
 		Inline: func(c *Conn, req *protocol.Command) (*protocol.Command, bool) {
-			built.Store(c.isOpen())
+			built.Store(c.IsOpen())
 			return inlineEcho(c, req)
 		},
 	}})

@@ -247,7 +247,9 @@ func (c *Conn) owesAnswer() bool {
 	return false
 }
 
-func (c *Conn) isOpen() bool {
+// IsOpen reports whether the server has not closed the connection yet. The last event of a closed connection can come much
+// later, because it waits for requests with Processor.Ordered.
+func (c *Conn) IsOpen() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return !c.closed

@@ -112,7 +112,7 @@ func (c *Conn) usesTLS() bool {
 		c.places = tlsPlaces
 	}
 	c.mu.Unlock()
-	return c.srv.makeRoom() && c.isOpen()
+	return c.srv.makeRoom() && c.IsOpen()
 }
 
 // closeNextLocked closes the first connection in the list connLimit.next. It skips connections that have already ended,
@@ -143,7 +143,7 @@ type victim struct {
 // victims returns the connections that the server closes next to make room for new ones. To find them, it must compare
 // all open connections, which is slow. Therefore the list is long enough for many new connections.
 func (s *Server) victims() []victim {
-	conns := slices.DeleteFunc(s.openConns(), func(c *Conn) bool { return !c.isOpen() }) // s.openConns also returns closed connections whose goroutines have not ended yet
+	conns := slices.DeleteFunc(s.openConns(), func(c *Conn) bool { return !c.IsOpen() }) // s.openConns also returns closed connections whose goroutines have not ended yet
 	perHost, silent, kept := map[string]int{}, map[string]int{}, 0
 	for _, c := range conns {
 		perHost[c.Host()]++

@@ -162,7 +162,7 @@ func TestSimultaneousHandshakesKeepTheLimit(t *testing.T) {
 			handshakes.Go(func() { c.usesTLS() })
 		}
 		handshakes.Wait()
-		open := slices.DeleteFunc(conns, func(c *Conn) bool { return !c.isOpen() })
+		open := slices.DeleteFunc(conns, func(c *Conn) bool { return !c.IsOpen() })
 		if taken := s.places.Load(); taken > places || taken != int64(len(open)*tlsPlaces) {
 			t.Fatalf("%d connections with TLS take %d of %d places", len(open), taken, places)
 		}
@@ -220,7 +220,7 @@ func TestFloodLeavesTimeForFirstRequest(t *testing.T) {
 		for range 100 {
 			admitTestConn(t, s, "10.0.0.2").asked.Store(asks)
 		}
-		if !broker.isOpen() {
+		if !broker.IsOpen() {
 			t.Errorf("flood with requests %v: the connection of the broker was closed", asks)
 		}
 	}
@@ -234,7 +234,7 @@ func TestInventedBrokersLeaveTimeForFirstRequest(t *testing.T) {
 	for i := range 300 {
 		admitTestConn(t, s, fmt.Sprint("10.0.1.", i%20)).Keep()
 	}
-	if !broker.isOpen() {
+	if !broker.IsOpen() {
 		t.Error("the connection of the broker was closed")
 	}
 }

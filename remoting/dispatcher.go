@@ -26,7 +26,7 @@ const (
 const clientTimeout = 10 * time.Second
 
 // orderedTimeout replaces clientTimeout for requests with Processor.Ordered. Brokers wait 24 s for a registration, which
-// must also cover its execution. After a flood of slow registrations, other changes wait for at least this time.
+// must also cover its execution. A flood of slow registrations delays other changes by about this time.
 const orderedTimeout = 15 * time.Second
 
 // closedTimeout is how long a one-way request may wait if its connection is closed.
@@ -37,7 +37,7 @@ type dispatcher struct {
 	conn *Conn
 
 	running int // number of unfinished requests: waiting or running
-	oneWay  int // number of unfinished one-way requests, which get no answer, without queries that needed a refresh
+	oneWay  int // number of unfinished one-way requests, which get no answer; queries that wait for a read index are not counted
 	bytes   int // total memory of all unfinished requests in bytes
 
 	awaitedUntil time.Duration // until when the client may wait for an answer that is late or that a Handler has withheld, counted from the start of the server
@@ -233,7 +233,7 @@ func (d *dispatcher) handle(j job) {
 	srv := d.conn.srv
 	srv.awaitMemory(nil)
 	began := srv.now()
-	if !d.conn.isOpen() && (!j.req.OneWay() || began-j.queued > closedTimeout) {
+	if !d.conn.IsOpen() && (!j.req.OneWay() || began-j.queued > closedTimeout) {
 		d.finish(j, nil)
 		return
 	}

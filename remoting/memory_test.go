@@ -357,8 +357,8 @@ func TestHostWithMostMemoryMakesRoom(t *testing.T) {
 	}
 	broker := newTestConn(t, s, "10.0.0.1")
 	broker.memory.setArriving(4 << 20)
-	if !broker.isOpen() || s.memory.exceeded() {
-		t.Errorf("the broker is connected: %v; %d bytes are in use", broker.isOpen(), s.MemoryUsed())
+	if !broker.IsOpen() || s.memory.exceeded() {
+		t.Errorf("the broker is connected: %v; %d bytes are in use", broker.IsOpen(), s.MemoryUsed())
 	}
 }
 

@@ -56,9 +56,10 @@ func (o *Overload) accepted(count uint64) {
 func (c *Conn) beginYield() time.Duration {
 	o := c.Overload()
 	began := o.now()
-	if o.waiting.Add(1) == 1 {
+	if o.waiting.Load() == 0 { // store the time before counting the connection, so that Last does not see an old time
 		o.stuckSince.Store(int64(began))
 	}
+	o.waiting.Add(1)
 	return began
 }
 

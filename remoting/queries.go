@@ -56,7 +56,7 @@ func (q *queries) answer(current bool) {
 			c.dispatcher.refuse(j) // otherwise, one burst of slow queries could keep all CPUs busy for minutes
 			continue
 		}
-		isGone := !c.isOpen() // if the client has gone, nobody needs the answer
+		isGone := !c.IsOpen() // if the client has gone, nobody needs the answer
 		if answered := !isGone && current && c.answerInline(j, q.began); answered || isGone {
 			finished, size = finished+1, size+j.size
 		} else {
