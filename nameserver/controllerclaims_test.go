@@ -92,6 +92,7 @@ func TestNamesInUse(t *testing.T) {
 			join := fields{"clusterName": "c", "brokerName": "b", "brokerId": "2", "brokerAddress": "host:1"}
 			stranger.want(protocol.BrokerIDInvalid, protocol.ApplyBrokerID, claim)
 			stranger.want(protocol.BrokerNeedsRegistration, protocol.ControllerRegister, join)
+			stranger.want(protocol.BrokerNeedsRegistration, protocol.ControllerRegister, fields{"clusterName": "other", "brokerName": "b", "brokerId": "2", "brokerAddress": "other:1"})
 			own.want(protocol.Success, protocol.ControllerRegister, join)
 			if set := r.tables.State().Replicas("b"); int64(set.MasterEpoch) != epoch && epoch > 0 {
 				t.Errorf("the master was not taken over: %+v", set)
@@ -145,4 +146,15 @@ func TestElectionsDoNotWait(t *testing.T) {
 	<-begun
 	r.brokers[0].Close()
 	r.eventually("the other group has another master", func() bool { return r.tables.State().Replicas("g").Master == 2 })
+}
+
+// TestNameOfAGroupWithoutMaster promises that only a registered broker can add its group to the controller, even while
+// the group has no master.
+func TestNameOfAGroupWithoutMaster(t *testing.T) {
+	r := newControllerRig(t, 2)
+	own := r.dial()
+	own.register(broker{cluster: "c", name: "b", addr: "slave:1", id: 2, epoch: 5, counter: 1, topics: []string{"t", "u"}})
+	join := fields{"clusterName": "c", "brokerName": "b", "brokerId": "2", "brokerAddress": "slave:1"}
+	r.dialFrom("127.0.0.2").want(protocol.BrokerNeedsRegistration, protocol.ControllerRegister, join)
+	own.want(protocol.Success, protocol.ControllerRegister, join)
 }

@@ -158,16 +158,29 @@ func checkClaim(state *fsm.State, broker, host string) error {
 //
 // If another broker is registered as master, masterEpoch returns an error, because the master must be added to the
 // group first. Groups that use no controller are therefore never added, because their masters send no heartbeats to a
-// controller.
+// controller. Without a master, any registered broker of the group can be the first. Other clients cannot, because they
+// could then become master and keep the real one out of the routes.
 func masterEpoch(state *fsm.State, who sender) (int32, error) {
-	master := state.MasterOf(who.cluster, who.broker)
-	if master == nil || master.DataVersion.StateVersion > elections.MaxForeignEpoch {
+	g := state.Broker(who.broker)
+	if g == nil {
 		return 0, nil
 	}
-	if master.Addr != who.addr || !master.IsFrom(who.host) {
-		return 0, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: who.broker + " is unknown until its master " + master.Addr + " has sent a heartbeat"}
+	refuse := func(first string) (int32, error) {
+		return 0, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: who.broker + " is unknown until " + first + " has sent a heartbeat"}
 	}
-	return int32(max(master.DataVersion.StateVersion, 0)), nil
+	own := state.Live(who.cluster, who.broker, who.addr)
+	isRegistered := own != nil && own.IsFrom(who.host)
+	addr, _ := g.Addr(0)
+	switch master := state.LiveOf(g, addr); {
+	case master == nil || master.DataVersion.StateVersion > elections.MaxForeignEpoch:
+		if !isRegistered {
+			return refuse("one of its registered brokers")
+		}
+		return 0, nil
+	case master != own || !isRegistered:
+		return refuse("its master " + master.Addr)
+	}
+	return int32(max(own.DataVersion.StateVersion, 0)), nil
 }
 
 // Contradicts reports whether to refuse a registration which says that another controller has elected the broker as
