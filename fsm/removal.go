@@ -164,3 +164,47 @@ func addresses(members []protocol.BrokerAddr) []string {
 	}
 	return addrs
 }
+
+// Recipients returns those of the given addresses to which a notice about a broker group may be sent, sorted.
+//
+// A notice does not name its group, so a broker obeys every notice that it receives. Any client can put the address of
+// a real broker into a group of its own. A broker of another group can also get the IP address of a dead one. Therefore
+// an address that other groups have, too, gets a notice only if it has registered for this group from its own IP address.
+func (s *State) Recipients(broker string, addrs []string) []string {
+	var certain []string
+	doubtful := make(map[string]bool)
+	for _, addr := range addrs {
+		doubtful[addr] = true
+	}
+	if g := s.Broker(broker); g != nil {
+		for l := range s.LivesOf(g) {
+			if doubtful[l.Addr] && protocol.IsAt(l.Addr, l.Host) {
+				certain = append(certain, l.Addr)
+				delete(doubtful, l.Addr)
+			}
+		}
+	}
+	if len(doubtful) > 0 {
+		s.dropAddrsOfOthers(broker, doubtful)
+	}
+	all := slices.AppendSeq(certain, maps.Keys(doubtful))
+	slices.Sort(all)
+	return all
+}
+
+// dropAddrsOfOthers deletes from addrs all addresses that are registered for another broker group than the given one, or
+// that the controller knows as members of another group.
+func (s *State) dropAddrsOfOthers(broker string, addrs map[string]bool) {
+	for l := range s.lives.all() {
+		if l.Broker != broker {
+			delete(addrs, l.Addr)
+		}
+	}
+	for set := range s.AllReplicas() {
+		for _, m := range set.Members {
+			if set.Name != broker {
+				delete(addrs, m.Addr)
+			}
+		}
+	}
+}

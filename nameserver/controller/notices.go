@@ -16,12 +16,13 @@ const (
 
 // notices tells brokers who has become master.
 type notices struct {
+	tables  Tables
 	brokers Brokers
 	slots   chan struct{}
 }
 
-func newNotices(brokers Brokers) *notices {
-	return &notices{brokers: brokers, slots: make(chan struct{}, maxNotices)}
+func newNotices(tables Tables, brokers Brokers) *notices {
+	return &notices{tables: tables, brokers: brokers, slots: make(chan struct{}, maxNotices)}
 }
 
 // send tells brokers of a group who their new master is: all living ones, and the former master. The former master may
@@ -34,10 +35,13 @@ func newNotices(brokers Brokers) *notices {
 func (n *notices) send(set *elections.Set, known map[int64]Status, former int64) {
 	cmd := &protocol.Command{Code: protocol.NotifyBrokerRoleChanged, Version: protocol.Version, ExtFields: masterFields(set),
 		Body: syncStateOf(set).AppendJSON(nil)}
+	var addrs []string
 	for _, m := range set.Members {
-		if !known[m.ID].Alive && m.ID != former {
-			continue
+		if known[m.ID].Alive || m.ID == former {
+			addrs = append(addrs, m.Addr)
 		}
+	}
+	for _, addr := range n.tables.State().Recipients(set.Name, addrs) {
 		select {
 		case n.slots <- struct{}{}:
 		default:
@@ -47,7 +51,7 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 			defer func() { <-n.slots }()
 			ctx, cancel := context.WithTimeout(context.Background(), noticeTimeout)
 			defer cancel()
-			_ = n.brokers.InvokeOneway(ctx, m.Addr, cmd) // ignore the error, because the broker will ask who is master
+			_ = n.brokers.InvokeOneway(ctx, addr, cmd) // ignore the error, because the broker will ask who is master
 		}()
 	}
 }
