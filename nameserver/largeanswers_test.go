@@ -125,3 +125,18 @@ func TestManyControllerGroups(t *testing.T) {
 		t.Errorf("the first request was answered with %d", code)
 	}
 }
+
+// TestBrokerListStaysReadable promises that a client cannot make the list of all brokers too large for an answer.
+func TestBrokerListStaysReadable(t *testing.T) {
+	r, real := newRig(t), master("t1", "t2")
+	c, stranger := r.dial(), r.dialFrom("127.0.0.2")
+	c.register(real)
+	long := strings.Repeat("\a", 500)
+	for i := range 900 {
+		name := fmt.Sprint(long, i)
+		stranger.register(broker{cluster: name, name: name, addr: long, counter: 1, topics: []string{"a", "b"}, extra: fields{"__ZONE_NAME": long}})
+	}
+	if list := string(c.want(protocol.Success, protocol.GetBrokerClusterInfo, nil).Body); !strings.Contains(list, real.addr) || len(list) > 1000 {
+		t.Errorf("the list has %d bytes, want only the real broker: %.200s", len(list), list)
+	}
+}

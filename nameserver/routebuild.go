@@ -145,22 +145,30 @@ func sizeOfQueues(read, write int32) int { return 8 * min(max(int(read), int(wri
 // left out, so that the others need at most maxRoute bytes. Any client can add brokers to a topic. Therefore the hosts
 // whose brokers need the most space are left out first.
 func crowd(state *fsm.State, t *fsm.Topic) map[string]bool {
-	total, sizes := 0, make(map[string]int)
+	sizes := make(map[string]int)
 	for _, q := range t.Queues {
 		g := state.Broker(q.Broker)
 		if g == nil {
 			continue
 		}
 		for l := range state.LivesOf(g) {
-			n := 200 + 2*len(l.Broker) + len(l.Cluster) + len(g.Zone) + 2*len(l.Addr) + sizeOfList(l.Filters) + sizeOfQueues(q.Settings.Read, q.Settings.Write)
-			sizes[l.Host] += n
-			total += n
+			sizes[l.Host] += 200 + 2*len(l.Broker) + len(l.Cluster) + len(g.Zone) + 2*len(l.Addr) + sizeOfList(l.Filters) + sizeOfQueues(q.Settings.Read, q.Settings.Write)
 		}
+	}
+	return largestHosts(sizes, maxRoute)
+}
+
+// largestHosts gets the bytes that the brokers of each host need in an answer. It returns the hosts that must be left
+// out, the largest first, so that the others need at most limit bytes.
+func largestHosts(sizes map[string]int, limit int) map[string]bool {
+	total := 0
+	for _, size := range sizes {
+		total += size
 	}
 	hosts := slices.SortedFunc(maps.Keys(sizes), func(a, b string) int { return cmp.Or(cmp.Compare(sizes[b], sizes[a]), cmp.Compare(a, b)) })
 	out := make(map[string]bool)
-	for _, host := range hosts[:max(len(hosts), 1)-1] { // at least one host stays, because the topic would otherwise have no route
-		if total <= maxRoute {
+	for _, host := range hosts[:max(len(hosts), 1)-1] { // at least one host stays, because the answer would otherwise be empty
+		if total <= limit {
 			break
 		}
 		out[host] = true

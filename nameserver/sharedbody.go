@@ -21,9 +21,9 @@ type sharedBody struct {
 
 // bodyBasis identifies the data from which the body of an answer was built. Equal values mean equal bodies.
 type bodyBasis struct {
-	topics, brokers fsm.Version
-	namespace       weak.Pointer[fsm.Namespace] // weak pointer, so that a cached body does not keep a deleted namespace in memory
-	name            string                      // name of the list; only set if one sharedBody caches different lists in turn
+	topics, brokers, lives fsm.Version
+	namespace              weak.Pointer[fsm.Namespace] // weak pointer, so that a cached body does not keep a deleted namespace in memory
+	name                   string                      // name of the list; only set if one sharedBody caches different lists in turn
 }
 
 // tooLarge is cached instead of an answer that does not fit into a frame, so that the useless answer takes no memory.
