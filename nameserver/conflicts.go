@@ -20,6 +20,9 @@ type conflictLog struct {
 	taken, ignored atomic.Uint64
 
 	warnings loglimit.PerClient
+	// victims allows one more warning for each host whose broker loses its id. An attacker with many addresses can use up
+	// the other limit with brokers of its own.
+	victims loglimit.EachClient
 }
 
 // rivals are the stored registrations that a new registration can replace. A request keeps only these while it waits,
@@ -66,7 +69,8 @@ func (h *registrationHandlers) warnOfSameID(holder *fsm.Live, r *registration, r
 		outcome, count = "it was ignored, since the other has a higher state version", &h.conflicts.ignored
 	}
 	count.Add(1)
-	if h.conflicts.warnings.Allow(r.from.Host()+" "+holder.Host, "id "+r.who.addr+" "+holder.Addr) {
+	isFirst := !res.Conflict && h.conflicts.victims.Allow(holder.Host)
+	if h.conflicts.warnings.Allow(r.from.Host()+" "+holder.Host, "id "+r.who.addr+" "+holder.Addr) || isFirst {
 		h.log.Warn("two live addresses claim one broker id: remove the wrong one with namesrv broker evict ADDRESS", "broker", r.who.broker,
 			"cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr, "connection", r.from.RemoteAddr(), "other", holder.Addr, "outcome", outcome)
 	}
