@@ -49,6 +49,9 @@ func (h *kvHandlers) putKV(ctx context.Context, c *remoting.Conn, req *protocol.
 	case !okValue:
 		return failure("value is null") // if the value is missing, the Apache name server stores null and reports success
 	}
+	if err := protocol.CheckKey(key); err != nil {
+		return failure("key: " + err.Error())
+	}
 	err := h.batches.put(ctx, namespace, key, value)
 	if errors.Is(err, errNotBatched) {
 		err = h.PutKV(ctx, namespace, key, value)

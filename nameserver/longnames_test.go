@@ -21,3 +21,18 @@ func TestLongNamesAreNotCopied(t *testing.T) {
 		t.Errorf("got the error %v after allocating %d bytes", err, used)
 	}
 }
+
+// TestReservedNames promises that no client can add a key to an answer that older Java clients cannot read.
+func TestReservedNames(t *testing.T) {
+	c := newRig(t).dial()
+	for _, name := range []string{"@type", "$ref"} {
+		for _, field := range []string{"clusterName", "brokerName", "brokerAddr"} {
+			req := master("t1", "t2").request()
+			req.ExtFields[field] = name
+			if res := c.send(req); !strings.Contains(res.Remark, "reserved") {
+				t.Errorf("%s %s: code %d %q", field, name, res.Code, res.Remark)
+			}
+		}
+		c.want(protocol.SystemError, protocol.PutKVConfig, fields{"namespace": "ns", "key": name, "value": "v"})
+	}
+}

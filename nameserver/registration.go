@@ -225,6 +225,9 @@ func brokerIDOf(req *protocol.Command) (brokerID, error) {
 		if f[name] == "" {
 			return brokerID{}, fmt.Errorf("the header has no %s", name)
 		}
+		if err := protocol.CheckKey(f[name]); err != nil {
+			return brokerID{}, fmt.Errorf("%s: %w", name, err)
+		}
 	}
 	if err := checkNames(req, "brokerName", "brokerAddr", "clusterName", "haServerAddr", "__ZONE_NAME"); err != nil {
 		return brokerID{}, err

@@ -1,6 +1,9 @@
 package protocol
 
-import "strconv"
+import (
+	"fmt"
+	"strconv"
+)
 
 // Cluster is a RocketMQ cluster with the names of its broker groups.
 type Cluster struct {
@@ -23,6 +26,15 @@ func AppendClusterInfo(dst []byte, brokers []BrokerData, clusters []Cluster) []b
 		return appendStrings(appendKey(dst, c.Name, Legacy), c.Brokers, Legacy)
 	})
 	return append(dst, `}}`...)
+}
+
+// CheckKey returns an error if a name must not become the key of a JSON object in an answer. Clients before RocketMQ 5
+// use fastjson 1, which takes some keys for instructions. One such key makes the whole answer unreadable for them.
+func CheckKey(name string) error {
+	if name == "@type" || name == "$ref" {
+		return fmt.Errorf("%s is reserved in the JSON of Java clients: choose another name", name)
+	}
+	return nil
 }
 
 // AppendTopicList appends the JSON of a RocketMQ TopicList: the given topics in their order, and the address of a
