@@ -50,7 +50,7 @@ func routeWithout(state *fsm.State, t *fsm.Topic, hosts map[string]bool) *protoc
 	if t == nil || len(t.Queues) == 0 {
 		return nil
 	}
-	r := &protocol.TopicRoute{Mappings: mappingsOf(t)}
+	r, leftOut := &protocol.TopicRoute{}, make(map[string]bool)
 	for _, q := range t.Queues {
 		queues := protocol.QueueData{BrokerName: q.Broker, Read: min(q.Settings.Read, maxQueues), Write: min(q.Settings.Write, maxQueues), Perm: q.Settings.Perm, SysFlag: q.Settings.SysFlag}
 		if state.IsDrained(q.Broker) {
@@ -63,6 +63,7 @@ func routeWithout(state *fsm.State, t *fsm.Topic, hosts map[string]bool) *protoc
 		}
 		addrs, filters := membersOf(state, g, hosts)
 		if len(addrs) == 0 {
+			leftOut[g.Name] = true
 			continue
 		}
 		r.Queues = append(r.Queues, queues)
@@ -72,6 +73,7 @@ func routeWithout(state *fsm.State, t *fsm.Topic, hosts map[string]bool) *protoc
 	if len(r.Brokers) == 0 {
 		return nil
 	}
+	r.Mappings = slices.DeleteFunc(mappingsOf(t), func(m protocol.QueueMapping) bool { return leftOut[m.BrokerName] })
 	slices.SortStableFunc(r.Filters, func(a, b protocol.FilterServers) int { return strings.Compare(a.Addr, b.Addr) })
 	opts := state.Options()
 	if opts.OrderMessageEnable {
@@ -145,14 +147,18 @@ func sizeOfQueues(read, write int32) int { return 8 * min(max(int(read), int(wri
 // left out, so that the others need at most maxRoute bytes. Any client can add brokers to a topic. Therefore the hosts
 // whose brokers need the most space are left out first.
 func crowd(state *fsm.State, t *fsm.Topic) map[string]bool {
-	sizes := make(map[string]int)
+	sizes, mappings := make(map[string]int), make(map[string]int)
+	for _, m := range mappingsOf(t) {
+		mappings[m.BrokerName] = 100 + 2*len(m.BrokerName) + len(m.Scope) + len(m.Topic) + 5*len(m.CurrIDs)
+	}
 	for _, q := range t.Queues {
 		g := state.Broker(q.Broker)
 		if g == nil {
 			continue
 		}
+		group := 200 + 2*len(g.Name) + len(g.Cluster) + len(g.Zone) + mappings[g.Name] + sizeOfQueues(q.Settings.Read, q.Settings.Write)
 		for l := range state.LivesOf(g) {
-			sizes[l.Host] += 200 + 2*len(l.Broker) + len(l.Cluster) + len(g.Zone) + 2*len(l.Addr) + sizeOfList(l.Filters) + sizeOfQueues(q.Settings.Read, q.Settings.Write)
+			sizes[l.Host] += group + 2*len(l.Addr) + sizeOfList(l.Filters)
 		}
 	}
 	return largestHosts(sizes, maxRoute)

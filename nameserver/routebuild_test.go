@@ -2,12 +2,14 @@ package nameserver
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"namesrv/fsm"
+	"namesrv/fsm/history"
 	"namesrv/remoting/protocol"
 )
 
@@ -40,5 +42,36 @@ func TestManyActingMasters(t *testing.T) {
 	actMasters(&r)
 	if took := time.Since(began); took > 5*time.Second {
 		t.Errorf("took %v", took)
+	}
+}
+
+// TestRouteFitsIntoAnAnswer covers texts in a route that belong to no registration: the cluster of a group, which a slave
+// can leave behind, and static mappings. The host that has added them must be left out.
+func TestRouteFitsIntoAnAnswer(t *testing.T) {
+	long := strings.Repeat("\a", 1000)
+	for _, static := range []bool{false, true} {
+		f := fsm.New()
+		apply := func(command []byte, host string) {
+			f.Apply(1, 0, decoded(t, fsm.WithCause(command, history.Cause{Host: host})))
+		}
+		for i := range 3000 {
+			name, host := strconv.Itoa(i), "10.6.6.6"
+			if i == 0 {
+				host = "10.0.0.1"
+			}
+			r := &fsm.Registration{Broker: name, Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: "U"}}}
+			if static {
+				r.Mappings = []protocol.QueueMapping{{Topic: "T", BrokerName: name, Scope: long}}
+			}
+			apply(fsm.EncodeRegister(r), host)
+			if !static {
+				apply(fsm.EncodeRegister(&fsm.Registration{Broker: name, ID: 1, Addr: "b:1", Cluster: long}), host)
+				apply(fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key(long, name, "b:1"), Registered: 1}}), host)
+			}
+		}
+		route := buildRoute(f.State(), "T")
+		if size := len(route.AppendJSON(nil, protocol.Standard)); size > protocol.MaxFrame || route.Brokers[0].Name != "0" {
+			t.Errorf("static %v: the route has %d bytes, and begins with the broker %s", static, size, route.Brokers[0].Name)
+		}
 	}
 }
