@@ -72,17 +72,25 @@ func (g *registering) replaceHost() bool {
 // findForeign updates the list of topics that only clients on other hosts have registered in the name of the broker.
 // Any client can do that. When the broker restarts, these topics must not count as lost.
 func (g *registering) findForeign() {
-	of, _ := g.d.index.get(g.after.Name)
-	var changes []nameChange
-	switch {
+	switch of, _ := g.d.index.get(g.after.Name); {
 	case g.isForeign():
-		changes = slices.Clone(g.d.moved[g.after.Name]) // topics that are new on this broker
+		g.d.markNewAsForeign(g.after.Name)
 	case len(of.foreign) > 0:
-		changes = slices.DeleteFunc(g.removals(), func(c nameChange) bool { return !of.foreign.has(c.name) })
+		g.d.changeForeign(g.after.Name, slices.DeleteFunc(g.removals(), func(c nameChange) bool { return !of.foreign.has(c.name) }))
 	}
+}
+
+// markNewAsForeign stores that a client on another host has added the topics that the present command adds to a broker.
+// Such topics do not count against the host of the broker when the tables are full, see hostNeeds.
+func (d *draft) markNewAsForeign(broker string) {
+	d.changeForeign(broker, slices.Clone(d.moved[broker]))
+}
+
+func (d *draft) changeForeign(broker string, changes []nameChange) {
 	if len(changes) > 0 {
+		of, _ := d.index.get(broker)
 		of.foreign = of.foreign.with(changes)
-		g.d.index.put(g.after.Name, of)
+		d.index.put(broker, of)
 	}
 }
 

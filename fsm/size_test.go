@@ -268,3 +268,25 @@ func TestBrokerDeletesATopicFromFullTables(t *testing.T) {
 		t.Errorf("the topic is still there: %+v", res)
 	}
 }
+
+// TestAddedTopicsLeaveTheReserve promises that a small broker can use the last tenth of the tables even if a client on
+// another host has added many topics to it.
+func TestAddedTopicsLeaveTheReserve(t *testing.T) {
+	w := newWorld(t)
+	from := func(host string, command []byte) Result {
+		return w.apply(WithCause(command, history.Cause{Host: host}))
+	}
+	w.set("maxTableBytes", "2000000")
+	from("own", EncodeRegister(reg("x", 0, "A")))
+	for i := range 100 {
+		from("other", EncodeRegisterTopic(strings.Repeat("t", 500)+strconv.Itoa(i), []protocol.QueueData{{BrokerName: "x", Perm: 6}}))
+	}
+	for i, size := 0, 1<<20; size > 0; i++ {
+		if from("other", EncodePutKV("n", strconv.Itoa(i), strings.Repeat("v", size))).Code != protocol.Success {
+			size /= 2
+		}
+	}
+	if res := from("own", EncodeRegister(reg("x", 0, "A", topics("t1", "t2", "t3"), version(0, 2, 2)))); res.Code != protocol.Success {
+		t.Error(res.Remark)
+	}
+}

@@ -64,6 +64,11 @@ func (c registerTopicCommand) apply(s *State, _ uint64) (*State, Result) {
 	if slices.ContainsFunc(changed, func(e *QueueEntry) bool { return d.addsTooManyTopics(e.Broker, limit) }) {
 		return s, Result{Code: protocol.SystemError, Remark: remarkTooManyInTotal(limit)}
 	}
+	for _, e := range changed {
+		if of, _ := s.index.get(e.Broker); of.host != c.host && !c.isFromMaster(s, e.Broker) {
+			d.markNewAsForeign(e.Broker)
+		}
+	}
 	return d.commit(), Result{Code: protocol.Success, Count: len(c.queues), Changed: d.dirty()}
 }
 
@@ -72,15 +77,19 @@ func (c registerTopicCommand) apply(s *State, _ uint64) (*State, Result) {
 // any client could remove these queues from the routes. Masters use this request (code 217) if
 // enableSingleTopicRegister=true is set.
 func (c registerTopicCommand) maySet(s *State, t *Topic, broker string) bool {
-	g := s.Broker(broker)
-	if g == nil {
+	if s.Broker(broker) == nil {
 		return false
 	}
 	at, found := t.find(broker, 0)
 	if !found || t.Queues[at].Declared == (QueueSettings{}) {
 		return true
 	}
-	master := s.MasterOf(g.Cluster, broker)
+	return c.isFromMaster(s, broker)
+}
+
+// isFromMaster reports whether the command comes from the host of the master of a registered broker group.
+func (c registerTopicCommand) isFromMaster(s *State, broker string) bool {
+	master := s.MasterOf(s.Broker(broker).Cluster, broker)
 	return master != nil && master.IsFrom(c.host)
 }
 
