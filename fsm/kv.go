@@ -47,7 +47,7 @@ func (d *draft) putKV(namespace, key string, value *string) {
 	default:
 		return
 	}
-	d.kv.put(namespace, &Namespace{Name: ns.Name, values: values.commit()})
+	d.kv.put(ns.Name, &Namespace{Name: ns.Name, values: values.commit()}) // with the name from the command as key, the table would hold two copies
 }
 
 // namespace returns a KV namespace, and creates it if it is missing.

@@ -137,7 +137,7 @@ func (d *draft) makeRoom(limit int64, except string) bool {
 // putReplicas stores the new record of a broker name, or deletes the record if the new one is nil.
 func (d *draft) putReplicas(broker string, next *elections.Set) {
 	if next != nil {
-		d.replicas.put(broker, next)
+		d.replicas.put(next.Name, next)
 		return
 	}
 	old, _ := d.replicas.get(broker)

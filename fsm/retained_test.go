@@ -214,3 +214,14 @@ func TestSnapshotOfStaticTopicIsCounted(t *testing.T) {
 		t.Errorf("tables that count as %d bytes take %d during a snapshot", counted, used)
 	}
 }
+
+func TestChangedNamespaceHasOneName(t *testing.T) {
+	checkCounted(t, func(w *world) {
+		w.set("maxHistoryBytes", "1") // the history has its own limit
+		for _, value := range []string{"1", "2"} {
+			for i := range 10 {
+				w.apply(EncodePutKV(fmt.Sprint(i, strings.Repeat("n", 1<<20)), "k", value))
+			}
+		}
+	})
+}
