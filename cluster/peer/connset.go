@@ -24,7 +24,7 @@ type connSet struct {
 	mu        sync.Mutex // this mutex guards the fields below
 	conns     map[*trackedConn]sender
 	untrusted []*trackedConn            // connections that are not known to come from a member, the oldest first
-	members   map[netip.Prefix]struct{} // hosts of members, according to earlier handshakes
+	members   map[netip.Prefix]struct{} // hosts of members: those that this peer has connected to, or that have passed a handshake
 	closed    bool
 }
 
@@ -65,7 +65,7 @@ func (s *connSet) markTrusted(c *trackedConn, from sender) {
 	s.addMemberLocked(c.RemoteAddr())
 }
 
-// rememberHost must be called after this peer has connected to a member. It remembers the member's host.
+// rememberHost must be called after this peer has connected to the address of a member. It remembers the member's host.
 func (s *connSet) rememberHost(addr net.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

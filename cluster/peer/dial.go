@@ -39,6 +39,7 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 	if err != nil {
 		return nil, receiver{}, err
 	}
+	n.conns.rememberHost(c.RemoteAddr()) // before the handshake, which a flood can keep from succeeding until both sides know each other
 	var secured *tls.Conn
 	if conf != nil {
 		secured = tls.Client(c, forHost(conf, addr))

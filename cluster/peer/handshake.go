@@ -57,9 +57,6 @@ func (n *Network) greet(c net.Conn, kind byte, wantedID string) (receiver, error
 	if reply.Error != "" {
 		return receiver{}, fmt.Errorf("%w: %s", errRefused, reply.Error)
 	}
-	if wantedID != "" && reply.Member == wantedID {
-		n.conns.rememberHost(c.RemoteAddr())
-	}
 	return receiver{member: reply.Member, process: reply.Process, clock: time.Duration(reply.ClockMillis) * time.Millisecond}, nil
 }
 

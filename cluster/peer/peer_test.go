@@ -237,6 +237,18 @@ func TestManyHostsCannotKeepOutMembers(t *testing.T) {
 	}
 }
 
+// TestHostIsKnownBeforeItsFirstHandshake promises that a peer that has just started protects the handshakes of the other
+// members, although a flood has kept it from finishing one with them.
+func TestHostIsKnownBeforeItsFirstHandshake(t *testing.T) {
+	n, other := start(t, testLocal{"n1-1", "ours"}), start(t, testLocal{"n2-1", "theirs"})
+	if _, _, err := n.dial(t.Context(), other.cfg.Advertise, connRequests, "n2-1"); err == nil {
+		t.Fatal("the handshake has succeeded")
+	}
+	if _, known := n.conns.members[hostOf(other.cfg.Listener.Addr())]; !known {
+		t.Error("the host of the other member is unknown")
+	}
+}
+
 // TestHostOf promises that all addresses of an IPv6 network count as one host. Otherwise, one host with many IPv6
 // addresses could push out the connections of other hosts.
 func TestHostOf(t *testing.T) {

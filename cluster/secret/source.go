@@ -31,6 +31,7 @@ func TLS(path string, log hclog.Logger) (*tls.Config, error) {
 	}
 	return &tls.Config{
 		MinVersion:           tls.VersionTLS13,
+		CurvePreferences:     []tls.CurveID{tls.X25519MLKEM768, tls.X25519}, // with P-521, each attempt of an attacker would cost milliseconds
 		GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return &s.currentIdentity().own, nil },
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &s.currentIdentity().own, nil },
 		ClientAuth:           tls.RequireAnyClientCert,
