@@ -29,6 +29,10 @@ const clientTimeout = 10 * time.Second
 // must also cover its execution. A flood of slow registrations delays other changes by about this time.
 const orderedTimeout = 15 * time.Second
 
+// lateAnswer is the age of a request from which its client may give up at any moment, because brokers wait 3 s for most
+// answers. If the client disconnects just when the answer is sent, this does not show that it is gone.
+const lateAnswer = 2 * time.Second
+
 // closedTimeout is how long a one-way request may wait if its connection is closed.
 const closedTimeout = 3 * time.Second
 
@@ -275,10 +279,14 @@ func (d *dispatcher) finish(j job, resp *protocol.Command) {
 	c := d.conn
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if j.inOneWay {
+	switch now := c.srv.now(); {
+	case j.inOneWay:
 		d.oneWay--
-	} else if resp == nil && !j.req.OneWay() {
-		d.awaitedUntil = c.srv.now() + clientTimeout
+	case j.req.OneWay():
+	case resp == nil:
+		d.awaitedUntil = now + clientTimeout
+	case j.queued > 0 && now-j.queued > lateAnswer:
+		d.awaitedUntil = max(d.awaitedUntil, now+lateAnswer)
 	}
 	c.answers.addLocked(j.req, resp)
 	d.doneLocked(1, j.size)

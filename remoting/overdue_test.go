@@ -2,6 +2,7 @@ package remoting
 
 import (
 	"context"
+	"net"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -83,4 +84,25 @@ func TestOrderedArrivalIncludesTheQueue(t *testing.T) {
 			t.Errorf("the third request has waited %v, want 2s", waited)
 		}
 	})
+}
+
+// TestClientGivesUpAsTheAnswerIsSent promises that a client does not seem dead if it disconnects just after a late answer.
+func TestClientGivesUpAsTheAnswerIsSent(t *testing.T) {
+	for took, want := range map[time.Duration]string{time.Second: "closed", 3 * time.Second: "abandoned"} {
+		synctest.Test(t, func(t *testing.T) {
+			var events recorder
+			s := newTestServer(ServerConfig{OnEvent: events.record, Default: Processor{Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command {
+				time.Sleep(took)
+				return protocol.NewResponse(protocol.Success, "")
+			}}})
+			defer s.Close()
+			time.Sleep(time.Second)
+			nc, client := net.Pipe()
+			s.accept(connFrom{nc, "10.0.0.1"})
+			_, _ = client.Write(protocol.AppendFrame(nil, &protocol.Command{}))
+			_, _ = client.Read(make([]byte, 1000))
+			_ = client.Close()
+			events.await(t, "connected", want)
+		})
+	}
 }
