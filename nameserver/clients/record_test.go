@@ -101,3 +101,12 @@ func TestForgottenTopicsCountAsUsed(t *testing.T) {
 		t.Errorf("the answer covers only %d ms", used.WatchedMillis)
 	}
 }
+
+func TestClear(t *testing.T) {
+	r, ask := newRecord(t, maxBytes)
+	ask("10.0.0.1", 1, "T0")
+	ask("10.0.0.2", 1, "unknown")
+	if r.Clear(); r.size != 0 || r.complete == 0 {
+		t.Errorf("%d bytes are left, and the record is complete since %v", r.size, r.complete)
+	}
+}

@@ -21,6 +21,19 @@ func (r *Record) makeRoomLocked() {
 	}
 }
 
+// Clear forgets all route queries. As after any other loss, the record then reports that it is incomplete.
+//
+// A client chooses the length of each name in the record, and can keep a whole page of memory in use with it. Therefore the
+// record must be cleared when the memory is fragmented.
+func (r *Record) Clear() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for name, h := range r.hosts {
+		r.cutLocked(h, 0)
+		r.dropEmptyLocked(name)
+	}
+}
+
 // cutLocked forgets requests of the clients on one host until the remaining requests take at most size bytes. It begins
 // with requests for topics that do not exist.
 func (r *Record) cutLocked(h *host, size int) {
