@@ -73,3 +73,15 @@ func TestFloodOfMasters(t *testing.T) {
 		t.Errorf("%d lines about %d groups, want at most %d", n, groups, most)
 	}
 }
+
+// TestFloodOfWrongSettings promises that a client cannot fill the disk with warnings about values of the wrong type.
+func TestFloodOfWrongSettings(t *testing.T) {
+	log := new(logText)
+	c := newRig(t, logTo(log)).dial()
+	for i := range 50 {
+		c.call(protocol.UpdateNamesrvConfig, nil, []byte("waitSecondsForService=x"+strconv.Itoa(i))...)
+	}
+	if lines := log.warnings(); len(lines) != 1 {
+		t.Errorf("%d warnings, want 1: %q", len(lines), lines)
+	}
+}

@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/fsm"
+	"namesrv/fsm/history"
+	"namesrv/internal/loglimit"
 	"namesrv/internal/properties"
 	"namesrv/internal/settings"
 	"namesrv/remoting"
@@ -31,6 +34,8 @@ type settingHandlers struct {
 	atStart settings.Settings
 	live    *liveSettings
 	updates limiter // limits how many requests to change settings run at the same time, see maxUpdates
+
+	warnings loglimit.Limit
 }
 
 func newSettingHandlers(cfg Config, data *store, audit *auditLog) *settingHandlers {
@@ -133,7 +138,9 @@ func (h *settingHandlers) UpdateConfig(ctx context.Context, changes map[string]s
 	maps.DeleteFunc(changes, func(name, _ string) bool { _, known := settings.Lookup(name); return !known })
 	shared, _ := settings.Split(settings.Accepted(changes)) // values in the form that Options.Get returns
 	for _, problem := range settings.Unreadable(changes) {
-		h.log.Warn("a new value has the wrong type, so a number does not change, and a boolean becomes false", "setting", problem)
+		if name, _, _ := strings.Cut(problem, ":"); h.warnings.Allow(name) {
+			h.log.Warn("a new value has the wrong type, so a number does not change, and a boolean becomes false", "setting", history.Cut(problem, maxEcho))
+		}
 	}
 	return h.live.applyChanges(changes, func() error { return h.replicateSettings(ctx, shared) })
 }
