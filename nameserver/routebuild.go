@@ -27,7 +27,7 @@ const maxQueues = 1 << 16
 func buildRoute(state *fsm.State, topic string) *protocol.TopicRoute {
 	t := state.Topic(topic)
 	r := routeWithout(state, t, nil)
-	if r != nil && isLarge(r) && len(crowd(state, t)) > 0 {
+	if r != nil && isLarge(r) && (len(crowd(state, t)) > 0 || len(r.Mappings) > len(r.Queues)) {
 		t = onlyDeclared(t)
 		return routeWithout(state, t, crowd(state, t))
 	}
@@ -45,12 +45,13 @@ func onlyDeclared(t *fsm.Topic) *fsm.Topic {
 	return &fsm.Topic{Name: t.Name, Queues: queues, Mappings: t.Mappings}
 }
 
-// routeWithout returns the route of a topic, but leaves out the brokers on the given hosts.
+// routeWithout returns the route of a topic, but leaves out the brokers on the given hosts. Unless hosts is nil, it also
+// leaves out the static mappings of brokers without queues in the route, which any client can add.
 func routeWithout(state *fsm.State, t *fsm.Topic, hosts map[string]bool) *protocol.TopicRoute {
 	if t == nil || len(t.Queues) == 0 {
 		return nil
 	}
-	r, leftOut := &protocol.TopicRoute{}, make(map[string]bool)
+	r := &protocol.TopicRoute{Mappings: mappingsOf(t)}
 	for _, q := range t.Queues {
 		queues := protocol.QueueData{BrokerName: q.Broker, Read: min(q.Settings.Read, maxQueues), Write: min(q.Settings.Write, maxQueues), Perm: q.Settings.Perm, SysFlag: q.Settings.SysFlag}
 		if state.IsDrained(q.Broker) {
@@ -63,7 +64,6 @@ func routeWithout(state *fsm.State, t *fsm.Topic, hosts map[string]bool) *protoc
 		}
 		addrs, filters := membersOf(state, g, hosts)
 		if len(addrs) == 0 {
-			leftOut[g.Name] = true
 			continue
 		}
 		r.Queues = append(r.Queues, queues)
@@ -73,7 +73,9 @@ func routeWithout(state *fsm.State, t *fsm.Topic, hosts map[string]bool) *protoc
 	if len(r.Brokers) == 0 {
 		return nil
 	}
-	r.Mappings = slices.DeleteFunc(mappingsOf(t), func(m protocol.QueueMapping) bool { return leftOut[m.BrokerName] })
+	if hosts != nil {
+		r.Mappings = slices.DeleteFunc(r.Mappings, func(m protocol.QueueMapping) bool { return queuesOf(r.Queues, m.BrokerName) == nil })
+	}
 	slices.SortStableFunc(r.Filters, func(a, b protocol.FilterServers) int { return strings.Compare(a.Addr, b.Addr) })
 	opts := state.Options()
 	if opts.OrderMessageEnable {
@@ -204,8 +206,17 @@ func hasMaster(addrs []protocol.BrokerAddr) bool {
 
 // isWritable reports whether a broker accepts messages. The queues must be sorted by broker name.
 func isWritable(queues []protocol.QueueData, broker string) bool {
+	q := queuesOf(queues, broker)
+	return q != nil && q.Perm&permWrite != 0
+}
+
+// queuesOf returns the queues of a broker, or nil. The list must be sorted by broker name.
+func queuesOf(queues []protocol.QueueData, broker string) *protocol.QueueData {
 	at, found := slices.BinarySearchFunc(queues, broker, func(q protocol.QueueData, name string) int { return strings.Compare(q.BrokerName, name) })
-	return found && queues[at].Perm&permWrite != 0
+	if !found {
+		return nil
+	}
+	return &queues[at]
 }
 
 // zoneOf returns the zone of a client that asks only for the brokers of its zone.

@@ -49,7 +49,8 @@ func TestManyActingMasters(t *testing.T) {
 // can leave behind, and static mappings. The host that has added them must be left out.
 func TestRouteFitsIntoAnAnswer(t *testing.T) {
 	long := strings.Repeat("\a", 1000)
-	for _, static := range []bool{false, true} {
+	for _, kind := range []string{"cluster", "mapping", "mapping without queues"} {
+		static := kind != "cluster"
 		f := fsm.New()
 		apply := func(command []byte, host string) {
 			f.Apply(1, 0, decoded(t, fsm.WithCause(command, history.Cause{Host: host})))
@@ -60,6 +61,9 @@ func TestRouteFitsIntoAnAnswer(t *testing.T) {
 				host = "10.0.0.1"
 			}
 			r := &fsm.Registration{Broker: name, Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: "U"}}}
+			if kind == "mapping without queues" && i > 0 {
+				r.Topics[0].Name = "S"
+			}
 			if static {
 				r.Mappings = []protocol.QueueMapping{{Topic: "T", BrokerName: name, Scope: long}}
 			}
@@ -71,7 +75,7 @@ func TestRouteFitsIntoAnAnswer(t *testing.T) {
 		}
 		route := buildRoute(f.State(), "T")
 		if size := len(route.AppendJSON(nil, protocol.Standard)); size > protocol.MaxFrame || route.Brokers[0].Name != "0" {
-			t.Errorf("static %v: the route has %d bytes, and begins with the broker %s", static, size, route.Brokers[0].Name)
+			t.Errorf("%s: the route has %d bytes, and begins with the broker %s", kind, size, route.Brokers[0].Name)
 		}
 	}
 }
