@@ -20,9 +20,7 @@ type conflictLog struct {
 	taken, ignored atomic.Uint64
 
 	warnings loglimit.PerClient
-	// victims allows one more warning for each host whose broker loses its id. An attacker with many addresses can use up
-	// the other limit with brokers of its own.
-	victims loglimit.EachClient
+	victims  loglimit.EachClient // limits the lines of warnOfUnlogged, by the host of the broker
 }
 
 // rivals are the stored registrations that a new registration can replace. A request keeps only these while it waits,
@@ -59,6 +57,17 @@ func (h *registrationHandlers) warnOfConflicts(before rivals, r *registration, r
 	}
 }
 
+// warnOfUnlogged must be called if the limits of the log have suppressed the line about a changed registration. An attacker
+// can use up these limits with brokers of its own. If the registration concerns a broker of another host, this method
+// therefore still names the sender, once a minute for each such host.
+func (h *registrationHandlers) warnOfUnlogged(before rivals, c *remoting.Conn) {
+	for _, l := range []*fsm.Live{before.sameAddr, before.sameID} {
+		if l != nil && !l.IsFrom(c.Host()) && h.conflicts.victims.Allow(l.Host) {
+			h.log.Warn("another host has registered in the name of a broker", append(brokerFields(l), "connection", c.RemoteAddr())...)
+		}
+	}
+}
+
 // warnOfSameID logs a warning if a broker registers with the id of another broker address that seems to be alive.
 func (h *registrationHandlers) warnOfSameID(holder *fsm.Live, r *registration, res fsm.Result) {
 	if holder == nil || h.sessions.hasClosed(keyOf(holder)) {
@@ -69,8 +78,7 @@ func (h *registrationHandlers) warnOfSameID(holder *fsm.Live, r *registration, r
 		outcome, count = "it was ignored, since the other has a higher state version", &h.conflicts.ignored
 	}
 	count.Add(1)
-	isFirst := !res.Conflict && h.conflicts.victims.Allow(holder.Host)
-	if h.conflicts.warnings.Allow(r.from.Host()+" "+holder.Host, "id "+r.who.addr+" "+holder.Addr) || isFirst {
+	if h.conflicts.warnings.Allow(r.from.Host()+" "+holder.Host, "id "+r.who.addr+" "+holder.Addr) {
 		h.log.Warn("two live addresses claim one broker id: remove the wrong one with namesrv broker evict ADDRESS", "broker", r.who.broker,
 			"cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr, "connection", r.from.RemoteAddr(), "other", holder.Addr, "outcome", outcome)
 	}

@@ -198,19 +198,23 @@ func TestUnknownOutcomeIsLogged(t *testing.T) {
 	}
 }
 
-// TestTakeoverIsNamedDuringAFlood promises that the log names a client that takes the id of a live broker, even if
-// hundreds of hosts have used up the limits of the log before.
+// TestTakeoverIsNamedDuringAFlood promises that the log names a client that replaces a live broker, even if hundreds of
+// hosts have used up the limits of the log before.
 func TestTakeoverIsNamedDuringAFlood(t *testing.T) {
-	log := new(logText)
-	r, real := newRig(t, logTo(log)), master("t1", "t2")
-	r.dial().register(real)
-	for i := range 1000 {
-		r.service.conflicts.warnings.Allow(strconv.Itoa(i), strconv.Itoa(i))
-	}
-	impostor := real
-	impostor.addr = "10.6.6.6:1"
-	r.dialFrom("127.0.0.2").register(impostor)
-	if lines := log.warnings(); len(lines) != 1 || !strings.Contains(lines[0], "connection=127.0.0.2:") || !strings.Contains(lines[0], real.addr) {
-		t.Errorf("warnings %q, want one that names the client and the broker", lines)
+	real := master("t1", "t2")
+	otherAddr, otherCluster := real, real
+	otherAddr.addr, otherCluster.cluster = "10.6.6.6:1", "other"
+	for _, impostor := range []broker{otherAddr, otherCluster} {
+		log := new(logText)
+		r := newRig(t, logTo(log))
+		r.dial().register(real)
+		for i := range 1000 {
+			r.service.conflicts.warnings.Allow(strconv.Itoa(i), strconv.Itoa(i))
+			r.service.changes.Allow(strconv.Itoa(i), strconv.Itoa(i))
+		}
+		r.dialFrom("127.0.0.2").register(impostor)
+		if lines := log.warnings(); len(lines) != 1 || !strings.Contains(lines[0], "connection=127.0.0.2:") || !strings.Contains(lines[0], real.addr) {
+			t.Errorf("warnings %q, want one that names the client and the broker", lines)
+		}
 	}
 }

@@ -158,8 +158,14 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 		return err == nil && !out.Changed && !out.Conflict && out.Refused == "" && st.LiveByKey(key) != nil
 	}
 	res, err := h.proposeRegistration(ctx, r.reg, isDone)
+	logChange := func(level hclog.Level, what string, more ...any) {
+		fields := append([]any{"broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr}, more...)
+		if !h.logChange(r.from, level, what, fields...) {
+			h.warnOfUnlogged(before, r.from)
+		}
+	}
 	if res.Unknown {
-		h.logChange(r.from, hclog.Info, "a registration may have changed the routes", "broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr)
+		logChange(hclog.Info, "a registration may have changed the routes")
 	}
 	if err != nil {
 		return fsm.RegisterOutcome{}, err
@@ -170,10 +176,10 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 	}
 	h.warnOfConflicts(before, r, res)
 	if res.Changed && !res.Conflict {
-		h.logChange(r.from, hclog.Info, what, "broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr, "topics", len(r.reg.Topics))
+		logChange(hclog.Info, what, "topics", len(r.reg.Topics))
 	}
 	if res.Changed && res.Conflict {
-		h.logChange(r.from, hclog.Warn, "broker removed, because it registered with the id of another broker", "broker", r.who.broker, "id", r.who.id, "address", r.who.addr)
+		logChange(hclog.Warn, "broker removed, because it registered with the id of another broker")
 	}
 	return fsm.RegisterOutcome{Conflict: res.Conflict, Changed: res.Changed}, nil
 }
@@ -253,8 +259,8 @@ func (h *registrationHandlers) proposeRegistration(ctx context.Context, r *fsm.R
 // logChange logs that a client has changed the registration of a broker. Any client can register as many brokers as it
 // likes, so the number of log lines for each client is limited. When a client reaches the limit, one more line contains
 // its address, and says that not all of its changes are logged. The first two fields are "broker" and the name of the
-// broker group.
-func (h *registrationHandlers) logChange(c *remoting.Conn, level hclog.Level, what string, fields ...any) {
+// broker group. The result is false if the change was not logged.
+func (h *registrationHandlers) logChange(c *remoting.Conn, level hclog.Level, what string, fields ...any) bool {
 	broker, _ := fields[1].(string)
 	host := limitedHost(c, h.tables.State(), broker)
 	for i, f := range fields {
@@ -265,9 +271,11 @@ func (h *registrationHandlers) logChange(c *remoting.Conn, level hclog.Level, wh
 	switch {
 	case h.changes.Allow(host, what+fmt.Sprintf(" %q", fields)):
 		h.log.Log(level, what, append(fields, "index", h.group.Applied(), "connection", c.RemoteAddr())...)
+		return true
 	case h.more.Allow(c.Host()):
 		h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr(), "broker", fields[1])
 	}
+	return false
 }
 
 // maxOrderList is the maximum size of the configuration of ordered topics in an answer, in bytes. Any client can store a large
