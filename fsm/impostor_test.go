@@ -76,3 +76,24 @@ func TestTimeoutOfOtherHosts(t *testing.T) {
 		t.Errorf("the timeout is now %d ms", got)
 	}
 }
+
+// TestImpostorWithoutTopics promises that a client cannot use up the limit of a broker's topics by registering as its
+// master with static mappings only.
+func TestImpostorWithoutTopics(t *testing.T) {
+	w := newWorld(t)
+	from := func(host string, r *Registration) Result {
+		return w.apply(WithCause(EncodeRegister(r), history.Cause{Host: host}))
+	}
+	w.set("maxTopicsPerRegistration", "1000")
+	from("own", reg("x", 0, "A"))
+	for part := range 2 {
+		r := reg("x", 0, "B", topics())
+		for i := range 999 {
+			r.Mappings = append(r.Mappings, mapping(fmt.Sprint(part, " ", i), "x", 1))
+		}
+		from("other", r)
+	}
+	if res := from("own", reg("x", 0, "A", topics("t1", "t2", "t3"), version(0, 2, 2))); res.Code != protocol.Success {
+		t.Error(res.Remark)
+	}
+}

@@ -38,7 +38,7 @@ func (g *registering) registerTopics() {
 		g.dropDeleted(isNew)
 	}
 	g.putTopics(isNew)
-	if !g.isForeign() && g.r.ID >= masterID { // a client on another host must not turn topics of the broker into static topics
+	if !g.hasForeignTopics() && g.r.ID >= masterID { // a client on another host must not turn topics of the broker into static topics
 		g.putMappings()
 	}
 	g.findForeign()
@@ -73,7 +73,7 @@ func (g *registering) replaceHost() bool {
 // Any client can do that. When the broker restarts, these topics must not count as lost.
 func (g *registering) findForeign() {
 	switch of, _ := g.d.index.get(g.after.Name); {
-	case g.isForeign():
+	case g.hasForeignTopics():
 		g.d.markNewAsForeign(g.after.Name)
 	case len(of.foreign) > 0:
 		g.d.changeForeign(g.after.Name, slices.DeleteFunc(g.removals(), func(c nameChange) bool { return !of.foreign.has(c.name) }))
@@ -98,6 +98,14 @@ func (d *draft) changeForeign(broker string, changes []nameChange) {
 // broker.
 func (g *registering) isForeign() bool { return g.owner != nil && g.r.isForeignTo(g.owner) }
 
+// hasForeignTopics reports whether the topics of the registration come from another host than the other topics of the
+// broker. It must be called after replaceHost, which ignores incremental registrations. Otherwise, a client could register
+// as master at another address, and add topics that the return of the real master does not remove.
+func (g *registering) hasForeignTopics() bool {
+	of, _ := g.d.index.get(g.after.Name)
+	return g.isForeign() || of.host != "" && of.host != g.r.Host
+}
+
 func (r *Registration) isForeignTo(owner *Live) bool { return !owner.IsFrom(r.Host) && !r.AtAddr }
 
 // topicLimit returns how many topics the tables may contain for the broker after this registration. The limit is twice
@@ -105,7 +113,7 @@ func (r *Registration) isForeignTo(owner *Live) bool { return !owner.IsFrom(r.Ho
 // from another host than that of the broker may use only half of the limit. Otherwise, a client could use up the limit
 // and prevent the broker from registering new topics.
 func (g *registering) topicLimit() int64 {
-	if g.isForeign() {
+	if g.hasForeignTopics() {
 		return g.s.options.MaxTopicsPerRegistration
 	}
 	return 2 * g.s.options.MaxTopicsPerRegistration
@@ -177,9 +185,9 @@ func (g *registering) dropDeleted(isNew bool) {
 	of, _ := g.d.index.get(g.after.Name)
 	before := of.undeclared
 	if isNew = isNew || of.requests == nil; isNew {
-		before = of.topics
+		before = of.topics.with(removalsOf(of.foreign)) // a second copy of these names could keep the broker out of full tables
 	}
-	if !isNew && len(before) == 0 {
+	if !isNew && len(before)+len(of.foreign) == 0 {
 		return
 	}
 	of.undeclared = before.with(g.removals())
@@ -195,9 +203,11 @@ func (g *registering) dropDeleted(isNew bool) {
 		return
 	default:
 		lists := make(queueLists)
-		for name := range of.undeclared.all() {
-			t := g.d.topic(name)
-			g.d.replaceTopic(t, t.without(g.isThis, lists))
+		for _, missing := range []nameSet{of.undeclared, of.foreign.with(g.removals())} {
+			for name := range missing.all() {
+				t := g.d.topic(name)
+				g.d.replaceTopic(t, t.without(g.isThis, lists))
+			}
 		}
 		of.undeclared = nil
 	}
@@ -213,6 +223,14 @@ func (g *registering) removals() []nameChange {
 	}
 	for i := range g.r.Mappings {
 		changes = append(changes, nameChange{name: g.r.Mappings[i].Topic})
+	}
+	return changes
+}
+
+// removalsOf returns the changes that remove all names of a set from another nameSet.
+func removalsOf(names nameSet) (changes []nameChange) {
+	for name := range names.all() {
+		changes = append(changes, nameChange{name: name})
 	}
 	return changes
 }

@@ -278,7 +278,8 @@ func TestAddedTopicsLeaveTheReserve(t *testing.T) {
 	}
 	w.set("maxTableBytes", "2000000")
 	from("own", EncodeRegister(reg("x", 0, "A")))
-	for i := range 100 {
+	w.set("deleteTopicWithBrokerRegistration", "true")
+	for i := range 500 {
 		from("other", EncodeRegisterTopic(strings.Repeat("t", 500)+strconv.Itoa(i), []protocol.QueueData{{BrokerName: "x", Perm: 6}}))
 	}
 	for i, size := 0, 1<<20; size > 0; i++ {
@@ -286,7 +287,14 @@ func TestAddedTopicsLeaveTheReserve(t *testing.T) {
 			size /= 2
 		}
 	}
-	if res := from("own", EncodeRegister(reg("x", 0, "A", topics("t1", "t2", "t3"), version(0, 2, 2)))); res.Code != protocol.Success {
-		t.Error(res.Remark)
+	r := reg("x", 0, "A", topics("t1", "t2", "t3"), version(0, 2, 2))
+	r.Request = 1
+	for range 2 { // the repetition shows that the broker does not have the added topics
+		if res := from("own", EncodeRegister(r)); res.Code != protocol.Success {
+			t.Error(res.Remark)
+		}
+	}
+	if n := w.state().TopicsAt("x"); n != 3 {
+		t.Errorf("the broker has %d topics, want 3", n)
 	}
 }
