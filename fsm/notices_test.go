@@ -3,10 +3,6 @@ package fsm
 import (
 	"fmt"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
-
-	"namesrv/fsm/elections"
 )
 
 // TestNoticesOfAHugeGroup promises that a notification about the smallest broker id goes to a limited number of brokers.
@@ -37,33 +33,6 @@ func TestNoticesOfAHugeGroup(t *testing.T) {
 	for _, n := range out.Notices {
 		if len(n.Recipients) != most {
 			t.Errorf("%d recipients, want %d", len(n.Recipients), most)
-		}
-	}
-}
-
-// TestRecipients promises that a broker gets no notice about another group, even if a client has registered its address
-// there. Such a client cannot stop the notices to a broker that has registered from its own IP address.
-func TestRecipients(t *testing.T) {
-	s := New().State()
-	for i, r := range []Registration{
-		{Broker: "real", ID: 0, Addr: "10.0.0.1:1", Host: "10.0.0.1"},
-		{Broker: "real", ID: 1, Addr: "name:1", Host: "10.0.0.2"},
-		{Broker: "real", ID: 2, Addr: "name:2", Host: "10.0.0.3"},
-		{Broker: "forged", ID: 0, Addr: "10.0.0.1:1", Host: "10.6.6.6"},
-		{Broker: "forged", ID: 1, Addr: "name:1", Host: "10.6.6.6"},
-	} {
-		r.Cluster = "c"
-		s, _ = s.Register(&r, uint64(i+1))
-	}
-	s, _ = replicaCommand{"starting", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "name:3"}}}.apply(s, 9)
-	all := []string{"10.0.0.1:1", "name:1", "name:2", "name:3", "unknown:1"}
-	for broker, want := range map[string][]string{
-		"real":     {"10.0.0.1:1", "name:2", "unknown:1"},
-		"forged":   {"unknown:1"},
-		"starting": {"name:3", "unknown:1"},
-	} {
-		if diff := cmp.Diff(want, s.Recipients(broker, all)); diff != "" {
-			t.Errorf("%s (-want +got):\n%s", broker, diff)
 		}
 	}
 }

@@ -37,11 +37,16 @@ type controllerRig struct {
 func newControllerRig(t *testing.T, brokers int) *controllerRig {
 	t.Helper()
 	r := &controllerRig{log: new(logText), calls: &brokerCalls{}}
+	r.calls.firstAnswers = func() bool {
+		set := r.tables.State().Replicas("g")
+		return len(r.calls.sent()) == 0 || set != nil && set.Master != 1
+	}
 	r.rig = newRig(t, logTo(r.log), func(cfg *Config) { cfg.Brokers = r.calls })
 	if _, err := applyTo(r.tables, 1, fsm.EncodeSetOptions(map[string]string{"enableControllerInNamesrv": "true"})); err != nil {
 		t.Fatal(err)
 	}
 	r.brokers = r.start("g", brokers)
+	r.eventually("the first master has its notice", func() bool { return len(r.calls.sent()) > 0 })
 	return r
 }
 
@@ -75,6 +80,8 @@ func (r *controllerRig) start(group string, brokers int) (list []*client) {
 // brokerCalls simulates brokers that the controller calls. It records the notices that they receive. When the
 // controller asks for the length of their logs, the broker at port N reports N messages.
 type brokerCalls struct {
+	firstAnswers func() bool // the first broker answers until it has its first notice, and again when it is no longer master
+
 	stopping atomic.Int64 // number of requests that the first broker answers before it dies
 	replaced atomic.Bool  // a broker of another group answers at the address of the first broker
 
@@ -83,10 +90,11 @@ type brokerCalls struct {
 }
 
 func (b *brokerCalls) InvokeSync(_ context.Context, addr string, _ *protocol.Command) (*protocol.Command, error) {
-	if addr == "host:1" && b.replaced.Load() {
+	isGone := addr == "host:1" && !b.firstAnswers()
+	if isGone && b.replaced.Load() {
 		return &protocol.Command{Body: []byte(`{"brokerName":"other"}`)}, nil
 	}
-	if addr == "host:1" && b.stopping.Add(-1) < 0 {
+	if isGone && b.stopping.Add(-1) < 0 {
 		return nil, errors.New("connection refused")
 	}
 	answer := protocol.NewResponse(protocol.Success, "")

@@ -26,7 +26,11 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	// The tests invent host names, which must not reach a DNS server.
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }}
+	goleak.VerifyTestMain(m)
+}
 
 // fakeGroup simulates the Raft cluster. It applies commands immediately, or fails as the test demands.
 type fakeGroup struct {

@@ -43,7 +43,7 @@ func NewLeaderTasks(cfg LeaderConfig, tables *Tables, sessions *Sessions) *Leade
 		sessions:  sessions,
 		deadlines: d,
 		expirer:   &expirer{tables: tables, deadlines: d, interval: cfg.Interval, log: cfg.Logger, clock: sessions.clock, disconnected: make(chan struct{}, 1)},
-		notifier:  &notifier{tables: tables, notices: tables.notices, sender: cfg.Sender, log: cfg.Logger},
+		notifier:  &notifier{notices: tables.notices, sender: cfg.Sender, log: cfg.Logger},
 		elector:   controller.NewElector(tables, sessions.replicas, cfg.Sender, cfg.Logger.ResetNamed("namesrv.controller")),
 		condition: cfg.Condition,
 		log:       cfg.Logger,

@@ -31,7 +31,6 @@ type queuedNotice struct {
 // another broker can stand in for a master that is gone. Every peer applies the log entry that causes a notice, but
 // only the leader sends the notice.
 type notifier struct {
-	tables  *Tables
 	notices <-chan queuedNotice
 	sender  controller.Brokers // sends the notices; if it is nil, none is sent
 	log     hclog.Logger
@@ -61,7 +60,7 @@ func (n *notifier) run(ctx context.Context, applied uint64) {
 }
 
 func (n *notifier) sendAll(ctx context.Context, sending *errgroup.Group, notice fsm.MinIDNotice) {
-	for _, addr := range n.tables.State().Recipients(notice.Broker, notice.Recipients) {
+	for _, addr := range notice.Recipients {
 		sending.Go(func() error { n.send(ctx, addr, notice); return nil })
 	}
 }

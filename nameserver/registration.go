@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"hash/maphash"
 	"maps"
-	"net"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -91,8 +89,7 @@ func (r *registration) isAtAddr(ctx context.Context) bool {
 	if group == nil || protocol.HostOf(r.who.addr) != "" {
 		return false
 	}
-	name, _, err := net.SplitHostPort(r.who.addr)
-	if live := state.LiveOf(group, r.who.addr); err != nil || live == nil || live.Host == host {
+	if live := state.LiveOf(group, r.who.addr); live == nil || live.Host == host {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookupTime)
@@ -102,8 +99,7 @@ func (r *registration) isAtAddr(ctx context.Context) bool {
 		return false
 	}
 	defer release()
-	ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", name) // after an error, the list is empty
-	return slices.ContainsFunc(ips, func(ip netip.Addr) bool { return protocol.IsAt(netip.AddrPortFrom(ip, 1).String(), host) })
+	return remoting.ResolvesTo(ctx, r.who.addr, host)
 }
 
 // compare returns what a registration would change in the tables. It avoids comparing all topics if the result is

@@ -52,14 +52,22 @@ func (h *Heartbeats) masterAnswers(ctx context.Context, brokers Brokers, set *el
 	if (routed == nil || routed.Addr != set.MasterAddr()) && !stopping {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
-	defer cancel()
-	answer, err := brokers.InvokeSync(ctx, set.MasterAddr(), &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
+	name, err := askName(ctx, brokers, set.MasterAddr())
 	if err != nil {
 		return stopping && errors.Is(err, remoting.ErrClientBusy)
 	}
-	name := protocol.BrokerNameIn(answer.Body)
 	return name == "" || name == set.Name // a broker of another group can have got the IP address of a dead master
+}
+
+// askName asks the broker at an address for the name of its group. The name is empty if the broker answers with an error.
+func askName(ctx context.Context, brokers Brokers, addr string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
+	defer cancel()
+	answer, err := brokers.InvokeSync(ctx, addr, &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
+	if err != nil {
+		return "", err
+	}
+	return protocol.BrokerNameIn(answer.Body), nil
 }
 
 // choose returns the broker that should become master: the one with the longest log of all living brokers that have

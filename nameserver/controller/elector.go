@@ -46,7 +46,7 @@ type Elector struct {
 
 // NewElector returns an Elector that does nothing until Lead is called.
 func NewElector(tables Tables, heartbeats *Heartbeats, brokers Brokers, log hclog.Logger) *Elector {
-	return &Elector{tables: tables, heartbeats: heartbeats, notices: newNotices(tables, brokers), log: log,
+	return &Elector{tables: tables, heartbeats: heartbeats, notices: newNotices(heartbeats, brokers), log: log,
 		wake: make(chan struct{}, 1), suspects: make(map[string]struct{})}
 }
 

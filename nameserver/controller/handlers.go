@@ -59,7 +59,7 @@ type Handlers struct {
 
 // NewHandlers returns the handlers of one peer.
 func NewHandlers(cfg Config) *Handlers {
-	return &Handlers{Config: cfg, notices: newNotices(cfg.Store, cfg.Brokers), listing: make(chan struct{}, 1)}
+	return &Handlers{Config: cfg, notices: newNotices(cfg.Heartbeats, cfg.Brokers), listing: make(chan struct{}, 1)}
 }
 
 // logChange logs a change that a client has caused. It limits the number of lines, because a client can cause any

@@ -192,6 +192,16 @@ func isHostOf(host string, state *fsm.State, m member) bool {
 	return protocol.IsAt(known.Addr, host) || live != nil && live.Host == host
 }
 
+// hostOf returns the host from which this peer gets the heartbeats of a broker, or "" if it has got none.
+func (h *Heartbeats) hostOf(m member) string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if b := h.byMember[m]; b != nil {
+		return b.host
+	}
+	return ""
+}
+
 // isReserved reports whether a broker has been dead for less than reserveTime. It may then still return, so no other
 // host can take over its broker id yet. If this peer has never received a heartbeat of the broker, the time counts from
 // the start of this peer.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"namesrv/fsm/elections"
+	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
@@ -16,13 +17,13 @@ const (
 
 // notices tells brokers who has become master.
 type notices struct {
-	tables  Tables
-	brokers Brokers
-	slots   chan struct{}
+	heartbeats *Heartbeats
+	brokers    Brokers
+	slots      chan struct{}
 }
 
-func newNotices(tables Tables, brokers Brokers) *notices {
-	return &notices{tables: tables, brokers: brokers, slots: make(chan struct{}, maxNotices)}
+func newNotices(heartbeats *Heartbeats, brokers Brokers) *notices {
+	return &notices{heartbeats: heartbeats, brokers: brokers, slots: make(chan struct{}, maxNotices)}
 }
 
 // send tells brokers of a group who their new master is: all living ones, and the former master. The former master may
@@ -35,13 +36,10 @@ func newNotices(tables Tables, brokers Brokers) *notices {
 func (n *notices) send(set *elections.Set, known map[int64]Status, former int64) {
 	cmd := &protocol.Command{Code: protocol.NotifyBrokerRoleChanged, Version: protocol.Version, ExtFields: masterFields(set),
 		Body: syncStateOf(set).AppendJSON(nil)}
-	var addrs []string
 	for _, m := range set.Members {
-		if known[m.ID].Alive || m.ID == former {
-			addrs = append(addrs, m.Addr)
+		if !known[m.ID].Alive && m.ID != former {
+			continue
 		}
-	}
-	for _, addr := range n.tables.State().Recipients(set.Name, addrs) {
 		select {
 		case n.slots <- struct{}{}:
 		default:
@@ -51,9 +49,23 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 			defer func() { <-n.slots }()
 			ctx, cancel := context.WithTimeout(context.Background(), noticeTimeout)
 			defer cancel()
-			_ = n.brokers.InvokeOneway(ctx, addr, cmd) // ignore the error, because the broker will ask who is master
+			if n.reachesMember(ctx, set.Name, m) {
+				_ = n.brokers.InvokeOneway(ctx, m.Addr, cmd) // ignore the error, because the broker will ask who is master
+			}
 		}()
 	}
+}
+
+// reachesMember reports whether the broker at the address of a member belongs to the group. A notice does not name its
+// group, and a broker obeys every notice. Any client can put the address of a real master into a group of its own, and our
+// notice would make this master a slave.
+//
+// A broker that does not tell its name, for example because it is paused, must have sent heartbeats from its own address.
+func (n *notices) reachesMember(ctx context.Context, group string, m elections.Member) bool {
+	if name, _ := askName(ctx, n.brokers, m.Addr); name != "" {
+		return name == group
+	}
+	return remoting.ResolvesTo(ctx, m.Addr, n.heartbeats.hostOf(member{group, m.ID}))
 }
 
 // masterFields returns the header fields that name the master of a group.
