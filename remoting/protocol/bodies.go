@@ -3,6 +3,7 @@ package protocol
 import (
 	"fmt"
 	"strconv"
+	"strings"
 )
 
 // Cluster is a RocketMQ cluster with the names of its broker groups.
@@ -88,13 +89,16 @@ func appendStrings(dst []byte, list []string, d Dialect) []byte {
 }
 
 func appendKey(dst []byte, key string, d Dialect) []byte {
+	if strings.ContainsFunc(key, func(r rune) bool { return r > 0xffff }) {
+		d = Standard // clients of RocketMQ 5.5 cannot read a key that has both an escape and such a character without escape
+	}
 	return append(appendString(dst, key, d), ':')
 }
 
 // appendIntKey appends an integer as the key of a JSON object. The key is in quotes in the dialect Standard, but not in
-// Legacy.
+// Legacy. A negative key is always in quotes, because the client for Node could not read the answer otherwise.
 func appendIntKey(dst []byte, key int64, d Dialect) []byte {
-	if d == Legacy {
+	if d == Legacy && key >= 0 {
 		return append(strconv.AppendInt(dst, key, 10), ':')
 	}
 	return append(strconv.AppendInt(append(dst, '"'), key, 10), '"', ':')

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -100,5 +101,13 @@ func TestCheckCRC(t *testing.T) {
 	}
 	if ErrCRC.Error() != "crc32 not match" {
 		t.Errorf("remark %q", ErrCRC)
+	}
+}
+
+// TestKeysThatAllClientsCanRead covers keys with which one registration could make an answer unreadable for other clients.
+func TestKeysThatAllClientsCanRead(t *testing.T) {
+	got := string(AppendClusterInfo(nil, []BrokerData{{Name: `😀\`, Addrs: []BrokerAddr{{-1, "a"}, {0, "b"}}}}, nil))
+	if want := `{"\uD83D\uDE00\\":{"brokerAddrs":{"-1":"a",0:"b"}`; !strings.Contains(got, want) {
+		t.Errorf("%s lacks %s", got, want)
 	}
 }

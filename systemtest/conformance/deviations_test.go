@@ -25,6 +25,10 @@ var deviations = []deviation{
 		reason: "no client, broker or tool acts on the version of an answer; this one stays the same whatever release is compared with",
 	},
 	{
+		key: "negative-id", label: ".*(with a candidate|brokerId is -1).*", stock: `"-1":.*bare integer keys`, ours: `"-1":.*(mixed|quoted) integer keys`, only: `"-1":`,
+		reason: "the client for Node cannot read a negative key without quotes, and anyone can register such an id",
+	},
+	{
 		key: "exception-text", stock: `^code 1, remark ` + exceptionText + `, fields none, .*body none`,
 		ours:   `^code 1, remark "[^"].*, fields none, .*body none`,
 		reason: "the text of a Java exception with a place in the stock source is no contract; the remark says in words what is wrong",
