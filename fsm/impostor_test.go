@@ -97,3 +97,22 @@ func TestImpostorWithoutTopics(t *testing.T) {
 		t.Error(res.Remark)
 	}
 }
+
+// TestBrokerWithAnotherSourceKeepsItsTopics covers a broker behind NAT whose requests come from a new IP address, and which
+// splits its table. Its new topics must stay, and its repeated registrations must change nothing.
+func TestBrokerWithAnotherSourceKeepsItsTopics(t *testing.T) {
+	w := newWorld(t)
+	w.set("deleteTopicWithBrokerRegistration", "true")
+	w.apply(WithCause(EncodeRegister(reg("x", 0, "A")), history.Cause{Host: "old"}))
+	var last Result
+	for range 4 {
+		for i, part := range [][]string{{"t1", "new1"}, {"t2", "new2"}} {
+			r := reg("x", 0, "A", topics(part...), version(0, 2, 2))
+			r.Request = uint64(i + 1)
+			last = w.apply(WithCause(EncodeRegister(r), history.Cause{Host: "new"}))
+		}
+	}
+	if n := w.state().TopicsAt("x"); n != 4 || last.Changed {
+		t.Errorf("%d topics, want 4; the last registration has changed something: %v", n, last.Changed)
+	}
+}

@@ -99,8 +99,10 @@ func (d *draft) changeForeign(broker string, changes []nameChange) {
 func (g *registering) isForeign() bool { return g.owner != nil && g.r.isForeignTo(g.owner) }
 
 // hasForeignTopics reports whether the topics of the registration come from another host than the other topics of the
-// broker. It must be called after replaceHost, which ignores incremental registrations. Otherwise, a client could register
-// as master at another address, and add topics that the return of the real master does not remove.
+// broker. It must be called after replaceHost.
+//
+// isForeign is not enough: a client can register as master at another address, with too few topics for replaceHost to
+// notice. The return of the real master would then not remove what this client has added.
 func (g *registering) hasForeignTopics() bool {
 	of, _ := g.d.index.get(g.after.Name)
 	return g.isForeign() || of.host != "" && of.host != g.r.Host
@@ -181,13 +183,19 @@ const maxRequests = 16
 // Every 30 seconds, the broker sends its whole table again. Therefore dropDeleted waits until a peer has received the
 // same registration twice, and no registration in between has added a topic that was missing before. The peers then
 // know the whole table, and dropDeleted removes all topics that are still missing.
+//
+// Topics that other hosts have added are already listed in brokerIndex.foreign, and are removed at the same time. In
+// brokerIndex.undeclared, they would count twice towards the size of the tables, and could keep the broker out of them.
 func (g *registering) dropDeleted(isNew bool) {
 	of, _ := g.d.index.get(g.after.Name)
-	before := of.undeclared
-	if isNew = isNew || of.requests == nil; isNew {
-		before = of.topics.with(removalsOf(of.foreign)) // a second copy of these names could keep the broker out of full tables
+	before, added := of.undeclared, of.foreign
+	if g.hasForeignTopics() {
+		added = nil // these can be the sender's own topics, if it is a broker whose IP address has changed
 	}
-	if !isNew && len(before)+len(of.foreign) == 0 {
+	if isNew = isNew || of.requests == nil; isNew {
+		before = of.topics.with(removalsOf(added))
+	}
+	if !isNew && len(before)+len(added) == 0 {
 		return
 	}
 	of.undeclared = before.with(g.removals())
@@ -203,7 +211,7 @@ func (g *registering) dropDeleted(isNew bool) {
 		return
 	default:
 		lists := make(queueLists)
-		for _, missing := range []nameSet{of.undeclared, of.foreign.with(g.removals())} {
+		for _, missing := range []nameSet{of.undeclared, added.with(g.removals())} {
 			for name := range missing.all() {
 				t := g.d.topic(name)
 				g.d.replaceTopic(t, t.without(g.isThis, lists))
