@@ -68,7 +68,7 @@ func brokerList(st *fsm.State) []byte {
 func sizeInJSON(text string) int {
 	size := len(text)
 	for _, b := range []byte(text) {
-		if b < ' ' || b > '~' || b == '"' || b == '\\' {
+		if b < ' ' || b > '~' || b == '"' || b == '/' || b == '\\' {
 			size += len(`\u0000`) - 1
 		}
 	}

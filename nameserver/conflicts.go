@@ -58,12 +58,15 @@ func (h *registrationHandlers) warnOfConflicts(before rivals, r *registration, r
 }
 
 // warnOfUnlogged must be called if the limits of the log have suppressed the line about a changed registration. An attacker
-// can use up these limits with brokers of its own. If the registration concerns a broker of another host, this method
+// can use up these limits with brokers of its own. If the registration replaces a broker of another host, this method
 // therefore still names the sender, once a minute for each such host.
-func (h *registrationHandlers) warnOfUnlogged(before rivals, c *remoting.Conn) {
+func (h *registrationHandlers) warnOfUnlogged(before rivals, r *registration) {
 	for _, l := range []*fsm.Live{before.sameAddr, before.sameID} {
-		if l != nil && !l.IsFrom(c.Host()) && h.conflicts.victims.Allow(l.Host) {
-			h.log.Warn("another host has registered in the name of a broker", append(brokerFields(l), "connection", c.RemoteAddr())...)
+		if l == nil || r.who == (brokerID{l.Cluster, l.Broker, l.Addr, l.ID}) {
+			continue
+		}
+		if !l.IsFrom(r.from.Host()) && h.conflicts.victims.Allow(l.Host) {
+			h.log.Warn("another host has registered in the name of a broker", append(brokerFields(l), "connection", r.from.RemoteAddr())...)
 		}
 	}
 }

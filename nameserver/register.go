@@ -161,7 +161,7 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 	logChange := func(level hclog.Level, what string, more ...any) {
 		fields := append([]any{"broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr}, more...)
 		if !h.logChange(r.from, level, what, fields...) {
-			h.warnOfUnlogged(before, r.from)
+			h.warnOfUnlogged(before, r)
 		}
 	}
 	if res.Unknown {

@@ -266,7 +266,8 @@ func (e *session) find(conn uint64) *brokerConn {
 func (e *session) lastLockout(now time.Duration) (ago time.Duration, found bool) {
 	for _, c := range e.conns {
 		if !c.IsOpen() { // connectionLost is called only when the waiting registrations of the connection are done
-			return c.Overload().Last()
+			ago, found = c.Overload().Last()
+			return ago, found && ago <= overloadEffect
 		}
 	}
 	if e.overload == nil || now-e.lost >= maxDelay {

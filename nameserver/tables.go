@@ -111,8 +111,8 @@ func (t *Tables) Restore(r io.Reader) error {
 }
 
 // Compact moves the tables of this peer into new memory, so that the garbage collector can free pages that are almost
-// empty. Log entries wait in the meantime. Compact also clears the route cache and the record of clients, which
-// share names with the old tables.
+// empty. Log entries wait in the meantime. Compact also clears the route cache, which shares names with the old tables,
+// and the record of clients, which can keep such pages in use, too.
 func (s *Service) Compact() error {
 	s.clients.Clear()
 	runtime.GC() // frees the pages that the record of clients has kept in use, before the copy of the tables needs memory

@@ -250,9 +250,12 @@ func (c *Conn) owesAnswer() bool {
 // IsOpen reports whether the server has not closed the connection yet. The last event of a closed connection can come much
 // later, because it waits for requests with Processor.Ordered.
 func (c *Conn) IsOpen() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return !c.closed
+	select {
+	case <-c.ended:
+		return false
+	default:
+		return true
+	}
 }
 
 // touch must be called when bytes were read or written. It restarts the idle timeout of the connection.

@@ -158,8 +158,8 @@ func checkClaim(state *fsm.State, broker, host string) error {
 //
 // If another broker is registered as master, masterEpoch returns an error, because the master must be added to the
 // group first. Groups that use no controller are therefore never added, because their masters send no heartbeats to a
-// controller. Without a master, any registered broker of the group can be the first. Other clients cannot, because they
-// could then become master and keep the real one out of the routes.
+// controller. Without a master, any registered broker of the group can be the first. A client that has not registered
+// cannot, because it could then become master and keep the real one out of the routes.
 func masterEpoch(state *fsm.State, who sender) (int32, error) {
 	g := state.Broker(who.broker)
 	if g == nil {
