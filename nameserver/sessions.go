@@ -120,13 +120,30 @@ func (s *Sessions) cleanLocked() {
 	if s.size < 2*max(s.cleaned, minSessions) {
 		return
 	}
-	for key, e := range s.byBroker {
-		if !s.isRegistered(key) {
-			for _, c := range e.conns {
-				s.byConn.Remove(c.ID(), e)
-			}
-			delete(s.byBroker, key)
-			s.size -= sessionBytes + len(key)
+	s.rebuildLocked()
+}
+
+// compact makes the sessions use the keys in the tables, and deletes those of brokers that are no longer registered. A key
+// from a request has a length that the client has chosen, and can keep a whole page of memory in use.
+func (s *Sessions) compact() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.rebuildLocked()
+}
+
+func (s *Sessions) rebuildLocked() {
+	old := s.byBroker
+	s.byBroker, s.size = make(map[string]*session), 0
+	for key := range s.tables.State().Lives() {
+		if e := old[key]; e != nil {
+			delete(old, key)
+			e.key, s.byBroker[key] = key, e
+			s.size += sessionBytes + len(key)
+		}
+	}
+	for _, e := range old {
+		for _, c := range e.conns {
+			s.byConn.Remove(c.ID(), e)
 		}
 	}
 	s.cleaned = s.size

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unsafe"
 
 	"google.golang.org/protobuf/proto"
 
@@ -465,5 +466,23 @@ func TestOnlyARecentOverloadLocksOut(t *testing.T) {
 	}
 	if e := (&session{lost: now + overloadEffect, overload: evicted.Overload()}); e.mayBeLockedOut(now) {
 		t.Error("an overload protects a broker that has lost its connection later")
+	}
+}
+
+// TestCompactFreesTheKeysOfSessions promises that a compaction leaves no name from a request in the sessions, and that the
+// brokers stay connected.
+func TestCompactFreesTheKeysOfSessions(t *testing.T) {
+	r, b := newRig(t), master("t1", "t2")
+	r.dial().register(b)
+	if err := r.service.Compact(); err != nil {
+		t.Fatal(err)
+	}
+	for key := range r.tables.State().Lives() {
+		if unsafe.StringData(r.sessions.byBroker[key].key) != unsafe.StringData(key) {
+			t.Error("the session has its own copy of the key")
+		}
+	}
+	if !r.isConnected(b) {
+		t.Error("the broker is no longer connected")
 	}
 }

@@ -112,10 +112,12 @@ func (t *Tables) Restore(r io.Reader) error {
 
 // Compact moves the tables of this peer into new memory, so that the garbage collector can free pages that are almost
 // empty. Log entries wait in the meantime. Compact also clears the route cache, which shares names with the old tables,
-// and the record of clients, which can keep such pages in use, too.
+// and frees the names in the record of clients and in the sessions, which can keep such pages in use, too.
 func (s *Service) Compact() error {
 	s.clients.Clear()
-	runtime.GC() // frees the pages that the record of clients has kept in use, before the copy of the tables needs memory
+	s.sessions.compact()
+	runtime.GC() // frees the pages that names from requests have kept in use, before the copy of the tables needs memory
+	defer s.sessions.compact()
 	defer s.cache.clear()
 	s.tables.writing.Lock()
 	defer s.tables.writing.Unlock()

@@ -68,15 +68,11 @@ func (t *Table) Sync(keys iter.Seq[Key]) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.clock.Now()
-	seen := make(map[string]struct{}, len(t.entries))
+	old := t.entries
+	t.entries = make(map[string]*entry, len(old)) // the new map shares its keys with the tables, so the old keys can be freed
 	for k := range keys {
-		seen[k.ID] = struct{}{}
+		t.entries[k.ID] = old[k.ID]
 		t.updateLocked(k, now)
-	}
-	for id := range t.entries {
-		if _, ok := seen[id]; !ok {
-			delete(t.entries, id)
-		}
 	}
 }
 
