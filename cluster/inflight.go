@@ -27,6 +27,9 @@ const (
 	batchTime = 200 * time.Millisecond // time in which a batch should be applied
 )
 
+// maxGather is the longest time that the leader waits for further entries before it commits a batch, see inFlight.gather.
+const maxGather = 5 * time.Millisecond
+
 // inFlight manages the commands that this peer has proposed or forwarded and that are not committed yet. It limits their
 // size. On the leader, it also passes them to Raft in batches.
 type inFlight struct {
@@ -35,9 +38,11 @@ type inFlight struct {
 
 	batchSize int // maximum number of entries in the next batch; only the goroutine of commitBatches uses it
 
-	mu      sync.Mutex  // this mutex guards the fields below
-	waiting []*proposal // log entries for the next batches
-	running bool        // a goroutine is passing batches to Raft
+	mu      sync.Mutex    // this mutex guards the fields below
+	waiting []*proposal   // log entries for the next batches
+	running bool          // a goroutine is passing batches to Raft
+	wanted  int           // number of waiting entries at which gather returns
+	enough  chan struct{} // this channel is closed when that many entries wait; nil unless gather is waiting
 }
 
 func newInFlight(stop context.Context) *inFlight {
@@ -67,6 +72,7 @@ type proposal struct {
 	raft    *raft.Raft
 	data    []byte
 	release func() // called when the entry is applied or has finally failed
+	isAlone bool   // the cluster has no other member, so that small batches cost little
 
 	// claimed decides a race between the batch that gives the entry to Raft, and a caller that stops waiting. If the
 	// caller sets this flag first, the entry is never logged.
@@ -101,6 +107,10 @@ func (f *inFlight) enqueue(p *proposal) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.waiting = append(f.waiting, p)
+	if f.enough != nil && len(f.waiting) >= f.wanted {
+		close(f.enough)
+		f.enough = nil
+	}
 	if !f.running {
 		f.running = true
 		go f.commitBatches()
@@ -110,6 +120,7 @@ func (f *inFlight) enqueue(p *proposal) {
 // commitBatches commits one batch of log entries after another, until no entry is waiting.
 func (f *inFlight) commitBatches() {
 	for batch := f.nextBatch(); batch != nil; batch = f.nextBatch() {
+		began := time.Now()
 		for _, p := range batch {
 			p.submit()
 		}
@@ -125,6 +136,28 @@ func (f *inFlight) commitBatches() {
 			average := max(took/time.Duration(applied), batchTime/maxBatch)
 			f.batchSize = max(1, min(2*f.batchSize, int(batchTime/average)))
 		}
+		if !batch[0].isAlone {
+			f.gather(len(batch), min(time.Since(began), maxGather))
+		}
+	}
+}
+
+// gather waits until the given number of further entries has arrived, but no longer than limit. Under load, the senders of the last
+// batch soon send their next entries. Without this wait, they would just miss the next batch, and every peer would write
+// to its disk more often. A single sender never waits.
+func (f *inFlight) gather(entries int, limit time.Duration) {
+	f.mu.Lock()
+	wanted := min(len(f.waiting)+entries, f.batchSize)
+	if wanted < 2 || len(f.waiting) >= wanted {
+		f.mu.Unlock()
+		return
+	}
+	enough := make(chan struct{})
+	f.wanted, f.enough = wanted, enough
+	f.mu.Unlock()
+	select {
+	case <-enough:
+	case <-time.After(limit):
 	}
 }
 

@@ -158,7 +158,7 @@ func (n *Node) applyAsLeader(ctx context.Context, e entry) (index uint64, res []
 		return 0, nil, fmt.Errorf("%w: %w", ErrInvalidEntry, err)
 	}
 	defer n.machine.forgetChecked(e)
-	return n.unlogged.commit(&proposal{ctx: ctx, raft: r, data: e.raw, release: release})
+	return n.unlogged.commit(&proposal{ctx: ctx, raft: r, data: e.raw, release: release, isAlone: n.IsSoleMember()})
 }
 
 // newOwnEntry returns a log entry that changes the data of package cluster, such as the addresses of a member.
