@@ -11,6 +11,7 @@ import (
 	"github.com/google/renameio/v2"
 
 	"namesrv/internal/files"
+	"namesrv/internal/loglimit"
 	"namesrv/internal/properties"
 	"namesrv/internal/settings"
 	"namesrv/nameserver"
@@ -21,13 +22,16 @@ import (
 // errors.
 func saveSettings(cfg *Config) nameserver.SaveSettings {
 	path := cfg.Settings.Text(settings.ConfigStorePath)
+	var warnings loglimit.Limit
 	return func(changes map[string]string) (func() error, error) {
 		undo, err := mergeIntoFile(path, changes)
 		switch {
 		case err == nil:
 			return undo, nil
 		case cfg.ConfigFile == "":
-			cfg.Logger.Warn("changed settings are not saved and apply only until this server stops", "error", err)
+			if warnings.Allow("") { // any client can change settings as often as it likes
+				cfg.Logger.Warn("changed settings are not saved and apply only until this server stops", "error", err)
+			}
 			return func() error { return nil }, nil
 		}
 		return nil, fmt.Errorf("save settings: %w", err)
