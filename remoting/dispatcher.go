@@ -29,8 +29,8 @@ const clientTimeout = 10 * time.Second
 // must also cover its execution. A flood of slow registrations delays other changes by about this time.
 const orderedTimeout = 15 * time.Second
 
-// lateAnswer is the age of a request from which its client may give up at any moment, because brokers wait 3 s for most
-// answers. If the client disconnects just when the answer is sent, this does not show that it is gone.
+// lateAnswer is the age of a request after which its client may time out at any moment. Brokers wait 3 s for most answers.
+// A disconnection right after such a late answer may be only this timeout, so it does not prove that the client is dead.
 const lateAnswer = 2 * time.Second
 
 // closedTimeout is how long a one-way request may wait if its connection is closed.

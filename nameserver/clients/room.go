@@ -23,8 +23,8 @@ func (r *Record) makeRoomLocked() {
 
 // Clear forgets all route queries. As after any other loss, the record then reports that it is incomplete.
 //
-// A client chooses the length of each name in the record, and can keep a whole page of memory in use with it. Therefore the
-// record must be cleared when the memory is fragmented.
+// An attacker can ask for topics with names of chosen lengths, so that each stored name keeps a whole page of memory from
+// being freed. Call Clear when the memory is fragmented, to release these pages.
 func (r *Record) Clear() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -56,9 +56,9 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 	}
 }
 
-// reachesMember reports whether the broker at the address of a member belongs to the group. A notice does not name its
-// group, and a broker obeys every notice. Any client can put the address of a real master into a group of its own, and our
-// notice would make this master a slave.
+// reachesMember reports whether the broker at the address of a member belongs to the group. A notice about a new
+// master does not say which group it is for, and brokers obey every such notice. An attacker could add the address of a real
+// master to an invented group. The notice for that group would then turn the real master into a slave.
 //
 // A broker that does not tell its name, for example because it is paused, must have sent heartbeats from its own address.
 func (n *notices) reachesMember(ctx context.Context, group string, m elections.Member) bool {

@@ -90,7 +90,7 @@ func appendStrings(dst []byte, list []string, d Dialect) []byte {
 
 func appendKey(dst []byte, key string, d Dialect) []byte {
 	if strings.ContainsFunc(key, func(r rune) bool { return r > 0xffff }) {
-		d = Standard // clients of RocketMQ 5.5 cannot read a key that has both an escape and such a character without escape
+		d = Standard // escapes characters such as emoji: RocketMQ 5.5 cannot parse a key that has both a raw emoji and an escape sequence
 	}
 	return append(appendString(dst, key, d), ':')
 }
