@@ -1,8 +1,10 @@
 package remoting
 
 import (
+	"context"
 	"errors"
 	"net"
+	"sync"
 	"time"
 )
 
@@ -21,6 +23,11 @@ func (s *Server) Serve(l net.Listener) error {
 		return ErrServerClosed
 	}
 	defer s.untrack(l)
+	ctx, stop := context.WithCancel(s.ctx)
+	var limiting sync.WaitGroup
+	defer limiting.Wait()
+	defer stop()
+	limiting.Go(func() { s.limitSocketMemory(ctx) })
 	for {
 		nc, err := l.Accept()
 		switch {

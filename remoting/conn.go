@@ -159,6 +159,9 @@ func (c *Conn) serve() {
 	if kind == Closed && c.owesAnswer() {
 		kind = Abandoned
 	}
+	if kind != Stopped {
+		c.dropUnsent()
+	}
 	_ = c.nc.Close()
 	c.shut(kind, err)
 	c.freeBuffers()
@@ -299,6 +302,14 @@ func (c *Conn) linger() {
 	_, _ = io.Copy(io.Discard, c.nc)
 }
 
+// dropUnsent must be called before a connection is closed. If the client has not received all answers, it makes the
+// kernel drop them. Otherwise, the kernel would keep them for minutes, and no limit of the server would count them.
+func (c *Conn) dropUnsent() {
+	if tcp, ok := c.raw.(*net.TCPConn); ok && hasUnsent(tcp) {
+		_ = tcp.SetLinger(0)
+	}
+}
+
 // shut closes the connection, and stores the kind and the error of the connection's last event. If the connection was
 // already closed, shut changes nothing and returns false.
 func (c *Conn) shut(kind EventKind, err error) bool {
@@ -312,9 +323,7 @@ func (c *Conn) shut(kind EventKind, err error) bool {
 		c.srv.overload.record()
 	}
 	close(c.ended)
-	if tcp, ok := c.raw.(*net.TCPConn); ok && c.answers.sending != nil {
-		_ = tcp.SetLinger(0) // otherwise the kernel keeps the unsent bytes and goes on trying to send them
-	}
+	c.dropUnsent()
 	c.answers.discardLocked()
 	c.memory.updateLocked()
 	c.progress.Broadcast()

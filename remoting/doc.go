@@ -30,6 +30,7 @@
 //   - A connection ends if a frame takes longer than the idle timeout to arrive, or an answer is not read for 30 s.
 //   - On Linux, a connection ends if many requests are still unread 10 s after its last byte has arrived.
 //   - If requests and answers need more than ServerConfig.Memory, the slowest connections are closed.
+//   - On Linux, the same happens if the buffers of the connections in the kernel need more than that.
 //   - If MaxConns connections are open, an old one is closed for each new one.
 //
 // # Concurrency

@@ -2,7 +2,11 @@ package remoting
 
 import (
 	"net"
+	"os"
+	"regexp"
+	"strconv"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -11,8 +15,7 @@ import (
 const maxInKernel = 128 << 10
 
 // limitKernelBuffer limits the unsent bytes that the kernel buffers for a connection. By default, the kernel buffers up
-// to 4 MiB for a client that does not read, and keeps them for minutes after the connection is closed. The memory
-// budget of the server does not include these bytes.
+// to 4 MiB for a client that does not read.
 func limitKernelBuffer(nc net.Conn) {
 	withSocket(nc, func(fd int) { // the error is ignored, because the server also works without the option
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, maxInKernel)
@@ -30,12 +33,43 @@ func sinceLastData(nc net.Conn) (ago time.Duration) {
 }
 
 // hasUnread reports whether the kernel has received data on a connection that this process has not read yet.
-func hasUnread(nc net.Conn) (found bool) {
+func hasUnread(nc net.Conn) bool { return hasQueued(nc, unix.SIOCINQ) }
+
+// hasUnsent reports whether the kernel holds data of a connection that the other end has not acknowledged yet.
+func hasUnsent(nc net.Conn) bool { return hasQueued(nc, unix.SIOCOUTQ) }
+
+func hasQueued(nc net.Conn, queue uint) (found bool) {
 	withSocket(nc, func(fd int) {
-		n, err := unix.IoctlGetUint32(fd, unix.SIOCINQ)
+		n, err := unix.IoctlGetUint32(fd, queue)
 		found = err == nil && n > 0
 	})
 	return found
+}
+
+// socketMemory returns how many bytes the kernel uses for the buffers of a connection, or 0 if this is unknown. Packets that
+// have arrived out of order are included.
+func socketMemory(nc net.Conn) int64 {
+	var info [unix.SK_MEMINFO_VARS]uint32
+	withSocket(nc, func(fd int) { // package unix has no function for this option; after an error, info stays empty
+		size := uint32(unsafe.Sizeof(info))
+		_, _, _ = unix.Syscall6(unix.SYS_GETSOCKOPT, uintptr(fd), unix.SOL_SOCKET, unix.SO_MEMINFO, uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
+	})
+	return int64(info[unix.SK_MEMINFO_RMEM_ALLOC]) + int64(info[unix.SK_MEMINFO_WMEM_QUEUED])
+}
+
+// tcpPages finds the memory of all TCP connections in /proc/net/sockstat, in pages.
+var tcpPages = regexp.MustCompile(`(?m)^TCP:.* mem (\d+)`)
+
+// mayExceedTCPMemory returns false if all TCP connections of this machine together certainly use at most the given number
+// of bytes.
+func mayExceedTCPMemory(bytes int64) bool {
+	stats, _ := os.ReadFile("/proc/net/sockstat")
+	found := tcpPages.FindSubmatch(stats)
+	if found == nil {
+		return true
+	}
+	pages, err := strconv.ParseInt(string(found[1]), 10, 64)
+	return err != nil || pages*int64(os.Getpagesize()) > bytes
 }
 
 // withSocket calls use with the file descriptor of a TCP connection. It does nothing for other or closed connections.

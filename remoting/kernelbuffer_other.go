@@ -15,3 +15,12 @@ func sinceLastData(net.Conn) time.Duration { return 0 }
 
 // hasUnread returns false, because package remoting asks the kernel for unread data only on Linux.
 func hasUnread(net.Conn) bool { return false }
+
+// hasUnsent returns false, because package remoting asks the kernel for unsent data only on Linux.
+func hasUnsent(net.Conn) bool { return false }
+
+// socketMemory returns 0, because only Linux reports the memory of a connection.
+func socketMemory(net.Conn) int64 { return 0 }
+
+// mayExceedTCPMemory returns false, because only Linux reports the memory of connections.
+func mayExceedTCPMemory(int64) bool { return false }

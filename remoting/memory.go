@@ -231,7 +231,20 @@ func (s *Server) Pause(during func()) {
 type slowConn struct {
 	conn  *Conn
 	since time.Duration
-	rank  int // 0 if the slow connections of this host together hold more than half of the memory budget, otherwise 1
+	rank  int // see rankOfHost
+}
+
+// compare returns a negative number if the connection c must be closed before d.
+func (c slowConn) compare(d slowConn) int {
+	return cmp.Or(cmp.Compare(c.rank, d.rank), cmp.Compare(c.since, d.since))
+}
+
+// rankOfHost returns 0 if the slow connections of a host together hold more than half of a limit, otherwise 1.
+func rankOfHost(held, limit int64) int {
+	if held > limit/2 {
+		return 0
+	}
+	return 1
 }
 
 // slowConns returns the connections that the server can close to free memory, the slowest first. A host that holds most of
@@ -246,11 +259,9 @@ func (s *Server) slowConns() []slowConn {
 		}
 	}
 	for i := range found {
-		if perHost[found[i].conn.Host()] <= s.memory.limit.Load()/2 {
-			found[i].rank = 1
-		}
+		found[i].rank = rankOfHost(perHost[found[i].conn.Host()], s.memory.limit.Load())
 	}
-	slices.SortFunc(found, func(a, b slowConn) int { return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.since, b.since)) })
+	slices.SortFunc(found, slowConn.compare)
 	return found
 }
 

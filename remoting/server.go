@@ -107,7 +107,8 @@ type ServerConfig struct {
 	// Their last event is Evicted.
 	MaxConns int
 	// Memory is how many bytes the requests and unsent answers of all connections may use together. If they use more,
-	// the server closes the slowest connections. The last event of such a connection is Evicted.
+	// the server closes the slowest connections. The last event of such a connection is Evicted. On Linux, the buffers of
+	// all connections in the kernel have a second limit of the same size.
 	Memory int
 
 	// Wrap, if not nil, adds TLS or the PROXY protocol to an accepted connection, and returns the resulting connection.

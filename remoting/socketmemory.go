@@ -1,0 +1,66 @@
+package remoting
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// socketInterval is the time between two measurements of the kernel's buffers. A network of 10 Gbit/s delivers 60 MB in
+// this time.
+const socketInterval = 50 * time.Millisecond
+
+// limitSocketMemory closes connections whenever their buffers in the kernel together take more than ServerConfig.Memory.
+// It returns when ctx ends.
+//
+// These buffers count towards the memory limit of a container, and a client can fill them without the server noticing.
+// Therefore the server must ask the kernel. Small buffers for all connections would be simpler, but would make large
+// registrations slow.
+func (s *Server) limitSocketMemory(ctx context.Context) {
+	tick := time.NewTicker(socketInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if limit := s.memory.limit.Load(); mayExceedTCPMemory(limit) { // saves a system call for each connection
+			s.closeFullSockets(limit)
+		}
+	}
+}
+
+// fullSocket is a connection with unread requests or unsent answers in the kernel.
+type fullSocket struct {
+	slowConn
+	bytes int64
+}
+
+// closeFullSockets does nothing if the buffers in the kernel take at most limit bytes. Otherwise, it closes connections
+// until a quarter of the limit is free. It begins with a host that takes more than half of the limit, and with the
+// connections that have been stuck for the longest time.
+func (s *Server) closeFullSockets(limit int64) {
+	var sockets []fullSocket
+	total, perHost := int64(0), map[string]int64{}
+	for _, c := range s.openConns() {
+		if bytes := socketMemory(c.raw); bytes > 0 {
+			sockets = append(sockets, fullSocket{slowConn{conn: c, since: time.Duration(c.active.Load())}, bytes})
+			total += bytes
+			perHost[c.Host()] += bytes
+		}
+	}
+	if total <= limit {
+		return
+	}
+	for i := range sockets {
+		sockets[i].rank = rankOfHost(perHost[sockets[i].conn.Host()], limit)
+	}
+	slices.SortFunc(sockets, func(a, b fullSocket) int { return a.compare(b.slowConn) })
+	closed := 0
+	for ; total > limit*3/4; closed++ {
+		sockets[closed].conn.shut(Evicted, nil)
+		total -= sockets[closed].bytes
+	}
+	s.warn("the slowest connections are closed: their buffers in the kernel hold too much memory", "closed", closed, "limit_bytes", limit)
+}

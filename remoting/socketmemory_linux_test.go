@@ -1,0 +1,64 @@
+package remoting
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net"
+	"syscall"
+	"testing"
+	"time"
+
+	"namesrv/remoting/protocol"
+)
+
+// requestWithoutReading sends a request whose answer fits into the kernel of the server, but not into that of the client.
+// It returns when the answer has begun to arrive, or the server has closed the connection.
+func requestWithoutReading(t *testing.T, addr string) *peer {
+	t.Helper()
+	d := net.Dialer{Control: func(_, _ string, c syscall.RawConn) error {
+		return c.Control(func(fd uintptr) { _ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, 1) })
+	}}
+	nc, err := d.Dial("tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = nc.Close() })
+	p := &peer{t: t, nc: nc}
+	p.send(&protocol.Command{Body: bytes.Repeat([]byte("x"), maxInKernel/2)})
+	_ = nc.SetReadDeadline(time.Now().Add(10 * time.Second))
+	_, _ = nc.Read(make([]byte, 1))
+	return p
+}
+
+// TestBuffersInTheKernelAreLimited promises that the server closes connections whose answers wait in the kernel, although
+// these answers take no memory in the server itself. Other connections stay open.
+func TestBuffersInTheKernelAreLimited(t *testing.T) {
+	const limit, many = 1 << 20, 100
+	s := newTestServer(ServerConfig{Default: Processor{Handle: echo}, Memory: limit})
+	addr := serve(t, s)
+	idle := dial(t, addr)
+	for range many {
+		requestWithoutReading(t, addr)
+	}
+	eventually(t, "the remaining answers fit into the limit", func() bool { return s.Conns() <= 1+limit/(maxInKernel/2) })
+	idle.send(&protocol.Command{})
+	idle.mustReceive()
+}
+
+// TestClosedConnectionLeavesNothingInTheKernel promises that the kernel drops the unsent answers of a connection that
+// the server has closed. The client sees this as a reset.
+func TestClosedConnectionLeavesNothingInTheKernel(t *testing.T) {
+	for name, end := range map[string]func(*peer){
+		"malformed frame": func(p *peer) { p.write([]byte{0, 0, 0, 0}) },
+		"half closed":     func(p *peer) { _ = p.nc.(*net.TCPConn).CloseWrite() },
+	} {
+		s := newTestServer(ServerConfig{Default: Processor{Handle: echo}})
+		p := requestWithoutReading(t, serve(t, s))
+		end(p)
+		eventually(t, "the connection has ended", func() bool { return s.Conns() == 0 })
+		if n, err := io.Copy(io.Discard, p.nc); !errors.Is(err, syscall.ECONNRESET) {
+			t.Errorf("%s: read %d more bytes, then %v; want a reset", name, n, err)
+		}
+	}
+}
