@@ -76,7 +76,7 @@ var rules = []rule{
 		why: "it is a clock over opaque keys, in memory only",
 	},
 	{
-		dir: "cluster/disk", rooms: []string{"internal/awake"},
+		dir:       "cluster/disk",
 		forbidden: []string{"net"},
 		modules:   []string{logging, "github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb", "go.etcd.io/bbolt", "github.com/google/renameio"},
 		why:       "it is the data directory of one peer: it knows files, and no network, membership or command line",
@@ -353,7 +353,7 @@ func TestCheckFindsWhatIsWrong(t *testing.T) {
 		{"cluster knows the wire", "cluster/a.go", "package cluster\n\nimport _ \"namesrv/remoting/protocol\"\n", "imports namesrv/remoting/protocol"},
 		{"cluster knows its user", "cluster/a.go", "package cluster\n\nimport _ \"namesrv/nameserver\"\n", "imports namesrv/nameserver"},
 		{"cluster uses its clock", "cluster/a.go", "package cluster\n\nimport _ \"namesrv/cluster/liveness\"\n", ""},
-		{"the disk knows membership", "cluster/disk/a.go", "package disk\n\nimport _ \"namesrv/cluster\"\n", "imports namesrv/cluster, but cluster/disk may use only internal/awake"},
+		{"the disk knows membership", "cluster/disk/a.go", "package disk\n\nimport _ \"namesrv/cluster\"\n", "imports namesrv/cluster, but cluster/disk may use only"},
 		{"connections know the members", "cluster/peer/a.go", "package peer\n\nimport _ \"namesrv/cluster\"\n", "cluster/peer/a.go: imports namesrv/cluster, but cluster/peer may use only cluster/clusterpb, internal/loglimit"},
 		{"a helper knows a room", "internal/x/a.go", "package x\n\nimport _ \"namesrv/fsm\"\n", "helpers have one job"},
 		{"the tables know the time", "fsm/a.go", "package fsm\n\nimport clock \"time\"\n", "fsm/a.go: imports time, which fsm must not: it must compute the same tables"},

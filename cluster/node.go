@@ -156,7 +156,7 @@ func (n *Node) enterCluster(uuid string, first ...*raft.Log) error {
 // process ends in between, the next start deletes the log.
 func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 	id := n.dir.Identity()
-	store, err := n.dir.OpenStore(disk.StoreConfig{Clock: n.clock, Failed: n.stopWithError, Wrote: n.metrics.countWrite})
+	store, err := n.dir.OpenStore(disk.StoreConfig{Failed: n.stopWithError, Wrote: n.metrics.countWrite})
 	if err != nil {
 		return err
 	}

@@ -11,8 +11,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-
-	"namesrv/internal/awake"
 )
 
 // openDir opens a data directory as the peer with node ID n1.
@@ -26,7 +24,7 @@ func openDir(t *testing.T, path string) *Dir {
 }
 
 func storeConfig(t *testing.T) StoreConfig {
-	return StoreConfig{Clock: awake.NewClock(), Failed: func(err error) { t.Error(err) }, Wrote: func(string, time.Duration) {}}
+	return StoreConfig{Failed: func(err error) { t.Error(err) }, Wrote: func(string, time.Duration) {}}
 }
 
 func openedStore(t *testing.T, d *Dir) *Store {

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"fmt"
+	"runtime"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +12,11 @@ import (
 // writeLimit is how long one write to the disk may take before the process ends. Without this limit, a leader whose
 // disk hangs would remain the leader for ever, because it would still send heartbeats.
 const writeLimit = 10 * time.Second
+
+const (
+	watchDelay = time.Second // a faster write needs no goroutine that watches it
+	watchSteps = 900         // see hangs
+)
 
 // Kinds of writes, as they appear in metrics and errors.
 const (
@@ -38,7 +44,11 @@ func (g *guard) write(kind string, do func() error) error {
 		return *err
 	}
 	var done atomic.Bool
-	timer := g.startTimer(kind, &done, writeLimit)
+	timer := time.AfterFunc(watchDelay, func() {
+		if hangs(&done, writeLimit-watchDelay) {
+			g.fail(fmt.Errorf("disk: %s took more than %v", kind, writeLimit))
+		}
+	})
 	began := time.Now()
 	err := do()
 	done.Store(true)
@@ -53,20 +63,16 @@ func (g *guard) write(kind string, do func() error) error {
 	return nil
 }
 
-// startTimer starts a timer that reports a failure if a write takes longer than the given duration. Time during which
-// the whole process was paused does not count. When the write has ended, the caller must set *done.
-func (g *guard) startTimer(kind string, done *atomic.Bool, left time.Duration) *time.Timer {
-	began := g.cfg.Clock.Now()
-	return time.AfterFunc(left, func() {
-		left -= g.cfg.Clock.Now() - began
-		switch {
-		case done.Load():
-		case left > 0:
-			g.startTimer(kind, done, left)
-		default:
-			g.fail(fmt.Errorf("disk: %s took more than %v", kind, writeLimit))
-		}
-	})
+// hangs waits until a write is done, but at most for limit. It returns true if the write is still not done.
+//
+// Time in which the write could not run must not count: the process may have been paused, or a flood of requests may have
+// occupied all processors. Therefore hangs counts short steps, and lets all other goroutines run in each of them.
+func hangs(done *atomic.Bool, limit time.Duration) bool {
+	for step := 0; step < watchSteps && !done.Load(); step++ {
+		time.Sleep(limit / watchSteps)
+		runtime.Gosched()
+	}
+	return !done.Load()
 }
 
 func (g *guard) fail(err error) error {

@@ -1,16 +1,16 @@
 package disk
 
 import (
-	"context"
 	"errors"
+	"runtime"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"namesrv/internal/awake"
 )
 
 // fakeStore counts writes and calls a function for each of them.
@@ -31,29 +31,22 @@ func TestFirstFailureEndsAllWrites(t *testing.T) {
 	tests := []struct {
 		name   string
 		write  func() error
-		paused bool   // the whole process is paused during the write
 		reason string // part of the expected error; "" if further writes must succeed
 	}{
 		{name: "failed", write: func() error { return full }, reason: full.Error()},
 		{name: "took 11 s", write: after(11 * time.Second), reason: "took more than 10s"},
 		{name: "took 9 s", write: after(9 * time.Second)},
-		{name: "took a minute, with the process stopped", write: after(time.Minute), paused: true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var reasons []error
-				cfg := StoreConfig{Clock: awake.NewClock(), Failed: func(err error) { reasons = append(reasons, err) }, Wrote: func(string, time.Duration) {}}
-				ctx, cancel := context.WithCancel(t.Context())
-				defer cancel()
-				if !tt.paused {
-					go cfg.Clock.Run(ctx)
-				}
+				cfg := StoreConfig{Failed: func(err error) { reasons = append(reasons, err) }, Wrote: func(string, time.Duration) {}}
 				store := &fakeStore{write: tt.write}
 				g := &guard{logAndStable: store, cfg: cfg}
 				err := g.StoreLog(&raft.Log{})
 				again := g.SetUint64(currentTerm, 2)
-				synctest.Wait()
+				time.Sleep(writeLimit) // lets the watching goroutine end; the time of this test is simulated
 				if tt.reason == "" {
 					if err != nil || again != nil || len(reasons) > 0 {
 						t.Errorf("%v, %v, %v: want no error", err, again, reasons)
@@ -68,5 +61,26 @@ func TestFirstFailureEndsAllWrites(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// TestBusyProcessorsAreNoHangingDisk promises that a write does not count as hanging while it waits for a processor.
+func TestBusyProcessorsAreNoHangingDisk(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	var done atomic.Bool
+	var busy sync.WaitGroup
+	defer busy.Wait()
+	for range 200 {
+		busy.Go(func() {
+			for turns := 0; turns < 20; turns++ {
+				for began := time.Now(); time.Since(began) < 100*time.Microsecond; {
+				}
+				runtime.Gosched()
+			}
+			done.Store(true) // stands for a write that needs 20 turns on the processor
+		})
+	}
+	if hangs(&done, time.Millisecond) {
+		t.Error("the write counts as hanging")
 	}
 }

@@ -10,8 +10,6 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
-
-	"namesrv/internal/awake"
 )
 
 const (
@@ -28,7 +26,6 @@ var currentTerm = []byte("CurrentTerm")
 
 // StoreConfig is given to [Dir.OpenStore]. All fields are required.
 type StoreConfig struct {
-	Clock *awake.Clock // measures how long writes take; the caller must run Clock.Run
 	// Failed is called when a write fails or takes too long, or when the log file has disappeared. The process must
 	// then end, because it can no longer store anything.
 	Failed func(error)
