@@ -335,3 +335,13 @@ func TestNames(t *testing.T) {
 		t.Errorf("names (-want +got):\n%s", diff)
 	}
 }
+
+// TestSlowNumbersAreRefused covers numbers that take microseconds to convert. A flood of them would starve the server.
+func TestSlowNumbersAreRefused(t *testing.T) {
+	for _, number := range []string{"5e-324", "0e999", "1.00000000000000011102230246251565404236316680908203125"} {
+		s := scanner{data: []byte(number + ",")}
+		if s.int64(0); s.err == nil {
+			t.Errorf("%s was accepted", number)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/bits"
 	"strconv"
+	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -246,11 +247,16 @@ func (s *scanner) int64(def int64) int64 {
 	return s.oddInt(tok, def)
 }
 
-// oddInt reads an integer in a form that parseInt does not support, such as 1e3 or 5.0.
+// oddInt reads an integer in a form that parseInt does not support, such as 1e3 or 5.0. It refuses long numbers and
+// negative exponents, for which strconv.ParseFloat can be a thousand times slower than usual.
 func (s *scanner) oddInt(tok []byte, def int64) int64 {
 	text := string(bytes.TrimSpace(tok))
 	if text == "" || text == "null" {
 		return def
+	}
+	if !isShortNumber(text) {
+		s.fail("expected an integer")
+		return 0
 	}
 	f, err := strconv.ParseFloat(text, 64)
 	if err != nil || math.IsNaN(f) || f < math.MinInt64 || f >= math.MaxInt64 {
@@ -258,6 +264,14 @@ func (s *scanner) oddInt(tok []byte, def int64) int64 {
 		return 0
 	}
 	return int64(f)
+}
+
+// isShortNumber reports whether a number has at most 15 digits and an exponent from 0 to 18. strconv.ParseFloat needs
+// only one multiplication or division for it.
+func isShortNumber(text string) bool {
+	digits, exponent, found := strings.Cut(strings.ToLower(text), "e")
+	n, err := strconv.ParseUint(strings.TrimPrefix(exponent, "+"), 10, 8)
+	return len(digits) <= 15 && (!found || err == nil && n <= 18)
 }
 
 // int32 does the same as int64, but fails if the result needs more than 32 bits.
