@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"namesrv/fsm/elections"
-	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
@@ -49,8 +48,9 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 			defer func() { <-n.slots }()
 			ctx, cancel := context.WithTimeout(context.Background(), noticeTimeout)
 			defer cancel()
-			if n.reachesMember(ctx, set.Name, m) {
-				_ = n.brokers.InvokeOneway(ctx, m.Addr, cmd) // ignore the error, because the broker will ask who is master
+			addr, err := n.brokers.Resolve(ctx, m.Addr) // only once, because the owner of a host name could point it to another broker after the check
+			if err == nil && n.reachesMember(ctx, addr, member{set.Name, m.ID}) {
+				_ = n.brokers.InvokeOneway(ctx, addr, cmd) // ignore the error, because the broker will ask who is master
 			}
 		}()
 	}
@@ -61,11 +61,11 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 // master to an invented group. The notice for that group would then turn the real master into a slave.
 //
 // A broker that does not tell its name, for example because it is paused, must have sent heartbeats from its own address.
-func (n *notices) reachesMember(ctx context.Context, group string, m elections.Member) bool {
-	if name, _ := askName(ctx, n.brokers, m.Addr); name != "" {
-		return name == group
+func (n *notices) reachesMember(ctx context.Context, addr string, m member) bool {
+	if name, _ := askName(ctx, n.brokers, addr); name != "" {
+		return name == m.broker
 	}
-	return remoting.ResolvesTo(ctx, m.Addr, n.heartbeats.hostOf(member{group, m.ID}))
+	return protocol.IsAt(addr, n.heartbeats.hostOf(m))
 }
 
 // masterFields returns the header fields that name the master of a group.
