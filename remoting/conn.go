@@ -160,7 +160,7 @@ func (c *Conn) serve() {
 		kind = Abandoned
 	}
 	if kind != Stopped {
-		c.dropUnsent()
+		dropUnsent(c.raw)
 	}
 	_ = c.nc.Close()
 	c.shut(kind, err)
@@ -302,10 +302,10 @@ func (c *Conn) linger() {
 	_, _ = io.Copy(io.Discard, c.nc)
 }
 
-// dropUnsent must be called before a connection is closed. If the client has not received all answers, it makes the
-// kernel drop them. Otherwise, the kernel would keep them for minutes, and no limit of the server would count them.
-func (c *Conn) dropUnsent() {
-	if tcp, ok := c.raw.(*net.TCPConn); ok && hasUnsent(tcp) {
+// dropUnsent must be called before a connection is closed. If the other end has not received all data, it makes the
+// kernel drop the rest. Otherwise, the kernel would keep it for minutes, and no limit would count it.
+func dropUnsent(nc net.Conn) {
+	if tcp, ok := nc.(*net.TCPConn); ok && hasUnsent(tcp) {
 		_ = tcp.SetLinger(0)
 	}
 }
@@ -323,7 +323,7 @@ func (c *Conn) shut(kind EventKind, err error) bool {
 		c.srv.overload.record()
 	}
 	close(c.ended)
-	c.dropUnsent()
+	dropUnsent(c.raw)
 	c.answers.discardLocked()
 	c.memory.updateLocked()
 	c.progress.Broadcast()

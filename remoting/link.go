@@ -32,8 +32,9 @@ func (l *link) run(cfg *ClientConfig, addr string) error {
 	if err != nil {
 		return fmt.Errorf("cannot connect: %w", err)
 	}
-	defer nc.Close()
-	defer context.AfterFunc(l.ctx, func() { nc.Close() })()
+	closeConn := limitLink(nc)
+	defer closeConn()
+	defer context.AfterFunc(l.ctx, closeConn)()
 	l.nc, l.idle = nc, cfg.IdleTimeout
 	close(l.ready)
 	in := newFrameReader(nc, cfg.MaxFrame)
@@ -43,6 +44,25 @@ func (l *link) run(cfg *ClientConfig, addr string) error {
 			l.end(err) // before nc is closed: otherwise, a call that is writing would fail with "use of closed network connection"
 			return err
 		}
+	}
+}
+
+// linkBuffer is the size of the kernel's buffers for a connection to a broker, in bytes. Any client can register an address
+// that reads nothing or sends without end, and the buffers would then grow to megabytes.
+const linkBuffer = 32 << 10
+
+// limitLink limits the kernel's buffers for a connection. It returns a function that closes the connection and frees them.
+func limitLink(nc net.Conn) (closeConn func()) {
+	raw := nc
+	if secured, ok := nc.(interface{ NetConn() net.Conn }); ok {
+		raw = secured.NetConn()
+	}
+	if tcp, ok := raw.(*net.TCPConn); ok {
+		_, _ = tcp.SetReadBuffer(linkBuffer), tcp.SetWriteBuffer(linkBuffer) // the client also works without these options
+	}
+	return func() {
+		dropUnsent(raw)
+		nc.Close()
 	}
 }
 
