@@ -87,7 +87,7 @@ func (d *draft) bytes() int64 {
 // registrations and deletions. The first command of a cluster also works, because it sets the limit.
 func (s *State) enforceSize(c command, next *State, r Result) (*State, Result) {
 	size, limit := next.Bytes(), s.options.MaxTableBytes-s.options.MaxTableBytes/10
-	if size <= max(limit, s.Bytes()) || !s.initialized && next.initialized {
+	if size <= limit || size <= s.Bytes() && !s.addsMappings(c, next) || !s.initialized && next.initialized {
 		return next, r
 	}
 	if s.canUseReserve(c, next) {
@@ -97,6 +97,14 @@ func (s *State) enforceSize(c command, next *State, r Result) (*State, Result) {
 		return s, Result{Code: protocol.SystemError, Remark: remarkFull(size, limit)}
 	}
 	return next, r
+}
+
+// addsMappings reports whether a registration with static mappings has made the table of topics larger. Mappings must not
+// enter the reserve in exchange for other data: hostNeeds does not count them, so a host could repeat this until the
+// reserve is full.
+func (s *State) addsMappings(c command, next *State) bool {
+	register, ok := c.(registerCommand)
+	return ok && len(register.r.Mappings) > 0 && next.topics.bytes > s.topics.bytes
 }
 
 // canUseReserve reports whether a command may use the last tenth of [Options.MaxTableBytes]. Any client can fill the

@@ -298,3 +298,24 @@ func TestAddedTopicsLeaveTheReserve(t *testing.T) {
 		t.Errorf("the broker has %d topics, want 3", n)
 	}
 }
+
+// TestMappingsStayOutOfTheReserve promises that a client cannot fill the last tenth of the tables by exchanging filter
+// servers, which may use it, for static mappings of the same size.
+func TestMappingsStayOutOfTheReserve(t *testing.T) {
+	w := newWorld(t)
+	w.set("maxTableBytes", "2000000")
+	for i, size := 0, 1<<20; size > 0; i++ {
+		if w.apply(EncodePutKV("n", strconv.Itoa(i), strings.Repeat("v", size))).Code != protocol.Success {
+			size /= 2
+		}
+	}
+	r := reg("x", 0, "A", topics("a", "b"))
+	r.HasFilters, r.Filters = true, []string{strings.Repeat("f", 4000)}
+	if res := w.register(r); res.Code != protocol.Success {
+		t.Fatal(res.Remark)
+	}
+	r.Filters, r.Mappings = nil, []protocol.QueueMapping{{Topic: "a", BrokerName: "x", Scope: strings.Repeat("s", 3000)}}
+	if res := w.register(r); res.Code == protocol.Success {
+		t.Error("the mapping was stored in the reserve")
+	}
+}
