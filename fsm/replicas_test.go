@@ -44,13 +44,8 @@ func (m *model) elected(broker string) *elections.Set {
 }
 
 func (m *model) isOldMaster(r *Registration, g *modelGroup) bool {
-	set, others := m.elected(r.Broker), 0
-	for _, addr := range g.Addrs {
-		if addr != r.Addr {
-			others++
-		}
-	}
-	return set != nil && others > 0 && r.ID == 0 && r.Addr != set.MasterAddr() &&
+	set := m.elected(r.Broker)
+	return set != nil && slices.Contains(slices.Collect(maps.Values(g.Addrs)), set.MasterAddr()) && r.ID == 0 && r.Addr != set.MasterAddr() &&
 		r.DataVersion.StateVersion > 0 && r.DataVersion.StateVersion <= int64(set.MasterEpoch)
 }
 
@@ -254,5 +249,19 @@ func TestReplicasAreLimited(t *testing.T) {
 	}
 	for id := range int64(2) {
 		w.change("x", elections.Join{Cluster: "c", ID: id + 1, Addr: strings.Repeat("b", 253) + ":10911", Same: true})
+	}
+}
+
+// TestElectedStrangerKeepsNoMasterOut promises that a group with another controller can start, even if a client has had
+// itself elected under the name of this group before.
+func TestElectedStrangerKeepsNoMasterOut(t *testing.T) {
+	w := newWorld(t)
+	w.set("enableControllerInNamesrv", "true")
+	w.change("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "stranger"}})
+	w.change("x", elections.Elect{Winner: 1})
+	w.register(reg("x", 1, "B", version(1, 1, 1)))
+	w.register(reg("x", 0, "A", version(1, 1, 1)))
+	if got := w.members("x"); got != "0=A 1=B" {
+		t.Errorf("registered are %s", got)
 	}
 }
