@@ -28,7 +28,7 @@ func buildRoute(state *fsm.State, topic string) *protocol.TopicRoute {
 	t := state.Topic(topic)
 	r := routeWithout(state, t, nil)
 	if r != nil && isLarge(r) && (len(crowd(state, t)) > 0 || len(r.Mappings) > len(r.Queues)) {
-		t = onlyDeclared(t)
+		t = withFewQueues(onlyDeclared(t))
 		return routeWithout(state, t, crowd(state, t))
 	}
 	return r
@@ -43,6 +43,21 @@ func onlyDeclared(t *fsm.Topic) *fsm.Topic {
 		return t
 	}
 	return &fsm.Topic{Name: t.Name, Queues: queues, Mappings: t.Mappings}
+}
+
+// crowdedQueues replaces maxQueues in a route that is too large.
+const crowdedQueues = 1024
+
+// withFewQueues returns a topic in which no broker has more than crowdedQueues queues. Any client can register many queues
+// in the name of a real broker, whose host would then be the first to be left out of the route.
+func withFewQueues(t *fsm.Topic) *fsm.Topic {
+	few := &fsm.Topic{Name: t.Name, Queues: make([]*fsm.QueueEntry, len(t.Queues)), Mappings: t.Mappings}
+	for i, q := range t.Queues {
+		entry := *q
+		entry.Settings.Read, entry.Settings.Write = min(q.Settings.Read, crowdedQueues), min(q.Settings.Write, crowdedQueues)
+		few.Queues[i] = &entry
+	}
+	return few
 }
 
 // routeWithout returns the route of a topic, but leaves out the brokers on the given hosts. Unless hosts is nil, it also
@@ -118,6 +133,7 @@ func mappingsOf(t *fsm.Topic) []protocol.QueueMapping {
 	mappings := make([]protocol.QueueMapping, len(t.Mappings))
 	for i, m := range t.Mappings {
 		mappings[i] = *m
+		mappings[i].TotalQueues = min(m.TotalQueues, maxQueues)
 	}
 	return mappings
 }

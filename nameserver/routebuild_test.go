@@ -79,3 +79,23 @@ func TestRouteFitsIntoAnAnswer(t *testing.T) {
 		}
 	}
 }
+
+// TestManyQueuesDisplaceNoBroker promises that a few registrations with very many queues cannot push a broker out of a
+// route, not even if one of them is in the name of another broker on its host.
+func TestManyQueuesDisplaceNoBroker(t *testing.T) {
+	f := fsm.New()
+	register := func(broker, host string, queues int32) {
+		r := &fsm.Registration{Broker: broker, Addr: broker + ":1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T", ReadQueueNums: queues}, {Name: "U"}}}
+		f.Apply(1, 0, decoded(t, fsm.WithCause(fsm.EncodeRegister(r), history.Cause{Host: host})))
+	}
+	register("a", "10.0.0.1", 8)
+	register("b", "10.0.0.1", 8)
+	register("b", "10.6.6.6", maxQueues)
+	for i := range 4 {
+		register("stranger"+strconv.Itoa(i), "10.6.6."+strconv.Itoa(i), 65000)
+	}
+	route := buildRoute(f.State(), "T")
+	if q := route.Queues[0]; q.BrokerName != "a" || q.Read != 8 {
+		t.Errorf("the route begins with %+v", q)
+	}
+}
