@@ -47,16 +47,10 @@ const maxResult = 1024
 // repeats a change of the same object causes at most one line a minute. Refused requests are limited more strictly: a
 // client causes at most one line a minute for all refused requests of the same kind, whatever object they name.
 func (a *auditLog) record(what string, c *remoting.Conn, err error, target ...any) {
-	line := []any{"who", c.RemoteAddr()}
-	for _, part := range target {
-		if text, ok := part.(string); ok {
-			part = history.Cut(text, maxEcho)
-		}
-		line = append(line, part)
-	}
+	line := append([]any{"who", c.RemoteAddr()}, shortened(target)...)
 	subject := "refused " + what
 	if err == nil || errors.Is(err, cluster.ErrUnknownOutcome) {
-		subject = what + fmt.Sprintf(" %q", line[2:]) // each changed object has its own limit of log lines
+		subject = subjectOf(what, line[2:]) // each changed object has its own limit of log lines
 	}
 	broker := ""
 	if len(target) > 1 && target[0] == "broker" {
@@ -75,11 +69,30 @@ func (a *auditLog) record(what string, c *remoting.Conn, err error, target ...an
 	a.log.Info(what, append(line, "result", "done", "index", a.group.Applied())...)
 }
 
+// shortened cuts the long texts among the fields of a log line, and returns these fields.
+func shortened(fields []any) []any {
+	for i, f := range fields {
+		if text, ok := f.(string); ok && len(text) > maxEcho {
+			fields[i] = history.Cut(text, maxEcho)
+		}
+	}
+	return fields
+}
+
+// subjectOf returns a text that is equal for equal log lines. The fields are names and values in turn.
+func subjectOf(what string, fields []any) string {
+	subject := append(make([]byte, 0, 256), what...)
+	for i := 1; i < len(fields); i += 2 {
+		subject = fmt.Append(append(subject, 0), fields[i])
+	}
+	return string(subject)
+}
+
 // limitedHost returns the key for the limit of log lines about changes that a client makes to a broker group. This is
 // the host of the client. If the group has a broker on another host, the key also contains that host. Otherwise, a
 // client could first change many brokers of its own, and the log would not show what it does to others.
 func limitedHost(c *remoting.Conn, before *fsm.State, broker string) string {
-	if g := before.Broker(broker); g != nil {
+	if g := before.Broker(broker); g != nil && len(g.Addrs) <= usualGroup {
 		for l := range before.LivesOf(g) {
 			if l.Host != c.Host() {
 				return c.Host() + " " + l.Host

@@ -20,7 +20,6 @@ type conflictLog struct {
 	taken, ignored atomic.Uint64
 
 	warnings loglimit.PerClient
-	victims  loglimit.EachClient // limits the lines of warnOfUnlogged, by the host of the broker
 }
 
 // rivals are the stored registrations that a new registration can replace. A request keeps only these while it waits,
@@ -57,19 +56,27 @@ func (h *registrationHandlers) warnOfConflicts(before rivals, r *registration, r
 	}
 }
 
-// warnOfUnlogged must be called if the limits of the log have suppressed the line about a changed registration. An attacker
-// can use up these limits with brokers of its own. If the registration replaces a broker of another host, this method
-// therefore still names the sender, once a minute for each such host.
-func (h *registrationHandlers) warnOfUnlogged(before rivals, r *registration) {
-	for _, l := range []*fsm.Live{before.sameAddr, before.sameID} {
-		if l == nil || r.who == (brokerID{l.Cluster, l.Broker, l.Addr, l.ID}) {
-			continue
-		}
-		if !l.IsFrom(r.from.Host()) && h.conflicts.victims.Allow(l.Host) {
-			h.log.Warn("another host has registered in the name of a broker", append(brokerFields(l), "connection", r.from.RemoteAddr())...)
+// affectsOthers reports whether a change that a client makes to a broker group can harm somebody else: the group has a
+// broker on another host, or another connection has registered one of its brokers. It must be called before the change.
+func (h *registrationHandlers) affectsOthers(c *remoting.Conn, broker string) bool {
+	state := h.State()
+	group := state.Broker(broker)
+	if group == nil {
+		return false
+	}
+	if len(group.Addrs) > usualGroup {
+		return true
+	}
+	for l := range state.LivesOf(group) {
+		if l.Host != c.Host() || len(h.sessions.otherClients(keyOf(l), c.ID())) > 0 {
+			return true
 		}
 	}
+	return false
 }
+
+// usualGroup is the number of brokers up to which a group is searched for a log line. A client can register thousands.
+const usualGroup = 16
 
 // warnOfSameID logs a warning if a broker registers with the id of another broker address that seems to be alive.
 func (h *registrationHandlers) warnOfSameID(holder *fsm.Live, r *registration, res fsm.Result) {
@@ -100,12 +107,12 @@ func (h *registrationHandlers) ignoreOtherMaster(r *registration) fsm.RegisterOu
 
 // logUnregistration logs which client unregistered a broker. The log level is warning, unless the request came over the
 // only connection of the broker.
-func (h *registrationHandlers) logUnregistration(l *fsm.Live, c *remoting.Conn, own bool) {
+func logUnregistration(log changeLog, l *fsm.Live, own bool) {
 	level, what := hclog.Info, "broker unregistered"
 	if !own {
 		level, what = hclog.Warn, "broker unregistered over a connection that is not its own"
 	}
-	h.logChange(c, level, what, "broker", l.Broker, "cluster", l.Cluster, "id", l.ID, "address", l.Addr)
+	log(level, what, brokerFields(l)...)
 }
 
 // logForeignUnregistration logs that a client has tried to unregister a broker that runs on another host.
@@ -122,7 +129,7 @@ func (h *registrationHandlers) logDisconnected(c *remoting.Conn, keys []string) 
 	state := h.tables.State()
 	for _, key := range keys {
 		if l := state.LiveByKey(key); l != nil {
-			h.logChange(c, hclog.Info, "a broker has closed its last connection to this peer", brokerFields(l)...)
+			h.changeLog(c, l.Broker)(hclog.Info, "a broker has closed its last connection to this peer", brokerFields(l)...)
 		}
 	}
 }

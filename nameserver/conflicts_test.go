@@ -147,7 +147,7 @@ func TestLogNamesWhoActsOnALiveBroker(t *testing.T) {
 }
 
 // TestFloodDoesNotHideTheClient promises that the log contains the address of a client that registers hundreds of
-// brokers and then unregisters a live one. The log may leave out some of these changes, but not the client.
+// brokers and then unregisters a live one. The log may leave out some of the registrations, but not the last change.
 func TestFloodDoesNotHideTheClient(t *testing.T) {
 	log := new(logText)
 	r := newRig(t, logTo(log))
@@ -161,8 +161,8 @@ func TestFloodDoesNotHideTheClient(t *testing.T) {
 	}
 	rival.want(protocol.Success, protocol.UnregisterBroker, real.unregister())
 	lines := log.since(0)
-	if !strings.Contains(lines[len(lines)-1], "not every change is logged: connection=127.0.0.1:") {
-		t.Errorf("the last of %d lines is %s, want one that names the client", len(lines), lines[len(lines)-1])
+	if last := lines[len(lines)-1]; len(lines) > 300 || !strings.Contains(last, "broker unregistered") || !strings.Contains(last, "connection=127.0.0.1:") {
+		t.Errorf("the last of %d lines is %s, want one that names the client", len(lines), last)
 	}
 }
 
@@ -198,23 +198,33 @@ func TestUnknownOutcomeIsLogged(t *testing.T) {
 	}
 }
 
-// TestTakeoverIsNamedDuringAFlood promises that the log names a client that replaces a live broker, even if hundreds of
-// hosts have used up the limits of the log before.
-func TestTakeoverIsNamedDuringAFlood(t *testing.T) {
-	real := master("t1", "t2")
-	otherAddr, otherCluster := real, real
-	otherAddr.addr, otherCluster.cluster = "10.6.6.6:1", "other"
-	for _, impostor := range []broker{otherAddr, otherCluster} {
-		log := new(logText)
-		r := newRig(t, logTo(log))
-		r.dial().register(real)
-		for i := range 1000 {
-			r.service.conflicts.warnings.Allow(strconv.Itoa(i), strconv.Itoa(i))
-			r.service.changes.Allow(strconv.Itoa(i), strconv.Itoa(i))
+// TestChangesToOthersAreAlwaysLogged promises that one line names both the client and the broker that it has changed, even
+// if decoys have used up all limits of the log, and another host has just done the same.
+func TestChangesToOthersAreAlwaysLogged(t *testing.T) {
+	r, owner, log := newAuditedRig(t)
+	victim := master("T", "V")
+	owner.register(victim)
+	for i := range 1000 {
+		r.service.changes.Allow(strconv.Itoa(i), strconv.Itoa(i))
+	}
+	sameBroker, newSlave, newMaster, nextMaster := master("T", "V", "W"), victim, victim, victim
+	newSlave.id, newSlave.addr, newMaster.addr, nextMaster.addr = 5, "10.6.6.7:1", "10.6.6.7:2", "10.6.6.7:3"
+	for i, b := range []broker{sameBroker, newSlave, newMaster, nextMaster} {
+		host := "127.1.0." + strconv.Itoa(1+i)
+		r.dialFrom(host).register(b)
+		if !slices.ContainsFunc(log.since(0), func(line string) bool {
+			return strings.Contains(line, "broker="+victim.name+" ") && strings.Contains(line, "index=") && strings.Contains(line, "connection="+host+":")
+		}) {
+			t.Errorf("no line names %s, which has registered %s", host, b.addr)
 		}
-		r.dialFrom("127.0.0.2").register(impostor)
-		if lines := log.warnings(); len(lines) != 1 || !strings.Contains(lines[0], "connection=127.0.0.2:") || !strings.Contains(lines[0], real.addr) {
-			t.Errorf("warnings %q, want one that names the client and the broker", lines)
-		}
+	}
+}
+
+// TestAddressWithCommaIsRefused covers an address that the Go client would read as two, the second one for the master.
+func TestAddressWithCommaIsRefused(t *testing.T) {
+	slave := master("T", "V")
+	slave.id, slave.addr = 1, "a:1,0:"
+	if answer := newRig(t).dial().send(slave.request()); answer.Code == protocol.Success {
+		t.Error("the registration was accepted")
 	}
 }

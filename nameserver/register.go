@@ -3,7 +3,6 @@ package nameserver
 import (
 	"context"
 	"errors"
-	"fmt"
 	"hash/maphash"
 	"sync/atomic"
 	"time"
@@ -32,6 +31,7 @@ type registrationHandlers struct {
 	conflicts conflictLog
 	refusals  loglimit.PerClient  // limits the log lines about refused registrations
 	changes   loglimit.PerClient  // limits the log lines about changed registrations
+	toOthers  loglimit.EachClient // allows further lines about changes to the brokers of others
 	more      loglimit.EachClient // limits the log lines which say that other lines were left out
 	log       hclog.Logger
 	hashSeed  maphash.Seed // seed for the hashes of requests
@@ -157,12 +157,10 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 		out, st, err := h.preview(ctx, &again)
 		return err == nil && !out.Changed && !out.Conflict && out.Refused == "" && st.LiveByKey(key) != nil
 	}
+	log := h.changeLog(r.from, r.who.broker)
 	res, err := h.proposeRegistration(ctx, r.reg, isDone)
 	logChange := func(level hclog.Level, what string, more ...any) {
-		fields := append([]any{"broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr}, more...)
-		if !h.logChange(r.from, level, what, fields...) {
-			h.warnOfUnlogged(before, r)
-		}
+		log(level, what, append([]any{"broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr}, more...)...)
 	}
 	if res.Unknown {
 		logChange(hclog.Info, "a registration may have changed the routes")
@@ -256,26 +254,24 @@ func (h *registrationHandlers) proposeRegistration(ctx context.Context, r *fsm.R
 	return res, err
 }
 
-// logChange logs that a client has changed the registration of a broker. Any client can register as many brokers as it
-// likes, so the number of log lines for each client is limited. When a client reaches the limit, one more line contains
-// its address, and says that not all of its changes are logged. The first two fields are "broker" and the name of the
-// broker group. The result is false if the change was not logged.
-func (h *registrationHandlers) logChange(c *remoting.Conn, level hclog.Level, what string, fields ...any) bool {
-	broker, _ := fields[1].(string)
-	host := limitedHost(c, h.tables.State(), broker)
-	for i, f := range fields {
-		if text, ok := f.(string); ok {
-			fields[i] = history.Cut(text, maxEcho)
+// changeLog logs that a client has changed the registration of a broker.
+type changeLog func(level hclog.Level, what string, fields ...any)
+
+// changeLog returns the function that logs what a client does to a broker group. It must be called before the change.
+//
+// Any client can register as many brokers as it likes, so the number of log lines is limited. When a client reaches the
+// limit, one more line says that not all of its changes are logged. An attacker could use this to hide what it does to
+// others. Such changes therefore get one line a minute for each client, group and kind of change, whatever the limit says.
+func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string) changeLog {
+	affectsOthers := h.affectsOthers(c, broker)
+	return func(level hclog.Level, what string, fields ...any) {
+		switch {
+		case h.changes.Allow(c.Host(), subjectOf(what, fields)), affectsOthers && h.toOthers.Allow(c.Host()+" "+what+" "+broker):
+			h.log.Log(level, what, append(shortened(fields), "index", h.group.Applied(), "connection", c.RemoteAddr())...)
+		case h.more.Allow(c.Host()):
+			h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr(), "broker", history.Cut(broker, maxEcho))
 		}
 	}
-	switch {
-	case h.changes.Allow(host, what+fmt.Sprintf(" %q", fields)):
-		h.log.Log(level, what, append(fields, "index", h.group.Applied(), "connection", c.RemoteAddr())...)
-		return true
-	case h.more.Allow(c.Host()):
-		h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr(), "broker", fields[1])
-	}
-	return false
 }
 
 // maxOrderList is the maximum size of the configuration of ordered topics in an answer, in bytes. Any client can store a large

@@ -3,6 +3,7 @@ package nameserver
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"hash/maphash"
 	"maps"
@@ -227,6 +228,9 @@ func brokerIDOf(req *protocol.Command) (brokerID, error) {
 	}
 	if err := checkNames(req, "brokerName", "brokerAddr", "clusterName", "haServerAddr", "__ZONE_NAME"); err != nil {
 		return brokerID{}, err
+	}
+	if strings.ContainsAny(f["brokerAddr"], `,"`) { // the Go client would read one such address as several, and overwrite that of the master
+		return brokerID{}, errors.New("brokerAddr contains a comma or a quotation mark")
 	}
 	id, err := strconv.ParseInt(f["brokerId"], 10, 64)
 	if err != nil {

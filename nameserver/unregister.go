@@ -81,7 +81,7 @@ func (h *registrationHandlers) removeFor(ctx context.Context, c *remoting.Conn, 
 		h.log.Debug("late copy of an unregistration ignored", "broker", live.Broker, "address", live.Addr, "connection", c.RemoteAddr())
 		return true, nil
 	}
-	own := h.isOnlyConnection(c, key)
+	own, log := h.isOnlyConnection(c, key), h.changeLog(c, live.Broker)
 	if own {
 		h.sessions.replicas.Unregistered(c, live.Broker, live.Addr)
 	}
@@ -89,13 +89,13 @@ func (h *registrationHandlers) removeFor(ctx context.Context, c *remoting.Conn, 
 	isGone := func(st *fsm.State) bool { return st.LiveByKey(key) == nil }
 	res, err := h.change(ctx, fsm.EncodeRemove(removal), isGone)
 	if res.Unknown {
-		h.logChange(c, hclog.Info, "an unregistration may have removed a broker", brokerFields(live)...)
+		log(hclog.Info, "an unregistration may have removed a broker", brokerFields(live)...)
 	}
 	if err != nil {
 		return false, err
 	}
 	if res.Changed {
-		h.logUnregistration(live, c, own)
+		logUnregistration(log, live, own)
 	}
 	return isGone(h.tables.State()), nil
 }
