@@ -19,7 +19,7 @@ type link struct {
 	limits limits
 	clock  time.Duration // time of the receiver's clock when the connection was opened
 	dialed time.Time
-	writer chan struct{} // used as a lock: contains a value while a goroutine writes to the connection
+	writer *frameWriter
 
 	mu         sync.Mutex // this mutex guards the fields below
 	lastID     uint64
@@ -29,7 +29,7 @@ type link struct {
 }
 
 func newLink(c net.Conn, clock time.Duration, l limits) *link {
-	return &link{conn: c, limits: l, clock: clock, dialed: time.Now(), writer: make(chan struct{}, 1), pending: make(map[uint64]chan Response)}
+	return &link{conn: c, limits: l, clock: clock, dialed: time.Now(), writer: newFrameWriter(c, l.write), pending: make(map[uint64]chan Response)}
 }
 
 // remoteDeadline converts the deadline of a context to the clock of the peer at the other end of the connection. Each
@@ -99,23 +99,16 @@ func (l *link) forget(id uint64) {
 }
 
 func (l *link) send(ctx context.Context, id uint64, kind Kind, payload []byte) error {
-	select {
-	case l.writer <- struct{}{}:
-		defer func() { <-l.writer }()
-	case <-ctx.Done():
-		return fmt.Errorf("%w: %w", ErrNotSent, ctx.Err())
-	}
 	deadline, err := l.remoteDeadline(ctx)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrNotSent, err)
 	}
-	f := frame{id: id, kind: byte(kind), deadline: deadline, payload: payload}
-	l.conn.SetWriteDeadline(time.Now().Add(l.limits.write))
-	if _, err := l.conn.Write(f.encode()); err != nil {
+	err = l.writer.write(ctx, kind, frame{id: id, kind: byte(kind), deadline: deadline, payload: payload})
+	if err != nil && !errors.Is(err, ErrNotSent) {
 		l.closeWith(err)
 		return fmt.Errorf("%w: %w", ErrConnectionLost, err)
 	}
-	return nil
+	return err
 }
 
 // read receives responses and passes them to the calls that wait for them. When the connection

@@ -26,14 +26,15 @@ type server struct {
 	network *Network
 	conn    net.Conn
 	from    sender
+	writer  *frameWriter
 
-	writing sync.Mutex // this mutex is held while a response is written
+	busy     chan struct{} // contains a value for each unit of the requests that are being served
+	requests chan frame    // passes a request to a goroutine that has finished its last one
 }
 
 // serve answers the requests on a connection. It returns when the connection has ended and all
 // requests are answered.
 func (n *Network) serve(c net.Conn, from sender) {
-	s := &server{network: n, conn: c, from: from}
 	ctx, cancel := context.WithCancel(n.ctx)
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -42,7 +43,8 @@ func (n *Network) serve(c net.Conn, from sender) {
 	if from.trusted {
 		room, limit = maxServing, maxFrame
 	}
-	busy := make(chan struct{}, room)
+	s := &server{network: n, conn: c, from: from, writer: newFrameWriter(c, maxWait), busy: make(chan struct{}, room), requests: make(chan frame)}
+	defer close(s.requests)
 	r := bufio.NewReader(c)
 	for {
 		f, err := s.readRequest(r, limit)
@@ -50,21 +52,34 @@ func (n *Network) serve(c net.Conn, from sender) {
 			return
 		}
 		if Kind(f.kind) == KindTerm { // answer a request for the Raft term immediately, because a read-index round waits for it
-			s.respond(f.id, s.dispatch(ctx, f))
+			s.respond(f, s.dispatch(ctx, f))
 			continue
 		}
-		units := 1 + len(f.payload)/unitSize
-		for range units {
-			busy <- struct{}{}
+		for range f.units() {
+			s.busy <- struct{}{}
 		}
-		wg.Go(func() {
-			s.respond(f.id, s.handleRequest(ctx, f))
-			for range units {
-				<-busy
-			}
-		})
+		select {
+		case s.requests <- f:
+		default:
+			wg.Go(func() { s.work(ctx, &f) })
+		}
 	}
 }
+
+// work serves a request, and then further ones until the connection ends. A new goroutine for each request would spend
+// half of its time on growing its stack.
+func (s *server) work(ctx context.Context, f *frame) {
+	for ok := true; ok; *f, ok = <-s.requests {
+		s.respond(*f, s.handleRequest(ctx, *f))
+		for range f.units() {
+			<-s.busy
+		}
+		f.payload = nil // frees the memory while this goroutine waits
+	}
+}
+
+// units returns how many requests a frame counts as, see maxServing.
+func (f *frame) units() int { return 1 + len(f.payload)/unitSize }
 
 // readRequest reads the next request of at most limit bytes. A connection may be idle for any time, but a request that
 // has begun must arrive in time. Otherwise, its sender could hold the memory for the request for ever.
@@ -79,12 +94,9 @@ func (s *server) readRequest(r *bufio.Reader, limit int) (frame, error) {
 	return readFrame(r, limit)
 }
 
-func (s *server) respond(id uint64, r Response) {
-	f := frame{id: id, kind: byte(r.Status), payload: r.Payload}
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	s.conn.SetWriteDeadline(time.Now().Add(maxWait))
-	if _, err := s.conn.Write(f.encode()); err != nil {
+func (s *server) respond(request frame, r Response) {
+	f := frame{id: request.id, kind: byte(r.Status), payload: r.Payload}
+	if err := s.writer.write(context.Background(), Kind(request.kind), f); err != nil {
 		s.conn.Close()
 	}
 }
