@@ -156,7 +156,7 @@ func (n *Node) enterCluster(uuid string, first ...*raft.Log) error {
 // process ends in between, the next start deletes the log.
 func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 	id := n.dir.Identity()
-	store, err := n.dir.OpenStore(disk.StoreConfig{Failed: n.stopWithError, Wrote: n.metrics.countWrite})
+	store, err := n.dir.OpenStore(disk.StoreConfig{Failed: n.stopWithError, Wrote: n.metrics.countWrite, NeedsFollower: n.needsFollower})
 	if err != nil {
 		return err
 	}
@@ -191,6 +191,13 @@ func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 	return nil
 }
 
+// needsFollower reports whether this member leads a cluster with other voters. Raft calls it while it stores entries, so
+// the members cannot change meanwhile.
+func (n *Node) needsFollower() bool {
+	r := n.raft()
+	return r != nil && r.State() == raft.Leader && len(n.members().voters()) > 1
+}
+
 // runRaft starts Raft on an open log.
 func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, error) {
 	events := &eventLog{log: n.log, last: n.lastEntry, level: n.leaderLevel, silent: make(map[raft.ServerID]bool)}
@@ -198,7 +205,7 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	transport := n.network.NewTransport(peer.TransportConfig{
 		Term:      func() uint64 { return n.currentTerm(store) },
 		Heartbeat: events.heartbeatDone, HeartbeatLimit: p.Lease,
-		HasBacklog:    func() bool { return hasBacklog(n.raft()) },
+		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitWrite: store.AwaitWrite,
 		TransferLimit: p.Election / 2, MaxAppendBytes: MaxCommand, Complete: store.Complete, SnapshotEnd: disk.SnapshotEnd, Logger: raftLogger(n.log, "raft-net"),
 	})
 	rc := raftConfig(p, n.MemberID(), n.log)

@@ -94,6 +94,7 @@ func logSize(dir string) int64 {
 func (d *Dir) Close() error {
 	var err error
 	if d.store != nil {
+		_ = d.store.AwaitWrite() // StoreConfig.Failed has reported the error
 		err = d.store.bolt.Close()
 	}
 	return errors.Join(err, d.lock.Close())

@@ -24,7 +24,7 @@ func openDir(t *testing.T, path string) *Dir {
 }
 
 func storeConfig(t *testing.T) StoreConfig {
-	return StoreConfig{Failed: func(err error) { t.Error(err) }, Wrote: func(string, time.Duration) {}}
+	return StoreConfig{NeedsFollower: func() bool { return false }, Failed: func(err error) { t.Error(err) }, Wrote: func(string, time.Duration) {}}
 }
 
 func openedStore(t *testing.T, d *Dir) *Store {

@@ -31,6 +31,9 @@ type StoreConfig struct {
 	Failed func(error)
 	// Wrote is called after each write, for metrics.
 	Wrote func(kind string, took time.Duration)
+	// NeedsFollower reports whether this member leads and cannot commit an entry alone. It then writes commands in the
+	// background, see [Store.AwaitWrite].
+	NeedsFollower func() bool
 }
 
 // Store holds everything that Raft keeps on disk: log, term, vote and snapshots.
@@ -39,10 +42,11 @@ type Store struct {
 	raft.StableStore
 	Snapshots raft.SnapshotStore
 
-	dir       string
-	bolt      *raftboltdb.BoltStore
-	shortener *shortener
-	failed    func(error)
+	dir        string
+	bolt       *raftboltdb.BoltStore
+	background backgroundLog
+	shortener  *shortener
+	failed     func(error)
 }
 
 // OpenStore opens the log and the snapshots. It creates them if this peer is about to become a member for the first
@@ -62,8 +66,9 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 	if err := s.checkAge(d.Identity().Since); err != nil {
 		return nil, err
 	}
-	g := &guard{logAndStable: s.bolt, cfg: cfg}
-	s.LogStore, s.StableStore, s.failed = &logCache{LogStore: &lightLog{LogStore: g, large: make(map[uint64]raft.Log)}}, g, cfg.Failed
+	s.background.log, s.background.isAllowed = &guard{logAndStable: s.bolt, cfg: cfg}, cfg.NeedsFollower
+	s.LogStore = &logCache{LogStore: &lightLog{LogStore: &s.background, large: make(map[uint64]raft.Log)}}
+	s.StableStore, s.failed = &s.background, cfg.Failed
 	s.shortener = newShortener(s.LogStore, s.Snapshots, minLogBytes)
 	return s, nil
 }

@@ -22,6 +22,8 @@ func (t *Transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 	}
 	if isHeartbeat(req) {
 		t.cfg.Heartbeat(id, true)
+	} else if err := t.cfg.AwaitWrite(); err != nil {
+		return err
 	}
 	return t.terms.check(resp.Term, string(id))
 }
@@ -38,7 +40,7 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddr
 	if err != nil {
 		return nil, err
 	}
-	return newPipeline(inner, t.cfg.complete), nil
+	return newPipeline(inner, &t.cfg), nil
 }
 
 // pipeline sends AppendEntries requests to a follower without waiting for the answers. It uses the pipeline of
@@ -49,24 +51,28 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddr
 // answers from the pipeline, and a request that is just being sent could wait for ever.
 type pipeline struct {
 	raft.AppendPipeline
-	complete func(*raft.AppendEntriesRequest) error // adds the data of large log entries to a request, and shortens requests that are too large
+	cfg      *TransportConfig
 	answered chan raft.AppendFuture
 	closing  sync.Once
 	closed   chan struct{}
 }
 
-func newPipeline(inner raft.AppendPipeline, complete func(*raft.AppendEntriesRequest) error) *pipeline {
-	p := &pipeline{AppendPipeline: inner, complete: complete, answered: make(chan raft.AppendFuture), closed: make(chan struct{})}
+func newPipeline(inner raft.AppendPipeline, cfg *TransportConfig) *pipeline {
+	p := &pipeline{AppendPipeline: inner, cfg: cfg, answered: make(chan raft.AppendFuture), closed: make(chan struct{})}
 	go p.forward() // this goroutine ends when Raft closes the pipeline
 	return p
 }
 
 // forward passes the answers of a follower to Raft until Raft closes the pipeline. When the follower has rejected a
-// request, this method closes the pipeline itself.
+// request, or this member's own write has failed, this method closes the pipeline itself.
 func (p *pipeline) forward() {
 	for {
 		select {
 		case f := <-p.AppendPipeline.Consumer():
+			if p.cfg.AwaitWrite() != nil {
+				p.AppendPipeline.Close()
+				return
+			}
 			rejected := !f.Response().Success
 			select {
 			case p.answered <- f:
@@ -93,7 +99,7 @@ func (p *pipeline) Close() error {
 
 // AppendEntries implements raft.AppendPipeline.
 func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	if err := p.complete(req); err != nil {
+	if err := p.cfg.complete(req); err != nil {
 		return nil, err
 	}
 	limitCommit(req)

@@ -36,6 +36,9 @@ type TransportConfig struct {
 	SnapshotEnd func(index, term uint64) *raft.Log
 	// HasBacklog reports whether Raft holds committed log entries that wait for the state machine.
 	HasBacklog func() bool
+	// AwaitWrite returns when the log entries of this member are on its disk. A leader sends entries before that, and Raft
+	// must not commit them earlier. The transport therefore holds back the answers of followers until then.
+	AwaitWrite func() error
 
 	Logger hclog.Logger // logger for the Raft library
 }
