@@ -148,8 +148,15 @@ func (h *topicHandlers) DeleteTopic(ctx context.Context, topic, cluster string) 
 			return g != nil && g.Cluster == cluster
 		})
 	}
-	state, err := h.Current(ctx)
-	switch absent := err == nil && gone(state); {
+	_, err := h.Current(ctx)
+	if t := h.State().Topic(topic); err == nil && cluster != "" && t != nil && len(t.Queues) > slowTopics {
+		release, err := h.large.acquire(ctx) // looking up thousands of brokers must not occupy all workers at once
+		if err != nil {
+			return err
+		}
+		defer release()
+	}
+	switch absent := err == nil && gone(h.State()); {
 	case absent && cluster != "":
 		return fmt.Errorf("no topic %.1024q in cluster %.1024q: %w", topic, cluster, ErrAbsent)
 	case absent:

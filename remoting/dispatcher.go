@@ -236,6 +236,7 @@ func (d *dispatcher) awaitOrdered() (EventKind, error) {
 func (d *dispatcher) handle(j job) {
 	srv := d.conn.srv
 	srv.awaitMemory(nil)
+	srv.brake.await(srv.now)
 	began := srv.now()
 	if !d.conn.IsOpen() && (!j.req.OneWay() || began-j.queued > closedTimeout) {
 		d.finish(j, nil)

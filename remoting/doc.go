@@ -27,6 +27,7 @@
 //
 //   - The server stops reading from a connection that has too many unanswered requests or unsent answers.
 //   - Connections that send many or slow requests take turns, so that they do not delay other connections and Raft.
+//   - While goroutines wait long for a processor, the pools start no further requests.
 //   - A connection ends if a frame takes longer than the idle timeout to arrive, or an answer is not read for 30 s.
 //   - On Linux, a connection ends if many requests are still unread 10 s after its last byte has arrived.
 //   - If requests and answers need more than ServerConfig.Memory, the slowest connections are closed.

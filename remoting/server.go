@@ -149,6 +149,7 @@ type Server struct {
 	yielding   turn       // busy connections wait here for a CPU, see Conn.yield
 	hosts      *hostTurns // busy connections first wait here for others of their host
 	overload   Overload
+	brake      brake
 	places     atomic.Int64  // number of open connections, in which one with TLS counts as tlsPlaces
 	closed     atomic.Int64  // number of closed connections that wait for their requests
 	maxBacklog time.Duration // how long requests may wait in the kernel
@@ -182,6 +183,7 @@ func NewServer(cfg ServerConfig) *Server {
 		decoding:   newTurn(),
 		yielding:   newTurn(),
 		hosts:      newHostTurns(),
+		brake:      brake{waiting: newTurn()},
 		maxBacklog: clientTimeout,
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}

@@ -11,7 +11,7 @@ import (
 const socketInterval = 50 * time.Millisecond
 
 // limitSocketMemory closes connections whenever their buffers in the kernel together take more than ServerConfig.Memory.
-// It returns when ctx ends.
+// It also keeps the brake open. It returns when ctx ends.
 //
 // These buffers count towards the memory limit of a container, and a client can fill them without the server noticing.
 // Therefore the server must ask the kernel. Small buffers for all connections would be simpler, but would make large
@@ -19,7 +19,9 @@ const socketInterval = 50 * time.Millisecond
 func (s *Server) limitSocketMemory(ctx context.Context) {
 	tick := time.NewTicker(socketInterval)
 	defer tick.Stop()
+	defer s.brake.release()
 	for {
+		s.brake.keepOpen(s.now)
 		select {
 		case <-ctx.Done():
 			return
