@@ -173,7 +173,7 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 	}
 	if len(e.conns) == maxConns {
 		e.forgot = max(e.heard, 1)
-		e.lost, e.overload = e.heard, c.Overload() // this peer will not notice if the forgotten connection is evicted
+		e.lose(c, e.heard) // this peer will not notice if the forgotten connection is evicted
 		at := slices.IndexFunc(e.conns, func(c brokerConn) bool { return !c.registered })
 		if at < 0 && !isRegistration {
 			return // a connection with only heartbeats must not replace one over which the broker has registered
@@ -229,8 +229,16 @@ func (s *Sessions) connectionLost(c *remoting.Conn, kind remoting.EventKind) {
 	for e := range s.byConn[c.ID()].All() {
 		// Idle can mean that an overloaded peer has left requests unread for too long, or that the broker has fallen silent.
 		if fellSilent := kind == remoting.Idle && now-e.heard > longestPause; !fellSilent {
-			e.lost, e.overload = now, c.Overload()
+			e.lose(c, now)
 		}
+	}
+}
+
+// lose stores that the broker may have lost a connection. An earlier loss stays as long as only that one followed an
+// overload. Otherwise, a client could end the protection of a broker by losing a connection in its name.
+func (e *session) lose(c *remoting.Conn, now time.Duration) {
+	if ago, found := e.overloadSinceLoss(now); !found || ago <= overloadEffect {
+		e.lost, e.overload = now, c.Overload()
 	}
 }
 
@@ -287,6 +295,11 @@ func (e *session) lastLockout(now time.Duration) (ago time.Duration, found bool)
 			return ago, found && ago <= overloadEffect
 		}
 	}
+	return e.overloadSinceLoss(now)
+}
+
+// overloadSinceLoss reports how long ago this peer was last overloaded, if the broker had lost a connection by then.
+func (e *session) overloadSinceLoss(now time.Duration) (ago time.Duration, found bool) {
 	if e.overload == nil || now-e.lost >= maxDelay {
 		return 0, false
 	}

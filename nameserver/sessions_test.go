@@ -388,6 +388,29 @@ func TestEvictedBrokerIsNotSilent(t *testing.T) {
 	}
 }
 
+// TestLaterLossKeepsTheProtection covers a client that waits for the end of an overload, and then loses a connection in the
+// name of a broker that the overload has evicted.
+func TestLaterLossKeepsTheProtection(t *testing.T) {
+	t.Parallel()
+	r, b := newRig(t), master("t1", "t2")
+	r.maxConns = 1
+	r.serve(t)
+	r.dial().register(b)
+	other := r.dialFrom("127.0.0.2")
+	other.call(protocol.GetBrokerClusterInfo, nil)
+	r.awaitConns(b, 0)
+	other.register(b)
+	r.sessions.mu.Lock()
+	c := r.sessions.byBroker[b.key()].conns[0].Conn
+	r.sessions.mu.Unlock()
+	r.eventually("the overload is over", func() bool { ago, _ := c.Overload().Last(); return ago > overloadEffect+time.Second })
+	c.Close()
+	r.awaitConns(b, 0)
+	if !r.sighting(b).Connected {
+		t.Error("the broker counts as disconnected")
+	}
+}
+
 // sighting returns what the leader learns about a broker from this peer, while a second peer does not answer.
 func (r *rig) sighting(b broker) liveness.Sighting {
 	keys := []string{b.key()}
