@@ -33,7 +33,7 @@ x-environment: &environment
   NAMESRV_JOIN: ns1:9875,ns2:9875,ns3:9875
   NAMESRV_LOG_LEVEL: ${NAMESRV_LOG_LEVEL:-info}
   NAMESRV_LOG_JSON: ${NAMESRV_LOG_JSON:-false}
-  GOMEMLIMIT: ${NAMESRV_GOMEMLIMIT:-900MiB} # slightly below mem_limit
+  GOMEMLIMIT: ${NAMESRV_GOMEMLIMIT:-800MiB} # the rest of mem_limit is for the buffers in the kernel
 
 x-image: &image
   image: ${NAMESRV_IMAGE:-namesrv:local}

@@ -16,7 +16,7 @@ func TestClientLimits(t *testing.T) {
 		want   clientLimits
 	}{
 		{"a usual host", 65536, math.MaxInt64, clientLimits{conns: 63488, memory: remoting.DefaultMemory}},
-		{"as in docker-compose.yml", 65536, 900 * mib, clientLimits{conns: 9600, memory: 150 * mib}},
+		{"as in docker-compose.yml", 65536, 800 * mib, clientLimits{conns: 8533, memory: 800 * mib / 6}},
 		{"few files", 1024, math.MaxInt64, clientLimits{conns: 768, memory: remoting.DefaultMemory}},
 		{"hardly any files", 100, math.MaxInt64, clientLimits{conns: 1, memory: remoting.DefaultMemory}},
 		{"little memory", 1024, 100 * mib, clientLimits{conns: 768, memory: minClientMemory}},

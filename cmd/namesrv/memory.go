@@ -5,10 +5,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// Fractions of the available memory that the server may use. Outside of a container, the server must leave more memory
-// to other programs.
+// Fractions of the available memory that the server may use. In a container, the rest is mainly for the buffers of
+// connections in the kernel. Outside of a container, the server must leave more memory to other programs.
 const (
-	containerShare = 0.9
+	containerShare = 0.78
 	machineShare   = 0.5
 )
 

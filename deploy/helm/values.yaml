@@ -17,8 +17,8 @@ storage:
   size: 5Gi
   class: "" # storage class; "" is the default of the Kubernetes cluster
 
-# Half of goMemoryLimit is for connections of brokers and clients. Set it slightly below the limit of the container.
-goMemoryLimit: 900MiB
+# Half of goMemoryLimit is for connections of brokers and clients. Set it to about 78 % of the limit of the container.
+goMemoryLimit: 800MiB
 resources:
   requests: {cpu: 250m, memory: 256Mi}
   limits: {memory: 1Gi}

@@ -116,8 +116,8 @@ spec:
               value: namesrv-0.namesrv-peers:9875,namesrv-1.namesrv-peers:9875,namesrv-2.namesrv-peers:9875
             - name: NAMESRV_LOG_JSON
               value: "true"
-            - name: GOMEMLIMIT # slightly below the memory limit
-              value: 900MiB
+            - name: GOMEMLIMIT # leaves room for the buffers in the kernel
+              value: 800MiB
           ports:
             - {name: clients, containerPort: 9876}
             - {name: peers, containerPort: 9875}

@@ -13,7 +13,7 @@ import (
 
 // Memory limits of a peer. They must be the same as in docker-compose.yml.
 const (
-	composeGoLimit = "900MiB" // environment variable GOMEMLIMIT of the peer
+	composeGoLimit = "800MiB" // environment variable GOMEMLIMIT of the peer
 	composeMemory  = 1024     // memory limit of the container in MiB
 )
 

@@ -17,7 +17,7 @@ import (
 // TestClientsThatFillSocketBuffers promises that answers in the kernel have a limit, too. They take no memory in the
 // server's process, but count towards the limit of its container.
 func TestClientsThatFillSocketBuffers(t *testing.T) {
-	const conns, limit = 3000, 900 * mib / 6 // without a limit, the kernel would hold more than 300 MiB
+	const conns, limit = 3000, 800 * mib / 6 // without a limit, the kernel would hold more than 300 MiB
 	t.Setenv("GOMEMLIMIT", composeGoLimit)
 	n := harness.StartNode(t, "n1")
 	harness.Put(t, n.Client, "key", strings.Repeat("v", 3000))
