@@ -30,9 +30,13 @@ const (
 func sizeOfTopic(name string, t *Topic) int {
 	n := topicBytes + len(name) + queueBytes*len(t.Queues)
 	for _, m := range t.Mappings {
-		n += mappingBytes + len(m.Topic) + len(m.Scope) + len(m.BrokerName) + idPairBytes*len(m.CurrIDs)
+		n += sizeOfMapping(m)
 	}
 	return n
+}
+
+func sizeOfMapping(m *protocol.QueueMapping) int {
+	return mappingBytes + len(m.Topic) + len(m.Scope) + len(m.BrokerName) + idPairBytes*len(m.CurrIDs)
 }
 
 func sizeOfGroup(name string, g *BrokerGroup) int {
@@ -87,7 +91,7 @@ func (d *draft) bytes() int64 {
 // registrations and deletions. The first command of a cluster also works, because it sets the limit.
 func (s *State) enforceSize(c command, next *State, r Result) (*State, Result) {
 	size, limit := next.Bytes(), s.options.MaxTableBytes-s.options.MaxTableBytes/10
-	if size <= limit || size <= s.Bytes() && !s.addsMappings(c, next) || !s.initialized && next.initialized {
+	if size <= max(limit, s.Bytes()) || !s.initialized && next.initialized {
 		return next, r
 	}
 	if s.canUseReserve(c, next) {
@@ -97,14 +101,6 @@ func (s *State) enforceSize(c command, next *State, r Result) (*State, Result) {
 		return s, Result{Code: protocol.SystemError, Remark: remarkFull(size, limit)}
 	}
 	return next, r
-}
-
-// addsMappings reports whether a registration with static mappings has made the table of topics larger. Mappings must not
-// enter the reserve in exchange for other data: hostNeeds does not count them, so a host could repeat this until the
-// reserve is full.
-func (s *State) addsMappings(c command, next *State) bool {
-	register, ok := c.(registerCommand)
-	return ok && len(register.r.Mappings) > 0 && next.topics.bytes > s.topics.bytes
 }
 
 // canUseReserve reports whether a command may use the last tenth of [Options.MaxTableBytes]. Any client can fill the
@@ -118,24 +114,40 @@ func (s *State) canUseReserve(c command, next *State) bool {
 		return false
 	case registerCommand:
 		l := next.Live(c.r.Cluster, c.r.Broker, c.r.Addr)
-		return l != nil && l.Host == c.r.Host && len(c.r.Mappings) == 0 && !next.hostNeeds(l.Host, s.options.MaxTableBytes/100)
+		of, _ := next.index.get(c.r.Broker)
+		addsToOthers := of.host != "" && of.host != c.r.Host && next.topics.bytes > s.topics.bytes // hostNeeds would not count these topics
+		return l != nil && l.Host == c.r.Host && !addsToOthers && len(c.r.Mappings) == 0 && !next.hostNeeds(l.Host, s.options.MaxTableBytes/100)
 	}
 	return true
 }
 
-// hostNeeds reports whether the brokers of a host need more than size bytes. It counts their topics, except for those
-// that only clients on other hosts have registered. Static mappings do not count.
+// hostNeeds reports whether the brokers of a host need more than size bytes. It counts their topics and static
+// mappings, except for topics that only clients on other hosts have registered.
 func (s *State) hostNeeds(host string, size int64) bool {
 	keys, _ := s.hosts.get(host)
 	for key := range keys.all() {
 		l := s.LiveByKey(key)
 		of, _ := s.index.get(l.Broker)
 		size -= int64(groupBytes + sizeOfLive(key, l) + of.topics.bytes(topicBytes+queueBytes) - of.foreign.bytes(topicBytes+queueBytes))
+		if size >= 0 && (of.host == host || of.host == "") {
+			size -= s.sizeOfMappingsAt(l.Broker, of)
+		}
 		if size < 0 {
 			return true
 		}
 	}
 	return false
+}
+
+func (s *State) sizeOfMappingsAt(broker string, of brokerIndex) (size int64) {
+	topics := s.topics.cursor()
+	for name := range of.topics.all() {
+		t, _ := topics.Get(name)
+		if at, found := t.findMapping(broker); found {
+			size += int64(sizeOfMapping(t.Mappings[at]))
+		}
+	}
+	return size
 }
 
 func remarkFull(size, limit int64) string {

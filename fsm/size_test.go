@@ -282,11 +282,7 @@ func TestAddedTopicsLeaveTheReserve(t *testing.T) {
 	for i := range 500 {
 		from("other", EncodeRegisterTopic(strings.Repeat("t", 500)+strconv.Itoa(i), []protocol.QueueData{{BrokerName: "x", Perm: 6}}))
 	}
-	for i, size := 0, 1<<20; size > 0; i++ {
-		if from("other", EncodePutKV("n", strconv.Itoa(i), strings.Repeat("v", size))).Code != protocol.Success {
-			size /= 2
-		}
-	}
+	w.fillWithKV()
 	r := reg("x", 0, "A", topics("t1", "t2", "t3"), version(0, 2, 2))
 	r.Request = 1
 	for range 2 { // the repetition shows that the broker does not have the added topics
@@ -299,23 +295,43 @@ func TestAddedTopicsLeaveTheReserve(t *testing.T) {
 	}
 }
 
-// TestMappingsStayOutOfTheReserve promises that a client cannot fill the last tenth of the tables by exchanging filter
-// servers, which may use it, for static mappings of the same size.
-func TestMappingsStayOutOfTheReserve(t *testing.T) {
-	w := newWorld(t)
-	w.set("maxTableBytes", "2000000")
+// fillWithKV fills the tables up to the reserve for brokers.
+func (w *world) fillWithKV() {
 	for i, size := 0, 1<<20; size > 0; i++ {
 		if w.apply(EncodePutKV("n", strconv.Itoa(i), strings.Repeat("v", size))).Code != protocol.Success {
 			size /= 2
 		}
 	}
-	r := reg("x", 0, "A", topics("a", "b"))
-	r.HasFilters, r.Filters = true, []string{strings.Repeat("f", 4000)}
-	if res := w.register(r); res.Code != protocol.Success {
-		t.Fatal(res.Remark)
-	}
-	r.Filters, r.Mappings = nil, []protocol.QueueMapping{{Topic: "a", BrokerName: "x", Scope: strings.Repeat("s", 3000)}}
-	if res := w.register(r); res.Code == protocol.Success {
-		t.Error("the mapping was stored in the reserve")
+}
+
+// TestOneHostCannotFillTheReserve covers two tricks with which a host could get more than its share of the last tenth of the
+// tables: exchanging filter servers for static mappings of the same size, and adding topics to a broker of another host.
+func TestOneHostCannotFillTheReserve(t *testing.T) {
+	const limit = 2000000
+	for name, round := range map[string]func(i int) []*Registration{
+		"mappings": func(i int) []*Registration {
+			filters, mapping := reg("own", 0, "B", topics("a", "b")), reg("own", 0, "B", topics("a", "b"))
+			filters.HasFilters, mapping.HasFilters, filters.Filters = true, true, []string{strings.Repeat("f", 4000)}
+			mapping.Mappings = []protocol.QueueMapping{{Topic: strconv.Itoa(i), BrokerName: "own", Scope: strings.Repeat("s", 3000)}}
+			return []*Registration{filters, mapping}
+		},
+		"slave": func(i int) []*Registration {
+			slave := reg("real", -1, "B", topics("a", strings.Repeat("t", 250)+strconv.Itoa(i)))
+			slave.Acting = ActingFalse
+			return []*Registration{slave}
+		},
+	} {
+		w := newWorld(t)
+		w.set("maxTableBytes", strconv.Itoa(limit))
+		w.apply(WithCause(EncodeRegister(reg("real", 0, "A", topics("a", "b"))), history.Cause{Host: "real"}))
+		w.fillWithKV()
+		for i := range 200 {
+			for _, r := range round(i) {
+				w.apply(WithCause(EncodeRegister(r), history.Cause{Host: "other"}))
+			}
+		}
+		if used := w.state().Bytes() - limit/10*9; used > limit/100 {
+			t.Errorf("%s: the host has taken %d bytes of the reserve", name, used)
+		}
 	}
 }
