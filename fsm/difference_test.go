@@ -97,3 +97,15 @@ func TestDifferenceContainsOnlyChangedTopics(t *testing.T) {
 		t.Errorf("the difference has %d topics, want all: a new data version ends the change of the administrator", n)
 	}
 }
+
+// TestShortRegistrationDeletesNoTopics covers an option that is switched on while a shortened registration is on its way.
+// With this option, the unchanged topics would count as deleted.
+func TestShortRegistrationDeletesNoTopics(t *testing.T) {
+	w := newWorld(t)
+	w.register(reg("x", 0, "A", topics("a", "b")))
+	short := w.state().Difference(reg("x", 0, "A", topics("a", "b", "c"), version(0, 2, 2)), 1000)
+	w.set("deleteTopicWithBrokerRegistration", "true")
+	if res := w.register(short); res.Remark != RemarkOutdated {
+		t.Errorf("got %+v, want the remark %q", res, RemarkOutdated)
+	}
+}
