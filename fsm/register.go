@@ -192,7 +192,7 @@ func (g *registering) isOldMaster() bool {
 	if g.r.ID != masterID || set == nil || set.MasterAddr() == g.r.Addr || version == 0 || version > int64(set.MasterEpoch) {
 		return false
 	}
-	return g.before != nil && slices.ContainsFunc(g.before.Addrs, func(a protocol.BrokerAddr) bool { return a.Addr == set.MasterAddr() })
+	return g.before != nil && g.before.hasAddr(set.MasterAddr())
 }
 
 // rejectConflict refuses a registration because another broker has the right to this broker name and id. If the refused
