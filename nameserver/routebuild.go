@@ -130,10 +130,14 @@ func mappingsOf(t *fsm.Topic) []protocol.QueueMapping {
 		}
 		rest = rest[at+1:]
 	}
+	scopes := make(map[string]bool) // clients create TotalQueues objects for each scope
+	for _, m := range t.Mappings {
+		scopes[m.Scope] = true
+	}
 	mappings := make([]protocol.QueueMapping, len(t.Mappings))
 	for i, m := range t.Mappings {
 		mappings[i] = *m
-		mappings[i].TotalQueues = min(m.TotalQueues, maxQueues)
+		mappings[i].TotalQueues = min(m.TotalQueues, int32(maxQueues/len(scopes)))
 	}
 	return mappings
 }

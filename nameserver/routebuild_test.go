@@ -1,6 +1,7 @@
 package nameserver
 
 import (
+	"math"
 	"strconv"
 	"strings"
 	"testing"
@@ -97,5 +98,20 @@ func TestManyQueuesDisplaceNoBroker(t *testing.T) {
 	route := buildRoute(f.State(), "T")
 	if q := route.Queues[0]; q.BrokerName != "a" || q.Read != 8 {
 		t.Errorf("the route begins with %+v", q)
+	}
+}
+
+// TestLogicalQueuesAreLimited promises that static mappings cannot make a client create millions of queues.
+func TestLogicalQueuesAreLimited(t *testing.T) {
+	topic := new(fsm.Topic)
+	for i := range 300 {
+		topic.Mappings = append(topic.Mappings, &protocol.QueueMapping{Scope: strconv.Itoa(i), TotalQueues: math.MaxInt32})
+	}
+	total := 0
+	for _, m := range mappingsOf(topic) {
+		total += int(m.TotalQueues)
+	}
+	if total > maxQueues {
+		t.Errorf("the route has %d logical queues", total)
 	}
 }
