@@ -141,7 +141,7 @@ func (h *topicHandlers) DeleteTopic(ctx context.Context, topic, cluster string) 
 	gone := func(st *fsm.State) bool {
 		t := st.Topic(topic)
 		if t == nil || cluster == "" {
-			return t == nil || len(t.Queues) == 0
+			return t == nil
 		}
 		return !slices.ContainsFunc(t.Queues, func(q *fsm.QueueEntry) bool {
 			g := st.Broker(q.Broker)
