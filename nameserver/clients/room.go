@@ -52,11 +52,15 @@ func (r *Record) cutLocked(h *host, size int) {
 // forgetLocked forgets requests of the clients on one host until the remaining requests take at most size bytes. It
 // keeps the requests for which canForget returns false.
 func (r *Record) forgetLocked(h *host, size int, canForget func(topic string, q *query) bool) {
+	before := len(h.gone)
 	for p, c := range h.gone {
 		if r.forgetTopicsLocked(h, c, size, canForget); len(c.topics) == 0 {
 			delete(h.gone, p)
 			r.growLocked(h, -goneBytes)
 		}
+	}
+	if len(h.gone) < before {
+		h.gone = maps.Collect(maps.All(h.gone)) // a map keeps the memory of deleted entries
 	}
 	for c := range h.connected.All() {
 		r.forgetTopicsLocked(h, c, size, canForget)
