@@ -56,7 +56,7 @@ func (a *auditLog) record(what string, c *remoting.Conn, err error, target ...an
 	if len(target) > 1 && target[0] == "broker" {
 		broker, _ = target[1].(string)
 	}
-	if host := limitedHost(c, a.tables.State(), broker); !a.lines.Allow(host, subject) {
+	if host := c.Host() + " " + otherHost(c, a.tables.State(), broker); !a.lines.Allow(host, subject) {
 		if a.more.Allow(host, "") {
 			a.log.Info("a client sends many changes: not every one is logged", line[:2]...)
 		}
@@ -88,16 +88,25 @@ func subjectOf(what string, fields []any) string {
 	return string(subject)
 }
 
-// limitedHost returns the key for the limit of log lines about changes that a client makes to a broker group. This is
-// the host of the client. If the group has a broker on another host, the key also contains that host. Otherwise, a
-// client could first change many brokers of its own, and the log would not show what it does to others.
-func limitedHost(c *remoting.Conn, before *fsm.State, broker string) string {
-	if g := before.Broker(broker); g != nil && len(g.Addrs) <= usualGroup {
-		for l := range before.LivesOf(g) {
-			if l.Host != c.Host() {
-				return c.Host() + " " + l.Host
-			}
+// usualGroup is how many brokers of a group otherHost looks at. A client can register thousands.
+const usualGroup = 16
+
+// otherHost returns the host of a broker in a group that does not run on the host of a client, or "" if there is none. What a
+// client does to such a group has its own limit of log lines. Otherwise, the client could first change many brokers of its
+// own, and the log would not show what it does to others.
+func otherHost(c *remoting.Conn, before *fsm.State, broker string) string {
+	g := before.Broker(broker)
+	if g == nil {
+		return ""
+	}
+	seen := 0
+	for l := range before.LivesOf(g) {
+		if l.Host != c.Host() {
+			return l.Host
+		}
+		if seen++; seen == usualGroup {
+			return "unknown"
 		}
 	}
-	return c.Host()
+	return ""
 }

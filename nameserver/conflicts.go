@@ -56,28 +56,6 @@ func (h *registrationHandlers) warnOfConflicts(before rivals, r *registration, r
 	}
 }
 
-// affectsOthers reports whether a change that a client makes to a broker group can harm somebody else: the group has a
-// broker on another host, or another connection has registered one of its brokers. It must be called before the change.
-func (h *registrationHandlers) affectsOthers(c *remoting.Conn, broker string) bool {
-	state := h.State()
-	group := state.Broker(broker)
-	if group == nil {
-		return false
-	}
-	if len(group.Addrs) > usualGroup {
-		return true
-	}
-	for l := range state.LivesOf(group) {
-		if l.Host != c.Host() || len(h.sessions.otherClients(keyOf(l), c.ID())) > 0 {
-			return true
-		}
-	}
-	return false
-}
-
-// usualGroup is the number of brokers up to which a group is searched for a log line. A client can register thousands.
-const usualGroup = 16
-
 // warnOfSameID logs a warning if a broker registers with the id of another broker address that seems to be alive.
 func (h *registrationHandlers) warnOfSameID(holder *fsm.Live, r *registration, res fsm.Result) {
 	if holder == nil || h.sessions.hasClosed(keyOf(holder)) {

@@ -147,7 +147,7 @@ func TestLogNamesWhoActsOnALiveBroker(t *testing.T) {
 }
 
 // TestFloodDoesNotHideTheClient promises that the log contains the address of a client that registers hundreds of
-// brokers and then unregisters a live one. The log may leave out some of the registrations, but not the last change.
+// brokers and then unregisters a live one. The log may leave out some of these changes, but not the client.
 func TestFloodDoesNotHideTheClient(t *testing.T) {
 	log := new(logText)
 	r := newRig(t, logTo(log))
@@ -161,7 +161,7 @@ func TestFloodDoesNotHideTheClient(t *testing.T) {
 	}
 	rival.want(protocol.Success, protocol.UnregisterBroker, real.unregister())
 	lines := log.since(0)
-	if last := lines[len(lines)-1]; len(lines) > 300 || !strings.Contains(last, "broker unregistered") || !strings.Contains(last, "connection=127.0.0.1:") {
+	if last := lines[len(lines)-1]; !strings.Contains(last, "not every change is logged: connection=127.0.0.1:") {
 		t.Errorf("the last of %d lines is %s, want one that names the client", len(lines), last)
 	}
 }
@@ -226,5 +226,21 @@ func TestAddressWithCommaIsRefused(t *testing.T) {
 	slave.id, slave.addr = 1, "a:1,0:"
 	if answer := newRig(t).dial().send(slave.request()); answer.Code == protocol.Success {
 		t.Error("the registration was accepted")
+	}
+}
+
+// TestTwoHostsCannotFillTheLog covers two hosts that change each other's brokers under ever new names.
+func TestTwoHostsCannotFillTheLog(t *testing.T) {
+	r, first, log := newAuditedRig(t)
+	second := r.dialFrom("127.0.0.2")
+	const groups = 1000
+	for i := range groups {
+		b, changed := master("T", "V"), master("T", "V", "W")
+		b.name, changed.name = "b"+strconv.Itoa(i), "b"+strconv.Itoa(i)
+		first.register(b)
+		second.register(changed)
+	}
+	if n := len(log.since(0)); n >= groups {
+		t.Errorf("%d lines about %d groups", n, groups)
 	}
 }

@@ -261,12 +261,13 @@ type changeLog func(level hclog.Level, what string, fields ...any)
 //
 // Any client can register as many brokers as it likes, so the number of log lines is limited. When a client reaches the
 // limit, one more line says that not all of its changes are logged. An attacker could use this to hide what it does to
-// others. Such changes therefore get one line a minute for each client, group and kind of change, whatever the limit says.
+// others. Changes to a group with a broker on another host therefore get one line a minute for each pair of hosts,
+// whatever the limit says.
 func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string) changeLog {
-	affectsOthers := h.affectsOthers(c, broker)
+	other := otherHost(c, h.State(), broker)
 	return func(level hclog.Level, what string, fields ...any) {
 		switch {
-		case h.changes.Allow(c.Host(), subjectOf(what, fields)), affectsOthers && h.toOthers.Allow(c.Host()+" "+what+" "+broker):
+		case h.changes.Allow(c.Host(), subjectOf(what, fields)), other != "" && h.toOthers.Allow(c.Host()+" "+other):
 			h.log.Log(level, what, append(shortened(fields), "index", h.group.Applied(), "connection", c.RemoteAddr())...)
 		case h.more.Allow(c.Host()):
 			h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr(), "broker", history.Cut(broker, maxEcho))

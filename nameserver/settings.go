@@ -83,12 +83,21 @@ func (h *settingHandlers) updateConfig(ctx context.Context, c *remoting.Conn, re
 	}
 	names := slices.Sorted(maps.Keys(changes))
 	if fixed := append(h.live.get().Forbidden(names), adminOnly(names)...); len(fixed) > 0 {
-		h.audit.record("update config", c, fmt.Errorf("%w: %s", ErrRefused, remarkBlackList), "settings", names, "forbidden", fixed)
+		h.audit.record("update config", c, fmt.Errorf("%w: %s", ErrRefused, remarkBlackList), "settings", listed(names), "forbidden", listed(fixed))
 		return protocol.NewResponse(protocol.NoPermission, remarkBlackList)
 	}
 	err = h.UpdateConfig(ctx, changes)
-	h.audit.record("update config", c, err, "settings", names)
+	h.audit.record("update config", c, err, "settings", listed(names))
 	return answerChange(err)
+}
+
+// listed returns the names of settings for a log line. A client can send many long names.
+func listed(names []string) (short []string) {
+	const most, longest = 16, 64
+	for _, name := range names[:min(len(names), most)] {
+		short = append(short, history.Cut(name, longest))
+	}
+	return short
 }
 
 // adminOnly returns those of the given settings that only administrators can change: with "namesrv config set", or in
