@@ -4,9 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"namesrv/internal/settings"
 	"net"
 	"time"
+
+	"namesrv/internal/settings"
 )
 
 // errRemoved is the error of serveClients after the cluster has removed this peer.
