@@ -50,7 +50,7 @@ func (p *runningPeer) saveMemoryWhenShort(ctx context.Context) {
 	for range ticks(ctx, memoryInterval) {
 		m := measureMemory()
 		isShort := m.held > m.limit/3*2
-		p.clients.SaveMemory(isShort || p.isCompacting.Load())
+		p.clients.SaveMemory(isShort)
 		if !isShort {
 			continue
 		}
@@ -101,15 +101,6 @@ func collectPaused(pause func(during func())) {
 		}
 	})
 	<-collected
-}
-
-// compact compacts the tables. It first lowers the limits of the client port, to make room for the second copy of the
-// tables. saveMemoryWhenShort raises them again.
-func (p *runningPeer) compact() error {
-	p.isCompacting.Store(true)
-	defer p.isCompacting.Store(false)
-	p.clients.SaveMemory(true)
-	return p.service.Compact()
 }
 
 // limitFragmentation compacts the tables if the process holds half of its memory limit, and the gaps in the heap have

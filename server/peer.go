@@ -37,9 +37,8 @@ type runningPeer struct {
 	admin    *http.Server
 	doctor   *doctor
 
-	isCompacting atomic.Bool // see runningPeer.compact
-	listening    atomic.Bool // whether the client port is open for new connections
-	adminAddr    string      // HOST:PORT of the admin port, for the message at the first start
+	listening atomic.Bool // whether the client port is open for new connections
+	adminAddr string      // HOST:PORT of the admin port, for the message at the first start
 
 	removed chan struct{}           // closed when the cluster has removed this peer; a second later, the context failed is canceled
 	failed  context.Context         // canceled when this peer cannot continue; the cause of the context is the reason

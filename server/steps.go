@@ -4,10 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"namesrv/internal/settings"
 	"net"
 	"time"
-
-	"namesrv/internal/settings"
 )
 
 // errRemoved is the error of serveClients after the cluster has removed this peer.
