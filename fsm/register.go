@@ -179,20 +179,20 @@ func (g *registering) conflicts() bool {
 }
 
 // isOldMaster reports whether a broker registers as master although the controller has elected another broker of its
-// group. The result is true even if the new master is still registered as a slave.
+// group. The result is true even if the new master has not registered yet.
 //
 // There are three exceptions, in which the result is false:
 //
 //   - The broker does not use a controller. Its state version is then 0.
 //   - The broker was elected later than the master that this controller knows, so another controller has elected it.
-//   - The elected broker is not registered in the group. If the registration was refused, the topics of the group could
-//     disappear. Also, any client can have itself elected for a group that has not started yet.
+//   - No other broker of the group is registered. If the registration was refused, the topics of the group would
+//     disappear.
 func (g *registering) isOldMaster() bool {
 	set, version := g.s.elected(g.r.Broker), g.r.DataVersion.StateVersion
 	if g.r.ID != masterID || set == nil || set.MasterAddr() == g.r.Addr || version == 0 || version > int64(set.MasterEpoch) {
 		return false
 	}
-	return g.before != nil && g.before.hasAddr(set.MasterAddr())
+	return g.before != nil && slices.ContainsFunc(g.before.Addrs, func(a protocol.BrokerAddr) bool { return a.Addr != g.r.Addr })
 }
 
 // rejectConflict refuses a registration because another broker has the right to this broker name and id. If the refused

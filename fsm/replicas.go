@@ -146,11 +146,12 @@ func (d *draft) putReplicas(broker string, next *elections.Set) {
 }
 
 // dropOldMaster removes the previous master of a broker group from the routes after an election. This master may still
-// be running without a connection to the cluster, and messages that it accepts would be lost. It stays if the
-// elected broker is not registered, see isOldMaster. A master that does not use the controller stays, too.
+// be running without a connection to the cluster, and messages that it accepts would be lost. It stays if it is the
+// only registered broker of the group, because the topics would disappear with it. A master that does not use the
+// controller stays, too.
 func (d *draft) dropOldMaster(set *elections.Set) []MinIDNotice {
 	g, _ := d.brokers.get(set.Name)
-	if g == nil || !g.hasAddr(set.MasterAddr()) {
+	if g == nil || len(g.Addrs) < 2 {
 		return nil
 	}
 	addr, found := g.Addr(masterID)

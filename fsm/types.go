@@ -283,7 +283,3 @@ func (n *Namespace) All() iter.Seq2[string, string] { return n.values.pairs() }
 func Key(cluster, broker, addr string) string {
 	return strconv.Itoa(len(cluster)) + ":" + cluster + strconv.Itoa(len(broker)) + ":" + broker + addr
 }
-
-func (g *BrokerGroup) hasAddr(addr string) bool {
-	return slices.ContainsFunc(g.Addrs, func(a protocol.BrokerAddr) bool { return a.Addr == addr })
-}
