@@ -72,7 +72,7 @@ func declaredTopics(broker string, topics []protocol.TopicConfig, table *btree.C
 }
 
 // isComparedWithThis reports whether the broker group and its topics are unchanged since [State.Difference] shortened
-// the registration, and no changed option needs the complete one.
+// the registration, and deleteTopicWithBrokerRegistration is off, because that option needs the complete topic table.
 func (g *registering) isComparedWithThis() bool {
 	of, _ := g.s.index.get(g.r.Broker)
 	return g.known != nil && g.known.Registered <= g.r.Compared && of.changed <= g.r.Compared && !g.s.options.DeleteTopicWithBrokerRegistration

@@ -172,12 +172,15 @@ func (d *draft) moveOne(broker string, old, next *Topic) {
 	}
 }
 
-// The method count updates the total numbers of topics and queue entries. The parameter sign is 1 for a topic that is
+// The method count updates the totals of topics, queue entries and mappings. The parameter sign is 1 for a topic that is
 // added, and -1 for one that is removed.
 func (d *draft) count(t *Topic, sign int) {
 	d.next.queues += sign * len(t.Queues)
 	if len(t.Queues) > 0 {
 		d.next.routed += sign
+	}
+	for _, m := range t.Mappings {
+		d.next.mapped += sign * sizeOfMapping(m)
 	}
 }
 

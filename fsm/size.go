@@ -91,7 +91,8 @@ func (d *draft) bytes() int64 {
 // registrations and deletions. The first command of a cluster also works, because it sets the limit.
 func (s *State) enforceSize(c command, next *State, r Result) (*State, Result) {
 	size, limit := next.Bytes(), s.options.MaxTableBytes-s.options.MaxTableBytes/10
-	if size <= max(limit, s.Bytes()) || !s.initialized && next.initialized {
+	grows := size > s.Bytes() || next.mapped > s.mapped // a host could otherwise exchange its share of the reserve for mappings, again and again
+	if size <= limit || !grows || !s.initialized && next.initialized {
 		return next, r
 	}
 	if s.canUseReserve(c, next) {
@@ -115,39 +116,25 @@ func (s *State) canUseReserve(c command, next *State) bool {
 	case registerCommand:
 		l := next.Live(c.r.Cluster, c.r.Broker, c.r.Addr)
 		of, _ := next.index.get(c.r.Broker)
-		addsToOthers := of.host != "" && of.host != c.r.Host && next.topics.bytes > s.topics.bytes // hostNeeds would not count these topics
+		addsToOthers := of.host != "" && of.host != c.r.Host && next.topics.bytes > s.topics.bytes // hostNeeds ignores such topics, so they must not use the reserve
 		return l != nil && l.Host == c.r.Host && !addsToOthers && len(c.r.Mappings) == 0 && !next.hostNeeds(l.Host, s.options.MaxTableBytes/100)
 	}
 	return true
 }
 
-// hostNeeds reports whether the brokers of a host need more than size bytes. It counts their topics and static
-// mappings, except for topics that only clients on other hosts have registered.
+// hostNeeds reports whether the brokers of a host need more than size bytes. It counts their topics, except for those
+// that only clients on other hosts have registered. Static mappings do not count.
 func (s *State) hostNeeds(host string, size int64) bool {
 	keys, _ := s.hosts.get(host)
 	for key := range keys.all() {
 		l := s.LiveByKey(key)
 		of, _ := s.index.get(l.Broker)
 		size -= int64(groupBytes + sizeOfLive(key, l) + of.topics.bytes(topicBytes+queueBytes) - of.foreign.bytes(topicBytes+queueBytes))
-		if size >= 0 && (of.host == host || of.host == "") {
-			size -= s.sizeOfMappingsAt(l.Broker, of)
-		}
 		if size < 0 {
 			return true
 		}
 	}
 	return false
-}
-
-func (s *State) sizeOfMappingsAt(broker string, of brokerIndex) (size int64) {
-	topics := s.topics.cursor()
-	for name := range of.topics.all() {
-		t, _ := topics.Get(name)
-		if at, found := t.findMapping(broker); found {
-			size += int64(sizeOfMapping(t.Mappings[at]))
-		}
-	}
-	return size
 }
 
 func remarkFull(size, limit int64) string {

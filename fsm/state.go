@@ -35,6 +35,7 @@ type State struct {
 
 	routed int // number of topics with at least one queue entry
 	queues int // number of queue entries of all topics
+	mapped int // estimated memory of all static mappings, in bytes
 }
 
 func emptyState() *State {
