@@ -89,7 +89,7 @@ type brokerCalls struct {
 	notices []string
 }
 
-func (b *brokerCalls) Resolve(_ context.Context, addr string) (string, error) { return addr, nil }
+func (b *brokerCalls) Resolve(_ context.Context, addr, _ string) (string, error) { return addr, nil }
 
 func (b *brokerCalls) InvokeSync(_ context.Context, addr string, _ *protocol.Command) (*protocol.Command, error) {
 	isGone := addr == "host:1" && !b.firstAnswers()

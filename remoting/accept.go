@@ -1,10 +1,8 @@
 package remoting
 
 import (
-	"context"
 	"errors"
 	"net"
-	"sync"
 	"time"
 )
 
@@ -23,11 +21,6 @@ func (s *Server) Serve(l net.Listener) error {
 		return ErrServerClosed
 	}
 	defer s.untrack(l)
-	ctx, stop := context.WithCancel(s.ctx)
-	var limiting sync.WaitGroup
-	defer limiting.Wait()
-	defer stop()
-	limiting.Go(func() { s.limitSocketMemory(ctx) })
 	for {
 		nc, err := l.Accept()
 		switch {
@@ -51,6 +44,10 @@ func (s *Server) track(l net.Listener) bool {
 		return false
 	}
 	s.listeners[l] = struct{}{}
+	s.startLimits.Do(func() {
+		s.limiting.Go(func() { s.limitSocketMemory(s.ctx) })
+		s.limiting.Go(func() { s.brake.run(s.ctx, s.now) })
+	})
 	return true
 }
 

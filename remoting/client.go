@@ -107,8 +107,9 @@ func (c *Client) invoke(ctx context.Context, addr string, request protocol.Comma
 	return answer, nil
 }
 
-// Resolve replaces the host name in an address by one of its IP addresses, if possible by one of IPv4.
-func (c *Client) Resolve(ctx context.Context, addr string) (string, error) {
+// Resolve replaces the host name in an address by one of its IP addresses. It prefers one at the given host, which is a result
+// of Conn.Host, and then one of IPv4.
+func (c *Client) Resolve(ctx context.Context, addr, host string) (string, error) {
 	name, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		return "", err
@@ -117,8 +118,11 @@ func (c *Client) Resolve(ctx context.Context, addr string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	first := max(slices.IndexFunc(ips, func(ip net.IP) bool { return ip.To4() != nil }), 0)
-	return net.JoinHostPort(ips[first].String(), port), nil
+	at := slices.IndexFunc(ips, func(ip net.IP) bool { return protocol.IsAt(net.JoinHostPort(ip.String(), port), host) })
+	if at < 0 {
+		at = max(slices.IndexFunc(ips, func(ip net.IP) bool { return ip.To4() != nil }), 0)
+	}
+	return net.JoinHostPort(ips[at].String(), port), nil
 }
 
 // acquire returns the connection to addr. If there is none, it returns a new one that is not established yet. When the

@@ -350,7 +350,7 @@ func TestBusyConnectionsAreLimited(t *testing.T) {
 
 func TestResolve(t *testing.T) {
 	for addr, want := range map[string]string{"localhost:1": "127.0.0.1:1", "[::1]:2": "[::1]:2", "no port": ""} {
-		if got, err := new(Client).Resolve(t.Context(), addr); got != want || (err != nil) != (want == "") {
+		if got, err := new(Client).Resolve(t.Context(), addr, ""); got != want || (err != nil) != (want == "") {
 			t.Errorf("%s: got %q and %v, want %q", addr, got, err, want)
 		}
 	}

@@ -57,6 +57,7 @@ type Conn struct {
 	dispatcher dispatcher
 	answers    answerWriter
 	memory     connMemory
+	ready      []*queries // queries that can be answered; a goroutine is answering the first element
 }
 
 func newConn(s *Server, nc net.Conn) *Conn {
@@ -302,8 +303,8 @@ func (c *Conn) linger() {
 	_, _ = io.Copy(io.Discard, c.nc)
 }
 
-// dropUnsent must be called before a connection is closed. If the other end has not received all data, it makes the
-// kernel drop the rest. Otherwise, the kernel would keep it for minutes, and no limit would count it.
+// dropUnsent must be called before a connection is closed. If the other end does not take its data, it makes the
+// kernel drop this data. Otherwise, the kernel would keep it for minutes, and no limit would count it.
 func dropUnsent(nc net.Conn) {
 	if tcp, ok := nc.(*net.TCPConn); ok && hasUnsent(tcp) {
 		_ = tcp.SetLinger(0)

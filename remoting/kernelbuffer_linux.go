@@ -33,17 +33,21 @@ func sinceLastData(nc net.Conn) (ago time.Duration) {
 }
 
 // hasUnread reports whether the kernel has received data on a connection that this process has not read yet.
-func hasUnread(nc net.Conn) bool { return hasQueued(nc, unix.SIOCINQ) }
+func hasUnread(nc net.Conn) bool { return queued(nc, unix.SIOCINQ) > 0 }
 
-// hasUnsent reports whether the kernel holds data of a connection that the other end has not acknowledged yet.
-func hasUnsent(nc net.Conn) bool { return hasQueued(nc, unix.SIOCOUTQ) }
+// smallFlight is how many bytes a closed connection may still have on their way, such as one notice or a small answer.
+const smallFlight = 4 << 10
 
-func hasQueued(nc net.Conn, queue uint) (found bool) {
-	withSocket(nc, func(fd int) {
-		n, err := unix.IoctlGetUint32(fd, queue)
-		found = err == nil && n > 0
-	})
-	return found
+// hasUnsent reports whether the kernel holds data of a connection for which the other end has no room, or much data
+// that the other end has not acknowledged yet.
+func hasUnsent(nc net.Conn) bool {
+	return queued(nc, unix.SIOCOUTQNSD) > 0 || queued(nc, unix.SIOCOUTQ) > smallFlight
+}
+
+// queued returns the number of bytes in one of the kernel's queues for a connection, or 0 if this is unknown.
+func queued(nc net.Conn, queue uint) (bytes uint32) {
+	withSocket(nc, func(fd int) { bytes, _ = unix.IoctlGetUint32(fd, queue) })
+	return bytes
 }
 
 // socketMemory returns how many bytes the kernel uses for the buffers of a connection, or 0 if this is unknown. Packets that

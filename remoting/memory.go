@@ -157,6 +157,9 @@ func (m *connMemory) heldSince() (since time.Duration, ok bool) {
 	if answers.sending != nil && answers.sending.heldMemory()+answers.pending.heldMemory() > uncounted {
 		since, ok = m.sendingSince+patienceFor(int(answers.sent.Load())), true
 	}
+	if answers.sending == nil && answers.pending.heldMemory() > uncounted { // no goroutine has begun to write them yet
+		since, ok = m.conn.srv.now(), true
+	}
 	if m.arriving > uncounted {
 		if arriving := m.arrivingSince - patienceFor(m.arriving); !ok || arriving < since {
 			since, ok = arriving, true

@@ -1,6 +1,7 @@
 package remoting
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -11,10 +12,11 @@ import (
 // up-to-date data. They wait together until ServerConfig.Refresh has updated the data. Then their answers are sent
 // together.
 type queries struct {
-	conn  *Conn
-	jobs  []job
-	size  int           // total memory of these queries in bytes
-	began time.Duration // time from the start of the server to the arrival of the queries
+	conn    *Conn
+	jobs    []job
+	size    int           // total memory of these queries in bytes
+	began   time.Duration // time from the start of the server to the arrival of the queries
+	current bool          // the data is up to date; false if it could not be updated
 }
 
 func (q *queries) add(j job) {
@@ -22,9 +24,7 @@ func (q *queries) add(j job) {
 	q.size += j.size
 }
 
-// refresh begins to update the data for the queries, and does not wait for the end of the update. A goroutine of the
-// pool Server.writers then answers the queries. Starting a new goroutine would take more time, because its stack would
-// have to grow. This pool has no limit, so it always accepts the task.
+// refresh begins to update the data for the queries, and does not wait for the end of the update.
 func (q *queries) refresh() {
 	if !q.conn.dispatcher.admit(len(q.jobs), q.size) {
 		for _, j := range q.jobs {
@@ -32,16 +32,40 @@ func (q *queries) refresh() {
 		}
 		return
 	}
-	srv := q.conn.srv
-	srv.cfg.Refresh(func(current bool) { srv.writers.submit(func() { q.answer(current) }) })
+	q.conn.srv.cfg.Refresh(q.refreshed)
+}
+
+// refreshed lets a goroutine of the pool Server.writers answer the queries. This pool has no limit, so it always accepts
+// the task. Each connection gets only one such goroutine, because a client can cause a thousand reads at a time.
+func (q *queries) refreshed(current bool) {
+	c := q.conn
+	c.mu.Lock()
+	q.current, c.ready = current, append(c.ready, q)
+	isFirst := len(c.ready) == 1
+	c.mu.Unlock()
+	if isFirst {
+		c.srv.writers.submit(q.answerAll)
+	}
+}
+
+// answerAll answers these queries, and then all others of the connection that have become ready meanwhile.
+func (q *queries) answerAll() {
+	c := q.conn
+	began := c.srv.now()
+	for next := q.answer(); next != nil; next = next.answer() {
+		if c.srv.now()-began > shortWait {
+			c.yield()
+			began = c.srv.now()
+		}
+	}
 }
 
 // queriesPerCheck is how many queries are answered between two checks of clientTimeout.
 const queriesPerCheck = 4
 
-// answer answers the queries, and sends the answers. If the argument is false, the data could not be updated. The
-// queries then go to the goroutine pools of their processors, where their Handlers answer them.
-func (q *queries) answer(current bool) {
+// answer answers the queries, and sends the answers. If the data could not be updated, the queries go to the goroutine
+// pools of their processors instead. It returns the next queries of the connection that are ready, or nil.
+func (q *queries) answer() (next *queries) {
 	c, finished, size := q.conn, 0, 0
 	if len(q.jobs) > fewQueries && c.srv.now()-q.began > shortWait {
 		c.yield()
@@ -57,7 +81,7 @@ func (q *queries) answer(current bool) {
 			continue
 		}
 		isGone := !c.IsOpen() // if the client has gone, nobody needs the answer
-		if answered := !isGone && current && c.answerInline(j, q.began); answered || isGone {
+		if answered := !isGone && q.current && c.answerInline(j, q.began); answered || isGone {
 			finished, size = finished+1, size+j.size
 		} else {
 			c.dispatcher.submit(j)
@@ -68,6 +92,10 @@ func (q *queries) answer(current bool) {
 	defer c.mu.Unlock()
 	c.answers.flushLocked()
 	c.dispatcher.doneLocked(finished, size)
+	if c.ready = slices.Delete(c.ready, 0, 1); len(c.ready) > 0 {
+		next = c.ready[0]
+	}
+	return next
 }
 
 // requests is a pool of request objects, so that new requests can reuse the memory of answered ones.

@@ -158,8 +158,10 @@ type Server struct {
 	ctx    context.Context // context for all handlers
 	cancel context.CancelFunc
 
-	serving sync.WaitGroup // waits for the goroutines of connections
-	writers *Pool          // workers that send answers; their number is not limited, because a slow client can block one
+	serving     sync.WaitGroup // waits for the goroutines of connections
+	limiting    sync.WaitGroup // waits for the goroutines that measure the buffers in the kernel and the load of the processors
+	startLimits sync.Once
+	writers     *Pool // workers that send answers; their number is not limited, because a slow client can block one
 
 	mu        sync.Mutex // this mutex guards the fields below
 	closing   bool       // set when the server accepts no more listeners and connections
@@ -276,6 +278,7 @@ func (s *Server) wait() {
 	s.cfg.Default.Pool.close()
 	s.writers.close()
 	s.cancel()
+	s.limiting.Wait()
 }
 
 // Error texts of answers that the server gives without a handler. When the server is busy, it uses the text of the

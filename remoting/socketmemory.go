@@ -11,7 +11,7 @@ import (
 const socketInterval = 50 * time.Millisecond
 
 // limitSocketMemory closes connections whenever their buffers in the kernel together take more than ServerConfig.Memory.
-// It also keeps the brake open. It returns when ctx ends.
+// It returns when ctx ends.
 //
 // These buffers count towards the memory limit of a container, and a client can fill them without the server noticing.
 // Therefore the server must ask the kernel. Small buffers for all connections would be simpler, but would make large
@@ -19,9 +19,7 @@ const socketInterval = 50 * time.Millisecond
 func (s *Server) limitSocketMemory(ctx context.Context) {
 	tick := time.NewTicker(socketInterval)
 	defer tick.Stop()
-	defer s.brake.release()
 	for {
-		s.brake.keepOpen(s.now)
 		select {
 		case <-ctx.Done():
 			return
@@ -55,12 +53,15 @@ func (s *Server) closeFullSockets(limit int64) {
 	if total <= limit {
 		return
 	}
+	goal := limit * 3 / 4
+	share := goal / int64(len(sockets)) // all sockets up to this size fit together, for example those with a new heartbeat
+	sockets = slices.DeleteFunc(sockets, func(f fullSocket) bool { return f.bytes <= share })
 	for i := range sockets {
 		sockets[i].rank = rankOfHost(perHost[sockets[i].conn.Host()], limit)
 	}
 	slices.SortFunc(sockets, func(a, b fullSocket) int { return a.compare(b.slowConn) })
 	closed := 0
-	for ; total > limit*3/4; closed++ {
+	for ; total > goal; closed++ {
 		sockets[closed].conn.shut(Evicted, nil)
 		total -= sockets[closed].bytes
 	}

@@ -46,6 +46,46 @@ func TestBuffersInTheKernelAreLimited(t *testing.T) {
 	idle.mustReceive()
 }
 
+// TestSmallSocketsStayOpen promises that a client with a few bytes in the kernel keeps its connection, although it has been
+// inactive for longer than those that fill the buffers.
+func TestSmallSocketsStayOpen(t *testing.T) {
+	reading, block := make(chan *Conn, 1), make(chan struct{})
+	defer close(block)
+	s := newTestServer(ServerConfig{Default: Processor{Handle: echo, Arrived: func(c *Conn, req *protocol.Command) {
+		if req.Code == codeEcho {
+			reading <- c
+			<-block
+		}
+	}}})
+	addr := serve(t, s)
+	broker := dial(t, addr)
+	broker.send(&protocol.Command{Code: codeEcho})
+	small := <-reading
+	broker.send(&protocol.Command{})
+	for range 10 {
+		requestWithoutReading(t, addr)
+	}
+	eventually(t, "the request waits in the kernel", func() bool { return hasUnread(small.raw) })
+	s.closeFullSockets(maxInKernel)
+	eventually(t, "most connections have ended", func() bool { return s.Conns() <= 3 })
+	if !small.IsOpen() {
+		t.Error("the connection with one small request was closed")
+	}
+}
+
+// TestLinkHoldsLittleInTheKernel covers an invented broker that reads no notices.
+func TestLinkHoldsLittleInTheKernel(t *testing.T) {
+	l := listen(t)
+	defer l.Close()
+	nc := dial(t, l.Addr().String()).nc
+	defer limitLink(nc)()
+	_ = nc.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
+	_, _ = nc.Write(make([]byte, 8<<20))
+	if held := socketMemory(nc); held > 8*linkBuffer {
+		t.Errorf("the kernel holds %d bytes", held)
+	}
+}
+
 // TestClosedConnectionLeavesNothingInTheKernel promises that the kernel drops the unsent answers of a connection that
 // the server has closed. The client sees this as a reset.
 func TestClosedConnectionLeavesNothingInTheKernel(t *testing.T) {

@@ -19,7 +19,7 @@ const logEndLimit = 300 * time.Millisecond
 
 // Brokers sends requests to brokers. remoting.Client implements it.
 type Brokers interface {
-	Resolve(ctx context.Context, addr string) (string, error)
+	Resolve(ctx context.Context, addr, host string) (string, error)
 	InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error)
 	InvokeOneway(ctx context.Context, addr string, cmd *protocol.Command) error
 }

@@ -48,8 +48,9 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 			defer func() { <-n.slots }()
 			ctx, cancel := context.WithTimeout(context.Background(), noticeTimeout)
 			defer cancel()
-			addr, err := n.brokers.Resolve(ctx, m.Addr) // only once, because the owner of a host name could point it to another broker after the check
-			if err == nil && n.reachesMember(ctx, addr, member{set.Name, m.ID}) {
+			who := member{set.Name, m.ID}
+			addr, err := n.brokers.Resolve(ctx, m.Addr, n.heartbeats.hostOf(who)) // only once, because the owner of a host name could point it to another broker after the check
+			if err == nil && n.reachesMember(ctx, addr, who) {
 				_ = n.brokers.InvokeOneway(ctx, addr, cmd) // ignore the error, because the broker will ask who is master
 			}
 		}()
