@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"reflect"
 	"strings"
 	"sync"
@@ -22,6 +23,29 @@ func blockWrites(t *testing.T, n *testNode) (goOn func()) {
 		t.Fatal(err)
 	}
 	return sync.OnceFunc(func() { _ = tx.Rollback() })
+}
+
+// TestLeaderWaitsForItsOwnDisk promises that no leader acknowledges a command before its own write has ended, although a
+// leader with followers writes in the background.
+func TestLeaderWaitsForItsOwnDisk(t *testing.T) {
+	t.Parallel()
+	check := func(what string, leader *testNode) {
+		propose(t, leader, "before")
+		defer blockWrites(t, leader)()
+		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+		defer cancel()
+		if _, err := leader.Propose(ctx, []byte("blocked")); err == nil {
+			t.Errorf("%s: acknowledged without a disk", what)
+		}
+	}
+	check("single server", single(t))
+	nodes := three(t)
+	leader, rest := leaderOf(t, nodes...)
+	check("three voters", leader)
+	for _, follower := range rest {
+		removeUnchecked(t, follower, leader)
+	}
+	check("last of three voters", leader)
 }
 
 // TestLeaderWhoseDiskHangs promises that a leader is replaced if its disk hangs. Without a time limit for writes, it

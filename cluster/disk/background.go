@@ -10,13 +10,13 @@ import (
 // backgroundLog lets a leader write new commands to its disk while the followers write them to theirs. Raft alone sends
 // entries only after its own write, so that each change waits for two disks in a row.
 //
-// StoreLogs therefore returns before the write is done. Raft then counts this member towards the majority too early. This
-// does no harm, because a majority also needs a follower, whose answer must wait for [Store.AwaitWrite]. All other methods wait
+// StoreLogs returns before the write is done, so Raft counts the leader too early. Nothing is committed early, because a
+// majority also needs a follower, and the transport delays its answer until [Store.AwaitWrite] returns. All other methods wait
 // for the write, too, so that nothing else sees the difference. Section 10.2.1 of Ongaro's dissertation describes the idea.
 type backgroundLog struct {
-	log        logAndStable
-	isAllowed  func() bool // see StoreConfig.NeedsFollower
-	lastResult atomic.Pointer[writeResult]
+	log           logAndStable
+	needsFollower func() bool // see StoreConfig.NeedsFollower
+	lastResult    atomic.Pointer[writeResult]
 }
 
 // writeResult is the result of a write in the background. err is set before the channel is closed.
@@ -26,7 +26,7 @@ type writeResult struct {
 }
 
 // AwaitWrite returns when all log entries that Raft has stored before the call are on the disk. A leader must call it
-// before it lets Raft see that a follower has stored entries. After an error, Raft must never see this.
+// before it lets Raft see that a follower has stored entries. After an error, it must not pass the answer of the follower to Raft.
 func (s *Store) AwaitWrite() error { return s.background.await() }
 
 func (b *backgroundLog) await() error {
@@ -44,7 +44,7 @@ func (b *backgroundLog) StoreLogs(logs []*raft.Log) error {
 	if err := b.await(); err != nil {
 		return err
 	}
-	if !b.isAllowed() || slices.ContainsFunc(logs, func(l *raft.Log) bool { return l.Type != raft.LogCommand }) {
+	if !b.needsFollower() || slices.ContainsFunc(logs, func(l *raft.Log) bool { return l.Type != raft.LogCommand }) {
 		return b.log.StoreLogs(logs)
 	}
 	result := &writeResult{done: make(chan struct{})}
@@ -56,21 +56,23 @@ func (b *backgroundLog) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-// current returns the log when the write in the background has ended. If this write has failed, the guard refuses all
+// afterWrite returns the log when the write in the background has ended. If this write has failed, the guard refuses all
 // further ones.
-func (b *backgroundLog) current() logAndStable {
+func (b *backgroundLog) afterWrite() logAndStable {
 	_ = b.await()
 	return b.log
 }
 
 func (b *backgroundLog) StoreLog(l *raft.Log) error         { return b.StoreLogs([]*raft.Log{l}) }
-func (b *backgroundLog) FirstIndex() (uint64, error)        { return b.current().FirstIndex() }
-func (b *backgroundLog) LastIndex() (uint64, error)         { return b.current().LastIndex() }
-func (b *backgroundLog) GetLog(i uint64, l *raft.Log) error { return b.current().GetLog(i, l) }
+func (b *backgroundLog) FirstIndex() (uint64, error)        { return b.afterWrite().FirstIndex() }
+func (b *backgroundLog) LastIndex() (uint64, error)         { return b.afterWrite().LastIndex() }
+func (b *backgroundLog) GetLog(i uint64, l *raft.Log) error { return b.afterWrite().GetLog(i, l) }
 func (b *backgroundLog) DeleteRange(first, last uint64) error {
-	return b.current().DeleteRange(first, last)
+	return b.afterWrite().DeleteRange(first, last)
 }
-func (b *backgroundLog) Get(key []byte) ([]byte, error)       { return b.current().Get(key) }
-func (b *backgroundLog) Set(key, val []byte) error            { return b.current().Set(key, val) }
-func (b *backgroundLog) GetUint64(key []byte) (uint64, error) { return b.current().GetUint64(key) }
-func (b *backgroundLog) SetUint64(key []byte, v uint64) error { return b.current().SetUint64(key, v) }
+func (b *backgroundLog) Get(key []byte) ([]byte, error)       { return b.afterWrite().Get(key) }
+func (b *backgroundLog) Set(key, val []byte) error            { return b.afterWrite().Set(key, val) }
+func (b *backgroundLog) GetUint64(key []byte) (uint64, error) { return b.afterWrite().GetUint64(key) }
+func (b *backgroundLog) SetUint64(key []byte, v uint64) error {
+	return b.afterWrite().SetUint64(key, v)
+}

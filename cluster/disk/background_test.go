@@ -12,7 +12,7 @@ import (
 // slowWrites returns a log whose writes take a second, and then return the given result.
 func slowWrites(needsFollower bool, result error) *backgroundLog {
 	store := &fakeStore{write: func() error { time.Sleep(time.Second); return result }}
-	return &backgroundLog{log: store, isAllowed: func() bool { return needsFollower }}
+	return &backgroundLog{log: store, needsFollower: func() bool { return needsFollower }}
 }
 
 // TestWhatIsWrittenInTheBackground promises that Raft waits for the disk unless only the answer of a follower can commit

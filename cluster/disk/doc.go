@@ -23,7 +23,7 @@
 //     first, and returns an error instead.
 //   - Raft itself continues after a failed write, and a leader whose disk hangs would remain the
 //     leader. [Store] refuses all writes after the first one that fails or takes 10 s, and calls
-//     [StoreConfig.Failed].
+//     [StoreConfig.Failed]. While the processors are overloaded, it waits longer.
 //   - A growing log would fill the disk. [Store.Run] limits its size in bytes, and OpenStore
 //     compacts a large file that is mostly empty.
 //   - When a member installs a snapshot from the leader, its own log can contradict the snapshot.
@@ -34,5 +34,6 @@
 // # Concurrency
 //
 // All methods may be called from any goroutine, but OpenStore and Close of a [Dir] must not run
-// at the same time.
+// at the same time. On a leader, StoreLogs can return before the entries are on the disk, see
+// [Store.AwaitWrite].
 package disk

@@ -47,6 +47,7 @@ func TestFirstFailureEndsAllWrites(t *testing.T) {
 				err := g.StoreLog(&raft.Log{})
 				again := g.SetUint64(currentTerm, 2)
 				time.Sleep(writeLimit) // lets the watching goroutine end; the time of this test is simulated
+				synctest.Wait()
 				if tt.reason == "" {
 					if err != nil || again != nil || len(reasons) > 0 {
 						t.Errorf("%v, %v, %v: want no error", err, again, reasons)

@@ -66,7 +66,7 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 	if err := s.checkAge(d.Identity().Since); err != nil {
 		return nil, err
 	}
-	s.background.log, s.background.isAllowed = &guard{logAndStable: s.bolt, cfg: cfg}, cfg.NeedsFollower
+	s.background.log, s.background.needsFollower = &guard{logAndStable: s.bolt, cfg: cfg}, cfg.NeedsFollower
 	s.LogStore = &logCache{LogStore: &lightLog{LogStore: &s.background, large: make(map[uint64]raft.Log)}}
 	s.StableStore, s.failed = &s.background, cfg.Failed
 	s.shortener = newShortener(s.LogStore, s.Snapshots, minLogBytes)

@@ -41,6 +41,7 @@ func (w *frameWriter) write(ctx context.Context, kind Kind, f frame) error {
 		<-w.lock
 		runtime.Gosched()
 		w.lock <- struct{}{}
+		w.conn.SetWriteDeadline(time.Now().Add(w.timeout))
 	}
 	return w.buffer.Flush()
 }

@@ -15,7 +15,7 @@ const (
 
 // applyPace keeps a follower from accepting log entries faster than it applies them. Raft itself queues up to 128 batches
 // of entries for the state machine, and each batch can take megabytes of memory, or a minute to apply. A follower that
-// stops accepting entries instead gets a snapshot when it is far behind.
+// falls far behind the leader gets a snapshot instead.
 type applyPace struct {
 	hasBacklog func() bool
 	caughtUp   time.Time // when the state machine last had no backlog

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -30,6 +31,7 @@ type server struct {
 
 	busy     chan struct{} // contains a value for each unit of the requests that are being served
 	requests chan frame    // passes a request to a goroutine that has finished its last one
+	idle     atomic.Int32  // number of goroutines in nextRequest
 }
 
 // serve answers the requests on a connection. It returns when the connection has ended and all
@@ -61,21 +63,34 @@ func (n *Network) serve(c net.Conn, from sender) {
 		select {
 		case s.requests <- f:
 		default:
-			wg.Go(func() { s.work(ctx, &f) })
+			wg.Add(1)
+			go s.work(ctx, &wg, f) // a closure would keep the payload of the first request in memory
 		}
 	}
 }
 
-// work serves a request, and then further ones until the connection ends. A new goroutine for each request would spend
-// half of its time on growing its stack.
-func (s *server) work(ctx context.Context, f *frame) {
-	for ok := true; ok; *f, ok = <-s.requests {
-		s.respond(*f, s.handleRequest(ctx, *f))
+// maxIdleWorkers is how many goroutines wait for further requests on a connection.
+const maxIdleWorkers = 64
+
+// work serves a request, and then further ones. A new goroutine for each request would spend half of its time on growing
+// its stack.
+func (s *server) work(ctx context.Context, wg *sync.WaitGroup, f frame) {
+	defer wg.Done()
+	for more := true; more; f, more = s.nextRequest() {
+		s.respond(f, s.handleRequest(ctx, f))
 		for range f.units() {
 			<-s.busy
 		}
-		f.payload = nil // frees the memory while this goroutine waits
 	}
+}
+
+// nextRequest waits for a request. It returns false if the connection has ended, or if enough goroutines are waiting.
+func (s *server) nextRequest() (f frame, ok bool) {
+	defer s.idle.Add(-1)
+	if s.idle.Add(1) <= maxIdleWorkers {
+		f, ok = <-s.requests
+	}
+	return f, ok
 }
 
 // units returns how many requests a frame counts as, see maxServing.
