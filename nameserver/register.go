@@ -261,13 +261,13 @@ type changeLog func(level hclog.Level, what string, fields ...any)
 //
 // Any client can register as many brokers as it likes, so the number of log lines is limited. When a client reaches the
 // limit, one more line says that not all of its changes are logged. An attacker could use this to hide what it does to
-// others. Changes to a group with a broker on another host therefore get one line a minute for each pair of hosts,
+// others. Changes to a group with a broker on another host therefore get one line a minute for each client,
 // whatever the limit says.
 func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string) changeLog {
-	other := otherHost(c, h.State(), broker)
+	affectsOthers := otherHost(c, h.State(), broker) != ""
 	return func(level hclog.Level, what string, fields ...any) {
 		switch {
-		case h.changes.Allow(c.Host(), subjectOf(what, fields)), other != "" && h.toOthers.Allow(c.Host()+" "+other):
+		case h.changes.Allow(c.Host(), subjectOf(what, fields)), affectsOthers && h.toOthers.Allow(c.Host()):
 			h.log.Log(level, what, append(shortened(fields), "index", h.group.Applied(), "connection", c.RemoteAddr())...)
 		case h.more.Allow(c.Host()):
 			h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr(), "broker", history.Cut(broker, maxEcho))

@@ -234,8 +234,8 @@ func (s *Sessions) connectionLost(c *remoting.Conn, kind remoting.EventKind) {
 	}
 }
 
-// lose stores that the broker may have lost a connection. An earlier loss stays as long as only that one followed an
-// overload. Otherwise, a client could end the protection of a broker by losing a connection in its name.
+// lose records that the broker may have lost a connection. It keeps an earlier record if an overload followed that loss and
+// no overload is recent. Otherwise, a client could end the protection of a broker by losing a connection in its name.
 func (e *session) lose(c *remoting.Conn, now time.Duration) {
 	if ago, found := e.overloadSinceLoss(now); !found || ago <= overloadEffect {
 		e.lost, e.overload = now, c.Overload()
