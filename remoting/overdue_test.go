@@ -51,7 +51,7 @@ func TestBacklogOfQueriesEndsSoon(t *testing.T) {
 			q.add(job{proc: &slow, req: &protocol.Command{Flag: protocol.FlagOneWay}})
 		}
 		q.conn.dispatcher.admit(len(q.jobs), q.size)
-		q.answer(true)
+		q.refreshed(true)
 		q.conn.dispatcher.awaitAll()
 		if took := s.now(); took > 2*clientTimeout {
 			t.Errorf("the queries took %v", took)

@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 	"weak"
 
@@ -171,4 +172,28 @@ func TestQueriesBeforeBadFrameAreFreed(t *testing.T) {
 	p.write(append(protocol.AppendFrame(nil, &protocol.Command{Code: codeQuery}), 0xff, 0, 0, 0))
 	dropped := <-seen
 	eventually(t, "the dropped query is freed", func() bool { runtime.GC(); return dropped.Value() == nil })
+}
+
+// TestOneGoroutineAnswersAConnection promises that many reads of one connection do not get a goroutine each.
+func TestOneGoroutineAnswersAConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := Processor{Inline: func(*Conn, *protocol.Command) (*protocol.Command, bool) {
+			time.Sleep(time.Millisecond)
+			return nil, true
+		}}
+		s := newTestServer(ServerConfig{Default: Processor{Handle: echo}})
+		defer s.Close()
+		c := newTestConn(t, s, "10.0.0.1")
+		for range 100 {
+			q := &queries{conn: c}
+			q.add(job{proc: &slow, req: &protocol.Command{Flag: protocol.FlagOneWay}})
+			c.dispatcher.admit(len(q.jobs), q.size)
+			q.refreshed(true)
+		}
+		synctest.Wait()
+		if n := s.writers.Busy(); n != 1 {
+			t.Errorf("%d goroutines answer the queries", n)
+		}
+		c.dispatcher.awaitAll()
+	})
 }
