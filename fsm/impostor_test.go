@@ -116,3 +116,33 @@ func TestBrokerWithAnotherSourceKeepsItsTopics(t *testing.T) {
 		t.Errorf("%d topics, want 4; the last registration has changed something: %v", n, last.Changed)
 	}
 }
+
+// TestMasterRemovesWhatItFinds covers a client that prepares a group before its master starts, with static mappings but
+// no topics.
+func TestMasterRemovesWhatItFinds(t *testing.T) {
+	w := newWorld(t)
+	early := reg("x", 0, "10.6.6.6:1", topics())
+	early.Mappings = []protocol.QueueMapping{{Topic: "junk", BrokerName: "x"}}
+	w.apply(WithCause(EncodeRegister(early), history.Cause{Host: "10.6.6.6"}))
+	w.apply(WithCause(EncodeRegister(reg("x", 0, "10.0.0.1:1", topics("a", "b"))), history.Cause{Host: "10.0.0.1"}))
+	if w.state().Topic("junk") != nil {
+		t.Error("the mapping of the client is still there")
+	}
+}
+
+// TestMasterRestoresItsQueues covers a client that becomes master without topics, removes the queues of a topic, and then
+// registers the address and DataVersion of the real master.
+func TestMasterRestoresItsQueues(t *testing.T) {
+	w := newWorld(t)
+	send := func(host string, command []byte) { w.apply(from(host, command)) }
+	real := reg("x", 0, "10.0.0.1:1", topics("a", "b"))
+	send("10.0.0.1", EncodeRegister(real))
+	want := *w.state().Topic("a").Queue("x")
+	send("10.6.6.6", EncodeRegister(reg("x", 0, "10.6.6.6:1", topics())))
+	send("10.6.6.6", EncodeRegisterTopic("a", []protocol.QueueData{{BrokerName: "x"}}))
+	send("10.6.6.6", EncodeRegister(reg("x", 0, real.Addr, topics())))
+	send("10.0.0.1", EncodeRegister(real))
+	if got := *w.state().Topic("a").Queue("x"); got != want {
+		t.Errorf("the topic has %+v, want %+v", got, want)
+	}
+}

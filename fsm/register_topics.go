@@ -33,7 +33,7 @@ func (g *registering) suppliesTopics() bool {
 // A broker can send parts of its topic table in several registrations with the same DataVersion. Therefore new settings
 // of a topic are stored even if the DataVersion is the same as before.
 func (g *registering) registerTopics() {
-	isNew := g.replaceHost() || g.holder == "" || g.known == nil || g.known.DataVersion != g.r.DataVersion
+	isNew := g.replaceHost() || g.holder == "" || g.known == nil || g.known.DataVersion != g.r.DataVersion || g.regainsAddr()
 	if g.s.options.DeleteTopicWithBrokerRegistration {
 		g.dropDeleted(isNew)
 	}
@@ -44,13 +44,17 @@ func (g *registering) registerTopics() {
 	g.findForeign()
 }
 
+// regainsAddr reports whether a broker replaces a registration that another host has made with its address. That host may
+// have used the broker's DataVersion, so the settings in the tables say nothing.
+func (g *registering) regainsAddr() bool { return g.known.Host != g.r.Host && !g.isForeign() }
+
 // replaceHost removes the topics that another host has registered as master of the broker group, apart from those that
 // the new registration contains. It also removes all static mappings. Any client can register as master, and change
 // topics as the new host of the broker. When the real master registers again, no trace of these changes must remain.
 // replaceHost returns true if the host has changed. The settings in the new registration must then replace all others.
 func (g *registering) replaceHost() bool {
 	of, _ := g.d.index.get(g.after.Name)
-	if of.host == g.r.Host || g.isForeign() || len(g.r.Topics) < 2 { // a registration with only one topic is incremental
+	if of.host == g.r.Host || g.isForeign() || of.host != "" && len(g.r.Topics) < 2 { // a registration with only one topic is incremental
 		return false
 	}
 	if of.host != "" && g.r.ID == masterID {

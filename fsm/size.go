@@ -91,8 +91,7 @@ func (d *draft) bytes() int64 {
 // registrations and deletions. The first command of a cluster also works, because it sets the limit.
 func (s *State) enforceSize(c command, next *State, r Result) (*State, Result) {
 	size, limit := next.Bytes(), s.options.MaxTableBytes-s.options.MaxTableBytes/10
-	grows := size > s.Bytes() || next.mapped > s.mapped // a host could otherwise exchange its share of the reserve for mappings, again and again
-	if size <= limit || !grows || !s.initialized && next.initialized {
+	if size <= limit || size <= s.Bytes() && !s.addsUncounted(c, next) || !s.initialized && next.initialized {
 		return next, r
 	}
 	if s.canUseReserve(c, next) {
@@ -115,11 +114,22 @@ func (s *State) canUseReserve(c command, next *State) bool {
 		return false
 	case registerCommand:
 		l := next.Live(c.r.Cluster, c.r.Broker, c.r.Addr)
-		of, _ := next.index.get(c.r.Broker)
-		addsToOthers := of.host != "" && of.host != c.r.Host && next.topics.bytes > s.topics.bytes // hostNeeds ignores such topics, so they must not use the reserve
-		return l != nil && l.Host == c.r.Host && !addsToOthers && len(c.r.Mappings) == 0 && !next.hostNeeds(l.Host, s.options.MaxTableBytes/100)
+		return l != nil && l.Host == c.r.Host && !s.addsUncounted(c, next) && len(c.r.Mappings) == 0 && !next.hostNeeds(l.Host, s.options.MaxTableBytes/100)
 	}
 	return true
+}
+
+// addsUncounted reports whether a command adds data that hostNeeds does not count: static mappings, or names of topics at
+// the broker of another host. Such data must not enter the reserve, not even in exchange for other data, because a host
+// could repeat this until the reserve is full.
+func (s *State) addsUncounted(c command, next *State) bool {
+	register, ok := c.(registerCommand)
+	if !ok {
+		return false
+	}
+	of, _ := next.index.get(register.r.Broker)
+	addsNames := next.topics.bytes+next.index.bytes > s.topics.bytes+s.index.bytes
+	return next.mapped > s.mapped || addsNames && of.host != register.r.Host
 }
 
 // hostNeeds reports whether the brokers of a host need more than size bytes. It counts their topics, except for those

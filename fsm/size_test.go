@@ -304,7 +304,7 @@ func (w *world) fillWithKV() {
 	}
 }
 
-// TestOneHostCannotFillTheReserve covers two tricks with which a host could get more than its share of the last tenth of the
+// TestOneHostCannotFillTheReserve covers tricks with which a host could get more than its share of the last tenth of the
 // tables: exchanging filter servers for static mappings of the same size, and adding topics to a broker of another host.
 func TestOneHostCannotFillTheReserve(t *testing.T) {
 	const limit = 2000000
@@ -314,6 +314,11 @@ func TestOneHostCannotFillTheReserve(t *testing.T) {
 			filters.HasFilters, mapping.HasFilters, filters.Filters = true, true, []string{strings.Repeat("f", 4000)}
 			mapping.Mappings = []protocol.QueueMapping{{Topic: strconv.Itoa(i), BrokerName: "own", Scope: strings.Repeat("s", 3000)}}
 			return []*Registration{filters, mapping}
+		},
+		"slave with filter servers": func(i int) []*Registration {
+			filters, slave := reg("real", -1, "B"), reg("real", -1, "B", topics("a", strings.Repeat("t", 250)+strconv.Itoa(i)))
+			filters.HasFilters, slave.HasFilters, filters.Filters, slave.Acting = true, true, []string{strings.Repeat("f", 4000)}, ActingFalse
+			return []*Registration{filters, slave}
 		},
 		"slave": func(i int) []*Registration {
 			slave := reg("real", -1, "B", topics("a", strings.Repeat("t", 250)+strconv.Itoa(i)))
