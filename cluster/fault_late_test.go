@@ -81,7 +81,11 @@ func TestLateCopyUndoesNothing(t *testing.T) {
 
 // TestLargestCommandIsForwarded promises that a follower can forward any command that the leader accepts.
 func TestLargestCommandIsForwarded(t *testing.T) {
-	nodes := three(t)
+	nodes, _ := relayedThree(t, func(cfgs []Config) {
+		for i := range cfgs {
+			cfgs[i].Profile = WAN // with the race detector, copying megabytes takes seconds, and the leader must stay meanwhile
+		}
+	})
 	_, rest := leaderOf(t, nodes...)
 	size := MaxCommand
 	for ; ; size-- {
