@@ -140,6 +140,9 @@ func TestMasterRestoresItsQueues(t *testing.T) {
 	want := *w.state().Topic("a").Queue("x")
 	send("10.6.6.6", EncodeRegister(reg("x", 0, "10.6.6.6:1", topics())))
 	send("10.6.6.6", EncodeRegisterTopic("a", []protocol.QueueData{{BrokerName: "x"}}))
+	if got := *w.state().Topic("a").Queue("x"); got != want {
+		t.Errorf("a master that has registered no topics has changed them to %+v", got)
+	}
 	send("10.6.6.6", EncodeRegister(reg("x", 0, real.Addr, topics())))
 	send("10.0.0.1", EncodeRegister(real))
 	if got := *w.state().Topic("a").Queue("x"); got != want {

@@ -87,10 +87,12 @@ func (c registerTopicCommand) maySet(s *State, t *Topic, broker string) bool {
 	return c.isFromMaster(s, broker)
 }
 
-// isFromMaster reports whether the command comes from the host of the master of a registered broker group.
+// isFromMaster reports whether the command comes from the host of the master of a registered broker group. This host
+// must also have registered the topics of the group. Only then does the return of the real master undo what a false one did.
 func (c registerTopicCommand) isFromMaster(s *State, broker string) bool {
 	master := s.MasterOf(s.Broker(broker).Cluster, broker)
-	return master != nil && master.IsFrom(c.host)
+	of, _ := s.index.get(broker)
+	return master != nil && master.IsFrom(c.host) && master.Host == of.host
 }
 
 // apply handles request codes 205 and 327, which change the write permission of all topics
