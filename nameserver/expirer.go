@@ -112,17 +112,23 @@ const maxRemovedTopics = 100_000
 
 // splitRemovals divides a list of brokers into parts. Each part is removed with one log entry. It takes long to apply
 // an entry that removes many topics, which delays all other changes and the answers to route queries.
+//
+// The members of a group stay together, because each entry that removes one of them can look at all topics of the group.
 func splitRemovals(s *fsm.State, marked []liveness.Marked) (parts [][]liveness.Marked) {
-	topics := 0
+	topics, partOf := 0, make(map[string]int) // partOf contains the index in parts for each broker name
 	for _, k := range marked {
-		more := 0
+		broker := ""
 		if live := s.LiveByKey(k.ID); live != nil {
-			more = s.TopicsAt(live.Broker)
+			broker = live.Broker
 		}
-		if topics += more; len(parts) == 0 || topics > maxRemovedTopics {
-			parts, topics = append(parts, nil), more
+		if _, found := partOf[broker]; !found {
+			more := s.TopicsAt(broker)
+			if topics += more; len(parts) == 0 || topics > maxRemovedTopics {
+				parts, topics = append(parts, nil), more
+			}
+			partOf[broker] = len(parts) - 1
 		}
-		parts[len(parts)-1] = append(parts[len(parts)-1], k)
+		parts[partOf[broker]] = append(parts[partOf[broker]], k)
 	}
 	return parts
 }

@@ -2,6 +2,7 @@ package nameserver
 
 import (
 	"fmt"
+	"strconv"
 	"testing"
 
 	"namesrv/cluster/liveness"
@@ -27,5 +28,23 @@ func TestLargeBrokersAreRemovedOneByOne(t *testing.T) {
 	parts := splitRemovals(r.tables.State(), marked)
 	if len(parts) != 2 || len(parts[0]) != 1 || len(parts[1]) != 4 {
 		t.Errorf("brokers are removed in these groups: %v", parts)
+	}
+}
+
+// TestMembersAreRemovedTogether covers a client that leaves many slaves of a group with many topics behind. With one log
+// entry for each of them, the cluster would be busy long after the client has gone.
+func TestMembersAreRemovedTogether(t *testing.T) {
+	f := fsm.New()
+	var marked []liveness.Marked
+	for id := range 5 {
+		r := &fsm.Registration{Broker: "b", Cluster: "c", ID: int64(id), Addr: "a:" + strconv.Itoa(id), HasTable: id == 0}
+		for i := 0; r.HasTable && i < maxRemovedTopics/2; i++ {
+			r.Topics = append(r.Topics, protocol.TopicConfig{Name: strconv.Itoa(i)})
+		}
+		f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
+		marked = append(marked, liveness.Marked{Key: liveness.Key{ID: fsm.Key("c", "b", r.Addr)}})
+	}
+	if parts := splitRemovals(f.State(), marked); len(parts) != 1 {
+		t.Errorf("%d log entries for one group", len(parts))
 	}
 }
