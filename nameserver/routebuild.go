@@ -130,14 +130,14 @@ func mappingsOf(t *fsm.Topic) []protocol.QueueMapping {
 		}
 		rest = rest[at+1:]
 	}
-	scopes := make(map[string]bool) // clients create TotalQueues objects for each scope
+	listed := make(map[string]int) // number of logical queues that the mappings of each scope contain
 	for _, m := range t.Mappings {
-		scopes[m.Scope] = true
+		listed[m.Scope] += len(m.CurrIDs)
 	}
 	mappings := make([]protocol.QueueMapping, len(t.Mappings))
 	for i, m := range t.Mappings {
 		mappings[i] = *m
-		mappings[i].TotalQueues = min(m.TotalQueues, int32(maxQueues/len(scopes)))
+		mappings[i].TotalQueues = min(m.TotalQueues, int32(max(maxQueues/len(listed), listed[m.Scope]))) // clients create this many objects for each scope
 	}
 	return mappings
 }

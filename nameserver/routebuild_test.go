@@ -114,4 +114,8 @@ func TestLogicalQueuesAreLimited(t *testing.T) {
 	if total > maxQueues {
 		t.Errorf("the route has %d logical queues", total)
 	}
+	topic.Mappings[0] = &protocol.QueueMapping{Scope: "real", TotalQueues: 1000, CurrIDs: make([]protocol.IDPair, 1000)}
+	if got := mappingsOf(topic)[0].TotalQueues; got != 1000 {
+		t.Errorf("%d of 1000 real queues remain", got)
+	}
 }
