@@ -161,7 +161,7 @@ func (c *Conn) serve() {
 		kind = Abandoned
 	}
 	if kind != Stopped {
-		dropUnsent(c.raw)
+		dropUnsent(c.raw, 0)
 	}
 	_ = c.nc.Close()
 	c.shut(kind, err)
@@ -304,9 +304,10 @@ func (c *Conn) linger() {
 }
 
 // dropUnsent must be called before a connection is closed. If the other end does not take its data, it makes the
-// kernel drop this data. Otherwise, the kernel would keep it for minutes, and no limit would count it.
-func dropUnsent(nc net.Conn) {
-	if tcp, ok := nc.(*net.TCPConn); ok && hasUnsent(tcp) {
+// kernel drop this data. Otherwise, the kernel would keep it for minutes, and no limit would count it. The last argument is
+// how many bytes may still be on their way.
+func dropUnsent(nc net.Conn, onTheWay uint32) {
+	if tcp, ok := nc.(*net.TCPConn); ok && hasUnsent(tcp, onTheWay) {
 		_ = tcp.SetLinger(0)
 	}
 }
@@ -324,7 +325,7 @@ func (c *Conn) shut(kind EventKind, err error) bool {
 		c.srv.overload.record()
 	}
 	close(c.ended)
-	dropUnsent(c.raw)
+	dropUnsent(c.raw, 0)
 	c.answers.discardLocked()
 	c.memory.updateLocked()
 	c.progress.Broadcast()

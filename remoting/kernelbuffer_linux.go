@@ -35,13 +35,10 @@ func sinceLastData(nc net.Conn) (ago time.Duration) {
 // hasUnread reports whether the kernel has received data on a connection that this process has not read yet.
 func hasUnread(nc net.Conn) bool { return queued(nc, unix.SIOCINQ) > 0 }
 
-// smallFlight is how many bytes a closed connection may still have on their way, such as one notice or a small answer.
-const smallFlight = 4 << 10
-
-// hasUnsent reports whether the kernel holds data of a connection for which the other end has no room, or much data
-// that the other end has not acknowledged yet.
-func hasUnsent(nc net.Conn) bool {
-	return queued(nc, unix.SIOCOUTQNSD) > 0 || queued(nc, unix.SIOCOUTQ) > smallFlight
+// hasUnsent reports whether the kernel holds data of a connection for which the other end has no room, or more than the
+// given number of bytes that the other end has not acknowledged yet.
+func hasUnsent(nc net.Conn, onTheWay uint32) bool {
+	return queued(nc, unix.SIOCOUTQNSD) > 0 || queued(nc, unix.SIOCOUTQ) > onTheWay
 }
 
 // queued returns the number of bytes in one of the kernel's queues for a connection, or 0 if this is unknown.

@@ -17,7 +17,7 @@ func sinceLastData(net.Conn) time.Duration { return 0 }
 func hasUnread(net.Conn) bool { return false }
 
 // hasUnsent returns false, because package remoting asks the kernel for unsent data only on Linux.
-func hasUnsent(net.Conn) bool { return false }
+func hasUnsent(net.Conn, uint32) bool { return false }
 
 // socketMemory returns 0, because only Linux reports the memory of a connection.
 func socketMemory(net.Conn) int64 { return 0 }

@@ -51,6 +51,9 @@ func (l *link) run(cfg *ClientConfig, addr string) error {
 // that reads nothing or sends without end, and the buffers would then grow to megabytes.
 const linkBuffer = 32 << 10
 
+// maxNotice is the size of a one-way request, in bytes, that the kernel still delivers after its connection was closed.
+const maxNotice = 4 << 10
+
 // limitLink limits the kernel's buffers for a connection. It returns a function that closes the connection and frees them.
 func limitLink(nc net.Conn) (closeConn func()) {
 	raw := nc
@@ -61,7 +64,7 @@ func limitLink(nc net.Conn) (closeConn func()) {
 		_, _ = tcp.SetReadBuffer(linkBuffer), tcp.SetWriteBuffer(linkBuffer) // the client also works without these options
 	}
 	return func() {
-		dropUnsent(raw)
+		dropUnsent(raw, maxNotice)
 		nc.Close()
 	}
 }
