@@ -119,9 +119,9 @@ func (s *State) canUseReserve(c command, next *State) bool {
 	return true
 }
 
-// addsUncounted reports whether a command adds data that hostNeeds does not count: static mappings, or names of topics at
-// the broker of another host. Such data must not enter the reserve, not even in exchange for other data, because a host
-// could repeat this until the reserve is full.
+// addsUncounted reports whether c adds data that hostNeeds does not count: static mappings, or topics for a broker of another
+// host. Such a command must not use the last tenth of the tables, even if it frees as much as it adds. A host could repeat
+// this swap until that tenth is full.
 func (s *State) addsUncounted(c command, next *State) bool {
 	register, ok := c.(registerCommand)
 	if !ok {

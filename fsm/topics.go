@@ -87,8 +87,9 @@ func (c registerTopicCommand) maySet(s *State, t *Topic, broker string) bool {
 	return c.isFromMaster(s, broker)
 }
 
-// isFromMaster reports whether the command comes from the host of the master of a registered broker group. This host
-// must also have registered the topics of the group. Only then does the return of the real master undo what a false one did.
+// isFromMaster reports whether c comes from the host that runs the master of a group and has also registered its topics. The
+// second condition guards against a client that poses as master. That client must first register the topics, and replaceHost
+// then undoes its changes when the real master registers again.
 func (c registerTopicCommand) isFromMaster(s *State, broker string) bool {
 	master := s.MasterOf(s.Broker(broker).Cluster, broker)
 	of, _ := s.index.get(broker)

@@ -257,12 +257,11 @@ func (h *registrationHandlers) proposeRegistration(ctx context.Context, r *fsm.R
 // changeLog logs that a client has changed the registration of a broker.
 type changeLog func(level hclog.Level, what string, fields ...any)
 
-// changeLog returns the function that logs what a client does to a broker group. It must be called before the change.
+// changeLog returns a function that logs a client's changes to a broker group. Call changeLog before the change.
 //
-// Any client can register as many brokers as it likes, so the number of log lines is limited. When a client reaches the
-// limit, one more line says that not all of its changes are logged. An attacker could use this to hide what it does to
-// others. Changes to a group with a broker on another host therefore get one line a minute for each client,
-// whatever the limit says.
+// The number of lines is limited, because a client can register any number of brokers. One line says when others are left
+// out. An attacker could use up the limit to hide a change. Therefore each client gets one extra line a minute for groups with
+// a broker on another host.
 func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string) changeLog {
 	affectsOthers := otherHost(c, h.State(), broker) != ""
 	return func(level hclog.Level, what string, fields ...any) {

@@ -303,9 +303,9 @@ func (c *Conn) linger() {
 	_, _ = io.Copy(io.Discard, c.nc)
 }
 
-// dropUnsent must be called before a connection is closed. If the other end does not take its data, it makes the
-// kernel drop this data. Otherwise, the kernel would keep it for minutes, and no limit would count it. The last argument is
-// how many bytes may still be on their way.
+// dropUnsent makes the kernel discard the undelivered data of nc when nc is closed. Call it before closing. Without it, the
+// kernel would keep this data for minutes, outside every memory limit. It does nothing if everything has been sent, and at
+// most onTheWay bytes are not acknowledged yet.
 func dropUnsent(nc net.Conn, onTheWay uint32) {
 	if tcp, ok := nc.(*net.TCPConn); ok && hasUnsent(tcp, onTheWay) {
 		_ = tcp.SetLinger(0)

@@ -35,8 +35,9 @@ func (q *queries) refresh() {
 	q.conn.srv.cfg.Refresh(q.refreshed)
 }
 
-// refreshed lets a goroutine of the pool Server.writers answer the queries. This pool has no limit, so it always accepts
-// the task. Each connection gets only one such goroutine, because a client can cause a thousand reads at a time.
+// refreshed is called when the update for the queries has ended; current says whether it has succeeded. The queries are then
+// answered in the pool Server.writers, which accepts every task. Each connection uses only one goroutine there, because a
+// client can have a thousand batches of queries waiting.
 func (q *queries) refreshed(current bool) {
 	c := q.conn
 	c.mu.Lock()

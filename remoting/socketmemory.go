@@ -37,9 +37,9 @@ type fullSocket struct {
 	bytes int64
 }
 
-// closeFullSockets does nothing if the buffers in the kernel take at most limit bytes. Otherwise, it closes connections
-// until a quarter of the limit is free. It begins with a host that takes more than half of the limit, and with the
-// connections that have been stuck for the longest time.
+// closeFullSockets closes connections if their buffers in the kernel together exceed limit bytes, until they take at most three
+// quarters of it. Connections of a host that takes more than half of the limit go first, then those that have been stuck
+// longest. Connections with small buffers stay open.
 func (s *Server) closeFullSockets(limit int64) {
 	var sockets []fullSocket
 	total, perHost := int64(0), map[string]int64{}

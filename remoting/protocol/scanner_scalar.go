@@ -248,7 +248,7 @@ func (s *scanner) int64(def int64) int64 {
 }
 
 // oddInt reads an integer in a form that parseInt does not support, such as 1e3 or 5.0. It refuses long numbers and
-// negative exponents, for which strconv.ParseFloat can be a thousand times slower than usual.
+// negative exponents, for which strconv.ParseFloat can be very slow.
 func (s *scanner) oddInt(tok []byte, def int64) int64 {
 	text := string(bytes.TrimSpace(tok))
 	if text == "" || text == "null" {
@@ -266,8 +266,8 @@ func (s *scanner) oddInt(tok []byte, def int64) int64 {
 	return int64(f)
 }
 
-// isShortNumber reports whether a number has at most 15 digits and an exponent from 0 to 18. strconv.ParseFloat needs
-// only one multiplication or division for it.
+// isShortNumber reports whether a number has at most 15 characters before its exponent, and an exponent from 0 to 18.
+// strconv.ParseFloat needs only one multiplication or division for it.
 func isShortNumber(text string) bool {
 	digits, exponent, found := strings.Cut(strings.ToLower(text), "e")
 	n, err := strconv.ParseUint(strings.TrimPrefix(exponent, "+"), 10, 8)
