@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -254,5 +255,20 @@ func TestReplicasAreLimited(t *testing.T) {
 	}
 	for id := range int64(2) {
 		w.change("x", elections.Join{Cluster: "c", ID: id + 1, Addr: strings.Repeat("b", 253) + ":10911", Same: true})
+	}
+}
+
+// TestEpochSurvivesInEmptyTables covers a snapshot that contains nothing but the epoch of a deleted record.
+func TestEpochSurvivesInEmptyTables(t *testing.T) {
+	f, restored := New(), New()
+	claim := elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A"}}
+	for i, change := range []elections.Change{claim, elections.Elect{Winner: 1}, elections.Clean{}} {
+		f.Apply(uint64(i+1), 0, mustDecode(EncodeReplicaChange("x", change)))
+	}
+	var snapshot bytes.Buffer
+	must(0, f.State().WriteSnapshot(&snapshot, Origin{}))
+	must(0, restored.RestoreSnapshot(&snapshot))
+	if got := restored.State().ElectionRules().FirstEpoch; got != 1 {
+		t.Errorf("the first epoch is %d, want 1", got)
 	}
 }
