@@ -232,7 +232,11 @@ func (c *relayed) pump(src, dst net.Conn, answer bool) {
 		p := c.packet
 		p.answer = answer
 		raw, err := c.readPacket(r, &p)
-		if err != nil || c.forwardPacket(dst, raw, p) != nil {
+		if err != nil {
+			return
+		}
+		// An answer to a sender that is gone must not end the connection while delayed requests still need it.
+		if c.forwardPacket(dst, raw, p) != nil && !(answer && c.rs.lingers(p)) {
 			return
 		}
 	}
