@@ -36,8 +36,8 @@ func loadKVBatch(m *fsmpb.PutKVBatch) (command, error) {
 	return kvBatchCommand{m}, nil
 }
 
-// shareRepeated lets equal neighbours in a list use the same memory. The history keeps these texts and compares them often,
-// which is much faster if they have the same address.
+// shareRepeated lets equal neighbours in a list use the same memory. The history keeps these texts, and the garbage
+// collector then has fewer of them to visit.
 func shareRepeated(texts []string) {
 	for i := 1; i < len(texts); i++ {
 		if texts[i] == texts[i-1] {

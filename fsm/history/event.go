@@ -25,8 +25,6 @@ type Event struct {
 	Member     string   `json:"member,omitempty"`      // node ID of the name server that joined, changed or left
 
 	Cause
-
-	bytes int64 // estimated memory of the event in bytes
 }
 
 // These values of the field Kind say what an event is about.

@@ -15,24 +15,31 @@ type Limits struct {
 // Log is a bounded list of events. The zero value is empty.
 type Log struct {
 	events  []*Event // sorted by log index; newer versions of the Log append to the same array
+	labels  []label  // one for each event
 	bytes   int64    // size of all events
 	dropped uint64   // highest log index of an event that the Log has dropped
 }
 
-// Restored returns the Log that a snapshot contains.
-func Restored(events []*Event, dropped uint64) Log {
-	for _, e := range events {
-		e.bytes = e.size()
-	}
-	return logOf(events, dropped)
+// label is what reduceTo must know about an event. A list of labels is much faster to read than the events, which lie
+// scattered in memory.
+type label struct {
+	bytes     int32 // estimated memory of the event
+	continues bool  // the event has the same host and broker as the one before it
 }
 
-func logOf(events []*Event, dropped uint64) Log {
-	l := Log{events: events, dropped: dropped}
+// Restored returns the Log that a snapshot contains.
+func Restored(events []*Event, dropped uint64) Log {
+	l := Log{dropped: dropped}
 	for _, e := range events {
-		l.bytes += e.bytes
+		l.add(e)
 	}
 	return l
+}
+
+func (l *Log) add(e *Event) {
+	n, size := len(l.events), e.size()
+	continues := n > 0 && e.Host == l.events[n-1].Host && e.Broker == l.events[n-1].Broker
+	l.events, l.labels, l.bytes = append(l.events, e), append(l.labels, label{int32(size), continues}), l.bytes+size
 }
 
 // All returns all events, oldest first. The caller must not change the list.
@@ -61,12 +68,10 @@ func (l Log) Last() uint64 {
 func (l Log) With(limits Limits, events ...*Event) Log {
 	for _, e := range events {
 		e.shorten()
-		e.bytes = e.size()
 		if n := len(l.events); n > 0 && dayOf(e) != dayOf(l.events[n-1]) {
 			l = l.withoutAddresses(dayOf(e) - limits.AddressDays)
 		}
-		l.events = append(l.events, e)
-		l.bytes += e.bytes
+		l.add(e)
 	}
 	if l.bytes > limits.Bytes {
 		l = l.reduceTo(limits.Bytes / 8 * 7) // free more than necessary, because reduceTo takes long: it looks at all events
@@ -84,11 +89,10 @@ func (l Log) withoutAddresses(day int64) Log {
 		if dayOf(e) < day && e.Host != "" {
 			next := *e
 			next.Client, next.Host = "", ""
-			next.bytes = next.size()
 			events[i] = &next
 		}
 	}
-	return logOf(events, l.dropped)
+	return Restored(events, l.dropped)
 }
 
 // reduceTo returns the Log with only the newest events, which together take at most size bytes. Every host that has
@@ -98,16 +102,24 @@ func (l Log) withoutAddresses(day int64) Log {
 // The newest event of a broker stays even if it is larger than the broker's share. Older events of the same host are
 // dropped instead.
 func (l Log) reduceTo(size int64) Log {
-	sources := sourcesOf(l.events, size)
-	next := Log{events: make([]*Event, 0, len(l.events)), dropped: l.dropped}
-	for i, e := range slices.Backward(l.events) {
-		if sources[i].keeps(e) {
-			next.events, next.bytes = append(next.events, e), next.bytes+e.bytes
-		} else {
-			next.dropped = max(next.dropped, e.Index)
+	sources := l.sources(size)
+	for i, label := range slices.Backward(l.labels) {
+		if !sources[i].keeps(int64(label.bytes)) {
+			sources[i] = nil
 		}
 	}
-	slices.Reverse(next.events)
+	room := len(l.events) + len(l.events)/16 // enough until the Log is full again, if the events have similar sizes
+	next := Log{events: make([]*Event, 0, room), labels: make([]label, 0, room), dropped: l.dropped}
+	var last *source
+	for i, s := range sources {
+		if s == nil {
+			next.dropped = max(next.dropped, l.events[i].Index)
+			continue
+		}
+		size := l.labels[i].bytes
+		next.events, next.labels = append(next.events, l.events[i]), append(next.labels, label{size, s == last})
+		next.bytes, last = next.bytes+int64(size), s
+	}
 	return next
 }
 
@@ -119,23 +131,24 @@ type source struct {
 	seen     bool   // the newest event of this source was already checked
 }
 
-// keeps reports whether an event stays in the history. It must be called for each event of a source, newest first.
-func (s *source) keeps(e *Event) bool {
+// keeps reports whether an event of the given size stays in the history. It must be called for each event of a source,
+// newest first.
+func (s *source) keeps(bytes int64) bool {
 	isNewest := !s.seen
-	s.left, s.seen = s.left-e.bytes, true
-	if s.left < 0 && !isNewest || *s.hostLeft < e.bytes {
+	s.left, s.seen = s.left-bytes, true
+	if s.left < 0 && !isNewest || *s.hostLeft < bytes {
 		return false
 	}
-	*s.hostLeft -= e.bytes
+	*s.hostLeft -= bytes
 	return true
 }
 
-// sourcesOf returns the source of each event, and divides the given number of bytes among these sources.
-func sourcesOf(events []*Event, size int64) []*source {
-	all, byHost := make([]*source, len(events)), make(map[string]map[string]*source)
+// sources returns the source of each event, and divides the given number of bytes among these sources.
+func (l Log) sources(size int64) []*source {
+	all, byHost := make([]*source, len(l.events)), make(map[string]map[string]*source)
 	var s *source
-	for i, e := range events {
-		if i == 0 || e.Host != events[i-1].Host || e.Broker != events[i-1].Broker {
+	for i, e := range l.events {
+		if !l.labels[i].continues {
 			if byHost[e.Host] == nil {
 				byHost[e.Host] = make(map[string]*source)
 			}
@@ -144,7 +157,7 @@ func sourcesOf(events []*Event, size int64) []*source {
 				byHost[e.Host][e.Broker] = s
 			}
 		}
-		all[i], s.bytes = s, s.bytes+e.bytes
+		all[i], s.bytes = s, s.bytes+int64(l.labels[i].bytes)
 	}
 	divide(byHost, size)
 	return all
