@@ -218,8 +218,10 @@ func (g *registering) accept() (*State, RegisterOutcome) {
 		}
 	}
 	live := g.enter()
+	g.d.confirmReplicas(live)
 	out := RegisterOutcome{
-		Changed: g.d.topics.dirty() || g.d.brokers.dirty() || g.d.index.dirty() || g.d.lost.dirty() || g.known == nil || !g.known.same(live),
+		Changed: g.d.topics.dirty() || g.d.brokers.dirty() || g.d.index.dirty() || g.d.lost.dirty() || g.d.replicas.dirty() ||
+			g.known == nil || !g.known.same(live),
 	}
 	if g.before != nil && g.r.ID < g.before.MinID() && g.s.options.NotifyMinBrokerIDChanged {
 		out.Notices = []MinIDNotice{joinNotice(g.after, g.r.HAServerAddr)}

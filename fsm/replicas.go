@@ -30,7 +30,7 @@ const (
 )
 
 func sizeOfReplicas(name string, s *elections.Set) int {
-	n := replicaSetBytes + len(name) + len(s.Cluster) + idPairBytes*len(s.InSync)
+	n := replicaSetBytes + len(name) + len(s.Cluster) + len(s.Claimant) + idPairBytes*len(s.InSync)
 	for _, m := range s.Members {
 		n += replicaBytes + max(len(m.Addr), reservedAddrBytes) + len(m.CheckCode)
 	}
@@ -53,10 +53,11 @@ func (s *State) ElectionRules() elections.Rules {
 }
 
 // This method returns the controller's record of a broker group if the controller has elected a master for the group.
-// It returns nil if there is no such master, or if the option enableControllerInNamesrv is off.
+// It returns nil if there is no such master, if the record is not confirmed, or if the option enableControllerInNamesrv
+// is off.
 func (s *State) elected(broker string) *elections.Set {
 	set := s.Replicas(broker)
-	if !s.options.EnableControllerInNamesrv || set == nil || set.Master == 0 {
+	if !s.options.EnableControllerInNamesrv || set == nil || set.Master == 0 || !set.IsConfirmed() {
 		return nil
 	}
 	return set
@@ -93,6 +94,9 @@ func (c replicaCommand) apply(s *State, _ uint64) (*State, Result) {
 	if next == before {
 		return s, Result{Code: protocol.Success}
 	}
+	if next != nil && !next.IsConfirmed() && s.hasBrokerFrom(c.broker, next.Claimant) {
+		next = next.Confirmed()
+	}
 	d := s.edit()
 	d.putReplicas(c.broker, next)
 	if c.addsText() && !d.makeRoom(max(maxReplicaBytes, s.replicas.bytes), c.broker) {
@@ -100,10 +104,29 @@ func (c replicaCommand) apply(s *State, _ uint64) (*State, Result) {
 			"and may take %d; delete some with: namesrv controller clean", d.replicas.bytes(), maxReplicaBytes)}
 	}
 	res := Result{Code: protocol.Success, Changed: true}
-	if _, isElection := c.change.(elections.Elect); isElection {
+	if _, isElection := c.change.(elections.Elect); isElection && next.IsConfirmed() {
 		res.Notices = slices.Concat(d.dropOldMaster(next), d.enterNewMaster(next))
 	}
 	return d.commit(), res
+}
+
+// hasBrokerFrom reports whether a registered broker of a group runs on a host.
+func (s *State) hasBrokerFrom(broker, host string) bool {
+	if g := s.Broker(broker); g != nil {
+		for l := range s.LivesOf(g) {
+			if l.IsFrom(host) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// confirmReplicas confirms the controller's record of a group if the newly registered broker has helped to create it.
+func (d *draft) confirmReplicas(l *Live) {
+	if set, found := d.replicas.get(l.Broker); found && !set.IsConfirmed() && l.IsFrom(set.Claimant) {
+		d.putReplicas(set.Name, set.Confirmed())
+	}
 }
 
 // addsText reports whether the change can add names or addresses to the records of the controller. Only such changes
@@ -193,9 +216,9 @@ func EncodeReplicaChange(broker string, change elections.Change) []byte {
 	m := &fsmpb.ReplicaChange{Broker: broker}
 	switch c := change.(type) {
 	case elections.Claim:
-		m.Change = &fsmpb.ReplicaChange_Claim{Claim: &fsmpb.Claim{Cluster: c.Cluster, Member: storeReplica(c.Member)}}
+		m.Change = &fsmpb.ReplicaChange_Claim{Claim: &fsmpb.Claim{Cluster: c.Cluster, Member: storeReplica(c.Member), Host: c.Host}}
 	case elections.Join:
-		m.Change = &fsmpb.ReplicaChange_Join{Join: &fsmpb.Join{Cluster: c.Cluster, Id: c.ID, Addr: c.Addr, MasterEpoch: c.MasterEpoch, FirstEpoch: c.FirstEpoch, Same: c.Same}}
+		m.Change = &fsmpb.ReplicaChange_Join{Join: &fsmpb.Join{Cluster: c.Cluster, Id: c.ID, Addr: c.Addr, MasterEpoch: c.MasterEpoch, FirstEpoch: c.FirstEpoch, Same: c.Same, Host: c.Host}}
 	case elections.Sync:
 		m.Change = &fsmpb.ReplicaChange_Sync{Sync: &fsmpb.Sync{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, InSync: c.InSync}}
 	case elections.Elect:
@@ -212,10 +235,10 @@ func loadReplicaChange(m *fsmpb.ReplicaChange) (command, error) {
 	c := replicaCommand{broker: m.Broker}
 	switch {
 	case m.GetClaim() != nil:
-		c.change = elections.Claim{Cluster: m.GetClaim().Cluster, Member: loadReplica(m.GetClaim().Member)}
+		c.change = elections.Claim{Cluster: m.GetClaim().Cluster, Member: loadReplica(m.GetClaim().Member), Host: m.GetClaim().Host}
 	case m.GetJoin() != nil:
 		join := m.GetJoin()
-		c.change = elections.Join{Cluster: join.Cluster, ID: join.Id, Addr: join.Addr, MasterEpoch: join.MasterEpoch, FirstEpoch: join.FirstEpoch, Same: join.Same}
+		c.change = elections.Join{Cluster: join.Cluster, ID: join.Id, Addr: join.Addr, MasterEpoch: join.MasterEpoch, FirstEpoch: join.FirstEpoch, Same: join.Same, Host: join.Host}
 	case m.GetSync() != nil:
 		sync := m.GetSync()
 		c.change = elections.Sync{Master: sync.Master, MasterEpoch: sync.MasterEpoch, SyncEpoch: sync.SyncEpoch, InSync: sync.InSync}
@@ -241,7 +264,7 @@ func loadReplica(m *fsmpb.Replica) elections.Member {
 func (sw *snapshotWriter) replicas(s *State) {
 	for set := range s.AllReplicas() {
 		m := &fsmpb.Replicas{Broker: set.Name, Cluster: set.Cluster, NextId: set.NextID, Master: set.Master,
-			MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch, InSync: set.InSync, Inherited: set.Inherited}
+			MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch, InSync: set.InSync, Inherited: set.Inherited, Claimant: set.Claimant}
 		for _, member := range set.Members {
 			m.Members = append(m.Members, storeReplica(member))
 		}
@@ -251,7 +274,7 @@ func (sw *snapshotWriter) replicas(s *State) {
 
 func (l *loader) addReplicas(m *fsmpb.Replicas) error {
 	set := &elections.Set{Name: m.Broker, Cluster: m.Cluster, NextID: m.NextId, Master: m.Master,
-		MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, InSync: m.InSync, Inherited: m.Inherited}
+		MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, InSync: m.InSync, Inherited: m.Inherited, Claimant: m.Claimant}
 	for _, member := range m.Members {
 		set.Members = append(set.Members, loadReplica(member))
 	}

@@ -272,3 +272,14 @@ func TestEpochSurvivesInEmptyTables(t *testing.T) {
 		t.Errorf("the first epoch is %d, want 1", got)
 	}
 }
+
+// TestClaimantSurvivesASnapshot promises that a record which no registered broker has confirmed is still unconfirmed after
+// a restart.
+func TestClaimantSurvivesASnapshot(t *testing.T) {
+	w, restored := newWorld(t), New()
+	w.change("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A"}, Host: "10.0.0.1"})
+	must(0, restored.RestoreSnapshot(bytes.NewReader(w.snapshot())))
+	if restored.State().Replicas("x").IsConfirmed() {
+		t.Error("the record is confirmed")
+	}
+}

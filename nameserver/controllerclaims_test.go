@@ -158,3 +158,46 @@ func TestNameOfAGroupWithoutMaster(t *testing.T) {
 	r.dialFrom("127.0.0.2").want(protocol.BrokerNeedsRegistration, protocol.ControllerRegister, join)
 	own.want(protocol.Success, protocol.ControllerRegister, join)
 }
+
+// TestIDOfRunningSlave promises that a client that has taken the id of a running slave does not count as in sync when the
+// master reports this id.
+func TestIDOfRunningSlave(t *testing.T) {
+	r := newControllerRig(t, 2)
+	join := func(addr string) fields {
+		return fields{"clusterName": "c", "brokerName": "g", "brokerId": "3", "brokerAddress": addr}
+	}
+	attacker, slave := r.dialFrom("127.0.0.2"), r.dial()
+	attacker.want(protocol.Success, protocol.ApplyBrokerID, fields{"clusterName": "c", "brokerName": "g", "appliedBrokerId": "3", "registerCheckCode": "127.0.0.2:3;1"})
+	slave.want(protocol.Success, protocol.ControllerRegister, join("host:3"))
+	attacker.want(protocol.Success, protocol.ControllerRegister, join("127.0.0.2:3")) // this counts as a return to the first address
+	slave.want(protocol.Success, protocol.BrokerHeartbeat, heartbeat("3"))
+	for range 3 {
+		attacker.want(protocol.Success, protocol.ControllerRegister, join("127.0.0.2:3"))
+	}
+
+	r.brokers[0].want(protocol.InvalidReplicas, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1,2,3],"syncStateSetEpoch":2}`)...)
+	attacker.want(protocol.ElectMasterFailed, protocol.ElectMaster, fields{"brokerName": "g", "brokerId": "3", "designateElect": "true"})
+	if text := strings.Join(r.log.since(0), "\n"); !strings.Contains(text, "another address uses its id") {
+		t.Errorf("the log does not say why:\n%s", text)
+	}
+}
+
+// TestNameClaimedBeforeTheStart promises that a client cannot remove the master of a group that uses another controller,
+// even if the client has created a group with that name at this controller first.
+func TestNameClaimedBeforeTheStart(t *testing.T) {
+	r := newControllerRig(t, 2)
+	attacker, own := r.dialFrom("127.0.0.2"), r.dial()
+	for name, addr := range map[string]string{"with-own-address": "127.0.0.2:1", "with-address-of-slave": "slave:2"} {
+		attacker.want(protocol.Success, protocol.ApplyBrokerID, fields{"clusterName": "c", "brokerName": name, "appliedBrokerId": "1", "registerCheckCode": addr + ";1"})
+		master := broker{cluster: "c", name: name, addr: "master:1", epoch: 1, counter: 1, topics: []string{"t", "u"}}
+		own.register(master)
+		own.register(broker{cluster: "c", name: name, addr: "slave:2", id: 2, epoch: 1, counter: 1, topics: []string{"t", "u"}})
+		attacker.want(protocol.Success, protocol.ElectMaster, fields{"brokerName": name, "brokerId": "1"})
+		for _, when := range []string{"after the election", "after its next registration"} {
+			if l := r.tables.State().MasterOf("c", name); l == nil || l.Addr != master.addr {
+				t.Errorf("%s: %s, the master is %+v", name, when, l)
+			}
+			own.register(master)
+		}
+	}
+}

@@ -22,6 +22,7 @@ type Change interface {
 type Claim struct {
 	Cluster string
 	Member  Member
+	Host    string // host that has sent the request
 }
 
 // Apply implements [Change]. A broker that gets no answer repeats its claim. The repetition succeeds and changes
@@ -33,7 +34,7 @@ func (c Claim) Apply(name string, s *Set, rules Rules) (*Set, error) {
 		return nil, refuse(protocol.BrokerIDInvalid, "%s is unknown, so its first broker gets id 1, not %d", name, id)
 	case s == nil:
 		first := Set{Name: name, Cluster: c.Cluster, NextID: 1, MasterEpoch: rules.FirstEpoch, SyncEpoch: rules.FirstEpoch}
-		return first.withMember(c.Member), nil
+		return first.withMember(c.Member, c.Host), nil
 	case s.Cluster != c.Cluster:
 		return nil, refuse(protocol.BrokerIDInvalid, "the broker name %s belongs to the cluster %s, and not to %s", name, s.Cluster, c.Cluster)
 	}
@@ -46,7 +47,7 @@ func (c Claim) Apply(name string, s *Set, rules Rules) (*Set, error) {
 	if !s.hasRoom(id) {
 		return nil, refuse(protocol.BrokerIDInvalid, "%s cannot have another broker with id %d", name, id)
 	}
-	return s.withMember(c.Member), nil
+	return s.withMember(c.Member, c.Host), nil
 }
 
 // Join stores the address of a broker that already has a broker id. If the record of the group does not contain this
@@ -56,6 +57,7 @@ type Join struct {
 	Cluster string
 	ID      int64
 	Addr    string
+	Host    string // host that has sent the request
 
 	// Same is set if the sender is certainly the broker that already has this id. Otherwise, it could be another
 	// client that pretends to be this broker. A broker with a new address then leaves the sync state set, until the
@@ -82,17 +84,17 @@ func (c Join) Apply(name string, s *Set, rules Rules) (*Set, error) {
 	}
 	switch {
 	case !found:
-		return s.withMember(Member{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true}), nil
+		return s.withMember(Member{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true}, c.Host), nil
 	case m.Addr == c.Addr && m.Registered:
 		return s, nil
 	case m.Addr == c.Addr:
 		m.Registered = true
-		return s.withMember(m), nil
+		return s.withMember(m, c.Host), nil
 	case !c.Same && s.IsInSync(c.ID) && len(s.InSync) == 1:
 		return nil, refuse(protocol.BrokerNeedsRegistration, "no other broker of %s has all messages of broker %d", name, c.ID)
 	}
 	m.Addr, m.Registered = c.Addr, true
-	next := s.withMember(m)
+	next := s.withMember(m, c.Host)
 	if !c.Same {
 		next.leaveSync(func(id int64) bool { return id == c.ID })
 	}
@@ -121,7 +123,7 @@ func (c Join) takeOver(name string, rules Rules) (*Set, error) {
 	if c.MasterEpoch > 0 {
 		s.Master, s.MasterEpoch, s.InSync, s.Inherited = c.ID, c.MasterEpoch, []int64{c.ID}, false
 	}
-	return s.withMember(Member{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true}), nil
+	return s.withMember(Member{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true}, c.Host), nil
 }
 
 // Sync is a master's report of which brokers of its group have every acknowledged message (the SyncStateSet).

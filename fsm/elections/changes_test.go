@@ -24,11 +24,11 @@ func TestRefusals(t *testing.T) {
 		change Change
 		code   protocol.Code
 	}{
-		{"first claim with another id", nil, Claim{"c", Member{ID: 2}}, protocol.BrokerIDInvalid},
-		{"claim of another cluster", pair, Claim{"d", Member{ID: 3}}, protocol.BrokerIDInvalid},
-		{"claim of a taken id", pair, Claim{"c", Member{1, "A", "other", true}}, protocol.BrokerIDInvalid},
-		{"claim of id 0", pair, Claim{"c", Member{ID: 0}}, protocol.BrokerIDInvalid},
-		{"claim that uses up the ids", pair, Claim{"c", Member{ID: 1 << 62}}, protocol.BrokerIDInvalid},
+		{"first claim with another id", nil, Claim{Cluster: "c", Member: Member{ID: 2}}, protocol.BrokerIDInvalid},
+		{"claim of another cluster", pair, Claim{Cluster: "d", Member: Member{ID: 3}}, protocol.BrokerIDInvalid},
+		{"claim of a taken id", pair, Claim{Cluster: "c", Member: Member{1, "A", "other", true}}, protocol.BrokerIDInvalid},
+		{"claim of id 0", pair, Claim{Cluster: "c", Member: Member{ID: 0}}, protocol.BrokerIDInvalid},
+		{"claim that uses up the ids", pair, Claim{Cluster: "c", Member: Member{ID: 1 << 62}}, protocol.BrokerIDInvalid},
 		{"broker of another cluster", pair, Join{Cluster: "d", ID: 1, Addr: "A"}, protocol.BrokerNeedsRegistration},
 		{"unknown broker in place of the last one in sync", pair, Join{Cluster: "c", ID: 1, Addr: "Z"}, protocol.BrokerNeedsRegistration},
 		{"first broker with id 0", nil, Join{Cluster: "c"}, protocol.BrokerNeedsRegistration},
@@ -71,8 +71,8 @@ func TestChanges(t *testing.T) {
 		rules  Rules
 		want   *Set
 	}{
-		{"repeated claim", pair, Claim{"c", Member{2, "B", "b", true}}, Rules{}, pair},
-		{"new member", pair, Claim{"c", Member{ID: 5, Addr: "C", CheckCode: "c"}}, Rules{}, changed(func(s *Set) { s.Members, s.NextID = append(s.Members[:2:2], Member{5, "C", "c", false}), 6 })},
+		{"repeated claim", pair, Claim{Cluster: "c", Member: Member{2, "B", "b", true}}, Rules{}, pair},
+		{"new member", pair, Claim{Cluster: "c", Member: Member{ID: 5, Addr: "C", CheckCode: "c"}}, Rules{}, changed(func(s *Set) { s.Members, s.NextID = append(s.Members[:2:2], Member{5, "C", "c", false}), 6 })},
 		{"same broker at a new address", pair, Join{Cluster: "c", ID: 1, Addr: "Z", Same: true}, Rules{}, changed(func(s *Set) { s.Members = []Member{{1, "Z", "a", true}, {2, "B", "b", true}} })},
 		{"slave at a new address", inSync, Join{Cluster: "c", ID: 2, Addr: "Z"}, Rules{}, changed(func(s *Set) { s.Members, s.SyncEpoch = []Member{{1, "A", "a", true}, {2, "Z", "b", true}}, 8 })},
 		{"master at a new address", inSync, Join{Cluster: "c", ID: 1, Addr: "Z"}, Rules{}, changed(func(s *Set) {
@@ -86,7 +86,7 @@ func TestChanges(t *testing.T) {
 			s.Members, s.Master, s.InSync, s.SyncEpoch, s.Inherited = s.Members[1:], 0, []int64{}, 8, true
 		})},
 		{"all deleted", pair, Clean{}, Rules{}, nil},
-		{"created again", nil, Claim{"c", Member{1, "A", "a", true}}, Rules{FirstEpoch: 7},
+		{"created again", nil, Claim{Cluster: "c", Member: Member{1, "A", "a", true}}, Rules{FirstEpoch: 7},
 			&Set{Name: "x", Cluster: "c", NextID: 2, Members: []Member{{1, "A", "a", true}}, MasterEpoch: 7, SyncEpoch: 7}},
 		{"master of another controller", nil, Join{Cluster: "c", ID: 2, Addr: "B", MasterEpoch: 3, FirstEpoch: 100}, Rules{FirstEpoch: 7},
 			&Set{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{2, "B", "B", true}}, Master: 2, MasterEpoch: 3, SyncEpoch: 100, InSync: []int64{2}}},
@@ -145,7 +145,7 @@ func TestInvariants(t *testing.T) {
 func drawChange(t *rapid.T, s *Set) Change {
 	id, old := rapid.Int64Range(0, 4).Draw(t, "id"), rapid.SampledFrom([]int32{0, 0, 0, 1}).Draw(t, "old")
 	return rapid.SampledFrom([]Change{
-		Claim{"c", Member{ID: id, Addr: "A"}},
+		Claim{Cluster: "c", Member: Member{ID: id, Addr: "A"}},
 		Join{Cluster: "c", ID: id, Addr: "B", Same: old == 0},
 		Sync{s.Master, s.MasterEpoch, s.SyncEpoch - old, []int64{id, s.Master}},
 		Elect{id, s.MasterEpoch - old, s.SyncEpoch},
@@ -158,7 +158,7 @@ func drawChange(t *rapid.T, s *Set) Change {
 func TestClaimedPlaces(t *testing.T) {
 	s := pair
 	for range 2 * maxMembers {
-		next, err := Claim{"c", Member{ID: s.NextID, Addr: "X"}}.Apply("x", s, Rules{})
+		next, err := Claim{Cluster: "c", Member: Member{ID: s.NextID, Addr: "X"}}.Apply("x", s, Rules{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -58,6 +58,21 @@ type Set struct {
 	// all of them, for example after the brokers have moved here from another controller. The broker with the longest
 	// log then becomes master. In a new group, which has no messages yet, the first broker that asks becomes master.
 	Inherited bool
+
+	// Claimant is the host that has last added or moved a member, until a broker of this host registers in the group at
+	// the name server. From then on, it stays "". See IsConfirmed.
+	Claimant string
+}
+
+// IsConfirmed reports whether the registered brokers of the group are known to use this controller. Only then may the record
+// change routes. Any client can create a record for a name before brokers that use another controller start with that name.
+func (s *Set) IsConfirmed() bool { return s.Claimant == "" }
+
+// Confirmed returns the record after a broker of the host Claimant has registered.
+func (s *Set) Confirmed() *Set {
+	next := *s
+	next.Claimant = ""
+	return &next
 }
 
 // Member returns the member with the given id. s can be nil, which means that the group is unknown.
@@ -119,9 +134,13 @@ func (s *Set) find(id int64) (int, bool) {
 	return slices.BinarySearchFunc(s.Members, id, func(m Member, id int64) int { return cmp.Compare(m.ID, id) })
 }
 
-// withMember returns a copy of the record that contains the member m. It replaces a member with the same id.
-func (s *Set) withMember(m Member) *Set {
+// withMember returns a copy of the record that contains the member m, as the given host has asked. It replaces a member
+// with the same id.
+func (s *Set) withMember(m Member, host string) *Set {
 	next := *s
+	if !s.IsConfirmed() || len(s.Members) == 0 {
+		next.Claimant = host
+	}
 	at, found := s.find(m.ID)
 	if found {
 		next.Members = slices.Clone(s.Members)

@@ -33,6 +33,9 @@ func newNotices(heartbeats *Heartbeats, brokers Brokers) *notices {
 // send does not wait for the brokers. Its goroutines end within three seconds, or when the client for brokers is
 // closed.
 func (n *notices) send(set *elections.Set, known map[int64]Status, former int64) {
+	if !set.IsConfirmed() && n.heartbeats.tables.State().Broker(set.Name) != nil {
+		return // the brokers with this name may use another controller
+	}
 	cmd := &protocol.Command{Code: protocol.NotifyBrokerRoleChanged, Version: protocol.Version, ExtFields: masterFields(set),
 		Body: syncStateOf(set).AppendJSON(nil)}
 	for _, m := range set.Members {

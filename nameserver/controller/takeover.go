@@ -70,7 +70,7 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error)
 		return nil, err
 	}
 	before := state.Replicas(who.broker)
-	change := elections.Join{Cluster: who.cluster, ID: who.id, Addr: who.addr}
+	change := elections.Join{Cluster: who.cluster, ID: who.id, Addr: who.addr, Host: who.host}
 	if before == nil {
 		change.FirstEpoch = firstEpoch(time.Now())
 		if change.MasterEpoch, err = masterEpoch(state, who); err != nil {
@@ -91,6 +91,7 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error)
 		return nil, err
 	}
 	h.Heartbeats.alive(who.origin, member{set.Name, who.id}, nil)
+	h.Heartbeats.rivals.record(member{set.Name, who.id}, who, h.Heartbeats.clock.Now())
 	switch {
 	case !known:
 		h.logChange(who.origin, "a broker keeps its id from another controller", "broker", who.broker, "id", who.id, "address", who.addr, "master", set.Master, "epoch", set.MasterEpoch, "connection", who.remote)
@@ -133,6 +134,20 @@ func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m election
 // every acknowledged message.
 func hasReturned(set *elections.Set, m elections.Member, who sender) bool {
 	return who.addr == m.FirstAddr() && protocol.IsAt(who.addr, who.host) && !set.IsInSync(m.ID)
+}
+
+// checkRivals returns an error if a master reports a broker as newly in sync, but two addresses use the id of this broker.
+// Nobody knows then which of them has the messages. The master repeats its report every few seconds.
+func (h *Handlers) checkRivals(set *elections.Set, inSync []int64) error {
+	for _, id := range inSync {
+		m, _ := set.Member(id)
+		host, found := h.Heartbeats.rivals.find(member{set.Name, id}, m.Addr, h.Heartbeats.clock.Now())
+		if found && !set.IsInSync(id) {
+			h.logChange(origin{host: host}, "a broker does not count as in sync while another address uses its id", "broker", set.Name, "id", id, "address", m.Addr, "other_host", host)
+			return &elections.Refusal{Code: protocol.InvalidReplicas, Remark: fmt.Sprintf("broker %d of %s is at %s, but %s has used its id with another address", id, set.Name, m.Addr, host)}
+		}
+	}
+	return nil
 }
 
 // checkClaim returns an error if a host wants to create a broker group at this controller, but another host has
