@@ -163,6 +163,3 @@ func (b *Broker) Kill() { b.proc.Kill() }
 
 // Signal sends a signal to the broker. SIGSTOP pauses the broker, and SIGCONT resumes it.
 func (b *Broker) Signal(sig syscall.Signal) error { return b.proc.Signal(sig) }
-
-// Output returns everything that the broker has printed.
-func (b *Broker) Output() string { return b.proc.Stdout() + b.proc.Stderr() }

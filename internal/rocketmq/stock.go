@@ -93,6 +93,3 @@ func (s *Stock) Stop() { s.proc.Stop(stopGrace) }
 
 // Kill ends the name server with SIGKILL.
 func (s *Stock) Kill() { s.proc.Kill() }
-
-// Output returns everything that the name server has printed.
-func (s *Stock) Output() string { return s.proc.Stdout() + s.proc.Stderr() }
