@@ -235,7 +235,7 @@ func (c *relayed) pump(src, dst net.Conn, answer bool) {
 		if err != nil {
 			return
 		}
-		// An answer to a sender that is gone must not end the connection while delayed requests still need it.
+		// Writing an answer fails if the asking node has disconnected. Its delayed requests must still arrive.
 		if c.forwardPacket(dst, raw, p) != nil && !(answer && c.rs.lingers(p)) {
 			return
 		}

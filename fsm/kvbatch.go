@@ -36,8 +36,8 @@ func loadKVBatch(m *fsmpb.PutKVBatch) (command, error) {
 	return kvBatchCommand{m}, nil
 }
 
-// shareRepeated lets equal neighbours in a list use the same memory. The history keeps these texts, and the garbage
-// collector then has fewer of them to visit.
+// shareRepeated lets equal neighbours in a list use the same memory. The history keeps these texts, so this saves
+// memory and work for the garbage collector.
 func shareRepeated(texts []string) {
 	for i := 1; i < len(texts); i++ {
 		if texts[i] == texts[i-1] {

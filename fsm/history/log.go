@@ -14,21 +14,23 @@ type Limits struct {
 
 // Log is a bounded list of events. The zero value is empty.
 type Log struct {
-	events  []*Event // sorted by log index; newer versions of the Log append to the same array
-	labels  []label  // one for each event
-	bytes   int64    // size of all events
-	dropped uint64   // highest log index of an event that the Log has dropped
+	events    []*Event  // sorted by log index; newer versions of the Log append to the same array
+	summaries []summary // summaries[i] describes events[i]
+	bytes     int64     // size of all events
+	dropped   uint64    // highest log index of an event that the Log has dropped
 }
 
-// label is what reduceTo must know about an event. A list of labels is much faster to read than the events, which lie
-// scattered in memory.
-type label struct {
-	bytes     int32 // estimated memory of the event
-	continues bool  // the event has the same host and broker as the one before it
+// summary contains what reduceTo must know about an event. A list of summaries is much faster to read than the events,
+// which lie scattered in memory.
+type summary struct {
+	bytes      int32 // estimated memory of the event
+	sameSource bool  // the event has the same host and broker as the one before it
 }
 
 // Restored returns the Log that a snapshot contains.
-func Restored(events []*Event, dropped uint64) Log {
+func Restored(events []*Event, dropped uint64) Log { return logOf(events, dropped) }
+
+func logOf(events []*Event, dropped uint64) Log {
 	l := Log{dropped: dropped}
 	for _, e := range events {
 		l.add(e)
@@ -38,8 +40,8 @@ func Restored(events []*Event, dropped uint64) Log {
 
 func (l *Log) add(e *Event) {
 	n, size := len(l.events), e.size()
-	continues := n > 0 && e.Host == l.events[n-1].Host && e.Broker == l.events[n-1].Broker
-	l.events, l.labels, l.bytes = append(l.events, e), append(l.labels, label{int32(size), continues}), l.bytes+size
+	sameSource := n > 0 && e.Host == l.events[n-1].Host && e.Broker == l.events[n-1].Broker
+	l.events, l.summaries, l.bytes = append(l.events, e), append(l.summaries, summary{int32(size), sameSource}), l.bytes+size
 }
 
 // All returns all events, oldest first. The caller must not change the list.
@@ -92,7 +94,7 @@ func (l Log) withoutAddresses(day int64) Log {
 			events[i] = &next
 		}
 	}
-	return Restored(events, l.dropped)
+	return logOf(events, l.dropped)
 }
 
 // reduceTo returns the Log with only the newest events, which together take at most size bytes. Every host that has
@@ -103,22 +105,22 @@ func (l Log) withoutAddresses(day int64) Log {
 // dropped instead.
 func (l Log) reduceTo(size int64) Log {
 	sources := l.sources(size)
-	for i, label := range slices.Backward(l.labels) {
-		if !sources[i].keeps(int64(label.bytes)) {
-			sources[i] = nil
+	for i, event := range slices.Backward(l.summaries) {
+		if !sources[i].keeps(int64(event.bytes)) {
+			sources[i] = nil // marks an event to drop
 		}
 	}
-	room := len(l.events) + len(l.events)/16 // enough until the Log is full again, if the events have similar sizes
-	next := Log{events: make([]*Event, 0, room), labels: make([]label, 0, room), dropped: l.dropped}
-	var last *source
+	room := len(l.events) + len(l.events)/16 // with this reserve, append rarely copies the lists before the Log is full again
+	next := Log{events: make([]*Event, 0, room), summaries: make([]summary, 0, room), dropped: l.dropped}
+	var previous *source
 	for i, s := range sources {
 		if s == nil {
 			next.dropped = max(next.dropped, l.events[i].Index)
 			continue
 		}
-		size := l.labels[i].bytes
-		next.events, next.labels = append(next.events, l.events[i]), append(next.labels, label{size, s == last})
-		next.bytes, last = next.bytes+int64(size), s
+		bytes := l.summaries[i].bytes
+		next.events, next.summaries = append(next.events, l.events[i]), append(next.summaries, summary{bytes, s == previous})
+		next.bytes, previous = next.bytes+int64(bytes), s
 	}
 	return next
 }
@@ -148,7 +150,7 @@ func (l Log) sources(size int64) []*source {
 	all, byHost := make([]*source, len(l.events)), make(map[string]map[string]*source)
 	var s *source
 	for i, e := range l.events {
-		if !l.labels[i].continues {
+		if !l.summaries[i].sameSource {
 			if byHost[e.Host] == nil {
 				byHost[e.Host] = make(map[string]*source)
 			}
@@ -157,7 +159,7 @@ func (l Log) sources(size int64) []*source {
 				byHost[e.Host][e.Broker] = s
 			}
 		}
-		all[i], s.bytes = s, s.bytes+int64(l.labels[i].bytes)
+		all[i], s.bytes = s, s.bytes+int64(l.summaries[i].bytes)
 	}
 	divide(byHost, size)
 	return all
