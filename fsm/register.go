@@ -181,15 +181,19 @@ func (g *registering) conflicts() bool {
 // isOldMaster reports whether a broker registers as master although the controller has elected another broker of its
 // group. The result is true even if the new master has not registered yet.
 //
-// There are three exceptions, in which the result is false:
+// There are four exceptions, in which the result is false:
 //
 //   - The broker does not use a controller. Its state version is then 0.
+//   - Neither the broker nor the registered master is known to use this controller.
 //   - The broker was elected later than the master that this controller knows, so another controller has elected it.
 //   - No other broker of the group is registered. If the registration was refused, the topics of the group would
 //     disappear.
 func (g *registering) isOldMaster() bool {
 	set, version := g.s.elected(g.r.Broker), g.r.DataVersion.StateVersion
 	if g.r.ID != masterID || set == nil || set.MasterAddr() == g.r.Addr || version == 0 || version > int64(set.MasterEpoch) {
+		return false
+	}
+	if !set.HasVerified(g.r.Addr) && !set.HasVerified(g.holder) {
 		return false
 	}
 	return g.before != nil && slices.ContainsFunc(g.before.Addrs, func(a protocol.BrokerAddr) bool { return a.Addr != g.r.Addr })
@@ -218,7 +222,7 @@ func (g *registering) accept() (*State, RegisterOutcome) {
 		}
 	}
 	live := g.enter()
-	g.d.confirmReplicas(live)
+	g.d.verifyMember(live)
 	out := RegisterOutcome{
 		Changed: g.d.topics.dirty() || g.d.brokers.dirty() || g.d.index.dirty() || g.d.lost.dirty() || g.d.replicas.dirty() ||
 			g.known == nil || !g.known.same(live),
@@ -250,10 +254,10 @@ func (g *registering) dropReplaced() {
 // uses a higher epoch. This is necessary because brokers ignore a new master whose epoch is not higher than that of the
 // last one.
 func (g *registering) followOtherController() {
-	if !g.s.IsElectedElsewhere(g.r) {
+	set := g.s.Replicas(g.r.Broker)
+	if !g.s.IsElectedElsewhere(g.r) || !set.HasVerified(g.r.Addr) {
 		return
 	}
-	set := g.s.Replicas(g.r.Broker)
 	if next := set.ElectedElsewhere(g.r.Addr, g.r.DataVersion.StateVersion); next != set {
 		g.d.replicas.put(set.Name, next)
 	}

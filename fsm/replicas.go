@@ -30,9 +30,9 @@ const (
 )
 
 func sizeOfReplicas(name string, s *elections.Set) int {
-	n := replicaSetBytes + len(name) + len(s.Cluster) + len(s.Claimant) + idPairBytes*len(s.InSync)
+	n := replicaSetBytes + len(name) + len(s.Cluster) + idPairBytes*len(s.InSync)
 	for _, m := range s.Members {
-		n += replicaBytes + max(len(m.Addr), reservedAddrBytes) + len(m.CheckCode)
+		n += replicaBytes + max(len(m.Addr)+len(m.PendingHost), reservedAddrBytes) + len(m.CheckCode)
 	}
 	return n
 }
@@ -53,11 +53,10 @@ func (s *State) ElectionRules() elections.Rules {
 }
 
 // This method returns the controller's record of a broker group if the controller has elected a master for the group.
-// It returns nil if there is no such master, if the record is not confirmed, or if the option enableControllerInNamesrv
-// is off.
+// It returns nil if there is no such master, or if the option enableControllerInNamesrv is off.
 func (s *State) elected(broker string) *elections.Set {
 	set := s.Replicas(broker)
-	if !s.options.EnableControllerInNamesrv || set == nil || set.Master == 0 || !set.IsConfirmed() {
+	if !s.options.EnableControllerInNamesrv || set == nil || set.Master == 0 {
 		return nil
 	}
 	return set
@@ -94,38 +93,38 @@ func (c replicaCommand) apply(s *State, _ uint64) (*State, Result) {
 	if next == before {
 		return s, Result{Code: protocol.Success}
 	}
-	if next != nil && !next.IsConfirmed() && s.hasBrokerFrom(c.broker, next.Claimant) {
-		next = next.Confirmed()
-	}
 	d := s.edit()
-	d.putReplicas(c.broker, next)
+	d.putReplicas(c.broker, s.withVerified(next))
 	if c.addsText() && !d.makeRoom(max(maxReplicaBytes, s.replicas.bytes), c.broker) {
 		return s, Result{Code: protocol.SystemError, Remark: fmt.Sprintf("the controller is full: its broker groups would take %d bytes of memory "+
 			"and may take %d; delete some with: namesrv controller clean", d.replicas.bytes(), maxReplicaBytes)}
 	}
 	res := Result{Code: protocol.Success, Changed: true}
-	if _, isElection := c.change.(elections.Elect); isElection && next.IsConfirmed() {
+	if _, isElection := c.change.(elections.Elect); isElection {
 		res.Notices = slices.Concat(d.dropOldMaster(next), d.enterNewMaster(next))
 	}
 	return d.commit(), res
 }
 
-// hasBrokerFrom reports whether a registered broker of a group runs on a host.
-func (s *State) hasBrokerFrom(broker, host string) bool {
-	if g := s.Broker(broker); g != nil {
-		for l := range s.LivesOf(g) {
-			if l.IsFrom(host) {
-				return true
-			}
-		}
+// withVerified verifies the members of a record whose brokers have already registered, see [elections.Member].
+func (s *State) withVerified(set *elections.Set) *elections.Set {
+	if set == nil {
+		return nil
 	}
-	return false
+	return set.WithVerified(func(m elections.Member) bool {
+		l := s.Live(set.Cluster, set.Name, m.Addr)
+		return l != nil && l.IsFrom(m.PendingHost)
+	})
 }
 
-// confirmReplicas confirms the controller's record of a group if the newly registered broker has helped to create it.
-func (d *draft) confirmReplicas(l *Live) {
-	if set, found := d.replicas.get(l.Broker); found && !set.IsConfirmed() && l.IsFrom(set.Claimant) {
-		d.putReplicas(set.Name, set.Confirmed())
+// verifyMember does the work of withVerified for a broker that is just registering.
+func (d *draft) verifyMember(l *Live) {
+	set, found := d.replicas.get(l.Broker)
+	if !found {
+		return
+	}
+	if next := set.WithVerified(func(m elections.Member) bool { return m.Addr == l.Addr && l.IsFrom(m.PendingHost) }); next != set {
+		d.putReplicas(set.Name, next)
 	}
 }
 
@@ -170,7 +169,7 @@ func (d *draft) putReplicas(broker string, next *elections.Set) {
 
 // dropOldMaster removes the previous master of a broker group from the routes after an election. This master may still
 // be running without a connection to the cluster, and messages that it accepts would be lost. It stays if it is the
-// only registered broker of the group, because the topics would disappear with it. A master that does not use the
+// only registered broker of the group, because the topics would disappear with it. A master that does not use this
 // controller stays, too.
 func (d *draft) dropOldMaster(set *elections.Set) []MinIDNotice {
 	g, _ := d.brokers.get(set.Name)
@@ -178,7 +177,7 @@ func (d *draft) dropOldMaster(set *elections.Set) []MinIDNotice {
 		return nil
 	}
 	addr, found := g.Addr(masterID)
-	if !found || addr == set.MasterAddr() || d.base.hasOwnMaster(g) {
+	if !found || addr == set.MasterAddr() || !set.HasVerified(addr) || d.base.hasOwnMaster(g) {
 		return nil
 	}
 	return d.remove([]*Live{d.base.LiveOf(g, addr)})
@@ -193,7 +192,7 @@ func (d *draft) enterNewMaster(set *elections.Set) []MinIDNotice {
 		return nil
 	}
 	at := slices.IndexFunc(g.Addrs, func(a protocol.BrokerAddr) bool { return a.Addr == set.MasterAddr() })
-	if at < 0 {
+	if at < 0 || !set.HasVerified(set.MasterAddr()) {
 		return nil
 	}
 	old := d.base.Live(g.clusters[at], g.Name, set.MasterAddr())
@@ -216,11 +215,11 @@ func EncodeReplicaChange(broker string, change elections.Change) []byte {
 	m := &fsmpb.ReplicaChange{Broker: broker}
 	switch c := change.(type) {
 	case elections.Claim:
-		m.Change = &fsmpb.ReplicaChange_Claim{Claim: &fsmpb.Claim{Cluster: c.Cluster, Member: storeReplica(c.Member), Host: c.Host}}
+		m.Change = &fsmpb.ReplicaChange_Claim{Claim: &fsmpb.Claim{Cluster: c.Cluster, Member: storeReplica(c.Member)}}
 	case elections.Join:
 		m.Change = &fsmpb.ReplicaChange_Join{Join: &fsmpb.Join{Cluster: c.Cluster, Id: c.ID, Addr: c.Addr, MasterEpoch: c.MasterEpoch, FirstEpoch: c.FirstEpoch, Same: c.Same, Host: c.Host}}
 	case elections.Sync:
-		m.Change = &fsmpb.ReplicaChange_Sync{Sync: &fsmpb.Sync{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, InSync: c.InSync}}
+		m.Change = &fsmpb.ReplicaChange_Sync{Sync: &fsmpb.Sync{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, InSync: c.InSync, Addrs: c.Addrs}}
 	case elections.Elect:
 		m.Change = &fsmpb.ReplicaChange_Elect{Elect: &fsmpb.Elect{Winner: c.Winner, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch}}
 	case elections.Clean:
@@ -235,13 +234,13 @@ func loadReplicaChange(m *fsmpb.ReplicaChange) (command, error) {
 	c := replicaCommand{broker: m.Broker}
 	switch {
 	case m.GetClaim() != nil:
-		c.change = elections.Claim{Cluster: m.GetClaim().Cluster, Member: loadReplica(m.GetClaim().Member), Host: m.GetClaim().Host}
+		c.change = elections.Claim{Cluster: m.GetClaim().Cluster, Member: loadReplica(m.GetClaim().Member)}
 	case m.GetJoin() != nil:
 		join := m.GetJoin()
 		c.change = elections.Join{Cluster: join.Cluster, ID: join.Id, Addr: join.Addr, MasterEpoch: join.MasterEpoch, FirstEpoch: join.FirstEpoch, Same: join.Same, Host: join.Host}
 	case m.GetSync() != nil:
 		sync := m.GetSync()
-		c.change = elections.Sync{Master: sync.Master, MasterEpoch: sync.MasterEpoch, SyncEpoch: sync.SyncEpoch, InSync: sync.InSync}
+		c.change = elections.Sync{Master: sync.Master, MasterEpoch: sync.MasterEpoch, SyncEpoch: sync.SyncEpoch, InSync: sync.InSync, Addrs: sync.Addrs}
 	case m.GetElect() != nil:
 		elect := m.GetElect()
 		c.change = elections.Elect{Winner: elect.Winner, MasterEpoch: elect.MasterEpoch, SyncEpoch: elect.SyncEpoch}
@@ -254,17 +253,17 @@ func loadReplicaChange(m *fsmpb.ReplicaChange) (command, error) {
 }
 
 func storeReplica(m elections.Member) *fsmpb.Replica {
-	return &fsmpb.Replica{Id: m.ID, Addr: m.Addr, CheckCode: m.CheckCode, Registered: m.Registered}
+	return &fsmpb.Replica{Id: m.ID, Addr: m.Addr, CheckCode: m.CheckCode, Registered: m.Registered, PendingHost: m.PendingHost}
 }
 
 func loadReplica(m *fsmpb.Replica) elections.Member {
-	return elections.Member{ID: m.GetId(), Addr: m.GetAddr(), CheckCode: m.GetCheckCode(), Registered: m.GetRegistered()}
+	return elections.Member{ID: m.GetId(), Addr: m.GetAddr(), CheckCode: m.GetCheckCode(), Registered: m.GetRegistered(), PendingHost: m.GetPendingHost()}
 }
 
 func (sw *snapshotWriter) replicas(s *State) {
 	for set := range s.AllReplicas() {
 		m := &fsmpb.Replicas{Broker: set.Name, Cluster: set.Cluster, NextId: set.NextID, Master: set.Master,
-			MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch, InSync: set.InSync, Inherited: set.Inherited, Claimant: set.Claimant}
+			MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch, InSync: set.InSync, Inherited: set.Inherited}
 		for _, member := range set.Members {
 			m.Members = append(m.Members, storeReplica(member))
 		}
@@ -274,7 +273,7 @@ func (sw *snapshotWriter) replicas(s *State) {
 
 func (l *loader) addReplicas(m *fsmpb.Replicas) error {
 	set := &elections.Set{Name: m.Broker, Cluster: m.Cluster, NextID: m.NextId, Master: m.Master,
-		MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, InSync: m.InSync, Inherited: m.Inherited, Claimant: m.Claimant}
+		MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, InSync: m.InSync, Inherited: m.Inherited}
 	for _, member := range m.Members {
 		set.Members = append(set.Members, loadReplica(member))
 	}

@@ -51,7 +51,7 @@ func (m *model) isOldMaster(r *Registration, g *modelGroup) bool {
 			others++
 		}
 	}
-	return set != nil && others > 0 && r.ID == 0 && r.Addr != set.MasterAddr() &&
+	return set != nil && (set.HasVerified(r.Addr) || set.HasVerified(g.Addrs[0])) && others > 0 && r.ID == 0 && r.Addr != set.MasterAddr() &&
 		r.DataVersion.StateVersion > 0 && r.DataVersion.StateVersion <= int64(set.MasterEpoch)
 }
 
@@ -82,7 +82,7 @@ func isElection(change elections.Change) bool {
 // changeMaster changes the routes of the model after an election. It removes the old master from the broker group, and
 // gives the new master the broker id 0.
 func (m *model) changeMaster(g *modelGroup, name, addr string) {
-	if len(g.Addrs) > 1 && g.Addrs[0] != addr {
+	if len(g.Addrs) > 1 && g.Addrs[0] != addr && m.Replicas[name].HasVerified(g.Addrs[0]) {
 		for key, l := range m.Lives {
 			if key.Broker == name && l.ID == 0 && l.DataVersion.StateVersion != 0 {
 				m.remove(key)
@@ -273,13 +273,23 @@ func TestEpochSurvivesInEmptyTables(t *testing.T) {
 	}
 }
 
-// TestClaimantSurvivesASnapshot promises that a record which no registered broker has confirmed is still unconfirmed after
-// a restart.
-func TestClaimantSurvivesASnapshot(t *testing.T) {
+// TestPendingHostSurvivesASnapshot promises that a restart does not verify a member of the controller.
+func TestPendingHostSurvivesASnapshot(t *testing.T) {
 	w, restored := newWorld(t), New()
-	w.change("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A"}, Host: "10.0.0.1"})
+	w.change("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A", PendingHost: "10.0.0.1"}})
 	must(0, restored.RestoreSnapshot(bytes.NewReader(w.snapshot())))
-	if restored.State().Replicas("x").IsConfirmed() {
-		t.Error("the record is confirmed")
+	if restored.State().Replicas("x").HasVerified("A") {
+		t.Error("the snapshot has lost PendingHost")
+	}
+}
+
+// TestReportForAnotherAddress promises that a client cannot count as in sync by taking the id of a slave while the
+// report of the master is on its way to the log.
+func TestReportForAnotherAddress(t *testing.T) {
+	w := newElectedGroup(t)
+	w.change("x", elections.Join{Cluster: "c", ID: 1, Addr: "C"})
+	report := elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}, Addrs: []string{"A", "B"}}
+	if r := w.apply(EncodeReplicaChange("x", report)); r.Code != protocol.InvalidReplicas {
+		t.Errorf("%+v", r)
 	}
 }

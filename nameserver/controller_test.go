@@ -360,7 +360,7 @@ func TestUnregisteredByStranger(t *testing.T) {
 // which brokers are in sync, raise the epoch, unregister the master, or keep a dead master alive.
 func TestRequestsOfOtherHosts(t *testing.T) {
 	r := newControllerRig(t, 2)
-	r.brokers[1].register(broker{cluster: "c", name: "g", addr: "host:2", id: 2, epoch: 1, counter: 1, topics: []string{"t", "u"}})
+	r.brokers[1].register(broker{cluster: "c", name: "g", addr: "host:2", id: 2, epoch: 1, counter: 1, topics: []string{"t", "u"}}) // shows that the group uses this controller
 	stranger, before := r.dialFrom("127.0.0.2"), r.shown()
 	stranger.want(protocol.InvalidMaster, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
 	b := broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}}

@@ -159,9 +159,9 @@ func TestNameOfAGroupWithoutMaster(t *testing.T) {
 	own.want(protocol.Success, protocol.ControllerRegister, join)
 }
 
-// TestIDOfRunningSlave promises that a client that has taken the id of a running slave does not count as in sync when the
+// TestStolenIDStaysOutOfSync promises that a client that has taken the id of a running slave does not count as in sync when the
 // master reports this id.
-func TestIDOfRunningSlave(t *testing.T) {
+func TestStolenIDStaysOutOfSync(t *testing.T) {
 	r := newControllerRig(t, 2)
 	join := func(addr string) fields {
 		return fields{"clusterName": "c", "brokerName": "g", "brokerId": "3", "brokerAddress": addr}
@@ -169,28 +169,29 @@ func TestIDOfRunningSlave(t *testing.T) {
 	attacker, slave := r.dialFrom("127.0.0.2"), r.dial()
 	attacker.want(protocol.Success, protocol.ApplyBrokerID, fields{"clusterName": "c", "brokerName": "g", "appliedBrokerId": "3", "registerCheckCode": "127.0.0.2:3;1"})
 	slave.want(protocol.Success, protocol.ControllerRegister, join("host:3"))
-	attacker.want(protocol.Success, protocol.ControllerRegister, join("127.0.0.2:3")) // this counts as a return to the first address
+	attacker.want(protocol.Success, protocol.ControllerRegister, join("127.0.0.2:3")) // accepted, because the id was first claimed with this address
 	slave.want(protocol.Success, protocol.BrokerHeartbeat, heartbeat("3"))
-	for range 3 {
+	for range 3 { // the controller must still remember the heartbeat of the slave
 		attacker.want(protocol.Success, protocol.ControllerRegister, join("127.0.0.2:3"))
 	}
 
 	r.brokers[0].want(protocol.InvalidReplicas, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1,2,3],"syncStateSetEpoch":2}`)...)
 	attacker.want(protocol.ElectMasterFailed, protocol.ElectMaster, fields{"brokerName": "g", "brokerId": "3", "designateElect": "true"})
-	if text := strings.Join(r.log.since(0), "\n"); !strings.Contains(text, "another address uses its id") {
+	if text := strings.Join(r.log.since(0), "\n"); !strings.Contains(text, "two addresses use the same broker id") {
 		t.Errorf("the log does not say why:\n%s", text)
 	}
 }
 
-// TestNameClaimedBeforeTheStart promises that a client cannot remove the master of a group that uses another controller,
+// TestEarlyClaimCannotRemoveMaster promises that a client cannot remove the master of a group that uses another controller,
 // even if the client has created a group with that name at this controller first.
-func TestNameClaimedBeforeTheStart(t *testing.T) {
+func TestEarlyClaimCannotRemoveMaster(t *testing.T) {
 	r := newControllerRig(t, 2)
 	attacker, own := r.dialFrom("127.0.0.2"), r.dial()
 	for name, addr := range map[string]string{"with-own-address": "127.0.0.2:1", "with-address-of-slave": "slave:2"} {
 		attacker.want(protocol.Success, protocol.ApplyBrokerID, fields{"clusterName": "c", "brokerName": name, "appliedBrokerId": "1", "registerCheckCode": addr + ";1"})
 		master := broker{cluster: "c", name: name, addr: "master:1", epoch: 1, counter: 1, topics: []string{"t", "u"}}
 		own.register(master)
+		attacker.register(broker{cluster: "c", name: name, addr: "127.0.0.2:1", id: 9, epoch: 1, counter: 1, topics: []string{"t", "u"}})
 		own.register(broker{cluster: "c", name: name, addr: "slave:2", id: 2, epoch: 1, counter: 1, topics: []string{"t", "u"}})
 		attacker.want(protocol.Success, protocol.ElectMaster, fields{"brokerName": name, "brokerId": "1"})
 		for _, when := range []string{"after the election", "after its next registration"} {

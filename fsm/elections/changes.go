@@ -22,7 +22,6 @@ type Change interface {
 type Claim struct {
 	Cluster string
 	Member  Member
-	Host    string // host that has sent the request
 }
 
 // Apply implements [Change]. A broker that gets no answer repeats its claim. The repetition succeeds and changes
@@ -34,7 +33,7 @@ func (c Claim) Apply(name string, s *Set, rules Rules) (*Set, error) {
 		return nil, refuse(protocol.BrokerIDInvalid, "%s is unknown, so its first broker gets id 1, not %d", name, id)
 	case s == nil:
 		first := Set{Name: name, Cluster: c.Cluster, NextID: 1, MasterEpoch: rules.FirstEpoch, SyncEpoch: rules.FirstEpoch}
-		return first.withMember(c.Member, c.Host), nil
+		return first.withMember(c.Member), nil
 	case s.Cluster != c.Cluster:
 		return nil, refuse(protocol.BrokerIDInvalid, "the broker name %s belongs to the cluster %s, and not to %s", name, s.Cluster, c.Cluster)
 	}
@@ -47,7 +46,7 @@ func (c Claim) Apply(name string, s *Set, rules Rules) (*Set, error) {
 	if !s.hasRoom(id) {
 		return nil, refuse(protocol.BrokerIDInvalid, "%s cannot have another broker with id %d", name, id)
 	}
-	return s.withMember(c.Member, c.Host), nil
+	return s.withMember(c.Member), nil
 }
 
 // Join stores the address of a broker that already has a broker id. If the record of the group does not contain this
@@ -57,7 +56,7 @@ type Join struct {
 	Cluster string
 	ID      int64
 	Addr    string
-	Host    string // host that has sent the request
+	Host    string // IP address of the sender, see Member.PendingHost
 
 	// Same is set if the sender is certainly the broker that already has this id. Otherwise, it could be another
 	// client that pretends to be this broker. A broker with a new address then leaves the sync state set, until the
@@ -84,21 +83,31 @@ func (c Join) Apply(name string, s *Set, rules Rules) (*Set, error) {
 	}
 	switch {
 	case !found:
-		return s.withMember(Member{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true}, c.Host), nil
-	case m.Addr == c.Addr && m.Registered:
-		return s, nil
+		return s.withMember(Member{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true, PendingHost: c.Host}), nil
 	case m.Addr == c.Addr:
-		m.Registered = true
-		return s.withMember(m, c.Host), nil
+		return s.rejoin(m, c.Host), nil
 	case !c.Same && s.IsInSync(c.ID) && len(s.InSync) == 1:
 		return nil, refuse(protocol.BrokerNeedsRegistration, "no other broker of %s has all messages of broker %d", name, c.ID)
 	}
-	m.Addr, m.Registered = c.Addr, true
-	next := s.withMember(m, c.Host)
+	m.Addr, m.Registered, m.PendingHost = c.Addr, true, c.Host
+	next := s.withMember(m)
 	if !c.Same {
 		next.leaveSync(func(id int64) bool { return id == c.ID })
 	}
 	return next, nil
+}
+
+// rejoin returns the record after a host has registered a member with the address that the member already has.
+func (s *Set) rejoin(m Member, host string) *Set {
+	next := m
+	next.Registered = true
+	if m.PendingHost != "" {
+		next.PendingHost = host
+	}
+	if next == m {
+		return s
+	}
+	return s.withMember(next)
 }
 
 // leaveSync removes brokers from the sync state set. If the master is one of them, the group no longer has a master.
@@ -123,7 +132,7 @@ func (c Join) takeOver(name string, rules Rules) (*Set, error) {
 	if c.MasterEpoch > 0 {
 		s.Master, s.MasterEpoch, s.InSync, s.Inherited = c.ID, c.MasterEpoch, []int64{c.ID}, false
 	}
-	return s.withMember(Member{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true}, c.Host), nil
+	return s.withMember(Member{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true, PendingHost: c.Host}), nil
 }
 
 // Sync is a master's report of which brokers of its group have every acknowledged message (the SyncStateSet).
@@ -131,6 +140,10 @@ type Sync struct {
 	Master                 int64
 	MasterEpoch, SyncEpoch int32 // epochs that the master knows
 	InSync                 []int64
+
+	// Addrs are the addresses that these brokers had when the report arrived, sorted by id. The change is refused if a
+	// client has taken one of the ids since. nil turns this check off.
+	Addrs []string
 }
 
 // Apply implements [Change]. The first check that fails determines the response code. Therefore the checks have the
@@ -160,6 +173,9 @@ func (c Sync) Apply(name string, s *Set, _ Rules) (*Set, error) {
 	}
 	next := *s
 	next.InSync, next.SyncEpoch = members, s.SyncEpoch+1
+	if c.Addrs != nil && !slices.Equal(c.Addrs, next.AddrsInSync()) {
+		return nil, refuse(protocol.InvalidReplicas, "a broker of %s has just got another address", name)
+	}
 	return &next, nil
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // pair is a group with the master 1 and the slave 2, which lacks acknowledged messages.
-var pair = &Set{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{1, "A", "a", true}, {2, "B", "b", true}}, Master: 1, MasterEpoch: 5, SyncEpoch: 7, InSync: []int64{1}}
+var pair = &Set{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{1, "A", "a", true, ""}, {2, "B", "b", true, ""}}, Master: 1, MasterEpoch: 5, SyncEpoch: 7, InSync: []int64{1}}
 
 // inSync is a group with the master 1 and the slave 2, which both have every acknowledged message.
 var inSync = &Set{Name: "x", Cluster: "c", NextID: 3, Members: pair.Members, Master: 1, MasterEpoch: 5, SyncEpoch: 7, InSync: []int64{1, 2}}
@@ -26,19 +26,19 @@ func TestRefusals(t *testing.T) {
 	}{
 		{"first claim with another id", nil, Claim{Cluster: "c", Member: Member{ID: 2}}, protocol.BrokerIDInvalid},
 		{"claim of another cluster", pair, Claim{Cluster: "d", Member: Member{ID: 3}}, protocol.BrokerIDInvalid},
-		{"claim of a taken id", pair, Claim{Cluster: "c", Member: Member{1, "A", "other", true}}, protocol.BrokerIDInvalid},
+		{"claim of a taken id", pair, Claim{Cluster: "c", Member: Member{1, "A", "other", true, ""}}, protocol.BrokerIDInvalid},
 		{"claim of id 0", pair, Claim{Cluster: "c", Member: Member{ID: 0}}, protocol.BrokerIDInvalid},
 		{"claim that uses up the ids", pair, Claim{Cluster: "c", Member: Member{ID: 1 << 62}}, protocol.BrokerIDInvalid},
 		{"broker of another cluster", pair, Join{Cluster: "d", ID: 1, Addr: "A"}, protocol.BrokerNeedsRegistration},
 		{"unknown broker in place of the last one in sync", pair, Join{Cluster: "c", ID: 1, Addr: "Z"}, protocol.BrokerNeedsRegistration},
 		{"first broker with id 0", nil, Join{Cluster: "c"}, protocol.BrokerNeedsRegistration},
 		{"sync state set of an unknown group", nil, Sync{}, protocol.AlterSyncStateSetFailed},
-		{"same sync state set", pair, Sync{1, 5, 7, []int64{1}}, protocol.AlterSyncStateSetFailed},
-		{"sync state set of another master", pair, Sync{2, 5, 7, []int64{1, 2}}, protocol.InvalidMaster},
-		{"sync state set with an old master epoch", pair, Sync{1, 4, 7, []int64{1, 2}}, protocol.FencedMasterEpoch},
-		{"sync state set with an old epoch", pair, Sync{1, 5, 6, []int64{1, 2}}, protocol.FencedSyncEpoch},
-		{"sync state set with an unknown broker", pair, Sync{1, 5, 7, []int64{1, 3}}, protocol.InvalidReplicas},
-		{"sync state set without the master", pair, Sync{1, 5, 7, []int64{2}}, protocol.AlterSyncStateSetFailed},
+		{"same sync state set", pair, Sync{1, 5, 7, []int64{1}, nil}, protocol.AlterSyncStateSetFailed},
+		{"sync state set of another master", pair, Sync{2, 5, 7, []int64{1, 2}, nil}, protocol.InvalidMaster},
+		{"sync state set with an old master epoch", pair, Sync{1, 4, 7, []int64{1, 2}, nil}, protocol.FencedMasterEpoch},
+		{"sync state set with an old epoch", pair, Sync{1, 5, 6, []int64{1, 2}, nil}, protocol.FencedSyncEpoch},
+		{"sync state set with an unknown broker", pair, Sync{1, 5, 7, []int64{1, 3}, nil}, protocol.InvalidReplicas},
+		{"sync state set without the master", pair, Sync{1, 5, 7, []int64{2}, nil}, protocol.AlterSyncStateSetFailed},
 		{"election in an unknown group", nil, Elect{Winner: 1}, protocol.BrokerNeedsRegistration},
 		{"election of a broker without all messages", pair, Elect{2, 5, 7}, protocol.ElectMasterFailed},
 		{"election of the master", pair, Elect{1, 5, 7}, protocol.ElectMasterFailed},
@@ -71,27 +71,27 @@ func TestChanges(t *testing.T) {
 		rules  Rules
 		want   *Set
 	}{
-		{"repeated claim", pair, Claim{Cluster: "c", Member: Member{2, "B", "b", true}}, Rules{}, pair},
-		{"new member", pair, Claim{Cluster: "c", Member: Member{ID: 5, Addr: "C", CheckCode: "c"}}, Rules{}, changed(func(s *Set) { s.Members, s.NextID = append(s.Members[:2:2], Member{5, "C", "c", false}), 6 })},
-		{"same broker at a new address", pair, Join{Cluster: "c", ID: 1, Addr: "Z", Same: true}, Rules{}, changed(func(s *Set) { s.Members = []Member{{1, "Z", "a", true}, {2, "B", "b", true}} })},
-		{"slave at a new address", inSync, Join{Cluster: "c", ID: 2, Addr: "Z"}, Rules{}, changed(func(s *Set) { s.Members, s.SyncEpoch = []Member{{1, "A", "a", true}, {2, "Z", "b", true}}, 8 })},
+		{"repeated claim", pair, Claim{Cluster: "c", Member: Member{2, "B", "b", true, ""}}, Rules{}, pair},
+		{"new member", pair, Claim{Cluster: "c", Member: Member{ID: 5, Addr: "C", CheckCode: "c"}}, Rules{}, changed(func(s *Set) { s.Members, s.NextID = append(s.Members[:2:2], Member{5, "C", "c", false, ""}), 6 })},
+		{"same broker at a new address", pair, Join{Cluster: "c", ID: 1, Addr: "Z", Same: true}, Rules{}, changed(func(s *Set) { s.Members = []Member{{1, "Z", "a", true, ""}, {2, "B", "b", true, ""}} })},
+		{"slave at a new address", inSync, Join{Cluster: "c", ID: 2, Addr: "Z"}, Rules{}, changed(func(s *Set) { s.Members, s.SyncEpoch = []Member{{1, "A", "a", true, ""}, {2, "Z", "b", true, ""}}, 8 })},
 		{"master at a new address", inSync, Join{Cluster: "c", ID: 1, Addr: "Z"}, Rules{}, changed(func(s *Set) {
-			s.Members, s.Master, s.InSync, s.SyncEpoch = []Member{{1, "Z", "a", true}, {2, "B", "b", true}}, 0, []int64{2}, 8
+			s.Members, s.Master, s.InSync, s.SyncEpoch = []Member{{1, "Z", "a", true, ""}, {2, "B", "b", true, ""}}, 0, []int64{2}, 8
 		})},
-		{"member of another controller", pair, Join{Cluster: "c", ID: 3, Addr: "C"}, Rules{}, changed(func(s *Set) { s.Members, s.NextID = append(s.Members[:2:2], Member{3, "C", "C", true}), 4 })},
-		{"in sync", pair, Sync{1, 5, 7, []int64{2, 1, 2}}, Rules{}, changed(func(s *Set) { s.InSync, s.SyncEpoch = []int64{1, 2}, 8 })},
+		{"member of another controller", pair, Join{Cluster: "c", ID: 3, Addr: "C"}, Rules{}, changed(func(s *Set) { s.Members, s.NextID = append(s.Members[:2:2], Member{3, "C", "C", true, ""}), 4 })},
+		{"in sync", pair, Sync{1, 5, 7, []int64{2, 1, 2}, nil}, Rules{}, changed(func(s *Set) { s.InSync, s.SyncEpoch = []int64{1, 2}, 8 })},
 		{"unclean election", pair, Elect{2, 5, 7}, Rules{Unclean: true}, changed(func(s *Set) { s.Master, s.InSync, s.MasterEpoch, s.SyncEpoch = 2, []int64{2}, 6, 8 })},
 		{"slave deleted", pair, Clean{[]int64{2}}, Rules{}, changed(func(s *Set) { s.Members = s.Members[:1] })},
 		{"master deleted", pair, Clean{[]int64{1}}, Rules{}, changed(func(s *Set) {
 			s.Members, s.Master, s.InSync, s.SyncEpoch, s.Inherited = s.Members[1:], 0, []int64{}, 8, true
 		})},
 		{"all deleted", pair, Clean{}, Rules{}, nil},
-		{"created again", nil, Claim{Cluster: "c", Member: Member{1, "A", "a", true}}, Rules{FirstEpoch: 7},
-			&Set{Name: "x", Cluster: "c", NextID: 2, Members: []Member{{1, "A", "a", true}}, MasterEpoch: 7, SyncEpoch: 7}},
+		{"created again", nil, Claim{Cluster: "c", Member: Member{1, "A", "a", true, ""}}, Rules{FirstEpoch: 7},
+			&Set{Name: "x", Cluster: "c", NextID: 2, Members: []Member{{1, "A", "a", true, ""}}, MasterEpoch: 7, SyncEpoch: 7}},
 		{"master of another controller", nil, Join{Cluster: "c", ID: 2, Addr: "B", MasterEpoch: 3, FirstEpoch: 100}, Rules{FirstEpoch: 7},
-			&Set{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{2, "B", "B", true}}, Master: 2, MasterEpoch: 3, SyncEpoch: 100, InSync: []int64{2}}},
+			&Set{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{2, "B", "B", true, ""}}, Master: 2, MasterEpoch: 3, SyncEpoch: 100, InSync: []int64{2}}},
 		{"slave of another controller", nil, Join{Cluster: "c", ID: 2, Addr: "B", FirstEpoch: 100}, Rules{},
-			&Set{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{2, "B", "B", true}}, MasterEpoch: 100, SyncEpoch: 100, Inherited: true}},
+			&Set{Name: "x", Cluster: "c", NextID: 3, Members: []Member{{2, "B", "B", true, ""}}, MasterEpoch: 100, SyncEpoch: 100, Inherited: true}},
 	} {
 		got, err := tc.change.Apply("x", tc.set, tc.rules)
 		if err != nil {
@@ -147,7 +147,7 @@ func drawChange(t *rapid.T, s *Set) Change {
 	return rapid.SampledFrom([]Change{
 		Claim{Cluster: "c", Member: Member{ID: id, Addr: "A"}},
 		Join{Cluster: "c", ID: id, Addr: "B", Same: old == 0},
-		Sync{s.Master, s.MasterEpoch, s.SyncEpoch - old, []int64{id, s.Master}},
+		Sync{s.Master, s.MasterEpoch, s.SyncEpoch - old, []int64{id, s.Master}, nil},
 		Elect{id, s.MasterEpoch - old, s.SyncEpoch},
 		Clean{[]int64{id}},
 	}).Draw(t, "change")

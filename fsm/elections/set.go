@@ -34,6 +34,10 @@ type Member struct {
 	// Registered is set when the broker registers. Brokers do this right after they have claimed an id. Other clients
 	// can claim ids, too, so a member that does not register is probably no broker.
 	Registered bool
+
+	// PendingHost is the IP address of the client that has added the member, or changed its address. It becomes "" once a
+	// broker on this host has registered with the member's address at the name server. The member is then verified.
+	PendingHost string
 }
 
 // FirstAddr returns the first address that the broker had. Unlike the field Addr, it never changes.
@@ -58,21 +62,6 @@ type Set struct {
 	// all of them, for example after the brokers have moved here from another controller. The broker with the longest
 	// log then becomes master. In a new group, which has no messages yet, the first broker that asks becomes master.
 	Inherited bool
-
-	// Claimant is the host that has last added or moved a member, until a broker of this host registers in the group at
-	// the name server. From then on, it stays "". See IsConfirmed.
-	Claimant string
-}
-
-// IsConfirmed reports whether the registered brokers of the group are known to use this controller. Only then may the record
-// change routes. Any client can create a record for a name before brokers that use another controller start with that name.
-func (s *Set) IsConfirmed() bool { return s.Claimant == "" }
-
-// Confirmed returns the record after a broker of the host Claimant has registered.
-func (s *Set) Confirmed() *Set {
-	next := *s
-	next.Claimant = ""
-	return &next
 }
 
 // Member returns the member with the given id. s can be nil, which means that the group is unknown.
@@ -91,6 +80,34 @@ func (s *Set) Member(id int64) (m Member, found bool) {
 func (s *Set) MasterAddr() string {
 	m, _ := s.Member(s.Master)
 	return m.Addr
+}
+
+// HasVerified reports whether the broker at an address is known to use this controller, see Member.PendingHost. Only
+// then may an election change its place in the routes. Any client can create a record under the name of a group that
+// uses another controller, and add the addresses of its brokers.
+func (s *Set) HasVerified(addr string) bool {
+	return slices.ContainsFunc(s.Members, func(m Member) bool { return m.Addr == addr && m.PendingHost == "" })
+}
+
+// WithVerified returns the record in which all members are verified for which isRegistered returns true. It returns s
+// itself if this changes nothing.
+func (s *Set) WithVerified(isRegistered func(Member) bool) *Set {
+	for _, m := range s.Members {
+		if m.PendingHost != "" && isRegistered(m) {
+			m.PendingHost = ""
+			s = s.withMember(m)
+		}
+	}
+	return s
+}
+
+// AddrsInSync returns the addresses of the members that have every acknowledged message, sorted by id.
+func (s *Set) AddrsInSync() (addrs []string) {
+	for _, id := range s.InSync {
+		m, _ := s.Member(id)
+		addrs = append(addrs, m.Addr)
+	}
+	return addrs
 }
 
 // IsInSync reports whether a member has every acknowledged message.
@@ -134,13 +151,9 @@ func (s *Set) find(id int64) (int, bool) {
 	return slices.BinarySearchFunc(s.Members, id, func(m Member, id int64) int { return cmp.Compare(m.ID, id) })
 }
 
-// withMember returns a copy of the record that contains the member m, as the given host has asked. It replaces a member
-// with the same id.
-func (s *Set) withMember(m Member, host string) *Set {
+// withMember returns a copy of the record that contains the member m. It replaces a member with the same id.
+func (s *Set) withMember(m Member) *Set {
 	next := *s
-	if !s.IsConfirmed() || len(s.Members) == 0 {
-		next.Claimant = host
-	}
 	at, found := s.find(m.ID)
 	if found {
 		next.Members = slices.Clone(s.Members)

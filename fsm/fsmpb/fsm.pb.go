@@ -1942,6 +1942,7 @@ type Replica struct {
 	Addr          string                 `protobuf:"bytes,2,opt,name=addr" json:"addr,omitempty"`
 	CheckCode     string                 `protobuf:"bytes,3,opt,name=check_code,json=checkCode" json:"check_code,omitempty"`
 	Registered    bool                   `protobuf:"varint,4,opt,name=registered" json:"registered,omitempty"`
+	PendingHost   string                 `protobuf:"bytes,5,opt,name=pending_host,json=pendingHost" json:"pending_host,omitempty"` // see elections.Member
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2004,11 +2005,17 @@ func (x *Replica) GetRegistered() bool {
 	return false
 }
 
+func (x *Replica) GetPendingHost() string {
+	if x != nil {
+		return x.PendingHost
+	}
+	return ""
+}
+
 type Claim struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster" json:"cluster,omitempty"`
 	Member        *Replica               `protobuf:"bytes,2,opt,name=member" json:"member,omitempty"`
-	Host          string                 `protobuf:"bytes,3,opt,name=host" json:"host,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2057,13 +2064,6 @@ func (x *Claim) GetMember() *Replica {
 	return nil
 }
 
-func (x *Claim) GetHost() string {
-	if x != nil {
-		return x.Host
-	}
-	return ""
-}
-
 type Join struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster" json:"cluster,omitempty"`
@@ -2072,7 +2072,7 @@ type Join struct {
 	MasterEpoch   int32                  `protobuf:"zigzag32,4,opt,name=master_epoch,json=masterEpoch" json:"master_epoch,omitempty"`
 	FirstEpoch    int32                  `protobuf:"zigzag32,5,opt,name=first_epoch,json=firstEpoch" json:"first_epoch,omitempty"`
 	Same          bool                   `protobuf:"varint,6,opt,name=same" json:"same,omitempty"`
-	Host          string                 `protobuf:"bytes,7,opt,name=host" json:"host,omitempty"`
+	Host          string                 `protobuf:"bytes,7,opt,name=host" json:"host,omitempty"` // IP address of the sender
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2162,6 +2162,7 @@ type Sync struct {
 	MasterEpoch   int32                  `protobuf:"zigzag32,2,opt,name=master_epoch,json=masterEpoch" json:"master_epoch,omitempty"`
 	SyncEpoch     int32                  `protobuf:"zigzag32,3,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
 	InSync        []int64                `protobuf:"zigzag64,4,rep,packed,name=in_sync,json=inSync" json:"in_sync,omitempty"`
+	Addrs         []string               `protobuf:"bytes,5,rep,name=addrs" json:"addrs,omitempty"` // see elections.Sync
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2220,6 +2221,13 @@ func (x *Sync) GetSyncEpoch() int32 {
 func (x *Sync) GetInSync() []int64 {
 	if x != nil {
 		return x.InSync
+	}
+	return nil
+}
+
+func (x *Sync) GetAddrs() []string {
+	if x != nil {
+		return x.Addrs
 	}
 	return nil
 }
@@ -3336,7 +3344,6 @@ type Replicas struct {
 	SyncEpoch     int32                  `protobuf:"zigzag32,7,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
 	InSync        []int64                `protobuf:"zigzag64,8,rep,packed,name=in_sync,json=inSync" json:"in_sync,omitempty"` // sorted
 	Inherited     bool                   `protobuf:"varint,9,opt,name=inherited" json:"inherited,omitempty"`
-	Claimant      string                 `protobuf:"bytes,10,opt,name=claimant" json:"claimant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3432,13 +3439,6 @@ func (x *Replicas) GetInherited() bool {
 		return x.Inherited
 	}
 	return false
-}
-
-func (x *Replicas) GetClaimant() string {
-	if x != nil {
-		return x.Claimant
-	}
-	return ""
 }
 
 var File_fsmpb_fsm_proto protoreflect.FileDescriptor
@@ -3588,7 +3588,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04sync\x18\x04 \x01(\v2\x11.namesrv.fsm.SyncH\x00R\x04sync\x12*\n" +
 	"\x05elect\x18\x05 \x01(\v2\x12.namesrv.fsm.ElectH\x00R\x05elect\x12*\n" +
 	"\x05clean\x18\x06 \x01(\v2\x12.namesrv.fsm.CleanH\x00R\x05cleanB\b\n" +
-	"\x06change\"l\n" +
+	"\x06change\"\x8f\x01\n" +
 	"\aReplica\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x12\n" +
 	"\x04addr\x18\x02 \x01(\tR\x04addr\x12\x1d\n" +
@@ -3596,11 +3596,11 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"check_code\x18\x03 \x01(\tR\tcheckCode\x12\x1e\n" +
 	"\n" +
 	"registered\x18\x04 \x01(\bR\n" +
-	"registered\"c\n" +
+	"registered\x12!\n" +
+	"\fpending_host\x18\x05 \x01(\tR\vpendingHost\"O\n" +
 	"\x05Claim\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12,\n" +
-	"\x06member\x18\x02 \x01(\v2\x14.namesrv.fsm.ReplicaR\x06member\x12\x12\n" +
-	"\x04host\x18\x03 \x01(\tR\x04host\"\xb0\x01\n" +
+	"\x06member\x18\x02 \x01(\v2\x14.namesrv.fsm.ReplicaR\x06member\"\xb0\x01\n" +
 	"\x04Join\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x12R\x02id\x12\x12\n" +
@@ -3609,13 +3609,14 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\vfirst_epoch\x18\x05 \x01(\x11R\n" +
 	"firstEpoch\x12\x12\n" +
 	"\x04same\x18\x06 \x01(\bR\x04same\x12\x12\n" +
-	"\x04host\x18\a \x01(\tR\x04host\"y\n" +
+	"\x04host\x18\a \x01(\tR\x04host\"\x8f\x01\n" +
 	"\x04Sync\x12\x16\n" +
 	"\x06master\x18\x01 \x01(\x12R\x06master\x12!\n" +
 	"\fmaster_epoch\x18\x02 \x01(\x11R\vmasterEpoch\x12\x1d\n" +
 	"\n" +
 	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\x12\x17\n" +
-	"\ain_sync\x18\x04 \x03(\x12R\x06inSync\"a\n" +
+	"\ain_sync\x18\x04 \x03(\x12R\x06inSync\x12\x14\n" +
+	"\x05addrs\x18\x05 \x03(\tR\x05addrs\"a\n" +
 	"\x05Elect\x12\x16\n" +
 	"\x06winner\x18\x01 \x01(\x12R\x06winner\x12!\n" +
 	"\fmaster_epoch\x18\x02 \x01(\x11R\vmasterEpoch\x12\x1d\n" +
@@ -3713,7 +3714,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x03key\x18\f \x01(\tR\x03key\x12\x18\n" +
 	"\asetting\x18\r \x01(\tR\asetting\x12\x16\n" +
 	"\x06member\x18\x0e \x01(\tR\x06member\x12(\n" +
-	"\x05cause\x18\x0f \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\"\xb2\x02\n" +
+	"\x05cause\x18\x0f \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\"\x96\x02\n" +
 	"\bReplicas\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x17\n" +
@@ -3724,9 +3725,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
 	"sync_epoch\x18\a \x01(\x11R\tsyncEpoch\x12\x17\n" +
 	"\ain_sync\x18\b \x03(\x12R\x06inSync\x12\x1c\n" +
-	"\tinherited\x18\t \x01(\bR\tinherited\x12\x1a\n" +
-	"\bclaimant\x18\n" +
-	" \x01(\tR\bclaimant*>\n" +
+	"\tinherited\x18\t \x01(\bR\tinherited*>\n" +
 	"\x06Acting\x12\x11\n" +
 	"\rACTING_ABSENT\x10\x00\x12\x10\n" +
 	"\fACTING_FALSE\x10\x01\x12\x0f\n" +

@@ -26,8 +26,8 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 	who := sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddr"], originOf(c), c.RemoteAddr()}
 	set := state.Replicas(who.broker)
 	m, found := set.Member(id)
-	if found || set != nil && isRegisteredAs(state, who) {
-		h.rivals.record(member{set.Name, id}, who, h.clock.Now())
+	if found || set != nil && isRegisteredWithID(state, who) { // before all checks, because the sender may be a slave whose id a client has taken
+		h.ids.record(member{set.Name, id}, who, h.clock.Now())
 	}
 	switch {
 	case !found:
@@ -43,8 +43,8 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 	h.queue(who)
 }
 
-// isRegisteredAs reports whether the sender's address is registered at the name server with the sender's broker id.
-func isRegisteredAs(state *fsm.State, who sender) bool {
+// isRegisteredWithID reports whether the sender's address is registered at the name server with the sender's broker id.
+func isRegisteredWithID(state *fsm.State, who sender) bool {
 	l := state.Live(who.cluster, who.broker, who.addr)
 	return l != nil && l.ID == who.id
 }
@@ -115,7 +115,7 @@ func (h *Handlers) applyID(ctx context.Context, c *remoting.Conn, req *protocol.
 	}
 	code := req.ExtFields["registerCheckCode"]
 	addr, _, _ := strings.Cut(code, ";")
-	claim := elections.Claim{Cluster: req.ExtFields["clusterName"], Member: elections.Member{ID: id, Addr: addr, CheckCode: code}, Host: c.Host()}
+	claim := elections.Claim{Cluster: req.ExtFields["clusterName"], Member: elections.Member{ID: id, Addr: addr, CheckCode: code, PendingHost: c.Host()}}
 	state, err := h.Store.Current(ctx)
 	if err == nil {
 		err = checkClaim(state, req.ExtFields["brokerName"], c.Host())
@@ -201,9 +201,10 @@ func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req 
 	if id, alive := h.areAlive(ctx, next, next.InSync...); !alive {
 		return answer(protocol.BrokerNotAlive, "broker "+strconv.FormatInt(id, 10)+" is not alive", failed)
 	}
-	if err := h.checkRivals(state.Replicas(name), next.InSync); err != nil {
+	if err := h.checkDuplicateIDs(state.Replicas(name), next.InSync); err != nil {
 		return h.refused(err, failed)
 	}
+	change.Addrs = next.AddrsInSync()
 	set, err := h.update(ctx, name, change, func(set *elections.Set) bool {
 		return set != nil && set.MasterEpoch == next.MasterEpoch && set.SyncEpoch == next.SyncEpoch && slices.Equal(set.InSync, next.InSync)
 	})

@@ -2,9 +2,11 @@ package controller
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"time"
 
+	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/remoting/protocol"
 )
@@ -33,14 +35,14 @@ func newNotices(heartbeats *Heartbeats, brokers Brokers) *notices {
 // send does not wait for the brokers. Its goroutines end within three seconds, or when the client for brokers is
 // closed.
 func (n *notices) send(set *elections.Set, known map[int64]Status, former int64) {
-	if !set.IsConfirmed() && n.heartbeats.tables.State().Broker(set.Name) != nil {
-		return // the brokers with this name may use another controller
-	}
 	cmd := &protocol.Command{Code: protocol.NotifyBrokerRoleChanged, Version: protocol.Version, ExtFields: masterFields(set),
 		Body: syncStateOf(set).AppendJSON(nil)}
 	for _, m := range set.Members {
 		if !known[m.ID].Alive && m.ID != former {
 			continue
+		}
+		if g := n.heartbeats.tables.State().Broker(set.Name); m.PendingHost != "" && hasAddr(g, m.Addr) {
+			continue // a client may have added the address of a broker that uses another controller, and would obey the notice
 		}
 		select {
 		case n.slots <- struct{}{}:
@@ -58,6 +60,10 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 			}
 		}()
 	}
+}
+
+func hasAddr(g *fsm.BrokerGroup, addr string) bool {
+	return g != nil && slices.ContainsFunc(g.Addrs, func(a protocol.BrokerAddr) bool { return a.Addr == addr })
 }
 
 // reachesMember reports whether the broker at the address of a member belongs to the group. A notice about a new

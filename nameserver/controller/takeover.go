@@ -91,7 +91,7 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error)
 		return nil, err
 	}
 	h.Heartbeats.alive(who.origin, member{set.Name, who.id}, nil)
-	h.Heartbeats.rivals.record(member{set.Name, who.id}, who, h.Heartbeats.clock.Now())
+	h.Heartbeats.ids.record(member{set.Name, who.id}, who, h.Heartbeats.clock.Now())
 	switch {
 	case !known:
 		h.logChange(who.origin, "a broker keeps its id from another controller", "broker", who.broker, "id", who.id, "address", who.addr, "master", set.Master, "epoch", set.MasterEpoch, "connection", who.remote)
@@ -136,16 +136,21 @@ func hasReturned(set *elections.Set, m elections.Member, who sender) bool {
 	return who.addr == m.FirstAddr() && protocol.IsAt(who.addr, who.host) && !set.IsInSync(m.ID)
 }
 
-// checkRivals returns an error if a master reports a broker as newly in sync, but two addresses use the id of this broker.
-// Nobody knows then which of them has the messages. The master repeats its report every few seconds.
-func (h *Handlers) checkRivals(set *elections.Set, inSync []int64) error {
+// checkDuplicateIDs returns an error if a master reports a broker as newly in sync, but two addresses use the id of this
+// broker. The report contains only ids, so the controller cannot tell which address has the messages. Refusing is safe,
+// because the master repeats its report every few seconds.
+func (h *Handlers) checkDuplicateIDs(set *elections.Set, inSync []int64) error {
 	for _, id := range inSync {
 		m, _ := set.Member(id)
-		host, found := h.Heartbeats.rivals.find(member{set.Name, id}, m.Addr, h.Heartbeats.clock.Now())
-		if found && !set.IsInSync(id) {
-			h.logChange(origin{host: host}, "a broker does not count as in sync while another address uses its id", "broker", set.Name, "id", id, "address", m.Addr, "other_host", host)
-			return &elections.Refusal{Code: protocol.InvalidReplicas, Remark: fmt.Sprintf("broker %d of %s is at %s, but %s has used its id with another address", id, set.Name, m.Addr, host)}
+		host, found := h.Heartbeats.ids.otherHost(member{set.Name, id}, m.Addr, h.Heartbeats.clock.Now())
+		if !found || set.IsInSync(id) {
+			continue
 		}
+		if h.lines.Allow(host, fmt.Sprintf("duplicate id %d of %q", id, set.Name)) {
+			h.Logger.Warn("two addresses use the same broker id, so the broker does not count as in sync. If this lasts, stop or lock out the wrong one",
+				"broker", set.Name, "id", id, "address", m.Addr, "other_host", host)
+		}
+		return &elections.Refusal{Code: protocol.InvalidReplicas, Remark: fmt.Sprintf("broker %d of %s is at %s, but %s has just used the same id with another address", id, set.Name, m.Addr, host)}
 	}
 	return nil
 }
@@ -210,7 +215,7 @@ func (h *Handlers) Contradicts(ctx context.Context, c *remoting.Conn, r *fsm.Reg
 		return false, nil
 	}
 	state, err := h.Store.Current(ctx) // this peer's tables may not show yet that this controller has elected the broker
-	if err != nil || !state.IsElectedElsewhere(r) {
+	if err != nil || !state.IsElectedElsewhere(r) || !usesThisController(state, r, c.Host()) {
 		return false, err
 	}
 	set := state.Replicas(r.Broker)
@@ -220,6 +225,15 @@ func (h *Handlers) Contradicts(ctx context.Context, c *remoting.Conn, r *fsm.Reg
 		return true, nil
 	}
 	return set.MasterAddr() != r.Addr && h.Heartbeats.hasMaster(set, askAll(ctx, h.Group, []string{set.Name})[0]), nil
+}
+
+// usesThisController reports whether the sender of a registration, or a registered broker of its group, has used this
+// controller. If not, any client can have created the controller's record of the group.
+func usesThisController(state *fsm.State, r *fsm.Registration, host string) bool {
+	set := state.Replicas(r.Broker).WithVerified(func(m elections.Member) bool { return m.Addr == r.Addr && m.PendingHost == host })
+	isVerified := func(a protocol.BrokerAddr) bool { return set.HasVerified(a.Addr) }
+	g := state.Broker(r.Broker)
+	return set.HasVerified(r.Addr) || g != nil && slices.ContainsFunc(g.Addrs, isVerified)
 }
 
 // firstEpoch returns the epoch with which a new group starts: the number of seconds since 2020. Brokers ignore a master
