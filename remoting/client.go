@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"namesrv/internal/orphans"
 	"namesrv/remoting/protocol"
 )
 
@@ -48,6 +49,7 @@ type Client struct {
 	ctx        context.Context // this context ends when Close is called
 	cancel     context.CancelCauseFunc
 	wg         sync.WaitGroup // waits for the goroutines of all connections
+	orphans    orphans.Limit
 
 	mu    sync.Mutex // this mutex guards links
 	links map[string]*link
@@ -145,7 +147,7 @@ func (c *Client) acquire(addr string) (*link, error) {
 		l.ctx, l.end = context.WithCancelCause(c.ctx)
 		c.links[addr] = l
 		c.wg.Go(func() {
-			l.end(l.run(&c.cfg, addr))
+			l.end(l.run(&c.cfg, addr, &c.orphans))
 			c.forget(addr, l)
 		})
 	}

@@ -113,11 +113,11 @@ func (c *Conn) OrderedWaiting() int {
 // up, even if requests of the client are still unread. On systems other than Linux and macOS, it is true until this server
 // closes the connection.
 func (c *Conn) ClientIsThere() bool {
-	tcp, ok := c.raw.(*net.TCPConn)
+	raw, ok := c.raw.(syscall.Conn)
 	if !ok {
 		return true
 	}
-	socket, err := tcp.SyscallConn()
+	socket, err := raw.SyscallConn()
 	if err != nil {
 		return false
 	}
@@ -307,7 +307,7 @@ func (c *Conn) linger() {
 // kernel would keep this data for minutes, outside every memory limit. It does nothing if everything has been sent, and at
 // most onTheWay bytes are not acknowledged yet.
 func dropUnsent(nc net.Conn, onTheWay uint32) {
-	if tcp, ok := nc.(*net.TCPConn); ok && hasUnsent(tcp, onTheWay) {
+	if tcp, ok := nc.(interface{ SetLinger(seconds int) error }); ok && hasUnsent(nc, onTheWay) {
 		_ = tcp.SetLinger(0)
 	}
 }

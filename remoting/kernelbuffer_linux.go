@@ -5,6 +5,7 @@ import (
 	"os"
 	"regexp"
 	"strconv"
+	"syscall"
 	"time"
 	"unsafe"
 
@@ -73,13 +74,13 @@ func mayExceedTCPMemory(bytes int64) bool {
 	return err != nil || pages*int64(os.Getpagesize()) > bytes
 }
 
-// withSocket calls use with the file descriptor of a TCP connection. It does nothing for other or closed connections.
+// withSocket calls use with the file descriptor of a connection. It does nothing if the connection is closed or has none.
 func withSocket(nc net.Conn, use func(fd int)) {
-	tcp, ok := nc.(*net.TCPConn)
+	socket, ok := nc.(syscall.Conn)
 	if !ok {
 		return
 	}
-	if raw, err := tcp.SyscallConn(); err == nil {
+	if raw, err := socket.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) { use(int(fd)) })
 	}
 }

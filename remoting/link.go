@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"namesrv/internal/orphans"
 	"namesrv/remoting/protocol"
 )
 
@@ -25,14 +26,14 @@ type link struct {
 
 // run connects to an address, and then passes answers to the calls that wait for them. It returns when the connection
 // ends, with the error that has ended it.
-func (l *link) run(cfg *ClientConfig, addr string) error {
+func (l *link) run(cfg *ClientConfig, addr string, closed *orphans.Limit) error {
 	ctx, cancel := context.WithTimeout(l.ctx, cfg.Timeout)
 	nc, err := cfg.Dial(ctx, addr)
 	cancel()
 	if err != nil {
 		return fmt.Errorf("cannot connect: %w", err)
 	}
-	closeConn := limitLink(nc)
+	closeConn := limitLink(nc, closed)
 	defer closeConn()
 	defer context.AfterFunc(l.ctx, closeConn)()
 	l.nc, l.idle = nc, cfg.IdleTimeout
@@ -55,7 +56,7 @@ const linkBuffer = 32 << 10
 const maxNotice = 4 << 10
 
 // limitLink limits the kernel's buffers for a connection. It returns a function that closes the connection and frees them.
-func limitLink(nc net.Conn) (closeConn func()) {
+func limitLink(nc net.Conn, closed *orphans.Limit) (closeConn func()) {
 	raw := nc
 	if secured, ok := nc.(interface{ NetConn() net.Conn }); ok {
 		raw = secured.NetConn()
@@ -63,10 +64,11 @@ func limitLink(nc net.Conn) (closeConn func()) {
 	if tcp, ok := raw.(*net.TCPConn); ok {
 		_, _ = tcp.SetReadBuffer(linkBuffer), tcp.SetWriteBuffer(linkBuffer) // the client also works without these options
 	}
-	return func() {
+	return sync.OnceFunc(func() {
 		dropUnsent(raw, maxNotice)
+		closed.BeforeClose(raw)
 		nc.Close()
-	}
+	})
 }
 
 // receive passes the next answer to the call that waits for it. If no complete answer has arrived, the method reads

@@ -7,15 +7,17 @@ import (
 	"syscall"
 
 	"namesrv/internal/hostport"
+	"namesrv/internal/orphans"
 )
 
-// listen opens a TCP port. If this fails, the error names the flag of "namesrv server" that sets the address.
+// listen opens a TCP port whose closed connections cannot pile up in the kernel. If this fails, the error names the flag
+// of "namesrv server" that sets the address.
 func listen(flag string, addr hostport.Addr) (net.Listener, error) {
 	l, err := net.Listen("tcp", addr.String())
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on %s: %w: %s with %s", addr, err, listenAdvice(err), flag)
 	}
-	return l, nil
+	return orphans.NewListener(l), nil
 }
 
 // listenAdvice returns what the user can do if net.Listen has returned an error.

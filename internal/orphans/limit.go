@@ -1,0 +1,64 @@
+package orphans
+
+import (
+	"net"
+	"sync"
+	"time"
+)
+
+// perMinute is the number of connections that a Limit allows to end normally in a minute.
+const perMinute = 1000
+
+// Limit resets connections if too many are closed in a short time. A reset leaves nothing behind in the kernel, but
+// drops data that has not been delivered. The zero value is ready to use.
+type Limit struct {
+	mu     sync.Mutex // this mutex guards the fields below
+	began  time.Time  // start of the present minute
+	closed int        // number of connections that were closed in this minute
+}
+
+// BeforeClose must be called before a TCP connection is closed. It has no effect on other connections.
+func (l *Limit) BeforeClose(nc net.Conn) {
+	if tcp, ok := nc.(interface{ SetLinger(seconds int) error }); ok && l.isExceeded() {
+		_ = tcp.SetLinger(0) // this fails only if the connection is closed already
+	}
+}
+
+func (l *Limit) isExceeded() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if time.Since(l.began) > time.Minute {
+		l.began, l.closed = time.Now(), 0
+	}
+	l.closed++
+	return l.closed > perMinute
+}
+
+// NewListener returns a listener whose connections share a Limit.
+func NewListener(l net.Listener) net.Listener { return &listener{Listener: l} }
+
+type listener struct {
+	net.Listener
+	limit Limit
+}
+
+// Accept implements net.Listener.
+func (l *listener) Accept() (net.Conn, error) {
+	nc, err := l.Listener.Accept()
+	if tcp, ok := nc.(*net.TCPConn); ok {
+		return &conn{TCPConn: tcp, limit: &l.limit}, nil
+	}
+	return nc, err
+}
+
+type conn struct {
+	*net.TCPConn
+	limit   *Limit
+	closing sync.Once
+}
+
+// Close implements net.Conn.
+func (c *conn) Close() error {
+	c.closing.Do(func() { c.limit.BeforeClose(c.TCPConn) })
+	return c.TCPConn.Close()
+}
