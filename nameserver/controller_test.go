@@ -89,9 +89,15 @@ type brokerCalls struct {
 	notices []string
 }
 
-func (b *brokerCalls) Resolve(_ context.Context, addr, _ string) (string, error) { return addr, nil }
+// Resolve lets the name "host" stand for the IP address of the test.
+func (b *brokerCalls) Resolve(_ context.Context, addr, _ string) (string, error) {
+	return strings.Replace(addr, "host:", "127.0.0.1:", 1), nil
+}
+
+func unresolved(addr string) string { return strings.Replace(addr, "127.0.0.1:", "host:", 1) }
 
 func (b *brokerCalls) InvokeSync(_ context.Context, addr string, _ *protocol.Command) (*protocol.Command, error) {
+	addr = unresolved(addr)
 	isGone := addr == "host:1" && !b.firstAnswers()
 	if isGone && b.replaced.Load() {
 		return &protocol.Command{Body: []byte(`{"brokerName":"other"}`)}, nil
@@ -107,7 +113,7 @@ func (b *brokerCalls) InvokeSync(_ context.Context, addr string, _ *protocol.Com
 func (b *brokerCalls) InvokeOneway(_ context.Context, addr string, cmd *protocol.Command) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.notices = append(b.notices, addr+" "+cmd.ExtFields["masterAddress"])
+	b.notices = append(b.notices, unresolved(addr)+" "+cmd.ExtFields["masterAddress"])
 	return nil
 }
 

@@ -170,16 +170,19 @@ func TestStolenIDStaysOutOfSync(t *testing.T) {
 	attacker.want(protocol.Success, protocol.ApplyBrokerID, fields{"clusterName": "c", "brokerName": "g", "appliedBrokerId": "3", "registerCheckCode": "127.0.0.2:3;1"})
 	slave.want(protocol.Success, protocol.ControllerRegister, join("host:3"))
 	attacker.want(protocol.Success, protocol.ControllerRegister, join("127.0.0.2:3")) // accepted, because the id was first claimed with this address
-	slave.want(protocol.Success, protocol.BrokerHeartbeat, heartbeat("3"))
-	for range 3 { // the controller must still remember the heartbeat of the slave
-		attacker.want(protocol.Success, protocol.ControllerRegister, join("127.0.0.2:3"))
-	}
+	r.brokers[0].register(broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}})
+	attacker.register(broker{cluster: "c", name: "g", addr: "127.0.0.2:3", id: 9, epoch: 1, counter: 1, topics: []string{"t", "u"}})
+	slave.register(broker{cluster: "c", name: "g", addr: "host:3", id: 3, epoch: 1, counter: 1, topics: []string{"t", "u"}})
 
-	r.brokers[0].want(protocol.InvalidReplicas, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1,2,3],"syncStateSetEpoch":2}`)...)
+	inSync := []byte(`{"syncStateSet":[1,2,3],"syncStateSetEpoch":2}`)
+	r.brokers[0].want(protocol.InvalidReplicas, protocol.AlterSyncStateSet, report("1", "1"), inSync...)
 	attacker.want(protocol.ElectMasterFailed, protocol.ElectMaster, fields{"brokerName": "g", "brokerId": "3", "designateElect": "true"})
-	if text := strings.Join(r.log.since(0), "\n"); !strings.Contains(text, "two addresses use the same broker id") {
-		t.Errorf("the log does not say why:\n%s", text)
-	}
+
+	attacker.Close()
+	r.eventually("the slave has its id again, and is in sync", func() bool {
+		slave.call(protocol.ControllerRegister, join("host:3"))
+		return r.brokers[0].call(protocol.AlterSyncStateSet, report("1", "1"), inSync...).Code == protocol.Success
+	})
 }
 
 // TestEarlyClaimCannotRemoveMaster promises that a client cannot remove the master of a group that uses another controller,

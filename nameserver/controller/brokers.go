@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
@@ -26,9 +25,6 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 	who := sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddr"], originOf(c), c.RemoteAddr()}
 	set := state.Replicas(who.broker)
 	m, found := set.Member(id)
-	if found || set != nil && isRegisteredWithID(state, who) { // before all checks, because the sender may be a slave whose id a client has taken
-		h.ids.record(member{set.Name, id}, who, h.clock.Now())
-	}
 	switch {
 	case !found:
 	case set.Cluster != who.cluster:
@@ -41,12 +37,6 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 		return
 	}
 	h.queue(who)
-}
-
-// isRegisteredWithID reports whether the sender's address is registered at the name server with the sender's broker id.
-func isRegisteredWithID(state *fsm.State, who sender) bool {
-	l := state.Live(who.cluster, who.broker, who.addr)
-	return l != nil && l.ID == who.id
 }
 
 // queue passes a heartbeat to Handlers.Run. If too many heartbeats are waiting already, in total or from the same host,
@@ -201,7 +191,7 @@ func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req 
 	if id, alive := h.areAlive(ctx, next, next.InSync...); !alive {
 		return answer(protocol.BrokerNotAlive, "broker "+strconv.FormatInt(id, 10)+" is not alive", failed)
 	}
-	if err := h.checkDuplicateIDs(state.Replicas(name), next.InSync); err != nil {
+	if err := checkRegistered(state, state.Replicas(name), next.InSync); err != nil {
 		return h.refused(err, failed)
 	}
 	change.Addrs = next.AddrsInSync()

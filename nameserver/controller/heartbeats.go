@@ -41,7 +41,6 @@ type Tables interface{ State() *fsm.State }
 type Heartbeats struct {
 	tables Tables
 	clock  *awake.Clock
-	ids    *duplicateIDs
 	wake   chan struct{} // holds an element if Run must check whether brokers are gone
 	others chan sender   // heartbeats for Handlers.Run, from brokers that are missing in the tables, have a new address, or had counted as dead
 
@@ -98,7 +97,7 @@ type sign struct {
 // NewHeartbeats returns an empty record. The caller must run the method clock.Run in a goroutine, because the clock is
 // only correct while this method runs.
 func NewHeartbeats(tables Tables, clock *awake.Clock) *Heartbeats {
-	return &Heartbeats{tables: tables, clock: clock, ids: newDuplicateIDs(), wake: make(chan struct{}, 1), others: make(chan sender, maxOthers),
+	return &Heartbeats{tables: tables, clock: clock, wake: make(chan struct{}, 1), others: make(chan sender, maxOthers),
 		byMember: make(map[member]*heartbeat), byConn: make(sets.ByKey[uint64, member]), waiting: make(map[string]int)}
 }
 

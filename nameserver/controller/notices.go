@@ -2,11 +2,9 @@ package controller
 
 import (
 	"context"
-	"slices"
 	"strconv"
 	"time"
 
-	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/remoting/protocol"
 )
@@ -41,9 +39,6 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 		if !known[m.ID].Alive && m.ID != former {
 			continue
 		}
-		if g := n.heartbeats.tables.State().Broker(set.Name); m.PendingHost != "" && hasAddr(g, m.Addr) {
-			continue // a client may have added the address of a broker that uses another controller, and would obey the notice
-		}
 		select {
 		case n.slots <- struct{}{}:
 		default:
@@ -55,27 +50,25 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 			defer cancel()
 			who := member{set.Name, m.ID}
 			addr, err := n.brokers.Resolve(ctx, m.Addr, n.heartbeats.hostOf(who)) // only once, because the owner of a host name could point it to another broker after the check
-			if err == nil && n.reachesMember(ctx, addr, who) {
+			if err == nil && n.reachesMember(ctx, addr, who, m.PendingHost == "") {
 				_ = n.brokers.InvokeOneway(ctx, addr, cmd) // ignore the error, because the broker will ask who is master
 			}
 		}()
 	}
 }
 
-func hasAddr(g *fsm.BrokerGroup, addr string) bool {
-	return g != nil && slices.ContainsFunc(g.Addrs, func(a protocol.BrokerAddr) bool { return a.Addr == addr })
-}
-
 // reachesMember reports whether the broker at the address of a member belongs to the group. A notice about a new
 // master does not say which group it is for, and brokers obey every such notice. An attacker could add the address of a real
 // master to an invented group. The notice for that group would then turn the real master into a slave.
 //
-// A broker that does not tell its name, for example because it is paused, must have sent heartbeats from its own address.
-func (n *notices) reachesMember(ctx context.Context, addr string, m member) bool {
-	if name, _ := askName(ctx, n.brokers, addr); name != "" {
-		return name == m.broker
+// A member whose heartbeats come from its own address gets the notice, unless it tells another name. Other members, for
+// example behind NAT, must tell the right name and be verified, because the broker may use another controller.
+func (n *notices) reachesMember(ctx context.Context, addr string, m member, isVerified bool) bool {
+	name, _ := askName(ctx, n.brokers, addr)
+	if protocol.IsAt(addr, n.heartbeats.hostOf(m)) {
+		return name == "" || name == m.broker
 	}
-	return protocol.IsAt(addr, n.heartbeats.hostOf(m))
+	return name == m.broker && isVerified
 }
 
 // masterFields returns the header fields that name the master of a group.

@@ -24,19 +24,20 @@ func (b namedBroker) InvokeSync(context.Context, string, *protocol.Command) (*pr
 func TestNoticesReachOnlyMembers(t *testing.T) {
 	for _, tc := range []struct {
 		what, addr, heartbeatsFrom, answer string
-		want                               bool
+		verified, want                     bool
 	}{
-		{"member", "10.0.0.1:1", "10.0.0.1", "g", true},
-		{"member behind NAT", "10.0.0.1:1", "10.0.0.9", "g", true},
-		{"paused member", "10.0.0.1:1", "10.0.0.1", "", true},
-		{"another broker has got the address", "10.0.0.1:1", "10.0.0.1", "other", false},
-		{"address of another broker", "10.0.0.1:01", "10.6.6.6", "other", false},
-		{"address of a slow broker", "10.0.0.1:1", "10.6.6.6", "", false},
-		{"slow broker without heartbeats", "10.0.0.1:1", "", "", false},
+		{"member", "10.0.0.1:1", "10.0.0.1", "g", true, true},
+		{"member behind NAT", "10.0.0.1:1", "10.0.0.9", "g", true, true},
+		{"broker of another controller", "10.0.0.1:01", "10.6.6.6", "g", false, false},
+		{"paused member", "10.0.0.1:1", "10.0.0.1", "", false, true},
+		{"another broker has got the address", "10.0.0.1:1", "10.0.0.1", "other", true, false},
+		{"address of another broker", "10.0.0.1:01", "10.6.6.6", "other", true, false},
+		{"address of a slow broker", "10.0.0.1:1", "10.6.6.6", "", true, false},
+		{"slow broker without heartbeats", "10.0.0.1:1", "", "", true, false},
 	} {
 		heartbeats := &Heartbeats{byMember: map[member]*heartbeat{{"g", 1}: {origin: origin{host: tc.heartbeatsFrom}}}}
 		n := newNotices(heartbeats, namedBroker{name: tc.answer})
-		if got := n.reachesMember(t.Context(), tc.addr, member{"g", 1}); got != tc.want {
+		if got := n.reachesMember(t.Context(), tc.addr, member{"g", 1}, tc.verified); got != tc.want {
 			t.Errorf("%s: gets a notice: %v, want %v", tc.what, got, tc.want)
 		}
 	}

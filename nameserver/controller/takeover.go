@@ -91,7 +91,6 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error)
 		return nil, err
 	}
 	h.Heartbeats.alive(who.origin, member{set.Name, who.id}, nil)
-	h.Heartbeats.ids.record(member{set.Name, who.id}, who, h.Heartbeats.clock.Now())
 	switch {
 	case !known:
 		h.logChange(who.origin, "a broker keeps its id from another controller", "broker", who.broker, "id", who.id, "address", who.addr, "master", set.Master, "epoch", set.MasterEpoch, "connection", who.remote)
@@ -136,21 +135,18 @@ func hasReturned(set *elections.Set, m elections.Member, who sender) bool {
 	return who.addr == m.FirstAddr() && protocol.IsAt(who.addr, who.host) && !set.IsInSync(m.ID)
 }
 
-// checkDuplicateIDs returns an error if a master reports a broker as newly in sync, but two addresses use the id of this
-// broker. The report contains only ids, so the controller cannot tell which address has the messages. Refusing is safe,
-// because the master repeats its report every few seconds.
-func (h *Handlers) checkDuplicateIDs(set *elections.Set, inSync []int64) error {
+// checkRegistered returns an error if a master reports a slave as newly in sync, but the member with this id is not
+// registered at the name server with the same id. The report contains only ids. If a client has taken the id of a running
+// slave, it would otherwise count as in sync, and could become master. The master repeats a refused report.
+func checkRegistered(state *fsm.State, set *elections.Set, inSync []int64) error {
+	if state.Live(set.Cluster, set.Name, set.MasterAddr()) == nil {
+		return nil // the group registers at other name servers
+	}
 	for _, id := range inSync {
 		m, _ := set.Member(id)
-		host, found := h.Heartbeats.ids.otherHost(member{set.Name, id}, m.Addr, h.Heartbeats.clock.Now())
-		if !found || set.IsInSync(id) {
-			continue
+		if l := state.Live(set.Cluster, set.Name, m.Addr); !set.IsInSync(id) && (l == nil || l.ID != id) {
+			return &elections.Refusal{Code: protocol.InvalidReplicas, Remark: fmt.Sprintf("broker %d of %s at %s has not registered at the name server", id, set.Name, m.Addr)}
 		}
-		if h.lines.Allow(host, fmt.Sprintf("duplicate id %d of %q", id, set.Name)) {
-			h.Logger.Warn("two addresses use the same broker id, so the broker does not count as in sync. If this lasts, stop or lock out the wrong one",
-				"broker", set.Name, "id", id, "address", m.Addr, "other_host", host)
-		}
-		return &elections.Refusal{Code: protocol.InvalidReplicas, Remark: fmt.Sprintf("broker %d of %s is at %s, but %s has just used the same id with another address", id, set.Name, m.Addr, host)}
 	}
 	return nil
 }
