@@ -42,6 +42,7 @@ type Conn struct {
 	asked     atomic.Bool  // the client has sent at least one complete request
 	busy      atomic.Bool  // the connection must yield before its next requests, see Conn.markBusyIfSlow
 	undecoded atomic.Bool  // requests wait in the read buffer while the connection yields
+	wasReset  atomic.Bool  // this server has reset the connection, see Conn.reset
 	keeping   atomic.Bool  // close this connection last if room for new ones is needed, see Conn.Keep
 
 	requests requestReader
@@ -319,6 +320,9 @@ func (c *Conn) shut(kind EventKind, err error) bool {
 	if c.closed {
 		c.mu.Unlock()
 		return false
+	}
+	if c.wasReset.Load() { // the error of the read must not look like the death of the client
+		kind, err = Evicted, nil
 	}
 	c.closed, c.kind, c.err = true, kind, err
 	if kind == Evicted {

@@ -48,15 +48,26 @@ func queued(nc net.Conn, queue uint) (bytes uint32) {
 	return bytes
 }
 
+// socketMemory and reset make raw system calls, because they run thousands of times in a row while the processors are busy.
+// After a normal system call, the goroutine can lose its processor and wait behind all others.
+
 // socketMemory returns how many bytes the kernel uses for the buffers of a connection, or 0 if this is unknown. Packets that
 // have arrived out of order are included.
 func socketMemory(nc net.Conn) int64 {
 	var info [unix.SK_MEMINFO_VARS]uint32
 	withSocket(nc, func(fd int) { // package unix has no function for this option; after an error, info stays empty
 		size := uint32(unsafe.Sizeof(info))
-		_, _, _ = unix.Syscall6(unix.SYS_GETSOCKOPT, uintptr(fd), unix.SOL_SOCKET, unix.SO_MEMINFO, uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
+		_, _, _ = unix.RawSyscall6(unix.SYS_GETSOCKOPT, uintptr(fd), unix.SOL_SOCKET, unix.SO_MEMINFO, uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
 	})
 	return int64(info[unix.SK_MEMINFO_RMEM_ALLOC]) + int64(info[unix.SK_MEMINFO_WMEM_QUEUED])
+}
+
+// reset ends a TCP connection and frees its buffers, but leaves the file descriptor open.
+func reset(nc net.Conn) {
+	withSocket(nc, func(fd int) { // Linux does this when a socket connects to no address; after an error, Close frees the buffers
+		nowhere := unix.RawSockaddr{Family: unix.AF_UNSPEC}
+		_, _, _ = unix.RawSyscall(unix.SYS_CONNECT, uintptr(fd), uintptr(unsafe.Pointer(&nowhere)), unsafe.Sizeof(nowhere))
+	})
 }
 
 // tcpPages finds the memory of all TCP connections in /proc/net/sockstat, in pages.

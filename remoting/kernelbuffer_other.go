@@ -24,3 +24,6 @@ func socketMemory(net.Conn) int64 { return 0 }
 
 // mayExceedTCPMemory returns false, because only Linux reports the memory of connections.
 func mayExceedTCPMemory(int64) bool { return false }
+
+// reset does nothing, because package remoting limits the buffers of the kernel only on Linux.
+func reset(net.Conn) {}

@@ -62,8 +62,19 @@ func (s *Server) closeFullSockets(limit int64) {
 	slices.SortFunc(sockets, func(a, b fullSocket) int { return a.compare(b.slowConn) })
 	closed := 0
 	for ; total > goal; closed++ {
-		sockets[closed].conn.shut(Evicted, nil)
+		sockets[closed].conn.reset()
 		total -= sockets[closed].bytes
 	}
+	go func() { // closing waits for the goroutine of each connection, and must not delay the next measurement
+		for _, f := range sockets[:closed] {
+			f.conn.shut(Evicted, nil)
+		}
+	}()
 	s.warn("the slowest connections are closed: their buffers in the kernel hold too much memory", "closed", closed, "limit_bytes", limit)
+}
+
+// reset ends a connection and frees its buffers in the kernel, without waiting for any goroutine.
+func (c *Conn) reset() {
+	c.wasReset.Store(true)
+	reset(c.raw)
 }

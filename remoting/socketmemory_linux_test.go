@@ -103,3 +103,22 @@ func TestClosedConnectionLeavesNothingInTheKernel(t *testing.T) {
 		}
 	}
 }
+
+// TestResetIsNoDisconnect promises that a connection which the server resets does not look as if its client had died.
+func TestResetIsNoDisconnect(t *testing.T) {
+	ended := make(chan EventKind, 1)
+	s := newTestServer(ServerConfig{Default: Processor{Handle: echo}, OnEvent: func(kind EventKind, _ *Conn) {
+		if kind != Connected {
+			ended <- kind
+		}
+	}})
+	requestWithoutReading(t, serve(t, s))
+	c := s.openConns()[0]
+	c.reset()
+	if bytes := socketMemory(c.raw); bytes > 0 {
+		t.Errorf("the kernel still holds %d bytes", bytes)
+	}
+	if kind := <-ended; kind != Evicted {
+		t.Errorf("the connection has ended as %v, want %v", kind, Evicted)
+	}
+}
