@@ -74,6 +74,13 @@ func (h *registrationHandlers) stopReplica(c *remoting.Conn, key, broker, addr s
 // that, the removal does not affect its new registration. Then this method checks whether the client is still
 // connected. If so, the broker has not restarted before the mark.
 func (h *registrationHandlers) removeFor(ctx context.Context, c *remoting.Conn, key string, live *fsm.Live) (done bool, err error) {
+	if hasManyTopics(h.State(), live.Broker) {
+		release, err := h.awaitTurn(ctx)
+		if err != nil {
+			return false, err
+		}
+		defer release()
+	}
 	if done, err = markAtLeader(ctx, h.group, key, live.Registered); err != nil || !done {
 		return false, err
 	}
