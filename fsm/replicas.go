@@ -217,7 +217,7 @@ func EncodeReplicaChange(broker string, change elections.Change) []byte {
 	case elections.Claim:
 		m.Change = &fsmpb.ReplicaChange_Claim{Claim: &fsmpb.Claim{Cluster: c.Cluster, Member: storeReplica(c.Member)}}
 	case elections.Join:
-		m.Change = &fsmpb.ReplicaChange_Join{Join: &fsmpb.Join{Cluster: c.Cluster, Id: c.ID, Addr: c.Addr, MasterEpoch: c.MasterEpoch, FirstEpoch: c.FirstEpoch, Same: c.Same, Host: c.Host}}
+		m.Change = &fsmpb.ReplicaChange_Join{Join: &fsmpb.Join{Cluster: c.Cluster, Id: c.ID, Addr: c.Addr, MasterEpoch: c.MasterEpoch, FirstEpoch: c.FirstEpoch, Same: c.Same, From: c.From, Host: c.Host}}
 	case elections.Sync:
 		m.Change = &fsmpb.ReplicaChange_Sync{Sync: &fsmpb.Sync{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, InSync: c.InSync, Addrs: c.Addrs}}
 	case elections.Elect:
@@ -237,7 +237,7 @@ func loadReplicaChange(m *fsmpb.ReplicaChange) (command, error) {
 		c.change = elections.Claim{Cluster: m.GetClaim().Cluster, Member: loadReplica(m.GetClaim().Member)}
 	case m.GetJoin() != nil:
 		join := m.GetJoin()
-		c.change = elections.Join{Cluster: join.Cluster, ID: join.Id, Addr: join.Addr, MasterEpoch: join.MasterEpoch, FirstEpoch: join.FirstEpoch, Same: join.Same, Host: join.Host}
+		c.change = elections.Join{Cluster: join.Cluster, ID: join.Id, Addr: join.Addr, MasterEpoch: join.MasterEpoch, FirstEpoch: join.FirstEpoch, Same: join.Same, From: join.From, Host: join.Host}
 	case m.GetSync() != nil:
 		sync := m.GetSync()
 		c.change = elections.Sync{Master: sync.Master, MasterEpoch: sync.MasterEpoch, SyncEpoch: sync.SyncEpoch, InSync: sync.InSync, Addrs: sync.Addrs}

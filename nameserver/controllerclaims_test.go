@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"namesrv/fsm"
+	"namesrv/fsm/elections"
 	"namesrv/remoting/protocol"
 )
 
@@ -204,4 +206,28 @@ func TestEarlyClaimCannotRemoveMaster(t *testing.T) {
 			own.register(master)
 		}
 	}
+}
+
+// TestReportAtAFreshPeer promises that no client can report brokers as in sync at a peer to which the master has not
+// connected yet.
+func TestReportAtAFreshPeer(t *testing.T) {
+	r := newControllerRig(t, 2)
+	r.dial().register(broker{cluster: "c", name: "b", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}})
+	for _, change := range []elections.Change{
+		elections.Join{Cluster: "c", ID: 1, Addr: "host:1", MasterEpoch: 1, FirstEpoch: 1},
+		elections.Join{Cluster: "c", ID: 9, Addr: "127.0.0.2:9"},
+	} {
+		if _, err := r.group.Propose(t.Context(), fsm.EncodeReplicaChange("b", change)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	attacker := r.dialFrom("127.0.0.2")
+	attacker.register(broker{cluster: "c", name: "b", addr: "127.0.0.2:9", id: 9, epoch: 1, counter: 1, topics: []string{"t", "u"}})
+	for id, addr := range map[string]string{"1": "host:1", "9": "127.0.0.2:9"} {
+		beat := heartbeat(id)
+		beat["brokerName"], beat["brokerAddr"] = "b", addr
+		attacker.want(protocol.Success, protocol.BrokerHeartbeat, beat)
+	}
+	who := fields{"brokerName": "b", "masterBrokerId": "1", "masterEpoch": "1"}
+	attacker.want(protocol.InvalidMaster, protocol.AlterSyncStateSet, who, []byte(`{"syncStateSet":[1,9],"syncStateSetEpoch":1}`)...)
 }

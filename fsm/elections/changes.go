@@ -63,6 +63,10 @@ type Join struct {
 	// master reports that it has every acknowledged message.
 	Same bool
 
+	// From is the address that the member had when the peer decided on Same. If the member has another one by now, the
+	// change is refused. "" turns this check off.
+	From string
+
 	// MasterEpoch and FirstEpoch are used only if the broker group has no record yet. They determine the epochs of the
 	// new record.
 	MasterEpoch int32 // epoch in which the broker became master; 0 if it is no master
@@ -86,6 +90,8 @@ func (c Join) Apply(name string, s *Set, rules Rules) (*Set, error) {
 		return s.withMember(Member{ID: c.ID, Addr: c.Addr, CheckCode: c.Addr, Registered: true, PendingHost: c.Host}), nil
 	case m.Addr == c.Addr:
 		return s.rejoin(m, c.Host), nil
+	case c.From != "" && c.From != m.Addr:
+		return nil, refuse(protocol.BrokerNeedsRegistration, "broker %d of %s has just got another address", c.ID, name)
 	case !c.Same && s.IsInSync(c.ID) && len(s.InSync) == 1:
 		return nil, refuse(protocol.BrokerNeedsRegistration, "no other broker of %s has all messages of broker %d", name, c.ID)
 	}

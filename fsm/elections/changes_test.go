@@ -32,6 +32,7 @@ func TestRefusals(t *testing.T) {
 		{"broker of another cluster", pair, Join{Cluster: "d", ID: 1, Addr: "A"}, protocol.BrokerNeedsRegistration},
 		{"unknown broker in place of the last one in sync", pair, Join{Cluster: "c", ID: 1, Addr: "Z"}, protocol.BrokerNeedsRegistration},
 		{"first broker with id 0", nil, Join{Cluster: "c"}, protocol.BrokerNeedsRegistration},
+		{"move that was decided for an earlier address", pair, Join{Cluster: "c", ID: 2, Addr: "Y", Same: true, From: "X"}, protocol.BrokerNeedsRegistration},
 		{"sync state set of an unknown group", nil, Sync{}, protocol.AlterSyncStateSetFailed},
 		{"same sync state set", pair, Sync{1, 5, 7, []int64{1}, nil}, protocol.AlterSyncStateSetFailed},
 		{"sync state set of another master", pair, Sync{2, 5, 7, []int64{1, 2}, nil}, protocol.InvalidMaster},

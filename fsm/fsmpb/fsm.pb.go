@@ -2073,6 +2073,7 @@ type Join struct {
 	FirstEpoch    int32                  `protobuf:"zigzag32,5,opt,name=first_epoch,json=firstEpoch" json:"first_epoch,omitempty"`
 	Same          bool                   `protobuf:"varint,6,opt,name=same" json:"same,omitempty"`
 	Host          string                 `protobuf:"bytes,7,opt,name=host" json:"host,omitempty"` // IP address of the sender
+	From          string                 `protobuf:"bytes,8,opt,name=from" json:"from,omitempty"` // see elections.Join
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2152,6 +2153,13 @@ func (x *Join) GetSame() bool {
 func (x *Join) GetHost() string {
 	if x != nil {
 		return x.Host
+	}
+	return ""
+}
+
+func (x *Join) GetFrom() string {
+	if x != nil {
+		return x.From
 	}
 	return ""
 }
@@ -3600,7 +3608,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\fpending_host\x18\x05 \x01(\tR\vpendingHost\"O\n" +
 	"\x05Claim\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12,\n" +
-	"\x06member\x18\x02 \x01(\v2\x14.namesrv.fsm.ReplicaR\x06member\"\xb0\x01\n" +
+	"\x06member\x18\x02 \x01(\v2\x14.namesrv.fsm.ReplicaR\x06member\"\xc4\x01\n" +
 	"\x04Join\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x12R\x02id\x12\x12\n" +
@@ -3609,7 +3617,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\vfirst_epoch\x18\x05 \x01(\x11R\n" +
 	"firstEpoch\x12\x12\n" +
 	"\x04same\x18\x06 \x01(\bR\x04same\x12\x12\n" +
-	"\x04host\x18\a \x01(\tR\x04host\"\x8f\x01\n" +
+	"\x04host\x18\a \x01(\tR\x04host\x12\x12\n" +
+	"\x04from\x18\b \x01(\tR\x04from\"\x8f\x01\n" +
 	"\x04Sync\x12\x16\n" +
 	"\x06master\x18\x01 \x01(\x12R\x06master\x12!\n" +
 	"\fmaster_epoch\x18\x02 \x01(\x11R\vmasterEpoch\x12\x1d\n" +

@@ -184,7 +184,7 @@ func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req 
 	if err != nil {
 		return h.refused(err, failed)
 	}
-	if h.Heartbeats.isForeign(c.Host(), member{name, master}) {
+	if !h.Heartbeats.mayReport(c.Host(), next) {
 		return answer(protocol.InvalidMaster, "broker "+strconv.FormatInt(master, 10)+" of "+name+" sends its heartbeats from another host", failed)
 	}
 	h.Heartbeats.alive(originOf(c), member{next.Name, master}, nil)

@@ -79,6 +79,7 @@ type heartbeat struct {
 	sign                   // last heartbeat over the connection of the broker
 	origin                 // host and connection of the broker
 	used     time.Duration // time of the last request over the connection of the broker
+	since    time.Duration // time of the first request from this host
 	heard    time.Duration // time of the last request in the name of the broker over any connection
 	gone     time.Duration // time from which the broker counts as dead, even if its timeout has not passed; 0 if only the timeout counts
 	proven   bool          // a request has confirmed that the broker runs on this host: the host has registered the broker, or the broker's address contains its IP address
@@ -121,6 +122,9 @@ func (h *Heartbeats) alive(from origin, m member, content *sign) (returned bool)
 	}
 	b.proven = b.proven && b.host == from.host || isHostOf(from.host, h.tables.State(), m)
 	now := h.clock.Now()
+	if b.host != from.host {
+		b.since = now
+	}
 	returned = b.heard > 0 && now >= b.goneAt()
 	if !h.byConn[b.conn].Has(m) || b.stopping || b.host != from.host || now >= b.used+b.timeout {
 		h.byConn.Remove(b.conn, m)
@@ -178,6 +182,23 @@ func (h *Heartbeats) isForeignLocked(host string, m member) bool {
 		return deadFor < reserveTime
 	}
 	return deadFor < returnTime
+}
+
+// mayReport reports whether a host may say which brokers are in sync, in the name of a master. If another host has
+// registered the master, the host must have sent its heartbeats for some time. Otherwise, a client could pose as the master
+// at a peer that has just started, before the real master has connected.
+func (h *Heartbeats) mayReport(host string, set *elections.Set) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	state, master := h.tables.State(), member{set.Name, set.Master}
+	if h.isForeignLocked(host, master) {
+		return false
+	}
+	if state.Live(set.Cluster, set.Name, set.MasterAddr()) == nil || isHostOf(host, state, master) {
+		return true
+	}
+	b := h.byMember[master]
+	return b != nil && b.host == host && h.clock.Now()-b.since >= defaultTimeout
 }
 
 // isHostOf reports whether a broker runs on a host, as far as the replicated tables show it: the address of the broker

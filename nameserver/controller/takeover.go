@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -78,6 +79,7 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error)
 		}
 	}
 	m, known := before.Member(who.id)
+	change.From = cmp.Or(m.Addr, who.addr)
 	if known && m.Addr != who.addr {
 		if change.Same, err = h.checkMove(ctx, before, m, who); err != nil {
 			return nil, err
