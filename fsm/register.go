@@ -222,7 +222,7 @@ func (g *registering) accept() (*State, RegisterOutcome) {
 		}
 	}
 	live := g.enter()
-	g.d.verifyMember(live)
+	g.d.verifyMember(g.r)
 	out := RegisterOutcome{
 		Changed: g.d.topics.dirty() || g.d.brokers.dirty() || g.d.index.dirty() || g.d.lost.dirty() || g.d.replicas.dirty() ||
 			g.known == nil || !g.known.same(live),

@@ -118,12 +118,15 @@ func (s *State) withVerified(set *elections.Set) *elections.Set {
 }
 
 // verifyMember does the work of withVerified for a broker that is just registering.
-func (d *draft) verifyMember(l *Live) {
-	set, found := d.replicas.get(l.Broker)
+func (d *draft) verifyMember(r *Registration) {
+	set, found := d.replicas.get(r.Broker)
 	if !found {
 		return
 	}
-	if next := set.WithVerified(func(m elections.Member) bool { return m.Addr == l.Addr && l.IsFrom(m.PendingHost) }); next != set {
+	isSender := func(m elections.Member) bool {
+		return m.Addr == r.Addr && (m.PendingHost == r.Host || protocol.IsAt(r.Addr, m.PendingHost))
+	}
+	if next := set.WithVerified(isSender); next != set {
 		d.putReplicas(set.Name, next)
 	}
 }

@@ -231,3 +231,22 @@ func TestReportAtAFreshPeer(t *testing.T) {
 	who := fields{"brokerName": "b", "masterBrokerId": "1", "masterEpoch": "1"}
 	attacker.want(protocol.InvalidMaster, protocol.AlterSyncStateSet, who, []byte(`{"syncStateSet":[1,9],"syncStateSetEpoch":1}`)...)
 }
+
+// TestUnregisteredSlaveIsNotChosen promises that no client can replace a running master by a slave that is stopping.
+func TestUnregisteredSlaveIsNotChosen(t *testing.T) {
+	r := newControllerRig(t, 2)
+	r.brokers[0].register(broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}})
+	designate := fields{"brokerName": "g", "brokerId": "2", "designateElect": "true"}
+	r.dial().want(protocol.ElectMasterFailed, protocol.ElectMaster, designate)
+	r.brokers[1].register(broker{cluster: "c", name: "g", addr: "host:2", id: 2, epoch: 1, counter: 1, topics: []string{"t", "u"}})
+	r.dial().want(protocol.Success, protocol.ElectMaster, designate)
+}
+
+// TestRegisteredBrokerIsNotCleaned promises that no client can delete a registered broker from the controller, even if
+// no peer has its heartbeats, as after a restart of all peers.
+func TestRegisteredBrokerIsNotCleaned(t *testing.T) {
+	r := newControllerRig(t, 2)
+	r.dial().register(broker{cluster: "c", name: "g", addr: "host:3", id: 3, epoch: 1, counter: 1, topics: []string{"t", "u"}})
+	r.dial().want(protocol.Success, protocol.ApplyBrokerID, fields{"clusterName": "c", "brokerName": "g", "appliedBrokerId": "3", "registerCheckCode": "host:3;1"})
+	r.dial().want(protocol.InvalidCleanRequest, protocol.CleanBrokerData, fields{"brokerName": "g", "brokerControllerIdsToClean": "3"})
+}

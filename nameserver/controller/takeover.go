@@ -141,16 +141,20 @@ func hasReturned(set *elections.Set, m elections.Member, who sender) bool {
 // registered at the name server with the same id. The report contains only ids. If a client has taken the id of a running
 // slave, it would otherwise count as in sync, and could become master. The master repeats a refused report.
 func checkRegistered(state *fsm.State, set *elections.Set, inSync []int64) error {
-	if state.Live(set.Cluster, set.Name, set.MasterAddr()) == nil {
-		return nil // the group registers at other name servers
-	}
 	for _, id := range inSync {
-		m, _ := set.Member(id)
-		if l := state.Live(set.Cluster, set.Name, m.Addr); !set.IsInSync(id) && (l == nil || l.ID != id) {
-			return &elections.Refusal{Code: protocol.InvalidReplicas, Remark: fmt.Sprintf("broker %d of %s at %s has not registered at the name server", id, set.Name, m.Addr)}
+		if !set.IsInSync(id) && !isRegisteredLikeMaster(state, set, id) {
+			return &elections.Refusal{Code: protocol.InvalidReplicas, Remark: fmt.Sprintf("broker %d of %s has not registered at the name server", id, set.Name)}
 		}
 	}
 	return nil
+}
+
+// isRegisteredLikeMaster reports whether a slave is registered at the name server with its id. The result is also true if
+// its master is not registered either, because the group may use other name servers.
+func isRegisteredLikeMaster(state *fsm.State, set *elections.Set, id int64) bool {
+	m, _ := set.Member(id)
+	slave := state.Live(set.Cluster, set.Name, m.Addr)
+	return slave != nil && slave.ID == id || state.Live(set.Cluster, set.Name, set.MasterAddr()) == nil
 }
 
 // checkClaim returns an error if a host wants to create a broker group at this controller, but another host has

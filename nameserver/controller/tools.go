@@ -117,8 +117,8 @@ func (h *Handlers) clean(ctx context.Context, c *remoting.Conn, req *protocol.Co
 }
 
 // Clean removes brokers from a group, or the whole group if there are no ids. It refuses to remove a broker that is
-// alive. If lossy is not set, it also refuses to remove the last broker that has every acknowledged message, because a
-// broker that lacks messages would then become master.
+// alive. If lossy is not set, it also refuses to remove a registered broker, or the last broker that has every
+// acknowledged message, because a broker that lacks messages would then become master.
 func (h *Handlers) Clean(ctx context.Context, broker string, ids []int64, lossy bool) error {
 	state, err := h.Store.Current(ctx)
 	if err != nil {
@@ -127,8 +127,9 @@ func (h *Handlers) Clean(ctx context.Context, broker string, ids []int64, lossy 
 	change := elections.Clean{IDs: ids}
 	if set := state.Replicas(broker); set != nil {
 		known := askAll(ctx, h.Group, []string{broker})[0]
-		for _, c := range alive(set.Members, known) {
-			if len(ids) == 0 || slices.Contains(ids, c.ID) {
+		for _, c := range set.Members {
+			isRegistered := state.Live(set.Cluster, set.Name, c.Addr) != nil // peers that have just started have no heartbeats yet
+			if (known[c.ID].Alive || isRegistered && !lossy) && (len(ids) == 0 || slices.Contains(ids, c.ID)) {
 				return &elections.Refusal{Code: protocol.InvalidCleanRequest, Remark: "broker " + strconv.FormatInt(c.ID, 10) + " of " + broker + " is alive; stop it, then use: namesrv controller clean"}
 			}
 		}
