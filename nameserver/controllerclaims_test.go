@@ -185,6 +185,9 @@ func TestStolenIDStaysOutOfSync(t *testing.T) {
 		slave.call(protocol.ControllerRegister, join("host:3"))
 		return r.brokers[0].call(protocol.AlterSyncStateSet, report("1", "1"), inSync...).Code == protocol.Success
 	})
+
+	r.brokers[0].want(protocol.Success, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1,2],"syncStateSetEpoch":3}`)...)
+	r.dialFrom("127.0.0.2").want(protocol.BrokerIDInvalid, protocol.ControllerRegister, join("127.0.0.2:3")) // the slave is registered now
 }
 
 // TestEarlyClaimCannotRemoveMaster promises that a client cannot remove the master of a group that uses another controller,

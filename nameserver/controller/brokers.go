@@ -30,7 +30,7 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 	case set.Cluster != who.cluster:
 		return
 	case m.Addr != who.addr:
-		if h.isAlive(set.Name, id) && !hasReturned(set, m, who) {
+		if h.isAlive(set.Name, id) && !hasReturned(state, set, m, who) {
 			return
 		}
 	case !h.alive(who.origin, member{set.Name, id}, signOf(c, req)):

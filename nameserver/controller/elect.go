@@ -114,7 +114,7 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 	case h.Heartbeats.hasMaster(set, known) && (!w.designated || w.id == set.Master),
 		!w.designated && h.Heartbeats.masterAnswers(ctx, h.Brokers, set):
 		return 0, errMasterStays
-	case w.designated && set.IsInSync(w.id) && known[w.id].Alive && isRegisteredLikeMaster(h.Store.State(), set, w.id):
+	case w.designated && set.IsInSync(w.id) && known[w.id].Alive && !lacksRegistration(h.Store.State(), set, w.id):
 		return w.id, nil
 	case w.designated:
 		return 0, nobody

@@ -116,7 +116,7 @@ func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m election
 	}
 	known := askAll(ctx, h.Group, []string{set.Name})[0]
 	switch {
-	case hasReturned(set, m, who):
+	case hasReturned(h.Store.State(), set, m, who):
 		return false, nil
 	case known[m.ID].Alive:
 		return refuse("it is alive at " + m.Addr)
@@ -132,9 +132,9 @@ func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m election
 
 // hasReturned reports whether a broker has returned to the address with which it first got its id, and can take the id
 // back from another client that has used it in the meantime. If that client is in sync, it keeps the id, because it has
-// every acknowledged message.
-func hasReturned(set *elections.Set, m elections.Member, who sender) bool {
-	return who.addr == m.FirstAddr() && protocol.IsAt(who.addr, who.host) && !set.IsInSync(m.ID)
+// every acknowledged message. A registered slave keeps its id, too, because any client can have claimed the id first.
+func hasReturned(state *fsm.State, set *elections.Set, m elections.Member, who sender) bool {
+	return who.addr == m.FirstAddr() && protocol.IsAt(who.addr, who.host) && !set.IsInSync(m.ID) && !isRegisteredSlave(state, set, m.ID)
 }
 
 // checkRegistered returns an error if a master reports a slave as newly in sync, but the member with this id is not
@@ -142,19 +142,24 @@ func hasReturned(set *elections.Set, m elections.Member, who sender) bool {
 // slave, it would otherwise count as in sync, and could become master. The master repeats a refused report.
 func checkRegistered(state *fsm.State, set *elections.Set, inSync []int64) error {
 	for _, id := range inSync {
-		if !set.IsInSync(id) && !isRegisteredLikeMaster(state, set, id) {
+		if !set.IsInSync(id) && lacksRegistration(state, set, id) {
 			return &elections.Refusal{Code: protocol.InvalidReplicas, Remark: fmt.Sprintf("broker %d of %s has not registered at the name server", id, set.Name)}
 		}
 	}
 	return nil
 }
 
-// isRegisteredLikeMaster reports whether a slave is registered at the name server with its id. The result is also true if
-// its master is not registered either, because the group may use other name servers.
-func isRegisteredLikeMaster(state *fsm.State, set *elections.Set, id int64) bool {
+// lacksRegistration reports whether a member is not registered as a slave, although other brokers of its group are
+// registered. A group without any registration may use other name servers.
+func lacksRegistration(state *fsm.State, set *elections.Set, id int64) bool {
+	return state.Broker(set.Name) != nil && !isRegisteredSlave(state, set, id)
+}
+
+// isRegisteredSlave reports whether a member is registered at the name server with its id and address.
+func isRegisteredSlave(state *fsm.State, set *elections.Set, id int64) bool {
 	m, _ := set.Member(id)
-	slave := state.Live(set.Cluster, set.Name, m.Addr)
-	return slave != nil && slave.ID == id || state.Live(set.Cluster, set.Name, set.MasterAddr()) == nil
+	l := state.Live(set.Cluster, set.Name, m.Addr)
+	return l != nil && l.ID == id
 }
 
 // checkClaim returns an error if a host wants to create a broker group at this controller, but another host has
