@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -13,7 +14,9 @@ import (
 // listen opens a TCP port whose closed connections cannot pile up in the kernel. If this fails, the error names the flag
 // of "namesrv server" that sets the address.
 func listen(flag string, addr hostport.Addr) (net.Listener, error) {
-	l, err := net.Listen("tcp", addr.String())
+	var tcp net.ListenConfig
+	tcp.SetMultipathTCP(false) // the kernel does not report the buffers of such connections, so nothing could limit them
+	l, err := tcp.Listen(context.Background(), "tcp", addr.String())
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on %s: %w: %s with %s", addr, err, listenAdvice(err), flag)
 	}

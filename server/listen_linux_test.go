@@ -1,0 +1,27 @@
+package server
+
+import (
+	"net"
+	"testing"
+
+	"namesrv/internal/hostport"
+)
+
+// TestNoMultipathTCP promises that clients get a plain TCP connection, whose buffers in the kernel the server can limit.
+func TestNoMultipathTCP(t *testing.T) {
+	l, err := listen("--listen", hostport.Addr{Host: "127.0.0.1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	var d net.Dialer
+	d.SetMultipathTCP(true)
+	c, err := d.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if isMultipath, _ := c.(*net.TCPConn).MultipathTCP(); isMultipath {
+		t.Error("the port accepts Multipath TCP")
+	}
+}
