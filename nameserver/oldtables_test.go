@@ -98,3 +98,17 @@ func TestSharedBodyIsNeverOutdated(t *testing.T) {
 	}
 	clients.Wait()
 }
+
+// TestLargeUnregistrationWaitsForItsTurn promises that a burst of unregistrations cannot put many slow entries into the
+// log at once.
+func TestLargeUnregistrationWaitsForItsTurn(t *testing.T) {
+	r, b := newRig(t), master(manyTopics(2*slowTopics)...)
+	c := r.dial()
+	c.register(b)
+	unblock := fill(r.service.slowChange.slots)
+	var sending sync.WaitGroup
+	defer sending.Wait()
+	defer unblock()
+	sending.Go(func() { c.call(protocol.UnregisterBroker, b.unregister()) })
+	awaitCall(t, "(*store).awaitTurn")
+}
