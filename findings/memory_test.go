@@ -26,3 +26,14 @@ func TestFindingsAboutManyTopicsAreSmall(t *testing.T) {
 		}
 	}
 }
+
+// TestManySharedAddressesNeedFewFindings promises that the rule builds no more findings than are shown.
+func TestManySharedAddressesNeedFewFindings(t *testing.T) {
+	s := new(Snapshot)
+	for i := range 10 * maxPerRule {
+		s.Groups = append(s.Groups, Group{Name: strconv.Itoa(i), Brokers: []Broker{{Address: "a:" + strconv.Itoa(i/2)}}})
+	}
+	if found := sameAddresses(s); len(found) != maxPerRule {
+		t.Errorf("%d findings, want %d", len(found), maxPerRule)
+	}
+}

@@ -3,6 +3,7 @@ package findings
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -18,10 +19,10 @@ func sameAddresses(s *Snapshot) (found []Finding) {
 			byAddress[b.Address] = append(byAddress[b.Address], registration{g.Name, b.Registered})
 		}
 	}
-	for address, all := range byAddress {
-		if len(all) < 2 {
-			continue
-		}
+	maps.DeleteFunc(byAddress, func(_ string, all []registration) bool { return len(all) < 2 })
+	shared := slices.Sorted(maps.Keys(byAddress))
+	for _, address := range shared[:min(len(shared), maxPerRule)] { // cut first, because a finding takes kilobytes
+		all := byAddress[address]
 		slices.SortFunc(all, func(a, b registration) int {
 			return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.group, b.group))
 		})
