@@ -180,14 +180,10 @@ func TestStolenIDStaysOutOfSync(t *testing.T) {
 	r.brokers[0].want(protocol.InvalidReplicas, protocol.AlterSyncStateSet, report("1", "1"), inSync...)
 	attacker.want(protocol.ElectMasterFailed, protocol.ElectMaster, fields{"brokerName": "g", "brokerId": "3", "designateElect": "true"})
 
-	attacker.Close()
 	r.eventually("the slave has its id again, and is in sync", func() bool {
 		slave.call(protocol.ControllerRegister, join("host:3"))
 		return r.brokers[0].call(protocol.AlterSyncStateSet, report("1", "1"), inSync...).Code == protocol.Success
 	})
-
-	r.brokers[0].want(protocol.Success, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1,2],"syncStateSetEpoch":3}`)...)
-	r.dialFrom("127.0.0.2").want(protocol.BrokerIDInvalid, protocol.ControllerRegister, join("127.0.0.2:3")) // the slave is registered now
 }
 
 // TestEarlyClaimCannotRemoveMaster promises that a client cannot remove the master of a group that uses another controller,

@@ -192,6 +192,7 @@ func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req 
 		return answer(protocol.BrokerNotAlive, "broker "+strconv.FormatInt(id, 10)+" is not alive", failed)
 	}
 	if err := checkRegistered(state, state.Replicas(name), next.InSync); err != nil {
+		h.logChange(originOf(c), "a slave does not count as in sync yet", "broker", name, "because", err.Error())
 		return h.refused(err, failed)
 	}
 	change.Addrs = next.AddrsInSync()

@@ -130,16 +130,21 @@ func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m election
 	return true, nil
 }
 
-// hasReturned reports whether a broker has returned to the address with which it first got its id, and can take the id
-// back from another client that has used it in the meantime. If that client is in sync, it keeps the id, because it has
-// every acknowledged message. A registered slave keeps its id, too, because any client can have claimed the id first.
+// hasReturned reports whether a broker can take its id back from another client that has used it in the meantime. The broker
+// must have the address with which it first got the id, or be registered with this id at the name server. If that client is
+// in sync, it keeps the id, because it has every acknowledged message.
 func hasReturned(state *fsm.State, set *elections.Set, m elections.Member, who sender) bool {
-	return who.addr == m.FirstAddr() && protocol.IsAt(who.addr, who.host) && !set.IsInSync(m.ID) && !isRegisteredSlave(state, set, m.ID)
+	l := state.Live(set.Cluster, set.Name, who.addr)
+	isRegistered := l != nil && l.ID == m.ID && l.IsFrom(who.host)
+	isFirst := who.addr == m.FirstAddr() && protocol.IsAt(who.addr, who.host)
+	return (isRegistered || isFirst) && !set.IsInSync(m.ID)
 }
 
 // checkRegistered returns an error if a master reports a slave as newly in sync, but the member with this id is not
 // registered at the name server with the same id. The report contains only ids. If a client has taken the id of a running
-// slave, it would otherwise count as in sync, and could become master. The master repeats a refused report.
+// slave, it would otherwise count as in sync, and could become master.
+//
+// The master repeats a refused report, and meanwhile waits for this slave before it acknowledges a message.
 func checkRegistered(state *fsm.State, set *elections.Set, inSync []int64) error {
 	for _, id := range inSync {
 		if !set.IsInSync(id) && lacksRegistration(state, set, id) {
@@ -152,14 +157,9 @@ func checkRegistered(state *fsm.State, set *elections.Set, inSync []int64) error
 // lacksRegistration reports whether a member is not registered as a slave, although other brokers of its group are
 // registered. A group without any registration may use other name servers.
 func lacksRegistration(state *fsm.State, set *elections.Set, id int64) bool {
-	return state.Broker(set.Name) != nil && !isRegisteredSlave(state, set, id)
-}
-
-// isRegisteredSlave reports whether a member is registered at the name server with its id and address.
-func isRegisteredSlave(state *fsm.State, set *elections.Set, id int64) bool {
 	m, _ := set.Member(id)
 	l := state.Live(set.Cluster, set.Name, m.Addr)
-	return l != nil && l.ID == id
+	return state.Broker(set.Name) != nil && (l == nil || l.ID != id)
 }
 
 // checkClaim returns an error if a host wants to create a broker group at this controller, but another host has
