@@ -116,7 +116,7 @@ func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m election
 	}
 	known := askAll(ctx, h.Group, []string{set.Name})[0]
 	switch {
-	case hasReturned(h.Store.State(), set, m, who):
+	case hasReturned(h.Heartbeats.tables.State(), set, m, who):
 		return false, nil
 	case known[m.ID].Alive:
 		return refuse("it is alive at " + m.Addr)
