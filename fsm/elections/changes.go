@@ -63,7 +63,7 @@ type Join struct {
 	// master reports that it has every acknowledged message.
 	Same bool
 
-	// From is the address that the member had when the peer decided on Same. If the member has another one by now, the
+	// From is the address that the member had when the peer computed the field Same. If the address has changed since, the
 	// change is refused. "" turns this check off.
 	From string
 

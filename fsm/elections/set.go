@@ -35,8 +35,9 @@ type Member struct {
 	// can claim ids, too, so a member that does not register is probably no broker.
 	Registered bool
 
-	// PendingHost is the IP address of the client that has added the member, or changed its address. It becomes "" once a
-	// broker on this host has registered with the member's address at the name server. The member is then verified.
+	// PendingHost is "" if the member is verified. Until then, it is the IP address of the client that has added the
+	// member or changed its address. The member becomes verified when a broker on that host registers at the name server
+	// with the member's address.
 	PendingHost string
 }
 
@@ -82,15 +83,15 @@ func (s *Set) MasterAddr() string {
 	return m.Addr
 }
 
-// HasVerified reports whether the broker at an address is known to use this controller, see Member.PendingHost. Only
-// then may an election change its place in the routes. Any client can create a record under the name of a group that
-// uses another controller, and add the addresses of its brokers.
+// HasVerified reports whether a verified member has this address, see Member.PendingHost. Only then may an election
+// change that broker's place in the routes. Otherwise, any client could change the routes of a group that uses another
+// controller, by creating a record with its name and addresses.
 func (s *Set) HasVerified(addr string) bool {
 	return slices.ContainsFunc(s.Members, func(m Member) bool { return m.Addr == addr && m.PendingHost == "" })
 }
 
-// WithVerified returns the record in which all members are verified for which isRegistered returns true. It returns s
-// itself if this changes nothing.
+// WithVerified returns a copy of s in which each member that satisfies isRegistered is verified. If this changes
+// nothing, it returns s itself.
 func (s *Set) WithVerified(isRegistered func(Member) bool) *Set {
 	for _, m := range s.Members {
 		if m.PendingHost != "" && isRegistered(m) {

@@ -9,8 +9,8 @@ import (
 // perMinute is the number of connections that a Limit allows to end normally in a minute.
 const perMinute = 1000
 
-// Limit resets connections if too many are closed in a short time. A reset leaves nothing behind in the kernel, but
-// drops data that has not been delivered. The zero value is ready to use.
+// Limit bounds the number of orphans: if too many connections are closed in a short time, further ones are reset. A
+// reset leaves nothing in the kernel, but drops undelivered data. The zero value is ready to use.
 type Limit struct {
 	mu     sync.Mutex // this mutex guards the fields below
 	began  time.Time  // start of the present minute

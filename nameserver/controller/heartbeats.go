@@ -184,9 +184,10 @@ func (h *Heartbeats) isForeignLocked(host string, m member) bool {
 	return deadFor < returnTime
 }
 
-// mayReport reports whether a host may say which brokers are in sync, in the name of a master. If another host has
-// registered the master, the host must have sent its heartbeats for some time. Otherwise, a client could pose as the master
-// at a peer that has just started, before the real master has connected.
+// mayReport reports whether a sender on the given host may say which brokers are in sync, in the name of the master. A
+// foreign host never may, see isForeign. If the master has registered from elsewhere, the sender must have sent the
+// master's heartbeats for defaultTimeout. Otherwise, a client could pose as the master at a peer that has just
+// started.
 func (h *Heartbeats) mayReport(host string, set *elections.Set) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -130,9 +130,9 @@ func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m election
 	return true, nil
 }
 
-// hasReturned reports whether a broker can take its id back from another client that has used it in the meantime. The broker
-// must have the address with which it first got the id, or be registered with this id at the name server. If that client is
-// in sync, it keeps the id, because it has every acknowledged message.
+// hasReturned reports whether the sender may take its id back from the client that holds it now. The sender must have
+// the first address of the id, or be registered with the id at the name server, and must connect from the matching
+// host. A holder that is in sync keeps the id, because it has every acknowledged message.
 func hasReturned(state *fsm.State, set *elections.Set, m elections.Member, who sender) bool {
 	l := state.Live(set.Cluster, set.Name, who.addr)
 	isRegistered := l != nil && l.ID == m.ID && l.IsFrom(who.host)
