@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/peer"
 )
 
@@ -64,9 +65,13 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 	if old.raft().State() != raft.Leader {
 		t.Fatal("the old leader noticed: this is not the schedule that was meant")
 	}
+	never, err := newEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: []byte("never")})
+	if err != nil {
+		t.Fatal(err)
+	}
 	refused := make(chan error, 1)
-	go func() {
-		_, err := old.Propose(soon(t), []byte("never"))
+	go func() { // Propose would forward the command to the new leader if the old one steps down before it has logged it
+		_, _, err := old.applyAsLeader(soon(t), never)
 		refused <- err
 	}()
 
