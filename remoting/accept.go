@@ -21,6 +21,7 @@ func (s *Server) Serve(l net.Listener) error {
 		return ErrServerClosed
 	}
 	defer s.untrack(l)
+	setFirstReceiveBuffer(l, smallReceiveBuffer)
 	for {
 		nc, err := l.Accept()
 		switch {

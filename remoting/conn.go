@@ -158,7 +158,10 @@ func (c *Conn) serve() {
 	}
 	c.srv.cfg.OnEvent(Connected, c)
 	kind, err := c.requests.read()
-	if kind == Closed && c.owesAnswer() {
+	switch {
+	case kind != Stopped && c.requests.isThrottled():
+		kind = Evicted
+	case kind == Closed && c.owesAnswer():
 		kind = Abandoned
 	}
 	if kind != Stopped {
@@ -166,6 +169,7 @@ func (c *Conn) serve() {
 	}
 	_ = c.nc.Close()
 	c.shut(kind, err)
+	c.requests.releaseReceiveBuffer()
 	c.freeBuffers()
 	c.srv.closed.Add(1)
 	defer c.srv.closed.Add(-1)
@@ -195,6 +199,7 @@ func (c *Conn) freeBuffers() {
 // connection must be closed.
 func (c *Conn) open() bool {
 	limitKernelBuffer(c.raw)
+	setReceiveBuffer(c.raw, smallReceiveBuffer)
 	c.nc = &yieldingConn{Conn: c.raw, owner: c}
 	if c.srv.cfg.Wrap != nil && !c.wrap() {
 		return false

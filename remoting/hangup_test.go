@@ -112,7 +112,7 @@ func TestClientIsThere(t *testing.T) {
 				return nil, true
 			}, Handle: echo}})
 			p := dial(t, serve(t, s))
-			p.send(&protocol.Command{Code: codeEcho}, &protocol.Command{Code: codeEcho, Body: make([]byte, 100<<10)})
+			p.send(&protocol.Command{Code: codeEcho}, &protocol.Command{Code: codeEcho, Body: make([]byte, readBuffer+1000)})
 			c := <-conns
 			if !c.ClientIsThere() {
 				t.Error("the client is gone before it has hung up")

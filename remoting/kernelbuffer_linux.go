@@ -1,6 +1,7 @@
 package remoting
 
 import (
+	"io"
 	"net"
 	"os"
 	"regexp"
@@ -20,6 +21,26 @@ const maxInKernel = 128 << 10
 func limitKernelBuffer(nc net.Conn) {
 	withSocket(nc, func(fd int) { // the error is ignored, because the server also works without the option
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, maxInKernel)
+	})
+}
+
+// setReceiveBuffer sets a fixed size for the kernel's buffer for the unread data of a connection. Errors are ignored,
+// because the server also works without these options.
+func setReceiveBuffer(nc net.Conn, bytes int) {
+	withSocket(nc, func(fd int) {
+		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, bytes/2)       // Linux doubles the value
+		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_WINDOW_CLAMP, bytes) // otherwise, the client cannot use a buffer that has grown
+	})
+}
+
+// setFirstReceiveBuffer sets the size of the receive buffer that connections have until they are accepted.
+//
+// The size must not count as fixed yet. Otherwise, the TCP handshake limits the connection to 64 KiB for each round trip,
+// however large its buffer becomes later. Before Linux 5.14, this cannot be avoided.
+func setFirstReceiveBuffer(l net.Listener, bytes int) {
+	withSocket(l, func(fd int) {
+		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, bytes/2)
+		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_BUF_LOCK, 0)
 	})
 }
 
@@ -85,9 +106,9 @@ func mayExceedTCPMemory(bytes int64) bool {
 	return err != nil || pages*int64(os.Getpagesize()) > bytes
 }
 
-// withSocket calls use with the file descriptor of a connection. It does nothing if the connection is closed or has none.
-func withSocket(nc net.Conn, use func(fd int)) {
-	socket, ok := nc.(syscall.Conn)
+// withSocket calls use with the file descriptor of a connection or listener. It does nothing if this is closed or has none.
+func withSocket(c io.Closer, use func(fd int)) {
+	socket, ok := c.(syscall.Conn)
 	if !ok {
 		return
 	}

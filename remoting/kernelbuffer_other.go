@@ -10,6 +10,12 @@ import (
 // limitKernelBuffer does nothing, because package remoting limits the buffers of the kernel only on Linux.
 func limitKernelBuffer(net.Conn) {}
 
+// setReceiveBuffer does nothing, for the same reason.
+func setReceiveBuffer(net.Conn, int) {}
+
+// setFirstReceiveBuffer does nothing, for the same reason.
+func setFirstReceiveBuffer(net.Listener, int) {}
+
 // sinceLastData returns 0, because only Linux reports when it last received data on a connection.
 func sinceLastData(net.Conn) time.Duration { return 0 }
 

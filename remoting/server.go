@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sync/semaphore"
 
 	"namesrv/internal/loglimit"
 	"namesrv/remoting/protocol"
@@ -73,7 +74,7 @@ const (
 	Errored                    // the server closed the connection after a malformed frame, an answer that was not read for 30 s, or a network error
 	Idle                       // the server closed the connection because it was unused for the idle timeout, a frame took longer to arrive, or its unread requests were too old
 	Stopped                    // the server closed the connection because it stops, or because of Conn.Close
-	Evicted                    // the server closed the connection to free memory, or to accept another connection
+	Evicted                    // the server closed the connection to free memory or to accept another connection, or had too little memory to receive a large request quickly
 )
 
 // String returns the name of the event kind in lower case, for logs and metrics.
@@ -155,6 +156,8 @@ type Server struct {
 	maxBacklog time.Duration // how long requests may wait in the kernel
 	warnings   loglimit.Limit
 
+	largeBuffers *semaphore.Weighted // bytes of the large receive buffers, see requestReader.growReceiveBuffer
+
 	ctx    context.Context // context for all handlers
 	cancel context.CancelFunc
 
@@ -189,6 +192,7 @@ func NewServer(cfg ServerConfig) *Server {
 		maxBacklog: clientTimeout,
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}
+	s.largeBuffers = semaphore.NewWeighted(int64(cfg.Memory / 2))
 	s.overload.start = s.start
 	s.SaveMemory(false)
 	s.ctx, s.cancel = context.WithCancel(context.Background())

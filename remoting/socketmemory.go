@@ -6,16 +6,14 @@ import (
 	"time"
 )
 
-// socketInterval is the time between two measurements of the kernel's buffers. A network of 10 Gbit/s delivers 60 MB in
-// this time.
+// socketInterval is the time between two measurements of the kernel's buffers.
 const socketInterval = 50 * time.Millisecond
 
 // limitSocketMemory closes connections whenever their buffers in the kernel together take more than ServerConfig.Memory.
 // It returns when ctx ends.
 //
-// These buffers count towards the memory limit of a container, and a client can fill them without the server noticing.
-// Therefore the server must ask the kernel. Small buffers for all connections would be simpler, but would make large
-// registrations slow.
+// These buffers count towards the memory limit of a container. Receive buffers have fixed sizes, see smallReceiveBuffer.
+// However, only the kernel knows how much of the answers the clients have not read yet.
 func (s *Server) limitSocketMemory(ctx context.Context) {
 	tick := time.NewTicker(socketInterval)
 	defer tick.Stop()

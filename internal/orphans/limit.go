@@ -35,20 +35,20 @@ func (l *Limit) isExceeded() bool {
 }
 
 // NewListener returns a listener whose connections share a Limit.
-func NewListener(l net.Listener) net.Listener { return &listener{Listener: l} }
+func NewListener(l *net.TCPListener) net.Listener { return &listener{TCPListener: l} }
 
 type listener struct {
-	net.Listener
+	*net.TCPListener
 	limit Limit
 }
 
 // Accept implements net.Listener.
 func (l *listener) Accept() (net.Conn, error) {
-	nc, err := l.Listener.Accept()
-	if tcp, ok := nc.(*net.TCPConn); ok {
-		return &conn{TCPConn: tcp, limit: &l.limit}, nil
+	tcp, err := l.AcceptTCP()
+	if err != nil {
+		return nil, err
 	}
-	return nc, err
+	return &conn{TCPConn: tcp, limit: &l.limit}, nil
 }
 
 type conn struct {
