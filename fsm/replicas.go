@@ -226,7 +226,7 @@ func EncodeReplicaChange(broker string, change elections.Change) []byte {
 	case elections.Elect:
 		m.Change = &fsmpb.ReplicaChange_Elect{Elect: &fsmpb.Elect{Winner: c.Winner, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch}}
 	case elections.Clean:
-		m.Change = &fsmpb.ReplicaChange_Clean{Clean: &fsmpb.Clean{Ids: c.IDs}}
+		m.Change = &fsmpb.ReplicaChange_Clean{Clean: &fsmpb.Clean{Ids: c.IDs, SyncEpoch: c.SyncEpoch}}
 	default:
 		panic(fmt.Sprintf("no message for the change %T", change))
 	}
@@ -248,7 +248,7 @@ func loadReplicaChange(m *fsmpb.ReplicaChange) (command, error) {
 		elect := m.GetElect()
 		c.change = elections.Elect{Winner: elect.Winner, MasterEpoch: elect.MasterEpoch, SyncEpoch: elect.SyncEpoch}
 	case m.GetClean() != nil:
-		c.change = elections.Clean{IDs: m.GetClean().Ids}
+		c.change = elections.Clean{IDs: m.GetClean().Ids, SyncEpoch: m.GetClean().SyncEpoch}
 	default:
 		return nil, fmt.Errorf("%w: replica change without a change", ErrBadCommand)
 	}

@@ -33,6 +33,7 @@ func drawReplicaChange(t *rapid.T, s *State) step {
 		elections.Elect{Winner: id, MasterEpoch: set.MasterEpoch - old, SyncEpoch: set.SyncEpoch},
 		elections.Clean{IDs: []int64{id}},
 		elections.Clean{},
+		elections.Clean{SyncEpoch: new(int32(id))},
 	}).Draw(t, "change")
 	return step{command: EncodeReplicaChange(name, change), model: func(m *model, _ uint64) protocol.Code { return m.changeReplicas(name, change) }}
 }

@@ -249,3 +249,13 @@ func TestRegisteredBrokerIsNotCleaned(t *testing.T) {
 	r.dial().want(protocol.Success, protocol.ApplyBrokerID, fields{"clusterName": "c", "brokerName": "g", "appliedBrokerId": "3", "registerCheckCode": "host:3;1"})
 	r.dial().want(protocol.InvalidCleanRequest, protocol.CleanBrokerData, fields{"brokerName": "g", "brokerControllerIdsToClean": "3"})
 }
+
+// TestOnlyItsHostCleansABroker promises that other clients cannot delete a broker while it restarts, and then take its id.
+func TestOnlyItsHostCleansABroker(t *testing.T) {
+	r := newControllerRig(t, 2)
+	own, other := r.dialFrom("127.0.0.3"), r.dialFrom("127.0.0.66")
+	own.want(protocol.Success, protocol.ApplyBrokerID, fields{"clusterName": "c", "brokerName": "h", "appliedBrokerId": "1", "registerCheckCode": "127.0.0.3:1;1"})
+	other.want(protocol.InvalidCleanRequest, protocol.CleanBrokerData, fields{"brokerName": "h"})
+	other.want(protocol.InvalidCleanRequest, protocol.CleanBrokerData, fields{"brokerName": "h", "brokerControllerIdsToClean": "1"})
+	own.want(protocol.Success, protocol.CleanBrokerData, fields{"brokerName": "h"})
+}

@@ -42,7 +42,7 @@ func (v *tablesView) CleanReplicas(ctx context.Context, broker string, ids []int
 	if err := v.controllerOff(); err != nil {
 		return err
 	}
-	return translateRefusal(v.Controller.Clean(ctx, broker, ids, true))
+	return translateRefusal(v.Controller.Clean(ctx, broker, ids))
 }
 
 func (v *tablesView) controllerOff() error {

@@ -227,7 +227,16 @@ func (s *Set) ElectedElsewhere(addr string, epoch int64) *Set {
 
 // Clean removes brokers from the record of their group, because they will not return. Without IDs, it removes the whole
 // record.
-type Clean struct{ IDs []int64 }
+type Clean struct {
+	IDs []int64
+
+	// SyncEpoch is that of the record on which the decision is based. If it has changed, one of the brokers may be master
+	// now, and the change is refused. nil turns this check off.
+	SyncEpoch *int32
+}
+
+// Removes reports whether the change removes the broker with the given id.
+func (c Clean) Removes(id int64) bool { return len(c.IDs) == 0 || slices.Contains(c.IDs, id) }
 
 // Apply implements [Change]. If no remaining broker is known to have every acknowledged message, the one with the
 // longest log becomes the next master.
@@ -235,16 +244,18 @@ func (c Clean) Apply(name string, s *Set, _ Rules) (*Set, error) {
 	if s == nil {
 		return nil, refuse(protocol.InvalidCleanRequest, "%s is unknown", name)
 	}
-	gone := func(id int64) bool { return len(c.IDs) == 0 || slices.Contains(c.IDs, id) }
+	if c.SyncEpoch != nil && *c.SyncEpoch != s.SyncEpoch {
+		return nil, refuse(protocol.InvalidCleanRequest, "%s has just changed; try again", name)
+	}
 	next := *s
-	next.Members = slices.DeleteFunc(slices.Clone(s.Members), func(m Member) bool { return gone(m.ID) })
+	next.Members = slices.DeleteFunc(slices.Clone(s.Members), func(m Member) bool { return c.Removes(m.ID) })
 	switch len(next.Members) {
 	case 0:
 		return nil, nil
 	case len(s.Members):
 		return s, nil
 	}
-	next.leaveSync(gone)
+	next.leaveSync(c.Removes)
 	next.Inherited = s.Inherited || len(next.InSync) == 0 && len(s.InSync) > 0
 	return &next, nil
 }

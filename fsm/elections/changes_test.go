@@ -45,6 +45,7 @@ func TestRefusals(t *testing.T) {
 		{"election of the master", pair, Elect{1, 5, 7}, protocol.ElectMasterFailed},
 		{"election with an old master epoch", pair, Elect{2, 4, 7}, protocol.ElectMasterFailed},
 		{"election with an old epoch", pair, Elect{2, 5, 6}, protocol.ElectMasterFailed},
+		{"cleaning after the group has changed", pair, Clean{SyncEpoch: new(pair.SyncEpoch - 1)}, protocol.InvalidCleanRequest},
 		{"cleaning an unknown group", nil, Clean{}, protocol.InvalidCleanRequest},
 	} {
 		before := cmp.Diff(nil, tc.set)
@@ -82,8 +83,8 @@ func TestChanges(t *testing.T) {
 		{"member of another controller", pair, Join{Cluster: "c", ID: 3, Addr: "C"}, Rules{}, changed(func(s *Set) { s.Members, s.NextID = append(s.Members[:2:2], Member{3, "C", "C", true, ""}), 4 })},
 		{"in sync", pair, Sync{1, 5, 7, []int64{2, 1, 2}, nil}, Rules{}, changed(func(s *Set) { s.InSync, s.SyncEpoch = []int64{1, 2}, 8 })},
 		{"unclean election", pair, Elect{2, 5, 7}, Rules{Unclean: true}, changed(func(s *Set) { s.Master, s.InSync, s.MasterEpoch, s.SyncEpoch = 2, []int64{2}, 6, 8 })},
-		{"slave deleted", pair, Clean{[]int64{2}}, Rules{}, changed(func(s *Set) { s.Members = s.Members[:1] })},
-		{"master deleted", pair, Clean{[]int64{1}}, Rules{}, changed(func(s *Set) {
+		{"slave deleted", pair, Clean{IDs: []int64{2}}, Rules{}, changed(func(s *Set) { s.Members = s.Members[:1] })},
+		{"master deleted", pair, Clean{IDs: []int64{1}}, Rules{}, changed(func(s *Set) {
 			s.Members, s.Master, s.InSync, s.SyncEpoch, s.Inherited = s.Members[1:], 0, []int64{}, 8, true
 		})},
 		{"all deleted", pair, Clean{}, Rules{}, nil},
@@ -150,7 +151,7 @@ func drawChange(t *rapid.T, s *Set) Change {
 		Join{Cluster: "c", ID: id, Addr: "B", Same: old == 0},
 		Sync{s.Master, s.MasterEpoch, s.SyncEpoch - old, []int64{id, s.Master}, nil},
 		Elect{id, s.MasterEpoch - old, s.SyncEpoch},
-		Clean{[]int64{id}},
+		Clean{IDs: []int64{id}},
 	}).Draw(t, "change")
 }
 

@@ -2303,6 +2303,7 @@ func (x *Elect) GetSyncEpoch() int32 {
 type Clean struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ids           []int64                `protobuf:"zigzag64,1,rep,packed,name=ids" json:"ids,omitempty"` // empty: the whole group
+	SyncEpoch     *int32                 `protobuf:"zigzag32,2,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2342,6 +2343,13 @@ func (x *Clean) GetIds() []int64 {
 		return x.Ids
 	}
 	return nil
+}
+
+func (x *Clean) GetSyncEpoch() int32 {
+	if x != nil && x.SyncEpoch != nil {
+		return *x.SyncEpoch
+	}
+	return 0
 }
 
 // Result is the result of a command.
@@ -3630,9 +3638,11 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06winner\x18\x01 \x01(\x12R\x06winner\x12!\n" +
 	"\fmaster_epoch\x18\x02 \x01(\x11R\vmasterEpoch\x12\x1d\n" +
 	"\n" +
-	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\"\x19\n" +
+	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\"?\n" +
 	"\x05Clean\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\x12R\x03ids\"\x80\x01\n" +
+	"\x03ids\x18\x01 \x03(\x12R\x03ids\x12$\n" +
+	"\n" +
+	"sync_epoch\x18\x02 \x01(\x11B\x05\xaa\x01\x02\b\x01R\tsyncEpoch\"\x80\x01\n" +
 	"\x06Result\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\x05R\x04code\x12\x16\n" +
 	"\x06remark\x18\x02 \x01(\tR\x06remark\x12\x14\n" +

@@ -46,6 +46,8 @@ type Config struct {
 	// names and values alternately.
 	Audit  func(what string, c *remoting.Conn, err error, fields ...any)
 	Logger hclog.Logger
+
+	TrustsSenders bool // changes are accepted only from networks that the operator has listed
 }
 
 // Handlers answers the requests of brokers and tools to the controller. Every peer answers them, so no answer has the
