@@ -12,10 +12,9 @@ import (
 // if all goroutines that handle requests are busy. In this case, the heartbeats of brokers must also be answered.
 func TestBusyServerHearsBrokers(t *testing.T) {
 	r := newRig(t)
-	b, c, others := master("t1", "t2"), r.dial(), r.dial()
+	b, c := master("t1", "t2"), r.dial()
 	c.register(b)
-	others.want(protocol.QueryNotFound, protocol.GetKVConfig, fields{"namespace": "n", "key": "k"})
-	r.group.mu.Lock() // all reads of the name server wait until this mutex is unlocked
+	r.group.mu.Lock() // all changes of the name server wait until this mutex is unlocked
 	defer r.group.mu.Unlock()
 	send := func(c *client, req *protocol.Command) {
 		req.Version = protocol.Version
@@ -23,9 +22,10 @@ func TestBusyServerHearsBrokers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for range 1000 {
-		send(others, &protocol.Command{Code: protocol.GetKVConfig})
+	for range 70 { // more than the pool has workers; each connection runs one change at a time
+		send(r.dial(), &protocol.Command{Code: protocol.PutKVConfig, ExtFields: fields{"namespace": "n", "key": "k", "value": "v"}})
 	}
+	r.eventually("all workers are busy", func() bool { return r.pools.Default.Queued() > 0 })
 	heard := func() time.Duration {
 		r.sessions.mu.Lock()
 		defer r.sessions.mu.Unlock()

@@ -176,6 +176,7 @@ type rig struct {
 	service  *Service
 	addr     string
 	server   *remoting.Server
+	pools    Pools                         // pools of the server that serve has started
 	maxConns int                           // limit of the server that serve starts; 0 means no limit
 	newest   atomic.Pointer[remoting.Conn] // connection that the server accepted last
 }
@@ -206,9 +207,9 @@ func runClock(t testing.TB) *awake.Clock {
 // serve runs the name server on a free port until the test ends.
 func (r *rig) serve(t testing.TB) {
 	t.Helper()
-	pools := Pools{Routes: remoting.NewPool("routes", 64, 1000), Lists: remoting.NewPool("lists", 8, 1000), Default: remoting.NewPool("default", 64, 1000)}
+	r.pools = Pools{Routes: remoting.NewPool("routes", 64, 1000), Lists: remoting.NewPool("lists", 8, 1000), Default: remoting.NewPool("default", 64, 1000)}
 	server := remoting.NewServer(remoting.ServerConfig{
-		Processors: r.service.Processors(pools), Default: r.service.Default(pools),
+		Processors: r.service.Processors(r.pools), Default: r.service.Default(r.pools),
 		IsCurrent: r.service.IsCurrent, Refresh: r.service.Refresh, Idle: r.service.IdleTimeout,
 		MaxConns: r.maxConns, Memory: remoting.DefaultMemory, Logger: hclog.NewNullLogger(), OnRequest: func(_, _ protocol.Code, _ time.Duration) {},
 		OnEvent: func(kind remoting.EventKind, c *remoting.Conn) {
