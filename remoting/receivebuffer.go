@@ -21,17 +21,19 @@ func (r *requestReader) growReceiveBuffer() {
 		return
 	}
 	s := r.conn.srv
-	if r.hasLargeBuffer = s.largeBuffers.TryAcquire(largeReceiveBuffer); r.hasLargeBuffer {
+	select {
+	case s.largeBuffers <- struct{}{}:
+		r.hasLargeBuffer = true
 		setReceiveBuffer(r.conn.raw, largeReceiveBuffer)
-	} else {
-		s.warn("large requests arrive slowly: all large receive buffers are in use", "buffers", s.cfg.Memory/2/largeReceiveBuffer)
+	default:
+		s.warn("large requests arrive slowly: all large receive buffers are in use", "buffers", cap(s.largeBuffers))
 	}
 }
 
 // releaseReceiveBuffer must be called after the connection is closed.
 func (r *requestReader) releaseReceiveBuffer() {
 	if r.hasLargeBuffer {
-		r.conn.srv.largeBuffers.Release(largeReceiveBuffer)
+		<-r.conn.srv.largeBuffers
 	}
 }
 

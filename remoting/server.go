@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"golang.org/x/sync/semaphore"
 
 	"namesrv/internal/loglimit"
 	"namesrv/remoting/protocol"
@@ -156,7 +155,7 @@ type Server struct {
 	maxBacklog time.Duration // how long requests may wait in the kernel
 	warnings   loglimit.Limit
 
-	largeBuffers *semaphore.Weighted // bytes of the large receive buffers, see requestReader.growReceiveBuffer
+	largeBuffers chan struct{} // contains an element for each large receive buffer, see requestReader.growReceiveBuffer
 
 	ctx    context.Context // context for all handlers
 	cancel context.CancelFunc
@@ -192,7 +191,7 @@ func NewServer(cfg ServerConfig) *Server {
 		maxBacklog: clientTimeout,
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}
-	s.largeBuffers = semaphore.NewWeighted(int64(cfg.Memory / 2))
+	s.largeBuffers = make(chan struct{}, cfg.Memory/2/largeReceiveBuffer)
 	s.overload.start = s.start
 	s.SaveMemory(false)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
