@@ -149,15 +149,3 @@ func TestMasterRestoresItsQueues(t *testing.T) {
 		t.Errorf("the topic has %+v, want %+v", got, want)
 	}
 }
-
-// TestStaticTopicGetsNoOtherBroker promises that no client can turn a static topic into a normal one by adding it to a
-// broker that has no mapping for it.
-func TestStaticTopicGetsNoOtherBroker(t *testing.T) {
-	w := newWorld(t)
-	w.register(reg("x", 0, "A", mappings(mapping("t1", "x", 1))))
-	w.register(reg("y", 0, "B", topics("u1", "u2")))
-	w.apply(WithCause(EncodeRegisterTopic("t1", []protocol.QueueData{{BrokerName: "y"}}), history.Cause{Host: "10.6.6.6"}))
-	if w.state().Topic("t1").has("y") {
-		t.Error("the topic was added to y")
-	}
-}

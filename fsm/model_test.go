@@ -305,7 +305,7 @@ func (m *model) registerTopic(topic string, queues []protocol.QueueData) {
 			return
 		}
 		_, hasMaster := m.Lives[modelKey{g.Cluster, q.BrokerName, g.Addrs[0]}]
-		if e := m.Topics[topic][q.BrokerName]; (e.Declared != (QueueSettings{}) || len(m.Mappings[topic]) > 0) && !hasMaster {
+		if e := m.Topics[topic][q.BrokerName]; e.Declared != (QueueSettings{}) && !hasMaster {
 			return
 		}
 	}

@@ -75,14 +75,13 @@ func (c registerTopicCommand) apply(s *State, _ uint64) (*State, Result) {
 // maySet reports whether the client that sent the command is allowed to set the queues of a topic on a broker. If the
 // broker itself has registered the topic, only a client on the host of the master is allowed to do that. Otherwise,
 // any client could remove these queues from the routes. Masters use this request (code 217) if
-// enableSingleTopicRegister=true is set. The same rule holds for a static topic, because one more broker without a
-// mapping would turn it into a normal topic.
+// enableSingleTopicRegister=true is set.
 func (c registerTopicCommand) maySet(s *State, t *Topic, broker string) bool {
 	if s.Broker(broker) == nil {
 		return false
 	}
 	at, found := t.find(broker, 0)
-	if len(t.Mappings) == 0 && (!found || t.Queues[at].Declared == (QueueSettings{})) {
+	if !found || t.Queues[at].Declared == (QueueSettings{}) {
 		return true
 	}
 	return c.isFromMaster(s, broker)

@@ -119,11 +119,14 @@ func withoutDrained(state *fsm.State, order string) string {
 
 // mappingsOf returns the static queue mappings of a topic. If a route contains mappings, clients use only the brokers
 // that have one. Any client can add a broker with a mapping to a topic, and other clients would then no longer use the
-// real brokers. Therefore the result is nil if a broker with queues for the topic has no mapping. All brokers of a
-// static topic have one.
+// real brokers. Therefore the result is nil if a broker has registered the topic without a mapping. All brokers of a
+// static topic have one. Queues from request code 217 do not count, because any client can add them.
 func mappingsOf(t *fsm.Topic) []protocol.QueueMapping {
 	rest := t.Mappings // both lists are sorted by broker name
 	for _, q := range t.Queues {
+		if q.Declared == (fsm.QueueSettings{}) {
+			continue
+		}
 		at := slices.IndexFunc(rest, func(m *protocol.QueueMapping) bool { return m.BrokerName >= q.Broker })
 		if at < 0 || rest[at].BrokerName != q.Broker {
 			return nil
