@@ -27,11 +27,16 @@ const maxQueues = 1 << 16
 func buildRoute(state *fsm.State, topic string) *protocol.TopicRoute {
 	t := state.Topic(topic)
 	r := routeWithout(state, t, nil)
-	if r != nil && isLarge(r) && (len(crowd(state, t)) > 0 || len(r.Mappings) > len(r.Queues)) {
+	if r != nil && isLarge(r) && (len(crowd(state, t)) > 0 || hasUnusedMapping(r)) {
 		t = withFewQueues(onlyDeclared(t))
 		return routeWithout(state, t, crowd(state, t))
 	}
 	return r
+}
+
+// hasUnusedMapping reports whether a route contains the static mapping of a broker without queues.
+func hasUnusedMapping(r *protocol.TopicRoute) bool {
+	return slices.ContainsFunc(r.Mappings, func(m protocol.QueueMapping) bool { return queuesOf(r.Queues, m.BrokerName) == nil })
 }
 
 // onlyDeclared returns a topic without the brokers that have not registered it themselves, unless no broker would

@@ -50,7 +50,7 @@ func TestManyActingMasters(t *testing.T) {
 // can leave behind, and static mappings. The host that has added them must be left out.
 func TestRouteFitsIntoAnAnswer(t *testing.T) {
 	long := strings.Repeat("\a", 1000)
-	for _, kind := range []string{"cluster", "mapping", "mapping without queues"} {
+	for _, kind := range []string{"cluster", "mapping", "mapping without queues", "mapping and 217"} {
 		static := kind != "cluster"
 		f := fsm.New()
 		apply := func(command []byte, host string) {
@@ -62,13 +62,18 @@ func TestRouteFitsIntoAnAnswer(t *testing.T) {
 				host = "10.0.0.1"
 			}
 			r := &fsm.Registration{Broker: name, Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: "U"}}}
-			if kind == "mapping without queues" && i > 0 {
+			if strings.HasPrefix(kind, "mapping ") && i > 0 {
 				r.Topics[0].Name = "S"
 			}
 			if static {
 				r.Mappings = []protocol.QueueMapping{{Topic: "T", BrokerName: name, Scope: long}}
 			}
 			apply(fsm.EncodeRegister(r), host)
+			if kind == "mapping and 217" && i > 0 { // as many queues without a mapping as mappings without queues
+				other := &fsm.Registration{Broker: name + "q", Addr: "q:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "S"}, {Name: "U"}}}
+				apply(fsm.EncodeRegister(other), host)
+				apply(fsm.EncodeRegisterTopic("T", []protocol.QueueData{{BrokerName: other.Broker, Read: 1}}), host)
+			}
 			if !static {
 				apply(fsm.EncodeRegister(&fsm.Registration{Broker: name, ID: 1, Addr: "b:1", Cluster: long}), host)
 				apply(fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key(long, name, "b:1"), Registered: 1}}), host)
