@@ -47,12 +47,6 @@ func (m Member) FirstAddr() string {
 	return addr
 }
 
-// BeganAt reports whether the broker was first started on the given host. If the member is not verified and has never
-// moved, the host that has added it counts, too.
-func (m Member) BeganAt(host string) bool {
-	return protocol.IsAt(m.FirstAddr(), host) || m.Addr == m.FirstAddr() && host != "" && m.PendingHost == host
-}
-
 // Set is the record of one broker group.
 type Set struct {
 	Name    string

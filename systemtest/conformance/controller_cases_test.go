@@ -138,17 +138,22 @@ func controllerRequests(r *run) {
 
 // cleanBrokers removes brokers from the tables of the controller, like the command "mqadmin cleanBrokerMetadata".
 func cleanBrokers(r *run) {
+	replica := func(id int) rocketmq.Replica { // our server accepts the request only from the host of the broker
+		local := r.replica(id)
+		local.Addr = fmt.Sprintf("127.0.0.1:%d", id)
+		return local
+	}
 	clean := func(ids, living string) *rocketmq.Frame {
-		f := r.replica(1).Request(rocketmq.CodeCleanReplicas, "isCleanLivingBroker", living)
+		f := replica(1).Request(rocketmq.CodeCleanReplicas, "isCleanLivingBroker", living)
 		if ids != "" {
 			f.Fields["brokerControllerIdsToClean"] = ids
 		}
 		return f
 	}
 	r.tell("unknown group", clean("1", "false"))
-	conns := []*conn{r.join(r.replica(1)), r.join(r.replica(2))}
-	r.askUnrecorded(of(r.replica(3).Claim()))
-	r.askUnrecorded(of(r.replica(1).Elect(false)))
+	conns := []*conn{r.join(replica(1)), r.join(replica(2))}
+	r.askUnrecorded(of(replica(3).Claim()))
+	r.askUnrecorded(of(replica(1).Elect(false)))
 	r.tell("all", clean("", "false"))
 	r.tell("a live broker", clean("2", "false"))
 	r.tell("no number", clean("3;x", "false"))
@@ -157,11 +162,11 @@ func cleanBrokers(r *run) {
 	r.tell("a dead broker", clean("3", "false"))
 	for i, conn := range conns {
 		conn.close()
-		r.await(members(r.replica(i+1)), contains(fmt.Sprintf(`{"alive":false,"brokerAddress":%q,`, r.replica(i+1).Addr)))
+		r.await(members(replica(i+1)), contains(fmt.Sprintf(`{"alive":false,"brokerAddress":%q,`, replica(i+1).Addr)))
 	}
 	r.tell("all, when they are dead", clean("", "false"))
-	r.tell("a new group of this name", r.replica(1).Claim())
-	r.tell("its first master", r.replica(1).Elect(false))
-	r.join(r.replica(1))
+	r.tell("a new group of this name", replica(1).Claim())
+	r.tell("its first master", replica(1).Elect(false))
+	r.join(replica(1))
 	r.tell("a live broker, as the request demands", clean("1", "true"))
 }
