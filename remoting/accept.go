@@ -22,6 +22,7 @@ func (s *Server) Serve(l net.Listener) error {
 	}
 	defer s.untrack(l)
 	setFirstReceiveBuffer(l, smallReceiveBuffer)
+	limitPackets(l, smallReceiveBuffer)
 	for {
 		nc, err := l.Accept()
 		switch {

@@ -14,7 +14,7 @@ const (
 
 	// maxWrite is the maximum size of one write, in bytes. Larger answers need several writes, and writeTimeout applies
 	// to each of them. Therefore, a client that reads slowly is not mistaken for a dead one.
-	maxWrite = 256 << 10
+	maxWrite = 64 << 10
 
 	// earlyFlush is the size of unsent answers, in bytes, at which the server writes them to the connection
 	// immediately. Below this size, it first answers all requests that have arrived together, and then sends all
@@ -26,7 +26,7 @@ const (
 	largeHeader = 4 << 10
 )
 
-// answerWriter sends the answers of one connection. Conn.mu guards its fields, except sent and deadline.
+// answerWriter sends the answers of one connection. Conn.mu guards its fields, except sent, deadline and unreported.
 type answerWriter struct {
 	conn *Conn
 
@@ -36,7 +36,8 @@ type answerWriter struct {
 
 	sent atomic.Int64 // how many bytes of answerWriter.sending are already written; changed without holding Conn.mu
 
-	deadline time.Duration // write deadline of the connection, counted from the start of the server; only the goroutine that writes uses it
+	deadline   time.Duration // write deadline of the connection, counted from the start of the server; only the goroutine that writes uses it
+	unreported int           // written bytes that the socketMeter does not know of; only the goroutine that writes uses it
 }
 
 // addLocked queues the answer to a request. The caller must hold Conn.mu.
@@ -180,6 +181,10 @@ func (w *answerWriter) setEncoded(bytes int) {
 func (w *answerWriter) write(b []byte) error {
 	for len(b) > 0 {
 		n := min(len(b), maxWrite)
+		if w.unreported += n; w.unreported > unreported {
+			w.conn.srv.announceWrite(w.unreported, w.conn.ended)
+			w.unreported = 0
+		}
 		w.extendDeadline()
 		if _, err := w.conn.nc.Write(b[:n]); err != nil {
 			return err

@@ -158,10 +158,7 @@ func (c *Conn) serve() {
 	}
 	c.srv.cfg.OnEvent(Connected, c)
 	kind, err := c.requests.read()
-	switch {
-	case kind != Stopped && c.requests.isThrottled():
-		kind = Evicted
-	case kind == Closed && c.owesAnswer():
+	if kind == Closed && (c.requests.frames.size > largeRequest || c.owesAnswer()) { // a large request can time out while it is sent
 		kind = Abandoned
 	}
 	if kind != Stopped {
@@ -169,12 +166,11 @@ func (c *Conn) serve() {
 	}
 	_ = c.nc.Close()
 	c.shut(kind, err)
-	c.requests.releaseReceiveBuffer()
 	c.freeBuffers()
 	c.srv.closed.Add(1)
 	defer c.srv.closed.Add(-1)
 	kind, err = c.dispatcher.awaitOrdered()
-	if kind == Evicted {
+	if kind == Evicted || kind == Abandoned {
 		c.requests.reportIncomplete()
 	}
 	c.srv.cfg.Logger.Debug("connection ended", "remote", c.remote, "kind", kind, "error", err)

@@ -30,7 +30,9 @@ func inlineEcho(c *Conn, req *protocol.Command) (*protocol.Command, bool) {
 
 func listen(tb testing.TB) net.Listener {
 	tb.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	var tcp net.ListenConfig
+	tcp.SetMultipathTCP(false) // as in the real server; Multipath TCP lacks some socket options
+	l, err := tcp.Listen(tb.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -2,6 +2,7 @@ package remoting
 
 import (
 	"io"
+	"math"
 	"net"
 	"os"
 	"regexp"
@@ -42,6 +43,26 @@ func setFirstReceiveBuffer(l net.Listener, bytes int) {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, bytes/2)
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_BUF_LOCK, 0)
 	})
+}
+
+// limitPackets makes the connections of a listener drop packets with more than the given number of bytes of data. Linux
+// would store one such packet of up to 64 KiB, however small the receive buffer is. TCP forbids clients to send it.
+func limitPackets(l net.Listener, bytes int) {
+	const maxTCPHeader = 60
+	program := []unix.SockFilter{
+		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_LEN},
+		{Code: unix.BPF_JMP | unix.BPF_JGT | unix.BPF_K, K: uint32(bytes + maxTCPHeader), Jf: 1},
+		{Code: unix.BPF_RET | unix.BPF_K, K: 0},              // drop the packet
+		{Code: unix.BPF_RET | unix.BPF_K, K: math.MaxUint32}, // keep all its bytes
+	}
+	withSocket(l, func(fd int) {
+		_ = unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]})
+	})
+}
+
+// removePacketLimit undoes limitPackets for one connection.
+func removePacketLimit(nc net.Conn) {
+	withSocket(nc, func(fd int) { _ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_DETACH_FILTER, 0) })
 }
 
 // sinceLastData returns how long ago the kernel last received data on a connection, or 0 if this is unknown.

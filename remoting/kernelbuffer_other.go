@@ -16,6 +16,12 @@ func setReceiveBuffer(net.Conn, int) {}
 // setFirstReceiveBuffer does nothing, for the same reason.
 func setFirstReceiveBuffer(net.Listener, int) {}
 
+// limitPackets does nothing, for the same reason.
+func limitPackets(net.Listener, int) {}
+
+// removePacketLimit does nothing, for the same reason.
+func removePacketLimit(net.Conn) {}
+
 // sinceLastData returns 0, because only Linux reports when it last received data on a connection.
 func sinceLastData(net.Conn) time.Duration { return 0 }
 

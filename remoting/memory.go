@@ -19,6 +19,9 @@ const (
 	// less.
 	patience = time.Second
 
+	// buffered is how many bytes of answers the kernels of both ends may take although the client reads nothing.
+	buffered = 256 << 10
+
 	// freeMemoryPause is how long the server waits before it tries again to free memory, if the last attempt did not
 	// free enough.
 	freeMemoryPause = 10 * time.Millisecond
@@ -42,8 +45,8 @@ func (t turn) take(ended <-chan struct{}) bool {
 
 func (t turn) release() { <-t }
 
-// memoryBudget is shared by all connections of a server. It counts the memory of incomplete frames, of requests that
-// wait or run, and of unsent answers.
+// memoryBudget is shared by all connections of a server. It counts the memory of incomplete frames, of large receive
+// buffers, of requests that wait or run, and of unsent answers.
 type memoryBudget struct {
 	limit    atomic.Int64
 	used     atomic.Int64
@@ -91,7 +94,8 @@ type connMemory struct {
 	conn *Conn
 
 	arriving      int           // memory that is reserved for an incomplete large frame, in bytes
-	arrivingSince time.Duration // when the incomplete frame began to arrive, counted from the start of the server
+	buffer        int           // size of the receive buffer in the kernel, in bytes, or 0 if it is small; only the goroutine that reads changes it
+	arrivingSince time.Duration // when the last large frame began to arrive, counted from the start of the server
 	sendingSince  time.Duration // when the server began to write the answers in answerWriter.sending, counted from the start of the server
 	counted       int           // memory of this connection that the memory budget includes, in bytes
 	requests      int           // how much of the counted memory belongs to complete requests, in bytes
@@ -104,7 +108,7 @@ func (m *connMemory) updateLocked() {
 	held := c.dispatcher.bytes // requests keep their memory after the connection is closed
 	recount(&m.requests, held, &c.srv.memory.requests)
 	if !c.closed {
-		held += m.arriving + c.answers.sending.ownMemory() + c.answers.pending.ownMemory()
+		held += m.arriving + m.buffer + c.answers.sending.ownMemory() + c.answers.pending.ownMemory()
 	}
 	recount(&m.counted, held, &c.srv.memory.used)
 }
@@ -133,6 +137,15 @@ func (m *connMemory) setArriving(bytes int) {
 	m.conn.srv.awaitMemory(m.conn.ended)
 }
 
+// setBuffer must be called before the receive buffer of the connection grows to the given size.
+func (m *connMemory) setBuffer(bytes int) {
+	m.conn.mu.Lock()
+	m.buffer = bytes
+	m.updateLocked()
+	m.conn.mu.Unlock()
+	m.conn.srv.awaitMemory(m.conn.ended)
+}
+
 // bytes returns how much of the memory budget this connection uses, without the bodies that it shares with others.
 func (m *connMemory) bytes() int64 {
 	m.conn.mu.Lock()
@@ -155,7 +168,7 @@ func (m *connMemory) heldSince() (since time.Duration, ok bool) {
 	}
 	answers := &m.conn.answers
 	if answers.sending != nil && answers.sending.heldMemory()+answers.pending.heldMemory() > uncounted {
-		since, ok = m.sendingSince+patienceFor(int(answers.sent.Load())), true
+		since, ok = m.sendingSince+patienceFor(max(0, int(answers.sent.Load())-buffered)), true
 	}
 	if answers.sending == nil && answers.pending.heldMemory() > uncounted { // no goroutine has begun to write them yet
 		since, ok = m.conn.srv.now(), true
@@ -164,6 +177,9 @@ func (m *connMemory) heldSince() (since time.Duration, ok bool) {
 		if arriving := m.arrivingSince - patienceFor(m.arriving); !ok || arriving < since {
 			since, ok = arriving, true
 		}
+	}
+	if !ok && m.buffer > 0 { // the buffer has been of no use since the last large frame
+		return m.arrivingSince, true
 	}
 	return since, ok
 }

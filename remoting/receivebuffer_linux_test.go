@@ -1,9 +1,11 @@
 package remoting
 
 import (
-	"bytes"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"namesrv/remoting/protocol"
 )
@@ -36,46 +38,68 @@ func sendLargeRequest(p *peer) {
 }
 
 // TestReceiveBuffersHaveFixedSizes promises that the kernel holds little for a connection, even if the server does nothing
-// about it. Only a limited number of connections can get a larger buffer, by sending a large request.
+// about it. A connection gets a larger buffer by sending a large request.
 func TestReceiveBuffersHaveFixedSizes(t *testing.T) {
-	addr, blocked := blockedServer(t, ServerConfig{Memory: 3 * largeReceiveBuffer}) // enough for one large buffer
-	first := dial(t, addr)
-	sendLargeRequest(first)
-	second := dial(t, addr) // the server has set the options of its listener by now
-	sendLargeRequest(second)
+	addr, blocked := blockedServer(t, ServerConfig{})
+	broker := dial(t, addr)
+	sendLargeRequest(broker)
+	if held := fillReceiveBuffer(broker, blocked); held < largeReceiveBuffer/4 || held > 2*largeReceiveBuffer {
+		t.Errorf("the kernel holds %d bytes after a large request, want about %d", held, largeReceiveBuffer)
+	}
 	if held := fillReceiveBuffer(dial(t, addr), blocked); held > 2*smallReceiveBuffer {
 		t.Errorf("the kernel holds %d bytes for a new connection", held)
 	}
-	if held := fillReceiveBuffer(first, blocked); held < largeReceiveBuffer/4 || held > 2*largeReceiveBuffer {
-		t.Errorf("the kernel holds %d bytes after a large request, want about %d", held, largeReceiveBuffer)
+}
+
+// TestUnusedLargeBuffersMakeRoom promises that large buffers fit into the memory budget, and that clients which keep them
+// cannot prevent the large requests of others.
+func TestUnusedLargeBuffersMakeRoom(t *testing.T) {
+	const fitting = 8
+	s := newTestServer(ServerConfig{Default: Processor{Handle: echo}, Memory: fitting * largeReceiveBuffer})
+	addr := serve(t, s)
+	for range 3 * fitting {
+		sendLargeRequest(dial(t, addr))
 	}
-	if held := fillReceiveBuffer(second, blocked); held > 2*smallReceiveBuffer {
-		t.Errorf("the kernel holds %d bytes, although all large buffers are in use", held)
+	eventually(t, "the oldest connections have ended", func() bool { return s.Conns() <= fitting })
+}
+
+// TestGivingUpALargeRequestIsNoDisconnect promises that a client does not look dead if it gives up in the middle of a large
+// request, and that this request counts as a sign of life.
+func TestGivingUpALargeRequestIsNoDisconnect(t *testing.T) {
+	var arrived atomic.Bool
+	ended := make(chan EventKind, 1)
+	p := dial(t, serve(t, newTestServer(ServerConfig{
+		Processors: map[protocol.Code]Processor{codeEcho: {Handle: echo, Arrived: func(*Conn, *protocol.Command) { arrived.Store(true) }}},
+		OnEvent: func(kind EventKind, _ *Conn) {
+			if kind != Connected {
+				ended <- kind
+			}
+		},
+	})))
+	p.write(protocol.AppendFrame(nil, &protocol.Command{Code: codeEcho, Body: make([]byte, 2*largeRequest)})[:largeRequest])
+	_ = p.nc.Close()
+	if kind := <-ended; kind != Abandoned || !arrived.Load() {
+		t.Errorf("the connection has ended as %v, want %v; request reported: %v", kind, Abandoned, arrived.Load())
 	}
 }
 
-// TestGivingUpOnASmallBufferIsNoDisconnect promises that a client does not look dead if it gives up a large request for
-// which the server had no large buffer. The buffer of a closed connection must be available again.
-func TestGivingUpOnASmallBufferIsNoDisconnect(t *testing.T) {
-	ended := make(chan EventKind, 3)
-	addr, _ := blockedServer(t, ServerConfig{Memory: 3 * largeReceiveBuffer, OnEvent: func(kind EventKind, _ *Conn) {
-		if kind != Connected {
-			ended <- kind
-		}
-	}})
-	giveUp := func(p *peer, want EventKind) {
-		t.Helper()
-		frame := protocol.AppendFrame(nil, &protocol.Command{Body: bytes.Repeat([]byte("x"), 2*largeRequest)})
-		p.write(frame[:largeRequest])
-		_ = p.nc.Close()
-		if kind := <-ended; kind != want {
-			t.Errorf("the connection has ended as %v, want %v", kind, want)
-		}
+// TestLargePacketsAreDropped promises that the filter of limitPackets is inherited, and can be removed.
+func TestLargePacketsAreDropped(t *testing.T) {
+	l := listen(t)
+	defer l.Close()
+	limitPackets(l, 100)
+	p := dial(t, l.Addr().String())
+	nc, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
 	}
-	holder := dial(t, addr)
-	sendLargeRequest(holder)
-	giveUp(dial(t, addr), Evicted)
-	_ = holder.nc.Close()
-	<-ended
-	giveUp(dial(t, addr), Closed)
+	defer nc.Close()
+	p.write(make([]byte, 100))
+	eventually(t, "the small packet has arrived", func() bool { return queued(nc, unix.SIOCINQ) == 100 })
+	p.write(make([]byte, 200)) // on a loopback address, an accepted packet normally arrives before the write returns
+	if got := queued(nc, unix.SIOCINQ); got != 100 {
+		t.Errorf("%d bytes have arrived, want 100", got)
+	}
+	removePacketLimit(nc)
+	eventually(t, "the repeated packet has arrived", func() bool { return queued(nc, unix.SIOCINQ) == 300 })
 }

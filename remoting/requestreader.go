@@ -19,8 +19,6 @@ type requestReader struct {
 	arrived time.Duration // when execute began to decode the last read, counted from the start of the server
 	partial time.Duration // when the first byte of an incomplete frame, TLS handshake or PROXY header arrived, counted from the start of the server; 0 if none is incomplete
 
-	hasLargeBuffer bool // see growReceiveBuffer
-
 	unchecked int           // number of frames since the last check of hasOldBacklog, see also orderedWeight
 	nextCheck time.Duration // when hasOldBacklog may ask the kernel again, counted from the start of the server
 }
@@ -170,9 +168,9 @@ func sizeOfRequest(req *protocol.Command, frame []byte) int {
 	return size
 }
 
-// reportIncomplete calls Processor.Arrived with the header of a large request whose connection was evicted before the
-// body was complete. Other clients can fill the memory budget, so that this happens to every registration of a broker.
-// The header still shows that the broker is alive.
+// reportIncomplete calls Processor.Arrived with the header of a large request whose connection has ended before the
+// body was complete. Other clients can fill the memory budget or slow down the server, so that this happens to every
+// registration of a broker. The header still shows that the broker is alive.
 func (r *requestReader) reportIncomplete() {
 	frame := r.frames.large
 	var req protocol.Command

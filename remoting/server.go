@@ -43,7 +43,7 @@ type Processor struct {
 
 	// Arrived, if not nil, is called for each request as soon as it is decoded, even if the request then waits for a
 	// long time or is refused. It runs on the goroutine that reads the connection, must not block, and must not use the
-	// request after it has returned. If a connection is evicted in the middle of a large body, Arrived gets the request
+	// request after it has returned. If a connection is evicted or abandoned in the middle of a large body, Arrived gets the request
 	// without its body.
 	Arrived func(c *Conn, req *protocol.Command)
 
@@ -69,11 +69,11 @@ type EventKind int
 const (
 	Connected EventKind = iota // the connection was accepted, and nothing has been read from it yet
 	Closed                     // the client has closed or reset the connection, and had all its answers
-	Abandoned                  // the client has closed or reset the connection while it waited for an answer
+	Abandoned                  // the client has closed or reset the connection while it sent a large request or waited for an answer
 	Errored                    // the server closed the connection after a malformed frame, an answer that was not read for 30 s, or a network error
 	Idle                       // the server closed the connection because it was unused for the idle timeout, a frame took longer to arrive, or its unread requests were too old
 	Stopped                    // the server closed the connection because it stops, or because of Conn.Close
-	Evicted                    // the server closed the connection to free memory or to accept another connection, or had too little memory to receive a large request quickly
+	Evicted                    // the server closed the connection to free memory, or to accept another connection
 )
 
 // String returns the name of the event kind in lower case, for logs and metrics.
@@ -143,6 +143,7 @@ type Server struct {
 	start      time.Time // time at which the server was created; Server.now counts from here
 	lastID     atomic.Uint64
 	memory     memoryBudget
+	sockets    socketMeter
 	limit      connLimit
 	encoding   turn       // allows only one large header to be encoded at a time, because this needs much memory
 	decoding   turn       // the same for decoding a large header
@@ -154,8 +155,6 @@ type Server struct {
 	closed     atomic.Int64  // number of closed connections that wait for their requests
 	maxBacklog time.Duration // how long requests may wait in the kernel
 	warnings   loglimit.Limit
-
-	largeBuffers chan struct{} // contains an element for each large receive buffer, see requestReader.growReceiveBuffer
 
 	ctx    context.Context // context for all handlers
 	cancel context.CancelFunc
@@ -183,6 +182,7 @@ func NewServer(cfg ServerConfig) *Server {
 		listeners:  map[net.Listener]struct{}{},
 		conns:      map[*Conn]struct{}{},
 		memory:     memoryBudget{freeing: newTurn()},
+		sockets:    socketMeter{measuring: newTurn()},
 		encoding:   newTurn(),
 		decoding:   newTurn(),
 		yielding:   newTurn(),
@@ -191,7 +191,6 @@ func NewServer(cfg ServerConfig) *Server {
 		maxBacklog: clientTimeout,
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}
-	s.largeBuffers = make(chan struct{}, cfg.Memory/2/largeReceiveBuffer)
 	s.overload.start = s.start
 	s.SaveMemory(false)
 	s.ctx, s.cancel = context.WithCancel(context.Background())

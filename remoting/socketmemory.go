@@ -3,11 +3,43 @@ package remoting
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
 // socketInterval is the time between two measurements of the kernel's buffers.
 const socketInterval = 50 * time.Millisecond
+
+// unreported is how many bytes a connection may write before it tells the socketMeter, which all CPUs share.
+const unreported = 4 << 10
+
+// socketMeter makes sure that the server does not write faster than it measures the kernel's buffers. A timer is not
+// enough: thousands of connections can write a gigabyte while the goroutine that measures waits for a CPU.
+type socketMeter struct {
+	written   atomic.Int64 // bytes that connections have announced since the last measurement
+	measuring turn
+}
+
+// announceWrite must be called before a connection writes at most maxWrite bytes. If all connections together have written
+// a quarter of the memory limit since the last measurement, it waits for the next one.
+func (s *Server) announceWrite(bytes int, ended <-chan struct{}) {
+	most := max(s.memory.limit.Load()/4, 2*maxWrite)
+	for s.sockets.written.Add(int64(bytes)) > most && s.sockets.measuring.take(ended) {
+		if s.sockets.written.Load() > most { // otherwise, another connection has just measured
+			s.measureSockets()
+		}
+		s.sockets.measuring.release()
+	}
+}
+
+// measureSockets closes connections if their buffers in the kernel take too much memory. The caller must hold
+// socketMeter.measuring.
+func (s *Server) measureSockets() {
+	if limit := s.memory.limit.Load(); mayExceedTCPMemory(limit) { // saves a system call for each connection
+		s.closeFullSockets(limit)
+	}
+	s.sockets.written.Store(0)
+}
 
 // limitSocketMemory closes connections whenever their buffers in the kernel together take more than ServerConfig.Memory.
 // It returns when ctx ends.
@@ -23,9 +55,9 @@ func (s *Server) limitSocketMemory(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		if limit := s.memory.limit.Load(); mayExceedTCPMemory(limit) { // saves a system call for each connection
-			s.closeFullSockets(limit)
-		}
+		s.sockets.measuring.take(nil)
+		s.measureSockets()
+		s.sockets.measuring.release()
 	}
 }
 

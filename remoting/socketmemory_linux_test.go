@@ -2,6 +2,7 @@ package remoting
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -120,5 +121,27 @@ func TestResetIsNoDisconnect(t *testing.T) {
 	}
 	if kind := <-ended; kind != Evicted {
 		t.Errorf("the connection has ended as %v, want %v", kind, Evicted)
+	}
+}
+
+// TestWritersMeasureTheKernel promises that the buffers in the kernel stay limited even if the timer for measurements
+// never fires.
+func TestWritersMeasureTheKernel(t *testing.T) {
+	const limit = 1 << 20
+	body := make([]byte, maxInKernel/2)
+	s := newTestServer(ServerConfig{Memory: limit, Default: Processor{Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command {
+		return &protocol.Command{Body: body}
+	}}})
+	s.startLimits.Do(func() {})
+	addr := serve(t, s)
+	for range 100 {
+		requestWithoutReading(t, addr)
+	}
+	total := int64(0)
+	for _, c := range s.openConns() {
+		total += socketMemory(c.raw)
+	}
+	if total > 2*limit {
+		t.Errorf("the kernel holds %d bytes, but the limit is %d", total, limit)
 	}
 }
