@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"namesrv/internal/orphans"
+	"namesrv/internal/sockets"
 	"namesrv/remoting/protocol"
 )
 
@@ -61,9 +62,7 @@ func NewClient(cfg ClientConfig) *Client {
 	cfg.IdleTimeout = cmp.Or(cfg.IdleTimeout, 120*time.Second)
 	cfg.MaxFrame = cmp.Or(cfg.MaxFrame, protocol.MaxFrame)
 	if cfg.Dial == nil {
-		cfg.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", addr)
-		}
+		cfg.Dial = sockets.Dial
 	}
 	c := &Client{cfg: cfg, links: map[string]*link{}}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())

@@ -58,8 +58,12 @@ const maxNotice = 4 << 10
 // limitLink limits the kernel's buffers for a connection. It returns a function that closes the connection and frees them.
 func limitLink(nc net.Conn, closed *orphans.Limit) (closeConn func()) {
 	raw := nc
-	if secured, ok := nc.(interface{ NetConn() net.Conn }); ok {
-		raw = secured.NetConn()
+	for {
+		layer, ok := raw.(interface{ NetConn() net.Conn })
+		if !ok {
+			break
+		}
+		raw = layer.NetConn()
 	}
 	if tcp, ok := raw.(*net.TCPConn); ok {
 		_, _ = tcp.SetReadBuffer(linkBuffer), tcp.SetWriteBuffer(linkBuffer) // the client also works without these options

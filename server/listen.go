@@ -9,9 +9,10 @@ import (
 
 	"namesrv/internal/hostport"
 	"namesrv/internal/orphans"
+	"namesrv/internal/sockets"
 )
 
-// listen opens a TCP port whose closed connections cannot pile up in the kernel. If this fails, the error names the flag
+// listen opens a TCP port whose connections, open or closed, cannot take much memory in the kernel. If this fails, the error names the flag
 // of "namesrv server" that sets the address.
 func listen(flag string, addr hostport.Addr) (net.Listener, error) {
 	var tcp net.ListenConfig
@@ -20,7 +21,7 @@ func listen(flag string, addr hostport.Addr) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on %s: %w: %s with %s", addr, err, listenAdvice(err), flag)
 	}
-	return orphans.NewListener(l.(*net.TCPListener)), nil
+	return orphans.NewListener(l.(*net.TCPListener), sockets.LockBuffer), nil
 }
 
 // listenAdvice returns what the user can do if net.Listen has returned an error.

@@ -2,7 +2,10 @@ package server
 
 import (
 	"net"
+	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"namesrv/internal/hostport"
 )
@@ -24,4 +27,30 @@ func TestNoMultipathTCP(t *testing.T) {
 	if isMultipath, _ := c.(*net.TCPConn).MultipathTCP(); isMultipath {
 		t.Error("the port accepts Multipath TCP")
 	}
+}
+
+// TestReceiveBuffersAreLocked promises that the kernel does not enlarge the buffer of a connection to any port by itself.
+func TestReceiveBuffersAreLocked(t *testing.T) {
+	l, err := listen("--peer-listen", hostport.Addr{Host: "127.0.0.1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	c, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	raw, _ := c.(syscall.Conn).SyscallConn()
+	_ = raw.Control(func(fd uintptr) {
+		locks, err := unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_BUF_LOCK)
+		if err == nil && locks != unix.SOCK_RCVBUF_LOCK { // kernels before Linux 5.14 return an error
+			t.Errorf("the locks are %d", locks)
+		}
+	})
 }

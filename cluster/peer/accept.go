@@ -2,11 +2,13 @@ package peer
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"io"
 	"net"
 	"time"
+
+	"namesrv/internal/sockets"
+	"namesrv/internal/tlslimit"
 )
 
 // maxUntrusted limits the number of incoming connections that are not known to come from a member, for example because
@@ -65,6 +67,7 @@ func (n *Network) open(t *trackedConn) {
 	}
 	if sender.trusted {
 		n.conns.markTrusted(t, sender)
+		sockets.UnlockBuffer(t.Conn) // the listener has locked it
 	}
 	if sender.kind == connRequests {
 		n.serve(c, sender)
@@ -103,8 +106,11 @@ func (n *Network) acceptTLS(t *trackedConn) (net.Conn, error) {
 			return t, err
 		}
 	}
-	c := tls.Server(t, n.cfg.TLS)
-	return c, c.Handshake()
+	c, err := tlslimit.Server(n.ctx, t, n.cfg.TLS)
+	if err != nil {
+		return t, err
+	}
+	return c, nil
 }
 
 // refuse closes an incoming connection. If the caller wants it, this method also logs a warning, but at most once a

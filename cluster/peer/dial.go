@@ -5,6 +5,8 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+
+	"namesrv/internal/tlslimit"
 )
 
 // dialMember connects to a member, at the address from addressBook.choose. The caller passes the address of the member
@@ -40,19 +42,18 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 		return nil, receiver{}, err
 	}
 	n.conns.rememberHost(c.RemoteAddr()) // before the handshake, which a flood can keep from succeeding until both sides know each other
-	var secured *tls.Conn
-	if conf != nil {
-		secured = tls.Client(c, forHost(conf, addr))
-		c = secured
-	}
+	raw := c
 	for _, done := range []context.Context{n.ctx, ctx} {
-		stop := context.AfterFunc(done, func() { c.Close() })
+		stop := context.AfterFunc(done, func() { raw.Close() })
 		defer stop()
 	}
-	if secured != nil {
-		if err := secured.HandshakeContext(ctx); isUntrusted(err) {
-			c.Close()
-			return nil, receiver{}, n.untrustedError(addr, err)
+	if conf != nil {
+		if c, err = tlslimit.Client(ctx, raw, forHost(conf, addr)); err != nil {
+			raw.Close()
+			if isUntrusted(err) {
+				err = n.untrustedError(addr, err)
+			}
+			return nil, receiver{}, err
 		}
 	}
 	who, err := n.greet(c, kind, to)

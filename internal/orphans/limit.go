@@ -34,12 +34,15 @@ func (l *Limit) isExceeded() bool {
 	return l.closed > perMinute
 }
 
-// NewListener returns a listener whose connections share a Limit.
-func NewListener(l *net.TCPListener) net.Listener { return &listener{TCPListener: l} }
+// NewListener returns a listener whose connections share a Limit. It calls prepare for each new connection.
+func NewListener(l *net.TCPListener, prepare func(net.Conn)) net.Listener {
+	return &listener{TCPListener: l, prepare: prepare}
+}
 
 type listener struct {
 	*net.TCPListener
-	limit Limit
+	limit   Limit
+	prepare func(net.Conn)
 }
 
 // Accept implements net.Listener.
@@ -48,6 +51,7 @@ func (l *listener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	l.prepare(tcp)
 	return &conn{TCPConn: tcp, limit: &l.limit}, nil
 }
 

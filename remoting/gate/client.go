@@ -7,6 +7,9 @@ import (
 	"net"
 
 	"github.com/hashicorp/go-hclog"
+
+	"namesrv/internal/sockets"
+	"namesrv/internal/tlslimit"
 )
 
 // ClientTLS configures outgoing TLS connections. It corresponds to RocketMQ's class TlsHelper. The zero value trusts
@@ -29,9 +32,23 @@ func NewDialer(cfg ClientTLS, logger hclog.Logger) (func(ctx context.Context, ad
 	}
 	s := &source{files: cfg.Identity.files(trust), build: cfg.build, log: logger}
 	return func(ctx context.Context, addr string) (net.Conn, error) {
-		dialer := tls.Dialer{Config: s.config()}
-		return dialer.DialContext(ctx, "tcp", addr)
+		return dial(ctx, addr, s.config())
 	}, s.load()
+}
+
+func dial(ctx context.Context, addr string, cfg *tls.Config) (net.Conn, error) {
+	nc, err := sockets.Dial(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	cfg = cfg.Clone()
+	cfg.ServerName, _, _ = net.SplitHostPort(addr) // a proxy can choose the server by this name
+	secured, err := tlslimit.Client(ctx, nc, cfg)
+	if err != nil {
+		_ = nc.Close()
+		return nil, err
+	}
+	return secured, nil
 }
 
 func (t ClientTLS) build() (*tls.Config, error) {

@@ -1,0 +1,58 @@
+package tlslimit
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+)
+
+// maxHandshake is how many bytes the other end may send during a handshake. A chain of three certificates with large
+// RSA keys has about 6 KiB.
+const maxHandshake = 16 << 10
+
+// ErrTooLarge means that the other end has sent too many bytes during a handshake.
+var ErrTooLarge = errors.New("the TLS handshake is larger than 16 KiB: use a shorter chain of certificates")
+
+// Client does the handshake of a client. After an error, the caller must close nc.
+func Client(ctx context.Context, nc net.Conn, cfg *tls.Config) (*tls.Conn, error) {
+	in := &input{Conn: nc, left: maxHandshake}
+	return in.handshake(ctx, tls.Client(in, cfg))
+}
+
+// Server does the handshake of a server. After an error, the caller must close nc.
+func Server(ctx context.Context, nc net.Conn, cfg *tls.Config) (*tls.Conn, error) {
+	in := &input{Conn: nc, left: maxHandshake}
+	return in.handshake(ctx, tls.Server(in, cfg))
+}
+
+// input is the connection below TLS.
+type input struct {
+	net.Conn
+	left int  // bytes that the handshake may still read
+	done bool // the handshake has succeeded, so that the limit no longer applies
+}
+
+func (in *input) handshake(ctx context.Context, c *tls.Conn) (*tls.Conn, error) {
+	if err := c.HandshakeContext(ctx); err != nil {
+		return nil, err
+	}
+	in.done = true
+	return c, nil
+}
+
+// Read implements net.Conn.
+func (in *input) Read(b []byte) (int, error) {
+	if in.done {
+		return in.Conn.Read(b)
+	}
+	if in.left == 0 {
+		return 0, ErrTooLarge
+	}
+	n, err := in.Conn.Read(b[:min(len(b), in.left)])
+	in.left -= n
+	return n, err
+}
+
+// NetConn returns the underlying connection, like the method of tls.Conn.
+func (in *input) NetConn() net.Conn { return in.Conn }
