@@ -51,9 +51,9 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 		if c, err = tlslimit.Client(ctx, raw, forHost(conf, addr)); err != nil {
 			raw.Close()
 			if isUntrusted(err) {
-				err = n.untrustedError(addr, err)
+				return nil, receiver{}, n.untrustedError(addr, err)
 			}
-			return nil, receiver{}, err
+			return nil, receiver{}, noPeer(err)
 		}
 	}
 	who, err := n.greet(c, kind, to)
