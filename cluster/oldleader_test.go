@@ -66,8 +66,8 @@ func lostEntry(t *testing.T, i int) []byte {
 // snapshotAt proposes commands until the log ends at index, and then takes a snapshot.
 func snapshotAt(t *testing.T, n *testNode, index uint64) {
 	t.Helper()
-	for n.raft().AppliedIndex() < index {
-		propose(t, n, fmt.Sprint("after entry ", n.raft().AppliedIndex()))
+	for n.raft().LastIndex() < index { // AppliedIndex can still be too low when propose returns
+		propose(t, n, fmt.Sprint("after entry ", n.raft().LastIndex()))
 	}
 	if err := n.raft().Snapshot().Error(); err != nil {
 		t.Fatal(err)
