@@ -3,11 +3,14 @@ package gate
 import (
 	"bytes"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
 	"net"
+	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -105,6 +108,19 @@ func TestClientCertificates(t *testing.T) {
 				})
 			}
 		}
+	}
+}
+
+// TestExpensiveCertificatesAreRefused covers a server that accepts the certificates of any authority.
+func TestExpensiveCertificatesAreRefused(t *testing.T) {
+	a, key := newAuthority(t), newKey(t)
+	s := startServer(t, Config{TLS: ServerTLS{Identity: a.identity(t, "server"), ClientAuth: tls.RequestClientCert}}, 0)
+	for _, template := range []*x509.Certificate{
+		{URIs: slices.Repeat([]*url.URL{{Path: "a"}}, maxUnverifiedURIs+1)},
+		{DNSNames: slices.Repeat([]string{"a"}, maxUnverifiedBytes/3)},
+	} {
+		shown := tls.Certificate{Certificate: [][]byte{sign(t, template, template, &key.PublicKey, key).Raw}, PrivateKey: key}
+		mustRefuse(t, client(s.dial(t), tls.VersionTLS13, shown))
 	}
 }
 

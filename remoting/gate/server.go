@@ -49,8 +49,29 @@ func (t ServerTLS) build() (*tls.Config, error) {
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, ClientAuth: t.ClientAuth}
 	if t.refusesUntrusted() {
 		cfg.ClientCAs, err = LoadTrusted(t.TrustFile)
+	} else {
+		cfg.VerifyConnection = checkSize
 	}
 	return cfg, err
+}
+
+// Limits for the certificates of a client if the server accepts any certificate. They stay in memory as long as the
+// connection, and each URI in them takes 150 bytes, even if it is empty.
+const (
+	maxUnverifiedBytes = 8 << 10
+	maxUnverifiedURIs  = 32
+)
+
+// checkSize returns an error if the certificates of a client need too much memory.
+func checkSize(state tls.ConnectionState) error {
+	bytes, uris := 0, 0
+	for _, c := range state.PeerCertificates {
+		bytes, uris = bytes+len(c.Raw), uris+len(c.URIs)
+	}
+	if bytes > maxUnverifiedBytes || uris > maxUnverifiedURIs {
+		return fmt.Errorf("the certificates of the client have more than %d bytes or %d URIs", maxUnverifiedBytes, maxUnverifiedURIs)
+	}
+	return nil
 }
 
 // selfSignedLifetime is how long a self-signed certificate is valid. No server runs for longer.
