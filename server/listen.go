@@ -21,7 +21,7 @@ func listen(flag string, addr hostport.Addr) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on %s: %w: %s with %s", addr, err, listenAdvice(err), flag)
 	}
-	return orphans.NewListener(l.(*net.TCPListener), sockets.LockBuffer), nil
+	return orphans.NewListener(l.(*net.TCPListener), sockets.Admit), nil
 }
 
 // listenAdvice returns what the user can do if net.Listen has returned an error.

@@ -54,3 +54,31 @@ func TestReceiveBuffersAreLocked(t *testing.T) {
 		}
 	})
 }
+
+// TestGrownBuffersAreRefused promises that a connection is not accepted if it holds much more than a normal receive
+// buffer. An attacker needs raw packets for this. The test makes the normal size smaller instead.
+func TestGrownBuffersAreRefused(t *testing.T) {
+	l, err := listen("--peer-listen", hostport.Addr{Host: "127.0.0.1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	var last net.Conn
+	for _, bytes := range []int{30_000, 1} {
+		if last, err = net.Dial("tcp", l.Addr().String()); err != nil {
+			t.Fatal(err)
+		}
+		defer last.Close()
+		_, _ = last.Write(make([]byte, bytes))
+	}
+	raw, _ := l.(syscall.Conn).SyscallConn()
+	_ = raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUF, 1) })
+	c, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if c.RemoteAddr().String() != last.LocalAddr().String() {
+		t.Error("the connection with the full buffer was accepted")
+	}
+}

@@ -34,25 +34,30 @@ func (l *Limit) isExceeded() bool {
 	return l.closed > perMinute
 }
 
-// NewListener returns a listener whose connections share a Limit. It calls prepare for each new connection.
-func NewListener(l *net.TCPListener, prepare func(net.Conn)) net.Listener {
-	return &listener{TCPListener: l, prepare: prepare}
+// NewListener returns a listener whose connections share a Limit. It resets each new connection for which admit
+// returns false.
+func NewListener(l *net.TCPListener, admit func(*net.TCPListener, *net.TCPConn) bool) net.Listener {
+	return &listener{TCPListener: l, admit: admit}
 }
 
 type listener struct {
 	*net.TCPListener
-	limit   Limit
-	prepare func(net.Conn)
+	limit Limit
+	admit func(*net.TCPListener, *net.TCPConn) bool
 }
 
 // Accept implements net.Listener.
 func (l *listener) Accept() (net.Conn, error) {
-	tcp, err := l.AcceptTCP()
-	if err != nil {
-		return nil, err
+	for {
+		tcp, err := l.AcceptTCP()
+		if err != nil {
+			return nil, err
+		}
+		if l.admit(l.TCPListener, tcp) {
+			return &conn{TCPConn: tcp, limit: &l.limit}, nil
+		}
+		_, _ = tcp.SetLinger(0), tcp.Close()
 	}
-	l.prepare(tcp)
-	return &conn{TCPConn: tcp, limit: &l.limit}, nil
 }
 
 type conn struct {

@@ -6,12 +6,34 @@ import (
 	"syscall"
 )
 
-// LockBuffer keeps the receive buffer of a connection at its present size, usually 128 KiB. It has an effect only on
-// Linux 5.14 and later.
-func LockBuffer(nc net.Conn) { setLockOf(nc, true) }
+// maxGrowth is how many times the normal size of its receive buffer a new connection may use.
+const maxGrowth = 4
 
-// UnlockBuffer undoes LockBuffer. A larger buffer makes transfers over long distances faster.
-func UnlockBuffer(nc net.Conn) { setLockOf(nc, false) }
+// Admit locks the receive buffer of a connection that l has just accepted, so that it keeps its present size. It returns
+// false if the buffer has already grown too much while the connection waited. The caller must then close it.
+//
+// Locking the buffer of the listener would be simpler. However, the TCP handshake would then limit the speed of the
+// connection for good.
+func Admit(l *net.TCPListener, c *net.TCPConn) bool {
+	listener, err := l.SyscallConn()
+	conn, err2 := c.SyscallConn()
+	if err != nil || err2 != nil {
+		return false
+	}
+	setLock(conn, true)
+	_, normal := bufferOf(listener)
+	used, _ := bufferOf(conn)
+	return normal == 0 || used <= maxGrowth*normal
+}
+
+// UnlockBuffer lets the receive buffer of a connection grow again, which makes transfers over long distances faster.
+func UnlockBuffer(nc net.Conn) {
+	if socket, ok := nc.(syscall.Conn); ok {
+		if raw, err := socket.SyscallConn(); err == nil {
+			setLock(raw, false)
+		}
+	}
+}
 
 // Dial opens a TCP connection whose receive buffer is locked before the first packet can arrive.
 func Dial(ctx context.Context, addr string) (net.Conn, error) {
@@ -20,12 +42,4 @@ func Dial(ctx context.Context, addr string) (net.Conn, error) {
 		return nil
 	}}
 	return d.DialContext(ctx, "tcp", addr)
-}
-
-func setLockOf(nc net.Conn, locked bool) {
-	if socket, ok := nc.(syscall.Conn); ok {
-		if raw, err := socket.SyscallConn(); err == nil {
-			setLock(raw, locked)
-		}
-	}
 }
