@@ -181,6 +181,9 @@ func (c *Conn) serve() {
 // freeBuffers frees the incomplete frame, the queries before a malformed frame, and the TLS state of a closed connection.
 // No limit counts this memory any more, but a running request keeps the Conn alive.
 func (c *Conn) freeBuffers() {
+	if c.requests.hasLargeBuffer {
+		c.srv.largeBuffers.remove(c)
+	}
 	c.requests.frames.discardBody()
 	c.requests.queries = nil
 	c.mu.Lock()

@@ -45,8 +45,8 @@ func (t turn) take(ended <-chan struct{}) bool {
 
 func (t turn) release() { <-t }
 
-// memoryBudget is shared by all connections of a server. It counts the memory of incomplete frames, of large receive
-// buffers, of requests that wait or run, and of unsent answers.
+// memoryBudget is shared by all connections of a server. It counts the memory of incomplete frames, of requests that
+// wait or run, and of unsent answers.
 type memoryBudget struct {
 	limit    atomic.Int64
 	used     atomic.Int64
@@ -94,8 +94,7 @@ type connMemory struct {
 	conn *Conn
 
 	arriving      int           // memory that is reserved for an incomplete large frame, in bytes
-	buffer        int           // size of the receive buffer in the kernel, in bytes, or 0 if it is small; only the goroutine that reads changes it
-	arrivingSince time.Duration // when the last large frame began to arrive, counted from the start of the server
+	arrivingSince time.Duration // when the incomplete frame began to arrive, counted from the start of the server
 	sendingSince  time.Duration // when the server began to write the answers in answerWriter.sending, counted from the start of the server
 	counted       int           // memory of this connection that the memory budget includes, in bytes
 	requests      int           // how much of the counted memory belongs to complete requests, in bytes
@@ -108,7 +107,7 @@ func (m *connMemory) updateLocked() {
 	held := c.dispatcher.bytes // requests keep their memory after the connection is closed
 	recount(&m.requests, held, &c.srv.memory.requests)
 	if !c.closed {
-		held += m.arriving + m.buffer + c.answers.sending.ownMemory() + c.answers.pending.ownMemory()
+		held += m.arriving + c.answers.sending.ownMemory() + c.answers.pending.ownMemory()
 	}
 	recount(&m.counted, held, &c.srv.memory.used)
 }
@@ -137,13 +136,11 @@ func (m *connMemory) setArriving(bytes int) {
 	m.conn.srv.awaitMemory(m.conn.ended)
 }
 
-// setBuffer must be called before the receive buffer of the connection grows to the given size.
-func (m *connMemory) setBuffer(bytes int) {
+// isReceiving reports whether a large frame has begun to arrive, and is not complete yet.
+func (m *connMemory) isReceiving() bool {
 	m.conn.mu.Lock()
-	m.buffer = bytes
-	m.updateLocked()
-	m.conn.mu.Unlock()
-	m.conn.srv.awaitMemory(m.conn.ended)
+	defer m.conn.mu.Unlock()
+	return m.arriving > 0
 }
 
 // bytes returns how much of the memory budget this connection uses, without the bodies that it shares with others.
@@ -177,9 +174,6 @@ func (m *connMemory) heldSince() (since time.Duration, ok bool) {
 		if arriving := m.arrivingSince - patienceFor(m.arriving); !ok || arriving < since {
 			since, ok = arriving, true
 		}
-	}
-	if !ok && m.buffer > 0 { // the buffer has been of no use since the last large frame
-		return m.arrivingSince, true
 	}
 	return since, ok
 }

@@ -1,5 +1,10 @@
 package remoting
 
+import (
+	"slices"
+	"sync"
+)
+
 // Sizes of the kernel's buffer for the unread requests of one connection, in bytes. The kernel fills these buffers even
 // while this process gets no CPU, so closing connections in time cannot limit them. Therefore they have fixed sizes.
 //
@@ -14,15 +19,50 @@ const (
 const largeRequest = 64 << 10
 
 // growReceiveBuffer gives the connection a large receive buffer if a large request is arriving. The client must have
-// sent more than just the length of the request.
-//
-// The memory budget counts this buffer until the connection ends, because TCP cannot take back the permission to send.
+// sent more than just the length of the request. The connection keeps the buffer until it ends, because TCP cannot take
+// back the permission to send.
 func (r *requestReader) growReceiveBuffer() {
-	c := r.conn
-	if r.frames.size <= largeRequest || len(r.frames.large) < readBuffer || c.memory.buffer > 0 {
+	if r.hasLargeBuffer || r.frames.size <= largeRequest || len(r.frames.large) < readBuffer {
 		return
 	}
-	c.memory.setBuffer(largeReceiveBuffer)
+	r.hasLargeBuffer = true
+	c, s := r.conn, r.conn.srv
+	if victim := s.largeBuffers.add(c); victim != nil {
+		victim.shut(Evicted, nil)
+		s.warn("connections are closed: too many have a large receive buffer", "limit", s.largeBuffers.max, "closed", victim.Host(), "new", c.Host())
+	}
 	removePacketLimit(c.raw)
 	setReceiveBuffer(c.raw, largeReceiveBuffer)
+}
+
+// largeBuffers limits the number of connections with a large receive buffer. A new one replaces an old one. Otherwise,
+// a client could take all buffers, and distant brokers could not register in time.
+type largeBuffers struct {
+	max int
+
+	mu    sync.Mutex // this mutex guards the field below
+	conns []*Conn    // in the order in which they got their buffers
+}
+
+// add records a connection that gets a large buffer. If there are too many, it returns the one that the caller must
+// close: the oldest, but if possible none that is in the middle of a large request.
+func (b *largeBuffers) add(c *Conn) (victim *Conn) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.conns) >= max(b.max, 1) {
+		at := max(0, slices.IndexFunc(b.conns, func(old *Conn) bool { return !old.memory.isReceiving() }))
+		victim = b.conns[at]
+		b.conns = slices.Delete(b.conns, at, at+1)
+	}
+	b.conns = append(b.conns, c)
+	return victim
+}
+
+// remove must be called when a connection with a large buffer has ended.
+func (b *largeBuffers) remove(c *Conn) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if at := slices.Index(b.conns, c); at >= 0 {
+		b.conns = slices.Delete(b.conns, at, at+1)
+	}
 }

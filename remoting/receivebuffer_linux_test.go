@@ -51,16 +51,22 @@ func TestReceiveBuffersHaveFixedSizes(t *testing.T) {
 	}
 }
 
-// TestUnusedLargeBuffersMakeRoom promises that large buffers fit into the memory budget, and that clients which keep them
+// TestUnusedLargeBuffersMakeRoom promises that the number of large buffers is limited, and that clients which keep them
 // cannot prevent the large requests of others.
 func TestUnusedLargeBuffersMakeRoom(t *testing.T) {
 	const fitting = 8
-	s := newTestServer(ServerConfig{Default: Processor{Handle: echo}, Memory: fitting * largeReceiveBuffer})
+	s := newTestServer(ServerConfig{Default: Processor{Handle: echo}, Memory: 2 * fitting * largeReceiveBuffer})
 	addr := serve(t, s)
+	broker, registration := dial(t, addr), protocol.AppendFrame(nil, &protocol.Command{Body: make([]byte, 2*largeRequest)})
+	sendLargeRequest(broker)
+	broker.write(registration[:largeRequest])
+	eventually(t, "the registration is arriving", s.openConns()[0].memory.isReceiving)
 	for range 3 * fitting {
 		sendLargeRequest(dial(t, addr))
 	}
-	eventually(t, "the oldest connections have ended", func() bool { return s.Conns() <= fitting })
+	eventually(t, "the oldest connections have ended", func() bool { return s.Conns() == fitting })
+	broker.write(registration[largeRequest:])
+	broker.mustReceive()
 }
 
 // TestGivingUpALargeRequestIsNoDisconnect promises that a client does not look dead if it gives up in the middle of a large

@@ -19,6 +19,8 @@ type requestReader struct {
 	arrived time.Duration // when execute began to decode the last read, counted from the start of the server
 	partial time.Duration // when the first byte of an incomplete frame, TLS handshake or PROXY header arrived, counted from the start of the server; 0 if none is incomplete
 
+	hasLargeBuffer bool // see growReceiveBuffer
+
 	unchecked int           // number of frames since the last check of hasOldBacklog, see also orderedWeight
 	nextCheck time.Duration // when hasOldBacklog may ask the kernel again, counted from the start of the server
 }

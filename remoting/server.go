@@ -108,7 +108,7 @@ type ServerConfig struct {
 	MaxConns int
 	// Memory is how many bytes the requests and unsent answers of all connections may use together. If they use more,
 	// the server closes the slowest connections. The last event of such a connection is Evicted. On Linux, the buffers of
-	// all connections in the kernel have a second limit of the same size.
+	// all connections in the kernel have a second limit of the same size, half of which is for large receive buffers.
 	Memory int
 
 	// Wrap, if not nil, adds TLS or the PROXY protocol to an accepted connection, and returns the resulting connection.
@@ -156,6 +156,8 @@ type Server struct {
 	maxBacklog time.Duration // how long requests may wait in the kernel
 	warnings   loglimit.Limit
 
+	largeBuffers largeBuffers
+
 	ctx    context.Context // context for all handlers
 	cancel context.CancelFunc
 
@@ -191,6 +193,7 @@ func NewServer(cfg ServerConfig) *Server {
 		maxBacklog: clientTimeout,
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}
+	s.largeBuffers.max = cfg.Memory / 2 / largeReceiveBuffer
 	s.overload.start = s.start
 	s.SaveMemory(false)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
