@@ -120,6 +120,7 @@ func TestExpensiveCertificatesAreRefused(t *testing.T) {
 		{DNSNames: slices.Repeat([]string{"a"}, maxUnverifiedBytes/3)},
 	} {
 		shown := tls.Certificate{Certificate: [][]byte{sign(t, template, template, &key.PublicKey, key).Raw}, PrivateKey: key}
+		mustRefuse(t, client(s.dial(t), tls.VersionTLS12, shown))
 		mustRefuse(t, client(s.dial(t), tls.VersionTLS13, shown))
 	}
 }

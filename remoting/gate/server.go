@@ -50,7 +50,7 @@ func (t ServerTLS) build() (*tls.Config, error) {
 	if t.refusesUntrusted() {
 		cfg.ClientCAs, err = LoadTrusted(t.TrustFile)
 	} else {
-		cfg.VerifyConnection = checkSize
+		cfg.VerifyPeerCertificate = checkSize // with TLS 1.2, VerifyConnection would first wait for the client's next message
 	}
 	return cfg, err
 }
@@ -63,9 +63,13 @@ const (
 )
 
 // checkSize returns an error if the certificates of a client need too much memory.
-func checkSize(state tls.ConnectionState) error {
+func checkSize(chain [][]byte, _ [][]*x509.Certificate) error {
 	bytes, uris := 0, 0
-	for _, c := range state.PeerCertificates {
+	for _, raw := range chain {
+		c, err := x509.ParseCertificate(raw)
+		if err != nil {
+			return err
+		}
 		bytes, uris = bytes+len(c.Raw), uris+len(c.URIs)
 	}
 	if bytes > maxUnverifiedBytes || uris > maxUnverifiedURIs {
