@@ -111,7 +111,7 @@ func (c *Conn) OrderedWaiting() int {
 }
 
 // ClientIsThere reports whether the TCP connection is still open at both ends. It is false as soon as the client has hung
-// up, even if requests of the client are still unread. On systems other than Linux and macOS, it is true until this server
+// up, even if requests of the client are still unread, provided that they fit into the receive buffer. On systems other than Linux and macOS, it is true until this server
 // closes the connection.
 func (c *Conn) ClientIsThere() bool {
 	raw, ok := c.raw.(syscall.Conn)

@@ -36,8 +36,8 @@ func setReceiveBuffer(nc net.Conn, bytes int) {
 
 // setFirstReceiveBuffer sets the size of the receive buffer that connections have until they are accepted.
 //
-// The size must not count as fixed yet. Otherwise, the TCP handshake limits the connection to 64 KiB for each round trip,
-// however large its buffer becomes later. Before Linux 5.14, this cannot be avoided.
+// The buffer of the listener must stay unlocked. Otherwise, Linux turns off TCP window scaling, and a connection receives
+// at most 64 KiB in each round trip, however large its buffer becomes later. Before Linux 5.14, this cannot be avoided.
 func setFirstReceiveBuffer(l net.Listener, bytes int) {
 	withSocket(l, func(fd int) {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, bytes/2)
@@ -46,7 +46,8 @@ func setFirstReceiveBuffer(l net.Listener, bytes int) {
 }
 
 // limitPackets makes the connections of a listener drop packets with more than the given number of bytes of data. Linux
-// would store one such packet of up to 64 KiB, however small the receive buffer is. TCP forbids clients to send it.
+// would store one such packet of up to 64 KiB, however small the receive buffer is. Normal clients never send one,
+// because it exceeds the receive window.
 func limitPackets(l net.Listener, bytes int) {
 	const maxTCPHeader = 60
 	program := []unix.SockFilter{

@@ -136,13 +136,6 @@ func (m *connMemory) setArriving(bytes int) {
 	m.conn.srv.awaitMemory(m.conn.ended)
 }
 
-// isReceiving reports whether a large frame has begun to arrive, and is not complete yet.
-func (m *connMemory) isReceiving() bool {
-	m.conn.mu.Lock()
-	defer m.conn.mu.Unlock()
-	return m.arriving > 0
-}
-
 // bytes returns how much of the memory budget this connection uses, without the bodies that it shares with others.
 func (m *connMemory) bytes() int64 {
 	m.conn.mu.Lock()

@@ -19,8 +19,8 @@ const (
 const largeRequest = 64 << 10
 
 // growReceiveBuffer gives the connection a large receive buffer if a large request is arriving. The client must have
-// sent more than just the length of the request. The connection keeps the buffer until it ends, because TCP cannot take
-// back the permission to send.
+// sent more than just the length of the request. The connection keeps the buffer until it ends, because TCP cannot
+// shrink a receive window that it has announced.
 func (r *requestReader) growReceiveBuffer() {
 	if r.hasLargeBuffer || r.frames.size <= largeRequest || len(r.frames.large) < readBuffer {
 		return
@@ -45,12 +45,13 @@ type largeBuffers struct {
 }
 
 // add records a connection that gets a large buffer. If there are too many, it returns the one that the caller must
-// close: the oldest, but if possible none that is in the middle of a large request.
+// close: the oldest. Conn.Keep protects a connection, unless the older half of all are protected. The newer half always
+// stays, because it can contain a broker whose first registration is still arriving.
 func (b *largeBuffers) add(c *Conn) (victim *Conn) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.conns) >= max(b.max, 1) {
-		at := max(0, slices.IndexFunc(b.conns, func(old *Conn) bool { return !old.memory.isReceiving() }))
+		at := max(0, slices.IndexFunc(b.conns[:len(b.conns)/2], func(old *Conn) bool { return !old.keeping.Load() }))
 		victim = b.conns[at]
 		b.conns = slices.Delete(b.conns, at, at+1)
 	}

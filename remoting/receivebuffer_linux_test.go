@@ -51,22 +51,20 @@ func TestReceiveBuffersHaveFixedSizes(t *testing.T) {
 	}
 }
 
-// TestUnusedLargeBuffersMakeRoom promises that the number of large buffers is limited, and that clients which keep them
-// cannot prevent the large requests of others.
-func TestUnusedLargeBuffersMakeRoom(t *testing.T) {
+// TestLargeBuffersMakeRoom promises that the number of large buffers is limited, and that clients which keep them can
+// neither prevent the large requests of others nor displace a broker.
+func TestLargeBuffersMakeRoom(t *testing.T) {
 	const fitting = 8
 	s := newTestServer(ServerConfig{Default: Processor{Handle: echo}, Memory: 2 * fitting * largeReceiveBuffer})
 	addr := serve(t, s)
-	broker, registration := dial(t, addr), protocol.AppendFrame(nil, &protocol.Command{Body: make([]byte, 2*largeRequest)})
+	broker := dial(t, addr)
 	sendLargeRequest(broker)
-	broker.write(registration[:largeRequest])
-	eventually(t, "the registration is arriving", s.openConns()[0].memory.isReceiving)
+	s.openConns()[0].Keep()
 	for range 3 * fitting {
 		sendLargeRequest(dial(t, addr))
 	}
 	eventually(t, "the oldest connections have ended", func() bool { return s.Conns() == fitting })
-	broker.write(registration[largeRequest:])
-	broker.mustReceive()
+	sendLargeRequest(broker)
 }
 
 // TestGivingUpALargeRequestIsNoDisconnect promises that a client does not look dead if it gives up in the middle of a large

@@ -202,7 +202,7 @@ const backlogInterval = 32
 const orderedWeight = 7
 
 // hasOldBacklog reports whether the server is reading requests that have waited too long in the kernel. The server then
-// closes the connection. The kernel can hold millions of requests, and even refusing them all can take a minute. The age of
+// closes the connection. The kernel can hold a million requests for all connections, and even refusing them takes long. The age of
 // the backlog is the time since its newest byte arrived.
 func (r *requestReader) hasOldBacklog() bool {
 	if r.unchecked < backlogInterval {

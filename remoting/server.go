@@ -63,7 +63,7 @@ type EventKind int
 // The kinds of events. The first event of a connection is Connected, and the last one is one of the others.
 //
 // Closed means that the client has ended the connection after it had received all answers. The client is then probably
-// gone. Abandoned means that the client has ended the connection while it waited for an answer. It may still be
+// gone. Abandoned means that the client has ended the connection while it sent a large request or waited for an answer. It may still be
 // running, and have opened another connection. If the server has ended the connection, the last event is of another
 // kind.
 const (

@@ -20,8 +20,8 @@ type socketMeter struct {
 	measuring turn
 }
 
-// announceWrite must be called before a connection writes at most maxWrite bytes. If all connections together have written
-// a quarter of the memory limit since the last measurement, it waits for the next one.
+// announceWrite counts bytes that a connection is about to write. When all connections together have written a quarter
+// of the memory limit, the caller measures the kernel's buffers, or waits while another connection does.
 func (s *Server) announceWrite(bytes int, ended <-chan struct{}) {
 	most := max(s.memory.limit.Load()/4, 2*maxWrite)
 	for s.sockets.written.Add(int64(bytes)) > most && s.sockets.measuring.take(ended) {

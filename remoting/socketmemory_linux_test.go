@@ -2,7 +2,6 @@ package remoting
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"io"
 	"net"
@@ -38,6 +37,7 @@ func requestWithoutReading(t *testing.T, addr string) *peer {
 func TestBuffersInTheKernelAreLimited(t *testing.T) {
 	const limit, many = 1 << 20, 100
 	s := newTestServer(ServerConfig{Default: Processor{Handle: echo}, Memory: limit})
+	s.largeBuffers.max = many // so that only the measurements close connections
 	addr := serve(t, s)
 	idle := dial(t, addr)
 	for range many {
@@ -127,14 +127,12 @@ func TestResetIsNoDisconnect(t *testing.T) {
 // TestWritersMeasureTheKernel promises that the buffers in the kernel stay limited even if the timer for measurements
 // never fires.
 func TestWritersMeasureTheKernel(t *testing.T) {
-	const limit = 1 << 20
-	body := make([]byte, maxInKernel/2)
-	s := newTestServer(ServerConfig{Memory: limit, Default: Processor{Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command {
-		return &protocol.Command{Body: body}
-	}}})
+	const limit, many = 1 << 20, 100
+	s := newTestServer(ServerConfig{Default: Processor{Handle: echo}, Memory: limit})
+	s.largeBuffers.max = many // so that only the measurements close connections
 	s.startLimits.Do(func() {})
 	addr := serve(t, s)
-	for range 100 {
+	for range many {
 		requestWithoutReading(t, addr)
 	}
 	total := int64(0)

@@ -9,11 +9,14 @@ import (
 // maxGrowth is how many times the normal size of its receive buffer a new connection may use.
 const maxGrowth = 4
 
+// usualSize is the default size of a receive buffer on Linux, in bytes.
+const usualSize = 128 << 10
+
 // Admit locks the receive buffer of a connection that l has just accepted, so that it keeps its present size. It returns
 // false if the buffer has already grown too much while the connection waited. The caller must then close it.
 //
-// Locking the buffer of the listener would be simpler. However, the TCP handshake would then limit the speed of the
-// connection for good.
+// Locking the buffer of the listener would be simpler. However, Linux would then choose a small TCP window scale, which
+// cannot change later, and transfers over long distances would be slow.
 func Admit(l *net.TCPListener, c *net.TCPConn) bool {
 	listener, err := l.SyscallConn()
 	conn, err2 := c.SyscallConn()
@@ -22,8 +25,8 @@ func Admit(l *net.TCPListener, c *net.TCPConn) bool {
 	}
 	setLock(conn, true)
 	_, normal := bufferOf(listener)
-	used, _ := bufferOf(conn)
-	return normal == 0 || used <= maxGrowth*normal
+	used, size := bufferOf(conn)
+	return normal == 0 || used <= maxGrowth*normal && size <= maxGrowth*max(normal, usualSize)
 }
 
 // UnlockBuffer lets the receive buffer of a connection grow again, which makes transfers over long distances faster.

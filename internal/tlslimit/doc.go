@@ -1,4 +1,4 @@
-// Package tlslimit does TLS handshakes that need little memory, whatever the other end sends.
+// Package tlslimit limits the bytes that the other end may send in a TLS handshake.
 //
 // Package crypto/tls parses up to 256 KiB of certificates before the other end has proved anything. With many empty
 // names in them, the result takes 20 MB, and stays in memory as long as the connection.

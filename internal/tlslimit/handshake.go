@@ -12,7 +12,7 @@ import (
 const maxHandshake = 16 << 10
 
 // ErrTooLarge means that the other end has sent too many bytes during a handshake.
-var ErrTooLarge = errors.New("the TLS handshake is larger than 16 KiB: use a shorter chain of certificates")
+var ErrTooLarge = errors.New("the TLS handshake is larger than 16 KiB: the other end sends too many certificates, or too many names of authorities")
 
 // Client does the handshake of a client. After an error, the caller must close nc.
 func Client(ctx context.Context, nc net.Conn, cfg *tls.Config) (*tls.Conn, error) {

@@ -55,7 +55,7 @@ func (h *Handlers) checkCleanRequest(state *fsm.State, set *elections.Set, chang
 		case state.Live(set.Cluster, set.Name, m.Addr) != nil: // peers that have just started have no heartbeats yet
 			return refuseAlive(set, m)
 		case !h.TrustsSenders && !protocol.IsAt(m.FirstAddr(), host):
-			return refuseClean("broker %d of %s has run on another host; to delete it, use", m.ID, set.Name)
+			return refuseClean("the request does not come from the first address of broker %d of %s; to delete it, use", m.ID, set.Name)
 		}
 	}
 	if next, err := change.Apply(set.Name, set, state.ElectionRules()); err == nil && next != nil && next.Inherited && !set.Inherited {
