@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,20 +35,25 @@ type controllerRig struct {
 	calls   *brokerCalls
 }
 
-func newControllerRig(t *testing.T, brokers int) *controllerRig {
+func newControllerRig(t *testing.T, brokers int, change ...func(*Config)) *controllerRig {
 	t.Helper()
 	r := &controllerRig{log: new(logText), calls: &brokerCalls{}}
 	r.calls.firstAnswers = func() bool {
 		set := r.tables.State().Replicas("g")
 		return len(r.calls.sent()) == 0 || set != nil && set.Master != 1
 	}
-	r.rig = newRig(t, logTo(r.log), func(cfg *Config) { cfg.Brokers = r.calls })
+	r.rig = newRig(t, append(change, logTo(r.log), func(cfg *Config) { cfg.Brokers = r.calls })...)
 	if _, err := applyTo(r.tables, 1, fsm.EncodeSetOptions(map[string]string{"enableControllerInNamesrv": "true"})); err != nil {
 		t.Fatal(err)
 	}
 	r.brokers = r.start("g", brokers)
 	r.eventually("the first master has its notice", func() bool { return len(r.calls.sent()) > 0 })
 	return r
+}
+
+// trustLoopback makes a rig accept request 1011 from other hosts than that of the broker.
+func trustLoopback(cfg *Config) {
+	cfg.ChangesFrom = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 }
 
 // start starts a group of brokers. All of them are in sync, and the first one is master.
@@ -253,7 +259,7 @@ func TestControllerAnswers(t *testing.T) {
 // TestControllerRefuses sends requests with every kind of mistake. Each must get the response code of the Apache
 // controller, and must not change anything.
 func TestControllerRefuses(t *testing.T) {
-	r := newControllerRig(t, 2)
+	r := newControllerRig(t, 2, trustLoopback)
 	before, long := r.shown(), strings.Repeat("x", 2000)
 	for _, tc := range []struct {
 		name string
@@ -310,7 +316,7 @@ func TestLiveMasterIsElected(t *testing.T) {
 // TestDeadBrokers promises that a broker that has closed its connection can neither be reported as in sync nor be
 // elected.
 func TestDeadBrokers(t *testing.T) {
-	r := newControllerRig(t, 2)
+	r := newControllerRig(t, 2, trustLoopback)
 	r.brokers[0].want(protocol.Success, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
 	r.brokers[1].Close()
 	r.eventually("broker 2 is dead", func() bool { return strings.Contains(r.shown(), `"notInSyncReplicas":[{"alive":false`) })

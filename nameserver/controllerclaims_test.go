@@ -13,7 +13,7 @@ import (
 // TestLaggingReplica promises that a broker that lacks acknowledged messages cannot become master, whatever requests a
 // client sends, and that no client can delete a live broker.
 func TestLaggingReplica(t *testing.T) {
-	r := newControllerRig(t, 2)
+	r := newControllerRig(t, 2, trustLoopback)
 	r.brokers[0].want(protocol.Success, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
 	refuse := func(ids string) {
 		t.Helper()
@@ -244,7 +244,7 @@ func TestUnregisteredSlaveIsNotChosen(t *testing.T) {
 // TestRegisteredBrokerIsNotCleaned promises that no client can delete a registered broker from the controller, even if
 // no peer has its heartbeats, as after a restart of all peers.
 func TestRegisteredBrokerIsNotCleaned(t *testing.T) {
-	r := newControllerRig(t, 2)
+	r := newControllerRig(t, 2, trustLoopback)
 	r.dial().register(broker{cluster: "c", name: "g", addr: "host:3", id: 3, epoch: 1, counter: 1, topics: []string{"t", "u"}})
 	r.dial().want(protocol.Success, protocol.ApplyBrokerID, fields{"clusterName": "c", "brokerName": "g", "appliedBrokerId": "3", "registerCheckCode": "host:3;1"})
 	r.dial().want(protocol.InvalidCleanRequest, protocol.CleanBrokerData, fields{"brokerName": "g", "brokerControllerIdsToClean": "3"})
