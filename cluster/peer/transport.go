@@ -53,6 +53,8 @@ type Transport struct {
 	wg       sync.WaitGroup
 	stop     context.CancelFunc
 
+	heartbeats sync.RWMutex // locked for reading while Raft handles a heartbeat
+
 	lastAppend atomic.Pointer[raft.AppendEntriesRequest] // newest request in which a leader has sent log entries, without these entries
 }
 
@@ -159,8 +161,17 @@ func (t *Transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 			rpc.Respond(nil, err)
 			return
 		}
+		t.heartbeats.RLock()
+		defer t.heartbeats.RUnlock()
 		handle(rpc)
 	})
+}
+
+// AwaitHeartbeats returns when Raft has handled the heartbeats that it has got so far. Call it after Raft has stopped,
+// and before its store is closed. Raft does not wait for them, and panics if one cannot store a new term.
+func (t *Transport) AwaitHeartbeats() {
+	t.heartbeats.Lock()
+	defer t.heartbeats.Unlock()
 }
 
 // RequestVote implements raft.Transport.
