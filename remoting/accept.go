@@ -4,6 +4,8 @@ import (
 	"errors"
 	"net"
 	"time"
+
+	"namesrv/internal/sockets"
 )
 
 // ErrServerClosed is returned by Serve after Close, Shutdown or CloseListeners.
@@ -72,6 +74,7 @@ func (s *Server) accept(nc net.Conn) {
 		_ = nc.Close()
 		return
 	}
+	sockets.Unwatch(nc) // see limitSocketMemory
 	c := newConn(s, nc)
 	s.mu.Lock()
 	defer s.mu.Unlock()

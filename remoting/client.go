@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"namesrv/internal/orphans"
 	"namesrv/internal/sockets"
 	"namesrv/remoting/protocol"
 )
@@ -50,7 +49,6 @@ type Client struct {
 	ctx        context.Context // this context ends when Close is called
 	cancel     context.CancelCauseFunc
 	wg         sync.WaitGroup // waits for the goroutines of all connections
-	orphans    orphans.Limit
 
 	mu    sync.Mutex // this mutex guards links
 	links map[string]*link
@@ -146,7 +144,7 @@ func (c *Client) acquire(addr string) (*link, error) {
 		l.ctx, l.end = context.WithCancelCause(c.ctx)
 		c.links[addr] = l
 		c.wg.Go(func() {
-			l.end(l.run(&c.cfg, addr, &c.orphans))
+			l.end(l.run(&c.cfg, addr))
 			c.forget(addr, l)
 		})
 	}

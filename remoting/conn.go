@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"namesrv/internal/sockets"
 	"namesrv/remoting/protocol"
 )
 
@@ -111,20 +112,15 @@ func (c *Conn) OrderedWaiting() int {
 }
 
 // ClientIsThere reports whether the TCP connection is still open at both ends. It is false as soon as the client has hung
-// up, even if requests of the client are still unread, provided that they fit into the receive buffer. On systems other than Linux and macOS, it is true until this server
-// closes the connection.
+// up, even if requests of the client are still unread, provided that they fit into the receive buffer. On systems other
+// than Linux and macOS, it is true until this server closes the connection.
 func (c *Conn) ClientIsThere() bool {
-	raw, ok := c.raw.(syscall.Conn)
-	if !ok {
+	if _, isSocket := c.raw.(syscall.Conn); !isSocket {
 		return true
 	}
-	socket, err := raw.SyscallConn()
-	if err != nil {
-		return false
-	}
-	established := false
-	err = socket.Control(func(fd uintptr) { established = isEstablished(int(fd)) })
-	return err == nil && established // the error means that this server has closed the connection
+	established := false // stays false if this server has closed the connection
+	sockets.Control(c.raw, func(fd int) { established = isEstablished(fd) })
+	return established
 }
 
 // Unread reports whether the client has sent bytes that the server has not looked at yet, and how long ago the last of

@@ -1,17 +1,16 @@
 package remoting
 
 import (
-	"io"
 	"math"
 	"net"
 	"os"
 	"regexp"
 	"strconv"
-	"syscall"
 	"time"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"namesrv/internal/sockets"
 )
 
 // maxInKernel is the maximum number of unsent bytes in the kernel, for each connection.
@@ -20,7 +19,7 @@ const maxInKernel = 128 << 10
 // limitKernelBuffer limits the unsent bytes that the kernel buffers for a connection. By default, the kernel buffers up
 // to 4 MiB for a client that does not read.
 func limitKernelBuffer(nc net.Conn) {
-	withSocket(nc, func(fd int) { // the error is ignored, because the server also works without the option
+	sockets.Control(nc, func(fd int) { // the error is ignored, because the server also works without the option
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, maxInKernel)
 	})
 }
@@ -28,7 +27,7 @@ func limitKernelBuffer(nc net.Conn) {
 // setReceiveBuffer sets a fixed size for the kernel's buffer for the unread data of a connection. Errors are ignored,
 // because the server also works without these options.
 func setReceiveBuffer(nc net.Conn, bytes int) {
-	withSocket(nc, func(fd int) {
+	sockets.Control(nc, func(fd int) {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, bytes/2)       // Linux doubles the value
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_WINDOW_CLAMP, bytes) // otherwise, the client cannot use a buffer that has grown
 	})
@@ -39,7 +38,7 @@ func setReceiveBuffer(nc net.Conn, bytes int) {
 // The buffer of the listener must stay unlocked. Otherwise, Linux turns off TCP window scaling, and a connection receives
 // at most 64 KiB in each round trip, however large its buffer becomes later. Before Linux 5.14, this cannot be avoided.
 func setFirstReceiveBuffer(l net.Listener, bytes int) {
-	withSocket(l, func(fd int) {
+	sockets.Control(l, func(fd int) {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, bytes/2)
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_BUF_LOCK, 0)
 	})
@@ -56,19 +55,19 @@ func limitPackets(l net.Listener, bytes int) {
 		{Code: unix.BPF_RET | unix.BPF_K, K: 0},              // drop the packet
 		{Code: unix.BPF_RET | unix.BPF_K, K: math.MaxUint32}, // keep all its bytes
 	}
-	withSocket(l, func(fd int) {
+	sockets.Control(l, func(fd int) {
 		_ = unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]})
 	})
 }
 
 // removePacketLimit undoes limitPackets for one connection.
 func removePacketLimit(nc net.Conn) {
-	withSocket(nc, func(fd int) { _ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_DETACH_FILTER, 0) })
+	sockets.Control(nc, func(fd int) { _ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_DETACH_FILTER, 0) })
 }
 
 // sinceLastData returns how long ago the kernel last received data on a connection, or 0 if this is unknown.
 func sinceLastData(nc net.Conn) (ago time.Duration) {
-	withSocket(nc, func(fd int) {
+	sockets.Control(nc, func(fd int) {
 		if info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
 			ago = time.Duration(info.Last_data_recv) * time.Millisecond
 		}
@@ -87,30 +86,8 @@ func hasUnsent(nc net.Conn, onTheWay uint32) bool {
 
 // queued returns the number of bytes in one of the kernel's queues for a connection, or 0 if this is unknown.
 func queued(nc net.Conn, queue uint) (bytes uint32) {
-	withSocket(nc, func(fd int) { bytes, _ = unix.IoctlGetUint32(fd, queue) })
+	sockets.Control(nc, func(fd int) { bytes, _ = unix.IoctlGetUint32(fd, queue) })
 	return bytes
-}
-
-// socketMemory and reset make raw system calls, because they run thousands of times in a row while the processors are busy.
-// After a normal system call, the goroutine can lose its processor and wait behind all others.
-
-// socketMemory returns how many bytes the kernel uses for the buffers of a connection, or 0 if this is unknown. Packets that
-// have arrived out of order are included.
-func socketMemory(nc net.Conn) int64 {
-	var info [unix.SK_MEMINFO_VARS]uint32
-	withSocket(nc, func(fd int) { // package unix has no function for this option; after an error, info stays empty
-		size := uint32(unsafe.Sizeof(info))
-		_, _, _ = unix.RawSyscall6(unix.SYS_GETSOCKOPT, uintptr(fd), unix.SOL_SOCKET, unix.SO_MEMINFO, uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
-	})
-	return int64(info[unix.SK_MEMINFO_RMEM_ALLOC]) + int64(info[unix.SK_MEMINFO_WMEM_QUEUED])
-}
-
-// reset ends a TCP connection and frees its buffers, but leaves the file descriptor open.
-func reset(nc net.Conn) {
-	withSocket(nc, func(fd int) { // Linux does this when a socket connects to no address; after an error, Close frees the buffers
-		nowhere := unix.RawSockaddr{Family: unix.AF_UNSPEC}
-		_, _, _ = unix.RawSyscall(unix.SYS_CONNECT, uintptr(fd), uintptr(unsafe.Pointer(&nowhere)), unsafe.Sizeof(nowhere))
-	})
 }
 
 // tcpPages finds the memory of all TCP connections in /proc/net/sockstat, in pages.
@@ -126,15 +103,4 @@ func mayExceedTCPMemory(bytes int64) bool {
 	}
 	pages, err := strconv.ParseInt(string(found[1]), 10, 64)
 	return err != nil || pages*int64(os.Getpagesize()) > bytes
-}
-
-// withSocket calls use with the file descriptor of a connection or listener. It does nothing if this is closed or has none.
-func withSocket(c io.Closer, use func(fd int)) {
-	socket, ok := c.(syscall.Conn)
-	if !ok {
-		return
-	}
-	if raw, err := socket.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { use(int(fd)) })
-	}
 }

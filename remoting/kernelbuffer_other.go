@@ -31,11 +31,5 @@ func hasUnread(net.Conn) bool { return false }
 // hasUnsent returns false, because package remoting asks the kernel for unsent data only on Linux.
 func hasUnsent(net.Conn, uint32) bool { return false }
 
-// socketMemory returns 0, because only Linux reports the memory of a connection.
-func socketMemory(net.Conn) int64 { return 0 }
-
 // mayExceedTCPMemory returns false, because only Linux reports the memory of connections.
 func mayExceedTCPMemory(int64) bool { return false }
-
-// reset does nothing, because package remoting limits the buffers of the kernel only on Linux.
-func reset(net.Conn) {}

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"namesrv/internal/orphans"
 	"namesrv/remoting/protocol"
 )
 
@@ -26,14 +25,14 @@ type link struct {
 
 // run connects to an address, and then passes answers to the calls that wait for them. It returns when the connection
 // ends, with the error that has ended it.
-func (l *link) run(cfg *ClientConfig, addr string, closed *orphans.Limit) error {
+func (l *link) run(cfg *ClientConfig, addr string) error {
 	ctx, cancel := context.WithTimeout(l.ctx, cfg.Timeout)
 	nc, err := cfg.Dial(ctx, addr)
 	cancel()
 	if err != nil {
 		return fmt.Errorf("cannot connect: %w", err)
 	}
-	closeConn := limitLink(nc, closed)
+	closeConn := limitLink(nc)
 	defer closeConn()
 	defer context.AfterFunc(l.ctx, closeConn)()
 	l.nc, l.idle = nc, cfg.IdleTimeout
@@ -55,8 +54,14 @@ const linkBuffer = 32 << 10
 // maxNotice is the size of a one-way request, in bytes, that the kernel still delivers after its connection was closed.
 const maxNotice = 4 << 10
 
+// resizable is a TCP connection whose buffers in the kernel can be given a size.
+type resizable interface {
+	SetReadBuffer(bytes int) error
+	SetWriteBuffer(bytes int) error
+}
+
 // limitLink limits the kernel's buffers for a connection. It returns a function that closes the connection and frees them.
-func limitLink(nc net.Conn, closed *orphans.Limit) (closeConn func()) {
+func limitLink(nc net.Conn) (closeConn func()) {
 	raw := nc
 	for {
 		layer, ok := raw.(interface{ NetConn() net.Conn })
@@ -65,12 +70,11 @@ func limitLink(nc net.Conn, closed *orphans.Limit) (closeConn func()) {
 		}
 		raw = layer.NetConn()
 	}
-	if tcp, ok := raw.(*net.TCPConn); ok {
+	if tcp, ok := raw.(resizable); ok {
 		_, _ = tcp.SetReadBuffer(linkBuffer), tcp.SetWriteBuffer(linkBuffer) // the client also works without these options
 	}
 	return sync.OnceFunc(func() {
 		dropUnsent(raw, maxNotice)
-		closed.BeforeClose(raw)
 		nc.Close()
 	})
 }

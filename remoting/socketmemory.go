@@ -2,9 +2,12 @@ package remoting
 
 import (
 	"context"
+	"net"
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"namesrv/internal/sockets"
 )
 
 // socketInterval is the time between two measurements of the kernel's buffers.
@@ -71,11 +74,11 @@ type fullSocket struct {
 // quarters of it. Connections of a host that takes more than half of the limit go first, then those that have been stuck
 // longest. Connections with small buffers stay open.
 func (s *Server) closeFullSockets(limit int64) {
-	var sockets []fullSocket
+	var full []fullSocket
 	total, perHost := int64(0), map[string]int64{}
 	for _, c := range s.openConns() {
 		if bytes := socketMemory(c.raw); bytes > 0 {
-			sockets = append(sockets, fullSocket{slowConn{conn: c, since: time.Duration(c.active.Load())}, bytes})
+			full = append(full, fullSocket{slowConn{conn: c, since: time.Duration(c.active.Load())}, bytes})
 			total += bytes
 			perHost[c.Host()] += bytes
 		}
@@ -84,27 +87,33 @@ func (s *Server) closeFullSockets(limit int64) {
 		return
 	}
 	goal := limit * 3 / 4
-	share := goal / int64(len(sockets)) // all sockets up to this size fit together, for example those with a new heartbeat
-	sockets = slices.DeleteFunc(sockets, func(f fullSocket) bool { return f.bytes <= share })
-	for i := range sockets {
-		sockets[i].rank = rankOfHost(perHost[sockets[i].conn.Host()], limit)
+	share := goal / int64(len(full)) // all sockets up to this size fit together, for example those with a new heartbeat
+	full = slices.DeleteFunc(full, func(f fullSocket) bool { return f.bytes <= share })
+	for i := range full {
+		full[i].rank = rankOfHost(perHost[full[i].conn.Host()], limit)
 	}
-	slices.SortFunc(sockets, func(a, b fullSocket) int { return a.compare(b.slowConn) })
+	slices.SortFunc(full, func(a, b fullSocket) int { return a.compare(b.slowConn) })
 	closed := 0
 	for ; total > goal; closed++ {
-		sockets[closed].conn.reset()
-		total -= sockets[closed].bytes
+		full[closed].conn.reset()
+		total -= full[closed].bytes
 	}
 	go func() { // closing waits for the goroutine of each connection, and must not delay the next measurement
-		for _, f := range sockets[:closed] {
+		for _, f := range full[:closed] {
 			f.conn.shut(Evicted, nil)
 		}
 	}()
 	s.warn("the slowest connections are closed: their buffers in the kernel hold too much memory", "closed", closed, "limit_bytes", limit)
 }
 
+// socketMemory returns how many bytes the kernel uses for the buffers of a connection, or 0 if this is unknown.
+func socketMemory(nc net.Conn) int64 {
+	m := sockets.Measure(nc)
+	return int64(m.Received + m.Unsent)
+}
+
 // reset ends a connection and frees its buffers in the kernel, without waiting for any goroutine.
 func (c *Conn) reset() {
 	c.wasReset.Store(true)
-	reset(c.raw)
+	sockets.Reset(c.raw)
 }

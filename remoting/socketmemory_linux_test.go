@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/orphans"
 	"namesrv/remoting/protocol"
 )
 
@@ -80,7 +79,7 @@ func TestLinkHoldsLittleInTheKernel(t *testing.T) {
 	l := listen(t)
 	defer l.Close()
 	nc := dial(t, l.Addr().String()).nc
-	defer limitLink(nc, new(orphans.Limit))()
+	defer limitLink(nc)()
 	_ = nc.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
 	_, _ = nc.Write(make([]byte, 8<<20))
 	if held := socketMemory(nc); held > 8*linkBuffer {

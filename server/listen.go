@@ -8,7 +8,6 @@ import (
 	"syscall"
 
 	"namesrv/internal/hostport"
-	"namesrv/internal/orphans"
 	"namesrv/internal/sockets"
 )
 
@@ -21,7 +20,7 @@ func listen(flag string, addr hostport.Addr) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on %s: %w: %s with %s", addr, err, listenAdvice(err), flag)
 	}
-	return orphans.NewListener(l.(*net.TCPListener), sockets.Admit), nil
+	return sockets.NewListener(l.(*net.TCPListener)), nil
 }
 
 // listenAdvice returns what the user can do if net.Listen has returned an error.

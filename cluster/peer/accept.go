@@ -67,7 +67,7 @@ func (n *Network) open(t *trackedConn) {
 	}
 	if sender.trusted {
 		n.conns.markTrusted(t, sender)
-		sockets.UnlockBuffer(t.Conn) // the listener has locked it
+		sockets.Trust(t.Conn)
 	}
 	if sender.kind == connRequests {
 		n.serve(c, sender)
