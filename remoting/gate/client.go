@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/internal/sockets"
-	"namesrv/internal/tlslimit"
 )
 
 // ClientTLS configures outgoing TLS connections. It corresponds to RocketMQ's class TlsHelper. The zero value trusts
@@ -36,6 +35,9 @@ func NewDialer(cfg ClientTLS, logger hclog.Logger) (func(ctx context.Context, ad
 	}, s.load()
 }
 
+// maxTickets is how many bytes of session tickets a server may send before its first answer.
+const maxTickets = 8 << 10
+
 func dial(ctx context.Context, addr string, cfg *tls.Config) (net.Conn, error) {
 	nc, err := sockets.Dial(ctx, addr)
 	if err != nil {
@@ -43,11 +45,12 @@ func dial(ctx context.Context, addr string, cfg *tls.Config) (net.Conn, error) {
 	}
 	cfg = cfg.Clone()
 	cfg.ServerName, _, _ = net.SplitHostPort(addr) // a proxy can choose the server by this name
-	secured, err := tlslimit.Client(ctx, nc, cfg)
-	if err != nil {
+	secured := newTLSConn(nc, tls.Client, cfg)
+	if err := secured.handshake(ctx); err != nil {
 		_ = nc.Close()
 		return nil, err
 	}
+	secured.below.limit += maxTickets
 	return secured, nil
 }
 

@@ -2,6 +2,8 @@ package gate
 
 import (
 	"bufio"
+	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -114,11 +116,11 @@ func (g *Gate) secure(c *conn) (net.Conn, error) {
 	if cfg == nil {
 		return nil, ErrNoTLS
 	}
-	secured := newTLSConn(c, cfg)
+	secured := newTLSConn(c, tls.Server, cfg)
 	if yielder, ok := c.Conn.(interface{ Yield() error }); ok {
-		secured.in.yield = yielder.Yield
+		secured.below.yield = yielder.Yield
 	}
-	if err := secured.handshake(); err != nil { // the deadline of the connection limits the handshake
+	if err := secured.handshake(context.Background()); err != nil { // the deadline of the connection limits the handshake
 		return nil, fmt.Errorf("TLS handshake: %w", err)
 	}
 	return secured, nil

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"io"
@@ -25,7 +26,7 @@ func (l httpsListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &httpsConn{tlsConn: newTLSConn(nc, l.cfg)}, nil
+	return &httpsConn{tlsConn: newTLSConn(nc, tls.Server, l.cfg)}, nil
 }
 
 type httpsConn struct {
@@ -37,7 +38,7 @@ type httpsConn struct {
 func (c *httpsConn) Read(b []byte) (int, error) {
 	if !c.begun {
 		c.begun = true
-		err := c.handshake()
+		err := c.handshake(context.Background())
 		var noTLS tls.RecordHeaderError
 		if errors.As(err, &noTLS) && noTLS.Conn != nil {
 			_, _ = io.WriteString(noTLS.Conn, httpsOnly) // ignore the error, because the connection is closed anyway

@@ -1,66 +1,105 @@
 package gate
 
 import (
+	"bufio"
+	"context"
 	"crypto/tls"
 	"net"
+	"sync"
+	"time"
 )
 
-// maxWithoutData limits how many bytes a client may send over TLS without any data for the RocketMQ protocol among
-// them. It is the size of the largest TLS record, because the server can decrypt a record only when all of it has
-// arrived. This is also enough for the client's part of the TLS handshake, which usually has less than 2 KiB, or less
-// than 10 KiB if the client sends certificates.
-//
-// Package crypto/tls keeps incomplete handshake messages of up to 256 KiB in memory, even after the handshake. Without
-// this limit, a few thousand connections with such messages would use up the memory of the server.
-const maxWithoutData = 5 + 18<<10
+// closeTimeout is how long closing waits for room to send the last TLS record. Package crypto/tls waits just as long.
+const closeTimeout = 5 * time.Second
 
-// tlsConn is a TLS connection on which the client cannot use up the memory of the server with handshake messages.
+// tlsConn is a TLS connection whose other end cannot harm this process with handshake messages.
+//
+// Package crypto/tls parses handshake messages even after the handshake, and answers them from within Read. With a Write
+// at the same time, this has two effects. The parsed message, which can be 17 times as large, stays in memory until the
+// Write ends. And one of these answers is encrypted without a lock, which is a data race. Therefore only one goroutine
+// at a time runs in crypto/tls, and it never waits for the network meanwhile. See transport.
 type tlsConn struct {
 	*tls.Conn
-	in *tlsInput
+	below *transport
+
+	reading sync.Mutex // this mutex is held during Read
+	writing sync.Mutex // this mutex is held until encrypted data is sent, and guards the field below
+	failed  error      // error of an earlier write, which may have sent half a record
 }
 
-func newTLSConn(nc net.Conn, cfg *tls.Config) *tlsConn {
-	in := &tlsInput{Conn: nc}
-	return &tlsConn{Conn: tls.Server(in, cfg), in: in}
+// newTLSConn returns a connection that still needs its handshake. The parameter side is tls.Server or tls.Client.
+func newTLSConn(nc net.Conn, side func(net.Conn, *tls.Config) *tls.Conn, cfg *tls.Config) *tlsConn {
+	below := &transport{Conn: nc, in: bufio.NewReaderSize(nc, inputBuffer), limit: maxWithoutData}
+	return &tlsConn{Conn: side(below, cfg), below: below}
 }
 
-func (c *tlsConn) handshake() error {
-	err := c.Handshake()
-	c.in.withoutData = 0 // forget the size of the handshake, because the next TLS record may have the maximum size
+func (c *tlsConn) handshake(ctx context.Context) error {
+	c.below.inTLS.Lock()
+	defer c.below.inTLS.Unlock()
+	err := c.HandshakeContext(ctx)
+	c.below.withoutData = 0 // forget the size of the handshake, because the next TLS record may have the maximum size
+	c.below.established.Store(err == nil)
 	return err
 }
 
-// Read returns decrypted data of the client.
+// Read returns decrypted data. Call it only after the handshake.
 func (c *tlsConn) Read(b []byte) (int, error) {
+	c.reading.Lock()
+	defer c.reading.Unlock()
+	c.below.inTLS.Lock()
+	defer c.below.inTLS.Unlock()
 	n, err := c.Conn.Read(b)
 	if n > 0 {
-		c.in.withoutData = 0
+		c.below.withoutData = 0
 	}
 	return n, err
 }
 
-// tlsInput is the connection from which a tlsConn reads the encrypted data. It limits how much the client may send
-// before it sends data for the RocketMQ protocol.
-type tlsInput struct {
-	net.Conn
-	withoutData int          // number of encrypted bytes that were read since tlsConn.Read last returned data
-	yield       func() error // if not nil, called after each read, so that a flood of handshakes cannot occupy all CPUs
-}
-
-// Read reads encrypted bytes. It returns ErrTLSMessage if the last maxWithoutData bytes contained no data for the
-// RocketMQ protocol.
-func (i *tlsInput) Read(b []byte) (int, error) {
-	left := maxWithoutData - i.withoutData
-	if left == 0 {
-		return 0, ErrTLSMessage
-	}
-	n, err := i.Conn.Read(b[:min(len(b), left)])
-	i.withoutData += n
-	if err == nil && i.yield != nil {
-		if err := i.yield(); err != nil {
-			return 0, err
+// Write encrypts and sends data. It fails before the handshake.
+func (c *tlsConn) Write(b []byte) (sent int, err error) {
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	for sent < len(b) {
+		part := b[sent:min(sent+maxPlaintext, len(b))]
+		if err := c.sendLocked(func() error { _, err := c.Conn.Write(part); return err }); err != nil {
+			return sent, err
 		}
+		sent += len(part)
 	}
-	return n, err
+	return sent, nil
+}
+
+// sendLocked calls encrypt, and then sends all records that crypto/tls has produced so far.
+func (c *tlsConn) sendLocked(encrypt func() error) error {
+	if !c.below.established.Load() {
+		return net.ErrClosed
+	}
+	if c.failed == nil {
+		c.failed = c.below.send(encrypt)
+	}
+	return c.failed
+}
+
+// CloseWrite tells the other end that no more data follows.
+func (c *tlsConn) CloseWrite() error {
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	return c.closeWriteLocked()
+}
+
+func (c *tlsConn) closeWriteLocked() error {
+	return c.sendLocked(func() error {
+		err := c.Conn.CloseWrite()
+		_ = c.SetWriteDeadline(time.Now().Add(closeTimeout)) // replaces a deadline in the past, which crypto/tls has just set
+		return err
+	})
+}
+
+// Close closes the connection. It interrupts a Write that is under way.
+func (c *tlsConn) Close() error {
+	if c.writing.TryLock() {
+		_ = c.closeWriteLocked()
+		c.writing.Unlock()
+	}
+	return c.below.Close()
 }

@@ -1,6 +1,8 @@
 package gate
 
 import (
+	"bufio"
+	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/hkdf"
@@ -51,14 +53,9 @@ func TestLargeClientHello(t *testing.T) {
 // message that it sends after the TLS handshake.
 func TestLargeMessageAfterHandshake(t *testing.T) {
 	wrapped, err := wrapPair(t, func(nc net.Conn) {
-		var secrets strings.Builder
-		c := tls.Client(nc, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS13, KeyLogWriter: &secrets})
-		if err := c.Handshake(); err != nil {
-			t.Error(err)
-		}
+		seal := sealedClient(t, nc)
 		text := make([]byte, 16<<10)
 		text[0], text[1] = 11, 4 // the beginning of a TLS message with certificates: its type, and its length of 256 KiB
-		seal := newSealer(t, secrets.String())
 		for range 17 {
 			if _, err := nc.Write(seal(text)); err != nil {
 				return
@@ -105,5 +102,50 @@ func newSealer(t *testing.T, secrets string) func(text []byte) []byte {
 		sequence++
 		head := binary.BigEndian.AppendUint16([]byte{23, 3, 3}, uint16(len(text)+1+gcm.Overhead()))
 		return gcm.Seal(head, nonce, append(slices.Clone(text), tlsHandshake), head)
+	}
+}
+
+// sealedClient does a TLS 1.3 handshake as a client, and returns a function from newSealer.
+func sealedClient(t *testing.T, nc net.Conn) (seal func(text []byte) []byte) {
+	var secrets strings.Builder
+	c := tls.Client(nc, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS13, KeyLogWriter: &secrets})
+	if err := c.Handshake(); err != nil {
+		t.Error(err)
+	}
+	return newSealer(t, secrets.String())
+}
+
+// TestHandshakeMessageDuringAWrite promises that the server refuses a late handshake message at once, even while the client
+// does not read. It must not keep the parsed message until the write ends, nor encrypt two records at the same time.
+func TestHandshakeMessageDuringAWrite(t *testing.T) {
+	for name, message := range map[string][]byte{"unexpected": {0, 0, 0, 0}, "too long": {1, 0xff, 0, 0}} {
+		t.Run(name, func(t *testing.T) {
+			wrapped, err := wrapPair(t, func(nc net.Conn) {
+				seal := sealedClient(t, nc)
+				_, _ = nc.Read(make([]byte, 1)) // the server's write has begun
+				_, _ = nc.Write(seal(message))
+				<-t.Context().Done()
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			go func() { _, _ = wrapped.Write(make([]byte, 100)) }()
+			if _, err := wrapped.Read(make([]byte, 1)); err == nil {
+				t.Error("the message was accepted")
+			}
+		})
+	}
+}
+
+// TestNoReadingAhead promises that crypto/tls gets one record at a time, so that all bytes count towards maxWithoutData.
+func TestNoReadingAhead(t *testing.T) {
+	first, second := []byte{23, 3, 3, 0, 2, 'a', 'b'}, []byte{22, 3, 3, 0, 1, 'c'}
+	below := &transport{in: bufio.NewReader(bytes.NewReader(slices.Concat(first, second))), limit: maxWithoutData}
+	below.inTLS.Lock()
+	for _, want := range [][]byte{first, second} {
+		got := make([]byte, 100)
+		if n, err := below.Read(got); err != nil || !bytes.Equal(got[:n], want) {
+			t.Errorf("read %v, %v, want %v", got[:n], err, want)
+		}
 	}
 }

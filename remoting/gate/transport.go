@@ -1,0 +1,108 @@
+package gate
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/binary"
+	"net"
+	"sync"
+	"sync/atomic"
+)
+
+const (
+	recordHeader = 5        // size of the header of a TLS record in bytes; the last two contain the length of the rest
+	maxPlaintext = 16 << 10 // maximum number of data bytes in a TLS record
+	inputBuffer  = 1 << 10  // size of transport.in in bytes; a usual request then needs only one system call
+)
+
+// maxWithoutData limits how many bytes a client may send over TLS without any data for the RocketMQ protocol among
+// them. It is the size of the largest TLS record, because the server can decrypt a record only when all of it has
+// arrived. This is also enough for the client's part of the TLS handshake, which usually has less than 2 KiB, or less
+// than 10 KiB if the client sends certificates.
+//
+// Package crypto/tls keeps incomplete handshake messages of up to 256 KiB in memory, even after the handshake. Without
+// this limit, a few thousand connections with such messages would use up the memory of the server.
+const maxWithoutData = recordHeader + 18<<10
+
+// maxUnsentReplies limits the bytes with which crypto/tls has answered handshake messages, and which wait for the next write.
+// Normal clients ask for one such answer of 27 bytes after many gigabytes, to change the keys.
+const maxUnsentReplies = 1 << 10
+
+// outputBuffer has room for the records with maxPlaintext bytes of data.
+type outputBuffer [maxWithoutData]byte
+
+var outputBuffers = sync.Pool{New: func() any { return new(outputBuffer) }}
+
+// transport is the connection below a tlsConn. Package crypto/tls reads and writes its encrypted records here.
+type transport struct {
+	net.Conn
+	limit       int          // maximum of withoutData
+	yield       func() error // if not nil, called after reading from the network, so that a flood of handshakes cannot occupy all CPUs
+	established atomic.Bool  // the handshake has succeeded
+
+	in           *bufio.Reader
+	leftInRecord int // bytes of the present record that Read has not returned yet
+	withoutData  int // bytes that Read has returned since tlsConn.Read last returned data
+
+	inTLS sync.Mutex // this mutex is held by the goroutine that runs in crypto/tls, and guards the field below
+	out   []byte     // records that are not sent yet
+}
+
+// Read returns encrypted bytes, and ErrTLSMessage if too many of them contained no data for the RocketMQ protocol. It stops
+// at the end of each record. Otherwise, crypto/tls would read ahead, and these bytes would not be counted.
+//
+// The caller must hold inTLS. Read releases it while it waits for the network.
+func (t *transport) Read(b []byte) (int, error) {
+	allowed := t.limit - t.withoutData
+	if allowed == 0 || len(t.out) > maxUnsentReplies {
+		return 0, ErrTLSMessage
+	}
+	t.inTLS.Unlock()
+	defer t.inTLS.Lock()
+	waits := t.in.Buffered() == 0
+	if t.leftInRecord == 0 {
+		header, err := t.in.Peek(recordHeader)
+		if err != nil {
+			return 0, err
+		}
+		t.leftInRecord = recordHeader + int(binary.BigEndian.Uint16(header[3:]))
+	}
+	n, err := t.in.Read(b[:min(len(b), allowed, t.leftInRecord)])
+	t.leftInRecord -= n
+	t.withoutData += n
+	if err == nil && waits && t.yield != nil {
+		if err := t.yield(); err != nil {
+			return 0, err
+		}
+	}
+	return n, err
+}
+
+// Write sends records of the handshake at once. Later ones wait for the method send.
+func (t *transport) Write(b []byte) (int, error) {
+	if !t.established.Load() {
+		return t.Conn.Write(b)
+	}
+	t.out = append(t.out, b...)
+	return len(b), nil
+}
+
+// send calls encrypt while it holds inTLS. Then it sends all waiting records, without that lock.
+func (t *transport) send(encrypt func() error) error {
+	buffer := outputBuffers.Get().(*outputBuffer)
+	defer outputBuffers.Put(buffer)
+	t.inTLS.Lock()
+	t.out = append(buffer[:0], t.out...)
+	err := encrypt()
+	records := t.out
+	t.out = nil
+	t.inTLS.Unlock()
+	if len(records) == 0 {
+		return err
+	}
+	_, sendErr := t.Conn.Write(records)
+	return cmp.Or(err, sendErr)
+}
+
+// NetConn returns the underlying connection, like the method of tls.Conn.
+func (t *transport) NetConn() net.Conn { return t.Conn }
