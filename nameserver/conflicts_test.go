@@ -220,6 +220,30 @@ func TestChangesToOthersAreAlwaysLogged(t *testing.T) {
 	}
 }
 
+// TestDecoysDoNotHideARemoval covers a client that first changes a large group of its own, and the brokers of an accomplice.
+func TestDecoysDoNotHideARemoval(t *testing.T) {
+	r, owner, log := newAuditedRig(t)
+	victim := master("T", "V")
+	owner.register(victim)
+	attacker, accomplice := r.dialFrom("127.0.0.2"), r.dialFrom("127.0.0.3")
+	for i := range 300 {
+		decoy := master("D", "E")
+		decoy.name, decoy.id, decoy.addr = "decoy", i, "10.6.6.7:"+strconv.Itoa(1+i)
+		if i > 290 {
+			accomplice.register(decoy)
+			decoy.cluster = "other"
+		}
+		attacker.register(decoy)
+	}
+	victim.cluster = "other"
+	attacker.register(victim)
+	if !slices.ContainsFunc(log.since(0), func(line string) bool {
+		return strings.Contains(line, "broker="+victim.name+" ") && strings.Contains(line, "index=") && strings.Contains(line, "connection=127.0.0.2:")
+	}) {
+		t.Error("no line names the attacker together with the broker")
+	}
+}
+
 // TestAddressWithCommaIsRefused covers an address that the Go client would read as two, the second one for the master.
 func TestAddressWithCommaIsRefused(t *testing.T) {
 	slave := master("T", "V")

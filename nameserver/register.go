@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"hash/maphash"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -157,7 +158,7 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 		out, st, err := h.preview(ctx, &again)
 		return err == nil && !out.Changed && !out.Conflict && out.Refused == "" && st.LiveByKey(key) != nil
 	}
-	log := h.changeLog(r.from, r.who.broker)
+	log := h.changeLog(r.from, r.who.broker, before.sameID, before.sameAddr)
 	res, err := h.proposeRegistration(ctx, r.reg, isDone)
 	logChange := func(level hclog.Level, what string, more ...any) {
 		log(level, what, append([]any{"broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr}, more...)...)
@@ -257,21 +258,36 @@ func (h *registrationHandlers) proposeRegistration(ctx context.Context, r *fsm.R
 // changeLog logs that a client has changed the registration of a broker.
 type changeLog func(level hclog.Level, what string, fields ...any)
 
-// changeLog returns a function that logs a client's changes to a broker group. Call changeLog before the change.
+// changeLog returns a function that logs a client's changes to a broker group. Call changeLog before the change, with the
+// registrations that it can replace or remove. These can be nil.
 //
 // The number of lines is limited, because a client can register any number of brokers. One line says when others are left
-// out. An attacker could use up the limit to hide a change. Therefore each client gets one extra line a minute for groups with
-// a broker on another host.
-func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string) changeLog {
-	affectsOthers := otherHost(c, h.State(), broker) != ""
+// out. An attacker could use up the limit to hide a change. Therefore each client gets extra lines, see affectedHosts.
+func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string, affected ...*fsm.Live) changeLog {
+	extra := affectedHosts(c, h.State(), broker, affected)
 	return func(level hclog.Level, what string, fields ...any) {
 		switch {
-		case h.changes.Allow(c.Host(), subjectOf(what, fields)), affectsOthers && h.toOthers.Allow(c.Host()):
+		case h.changes.Allow(c.Host(), subjectOf(what, fields)), slices.ContainsFunc(extra, h.toOthers.Allow):
 			h.log.Log(level, what, append(shortened(fields), "index", h.group.Applied(), "connection", c.RemoteAddr())...)
 		case h.more.Allow(c.Host()):
 			h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr(), "broker", history.Cut(broker, maxEcho))
 		}
 	}
+}
+
+// affectedHosts returns subjects for which the log has one extra line a minute: one for each other host whose registration
+// the client changes, and one for joining the group of another host. Changes to the client's own brokers cannot use up the
+// line about a real broker, because a client cannot choose the host of a registration.
+func affectedHosts(c *remoting.Conn, before *fsm.State, broker string, affected []*fsm.Live) (subjects []string) {
+	for _, l := range affected {
+		if l != nil && l.Host != c.Host() {
+			subjects = append(subjects, c.Host()+" changes "+l.Host)
+		}
+	}
+	if host := otherHost(c, before, broker); len(subjects) == 0 && host != "" {
+		subjects = append(subjects, c.Host()+" joins "+host)
+	}
+	return subjects
 }
 
 // maxOrderList is the maximum size of the configuration of ordered topics in an answer, in bytes. Any client can store a large
