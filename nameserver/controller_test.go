@@ -221,7 +221,7 @@ func (r *controllerRig) shown() string {
 }
 
 func TestControllerAnswers(t *testing.T) {
-	r := newControllerRig(t, 2)
+	r := newControllerRig(t, 2, trustLoopback)
 	for _, tc := range []struct {
 		code protocol.Code
 		ext  fields
@@ -306,7 +306,7 @@ func TestControllerRefuses(t *testing.T) {
 // this master is alive.
 func TestLiveMasterIsElected(t *testing.T) {
 	r := newControllerRig(t, 2)
-	_, err := r.service.Controller.Elect(t.Context(), "g", 1, true)
+	_, err := r.service.Controller.Elect(t.Context(), "g", 1)
 	var refusal *elections.Refusal
 	if !errors.As(err, &refusal) || !strings.Contains(refusal.Remark, "is alive") {
 		t.Errorf("%T %v", err, err)

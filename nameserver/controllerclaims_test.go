@@ -241,6 +241,37 @@ func TestUnregisteredSlaveIsNotChosen(t *testing.T) {
 	r.dial().want(protocol.Success, protocol.ElectMaster, designate)
 }
 
+// registerGroup registers both brokers of the group "g" at the name server.
+func (r *controllerRig) registerGroup() {
+	r.brokers[0].send(broker{cluster: "c", name: "g", addr: "host:1", counter: 1, topics: []string{"t", "u"}}.elected(1))
+	r.brokers[1].send(broker{cluster: "c", name: "g", addr: "host:2", id: 2, counter: 1, topics: []string{"t", "u"}}.elected(1))
+}
+
+// TestOnlyItsHostReplacesAMaster promises that other clients cannot take a running master out of the routes by an election.
+func TestOnlyItsHostReplacesAMaster(t *testing.T) {
+	r := newControllerRig(t, 2)
+	r.registerGroup()
+	designate := fields{"brokerName": "g", "brokerId": "2", "designateElect": "true"}
+	r.dialFrom("127.0.0.66").want(protocol.ElectMasterFailed, protocol.ElectMaster, designate)
+	r.dial().want(protocol.Success, protocol.ElectMaster, designate)
+}
+
+// TestReplacedGroupReturns promises that an elected master gets its place in the routes back, even if a client has replaced all
+// registrations of its group and then claims a later election.
+func TestReplacedGroupReturns(t *testing.T) {
+	r := newControllerRig(t, 2)
+	r.registerGroup()
+	attacker := r.dialFrom("127.0.0.66")
+	for _, stateVersion := range []int64{0, 1 << 62} {
+		attacker.send(broker{cluster: "c", name: "g", addr: "127.0.0.66:2", id: 2, counter: 1, topics: []string{"t", "u"}}.elected(stateVersion))
+		attacker.send(broker{cluster: "c", name: "g", addr: "127.0.0.66:1", counter: 1, topics: []string{"t", "u"}}.elected(stateVersion))
+	}
+	r.registerGroup()
+	if l := r.tables.State().MasterOf("c", "g"); l == nil || l.Addr != "host:1" {
+		t.Errorf("the master is %+v", l)
+	}
+}
+
 // TestRegisteredBrokerIsNotCleaned promises that no client can delete a registered broker from the controller, even if
 // no peer has its heartbeats, as after a restart of all peers.
 func TestRegisteredBrokerIsNotCleaned(t *testing.T) {

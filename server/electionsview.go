@@ -34,7 +34,7 @@ func (v *tablesView) ElectMaster(ctx context.Context, broker string, id int64) e
 	if err := v.controllerOff(); err != nil {
 		return err
 	}
-	_, err := v.Controller.Elect(ctx, broker, id, true)
+	_, err := v.Controller.Elect(ctx, broker, id)
 	return translateRefusal(err)
 }
 

@@ -18,14 +18,23 @@ const noBroker = -1
 type wish struct {
 	id         int64 // id of the broker that asks, or that a tool has chosen; noBroker means any broker
 	designated bool  // the broker must become master, even if the present master is alive
+
+	untrustedHost string // host of the client that asks; "" if an admin or a trusted client asks
 }
 
 var errMasterStays error = &elections.Refusal{Code: protocol.MasterStillExists, Remark: "the present master is alive, so it stays master"}
+
+// errNotFromMaster protects a running master, which an election takes out of the routes until it has registered as a slave.
+var errNotFromMaster error = &elections.Refusal{Code: protocol.ElectMasterFailed,
+	Remark: "the request does not come from the host of the present master; to replace it, use: namesrv controller elect"}
 
 // electMaster answers CONTROLLER_ELECT_MASTER. A broker sends this request when no master is known, and mqadmin sends it to
 // choose another master.
 func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	w := wish{id: noBroker, designated: req.ExtFields["designateElect"] == "true"}
+	if !h.TrustsSenders {
+		w.untrustedHost = c.Host()
+	}
 	if _, given := req.Field("brokerId"); given {
 		var err error
 		if w.id, err = numberOf[int64](req, "brokerId"); err != nil {
@@ -37,7 +46,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	if _, known := before.Member(w.id); known && !w.designated {
 		h.Heartbeats.alive(originOf(c), member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
 	}
-	set, err := h.Elect(ctx, name, w.id, w.designated)
+	set, err := h.elect(ctx, name, w)
 	if w.designated {
 		h.Audit("elect master", c, err, "broker", name, "id", w.id)
 	}
@@ -64,13 +73,15 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 // maxTries is the maximum number of attempts in one election. An attempt fails if the group changes in the meantime.
 const maxTries = 3
 
-// Elect elects a new master for a broker group if the present master is gone. If designated is true, only the broker
-// with the given id can become master, and it replaces even a master that is alive. Otherwise, id is that of the broker
-// that has asked for a master, or noBroker.
-//
-// If the election is not possible, the error wraps an [elections.Refusal]. If the present master stays, the error is
-// errMasterStays, and Elect also returns the unchanged record of the group.
-func (h *Handlers) Elect(ctx context.Context, broker string, id int64, designated bool) (*elections.Set, error) {
+// Elect makes the broker with the given id master of its group, even if the present master is alive. It is meant for admins.
+// If the election is not possible, the error wraps an [elections.Refusal].
+func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (*elections.Set, error) {
+	return h.elect(ctx, broker, wish{id: id, designated: true})
+}
+
+// elect elects a new master for a broker group. If the present master stays, it returns the unchanged record of the group
+// and errMasterStays.
+func (h *Handlers) elect(ctx context.Context, broker string, w wish) (*elections.Set, error) {
 	for try := 1; ; try++ {
 		state, err := h.Store.Current(ctx)
 		if err != nil {
@@ -81,7 +92,7 @@ func (h *Handlers) Elect(ctx context.Context, broker string, id int64, designate
 			return nil, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
 		}
 		known := askAll(ctx, h.Group, []string{broker})[0]
-		winner, err := h.choose(ctx, set, known, wish{id, designated})
+		winner, err := h.choose(ctx, set, known, w)
 		if err != nil {
 			return set, err
 		}
@@ -115,6 +126,9 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 		!w.designated && h.Heartbeats.masterAnswers(ctx, h.Brokers, set):
 		return 0, errMasterStays
 	case w.designated && set.IsInSync(w.id) && known[w.id].Alive && !lacksRegistration(h.Store.State(), set, w.id):
+		if w.untrustedHost != "" && set.Master != 0 && !isHostOf(w.untrustedHost, h.Store.State(), member{set.Name, set.Master}) {
+			return 0, errNotFromMaster
+		}
 		return w.id, nil
 	case w.designated:
 		return 0, nobody
