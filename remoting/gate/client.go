@@ -56,6 +56,7 @@ func dial(ctx context.Context, addr string, cfg *tls.Config) (net.Conn, error) {
 
 func (t ClientTLS) build() (*tls.Config, error) {
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true} // VerifyConnection below checks the certificate instead
+	cfg.VerifyPeerCertificate = checkSize
 	if t.Identity.CertFile != "" || t.Identity.KeyFile != "" {
 		pair, err := t.Identity.Load()
 		if err != nil {

@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"slices"
 	"testing"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 func TestClientCertificates(t *testing.T) {
@@ -46,18 +48,46 @@ func TestClientCertificates(t *testing.T) {
 	}
 }
 
-// TestExpensiveCertificatesAreRefused covers a server that accepts the certificates of any authority.
+// TestExpensiveCertificatesAreRefused covers a server and a dialer that accept the certificates of any authority.
 func TestExpensiveCertificatesAreRefused(t *testing.T) {
 	a, key := newAuthority(t), newKey(t)
 	s := startServer(t, Config{TLS: ServerTLS{Identity: a.identity(t, "server"), ClientAuth: tls.RequestClientCert}}, 0)
 	for _, template := range []*x509.Certificate{
-		{URIs: slices.Repeat([]*url.URL{{Path: "a"}}, maxUnverifiedURIs+1)},
-		{DNSNames: slices.Repeat([]string{"a"}, maxUnverifiedBytes/3)},
+		{URIs: slices.Repeat([]*url.URL{{Path: "a"}}, maxCertificateURIs+1)},
+		{DNSNames: slices.Repeat([]string{"a"}, maxCertificateBytes/3)},
 	} {
 		shown := tls.Certificate{Certificate: [][]byte{sign(t, template, template, &key.PublicKey, key).Raw}, PrivateKey: key}
 		mustRefuse(t, client(s.dial(t), tls.VersionTLS12, shown))
 		mustRefuse(t, client(s.dial(t), tls.VersionTLS13, shown))
+		if err := dialServerWith(t, shown); err == nil {
+			t.Error("the dialer accepts the certificate")
+		}
 	}
+}
+
+// dialServerWith connects a dialer to a server with the given certificate, and returns the error of the dialer.
+func dialServerWith(t *testing.T, shown tls.Certificate) error {
+	t.Helper()
+	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{shown}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	go func() {
+		if nc, err := l.Accept(); err == nil {
+			_ = nc.(*tls.Conn).Handshake()
+			_ = nc.Close()
+		}
+	}()
+	dial, err := NewDialer(ClientTLS{}, hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	nc, err := dial(t.Context(), l.Addr().String())
+	if err == nil {
+		_ = nc.Close()
+	}
+	return err
 }
 
 // TestClientCertificateAgainstTheSystem promises that a server without a TrustFile accepts a client certificate only

@@ -49,20 +49,19 @@ func (t ServerTLS) build() (*tls.Config, error) {
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, ClientAuth: t.ClientAuth}
 	if t.refusesUntrusted() {
 		cfg.ClientCAs, err = LoadTrusted(t.TrustFile)
-	} else {
-		cfg.VerifyPeerCertificate = checkSize // with TLS 1.2, VerifyConnection would first wait for the client's next message
 	}
+	cfg.VerifyPeerCertificate = checkSize // with TLS 1.2, VerifyConnection would first wait for the client's next message
 	return cfg, err
 }
 
-// Limits for the certificates of a client if the server accepts any certificate. They stay in memory as long as the
-// connection, and each URI in them takes 150 bytes, even if it is empty.
+// Limits for the certificates of the other end. They stay in memory as long as the connection, and each URI in them takes
+// 150 bytes, even if it is empty. Trusted chains need the limits, too, because anyone can copy one and add to it.
 const (
-	maxUnverifiedBytes = 8 << 10
-	maxUnverifiedURIs  = 32
+	maxCertificateBytes = 8 << 10
+	maxCertificateURIs  = 32
 )
 
-// checkSize returns an error if the certificates of a client need too much memory.
+// checkSize returns an error if the certificates of the other end need too much memory.
 func checkSize(chain [][]byte, _ [][]*x509.Certificate) error {
 	bytes, uris := 0, 0
 	for _, raw := range chain {
@@ -72,8 +71,8 @@ func checkSize(chain [][]byte, _ [][]*x509.Certificate) error {
 		}
 		bytes, uris = bytes+len(c.Raw), uris+len(c.URIs)
 	}
-	if bytes > maxUnverifiedBytes || uris > maxUnverifiedURIs {
-		return fmt.Errorf("the certificates of the client have more than %d bytes or %d URIs", maxUnverifiedBytes, maxUnverifiedURIs)
+	if bytes > maxCertificateBytes || uris > maxCertificateURIs {
+		return fmt.Errorf("the certificates of the other end have more than %d bytes or %d URIs", maxCertificateBytes, maxCertificateURIs)
 	}
 	return nil
 }
