@@ -90,7 +90,7 @@ func (c *Client) invoke(ctx context.Context, addr string, request protocol.Comma
 	if err != nil {
 		return nil, err
 	}
-	defer c.release(l)
+	defer c.release(addr, l)
 	request.Opaque = c.lastOpaque.Add(1)
 	select {
 	case <-l.ready:
@@ -152,10 +152,14 @@ func (c *Client) acquire(addr string) (*link, error) {
 	return l, nil
 }
 
-func (c *Client) release(l *link) {
+// release ends a call. It closes the connection if nobody else uses it, and the client has more than maxLinks.
+func (c *Client) release(addr string, l *link) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	l.users--
+	if l.users--; l.users == 0 && len(c.links) > maxLinks && c.links[addr] == l {
+		l.end(nil)
+		delete(c.links, addr)
+	}
 }
 
 // closeUnusedLocked closes one connection on which no call is running, if there is any.

@@ -335,6 +335,28 @@ func BenchmarkInvokeSync(b *testing.B) {
 	})
 }
 
+// TestSurplusConnectionsAreClosed promises that a client returns to maxLinks connections after many calls at the same time.
+func TestSurplusConnectionsAreClosed(t *testing.T) {
+	c := NewClient(ClientConfig{Timeout: time.Minute, Dial: func(ctx context.Context, _ string) (net.Conn, error) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}})
+	defer c.Close()
+	inUse := map[string]*link{}
+	for i := range 2 * maxLinks {
+		inUse[strconv.Itoa(i)], _ = c.acquire(strconv.Itoa(i))
+	}
+	open := 0
+	for addr, l := range inUse {
+		if c.release(addr, l); l.ctx.Err() == nil {
+			open++
+		}
+	}
+	if open != maxLinks {
+		t.Errorf("%d connections stay open, want %d", open, maxLinks)
+	}
+}
+
 func TestBusyConnectionsAreLimited(t *testing.T) {
 	c := NewClient(ClientConfig{Timeout: time.Minute, Dial: func(ctx context.Context, _ string) (net.Conn, error) {
 		<-ctx.Done()
