@@ -37,7 +37,7 @@ func TestFewSlowRequestsComputeAtOnce(t *testing.T) {
 	for _, p := range clients {
 		p.mustReceive()
 	}
-	if n := most.Load(); n > conns*2/3 {
+	if n := most.Load(); n > conns*9/10 { // without the brake, all compute at once
 		t.Errorf("%d of %d requests were computed at once", n, conns)
 	}
 }

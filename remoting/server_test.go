@@ -389,7 +389,7 @@ func TestOneConnectionCannotFillAPool(t *testing.T) {
 	const many = 1000
 	release := make(chan struct{})
 	s := newTestServer(ServerConfig{
-		Default: Processor{Pool: NewPool("p", maxPooled+1, 10), Handle: func(_ context.Context, _ *Conn, req *protocol.Command) *protocol.Command {
+		Default: Processor{Pool: NewPool("p", maxPooled+1, maxPooled), Handle: func(_ context.Context, _ *Conn, req *protocol.Command) *protocol.Command {
 			if req.Remark != "quick" {
 				<-release
 			}
