@@ -128,7 +128,7 @@ func (s *Sessions) answerQuestion(q *peerpb.Question) *peerpb.Answer {
 		a.Brokers[i] = new(peerpb.Answer_Broker)
 		if e := s.byBroker[key]; e != nil {
 			a.Brokers[i].Connected = e.isConnected(now)
-			a.Brokers[i].FromOwnHost = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return s.isOwnHost(key, c.Conn) })
+			a.Brokers[i].FromOwnHost = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return c.registered && s.isOwnHost(key, c.Conn) })
 			a.Brokers[i].LockedOut = e.mayBeLockedOut(now)
 			if len(e.conns) > 0 {
 				newest := e.conns[len(e.conns)-1]

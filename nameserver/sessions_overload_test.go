@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
@@ -53,6 +54,19 @@ func TestLaterLossKeepsTheProtection(t *testing.T) {
 	r.awaitConns(b, 0)
 	if !r.sighting(b).Connected {
 		t.Error("the broker counts as disconnected")
+	}
+}
+
+// TestHeartbeatsHideNoMissingPeer covers a client behind the same load balancer as a broker. Its heartbeats in the broker's
+// name must not take away the longer timeout that the broker has while its only peer does not answer.
+func TestHeartbeatsHideNoMissingPeer(t *testing.T) {
+	r, b := newRig(t), master("t1", "t2")
+	r.dial().register(b)
+	registered := r.newest.Load()
+	r.dial().want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
+	r.service.OnEvent(remoting.Stopped, registered)
+	if !r.sighting(b).Incomplete {
+		t.Error("the sighting counts as complete")
 	}
 }
 

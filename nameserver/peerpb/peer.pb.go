@@ -1057,7 +1057,7 @@ type Answer_Broker struct {
 	Source             string  `protobuf:"bytes,3,opt,name=source" json:"source,omitempty"`                                                      // HOST:PORT from which the broker has connected last; empty if there is no open connection
 	ConnectedAgoMillis uint64  `protobuf:"varint,4,opt,name=connected_ago_millis,json=connectedAgoMillis" json:"connected_ago_millis,omitempty"` // time since the first request of the broker over that connection
 	Version            uint32  `protobuf:"varint,5,opt,name=version" json:"version,omitempty"`                                                   // protocol version of the broker, such as 513 for 5.5.0
-	FromOwnHost        bool    `protobuf:"varint,6,opt,name=from_own_host,json=fromOwnHost" json:"from_own_host,omitempty"`                      // one of the open connections comes from the host of the broker
+	FromOwnHost        bool    `protobuf:"varint,6,opt,name=from_own_host,json=fromOwnHost" json:"from_own_host,omitempty"`                      // the broker has registered over an open connection from its own host
 	LockedOut          bool    `protobuf:"varint,7,opt,name=locked_out,json=lockedOut" json:"locked_out,omitempty"`                              // the broker has lost a connection, and an overload may keep it from opening another one
 	RequestAgoMillis   uint64  `protobuf:"varint,8,opt,name=request_ago_millis,json=requestAgoMillis" json:"request_ago_millis,omitempty"`       // time since the peer has read the last request of the broker, for operators
 	unknownFields      protoimpl.UnknownFields
