@@ -233,7 +233,7 @@ func TestReportAtAFreshPeer(t *testing.T) {
 
 // TestUnregisteredSlaveIsNotChosen promises that no client can replace a running master by a slave that is stopping.
 func TestUnregisteredSlaveIsNotChosen(t *testing.T) {
-	r := newControllerRig(t, 2)
+	r := newControllerRig(t, 2, trustLoopback)
 	r.brokers[0].register(broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}})
 	designate := fields{"brokerName": "g", "brokerId": "2", "designateElect": "true"}
 	r.dial().want(protocol.ElectMasterFailed, protocol.ElectMaster, designate)
@@ -247,13 +247,20 @@ func (r *controllerRig) registerGroup() {
 	r.brokers[1].send(broker{cluster: "c", name: "g", addr: "host:2", id: 2, counter: 1, topics: []string{"t", "u"}}.elected(1))
 }
 
-// TestOnlyItsHostReplacesAMaster promises that other clients cannot take a running master out of the routes by an election.
+// TestOnlyItsHostReplacesAMaster promises that other clients cannot take a running master out of the routes by an election,
+// not even after they have made themselves the host of its registration. The conformance tests cover the master's own host.
 func TestOnlyItsHostReplacesAMaster(t *testing.T) {
 	r := newControllerRig(t, 2)
 	r.registerGroup()
-	designate := fields{"brokerName": "g", "brokerId": "2", "designateElect": "true"}
-	r.dialFrom("127.0.0.66").want(protocol.ElectMasterFailed, protocol.ElectMaster, designate)
-	r.dial().want(protocol.Success, protocol.ElectMaster, designate)
+	attacker := r.dialFrom("127.0.0.66")
+	for _, b := range []broker{{addr: "host:1", id: 5}, {addr: "127.0.0.66:1", id: 5}, {addr: "host:1"}} {
+		b.cluster, b.name, b.topics = "c", "g", []string{"t", "u"}
+		attacker.send(b.elected(1))
+	}
+	attacker.want(protocol.ElectMasterFailed, protocol.ElectMaster, fields{"brokerName": "g", "brokerId": "2", "designateElect": "true"})
+	if _, err := r.service.Controller.Elect(t.Context(), "g", 2); err != nil {
+		t.Errorf("the same election by an admin: %v", err)
+	}
 }
 
 // TestReplacedGroupReturns promises that an elected master gets its place in the routes back, even if a client has replaced all

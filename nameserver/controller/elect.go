@@ -24,9 +24,9 @@ type wish struct {
 
 var errMasterStays error = &elections.Refusal{Code: protocol.MasterStillExists, Remark: "the present master is alive, so it stays master"}
 
-// errNotFromMaster protects a running master, which an election takes out of the routes until it has registered as a slave.
+// errNotFromMaster protects the present master, which an election takes out of the routes until it has registered as a slave.
 var errNotFromMaster error = &elections.Refusal{Code: protocol.ElectMasterFailed,
-	Remark: "the request does not come from the host of the present master; to replace it, use: namesrv controller elect"}
+	Remark: "the request does not come from the IP address of the present master; to replace it, use: namesrv controller elect"}
 
 // electMaster answers CONTROLLER_ELECT_MASTER. A broker sends this request when no master is known, and mqadmin sends it to
 // choose another master.
@@ -126,7 +126,7 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 		!w.designated && h.Heartbeats.masterAnswers(ctx, h.Brokers, set):
 		return 0, errMasterStays
 	case w.designated && set.IsInSync(w.id) && known[w.id].Alive && !lacksRegistration(h.Store.State(), set, w.id):
-		if w.untrustedHost != "" && set.Master != 0 && !isHostOf(w.untrustedHost, h.Store.State(), member{set.Name, set.Master}) {
+		if w.untrustedHost != "" && set.Master != 0 && !protocol.IsAt(set.MasterAddr(), w.untrustedHost) { // the host in the routes can be forged
 			return 0, errNotFromMaster
 		}
 		return w.id, nil

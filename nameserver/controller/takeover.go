@@ -230,7 +230,8 @@ func (h *Handlers) Contradicts(ctx context.Context, c *remoting.Conn, r *fsm.Reg
 		return set.MasterAddr() != r.Addr && h.Heartbeats.hasMaster(set, askAll(ctx, h.Group, []string{set.Name})[0])
 	}
 	if !usesThisController(state, r, c.Host()) {
-		return set.HasVerified(set.MasterAddr()) && hasOtherMaster(), nil // the sender may have replaced all registrations of the group first
+		// An attacker can replace all registrations of the group. Therefore protect a verified, live master here, too.
+		return set.HasVerified(set.MasterAddr()) && hasOtherMaster(), nil
 	}
 	candidates := set.Candidates(state.Options().EnableElectUncleanMaster)
 	at := slices.IndexFunc(candidates, func(m elections.Member) bool { return m.Addr == r.Addr })
