@@ -13,7 +13,7 @@ const maxGrowth = 4
 // usualSize is the default size of a receive buffer on Linux, in bytes.
 const usualSize = 128 << 10
 
-// conn is a connection that follows the rules of this package.
+// conn is a TCP connection whose memory in the kernel is limited.
 type conn struct {
 	*net.TCPConn
 	orphans *orphanLimit
@@ -37,7 +37,7 @@ func (c *conn) Close() error {
 	return c.TCPConn.Close()
 }
 
-// NewListener returns a listener whose connections follow the rules of this package.
+// NewListener returns a listener whose connections take a limited amount of memory in the kernel.
 func NewListener(l *net.TCPListener) net.Listener { return &listener{TCPListener: l} }
 
 type listener struct {
@@ -71,7 +71,7 @@ func hasGrown(m Memory, normal int) bool {
 // dialedOrphans is the limit for all connections from Dial.
 var dialedOrphans orphanLimit
 
-// Dial opens a TCP connection that follows the rules of this package from its first packet on.
+// Dial opens a TCP connection that takes a limited amount of memory in the kernel.
 func Dial(ctx context.Context, addr string) (net.Conn, error) {
 	d := net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
 		return raw.Control(func(fd uintptr) { lockBuffer(int(fd)) })

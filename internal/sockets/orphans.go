@@ -8,8 +8,8 @@ import (
 // orphansPerMinute is the number of connections that an orphanLimit allows to end normally in a minute.
 const orphansPerMinute = 1000
 
-// maxOrphanBytes is how much received data a connection may hold to end normally. In the source of Linux 6, closing
-// frees the packets that have arrived in order, but not the others.
+// maxOrphanBytes is the amount of unread data above which Close resets a connection. After a normal close, some versions
+// of Linux keep the packets that have arrived out of order.
 const maxOrphanBytes = 8 << 10
 
 // orphanLimit limits the number of closed connections that the kernel still keeps. The zero value is ready to use.

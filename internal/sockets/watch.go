@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -16,8 +17,13 @@ const watchInterval = 50 * time.Millisecond
 // watched contains the connections of the whole process, because they share the memory of one container.
 var watched = watchList{conns: map[*conn]struct{}{}}
 
+// Resets returns how many connections of this process were reset because their receive buffers took too much memory.
+func Resets() uint64 { return watched.resets.Load() }
+
 // watchList measures the receive buffers of connections regularly, and resets the fullest ones if all together take too much.
 type watchList struct {
+	resets atomic.Uint64
+
 	mu        sync.Mutex // this mutex guards the fields below
 	conns     map[*conn]struct{}
 	scheduled bool // a measurement is running, or its timer is set
@@ -62,6 +68,7 @@ func (w *watchList) measure() {
 			return
 		}
 		Reset(c)
+		w.resets.Add(1)
 		total -= received[c]
 	}
 }

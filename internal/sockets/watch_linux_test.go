@@ -17,14 +17,15 @@ func TestFullBuffersAreReset(t *testing.T) {
 	defer l.Close()
 	small, trusted := dialUnread(t, l, 1), dialUnread(t, l, 2*bytes)
 	Trust(trusted)
+	before := Resets()
 	var full []net.Conn
 	for range 2 * maxWatchedBytes / bytes {
 		full = append(full, dialUnread(t, l, bytes))
 	}
 	poll := time.Tick(10 * time.Millisecond)
-	for deadline := time.Now().Add(20 * time.Second); receivedBy(full) > maxWatchedBytes; <-poll {
+	for deadline := time.Now().Add(20 * time.Second); receivedBy(full) > maxWatchedBytes || Resets() == before; <-poll {
 		if time.Now().After(deadline) {
-			t.Fatalf("the connections still hold %d bytes", receivedBy(full))
+			t.Fatalf("the connections still hold %d bytes after %d resets", receivedBy(full), Resets()-before)
 		}
 	}
 	for name, c := range map[string]net.Conn{"almost empty": small, "trusted": trusted} {

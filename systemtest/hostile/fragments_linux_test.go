@@ -40,6 +40,9 @@ func TestTinyIPFragments(t *testing.T) {
 		}
 		return nil
 	})
+	if harness.Metric(t, n, "namesrv_full_buffer_resets_total") == 0 {
+		t.Error("no connection was reset")
+	}
 	harness.Put(t, n.Client, "after", "the attack")
 }
 
