@@ -262,9 +262,9 @@ type changeLog func(level hclog.Level, what string, fields ...any)
 // registrations that it can replace or remove. These can be nil.
 //
 // The number of lines is limited, because a client can register any number of brokers. One line says when others are left
-// out. An attacker could use up the limit to hide a change. Therefore each client gets extra lines, see affectedHosts.
+// out. An attacker could use up the limit to hide a change. Therefore each client gets extra lines, see extraLogKeys.
 func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string, affected ...*fsm.Live) changeLog {
-	extra := affectedHosts(c, h.State(), broker, affected)
+	extra := extraLogKeys(c, h.State(), broker, affected)
 	return func(level hclog.Level, what string, fields ...any) {
 		switch {
 		case h.changes.Allow(c.Host(), subjectOf(what, fields)), slices.ContainsFunc(extra, h.toOthers.Allow):
@@ -275,19 +275,19 @@ func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string, affect
 	}
 }
 
-// affectedHosts returns subjects for which the log has one extra line a minute: one for each other host whose registration
-// the client changes, and one for joining the group of another host. Changes to the client's own brokers cannot use up the
-// line about a real broker, because a client cannot choose the host of a registration.
-func affectedHosts(c *remoting.Conn, before *fsm.State, broker string, affected []*fsm.Live) (subjects []string) {
+// extraLogKeys returns keys for the rate limit toOthers: one for each other host whose broker the client changes, or else one
+// for the host whose group it joins. The client cannot use up the key for a real broker with decoys, because these
+// belong to its own hosts.
+func extraLogKeys(c *remoting.Conn, before *fsm.State, broker string, affected []*fsm.Live) (keys []string) {
 	for _, l := range affected {
 		if l != nil && l.Host != c.Host() {
-			subjects = append(subjects, c.Host()+" changes "+l.Host)
+			keys = append(keys, c.Host()+" changes "+l.Host)
 		}
 	}
-	if host := otherHost(c, before, broker); len(subjects) == 0 && host != "" {
-		subjects = append(subjects, c.Host()+" joins "+host)
+	if host := otherHost(c, before, broker); len(keys) == 0 && host != "" {
+		keys = append(keys, c.Host()+" joins "+host)
 	}
-	return subjects
+	return keys
 }
 
 // maxOrderList is the maximum size of the configuration of ordered topics in an answer, in bytes. Any client can store a large

@@ -57,9 +57,9 @@ func TestLaterLossKeepsTheProtection(t *testing.T) {
 	}
 }
 
-// TestHeartbeatsHideNoMissingPeer covers a client behind the same load balancer as a broker. Its heartbeats in the broker's
+// TestForgedHeartbeatKeepsLongTimeout covers a client behind the same load balancer as a broker. Its heartbeats in the broker's
 // name must not take away the longer timeout that the broker has while its only peer does not answer.
-func TestHeartbeatsHideNoMissingPeer(t *testing.T) {
+func TestForgedHeartbeatKeepsLongTimeout(t *testing.T) {
 	r, b := newRig(t), master("t1", "t2")
 	r.dial().register(b)
 	registered := r.newest.Load()

@@ -158,8 +158,8 @@ type Sighting struct {
 	Heard     bool          // the broker has sent a request to some peer
 	Ago       time.Duration // time since the last sign of life of the broker; only set if Heard is true
 
-	// Incomplete means that one peer has not answered, and another one has no connection over which the broker's host has
-	// registered it. The heartbeats may then go only to the missing peer, for example through a load balancer.
+	// Incomplete means that one peer has not answered, and that the broker has not registered from its own host at
+	// some other peer. The heartbeats may then go only to the missing peer, for example through a load balancer.
 	Incomplete bool
 }
 

@@ -50,7 +50,7 @@ func dial(ctx context.Context, addr string, cfg *tls.Config) (net.Conn, error) {
 		_ = nc.Close()
 		return nil, err
 	}
-	secured.below.limit += maxTickets
+	secured.transport.limit += maxTickets
 	return secured, nil
 }
 

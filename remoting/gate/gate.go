@@ -118,7 +118,7 @@ func (g *Gate) secure(c *conn) (net.Conn, error) {
 	}
 	secured := newTLSConn(c, tls.Server, cfg)
 	if yielder, ok := c.Conn.(interface{ Yield() error }); ok {
-		secured.below.yield = yielder.Yield
+		secured.transport.yield = yielder.Yield
 	}
 	if err := secured.handshake(context.Background()); err != nil { // the deadline of the connection limits the handshake
 		return nil, fmt.Errorf("TLS handshake: %w", err)

@@ -55,7 +55,7 @@ func (t ServerTLS) build() (*tls.Config, error) {
 }
 
 // Limits for the certificates of the other end. They stay in memory as long as the connection, and each URI in them takes
-// 150 bytes, even if it is empty. Trusted chains need the limits, too, because anyone can copy one and add to it.
+// 150 bytes, even if it is empty. Trusted chains need the limits, too, because anyone can append certificates to them.
 const (
 	maxCertificateBytes = 8 << 10
 	maxCertificateURIs  = 32

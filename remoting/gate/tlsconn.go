@@ -14,13 +14,12 @@ const closeTimeout = 5 * time.Second
 
 // tlsConn is a TLS connection whose other end cannot harm this process with handshake messages.
 //
-// Package crypto/tls parses handshake messages even after the handshake, and answers them from within Read. With a Write
-// at the same time, this has two effects. The parsed message, which can be 17 times as large, stays in memory until the
-// Write ends. And one of these answers is encrypted without a lock, which is a data race. Therefore only one goroutine
-// at a time runs in crypto/tls, and it never waits for the network meanwhile. See transport.
+// Only one goroutine at a time runs in crypto/tls, and another one can enter while it waits for the network. The reason is
+// that Read parses and answers handshake messages even after the handshake. With a blocked Write, the parsed message would
+// stay in memory, where it can be 17 times as large. Read also encrypts one of its answers without a lock.
 type tlsConn struct {
 	*tls.Conn
-	below *transport
+	transport *transport
 
 	reading sync.Mutex // this mutex is held during Read
 	writing sync.Mutex // this mutex is held until encrypted data is sent, and guards the field below
@@ -30,15 +29,15 @@ type tlsConn struct {
 // newTLSConn returns a connection that still needs its handshake. The parameter side is tls.Server or tls.Client.
 func newTLSConn(nc net.Conn, side func(net.Conn, *tls.Config) *tls.Conn, cfg *tls.Config) *tlsConn {
 	below := &transport{Conn: nc, in: bufio.NewReaderSize(nc, inputBuffer), limit: maxWithoutData}
-	return &tlsConn{Conn: side(below, cfg), below: below}
+	return &tlsConn{Conn: side(below, cfg), transport: below}
 }
 
 func (c *tlsConn) handshake(ctx context.Context) error {
-	c.below.inTLS.Lock()
-	defer c.below.inTLS.Unlock()
+	c.transport.tlsMu.Lock()
+	defer c.transport.tlsMu.Unlock()
 	err := c.HandshakeContext(ctx)
-	c.below.withoutData = 0 // forget the size of the handshake, because the next TLS record may have the maximum size
-	c.below.established.Store(err == nil)
+	c.transport.withoutData = 0 // forget the size of the handshake, because the next TLS record may have the maximum size
+	c.transport.established.Store(err == nil)
 	return err
 }
 
@@ -46,11 +45,11 @@ func (c *tlsConn) handshake(ctx context.Context) error {
 func (c *tlsConn) Read(b []byte) (int, error) {
 	c.reading.Lock()
 	defer c.reading.Unlock()
-	c.below.inTLS.Lock()
-	defer c.below.inTLS.Unlock()
+	c.transport.tlsMu.Lock()
+	defer c.transport.tlsMu.Unlock()
 	n, err := c.Conn.Read(b)
 	if n > 0 {
-		c.below.withoutData = 0
+		c.transport.withoutData = 0
 	}
 	return n, err
 }
@@ -71,11 +70,11 @@ func (c *tlsConn) Write(b []byte) (sent int, err error) {
 
 // sendLocked calls encrypt, and then sends all records that crypto/tls has produced so far.
 func (c *tlsConn) sendLocked(encrypt func() error) error {
-	if !c.below.established.Load() {
+	if !c.transport.established.Load() {
 		return net.ErrClosed
 	}
 	if c.failed == nil {
-		c.failed = c.below.send(encrypt)
+		c.failed = c.transport.send(encrypt)
 	}
 	return c.failed
 }
@@ -101,5 +100,5 @@ func (c *tlsConn) Close() error {
 		_ = c.closeWriteLocked()
 		c.writing.Unlock()
 	}
-	return c.below.Close()
+	return c.transport.Close()
 }

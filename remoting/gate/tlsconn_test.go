@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // wrapPair creates a connection between a client and a server. It passes the client's end to the given function, which
@@ -130,10 +131,21 @@ func TestHandshakeMessageDuringAWrite(t *testing.T) {
 				t.Fatal(err)
 			}
 			go func() { _, _ = wrapped.Write(make([]byte, 100)) }()
-			if _, err := wrapped.Read(make([]byte, 1)); err == nil {
-				t.Error("the message was accepted")
+			stuck := time.AfterFunc(time.Minute, func() { _ = wrapped.Close() })
+			if _, err := wrapped.Read(make([]byte, 1)); err == nil || !stuck.Stop() {
+				t.Errorf("the message was accepted, or the read has waited for the write: %v", err)
 			}
 		})
+	}
+}
+
+// TestKeyUpdatesAreLimited promises that the answers to a client's requests for new keys cannot pile up.
+func TestKeyUpdatesAreLimited(t *testing.T) {
+	below := &transport{limit: maxWithoutData}
+	below.established.Store(true)
+	_, _ = below.Write(make([]byte, maxUnsentReplies+1))
+	if _, err := below.Read(make([]byte, 1)); !errors.Is(err, ErrTLSMessage) {
+		t.Errorf("%v, want %v", err, ErrTLSMessage)
 	}
 }
 
@@ -141,7 +153,7 @@ func TestHandshakeMessageDuringAWrite(t *testing.T) {
 func TestNoReadingAhead(t *testing.T) {
 	first, second := []byte{23, 3, 3, 0, 2, 'a', 'b'}, []byte{22, 3, 3, 0, 1, 'c'}
 	below := &transport{in: bufio.NewReader(bytes.NewReader(slices.Concat(first, second))), limit: maxWithoutData}
-	below.inTLS.Lock()
+	below.tlsMu.Lock()
 	for _, want := range [][]byte{first, second} {
 		got := make([]byte, 100)
 		if n, err := below.Read(got); err != nil || !bytes.Equal(got[:n], want) {

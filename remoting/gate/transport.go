@@ -15,17 +15,16 @@ const (
 	inputBuffer  = 1 << 10  // size of transport.in in bytes; a usual request then needs only one system call
 )
 
-// maxWithoutData limits how many bytes a client may send over TLS without any data for the RocketMQ protocol among
-// them. It is the size of the largest TLS record, because the server can decrypt a record only when all of it has
-// arrived. This is also enough for the client's part of the TLS handshake, which usually has less than 2 KiB, or less
-// than 10 KiB if the client sends certificates.
+// maxWithoutData limits how many bytes the other end may send over TLS without any application data among them. It is
+// the size of the largest TLS record, because a record can be decrypted only when all of it has arrived. This is also
+// enough for one end's part of the TLS handshake, which has less than 10 KiB with certificates.
 //
 // Package crypto/tls keeps incomplete handshake messages of up to 256 KiB in memory, even after the handshake. Without
 // this limit, a few thousand connections with such messages would use up the memory of the server.
 const maxWithoutData = recordHeader + 18<<10
 
 // maxUnsentReplies limits the bytes with which crypto/tls has answered handshake messages, and which wait for the next write.
-// Normal clients ask for one such answer of 27 bytes after many gigabytes, to change the keys.
+// Normal clients request such an answer, a KeyUpdate of 27 bytes, only after gigabytes.
 const maxUnsentReplies = 1 << 10
 
 // outputBuffer has room for the records with maxPlaintext bytes of data.
@@ -44,23 +43,24 @@ type transport struct {
 	leftInRecord int // bytes of the present record that Read has not returned yet
 	withoutData  int // bytes that Read has returned since tlsConn.Read last returned data
 
-	inTLS sync.Mutex // this mutex is held by the goroutine that runs in crypto/tls, and guards the field below
+	tlsMu sync.Mutex // this mutex is held by the goroutine that runs in crypto/tls, and guards the field below
 	out   []byte     // records that are not sent yet
 }
 
-// Read returns encrypted bytes, and ErrTLSMessage if too many of them contained no data for the RocketMQ protocol. It stops
+// Read returns encrypted bytes, and ErrTLSMessage if too many of them contained no application data. It stops
 // at the end of each record. Otherwise, crypto/tls would read ahead, and these bytes would not be counted.
 //
-// The caller must hold inTLS. Read releases it while it waits for the network.
+// The caller must hold tlsMu. Read releases it while it waits for the network.
 func (t *transport) Read(b []byte) (int, error) {
 	allowed := t.limit - t.withoutData
 	if allowed == 0 || len(t.out) > maxUnsentReplies {
 		return 0, ErrTLSMessage
 	}
-	t.inTLS.Unlock()
-	defer t.inTLS.Lock()
-	waits := t.in.Buffered() == 0
+	t.tlsMu.Unlock()
+	defer t.tlsMu.Lock()
+	usesNetwork := t.in.Buffered() == 0
 	if t.leftInRecord == 0 {
+		usesNetwork = t.in.Buffered() < recordHeader
 		header, err := t.in.Peek(recordHeader)
 		if err != nil {
 			return 0, err
@@ -70,7 +70,7 @@ func (t *transport) Read(b []byte) (int, error) {
 	n, err := t.in.Read(b[:min(len(b), allowed, t.leftInRecord)])
 	t.leftInRecord -= n
 	t.withoutData += n
-	if err == nil && waits && t.yield != nil {
+	if err == nil && usesNetwork && t.yield != nil {
 		if err := t.yield(); err != nil {
 			return 0, err
 		}
@@ -87,16 +87,16 @@ func (t *transport) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// send calls encrypt while it holds inTLS. Then it sends all waiting records, without that lock.
+// send calls encrypt while it holds tlsMu. Then it sends all waiting records, without that lock.
 func (t *transport) send(encrypt func() error) error {
 	buffer := outputBuffers.Get().(*outputBuffer)
 	defer outputBuffers.Put(buffer)
-	t.inTLS.Lock()
+	t.tlsMu.Lock()
 	t.out = append(buffer[:0], t.out...)
 	err := encrypt()
 	records := t.out
 	t.out = nil
-	t.inTLS.Unlock()
+	t.tlsMu.Unlock()
 	if len(records) == 0 {
 		return err
 	}
