@@ -20,10 +20,12 @@ import (
 // the report can be lost when the leader changes.
 const repeatInterval = 500 * time.Millisecond
 
-// Run tells the leader when brokers have closed their last connection to this peer. It returns when ctx ends.
+// Run tells the leader when brokers have closed their last connection to this peer, and forgets removed brokers. It
+// returns when ctx ends.
 func (s *Sessions) Run(ctx context.Context, members peers.Members, logger hclog.Logger) {
 	var running sync.WaitGroup
 	defer running.Wait()
+	running.Go(func() { s.cleanRegularly(ctx) })
 	running.Go(func() { s.replicas.Run(ctx, members, logger) })
 	for {
 		select {

@@ -99,6 +99,3 @@ func (h *routeHandlers) Route(ctx context.Context, topic string) (body json.RawM
 	}
 	return answer.Body, true, nil
 }
-
-// ClearRouteCache frees the memory of all cached routes. Later queries build them again.
-func (h *routeHandlers) ClearRouteCache() { h.cache.clear() }

@@ -1,6 +1,7 @@
 package nameserver
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"time"
@@ -20,6 +21,9 @@ const (
 
 	// minSessions is how many bytes Sessions may use before it starts to forget brokers that are not registered any more.
 	minSessions = 1 << 20
+
+	// cleanInterval is the time between two calls of Sessions.clean.
+	cleanInterval = 5 * time.Second
 
 	// sessionBytes is how many bytes Sessions needs for a broker with the maximum number of connections. The key of the
 	// broker is not included.
@@ -121,6 +125,31 @@ func (s *Sessions) cleanLocked() {
 		return
 	}
 	s.rebuildLocked()
+}
+
+// cleanRegularly calls clean at intervals until ctx ends.
+func (s *Sessions) cleanRegularly(ctx context.Context) {
+	tick := time.NewTicker(cleanInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			s.clean()
+		}
+	}
+}
+
+// clean forgets brokers that the tables no longer contain. The limit of the tables includes the memory for the sessions of
+// registered brokers only. Without clean, a client could unregister its brokers, and fill the tables with something else.
+func (s *Sessions) clean() {
+	s.replicas.Clean()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.size > minSessions {
+		s.rebuildLocked()
+	}
 }
 
 // compact makes the sessions use the keys in the tables, and deletes those of brokers that are no longer registered. A key

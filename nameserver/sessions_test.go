@@ -131,6 +131,24 @@ func TestRegistrationsWithoutALeaderConnect(t *testing.T) {
 	}
 }
 
+// TestRemovedBrokersAreForgotten promises that the sessions shrink with the tables, even if no further broker registers.
+func TestRemovedBrokersAreForgotten(t *testing.T) {
+	r := newRig(t)
+	c, b := r.dial(), master("t1", "t2")
+	for _, code := range []protocol.Code{protocol.RegisterBroker, protocol.UnregisterBroker} {
+		for i := range minSessions / sessionBytes {
+			if b.name = fmt.Sprint("b", i); code == protocol.RegisterBroker {
+				c.register(b)
+			} else {
+				c.want(protocol.Success, code, b.unregister())
+			}
+		}
+	}
+	if r.sessions.clean(); len(r.sessions.byBroker) > 0 {
+		t.Errorf("%d brokers are remembered, but none is registered", len(r.sessions.byBroker))
+	}
+}
+
 // TestManyConnectionsAndNames promises that clients cannot exhaust the server's memory by registering brokers under
 // many names or over many connections.
 func TestManyConnectionsAndNames(t *testing.T) {

@@ -110,6 +110,14 @@ func (t *Tables) Restore(r io.Reader) error {
 	return nil
 }
 
+// ClearCaches frees the memory of all cached routes and lists. Later requests build them again.
+func (s *Service) ClearCaches() {
+	s.cache.clear()
+	for _, list := range []*sharedBody{&s.orderList, &s.kvHandlers.list, &s.brokerHandlers.list, &s.topicHandlers.all, &s.topicHandlers.filtered} {
+		list.clear()
+	}
+}
+
 // Compact moves the tables of this peer into new memory, so that the garbage collector can free pages that are almost
 // empty. Log entries wait in the meantime. Compact also clears the route cache, which shares names with the old tables,
 // and frees the names in the record of clients and in the sessions, which can keep such pages in use, too.

@@ -40,7 +40,7 @@ func measureMemory() memoryUse {
 	return memoryUse{held: live + stacks + gaps, used: objects + stacks + gaps, gaps: gaps, limit: debug.SetMemoryLimit(-1)}
 }
 
-// saveMemoryWhenShort lowers the limits of the client port and empties the route cache while the process holds more than
+// saveMemoryWhenShort lowers the limits of the client port and empties the caches while the process holds more than
 // two thirds of its memory limit. It returns when ctx ends.
 //
 // If tables, caches and connections were all full, there would be no room for the second copy of the tables that a peer
@@ -57,7 +57,7 @@ func (p *runningPeer) saveMemoryWhenShort(ctx context.Context) {
 		if warnings.Allow("") {
 			p.cfg.Logger.Warn("memory is almost used up: fewer connections stay open. If this lasts, raise GOMEMLIMIT", "used_bytes", m.held, "limit_bytes", m.limit)
 		}
-		p.service.ClearRouteCache()
+		p.service.ClearCaches()
 		select {
 		case <-time.After(savingTime):
 			runtime.GC() // updates the measurement; a quiet peer would collect garbage only after two minutes

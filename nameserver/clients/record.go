@@ -75,8 +75,8 @@ type query struct {
 
 // Approximate memory of the entries in a Record, in bytes. The length of the topic name is added to queryBytes.
 const (
-	queryBytes = 64  // for each topic for which a client has asked
-	goneBytes  = 512 // for each disconnected client
+	queryBytes = 64   // for each topic for which a client has asked
+	goneBytes  = 1280 // for each disconnected client, including the maps of its host
 )
 
 // New returns an empty record. The given function must return the newest replicated tables of this peer.

@@ -113,7 +113,9 @@ func (h *Heartbeats) alive(from origin, m member, content *sign) (returned bool)
 	}
 	b := h.byMember[m]
 	if b == nil {
-		h.cleanLocked()
+		if n := len(h.byMember); n&(n-1) == 0 { // clean only when the number reaches a power of two, because it takes long
+			h.cleanLocked()
+		}
 		b = &heartbeat{sign: sign{timeout: defaultTimeout}}
 		h.byMember[m] = b
 	}
@@ -237,9 +239,15 @@ func (h *Heartbeats) isReserved(m member) bool {
 	return h.clock.Now() < end+reserveTime
 }
 
-// cleanLocked removes brokers that the tables no longer contain. It does nothing while there are only few brokers.
+// Clean removes brokers that the tables no longer contain. It does nothing while there are only few brokers.
+func (h *Heartbeats) Clean() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.cleanLocked()
+}
+
 func (h *Heartbeats) cleanLocked() {
-	if n := len(h.byMember); n < 1000 || n&(n-1) != 0 { // clean only when the number reaches a power of two, because it takes long
+	if len(h.byMember) < 1000 {
 		return
 	}
 	state := h.tables.State()
