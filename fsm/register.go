@@ -175,7 +175,21 @@ func (g *registering) conflicts() bool {
 		return false
 	}
 	l := g.s.Live(g.r.Cluster, g.r.Broker, g.holder)
-	return l != nil && l.DataVersion.StateVersion > g.r.DataVersion.StateVersion
+	return l != nil && l.DataVersion.StateVersion > g.r.DataVersion.StateVersion && !g.hasElectedPlace()
+}
+
+// hasElectedPlace reports whether a broker registers with the id that this controller has given it. State versions do not
+// count then. Otherwise, a client could keep the broker out of the routes by registering once with a huge one.
+func (g *registering) hasElectedPlace() bool {
+	set := g.s.elected(g.r.Broker)
+	if set == nil || !set.HasVerified(g.r.Addr) {
+		return false
+	}
+	if g.r.ID == masterID {
+		return g.r.Addr == set.MasterAddr()
+	}
+	m, _ := set.Member(g.r.ID)
+	return g.r.Addr == m.Addr
 }
 
 // isOldMaster reports whether a broker registers as master although the controller has elected another broker of its

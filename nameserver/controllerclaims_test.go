@@ -263,8 +263,8 @@ func TestOnlyItsHostReplacesAMaster(t *testing.T) {
 	}
 }
 
-// TestReplacedGroupReturns promises that an elected master gets its place in the routes back, even if a client has replaced all
-// registrations of its group and then claims a later election.
+// TestReplacedGroupReturns promises that the brokers of this controller get their places in the routes back, even if a client has replaced all
+// registrations of their group and then claims a later election.
 func TestReplacedGroupReturns(t *testing.T) {
 	r := newControllerRig(t, 2)
 	r.registerGroup()
@@ -276,6 +276,9 @@ func TestReplacedGroupReturns(t *testing.T) {
 	r.registerGroup()
 	if l := r.tables.State().MasterOf("c", "g"); l == nil || l.Addr != "host:1" {
 		t.Errorf("the master is %+v", l)
+	}
+	if r.tables.State().Live("c", "g", "host:2") == nil {
+		t.Error("the slave is missing")
 	}
 }
 

@@ -222,23 +222,16 @@ func (h *Handlers) Contradicts(ctx context.Context, c *remoting.Conn, r *fsm.Reg
 		return false, nil
 	}
 	state, err := h.Store.Current(ctx) // this peer's tables may not show yet that this controller has elected the broker
-	if err != nil || !state.IsElectedElsewhere(r) {
+	if err != nil || !state.IsElectedElsewhere(r) || !usesThisController(state, r, c.Host()) {
 		return false, err
 	}
 	set := state.Replicas(r.Broker)
-	hasOtherMaster := func() bool {
-		return set.MasterAddr() != r.Addr && h.Heartbeats.hasMaster(set, askAll(ctx, h.Group, []string{set.Name})[0])
-	}
-	if !usesThisController(state, r, c.Host()) {
-		// An attacker can replace all registrations of the group. Therefore protect a verified, live master here, too.
-		return set.HasVerified(set.MasterAddr()) && hasOtherMaster(), nil
-	}
 	candidates := set.Candidates(state.Options().EnableElectUncleanMaster)
 	at := slices.IndexFunc(candidates, func(m elections.Member) bool { return m.Addr == r.Addr })
 	if at < 0 || h.Heartbeats.isForeign(c.Host(), member{set.Name, candidates[at].ID}) {
 		return true, nil
 	}
-	return hasOtherMaster(), nil
+	return set.MasterAddr() != r.Addr && h.Heartbeats.hasMaster(set, askAll(ctx, h.Group, []string{set.Name})[0]), nil
 }
 
 // usesThisController reports whether the sender of a registration, or a registered broker of its group, has used this
