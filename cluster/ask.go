@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
@@ -45,6 +46,13 @@ func (n *Node) Ask(ctx context.Context, receiver string, payload []byte) ([]byte
 		return nil, ErrNoLeader
 	}
 	return nil, ErrUnreachable
+}
+
+// HasAnsweredSince reports whether a member has answered a Raft heartbeat of this leader after the given time. If it has, but
+// [Node.Ask] got no answer, the member is running, and it or its network link is overloaded.
+func (n *Node) HasAnsweredSince(member string, since time.Time) bool {
+	parts := n.running.Load()
+	return parts != nil && parts.transport.HasAnsweredSince(raft.ServerID(member), since)
 }
 
 // isReceiver reports whether a message is meant for this node. The receiver is a member ID, or "" for the current

@@ -127,6 +127,8 @@ func (g *fakeGroup) Ask(_ context.Context, _ string, message []byte) ([]byte, er
 	return proto.Marshal(&peerpb.Marked{Done: true})
 }
 
+func (*fakeGroup) HasAnsweredSince(string, time.Time) bool { return false }
+
 func (g *fakeGroup) MemberIDs() []string { return []string{"n1"} }
 func (g *fakeGroup) MemberID() string    { return "n1" }
 func (g *fakeGroup) KnownMembers() []membership.Member {

@@ -22,7 +22,7 @@ const repeatInterval = 500 * time.Millisecond
 
 // Run tells the leader when brokers have closed their last connection to this peer, and forgets removed brokers. It
 // returns when ctx ends.
-func (s *Sessions) Run(ctx context.Context, members peers.Members, logger hclog.Logger) {
+func (s *Sessions) Run(ctx context.Context, members raftMembers, logger hclog.Logger) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { s.cleanRegularly(ctx) })
@@ -51,7 +51,7 @@ func (s *Sessions) Run(ctx context.Context, members peers.Members, logger hclog.
 // forgetMoved asks the other peers about brokers that have disconnected from this peer. If a broker is connected to
 // another peer, and has disconnected from this one before the given time, this peer no longer reports it to the leader
 // as disconnected. Otherwise, the leader would remove the broker if that other peer stopped a few seconds later.
-func (s *Sessions) forgetMoved(ctx context.Context, members peers.Members, keys []string, before time.Duration) {
+func (s *Sessions) forgetMoved(ctx context.Context, members raftMembers, keys []string, before time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, repeatInterval) // a peer that does not answer must not delay the next report for long
 	defer cancel()
 	seen := askAll(ctx, members, keys)
@@ -145,15 +145,28 @@ func (s *Sessions) answerQuestion(q *peerpb.Question) *peerpb.Answer {
 	return a
 }
 
+// raftMembers sends messages to the members, and knows which of them answer Raft heartbeats. cluster.Node implements it.
+type raftMembers interface {
+	peers.Members
+	HasAnsweredSince(member string, since time.Time) bool
+}
+
+// lateAnswer is how long after a question a member must still answer Raft heartbeats to count as busy, and not as just stopped.
+const lateAnswer = time.Second
+
 // askAll asks all members whether the given brokers are connected to them, and when each broker has last sent them a
 // request. It combines the answers: a broker is connected if it is connected to any member, and its newest request to
 // any member counts.
-func askAll(ctx context.Context, members peers.Members, keys []string) []liveness.Sighting {
-	seen := make([]liveness.Sighting, len(keys))
+func askAll(ctx context.Context, members raftMembers, keys []string) []liveness.Sighting {
+	seen, asked := make([]liveness.Sighting, len(keys)), time.Now()
 	answers := askEach(ctx, members, keys)
 	missing := len(answers) < len(members.MemberIDs())
+	isBusy := slices.ContainsFunc(members.MemberIDs(), func(id string) bool {
+		return answers[id] == nil && members.HasAnsweredSince(id, asked.Add(lateAnswer))
+	})
 	for _, brokers := range answers {
 		for i, b := range brokers {
+			seen[i].PeerBusy = isBusy
 			seen[i].Incomplete = seen[i].Incomplete || missing && !b.FromOwnHost
 			seen[i].Connected = seen[i].Connected || b.Connected || b.LockedOut
 			if b.HeardAgoMillis == nil {

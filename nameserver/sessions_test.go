@@ -323,6 +323,11 @@ func TestPeersTogetherKnowABroker(t *testing.T) {
 	if seen := askAll(t.Context(), answeringMembers{"n4": nil}, []string{"k"})[0]; seen.Connected || seen.Heard {
 		t.Errorf("a peer without an answer knows %+v", seen)
 	}
+	for missing, want := range map[string]bool{"stopped": false, "busy": true} {
+		if seen := askAll(t.Context(), answeringMembers{"n1": {FromOwnHost: true}, missing: nil}, []string{"k"})[0]; seen.PeerBusy != want {
+			t.Errorf("a %s peer has not answered: %+v", missing, seen)
+		}
+	}
 }
 
 // TestMovedBrokerIsNotReported covers a broker that has disconnected from this peer, and is connected to another one.
@@ -354,6 +359,8 @@ func TestMovedBrokerIsNotReported(t *testing.T) {
 // answeringMembers simulates the other members of the cluster. Each member gives a fixed answer about one broker. A
 // member whose answer is nil cannot be reached.
 type answeringMembers map[string]*peerpb.Answer_Broker
+
+func (answeringMembers) HasAnsweredSince(member string, _ time.Time) bool { return member != "stopped" }
 
 func (m answeringMembers) MemberIDs() []string { return slices.Collect(maps.Keys(m)) }
 

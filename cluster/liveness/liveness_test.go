@@ -289,6 +289,23 @@ func TestAnswersOfPeersGetOld(t *testing.T) {
 	})
 }
 
+// TestBusyPeerMayHaveTheBroker promises that neither a disconnection nor a short timeout removes a broker while a running
+// peer does not answer.
+func TestBusyPeerMayHaveTheBroker(t *testing.T) {
+	check(t, func(t *testing.T) {
+		table := lateInGrace(slices.Values([]Key{{ID: "k", Registered: 1, Timeout: 3 * time.Second}}))
+		for _, want := range []int{0, 0, 1} {
+			table.Disconnected([]string{"k"})
+			elapse(table, incompleteTimeout/2)
+			wantDue(t, table, "k")
+			table.Seen("k", Sighting{PeerBusy: true})
+			if n := len(table.MarkDue([]string{"k"})); n != want {
+				t.Errorf("%d brokers are marked, want %d", n, want)
+			}
+		}
+	})
+}
+
 func TestMissingPeerExtendsShortTimeouts(t *testing.T) {
 	check(t, func(t *testing.T) {
 		table := lateInGrace(slices.Values([]Key{{ID: "k", Registered: 1, Timeout: 3 * time.Second}}))

@@ -161,6 +161,10 @@ type Sighting struct {
 	// Incomplete means that one peer has not answered, and that the broker has not registered from its own host at
 	// some other peer. The heartbeats may then go only to the missing peer, for example through a load balancer.
 	Incomplete bool
+
+	// PeerBusy means that one peer is running, but has not answered in time. A client can cause this. The broker may be
+	// connected to that peer, whatever the others have seen.
+	PeerBusy bool
 }
 
 // Seen stores what all peers have answered to the question whether a broker is still alive. MarkDue then takes these
@@ -172,8 +176,8 @@ func (t *Table) Seen(id string, s Sighting) {
 	if e == nil {
 		return
 	}
-	e.incomplete = s.Incomplete
-	if s.Connected {
+	e.incomplete = s.Incomplete || s.PeerBusy
+	if s.Connected || s.PeerBusy {
 		e.disconnected = 0
 	}
 	if s.Heard {

@@ -21,11 +21,18 @@ func (t *Transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 		return err
 	}
 	if isHeartbeat(req) {
+		t.answered.Store(id, time.Now())
 		t.cfg.Heartbeat(id, true)
 	} else if err := t.cfg.AwaitWrite(); err != nil {
 		return err
 	}
 	return t.terms.check(resp.Term, string(id))
+}
+
+// HasAnsweredSince reports whether a member has answered a heartbeat of this leader after the given time.
+func (t *Transport) HasAnsweredSince(id raft.ServerID, since time.Time) bool {
+	last, found := t.answered.Load(id)
+	return found && last.(time.Time).After(since)
 }
 
 // isHeartbeat reports whether an AppendEntries request is a heartbeat, which contains the term of the leader, but no

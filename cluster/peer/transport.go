@@ -54,6 +54,7 @@ type Transport struct {
 	stop     context.CancelFunc
 
 	heartbeats sync.RWMutex // locked for reading while Raft handles a heartbeat
+	answered   sync.Map     // when each member last answered a heartbeat; key: raft.ServerID, value: time.Time
 
 	lastAppend atomic.Pointer[raft.AppendEntriesRequest] // newest request in which a leader has sent log entries, without these entries
 }
