@@ -106,6 +106,14 @@ func (m *model) withoutIndexes() *model {
 	return &next
 }
 
+// hasElectedPlace reports whether the controller has given the id of a registration to its address.
+func (m *model) hasElectedPlace(r *Registration) bool {
+	set := m.elected(r.Broker)
+	return set != nil && slices.ContainsFunc(set.Members, func(b elections.Member) bool {
+		return b.Addr == r.Addr && (b.ID == r.ID || r.ID == 0 && b.ID == set.Master)
+	})
+}
+
 func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 	g := m.Groups[r.Broker]
 	if g == nil {
@@ -118,7 +126,7 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 	}
 	holder := g.Addrs[r.ID]
 	if there, ok := m.Lives[modelKey{r.Cluster, r.Broker, holder}]; holder != "" && holder != r.Addr && ok &&
-		r.DataVersion.StateVersion > 0 && there.DataVersion.StateVersion > r.DataVersion.StateVersion {
+		r.DataVersion.StateVersion > 0 && there.DataVersion.StateVersion > r.DataVersion.StateVersion && !m.hasElectedPlace(r) {
 		m.remove(here)
 		return protocol.Success
 	}
@@ -148,7 +156,7 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 	}
 	m.enter(r, index, known, wasLive)
 	if set := m.elected(r.Broker); set != nil && r.ID == 0 && r.DataVersion.StateVersion > int64(set.MasterEpoch) {
-		m.Replicas[r.Broker] = set.ElectedElsewhere(r.Addr, r.DataVersion.StateVersion)
+		m.Replicas[r.Broker] = set.ElectedElsewhere(r.Addr, r.DataVersion.StateVersion, m.Options.EnableElectUncleanMaster)
 	}
 	return protocol.Success
 }

@@ -272,7 +272,7 @@ func (g *registering) followOtherController() {
 	if !g.s.IsElectedElsewhere(g.r) || !set.HasVerified(g.r.Addr) {
 		return
 	}
-	if next := set.ElectedElsewhere(g.r.Addr, g.r.DataVersion.StateVersion); next != set {
+	if next := set.ElectedElsewhere(g.r.Addr, g.r.DataVersion.StateVersion, g.s.options.EnableElectUncleanMaster); next != set {
 		g.d.replicas.put(set.Name, next)
 	}
 }

@@ -182,8 +182,19 @@ func TestLastAddressStays(t *testing.T) {
 // TestOtherController promises that a group can still fail over after another controller has elected a master.
 func TestOtherController(t *testing.T) {
 	w := newElectedGroup(t)
+	w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
 	w.register(reg("x", 0, "A", version(9, 1, 1)))
-	if set := w.state().Replicas("x"); set.Master != 1 || set.MasterEpoch != 9 || set.SyncEpoch != 4 || !cmp.Equal(set.InSync, []int64{1}) {
+	if set := w.state().Replicas("x"); set.Master != 1 || set.MasterEpoch != 9 || set.SyncEpoch != 5 || !cmp.Equal(set.InSync, []int64{1}) {
+		t.Errorf("%+v", set)
+	}
+}
+
+// TestOtherControllerCannotElectALaggingBroker promises that the tables check this rule themselves. A client can join the
+// group after a peer has checked its registration, and before the registration is logged.
+func TestOtherControllerCannotElectALaggingBroker(t *testing.T) {
+	w := newElectedGroup(t)
+	w.register(reg("x", 0, "A", version(9, 1, 1)))
+	if set := w.state().Replicas("x"); set.Master != 2 {
 		t.Errorf("%+v", set)
 	}
 }

@@ -212,15 +212,16 @@ func (c Elect) Apply(name string, s *Set, rules Rules) (*Set, error) {
 }
 
 // ElectedElsewhere returns the record after another controller has elected the broker with the given address. The
-// broker is then the master, with the epoch of that election. The record does not change if the group has no broker
-// with this address, or if an epoch would exceed its limit.
-func (s *Set) ElectedElsewhere(addr string, epoch int64) *Set {
-	at := slices.IndexFunc(s.Members, func(m Member) bool { return m.Addr == addr })
+// broker is then the master, with the epoch of that election. The record does not change if none of the
+// [Set.Candidates] has this address, or if an epoch would exceed its limit.
+func (s *Set) ElectedElsewhere(addr string, epoch int64, unclean bool) *Set {
+	candidates := s.Candidates(unclean)
+	at := slices.IndexFunc(candidates, func(m Member) bool { return m.Addr == addr })
 	if at < 0 || epoch > MaxForeignEpoch || s.SyncEpoch >= maxEpoch {
 		return s
 	}
 	next := *s
-	next.Master, next.InSync, next.Inherited = s.Members[at].ID, []int64{s.Members[at].ID}, false
+	next.Master, next.InSync, next.Inherited = candidates[at].ID, []int64{candidates[at].ID}, false
 	next.MasterEpoch, next.SyncEpoch = int32(epoch), s.SyncEpoch+1
 	return &next
 }

@@ -108,10 +108,10 @@ func TestChanges(t *testing.T) {
 // TestForeignEpochsAreLimited promises that a client cannot prevent later elections in a group by registering a master
 // with a very high epoch.
 func TestForeignEpochsAreLimited(t *testing.T) {
-	if got := pair.ElectedElsewhere("B", MaxForeignEpoch+1); got != pair {
+	if got := pair.ElectedElsewhere("B", MaxForeignEpoch+1, true); got != pair {
 		t.Errorf("%+v", got)
 	}
-	highest := pair.ElectedElsewhere("B", MaxForeignEpoch)
+	highest := pair.ElectedElsewhere("B", MaxForeignEpoch, true)
 	if next, err := (Elect{1, MaxForeignEpoch, 8}).Apply("x", highest, Rules{Unclean: true}); err != nil || next.Master != 1 {
 		t.Errorf("no election after the highest epoch: %+v, %v", next, err)
 	}
