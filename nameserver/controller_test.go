@@ -88,6 +88,8 @@ func (r *controllerRig) start(group string, brokers int) (list []*client) {
 type brokerCalls struct {
 	firstAnswers func() bool // the first broker answers until it has its first notice, and again when it is no longer master
 
+	alwaysAnswers atomic.Bool // the first broker answers whatever firstAnswers says
+
 	stopping atomic.Int64 // number of requests that the first broker answers before it dies
 	replaced atomic.Bool  // a broker of another group answers at the address of the first broker
 
@@ -104,7 +106,7 @@ func unresolved(addr string) string { return strings.Replace(addr, "127.0.0.1:",
 
 func (b *brokerCalls) InvokeSync(_ context.Context, addr string, _ *protocol.Command) (*protocol.Command, error) {
 	addr = unresolved(addr)
-	isGone := addr == "host:1" && !b.firstAnswers()
+	isGone := addr == "host:1" && !b.firstAnswers() && !b.alwaysAnswers.Load()
 	if isGone && b.replaced.Load() {
 		return &protocol.Command{Body: []byte(`{"brokerName":"other"}`)}, nil
 	}

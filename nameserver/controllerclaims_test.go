@@ -63,6 +63,18 @@ func TestPlaceOfRestartingBroker(t *testing.T) {
 	stranger.want(protocol.BrokerIDInvalid, protocol.ControllerRegister, other)
 }
 
+// TestPlaceOfSilentMaster promises that no client can take over the id of a master that still answers requests. Its heartbeats
+// can be missing after a restart of the peers, or because it uses another controller.
+func TestPlaceOfSilentMaster(t *testing.T) {
+	r := newControllerRig(t, 2)
+	r.calls.alwaysAnswers.Store(true)
+	r.registerGroup()
+	r.brokers[0].Close()
+	r.brokers[0] = r.dial()
+	r.eventually("the master counts as dead", func() bool { return strings.Contains(r.shown(), `"alive":false`) })
+	r.dialFrom("127.0.0.2").want(protocol.BrokerIDInvalid, protocol.ControllerRegister, fields{"clusterName": "c", "brokerName": "g", "brokerId": "1", "brokerAddress": "127.0.0.2:1"})
+}
+
 // TestPlaceOfLastBroker promises that no other host can take over the id of the last broker in sync while this broker
 // restarts, neither with another address nor with the same one.
 func TestPlaceOfLastBroker(t *testing.T) {

@@ -42,11 +42,10 @@ func alive(members []elections.Member, known map[int64]Status) (list []candidate
 }
 
 // masterAnswers sends a request to a master whose heartbeats are missing. It returns true if the master answers, even with
-// an error of its access control. Only two kinds of masters are asked:
+// an error of its access control, or if this peer is too busy to ask. Only two kinds of masters are asked:
 //
 //   - A master that is still in the routes. Its heartbeats may be missing because peers are overloaded.
-//   - A master that is stopping. It may still accept messages, which would be lost after an election. For such a
-//     master, the result is also true if this peer is too busy to ask.
+//   - A master that is stopping. It may still accept messages, which would be lost after an election.
 func (h *Heartbeats) masterAnswers(ctx context.Context, brokers Brokers, set *elections.Set) bool {
 	stopping := h.isStopping(member{set.Name, set.Master})
 	routed := h.tables.State().MasterOf(set.Cluster, set.Name)
@@ -55,7 +54,7 @@ func (h *Heartbeats) masterAnswers(ctx context.Context, brokers Brokers, set *el
 	}
 	name, err := askName(ctx, brokers, set.MasterAddr())
 	if err != nil {
-		return stopping && errors.Is(err, remoting.ErrClientBusy)
+		return errors.Is(err, remoting.ErrClientBusy)
 	}
 	return name == "" || name == set.Name // a broker of another group can have got the IP address of a dead master
 }
