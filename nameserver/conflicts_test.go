@@ -147,7 +147,7 @@ func TestLogNamesWhoActsOnALiveBroker(t *testing.T) {
 }
 
 // TestFloodDoesNotHideTheClient promises that the log contains the address of a client that registers hundreds of
-// brokers and then unregisters a live one. The log may leave out some of these changes, but not the client.
+// brokers and then unregisters a live one on its own host. The log may leave out some of these changes, but not the last.
 func TestFloodDoesNotHideTheClient(t *testing.T) {
 	log := new(logText)
 	r := newRig(t, logTo(log))
@@ -161,7 +161,7 @@ func TestFloodDoesNotHideTheClient(t *testing.T) {
 	}
 	rival.want(protocol.Success, protocol.UnregisterBroker, real.unregister())
 	lines := log.since(0)
-	if last := lines[len(lines)-1]; !strings.Contains(last, "not every change is logged: connection=127.0.0.1:") {
+	if last := lines[len(lines)-1]; !strings.Contains(last, "broker unregistered") || !strings.Contains(last, "connection=127.0.0.1:") {
 		t.Errorf("the last of %d lines is %s, want one that names the client", len(lines), last)
 	}
 }
@@ -253,18 +253,19 @@ func TestAddressWithCommaIsRefused(t *testing.T) {
 	}
 }
 
-// TestTwoHostsCannotFillTheLog covers two hosts that change each other's brokers under ever new names.
-func TestTwoHostsCannotFillTheLog(t *testing.T) {
+// TestRepeatedChangesCannotFillTheLog covers two hosts that change the same broker again and again.
+func TestRepeatedChangesCannotFillTheLog(t *testing.T) {
 	r, first, log := newAuditedRig(t)
 	second := r.dialFrom("127.0.0.2")
-	const groups = 1000
-	for i := range groups {
-		b, changed := master("T", "V"), master("T", "V", "W")
-		b.name, changed.name = "b"+strconv.Itoa(i), "b"+strconv.Itoa(i)
+	const changes = 2000
+	for i := range changes / 2 {
+		b := master("T", "V")
+		b.addr = "10.6.6.7:" + strconv.Itoa(1+i)
 		first.register(b)
-		second.register(changed)
+		b.cluster = "other"
+		second.register(b)
 	}
-	if n := len(log.since(0)); n >= groups {
-		t.Errorf("%d lines about %d groups", n, groups)
+	if n := len(log.since(0)); n > changes/2 {
+		t.Errorf("%d lines about %d changes", n, changes)
 	}
 }

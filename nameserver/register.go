@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"hash/maphash"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -30,10 +29,10 @@ type registrationHandlers struct {
 	previews  limiter // limits the running calls of preview
 	costly    limiter // limits small registrations that affect thousands of topics, see admitCostly
 	conflicts conflictLog
-	refusals  loglimit.PerClient  // limits the log lines about refused registrations
-	changes   loglimit.PerClient  // limits the log lines about changed registrations
-	toOthers  loglimit.EachClient // allows further lines about changes to the brokers of others
-	more      loglimit.EachClient // limits the log lines which say that other lines were left out
+	refusals  loglimit.PerClient   // limits the log lines about refused registrations
+	changes   loglimit.PerClient   // limits the log lines about changed registrations
+	extra     loglimit.EachSubject // allows further lines, see changeLog
+	more      loglimit.EachSubject // limits the log lines which say that other lines were left out
 	log       hclog.Logger
 	hashSeed  maphash.Seed // seed for the hashes of requests
 	orderList sharedBody   // encoded configuration of ordered topics, for the answers to registrations
@@ -158,7 +157,7 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 		out, st, err := h.preview(ctx, &again)
 		return err == nil && !out.Changed && !out.Conflict && out.Refused == "" && st.LiveByKey(key) != nil
 	}
-	log := h.changeLog(r.from, r.who.broker, before.sameID, before.sameAddr)
+	log := h.changeLog(r.from, r.who.broker)
 	res, err := h.proposeRegistration(ctx, r.reg, isDone)
 	logChange := func(level hclog.Level, what string, more ...any) {
 		log(level, what, append([]any{"broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr}, more...)...)
@@ -258,36 +257,28 @@ func (h *registrationHandlers) proposeRegistration(ctx context.Context, r *fsm.R
 // changeLog logs that a client has changed the registration of a broker.
 type changeLog func(level hclog.Level, what string, fields ...any)
 
-// changeLog returns a function that logs a client's changes to a broker group. Call changeLog before the change, with the
-// registrations that it can replace or remove. These can be nil.
+// changeLog returns a function that logs a client's changes to a broker group. Call changeLog before the change.
 //
 // The number of lines is limited, because a client can register any number of brokers. One line says when others are left
-// out. An attacker could use up the limit to hide a change. Therefore each client gets extra lines, see extraLogKeys.
-func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string, affected ...*fsm.Live) changeLog {
-	extra := extraLogKeys(c, h.State(), broker, affected)
+// out. An attacker could use up the limit to hide a change. Therefore each existing group has one extra line a minute for each
+// client, even if that makes many lines.
+func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string) changeLog {
+	if h.State().Broker(broker) == nil {
+		return h.limitedLog(c, broker, "")
+	}
+	return h.limitedLog(c, broker, "changed "+c.Host()+" "+broker)
+}
+
+// limitedLog returns a changeLog that can write one extra line a minute for the given key, unless this is empty.
+func (h *registrationHandlers) limitedLog(c *remoting.Conn, broker, extraKey string) changeLog {
 	return func(level hclog.Level, what string, fields ...any) {
 		switch {
-		case h.changes.Allow(c.Host(), subjectOf(what, fields)), slices.ContainsFunc(extra, h.toOthers.Allow):
+		case h.changes.Allow(c.Host(), subjectOf(what, fields)), extraKey != "" && h.extra.Allow(extraKey):
 			h.log.Log(level, what, append(shortened(fields), "index", h.group.Applied(), "connection", c.RemoteAddr())...)
 		case h.more.Allow(c.Host()):
 			h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr(), "broker", history.Cut(broker, maxEcho))
 		}
 	}
-}
-
-// extraLogKeys returns keys for the rate limit toOthers: one for each other host whose broker the client changes, or else one
-// for the host whose group it joins. The client cannot use up the key for a real broker with decoys, because these
-// belong to its own hosts.
-func extraLogKeys(c *remoting.Conn, before *fsm.State, broker string, affected []*fsm.Live) (keys []string) {
-	for _, l := range affected {
-		if l != nil && l.Host != c.Host() {
-			keys = append(keys, c.Host()+" changes "+l.Host)
-		}
-	}
-	if host := otherHost(c, before, broker); len(keys) == 0 && host != "" {
-		keys = append(keys, c.Host()+" joins "+host)
-	}
-	return keys
 }
 
 // maxOrderList is the maximum size of the configuration of ordered topics in an answer, in bytes. Any client can store a large

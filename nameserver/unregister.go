@@ -88,7 +88,7 @@ func (h *registrationHandlers) removeFor(ctx context.Context, c *remoting.Conn, 
 		h.log.Debug("late copy of an unregistration ignored", "broker", live.Broker, "address", live.Addr, "connection", c.RemoteAddr())
 		return true, nil
 	}
-	own, log := h.isOnlyConnection(c, key), h.changeLog(c, live.Broker, live)
+	own, log := h.isOnlyConnection(c, key), h.changeLog(c, live.Broker)
 	if own {
 		h.sessions.replicas.Unregistered(c, live.Broker, live.Addr)
 	}

@@ -91,26 +91,26 @@ func (p *PerClient) Allow(client, subject string) bool {
 	return true
 }
 
-// maxNamed is the number of clients that an EachClient remembers.
+// maxNamed is the number of subjects that an EachSubject remembers.
 const maxNamed = 1 << 16
 
-// EachClient allows one log line a minute for each client, however many clients there are. Use it only for lines that
+// EachSubject allows one log line a minute for each subject, however many subjects there are. Use it only for lines that
 // an attacker with many addresses must not be able to suppress. Its zero value is ready to use. Allow may be called
 // from any goroutine.
-type EachClient struct {
+type EachSubject struct {
 	mu    sync.Mutex      // this mutex guards the fields below
-	named map[uint64]bool // hashes of the clients that have caused a line since the last reset
-	since time.Time       // time of the last reset, which happens once a minute, or after maxNamed clients
+	named map[uint64]bool // hashes of the subjects that have caused a line since the last reset
+	since time.Time       // time of the last reset, which happens once a minute, or after maxNamed subjects
 }
 
-// Allow reports whether a log line about the client may be written now.
-func (e *EachClient) Allow(client string) bool {
+// Allow reports whether a log line about the subject may be written now.
+func (e *EachSubject) Allow(subject string) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if now := time.Now(); now.Sub(e.since) >= pause || len(e.named) == maxNamed {
 		e.named, e.since = make(map[uint64]bool), now
 	}
-	key := maphash.String(seed, client)
+	key := maphash.String(seed, subject)
 	isNew := !e.named[key]
 	e.named[key] = true
 	return isNew
