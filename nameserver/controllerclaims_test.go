@@ -107,6 +107,9 @@ func TestNamesInUse(t *testing.T) {
 			stranger.want(protocol.BrokerIDInvalid, protocol.ApplyBrokerID, claim)
 			stranger.want(protocol.BrokerNeedsRegistration, protocol.ControllerRegister, join)
 			stranger.want(protocol.BrokerNeedsRegistration, protocol.ControllerRegister, fields{"clusterName": "other", "brokerName": "b", "brokerId": "2", "brokerAddress": "other:1"})
+			if epoch > 0 {
+				own.want(protocol.BrokerIDInvalid, protocol.ApplyBrokerID, claim)
+			}
 			own.want(protocol.Success, protocol.ControllerRegister, join)
 			if set := r.tables.State().Replicas("b"); int64(set.MasterEpoch) != epoch && epoch > 0 {
 				t.Errorf("the master was not taken over: %+v", set)

@@ -27,6 +27,11 @@ const (
 	// and prevent the election of a new one.
 	returnTime = 3 * time.Second
 
+	// firstContactTime is how long after its start this peer accepts only the own host of a registered broker. Otherwise, a
+	// client could be faster than the broker, and make it seem dead. It is shorter than defaultTimeout, so that a broker whose
+	// heartbeats come from another address is heard in time.
+	firstContactTime = 7 * time.Second
+
 	// reserveTime is the time after the death of a broker during which no other host can take over its broker id. This
 	// protects only brokers that are in sync, which means that they have every acknowledged message. See isForeign and
 	// checkMove.
@@ -145,7 +150,7 @@ func (h *Heartbeats) alive(from origin, m member, content *sign) (returned bool)
 
 // isForeign reports whether this peer must ignore requests that a host sends in the name of a broker, because the
 // broker runs on another host. At first, the host of a broker is the one that has sent the first request in its name to
-// this peer. Another host replaces it in three cases:
+// this peer, but see firstContactTime. Another host replaces it in three cases:
 //
 //   - The address of the broker contains the IP address of the new host.
 //   - The broker is alive, and the new host has registered it at the name server, but the old host has not. If both
@@ -165,10 +170,13 @@ func (h *Heartbeats) isForeign(host string, m member) bool {
 
 func (h *Heartbeats) isForeignLocked(host string, m member) bool {
 	b := h.byMember[m]
-	if b == nil || b.host == host {
+	if b != nil && b.host == host {
 		return false
 	}
 	state := h.tables.State()
+	if b == nil {
+		return h.clock.Now() < firstContactTime && isRegistered(state, m) && !isHostOf(host, state, m)
+	}
 	set := state.Replicas(m.broker)
 	if set == nil {
 		return true
@@ -214,6 +222,13 @@ func isHostOf(host string, state *fsm.State, m member) bool {
 	}
 	live := state.Live(set.Cluster, set.Name, known.Addr)
 	return protocol.IsAt(known.Addr, host) || live != nil && live.Host == host
+}
+
+// isRegistered reports whether a member is in the routes.
+func isRegistered(state *fsm.State, m member) bool {
+	set := state.Replicas(m.broker)
+	known, found := set.Member(m.id)
+	return found && state.Live(set.Cluster, set.Name, known.Addr) != nil
 }
 
 // hostOf returns the host from which this peer gets the heartbeats of a broker, or "" if it has got none.

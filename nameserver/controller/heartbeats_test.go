@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"namesrv/fsm"
+	"namesrv/fsm/elections"
 	"namesrv/internal/awake"
 	"namesrv/remoting"
 )
@@ -32,6 +33,26 @@ func TestHeartbeatsOfStrangers(t *testing.T) {
 	beat(again, time.Hour)
 	h.Disconnected(again, remoting.Closed)
 	isAlive(false, "after the last connection has ended")
+}
+
+// TestFirstHeartbeatAfterAStart promises that another host cannot speak for a registered broker before the broker has had time
+// to connect. It could otherwise make a live master seem dead by disconnecting.
+func TestFirstHeartbeatAfterAStart(t *testing.T) {
+	tables := fsm.New()
+	for i, command := range [][]byte{
+		fsm.EncodeReplicaChange("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "10.0.0.1:1"}}),
+		fsm.EncodeRegister(&fsm.Registration{Cluster: "c", Broker: "g", Addr: "10.0.0.1:1"}),
+	} {
+		decoded, err := fsm.Decode(command)
+		if err != nil {
+			t.Fatal(err)
+		}
+		tables.Apply(uint64(i+1), 0, decoded)
+	}
+	h, m := NewHeartbeats(tables, awake.NewClock()), member{"g", 1}
+	if !h.isForeign("10.6.6.6", m) || h.isForeign("10.0.0.1", m) {
+		t.Error("want only the host of the broker to be accepted")
+	}
 }
 
 // TestFloodFromOneHost promises that a heartbeat of a broker is not dropped when another host sends very many

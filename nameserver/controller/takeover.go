@@ -165,14 +165,15 @@ func lacksRegistration(state *fsm.State, set *elections.Set, id int64) bool {
 
 // checkClaim returns an error if a host wants to create a broker group at this controller, but another host has
 // registered brokers with this name at the name server. Those brokers use another controller, or none. Without this
-// check, any client could make this controller elect a master for them.
+// check, any client could make this controller elect a master for them. A master that another controller has elected is
+// protected against its own host, too, because many clients can share the address of a load balancer.
 func checkClaim(state *fsm.State, broker, host string) error {
 	g := state.Broker(broker)
 	if g == nil || state.Replicas(broker) != nil {
 		return nil
 	}
 	for l := range state.LivesOf(g) {
-		if !l.IsFrom(host) {
+		if isElected := l.ID == 0 && l.DataVersion.StateVersion > 0; isElected || !l.IsFrom(host) {
 			return &elections.Refusal{Code: protocol.BrokerIDInvalid, Remark: "the broker name " + broker + " is in use at " + l.Addr + "; stop that broker first, or choose another name"}
 		}
 	}
