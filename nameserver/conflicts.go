@@ -107,8 +107,7 @@ func (h *registrationHandlers) logDisconnected(c *remoting.Conn, keys []string) 
 	state := h.tables.State()
 	for _, key := range keys {
 		if l := state.LiveByKey(key); l != nil {
-			log := h.limitedLog(c, l.Broker, "closed "+l.Broker) // all clients share the extra line, because disconnecting needs no Raft entry and is cheap
-			log(hclog.Info, "a broker has closed its last connection to this peer", brokerFields(l)...)
+			h.changeLog(c, l.Broker)(hclog.Info, "a broker has closed its last connection to this peer", brokerFields(l)...)
 		}
 	}
 }

@@ -263,17 +263,10 @@ type changeLog func(level hclog.Level, what string, fields ...any)
 // out. An attacker could use up the limit to hide a change. Therefore each existing group has one extra line a minute for each
 // client, even if that makes many lines.
 func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string) changeLog {
-	if h.State().Broker(broker) == nil {
-		return h.limitedLog(c, broker, "")
-	}
-	return h.limitedLog(c, broker, "changed "+c.Host()+" "+broker)
-}
-
-// limitedLog returns a changeLog that can write one extra line a minute for the given key, unless this is empty.
-func (h *registrationHandlers) limitedLog(c *remoting.Conn, broker, extraKey string) changeLog {
+	exists := h.State().Broker(broker) != nil
 	return func(level hclog.Level, what string, fields ...any) {
 		switch {
-		case h.changes.Allow(c.Host(), subjectOf(what, fields)), extraKey != "" && h.extra.Allow(extraKey):
+		case h.changes.Allow(c.Host(), subjectOf(what, fields)), exists && h.extra.Allow(c.Host()+" "+broker):
 			h.log.Log(level, what, append(shortened(fields), "index", h.group.Applied(), "connection", c.RemoteAddr())...)
 		case h.more.Allow(c.Host()):
 			h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr(), "broker", history.Cut(broker, maxEcho))

@@ -275,14 +275,15 @@ func (e *session) lose(c *remoting.Conn, now time.Duration) {
 // because they have closed their last connection to this peer. The last argument must be false if the end of the
 // connection does not show that a broker is gone, for example because this server has closed it.
 //
-// The broker must also have closed a connection over which it had registered. Otherwise, a client on the host of a broker
-// without a connection could remove this broker, by sending one heartbeat in its name and disconnecting.
+// The broker must also have closed a connection from its own host over which it had registered. Otherwise, a client could remove
+// a broker that has no connection at the moment, by sending one request in its name and disconnecting.
 func (s *Sessions) connectionEnded(conn uint64, byBroker bool) (gone []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.clock.Now()
 	for e := range s.byConn[conn].All() {
-		e.closed = byBroker && (e.closed || e.find(conn).registered)
+		c := e.find(conn)
+		e.closed = byBroker && (e.closed || c.registered && s.isOwnHost(e.key, c.Conn))
 		s.disconnectLocked(e, conn)
 		if e.closed && !e.isConnected(now) {
 			e.ended, e.closed = now, false

@@ -410,6 +410,19 @@ func TestEndOfHeartbeatsProvesNothing(t *testing.T) {
 	}
 }
 
+// TestEndOfForeignConnectionProvesNothing covers a broker without a connection, as after a restart of this peer. Another host must
+// not make it seem dead by registering in its name and disconnecting.
+func TestEndOfForeignConnectionProvesNothing(t *testing.T) {
+	r, b := newRig(t), master("t1", "t2")
+	r.dial().register(b)
+	r.service.OnEvent(remoting.Stopped, r.newest.Load())
+	r.dialFrom("127.0.0.2").register(b)
+	r.service.OnEvent(remoting.Closed, r.newest.Load())
+	if gone := r.sessions.recentlyGone(); len(gone) > 0 {
+		t.Errorf("gone: %q", gone)
+	}
+}
+
 func TestHeartbeatsDoNotReplaceARegistration(t *testing.T) {
 	r, b := newRig(t), master("t1", "t2")
 	r.dial().register(b)
