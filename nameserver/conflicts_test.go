@@ -207,6 +207,11 @@ func TestChangesToOthersAreAlwaysLogged(t *testing.T) {
 	for i := range 1000 {
 		r.service.changes.Allow(strconv.Itoa(i), strconv.Itoa(i))
 	}
+	newGroup := victim // the group can be new when a registration arrives, and belong to a real broker when it is applied
+	newGroup.name = "new"
+	if r.dialFrom("127.1.1.1").register(newGroup); !strings.Contains(strings.Join(log.since(0), "\n"), "broker=new cluster=") {
+		t.Error("no line about a new group")
+	}
 	sameBroker, newSlave, newMaster, nextMaster := master("T", "V", "W"), victim, victim, victim
 	newSlave.id, newSlave.addr, newMaster.addr, nextMaster.addr = 5, "10.6.6.7:1", "10.6.6.7:2", "10.6.6.7:3"
 	for i, b := range []broker{sameBroker, newSlave, newMaster, nextMaster} {

@@ -157,8 +157,8 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 		out, st, err := h.preview(ctx, &again)
 		return err == nil && !out.Changed && !out.Conflict && out.Refused == "" && st.LiveByKey(key) != nil
 	}
-	log := h.changeLog(r.from, r.who.broker)
 	res, err := h.proposeRegistration(ctx, r.reg, isDone)
+	log := h.changeLog(r.from, r.who.broker)
 	logChange := func(level hclog.Level, what string, more ...any) {
 		log(level, what, append([]any{"broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr}, more...)...)
 	}
@@ -257,16 +257,14 @@ func (h *registrationHandlers) proposeRegistration(ctx context.Context, r *fsm.R
 // changeLog logs that a client has changed the registration of a broker.
 type changeLog func(level hclog.Level, what string, fields ...any)
 
-// changeLog returns a function that logs a client's changes to a broker group. Call changeLog before the change.
+// changeLog returns a function that logs a client's changes to a broker group.
 //
-// The number of lines is limited, because a client can register any number of brokers. One line says when others are left
-// out. An attacker could use up the limit to hide a change. Therefore each existing group has one extra line a minute for each
-// client, even if that makes many lines.
+// At least once a minute, a client is named with each group that it changes, even if that makes many lines. An attacker could
+// use up any limit with decoys. Further lines are limited, and one line says when others are left out.
 func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string) changeLog {
-	exists := h.State().Broker(broker) != nil
 	return func(level hclog.Level, what string, fields ...any) {
 		switch {
-		case h.changes.Allow(c.Host(), subjectOf(what, fields)), exists && h.extra.Allow(c.Host()+" "+broker):
+		case h.changes.Allow(c.Host(), subjectOf(what, fields)), h.extra.Allow(c.Host()+" "+broker):
 			h.log.Log(level, what, append(shortened(fields), "index", h.group.Applied(), "connection", c.RemoteAddr())...)
 		case h.more.Allow(c.Host()):
 			h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr(), "broker", history.Cut(broker, maxEcho))
