@@ -50,15 +50,18 @@ func certificateTLS(cfg *Config) (*tls.Config, error) {
 	warnOfSharedCA(cfg, pair)
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair},
-		RootCAs: pool, ClientCAs: pool, ClientAuth: tls.RequireAndVerifyClientCert,
+		RootCAs: pool, ClientCAs: pool, ClientAuth: tls.RequireAnyClientCert, // checkPeer verifies the certificate
 		VerifyConnection: func(state tls.ConnectionState) error { return checkPeer(state.PeerCertificates, pool) },
 	}, nil
 }
 
-// checkPeer returns an error if the certificate of another peer is not valid for servers. A peer uses one certificate
-// for both directions, but crypto/tls only checks that the certificate of an incoming connection is valid for clients.
+// checkPeer returns an error if the certificate of another peer is not valid for clients and for servers. A peer uses
+// one certificate for both directions.
 func checkPeer(chain []*x509.Certificate, pool *x509.CertPool) error {
-	if err := gate.VerifyServer(chain, pool); err != nil {
+	if err := gate.Verify(chain, pool, x509.ExtKeyUsageClientAuth); err != nil {
+		return err
+	}
+	if err := gate.Verify(chain, pool, x509.ExtKeyUsageServerAuth); err != nil {
 		return fmt.Errorf("the certificate of a peer must also be valid for servers: %w", err)
 	}
 	return nil
@@ -73,7 +76,7 @@ func warnOfSharedCA(cfg *Config, own tls.Certificate) {
 		return // ignore the error, because clientGate reports it
 	}
 	clientCAs, err := gate.LoadTrusted(trust)
-	if err == nil && gate.VerifyServer([]*x509.Certificate{own.Leaf}, clientCAs) == nil {
+	if err == nil && gate.Verify([]*x509.Certificate{own.Leaf}, clientCAs, x509.ExtKeyUsageServerAuth) == nil {
 		cfg.Logger.Warn("one CA signs for peers and for clients, so a client's certificate may be accepted on the peer port: create another CA for the peers",
 			"--peer-ca", cfg.PeerCA, settings.TLSServerTrust, trust)
 	}

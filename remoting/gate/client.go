@@ -69,19 +69,9 @@ func (t ClientTLS) build() (*tls.Config, error) {
 		if err != nil {
 			return nil, err
 		}
-		cfg.VerifyConnection = func(state tls.ConnectionState) error { return VerifyServer(state.PeerCertificates, trusted) }
+		cfg.VerifyConnection = func(state tls.ConnectionState) error {
+			return Verify(state.PeerCertificates, trusted, x509.ExtKeyUsageServerAuth)
+		}
 	}
 	return cfg, nil
-}
-
-// VerifyServer returns an error if a certificate chain is not valid for a server. The first element of the chain is the
-// certificate of the server. VerifyServer does not check host names, because brokers are known by their IP addresses.
-// If no trusted certificates are given, those of the operating system are used.
-func VerifyServer(chain []*x509.Certificate, trusted *x509.CertPool) error {
-	between := x509.NewCertPool()
-	for _, certificate := range chain[1:] {
-		between.AddCert(certificate)
-	}
-	_, err := chain[0].Verify(x509.VerifyOptions{Roots: trusted, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}})
-	return err
 }

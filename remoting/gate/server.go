@@ -47,34 +47,22 @@ func (t ServerTLS) build() (*tls.Config, error) {
 		return nil, err
 	}
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, ClientAuth: t.ClientAuth}
-	if t.refusesUntrusted() {
-		cfg.ClientCAs, err = LoadTrusted(t.TrustFile)
-	}
 	cfg.VerifyPeerCertificate = checkSize // with TLS 1.2, VerifyConnection would first wait for the client's next message
-	return cfg, err
-}
-
-// Limits for the certificates of the other end. They stay in memory as long as the connection, and each URI in them takes
-// 150 bytes, even if it is empty. Trusted chains need the limits, too, because anyone can append certificates to them.
-const (
-	maxCertificateBytes = 8 << 10
-	maxCertificateURIs  = 32
-)
-
-// checkSize returns an error if the certificates of the other end need too much memory.
-func checkSize(chain [][]byte, _ [][]*x509.Certificate) error {
-	bytes, uris := 0, 0
-	for _, raw := range chain {
-		c, err := x509.ParseCertificate(raw)
-		if err != nil {
-			return err
+	if !t.refusesUntrusted() {
+		return cfg, nil
+	}
+	cfg.ClientAuth = tls.RequireAnyClientCert // Verify replaces the check of crypto/tls
+	if t.ClientAuth == tls.VerifyClientCertIfGiven {
+		cfg.ClientAuth = tls.RequestClientCert
+	}
+	cfg.VerifyConnection = func(state tls.ConnectionState) error {
+		if len(state.PeerCertificates) == 0 {
+			return nil // crypto/tls has already refused the client if it needs a certificate
 		}
-		bytes, uris = bytes+len(c.Raw), uris+len(c.URIs)
+		return Verify(state.PeerCertificates, cfg.ClientCAs, x509.ExtKeyUsageClientAuth)
 	}
-	if bytes > maxCertificateBytes || uris > maxCertificateURIs {
-		return fmt.Errorf("the certificates of the other end have more than %d bytes or %d URIs", maxCertificateBytes, maxCertificateURIs)
-	}
-	return nil
+	cfg.ClientCAs, err = LoadTrusted(t.TrustFile)
+	return cfg, err
 }
 
 // selfSignedLifetime is how long a self-signed certificate is valid. No server runs for longer.
