@@ -155,6 +155,7 @@ func (s *Sessions) clean() {
 // compact makes the sessions use the keys in the tables, and deletes those of brokers that are no longer registered. A key
 // from a request has a length that the client has chosen, and can keep a whole page of memory in use.
 func (s *Sessions) compact() {
+	s.replicas.Compact()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.rebuildLocked()

@@ -89,6 +89,17 @@ func (t *Tables) queueNotice(index uint64, notice fsm.MinIDNotice) {
 	}
 }
 
+// dropNotices empties the queue of notices, which stays full on a follower.
+func (t *Tables) dropNotices() {
+	for {
+		select {
+		case <-t.notices:
+		default:
+			return
+		}
+	}
+}
+
 // Snapshot implements cluster.StateMachine.
 func (t *Tables) Snapshot() func(io.Writer) error {
 	state := t.State()
@@ -120,7 +131,7 @@ func (s *Service) ClearCaches() {
 
 // Compact moves the tables of this peer into new memory, so that the garbage collector can free pages that are almost
 // empty. Log entries wait in the meantime. Compact also clears the route cache, which shares names with the old tables,
-// and frees the names in the record of clients and in the sessions, which can keep such pages in use, too.
+// and frees the names in the record of clients, the sessions and the waiting notices, which can keep such pages in use, too.
 func (s *Service) Compact() error {
 	s.clients.Clear()
 	s.sessions.compact()
@@ -129,6 +140,7 @@ func (s *Service) Compact() error {
 	defer s.cache.clear()
 	s.tables.writing.Lock()
 	defer s.tables.writing.Unlock()
+	s.tables.dropNotices()
 	write := s.tables.Snapshot()
 	r, w := io.Pipe()
 	defer r.Close()

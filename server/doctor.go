@@ -85,6 +85,14 @@ func (d *doctor) latestCheck(maxAge time.Duration) *web.Check {
 	return last
 }
 
+// withoutResult runs compact while the doctor holds no names from the tables. Each old name can keep a page of memory in use.
+func (d *doctor) withoutResult(compact func() error) error {
+	d.turn <- struct{}{}
+	defer func() { <-d.turn }()
+	d.last.Store(nil)
+	return compact()
+}
+
 // check returns all current problems of the cluster. Only one check runs at a time. Calls that arrive meanwhile share
 // the result of the next check.
 func (d *doctor) check(ctx context.Context) ([]findings.Finding, error) {

@@ -8,7 +8,8 @@ import (
 	"weak"
 )
 
-// TestLastCheckHoldsNoTables promises that deleted data is freed before the next check for problems.
+// TestLastCheckHoldsNoTables promises that deleted data is freed before the next check for problems, and that a
+// compaction frees the result of the last one.
 func TestLastCheckHoldsNoTables(t *testing.T) {
 	p, err := open(newConfig(t, nil))
 	if err != nil {
@@ -36,5 +37,8 @@ func TestLastCheckHoldsNoTables(t *testing.T) {
 		if runtime.GC(); ctx.Err() != nil {
 			t.Fatal("the old tables are still in memory")
 		}
+	}
+	if err := p.compact(); err != nil || p.doctor.last.Load() != nil {
+		t.Errorf("the compaction has failed, or the doctor keeps names from before it: %v", err)
 	}
 }

@@ -103,6 +103,9 @@ func collectPaused(pause func(during func())) {
 	<-collected
 }
 
+// compact moves the tables into new memory.
+func (p *runningPeer) compact() error { return p.doctor.withoutResult(p.service.Compact) }
+
 // limitFragmentation compacts the tables if the process holds half of its memory limit, and the gaps in the heap have
 // grown by a sixth of this limit. It returns when ctx ends.
 //

@@ -54,7 +54,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.service.Controller.Run(ctx) })
 	tasks.Go(func() { p.doctor.run(ctx) })
 	tasks.Go(func() { tuneGarbageCollector(ctx) })
-	tasks.Go(func() { limitFragmentation(ctx, p.service.Compact, p.cfg.Logger) })
+	tasks.Go(func() { limitFragmentation(ctx, p.compact, p.cfg.Logger) })
 	tasks.Go(func() { pauseForGarbage(ctx, p.clients.Pause) })
 	tasks.Go(func() { p.saveMemoryWhenShort(ctx) })
 

@@ -274,6 +274,24 @@ func (h *Heartbeats) cleanLocked() {
 	}
 }
 
+// Compact replaces the stored broker names by those in the present tables, so that the memory of older tables can be freed.
+// It also removes brokers that the tables no longer contain.
+func (h *Heartbeats) Compact() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	state, byMember, byConn := h.tables.State(), h.byMember, h.byConn
+	h.byMember, h.byConn = make(map[member]*heartbeat), make(sets.ByKey[uint64, member])
+	for m, b := range byMember {
+		if !isMember(state, m) {
+			continue
+		}
+		m.broker = state.Replicas(m.broker).Name
+		if h.byMember[m] = b; byConn[b.conn].Has(m) {
+			h.byConn.Add(b.conn, m)
+		}
+	}
+}
+
 func isMember(state *fsm.State, m member) bool {
 	set := state.Replicas(m.broker)
 	if set == nil {
