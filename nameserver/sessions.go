@@ -231,7 +231,16 @@ func (s *Sessions) recordRequest(key string, c *remoting.Conn, version int32) {
 // has registered over it. Without this check, any client could send requests in the name of a dead broker, and keep it
 // in the routes.
 func (s *Sessions) isFrom(key string, c *remoting.Conn) bool {
-	return s.isOwnHost(key, c) || s.isRegistered(key) && s.isConnected(key, c.ID())
+	return s.isOwnHost(key, c) || s.isRegistered(key) && (s.isConnected(key, c.ID()) || s.hasForgotten(key))
+}
+
+// hasForgotten reports whether this peer has recently forgotten a connection of a broker. Any connection can then be the
+// broker's, because a client can displace it by registering over many others.
+func (s *Sessions) hasForgotten(key string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e := s.byBroker[key]
+	return e != nil && e.hasForgotten(s.clock.Now())
 }
 
 // isOwnHost reports whether a connection comes from the host of a registered broker.
@@ -305,7 +314,11 @@ func (s *Sessions) connectionEnded(conn uint64, byBroker bool) (gone []string) {
 // for a while, see knownAgain. Otherwise, a client could make the leader remove a live broker by registering it over
 // many connections, and closing them.
 func (e *session) isConnected(now time.Duration) bool {
-	return len(e.conns) > 0 || e.forgot > 0 && now-e.forgot < knownAgain
+	return len(e.conns) > 0 || e.hasForgotten(now)
+}
+
+func (e *session) hasForgotten(now time.Duration) bool {
+	return e.forgot > 0 && now-e.forgot < knownAgain
 }
 
 // find returns the open connection of a broker with the given ID, or nil. The session may be nil.

@@ -423,6 +423,21 @@ func TestEndOfForeignConnectionProvesNothing(t *testing.T) {
 	}
 }
 
+// TestDisplacedConnectionStillCounts covers a broker behind NAT whose IP address has changed. Its heartbeats must count even if a
+// client has registered in its name over so many connections that this peer has forgotten the real one.
+func TestDisplacedConnectionStillCounts(t *testing.T) {
+	r, b := newRig(t), master("t1", "t2")
+	r.dial().register(b)
+	r.dialFrom("127.0.0.2").register(b)
+	moved := r.newest.Load()
+	for range maxConns {
+		r.dialFrom("127.0.0.66").register(b)
+	}
+	if !r.sessions.isFrom(b.key(), moved) {
+		t.Error("the heartbeats of the broker do not count")
+	}
+}
+
 func TestHeartbeatsDoNotReplaceARegistration(t *testing.T) {
 	r, b := newRig(t), master("t1", "t2")
 	r.dial().register(b)
