@@ -80,6 +80,8 @@ type session struct {
 	closed bool          // the broker has closed a connection over which it had registered, but has others that are still open
 	last   comparison    // last registration that did not change the tables
 
+	displaced time.Duration // like forgot, but only for connections over which the broker had registered
+
 	lost     time.Duration      // when a connection last ended in a way that an overload can cause, see connectionLost
 	overload *remoting.Overload // overload record of the server; nil if the broker has lost no connection since its last registration
 }
@@ -141,8 +143,8 @@ func (s *Sessions) cleanRegularly(ctx context.Context) {
 	}
 }
 
-// clean forgets brokers that the tables no longer contain. The limit of the tables includes the memory for the sessions of
-// registered brokers only. Without clean, a client could unregister its brokers, and fill the tables with something else.
+// clean forgets brokers that the tables no longer contain. The setting maxTableBytes counts only the sessions of
+// registered brokers, so leftover sessions would exceed it.
 func (s *Sessions) clean() {
 	s.replicas.Clean()
 	s.mu.Lock()
@@ -208,7 +210,10 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 		if at < 0 && !isRegistration {
 			return // a connection with only heartbeats must not replace one over which the broker has registered
 		}
-		s.disconnectLocked(e, e.conns[max(at, 0)].ID())
+		if at < 0 {
+			at, e.displaced = 0, e.forgot
+		}
+		s.disconnectLocked(e, e.conns[at].ID())
 	}
 	e.conns = append(e.conns, brokerConn{Conn: c, since: e.heard, version: uint32(max(version, 0)), registered: isRegistration})
 	s.byConn.Add(c.ID(), e)
@@ -228,19 +233,19 @@ func (s *Sessions) recordRequest(key string, c *remoting.Conn, version int32) {
 }
 
 // isFrom reports whether a connection belongs to a registered broker: it comes from the broker's host, or the broker
-// has registered over it. Without this check, any client could send requests in the name of a dead broker, and keep it
+// has, or may have, registered over it. Without this check, any client could send requests in the name of a dead broker, and keep it
 // in the routes.
 func (s *Sessions) isFrom(key string, c *remoting.Conn) bool {
-	return s.isOwnHost(key, c) || s.isRegistered(key) && (s.isConnected(key, c.ID()) || s.hasForgotten(key))
+	return s.isOwnHost(key, c) || s.isRegistered(key) && (s.isConnected(key, c.ID()) || s.wasDisplaced(key))
 }
 
-// hasForgotten reports whether this peer has recently forgotten a connection of a broker. Any connection can then be the
-// broker's, because a client can displace it by registering over many others.
-func (s *Sessions) hasForgotten(key string) bool {
+// wasDisplaced reports whether this peer has recently forgotten a connection over which a broker had registered. Any connection
+// can then be the broker's, because a client can displace it by registering over many others.
+func (s *Sessions) wasDisplaced(key string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.byBroker[key]
-	return e != nil && e.hasForgotten(s.clock.Now())
+	return e != nil && e.displaced > 0 && s.clock.Now()-e.displaced < knownAgain
 }
 
 // isOwnHost reports whether a connection comes from the host of a registered broker.
@@ -314,11 +319,7 @@ func (s *Sessions) connectionEnded(conn uint64, byBroker bool) (gone []string) {
 // for a while, see knownAgain. Otherwise, a client could make the leader remove a live broker by registering it over
 // many connections, and closing them.
 func (e *session) isConnected(now time.Duration) bool {
-	return len(e.conns) > 0 || e.hasForgotten(now)
-}
-
-func (e *session) hasForgotten(now time.Duration) bool {
-	return e.forgot > 0 && now-e.forgot < knownAgain
+	return len(e.conns) > 0 || e.forgot > 0 && now-e.forgot < knownAgain
 }
 
 // find returns the open connection of a broker with the given ID, or nil. The session may be nil.

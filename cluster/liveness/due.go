@@ -125,14 +125,15 @@ func (t *Table) MarkDue(keys []string) []Marked {
 	var marked []Marked
 	for _, id := range keys {
 		e := t.entries[id]
-		if e == nil || !e.hasExpired(t.scanned) && !t.isDisconnected(e, t.scanned) {
+		disconnected := e != nil && !e.peerBusy && t.isDisconnected(e, t.scanned)
+		if e == nil || !e.hasExpired(t.scanned) && !disconnected {
 			continue
 		}
 		if len(marked) == most {
 			break
 		}
 		e.marked = now + markTime
-		marked = append(marked, Marked{Key: Key{ID: id, Registered: e.registered, Timeout: e.timeout}, Disconnected: t.isDisconnected(e, t.scanned)})
+		marked = append(marked, Marked{Key: Key{ID: id, Registered: e.registered, Timeout: e.timeout}, Disconnected: disconnected})
 	}
 	return marked
 }

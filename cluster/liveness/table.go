@@ -49,6 +49,7 @@ type entry struct {
 	deadline     time.Duration // time at which the registration expires
 	extended     bool          // the deadline was extended because most brokers were silent; this happens only once until the broker sends a request
 	incomplete   bool          // the last Sighting was incomplete
+	peerBusy     bool          // a busy peer is missing in the last Sighting, so a disconnection does not count yet
 	disconnected time.Duration // when the leader learned that the broker has closed its last connection to a peer; 0 if the broker is connected, as far as the leader knows
 	marked       time.Duration // the registration is marked for removal until this time; 0 = it is not marked
 }
@@ -176,8 +177,8 @@ func (t *Table) Seen(id string, s Sighting) {
 	if e == nil {
 		return
 	}
-	e.incomplete = s.Incomplete || s.PeerBusy
-	if s.Connected || s.PeerBusy {
+	e.incomplete, e.peerBusy = s.Incomplete || s.PeerBusy, s.PeerBusy
+	if s.Connected {
 		e.disconnected = 0
 	}
 	if s.Heard {
