@@ -178,8 +178,8 @@ func (g *registering) conflicts() bool {
 	return l != nil && l.DataVersion.StateVersion > g.r.DataVersion.StateVersion && !g.hasElectedPlace()
 }
 
-// hasElectedPlace reports whether a broker registers with the id that this controller has given it. State versions do not
-// count then. Otherwise, a client could keep the broker out of the routes by registering once with a huge one.
+// hasElectedPlace reports whether a broker registers with the id that this controller has given it. Such a broker wins
+// regardless of state versions. Otherwise, a client could keep it out of the routes by registering once with a huge one.
 func (g *registering) hasElectedPlace() bool {
 	set := g.s.elected(g.r.Broker)
 	if set == nil || !set.HasVerified(g.r.Addr) {

@@ -151,7 +151,7 @@ type raftMembers interface {
 	HasAnsweredSince(member string, since time.Time) bool
 }
 
-// lateAnswer is how long after a question a member must still answer Raft heartbeats to count as busy, and not as just stopped.
+// A member that misses a question counts as busy, not as stopped, if it answers a Raft heartbeat more than lateAnswer later.
 const lateAnswer = time.Second
 
 // askAll asks all members whether the given brokers are connected to them, and when each broker has last sent them a

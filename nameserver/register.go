@@ -264,7 +264,7 @@ type changeLog func(level hclog.Level, what string, fields ...any)
 func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string) changeLog {
 	return func(level hclog.Level, what string, fields ...any) {
 		switch {
-		case h.changes.Allow(c.Host(), subjectOf(what, fields)), h.extra.Allow(c.Host()+" "+broker):
+		case h.changes.Allow(c.Host(), subjectOf(what, fields)), h.extra.Allow(c.Host() + " " + broker):
 			h.log.Log(level, what, append(shortened(fields), "index", h.group.Applied(), "connection", c.RemoteAddr())...)
 		case h.more.Allow(c.Host()):
 			h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr(), "broker", history.Cut(broker, maxEcho))

@@ -72,7 +72,7 @@ func (d *doctor) run(ctx context.Context) {
 	}
 }
 
-// latestCheck returns the result of the latest check without waiting, or nil before the first check. If the result is
+// latestCheck returns the result of the latest check without waiting, or nil if there is none. If the result is
 // older than maxAge, another check begins soon.
 func (d *doctor) latestCheck(maxAge time.Duration) *web.Check {
 	last := d.last.Load()
@@ -85,11 +85,13 @@ func (d *doctor) latestCheck(maxAge time.Duration) *web.Check {
 	return last
 }
 
-// withoutResult runs compact while the doctor holds no names from the tables. Each old name can keep a page of memory in use.
+// withoutResult discards the last check, and blocks new ones while compact runs. Each name in an old result can keep a page of
+// memory in use.
 func (d *doctor) withoutResult(compact func() error) error {
 	d.turn <- struct{}{}
 	defer func() { <-d.turn }()
 	d.last.Store(nil)
+	defer d.latestCheck(0) // begins the next check, because the metrics show no problems until then
 	return compact()
 }
 

@@ -38,7 +38,8 @@ func TestLastCheckHoldsNoTables(t *testing.T) {
 			t.Fatal("the old tables are still in memory")
 		}
 	}
-	if err := p.compact(); err != nil || p.doctor.last.Load() != nil {
+	before := p.doctor.last.Load()
+	if err := p.compact(); err != nil || p.doctor.last.Load() == before {
 		t.Errorf("the compaction has failed, or the doctor keeps names from before it: %v", err)
 	}
 }

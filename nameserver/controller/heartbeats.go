@@ -27,9 +27,9 @@ const (
 	// and prevent the election of a new one.
 	returnTime = 3 * time.Second
 
-	// firstContactTime is how long after its start this peer accepts only the own host of a registered broker. Otherwise, a
-	// client could be faster than the broker, and make it seem dead. It is shorter than defaultTimeout, so that a broker whose
-	// heartbeats come from another address is heard in time.
+	// For firstContactTime after its start, this peer accepts the first heartbeat of a registered broker only from the broker's
+	// host. Otherwise, a client could be faster than the broker, and make it seem dead. The time is shorter than defaultTimeout,
+	// so that heartbeats from another address still count before the timeout.
 	firstContactTime = 7 * time.Second
 
 	// reserveTime is the time after the death of a broker during which no other host can take over its broker id. This

@@ -14,7 +14,7 @@ const closeTimeout = 5 * time.Second
 
 // tlsConn is a TLS connection whose other end cannot harm this process with handshake messages.
 //
-// Only one goroutine at a time runs in crypto/tls, and another one can enter while it waits for the network. The reason is
+// The mutex tlsMu serializes all calls into crypto/tls, and is released while waiting for the network. The reason is
 // that Read parses and answers handshake messages even after the handshake. With a blocked Write, the parsed message would
 // stay in memory, where it can be 17 times as large. Read also encrypts one of its answers without a lock.
 type tlsConn struct {
