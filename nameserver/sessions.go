@@ -80,7 +80,7 @@ type session struct {
 	closed bool          // the broker has closed a connection over which it had registered, but has others that are still open
 	last   comparison    // last registration that did not change the tables
 
-	displaced time.Duration // like forgot, but only for connections over which the broker had registered
+	displaced time.Duration // when a connection over which the broker had registered was last lost or forgotten; 0 if never
 
 	lost     time.Duration      // when a connection last ended in a way that an overload can cause, see connectionLost
 	overload *remoting.Overload // overload record of the server; nil if the broker has lost no connection since its last registration
@@ -239,8 +239,8 @@ func (s *Sessions) isFrom(key string, c *remoting.Conn) bool {
 	return s.isOwnHost(key, c) || s.isRegistered(key) && (s.isConnected(key, c.ID()) || s.wasDisplaced(key))
 }
 
-// wasDisplaced reports whether this peer has recently forgotten a connection over which a broker had registered. Any connection
-// can then be the broker's, because a client can displace it by registering over many others.
+// wasDisplaced reports whether this peer has recently closed or forgotten a connection over which a broker had registered. A client
+// can cause both. Until the broker registers again, any connection can be its own, because NAT can change its address.
 func (s *Sessions) wasDisplaced(key string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -274,6 +274,9 @@ func (s *Sessions) connectionLost(c *remoting.Conn, kind remoting.EventKind) {
 		// Idle can mean that an overloaded peer has left requests unread for too long, or that the broker has fallen silent.
 		if fellSilent := kind == remoting.Idle && now-e.heard > longestPause; !fellSilent {
 			e.lose(c, now)
+			if e.find(c.ID()).registered {
+				e.displaced = max(now, 1)
+			}
 		}
 	}
 }

@@ -438,6 +438,17 @@ func TestDisplacedConnectionStillCounts(t *testing.T) {
 	}
 }
 
+// TestHeartbeatsAfterAnEvictionCount covers a broker behind NAT that connects from another IP address after an eviction.
+func TestHeartbeatsAfterAnEvictionCount(t *testing.T) {
+	r, b := newRig(t), master("t1", "t2")
+	r.dial().register(b)
+	r.service.OnEvent(remoting.Evicted, r.newest.Load())
+	r.dialFrom("127.0.0.2").want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
+	if !r.sessions.isFrom(b.key(), r.newest.Load()) {
+		t.Error("the heartbeats of the broker do not count")
+	}
+}
+
 func TestHeartbeatsDoNotReplaceARegistration(t *testing.T) {
 	r, b := newRig(t), master("t1", "t2")
 	r.dial().register(b)
