@@ -69,6 +69,7 @@ func diedBroker(state *fsm.State, e *history.Event) findings.Died {
 const (
 	maxTopicName  = 255     // longest name of a topic that a broker accepts, in bytes
 	maxOrderBytes = 1 << 20 // largest total size of the order configurations that are checked, because anyone can store any number of them
+	orderOverhead = 64      // counted for each order configuration, so that tiny ones cannot cause hundreds of thousands of findings
 )
 
 func ordersOf(state *fsm.State) (orders []findings.Order) {
@@ -77,7 +78,7 @@ func ordersOf(state *fsm.State) (orders []findings.Order) {
 		return nil
 	}
 	for topic, value := range ns.All() {
-		if size += len(topic) + len(value); size > maxOrderBytes {
+		if size += orderOverhead + len(topic) + len(value); size > maxOrderBytes {
 			break
 		}
 		orders = append(orders, findings.Order{Topic: topic, Value: value})
