@@ -50,7 +50,8 @@ func certificateTLS(cfg *Config) (*tls.Config, error) {
 	warnOfSharedCA(cfg, pair)
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair},
-		RootCAs: pool, ClientCAs: pool, ClientAuth: tls.RequireAnyClientCert, // checkPeer verifies the certificate
+		CurvePreferences: []tls.CurveID{tls.X25519MLKEM768, tls.X25519, tls.CurveP256}, // with P-521, each attempt of an attacker would cost milliseconds
+		RootCAs:          pool, ClientCAs: pool, ClientAuth: tls.RequireAnyClientCert,  // checkPeer verifies the certificate
 		VerifyConnection: func(state tls.ConnectionState) error { return checkPeer(state.PeerCertificates, pool) },
 	}, nil
 }
