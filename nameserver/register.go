@@ -259,8 +259,8 @@ type changeLog func(level hclog.Level, what string, fields ...any)
 
 // changeLog returns a function that logs a client's changes to a broker group.
 //
-// At least once a minute, a client is named with each group that it changes, even if that makes many lines. An attacker could
-// use up any limit with decoys. Further lines are limited, and one line says when others are left out.
+// Each pair of a client and a group gets at least one line a minute. These lines have no total limit, because an attacker could
+// use it up with harmless changes and so hide a harmful one. Further lines are limited, and one line says when others are left out.
 func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string) changeLog {
 	return func(level hclog.Level, what string, fields ...any) {
 		switch {

@@ -240,7 +240,7 @@ func (s *Sessions) isFrom(key string, c *remoting.Conn) bool {
 }
 
 // wasDisplaced reports whether this peer has recently closed or forgotten a connection over which a broker had registered. A client
-// can cause both. Until the broker registers again, any connection can be its own, because NAT can change its address.
+// can trigger either event. Afterwards, any connection might be the broker's, because NAT can change its address.
 func (s *Sessions) wasDisplaced(key string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -85,13 +85,13 @@ func (d *doctor) latestCheck(maxAge time.Duration) *web.Check {
 	return last
 }
 
-// withoutResult discards the last check, and blocks new ones while compact runs. Each name in an old result can keep a page of
-// memory in use.
+// withoutResult discards the result of the last check, and blocks new checks while compact runs. Otherwise, each name in
+// that result could keep a page of memory in use.
 func (d *doctor) withoutResult(compact func() error) error {
 	d.turn <- struct{}{}
 	defer func() { <-d.turn }()
 	d.last.Store(nil)
-	defer d.latestCheck(0) // begins the next check, because the metrics show no problems until then
+	defer d.latestCheck(0) // starts the next check now; until it has ended, the metrics show no problems
 	return compact()
 }
 

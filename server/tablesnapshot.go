@@ -69,7 +69,7 @@ func diedBroker(state *fsm.State, e *history.Event) findings.Died {
 const (
 	maxTopicName  = 255     // longest name of a topic that a broker accepts, in bytes
 	maxOrderBytes = 1 << 20 // largest total size of the order configurations that are checked, because anyone can store any number of them
-	orderOverhead = 64      // counted for each order configuration, so that tiny ones cannot cause hundreds of thousands of findings
+	orderOverhead = 64      // bytes added to the size of each order configuration, so that many tiny ones cannot cause hundreds of thousands of findings
 )
 
 func ordersOf(state *fsm.State) (orders []findings.Order) {

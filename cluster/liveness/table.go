@@ -49,7 +49,7 @@ type entry struct {
 	deadline     time.Duration // time at which the registration expires
 	extended     bool          // the deadline was extended because most brokers were silent; this happens only once until the broker sends a request
 	incomplete   bool          // the last Sighting was incomplete
-	peerBusy     bool          // a busy peer is missing in the last Sighting, so a disconnection does not count yet
+	peerBusy     bool          // the last Sighting lacks the answer of a busy peer, so the broker does not count as disconnected yet
 	disconnected time.Duration // when the leader learned that the broker has closed its last connection to a peer; 0 if the broker is connected, as far as the leader knows
 	marked       time.Duration // the registration is marked for removal until this time; 0 = it is not marked
 }

@@ -119,7 +119,7 @@ func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m election
 	case hasReturned(h.Heartbeats.tables.State(), set, m, who):
 		return false, nil
 	case known[m.ID].Alive,
-		m.ID == set.Master && (h.Heartbeats.hasMaster(set, known) || h.Heartbeats.masterAnswers(ctx, h.Brokers, set)): // a master that moves is no longer master
+		m.ID == set.Master && (h.Heartbeats.hasMaster(set, known) || h.Heartbeats.masterAnswers(ctx, h.Brokers, set)): // a new address would cost the master its role
 		return refuse("it is alive at " + m.Addr)
 	case protocol.IsAt(m.Addr, who.host):
 		return true, nil
