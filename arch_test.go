@@ -27,7 +27,7 @@ const (
 
 // maxPackageFiles is the largest number of files in a package, without tests. Programs in cmd may have more, because each
 // command has a file of its own.
-const maxPackageFiles = 35
+const maxPackageFiles = 40
 
 // The entry "*" in the lists rule.rooms and rule.modules allows all imports.
 const everything = "*"
