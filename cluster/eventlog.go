@@ -18,6 +18,10 @@ type eventLog struct {
 	silent map[raft.ServerID]bool // members that do not answer Raft heartbeats
 }
 
+func (n *Node) newEventLog() *eventLog {
+	return &eventLog{log: n.log, last: n.lastEntry, level: n.leaderLevel, silent: make(map[raft.ServerID]bool)}
+}
+
 // observe logs changes of the leader. It is a raft.FilterFn, and Raft waits until it returns.
 func (g *eventLog) observe(event *raft.Observation) bool {
 	o, ok := event.Data.(raft.LeaderObservation)

@@ -56,6 +56,7 @@ type raftParts struct {
 	raft      *raft.Raft
 	store     *disk.Store
 	transport *peer.Transport
+	events    *eventLog
 }
 
 // Open opens the data directory and serves other peers on Config.Listener. If the directory belongs to a member, Open
@@ -200,7 +201,7 @@ func (n *Node) needsFollower() bool {
 
 // runRaft starts Raft on an open log.
 func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, error) {
-	events := &eventLog{log: n.log, last: n.lastEntry, level: n.leaderLevel, silent: make(map[raft.ServerID]bool)}
+	events := n.newEventLog()
 	p := n.cfg.Profile
 	transport := n.network.NewTransport(peer.TransportConfig{
 		Term:      func() uint64 { return n.currentTerm(store) },
@@ -222,7 +223,7 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	for _, observe := range []raft.FilterFn{n.metrics.observe, events.observe} {
 		r.RegisterObserver(raft.NewObserver(nil, false, observe))
 	}
-	return &raftParts{raft: r, store: store, transport: transport}, nil
+	return &raftParts{raft: r, store: store, transport: transport, events: events}, nil
 }
 
 // currentTerm returns this member's Raft term. While Raft is starting, the term can only be read from the
