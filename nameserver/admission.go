@@ -49,7 +49,7 @@ func (a *admission) isLate(limit time.Duration) bool {
 func (a *admission) withTimeLimit(limit time.Duration, h remoting.Handler) remoting.Handler {
 	return func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 		if a.isLate(limit) {
-			return failure(remarkStale)
+			return refusalFor(req, failure(remarkStale))
 		}
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()

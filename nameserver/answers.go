@@ -58,11 +58,6 @@ func readErrorAnswer(err error) *protocol.Command {
 	return failureOf(err)
 }
 
-// noAnswer means that a request gets no answer, so that the broker repeats it after a timeout. Some requests of a
-// broker search for the other brokers of its group. The broker would take any answer, even an error, to mean that there
-// are no others.
-func noAnswer() *protocol.Command { return nil }
-
 // withBody returns an answer with the given body. If the body is empty or does not fit into a frame, it returns an
 // error answer.
 func withBody(body []byte) *protocol.Command {

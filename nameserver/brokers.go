@@ -95,13 +95,13 @@ func (h *brokerHandlers) memberGroup(ctx context.Context, _ *remoting.Conn, req 
 		return nil, false
 	})
 	if err != nil {
-		return noAnswer()
+		return refusalFor(req, readErrorAnswer(err))
 	}
 	body := h.buildBody(ctx, sizeOfAddrs(addrs), func() []byte {
 		return protocol.AppendMemberGroup(nil, req.ExtFields["clusterName"], name, addrs)
 	})
 	if body == nil {
-		return noAnswer()
+		return refusalFor(req, failureOf(errBusy))
 	}
 	c := withBody(body)
 	c.Remark = remarkMemberGroup

@@ -209,7 +209,12 @@ func runClock(t testing.TB) *awake.Clock {
 // serve runs the name server on a free port until the test ends.
 func (r *rig) serve(t testing.TB) {
 	t.Helper()
-	r.pools = Pools{Routes: remoting.NewPool("routes", 64, 1000), Lists: remoting.NewPool("lists", 8, 1000), Default: remoting.NewPool("default", 64, 1000)}
+	r.serveWith(t, Pools{Routes: remoting.NewPool("routes", 64, 1000), Lists: remoting.NewPool("lists", 8, 1000), Default: remoting.NewPool("default", 64, 1000)})
+}
+
+func (r *rig) serveWith(t testing.TB, pools Pools) {
+	t.Helper()
+	r.pools = pools
 	server := remoting.NewServer(remoting.ServerConfig{
 		Processors: r.service.Processors(r.pools), Default: r.service.Default(r.pools),
 		IsCurrent: r.service.IsCurrent, Refresh: r.service.Refresh, Idle: r.service.IdleTimeout,

@@ -93,10 +93,9 @@ func (h *registrationHandlers) queryDataVersion(ctx context.Context, conn *remot
 		expiring, err = h.group.ReadIndex(ctx, key)
 	}
 	if err != nil {
-		return failureOf(err)
+		return refusalFor(req, failureOf(err))
 	}
-	c := withExtFields(protocol.NewResponse(protocol.Success, ""))
-	c.ExtFields["changed"] = "true"
+	c := versionChanged()
 	live := h.tables.State().LiveByKey(key)
 	if live == nil {
 		return c

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"strings"
 
 	"namesrv/fsm"
 	"namesrv/fsm/history"
@@ -28,6 +27,9 @@ func (h *routeHandlers) routeInline(conn *remoting.Conn, req *protocol.Command) 
 	topic := textOf(req, "topic")
 	h.clients.Asks(conn, req, topic, h.group.Applied()) // read the index before the tables, so that they include all log entries up to it
 	c := h.routeAnswer(req, topic)
+	if c.Code == protocol.SystemError {
+		return nil, false // routeHandlers.route decides whether the client may get an error
+	}
 	return c, !h.localReads || c.Code == protocol.Success && h.group.HasBeenCurrent()
 }
 
@@ -41,19 +43,12 @@ func (h *routeHandlers) route(ctx context.Context, conn *remoting.Conn, req *pro
 		return c, c.Code == protocol.Success
 	})
 	if err != nil {
-		return noCertainRoute(req)
+		answer = failure(remarkNotReady)
+	}
+	if answer.Code == protocol.SystemError {
+		return refusalFor(req, answer)
 	}
 	return answer
-}
-
-// noCertainRoute returns the answer to a route query when the replicated tables may be outdated and must not be used.
-// This answer is an error. There is one exception: a broker that searches for its master and slaves gets no answer, so
-// that it asks again after its timeout.
-func noCertainRoute(req *protocol.Command) *protocol.Command {
-	if strings.HasPrefix(req.ExtFields["topic"], protocol.SyncTopicPrefix) {
-		return noAnswer()
-	}
-	return failure(remarkNotReady)
 }
 
 // routeAnswer answers a route query from this peer's tables. While the server waits for brokers after its start (setting

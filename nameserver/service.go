@@ -148,6 +148,10 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 		processors[code] = change(plain(handler))
 	}
 	processors[protocol.GetSyncStateData] = change(list(s.Controller.All()[protocol.GetSyncStateData]))
+	for code, p := range processors {
+		p.Refuse = refusalFor
+		processors[code] = p
+	}
 	return processors
 }
 

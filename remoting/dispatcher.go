@@ -80,6 +80,14 @@ func (j job) isOverdue(now time.Duration) bool {
 	return now-j.queued > clientTimeout
 }
 
+// refusal returns the answer to a request that the server cannot execute, see Processor.Refuse.
+func (j job) refusal(errorAnswer *protocol.Command) *protocol.Command {
+	if j.proc.Refuse == nil {
+		return errorAnswer
+	}
+	return j.proc.Refuse(j.req, errorAnswer)
+}
+
 func (d *dispatcher) lane(j job) *lane {
 	if j.proc.Ordered {
 		return &d.ordered
@@ -258,17 +266,17 @@ func (d *dispatcher) handle(j job) {
 func (d *dispatcher) call(j job) (resp *protocol.Command) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			resp = d.conn.srv.panicked(j.req, cause)
+			resp = d.conn.srv.panicked(j, cause)
 		}
 	}()
 	return j.proc.Handle(d.conn.srv.ctx, d.conn, j.req)
 }
 
-// refuse ends a request without executing it. The answer has the code SystemBusy.
+// refuse ends a request without executing it. The answer has the code SystemBusy, unless Processor.Refuse replaces it.
 func (d *dispatcher) refuse(j job) {
 	resp := protocol.NewResponse(protocol.SystemBusy, remarkBusy)
 	d.conn.srv.observe(j.req, resp, d.conn.srv.now())
-	d.finish(j, resp)
+	d.finish(j, j.refusal(resp))
 }
 
 // finish must be called when a request is done. It queues the answer for sending, and releases the memory of the

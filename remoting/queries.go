@@ -138,7 +138,7 @@ func (c *Conn) answerInline(j job, began time.Duration) bool {
 func (c *Conn) callInline(j job) (resp *protocol.Command, ok bool) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			resp, ok = c.srv.panicked(j.req, cause), true
+			resp, ok = c.srv.panicked(j, cause), true
 		}
 	}()
 	return j.proc.Inline(c, j.req)

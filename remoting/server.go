@@ -47,6 +47,11 @@ type Processor struct {
 	// without its body.
 	Arrived func(c *Conn, req *protocol.Command)
 
+	// Refuse, if not nil, chooses the answer to a request that the server cannot execute, because it is busy or the
+	// handler has panicked. It gets the usual error answer, and returns this answer, another one, or nil for none. It
+	// must not block.
+	Refuse func(req, errorAnswer *protocol.Command) *protocol.Command
+
 	// Query means that the requests must be answered from up-to-date data, see ServerConfig.IsCurrent. Inline is then
 	// required, and is called only while the data is up to date.
 	Query bool
@@ -293,7 +298,7 @@ const (
 	remarkPanic = "internal error"
 )
 
-func (s *Server) panicked(req *protocol.Command, cause any) *protocol.Command {
-	s.cfg.Logger.Error("handler panicked", "code", req.Code, "cause", cause, "stack", string(debug.Stack()))
-	return protocol.NewResponse(protocol.SystemError, remarkPanic)
+func (s *Server) panicked(j job, cause any) *protocol.Command {
+	s.cfg.Logger.Error("handler panicked", "code", j.req.Code, "cause", cause, "stack", string(debug.Stack()))
+	return j.refusal(protocol.NewResponse(protocol.SystemError, remarkPanic))
 }
