@@ -23,6 +23,7 @@ import (
 type packet struct {
 	from, to string // node IDs of the dialling and the accepting peer
 	raft     bool
+	beat     bool      // set if the bytes are a heartbeat of Raft
 	answer   bool      // set if the accepting peer has sent the packet
 	msg      peer.Kind // kind of the request; for a response, the kind of the request that it answers
 }
@@ -250,6 +251,7 @@ func (c *relayed) readPacket(r *bufio.Reader, p *packet) ([]byte, error) {
 		}
 		raw := make([]byte, r.Buffered())
 		_, err := io.ReadFull(r, raw)
+		p.beat = bytes.Contains(raw, []byte("Entries\xc0")) && bytes.Contains(raw, []byte("PrevLogEntry\x00")) // MessagePack for nil and 0
 		return raw, err
 	}
 	head, err := r.Peek(frameHead)

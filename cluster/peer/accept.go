@@ -74,6 +74,7 @@ func (n *Network) open(t *trackedConn) {
 		c.Close()
 		return
 	}
+	n.conns.markRaft(t, sender.member)
 	select {
 	case n.raft <- &raftConn{Conn: c, onClose: func() { n.cfg.Local.Disconnected(sender.member) }}:
 	case <-n.ctx.Done():

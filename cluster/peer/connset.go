@@ -141,6 +141,28 @@ func (s *connSet) ofOtherProcesses(member string, process uint64) (conns []net.C
 	return conns
 }
 
+// markRaft records that a connection carries Raft's messages to or from a member.
+func (s *connSet) markRaft(c *trackedConn, member string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c.raftWith = member
+}
+
+// closeRaft closes all connections that carry Raft's messages to or from a member.
+func (s *connSet) closeRaft(member string) {
+	s.mu.Lock()
+	var found []*trackedConn
+	for c := range s.conns {
+		if c.raftWith != "" && c.raftWith == member {
+			found = append(found, c)
+		}
+	}
+	s.mu.Unlock()
+	for _, c := range found {
+		c.Close()
+	}
+}
+
 // close closes all connections. Connections that are added later are refused.
 func (s *connSet) close() {
 	s.mu.Lock()
@@ -160,6 +182,8 @@ type trackedConn struct {
 	net.Conn
 	set    *connSet
 	peeked []byte // first byte of the connection, if it was read to detect TLS; Read returns it again
+
+	raftWith string // member at the other end of a Raft connection, otherwise ""; guarded by the mutex of set
 }
 
 // Read implements net.Conn.

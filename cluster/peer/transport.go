@@ -47,14 +47,15 @@ type TransportConfig struct {
 // size of requests, refuses messages with absurd terms, and reports which members answer the heartbeats of this leader.
 type Transport struct {
 	*raft.NetworkTransport
+	network  *Network
 	cfg      TransportConfig
 	terms    termCheck
 	messages chan raft.RPC
 	wg       sync.WaitGroup
 	stop     context.CancelFunc
 
-	heartbeats sync.RWMutex // locked for reading while Raft handles a heartbeat
-	answered   sync.Map     // when each member last answered a heartbeat; key: raft.ServerID, value: time.Time
+	heartbeats chan *raft.AppendEntriesRequest // holds one answered heartbeat that Raft has not seen yet
+	answered   sync.Map                        // when each member last answered a heartbeat; key: raft.ServerID, value: time.Time
 
 	lastAppend atomic.Pointer[raft.AppendEntriesRequest] // newest request in which a leader has sent log entries, without these entries
 }
@@ -67,9 +68,11 @@ func (n *Network) NewTransport(cfg TransportConfig) *Transport {
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: s, ServerAddressProvider: s, MaxPool: maxIdleConns, Timeout: maxWait, Logger: cfg.Logger,
 		}),
-		cfg: cfg, terms: termCheck{own: cfg.Term, warn: n.warn}, messages: make(chan raft.RPC), stop: stop,
+		network: n, cfg: cfg, terms: termCheck{own: cfg.Term, warn: n.warn}, stop: stop,
+		messages: make(chan raft.RPC), heartbeats: make(chan *raft.AppendEntriesRequest, 1),
 	}
 	t.wg.Go(func() { t.receive(ctx) })
+	t.wg.Go(func() { t.passHeartbeats(ctx) })
 	return t
 }
 
@@ -103,20 +106,6 @@ func (t *Transport) deliver(ctx context.Context, rpc raft.RPC) {
 	case t.messages <- rpc:
 	case <-ctx.Done():
 	}
-}
-
-// installSnapshot passes a snapshot from the leader to Raft. Raft v1.8.0 can then keep entries in this member's log
-// that contradict the snapshot. To make Raft delete them, installSnapshot also passes an AppendEntries request with a
-// placeholder for the last entry in the snapshot.
-func (t *Transport) installSnapshot(ctx context.Context, rpc raft.RPC, snapshot *raft.InstallSnapshotRequest) {
-	answer := t.ask(ctx, raft.RPC{Command: snapshot, Reader: rpc.Reader})
-	if installed, ok := answer.Response.(*raft.InstallSnapshotResponse); ok && installed.Success {
-		last := t.cfg.SnapshotEnd(snapshot.LastLogIndex, snapshot.LastLogTerm)
-		t.ask(ctx, raft.RPC{Command: &raft.AppendEntriesRequest{
-			RPCHeader: snapshot.RPCHeader, Term: snapshot.Term, Entries: []*raft.Log{last},
-		}})
-	}
-	rpc.Respond(answer.Response, answer.Error)
 }
 
 // ask passes a message to Raft and waits for the answer.
@@ -154,26 +143,8 @@ func (t *Transport) Consumer() <-chan raft.RPC { return t.messages }
 // configuration. The method of NetworkTransport would add the member ID.
 func (t *Transport) EncodePeer(_ raft.ServerID, addr raft.ServerAddress) []byte { return []byte(addr) }
 
-// SetHeartbeatHandler implements raft.Transport. Heartbeats with absurd terms must be refused here, because heartbeats
-// do not go through the channel that Consumer returns.
-func (t *Transport) SetHeartbeatHandler(handle func(raft.RPC)) {
-	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
-		if err := t.terms.checkMessage(rpc); err != nil {
-			rpc.Respond(nil, err)
-			return
-		}
-		t.heartbeats.RLock()
-		defer t.heartbeats.RUnlock()
-		handle(rpc)
-	})
-}
-
-// AwaitHeartbeats returns when Raft has handled the heartbeats that it has got so far. Call it after Raft has stopped,
-// and before its store is closed. Raft does not wait for them, and panics if one cannot store a new term.
-func (t *Transport) AwaitHeartbeats() {
-	t.heartbeats.Lock()
-	defer t.heartbeats.Unlock()
-}
+// AwaitHeartbeats does nothing, because Raft handles all heartbeats in its main loop.
+func (t *Transport) AwaitHeartbeats() {}
 
 // RequestVote implements raft.Transport.
 func (t *Transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
