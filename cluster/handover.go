@@ -31,13 +31,40 @@ func (n *Node) HandOver(ctx context.Context) error {
 }
 
 // transferLeadership hands over the leadership to a voter.
+//
+// It refuses a voter that has not applied all committed entries. Raft v1.8.0 waits without a limit for the goroutine
+// that sends entries to the voter, and logs nothing meanwhile (hashicorp/raft#696). That goroutine hangs if the voter is
+// down, and is busy for long if the voter gets a snapshot.
 func (n *Node) transferLeadership(ctx context.Context, to raft.Server) error {
 	r := n.raft()
+	if _, err := n.statusOf(ctx, to, r.CommitIndex()); err != nil {
+		return errNotCaughtUp
+	}
 	err := awaitFuture(ctx, n.ctx.Done(), r.LeadershipTransferToServer(to.ID, to.Address), nil)
-	if errors.Is(err, raft.ErrNotLeader) || r.State() == raft.Leader {
+	if errors.Is(err, raft.ErrNotLeader) {
 		return err
 	}
-	return nil // the other voter can win its election after Raft has stopped waiting; this is a success, too
+	if r.State() != raft.Leader {
+		return nil // the other voter can win its election after Raft has stopped waiting; this is a success, too
+	}
+	if n.ctx.Err() == nil {
+		n.wg.Go(func() { _, _ = n.applyNoop(n.ctx) }) // the voter may have failed just after its answer, so make sure that Raft logs entries again
+	}
+	return err
+}
+
+var errNotCaughtUp = errors.New("it does not answer, or has not caught up with the log")
+
+// giveUpLeadership ends the term of a leader whose Raft logs no entries. Raft has no call to step down, and refuses
+// another transfer in this state. Therefore this node asks a voter directly to start an election.
+func (n *Node) giveUpLeadership(ctx context.Context) error {
+	n.machine.noopTerm.Store(0) // from now on, this node confirms no reads and is not ready
+	next, err := n.chooseSuccessor(ctx)
+	if err != nil {
+		return err
+	}
+	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+	return n.running.Load().transport.TimeoutNow(next.ID, next.Address, req, new(raft.TimeoutNowResponse))
 }
 
 // chooseSuccessor returns the voter with the longest log among those that answer. Raft itself could choose a member

@@ -1,9 +1,14 @@
 package cluster
 
 import (
+	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 // TestTransferToARestartedMember promises that a leader can hand over its leadership to a member that was restarted,
@@ -70,4 +75,56 @@ func TestTimeoutNowIsGivenUp(t *testing.T) {
 	if took := time.Since(began); took > 10*time.Second {
 		t.Errorf("writes stood still for %v", took)
 	}
+}
+
+// TestTransferToADeadMember promises that repeated transfers to a member that is down are refused, and stop no changes.
+func TestTransferToADeadMember(t *testing.T) {
+	nodes := three(t)
+	leader, rest := leaderOf(t, nodes...)
+	rest[0].Close()
+	term := leader.raft().CurrentTerm()
+	for i := range 3 {
+		propose(t, leader, fmt.Sprint("before transfer ", i))
+		if _, err := leader.Transfer(soon(t), rest[0].cfg.NodeID); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "does not answer") {
+			t.Errorf("transfer %d: %v", i, err)
+		}
+	}
+	propose(t, leader, "after the transfers")
+	if now := leader.raft().CurrentTerm(); now != term {
+		t.Errorf("the term has changed from %d to %d", term, now)
+	}
+}
+
+// TestStuckLeaderGivesUp promises that a leader hands over to another voter if a failed transfer keeps its Raft from
+// logging entries. The test calls Raft directly, because Node.Transfer refuses the dead member. Raft stays in this state
+// in later terms, so the test also makes the stuck member the leader again.
+func TestStuckLeaderGivesUp(t *testing.T) {
+	nodes := three(t)
+	stuck, rest := leaderOf(t, nodes...)
+	dead, other := rest[0], rest[1]
+	dead.Close()
+	for i := 0; ; i++ { // Raft hangs at the second transfer that finds it dialling the dead member
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		_, err := stuck.Propose(ctx, []byte("before a transfer"))
+		cancel()
+		if err != nil {
+			break
+		}
+		if i == 10 {
+			t.Fatal("Raft does not hang any more: is giveUpLeadership still needed?")
+		}
+		_ = stuck.raft().LeadershipTransferToServer(raft.ServerID(dead.MemberID()), raft.ServerAddress(dead.cfg.Advertise)).Error()
+	}
+	other.Close()
+	eventually(t, "the leader has lost its majority", func() bool { return stuck.raft().State() != raft.Leader })
+	other = reopen(t, other)
+	eventually(t, "the other voter leads", other.IsLeader)
+	propose(t, stuck, "after the restart")
+
+	term := other.raft().CurrentTerm()
+	if _, err := other.Transfer(soon(t), stuck.cfg.NodeID); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the other voter leads again", func() bool { return other.IsLeader() && other.raft().CurrentTerm() > term })
+	propose(t, stuck, "after giving up")
 }

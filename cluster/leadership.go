@@ -76,20 +76,31 @@ func (n *Node) lead(ctx context.Context, previous <-chan struct{}) {
 	n.cfg.Lead(ctx, Leadership{Node: n, Term: term})
 }
 
-// applyNoop writes the first entry of this leader's term, and returns the term once the entry is applied.
+// applyNoop writes an entry without content, and returns this leader's term once the entry is applied. It is the first
+// entry of each term. If Raft keeps refusing the entry, this node gives up its leadership.
 func (n *Node) applyNoop(ctx context.Context) (term uint64, err error) {
 	e, err := newEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_NOOP, Member: n.MemberID()})
 	if err != nil {
 		return 0, err
 	}
-	for {
+	for began := n.clock.Now(); ; {
 		_, _, err := n.applyAsLeader(ctx, e)
-		if term := n.machine.noopTerm.Load(); n.leadsIn(term) {
+		if term := n.machine.noopTerm.Load(); err == nil && n.leadsIn(term) {
 			return term, nil
 		}
 		n.log.Debug("write the first entry of the term", "error", err)
+		if errors.Is(err, raft.ErrLeadershipTransferInProgress) && n.clock.Now()-began > n.limits.noLeader {
+			n.log.Warn("giving up the leadership, because a failed transfer keeps Raft from logging entries: restart this peer if this happens again")
+			if err := n.giveUpLeadership(ctx); err != nil {
+				n.log.Warn("no other voter takes over the leadership", "error", err)
+			}
+			began = n.clock.Now()
+		}
 		if !sleep(ctx, 50*time.Millisecond) {
 			return 0, ctx.Err()
+		}
+		if n.raft().State() != raft.Leader {
+			return 0, ErrNoLeader
 		}
 	}
 }

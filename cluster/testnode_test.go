@@ -18,8 +18,10 @@ import (
 
 func TestMain(m *testing.M) {
 	// Ignore goroutines that wait for a future of Raft, because Raft never answers a future that is pending when Raft
-	// shuts down.
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"))
+	// shuts down. Also ignore the transfer that TestStuckLeaderGivesUp makes hang inside Raft.
+	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"),
+		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*Raft).leadershipTransfer"),
+		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*Raft).leaderLoop.func2"))
 }
 
 // listMachine is a state machine whose state is the list of its commands.
