@@ -70,7 +70,7 @@ func (in *injector) causeFault(ctx context.Context, f fault) error {
 	}
 	in.note("%s %s (%s) for %v", f.name, f.victim, strings.Join(names, ", "), f.duration)
 	in.counts[f.name]++
-	undo, err := in.begin(f.name, victims)
+	undo, err := in.begin(ctx, f.name, victims)
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (in *injector) victims(ctx context.Context, role string) ([]*harness.Node, 
 }
 
 // begin starts a fault. The caller must call the returned function to end the fault.
-func (in *injector) begin(name string, victims []*harness.Node) (undo func() error, err error) {
+func (in *injector) begin(ctx context.Context, name string, victims []*harness.Node) (undo func() error, err error) {
 	switch name {
 	case "kill":
 		return in.restart(victims), each(victims, func(n *harness.Node) error { return n.Process().Signal(syscall.SIGKILL) })
@@ -127,6 +127,14 @@ func (in *injector) begin(name string, victims []*harness.Node) (undo func() err
 		return resume, each(victims, func(n *harness.Node) error { return n.Process().Signal(syscall.SIGSTOP) })
 	case "clock":
 		return in.stepClock(victims[0])
+	case transferToDead:
+		return in.transferTo(ctx, "kill", victims[0], victims[1])
+	case transferToPaused:
+		return in.transferTo(ctx, "pause", victims[0], victims[1])
+	case pauseSender:
+		return in.pauseDuringSnapshot(ctx, victims[0], victims[1], victims[0])
+	case pauseReceiver:
+		return in.pauseDuringSnapshot(ctx, victims[0], victims[1], victims[1])
 	}
 	return in.network.Heal, in.cutLinks(name, slices.Index(in.cluster.Nodes, victims[0]))
 }

@@ -34,7 +34,8 @@ const (
 type result struct {
 	seed       uint64
 	took       time.Duration
-	links      bool // whether links between peers could be cut
+	links      bool     // whether links between peers could be cut
+	wan        []string // IDs of the peers with the WAN profile
 	schedule   []string
 	faults     map[string]int
 	ops        map[string]*outcomeCounts
@@ -60,10 +61,10 @@ func run(ctx context.Context, o options) (*result, error) {
 			_ = network.Close()
 		}
 	}()
+	r := &result{seed: o.seed, links: network != nil, wan: mixProfiles(c, o.seed)}
 	if err := c.Start(ctx); err != nil {
 		return nil, err
 	}
-	r := &result{seed: o.seed, links: network != nil}
 	brokers := harness.Registrations("live", liveBrokers, liveTimeout)
 	load, end := context.WithCancel(ctx)
 	defer end()
@@ -170,7 +171,7 @@ func (r *result) print(w io.Writer) {
 	if !r.links {
 		where = "without cut links, which need root"
 	}
-	fmt.Fprintf(w, "seed %d: %v of faults, %s\n", r.seed, r.took.Round(time.Second), where)
+	fmt.Fprintf(w, "seed %d: %v of faults, %s; peers with the WAN profile: %v\n", r.seed, r.took.Round(time.Second), where, r.wan)
 	fmt.Fprintf(w, "  faults:")
 	total := 0
 	for _, name := range slices.Sorted(maps.Keys(r.faults)) {

@@ -26,11 +26,16 @@ const (
 	MetricTerm         = "namesrv_raft_term"
 )
 
+// AdminClient returns a client for the HTTP port of the server.
+func (n *Node) AdminClient() (*admin.Client, error) {
+	return admin.NewClient(admin.ClientConfig{URL: "http://" + n.Admin, Token: n.token})
+}
+
 // Members asks the server for the members of its cluster.
 func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
 	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
 	defer cancel()
-	client, err := admin.NewClient(admin.ClientConfig{URL: "http://" + n.Admin})
+	client, err := n.AdminClient()
 	if err != nil {
 		return nil, err
 	}

@@ -18,6 +18,9 @@ const (
 	adminPort  = "9874"
 )
 
+// networkToken is the token of the HTTP ports in a [Network].
+const networkToken = "token-of-a-test-network"
+
 // Network simulates hosts whose links can be cut or slowed down. Each host is a Linux network namespace. A bridge in
 // another namespace connects the hosts to each other and to this machine. A Network needs Linux and root.
 type Network struct {
@@ -204,7 +207,7 @@ func (n *Network) Close() error {
 // NewCluster prepares a cluster with one server in each simulated host. It does not start the servers.
 func (n *Network) NewCluster(binary, dir string, flags ...string) (*Cluster, error) {
 	token := filepath.Join(dir, "token")
-	if err := os.WriteFile(token, []byte("token-of-a-test-network\n"), 0o600); err != nil {
+	if err := os.WriteFile(token, []byte(networkToken+"\n"), 0o600); err != nil {
 		return nil, err
 	}
 	secret, err := NewSecret(binary, dir)
@@ -227,6 +230,7 @@ func (n *Network) NewCluster(binary, dir string, flags ...string) (*Cluster, err
 			return nil, err
 		}
 		node.Client, node.Peer, node.Admin = n.address(i)+":"+clientPort, peers[i], n.address(i)+":"+adminPort
+		node.token = networkToken
 		node.AddFlags("--bootstrap-expect", strconv.Itoa(n.size), "--join", strings.Join(peers, ","), "--admin-token-file", token, "--peer-secret-file", secret)
 		c.Nodes = append(c.Nodes, node)
 	}

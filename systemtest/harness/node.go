@@ -31,6 +31,7 @@ type Node struct {
 	Dir    string // folder that contains the data directory and the log
 
 	binary string
+	token  string   // token of the HTTP port; "" if it needs none
 	flags  []string // additional command line flags for the next start
 	proc   *process.Process
 }
