@@ -134,9 +134,14 @@ func storeLive(l *Live) *fsmpb.Live {
 	}
 }
 
+// topics uses one record for all topics. A new one for each of a million topics would keep the garbage collector busy.
 func (sw *snapshotWriter) topics(s *State) {
+	m := &fsmpb.Topic{Queues: new(fsmpb.Queues), Declared: new(fsmpb.Queues)}
+	record := &fsmpb.Record{Kind: &fsmpb.Record_Topic{Topic: m}}
 	for t := range s.topics.all() {
-		m := &fsmpb.Topic{Name: t.Name, Queues: new(fsmpb.Queues), Declared: new(fsmpb.Queues)}
+		m.Name, m.Brokers, m.Mappings = t.Name, m.Brokers[:0], nil
+		clearRows(m.Queues)
+		clearRows(m.Declared)
 		for _, e := range t.Queues {
 			m.Brokers = append(m.Brokers, sw.pos[e.Broker])
 			appendRow(m.Queues, e.Settings)
@@ -145,8 +150,12 @@ func (sw *snapshotWriter) topics(s *State) {
 		for _, mapping := range t.Mappings {
 			m.Mappings = append(m.Mappings, storeMapping(*mapping))
 		}
-		sw.message(&fsmpb.Record{Kind: &fsmpb.Record_Topic{Topic: m}})
+		sw.message(record)
 	}
+}
+
+func clearRows(q *fsmpb.Queues) {
+	q.Read, q.Write, q.Perm, q.SysFlag = q.Read[:0], q.Write[:0], q.Perm[:0], q.SysFlag[:0]
 }
 
 func (sw *snapshotWriter) kv(s *State) {
@@ -170,4 +179,16 @@ func (s *State) Digest() (string, error) {
 		return "", err
 	}
 	return hex.EncodeToString(sum.Sum(nil)), nil
+}
+
+// ChecksumVersion is the version of [State.Checksum]. Peers compare only checksums of the same version. Raise it whenever
+// the same log can give another checksum than before, for example because snapshots contain a new field or setting.
+const ChecksumVersion = 1
+
+// Checksum returns a SHA-256 of everything that a snapshot contains, except for the history, whose texts differ between
+// releases. Peers that have applied the same log have the same checksum. Checksum reads all tables, so it is slow.
+func (s *State) Checksum() ([]byte, error) {
+	sum := sha256.New()
+	err := s.WithoutHistory().WriteSnapshot(sum, Origin{})
+	return sum.Sum(nil), err
 }
