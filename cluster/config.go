@@ -94,6 +94,10 @@ type StateMachine interface {
 	// Snapshot returns immediately. The function that it returns writes the state as it was when Snapshot was called.
 	// Apply can be called in the meantime.
 	Snapshot() func(w io.Writer) error
+	// Checksum returns immediately. The function that it returns computes a checksum of the state as it was when Checksum
+	// was called. Apply can be called in the meantime. Members that have applied the same commands must get the same
+	// checksum if their versions are equal. A newer binary never has a lower version.
+	Checksum() (version uint32, compute func() ([]byte, error))
 	// Restore replaces the state with the one in a snapshot. If it returns an error, the state has not changed.
 	Restore(r io.Reader) error
 }

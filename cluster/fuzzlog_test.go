@@ -33,6 +33,9 @@ func (r realTables) Snapshot() func(io.Writer) error {
 	state := r.FSM.State()
 	return func(w io.Writer) error { return state.WriteSnapshot(w, fsm.Origin{}) }
 }
+func (r realTables) Checksum() (uint32, func() ([]byte, error)) {
+	return fsm.ChecksumVersion, r.FSM.State().Checksum
+}
 
 // newReplica returns the state machine of a peer, without Raft and without a disk.
 func newReplica() *machine {
@@ -118,6 +121,9 @@ func FuzzLog(f *testing.F) {
 		}
 		if !bytes.Equal(imageOf(t, simulateRestart(t, leader)), imageOf(t, follower)) {
 			t.Fatal("leader and follower differ")
+		}
+		if !proto.Equal(checksumNow(t, leader), checksumNow(t, follower)) {
+			t.Fatal("leader and follower have different checksums")
 		}
 	})
 }

@@ -34,6 +34,17 @@ func (n *Node) addGauges() {
 	add("raft_voters", "Voting members of the newest configuration.", func(s *Status) float64 { return float64(s.Voters) })
 	add("feature_level", "Feature level of the group: log entries that need a higher one are refused.", func(s *Status) float64 { return float64(s.FeatureLevel) })
 	add("linearizable", "1 while a leader can be reached, else 0: answers then come from the last known state.", func(s *Status) float64 { return oneIf(s.Linearizable) })
+	n.addComparisonGauges(metrics)
+}
+
+// addComparisonGauges adds metrics that show the result of [Node.Comparison].
+func (n *Node) addComparisonGauges(metrics promauto.Factory) {
+	add := func(name, help string, value func(Comparison) float64) {
+		metrics.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return value(n.Comparison()) })
+	}
+	add("tables_differ", "1 while members are known to have different tables at the same log index, else 0.", func(c Comparison) float64 { return oneIf(c.Disputed || len(c.Outvoted) > 0) })
+	add("tables_not_compared", "Members whose tables were not part of the last comparison.", func(c Comparison) float64 { return float64(c.NotCompared) })
+	add("tables_compared_index", "Log index of the last comparison of the tables.", func(c Comparison) float64 { return float64(c.Index) })
 }
 
 // lastContactSeconds returns the time since the last message of the leader. Before the first

@@ -47,6 +47,14 @@ type machine struct {
 	// then needs no second decoding. Only one entry is kept, because a decoded entry can take many megabytes.
 	checked atomic.Pointer[decodedEntry]
 
+	// comparison is the newest result of comparing the state of this member with that of the others.
+	comparison lastComparison
+
+	// applying is held while the replicated state and the applied index change, so that a checkpoint sees both at the
+	// same log entry. It is taken before mu, and guards the field below.
+	applying sync.Mutex
+	wanted   *wantedCheckpoint // nil unless a comparison waits for a checkpoint
+
 	mu      sync.Mutex // this mutex guards the fields below
 	state   state
 	changed chan struct{} // this channel is closed and replaced when state changes
@@ -92,7 +100,7 @@ func (m *machine) Apply(l *raft.Log) any {
 		l = full
 	}
 	began := time.Now()
-	res, err := m.applyEntry(l)
+	res, err := m.advance(l)
 	took := time.Since(began)
 	if m.applyTime != nil {
 		m.applyTime.Observe(took.Seconds())
@@ -101,12 +109,25 @@ func (m *machine) Apply(l *raft.Log) any {
 		m.breakWith(&BadEntryError{Index: l.Index, Err: err})
 		return applyResult{err: err}
 	}
-	m.applied.setApplied(l.Index)
 	if m.entryApplied != nil {
 		m.entryApplied(l, took)
 	}
 	res.took = took
 	return res
+}
+
+// advance applies a log entry and makes it the newest applied one.
+func (m *machine) advance(l *raft.Log) (applyResult, error) {
+	m.applying.Lock()
+	defer m.applying.Unlock()
+	if m.wanted != nil && !l.AppendedAt.Before(m.wanted.before) {
+		m.takeCheckpoint()
+	}
+	res, err := m.applyEntry(l)
+	if err == nil {
+		m.applied.setApplied(l.Index)
+	}
+	return res, err
 }
 
 func (m *machine) applyEntry(l *raft.Log) (applyResult, error) {
@@ -132,6 +153,8 @@ func (m *machine) StoreConfiguration(index uint64, c raft.Configuration) {
 	if m.isBroken() != nil {
 		return
 	}
+	m.applying.Lock()
+	defer m.applying.Unlock()
 	m.changeState(func(s *state) {
 		s.conf = s.conf.next(index, membersOf(c), m.member)
 		s.peers = maps.Clone(s.peers)
@@ -191,6 +214,8 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 // Raft tries to install such a snapshot if the network has delayed it.
 func (m *machine) Restore(rc io.ReadCloser) error {
 	defer rc.Close()
+	m.applying.Lock()
+	defer m.applying.Unlock()
 	r := bufio.NewReader(rc)
 	st := new(clusterpb.State)
 	err := protodelim.UnmarshalOptions{MaxSize: maxStateSize}.UnmarshalFrom(r, st)

@@ -29,6 +29,7 @@ type counters struct {
 	elections  prometheus.Counter
 	heartbeats prometheus.Counter // number of Raft heartbeats that this node sent as the leader and that a member did not answer
 	forwarded  prometheus.Counter
+	compared   prometheus.Counter // comparisons of checksums in which this node took part
 
 	proposals    *prometheus.CounterVec
 	proposalTime prometheus.Observer
@@ -76,6 +77,7 @@ func newCounters() *counters {
 	c.elections = counter("raft_elections_total", "Times this peer was a candidate in an election.")
 	c.heartbeats = counter("raft_heartbeat_failures_total", "Heartbeats of this peer, as the leader, that a member did not answer.")
 	c.forwarded = counter("forwarded_commands_total", "Commands that this peer forwarded to the leader.")
+	c.compared = counter("table_comparisons_total", "Completed comparisons of this peer's tables with those of at least one other peer.")
 
 	c.proposals = counters("proposals_total", "Changes that were requested at this peer, by result.", "result")
 	c.proposalTime = histogram("proposal_seconds", "Time from the request of a change at this peer until this peer has applied it.", waitBuckets)

@@ -70,6 +70,10 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 		return n.serveRefused(ctx, req)
 	case peer.KindChange:
 		return n.serveChange(ctx, req)
+	case peer.KindChecksum:
+		return n.serveChecksum(ctx, req)
+	case peer.KindComparison:
+		return n.serveComparison(req)
 	}
 	return errorResponse(fmt.Errorf("unknown kind of request: %d", req.Kind), peer.StatusForbidden)
 }

@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -30,6 +31,7 @@ type listMachine struct {
 
 	mu       sync.Mutex
 	commands []string
+	hashTime time.Duration // how long a checksum takes
 }
 
 func (l *listMachine) Knows() uint32 { return max(l.knows, firstLevel) }
@@ -64,6 +66,18 @@ func (l *listMachine) Snapshot() func(io.Writer) error {
 			}
 		}
 		return nil
+	}
+}
+
+// Checksum uses the feature level as its version, so that tests can run members with different versions.
+func (l *listMachine) Checksum() (uint32, func() ([]byte, error)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	all, took := l.commands, l.hashTime // Apply only appends, so these elements stay as they are
+	return l.Knows(), func() ([]byte, error) {
+		time.Sleep(took)
+		sum := sha256.Sum256(fmt.Appendf(nil, "%q", all))
+		return sum[:], nil
 	}
 }
 

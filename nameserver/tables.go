@@ -6,7 +6,9 @@ import (
 	"io"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
+	"weak"
 
 	"namesrv/cluster"
 	"namesrv/fsm"
@@ -16,6 +18,8 @@ import (
 type Tables struct {
 	fsm     *fsm.FSM
 	notices chan queuedNotice // notices that the leader has to send to brokers
+
+	checksum atomic.Pointer[stateChecksum] // the checksum that was computed last
 
 	writing sync.Mutex // this mutex is held while the state machine gets a new state; readers do not need it
 
@@ -104,6 +108,27 @@ func (t *Tables) dropNotices() {
 func (t *Tables) Snapshot() func(io.Writer) error {
 	state := t.State()
 	return func(w io.Writer) error { return state.WriteSnapshot(w, fsm.Origin{}) }
+}
+
+// Checksum implements cluster.StateMachine. It computes the checksum only if the state has changed since the last time.
+func (t *Tables) Checksum() (version uint32, compute func() ([]byte, error)) {
+	state := t.State()
+	return fsm.ChecksumVersion, func() ([]byte, error) {
+		if last := t.checksum.Load(); last != nil && last.state.Value() == state {
+			return last.sum, nil
+		}
+		sum, err := state.Checksum()
+		if err == nil {
+			t.checksum.Store(&stateChecksum{state: weak.Make(state), sum: sum})
+		}
+		return sum, err
+	}
+}
+
+// stateChecksum is the checksum of one state. It does not keep this state in memory.
+type stateChecksum struct {
+	state weak.Pointer[fsm.State]
+	sum   []byte
 }
 
 // Restore implements cluster.StateMachine.

@@ -53,6 +53,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.sessions.Run(ctx, p.node, p.cfg.Logger.Named("liveness")) })
 	tasks.Go(func() { p.service.Controller.Run(ctx) })
 	tasks.Go(func() { p.doctor.run(ctx) })
+	tasks.Go(func() { p.node.CompareRegularly(ctx) })
 	tasks.Go(func() { tuneGarbageCollector(ctx) })
 	tasks.Go(func() { limitFragmentation(ctx, p.compact, p.cfg.Logger) })
 	tasks.Go(func() { pauseForGarbage(ctx, p.clients.Pause) })

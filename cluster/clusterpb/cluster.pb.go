@@ -78,7 +78,7 @@ func (x Envelope_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Envelope_Kind.Descriptor instead.
 func (Envelope_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{10, 0}
+	return file_cluster_proto_rawDescGZIP(), []int{13, 0}
 }
 
 // Hello is the first message on every peer connection. The answer is a HelloReply.
@@ -724,6 +724,212 @@ func (x *StatusReply) GetMembers() []string {
 	return nil
 }
 
+// ChecksumRequest asks a member for a checksum of its state before the first log entry that was logged at or after a time.
+type ChecksumRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BeforeMillis  int64                  `protobuf:"varint,1,opt,name=before_millis,json=beforeMillis" json:"before_millis,omitempty"` // time on the leader's clock, in milliseconds since 1970
+	WaitMillis    uint32                 `protobuf:"varint,2,opt,name=wait_millis,json=waitMillis" json:"wait_millis,omitempty"`       // if no such entry arrives within this time, the member uses its newest state
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChecksumRequest) Reset() {
+	*x = ChecksumRequest{}
+	mi := &file_cluster_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChecksumRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChecksumRequest) ProtoMessage() {}
+
+func (x *ChecksumRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChecksumRequest.ProtoReflect.Descriptor instead.
+func (*ChecksumRequest) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ChecksumRequest) GetBeforeMillis() int64 {
+	if x != nil {
+		return x.BeforeMillis
+	}
+	return 0
+}
+
+func (x *ChecksumRequest) GetWaitMillis() uint32 {
+	if x != nil {
+		return x.WaitMillis
+	}
+	return 0
+}
+
+type ChecksumReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Version       uint32                 `protobuf:"varint,1,opt,name=version" json:"version,omitempty"` // only checksums with the same version and index can be compared
+	Index         uint64                 `protobuf:"varint,2,opt,name=index" json:"index,omitempty"`     // last log entry that the checksum includes
+	Sum           []byte                 `protobuf:"bytes,3,opt,name=sum" json:"sum,omitempty"`
+	Last          *Comparison            `protobuf:"bytes,4,opt,name=last" json:"last,omitempty"` // newest result that the member knows, so that a new leader can continue with it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChecksumReply) Reset() {
+	*x = ChecksumReply{}
+	mi := &file_cluster_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChecksumReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChecksumReply) ProtoMessage() {}
+
+func (x *ChecksumReply) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChecksumReply.ProtoReflect.Descriptor instead.
+func (*ChecksumReply) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ChecksumReply) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *ChecksumReply) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *ChecksumReply) GetSum() []byte {
+	if x != nil {
+		return x.Sum
+	}
+	return nil
+}
+
+func (x *ChecksumReply) GetLast() *Comparison {
+	if x != nil {
+		return x.Last
+	}
+	return nil
+}
+
+// Comparison is the result of comparing the checksums of the members. All lists contain member IDs.
+type Comparison struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Term          uint64                 `protobuf:"varint,1,opt,name=term" json:"term,omitempty"`        // Raft term of the leader that has compared
+	Round         uint64                 `protobuf:"varint,2,opt,name=round" json:"round,omitempty"`      // grows with each comparison
+	Index         uint64                 `protobuf:"varint,3,opt,name=index" json:"index,omitempty"`      // log index at which the members were compared; 0 if no two members could be compared
+	Compared      []string               `protobuf:"bytes,4,rep,name=compared" json:"compared,omitempty"` // members that were compared in this round
+	Outvoted      []string               `protobuf:"bytes,5,rep,name=outvoted" json:"outvoted,omitempty"` // members that differ from a majority of the voters, in this round or an earlier one
+	Disputed      []string               `protobuf:"bytes,6,rep,name=disputed" json:"disputed,omitempty"` // members that differ from each other while no majority agrees, in this round or an earlier one
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Comparison) Reset() {
+	*x = Comparison{}
+	mi := &file_cluster_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Comparison) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Comparison) ProtoMessage() {}
+
+func (x *Comparison) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Comparison.ProtoReflect.Descriptor instead.
+func (*Comparison) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Comparison) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *Comparison) GetRound() uint64 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
+func (x *Comparison) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *Comparison) GetCompared() []string {
+	if x != nil {
+		return x.Compared
+	}
+	return nil
+}
+
+func (x *Comparison) GetOutvoted() []string {
+	if x != nil {
+		return x.Outvoted
+	}
+	return nil
+}
+
+func (x *Comparison) GetDisputed() []string {
+	if x != nil {
+		return x.Disputed
+	}
+	return nil
+}
+
 // Message is a message of the program that uses package cluster.
 type Message struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -736,7 +942,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_cluster_proto_msgTypes[9]
+	mi := &file_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -748,7 +954,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[9]
+	mi := &file_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -761,7 +967,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{9}
+	return file_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Message) GetFrom() string {
@@ -799,7 +1005,7 @@ type Envelope struct {
 
 func (x *Envelope) Reset() {
 	*x = Envelope{}
-	mi := &file_cluster_proto_msgTypes[10]
+	mi := &file_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -811,7 +1017,7 @@ func (x *Envelope) String() string {
 func (*Envelope) ProtoMessage() {}
 
 func (x *Envelope) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[10]
+	mi := &file_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -824,7 +1030,7 @@ func (x *Envelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Envelope.ProtoReflect.Descriptor instead.
 func (*Envelope) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{10}
+	return file_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Envelope) GetVersion() uint32 {
@@ -872,7 +1078,7 @@ type Init struct {
 
 func (x *Init) Reset() {
 	*x = Init{}
-	mi := &file_cluster_proto_msgTypes[11]
+	mi := &file_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -884,7 +1090,7 @@ func (x *Init) String() string {
 func (*Init) ProtoMessage() {}
 
 func (x *Init) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[11]
+	mi := &file_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -897,7 +1103,7 @@ func (x *Init) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Init.ProtoReflect.Descriptor instead.
 func (*Init) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{11}
+	return file_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Init) GetCluster() string {
@@ -928,7 +1134,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_cluster_proto_msgTypes[12]
+	mi := &file_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -940,7 +1146,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[12]
+	mi := &file_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -953,7 +1159,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{12}
+	return file_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Peer) GetMember() string {
@@ -1001,7 +1207,7 @@ type Level struct {
 
 func (x *Level) Reset() {
 	*x = Level{}
-	mi := &file_cluster_proto_msgTypes[13]
+	mi := &file_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1013,7 +1219,7 @@ func (x *Level) String() string {
 func (*Level) ProtoMessage() {}
 
 func (x *Level) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[13]
+	mi := &file_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1026,7 +1232,7 @@ func (x *Level) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Level.ProtoReflect.Descriptor instead.
 func (*Level) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{13}
+	return file_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Level) GetLevel() uint32 {
@@ -1051,7 +1257,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_cluster_proto_msgTypes[14]
+	mi := &file_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1063,7 +1269,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[14]
+	mi := &file_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1076,7 +1282,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{14}
+	return file_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *State) GetCluster() string {
@@ -1132,7 +1338,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_cluster_proto_msgTypes[15]
+	mi := &file_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1144,7 +1350,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[15]
+	mi := &file_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1157,7 +1363,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{15}
+	return file_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Server) GetMember() string {
@@ -1242,7 +1448,24 @@ const file_cluster_proto_rawDesc = "" +
 	"\aapplied\x18\x03 \x01(\x04R\aapplied\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\tR\aversion\x12/\n" +
 	"\x13configuration_index\x18\x05 \x01(\x04R\x12configurationIndex\x12\x18\n" +
-	"\amembers\x18\x06 \x03(\tR\amembers\"G\n" +
+	"\amembers\x18\x06 \x03(\tR\amembers\"W\n" +
+	"\x0fChecksumRequest\x12#\n" +
+	"\rbefore_millis\x18\x01 \x01(\x03R\fbeforeMillis\x12\x1f\n" +
+	"\vwait_millis\x18\x02 \x01(\rR\n" +
+	"waitMillis\"\x85\x01\n" +
+	"\rChecksumReply\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x10\n" +
+	"\x03sum\x18\x03 \x01(\fR\x03sum\x122\n" +
+	"\x04last\x18\x04 \x01(\v2\x1e.namesrv.cluster.v1.ComparisonR\x04last\"\xa0\x01\n" +
+	"\n" +
+	"Comparison\x12\x12\n" +
+	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
+	"\x05round\x18\x02 \x01(\x04R\x05round\x12\x14\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x1a\n" +
+	"\bcompared\x18\x04 \x03(\tR\bcompared\x12\x1a\n" +
+	"\boutvoted\x18\x05 \x03(\tR\boutvoted\x12\x1a\n" +
+	"\bdisputed\x18\x06 \x03(\tR\bdisputed\"G\n" +
 	"\aMessage\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x18\n" +
 	"\apayload\x18\x02 \x01(\fR\apayload\x12\x0e\n" +
@@ -1297,7 +1520,7 @@ func file_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_cluster_proto_goTypes = []any{
 	(Envelope_Kind)(0),       // 0: namesrv.cluster.v1.Envelope.Kind
 	(*Hello)(nil),            // 1: namesrv.cluster.v1.Hello
@@ -1309,25 +1532,29 @@ var file_cluster_proto_goTypes = []any{
 	(*ProposeReply)(nil),     // 7: namesrv.cluster.v1.ProposeReply
 	(*StatusRequest)(nil),    // 8: namesrv.cluster.v1.StatusRequest
 	(*StatusReply)(nil),      // 9: namesrv.cluster.v1.StatusReply
-	(*Message)(nil),          // 10: namesrv.cluster.v1.Message
-	(*Envelope)(nil),         // 11: namesrv.cluster.v1.Envelope
-	(*Init)(nil),             // 12: namesrv.cluster.v1.Init
-	(*Peer)(nil),             // 13: namesrv.cluster.v1.Peer
-	(*Level)(nil),            // 14: namesrv.cluster.v1.Level
-	(*State)(nil),            // 15: namesrv.cluster.v1.State
-	(*Server)(nil),           // 16: namesrv.cluster.v1.Server
-	nil,                      // 17: namesrv.cluster.v1.Introduction.SettingsEntry
+	(*ChecksumRequest)(nil),  // 10: namesrv.cluster.v1.ChecksumRequest
+	(*ChecksumReply)(nil),    // 11: namesrv.cluster.v1.ChecksumReply
+	(*Comparison)(nil),       // 12: namesrv.cluster.v1.Comparison
+	(*Message)(nil),          // 13: namesrv.cluster.v1.Message
+	(*Envelope)(nil),         // 14: namesrv.cluster.v1.Envelope
+	(*Init)(nil),             // 15: namesrv.cluster.v1.Init
+	(*Peer)(nil),             // 16: namesrv.cluster.v1.Peer
+	(*Level)(nil),            // 17: namesrv.cluster.v1.Level
+	(*State)(nil),            // 18: namesrv.cluster.v1.State
+	(*Server)(nil),           // 19: namesrv.cluster.v1.Server
+	nil,                      // 20: namesrv.cluster.v1.Introduction.SettingsEntry
 }
 var file_cluster_proto_depIdxs = []int32{
-	17, // 0: namesrv.cluster.v1.Introduction.settings:type_name -> namesrv.cluster.v1.Introduction.SettingsEntry
-	0,  // 1: namesrv.cluster.v1.Envelope.kind:type_name -> namesrv.cluster.v1.Envelope.Kind
-	13, // 2: namesrv.cluster.v1.State.peers:type_name -> namesrv.cluster.v1.Peer
-	16, // 3: namesrv.cluster.v1.State.servers:type_name -> namesrv.cluster.v1.Server
-	4,  // [4:4] is the sub-list for method output_type
-	4,  // [4:4] is the sub-list for method input_type
-	4,  // [4:4] is the sub-list for extension type_name
-	4,  // [4:4] is the sub-list for extension extendee
-	0,  // [0:4] is the sub-list for field type_name
+	20, // 0: namesrv.cluster.v1.Introduction.settings:type_name -> namesrv.cluster.v1.Introduction.SettingsEntry
+	12, // 1: namesrv.cluster.v1.ChecksumReply.last:type_name -> namesrv.cluster.v1.Comparison
+	0,  // 2: namesrv.cluster.v1.Envelope.kind:type_name -> namesrv.cluster.v1.Envelope.Kind
+	16, // 3: namesrv.cluster.v1.State.peers:type_name -> namesrv.cluster.v1.Peer
+	19, // 4: namesrv.cluster.v1.State.servers:type_name -> namesrv.cluster.v1.Server
+	5,  // [5:5] is the sub-list for method output_type
+	5,  // [5:5] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_cluster_proto_init() }
@@ -1341,7 +1568,7 @@ func file_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_proto_rawDesc), len(file_cluster_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   17,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

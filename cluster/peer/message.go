@@ -16,6 +16,9 @@ const (
 	KindMessage   Kind = 7 // sends a member a message of the program that uses package cluster; the member can pass it on
 	KindChange    Kind = 8 // asks the leader to change the members or to hand over the leadership; the payload is JSON
 	KindRefused   Kind = 9 // asks a member whether the port of a third member refuses its connections; the payload is the member ID of the third member
+
+	KindChecksum   Kind = 10 // asks a member for a checksum of its replicated state
+	KindComparison Kind = 11 // tells a member the result of comparing the checksums; the response is empty
 )
 
 // Status tells how a request ended.
