@@ -22,7 +22,7 @@ type peerFinder struct {
 func (f *peerFinder) find() error {
 	n := f.node
 	id := n.dir.Identity()
-	replies, _ := n.introduceAll(n.cfg.Join)
+	replies, _ := n.introduceAll(n.ctx, n.cfg.Join)
 	var other error
 	for i, p := range replies {
 		switch {

@@ -16,6 +16,7 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/peer"
+	"namesrv/internal/membership"
 )
 
 const (
@@ -106,7 +107,7 @@ func (f *founding) check() (c newCluster, problems []error) {
 	}
 	addresses := map[string]string{cfg.NodeID: cfg.Advertise} // peer addresses by node ID
 	list := cfg.founders()
-	replies, errs := f.node.introduceAll(list)
+	replies, errs := f.node.introduceAll(f.node.ctx, list)
 	for i, p := range replies {
 		addr, err := list[i], errs[i]
 		switch {
@@ -185,14 +186,49 @@ func (n *Node) Formed(ctx context.Context) error {
 	}
 }
 
+// FindWaiting returns the unreachable members at whose addresses a peer with the same node ID runs with an empty data
+// directory. The result contains the address that this peer advertises, by member ID.
+func (n *Node) FindWaiting(ctx context.Context, all []membership.Member) map[string]string {
+	var addrs []string
+	for _, m := range all {
+		if !m.Reachable {
+			addrs = append(addrs, m.Peer)
+		}
+	}
+	replies, _ := n.introduceAll(ctx, addrs)
+	waiting := make(map[string]string)
+	for _, m := range all {
+		for _, p := range replies {
+			if p != nil && p.Cluster == "" && p.Node == m.ID {
+				waiting[m.Member] = p.Address
+			}
+		}
+	}
+	return waiting
+}
+
+// LostDirectory reports whether this peer belongs to no cluster, while a peer in Config.Join has a member with the same
+// node ID. It also returns the request with which an admin replaces that member.
+func (n *Node) LostDirectory(ctx context.Context) (replace membership.JoinRequest, lost bool) {
+	id := n.dir.Identity()
+	if id.UUID != "" {
+		return replace, false
+	}
+	replies, _ := n.introduceAll(ctx, n.cfg.Join)
+	for _, p := range replies {
+		lost = lost || slices.ContainsFunc(p.GetMembers(), func(member string) bool { return member != id.MemberID && nodeOf(member) == id.NodeID })
+	}
+	return membership.JoinRequest{ID: id.NodeID, Address: n.cfg.Advertise, Replace: true}, lost
+}
+
 // introduceAll asks the peers at several addresses, all at the same time, which member IDs, clusters and settings they
 // have. It skips the address of this peer.
-func (n *Node) introduceAll(addrs []string) ([]*clusterpb.Introduction, []error) {
+func (n *Node) introduceAll(ctx context.Context, addrs []string) ([]*clusterpb.Introduction, []error) {
 	replies, errs := make([]*clusterpb.Introduction, len(addrs)), make([]error, len(addrs))
 	var asking sync.WaitGroup
 	for i, addr := range addrs {
 		if addr != n.cfg.Advertise {
-			asking.Go(func() { replies[i], errs[i] = n.introduce(n.ctx, addr) })
+			asking.Go(func() { replies[i], errs[i] = n.introduce(ctx, addr) })
 		}
 	}
 	asking.Wait()

@@ -84,10 +84,14 @@ type Rule struct {
 	Find func(*Snapshot) []Finding
 }
 
-// Rules returns all rules. Web pages and commands show the findings in the order of this list: first problems that
-// affect clients, then problems of the peers, then risks.
+// Rules returns all rules. Web pages and commands show the findings in the order of this list: first problems of the
+// whole cluster, then those that affect clients, then problems of the peers, then risks.
 func Rules() []Rule {
 	return []Rule{
+		// These rules come first, because their problems can cause others, or keep other fixes from working.
+		{Name: "majority-lost", Broken: true, Find: lostMajority},
+		{Name: "tables-differ", Broken: true, Find: differentTables},
+
 		// These rules find problems that cause errors or wrong answers for clients.
 		{Name: "broker-died", Broken: true, Find: deadBrokers},
 		{Name: "broker-read-only", Broken: true, Find: readOnlyBrokers},

@@ -1,27 +1,80 @@
 package findings
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
-// downMembers finds members of the cluster that did not answer when the snapshot was collected.
+// hasLostMajority reports whether too few voters have answered to elect a leader.
+func (s *Snapshot) hasLostMajority() bool {
+	voters, up := s.countVoters()
+	return !s.HasLeader && voters > 0 && up <= voters/2
+}
+
+// lostMajority finds a cluster that cannot elect a leader. The peer that made the snapshot cannot tell this from being cut
+// off, so the fix begins with the steps that lose no data.
+func lostMajority(s *Snapshot) []Finding {
+	if !s.hasLostMajority() {
+		return nil
+	}
+	var missing []string
+	for _, p := range s.Peers {
+		if !p.Learner && !p.Answered {
+			missing = append(missing, p.ID)
+		}
+	}
+	voters, up := s.countVoters()
+	return []Finding{{
+		Title:   fmt.Sprintf("The majority is lost: %d of %d voters must answer, and %s", voters/2+1, voters, withNoun(up, "does", "do")),
+		Affects: "Nothing can be changed, not even the members. Brokers cannot register changes, and routes may be outdated.",
+		About:   about(kindPeer, missing...),
+		Fix: strings.Join([]string{
+			byHand("start the missing voters (%s) with their data directories. If they are running, check the network.", joinNames(missing)),
+			byHand("Only if too many directories are lost for good: stop the remaining peers, and follow docs/recover.md. It begins with"),
+			`namesrv recover --data-dir "$NAMESRV_DATA_DIR"`,
+		}, "\n"),
+		detail: "majority",
+	}}
+}
+
+// downMembers finds members of the cluster that did not answer when the snapshot was collected. Without a majority, the
+// members cannot be changed, so the fix then contains no command that could be run at once.
 func downMembers(s *Snapshot) (found []Finding) {
 	for _, p := range s.Peers {
 		if p.Answered {
 			continue
 		}
-		found = append(found, Finding{
-			Title:   fmt.Sprintf("Peer %s does not answer", p.ID),
-			Affects: survivorSentence(len(s.Peers), len(s.answeredPeers())),
-			About:   about(kindPeer, p.ID),
-			Fix: byHand("start namesrv on %s again. If its machine is lost:", p.ID) +
-				"\n" + Command("namesrv cluster remove", p.ID),
-		})
+		f := Finding{Title: fmt.Sprintf("Peer %s does not answer", p.ID), Affects: survivorSentence(s.countVoters()), About: about(kindPeer, p.ID)}
+		switch {
+		case p.WaitsAt != "":
+			f.Title = fmt.Sprintf("Peer %s runs with an empty data directory and waits to be added", p.ID)
+			f.Affects = "It answers no clients and does not vote."
+			f.Fix = byHand("if its old directory still exists, start %s with that. Otherwise, run at another peer:", p.ID) + "\n"
+			if s.hasLostMajority() {
+				f.Fix += byHand("when the cluster has a majority again") + ": "
+			}
+			f.Fix += replaceCommand(p.ID, p.WaitsAt)
+		case s.hasLostMajority():
+			f.Fix = byHand("start namesrv on %s again", p.ID)
+		default:
+			f.Fix = byHand("start namesrv on %s again. If its machine is lost:", p.ID) + "\n" + Command("namesrv cluster remove", p.ID)
+		}
+		found = append(found, f)
 	}
 	return found
 }
 
-// survivorSentence returns a sentence that says how many more members can fail before the cluster loses its majority.
-func survivorSentence(members, up int) string {
-	majority := members/2 + 1
+// replaceCommand returns the command that replaces a member by a peer with the same ID and an empty data directory.
+func replaceCommand(id, address string) string {
+	if strings.HasPrefix(id, "-") || strings.HasPrefix(address, "-") { // Command writes "--", and no option can follow that
+		return Command("namesrv cluster join --replace", id, address)
+	}
+	return Command("namesrv cluster join", id, address) + " --replace"
+}
+
+// survivorSentence returns a sentence that says how many more voters can fail before the cluster loses its majority.
+func survivorSentence(voters, up int) string {
+	majority := voters/2 + 1
 	switch spare := up - majority; {
 	case spare < 0:
 		return "Nothing can be changed: too many peers are down."

@@ -1,6 +1,9 @@
 package findings
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestDownMembers(t *testing.T) {
 	down := peers("n1", "n2", "n3")
@@ -30,4 +33,41 @@ func TestSlowMembers(t *testing.T) {
 	slow := peers("n1", "n2")
 	slow[0].Lag, slow[1].Lag = 1000, 1001
 	testRule(t, slowMembers, []ruleTest{{"one behind", Snapshot{Peers: slow}, []string{"Peer n2 is 1001 log entries behind"}}})
+}
+
+// TestLostMajority promises that a lost majority is the first finding, that only voters count, and that no finding then
+// advises a change of the members, which cannot work.
+func TestLostMajority(t *testing.T) {
+	lost := peers("n1", "n2", "n3", "n4", "n5")
+	lost[1].Answered, lost[2].Answered, lost[2].WaitsAt = false, false, "n3:9875"
+	lost[3].Learner, lost[4].Learner = true, true
+	half := peers("n1", "n2")
+	half[1].Answered = false
+	learners := peers("n1", "n2", "n3")
+	learners[1], learners[2] = Peer{ID: "n2", Learner: true}, Peer{ID: "n3", Learner: true}
+	testRule(t, lostMajority, []ruleTest{
+		{"all up", Snapshot{Peers: peers("n1", "n2", "n3")}, nil},
+		{"one of three", Snapshot{Peers: lost}, []string{"The majority is lost: 2 of 3 voters must answer, and 1 does"}},
+		{"one of two", Snapshot{Peers: half}, []string{"The majority is lost: 2 of 2 voters must answer, and 1 does"}},
+		{"too busy to answer", Snapshot{Peers: lost, HasLeader: true}, nil},
+		{"learners are down", Snapshot{Peers: learners}, nil},
+	})
+	found := find(&Snapshot{Peers: lost, Died: []Died{{Name: "b"}}})
+	if found[0].Rule != "majority-lost" || !strings.Contains(found[0].Fix, "\nnamesrv recover ") {
+		t.Errorf("the first finding is %+v", found[0])
+	}
+	for _, f := range found {
+		if strings.Contains(f.Fix, "cluster remove") || strings.Contains(f.Fix, "\nnamesrv cluster") {
+			t.Errorf("%s advises:\n%s", f.Rule, f.Fix)
+		}
+	}
+}
+
+func TestWaitingMember(t *testing.T) {
+	all := peers("n1", "n2", "n3")
+	all[2].Answered, all[2].WaitsAt = false, "n3:9875"
+	found := downMembers(&Snapshot{Peers: all})
+	if len(found) != 1 || !strings.HasSuffix(found[0].Fix, "\nnamesrv cluster join n3 n3:9875 --replace") {
+		t.Errorf("%+v", found)
+	}
 }

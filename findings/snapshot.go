@@ -14,6 +14,12 @@ type Snapshot struct {
 	Groups []Group // broker groups, sorted by name
 	Died   []Died  // broker groups that have died and not registered again
 
+	// HasLeader is set if a leader has just confirmed a read. The cluster then has its majority, even if peers were too
+	// busy to answer.
+	HasLeader bool
+	// Disputed is set if peers have different tables, and no majority of the voters has decided which are right.
+	Disputed bool
+
 	// Topics iterates over all topics except those that brokers create by themselves, sorted by name. The field
 	// Queues of a topic is only valid until the next step of the iteration, which can reuse its memory. If Topics is
 	// nil, there are no topics.
@@ -36,6 +42,12 @@ type Peer struct {
 	Admin   string // address of the HTTP port; "" if unknown
 	Lag     uint64 // number of log entries that the peer is behind
 	Version string // version of the program
+
+	Address  string // address for other peers, HOST:PORT
+	Leader   bool
+	Learner  bool   // whether the peer has no vote
+	Outvoted bool   // whether the tables of the peer differ from those of a majority of the voters
+	WaitsAt  string // HOST:PORT at which the peer runs with an empty data directory and waits to be added; "" if it does not
 
 	Answered     bool              // whether the peer has answered all requests for the data below
 	Clock        time.Duration     // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
@@ -147,6 +159,19 @@ func (s *Snapshot) answeredPeers() (peers []*Peer) {
 		}
 	}
 	return peers
+}
+
+// countVoters returns the number of voters, and how many of them have answered.
+func (s *Snapshot) countVoters() (voters, up int) {
+	for _, p := range s.Peers {
+		if !p.Learner {
+			voters++
+			if p.Answered {
+				up++
+			}
+		}
+	}
+	return voters, up
 }
 
 // ClientAddresses returns the addresses of all peers for clients, separated by semicolons, as RocketMQ's tools and

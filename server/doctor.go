@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -110,10 +111,22 @@ func (d *doctor) check(ctx context.Context) ([]findings.Finding, error) {
 	}
 	next, err := d.checkNow(ctx)
 	if err != nil {
-		return nil, err
+		return d.checkNonMember(ctx, err)
 	}
 	d.last.Store(next)
 	return next.Findings, nil
+}
+
+// checkNonMember returns the only problem that a peer can find before it is a member: it has lost its data directory, and
+// waits to replace its former self. In all other cases, it returns the given error.
+func (d *doctor) checkNonMember(ctx context.Context, notMember error) ([]findings.Finding, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	self, lost := d.peer.node.LostDirectory(ctx)
+	if !lost {
+		return nil, notMember
+	}
+	return d.history.Check(&findings.Snapshot{Now: time.Now(), Peers: []findings.Peer{{ID: self.ID, Learner: true, WaitsAt: self.Address}}}), nil
 }
 
 func (d *doctor) checkNow(ctx context.Context) (*web.Check, error) {
@@ -123,25 +136,30 @@ func (d *doctor) checkNow(ctx context.Context) (*web.Check, error) {
 		began       = time.Now()
 		asking      sync.WaitGroup
 		members     []membership.Member
+		waiting     map[string]string
 		err         error
+		readErr     error
 		conditions  map[string]nameserver.Checkup
 		connections map[string][]nameserver.Connection
 	)
 	node, tables := d.peer.node, d.peer.tables
-	asking.Go(func() { members, err = node.Members(ctx) })
+	asking.Go(func() { members, err = node.Members(ctx); waiting = node.FindWaiting(ctx, members) })
 	asking.Go(func() { conditions = nameserver.AskConditions(ctx, node) })
 	asking.Go(func() { connections = nameserver.AskConnections(ctx, node, keysOf(tables.State())) })
-	asking.Go(func() { _, _ = node.ReadIndex(ctx) }) // brings the replicated data up to date; without a leader, the old data is checked
+	asking.Go(func() { _, readErr = node.ReadIndex(ctx) }) // brings the replicated data up to date; without a leader, the old data is checked
 	asking.Go(func() { d.findNameServers(ctx) })
 	asking.Wait()
 	if err != nil {
 		return nil, err
 	}
-	s := &findings.Snapshot{Now: time.Now(), NameServers: d.nameServers}
+	compared := node.Comparison()
+	s := &findings.Snapshot{Now: time.Now(), NameServers: d.nameServers, HasLeader: readErr == nil, Disputed: compared.Disputed}
 	var others []map[uint64]time.Time
 	for _, m := range members {
 		c, answered := conditions[m.Member]
-		s.Peers = append(s.Peers, peerOf(m, c, answered))
+		p := peerOf(m, c, answered)
+		p.WaitsAt, p.Outvoted = waiting[m.Member], slices.Contains(compared.Outvoted, m.Member)
+		s.Peers = append(s.Peers, p)
 		if answered && c.ClockAhead.Abs() <= findings.MaxClockDifference {
 			others = append(others, sinceOf(c.Condition))
 		}

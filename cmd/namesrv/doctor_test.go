@@ -35,7 +35,8 @@ func TestFixesForNamesLikeOptions(t *testing.T) {
 	servePeer(t, "").lost = 1
 	queues := []findings.Queue{{Group: name, Stopped: true}}
 	s := &findings.Snapshot{
-		Peers: []findings.Peer{{ID: name}},
+		HasLeader: true,
+		Peers:     []findings.Peer{{ID: name}, {ID: name, WaitsAt: "h:1"}},
 		Groups: []findings.Group{
 			{Name: name, Lost: []string{"t", "u"}, Brokers: []findings.Broker{{Address: "-h:1"}}},
 			{Name: "z", Brokers: []findings.Broker{{Address: "-h:1"}}},
@@ -54,7 +55,7 @@ func TestFixesForNamesLikeOptions(t *testing.T) {
 			}
 		}
 	}
-	if len(commands) != 8 {
+	if len(commands) != 9 {
 		t.Errorf("commands: %q", commands)
 	}
 	for _, command := range commands {

@@ -1,0 +1,50 @@
+package findings
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// differentTables finds peers that have different tables at the same log index. It blames a peer only if a majority of
+// the voters agree against it.
+func differentTables(s *Snapshot) (found []Finding) {
+	var all []string
+	for _, p := range s.Peers {
+		all = append(all, p.ID)
+		if p.Outvoted {
+			found = append(found, Finding{
+				Title:   fmt.Sprintf("Peer %s has other tables than the majority of the voters", p.ID),
+				Affects: "Its clients can get wrong answers. As the leader, it can pass its tables on to other peers.",
+				About:   about(kindPeer, p.ID),
+				Fix:     replaceSteps(s, p),
+			})
+		}
+	}
+	if s.Disputed {
+		found = append(found, Finding{
+			Title:   "The peers have different tables, and no majority has decided which are right",
+			Affects: "Answers depend on the peer that a client asks.",
+			About:   about(kindPeer, all...),
+			Fix: byHand("start the voters that are down, so that the next comparison can decide.") + "\n" +
+				byHand(`If all are running, see "Peers have different tables" in docs/recover.md`),
+			detail: "no majority",
+		})
+	}
+	return found
+}
+
+// replaceSteps returns the steps that give a peer the tables of the majority.
+func replaceSteps(s *Snapshot, p Peer) string {
+	var steps []string
+	if p.Leader {
+		transfer := "namesrv cluster transfer"
+		if at := slices.IndexFunc(s.Peers, func(to Peer) bool { return to.Answered && !to.Learner && !to.Outvoted }); at >= 0 {
+			transfer = Command(transfer, s.Peers[at].ID)
+		}
+		steps = append(steps, transfer)
+	}
+	return strings.Join(append(steps,
+		byHand("stop %s, move its data directory aside for a bug report, and start it with an empty one. Then run at another peer:", p.ID),
+		replaceCommand(p.ID, p.Address)), "\n")
+}

@@ -1,0 +1,30 @@
+package findings
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestDifferentTables(t *testing.T) {
+	one := peers("n1", "n2", "n3")
+	one[0].Outvoted = true
+	testRule(t, differentTables, []ruleTest{
+		{"equal", Snapshot{Peers: peers("n1", "n2")}, nil},
+		{"outvoted", Snapshot{Peers: one}, []string{"Peer n1 has other tables than the majority of the voters"}},
+		{"no majority", Snapshot{Peers: peers("n1", "n2"), Disputed: true}, []string{"The peers have different tables, and no majority has decided which are right"}},
+	})
+}
+
+// TestOutvotedLeaderHandsOverFirst promises that the leadership goes to a running voter with the right tables before the
+// leader is replaced.
+func TestOutvotedLeaderHandsOverFirst(t *testing.T) {
+	all := peers("n1", "n2", "n3", "n4")
+	all[0].Outvoted, all[0].Address, all[1].Answered, all[2].Learner = true, "n1:9875", false, true
+	for _, leads := range []bool{false, true} {
+		all[0].Leader = leads
+		fix := differentTables(&Snapshot{Peers: all})[0].Fix
+		if strings.HasPrefix(fix, "namesrv cluster transfer n4\n") != leads || !strings.HasSuffix(fix, "\nnamesrv cluster join n1 n1:9875 --replace") {
+			t.Errorf("leader %v:\n%s", leads, fix)
+		}
+	}
+}

@@ -1,0 +1,81 @@
+package operations
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/systemtest/harness"
+)
+
+// awaitFindings waits until "namesrv doctor" at a peer shows exactly the given problems, as describeFindings writes them.
+func awaitFindings(t *testing.T, at *harness.Node, want ...string) (found []finding) {
+	t.Helper()
+	harness.Eventually(t, time.Minute, "problems at "+at.ID, func() error {
+		if found = findings(t, at); !slices.Equal(describeFindings(found), want) {
+			return fmt.Errorf("%q, want %q", describeFindings(found), want)
+		}
+		return nil
+	})
+	return found
+}
+
+// restartEmpty restarts a peer with an empty data directory, and waits until it asks to be replaced.
+func restartEmpty(t *testing.T, n *harness.Node) {
+	t.Helper()
+	n.Kill()
+	if err := os.RemoveAll(n.DataDir()); err != nil {
+		t.Fatal(err)
+	}
+	harness.Launch(t, n)
+	if _, err := n.Process().WaitLine(harness.Context(t, 30*time.Second), "--replace"); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// runFixLine runs one line of a fix at a peer.
+func runFixLine(t *testing.T, at *harness.Node, line string) {
+	t.Helper()
+	harness.MustCommand(t, at, strings.Fields(strings.TrimPrefix(line, "namesrv "))...)
+}
+
+// TestDoctorWithoutMajority promises that a lost majority is the first problem that "namesrv doctor" shows, and that it
+// points to "namesrv recover" instead of "namesrv cluster remove", which needs a majority.
+func TestDoctorWithoutMajority(t *testing.T) {
+	harness.Parallel(t)
+	c := harness.StartCluster(t)
+	c.Nodes[1].Kill()
+	c.Nodes[2].Kill()
+	found := awaitFindings(t, c.Nodes[0], "majority-lost n2", "member-down n2", "member-down n3")
+	harness.CheckWords(t, found[0].Fix, "namesrv recover", "docs/recover.md")
+	_, text, _ := harness.Command(t, c.Nodes[0], "doctor")
+	if t.Log(text); strings.Contains(text, "cluster remove") {
+		t.Error("doctor advises to remove a member")
+	}
+	harness.Start(t, c.Nodes[1])
+	awaitFindings(t, c.Nodes[0], "member-down n3")
+}
+
+// TestDoctorWithEmptyDisk promises that all peers show the command that replaces a peer which has lost its data
+// directory, also this peer itself, and that the command works.
+func TestDoctorWithEmptyDisk(t *testing.T) {
+	harness.Parallel(t)
+	c := harness.StartCluster(t)
+	_, followers := harness.Leader(t, c)
+	wiped := followers[0]
+	restartEmpty(t, wiped)
+	want := "namesrv cluster join " + wiped.ID + " " + wiped.Peer + " --replace"
+	for _, n := range c.Nodes {
+		harness.Eventually(t, 30*time.Second, "the command at "+n.ID, func() error {
+			if found := findings(t, n); len(found) != 1 || harness.LastLine(found[0].Fix) != want {
+				return fmt.Errorf("%+v", found)
+			}
+			return nil
+		})
+	}
+	runFixLine(t, followers[1], want)
+	awaitFindings(t, followers[1])
+}
