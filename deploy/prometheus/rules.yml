@@ -13,13 +13,27 @@ groups:
           summary: "name server {{ $labels.instance }} does not answer"
           do: "run namesrv cluster health at another peer, then read the log of this one"
 
+      # A peer that is down has no metrics, and with service discovery even "up" disappears. All alerts that rest on the
+      # metrics of the peers then end.
+      - alert: NamesrvAllDown
+        expr: sum by (job) (up{job="namesrv"}) == 0 or absent(up{job="namesrv"})
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "no name server answers: clients get no routes"
+          do: "start the peers, and read their logs. If they are running, check that Prometheus can reach them"
+
+      # The last two lines keep the alert firing when the last peer stops and nobody reports the number of voters.
       - alert: NamesrvNoSpare
-        expr: sum by (job) (up{job="namesrv"}) <= max by (job) (floor(namesrv_raft_voters / 2) + 1) and max by (job) (namesrv_raft_voters) > 2
+        expr: |
+          sum by (job) (up{job="namesrv"}) <= max by (job) (floor(namesrv_raft_voters / 2) + 1) and max by (job) (namesrv_raft_voters) > 2
+          or sum by (job) (up{job="namesrv"}) == 0
+          or 0 * absent(up{job="namesrv"})
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "only {{ $value }} name servers are running: if one more fails, the cluster refuses all changes"
-          do: "start those that are down. To replace one that is lost, run namesrv cluster join ID ADDRESS --replace"
+          summary: "only {{ $value }} name servers are running: the cluster refuses all changes, or will if one more fails"
+          do: "start those that are down. If one is lost, namesrv doctor shows how to replace it"
 
       - alert: NamesrvNoLeader
         expr: namesrv_linearizable == 0
@@ -28,6 +42,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach a leader: brokers cannot register changes, and routes may be outdated"
           do: "run namesrv cluster health at each peer"
+
+      # Peers keep the result in memory. The five minutes bridge a restart of all peers until their next comparison.
+      - alert: NamesrvTablesDiffer
+        expr: max by (job) (max_over_time(namesrv_tables_differ[5m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "the name servers have different tables: answers depend on the peer that a client asks"
+          do: "run namesrv doctor: it shows which peer to replace, and how"
+
+      - alert: NamesrvTablesNotCompared
+        expr: min by (job) (namesrv_tables_not_compared) > 0
+        for: 1h
+        labels: {severity: info}
+        annotations:
+          summary: "the tables of {{ $value }} name servers are not compared with the others"
+          do: "start the peers that are down, and finish the upgrade"
 
       - alert: NamesrvUnconfirmed
         expr: increase(namesrv_unconfirmed_answers_total[5m]) > 0

@@ -19,7 +19,10 @@ tests:
       - {series: 'namesrv_requests_total{job="namesrv", instance="ns1", code="105", result="17"}', values: "0+1000x80"}
       - {series: 'namesrv_build_info{job="namesrv", instance="ns1", version="1"}', values: "1x80"}
       - {series: 'namesrv_build_info{job="namesrv", instance="ns2", version="1"}', values: "1x80"}
+      - {series: 'namesrv_tables_differ{job="namesrv", instance="ns1"}', values: "0x80"}
     alert_rule_test:
+      - {eval_time: 15m, alertname: NamesrvAllDown}
+      - {eval_time: 15m, alertname: NamesrvTablesDiffer}
       - {eval_time: 15m, alertname: NamesrvNoSpare}
       - {eval_time: 15m, alertname: NamesrvNoLeader}
       - {eval_time: 15m, alertname: NamesrvBehind}
@@ -47,8 +50,74 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: namesrv}
             exp_annotations:
-              summary: "only 2 name servers are running: if one more fails, the cluster refuses all changes"
-              do: "start those that are down. To replace one that is lost, run namesrv cluster join ID ADDRESS --replace"
+              summary: "only 2 name servers are running: the cluster refuses all changes, or will if one more fails"
+              do: "start those that are down. If one is lost, namesrv doctor shows how to replace it"
+
+  - name: the last peer stops after 10 minutes, and its metrics go stale
+    interval: 15s
+    input_series:
+      - {series: 'up{job="namesrv", instance="ns1"}', values: "1x39 0x600"}
+      - {series: 'up{job="namesrv", instance="ns2"}', values: "0x640"}
+      - {series: 'up{job="namesrv", instance="ns3"}', values: "0x640"}
+      - {series: 'namesrv_raft_voters{job="namesrv", instance="ns1"}', values: "3x39 stale"}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: NamesrvAllDown}
+      - eval_time: 10m
+        alertname: NamesrvNoSpare
+        exp_alerts: &none_running
+          - exp_labels: {severity: critical, job: namesrv}
+            exp_annotations:
+              summary: "only 0 name servers are running: the cluster refuses all changes, or will if one more fails"
+              do: "start those that are down. If one is lost, namesrv doctor shows how to replace it"
+      - {eval_time: 2h, alertname: NamesrvNoSpare, exp_alerts: *none_running}
+      - eval_time: 10m30s
+        alertname: NamesrvAllDown
+        exp_alerts: &all_down
+          - exp_labels: {severity: critical, job: namesrv}
+            exp_annotations:
+              summary: "no name server answers: clients get no routes"
+              do: "start the peers, and read their logs. If they are running, check that Prometheus can reach them"
+      - {eval_time: 2h, alertname: NamesrvAllDown, exp_alerts: *all_down}
+
+  - name: service discovery drops the last peer
+    interval: 15s
+    input_series:
+      - {series: 'up{job="namesrv", instance="ns1"}', values: "1x39 stale"}
+      - {series: 'namesrv_raft_voters{job="namesrv", instance="ns1"}', values: "3x39 stale"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: NamesrvNoSpare, exp_alerts: *none_running}
+      - {eval_time: 11m, alertname: NamesrvAllDown, exp_alerts: *all_down}
+
+  - name: tables differ, all peers restart, and then the peer is replaced
+    interval: 15s
+    input_series:
+      - {series: 'namesrv_tables_differ{job="namesrv", instance="ns1"}', values: "0x3 1x7 stale _x3 0 0 1x7 0x60"}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: NamesrvTablesDiffer
+        exp_alerts: &tables_differ
+          - exp_labels: {severity: critical, job: namesrv}
+            exp_annotations:
+              summary: "the name servers have different tables: answers depend on the peer that a client asks"
+              do: "run namesrv doctor: it shows which peer to replace, and how"
+      - {eval_time: 3m30s, alertname: NamesrvTablesDiffer, exp_alerts: *tables_differ}
+      - {eval_time: 4m15s, alertname: NamesrvTablesDiffer, exp_alerts: *tables_differ}
+      - {eval_time: 15m, alertname: NamesrvTablesDiffer}
+
+  - name: one peer is not compared for an hour
+    interval: 1m
+    input_series:
+      - {series: 'namesrv_tables_not_compared{job="namesrv", instance="ns1"}', values: "1x70"}
+      - {series: 'namesrv_tables_not_compared{job="namesrv", instance="ns2"}', values: "3x70"}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: NamesrvTablesNotCompared}
+      - eval_time: 65m
+        alertname: NamesrvTablesNotCompared
+        exp_alerts:
+          - exp_labels: {severity: info, job: namesrv}
+            exp_annotations:
+              summary: "the tables of 1 name servers are not compared with the others"
+              do: "start the peers that are down, and finish the upgrade"
 
   - name: a peer is cut off and behind, and few brokers are connected to it
     interval: 15s
