@@ -87,6 +87,7 @@ func TestDecode(t *testing.T) {
 		{"newer version", newer(), ErrUnknownCommand},
 		{"unknown kind", append(encode(&fsmpb.Command{}), 0xf8, 0x07, 1), ErrUnknownCommand},
 		{"unknown field deep inside", nested(), ErrUnknownCommand},
+		{"newer kind in an older version", encode(&fsmpb.Command{Kind: &fsmpb.Command_LeaderChange{LeaderChange: &fsmpb.LeaderChange{}}}), ErrBadCommand},
 		{"no kind", encode(&fsmpb.Command{}), ErrBadCommand},
 		{"not a message", []byte("\xff\xff\xff"), ErrBadCommand},
 		{"cut short", EncodeDeleteKV("n", "k")[:5], ErrBadCommand},
@@ -140,6 +141,7 @@ func FuzzApply(f *testing.F) {
 	f.Add(EncodeDeleteTopic("t1", "c"))
 	f.Add(EncodeRegisterTopic("t1", []protocol.QueueData{{BrokerName: "x"}}))
 	f.Add(EncodeWipeWrite("x"))
+	f.Add(EncodeLeaderChange(LeaderChange{Node: "n1", Previous: "n2", LeaderlessMillis: 1}))
 	f.Add(EncodePutKV("n", "k", "v"))
 	f.Add(EncodeDeleteKV("n", "k"))
 	f.Add(EncodeSetOptions(map[string]string{"enableTopicList": "true"}))

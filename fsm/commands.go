@@ -76,9 +76,15 @@ func EncodeMemberChange(node, change string) []byte {
 type memberCommand struct{ *fsmpb.MemberChange }
 
 func (memberCommand) apply(s *State, _ uint64) (*State, Result) {
-	next := *s // return a copy, because FSM.Apply adds events to the history only if the state is a new one
+	return s.copyForEvents(), Result{Code: protocol.Success, Changed: true}
+}
+
+// copyForEvents returns the next state for a command that has events, but no effect on the tables. FSM.Apply adds events
+// to the history only if the state is a new one.
+func (s *State) copyForEvents() *State {
+	next := *s
 	next.changes = nil
-	return &next, Result{Code: protocol.Success, Changed: true}
+	return &next
 }
 
 func (c memberCommand) events(effect) []*history.Event {

@@ -125,6 +125,8 @@ func loadCommand(m *fsmpb.Command) (command, error) {
 		return loadReplicaChange(kind.ReplicaChange)
 	case *fsmpb.Command_MemberChange:
 		return memberCommand{kind.MemberChange}, nil
+	case *fsmpb.Command_LeaderChange:
+		return loadLeaderChange(kind.LeaderChange, m.Version)
 	}
 	return nil, fmt.Errorf("%w: no kind", ErrBadCommand)
 }

@@ -5,10 +5,13 @@ import "google.golang.org/protobuf/encoding/protowire"
 const (
 	// Level is the feature level of this binary: the highest command version that it can
 	// apply. Increase it by one for each change that older binaries cannot apply.
-	Level = 1
+	Level = 2
 
 	// firstVersion is the version of the commands that all versions of namesrv can apply.
 	firstVersion = 1
+
+	// leaderChangeVersion is the version of the command that [EncodeLeaderChange] returns.
+	leaderChangeVersion = 2
 )
 
 // fieldVersion is the protobuf field number of the version in a command.

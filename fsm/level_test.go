@@ -25,6 +25,8 @@ func TestNeeds(t *testing.T) {
 	}{
 		{"of the first version", EncodeDeleteKV("n", "k"), 1},
 		{"compressed", EncodeRegister(reg("x", 0, "A", topics(manyNames(200)...))), 1},
+		{"change of the members", EncodeMemberChange("n4", "joined the cluster"), 1},
+		{"change of the leader", EncodeLeaderChange(LeaderChange{Node: "n1"}), 2},
 		{"newer", newerCommand(7), 7},
 		{"without a version", newerCommand(0), 1},
 		{"nothing", nil, 1},

@@ -39,7 +39,7 @@ var (
 	drawKind    = rapid.SampledFrom([]string{
 		"register", "register", "register", "register", "register", "register", "register", "register",
 		"remove", "remove", "delete topic", "register topic", "set perm", "kv", "options",
-		"restore", "forget lost", "replicas", "replicas", "replicas", "replicas",
+		"restore", "forget lost", "leader", "replicas", "replicas", "replicas", "replicas",
 	})
 	drawText = rapid.SampledFrom([]string{"", "a", "a\x00", "b\xfe"})
 )
@@ -107,6 +107,9 @@ func drawStep(t *rapid.T, s *State, past []*Registration) step {
 	case "forget lost":
 		broker := drawBroker.Draw(t, "broker")
 		return step{command: EncodeForgetLost(broker), model: succeed(func(m *model) { delete(m.Lost, broker) })}
+	case "leader":
+		change := LeaderChange{Node: drawText.Draw(t, "node"), Previous: drawText.Draw(t, "previous"), LeaderlessMillis: rapid.Int64().Draw(t, "leaderless")}
+		return step{command: EncodeLeaderChange(change), model: succeed(func(*model) {})}
 	case "replicas":
 		return drawReplicaChange(t, s)
 	default:

@@ -103,6 +103,7 @@ type Command struct {
 	//	*Command_ReplicaChange
 	//	*Command_MemberChange
 	//	*Command_PutKvBatch
+	//	*Command_LeaderChange
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -294,6 +295,15 @@ func (x *Command) GetPutKvBatch() *PutKVBatch {
 	return nil
 }
 
+func (x *Command) GetLeaderChange() *LeaderChange {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_LeaderChange); ok {
+			return x.LeaderChange
+		}
+	}
+	return nil
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -358,6 +368,10 @@ type Command_PutKvBatch struct {
 	PutKvBatch *PutKVBatch `protobuf:"bytes,19,opt,name=put_kv_batch,json=putKvBatch,oneof"`
 }
 
+type Command_LeaderChange struct {
+	LeaderChange *LeaderChange `protobuf:"bytes,20,opt,name=leader_change,json=leaderChange,oneof"` // needs version 2
+}
+
 func (*Command_Register) isCommand_Kind() {}
 
 func (*Command_RegisterDeflated) isCommand_Kind() {}
@@ -387,6 +401,8 @@ func (*Command_ReplicaChange) isCommand_Kind() {}
 func (*Command_MemberChange) isCommand_Kind() {}
 
 func (*Command_PutKvBatch) isCommand_Kind() {}
+
+func (*Command_LeaderChange) isCommand_Kind() {}
 
 // Cause says who asked for a change. See package history.
 type Cause struct {
@@ -510,6 +526,67 @@ func (x *MemberChange) GetChange() string {
 	return ""
 }
 
+// LeaderChange adds the election of a leader to the history, and changes nothing else.
+type LeaderChange struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Node             string                 `protobuf:"bytes,1,opt,name=node" json:"node,omitempty"`                                                  // node ID of the new leader
+	Previous         string                 `protobuf:"bytes,2,opt,name=previous" json:"previous,omitempty"`                                          // node ID of the last leader that the new one has seen; empty if it has seen none since its start
+	LeaderlessMillis uint64                 `protobuf:"varint,3,opt,name=leaderless_millis,json=leaderlessMillis" json:"leaderless_millis,omitempty"` // upper bound of the time without a leader; 0 = unknown
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *LeaderChange) Reset() {
+	*x = LeaderChange{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaderChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaderChange) ProtoMessage() {}
+
+func (x *LeaderChange) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaderChange.ProtoReflect.Descriptor instead.
+func (*LeaderChange) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *LeaderChange) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *LeaderChange) GetPrevious() string {
+	if x != nil {
+		return x.Previous
+	}
+	return ""
+}
+
+func (x *LeaderChange) GetLeaderlessMillis() uint64 {
+	if x != nil {
+		return x.LeaderlessMillis
+	}
+	return 0
+}
+
 // Deflated is another message, compressed with DEFLATE.
 type Deflated struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -521,7 +598,7 @@ type Deflated struct {
 
 func (x *Deflated) Reset() {
 	*x = Deflated{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[3]
+	mi := &file_fsmpb_fsm_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -533,7 +610,7 @@ func (x *Deflated) String() string {
 func (*Deflated) ProtoMessage() {}
 
 func (x *Deflated) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[3]
+	mi := &file_fsmpb_fsm_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -546,7 +623,7 @@ func (x *Deflated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deflated.ProtoReflect.Descriptor instead.
 func (*Deflated) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{3}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Deflated) GetSize() uint32 {
@@ -574,7 +651,7 @@ type DataVersion struct {
 
 func (x *DataVersion) Reset() {
 	*x = DataVersion{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[4]
+	mi := &file_fsmpb_fsm_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -586,7 +663,7 @@ func (x *DataVersion) String() string {
 func (*DataVersion) ProtoMessage() {}
 
 func (x *DataVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[4]
+	mi := &file_fsmpb_fsm_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -599,7 +676,7 @@ func (x *DataVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataVersion.ProtoReflect.Descriptor instead.
 func (*DataVersion) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{4}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DataVersion) GetStateVersion() int64 {
@@ -636,7 +713,7 @@ type Queues struct {
 
 func (x *Queues) Reset() {
 	*x = Queues{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[5]
+	mi := &file_fsmpb_fsm_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -648,7 +725,7 @@ func (x *Queues) String() string {
 func (*Queues) ProtoMessage() {}
 
 func (x *Queues) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[5]
+	mi := &file_fsmpb_fsm_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -661,7 +738,7 @@ func (x *Queues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Queues.ProtoReflect.Descriptor instead.
 func (*Queues) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{5}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Queues) GetRead() []int32 {
@@ -708,7 +785,7 @@ type Mapping struct {
 
 func (x *Mapping) Reset() {
 	*x = Mapping{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[6]
+	mi := &file_fsmpb_fsm_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -720,7 +797,7 @@ func (x *Mapping) String() string {
 func (*Mapping) ProtoMessage() {}
 
 func (x *Mapping) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[6]
+	mi := &file_fsmpb_fsm_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -733,7 +810,7 @@ func (x *Mapping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mapping.ProtoReflect.Descriptor instead.
 func (*Mapping) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{6}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Mapping) GetTopic() string {
@@ -819,7 +896,7 @@ type Register struct {
 
 func (x *Register) Reset() {
 	*x = Register{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[7]
+	mi := &file_fsmpb_fsm_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -831,7 +908,7 @@ func (x *Register) String() string {
 func (*Register) ProtoMessage() {}
 
 func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[7]
+	mi := &file_fsmpb_fsm_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -844,7 +921,7 @@ func (x *Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Register.ProtoReflect.Descriptor instead.
 func (*Register) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{7}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Register) GetBroker() string {
@@ -991,7 +1068,7 @@ type Remove struct {
 
 func (x *Remove) Reset() {
 	*x = Remove{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[8]
+	mi := &file_fsmpb_fsm_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1003,7 +1080,7 @@ func (x *Remove) String() string {
 func (*Remove) ProtoMessage() {}
 
 func (x *Remove) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[8]
+	mi := &file_fsmpb_fsm_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +1093,7 @@ func (x *Remove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Remove.ProtoReflect.Descriptor instead.
 func (*Remove) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{8}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Remove) GetKeys() []string {
@@ -1050,7 +1127,7 @@ type DeleteTopic struct {
 
 func (x *DeleteTopic) Reset() {
 	*x = DeleteTopic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[9]
+	mi := &file_fsmpb_fsm_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1062,7 +1139,7 @@ func (x *DeleteTopic) String() string {
 func (*DeleteTopic) ProtoMessage() {}
 
 func (x *DeleteTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[9]
+	mi := &file_fsmpb_fsm_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1075,7 +1152,7 @@ func (x *DeleteTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopic.ProtoReflect.Descriptor instead.
 func (*DeleteTopic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{9}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeleteTopic) GetTopic() string {
@@ -1103,7 +1180,7 @@ type RegisterTopic struct {
 
 func (x *RegisterTopic) Reset() {
 	*x = RegisterTopic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[10]
+	mi := &file_fsmpb_fsm_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1115,7 +1192,7 @@ func (x *RegisterTopic) String() string {
 func (*RegisterTopic) ProtoMessage() {}
 
 func (x *RegisterTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[10]
+	mi := &file_fsmpb_fsm_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1128,7 +1205,7 @@ func (x *RegisterTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterTopic.ProtoReflect.Descriptor instead.
 func (*RegisterTopic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{10}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RegisterTopic) GetTopic() string {
@@ -1162,7 +1239,7 @@ type SetPerm struct {
 
 func (x *SetPerm) Reset() {
 	*x = SetPerm{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[11]
+	mi := &file_fsmpb_fsm_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1174,7 +1251,7 @@ func (x *SetPerm) String() string {
 func (*SetPerm) ProtoMessage() {}
 
 func (x *SetPerm) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[11]
+	mi := &file_fsmpb_fsm_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1187,7 +1264,7 @@ func (x *SetPerm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPerm.ProtoReflect.Descriptor instead.
 func (*SetPerm) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{11}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetPerm) GetBroker() string {
@@ -1215,7 +1292,7 @@ type PutKV struct {
 
 func (x *PutKV) Reset() {
 	*x = PutKV{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[12]
+	mi := &file_fsmpb_fsm_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1227,7 +1304,7 @@ func (x *PutKV) String() string {
 func (*PutKV) ProtoMessage() {}
 
 func (x *PutKV) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[12]
+	mi := &file_fsmpb_fsm_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1240,7 +1317,7 @@ func (x *PutKV) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKV.ProtoReflect.Descriptor instead.
 func (*PutKV) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{12}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PutKV) GetNamespace() string {
@@ -1279,7 +1356,7 @@ type PutKVBatch struct {
 
 func (x *PutKVBatch) Reset() {
 	*x = PutKVBatch{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[13]
+	mi := &file_fsmpb_fsm_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1291,7 +1368,7 @@ func (x *PutKVBatch) String() string {
 func (*PutKVBatch) ProtoMessage() {}
 
 func (x *PutKVBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[13]
+	mi := &file_fsmpb_fsm_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1304,7 +1381,7 @@ func (x *PutKVBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKVBatch.ProtoReflect.Descriptor instead.
 func (*PutKVBatch) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{13}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PutKVBatch) GetNamespace() string {
@@ -1359,7 +1436,7 @@ type DeleteKV struct {
 
 func (x *DeleteKV) Reset() {
 	*x = DeleteKV{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsmpb_fsm_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1371,7 +1448,7 @@ func (x *DeleteKV) String() string {
 func (*DeleteKV) ProtoMessage() {}
 
 func (x *DeleteKV) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsmpb_fsm_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1384,7 +1461,7 @@ func (x *DeleteKV) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteKV.ProtoReflect.Descriptor instead.
 func (*DeleteKV) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DeleteKV) GetNamespace() string {
@@ -1423,7 +1500,7 @@ type Options struct {
 
 func (x *Options) Reset() {
 	*x = Options{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsmpb_fsm_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1435,7 +1512,7 @@ func (x *Options) String() string {
 func (*Options) ProtoMessage() {}
 
 func (x *Options) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsmpb_fsm_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1448,7 +1525,7 @@ func (x *Options) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Options.ProtoReflect.Descriptor instead.
 func (*Options) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Options) GetOrderMessageEnable() bool {
@@ -1552,7 +1629,7 @@ type Pair struct {
 
 func (x *Pair) Reset() {
 	*x = Pair{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsmpb_fsm_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1564,7 +1641,7 @@ func (x *Pair) String() string {
 func (*Pair) ProtoMessage() {}
 
 func (x *Pair) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsmpb_fsm_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1577,7 +1654,7 @@ func (x *Pair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pair.ProtoReflect.Descriptor instead.
 func (*Pair) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Pair) GetKey() string {
@@ -1604,7 +1681,7 @@ type Namespace struct {
 
 func (x *Namespace) Reset() {
 	*x = Namespace{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsmpb_fsm_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1616,7 +1693,7 @@ func (x *Namespace) String() string {
 func (*Namespace) ProtoMessage() {}
 
 func (x *Namespace) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsmpb_fsm_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1629,7 +1706,7 @@ func (x *Namespace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Namespace.ProtoReflect.Descriptor instead.
 func (*Namespace) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Namespace) GetName() string {
@@ -1656,7 +1733,7 @@ type Init struct {
 
 func (x *Init) Reset() {
 	*x = Init{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsmpb_fsm_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1668,7 +1745,7 @@ func (x *Init) String() string {
 func (*Init) ProtoMessage() {}
 
 func (x *Init) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsmpb_fsm_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1681,7 +1758,7 @@ func (x *Init) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Init.ProtoReflect.Descriptor instead.
 func (*Init) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Init) GetOptions() *Options {
@@ -1709,7 +1786,7 @@ type Restore struct {
 
 func (x *Restore) Reset() {
 	*x = Restore{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsmpb_fsm_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1721,7 +1798,7 @@ func (x *Restore) String() string {
 func (*Restore) ProtoMessage() {}
 
 func (x *Restore) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsmpb_fsm_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +1811,7 @@ func (x *Restore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Restore.ProtoReflect.Descriptor instead.
 func (*Restore) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Restore) GetSnapshot() []byte {
@@ -1761,7 +1838,7 @@ type ForgetLost struct {
 
 func (x *ForgetLost) Reset() {
 	*x = ForgetLost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsmpb_fsm_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1773,7 +1850,7 @@ func (x *ForgetLost) String() string {
 func (*ForgetLost) ProtoMessage() {}
 
 func (x *ForgetLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsmpb_fsm_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1786,7 +1863,7 @@ func (x *ForgetLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetLost.ProtoReflect.Descriptor instead.
 func (*ForgetLost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ForgetLost) GetBroker() string {
@@ -1815,7 +1892,7 @@ type ReplicaChange struct {
 
 func (x *ReplicaChange) Reset() {
 	*x = ReplicaChange{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsmpb_fsm_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1827,7 +1904,7 @@ func (x *ReplicaChange) String() string {
 func (*ReplicaChange) ProtoMessage() {}
 
 func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsmpb_fsm_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1840,7 +1917,7 @@ func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaChange.ProtoReflect.Descriptor instead.
 func (*ReplicaChange) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReplicaChange) GetBroker() string {
@@ -1949,7 +2026,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsmpb_fsm_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1961,7 +2038,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsmpb_fsm_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1974,7 +2051,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Replica) GetId() int64 {
@@ -2022,7 +2099,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsmpb_fsm_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2034,7 +2111,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsmpb_fsm_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2047,7 +2124,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Claim) GetCluster() string {
@@ -2080,7 +2157,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2092,7 +2169,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2105,7 +2182,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Join) GetCluster() string {
@@ -2177,7 +2254,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2189,7 +2266,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2202,7 +2279,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Sync) GetMaster() int64 {
@@ -2251,7 +2328,7 @@ type Elect struct {
 
 func (x *Elect) Reset() {
 	*x = Elect{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2263,7 +2340,7 @@ func (x *Elect) String() string {
 func (*Elect) ProtoMessage() {}
 
 func (x *Elect) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2276,7 +2353,7 @@ func (x *Elect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Elect.ProtoReflect.Descriptor instead.
 func (*Elect) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Elect) GetWinner() int64 {
@@ -2310,7 +2387,7 @@ type Clean struct {
 
 func (x *Clean) Reset() {
 	*x = Clean{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2322,7 +2399,7 @@ func (x *Clean) String() string {
 func (*Clean) ProtoMessage() {}
 
 func (x *Clean) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2335,7 +2412,7 @@ func (x *Clean) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Clean.ProtoReflect.Descriptor instead.
 func (*Clean) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Clean) GetIds() []int64 {
@@ -2366,7 +2443,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2455,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2468,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Result) GetCode() int32 {
@@ -2445,7 +2522,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2457,7 +2534,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2470,7 +2547,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Header) GetKind() string {
@@ -2541,7 +2618,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2553,7 +2630,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2566,7 +2643,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -2742,7 +2819,7 @@ type Meta struct {
 
 func (x *Meta) Reset() {
 	*x = Meta{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2754,7 +2831,7 @@ func (x *Meta) String() string {
 func (*Meta) ProtoMessage() {}
 
 func (x *Meta) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2767,7 +2844,7 @@ func (x *Meta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meta.ProtoReflect.Descriptor instead.
 func (*Meta) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Meta) GetInitialized() bool {
@@ -2817,7 +2894,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2829,7 +2906,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2842,7 +2919,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Broker) GetName() string {
@@ -2940,7 +3017,7 @@ type Live struct {
 
 func (x *Live) Reset() {
 	*x = Live{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2952,7 +3029,7 @@ func (x *Live) String() string {
 func (*Live) ProtoMessage() {}
 
 func (x *Live) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2965,7 +3042,7 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Live.ProtoReflect.Descriptor instead.
 func (*Live) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Live) GetCluster() string {
@@ -3051,7 +3128,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3063,7 +3140,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3076,7 +3153,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Topic) GetName() string {
@@ -3128,7 +3205,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3140,7 +3217,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3153,7 +3230,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Lost) GetBroker() string {
@@ -3215,7 +3292,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3227,7 +3304,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3240,7 +3317,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -3366,7 +3443,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3378,7 +3455,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3391,7 +3468,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Replicas) GetBroker() string {
@@ -3461,7 +3538,7 @@ var File_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xad\a\n" +
+	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xef\a\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12(\n" +
 	"\x05cause\x18e \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x123\n" +
@@ -3483,7 +3560,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x0ereplica_change\x18\x11 \x01(\v2\x1a.namesrv.fsm.ReplicaChangeH\x00R\rreplicaChange\x12@\n" +
 	"\rmember_change\x18\x12 \x01(\v2\x19.namesrv.fsm.MemberChangeH\x00R\fmemberChange\x12;\n" +
 	"\fput_kv_batch\x18\x13 \x01(\v2\x17.namesrv.fsm.PutKVBatchH\x00R\n" +
-	"putKvBatchB\x06\n" +
+	"putKvBatch\x12@\n" +
+	"\rleader_change\x18\x14 \x01(\v2\x19.namesrv.fsm.LeaderChangeH\x00R\fleaderChangeB\x06\n" +
 	"\x04kind\"a\n" +
 	"\x05Cause\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\tR\x06client\x12\x12\n" +
@@ -3492,7 +3570,11 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04peer\x18\x04 \x01(\tR\x04peer\":\n" +
 	"\fMemberChange\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
-	"\x06change\x18\x02 \x01(\tR\x06change\"2\n" +
+	"\x06change\x18\x02 \x01(\tR\x06change\"k\n" +
+	"\fLeaderChange\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
+	"\bprevious\x18\x02 \x01(\tR\bprevious\x12+\n" +
+	"\x11leaderless_millis\x18\x03 \x01(\x04R\x10leaderlessMillis\"2\n" +
 	"\bDeflated\x12\x12\n" +
 	"\x04size\x18\x01 \x01(\rR\x04size\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\"j\n" +
@@ -3763,100 +3845,102 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 }
 
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_fsmpb_fsm_proto_goTypes = []any{
 	(Acting)(0),           // 0: namesrv.fsm.Acting
 	(*Command)(nil),       // 1: namesrv.fsm.Command
 	(*Cause)(nil),         // 2: namesrv.fsm.Cause
 	(*MemberChange)(nil),  // 3: namesrv.fsm.MemberChange
-	(*Deflated)(nil),      // 4: namesrv.fsm.Deflated
-	(*DataVersion)(nil),   // 5: namesrv.fsm.DataVersion
-	(*Queues)(nil),        // 6: namesrv.fsm.Queues
-	(*Mapping)(nil),       // 7: namesrv.fsm.Mapping
-	(*Register)(nil),      // 8: namesrv.fsm.Register
-	(*Remove)(nil),        // 9: namesrv.fsm.Remove
-	(*DeleteTopic)(nil),   // 10: namesrv.fsm.DeleteTopic
-	(*RegisterTopic)(nil), // 11: namesrv.fsm.RegisterTopic
-	(*SetPerm)(nil),       // 12: namesrv.fsm.SetPerm
-	(*PutKV)(nil),         // 13: namesrv.fsm.PutKV
-	(*PutKVBatch)(nil),    // 14: namesrv.fsm.PutKVBatch
-	(*DeleteKV)(nil),      // 15: namesrv.fsm.DeleteKV
-	(*Options)(nil),       // 16: namesrv.fsm.Options
-	(*Pair)(nil),          // 17: namesrv.fsm.Pair
-	(*Namespace)(nil),     // 18: namesrv.fsm.Namespace
-	(*Init)(nil),          // 19: namesrv.fsm.Init
-	(*Restore)(nil),       // 20: namesrv.fsm.Restore
-	(*ForgetLost)(nil),    // 21: namesrv.fsm.ForgetLost
-	(*ReplicaChange)(nil), // 22: namesrv.fsm.ReplicaChange
-	(*Replica)(nil),       // 23: namesrv.fsm.Replica
-	(*Claim)(nil),         // 24: namesrv.fsm.Claim
-	(*Join)(nil),          // 25: namesrv.fsm.Join
-	(*Sync)(nil),          // 26: namesrv.fsm.Sync
-	(*Elect)(nil),         // 27: namesrv.fsm.Elect
-	(*Clean)(nil),         // 28: namesrv.fsm.Clean
-	(*Result)(nil),        // 29: namesrv.fsm.Result
-	(*Header)(nil),        // 30: namesrv.fsm.Header
-	(*Record)(nil),        // 31: namesrv.fsm.Record
-	(*Meta)(nil),          // 32: namesrv.fsm.Meta
-	(*Broker)(nil),        // 33: namesrv.fsm.Broker
-	(*Live)(nil),          // 34: namesrv.fsm.Live
-	(*Topic)(nil),         // 35: namesrv.fsm.Topic
-	(*Lost)(nil),          // 36: namesrv.fsm.Lost
-	(*Event)(nil),         // 37: namesrv.fsm.Event
-	(*Replicas)(nil),      // 38: namesrv.fsm.Replicas
+	(*LeaderChange)(nil),  // 4: namesrv.fsm.LeaderChange
+	(*Deflated)(nil),      // 5: namesrv.fsm.Deflated
+	(*DataVersion)(nil),   // 6: namesrv.fsm.DataVersion
+	(*Queues)(nil),        // 7: namesrv.fsm.Queues
+	(*Mapping)(nil),       // 8: namesrv.fsm.Mapping
+	(*Register)(nil),      // 9: namesrv.fsm.Register
+	(*Remove)(nil),        // 10: namesrv.fsm.Remove
+	(*DeleteTopic)(nil),   // 11: namesrv.fsm.DeleteTopic
+	(*RegisterTopic)(nil), // 12: namesrv.fsm.RegisterTopic
+	(*SetPerm)(nil),       // 13: namesrv.fsm.SetPerm
+	(*PutKV)(nil),         // 14: namesrv.fsm.PutKV
+	(*PutKVBatch)(nil),    // 15: namesrv.fsm.PutKVBatch
+	(*DeleteKV)(nil),      // 16: namesrv.fsm.DeleteKV
+	(*Options)(nil),       // 17: namesrv.fsm.Options
+	(*Pair)(nil),          // 18: namesrv.fsm.Pair
+	(*Namespace)(nil),     // 19: namesrv.fsm.Namespace
+	(*Init)(nil),          // 20: namesrv.fsm.Init
+	(*Restore)(nil),       // 21: namesrv.fsm.Restore
+	(*ForgetLost)(nil),    // 22: namesrv.fsm.ForgetLost
+	(*ReplicaChange)(nil), // 23: namesrv.fsm.ReplicaChange
+	(*Replica)(nil),       // 24: namesrv.fsm.Replica
+	(*Claim)(nil),         // 25: namesrv.fsm.Claim
+	(*Join)(nil),          // 26: namesrv.fsm.Join
+	(*Sync)(nil),          // 27: namesrv.fsm.Sync
+	(*Elect)(nil),         // 28: namesrv.fsm.Elect
+	(*Clean)(nil),         // 29: namesrv.fsm.Clean
+	(*Result)(nil),        // 30: namesrv.fsm.Result
+	(*Header)(nil),        // 31: namesrv.fsm.Header
+	(*Record)(nil),        // 32: namesrv.fsm.Record
+	(*Meta)(nil),          // 33: namesrv.fsm.Meta
+	(*Broker)(nil),        // 34: namesrv.fsm.Broker
+	(*Live)(nil),          // 35: namesrv.fsm.Live
+	(*Topic)(nil),         // 36: namesrv.fsm.Topic
+	(*Lost)(nil),          // 37: namesrv.fsm.Lost
+	(*Event)(nil),         // 38: namesrv.fsm.Event
+	(*Replicas)(nil),      // 39: namesrv.fsm.Replicas
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
 	2,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
-	8,  // 1: namesrv.fsm.Command.register:type_name -> namesrv.fsm.Register
-	4,  // 2: namesrv.fsm.Command.register_deflated:type_name -> namesrv.fsm.Deflated
-	9,  // 3: namesrv.fsm.Command.remove:type_name -> namesrv.fsm.Remove
-	10, // 4: namesrv.fsm.Command.delete_topic:type_name -> namesrv.fsm.DeleteTopic
-	11, // 5: namesrv.fsm.Command.register_topic:type_name -> namesrv.fsm.RegisterTopic
-	12, // 6: namesrv.fsm.Command.set_perm:type_name -> namesrv.fsm.SetPerm
-	13, // 7: namesrv.fsm.Command.put_kv:type_name -> namesrv.fsm.PutKV
-	15, // 8: namesrv.fsm.Command.delete_kv:type_name -> namesrv.fsm.DeleteKV
-	16, // 9: namesrv.fsm.Command.set_options:type_name -> namesrv.fsm.Options
-	19, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
-	20, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
-	21, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
-	22, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
+	9,  // 1: namesrv.fsm.Command.register:type_name -> namesrv.fsm.Register
+	5,  // 2: namesrv.fsm.Command.register_deflated:type_name -> namesrv.fsm.Deflated
+	10, // 3: namesrv.fsm.Command.remove:type_name -> namesrv.fsm.Remove
+	11, // 4: namesrv.fsm.Command.delete_topic:type_name -> namesrv.fsm.DeleteTopic
+	12, // 5: namesrv.fsm.Command.register_topic:type_name -> namesrv.fsm.RegisterTopic
+	13, // 6: namesrv.fsm.Command.set_perm:type_name -> namesrv.fsm.SetPerm
+	14, // 7: namesrv.fsm.Command.put_kv:type_name -> namesrv.fsm.PutKV
+	16, // 8: namesrv.fsm.Command.delete_kv:type_name -> namesrv.fsm.DeleteKV
+	17, // 9: namesrv.fsm.Command.set_options:type_name -> namesrv.fsm.Options
+	20, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
+	21, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
+	22, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
+	23, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
 	3,  // 14: namesrv.fsm.Command.member_change:type_name -> namesrv.fsm.MemberChange
-	14, // 15: namesrv.fsm.Command.put_kv_batch:type_name -> namesrv.fsm.PutKVBatch
-	0,  // 16: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
-	5,  // 17: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
-	6,  // 18: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
-	7,  // 19: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
-	6,  // 20: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
-	17, // 21: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
-	16, // 22: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
-	18, // 23: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
-	24, // 24: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
-	25, // 25: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
-	26, // 26: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
-	27, // 27: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
-	28, // 28: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
-	23, // 29: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
-	32, // 30: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	33, // 31: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	34, // 32: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
-	35, // 33: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
-	17, // 34: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	36, // 35: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	37, // 36: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	38, // 37: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
-	16, // 38: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
-	5,  // 39: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
-	6,  // 40: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	7,  // 41: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	6,  // 42: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	6,  // 43: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	2,  // 44: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	23, // 45: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
-	46, // [46:46] is the sub-list for method output_type
-	46, // [46:46] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	15, // 15: namesrv.fsm.Command.put_kv_batch:type_name -> namesrv.fsm.PutKVBatch
+	4,  // 16: namesrv.fsm.Command.leader_change:type_name -> namesrv.fsm.LeaderChange
+	0,  // 17: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
+	6,  // 18: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
+	7,  // 19: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
+	8,  // 20: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
+	7,  // 21: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
+	18, // 22: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
+	17, // 23: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
+	19, // 24: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
+	25, // 25: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
+	26, // 26: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
+	27, // 27: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
+	28, // 28: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
+	29, // 29: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
+	24, // 30: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
+	33, // 31: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
+	34, // 32: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	35, // 33: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
+	36, // 34: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	18, // 35: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
+	37, // 36: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	38, // 37: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	39, // 38: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
+	17, // 39: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
+	6,  // 40: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
+	7,  // 41: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	8,  // 42: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	7,  // 43: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	7,  // 44: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	2,  // 45: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	24, // 46: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
+	47, // [47:47] is the sub-list for method output_type
+	47, // [47:47] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -3880,15 +3964,16 @@ func file_fsmpb_fsm_proto_init() {
 		(*Command_ReplicaChange)(nil),
 		(*Command_MemberChange)(nil),
 		(*Command_PutKvBatch)(nil),
+		(*Command_LeaderChange)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[21].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[22].OneofWrappers = []any{
 		(*ReplicaChange_Claim)(nil),
 		(*ReplicaChange_Join)(nil),
 		(*ReplicaChange_Sync)(nil),
 		(*ReplicaChange_Elect)(nil),
 		(*ReplicaChange_Clean)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[30].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[31].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Broker)(nil),
 		(*Record_Live)(nil),
@@ -3906,7 +3991,7 @@ func file_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   38,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

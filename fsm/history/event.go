@@ -22,7 +22,7 @@ type Event struct {
 	Namespace  string   `json:"namespace,omitempty"`   // KV namespace
 	Key        string   `json:"key,omitempty"`         // KV key
 	Setting    string   `json:"setting,omitempty"`     // name of the changed setting
-	Member     string   `json:"member,omitempty"`      // node ID of the name server that joined, changed or left
+	Member     string   `json:"member,omitempty"`      // node ID of the name server that joined, changed, left or became the leader
 
 	Cause
 }
@@ -35,9 +35,14 @@ const (
 	KV         = "kv"
 	Setting    = "setting"
 	Member     = "member"
-	Table      = "table" // a backup has replaced all tables
-	Drain      = "drain" // a broker was drained; the event about the end of the drain has the kind Permission
+	Leader     = "leader" // the name servers have elected a leader
+	Table      = "table"  // a backup has replaced all tables
+	Drain      = "drain"  // a broker was drained; the event about the end of the drain has the kind Permission
 )
+
+// ElectionHost is the Host of all events of the kind Leader. A full history is divided among the hosts, so frequent
+// elections displace only older elections.
+const ElectionHost = "(election)"
 
 // Cause says who asked for a change.
 type Cause struct {

@@ -88,7 +88,7 @@ func dayOf(e *Event) int64 { return e.Millis / (24 * 60 * 60 * 1000) }
 func (l Log) withoutAddresses(day int64) Log {
 	events := slices.Clone(l.events)
 	for i, e := range events {
-		if dayOf(e) < day && e.Host != "" {
+		if dayOf(e) < day && e.Host != "" && e.Kind != Leader {
 			next := *e
 			next.Client, next.Host = "", ""
 			events[i] = &next

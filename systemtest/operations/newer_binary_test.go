@@ -1,18 +1,20 @@
 package operations
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"namesrv/fsm"
 	"namesrv/systemtest/harness"
 )
 
 // newerEntry returns a Raft log entry as a newer binary might write it. The entry contains a command of the unknown
 // kind 99. The command is a protobuf message (package fsm/fsmpb) inside another one (package cluster/clusterpb).
 func newerEntry() []byte {
-	command := varint(nil, 1, 2) // format version of the command
+	command := varint(nil, 1, fsm.Level+1) // format version of the command
 	// The kind of a command is the number of the protobuf field that contains it. Here, this is the unknown kind 99.
 	command = protowire.AppendBytes(protowire.AppendTag(command, 99, protowire.BytesType), []byte("unknown"))
 	envelope := varint(varint(nil, 1, 1), 2, 1) // version of the log entry, and the number for commands of package fsm
@@ -31,7 +33,7 @@ func TestCommandOfANewerBinary(t *testing.T) {
 	n.Stop()
 
 	index := harness.AppendEntry(t, n, newerEntry())
-	harness.FailsToStart(t, n, "log entry", "kind 99", "version 2", "install a newer namesrv")
+	harness.FailsToStart(t, n, "log entry", "kind 99", fmt.Sprint("version ", fsm.Level+1), "install a newer namesrv")
 	harness.FailsToStart(t, n, "log entry") // the second start must also fail, because the log entry is still there
 	log := harness.OpenLog(t, n)
 	entry := new(raft.Log)
