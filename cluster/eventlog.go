@@ -14,12 +14,14 @@ type eventLog struct {
 	last  func() (term, index uint64) // returns the current term, and the index of the last entry in this member's log
 	level func() hclog.Level          // returns the log level for lines about the leader
 
+	elections *electionWatch // is told about each change of the leader
+
 	mu     sync.Mutex             // this mutex guards silent
 	silent map[raft.ServerID]bool // members that do not answer Raft heartbeats
 }
 
 func (n *Node) newEventLog() *eventLog {
-	return &eventLog{log: n.log, last: n.lastEntry, level: n.leaderLevel, silent: make(map[raft.ServerID]bool)}
+	return &eventLog{log: n.log, last: n.lastEntry, level: n.leaderLevel, elections: n.newElectionWatch(), silent: make(map[raft.ServerID]bool)}
 }
 
 // observe logs changes of the leader. It is a raft.FilterFn, and Raft waits until it returns.
@@ -32,6 +34,7 @@ func (g *eventLog) observe(event *raft.Observation) bool {
 	g.silent = make(map[raft.ServerID]bool) // forget which members were silent, because each new leader finds out by itself who answers its heartbeats
 	g.mu.Unlock()
 	term, index := g.last()
+	g.elections.leaderChanged(o.LeaderID, index)
 	level := g.level()
 	if o.LeaderID == "" {
 		g.log.Log(level, "no leader is known", "term", term, "index", index)

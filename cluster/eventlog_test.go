@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
@@ -25,6 +26,7 @@ func TestChangesAreLoggedOnce(t *testing.T) {
 	const member = raft.ServerID("n-2-ab")
 	var text bytes.Buffer
 	g := &eventLog{log: hclog.New(&hclog.LoggerOptions{Output: &text}), last: func() (term, index uint64) { return 3, 42 }, level: func() hclog.Level { return hclog.Info }, silent: make(map[raft.ServerID]bool)}
+	g.elections = &electionWatch{lastSign: func(bool) time.Time { return time.Time{} }}
 	late, answered := func() { g.heartbeatDone(member, false) }, func() { g.heartbeatDone(member, true) }
 	leader := func(o raft.LeaderObservation) func() {
 		return func() {

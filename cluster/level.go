@@ -123,7 +123,7 @@ func (n *Node) raiseLevel(ctx context.Context, term uint64) {
 			}
 			switch {
 			case err == nil:
-				n.log.Info("feature level raised: older binaries can no longer take part", "level", to)
+				n.log.Log(n.leaderLevel(), "feature level raised: older binaries can no longer take part", "level", to)
 			case ctx.Err() == nil:
 				n.log.Warn("the feature level could not be raised", "level", to, "error", err)
 			}

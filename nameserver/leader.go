@@ -17,6 +17,7 @@ import (
 // broker groups that use the controller. It also tells brokers when the smallest broker id of their group (a master and
 // its slaves) has changed. Every peer has one LeaderTasks, and calls its method Lead when it becomes the leader.
 type LeaderTasks struct {
+	tables    *Tables
 	sessions  *Sessions
 	deadlines *deadlineTable
 	expirer   *expirer
@@ -40,6 +41,7 @@ type LeaderConfig struct {
 func NewLeaderTasks(cfg LeaderConfig, tables *Tables, sessions *Sessions) *LeaderTasks {
 	d := &deadlineTable{tables: tables}
 	return &LeaderTasks{
+		tables:    tables,
 		sessions:  sessions,
 		deadlines: d,
 		expirer:   &expirer{tables: tables, deadlines: d, interval: cfg.Interval, log: cfg.Logger, clock: sessions.clock, disconnected: make(chan struct{}, 1)},
@@ -57,6 +59,7 @@ func (l *LeaderTasks) Lead(ctx context.Context, lead cluster.Leadership) {
 	defer running.Wait()
 	running.Go(func() { l.notifier.run(ctx, applied) })
 	running.Go(func() { l.elector.Lead(ctx, lead.Node, lead.Term) })
+	running.Go(func() { l.recordElection(ctx, lead) })
 	l.deadlines.createDeadlines(l.sessions.clock)
 	defer l.deadlines.end()
 	l.expirer.run(ctx, lead)

@@ -16,9 +16,9 @@ const (
 	// leader. Some traffic is normal, because each peer searches the cluster for problems every 15 s.
 	maxIdleTraffic = 2000
 
-	// entriesPerElection is how many log entries an election adds: the empty entry of the Raft library, and a no-op
-	// entry of the name server.
-	entriesPerElection = 2
+	// entriesPerElection is how many log entries an election adds: the empty entry of the Raft library, a no-op
+	// entry of the name server, and the event for the history.
+	entriesPerElection = 3
 )
 
 // TestIdleClusterLogsNothing promises that brokers add no entries to the Raft log if they register again without

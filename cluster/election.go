@@ -1,0 +1,85 @@
+package cluster
+
+import (
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// Election describes how this node became the leader.
+type Election struct {
+	Node     string // node ID of this node
+	Previous string // node ID of the last leader that this process has seen; "" if it has seen none
+	// LastSign is a time at which Previous still was the leader. The other members may have had a leader for longer. It is
+	// the zero time if Previous is "".
+	LastSign time.Time
+	Index    uint64 // index of the last log entry before the election
+}
+
+// foundingEntries is the number of log entries with which a new cluster begins, before it has a leader.
+const foundingEntries = 2
+
+// IsFirst reports whether the cluster has never had a working leader before this election.
+func (e Election) IsFirst() bool { return e.Index <= foundingEntries }
+
+// Election returns the last election that this node has won. It is meant for Config.Lead.
+func (n *Node) Election() Election {
+	w := n.running.Load().events.elections
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.won
+}
+
+// electionWatch follows the changes of the leader, to describe the elections that this member wins.
+type electionWatch struct {
+	self     raft.ServerID
+	lastSign func(wasSelf bool) time.Time // see Node.lastSignOfLeader
+
+	mu     sync.Mutex    // this mutex guards the fields below
+	leader raft.ServerID // present leader; "" = none
+	lost   Election      // Previous and LastSign for the next election
+	won    Election
+}
+
+func (n *Node) newElectionWatch() *electionWatch {
+	return &electionWatch{self: raft.ServerID(n.MemberID()), lastSign: n.lastSignOfLeader}
+}
+
+// leaderChanged must be called when Raft has a new leader, or none. index is the last entry in this member's log. A
+// member always has no leader before it becomes the leader itself.
+func (w *electionWatch) leaderChanged(leader raft.ServerID, index uint64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch {
+	case leader == "" && w.leader != "":
+		if sign := w.lastSign(w.leader == w.self); !sign.IsZero() {
+			w.lost = Election{Previous: nodeOf(string(w.leader)), LastSign: sign}
+		}
+	case leader == w.self:
+		w.won = w.lost
+		w.won.Node, w.won.Index = nodeOf(string(leader)), index
+	}
+	w.leader = leader
+}
+
+// lastSignOfLeader returns a time at which the leader that this member has just lost was still working, or the zero
+// time. It must be called immediately, because Raft also counts a later vote as contact.
+func (n *Node) lastSignOfLeader(wasSelf bool) time.Time {
+	r := n.raft()
+	if r == nil {
+		return time.Time{}
+	}
+	sign := r.LastContact()
+	if wasSelf {
+		sign = time.Now().Add(-2 * n.cfg.Profile.Lease) // a leader notices within two leases that it has lost its majority
+	}
+	// After a pause, a process reads old heartbeats, or still believes that it leads. Neither shows that there was a leader.
+	if length, ago := n.clock.LastPause(); length > 0 {
+		resumed := time.Now().Add(-ago)
+		if paused := resumed.Add(-length); sign.After(paused) && sign.Before(resumed.Add(n.cfg.Profile.Heartbeat)) {
+			return paused
+		}
+	}
+	return sign
+}

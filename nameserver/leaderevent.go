@@ -1,0 +1,62 @@
+package nameserver
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"namesrv/cluster"
+	"namesrv/fsm"
+	"namesrv/fsm/history"
+)
+
+// A new leader tries this often, and with this pause, to add its election to the history. It may be just about to raise
+// the feature level. Much later, the event would have a misleading time.
+const (
+	electionAttempts = 10
+	electionPause    = 250 * time.Millisecond
+)
+
+// recordElection adds the election of this peer to the history of changes. It leaves the event out at a server without
+// other members, which is elected at each start, and while the feature level is too low for the command.
+func (l *LeaderTasks) recordElection(ctx context.Context, lead cluster.Leadership) {
+	if lead.Node.IsSoleMember() {
+		return
+	}
+	change, ok := leaderChangeOf(lead.Node.Election(), l.tables.State().History(), time.Now())
+	if !ok {
+		return
+	}
+	for range electionAttempts {
+		_, err := lead.Node.ProposeInTerm(ctx, lead.Term, fsm.EncodeLeaderChange(change))
+		if err != nil {
+			l.log.Debug("add the election to the history", "error", err)
+		}
+		if !errors.Is(err, cluster.ErrTooNew) && !errors.Is(err, cluster.ErrNoLeader) {
+			return // after other errors, the command may be in the log
+		}
+		select {
+		case <-time.After(electionPause):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// leaderChangeOf describes an election for the history. The result is false for the first leader of a cluster.
+//
+// A peer that has seen no leader since its start does not know when the last one was lost. It only knows that there was
+// a leader at the time of the last event before the election.
+func leaderChangeOf(e cluster.Election, log history.Log, now time.Time) (fsm.LeaderChange, bool) {
+	change := fsm.LeaderChange{Node: e.Node, Previous: e.Previous}
+	earlier := log.All()[:len(log.All())-len(log.After(e.Index))]
+	switch {
+	case e.IsFirst():
+		return change, false
+	case e.Previous != "":
+		change.LeaderlessMillis = now.Sub(e.LastSign).Milliseconds() + 1 // round up
+	case len(earlier) > 0:
+		change.LeaderlessMillis = now.UnixMilli() + 1 - earlier[len(earlier)-1].Millis
+	}
+	return change, true
+}
