@@ -24,7 +24,7 @@ var errEnough = errors.New("enough")
 // further events.
 func follow(t *testing.T, client *Client, previous Events, minimum int, onMessage func()) (titles []string, last Events) {
 	t.Helper()
-	err := client.FollowEvents(t.Context(), EventFilter{Cluster: previous.Cluster, After: previous.Index}, func(found Events) error {
+	err := client.FollowEvents(t.Context(), EventFilter{Cluster: previous.Cluster, After: previous.Index}, time.Minute, func(found Events) error {
 		for _, e := range found.Events {
 			titles = append(titles, e.Title)
 		}
@@ -94,7 +94,7 @@ func TestSubscribersLeaveRoom(t *testing.T) {
 	for range 2 * maxConns {
 		connected := make(chan struct{})
 		go func() {
-			ended <- f.client(t, "").FollowEvents(context.WithoutCancel(t.Context()), EventFilter{}, func(Events) error {
+			ended <- f.client(t, "").FollowEvents(context.WithoutCancel(t.Context()), EventFilter{}, time.Minute, func(Events) error {
 				close(connected)
 				return nil
 			})

@@ -22,9 +22,15 @@ func (c *Client) Events(ctx context.Context, f EventFilter) (Events, error) {
 // already contains, and then with every new event. It returns when onEvents returns an error, when ctx ends, or when
 // the connection breaks.
 //
-// A broken connection leads to ErrUnreachable. The caller can then continue at any peer: the fields Cluster and Index
-// of the last Events become Cluster and After of the next filter.
-func (c *Client) FollowEvents(ctx context.Context, f EventFilter, onEvents func(Events) error) error {
+// The peer must begin to answer within timeout. After that, it sends a message at least every 15 seconds, which may be
+// late by timeout. A peer that hangs leads to context.DeadlineExceeded, and a broken connection to ErrUnreachable. The
+// caller can then continue at any peer: the fields Cluster and Index of the last Events become Cluster and After of the
+// next filter.
+func (c *Client) FollowEvents(ctx context.Context, f EventFilter, timeout time.Duration, onEvents func(Events) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	giveUp := time.AfterFunc(timeout, func() { cancel(context.DeadlineExceeded) })
+	defer giveUp.Stop()
 	answer, err := c.send(ctx, request{method: http.MethodGet, path: path("events") + f.query(), accept: eventStream})
 	if err != nil {
 		return err
@@ -37,7 +43,27 @@ func (c *Client) FollowEvents(ctx context.Context, f EventFilter, onEvents func(
 		}
 		return c.answeredError(answer.StatusCode, text)
 	}
-	lines := bufio.NewScanner(answer.Body)
+	return c.readEvents(ctx, timedReader{answer.Body, giveUp, streamPause + timeout}, onEvents)
+}
+
+// timedReader lets a timer expire if a single read takes longer than limit. The time between two reads does not count,
+// so a slow consumer is not mistaken for a peer that hangs.
+type timedReader struct {
+	r     io.Reader
+	timer *time.Timer
+	limit time.Duration
+}
+
+// Read implements io.Reader.
+func (t timedReader) Read(p []byte) (int, error) {
+	t.timer.Reset(t.limit)
+	defer t.timer.Stop()
+	return t.r.Read(p)
+}
+
+// readEvents calls onEvents for each message in a stream of server-sent events. It always returns an error.
+func (c *Client) readEvents(ctx context.Context, stream io.Reader, onEvents func(Events) error) error {
+	lines := bufio.NewScanner(stream)
 	lines.Buffer(nil, maxAnswer)
 	for lines.Scan() {
 		data, found := strings.CutPrefix(lines.Text(), "data: ")
@@ -52,7 +78,7 @@ func (c *Client) FollowEvents(ctx context.Context, f EventFilter, onEvents func(
 			return err
 		}
 	}
-	err = lines.Err()
+	err := lines.Err()
 	if err == nil {
 		err = io.ErrUnexpectedEOF
 	}

@@ -147,7 +147,7 @@ func (c *Client) readUpTo(ctx context.Context, answer *http.Response, limit int6
 // ErrUnreachable.
 func (c *Client) unreachableError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
-		return fmt.Errorf("%s: %w", c.base, ctx.Err())
+		return fmt.Errorf("%s: %w", c.base, context.Cause(ctx))
 	}
 	var wrapped *url.Error
 	if errors.As(err, &wrapped) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -21,10 +22,10 @@ func eventsCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "events",
 		Usage: "show what changed, when, why, and who asked for it",
-		Description: "The history contains all changes of brokers, topics, permissions, KV and settings. Every peer has the same history.\n" +
-			"Without --since, the newest 100 changes are shown.\n\n" +
+		Description: "The history contains all changes of brokers, topics, permissions, KV and settings, and the elections of the leader.\n" +
+			"Every peer has the same history. Without --since, the newest 100 changes are shown.\n\n" +
 			"--follow also shows new changes as they happen, until Ctrl+C. With -o json, it prints one line for each change. If the\n" +
-			"peer stops, it continues at another one of --admin.\n\n" +
+			"peer stops or hangs, it continues at another one of --admin.\n\n" +
 			"Examples:\n  namesrv events --since 2h\n  namesrv events --topic TopicA --follow",
 		Flags: clientFlags(
 			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "wait for new changes"},
@@ -61,14 +62,15 @@ func events(c *cli.Context) error {
 // reconnectPause is the time between two attempts to connect again after a peer has stopped.
 const reconnectPause = time.Second
 
-// followEvents prints events until the user stops the command. If the peer stops, followEvents connects to any peer that
-// answers, and continues after the last printed event.
+// followEvents prints events until the user stops the command. If the peer stops or hangs, followEvents connects to the
+// next peer that answers, and continues after the last printed event.
 func followEvents(c *cli.Context, filter admin.EventFilter) error {
-	isConnected := false
+	wasConnected := false
 	for {
-		err := runQuery(c, func(_ context.Context, client *admin.Client) error { // this call has no time limit, because it waits for new events
-			return client.FollowEvents(c.Context, filter, func(found admin.Events) error {
-				isConnected = true
+		hasAnswered := false
+		err := runQuery(c, func(_ context.Context, client *admin.Client) error { // --timeout does not limit the whole call, because it waits for new events
+			return client.FollowEvents(c.Context, filter, c.Duration(flagTimeout), func(found admin.Events) error {
+				wasConnected, hasAnswered = true, true
 				filter.Cluster, filter.After, filter.Limit = found.Cluster, found.Index, 0
 				return printNew(c, found)
 			})
@@ -76,8 +78,13 @@ func followEvents(c *cli.Context, filter admin.EventFilter) error {
 		switch {
 		case c.Context.Err() != nil:
 			return nil
-		case !isConnected, errors.Is(err, errOutput):
+		case !wasConnected, errors.Is(err, errOutput):
 			return err
+		case hasAnswered:
+			fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: the peer has stopped answering; connecting again")
+		}
+		if first, rest, ok := strings.Cut(c.String(flagAdmin), ","); ok { // a peer can answer the health check although its events hang
+			_ = c.Set(flagAdmin, rest+","+first) // the flag exists and accepts any text
 		}
 		select {
 		case <-time.After(reconnectPause):
