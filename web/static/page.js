@@ -75,6 +75,9 @@
     },
   };
 
+  // The server sends an event at least every 5 seconds. If it is silent for this long, it hangs. In milliseconds.
+  const patience = 15000;
+
   let loading = false;
   let again = false;
 
@@ -86,7 +89,7 @@
     }
     loading = true;
     try {
-      const answer = await fetch(location.href, { cache: 'no-store' });
+      const answer = await fetch(location.href, { cache: 'no-store', signal: AbortSignal.timeout(patience) });
       if (answer.status === 401) return location.reload(); // the token has changed
       const next = new DOMParser().parseFromString(await answer.text(), 'text/html');
       prepare(next);
@@ -118,12 +121,24 @@
     events?.close();
     if (document.hidden) return;
     events = new EventSource('/live');
-    events.onmessage = refresh;
-    events.onerror = () => {
-      events.close();
-      refresh(); // finds out whether the server is gone, or only has too many viewers
-      retry = setTimeout(listen, 3000);
+    events.onmessage = () => {
+      expectEvent();
+      refresh();
     };
+    events.onerror = listenAgain;
+    expectEvent();
+  }
+
+  function expectEvent() {
+    clearTimeout(retry);
+    retry = setTimeout(listenAgain, patience);
+  }
+
+  function listenAgain() {
+    clearTimeout(retry);
+    events.close();
+    refresh(); // finds out whether the server is gone, or only has too many viewers
+    retry = setTimeout(listen, 3000);
   }
 
   // Search
@@ -139,7 +154,7 @@
   async function find() {
     const text = field.value.trim();
     if (!text) return closeHits();
-    const answer = await fetch('/search?list=1&q=' + encodeURIComponent(text));
+    const answer = await fetch('/search?list=1&q=' + encodeURIComponent(text), { signal: AbortSignal.timeout(patience) });
     if (!answer.ok || field.value.trim() !== text) return; // the viewer has typed more meanwhile
     const next = new DOMParser().parseFromString(await answer.text(), 'text/html');
     hits.replaceChildren(...next.getElementById('found').children);
