@@ -31,6 +31,9 @@ type Cluster interface {
 	// ClientAddresses returns the addresses, as HOST:PORT, at which clients and brokers can reach the voters. A new
 	// voter can be missing, because this peer does not know its address yet. The method must not block.
 	ClientAddresses() []string
+	// ServesLastKnownState reports whether this peer can reach no leader, and has a state from which it can answer
+	// meanwhile. It must not block.
+	ServesLastKnownState() bool
 
 	// Join adds a new peer to the cluster, or changes the address of a member. A new member becomes a voter only when it
 	// has caught up with the leader.

@@ -28,10 +28,11 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // fakeCluster implements Cluster. Its methods return the values of its fields.
 type fakeCluster struct {
-	members  []membership.Member
-	status   Status
-	notReady []string
-	err      error
+	lastKnown bool
+	members   []membership.Member
+	status    Status
+	notReady  []string
+	err       error
 
 	addresses []string
 }
@@ -44,6 +45,8 @@ func (f *fakeCluster) Findings(context.Context) ([]findings.Finding, error) {
 func (f *fakeCluster) NotReady() []string { return f.notReady }
 
 func (f *fakeCluster) ClientAddresses() []string { return f.addresses }
+
+func (f *fakeCluster) ServesLastKnownState() bool { return f.lastKnown }
 
 func (f *fakeCluster) Join(_ context.Context, req membership.JoinRequest) (membership.Change, error) {
 	return membership.Change{ID: req.ID, Member: req.ID + "-" + req.Address, Outcome: membership.OutcomeAdded, VotersAfter: 4}, f.err

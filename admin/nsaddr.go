@@ -23,9 +23,9 @@ const resolveLimit = 2 * time.Second
 // name cannot be resolved are left out.
 //
 // A peer that has just started can have an old list of members, and clients use an answer for minutes. Therefore this
-// call returns an error until the peer has been ready once. After that, nsaddr also answers while there is no leader.
+// call returns an error until the peer has been ready once, unless there is no leader from which it could get a newer list.
 func (h *handler) nsaddr(w http.ResponseWriter, r *http.Request) {
-	if !h.wasReady() {
+	if !h.Cluster.ServesLastKnownState() && !h.wasReady() {
 		plain(w, http.StatusServiceUnavailable, "this peer has not caught up since it was started: ask another one")
 		return
 	}

@@ -10,21 +10,24 @@ import (
 )
 
 // TestAddressServerAfterAStart promises that a peer does not return name server addresses before it has been ready,
-// because they may be outdated. It must continue to return them when it loses its leader.
+// because they may be outdated. It must return them while there is no leader, also after a restart.
 func TestAddressServerAfterAStart(t *testing.T) {
 	f := serve(t, nil)
 	f.cluster.addresses = []string{"10.0.0.1:9876"}
 	steps := []struct {
-		name     string
-		notReady []string
-		status   int
+		name      string
+		notReady  []string
+		lastKnown bool
+		status    int
 	}{
-		{"started", []string{"not caught up with a leader"}, 503},
-		{"caught up", nil, 200},
-		{"leader lost", []string{"not caught up with a leader"}, 200},
+		{"started", []string{"not caught up with a leader"}, false, 503},
+		{"no leader found", []string{"not caught up with a leader"}, true, 200},
+		{"catching up", []string{"not caught up with a leader"}, false, 503},
+		{"caught up", nil, false, 200},
+		{"leader lost", []string{"not caught up with a leader"}, false, 200},
 	}
 	for _, step := range steps {
-		f.cluster.notReady = step.notReady
+		f.cluster.notReady, f.cluster.lastKnown = step.notReady, step.lastKnown
 		if status, text := send(t, "GET", f.url+"/rocketmq/nsaddr", "", nil); status != step.status {
 			t.Errorf("%s: answered %d %q, want %d", step.name, status, text, step.status)
 		}

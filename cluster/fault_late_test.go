@@ -103,7 +103,8 @@ func TestLargestCommandIsForwarded(t *testing.T) {
 }
 
 // TestSnapshotThatCameLate promises that a member does not replace its state with an older snapshot from the leader.
-// Raft v1.8.0 installs any snapshot of the current term, even if it was delayed.
+// Raft v1.8.0 installs any snapshot of the current term, even if it was delayed. The member must confirm the snapshot,
+// so that the leader continues with its log.
 func TestSnapshotThatCameLate(t *testing.T) {
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
@@ -129,9 +130,9 @@ func TestSnapshotThatCameLate(t *testing.T) {
 		SnapshotVersion: meta.Version, Term: leader.raft().CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term,
 		Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex, Size: int64(len(raw)),
 	}
-	trans := leader.running.Load().transport.NetworkTransport
-	if err := trans.InstallSnapshot(raft.ServerID(late.MemberID()), raft.ServerAddress(late.cfg.Advertise), req, new(raft.InstallSnapshotResponse), bytes.NewReader(raw)); err == nil {
-		t.Error("it was installed")
+	trans, answer := leader.running.Load().transport.NetworkTransport, new(raft.InstallSnapshotResponse)
+	if err := trans.InstallSnapshot(raft.ServerID(late.MemberID()), raft.ServerAddress(late.cfg.Advertise), req, answer, bytes.NewReader(raw)); err != nil || !answer.Success {
+		t.Errorf("the leader would send the snapshot again: %+v, %v", answer, err)
 	}
 	if !slices.Contains(late.machine.all(), "new") || late.Applied() < index {
 		t.Errorf("the tables went back from log entry %d to %d: %q", index, late.Applied(), late.machine.all())

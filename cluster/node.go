@@ -43,6 +43,7 @@ type Node struct {
 	levels    *featureLevels
 	rounds    rounds      // read-index rounds
 	current   atomic.Bool // set when this process has caught up with all committed log entries for the first time
+	replayed  replayResult
 	sole      soleMember
 	replacing atomic.Uint64 // Raft term in which this node last checked whether the leader's process has ended; 0 if the process was still running
 	unlogged  *inFlight
@@ -56,6 +57,7 @@ type raftParts struct {
 	raft      *raft.Raft
 	store     *disk.Store
 	transport *peer.Transport
+	inbox     *inbox
 	events    *eventLog
 }
 
@@ -182,6 +184,8 @@ func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 		return &Error{Kind: ErrOtherCluster, Reason: FormedAlone, Text: n.cfg.DataDir + " holds a cluster of one that was formed without other peers"}
 	}
 	close(n.joined)
+	n.wg.Go(func() { n.runInbox(rt) })
+	n.wg.Go(func() { n.saveApplied(rt) })
 	n.wg.Go(func() { n.watchLeadership(leaderships) })
 	n.wg.Go(n.announceSelf)
 	n.wg.Go(n.watchMembership)
@@ -211,7 +215,8 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	})
 	rc := raftConfig(p, n.MemberID(), n.log)
 	rc.NotifyCh = leaderships
-	r, err := raft.NewRaft(rc, n.machine, store, store, store.Snapshots, transport)
+	messages := &inbox{Transport: transport, messages: make(chan raft.RPC)}
+	r, err := raft.NewRaft(rc, n.machine, store, store, store.Snapshots, messages)
 	if err != nil {
 		if broken := n.machine.isBroken(); broken != nil {
 			err = broken // the error of Raft only says that no snapshot can be used, but not why
@@ -223,7 +228,7 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	for _, observe := range []raft.FilterFn{n.metrics.observe, events.observe} {
 		r.RegisterObserver(raft.NewObserver(nil, false, observe))
 	}
-	return &raftParts{raft: r, store: store, transport: transport, events: events}, nil
+	return &raftParts{raft: r, store: store, transport: transport, inbox: messages, events: events}, nil
 }
 
 // currentTerm returns this member's Raft term. While Raft is starting, the term can only be read from the

@@ -200,6 +200,9 @@ func (n *Node) serveReadIndex(ctx context.Context, req peer.Request) peer.Respon
 // Before that, clients could get older data from this peer than before its restart.
 func (n *Node) HasBeenCurrent() bool { return n.current.Load() && !n.leader.isRemoved() }
 
+// IsLeaderless reports whether no leader has answered for so long that reads and commands fail immediately.
+func (n *Node) IsLeaderless() bool { return n.leader.isGone() }
+
 // IsSoleMember reports whether this node is the only member of its cluster. If so, local reads are linearizable. With a
 // second member, they are not, even if it has no vote: a client could read a new entry there before this node has
 // applied it.

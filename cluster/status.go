@@ -144,7 +144,7 @@ func (n *Node) Status() Status {
 	s.Linearizable = n.current.Load() && !n.leader.isGone()
 	if last := r.LastContact(); s.State == raft.Leader.String() {
 		s.LastContact = 0
-	} else if !last.IsZero() {
+	} else if replay := n.replayed.contact.Load(); !last.IsZero() && (replay == nil || last.After(*replay)) {
 		s.LastContact = time.Since(last)
 	}
 	stats := r.Stats() // Raft has no other source for the snapshot index and the queue length

@@ -41,6 +41,7 @@ type fakeGroup struct {
 	logged    [][]byte
 	lone      bool
 	confirmed bool
+	restored  bool  // the tables were restored from the disk
 	confirm   error // error that ReadIndex returns
 	propose   error // error that Propose returns
 	apply     bool  // apply the command even if Propose returns an error
@@ -144,6 +145,10 @@ func (g *fakeGroup) AfterReadIndex(done func(error)) {
 
 func (g *fakeGroup) IsSoleMember() bool   { return g.locked(func() bool { return g.lone }) }
 func (g *fakeGroup) HasBeenCurrent() bool { return g.locked(func() bool { return g.confirmed }) }
+
+func (g *fakeGroup) HasLastKnownState() bool {
+	return g.locked(func() bool { return g.confirmed || g.restored })
+}
 
 func (g *fakeGroup) locked(f func() bool) bool {
 	g.mu.Lock()

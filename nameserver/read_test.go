@@ -65,6 +65,22 @@ func TestNothingIsServedBeforeTheFirstConfirmation(t *testing.T) {
 	}
 }
 
+// TestRestoredTablesAreServedOnlyWithoutALeader promises that a restarted peer answers from its disk while there is no
+// leader, but not while it catches up with one, even with local reads.
+func TestRestoredTablesAreServedOnlyWithoutALeader(t *testing.T) {
+	for _, local := range []bool{false, true} {
+		r := newRig(t, func(c *Config) { c.LocalReads = local })
+		c := r.dial()
+		c.register(master("t1", "t2"))
+		r.group.set(func(g *fakeGroup) { g.confirmed, g.restored, g.confirm = false, true, context.DeadlineExceeded })
+		c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "t1"})
+		r.group.set(noLeader)
+		c.want(protocol.Success, protocol.GetRouteInfoByTopic, fields{"topic": "t1"})
+		c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "none"})
+		c.register(master("t1", "t2"))
+	}
+}
+
 func TestAnswerNothingWithoutLeader(t *testing.T) {
 	r := newRig(t, func(c *Config) { c.WithoutLeader = AnswerNothing })
 	c := r.dial()

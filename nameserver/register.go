@@ -113,7 +113,7 @@ func (h *registrationHandlers) registerBroker(ctx context.Context, r *registrati
 	}
 	expiring, err := h.group.ReadIndex(ctx, key)
 	withoutLeader := errors.Is(err, cluster.ErrNoLeader)
-	if err != nil && (!withoutLeader || h.withoutLeader == AnswerNothing || !h.group.HasBeenCurrent()) {
+	if err != nil && (!withoutLeader || h.withoutLeader == AnswerNothing || !h.group.HasLastKnownState()) {
 		return fsm.RegisterOutcome{}, err
 	}
 	live := h.tables.State().LiveByKey(key)

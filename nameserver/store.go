@@ -31,6 +31,8 @@ type Group interface {
 	IsSoleMember() bool
 	// HasBeenCurrent reports whether a ReadIndex has succeeded since the start.
 	HasBeenCurrent() bool
+	// HasLastKnownState reports whether the tables have been current since the start, or were restored from the disk.
+	HasLastKnownState() bool
 	// Applied returns the index of the last applied log entry.
 	Applied() uint64
 	// KnownMembers returns the members of the cluster from the memory of this peer, which may be outdated.
@@ -118,8 +120,7 @@ func (s *store) read(ctx context.Context) (view, error) {
 }
 
 // readIndexed returns the tables after a read index. Without a leader, it returns possibly outdated tables. It returns
-// an error instead if the configuration forbids outdated answers, or if no read index has succeeded since the start. In
-// the second case, the tables could be older than those from which this peer answered before its restart.
+// an error instead if the configuration forbids outdated answers, or if this peer has not restored its tables yet.
 func (s *store) readIndexed(ctx context.Context) (view, error) {
 	return s.readIndexOr(ctx, s.withoutLeader != AnswerNothing)
 }
@@ -129,7 +130,7 @@ func (s *store) readIndexed(ctx context.Context) (view, error) {
 // allows old values.
 func (s *store) readKV(ctx context.Context) (view, error) {
 	v, err := s.readIndexOr(ctx, s.withoutLeader == AnswerAll)
-	if errors.Is(err, cluster.ErrNoLeader) && s.withoutLeader == AnswerRoutes && s.group.HasBeenCurrent() {
+	if errors.Is(err, cluster.ErrNoLeader) && s.withoutLeader == AnswerRoutes && s.group.HasLastKnownState() {
 		return view{}, errOldKV
 	}
 	return v, err
@@ -142,7 +143,7 @@ func (s *store) readIndexOr(ctx context.Context, outdated bool) (view, error) {
 	if err == nil {
 		return view{State: s.tables.State(), current: true}, nil
 	}
-	if errors.Is(err, cluster.ErrNoLeader) && outdated && s.group.HasBeenCurrent() {
+	if errors.Is(err, cluster.ErrNoLeader) && outdated && s.group.HasLastKnownState() {
 		s.unconfirmed.Add(1)
 		if notify, ok := ctx.Value(unconfirmedKey{}).(func()); ok {
 			notify()

@@ -53,6 +53,10 @@ func (v *clusterView) ClientAddresses() (addresses []string) {
 	return addresses
 }
 
+func (v *clusterView) ServesLastKnownState() bool {
+	return v.peer.node.IsLeaderless() && v.peer.node.HasLastKnownState()
+}
+
 func (v *clusterView) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
 	done, err := v.peer.node.Join(ctx, req)
 	if err == nil && done.Outcome == membership.OutcomeAdded {

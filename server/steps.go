@@ -32,7 +32,8 @@ func (p *runningPeer) waitUntilCurrent(ctx context.Context) {
 		}
 	}
 	if ctx.Err() == nil {
-		p.cfg.Logger.Warn("no leader yet: serving clients, but many requests will fail until there is one")
+		p.cfg.Logger.Warn("no leader yet: serving clients, but many requests will fail until there is one",
+			"has_last_known_state", p.node.HasLastKnownState(), "index", p.node.Applied())
 	}
 }
 

@@ -162,3 +162,25 @@ func TestOnlyTheOwnerReadsTheFiles(t *testing.T) {
 		}
 	}
 }
+
+// TestAppliedIndexOfAnotherCluster promises that the index from before a recovery says nothing about the new log.
+func TestAppliedIndexOfAnotherCluster(t *testing.T) {
+	d, err := Open(t.TempDir(), "n1", hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	want := Position{Index: 7, Term: 2}
+	if err := d.SaveApplied(want); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := d.Applied(); got != want || err != nil {
+		t.Errorf("%v, %v; want %v", got, err, want)
+	}
+	if err := d.ChangeIdentity(func(id *Identity) { id.UUID = "recovered" }); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := d.Applied(); got != (Position{}) || err == nil {
+		t.Errorf("after a recovery: %v, %v", got, err)
+	}
+}

@@ -75,6 +75,8 @@ func (p *fakePeer) NotReady() []string { return p.notReady }
 
 func (p *fakePeer) ClientAddresses() []string { return nil }
 
+func (p *fakePeer) ServesLastKnownState() bool { return false }
+
 func (p *fakePeer) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
 	p.joined = req.ID
 	return membership.Change{ID: req.ID, Member: req.ID + "-6c", Outcome: membership.OutcomeAdded, VotersBefore: 3, VotersAfter: 4, MajorityBefore: 2, MajorityAfter: 3}, p.fail(ctx)

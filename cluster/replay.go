@@ -1,0 +1,92 @@
+package cluster
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/disk"
+)
+
+// Raft does not store which entries are committed, so a restarted member would have only its snapshot until it finds a
+// leader. Therefore a member stores the position of its last applied entry, and tells Raft at the next start that this
+// entry is committed. Raft then applies the log as it does for a leader's request, and applies nothing twice.
+//
+// Raft's own option RestoreCommittedLogs cannot be used in v1.8.0. It forgets the changes of the members among the
+// restored entries, and blocks for ever if there are more than 128 batches of them.
+
+// saveInterval is the time between two checks whether the stored applied index is outdated.
+const saveInterval = 500 * time.Millisecond
+
+// replayResult is what has become of the stored applied index at the start.
+type replayResult struct {
+	done    atomic.Bool               // the state includes all entries that the data directory shows to be committed
+	contact atomic.Pointer[time.Time] // when Raft got the stored index, which it takes for a message from a leader
+}
+
+// replay tells Raft which entries were committed before the start, and waits until they are applied. It must be the first
+// message that Raft gets.
+func (n *Node) replay(rt *raftParts) {
+	last, err := n.dir.Applied()
+	if err != nil {
+		n.log.Info("until it finds a leader, this peer knows only its snapshot", "because", err)
+	}
+	if last.Index <= n.machine.applied.get() {
+		n.replayed.done.Store(true)
+		return
+	}
+	// Raft refuses the request unless its log contains an entry with this index and term.
+	answer, _ := rt.inbox.ask(n.ctx, &raft.AppendEntriesRequest{
+		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: rt.raft.CurrentTerm(),
+		PrevLogEntry: last.Index, PrevLogTerm: last.Term, LeaderCommitIndex: last.Index,
+	}).(*raft.AppendEntriesResponse)
+	if answer == nil || !answer.Success {
+		n.replayed.done.Store(true)
+		return
+	}
+	contact := rt.raft.LastContact()
+	n.replayed.contact.Store(&contact)
+	n.wg.Go(func() { n.replayed.done.Store(n.machine.applied.wait(n.ctx, last.Index) == nil) })
+}
+
+// HasLastKnownState reports whether the state of this peer is worth reading while there is no leader. That is so if the
+// peer has been current since its start, or has applied everything that its data directory shows to be committed. In the
+// second case, the state can be older than the one before the restart.
+func (n *Node) HasLastKnownState() bool {
+	return n.HasBeenCurrent() || n.wasMember && n.replayed.done.Load() && n.machine.now().cluster != "" && !n.leader.isRemoved()
+}
+
+// saveApplied keeps the stored applied index up to date until this member stops. A failed write is only logged, because
+// an old index is still correct.
+func (n *Node) saveApplied(rt *raftParts) {
+	saved, _ := n.dir.Applied() // replay reports the error
+	warned := false
+	for running := true; running; {
+		running = sleep(n.ctx, saveInterval)
+		now, found := n.lastApplied(rt)
+		if !found || now == saved {
+			continue
+		}
+		err := n.dir.SaveApplied(now)
+		if err == nil {
+			saved = now
+		} else if !warned {
+			n.log.Warn("after a restart without a leader, this peer would answer from older data", "error", err)
+		}
+		warned = err != nil
+	}
+}
+
+// lastApplied returns the position of the newest applied entry that is known to be in this member's log. It returns false
+// while this member is catching up for the first time, because its state can be arbitrarily old then.
+func (n *Node) lastApplied(rt *raftParts) (disk.Position, bool) {
+	// Just after a snapshot from the leader, the log can still have an uncommitted entry at the applied index. Raft's
+	// commit index does not move until the log matches that of the leader.
+	index := min(n.machine.applied.get(), rt.raft.CommitIndex())
+	var entry raft.Log
+	if !n.current.Load() || rt.store.GetLog(index, &entry) != nil {
+		return disk.Position{}, false
+	}
+	return disk.Position{Index: index, Term: entry.Term}, true
+}

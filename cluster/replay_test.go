@@ -1,0 +1,161 @@
+package cluster
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/disk"
+)
+
+// awaitSaved waits until a node has stored its applied index.
+func awaitSaved(t *testing.T, n *testNode) {
+	t.Helper()
+	if _, err := n.ReadIndex(soon(t)); err != nil {
+		t.Fatal(err)
+	}
+	index := n.Applied()
+	eventually(t, "the applied index is stored", func() bool { p, _ := n.dir.Applied(); return p.Index >= index })
+}
+
+func closeAll(t *testing.T, nodes ...*testNode) {
+	t.Helper()
+	for _, n := range nodes {
+		if err := n.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// TestReplayWithoutALeader promises that a member that restarts alone applies its committed entries, and knows the
+// members. It may take a snapshot in this state, and applies nothing twice when the others return.
+func TestReplayWithoutALeader(t *testing.T) {
+	t.Parallel()
+	nodes := three(t)
+	leader, rest := leaderOf(t, nodes...)
+	// Raft's queue for the state machine has 128 places for 512 entries each.
+	var last raft.ApplyFuture
+	for i := range 130 * maxAppendEntries {
+		last = leader.raft().Apply(lostEntry(t, i), 0)
+	}
+	if err := last.Error(); err != nil {
+		t.Fatal(err)
+	}
+	awaitSaved(t, rest[0])
+	want := rest[0].machine.all()
+	closeAll(t, nodes...)
+
+	alone := reopen(t, rest[0])
+	eventually(t, "the log is applied", alone.HasLastKnownState)
+	if got := alone.machine.all(); !slices.Equal(got, want) {
+		t.Fatalf("%d commands after the restart, want %d", len(got), len(want))
+	}
+	if s := alone.Status(); alone.HasBeenCurrent() || s.Voters != 3 || s.Leader != "" || s.LastContact >= 0 || len(alone.KnownMembers()) != 3 {
+		t.Errorf("has been current: %v, %+v", alone.HasBeenCurrent(), s)
+	}
+	if err := alone.raft().Snapshot().Error(); err != nil {
+		t.Fatal(err)
+	}
+	closeAll(t, alone)
+	alone, other := reopen(t, alone), reopen(t, rest[1])
+	leaderOf(t, alone, other)
+	propose(t, alone, "after")
+	propose(t, other, "last")
+	want = append(want, "after", "last")
+	for _, n := range []*testNode{alone, other} {
+		eventually(t, "each command is applied once", func() bool { return slices.Equal(n.machine.all(), want) })
+	}
+}
+
+// TestUnusableAppliedIndex promises that a member whose stored index proves nothing has only the state of its snapshot.
+func TestUnusableAppliedIndex(t *testing.T) {
+	t.Parallel()
+	nodes := three(t)
+	n, _ := leaderOf(t, nodes...)
+	propose(t, n, "in the snapshot")
+	if err := n.raft().Snapshot().Error(); err != nil {
+		t.Fatal(err)
+	}
+	propose(t, n, "in the log")
+	awaitSaved(t, n)
+	closeAll(t, nodes...)
+	good, err := n.dir.Applied()
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(n.cfg.DataDir, "applied")
+	save := func(index, term uint64) func() error {
+		return func() error { return n.dir.SaveApplied(disk.Position{Index: index, Term: term}) }
+	}
+	for name, spoil := range map[string]func() error{
+		"missing":                 func() error { return os.Remove(file) },
+		"torn":                    func() error { return os.Truncate(file, 17) },
+		"beyond the log":          save(good.Index+100, good.Term),
+		"of another term":         save(good.Index, good.Term+1),
+		"older than the snapshot": save(1, 1),
+	} {
+		if err := save(good.Index, good.Term)(); err != nil {
+			t.Fatal(err)
+		}
+		if err := spoil(); err != nil {
+			t.Fatal(err)
+		}
+		alone := reopen(t, n)
+		eventually(t, name+": the snapshot is restored", alone.HasLastKnownState)
+		closeAll(t, alone)
+		if got, want := alone.machine.all(), []string{"init", "in the snapshot"}; !slices.Equal(got, want) {
+			t.Errorf("%s: %q, want %q", name, got, want)
+		}
+	}
+}
+
+// TestUncommittedEntryIsNotReplayed promises that a leader that was cut off does not apply, after a restart, what only
+// its own log contains. It has the state of the others when it has rejoined them.
+func TestUncommittedEntryIsNotReplayed(t *testing.T) {
+	t.Parallel()
+	nodes, rs := relayedThree(t, nil)
+	old, rest := leaderOf(t, nodes...)
+	propose(t, old, "before")
+	awaitSaved(t, old)
+	rs.set(func(p packet) fate {
+		if p.from == old.cfg.NodeID || p.to == old.cfg.NodeID {
+			return hold
+		}
+		return pass
+	})
+	logged := old.raft().LastIndex()
+	if old.raft().Apply(lostEntry(t, 0), 0).Error() == nil || old.raft().LastIndex() == logged {
+		t.Fatal("the entry was committed, or not logged")
+	}
+	next, _ := leaderOf(t, rest...)
+	propose(t, next, "after")
+	closeAll(t, old)
+	old = restartBehindRelay(t, old)
+	eventually(t, "the log is applied", old.HasLastKnownState)
+	if got, want := old.machine.all(), []string{"init", "before"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+	rs.set(nil)
+	eventually(t, "equal states", func() bool { return slices.Equal(old.machine.all(), next.machine.all()) })
+}
+
+// TestIdleMemberStoresNoIndex promises that the applied index is only written when it has changed.
+func TestIdleMemberStoresNoIndex(t *testing.T) {
+	t.Parallel()
+	n := single(t)
+	eventually(t, "own addresses", func() bool { return len(n.Node.machine.now().peers) == 1 })
+	awaitSaved(t, n)
+	file := filepath.Join(n.cfg.DataDir, "applied")
+	longAgo := time.Unix(1e9, 0)
+	if err := os.Chtimes(file, longAgo, longAgo); err != nil {
+		t.Fatal(err)
+	}
+	closeAll(t, n) // makes the last check
+	if info, err := os.Stat(file); err != nil || !info.ModTime().Equal(longAgo) {
+		t.Errorf("the file was written again: %v, %v", info, err)
+	}
+}
