@@ -81,6 +81,9 @@ func TestSystemdUnit(t *testing.T) {
 	// systemd-analyze rates the security of the unit from 0 (best) to 100 (worst). It fails if the result is greater
 	// than the value of --threshold.
 	outputOf(t, "systemd-analyze", "security", "--offline=yes", "--no-pager", "--threshold=25", unit)
+	if regexp.MustCompile(`(?m)^ProcSubset=pid`).MatchString(text) {
+		t.Error("ProcSubset=pid hides /proc/sys/net/core/somaxconn, so the accept queue has only 128 places")
+	}
 
 	var env []string
 	for _, pair := range regexp.MustCompile(`(?m)^Environment=(.*)$`).FindAllStringSubmatch(text, -1) {
