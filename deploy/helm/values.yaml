@@ -30,3 +30,7 @@ nodeSelector: {}
 tolerations: []
 # Peers run on different nodes, so that the cluster survives the loss of a node. Set this to false for a test on one node.
 separateNodes: true
+
+# "helm upgrade" refuses to stop a ready pod while another one is down. The upgrade to this revision of the release skips
+# the check. Later upgrades are checked again, also with --reuse-values.
+uncheckedRevision: 0

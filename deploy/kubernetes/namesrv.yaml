@@ -4,6 +4,10 @@
 #   kubectl create secret generic namesrv-peer -n rocketmq --from-file=peer.secret
 #   kubectl apply -n rocketmq -f namesrv.yaml
 #
+# Before you apply a change, check that no peer is down. Kubernetes would stop a second one:
+#
+#   kubectl exec -n rocketmq namesrv-0 -- namesrv cluster health && kubectl apply -n rocketmq -f namesrv.yaml
+#
 # To show its members: kubectl exec -n rocketmq namesrv-0 -- namesrv cluster members
 #
 # Addresses for brokers and clients in the same namespace:
@@ -50,7 +54,7 @@ spec:
   serviceName: namesrv-peers
   replicas: 3
   # Starts all pods at once, because the cluster forms only when all peers run. Updates still restart one pod after
-  # another, and wait until each one is ready.
+  # another, but they also stop a pod while one with a lower number is down. Run "namesrv cluster health" before an update.
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate}
   minReadySeconds: 5

@@ -7,7 +7,7 @@ spec:
   serviceName: {{ .Release.Name }}-peers
   replicas: {{ .Values.replicas }}
   # Starts all pods at once, because the cluster forms only when all peers run. Updates still restart one pod after
-  # another, and wait until each one is ready.
+  # another, but they also stop a pod while one with a lower number is down. Run "namesrv cluster health" before an update.
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate}
   minReadySeconds: 5
