@@ -218,9 +218,9 @@ func TestSlowChecksum(t *testing.T) {
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	rest[0].machine.mu.Lock()
-	rest[0].machine.hashTime = 3 * time.Second
+	rest[0].machine.hashTime = 4500 * time.Millisecond
 	rest[0].machine.mu.Unlock()
-	other := time.AfterFunc(3500*time.Millisecond, func() { _, _ = leader.Members(t.Context()) })
+	other := time.AfterFunc(5200*time.Millisecond, func() { _, _ = leader.Members(t.Context()) })
 	defer other.Stop()
 	if sums := leader.askChecksums(t.Context(), leader.members()); sums[rest[0].MemberID()] == nil {
 		t.Errorf("no checksum of the slow member: %v", sums)
