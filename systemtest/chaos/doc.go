@@ -12,6 +12,7 @@
 //     whose error message says "nothing was changed" must have had no effect.
 //   - all peers have all acknowledged writes at the end.
 //   - all peers answer requests for brokers, topics and routes with the same bytes at the end.
+//   - the tables of all peers have the same checksum, during the faults and at the end.
 //   - every list of brokers contains all brokers that renew their registrations.
 //   - no peer exits by itself.
 package main

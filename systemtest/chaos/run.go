@@ -40,8 +40,9 @@ type result struct {
 	faults     map[string]int
 	ops        map[string]*outcomeCounts
 	histories  checkResult
-	kept       int // number of acknowledged keys that all peers must have
-	compared   int // number of answers that were compared between peers
+	kept       int     // number of acknowledged keys that all peers must have
+	compared   int     // number of answers that were compared between peers
+	checksumAt float64 // log index at which the peers have compared their checksums
 	live       harness.Seen
 	renewed    int
 	elections  *electionLoad
@@ -162,6 +163,9 @@ func (r *result) check(ctx context.Context, c *harness.Cluster, cs *clients) {
 	if r.compared, err = sameAnswers(ctx, c); err != nil {
 		r.addViolation("%v", err)
 	}
+	if r.checksumAt, err = sameTables(ctx, c); err != nil {
+		r.addViolation("%v", err)
+	}
 }
 
 // print writes the numbers of faults and requests. If a check failed, it also writes the schedule of the faults, and
@@ -187,7 +191,7 @@ func (r *result) print(w io.Writer) {
 		r.histories.keys-len(r.histories.wrong)-len(r.histories.undecided), len(r.histories.wrong), len(r.histories.undecided))
 	fmt.Fprintf(w, "  live brokers: %d renewals; %v\n", r.renewed, r.live)
 	fmt.Fprintf(w, "  elections: %v\n", r.elections)
-	fmt.Fprintf(w, "  at the end: %d acknowledged keys checked at each peer, %d answers compared between peers\n", r.kept, r.compared)
+	fmt.Fprintf(w, "  at the end: %d acknowledged keys checked at each peer, %d answers compared between peers, checksums at entry %.0f\n", r.kept, r.compared, r.checksumAt)
 	fmt.Fprintf(w, "  violations: %d\n", len(r.violations))
 	if len(r.violations) == 0 {
 		return
