@@ -312,24 +312,12 @@ func (n *Node) close() error {
 		closeErr := rt.transport.Close()
 		ctx, cancel := context.WithTimeout(context.Background(), shutdownLimit)
 		defer cancel()
-		if err := awaitFuture(ctx, nil, shutdown{rt.raft.Shutdown(), rt.transport}, nil); err != nil {
+		if err := awaitFuture(ctx, nil, rt.raft.Shutdown(), nil); err != nil {
 			return fmt.Errorf("stop Raft: %w", err) // Raft may still use the disk, so it stays open
 		}
 		return errors.Join(closeErr, n.dir.Close())
 	}
 	return n.dir.Close()
-}
-
-// shutdown is a future that is answered when Raft has stopped, and no longer uses the disk.
-type shutdown struct {
-	raft      raft.Future
-	transport *peer.Transport
-}
-
-// Error implements raft.Future.
-func (s shutdown) Error() error {
-	defer s.transport.AwaitHeartbeats()
-	return s.raft.Error()
 }
 
 // awaitFuture waits for a future of Raft until ctx ends or the stop channel is closed, because Raft does not answer

@@ -143,9 +143,6 @@ func (t *Transport) Consumer() <-chan raft.RPC { return t.messages }
 // configuration. The method of NetworkTransport would add the member ID.
 func (t *Transport) EncodePeer(_ raft.ServerID, addr raft.ServerAddress) []byte { return []byte(addr) }
 
-// AwaitHeartbeats does nothing, because Raft handles all heartbeats in its main loop.
-func (t *Transport) AwaitHeartbeats() {}
-
 // RequestVote implements raft.Transport.
 func (t *Transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	if err := t.NetworkTransport.RequestVote(id, addr, req, resp); err != nil {
