@@ -99,6 +99,7 @@ const (
 	MembersChanged  Reason = "members changed"  // somebody else has changed the members at the same time
 	NoMajority      Reason = "no majority"      // too few voters would be reachable after the removal of a member
 	NotVoter        Reason = "not a voter"      // a member without a vote cannot become the leader
+	NotCaughtUp     Reason = "not caught up"    // the member does not answer, or lacks committed log entries
 )
 
 // Error describes a problem, but not what the operator can do about it. Programs can look at the field Reason to add

@@ -32,12 +32,12 @@ func (n *Node) HandOver(ctx context.Context) error {
 
 // transferLeadership hands over the leadership to a voter.
 //
-// It refuses a voter that has not applied all committed entries. Raft v1.8.0 waits without a limit for the goroutine
+// It refuses a voter that does not have all committed entries. Raft v1.8.0 waits without a limit for the goroutine
 // that sends entries to the voter, and logs nothing meanwhile (hashicorp/raft#696). That goroutine hangs if the voter is
 // down, and is busy for long if the voter gets a snapshot.
 func (n *Node) transferLeadership(ctx context.Context, to raft.Server) error {
 	r := n.raft()
-	if _, err := n.statusOf(ctx, to, r.CommitIndex()); err != nil {
+	if !n.hasLogged(ctx, to, r.CommitIndex()) {
 		return errNotCaughtUp
 	}
 	err := awaitFuture(ctx, n.ctx.Done(), r.LeadershipTransferToServer(to.ID, to.Address), nil)
@@ -54,6 +54,21 @@ func (n *Node) transferLeadership(ctx context.Context, to raft.Server) error {
 }
 
 var errNotCaughtUp = errors.New("it does not answer, or has not caught up with the log")
+
+// hasLogged reports whether a member answers, and its log soon reaches the given index.
+func (n *Node) hasLogged(ctx context.Context, member raft.Server, index uint64) bool {
+	ctx, cancel := context.WithTimeout(ctx, n.limits.answer)
+	defer cancel()
+	for {
+		st, err := n.statusOf(ctx, member, 0)
+		if err == nil && st.LastIndex >= index {
+			return true
+		}
+		if !sleep(ctx, 2*commitTimeout) {
+			return false
+		}
+	}
+}
 
 // giveUpLeadership ends the term of a leader whose Raft logs no entries. Raft has no call to step down, and refuses
 // another transfer in this state. Therefore this node asks a voter directly to start an election.
@@ -117,6 +132,8 @@ func transferError(node string, err error) error {
 		return fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 	case errors.Is(err, raft.ErrNotLeader):
 		return fmt.Errorf("%w: %w", ErrNoLeader, err)
+	case errors.Is(err, errNotCaughtUp):
+		return refusal(NotCaughtUp, "%s cannot take over the leadership: %v", node, err)
 	}
 	return refusal("", "%s did not take over the leadership: %v", node, err)
 }

@@ -48,8 +48,10 @@ func (n *Node) runInbox(rt *raftParts) {
 		select {
 		case rpc := <-rt.transport.Consumer():
 			if snapshot, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok && snapshot.LastLogIndex < n.machine.applied.get() {
-				_, err := io.Copy(io.Discard, rpc.Reader)
-				rpc.Respond(&raft.InstallSnapshotResponse{Term: rt.raft.CurrentTerm(), Success: err == nil}, err)
+				n.wg.Go(func() { // heartbeats must reach Raft during the transfer
+					_, err := io.Copy(io.Discard, rpc.Reader)
+					rpc.Respond(&raft.InstallSnapshotResponse{Term: rt.raft.CurrentTerm(), Success: err == nil}, err)
+				})
 				continue
 			}
 			rt.inbox.deliver(n.ctx, rpc)

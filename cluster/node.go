@@ -274,7 +274,7 @@ func (n *Node) lastEntry() (term, index uint64) {
 func (n *Node) noLeader() error {
 	if n.raft() == nil {
 		if n.cfg.Expect > 0 {
-			return &Error{Kind: ErrNoLeader, Text: "this peer waits for the others to form a cluster: its log says for which"}
+			return &Error{Kind: ErrNoLeader, Text: "this peer waits for the others to form a cluster: its log says for which. If they have formed one already, run namesrv doctor at one of them"}
 		}
 		err := &Error{Kind: ErrNoLeader, Reason: NotAdmitted, Text: "this peer waits to join a cluster"}
 		return err.forPeer(nodeOf(n.MemberID()), n.cfg.Advertise)

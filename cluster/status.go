@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -193,7 +194,9 @@ func (n *Node) NotReady() []string {
 	if err := n.levels.tooOld.Load(); err != nil {
 		return []string{(*err).Error()}
 	}
-	if _, err := n.ReadIndex(ctx); err != nil {
+	if _, err := n.ReadIndex(ctx); errors.Is(err, context.DeadlineExceeded) {
+		return []string{"not caught up with a leader: no answer in time"}
+	} else if err != nil {
 		return []string{"not caught up with a leader: " + err.Error()}
 	}
 	return nil

@@ -79,6 +79,7 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.LoopbackAddress: "restart it with --peer-listen and --peer-advertise HOST:PORT, then run: namesrv cluster join NODE HOST:PORT",
 	cluster.MembersChanged:  "look at namesrv cluster members, then try again",
 	cluster.NoMajority:      "start the others first (--force removes it all the same; the group then decides nothing until a majority is back)",
+	cluster.NotCaughtUp:     "check it with namesrv cluster members, or name no peer to let the leader choose one",
 	cluster.NotVoter:        "wait until namesrv cluster members shows it as a voter",
 }
 
