@@ -133,7 +133,7 @@ func transferError(node string, err error) error {
 	case errors.Is(err, raft.ErrNotLeader):
 		return fmt.Errorf("%w: %w", ErrNoLeader, err)
 	case errors.Is(err, errNotCaughtUp):
-		return refusal(NotCaughtUp, "%s cannot take over the leadership: %v", node, err)
+		return refusal(NotCaughtUp, "%s did not take over the leadership: %v", node, err)
 	}
 	return refusal("", "%s did not take over the leadership: %v", node, err)
 }
