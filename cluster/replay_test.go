@@ -121,8 +121,9 @@ func TestUncommittedEntryIsNotReplayed(t *testing.T) {
 	old, rest := leaderOf(t, nodes...)
 	propose(t, old, "before")
 	awaitSaved(t, old)
+	cut := old.cfg.NodeID
 	rs.set(func(p packet) fate {
-		if p.from == old.cfg.NodeID || p.to == old.cfg.NodeID {
+		if p.from == cut || p.to == cut {
 			return hold
 		}
 		return pass
