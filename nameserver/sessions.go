@@ -433,6 +433,16 @@ func (s *Sessions) isConnected(key string, conn uint64) bool {
 	return c != nil && c.registered
 }
 
+// hasBroker reports whether a registered broker uses a connection.
+func (s *Sessions) hasBroker(c *remoting.Conn) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for range s.byConn[c.ID()].All() {
+		return true
+	}
+	return false
+}
+
 // hasClosed reports whether a broker has closed its last connection to this peer.
 func (s *Sessions) hasClosed(key string) bool {
 	s.mu.Lock()

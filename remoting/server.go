@@ -77,7 +77,7 @@ const (
 	Abandoned                  // the client has closed or reset the connection while it sent a large request or waited for an answer
 	Errored                    // the server closed the connection after a malformed frame, an answer that was not read for 30 s, or a network error
 	Idle                       // the server closed the connection because it was unused for the idle timeout, a frame took longer to arrive, or its unread requests were too old
-	Stopped                    // the server closed the connection because it stops, or because of Conn.Close
+	Stopped                    // the server closed the connection because it stops, or because of Conn.Close or Server.Disconnect
 	Evicted                    // the server closed the connection to free memory, or to accept another connection
 )
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"namesrv/internal/process"
 )
@@ -19,6 +20,11 @@ type JavaSender struct {
 // first message was sent. The JVM options must set the name servers (rocketmq.namesrv.addr) or the address server that
 // lists them (rocketmq.namesrv.domain).
 func StartJavaSender(ctx context.Context, dir, topic string, options ...string) (*JavaSender, error) {
+	return V550.StartSender(ctx, dir, topic, options...)
+}
+
+// StartSender is like [StartJavaSender], with the producer of this release. testdata/Steady.java describes further options.
+func (v Version) StartSender(ctx context.Context, dir, topic string, options ...string) (*JavaSender, error) {
 	s := &JavaSender{orders: filepath.Join(dir, "orders")}
 	if err := os.Mkdir(s.orders, 0o755); err != nil {
 		return nil, err
@@ -28,7 +34,7 @@ func StartJavaSender(ctx context.Context, dir, topic string, options ...string) 
 		return nil, err
 	}
 	s.proc, err = program{
-		version: V550, name: "Java producer", dir: dir, class: source, args: []string{topic, "steady", s.orders}, quiet: true,
+		version: v, name: "Java producer", dir: dir, class: source, args: []string{topic, "steady", s.orders}, quiet: true,
 		jvm: append(options, shortJVM...), ready: "first message sent",
 	}.startService(ctx)
 	if err != nil {
@@ -60,6 +66,9 @@ func (s *JavaSender) Finish(ctx context.Context) (sent, failed int, err error) {
 	}
 	return sent, failed, nil
 }
+
+// Failed returns how many messages have failed so far.
+func (s *JavaSender) Failed() int { return strings.Count(s.proc.Stdout(), "a message failed: ") }
 
 // Kill ends the producer with SIGKILL.
 func (s *JavaSender) Kill() { s.proc.Kill() }

@@ -1,3 +1,4 @@
+import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -5,17 +6,23 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.rocketmq.client.impl.MQClientManager;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendStatus;
 import org.apache.rocketmq.common.message.Message;
+import org.apache.rocketmq.remoting.RemotingClient;
 
 /**
  * Sends messages to a topic continuously. The JVM options contain the address server from which the client gets its
  * name servers. Arguments: the topic, a suffix for the name of the producer group, and a folder for orders. For each new
  * file in this folder, the program sends one message to the topic with the name of the file, and tries again until it
  * succeeds. The file "stop" ends the program.
+ *
+ * The system property steady.poll is the time between two route queries in ms. The property steady.first names the name
+ * server with which the client begins, instead of a random one from its list.
  */
 public class Steady {
     private static final long PAUSE_MILLIS = 20;
@@ -27,6 +34,10 @@ public class Steady {
         DefaultMQProducer producer = new DefaultMQProducer("p-" + arguments[1]);
         producer.setSendMsgTimeout(ANSWER_MILLIS);
         producer.setMqClientApiTimeout(ANSWER_MILLIS);
+        producer.setPollNameServerInterval(Integer.getInteger("steady.poll", producer.getPollNameServerInterval()));
+        if (System.getProperty("steady.first") != null) {
+            beginWith(producer, System.getProperty("steady.first"));
+        }
         producer.start();
         Set<String> done = new HashSet<>();
         int sent = 0;
@@ -52,6 +63,16 @@ public class Steady {
         }
         System.out.println("result: " + sent + " sent, " + failed + " failed");
         System.exit(0);
+    }
+
+    /** Sets the client's random position in its list of name servers, so that the given one is next. */
+    private static void beginWith(DefaultMQProducer producer, String nameServer) throws Exception {
+        producer.setInstanceName("steady"); // with the default name, start() would create another client
+        RemotingClient client = MQClientManager.getInstance().getOrCreateMQClientInstance(producer).getMQClientAPIImpl().getRemotingClient();
+        List<String> all = client.getNameServerAddressList();
+        Field position = client.getClass().getDeclaredField("namesrvIndex");
+        position.setAccessible(true);
+        ((AtomicInteger) position.get(client)).set(all.indexOf(nameServer) + all.size() - 1);
     }
 
     private static List<String> list(Path folder) throws Exception {

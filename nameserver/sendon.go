@@ -1,0 +1,45 @@
+package nameserver
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"namesrv/cluster"
+	"namesrv/remoting"
+)
+
+// A peer looks for a leader every leaderCheck, and sends its clients on after every failedChecks failures in a row. That
+// is 17 to 22 s after it was cut off: later than an election takes, and early enough for the second of the route queries
+// that clients send every 30 s.
+const (
+	leaderCheck  = 5 * time.Second
+	failedChecks = 4
+)
+
+// SendClientsOn closes the connections of clients now and then while this peer has no leader, until ctx ends. Java and C++
+// clients keep their name server until the connection ends, so they would never leave a peer that is cut off. If no peer
+// has a leader, they come back, and get their routes as before. Connections of registered brokers stay open.
+func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server) {
+	tick := time.NewTicker(leaderCheck)
+	defer tick.Stop()
+	for failed := 0; ; {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+		if _, err := s.group.ReadIndex(ctx); errors.Is(err, cluster.ErrNoLeader) {
+			failed++
+		} else {
+			failed = 0
+		}
+		if failed == 0 || failed%failedChecks != 0 {
+			continue
+		}
+		closed := server.Disconnect(ctx, func(c *remoting.Conn) bool { return !s.sessions.hasBroker(c) })
+		if closed > 0 && failed == failedChecks {
+			s.log.Info("no leader: closing the connections of clients now and then, so that they try other peers", "closed", closed)
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package faults
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"namesrv/internal/rocketmq"
+	"namesrv/systemtest/harness"
+)
+
+// TestClientsAreSentOn promises that a peer without a leader closes the connections of clients, also of one that never
+// pauses, and answers those who come back. The connection of a registered broker stays open.
+func TestClientsAreSentOn(t *testing.T) {
+	t.Parallel()
+	for _, reads := range []string{"linearizable", "local"} {
+		t.Run(reads, func(t *testing.T) {
+			harness.Parallel(t)
+			c := harness.StartCluster(t, "--read-consistency", reads)
+			last := c.Nodes[0]
+			registration := harness.Registrations("sent-on", 1, 2*time.Minute)[0]
+			route := func() *rocketmq.Frame { return rocketmq.RouteOf(registration.Topics[0]) }
+			broker, idle, busy := harness.Dial(t, last.Client), harness.Dial(t, last.Client), harness.Dial(t, last.Client)
+			harness.MustCall(t, broker, registration.Frame())
+			harness.MustCall(t, idle, route())
+			(&harness.Cluster{Nodes: c.Nodes[1:]}).Kill()
+
+			harness.Eventually(t, time.Minute, "the busy client is sent on", func() error {
+				if _, err := busy.Call(harness.Context(t, 5*time.Second), route()); !errors.Is(err, rocketmq.ErrBroken) {
+					return errors.Join(errors.New("its connection is open"), err)
+				}
+				return nil
+			})
+			select {
+			case <-idle.Done():
+			case <-harness.Context(t, 10*time.Second).Done():
+				t.Error("the connection of the idle client is open")
+			}
+			harness.MustCall(t, harness.Dial(t, last.Client), route())
+			harness.MustCall(t, broker, route())
+		})
+	}
+}
