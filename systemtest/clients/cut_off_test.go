@@ -47,13 +47,17 @@ func TestProducersLeaveAPeerThatIsCutOff(t *testing.T) {
 		return
 	}
 
-	goClient := goclient.Start(t, topic, c.Clients(c.Nodes[0])...)
+	if err := network.Heal(); err != nil { // otherwise the first peer would give the old address to clients that come back
+		t.Fatal(err)
+	}
+	harness.AwaitReady(t, c.Nodes...)
+	goClient := goclient.Start(t, topic, c.Clients()...)
 	goSender := goClient.StartSender(t, topic)
 	failedBefore := make(map[rocketmq.Version]int)
 	for v, s := range senders {
 		failedBefore[v] = s.Failed()
 	}
-	if err := network.Isolate(1); err != nil {
+	if err := network.CutAll([]int{0, 1, 2}, []int{0, 1, 2}); err != nil {
 		t.Fatal(err)
 	}
 	harness.Eventually(t, time.Minute, "clients are sent on", func() error {
