@@ -67,8 +67,11 @@ func addressList(t *testing.T, n *harness.Node) string {
 // after that peer has restarted alone. When the peer has rejoined the others, all give the same answers.
 func TestUncommittedChangeAfterARestart(t *testing.T) {
 	harness.Parallel(t)
-	c := harness.StartCluster(t)
-	leader, followers := harness.Leader(t, c)
+	c := harness.PrepareCluster(t)
+	leader, followers := c.Nodes[0], c.Nodes[1:]
+	leader.AddFlags("--raft-profile", "wan") // so that it still leads when the change arrives, even on a busy machine
+	harness.StartAll(t, c)
+	harness.MakeLeader(t, c, leader)
 	broker := harness.Registrations("lost", 1, 2*time.Minute)[0]
 	conn := harness.Dial(t, leader.Client)
 	harness.MustCall(t, conn, broker.Frame())
@@ -91,6 +94,7 @@ func TestUncommittedChangeAfterARestart(t *testing.T) {
 	}
 	check(leader, rocketmq.SystemError)
 	c.Kill()
+	leader.AddFlags("--raft-profile", "lan")
 	harness.Start(t, leader)
 	check(leader, rocketmq.SystemError)
 
