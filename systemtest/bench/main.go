@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -76,15 +77,17 @@ func run(ctx context.Context, o options, parts []part) error {
 	}
 	defer os.RemoveAll(dir)
 	var r results
-	for _, measure := range parts {
-		if err := measure(ctx, o, dir, &r); err != nil {
-			return err
+	var failed []error
+	for _, measure := range parts { // a part that fails must not discard the minutes that the others take
+		failed = append(failed, measure(ctx, o, dir, &r))
+		if ctx.Err() != nil {
+			return ctx.Err()
 		}
 	}
 	if o.other != "" {
 		r.printBuilds(os.Stdout)
-		return nil
+	} else {
+		r.print(os.Stdout)
 	}
-	r.print(os.Stdout)
-	return nil
+	return errors.Join(failed...)
 }
