@@ -57,7 +57,6 @@ type raftParts struct {
 	raft      *raft.Raft
 	store     *disk.Store
 	transport *peer.Transport
-	inbox     *inbox
 	events    *eventLog
 }
 
@@ -184,7 +183,7 @@ func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 		return &Error{Kind: ErrOtherCluster, Reason: FormedAlone, Text: n.cfg.DataDir + " holds a cluster of one that was formed without other peers"}
 	}
 	close(n.joined)
-	n.wg.Go(func() { n.runInbox(rt) })
+	n.wg.Go(func() { n.replay(rt) })
 	n.wg.Go(func() { n.saveApplied(rt) })
 	n.wg.Go(func() { n.watchLeadership(leaderships) })
 	n.wg.Go(n.announceSelf)
@@ -210,13 +209,12 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	transport := n.network.NewTransport(peer.TransportConfig{
 		Term:      func() uint64 { return n.currentTerm(store) },
 		Heartbeat: events.heartbeatDone, HeartbeatLimit: p.Lease,
-		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitWrite: store.AwaitWrite,
+		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitWrite: store.AwaitWrite, Applied: n.machine.applied.get,
 		TransferLimit: p.Election / 2, MaxAppendBytes: MaxCommand, Complete: store.Complete, SnapshotEnd: disk.SnapshotEnd, Logger: raftLogger(n.log, "raft-net"),
 	})
 	rc := raftConfig(p, n.MemberID(), n.log)
 	rc.NotifyCh = leaderships
-	messages := &inbox{Transport: transport, messages: make(chan raft.RPC)}
-	r, err := raft.NewRaft(rc, n.machine, store, store, store.Snapshots, messages)
+	r, err := raft.NewRaft(rc, n.machine, store, store, store.Snapshots, transport)
 	if err != nil {
 		if broken := n.machine.isBroken(); broken != nil {
 			err = broken // the error of Raft only says that no snapshot can be used, but not why
@@ -228,7 +226,7 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	for _, observe := range []raft.FilterFn{n.metrics.observe, events.observe} {
 		r.RegisterObserver(raft.NewObserver(nil, false, observe))
 	}
-	return &raftParts{raft: r, store: store, transport: transport, inbox: messages, events: events}, nil
+	return &raftParts{raft: r, store: store, transport: transport, events: events}, nil
 }
 
 // currentTerm returns this member's Raft term. While Raft is starting, the term can only be read from the

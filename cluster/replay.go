@@ -25,23 +25,17 @@ type replayResult struct {
 	contact atomic.Pointer[time.Time] // when Raft got the stored index, which it takes for a message from a leader
 }
 
-// replay tells Raft which entries were committed before the start, and waits until they are applied. It must be the first
-// message that Raft gets.
+// replay tells Raft which entries were committed before the start, and waits until they are applied. Raft gets no
+// messages of other members before that.
 func (n *Node) replay(rt *raftParts) {
 	last, err := n.dir.Applied()
 	if err != nil {
 		n.log.Info("until it finds a leader, this peer knows only its snapshot", "because", err)
 	}
 	if last.Index <= n.machine.applied.get() {
-		n.replayed.done.Store(true)
-		return
+		last = disk.Position{}
 	}
-	// Raft refuses the request unless its log contains an entry with this index and term.
-	answer, _ := rt.inbox.ask(n.ctx, &raft.AppendEntriesRequest{
-		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: rt.raft.CurrentTerm(),
-		PrevLogEntry: last.Index, PrevLogTerm: last.Term, LeaderCommitIndex: last.Index,
-	}).(*raft.AppendEntriesResponse)
-	if answer == nil || !answer.Success {
+	if !rt.transport.Resume(n.ctx, last.Index, last.Term) {
 		n.replayed.done.Store(true)
 		return
 	}

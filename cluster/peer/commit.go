@@ -33,3 +33,29 @@ func (t *Transport) Committed(ctx context.Context, index, term uint64) {
 	req.PrevLogEntry, req.PrevLogTerm, req.LeaderCommitIndex = index, term, index
 	t.ask(ctx, raft.RPC{Command: &req})
 }
+
+// Resume must be called once after Raft has started, and Raft gets no other message before. It tells Raft that the entry
+// with this index and term was committed before the start. The result is false if the index is 0, or if the log lacks
+// the entry. Later, this request would make Raft forget its leader, or end its own leadership.
+func (t *Transport) Resume(ctx context.Context, index, term uint64) (committed bool) {
+	defer close(t.resumed)
+	if index == 0 {
+		return false
+	}
+	answer := make(chan raft.RPCResponse, 1)
+	req := &raft.AppendEntriesRequest{
+		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: t.cfg.Term(),
+		PrevLogEntry: index, PrevLogTerm: term, LeaderCommitIndex: index,
+	}
+	select {
+	case t.messages <- raft.RPC{Command: req, RespChan: answer}:
+	case <-ctx.Done():
+	}
+	select {
+	case a := <-answer:
+		resp, ok := a.Response.(*raft.AppendEntriesResponse)
+		return ok && resp.Success
+	case <-ctx.Done():
+		return false
+	}
+}

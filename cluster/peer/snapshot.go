@@ -27,6 +27,13 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, addr raft.ServerAddress, r
 func (t *Transport) installSnapshot(ctx context.Context, rpc raft.RPC, snapshot *raft.InstallSnapshotRequest) {
 	watched := t.watchSnapshot(string(snapshot.ID), rpc.Reader, t.network.limits.receiveSnapshot)
 	defer watched.timer.Stop()
+	if snapshot.LastLogIndex < t.cfg.Applied() {
+		// The leader has missed the answers of this member. Installing the snapshot would take the state back, and after
+		// a refusal the leader would send it again. This member has all its entries, so the leader can continue with its log.
+		_, err := io.Copy(io.Discard, watched)
+		rpc.Respond(&raft.InstallSnapshotResponse{Term: t.cfg.Term(), Success: err == nil}, err)
+		return
+	}
 	answer := t.ask(ctx, raft.RPC{Command: snapshot, Reader: watched})
 	if installed, ok := answer.Response.(*raft.InstallSnapshotResponse); ok && installed.Success {
 		last := t.cfg.SnapshotEnd(snapshot.LastLogIndex, snapshot.LastLogTerm)

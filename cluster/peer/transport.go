@@ -34,6 +34,8 @@ type TransportConfig struct {
 	// SnapshotEnd returns a placeholder for the log entry with the given index and term. After this member has
 	// installed a snapshot from the leader, its log begins with a placeholder for the last entry in the snapshot.
 	SnapshotEnd func(index, term uint64) *raft.Log
+	// Applied returns the index of the newest log entry that this member has applied.
+	Applied func() uint64
 	// HasBacklog reports whether Raft holds committed log entries that wait for the state machine.
 	HasBacklog func() bool
 	// AwaitWrite returns when the log entries of this member are on its disk. A leader sends entries before that, and Raft
@@ -51,6 +53,7 @@ type Transport struct {
 	cfg      TransportConfig
 	terms    termCheck
 	messages chan raft.RPC
+	resumed  chan struct{} // closed by Resume
 	wg       sync.WaitGroup
 	stop     context.CancelFunc
 
@@ -69,7 +72,7 @@ func (n *Network) NewTransport(cfg TransportConfig) *Transport {
 			Stream: s, ServerAddressProvider: s, MaxPool: maxIdleConns, Timeout: maxWait, Logger: cfg.Logger,
 		}),
 		network: n, cfg: cfg, terms: termCheck{own: cfg.Term, warn: n.warn}, stop: stop,
-		messages: make(chan raft.RPC), heartbeats: make(chan *raft.AppendEntriesRequest, 1),
+		messages: make(chan raft.RPC), resumed: make(chan struct{}), heartbeats: make(chan *raft.AppendEntriesRequest, 1),
 	}
 	t.wg.Go(func() { t.receive(ctx) })
 	t.wg.Go(func() { t.passHeartbeats(ctx) })
@@ -102,6 +105,11 @@ func (t *Transport) receive(ctx context.Context) {
 }
 
 func (t *Transport) deliver(ctx context.Context, rpc raft.RPC) {
+	select {
+	case <-t.resumed:
+	case <-ctx.Done():
+		return
+	}
 	select {
 	case t.messages <- rpc:
 	case <-ctx.Done():
