@@ -118,7 +118,8 @@ func TestOnlyKnownEntriesAreCommitted(t *testing.T) {
 // TestCommitIndexArrivesBeforeTheEntries promises that a follower learns the commit index before it stores new entries,
 // but only up to the entry before them. Later entries in its own log can be those of a former leader.
 func TestCommitIndexArrivesBeforeTheEntries(t *testing.T) {
-	follower := &Transport{messages: make(chan raft.RPC)}
+	follower := &Transport{messages: make(chan raft.RPC), resumed: make(chan struct{})}
+	follower.Resume(t.Context(), 0, 0)
 	go follower.commitFirst(t.Context(), raft.AppendEntriesRequest{PrevLogEntry: 5, PrevLogTerm: 2, LeaderCommitIndex: 6, Entries: []*raft.Log{{Index: 6}}})
 	rpc := <-follower.messages
 	rpc.Respond(nil, nil)
@@ -130,7 +131,8 @@ func TestCommitIndexArrivesBeforeTheEntries(t *testing.T) {
 // TestCommittedNamesTheTermOfTheEntry promises that a follower treats a forwarded entry as committed only if the entry in
 // its own log has the same term, and only while it follows the leader of this term.
 func TestCommittedNamesTheTermOfTheEntry(t *testing.T) {
-	follower := &Transport{messages: make(chan raft.RPC)}
+	follower := &Transport{messages: make(chan raft.RPC), resumed: make(chan struct{})}
+	follower.Resume(t.Context(), 0, 0)
 	follower.lastAppend.Store(&raft.AppendEntriesRequest{Term: 3, PrevLogEntry: 5, PrevLogTerm: 2})
 	go func() {
 		follower.Committed(t.Context(), 6, 2)
@@ -152,6 +154,7 @@ func TestSingleRequestWaitsForTheLeadersWrite(t *testing.T) {
 	leader, follower := start(t, testLocal{"a-1", "ours"}).NewTransport(cfg), start(t, testLocal{"b-1", "ours"}).NewTransport(cfg)
 	defer leader.Close()
 	defer follower.Close()
+	follower.Resume(t.Context(), 0, 0)
 	for previous, want := range map[uint64]error{0: nil, 7: full} {
 		go func() {
 			(<-follower.Consumer()).RespChan <- raft.RPCResponse{Response: &raft.AppendEntriesResponse{Success: true}}
