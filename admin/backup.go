@@ -22,8 +22,9 @@ const (
 
 // Restored describes the result of restoring a backup.
 type Restored struct {
-	Addresses     int  `json:"addresses"`       // number of broker addresses that were restored
-	RoutesLeftOut bool `json:"routes_left_out"` // whether the topics in the backup were not restored, because they were too large for one log entry; brokers register them again within 30 s
+	ID            string `json:"id"`              // name of the restore; see RestoreState
+	Addresses     int    `json:"addresses"`       // number of broker addresses that were restored
+	RoutesLeftOut bool   `json:"routes_left_out"` // whether the topics in the backup were not restored, because they were too large for one log entry; brokers register them again within 30 s
 }
 
 func (h *handler) allKV(r *http.Request) (any, error) {
@@ -51,6 +52,8 @@ func (h *handler) saveSnapshot(w http.ResponseWriter, r *http.Request) {
 	status, err := h.Cluster.Status(ctx)
 	if err == nil {
 		w.Header().Set("Content-Type", "application/octet-stream")
+		w.Header().Set("Namesrv-Cluster", status.Cluster)
+		w.Header().Set("Namesrv-Index", strconv.FormatUint(status.AppliedIndex, 10)) // the backup contains at least this log entry
 		index, err = h.Tables.SaveSnapshot(ctx, status.Cluster, w)
 		err = h.Translate(err)
 	}
@@ -82,11 +85,19 @@ func (h *handler) restore(ctx context.Context, body io.Reader, r *http.Request) 
 	if from := r.URL.Query().Get("cluster"); from != status.Cluster && !force {
 		return Restored{}, failure(KindRefused, "refused: the snapshot is of cluster %q, this one is %q: --force restores it all the same", from, status.Cluster)
 	}
+	id, err := restoreID(r)
+	if err != nil {
+		return Restored{}, err
+	}
 	data, err := io.ReadAll(body)
 	if err != nil {
 		return Restored{}, badBody(err)
 	}
-	return h.Tables.RestoreSnapshot(ctx, data)
+	h.restores.begin(id, len(data))
+	restored, err := h.Tables.RestoreSnapshot(ctx, data)
+	h.restores.end(id, h.Translate(err))
+	restored.ID = id
+	return restored, err
 }
 
 // extendDeadlines gives a request more time, because the transfer of a backup takes longer than

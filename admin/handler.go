@@ -52,6 +52,7 @@ type Config struct {
 
 // handler serves the HTTP port of one peer.
 type handler struct {
+	restores restoreTracker
 	Config
 	audit    hclog.Logger
 	denied   loglimit.PerClient // limits the log lines about denied changes
@@ -102,6 +103,7 @@ func (h *handler) api() http.Handler {
 	mux.Handle("PATCH /v1/config", h.changeHandler("set config", h.setSettings))
 	mux.HandleFunc("GET /v1/snapshot", h.saveSnapshot)
 	mux.HandleFunc("PUT /v1/snapshot", h.restoreSnapshot)
+	mux.Handle("GET /v1/snapshot/restore", h.readHandler(h.restoreState))
 	mux.Handle("GET /v1/kv/{ns}", h.fewAtATime(h.readShared(h.listKV)))
 	mux.Handle("GET /v1/kv/{ns}/{key}", h.readShared(h.getKV))
 	mux.Handle("PUT /v1/kv/{ns}/{key}", h.changeHandler("put kv", h.putKV))

@@ -43,17 +43,22 @@ type counters struct {
 }
 
 // roundMetrics are the metrics of read-index rounds.
-type roundMetrics struct {
+type roundMetrics []roundSeries
+
+// roundSeries are the metrics of read-index rounds under one set of names, today's or those of format 1.
+type roundSeries struct {
 	calls    prometheus.Counter
 	failures prometheus.Counter
 	duration prometheus.Observer
 }
 
 func (m roundMetrics) update(calls int, took time.Duration, err error) {
-	m.calls.Add(float64(calls))
-	m.duration.Observe(took.Seconds())
-	if err != nil {
-		m.failures.Inc()
+	for _, s := range m {
+		s.calls.Add(float64(calls))
+		s.duration.Observe(took.Seconds())
+		if err != nil {
+			s.failures.Inc()
+		}
 	}
 }
 
@@ -80,13 +85,23 @@ func newCounters() *counters {
 	c.compared = counter("table_comparisons_total", "Completed comparisons of this peer's tables with those of at least one other peer.")
 
 	c.proposals = counters("proposals_total", "Changes that were requested at this peer, by result.", "result")
+	for _, result := range []string{"done", "unknown", "no_leader", "too_large", "too_new", "other"} {
+		c.proposals.WithLabelValues(result) // monitoring sees 0 before the first change
+	}
 	c.proposalTime = histogram("proposal_seconds", "Time from the request of a change at this peer until this peer has applied it.", waitBuckets)
 
-	calls := counters("read_index_calls_total", "Linearizable reads and renewals, by the role in which this peer got the read index.", "by")
-	failures := counters("read_index_round_failures_total", "Read-index rounds that failed.", "by")
-	durations := histograms("read_index_round_seconds", "Time of a read-index round, which all waiting calls share.", "by")
-	c.asLeader = roundMetrics{calls.WithLabelValues("leader"), failures.WithLabelValues("leader"), durations.WithLabelValues("leader")}
-	c.asFollower = roundMetrics{calls.WithLabelValues("follower"), failures.WithLabelValues("follower"), durations.WithLabelValues("follower")}
+	for _, names := range [][3]string{
+		{"read_index_calls_total", "read_index_round_failures_total", "read_index_round_seconds"},
+		{"confirm_questions_total", "confirm_round_failures_total", "confirm_round_seconds"}, // for existing dashboards
+	} {
+		calls := counters(names[0], "Linearizable reads and renewals, by the role in which this peer got the read index.", "by")
+		failures := counters(names[1], "Read-index rounds that failed.", "by")
+		durations := histograms(names[2], "Time of a read-index round, which all waiting calls share.", "by")
+		by := func(role string) roundSeries {
+			return roundSeries{calls.WithLabelValues(role), failures.WithLabelValues(role), durations.WithLabelValues(role)}
+		}
+		c.asLeader, c.asFollower = append(c.asLeader, by("leader")), append(c.asFollower, by("follower"))
+	}
 	c.applyWait = histogram("apply_wait_seconds", "Time that linearizable reads waited until this peer had applied the read index.", waitBuckets)
 
 	c.applied = histogram("apply_seconds", "Time to apply one log entry to the tables.", applyBuckets)

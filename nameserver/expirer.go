@@ -194,5 +194,6 @@ func (e *expirer) collectors() []prometheus.Collector {
 		expired("silence", &e.silent),
 		expired("connection", &e.closed),
 		counterOf("expiry_postponed_total", "Broker addresses that were given one timeout more because too many fell silent together.", nil, &e.postponed),
+		counterOf("expiry_held_total", "Earlier name of namesrv_expiry_postponed_total.", nil, &e.postponed),
 	}
 }

@@ -15,5 +15,5 @@ func (v *tablesView) SaveSnapshot(ctx context.Context, cluster string, to io.Wri
 
 func (v *tablesView) RestoreSnapshot(ctx context.Context, data []byte) (admin.Restored, error) {
 	restored, err := v.Service.Restore(ctx, data)
-	return admin.Restored(restored), err
+	return admin.Restored{Addresses: restored.Addresses, RoutesLeftOut: restored.RoutesLeftOut}, err
 }

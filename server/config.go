@@ -21,6 +21,7 @@ const Standalone = -1
 type Config struct {
 	Settings   settings.Settings // settings under the names of the Apache name server; "namesrv config get" shows them
 	ConfigFile string            // path of the property file with the settings; "" if there is none
+	ByFlag     map[string]string // for each changeable setting that a flag overrides, that flag
 
 	NodeID      string
 	NodeIDGiven bool // whether the user has chosen NodeID; otherwise it is the host name, and a node ID stored in DataDir takes precedence

@@ -14,6 +14,7 @@ import (
 // from nameserver.Service.
 type tablesView struct {
 	*nameserver.Service
+	cfg     *Config
 	tables  *nameserver.Tables
 	node    *cluster.Node
 	version string // program version for the header of backups

@@ -121,7 +121,7 @@ func (p *runningPeer) newClientServer() *remoting.Server {
 func (p *runningPeer) newAdminServer(token string) *http.Server {
 	log := p.cfg.Logger.Named("admin")
 	view := &clusterView{Node: p.node, peer: p}
-	tables := &tablesView{Service: p.service, tables: p.tables, node: p.node, version: p.cfg.Version}
+	tables := &tablesView{Service: p.service, cfg: p.cfg, tables: p.tables, node: p.node, version: p.cfg.Version}
 	return admin.NewServer(admin.NewHandler(admin.Config{
 		Cluster: view, Tables: tables, Translate: translate,
 		Pages:    web.New(web.Config{Source: &pageView{clusterView: view, tablesView: tables}, Token: token, HTTPS: p.cfg.AdminCert != ""}),

@@ -22,7 +22,7 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 		Commands: []*cli.Command{
 			serverCommand(), statusCommand(), doctorCommand(), eventsCommand(), clusterCommand(), kvCommand(), topicCommand(), brokerCommand(), clientCommand(),
 			controllerCommand(), configCommand(), snapshotCommand(), recoverCommand(), tokenCommand(), tlsCommand(), healthcheckCommand(),
-			completionCommand(), versionCommand(), helpCommand(), suggestCommand(),
+			completionCommand(), versionCommand(), helpCommand(), suggestCommand(), inventoryCommand(),
 		},
 		Flags:          []cli.Flag{cli.HelpFlag}, // the cli library adds --help only together with its own help command
 		Reader:         stdin,

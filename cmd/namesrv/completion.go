@@ -144,7 +144,7 @@ func unusedFlags(command *cli.Command, before []string) []string {
 			given, _ := flagOf(command, w)
 			return given == flag && !repeatable(flag)
 		})
-		if !used {
+		if documented, ok := flag.(cli.VisibleFlag); !used && (!ok || documented.IsVisible()) {
 			found = append(found, withDashes(flag.Names()[0]))
 		}
 	}

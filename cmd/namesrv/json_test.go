@@ -91,6 +91,7 @@ var outputs = map[string]string{
 	"config get":        "",
 	"config set":        "orderMessageEnable=true",
 	"snapshot save":     "new.save",
+	"snapshot status":   "",
 	"snapshot inspect":  "old.save",
 	"snapshot restore":  "old.save",
 	"recover":           "--data-dir member --skip 1",
@@ -183,6 +184,9 @@ func TestFailuresPrintNoJSON(t *testing.T) {
 	for command, args := range outputs {
 		if worksOffline(command) || command == "cluster status" || command == "cluster health" {
 			continue
+		}
+		if command == "snapshot status" {
+			continue // needs no leader
 		}
 		t.Run(command, func(t *testing.T) {
 			got := runProgram(t, append(strings.Fields(command+" "+args), "-o", "json")...)

@@ -17,6 +17,7 @@ const (
 	flagReplace     = "replace"
 	flagForce       = "force"
 	flagVoteTimeout = "vote-timeout"
+	flagOldWait     = "wait" // earlier name of --vote-timeout
 )
 
 const (
@@ -34,7 +35,8 @@ func membershipCommands() []*cli.Command {
 				"Examples:\n  namesrv cluster join n4 ns4:9875\n  namesrv cluster join n2 ns2:9875 --replace",
 			Flags: clientFlagsWithin(membershipTimeout,
 				&cli.BoolFlag{Name: flagReplace, Usage: "replace the member with the same ID"},
-				&cli.DurationFlag{Name: flagVoteTimeout, Usage: "`DURATION` to wait until the peer is a voter, as in 30s or 5m; 0 does not wait", Value: defaultWait}),
+				&cli.DurationFlag{Name: flagVoteTimeout, Usage: "`DURATION` to wait until the peer is a voter, as in 30s or 5m; 0 does not wait", Value: defaultWait},
+				&cli.DurationFlag{Name: flagOldWait, Hidden: true, Usage: "`DURATION` to wait, as in 30s or 5m; the same as --vote-timeout"}),
 			Action: clusterJoin,
 		},
 		{
@@ -72,12 +74,20 @@ func clusterJoin(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if joined.Outcome == membership.OutcomeAdded && c.Duration(flagVoteTimeout) > 0 {
+	if joined.Outcome == membership.OutcomeAdded && voteTimeout(c) > 0 {
 		if err := awaitVote(c, joined); err != nil {
 			return err
 		}
 	}
 	return show(c, joined, func(w io.Writer) { joinOutcome(w, c, joined) })
+}
+
+// voteTimeout returns how long "cluster join" waits for the vote. If both names of the flag are given, the new one wins.
+func voteTimeout(c *cli.Context) time.Duration {
+	if c.IsSet(flagOldWait) && !c.IsSet(flagVoteTimeout) {
+		return c.Duration(flagOldWait)
+	}
+	return c.Duration(flagVoteTimeout)
 }
 
 func joinOutcome(w io.Writer, c *cli.Context, joined membership.Change) {
@@ -86,7 +96,7 @@ func joinOutcome(w io.Writer, c *cli.Context, joined membership.Change) {
 		fmt.Fprintf(w, "%s is a member already: nothing was changed\n", cell(joined.ID))
 	case joined.Outcome == membership.OutcomeMoved:
 		fmt.Fprintf(w, "%s has a new address\n", cell(joined.ID))
-	case c.Duration(flagVoteTimeout) > 0:
+	case voteTimeout(c) > 0:
 		fmt.Fprintf(w, "%s is a voter\n", cell(joined.ID))
 	default:
 		fmt.Fprintf(w, "%s is a member and becomes a voter when it has caught up; see: namesrv cluster members\n", cell(joined.ID))
@@ -99,7 +109,7 @@ func joinOutcome(w io.Writer, c *cli.Context, joined membership.Change) {
 func awaitVote(c *cli.Context, joined membership.Change) error {
 	progress := newProgress(c.App.ErrWriter)
 	defer progress.end()
-	end := time.NewTimer(c.Duration(flagVoteTimeout))
+	end := time.NewTimer(voteTimeout(c))
 	defer end.Stop()
 	for {
 		done := false
@@ -119,7 +129,7 @@ func awaitVote(c *cli.Context, joined membership.Change) error {
 		case <-c.Context.Done():
 			return advise(c.Context.Err(), true)
 		case <-end.C:
-			return &exitError{exitTimeout, fmt.Errorf("%s is a member but not a voter after %s: it becomes one when it has caught up; see: namesrv cluster members", joined.ID, c.Duration(flagVoteTimeout))}
+			return &exitError{exitTimeout, fmt.Errorf("%s is a member but not a voter after %s: it becomes one when it has caught up; see: namesrv cluster members", joined.ID, voteTimeout(c))}
 		}
 	}
 }

@@ -81,7 +81,7 @@ func index(app *cli.App) string {
 			continue
 		}
 		fmt.Fprintf(&page, "| [%s](%s.md) | %s |\n", command.Name, command.Name, cellText(command.Usage))
-		for _, sub := range command.Subcommands {
+		for _, sub := range command.VisibleCommands() {
 			fmt.Fprintf(&page, "| [%s %s](%s.md#%s) | %s |\n", command.Name, sub.Name, command.Name, anchor("namesrv "+command.Name+" "+sub.Name), cellText(sub.Usage))
 		}
 	}
@@ -98,7 +98,7 @@ func writeCommand(page *strings.Builder, command *cli.Command, parent string, le
 	name := parent + " " + command.Name
 	description, examples := splitExamples(command.Description)
 	usage := name
-	if len(command.Flags) > 0 {
+	if len(command.VisibleFlags()) > 0 {
 		usage += " [options]"
 	}
 	switch {
@@ -112,7 +112,7 @@ func writeCommand(page *strings.Builder, command *cli.Command, parent string, le
 		fmt.Fprintf(page, "\n%s\n", description)
 	}
 	writeExamples(page, examples)
-	writeFlags(page, command.Flags)
+	writeFlags(page, command.VisibleFlags())
 	for _, sub := range command.Subcommands {
 		if !sub.Hidden {
 			page.WriteString("\n")

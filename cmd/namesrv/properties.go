@@ -53,3 +53,18 @@ func (l *loader) addProperties() error {
 	l.cfg.Settings = changed
 	return err
 }
+
+// overridingFlags returns the flags that have priority over saved settings, by the name of the setting.
+func overridingFlags(c *cli.Context) map[string]string {
+	flags := make(map[string]string)
+	if strings.TrimSpace(c.String(flagListen)) != "" {
+		flags[settings.BindAddress], flags[settings.ListenPort] = "--"+flagListen, "--"+flagListen
+	}
+	if given, ok := c.Generic(flagProperty).(*repeated); ok {
+		for _, property := range *given {
+			name, _, _ := strings.Cut(property, "=")
+			flags[name] = "-D " + name
+		}
+	}
+	return flags
+}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,7 +27,7 @@ func snapshotRestore(c *cli.Context) error {
 }
 
 func (b *backup) showRestored(c *cli.Context, restored admin.Restored) error {
-	shown := map[string]any{"file": b.File, "addresses": restored.Addresses, "topics": b.Topics,
+	shown := map[string]any{"file": b.File, "id": restored.ID, "addresses": restored.Addresses, "topics": b.Topics,
 		"namespaces": b.Namespaces, "keys": b.keys, "restored": true, "routes_left_out": restored.RoutesLeftOut}
 	return show(c, shown, func(w io.Writer) {
 		fmt.Fprintf(w, "restored %s: %s, %s, %s\n", cell(b.File), quantity(b.Topics, "topic", "topics"),
@@ -49,4 +50,20 @@ func explainRestore(err error) error {
 	// %v instead of %w hides the type of err. Otherwise, the caller would add its usual advice for this type, which is
 	// wrong for a restore.
 	return &exitError{exitTimeout, fmt.Errorf("it is not known whether the restore took effect (%v): run the same command again", err)}
+}
+
+// snapshotStatus shows the restores that one peer has received. The command exists for scripts of earlier releases.
+func snapshotStatus(c *cli.Context) error {
+	if err := cmp.Or(checkArguments(c), checkOutput(c)); err != nil { // prepare skips hidden commands
+		return err
+	}
+	return runQuery(c, func(ctx context.Context, client *admin.Client) error {
+		state, err := client.RestoreState(ctx)
+		if err != nil {
+			return err
+		}
+		return show(c, state, func(w io.Writer) {
+			printColumns(w, nil, [][]string{{"last restore", state.Restored}, {"under way", state.Running}, {"bytes of it", fmt.Sprint(state.Bytes)}})
+		})
+	})
 }

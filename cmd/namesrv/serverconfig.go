@@ -55,6 +55,7 @@ func loadConfig(c *cli.Context) (*server.Config, error) {
 	l.resolve(home)
 	l.setValues()
 	l.setAddresses()
+	l.cfg.ByFlag = overridingFlags(c)
 	if err := errors.Join(l.errs...); err != nil {
 		return nil, err
 	}

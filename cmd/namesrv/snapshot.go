@@ -41,6 +41,11 @@ func snapshotCommand() *cli.Command {
 					&cli.BoolFlag{Name: flagForce, Usage: "restore a backup of another cluster too"}),
 				Action: snapshotRestore,
 			},
+			{
+				Name: "status", Hidden: true, Usage: "show the restores that one peer has received since its start",
+				Description: "Ask the peer that received the restore. Other peers do not know its ID.\n\nExample:\n  namesrv snapshot status",
+				Flags:       clientFlags(), Action: snapshotStatus,
+			},
 		},
 	}
 }

@@ -6,4 +6,5 @@ type Setting struct {
 	Value  string `json:"value"`         // value that is in use now
 	Next   string `json:"after_restart"` // value after the next start of the peer; usually equal to Value
 	Shared bool   `json:"shared"`        // the setting has the same value at all peers
+	Note   string `json:"note"`          // why a change will not be in use after the next start; usually ""
 }
