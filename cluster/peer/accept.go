@@ -117,7 +117,9 @@ func (n *Network) acceptTLS(t *trackedConn) (net.Conn, error) {
 // refuse closes an incoming connection. If the caller wants it, this method also logs a warning, but at most once a
 // minute, because anyone can connect as often as they like.
 func (n *Network) refuse(c net.Conn, err error, warn bool) {
-	if warn {
+	if errors.Is(err, ErrOldPeer) {
+		n.warnOfOldPeer(c.RemoteAddr().String())
+	} else if warn {
 		n.warn("refused", "refused a connection to the peer port: it comes from a peer with another secret or certificate, or from a stranger", err, "remote", c.RemoteAddr())
 	} else {
 		n.log.Debug("refused a connection to the peer port", "remote", c.RemoteAddr(), "error", err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"net"
 
 	"namesrv/internal/tlslimit"
@@ -29,6 +30,8 @@ func (n *Network) dial(ctx context.Context, addr string, kind byte, to string) (
 	if err != nil && n.cfg.TLSOptional && !errors.Is(err, errRefused) { // try without TLS, because the other peer may not use it yet
 		if c, who, plainErr := n.dialWith(ctx, nil, addr, kind, to); plainErr == nil {
 			return c, who, nil
+		} else if errors.Is(plainErr, ErrOldPeer) {
+			err = plainErr
 		}
 	}
 	return c, who, err
@@ -62,6 +65,10 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 	}
 	if err != nil {
 		c.Close()
+		if wasClosed(err) && answersFormat1(ctx, conf, addr) {
+			n.warnOfOldPeer(addr)
+			err = fmt.Errorf("%s: %w", addr, ErrOldPeer)
+		}
 		return nil, receiver{}, err
 	}
 	return c, who, nil

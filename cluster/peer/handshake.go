@@ -140,6 +140,9 @@ func readHello(c io.Reader) (kind byte, hello *clusterpb.Hello, err error) {
 	if err := readMessage(c, hello); err != nil {
 		return 0, nil, fmt.Errorf("handshake: %w", err)
 	}
+	if proto.Size(hello) == 0 && isFormat1Hello(c) {
+		return 0, nil, ErrOldPeer
+	}
 	return kind, hello, nil
 }
 
