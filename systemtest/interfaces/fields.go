@@ -1,0 +1,46 @@
+package main
+
+import (
+	"encoding/json"
+	"regexp"
+	"strings"
+)
+
+// jsonPage lists the JSON fields of all commands. A test in cmd/namesrv compares it with the real output. The page
+// therefore covers the commands and states that a single server cannot show.
+const jsonPage = "docs/commands/json.md"
+
+var fieldRow = regexp.MustCompile("^\\| `([a-z_.]+)` \\|")
+
+func (s items) addDocumentedFields(page string) {
+	command := ""
+	for _, line := range strings.Split(page, "\n") {
+		if heading, ok := strings.CutPrefix(line, "## "); ok {
+			command = heading
+		} else if m := fieldRow.FindStringSubmatch(line); m != nil {
+			s.add("field namesrv", command+":", m[1])
+		}
+	}
+}
+
+// addFields adds the fields of a JSON text. It adds nothing for other text.
+func (s items) addFields(source string, text []byte) {
+	var value any
+	if json.Unmarshal(text, &value) == nil {
+		s.addValue("field "+source+": ", value)
+	}
+}
+
+func (s items) addValue(prefix string, value any) {
+	switch v := value.(type) {
+	case []any:
+		for _, element := range v {
+			s.addValue(prefix, element)
+		}
+	case map[string]any:
+		for name, inner := range v {
+			s.add(prefix + name)
+			s.addValue(prefix+name+".", inner)
+		}
+	}
+}
