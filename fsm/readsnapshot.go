@@ -60,7 +60,7 @@ func ReadOrigin(r protodelim.Reader) (Origin, error) {
 	case err != nil:
 		return Origin{}, err
 	case m.Version > snapshotVersion || hasUnknown(m.ProtoReflect()):
-		return Origin{}, fmt.Errorf("%w: format %d, newest known %d", ErrSnapshotVersion, m.Version, snapshotVersion)
+		return Origin{}, ErrSnapshotVersion
 	}
 	return Origin{Cluster: m.Cluster, Index: m.Index, Saved: m.Saved, Program: m.Program}, nil
 }

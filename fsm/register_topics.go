@@ -33,11 +33,13 @@ func (g *registering) suppliesTopics() bool {
 // A broker can send parts of its topic table in several registrations with the same DataVersion. Therefore new settings
 // of a topic are stored even if the DataVersion is the same as before.
 func (g *registering) registerTopics() {
-	isNew := g.replaceHost() || g.holder == "" || g.known == nil || g.known.DataVersion != g.r.DataVersion || g.regainsAddr()
+	isNew := g.holder == "" || g.known == nil || g.known.DataVersion != g.r.DataVersion || g.regainsAddr()
+	keepsSettings := g.keepsConverted(isNew)
+	isNew = !keepsSettings && g.replaceHost() || isNew
 	if g.s.options.DeleteTopicWithBrokerRegistration {
 		g.dropDeleted(isNew)
 	}
-	g.putTopics(isNew)
+	g.putTopics(isNew, keepsSettings)
 	if !g.hasForeignTopics() && g.r.ID >= masterID { // a client on another host must not turn topics of the broker into static topics
 		g.putMappings()
 	}
@@ -46,7 +48,9 @@ func (g *registering) registerTopics() {
 
 // regainsAddr reports whether a broker replaces a registration that another host has made with its address. That host may
 // have used the broker's DataVersion, so the settings in the tables say nothing.
-func (g *registering) regainsAddr() bool { return g.known.Host != g.r.Host && !g.isForeign() }
+func (g *registering) regainsAddr() bool {
+	return g.known.Host != g.r.Host && g.known.Host != UnknownHost && !g.isForeign()
+}
 
 // replaceHost removes the topics that another host has registered as master of the broker group, apart from those that
 // the new registration contains. It also removes all static mappings. Any client can register as master, and change
@@ -109,7 +113,7 @@ func (g *registering) isForeign() bool { return g.owner != nil && g.r.isForeignT
 // notice. The return of the real master would then not remove what this client has added.
 func (g *registering) hasForeignTopics() bool {
 	of, _ := g.d.index.get(g.after.Name)
-	return g.isForeign() || of.host != "" && of.host != g.r.Host
+	return g.isForeign() || of.host != "" && of.host != UnknownHost && of.host != g.r.Host
 }
 
 func (r *Registration) isForeignTo(owner *Live) bool { return !owner.IsFrom(r.Host) && !r.AtAddr }
@@ -126,8 +130,8 @@ func (g *registering) topicLimit() int64 {
 }
 
 // putTopics stores the topics of the registration. isNew says that the DataVersion is new, so that the
-// settings of all these topics take effect.
-func (g *registering) putTopics(isNew bool) {
+// settings of all these topics take effect. With keepsSettings, stored topics only get their declared settings.
+func (g *registering) putTopics(isNew, keepsSettings bool) {
 	readOnly := g.isReadOnly()
 	entries := g.d.entriesOf(g.after.Name)
 	added := g.d.moved[g.after.Name]
@@ -143,6 +147,9 @@ func (g *registering) putTopics(isNew bool) {
 		topic, found := t.stored, t.entry != nil
 		if found && t.entry.Declared == declared && (!isNew || t.entry.Settings == settings) {
 			continue
+		}
+		if found && keepsSettings {
+			settings = t.entry.Settings
 		}
 		if topic == nil {
 			topic = &Topic{Name: t.config.Name}

@@ -59,9 +59,13 @@ func encodeSnapshot(s *State, keepKV bool) ([]byte, error) {
 	if err := s.withoutLost().WithoutHistory().WriteSnapshot(&plain, Origin{}); err != nil {
 		return nil, err
 	}
-	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_Restore{
+	m := &fsmpb.Command{Version: firstVersion, Kind: &fsmpb.Command_Restore{
 		Restore: &fsmpb.Restore{Snapshot: deflate(plain.Bytes()), KeepKv: keepKV},
-	}}), nil
+	}}
+	if s.hasConverted() {
+		m.Version = convertedVersion
+	}
+	return marshal(m), nil
 }
 
 // KVCommands returns the commands that make the KV table of s equal to that of a backup. There is one command for each

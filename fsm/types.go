@@ -253,7 +253,9 @@ type Live struct {
 
 // IsFrom reports whether requests from a host can come from the broker itself. This is the case if the host has
 // registered the broker, or if the address of the broker contains the IP address of the host.
-func (l *Live) IsFrom(host string) bool { return l.Host == host || protocol.IsAt(l.Addr, host) }
+func (l *Live) IsFrom(host string) bool {
+	return l.Host == host || l.Host == UnknownHost || protocol.IsAt(l.Addr, host)
+}
 
 // The method same reports whether two registrations of one broker are equal, apart from their log indexes.
 func (l *Live) same(o *Live) bool {
