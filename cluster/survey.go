@@ -16,6 +16,7 @@ import (
 // highest LastIndex is the best. Raft compares logs in the same way in elections.
 type Survey struct {
 	DataDir    string   `json:"data_dir"`
+	Format     int      `json:"format"` // format of the directory before the recovery
 	NodeID     string   `json:"id"`
 	MemberID   string   `json:"member"`
 	Cluster    string   `json:"cluster"` // UUID of the cluster before the recovery
@@ -53,7 +54,7 @@ func SurveyDir(cfg RecoverConfig) (Survey, error) {
 }
 
 func survey(cfg *RecoverConfig, id disk.Identity, store *disk.Store) (Survey, error) {
-	s := Survey{DataDir: cfg.DataDir, NodeID: id.NodeID, MemberID: id.MemberID, Cluster: id.UUID, Removed: id.Removed, Entries: []Entry{}}
+	s := Survey{DataDir: cfg.DataDir, Format: disk.Format, NodeID: id.NodeID, MemberID: id.MemberID, Cluster: id.UUID, Removed: id.Removed, Entries: []Entry{}}
 	found, err := store.Read(func(l *raft.Log) { s.addEntry(cfg, l) })
 	if err != nil {
 		return s, err

@@ -38,8 +38,9 @@ func checkDataDir(cfg *Config) error {
 	if !info.IsDir() {
 		return fmt.Errorf("--data-dir %s is not a directory", cfg.DataDir)
 	}
-	if owner := disk.ReadIdentity(cfg.DataDir).NodeID; owner != "" && cfg.NodeIDGiven && owner != cfg.NodeID {
+	id := disk.ReadIdentity(cfg.DataDir)
+	if owner := id.NodeID; owner != "" && cfg.NodeIDGiven && owner != cfg.NodeID {
 		return fmt.Errorf("--data-dir %s belongs to node %s, but --node-id is %s", cfg.DataDir, owner, cfg.NodeID)
 	}
-	return nil
+	return id.CheckFormat(cfg.DataDir)
 }

@@ -35,7 +35,7 @@ func (d *Dir) SaveApplied(p Position) error {
 	}
 	_, err = f.Write(p.encode(d.Identity().UUID))
 	if err = errors.Join(err, f.Sync(), f.Close()); err == nil && isNew {
-		err = syncDir(d.path)
+		err = SyncDir(d.path)
 	}
 	if err != nil {
 		return fmt.Errorf("store the applied index: %w", err)

@@ -58,9 +58,9 @@ func compactLog(path string, log hclog.Logger) error {
 		log.Warn("The Raft log file is mostly empty but could not be compacted. It is used as it is.", "file", path, "bytes", info.Size(), "error", err)
 		return os.RemoveAll(path + compactedSuffix)
 	}
-	// If syncDir fails, this peer must not start: after a power failure the old log file could
+	// If SyncDir fails, this peer must not start: after a power failure the old log file could
 	// come back, without the votes and entries written since.
-	if err := errors.Join(os.Rename(path+compactedSuffix, path), syncDir(filepath.Dir(path))); err != nil {
+	if err := errors.Join(os.Rename(path+compactedSuffix, path), SyncDir(filepath.Dir(path))); err != nil {
 		return fmt.Errorf("replace the log file by the compacted one: %w", err)
 	}
 	log.Info("compacted the Raft log file", "file", path, "bytes_before", info.Size(), "content_bytes", used)

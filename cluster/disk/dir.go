@@ -3,6 +3,7 @@ package disk
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"sync"
@@ -44,9 +45,12 @@ func Open(path, nodeID string, log hclog.Logger) (*Dir, error) {
 // caller must not use the methods EntryApplied and Run of the store, which need a running Raft.
 func OpenExisting(path string, log hclog.Logger) (*Dir, *Store, error) {
 	id := ReadIdentity(path)
+	if err := id.CheckFormat(path); err != nil {
+		return nil, nil, err
+	}
 	_, err := os.Stat(filepath.Join(path, logFile))
 	if err != nil || id.MemberID == "" || id.UUID == "" {
-		return nil, nil, fmt.Errorf("nothing to recover: no data of a cluster member in %s", path)
+		return nil, nil, fmt.Errorf("nothing to recover: %w in %s", ErrNoMember, path)
 	}
 	d, err := lockDir(path, log)
 	if err != nil {
@@ -58,6 +62,9 @@ func OpenExisting(path string, log hclog.Logger) (*Dir, *Store, error) {
 	}
 	return d, d.store, nil
 }
+
+// Lock keeps other processes from using a data directory until the result is closed.
+func Lock(path string) (io.Closer, error) { return lockDir(path, hclog.NewNullLogger()) }
 
 // lockDir locks a data directory, and creates it if it is missing. The kernel unlocks the directory when the process
 // ends, even if it is killed.

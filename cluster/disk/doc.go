@@ -5,7 +5,7 @@
 // # Files
 //
 //	applied        the last applied log entry, up to a second old, see [Dir.SaveApplied]
-//	identity.json  names the peer and its cluster, see [Identity]
+//	identity.json  names the format, the peer and its cluster, see [Identity]
 //	lock           this file is locked while a process uses the directory
 //	raft.db        Raft log, term and vote, in a bbolt database
 //	snapshots/     the two newest snapshots, in the format of hashicorp/raft

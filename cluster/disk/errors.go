@@ -7,6 +7,10 @@ var (
 	ErrInUse = errors.New("data directory is in use by another process")
 	// ErrOtherNode is returned when the data directory belongs to a peer with another node ID.
 	ErrOtherNode = errors.New("data directory belongs to another node")
+	// ErrNewerFormat is returned when a later release has written the data directory in a format that this one cannot read.
+	ErrNewerFormat = errors.New("data directory has a newer format")
+	// ErrNoMember is returned by [OpenExisting] for a directory without a log or without the identity of a member.
+	ErrNoMember = errors.New("no data of a cluster member")
 	// ErrDamaged is returned when a file is damaged or missing, or older than the other files. The directory must not
 	// be used again, because the member could vote twice in the same term.
 	ErrDamaged = errors.New("data directory is damaged")

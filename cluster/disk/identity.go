@@ -14,8 +14,15 @@ import (
 
 const identityFile = "identity.json"
 
+// Format is the number of the format in which this binary stores data. docs/upgrade.md lists the formats.
+const Format = 2
+
 // Identity says which peer and which cluster a data directory belongs to.
 type Identity struct {
+	// Format is the format of the directory. The first two releases did not store it, so 0 can mean 1 or 2. Package
+	// format1 finds out which, and must have done so before [Dir.OpenStore] stores the number.
+	Format int `json:"format,omitempty"`
+
 	NodeID string `json:"node_id"` // name of the peer, given by the operator
 	// MemberID is the ID in the Raft configuration. It consists of the node ID and a random part,
 	// which is created together with the data directory. A peer with an emptied directory is
@@ -77,6 +84,9 @@ func loadIdentity(dir, nodeID string) (Identity, error) {
 	if err := json.Unmarshal(raw, &id); err != nil {
 		return Identity{}, fmt.Errorf("%w: %s: %w", ErrDamaged, path, err)
 	}
+	if err := id.CheckFormat(dir); err != nil {
+		return Identity{}, err
+	}
 	if id.NodeID == "" || id.MemberID == "" {
 		return Identity{}, fmt.Errorf("%w: %s has no node_id or no member_id", ErrDamaged, path)
 	}
@@ -86,13 +96,21 @@ func loadIdentity(dir, nodeID string) (Identity, error) {
 	return id, nil
 }
 
+// CheckFormat returns [ErrNewerFormat] if this binary cannot read the directory with this identity.
+func (id Identity) CheckFormat(dir string) error {
+	if id.Format > Format {
+		return fmt.Errorf("%w: %s has format %d, and this namesrv reads formats up to %d. Nothing was changed: install a newer namesrv", ErrNewerFormat, dir, id.Format, Format)
+	}
+	return nil
+}
+
 func newIdentity(dir, nodeID string) (Identity, error) {
 	if logSize(dir) > 0 {
 		return Identity{}, fmt.Errorf("%w: %s holds a Raft log but no %s", ErrDamaged, dir, identityFile)
 	}
 	random := make([]byte, 4)
 	rand.Read(random) // rand.Read never returns an error
-	id := Identity{NodeID: nodeID, MemberID: nodeID + "-" + hex.EncodeToString(random)}
+	id := Identity{Format: Format, NodeID: nodeID, MemberID: nodeID + "-" + hex.EncodeToString(random)}
 	return id, id.save(dir)
 }
 
@@ -104,11 +122,11 @@ func (id Identity) save(dir string) error {
 	if err := renameio.WriteFile(filepath.Join(dir, identityFile), append(raw, '\n'), privateFile); err != nil {
 		return fmt.Errorf("write identity: %w", err)
 	}
-	return syncDir(dir)
+	return SyncDir(dir)
 }
 
-// syncDir makes sure that a file that was renamed in dir keeps its new name after a power failure.
-func syncDir(dir string) error {
+// SyncDir makes sure that a file that was renamed in dir keeps its new name after a power failure.
+func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
 		return err

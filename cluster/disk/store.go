@@ -66,6 +66,11 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 	if err := s.checkAge(d.Identity().Since); err != nil {
 		return nil, err
 	}
+	if d.Identity().Format == 0 {
+		if err := d.ChangeIdentity(func(id *Identity) { id.Format = Format }); err != nil {
+			return nil, err
+		}
+	}
 	s.background.log, s.background.needsFollower = &guard{logAndStable: s.bolt, cfg: cfg}, cfg.NeedsFollower
 	s.LogStore = &logCache{LogStore: &lightLog{LogStore: &s.background, large: make(map[uint64]raft.Log)}}
 	s.StableStore, s.failed = &s.background, cfg.Failed
