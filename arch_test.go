@@ -103,6 +103,10 @@ var rules = []rule{
 		why: "it is the only package that knows both the wire and the tables, and only server connects it to the rest",
 	},
 	{
+		dir: "format1", rooms: []string{"fsm", "cluster"}, modules: []string{logging, "github.com/hashicorp/raft", "google.golang.org/protobuf"}, noGo: true,
+		why: "it turns data of the first release into format 2 before anything runs; only server and cmd call it",
+	},
+	{
 		dir: "admin", rooms: []string{"findings", "fsm/history", "internal"}, modules: []string{logging, metrics},
 		why: "it declares what it asks for as interfaces of its own, so that it can be served and tested without a cluster",
 	},
@@ -112,7 +116,7 @@ var rules = []rule{
 		why:     "it only shows what its Source offers: it changes nothing, and asks no other peer",
 	},
 	{
-		dir: "server", rooms: []string{"nameserver", "admin", "web", "cluster", "findings", "fsm", "remoting", "internal"}, modules: []string{everything},
+		dir: "server", rooms: []string{"nameserver", "admin", "web", "cluster", "findings", "format1", "fsm", "remoting", "internal"}, modules: []string{everything},
 		why: "it runs a peer and knows no command line",
 	},
 	{

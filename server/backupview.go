@@ -2,11 +2,14 @@ package server
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"time"
 
 	"namesrv/admin"
+	"namesrv/format1"
 	"namesrv/fsm"
+	"namesrv/nameserver"
 )
 
 func (v *tablesView) SaveSnapshot(ctx context.Context, cluster string, to io.Writer) (uint64, error) {
@@ -14,6 +17,10 @@ func (v *tablesView) SaveSnapshot(ctx context.Context, cluster string, to io.Wri
 }
 
 func (v *tablesView) RestoreSnapshot(ctx context.Context, data []byte) (admin.Restored, error) {
+	data, err := format1.UpgradeBackup(data)
+	if err != nil {
+		return admin.Restored{}, fmt.Errorf("%w: %w", nameserver.ErrRefused, err)
+	}
 	restored, err := v.Service.Restore(ctx, data)
 	return admin.Restored{Addresses: restored.Addresses, RoutesLeftOut: restored.RoutesLeftOut}, err
 }

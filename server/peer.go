@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"namesrv/cluster"
+	"namesrv/format1"
 	"namesrv/internal/awake"
 	"namesrv/internal/settings"
 	"namesrv/nameserver"
@@ -56,6 +57,9 @@ func open(cfg *Config) (_ *runningPeer, err error) {
 	p := &runningPeer{cfg: cfg, doctor: newDoctor(), removed: make(chan struct{}), served: make(chan error, 3)}
 	p.failed, p.fail = context.WithCancelCause(context.Background())
 	if err := p.openClientTLS(); err != nil {
+		return nil, err
+	}
+	if err := format1.Prepare(cfg.DataDir, cfg.Logger); err != nil {
 		return nil, err
 	}
 	admins, err := listenAdmin(cfg)

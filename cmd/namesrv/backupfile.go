@@ -10,6 +10,7 @@ import (
 	"os"
 	"time"
 
+	"namesrv/format1"
 	"namesrv/fsm"
 	"namesrv/internal/files"
 )
@@ -37,7 +38,7 @@ type backup struct {
 	Namespaces   int       `json:"namespaces"`
 	Digest       string    `json:"digest"` // hash of the content; it is equal for two clusters with the same data
 
-	data []byte // complete content of the backup file
+	data []byte // complete content of the backup, in the present format
 	keys int    // number of KV entries
 }
 
@@ -67,7 +68,7 @@ func readBackup(path string) (*backup, error) {
 	}
 	// Check the header before reading the rest of the file. Otherwise, the program would read much useless data if the
 	// user names an endless device such as /dev/zero.
-	if _, err := fsm.ReadOrigin(bytes.NewReader(begin)); err != nil {
+	if _, err := fsm.ReadOrigin(bytes.NewReader(begin)); err != nil && !format1.IsBackup(begin) {
 		return nil, fmt.Errorf("%s: %w: %w", path, errNoBackup, err)
 	}
 	data, err := files.ReadAll(r, maxBackup)
@@ -81,14 +82,18 @@ func readBackup(path string) (*backup, error) {
 	return b, nil
 }
 
-func parseBackup(path string, data []byte) (*backup, error) {
+func parseBackup(path string, file []byte) (*backup, error) {
+	data, err := format1.UpgradeBackup(file)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errNoBackup, err)
+	}
 	tables, from, err := fsm.ReadBackup(data, math.MaxInt64)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoBackup, err)
 	}
 	counts := tables.Counts()
 	b := &backup{File: path, Cluster: from.Cluster, Index: from.Index, Saved: time.Unix(from.Saved, 0).UTC(), Program: from.Program,
-		Size: len(data), data: data, Topics: counts.Topics, QueueEntries: counts.QueueEntries, Brokers: counts.Brokers,
+		Size: len(file), data: data, Topics: counts.Topics, QueueEntries: counts.QueueEntries, Brokers: counts.Brokers,
 		Addresses: counts.Addresses, Namespaces: counts.Namespaces}
 	for namespace := range tables.Namespaces() {
 		b.keys += namespace.Len()

@@ -11,6 +11,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/cluster/disk"
+	"namesrv/format1"
 	"namesrv/fsm"
 	"namesrv/internal/hostport"
 	"namesrv/internal/visible"
@@ -64,9 +65,9 @@ func recoverGroup(c *cli.Context) error {
 	if err != nil {
 		return usagef(c, "--skip: %v", err)
 	}
-	run := cluster.SurveyDir
+	run := format1.Survey
 	if c.Bool(flagYes) {
-		run = cluster.Recover
+		run = format1.Recover
 	}
 	found, err := run(cluster.RecoverConfig{DataDir: dir, Advertise: advertise, Skip: skip, Machine: nameserver.NewTables(), Describe: fsm.Describe,
 		Logger: visible.NewLogger(hclog.LoggerOptions{Output: c.App.ErrWriter, Level: hclog.Error})})
@@ -92,6 +93,9 @@ func surveyTable(w io.Writer, s cluster.Survey) {
 		{"members", strings.Join(s.Members, " ")},
 		{"last term", number(s.LastTerm)},
 		{"last index", number(s.LastIndex)},
+	}
+	if s.Format != disk.Format && s.NewCluster == "" {
+		rows = append(rows, []string{"format", fmt.Sprintf("%d: --yes converts it to format %d", s.Format, disk.Format)})
 	}
 	if s.Removed {
 		rows = append(rows, []string{"removed", "yes: the cluster continued without this peer"})

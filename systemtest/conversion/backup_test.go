@@ -1,0 +1,56 @@
+package conversion
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"namesrv/systemtest/harness"
+)
+
+// TestBackup promises that a backup of format 1 can be inspected and restored, and that a damaged one is refused.
+func TestBackup(t *testing.T) {
+	harness.Parallel(t)
+	old, file := startOld(t), filepath.Join(t.TempDir(), "backup")
+	registerLarge(t, old)
+	newWorkload(5).run(t, old, 150)
+	runOld(t, "snapshot", "save", file, "--admin", "http://"+old.Admin)
+	want := shown(t, old)
+
+	code, stdout, stderr := harness.Run(t, "snapshot", "inspect", file, "-o", "json")
+	if code != 0 {
+		t.Fatal(stderr)
+	}
+	harness.CheckWords(t, stdout, `"namespaces": 3`)
+	n := harness.StartNode(t, "new")
+	harness.MustCommand(t, n, "snapshot", "restore", file, "--force")
+	checkShown(t, want, n)
+
+	viaHTTP := harness.StartNode(t, "http")
+	saved, err := http.Get("http://" + old.Admin + "/v1/snapshot")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer saved.Body.Close()
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPut, "http://"+viaHTTP.Admin+"/v1/snapshot?force=true", saved.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	restored, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer restored.Body.Close()
+	if text, _ := io.ReadAll(restored.Body); restored.StatusCode != http.StatusOK {
+		t.Fatalf("%s: %s", restored.Status, text)
+	}
+	checkShown(t, want, viaHTTP)
+
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	harness.FailingCommand(t, n, 1, []string{"cut short", "nothing was changed"}, "snapshot", "restore", harness.WriteFile(t, "half", string(data[:len(data)/2])), "--force")
+}

@@ -1,0 +1,172 @@
+package conversion
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/internal/rocketmq"
+	"namesrv/systemtest/harness"
+)
+
+// TestSingleServer promises that a single server gives the same answers after the upgrade, and after another restart.
+// The seed decides whether the directory has a snapshot, and whether its log contains a restore.
+func TestSingleServer(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(harness.ShortOrLong(8, 200)) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			harness.Parallel(t)
+			n, w, backup := startOld(t), newWorkload(seed), filepath.Join(t.TempDir(), "backup")
+			registerLarge(t, n)
+			w.run(t, n, 100)
+			runOld(t, "snapshot", "save", backup, "--admin", "http://"+n.Admin)
+			w.run(t, n, 30)
+			if seed&1 != 0 {
+				snapshotOld(t, n)
+			}
+			if seed&2 != 0 {
+				runOld(t, "snapshot", "restore", backup, "--force", "--admin", "http://"+n.Admin)
+			}
+			w.run(t, n, 30)
+			want := shown(t, n)
+			for range 2 {
+				upgrade(t, n)
+				checkShown(t, want, n)
+			}
+			if count := strings.Count(harness.Log(t, n), "converted the data directory"); count != 1 {
+				t.Errorf("the directory was converted %d times", count)
+			}
+		})
+	}
+}
+
+// TestOnlyKV promises that a directory without brokers opens, also if release 21dde2af has continued its log.
+func TestOnlyKV(t *testing.T) {
+	t.Parallel()
+	for name, continued := range map[string]bool{"format 1": false, "continued in format 2": true} {
+		t.Run(name, func(t *testing.T) {
+			harness.Parallel(t)
+			n := startOld(t)
+			harness.MustCall(t, harness.Dial(t, n.Client), rocketmq.PutKV("ns0", "first", "1"))
+			if continued {
+				n.Kill()
+				n.SetBinary(harness.ReleaseBinary(t, harness.Format2))
+				harness.Start(t, n)
+				newWorkload(1).run(t, n, 50)
+			}
+			want := shown(t, n)
+			upgrade(t, n)
+			checkShown(t, want, n)
+		})
+	}
+}
+
+// TestConvertedBrokerIsNotForeign promises that a converted broker can go on as before, even from another host than that
+// of its address. Its registrations do not give back a write permission that an operator has removed.
+func TestConvertedBrokerIsNotForeign(t *testing.T) {
+	harness.Parallel(t)
+	n := startOld(t)
+	first := rocketmq.Registration{Cluster: "c0", Broker: "b0", Addr: "127.0.9.1:1", Topics: topics[:2]}
+	second := first // another part of the same table
+	second.Topics = topics[2:4]
+	register := func(parts ...rocketmq.Registration) *rocketmq.Conn {
+		conn := harness.Dial(t, n.Client)
+		for _, r := range parts {
+			harness.MustCall(t, conn, r.Frame())
+		}
+		return conn
+	}
+	harness.MustCall(t, register(first, second), &rocketmq.Frame{Code: rocketmq.CodeWipeWrite, Fields: map[string]string{"brokerName": "b0"}})
+	want := shown(t, n)
+	upgrade(t, n)
+	register(first, second, first, second)
+	checkShown(t, want, n)
+
+	first.Counter++
+	conn := register(first)
+	if err := harness.Contains(harness.Ask(t, n.Client, rocketmq.RouteOf("t0")).Body, `"perm":6`); err != nil {
+		t.Errorf("a new data version: %v", err)
+	}
+	if answer := harness.Ask(t, n.Client, rocketmq.RouteOf("t3")); answer.Code != rocketmq.Success {
+		t.Errorf("a topic of the other part: %+v", answer)
+	}
+	harness.MustCall(t, conn, first.Unregister())
+	if answer := harness.Ask(t, n.Client, rocketmq.RouteOf("t0")); answer.Code != rocketmq.TopicNotExist {
+		t.Errorf("after the unregistration: %+v", answer)
+	}
+}
+
+// TestKilledConversion promises that the next start finishes a conversion that was killed. strace kills the server when
+// it is about to rename a file.
+func TestKilledConversion(t *testing.T) {
+	t.Parallel()
+	harness.NeedProgram(t, "strace", "strace")
+	for _, file := range []string{"converting/identity.json", "converted", "format-1/identity.json", "format-1/raft.db", "converted/snapshots", "converted/identity.json"} {
+		t.Run(file, func(t *testing.T) {
+			harness.Parallel(t)
+			n, w := startOld(t), newWorkload(3)
+			w.run(t, n, 40)
+			snapshotOld(t, n)
+			w.run(t, n, 20)
+			want := shown(t, n)
+			n.Kill()
+			killer := filepath.Join(t.TempDir(), "killer")
+			script := fmt.Sprintf("#!/bin/sh\nexec strace -f -o /dev/null -P '%s' -e 'inject=/^rename:signal=KILL' '%s' \"$@\"\n", filepath.Join(n.DataDir(), file), harness.Binary(t))
+			if err := os.WriteFile(killer, []byte(script), 0o755); err != nil {
+				t.Fatal(err)
+			}
+			n.SetBinary(killer)
+			harness.Launch(t, n)
+			harness.Eventually(t, time.Minute, "the server is killed", func() error {
+				select {
+				case <-n.Process().Done():
+					return nil
+				default:
+					return os.ErrExist
+				}
+			})
+			if left, _ := filepath.Glob(filepath.Join(n.DataDir(), "convert*")); len(left) != 1 {
+				t.Fatalf("the server was not killed during the conversion: %v", left)
+			}
+			upgrade(t, n)
+			checkShown(t, want, n)
+
+			n.Kill()
+			for _, name := range []string{"identity.json", "raft.db", "snapshots"} { // the way back in docs/upgrade.md
+				path := filepath.Join(n.DataDir(), name)
+				if os.RemoveAll(path) != nil || os.Rename(filepath.Join(n.DataDir(), "format-1", name), path) != nil {
+					t.Fatalf("%s cannot be put back", name)
+				}
+			}
+			n.SetBinary(harness.ReleaseBinary(t, harness.Format1))
+			harness.Start(t, n)
+			checkShown(t, want, n)
+		})
+	}
+}
+
+// TestNewerFormat promises that a directory of a later format is refused with the true reason.
+func TestNewerFormat(t *testing.T) {
+	harness.Parallel(t)
+	n := harness.StartNode(t, "n1")
+	n.Kill()
+	file := filepath.Join(n.DataDir(), "identity.json")
+	identity, err := os.ReadFile(file)
+	if err == nil {
+		err = os.WriteFile(file, []byte(strings.Replace(string(identity), `"format": 2`, `"format": 3`, 1)), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	words := []string{"has format 3", "up to 2", "install a newer namesrv"}
+	harness.FailsToStart(t, n, words...)
+	for _, args := range [][]string{append(n.Args(), "--check"), {"recover", "--data-dir", n.DataDir(), "--yes"}} {
+		code, _, stderr := harness.Run(t, args...)
+		if harness.CheckWords(t, stderr, words...); code == 0 {
+			t.Errorf("%v succeeds", args)
+		}
+	}
+}
