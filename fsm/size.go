@@ -12,7 +12,7 @@ import (
 // heap.
 //
 // The estimates decide which commands [Options.MaxTableBytes] refuses. Peers with different
-// estimates would get different tables. After the first release, a change here therefore needs a new [Level].
+// estimates would get different tables. A change here therefore needs a new [Level].
 const (
 	topicBytes     = 128
 	queueBytes     = 72                                // memory of a queue entry, counted for each topic although topics share queue entries

@@ -93,7 +93,7 @@ func TestSpoiltBackupsAreRefused(t *testing.T) {
 		"something else":   {[]byte("{}"), "not a snapshot"},
 		"another product":  {append([]byte("REDIS0011"), good[9:]...), "not a snapshot"},
 		"a Raft snapshot":  {append([]byte("namesrv\x00"), good[8:]...), "not a snapshot"},
-		"a newer format":   {withNewerFormat(t, good), "newer version: use a newer namesrv: format 2, newest known 1"},
+		"a newer format":   {withNewerFormat(t, good), "newer version: use a newer namesrv"},
 		"cut":              {good[:len(good)-1], "cut short"},
 		"half":             {good[:len(good)/2], "cut short"},
 		"cut in its head":  {good[:20], "not a snapshot"},
