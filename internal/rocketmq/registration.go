@@ -27,6 +27,8 @@ type Registration struct {
 	Version    int      // MQVersion number of the broker's release; 0 means 5.5.0
 	Compressed bool     // whether to compress the request, like a broker with compressedRegister=true
 	TimeoutMS  int64    // time without a request, in ms, after which a name server removes the broker (heartbeatTimeoutMillis); 0 means the default of 120 s
+
+	Static map[string]int // epochs of the queue mappings of static topics, by topic name; not sent if Compressed is set
 }
 
 // MQVersion numbers, which identify a RocketMQ release in requests.
@@ -118,12 +120,17 @@ func (r Registration) topicTable() map[string]any {
 		n := r.queues(i)
 		topics[name] = topicConfig{Attributes: map[string]string{}, Perm: 6, Read: n, Filter: "SINGLE_TAG", Name: name, Write: n}
 	}
+	mappings := map[string]any{}
+	for name, epoch := range r.Static {
+		mappings[name] = map[string]any{"topic": name, "scope": "__global__", "totalQueues": 1, "bname": r.Broker,
+			"epoch": epoch, "dirty": false, "currIdMap": map[string]int{"0": epoch}}
+	}
 	return map[string]any{
 		"dataVersion":                r.dataVersion(),
 		"mappingDataVersion":         dataVersion{Timestamp: stampMS},
 		"topicConfigTable":           topics,
 		"topicQueueMappingDetailMap": struct{}{},
-		"topicQueueMappingInfoMap":   struct{}{},
+		"topicQueueMappingInfoMap":   mappings,
 	}
 }
 
@@ -155,6 +162,13 @@ func LegacyRouteOf(topic string) *Frame {
 	f := RouteOf(topic)
 	f.Version = legacyOrdinal
 	return f
+}
+
+// RegisterTopic returns a request that sets the number of queues of one topic on a broker.
+func RegisterTopic(topic, broker string, queues int) *Frame {
+	data := map[string]any{"brokerName": broker, "perm": 6, "readQueueNums": queues, "writeQueueNums": queues, "topicSysFlag": 0}
+	return &Frame{Code: CodeRegisterTopic, Version: v550Ordinal, Fields: map[string]string{"topic": topic},
+		Body: mustJSON(map[string]any{"queueDatas": []any{data}})}
 }
 
 // ClusterInfo returns a request for the list of all RocketMQ clusters and brokers.

@@ -126,8 +126,14 @@ type Conn struct {
 }
 
 // Dial opens a connection to a RocketMQ server.
-func Dial(ctx context.Context, addr string) (*Conn, error) {
-	var d net.Dialer
+func Dial(ctx context.Context, addr string) (*Conn, error) { return dial(ctx, net.Dialer{}, addr) }
+
+// DialFrom opens a connection from a given IP address of this machine. On Linux, this can be any address in 127.0.0.0/8.
+func DialFrom(ctx context.Context, host, addr string) (*Conn, error) {
+	return dial(ctx, net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(host)}}, addr)
+}
+
+func dial(ctx context.Context, d net.Dialer, addr string) (*Conn, error) {
 	nc, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err

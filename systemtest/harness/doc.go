@@ -23,6 +23,7 @@
 //
 //   - servers: [StartNode], [StartCluster], [StartNewcomer], [Leader], [AwaitVoters]. Programs without a [testing.T] use
 //     [Node] and [Cluster]
+//   - earlier releases: [ReleaseBinary], [Node.SetBinary]
 //   - simulated hosts, on which a test runs the commands of a documentation page: [StartHosts]
 //   - commands of the program namesrv: [Run], [MustCommand], [FailingCommand], [FailsToStart]
 //   - requests: [Ask], [Try], [MustCall], [Put]

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"testing"
 	"time"
 
@@ -83,6 +84,14 @@ func NeedFault(t *testing.T, err error) {
 		t.Skip(err)
 	default:
 		t.Fatal(err)
+	}
+}
+
+// NeedLinux skips the test on other operating systems. The argument says what only Linux can do.
+func NeedLinux(t *testing.T, what string) {
+	t.Helper()
+	if runtime.GOOS != "linux" {
+		skipOrFail(t, "Linux, for "+what)
 	}
 }
 
