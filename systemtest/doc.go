@@ -6,6 +6,8 @@
 //   - operations: how operators start, configure, grow, upgrade, monitor and restore a cluster
 //   - clients: real brokers, clients and tools of Apache RocketMQ
 //   - conformance: compares the answers of this name server with those of the Apache name server
+//   - releases: the data of earlier releases still opens, and their clusters can be upgraded peer by peer
+//   - interfaces: the commands, flags, HTTP routes, JSON fields and metrics of earlier releases still exist
 //   - chaos: random faults; the reads and writes of the clients must still be linearizable
 //   - bench: measures speed and memory, also those of the Apache name server
 //   - harness, goclient: functions for writing these tests. Read the documentation of harness before you write a test.

@@ -1,0 +1,65 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"namesrv/internal/rocketmq"
+	"namesrv/systemtest/harness"
+)
+
+// electionsLevel is the feature level from which a new leader logs its election.
+const electionsLevel = 2
+
+// changeMembers adds a peer to the cluster, removes it again, and transfers the leadership.
+func (s *scenario) changeMembers(c *harness.Cluster, binary, dir string) {
+	guest, err := newRecordedNode(binary, "guest", dir)
+	if s.err = cmp.Or(s.err, err); s.err != nil {
+		return
+	}
+	guest.AddFlags("--bootstrap-expect", "0")
+	s.err = guest.Launch()
+	defer guest.Kill()
+	s.await(func() error {
+		_, err := guest.Scrape(s.ctx)
+		return err
+	})
+	s.admin(http.MethodPost, "/v1/members", fmt.Sprintf(`{"id":"guest","address":%q}`, guest.Peer))
+	s.await(func() error { return guest.Ready(s.ctx) })
+	s.admin(http.MethodDelete, "/v1/members/guest", "")
+	s.admin(http.MethodPost, "/v1/leader", `{"to":""}`)
+	s.await(func() error { return c.AwaitReady(s.ctx) })
+	s.await(func() error {
+		l, err := readLevels(s.ctx, s.node)
+		if err != nil || l.Known < electionsLevel {
+			return err
+		}
+		events, err := call(s.ctx, s.node, http.MethodGet, "/v1/events?kind=leader", nil)
+		if err == nil && !bytes.Contains(events, []byte(`"title"`)) {
+			err = errors.New("the history lacks the election")
+		}
+		return err
+	})
+}
+
+// forceSnapshots writes until all peers have a snapshot of everything that the scenario has done so far.
+func (s *scenario) forceSnapshots(c *harness.Cluster) {
+	if s.err != nil {
+		return
+	}
+	played, err := s.node.Metric(s.ctx, harness.MetricAppliedIndex)
+	s.err = cmp.Or(err, harness.OutgrowLog(s.ctx, s.node, 1))
+	for _, n := range c.Nodes {
+		s.await(func() error {
+			index, err := n.Metric(s.ctx, "namesrv_raft_snapshot_index")
+			if err == nil && index < played {
+				err = fmt.Errorf("%s has no snapshot", n.ID)
+			}
+			return err
+		})
+	}
+	s.must(ownHost, rocketmq.DeleteKV("ballast", "0"))
+}

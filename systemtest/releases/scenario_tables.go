@@ -1,0 +1,93 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"strconv"
+	"sync"
+
+	"namesrv/internal/rocketmq"
+)
+
+// keys writes KV entries. A peer logs simultaneous writes as a batch.
+func (s *scenario) keys() {
+	s.must(ownHost, rocketmq.PutKV(s.round, "changed", "old"))
+	s.must(otherHost, rocketmq.PutKV(s.round, "changed", "new ü\n"))
+	s.must(ownHost, rocketmq.PutKV(s.round, "deleted", "old"))
+	s.must(ownHost, rocketmq.DeleteKV(s.round, "deleted"))
+	s.err = cmp.Or(s.err, errors.Join(s.putTogether("batch-", "value")...))
+}
+
+// putTogether writes several keys at the same time, and returns the result of each write.
+func (s *scenario) putTogether(prefix, value string) []error {
+	errs := make([]error, 12)
+	var writers sync.WaitGroup
+	for i := range errs {
+		writers.Go(func() {
+			errs[i] = rocketmq.ErrorOf(rocketmq.Ask(s.ctx, s.node.Client, rocketmq.PutKV(s.round, prefix+strconv.Itoa(i), value)))
+		})
+	}
+	writers.Wait()
+	return errs
+}
+
+// brokers registers and removes brokers that always use the same host.
+func (s *scenario) brokers() {
+	master, slave := s.broker("plain", ownHost), s.broker("plain", otherHost)
+	slave.ID = 1
+	s.register(ownHost, master, "a", "b", "deleted")
+	s.register(otherHost, slave, "a", "b")
+	master.Queues = 4
+	s.register(ownHost, master, "a", "b")
+	s.admin(http.MethodDelete, "/v1/topics/"+topicOf(master, "deleted"), "")
+	s.set("orderMessageEnable=true")
+	s.must(ownHost, rocketmq.PutKV("ORDER_TOPIC_CONFIG", topicOf(master, "a"), master.Broker+":4"))
+
+	mapped := s.broker("static", ownHost)
+	for _, epoch := range []int{1, 3, 2} {
+		mapped.Static = static(mapped, "a", epoch)
+		s.register(ownHost, mapped, "a", "b")
+	}
+
+	evicted := s.broker("evicted", ownHost)
+	s.register(ownHost, evicted, "a", "b")
+	s.admin(http.MethodDelete, "/v1/brokers/"+evicted.Addr, "")
+}
+
+// permissions stops and allows writes to brokers.
+func (s *scenario) permissions() {
+	for _, verbs := range [][]string{{"wipe-write"}, {"wipe-write", "add-write"}, {"drain"}, {"drain", "undrain"}} {
+		b := s.broker(verbs[len(verbs)-1], ownHost)
+		s.register(ownHost, b, "a", "b")
+		for _, verb := range verbs {
+			s.admin(http.MethodPost, "/v1/brokers/"+b.Broker+"/"+verb, "")
+		}
+	}
+}
+
+// lostTopics restarts brokers without their topics. A topic that another host has added does not count as lost.
+func (s *scenario) lostTopics() {
+	lost, forgotten := s.broker("lost", ownHost), s.broker("forgotten", ownHost)
+	for _, b := range []*rocketmq.Registration{lost, forgotten} {
+		s.register(ownHost, b, "a", "b", "c", "d", "e", "f")
+		s.try(otherHost, withTopics(b, "a", "foreign"))
+		s.must(ownHost, b.Unregister())
+		b.Counter = 0
+		s.register(ownHost, b, "a", "b")
+	}
+	s.admin(http.MethodPost, "/v1/brokers/"+forgotten.Broker+"/forget-topics", "")
+}
+
+// deletedTopics repeats registrations that lack a topic of the broker and a topic of another host.
+func (s *scenario) deletedTopics() {
+	s.set("deleteTopicWithBrokerRegistration=true")
+	done, waiting := s.broker("shrunk", ownHost), s.broker("shrinking", ownHost)
+	for _, b := range []*rocketmq.Registration{done, waiting} {
+		s.register(ownHost, b, "a", "b", "deleted")
+		s.try(otherHost, withTopics(b, "a", "foreign"))
+		s.register(ownHost, b, "a", "b")
+	}
+	s.must(ownHost, done.Frame())
+	s.set("deleteTopicWithBrokerRegistration=false")
+}
