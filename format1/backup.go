@@ -19,8 +19,9 @@ func IsBackup(data []byte) bool {
 	return bytes.HasPrefix(data, []byte(backupMagic)) || bytes.HasPrefix(data, []byte(tablesMagic))
 }
 
-// UpgradeBackup converts a backup of format 1. It returns all other data unchanged.
-func UpgradeBackup(data []byte) (_ []byte, err error) {
+// UpgradeBackup converts a backup of format 1, and returns all other data unchanged. Settings that format 1 lacks are taken
+// from present, so that a restore does not change them.
+func UpgradeBackup(data []byte, present fsm.Options) (_ []byte, err error) {
 	if !IsBackup(data) {
 		return data, nil
 	}
@@ -37,7 +38,7 @@ func UpgradeBackup(data []byte) (_ []byte, err error) {
 	if from.Index == 0 {
 		from.Index = index
 	}
-	return t.asFormat2(from)
+	return t.asFormat2(from, present)
 }
 
 // unwrapBackup returns the header and the tables of a backup file.

@@ -1,5 +1,5 @@
 // Package format1 converts the data directories and backups of release 1646496 to format 2, which all later releases
-// read. No other package knows this format.
+// read. No other package reads files of format 1.
 //
 // A log of format 1 must be replayed by its own rules. Its commands have the same version number as those of format 2,
 // but some of their fields have another meaning, and registrations have other effects. The rules here are those of that

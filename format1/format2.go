@@ -14,10 +14,11 @@ import (
 	"namesrv/fsm/fsmpb"
 )
 
-// asFormat2 returns the tables as a snapshot of format 2. Format 1 has no limits. If the tables are near a default limit
-// of format 2 or above it, the snapshot raises that limit, so that brokers can still register.
-func (t *tables) asFormat2(from fsm.Origin) ([]byte, error) {
-	options, defaults := proto.CloneOf(t.options), fsm.DefaultOptions()
+// asFormat2 returns the tables as a snapshot of format 2. Settings that format 1 lacks are taken from defaults. If the
+// tables are near one of these limits or above it, the snapshot raises that limit, so that brokers can still register.
+func (t *tables) asFormat2(from fsm.Origin, defaults fsm.Options) ([]byte, error) {
+	options := defaults.Stored()
+	proto.Merge(options, t.options)
 	withRoom := func(used int64) int64 { return used + used/4 }
 	most := 0
 	for name, g := range t.groups {

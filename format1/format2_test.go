@@ -37,7 +37,7 @@ func registration(broker string, topics int) *format1pb.Command {
 
 func converted(t *testing.T, old *tables) *fsm.State {
 	t.Helper()
-	data, err := old.asFormat2(fsm.Origin{})
+	data, err := old.asFormat2(fsm.Origin{}, fsm.DefaultOptions())
 	if err != nil {
 		t.Fatal(err)
 	}

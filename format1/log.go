@@ -19,7 +19,7 @@ import (
 //
 // Snapshots begin with different bytes. Without one, the log is complete: format 2 has the first command of the cluster
 // in its second entry, where format 1 has an empty entry of Raft. Release 21dde2af could continue a log of format 1 that
-// contained only KV entries. Such a log counts as format 2, and is recognised by a command with a cause.
+// contained only KV entries. Such a log counts as format 2, and is recognised by a command with a cause or of a new kind.
 func isFormat1(store *disk.Store) (bool, error) {
 	snapshots, err := store.Snapshots.List()
 	if err != nil {
@@ -41,14 +41,14 @@ func isFormat1(store *disk.Store) (bool, error) {
 	if err := store.GetLog(2, &second); errors.Is(err, raft.ErrLogNotFound) || err == nil && second.Type != raft.LogNoop {
 		return false, nil
 	}
-	hasCause := false
+	isContinued := false
 	_, err = store.Read(func(l *raft.Log) {
 		var m format1pb.Command
-		if command, err := commandOf(l); err == nil && proto.Unmarshal(command, &m) == nil && m.Cause != nil {
-			hasCause = true
+		if command, _ := commandOf(l); command != nil && proto.Unmarshal(command, &m) == nil && (m.Cause != nil || m.Kind == nil) {
+			isContinued = true
 		}
 	})
-	return !hasCause, err
+	return !isContinued, err
 }
 
 // commandOf returns the command for the tables in a log entry, or nil if the entry does not change the tables. The

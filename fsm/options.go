@@ -106,6 +106,9 @@ func storeAllOptions(o Options) *fsmpb.Options {
 	return storeOptions(all)
 }
 
+// Stored returns all options as a snapshot contains them.
+func (o Options) Stored() *fsmpb.Options { return storeAllOptions(o) }
+
 // This method returns the options after the changes in m. Options that are missing in m keep their values.
 func (o Options) with(m *fsmpb.Options) Options {
 	m.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, v protoreflect.Value) bool {

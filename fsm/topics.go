@@ -93,7 +93,7 @@ func (c registerTopicCommand) maySet(s *State, t *Topic, broker string) bool {
 func (c registerTopicCommand) isFromMaster(s *State, broker string) bool {
 	master := s.MasterOf(s.Broker(broker).Cluster, broker)
 	of, _ := s.index.get(broker)
-	return master != nil && master.IsFrom(c.host) && master.Host == of.host
+	return master != nil && master.IsFrom(c.host) && (master.Host == of.host || of.host == UnknownHost)
 }
 
 // apply handles request codes 205 and 327, which change the write permission of all topics

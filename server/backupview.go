@@ -17,7 +17,7 @@ func (v *tablesView) SaveSnapshot(ctx context.Context, cluster string, to io.Wri
 }
 
 func (v *tablesView) RestoreSnapshot(ctx context.Context, data []byte) (admin.Restored, error) {
-	data, err := format1.UpgradeBackup(data)
+	data, err := format1.UpgradeBackup(data, v.tables.State().Options())
 	if err != nil {
 		return admin.Restored{}, fmt.Errorf("%w: %w", nameserver.ErrRefused, err)
 	}

@@ -38,7 +38,7 @@ type backup struct {
 	Namespaces   int       `json:"namespaces"`
 	Digest       string    `json:"digest"` // hash of the content; it is equal for two clusters with the same data
 
-	data []byte // complete content of the backup, in the present format
+	data []byte // complete content of the backup file
 	keys int    // number of KV entries
 }
 
@@ -83,7 +83,7 @@ func readBackup(path string) (*backup, error) {
 }
 
 func parseBackup(path string, file []byte) (*backup, error) {
-	data, err := format1.UpgradeBackup(file)
+	data, err := format1.UpgradeBackup(file, fsm.DefaultOptions())
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoBackup, err)
 	}
@@ -93,7 +93,7 @@ func parseBackup(path string, file []byte) (*backup, error) {
 	}
 	counts := tables.Counts()
 	b := &backup{File: path, Cluster: from.Cluster, Index: from.Index, Saved: time.Unix(from.Saved, 0).UTC(), Program: from.Program,
-		Size: len(file), data: data, Topics: counts.Topics, QueueEntries: counts.QueueEntries, Brokers: counts.Brokers,
+		Size: len(file), data: file, Topics: counts.Topics, QueueEntries: counts.QueueEntries, Brokers: counts.Brokers,
 		Addresses: counts.Addresses, Namespaces: counts.Namespaces}
 	for namespace := range tables.Namespaces() {
 		b.keys += namespace.Len()

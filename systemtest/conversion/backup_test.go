@@ -25,7 +25,9 @@ func TestBackup(t *testing.T) {
 	}
 	harness.CheckWords(t, stdout, `"namespaces": 3`)
 	n := harness.StartNode(t, "new")
+	harness.MustCommand(t, n, "config", "set", "historyAddressDays=7")
 	harness.MustCommand(t, n, "snapshot", "restore", file, "--force")
+	harness.CheckWords(t, harness.Settings(t, n), "historyAddressDays=7")
 	checkShown(t, want, n)
 
 	viaHTTP := harness.StartNode(t, "http")

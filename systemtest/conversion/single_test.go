@@ -82,11 +82,17 @@ func TestConvertedBrokerIsNotForeign(t *testing.T) {
 	harness.MustCall(t, register(first, second), &rocketmq.Frame{Code: rocketmq.CodeWipeWrite, Fields: map[string]string{"brokerName": "b0"}})
 	want := shown(t, n)
 	upgrade(t, n)
-	register(first, second, first, second)
+	conn := register(first, second, first, second)
 	checkShown(t, want, n)
 
+	harness.MustCall(t, conn, &rocketmq.Frame{Code: rocketmq.CodeRegisterTopic, Fields: map[string]string{"topic": "t1"},
+		Body: []byte(`{"queueDatas":[{"brokerName":"b0","perm":6,"readQueueNums":3,"writeQueueNums":3}]}`)})
+	if got := harness.Queues(t, n, "t1"); got != 3 {
+		t.Errorf("the broker has changed a topic to 3 queues, and it has %d", got)
+	}
+
 	first.Counter++
-	conn := register(first)
+	conn = register(first)
 	if err := harness.Contains(harness.Ask(t, n.Client, rocketmq.RouteOf("t0")).Body, `"perm":6`); err != nil {
 		t.Errorf("a new data version: %v", err)
 	}
