@@ -87,6 +87,7 @@ const (
 	UnknownHost     Reason = "unknown host"     // the host name in an address does not resolve
 	Unreachable     Reason = "unreachable"      // no peer answers at an address
 	OtherSecret     Reason = "other secret"     // the peer at the given address has another secret or certificate
+	OldRelease      Reason = "old release"      // the peer at the given address runs a release that cannot be in one cluster with this one
 	OtherCluster    Reason = "other cluster"    // the peer at the given address belongs to another cluster
 	OtherNode       Reason = "other node"       // the peer at the given address has another node ID
 	OtherAddress    Reason = "other address"    // the peer at the given address says that it has another address

@@ -60,7 +60,7 @@ func (f *founding) run() {
 			problems = []error{fmt.Errorf("waiting for %s to form it", n.cfg.founders()[0])}
 		}
 		because := n.cfg.explain(problems...)
-		if because != logged || time.Since(loggedAt) > foundingReminder {
+		if because != logged || time.Since(loggedAt) > reminderFor(problems) {
 			n.log.Warn("not in a cluster yet", "because", because)
 			logged, loggedAt = because, time.Now()
 		}
@@ -72,6 +72,17 @@ func (f *founding) run() {
 			return
 		}
 	}
+}
+
+// reminderFor returns the time after which the same problems are logged again. An old peer stays until somebody upgrades
+// it, so it is logged only once a minute, as in package peer.
+func reminderFor(problems []error) time.Duration {
+	for _, err := range problems {
+		if problem := new(Error); errors.As(err, &problem) && problem.Reason == OldRelease {
+			return time.Minute
+		}
+	}
+	return foundingReminder
 }
 
 // enter makes this peer a member of the cluster. If the cluster is not formed yet, the method also writes the first log
@@ -244,6 +255,8 @@ func (n *Node) introduce(ctx context.Context, addr string) (*clusterpb.Introduct
 	switch {
 	case peer.IsUnresolved(err):
 		return nil, &Error{Reason: UnknownHost, Address: addr, Text: "the name of peer " + addr + " does not resolve"}
+	case errors.Is(err, peer.ErrOldPeer):
+		return nil, &Error{Reason: OldRelease, Address: addr, Text: fmt.Sprintf("peer %s %v", addr, peer.ErrOldPeer)}
 	case errors.As(err, &untrusted):
 		return nil, err // the text of this error already contains the address
 	case err != nil:

@@ -101,11 +101,16 @@ func (n *Network) acceptTLS(t *trackedConn) (net.Conn, error) {
 		return t, nil
 	}
 	t.SetDeadline(time.Now().Add(handshakeTimeout))
-	if n.cfg.TLSOptional {
-		t.peeked = make([]byte, 1)
-		if _, err := io.ReadFull(t.Conn, t.peeked); err != nil || t.peeked[0] != tlsRecord {
-			return t, err
-		}
+	begin := make([]byte, 2)
+	if _, err := io.ReadFull(t.Conn, begin); err != nil {
+		return t, err
+	}
+	if (begin[0] == connRaft || begin[0] == connRequests) && begin[1] == oldLengthStart {
+		return t, answerOldHello(t)
+	}
+	t.peeked = begin
+	if n.cfg.TLSOptional && begin[0] != tlsRecord {
+		return t, nil
 	}
 	c, err := tlslimit.Server(n.ctx, t, n.cfg.TLS)
 	if err != nil {
@@ -118,7 +123,7 @@ func (n *Network) acceptTLS(t *trackedConn) (net.Conn, error) {
 // minute, because anyone can connect as often as they like.
 func (n *Network) refuse(c net.Conn, err error, warn bool) {
 	if errors.Is(err, ErrOldPeer) {
-		n.warnOfOldPeer(c.RemoteAddr().String())
+		n.warn("old peer", "refused a connection to the peer port", err, "remote", c.RemoteAddr())
 	} else if warn {
 		n.warn("refused", "refused a connection to the peer port: it comes from a peer with another secret or certificate, or from a stranger", err, "remote", c.RemoteAddr())
 	} else {

@@ -181,7 +181,7 @@ func (s *connSet) close() {
 type trackedConn struct {
 	net.Conn
 	set    *connSet
-	peeked []byte // first byte of the connection, if it was read to detect TLS; Read returns it again
+	peeked []byte // first bytes of the connection, if they were read before TLS; Read returns them again
 
 	raftWith string // member at the other end of a Raft connection, otherwise ""; guarded by the mutex of set
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"net"
 
 	"namesrv/internal/tlslimit"
@@ -30,8 +29,6 @@ func (n *Network) dial(ctx context.Context, addr string, kind byte, to string) (
 	if err != nil && n.cfg.TLSOptional && !errors.Is(err, errRefused) { // try without TLS, because the other peer may not use it yet
 		if c, who, plainErr := n.dialWith(ctx, nil, addr, kind, to); plainErr == nil {
 			return c, who, nil
-		} else if errors.Is(plainErr, ErrOldPeer) {
-			err = plainErr
 		}
 	}
 	return c, who, err
@@ -56,7 +53,7 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 			if isUntrusted(err) {
 				return nil, receiver{}, n.untrustedError(addr, err)
 			}
-			return nil, receiver{}, noPeer(err)
+			return nil, receiver{}, n.explainHangUp(ctx, nil, addr, noPeer(err)) // an old peer without TLS hangs up here
 		}
 	}
 	who, err := n.greet(c, kind, to)
@@ -65,11 +62,7 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 	}
 	if err != nil {
 		c.Close()
-		if wasClosed(err) && answersFormat1(ctx, conf, addr) {
-			n.warnOfOldPeer(addr)
-			err = fmt.Errorf("%s: %w", addr, ErrOldPeer)
-		}
-		return nil, receiver{}, err
+		return nil, receiver{}, n.explainHangUp(ctx, conf, addr, err)
 	}
 	return c, who, nil
 }

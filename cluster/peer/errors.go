@@ -21,8 +21,6 @@ var (
 	ErrNoPeer = errors.New("no peer answers there")
 	// ErrPeerUsesTLS is logged if another peer connects with TLS and this one does not use it.
 	ErrPeerUsesTLS = errors.New("the other peer uses TLS and this one does not")
-	// ErrOldPeer is returned and logged if the other peer uses the handshake of format 1.
-	ErrOldPeer = errors.New("the other peer runs a release of format 1, which cannot connect to this release; see docs/upgrade.md")
 	// ErrConnectionLost is returned if a connection ended before the response arrived. The next call
 	// opens a new connection.
 	ErrConnectionLost = errors.New("connection to peer lost")

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"syscall"
@@ -15,60 +16,90 @@ import (
 	"namesrv/internal/tlslimit"
 )
 
-// Releases of format 1 put a length of four bytes before a handshake message, and later releases a varint. This file
-// recognizes such a peer, so that the operator learns why it does not connect. Both formats have the same field
-// numbers for the version and the member IDs.
+// Peers of release 1646496 put four bytes of length before a handshake message, where later releases put a varint. The
+// two kinds of peers cannot work together. This file only recognises an old peer, so that operators learn the reason.
 
-// warnOfOldPeer logs at most once a minute that a peer of format 1 was found.
-func (n *Network) warnOfOldPeer(addr string) {
-	n.warn("old peer", "a peer of an earlier release cannot connect", ErrOldPeer, "remote", addr)
+// ErrOldPeer is returned and logged if the other end of a connection has completed a message of the old handshake.
+var ErrOldPeer = errors.New("runs a release of format 1, which cannot be in one cluster with this release; see docs/upgrade.md")
+
+// oldLengthStart is the first byte of the length in the old handshake. A varint begins with this byte only if the
+// message is empty, and no peer sends an empty Hello.
+const oldLengthStart = 0
+
+// answerOldHello reads the rest of a Hello whose first byte of length, oldLengthStart, has been read. It always returns
+// an error, which wraps ErrOldPeer if the Hello is that of an old peer. The old peer gets a refusal that it can show.
+func answerOldHello(c io.ReadWriter) error {
+	hello := new(clusterpb.Hello)
+	if err := readOldMessage(c, []byte{oldLengthStart}, hello); err != nil {
+		return fmt.Errorf("handshake: %w", err)
+	}
+	if hello.Version != 1 || hello.From == "" {
+		return errors.New("handshake: the first message is not that of a peer")
+	}
+	refusal := &clusterpb.HelloReply{Version: 1, Error: "it runs a newer release of namesrv, which cannot be in one cluster with this release; see docs/upgrade.md"}
+	_ = writeOldMessage(c, nil, refusal) // the connection is closed next in any case
+	return fmt.Errorf("peer %.100q %w", hello.From, ErrOldPeer)
 }
 
-// isFormat1Hello reports whether r continues with a Hello of format 1. The caller has read the first byte of its
-// length, which is 0 and therefore looks like an empty message.
-func isFormat1Hello(r io.Reader) bool {
-	var hello clusterpb.Hello
-	return readFormat1(r, 3, &hello) && hello.Version == 1 && hello.From != ""
+// explainHangUp returns an error that wraps ErrOldPeer if a handshake has failed because the server at addr is an old
+// peer. Otherwise, it returns the error of the handshake. An old peer closes the connection without an answer, like many
+// other servers. Therefore, this method connects again and tries the old handshake.
+func (n *Network) explainHangUp(ctx context.Context, conf *tls.Config, addr string, err error) error {
+	hungUp := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	if !hungUp || !n.speaksOldHandshake(ctx, conf, addr) {
+		return err
+	}
+	err = fmt.Errorf("peer %s %w", addr, ErrOldPeer)
+	if _, cluster := n.cfg.Local.Identity(); cluster != "" { // before that, package cluster logs why this peer is in no cluster
+		n.warn(addr, "a peer cannot be reached", err)
+	}
+	return err
 }
 
-// wasClosed reports whether the other end closed the connection, as a peer of format 1 does after our Hello.
-func wasClosed(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
-}
-
-// answersFormat1 reports whether the server at addr answers a Hello of format 1 in that format. The Hello has no
-// version, so the old peer refuses it and changes nothing.
-func answersFormat1(ctx context.Context, conf *tls.Config, addr string) bool {
+// speaksOldHandshake sends an empty Hello in the old form. An old peer refuses it and names its member ID. The Hello is
+// empty so that it reveals nothing without TLS, and so that a newer peer does not take its sender for an old peer.
+func (n *Network) speaksOldHandshake(ctx context.Context, conf *tls.Config, addr string) bool {
 	raw, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return false
 	}
 	defer raw.Close()
-	defer context.AfterFunc(ctx, func() { raw.Close() })()
+	for _, done := range []context.Context{n.ctx, ctx} {
+		stop := context.AfterFunc(done, func() { raw.Close() })
+		defer stop()
+	}
 	c := raw
 	if conf != nil {
 		if c, err = tlslimit.Client(ctx, raw, forHost(conf, addr)); err != nil {
 			return false
 		}
 	}
-	if _, err := c.Write([]byte{connRequests, 0, 0, 0, 0}); err != nil {
-		return false
-	}
-	var reply clusterpb.HelloReply
-	return readFormat1(c, 4, &reply) && reply.Version == 1 && reply.Member != "" && reply.Error != ""
+	reply := new(clusterpb.HelloReply)
+	return writeOldMessage(c, []byte{connRequests}, new(clusterpb.Hello)) == nil && readOldMessage(c, nil, reply) == nil &&
+		reply.Version == 1 && reply.Member != "" && reply.Error != ""
 }
 
-// readFormat1 reads the last lengthBytes bytes of a length, and then the message. It reports whether both were valid.
-func readFormat1(r io.Reader, lengthBytes int, m proto.Message) bool {
+func writeOldMessage(w io.Writer, prefix []byte, m proto.Message) error {
+	raw, err := proto.Marshal(m)
+	if err == nil {
+		_, err = w.Write(append(binary.BigEndian.AppendUint32(prefix, uint32(len(raw))), raw...))
+	}
+	return err
+}
+
+// readOldMessage reads a message of the old handshake. The caller passes the bytes of the length that it has read.
+func readOldMessage(r io.Reader, begin []byte, m proto.Message) error {
 	var length [4]byte
-	if _, err := io.ReadFull(r, length[4-lengthBytes:]); err != nil {
-		return false
+	if _, err := io.ReadFull(r, length[copy(length[:], begin):]); err != nil {
+		return err
 	}
 	size := binary.BigEndian.Uint32(length[:])
 	if size > maxHello {
-		return false
+		return fmt.Errorf("message of %d bytes", size)
 	}
-	data := make([]byte, size)
-	_, err := io.ReadFull(r, data)
-	return err == nil && proto.Unmarshal(data, m) == nil
+	raw := make([]byte, size)
+	if _, err := io.ReadFull(r, raw); err != nil {
+		return err
+	}
+	return proto.Unmarshal(raw, m)
 }
