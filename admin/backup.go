@@ -22,7 +22,7 @@ const (
 
 // Restored describes the result of restoring a backup.
 type Restored struct {
-	ID            string `json:"id"`              // name of the restore; see RestoreState
+	ID            string `json:"id"`              // ID of the restore, see RestoreState
 	Addresses     int    `json:"addresses"`       // number of broker addresses that were restored
 	RoutesLeftOut bool   `json:"routes_left_out"` // whether the topics in the backup were not restored, because they were too large for one log entry; brokers register them again within 30 s
 }
@@ -52,8 +52,8 @@ func (h *handler) saveSnapshot(w http.ResponseWriter, r *http.Request) {
 	status, err := h.Cluster.Status(ctx)
 	if err == nil {
 		w.Header().Set("Content-Type", "application/octet-stream")
-		w.Header().Set("Namesrv-Cluster", status.Cluster)
-		w.Header().Set("Namesrv-Index", strconv.FormatUint(status.AppliedIndex, 10)) // the backup contains at least this log entry
+		w.Header().Set("Namesrv-Cluster", status.Cluster)                            // PUT /v1/snapshot asks for this UUID
+		w.Header().Set("Namesrv-Index", strconv.FormatUint(status.AppliedIndex, 10)) // the backup includes at least this log entry
 		index, err = h.Tables.SaveSnapshot(ctx, status.Cluster, w)
 		err = h.Translate(err)
 	}
@@ -67,7 +67,7 @@ func (h *handler) saveSnapshot(w http.ResponseWriter, r *http.Request) {
 func (h *handler) restoreSnapshot(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := extendDeadlines(w, r)
 	defer cancel()
-	restored, err := h.restore(h.withClient(ctx, r), http.MaxBytesReader(w, r.Body, maxSnapshot), r)
+	restored, err := h.restore(ctx, http.MaxBytesReader(w, r.Body, maxSnapshot), r)
 	err = h.Translate(err)
 	h.auditLine("restore snapshot", r, h.resultOf(ctx, restored, err))
 	respond(w, restored, err)
@@ -89,13 +89,13 @@ func (h *handler) restore(ctx context.Context, body io.Reader, r *http.Request) 
 	if err != nil {
 		return Restored{}, err
 	}
-	data, err := io.ReadAll(body)
+	running, end := h.restores.begin(id)
+	defer end()
+	data, err := io.ReadAll(io.TeeReader(body, running))
 	if err != nil {
 		return Restored{}, badBody(err)
 	}
-	h.restores.begin(id, len(data))
-	restored, err := h.Tables.RestoreSnapshot(ctx, data)
-	h.restores.end(id, h.Translate(err))
+	restored, err := h.Tables.RestoreSnapshot(h.Changing(ctx, r.RemoteAddr, restoringProgram(r, id)), data)
 	restored.ID = id
 	return restored, err
 }
@@ -147,7 +147,19 @@ func (c *Client) SaveSnapshot(ctx context.Context) ([]byte, error) {
 // If the error wraps ErrNotTaken, or has a Kind such as KindRefused or KindNoLeader, nothing was changed. After any
 // other error, such as a timeout, the server may have restored the backup. It is safe to repeat the call.
 func (c *Client) RestoreSnapshot(ctx context.Context, cluster string, backup []byte, force bool) (Restored, error) {
-	query := url.Values{"cluster": {cluster}, "force": {strconv.FormatBool(force)}}
+	return c.Restore(ctx, backup, RestoreOptions{Cluster: cluster, Force: force})
+}
+
+// RestoreOptions are the parameters of [Client.Restore].
+type RestoreOptions struct {
+	ID      string // ID by which RestoreState names the restore; "" lets the server choose one
+	Cluster string // cluster UUID in the backup
+	Force   bool   // whether to restore the backup of another cluster too
+}
+
+// Restore is like [Client.RestoreSnapshot], but the caller can choose the ID of the restore.
+func (c *Client) Restore(ctx context.Context, backup []byte, opts RestoreOptions) (Restored, error) {
+	query := url.Values{"cluster": {opts.Cluster}, "force": {strconv.FormatBool(opts.Force)}, "id": {opts.ID}}
 	var restored Restored
 	data := newUpload(backup)
 	err := c.call(ctx, request{method: http.MethodPut, path: path("snapshot") + "?" + query.Encode(), upload: data}, &restored)

@@ -23,7 +23,7 @@
 //	PATCH  /v1/config                     {name: value, …}: changes settings
 //	GET    /v1/snapshot                   a backup of tables and settings, in binary form
 //	PUT    /v1/snapshot?cluster=&force=   replaces tables and settings by those of a backup
-//	GET    /v1/snapshot/restore           {"restored", "running", "bytes"}: restores at this peer since its start
+//	GET    /v1/snapshot/restore           {"restored", "running", "bytes"}: the last restore, and the one that runs at this peer
 //	GET    /v1/kv                         all keys of all namespaces
 //	GET    /v1/kv/{ns}                    all keys of a namespace
 //	GET    /v1/kv/{ns}/{key}              one value

@@ -52,7 +52,6 @@ type Config struct {
 
 // handler serves the HTTP port of one peer.
 type handler struct {
-	restores restoreTracker
 	Config
 	audit    hclog.Logger
 	denied   loglimit.PerClient // limits the log lines about denied changes
@@ -61,7 +60,8 @@ type handler struct {
 	lists    chan struct{}      // contains an element for each client that is getting a long list at the moment, see fewAtATime
 	newest   sharedMessage      // latest message with new events, which all subscribers get
 
-	subscribers subscribers // clients that get each new event
+	subscribers subscribers     // clients that get each new event
+	restores    runningRestores // restores that this peer is working on
 
 	// This field contains the addresses of members whose host names could not be resolved, so that each is logged only
 	// once.

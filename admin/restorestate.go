@@ -4,52 +4,27 @@ import (
 	"context"
 	"crypto/rand"
 	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
+
+	"namesrv/fsm/history"
 )
 
-const maxRestoreID = 64 // in bytes
+// maxRestoreID is the size limit for the ID of a restore, in bytes.
+const maxRestoreID = 64
 
-// RestoreState describes the restores that one peer has received since its start. It is not replicated.
+// RestoreState says what became of restores.
 type RestoreState struct {
-	Restored string `json:"restored"` // ID of the last restore that succeeded; "" if there is none
-	Running  string `json:"running"`  // ID of the latest restore if it still runs or its outcome is unknown; otherwise ""
-	Bytes    int    `json:"bytes"`    // size of the backup of Running
+	Restored string `json:"restored"` // ID of the last restore in the history of changes, which all peers share; "" if there is none
+	Running  string `json:"running"`  // ID of the newest restore that the asked peer is working on; "" if there is none
+	Bytes    uint64 `json:"bytes"`    // bytes of the running restore that have arrived
 }
 
-// restoreTracker keeps the RestoreState of this peer.
-type restoreTracker struct {
-	mu    sync.Mutex // guards state
-	state RestoreState
-}
-
-func (t *restoreTracker) begin(id string, size int) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.state.Running, t.state.Bytes = id, size
-}
-
-// end stores the result of a restore. After a timeout, the restore can still take effect, and therefore stays running.
-func (t *restoreTracker) end(id string, err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if err == nil {
-		t.state.Restored = id
-	} else if kind := asError(err).Kind; kind == KindTimeout || kind == KindInternal {
-		return
-	}
-	if t.state.Running == id {
-		t.state.Running, t.state.Bytes = "", 0
-	}
-}
-
-func (h *handler) restoreState(*http.Request) (any, error) {
-	h.restores.mu.Lock()
-	defer h.restores.mu.Unlock()
-	return h.restores.state, nil
-}
-
-// restoreID returns the ID that the caller has given to a restore, or a random one.
+// restoreID returns the ID that the caller has given to a restore, or a new one.
 func restoreID(r *http.Request) (string, error) {
 	id := r.URL.Query().Get("id")
 	switch {
@@ -61,7 +36,76 @@ func restoreID(r *http.Request) (string, error) {
 	return id, nil
 }
 
-// RestoreState returns the state of the restores that the peer has received since its start.
+// restoringProgram returns the name of the program that the history of changes shows for a restore. The name ends with
+// the ID of the restore. Therefore every peer knows the ID, also after a restart, without a new field in the log.
+func restoringProgram(r *http.Request, id string) string {
+	const maxAgent = 256 // the history cuts long texts, and must not cut the ID
+	return history.Cut(r.UserAgent(), maxAgent) + " (restore " + id + ")"
+}
+
+// restoreInProgram finds the ID in a result of restoringProgram.
+var restoreInProgram = regexp.MustCompile(` \(restore (\S+)\)$`)
+
+// restoreState answers only with a leader, because callers conclude from the answer that a restore has had no effect.
+func (h *handler) restoreState(r *http.Request) (any, error) {
+	state := h.restores.newest() // before the history, so that a restore that ends meanwhile is in one of the two
+	var stale atomic.Bool
+	found, err := h.Tables.Events(h.Reading(r.Context(), func() { stale.Store(true) }), EventFilter{Kind: history.Table, Limit: 1})
+	if err != nil {
+		return nil, err
+	}
+	if stale.Load() {
+		return nil, failure(KindNoLeader, "no leader: this peer may not know the last restore")
+	}
+	for _, e := range found.Events {
+		state.Restored = "index-" + strconv.FormatUint(e.Index, 10) // some releases give no ID to a restore
+		if id := restoreInProgram.FindStringSubmatch(e.Program); id != nil {
+			state.Restored = id[1]
+		}
+	}
+	return state, nil
+}
+
+// runningRestore is a restore that this peer is working on. Its method Write counts the bytes that have arrived.
+type runningRestore struct {
+	id    string
+	bytes atomic.Uint64
+}
+
+func (r *runningRestore) Write(p []byte) (int, error) {
+	r.bytes.Add(uint64(len(p)))
+	return len(p), nil
+}
+
+type runningRestores struct {
+	mu   sync.Mutex // guards the field below
+	list []*runningRestore
+}
+
+// begin notes a restore as running until the caller calls end.
+func (l *runningRestores) begin(id string) (running *runningRestore, end func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	running = &runningRestore{id: id}
+	l.list = append(l.list, running)
+	return running, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.list = slices.DeleteFunc(l.list, func(r *runningRestore) bool { return r == running })
+	}
+}
+
+func (l *runningRestores) newest() RestoreState {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.list) == 0 {
+		return RestoreState{}
+	}
+	last := l.list[len(l.list)-1]
+	return RestoreState{Running: last.id, Bytes: last.bytes.Load()}
+}
+
+// RestoreState returns what became of restores.
 func (c *Client) RestoreState(ctx context.Context) (RestoreState, error) {
 	return get[RestoreState](ctx, c, "snapshot", "restore")
 }

@@ -185,9 +185,6 @@ func TestFailuresPrintNoJSON(t *testing.T) {
 		if worksOffline(command) || command == "cluster status" || command == "cluster health" {
 			continue
 		}
-		if command == "snapshot status" {
-			continue // needs no leader
-		}
 		t.Run(command, func(t *testing.T) {
 			got := runProgram(t, append(strings.Fields(command+" "+args), "-o", "json")...)
 			got.oneLine(t, exitNoLeader, "no leader")

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -18,9 +19,10 @@ func snapshotRestore(c *cli.Context) error {
 		return fmt.Errorf("%w; nothing was changed", err)
 	}
 	return runChange(c, func(ctx context.Context, client *admin.Client) error {
-		restored, err := client.RestoreSnapshot(ctx, b.Cluster, b.data, c.Bool(flagForce))
+		id := rand.Text()
+		restored, err := client.Restore(ctx, b.data, admin.RestoreOptions{ID: id, Cluster: b.Cluster, Force: c.Bool(flagForce)})
 		if err != nil {
-			return explainRestore(err)
+			return explainRestore(id, err)
 		}
 		return b.showRestored(c, restored)
 	})
@@ -39,7 +41,7 @@ func (b *backup) showRestored(c *cli.Context, restored admin.Restored) error {
 }
 
 // explainRestore adds advice to the error of "namesrv snapshot restore".
-func explainRestore(err error) error {
+func explainRestore(id string, err error) error {
 	if errors.Is(err, admin.ErrNotTaken) || errors.Is(err, admin.ErrNoLeader) {
 		return fmt.Errorf("%w; nothing was changed", err)
 	}
@@ -49,10 +51,10 @@ func explainRestore(err error) error {
 	}
 	// %v instead of %w hides the type of err. Otherwise, the caller would add its usual advice for this type, which is
 	// wrong for a restore.
-	return &exitError{exitTimeout, fmt.Errorf("it is not known whether the restore took effect (%v): run the same command again", err)}
+	return &exitError{exitTimeout, fmt.Errorf("it is not known whether the restore took effect (%v): run the same command again; this restore has the ID %s", err, id)}
 }
 
-// snapshotStatus shows the restores that one peer has received. The command exists for scripts of earlier releases.
+// snapshotStatus shows what became of restores. The command exists for scripts of earlier releases.
 func snapshotStatus(c *cli.Context) error {
 	if err := cmp.Or(checkArguments(c), checkOutput(c)); err != nil { // prepare skips hidden commands
 		return err

@@ -42,9 +42,10 @@ func snapshotCommand() *cli.Command {
 				Action: snapshotRestore,
 			},
 			{
-				Name: "status", Hidden: true, Usage: "show the restores that one peer has received since its start",
-				Description: "Ask the peer that received the restore. Other peers do not know its ID.\n\nExample:\n  namesrv snapshot status",
-				Flags:       clientFlags(), Action: snapshotStatus,
+				Name: "status", Hidden: true, Usage: "show which restore took effect last, and which one the peer is working on",
+				Description: "The last restore comes from the history of changes, so every peer knows it until the history is full. A KV table\n" +
+					"that is too large for one log entry follows key by key, and can be incomplete if that restore has failed.\n\nExample:\n  namesrv snapshot status",
+				Flags: clientFlags(), Action: snapshotStatus,
 			},
 		},
 	}
