@@ -3,6 +3,7 @@ package main
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 )
@@ -54,7 +55,7 @@ func find(commands []*cli.Command, args []string) (command *cli.Command, name, e
 		}
 		if flag, inline := anyFlag(all, args[i]); flag != nil {
 			end := i + 1
-			if takesValue(flag) && !inline {
+			if takesValue(flag) && !inline && !isWaitSwitch(flag, args[i+1:]) {
 				end = min(i+2, len(args))
 			}
 			early, i = append(early, args[i:end]...), end-1
@@ -72,9 +73,19 @@ func find(commands []*cli.Command, args []string) (command *cli.Command, name, e
 	return command, name, early, nil
 }
 
+// isWaitSwitch reports whether a flag in front of the command's name is the --wait of "broker drain", which has no value.
+// The --wait of "cluster join" is followed by a duration.
+func isWaitSwitch(flag cli.Flag, following []string) bool {
+	if flag.Names()[0] != flagOldWait || len(following) == 0 {
+		return false
+	}
+	_, err := time.ParseDuration(following[0])
+	return err != nil
+}
+
 // anyFlag returns the flag that arg stands for. It is used for flags in front of the command's name, when the command
 // is not known yet. It searches all commands and returns the first match, because flags with the same name have the
-// same meaning in all commands.
+// same meaning in all commands, except for --wait.
 func anyFlag(commands []*cli.Command, arg string) (flag cli.Flag, inline bool) {
 	for _, command := range commands {
 		if flag, inline = flagOf(command, arg); flag == nil {

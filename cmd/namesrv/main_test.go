@@ -204,7 +204,7 @@ func TestFlagsHaveOneMeaning(t *testing.T) {
 		for _, command := range commands {
 			for _, flag := range command.Flags {
 				for _, name := range flag.Names() {
-					if before, known := takes[name]; known && before != takesValue(flag) {
+					if before, known := takes[name]; known && before != takesValue(flag) && name != flagOldWait { // see isWaitSwitch
 						t.Errorf("%s of %s: takes a value: %v, but not in another command", name, command.Name, takesValue(flag))
 					}
 					takes[name] = takesValue(flag)
