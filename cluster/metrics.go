@@ -106,6 +106,9 @@ func newCounters() *counters {
 
 	c.applied = histogram("apply_seconds", "Time to apply one log entry to the tables.", applyBuckets)
 	c.writes = histograms("log_write_seconds", "Time of one write to the Raft log file, fsync included.", "op")
+	for _, op := range []string{"append", "truncate", "state", "term"} {
+		c.writes.WithLabelValues(op)
+	}
 	return c
 }
 

@@ -32,6 +32,7 @@ func (s *Service) Collectors() []prometheus.Collector {
 		gaugeOf("broker_sessions", "Broker addresses that have a connection to this peer.", func() float64 { return float64(s.sessions.countConnected()) }),
 		registrations("logged", &s.registrationHandlers.logged),
 		registrations("unchanged", &s.registrationHandlers.unchanged),
+		registrations("touched", new(atomic.Uint64)), // always 0: a new connection needs no log entry, but queries may name this series
 		registrations("refused", &s.registrationHandlers.refused),
 		conflicts("taken", &s.conflicts.taken),
 		conflicts("ignored", &s.conflicts.ignored),
