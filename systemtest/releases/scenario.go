@@ -145,7 +145,8 @@ func (s *scenario) register(host string, b *rocketmq.Registration, topics ...str
 }
 
 // withTopics gives a broker a new data version and other topics, and returns its registration. The names of the topics
-// begin with that of the broker. A peer logs the new data version of a known broker even if the tables then refuse it.
+// begin with that of the broker. A peer logs such a registration of a known broker even if the tables then refuse it,
+// but only if it has at least two topics.
 func withTopics(b *rocketmq.Registration, topics ...string) *rocketmq.Frame {
 	b.Counter++
 	b.Topics = nil

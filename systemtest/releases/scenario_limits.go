@@ -21,10 +21,10 @@ func (s *scenario) topicLimits() {
 	b := s.broker("limit", natHost)
 	s.must(ownHost, withBulk(b, 1, maxTopics-2))
 	s.try(otherHost, withTopics(b, "fits-1", "fits-2"))
-	s.try(otherHost, withTopics(b, "over-foreign-limit"))
+	s.try(otherHost, withTopics(b, "fits-1", "over-foreign-limit"))
 	s.try(ownHost, rocketmq.RegisterTopic(topicOf(b, "over-single-limit"), b.Broker, 1))
 	s.try(ownHost, withBulk(b, maxTopics+1, 2*maxTopics))
-	s.try(ownHost, withTopics(b, "over-own-limit"))
+	s.try(ownHost, withTopics(b, "fits-1", "over-own-limit"))
 }
 
 // fullTables fills the tables up to the reserve, and then sends changes that may use the reserve and changes that may not.
@@ -42,6 +42,9 @@ func (s *scenario) fullTables() {
 	s.try(host(6), withTopics(half, "a"))
 	swapped := s.broker("swapped", natHost)
 	s.register(host(7), swapped, "a", "b", "c", "d", "e", "f")
+	remapped := s.broker("remapped", natHost)
+	remapped.Static = static(remapped, "a", 1)
+	s.register(host(10), remapped, "a", "b")
 
 	s.set("maxTableBytes=" + strconv.Itoa(maxTableBytes))
 	fillers := s.fill()
@@ -56,6 +59,10 @@ func (s *scenario) fullTables() {
 	s.try(host(4), withTopics(mapped, "a", "b"))
 	swapped.Addr, swapped.Static = s.addr(natHost), static(swapped, "a", 1) // frees more than the mapping needs
 	s.try(host(9), withTopics(swapped, "a", "b"))
+	remapped.Static = static(remapped, "a", 2) // needs no more than the old mapping
+	s.try(host(10), withTopics(remapped, "a", "added"))
+	padded.Cluster += "-renamed" // needs more memory, but adds no topic
+	s.try(otherHost, withTopics(padded, "a", "b"))
 	s.try(ownHost, rocketmq.PutKV(s.round, "refused", "value"))
 	s.putTogether("refused-", "value")
 	s.admin(http.MethodPost, "/v1/brokers/"+small.Broker+"/drain", "")
