@@ -68,6 +68,7 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.UnknownHost:     "check that name, and the DNS of this host",
 	cluster.Unreachable:     "is it running? A new peer needs an empty --data-dir, --bootstrap-expect 0, this address as its --peer-advertise, and the same --peer-secret-file as the others",
 	cluster.OtherSecret:     sameSecretAdvice,
+	cluster.OldRelease:      "stop all peers of the old release before you start the new one",
 	cluster.OtherCluster:    "give the right --data-dir, or empty this one and let the peer join anew",
 	cluster.OtherNode:       "check its address and --node-id",
 	cluster.OtherAddress:    "use that address, or start it with --peer-advertise ADDRESS",
