@@ -145,7 +145,7 @@ func documentedMetrics(t *testing.T) map[string]metric {
 func promtool(t *testing.T, stdin []byte, args ...string) {
 	t.Helper()
 	harness.NeedProgram(t, "promtool", "prometheus")
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // the tests of the rules need seconds of processor time, which they share with all parallel tests
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "promtool", args...)
 	cmd.Stdin = bytes.NewReader(stdin)
