@@ -110,7 +110,13 @@ func EncodeSetOptions(properties map[string]string) []byte {
 // EncodeInit returns the first command of a cluster. It sets the settings, as [EncodeSetOptions] does, and the KV
 // table. The last argument contains the keys and values of each namespace. A second Init command changes nothing.
 func EncodeInit(options map[string]string, kv map[string]map[string]string) []byte {
-	m := &fsmpb.Init{Options: storeOptions(options)}
+	return EncodeInitWithPolicy(options, kv, "")
+}
+
+// EncodeInitWithPolicy is like [EncodeInit], and also sets the access policy. With a policy, all founders must know
+// feature level 2.
+func EncodeInitWithPolicy(options map[string]string, kv map[string]map[string]string, policy string) []byte {
+	m := &fsmpb.Init{Options: storeOptions(options), Policy: policy}
 	for _, name := range slices.Sorted(maps.Keys(kv)) {
 		ns := &fsmpb.Namespace{Name: name}
 		for _, key := range slices.Sorted(maps.Keys(kv[name])) {
@@ -118,7 +124,11 @@ func EncodeInit(options map[string]string, kv map[string]map[string]string) []by
 		}
 		m.Kv = append(m.Kv, ns)
 	}
-	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_Init{Init: m}})
+	command := &fsmpb.Command{Version: firstVersion, Kind: &fsmpb.Command_Init{Init: m}}
+	if policy != "" {
+		command.Version = policyVersion
+	}
+	return marshal(command)
 }
 
 // encodeCommand encodes a command that every version of namesrv can apply. A command of a new kind must instead carry

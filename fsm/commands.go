@@ -55,7 +55,7 @@ func (c initCommand) apply(s *State, _ uint64) (*State, Result) {
 		return s, Result{Code: protocol.Success}
 	}
 	d := s.edit()
-	d.next.initialized = true
+	d.next.initialized, d.next.policy = true, c.Policy
 	d.next.options = d.next.options.with(c.Options)
 	for _, ns := range c.Kv {
 		d.namespace(ns.Name)

@@ -78,6 +78,9 @@ func loadKnown(m *fsmpb.Command) (command, error) {
 	if hasUnknown(m.ProtoReflect()) {
 		return nil, fmt.Errorf("%w: %s, version %d, has unknown fields", ErrUnknownCommand, kindOf(m), m.Version)
 	}
+	if err := checkPolicyVersion(m); err != nil {
+		return nil, err
+	}
 	return loadCommand(m)
 }
 
@@ -125,6 +128,8 @@ func loadCommand(m *fsmpb.Command) (command, error) {
 		return loadReplicaChange(kind.ReplicaChange)
 	case *fsmpb.Command_MemberChange:
 		return memberCommand{kind.MemberChange}, nil
+	case *fsmpb.Command_SetPolicy:
+		return setPolicyCommand{kind.SetPolicy}, nil
 	case *fsmpb.Command_LeaderChange:
 		return loadLeaderChange(kind.LeaderChange, m.Version)
 	}

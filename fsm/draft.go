@@ -81,7 +81,7 @@ func (d *draft) commit() *State {
 func (d *draft) dirty() bool {
 	return d.topics.dirty() || d.brokers.dirty() || d.lives.dirty() || d.kv.dirty() || d.lost.dirty() || d.replicas.dirty() ||
 		d.next.options != d.base.options || d.next.initialized != d.base.initialized || d.next.restored != d.base.restored ||
-		d.next.firstEpoch != d.base.firstEpoch
+		d.next.firstEpoch != d.base.firstEpoch || d.next.policy != d.base.policy
 }
 
 // putGroup stores a new version of a broker group.

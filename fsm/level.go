@@ -12,6 +12,9 @@ const (
 
 	// leaderChangeVersion is the version of the command that [EncodeLeaderChange] returns.
 	leaderChangeVersion = 2
+
+	// policyVersion is the version of the commands that contain an access policy.
+	policyVersion = 2
 )
 
 // fieldVersion is the protobuf field number of the version in a command.

@@ -76,6 +76,7 @@ func (l *loader) add(m *fsmpb.Record) error {
 		l.part = partMeta
 		l.d.next.initialized = kind.Meta.Initialized
 		l.d.next.options = l.d.next.options.with(kind.Meta.Options)
+		l.d.next.policy = kind.Meta.Policy
 		l.dropped = kind.Meta.DroppedEvents
 		l.d.next.firstEpoch = kind.Meta.FirstEpoch
 		return nil

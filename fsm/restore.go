@@ -56,7 +56,7 @@ func encodeRestore(saved *State, limit int) (r Restore, err error) {
 
 func encodeSnapshot(s *State, keepKV bool) ([]byte, error) {
 	var plain bytes.Buffer
-	if err := s.withoutLost().WithoutHistory().WriteSnapshot(&plain, Origin{}); err != nil {
+	if err := s.withoutLost().withPolicy("").WithoutHistory().WriteSnapshot(&plain, Origin{}); err != nil {
 		return nil, err
 	}
 	m := &fsmpb.Command{Version: firstVersion, Kind: &fsmpb.Command_Restore{
@@ -128,7 +128,7 @@ func (c restoreCommand) apply(s *State, index uint64) (*State, Result) {
 	if c.keepKV {
 		next = next.withKV(s)
 	}
-	next = next.withReplicas(s)
+	next = next.withReplicas(s).withPolicy(s.policy) // an old policy could open the port, or lock out brokers
 	d := next.edit()
 	d.next.initialized = s.initialized
 	d.next.restored = newVersion()

@@ -51,6 +51,7 @@ func (s *State) WriteSnapshot(w io.Writer, from Origin) error {
 	sw.message(&fsmpb.Record{Kind: &fsmpb.Record_Meta{Meta: &fsmpb.Meta{
 		Initialized: s.initialized,
 		Options:     storeAllOptions(s.options),
+		Policy:      s.policy,
 
 		DroppedEvents: s.history.Dropped(),
 		FirstEpoch:    s.firstEpoch,
@@ -173,7 +174,7 @@ func (sw *snapshotWriter) kv(s *State) {
 // tables have the same digest.
 func (s *State) Digest() (string, error) {
 	d := s.withoutLost().WithoutHistory().registeredAt(0).edit()
-	d.next.options, d.next.initialized = DefaultOptions(), false
+	d.next.options, d.next.initialized, d.next.policy = DefaultOptions(), false, ""
 	sum := sha256.New()
 	if err := d.commit().WriteSnapshot(sum, Origin{}); err != nil {
 		return "", err

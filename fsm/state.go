@@ -27,6 +27,7 @@ type State struct {
 	firstEpoch int32                 // highest epoch of all deleted entries of replicas
 
 	options     Options
+	policy      string // text of the access policy
 	initialized bool
 	restored    Version        // changes with each Restore command; not part of snapshots
 	applying    uint64         // log index of the command that is being applied to this state, for draft

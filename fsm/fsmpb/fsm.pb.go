@@ -104,6 +104,7 @@ type Command struct {
 	//	*Command_MemberChange
 	//	*Command_PutKvBatch
 	//	*Command_LeaderChange
+	//	*Command_SetPolicy
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -304,6 +305,15 @@ func (x *Command) GetLeaderChange() *LeaderChange {
 	return nil
 }
 
+func (x *Command) GetSetPolicy() *SetPolicy {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_SetPolicy); ok {
+			return x.SetPolicy
+		}
+	}
+	return nil
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -372,6 +382,10 @@ type Command_LeaderChange struct {
 	LeaderChange *LeaderChange `protobuf:"bytes,20,opt,name=leader_change,json=leaderChange,oneof"` // needs version 2
 }
 
+type Command_SetPolicy struct {
+	SetPolicy *SetPolicy `protobuf:"bytes,21,opt,name=set_policy,json=setPolicy,oneof"` // needs version 2
+}
+
 func (*Command_Register) isCommand_Kind() {}
 
 func (*Command_RegisterDeflated) isCommand_Kind() {}
@@ -403,6 +417,8 @@ func (*Command_MemberChange) isCommand_Kind() {}
 func (*Command_PutKvBatch) isCommand_Kind() {}
 
 func (*Command_LeaderChange) isCommand_Kind() {}
+
+func (*Command_SetPolicy) isCommand_Kind() {}
 
 // Cause says who asked for a change. See package history.
 type Cause struct {
@@ -1727,6 +1743,7 @@ type Init struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Options       *Options               `protobuf:"bytes,1,opt,name=options" json:"options,omitempty"`
 	Kv            []*Namespace           `protobuf:"bytes,2,rep,name=kv" json:"kv,omitempty"`
+	Policy        string                 `protobuf:"bytes,3,opt,name=policy" json:"policy,omitempty"` // access policy; needs version 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1775,6 +1792,58 @@ func (x *Init) GetKv() []*Namespace {
 	return nil
 }
 
+func (x *Init) GetPolicy() string {
+	if x != nil {
+		return x.Policy
+	}
+	return ""
+}
+
+// SetPolicy replaces the access policy.
+type SetPolicy struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Text          string                 `protobuf:"bytes,1,opt,name=text" json:"text,omitempty"` // empty for none
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetPolicy) Reset() {
+	*x = SetPolicy{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetPolicy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetPolicy) ProtoMessage() {}
+
+func (x *SetPolicy) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetPolicy.ProtoReflect.Descriptor instead.
+func (*SetPolicy) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *SetPolicy) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 // Restore replaces all tables and settings by those of a snapshot.
 type Restore struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1786,7 +1855,7 @@ type Restore struct {
 
 func (x *Restore) Reset() {
 	*x = Restore{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsmpb_fsm_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1798,7 +1867,7 @@ func (x *Restore) String() string {
 func (*Restore) ProtoMessage() {}
 
 func (x *Restore) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsmpb_fsm_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1811,7 +1880,7 @@ func (x *Restore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Restore.ProtoReflect.Descriptor instead.
 func (*Restore) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Restore) GetSnapshot() []byte {
@@ -1838,7 +1907,7 @@ type ForgetLost struct {
 
 func (x *ForgetLost) Reset() {
 	*x = ForgetLost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsmpb_fsm_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1850,7 +1919,7 @@ func (x *ForgetLost) String() string {
 func (*ForgetLost) ProtoMessage() {}
 
 func (x *ForgetLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsmpb_fsm_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1863,7 +1932,7 @@ func (x *ForgetLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetLost.ProtoReflect.Descriptor instead.
 func (*ForgetLost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ForgetLost) GetBroker() string {
@@ -1892,7 +1961,7 @@ type ReplicaChange struct {
 
 func (x *ReplicaChange) Reset() {
 	*x = ReplicaChange{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsmpb_fsm_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1904,7 +1973,7 @@ func (x *ReplicaChange) String() string {
 func (*ReplicaChange) ProtoMessage() {}
 
 func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsmpb_fsm_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1917,7 +1986,7 @@ func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaChange.ProtoReflect.Descriptor instead.
 func (*ReplicaChange) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReplicaChange) GetBroker() string {
@@ -2026,7 +2095,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsmpb_fsm_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2038,7 +2107,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsmpb_fsm_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2051,7 +2120,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Replica) GetId() int64 {
@@ -2099,7 +2168,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2111,7 +2180,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2124,7 +2193,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Claim) GetCluster() string {
@@ -2157,7 +2226,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2169,7 +2238,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2182,7 +2251,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Join) GetCluster() string {
@@ -2254,7 +2323,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2266,7 +2335,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2279,7 +2348,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Sync) GetMaster() int64 {
@@ -2328,7 +2397,7 @@ type Elect struct {
 
 func (x *Elect) Reset() {
 	*x = Elect{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2340,7 +2409,7 @@ func (x *Elect) String() string {
 func (*Elect) ProtoMessage() {}
 
 func (x *Elect) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2353,7 +2422,7 @@ func (x *Elect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Elect.ProtoReflect.Descriptor instead.
 func (*Elect) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Elect) GetWinner() int64 {
@@ -2387,7 +2456,7 @@ type Clean struct {
 
 func (x *Clean) Reset() {
 	*x = Clean{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2399,7 +2468,7 @@ func (x *Clean) String() string {
 func (*Clean) ProtoMessage() {}
 
 func (x *Clean) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2412,7 +2481,7 @@ func (x *Clean) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Clean.ProtoReflect.Descriptor instead.
 func (*Clean) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Clean) GetIds() []int64 {
@@ -2443,7 +2512,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2455,7 +2524,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2468,7 +2537,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Result) GetCode() int32 {
@@ -2522,7 +2591,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2534,7 +2603,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2547,7 +2616,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Header) GetKind() string {
@@ -2618,7 +2687,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2630,7 +2699,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2643,7 +2712,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -2813,13 +2882,14 @@ type Meta struct {
 	Options       *Options               `protobuf:"bytes,2,opt,name=options" json:"options,omitempty"`                                   // complete
 	DroppedEvents uint64                 `protobuf:"varint,3,opt,name=dropped_events,json=droppedEvents" json:"dropped_events,omitempty"` // highest log index of an event that is no longer in the history
 	FirstEpoch    int32                  `protobuf:"zigzag32,4,opt,name=first_epoch,json=firstEpoch" json:"first_epoch,omitempty"`        // highest epoch of all deleted Replicas
+	Policy        string                 `protobuf:"bytes,5,opt,name=policy" json:"policy,omitempty"`                                     // access policy; needs feature level 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Meta) Reset() {
 	*x = Meta{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2831,7 +2901,7 @@ func (x *Meta) String() string {
 func (*Meta) ProtoMessage() {}
 
 func (x *Meta) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2844,7 +2914,7 @@ func (x *Meta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meta.ProtoReflect.Descriptor instead.
 func (*Meta) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Meta) GetInitialized() bool {
@@ -2875,6 +2945,13 @@ func (x *Meta) GetFirstEpoch() int32 {
 	return 0
 }
 
+func (x *Meta) GetPolicy() string {
+	if x != nil {
+		return x.Policy
+	}
+	return ""
+}
+
 type Broker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
@@ -2894,7 +2971,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2906,7 +2983,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2919,7 +2996,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Broker) GetName() string {
@@ -3017,7 +3094,7 @@ type Live struct {
 
 func (x *Live) Reset() {
 	*x = Live{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +3106,7 @@ func (x *Live) String() string {
 func (*Live) ProtoMessage() {}
 
 func (x *Live) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3119,7 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Live.ProtoReflect.Descriptor instead.
 func (*Live) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Live) GetCluster() string {
@@ -3128,7 +3205,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3140,7 +3217,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3153,7 +3230,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Topic) GetName() string {
@@ -3205,7 +3282,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3217,7 +3294,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3230,7 +3307,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Lost) GetBroker() string {
@@ -3292,7 +3369,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3304,7 +3381,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3317,7 +3394,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -3443,7 +3520,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3455,7 +3532,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3468,7 +3545,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Replicas) GetBroker() string {
@@ -3538,7 +3615,7 @@ var File_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xef\a\n" +
+	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xa8\b\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12(\n" +
 	"\x05cause\x18e \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x123\n" +
@@ -3561,7 +3638,9 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\rmember_change\x18\x12 \x01(\v2\x19.namesrv.fsm.MemberChangeH\x00R\fmemberChange\x12;\n" +
 	"\fput_kv_batch\x18\x13 \x01(\v2\x17.namesrv.fsm.PutKVBatchH\x00R\n" +
 	"putKvBatch\x12@\n" +
-	"\rleader_change\x18\x14 \x01(\v2\x19.namesrv.fsm.LeaderChangeH\x00R\fleaderChangeB\x06\n" +
+	"\rleader_change\x18\x14 \x01(\v2\x19.namesrv.fsm.LeaderChangeH\x00R\fleaderChange\x127\n" +
+	"\n" +
+	"set_policy\x18\x15 \x01(\v2\x16.namesrv.fsm.SetPolicyH\x00R\tsetPolicyB\x06\n" +
 	"\x04kind\"a\n" +
 	"\x05Cause\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\tR\x06client\x12\x12\n" +
@@ -3669,10 +3748,13 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"H\n" +
 	"\tNamespace\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12'\n" +
-	"\x05pairs\x18\x02 \x03(\v2\x11.namesrv.fsm.PairR\x05pairs\"^\n" +
+	"\x05pairs\x18\x02 \x03(\v2\x11.namesrv.fsm.PairR\x05pairs\"v\n" +
 	"\x04Init\x12.\n" +
 	"\aoptions\x18\x01 \x01(\v2\x14.namesrv.fsm.OptionsR\aoptions\x12&\n" +
-	"\x02kv\x18\x02 \x03(\v2\x16.namesrv.fsm.NamespaceR\x02kv\">\n" +
+	"\x02kv\x18\x02 \x03(\v2\x16.namesrv.fsm.NamespaceR\x02kv\x12\x16\n" +
+	"\x06policy\x18\x03 \x01(\tR\x06policy\"\x1f\n" +
+	"\tSetPolicy\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\">\n" +
 	"\aRestore\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\fR\bsnapshot\x12\x17\n" +
 	"\akeep_kv\x18\x02 \x01(\bR\x06keepKv\"$\n" +
@@ -3750,13 +3832,14 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05event\x18\n" +
 	" \x01(\v2\x12.namesrv.fsm.EventH\x00R\x05event\x123\n" +
 	"\breplicas\x18\v \x01(\v2\x15.namesrv.fsm.ReplicasH\x00R\breplicasB\x06\n" +
-	"\x04kind\"\xa0\x01\n" +
+	"\x04kind\"\xb8\x01\n" +
 	"\x04Meta\x12 \n" +
 	"\vinitialized\x18\x01 \x01(\bR\vinitialized\x12.\n" +
 	"\aoptions\x18\x02 \x01(\v2\x14.namesrv.fsm.OptionsR\aoptions\x12%\n" +
 	"\x0edropped_events\x18\x03 \x01(\x04R\rdroppedEvents\x12\x1f\n" +
 	"\vfirst_epoch\x18\x04 \x01(\x11R\n" +
-	"firstEpoch\"\x8e\x02\n" +
+	"firstEpoch\x12\x16\n" +
+	"\x06policy\x18\x05 \x01(\tR\x06policy\"\x8e\x02\n" +
 	"\x06Broker\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x12\n" +
@@ -3845,7 +3928,7 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 }
 
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_fsmpb_fsm_proto_goTypes = []any{
 	(Acting)(0),           // 0: namesrv.fsm.Acting
 	(*Command)(nil),       // 1: namesrv.fsm.Command
@@ -3868,25 +3951,26 @@ var file_fsmpb_fsm_proto_goTypes = []any{
 	(*Pair)(nil),          // 18: namesrv.fsm.Pair
 	(*Namespace)(nil),     // 19: namesrv.fsm.Namespace
 	(*Init)(nil),          // 20: namesrv.fsm.Init
-	(*Restore)(nil),       // 21: namesrv.fsm.Restore
-	(*ForgetLost)(nil),    // 22: namesrv.fsm.ForgetLost
-	(*ReplicaChange)(nil), // 23: namesrv.fsm.ReplicaChange
-	(*Replica)(nil),       // 24: namesrv.fsm.Replica
-	(*Claim)(nil),         // 25: namesrv.fsm.Claim
-	(*Join)(nil),          // 26: namesrv.fsm.Join
-	(*Sync)(nil),          // 27: namesrv.fsm.Sync
-	(*Elect)(nil),         // 28: namesrv.fsm.Elect
-	(*Clean)(nil),         // 29: namesrv.fsm.Clean
-	(*Result)(nil),        // 30: namesrv.fsm.Result
-	(*Header)(nil),        // 31: namesrv.fsm.Header
-	(*Record)(nil),        // 32: namesrv.fsm.Record
-	(*Meta)(nil),          // 33: namesrv.fsm.Meta
-	(*Broker)(nil),        // 34: namesrv.fsm.Broker
-	(*Live)(nil),          // 35: namesrv.fsm.Live
-	(*Topic)(nil),         // 36: namesrv.fsm.Topic
-	(*Lost)(nil),          // 37: namesrv.fsm.Lost
-	(*Event)(nil),         // 38: namesrv.fsm.Event
-	(*Replicas)(nil),      // 39: namesrv.fsm.Replicas
+	(*SetPolicy)(nil),     // 21: namesrv.fsm.SetPolicy
+	(*Restore)(nil),       // 22: namesrv.fsm.Restore
+	(*ForgetLost)(nil),    // 23: namesrv.fsm.ForgetLost
+	(*ReplicaChange)(nil), // 24: namesrv.fsm.ReplicaChange
+	(*Replica)(nil),       // 25: namesrv.fsm.Replica
+	(*Claim)(nil),         // 26: namesrv.fsm.Claim
+	(*Join)(nil),          // 27: namesrv.fsm.Join
+	(*Sync)(nil),          // 28: namesrv.fsm.Sync
+	(*Elect)(nil),         // 29: namesrv.fsm.Elect
+	(*Clean)(nil),         // 30: namesrv.fsm.Clean
+	(*Result)(nil),        // 31: namesrv.fsm.Result
+	(*Header)(nil),        // 32: namesrv.fsm.Header
+	(*Record)(nil),        // 33: namesrv.fsm.Record
+	(*Meta)(nil),          // 34: namesrv.fsm.Meta
+	(*Broker)(nil),        // 35: namesrv.fsm.Broker
+	(*Live)(nil),          // 36: namesrv.fsm.Live
+	(*Topic)(nil),         // 37: namesrv.fsm.Topic
+	(*Lost)(nil),          // 38: namesrv.fsm.Lost
+	(*Event)(nil),         // 39: namesrv.fsm.Event
+	(*Replicas)(nil),      // 40: namesrv.fsm.Replicas
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
 	2,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
@@ -3900,47 +3984,48 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	16, // 8: namesrv.fsm.Command.delete_kv:type_name -> namesrv.fsm.DeleteKV
 	17, // 9: namesrv.fsm.Command.set_options:type_name -> namesrv.fsm.Options
 	20, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
-	21, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
-	22, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
-	23, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
+	22, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
+	23, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
+	24, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
 	3,  // 14: namesrv.fsm.Command.member_change:type_name -> namesrv.fsm.MemberChange
 	15, // 15: namesrv.fsm.Command.put_kv_batch:type_name -> namesrv.fsm.PutKVBatch
 	4,  // 16: namesrv.fsm.Command.leader_change:type_name -> namesrv.fsm.LeaderChange
-	0,  // 17: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
-	6,  // 18: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
-	7,  // 19: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
-	8,  // 20: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
-	7,  // 21: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
-	18, // 22: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
-	17, // 23: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
-	19, // 24: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
-	25, // 25: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
-	26, // 26: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
-	27, // 27: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
-	28, // 28: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
-	29, // 29: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
-	24, // 30: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
-	33, // 31: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	34, // 32: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	35, // 33: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
-	36, // 34: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
-	18, // 35: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	37, // 36: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	38, // 37: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	39, // 38: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
-	17, // 39: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
-	6,  // 40: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
-	7,  // 41: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	8,  // 42: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	7,  // 43: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	7,  // 44: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	2,  // 45: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	24, // 46: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
-	47, // [47:47] is the sub-list for method output_type
-	47, // [47:47] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	21, // 17: namesrv.fsm.Command.set_policy:type_name -> namesrv.fsm.SetPolicy
+	0,  // 18: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
+	6,  // 19: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
+	7,  // 20: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
+	8,  // 21: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
+	7,  // 22: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
+	18, // 23: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
+	17, // 24: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
+	19, // 25: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
+	26, // 26: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
+	27, // 27: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
+	28, // 28: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
+	29, // 29: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
+	30, // 30: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
+	25, // 31: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
+	34, // 32: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
+	35, // 33: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	36, // 34: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
+	37, // 35: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	18, // 36: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
+	38, // 37: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	39, // 38: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	40, // 39: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
+	17, // 40: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
+	6,  // 41: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
+	7,  // 42: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	8,  // 43: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	7,  // 44: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	7,  // 45: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	2,  // 46: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	25, // 47: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
+	48, // [48:48] is the sub-list for method output_type
+	48, // [48:48] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -3965,15 +4050,16 @@ func file_fsmpb_fsm_proto_init() {
 		(*Command_MemberChange)(nil),
 		(*Command_PutKvBatch)(nil),
 		(*Command_LeaderChange)(nil),
+		(*Command_SetPolicy)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[22].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[23].OneofWrappers = []any{
 		(*ReplicaChange_Claim)(nil),
 		(*ReplicaChange_Join)(nil),
 		(*ReplicaChange_Sync)(nil),
 		(*ReplicaChange_Elect)(nil),
 		(*ReplicaChange_Clean)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[31].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[32].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Broker)(nil),
 		(*Record_Live)(nil),
@@ -3991,7 +4077,7 @@ func file_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   39,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,61 @@
+package fsm
+
+import (
+	"crypto/sha256"
+	"fmt"
+
+	"namesrv/fsm/fsmpb"
+	"namesrv/fsm/history"
+	"namesrv/remoting/protocol"
+)
+
+// AccessPolicy returns the text of the access policy, or "" if there is none. This package only stores it.
+func (s *State) AccessPolicy() string { return s.policy }
+
+// withPolicy returns the state with another access policy.
+func (s *State) withPolicy(text string) *State {
+	next := *s
+	next.policy = text
+	return &next
+}
+
+// EncodeSetPolicy returns the command that replaces the access policy. An empty text removes it. The command needs
+// feature level 2.
+func EncodeSetPolicy(text string) []byte {
+	return marshal(&fsmpb.Command{Version: policyVersion, Kind: &fsmpb.Command_SetPolicy{SetPolicy: &fsmpb.SetPolicy{Text: text}}})
+}
+
+// checkPolicyVersion refuses a command with a policy that claims an older version. The leader would log it while older
+// binaries are members, and these would stop.
+func checkPolicyVersion(m *fsmpb.Command) error {
+	if m.Version < policyVersion && (m.GetSetPolicy() != nil || m.GetInit().GetPolicy() != "") {
+		return fmt.Errorf("%w: version %d has no access policy", ErrBadCommand, m.Version)
+	}
+	return nil
+}
+
+type setPolicyCommand struct{ *fsmpb.SetPolicy }
+
+func (c setPolicyCommand) apply(s *State, _ uint64) (*State, Result) {
+	d := s.edit()
+	d.next.policy = c.Text
+	return d.commit(), Result{Code: protocol.Success, Changed: d.dirty()}
+}
+
+func (c setPolicyCommand) events(done effect) []*history.Event {
+	if done.before.policy == c.Text {
+		return nil
+	}
+	summary := func(text string) string {
+		if text == "" {
+			return "none"
+		}
+		return fmt.Sprintf("SHA-256 %.6x", sha256.Sum256([]byte(text)))
+	}
+	e := &history.Event{Kind: history.Setting, Title: "an access policy was applied",
+		Detail: summary(done.before.policy) + " → " + summary(c.Text), Why: "an operator changed it"}
+	if c.Text == "" {
+		e.Title = "the access policy was removed"
+	}
+	return []*history.Event{e}
+}
