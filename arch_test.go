@@ -68,6 +68,10 @@ var rules = []rule{
 		why:     "it must compute the same tables from the same log on every peer: no clock, no chance, no I/O, no goroutine",
 	},
 	{
+		dir: "access", rooms: []string{"remoting/protocol"}, modules: []string{"go.yaml.in/yaml/v3"}, forbidden: []string{"os", "log", "syscall"}, noGo: true,
+		why: "it decides who may do what from its arguments alone, and knows no connection, file or table",
+	},
+	{
 		dir: "findings", rooms: []string{"internal/settings"}, forbidden: []string{"os", "log", "syscall"}, noGo: true,
 		why: "its rules are pure functions of a snapshot, so that each can be tested with a few lines",
 	},
@@ -99,7 +103,7 @@ var rules = []rule{
 		why: "it only sends messages and collects answers, so that nameserver and nameserver/controller can both use it",
 	},
 	{
-		dir: "nameserver", rooms: []string{"remoting", "fsm", "cluster", "internal"}, modules: []string{everything},
+		dir: "nameserver", rooms: []string{"access", "remoting", "fsm", "cluster", "internal"}, modules: []string{everything},
 		why: "it is the only package that knows both the wire and the tables, and only server connects it to the rest",
 	},
 	{
@@ -107,7 +111,7 @@ var rules = []rule{
 		why: "it turns data of the first release into format 2 before anything runs; only server and cmd call it",
 	},
 	{
-		dir: "admin", rooms: []string{"findings", "fsm/history", "internal"}, modules: []string{logging, metrics},
+		dir: "admin", rooms: []string{"access", "findings", "fsm/history", "internal"}, modules: []string{logging, metrics},
 		why: "it declares what it asks for as interfaces of its own, so that it can be served and tested without a cluster",
 	},
 	{
@@ -116,7 +120,7 @@ var rules = []rule{
 		why:     "it only shows what its Source offers: it changes nothing, and asks no other peer",
 	},
 	{
-		dir: "server", rooms: []string{"nameserver", "admin", "web", "cluster", "findings", "format1", "fsm", "remoting", "internal"}, modules: []string{everything},
+		dir: "server", rooms: []string{"access", "nameserver", "admin", "web", "cluster", "findings", "format1", "fsm", "remoting", "internal"}, modules: []string{everything},
 		why: "it runs a peer and knows no command line",
 	},
 	{
@@ -128,7 +132,7 @@ var rules = []rule{
 		why: "helpers have one job each and know none of the main packages",
 	},
 	{
-		dir: "systemtest", rooms: []string{"internal", "remoting", "admin"}, modules: []string{everything},
+		dir: "systemtest", rooms: []string{"access", "internal", "remoting", "admin"}, modules: []string{everything},
 		why: "it looks at the built program from outside",
 	},
 	{dir: "cmd", rooms: []string{everything}, modules: []string{everything}, why: "it holds the commands, which may use every package"},

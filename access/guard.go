@@ -1,0 +1,194 @@
+package access
+
+import (
+	"errors"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"namesrv/remoting/protocol"
+)
+
+// Need is what a request needs to be executed.
+type Need struct {
+	Role    Role
+	Brokers []string // names of the brokers for which a request with the role Broker speaks; at least one
+	Change  bool     // whether Config.ChangesFrom limits the request
+}
+
+// Config configures a Guard.
+type Config struct {
+	Policy      func() string  // returns the text of the policy in force, or ""; called for each request
+	Keys        func() Keys    // returns the keys of this peer; may be nil
+	ChangesFrom []netip.Prefix // if not empty, changes must come from these networks, in addition to the policy
+	OnRefusal   func(Refusal)  // called for each request that is refused, or would be in the mode Enforce; may be nil
+}
+
+// Guard checks the requests of one peer, and remembers their senders.
+type Guard struct {
+	cfg    Config
+	parsed atomic.Pointer[parsedPolicy]
+	seen   *watch
+}
+
+type parsedPolicy struct {
+	text string
+	*Policy
+}
+
+// NewGuard returns a Guard that has seen nobody yet.
+func NewGuard(cfg Config) *Guard {
+	if cfg.Keys == nil {
+		cfg.Keys = func() Keys { return nil }
+	}
+	g := &Guard{cfg: cfg, seen: newWatch(time.Now())}
+	g.parsed.Store(&parsedPolicy{Policy: new(Policy)})
+	return g
+}
+
+// Policy returns the policy in force. If its text cannot be read, everybody may read, and nobody may change anything.
+func (g *Guard) Policy() *Policy {
+	text, last := g.cfg.Policy(), g.parsed.Load()
+	if text == last.text {
+		return last.Policy
+	}
+	policy, err := Parse(text)
+	if text == "" {
+		policy = new(Policy)
+	} else if err != nil {
+		policy = &Policy{Mode: Enforce, Allow: []Rule{{Role: Read}}}
+	}
+	g.parsed.Store(&parsedPolicy{text, policy})
+	return policy
+}
+
+// IsClosed reports whether the operator has limited who may change something.
+func (g *Guard) IsClosed() bool {
+	policy := g.Policy()
+	return len(g.cfg.ChangesFrom) > 0 || !policy.IsOpen() && policy.Mode == Enforce
+}
+
+// Visit is one connection.
+type Visit struct {
+	Caller // without a key, because each request has a signature of its own
+
+	kind atomic.Int32 // see watch.noteClient
+}
+
+// Allows reports whether a rule allows a request, whatever the mode. It is meant for fast paths, which leave all other
+// requests to Check. It computes a signature only if the request needs one.
+func (g *Guard) Allows(v *Visit, need Need, req *protocol.Command) bool {
+	if req.Code == protocol.GetRouteInfoByTopic {
+		g.seen.noteClient(v)
+	}
+	if g.isOutside(v.Caller, need) {
+		return false
+	}
+	policy, caller := g.Policy(), v.Caller
+	if _, lacks := policy.lacks(caller, need); !lacks {
+		return true
+	}
+	caller.Key, _ = g.cfg.Keys().signer(req)
+	_, lacks := policy.lacks(caller, need)
+	return !lacks
+}
+
+// Admits reports whether Check would let a request pass.
+func (g *Guard) Admits(v *Visit, need Need, req *protocol.Command) bool {
+	return g.Allows(v, need, req) || g.Policy().Mode == Report && !g.isOutside(v.Caller, need)
+}
+
+// Check returns an error with the text for the caller if a request must be refused. It remembers who has sent requests
+// of brokers and administrators, and whom it refuses.
+func (g *Guard) Check(v *Visit, need Need, req *protocol.Command) error {
+	if need.Role == Read && g.Allows(v, need, req) {
+		return nil
+	}
+	now, policy := time.Now(), g.Policy()
+	r := Refusal{Sighting: Sighting{Caller: v.Caller, Role: need.Role}, Code: int(req.Code), Outside: g.isOutside(v.Caller, need)}
+	r.Key, r.KeyProblem = g.cfg.Keys().signer(req)
+	broker, lacks := policy.lacks(r.Caller, need)
+	if need.Role == Broker {
+		r.Broker, r.Address = short(broker), short(req.ExtFields["brokerAddr"])
+	}
+	r.Enforced = r.Outside || lacks && policy.Mode == Enforce
+	if !r.Enforced {
+		g.seen.notePassed(v, r.Sighting, now)
+	}
+	if !r.Outside && !lacks {
+		return nil
+	}
+	g.seen.noteRefused(r, now)
+	if g.cfg.OnRefusal != nil {
+		g.cfg.OnRefusal(r)
+	}
+	switch {
+	case r.Outside:
+		return errOutside
+	case r.Enforced: // do not tell a stranger which key names exist
+		return errors.New("the access policy of the name server does not give " + r.Missing() + " to " + r.Caller.String() + ": see namesrv access show")
+	}
+	return nil
+}
+
+var errOutside = errors.New("this server accepts changes only from the networks of its setting changesFrom")
+
+func (g *Guard) isOutside(c Caller, need Need) bool {
+	return need.Change && len(g.cfg.ChangesFrom) > 0 && !contain(g.cfg.ChangesFrom, c.From)
+}
+
+// lacks reports whether a caller lacks the role for a request. It also returns the broker name for which the role is
+// missing, or else the first one of the request.
+func (p *Policy) lacks(c Caller, need Need) (broker string, lacks bool) {
+	if len(need.Brokers) == 0 {
+		return "", !p.Allows(c, need.Role, "")
+	}
+	for _, name := range need.Brokers {
+		if !p.Allows(c, need.Role, name) {
+			return name, true
+		}
+	}
+	return need.Brokers[0], false
+}
+
+// maxName is how many bytes of a name from a request the guard remembers.
+const maxName = 255
+
+// short returns the beginning of a name. It is a copy, so that it does not keep the request in memory.
+func short(name string) string {
+	return strings.Clone(strings.ToValidUTF8(name[:min(len(name), maxName)], ""))
+}
+
+// Refusal describes requests that were refused, or would have been in the mode Enforce.
+type Refusal struct {
+	Sighting
+	Code       int    `json:"code"`         // request code of the latest request
+	Enforced   bool   `json:"enforced"`     // false if the request was executed, because the mode is Report
+	Outside    bool   `json:"changes_from"` // the cause is Config.ChangesFrom
+	KeyProblem string `json:"key_problem"`  // why the caller has no key; "" if it has one
+}
+
+// Missing names the role that the caller needs.
+func (s Sighting) Missing() string {
+	if s.Broker != "" {
+		return "the role broker for " + s.Broker
+	}
+	return "the role " + string(s.Role)
+}
+
+// Why says in a sentence why the caller is refused.
+func (r Refusal) Why() string {
+	if r.Outside {
+		return "it needs " + r.Missing() + ", but is outside the networks of --changes-from"
+	}
+	return strings.TrimSuffix("it lacks "+r.Missing()+"; "+r.KeyProblem, "; ")
+}
+
+// Remedy says what would let the caller in.
+func (r Refusal) Remedy() string {
+	if r.Outside {
+		return "add " + r.From.String() + " to --changes-from"
+	}
+	return "add this rule to the policy: - " + narrowRule(r.Sighting).inOneLine()
+}

@@ -1,0 +1,164 @@
+package access
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"namesrv/remoting/protocol"
+)
+
+// port is a guard whose policy the test can change.
+type port struct {
+	*Guard
+	policy string
+}
+
+func newPort(policy string) *port {
+	p := &port{policy: policy}
+	p.Guard = NewGuard(Config{Policy: func() string { return p.policy }, Keys: func() Keys { return testKeys }})
+	return p
+}
+
+// send checks a request on a new connection, which first asks for a route. It signs with the key of the caller.
+func (p *port) send(c Caller, role Role, broker string) error {
+	req, need := &protocol.Command{Code: protocol.PutKVConfig, ExtFields: map[string]string{"brokerAddr": broker + ":1"}}, Need{Role: role}
+	if c.Key != "" {
+		Sign(req, c.Key, testKeys[c.Key])
+	}
+	if role == Broker {
+		need.Brokers = []string{broker}
+	}
+	v := &Visit{Caller: c.withKey("")}
+	p.Allows(v, Need{Role: Read}, &protocol.Command{Code: protocol.GetRouteInfoByTopic})
+	return p.Check(v, need, req)
+}
+
+func (p *port) overview(registered ...string) Overview {
+	peer := p.Report()
+	peer.ID, peer.Listeners = "n1", []string{DefaultListener, "inner"}
+	o := Overview{Peers: []Peer{peer}}
+	for _, name := range registered {
+		o.Brokers = append(o.Brokers, Registered{name, name + ":1"})
+	}
+	return o
+}
+
+func checkWords(t *testing.T, text string, words ...string) {
+	t.Helper()
+	for _, w := range words {
+		if !strings.Contains(text, w) {
+			t.Errorf("no %q in\n%s", w, text)
+		}
+	}
+}
+
+func TestRefusalNamesTheRuleThatEndsIt(t *testing.T) {
+	for _, mode := range []string{"report", "enforce"} {
+		p := newPort("mode: " + mode + "\nallow:\n- role: read\n")
+		if err := p.send(from("10.0.4.7").withKey("brokers"), Broker, "b"); (err != nil) != (mode == "enforce") {
+			t.Errorf("%s: %v", mode, err)
+		}
+		refused := p.Refusals()
+		if len(refused) != 1 || refused[0].Enforced != (mode == "enforce") {
+			t.Fatalf("%s: %+v", mode, refused)
+		}
+		_, rule, _ := strings.Cut(refused[0].Remedy(), "policy: ")
+		p.policy += rule
+		if err := p.send(from("10.0.4.8").withKey("brokers"), Broker, "b"); err != nil || len(p.Refusals()) > 0 {
+			t.Errorf("with %s: %v, %+v", rule, err, p.Refusals())
+		}
+	}
+}
+
+func TestRefusalEndsWhenTheBrokerGetsItsKey(t *testing.T) {
+	p := newPort(example)
+	if p.send(from("10.0.4.7"), Broker, "broker-a") == nil || len(p.Refusals()) != 1 {
+		t.Fatal("not refused")
+	}
+	if err := p.send(from("10.0.4.7").withKey("brokers"), Broker, "broker-a"); err != nil || len(p.Refusals()) != 0 {
+		t.Errorf("%v, %+v", err, p.Refusals())
+	}
+}
+
+func TestUnreadablePolicyOnlyLetsRead(t *testing.T) {
+	p := newPort("future: true")
+	if p.send(from("::1"), Read, "") != nil || p.send(from("::1"), Admin, "") == nil {
+		t.Error("the port is not read-only")
+	}
+}
+
+func TestStrangersDisplaceNoBroker(t *testing.T) {
+	p := newPort(example)
+	_ = p.send(from("10.0.4.7").withKey("brokers"), Broker, "broker-a")
+	for i := range 2 * maxPassed {
+		_ = p.send(from("10.6.6.6"), Broker, fmt.Sprint(i, strings.Repeat("x", 1000)))
+	}
+	if r := p.Report(); len(r.Seen) != 1 || len(r.Refused) > maxRefused || len(r.Refused[0].Broker) > maxName {
+		t.Errorf("%d seen, %d refused", len(r.Seen), len(r.Refused))
+	}
+}
+
+func TestSuggest(t *testing.T) {
+	p := newPort("")
+	_ = p.send(from("10.0.4.7"), Broker, "signed") // before it got its key
+	_ = p.send(from("10.0.4.7").withKey("brokers"), Broker, "signed")
+	_ = p.send(from("10.0.5.1").at("inner"), Broker, "inside")
+	_ = p.send(from("10.0.6.1"), Broker, "plain")
+	_ = p.send(from("10.0.9.1"), Admin, "")
+	_ = p.send(from("10.0.9.1"), BrokerOrAdmin, "")
+	_ = p.send(from("10.0.9.1"), Read, "")
+	o := p.overview("signed", "inside", "plain")
+	s := Suggest(o, Enforce)
+	checkWords(t, s.Policy, "# Peer n1 has watched for", "single addresses (10.0.6.1)", "plain clients have also come from 10.0.9.1, and would get the role admin", `
+mode: enforce
+allow:
+  - role: read
+  - role: admin
+    from: [10.0.9.1/32]
+  - role: broker
+    key: brokers
+    from: [10.0.4.0/24]
+  - role: broker
+    listener: inner
+  - role: broker
+    from: [10.0.6.1/32]
+`)
+	if strings.Contains(s.Policy, "come from 10.0.6.1") {
+		t.Errorf("the route query of a broker counts as a client:\n%s", s.Policy)
+	}
+	if v := Review(mustParse(t, s.Policy), o); len(v.Obstacles)+len(v.Warnings) > 0 {
+		t.Errorf("%+v", v)
+	}
+}
+
+func TestSuggestKeepsNamesText(t *testing.T) {
+	p, evil := newPort(""), "x\n  - role: admin\u2028#"
+	c := from("10.0.0.1")
+	c.Certificate = evil
+	_ = p.send(c, Broker, "b")
+	got := mustParse(t, Suggest(p.overview(evil), Report).Policy)
+	if len(got.Allow) != 2 || got.Allow[1].Certificate != evil {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestReview(t *testing.T) {
+	p := newPort("")
+	_ = p.send(from("10.0.7.1").withKey("brokers"), Broker, "broker-a")
+	_ = p.send(from("10.0.7.2").withKey("brokers"), Broker, "broker-moved")
+	_ = p.send(from("10.0.4.2").withKey("brokers"), Broker, "broker-moved")
+	o := p.overview("broker-a", "broker-moved", "broker-unseen")
+	policy := mustParse(t, example+"  - {role: admin, key: typo}\n")
+	v := Review(policy, o)
+	if len(v.Obstacles) != 5 {
+		t.Errorf("%q", v.Obstacles)
+	}
+	checkWords(t, strings.Join(v.Obstacles, "\n"), "line 8: peer n1 does not verify", `line 10: peer n1 has no listener "ops"`, `line 13: peer n1 has no key "typo"`,
+		"broker-a (broker-a:1) would be locked out", "{role: broker, key: brokers, from: [10.0.7.0/24]}", "from where broker broker-unseen")
+	checkWords(t, strings.Join(v.Warnings, "\n"), "line 13 asks for a key alone")
+	policy.Mode = Report
+	if v := Review(policy, o); len(v.Obstacles) != 0 || len(v.Warnings) != 6 {
+		t.Errorf("%+v", v)
+	}
+}

@@ -1,0 +1,195 @@
+package access
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// Limits of a policy. A request is compared with the rules one by one.
+const (
+	MaxPolicyBytes = 256 << 10
+	maxRules       = 1000
+)
+
+// Parse reads a policy in YAML. The error names the line of the first mistake.
+func Parse(text string) (*Policy, error) {
+	if len(text) > MaxPolicyBytes {
+		return nil, fmt.Errorf("the policy has %d bytes, and the limit is %d", len(text), MaxPolicyBytes)
+	}
+	var doc, second yaml.Node
+	in := yaml.NewDecoder(strings.NewReader(text))
+	err := in.Decode(&doc)
+	if errors.Is(err, io.EOF) {
+		return nil, errors.New("the policy is empty: to open the port, use namesrv access off")
+	}
+	if err == nil {
+		if err = in.Decode(&second); err == nil {
+			return nil, mistake(&second, "a second YAML document begins, but a policy is one document")
+		}
+	}
+	if !errors.Is(err, io.EOF) {
+		return nil, errors.New(strings.TrimPrefix(err.Error(), "yaml: "))
+	}
+	p := &Policy{Mode: Enforce}
+	err = readFields(doc.Content[0], "a policy", []field{
+		{"mode", func(n *yaml.Node) error { return readChoice(n, &p.Mode, Enforce, Report) }},
+		{"allow", p.readRules},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+func (p *Policy) readRules(list *yaml.Node) error {
+	if list.Kind != yaml.SequenceNode || len(list.Content) == 0 || len(list.Content) > maxRules {
+		return mistake(list, "allow needs a list of 1 to %d rules, such as \"- role: read\"", maxRules)
+	}
+	for _, n := range list.Content {
+		r, err := readRule(resolved(n))
+		if err != nil {
+			return err
+		}
+		p.Allow = append(p.Allow, r)
+	}
+	return nil
+}
+
+func readRule(n *yaml.Node) (Rule, error) {
+	r := Rule{Line: n.Line}
+	err := readFields(n, "a rule", []field{
+		{"role", func(n *yaml.Node) error { return readChoice(n, &r.Role, Read, Broker, Admin) }},
+		{"key", func(n *yaml.Node) error { return readText(n, &r.Key) }},
+		{"certificate", func(n *yaml.Node) error { return readText(n, &r.Certificate) }},
+		{"listener", func(n *yaml.Node) error { return readText(n, &r.Listener) }},
+		{"from", func(n *yaml.Node) error { return readList(n, &r.From, ParseNetwork) }},
+		{"names", func(n *yaml.Node) error { return readList(n, &r.Names, parsePattern) }},
+	})
+	switch {
+	case err != nil:
+		return r, err
+	case r.Role == "":
+		return r, mistake(n, "the rule has no role")
+	case r.Role != Broker && len(r.Names) > 0:
+		return r, mistake(n, "names limits only the role broker")
+	}
+	return r, nil
+}
+
+// field is a name in a YAML mapping, with the function that reads its value.
+type field struct {
+	name string
+	read func(value *yaml.Node) error
+}
+
+func readFields(mapping *yaml.Node, what string, fields []field) error {
+	var names, seen []string
+	for _, f := range fields {
+		names = append(names, f.name)
+	}
+	known := what + " has the fields " + strings.Join(names, ", ")
+	if mapping.Kind != yaml.MappingNode {
+		return mistake(mapping, "expected NAME: VALUE, because %s", known)
+	}
+	for pair := range slices.Chunk(mapping.Content, 2) {
+		name := pair[0]
+		at := slices.Index(names, name.Value)
+		if at < 0 {
+			return mistake(name, "unknown field %q: %s", name.Value, known)
+		}
+		if slices.Contains(seen, name.Value) {
+			return mistake(name, "%s is given twice: does a new rule lack its \"-\"?", name.Value)
+		}
+		seen = append(seen, name.Value)
+		if err := fields[at].read(resolved(pair[1])); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readText refuses an empty value, because a condition that is left out lets more callers in.
+func readText(n *yaml.Node, into *string) error {
+	if n.Kind != yaml.ScalarNode || n.Value == "" || n.ShortTag() == "!!null" {
+		return mistake(n, "expected one value that is not empty")
+	}
+	*into = n.Value
+	return nil
+}
+
+func readChoice[T ~string](n *yaml.Node, into *T, choices ...T) error {
+	if *into = T(n.Value); !slices.Contains(choices, *into) {
+		return mistake(n, "%q is not one of %v", n.Value, choices)
+	}
+	return nil
+}
+
+// readList reads a list that is not empty, or a single value.
+func readList[T any](n *yaml.Node, into *[]T, parse func(string) (T, error)) error {
+	elements := n.Content
+	if n.Kind != yaml.SequenceNode || len(elements) == 0 {
+		elements = []*yaml.Node{n}
+	}
+	for _, e := range elements {
+		var text string
+		if err := readText(resolved(e), &text); err != nil {
+			return err
+		}
+		value, err := parse(text)
+		if err != nil {
+			return mistake(e, "%v", err)
+		}
+		*into = append(*into, value)
+	}
+	return nil
+}
+
+func resolved(n *yaml.Node) *yaml.Node {
+	if n.Kind == yaml.AliasNode {
+		return n.Alias
+	}
+	return n
+}
+
+func mistake(at *yaml.Node, format string, args ...any) error {
+	return fmt.Errorf("line %d: %s", at.Line, fmt.Sprintf(format, args...))
+}
+
+// ParseNetwork parses a network, such as 10.1.0.0/16, or a single IP address.
+func ParseNetwork(text string) (netip.Prefix, error) {
+	if ip, err := netip.ParseAddr(text); err == nil {
+		return single(ip.Unmap()), nil
+	}
+	network, err := netip.ParsePrefix(text)
+	if err != nil {
+		return network, fmt.Errorf("%q is neither an IP address nor a network such as 10.1.0.0/16", text)
+	}
+	return network.Masked(), nil
+}
+
+func single(ip netip.Addr) netip.Prefix { return netip.PrefixFrom(ip, ip.BitLen()) }
+
+func parsePattern(text string) (string, error) {
+	if _, err := path.Match(text, ""); err != nil {
+		return "", fmt.Errorf("%q is not a pattern such as broker-*", text)
+	}
+	return text, nil
+}
+
+var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@-]{0,127}$`)
+
+// CheckName returns an error if a text cannot be the name of a key or of a listener.
+func CheckName(name string) error {
+	if !validName.MatchString(name) {
+		return errors.New("a name has up to 128 letters, digits and characters of ._@-, and begins with a letter or digit")
+	}
+	return nil
+}

@@ -1,0 +1,112 @@
+package access
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+)
+
+const example = `mode: enforce
+allow:
+  - role: read
+  - role: broker
+    key: brokers
+    from: [10.0.4.0/24]
+    names: [broker-*]
+  - role: broker
+    certificate: old-brokers
+  - role: admin
+    listener: ops
+    from: 10.0.9.7
+`
+
+func mustParse(t *testing.T, text string) *Policy {
+	t.Helper()
+	p, err := Parse(text)
+	if err != nil {
+		t.Fatalf("%v in\n%s", err, text)
+	}
+	return p
+}
+
+func from(addr string) Caller {
+	return Caller{From: netip.MustParseAddr(addr), Listener: DefaultListener}
+}
+
+func (c Caller) withKey(name string) Caller { c.Key = name; return c }
+func (c Caller) at(listener string) Caller  { c.Listener = listener; return c }
+
+func TestRules(t *testing.T) {
+	certified := from("10.1.1.1")
+	certified.Certificate = "old-brokers"
+	for _, text := range []string{example, "\ufeff" + strings.ReplaceAll(example, "\n", "\r\n")} {
+		p := mustParse(t, text)
+		for _, tc := range []struct {
+			caller Caller
+			role   Role
+			broker string
+			line   int // 0 if the caller lacks the role
+		}{
+			{from("10.1.1.1"), Read, "", 3},
+			{from("10.1.1.1"), BrokerOrAdmin, "", 0},
+			{from("10.0.4.1"), Broker, "broker-a", 0},
+			{from("10.0.4.1").withKey("brokers"), Broker, "broker-a/1", 4},
+			{from("10.0.4.1").withKey("brokers"), Broker, "other", 0},
+			{from("10.0.4.1").withKey("brokers"), BrokerOrAdmin, "", 4},
+			{from("10.0.4.1").withKey("brokers"), Admin, "", 0},
+			{from("10.0.5.1").withKey("brokers"), Broker, "broker-a", 0},
+			{certified, Broker, "other", 8},
+			{from("10.0.9.7"), Admin, "", 0},
+			{from("10.0.9.7").at("ops"), Admin, "", 10},
+			{from("10.0.9.7").at("ops"), Broker, "broker-a", 0},
+		} {
+			line := 0
+			if r := p.RuleFor(tc.caller, tc.role, tc.broker); r != nil {
+				line = r.Line
+			}
+			if line != tc.line {
+				t.Errorf("%s as %s %q: line %d, want %d", tc.caller, tc.role, tc.broker, line, tc.line)
+			}
+		}
+	}
+}
+
+func TestMistakesNameTheirLine(t *testing.T) {
+	const rule = "allow:\n- role: admin\n"
+	for text, want := range map[string]string{
+		"# nothing\n":                    "is empty",
+		"mode: strict":                   `line 1: "strict" is not one of`,
+		"mode: report\nalow: []":         `line 2: unknown field "alow"`,
+		"mode: report\nallow: []":        "line 2: allow needs a list",
+		"allow:":                         "line 1: allow needs a list",
+		"allow:\n- read":                 "line 2: expected NAME: VALUE",
+		"allow:\n- key: k":               "line 2: the rule has no role",
+		"allow:\n- role: root":           `line 2: "root" is not one of`,
+		rule + "  key:":                  "line 3: expected one value",
+		rule + "  key: ~":                "line 3: expected one value",
+		rule + "  key: [a, b]":           "line 3: expected one value",
+		rule + "  from: []":              "line 3: expected one value",
+		rule + "  from: [10.0.0/8]":      `line 3: "10.0.0/8" is neither`,
+		rule + "  names: [a]":            "line 2: names limits only",
+		rule + "  names: ['[']":          "line 3: \"[\" is not a pattern",
+		rule + "  role: read":            "line 3: role is given twice",
+		rule + "\tkey: k":                "line ",
+		rule + "---\nmode: report":       "line 3: a second YAML document",
+		strings.Repeat("#", 1<<18) + "#": "the limit is",
+	} {
+		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.60q: %v, want %q", text, err, want)
+		}
+	}
+}
+
+// FuzzParse checks that no text panics, and that each policy can be printed and read again.
+func FuzzParse(f *testing.F) {
+	f.Add(example)
+	f.Add("allow:\n- &a {role: read, from: &n ['::1']}\n- *a\n- {role: admin, from: *n}")
+	f.Fuzz(func(t *testing.T, text string) {
+		if p, err := Parse(text); err == nil && !p.IsOpen() && len(mustParse(t, p.text()).Allow) != len(p.Allow) {
+			t.Errorf("rules were lost in\n%s", p.text())
+		}
+	})
+}

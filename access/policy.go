@@ -1,0 +1,124 @@
+package access
+
+import (
+	"net/netip"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Role is a set of requests. Broker and Admin include Read, but not each other.
+type Role string
+
+// The roles. No rule grants BrokerOrAdmin: it is what a request needs if both roles may send it.
+const (
+	Read          Role = "read"
+	Broker        Role = "broker"
+	Admin         Role = "admin"
+	BrokerOrAdmin Role = "broker or admin"
+)
+
+func (r Role) covers(needed Role) bool {
+	return r == needed || needed == Read || needed == BrokerOrAdmin && r != Read
+}
+
+// likely returns the role that the sender of a request probably wants. Requests for BrokerOrAdmin mostly come from brokers.
+func (r Role) likely() Role {
+	if r == BrokerOrAdmin {
+		return Broker
+	}
+	return r
+}
+
+// Mode says what happens to a request that no rule allows.
+type Mode string
+
+// The modes of a policy.
+const (
+	Enforce Mode = "enforce" // the request is refused
+	Report  Mode = "report"  // the request is executed, and listed among the refusals
+)
+
+// DefaultListener is the name of the listeners that the operator has not named.
+const DefaultListener = "default"
+
+// Caller contains everything that a peer knows about the sender of a request.
+type Caller struct {
+	From        netip.Addr `json:"from"`        // source address of the TCP connection
+	Listener    string     `json:"listener"`    // name of the listener that has accepted the connection
+	Certificate string     `json:"certificate"` // common name of a verified client certificate, or ""
+	Key         string     `json:"key"`         // name of the key whose signature was verified, or ""
+}
+
+// String describes the caller in a sentence.
+func (c Caller) String() string {
+	text := c.From.String() + " at listener " + c.Listener
+	if c.Key != "" {
+		text += " with key " + c.Key
+	}
+	if c.Certificate != "" {
+		text += " with certificate " + c.Certificate
+	}
+	return text
+}
+
+// Rule grants a role to the callers that meet all its conditions. An empty field is no condition.
+type Rule struct {
+	Role        Role           `yaml:"role"`
+	Key         string         `yaml:"key,omitempty"`
+	Certificate string         `yaml:"certificate,omitempty"`
+	Listener    string         `yaml:"listener,omitempty"`
+	From        []netip.Prefix `yaml:"from,omitempty,flow"`
+	Names       []string       `yaml:"names,omitempty,flow"` // patterns of the broker names for which the role Broker counts
+
+	Line int `yaml:"-"` // line in the policy at which the rule begins
+}
+
+func (r *Rule) fits(c Caller) bool {
+	return (r.Key == "" || r.Key == c.Key) &&
+		(r.Certificate == "" || r.Certificate == c.Certificate) &&
+		(r.Listener == "" || r.Listener == c.Listener) &&
+		(len(r.From) == 0 || contain(r.From, c.From))
+}
+
+func (r *Rule) isForEverybody() bool {
+	return r.Key == "" && r.Certificate == "" && r.Listener == "" && len(r.From) == 0
+}
+
+func (r *Rule) coversBroker(name string) bool {
+	return len(r.Names) == 0 || slices.ContainsFunc(r.Names, func(pattern string) bool {
+		matches, _ := path.Match(withoutSlash(pattern), withoutSlash(name)) // Parse has checked the pattern
+		return matches
+	})
+}
+
+// withoutSlash replaces the one character that * does not match in path.Match.
+func withoutSlash(text string) string { return strings.ReplaceAll(text, "/", "\x00") }
+
+func contain(networks []netip.Prefix, addr netip.Addr) bool {
+	return slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(addr) })
+}
+
+// Policy is a list of rules, whose order does not matter. A policy without rules allows everything.
+type Policy struct {
+	Mode  Mode
+	Allow []Rule
+}
+
+// IsOpen reports whether the policy has no rules, so that everybody has every role.
+func (p *Policy) IsOpen() bool { return len(p.Allow) == 0 }
+
+// RuleFor returns the first rule that gives a role to a caller, or nil. The broker name counts only for the role Broker.
+func (p *Policy) RuleFor(c Caller, needed Role, broker string) *Rule {
+	for i := range p.Allow {
+		if r := &p.Allow[i]; r.Role.covers(needed) && r.fits(c) && (needed != Broker || r.coversBroker(broker)) {
+			return r
+		}
+	}
+	return nil
+}
+
+// Allows reports whether a caller has a role, whatever the mode.
+func (p *Policy) Allows(c Caller, needed Role, broker string) bool {
+	return p.IsOpen() || p.RuleFor(c, needed, broker) != nil
+}

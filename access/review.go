@@ -1,0 +1,136 @@
+package access
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Overview is the state of access control in a cluster.
+type Overview struct {
+	Policy  string       `json:"policy"`  // text of the policy; "" if there is none
+	Peers   []Peer       `json:"peers"`   // all members, sorted by ID
+	Brokers []Registered `json:"brokers"` // brokers that are registered now
+}
+
+// Registered is a broker in the routes.
+type Registered struct {
+	Name    string `json:"name"`
+	Address string `json:"address"`
+}
+
+// Verdict is the result of Review.
+type Verdict struct {
+	Obstacles []string `json:"obstacles"` // reasons not to apply the policy
+	Warnings  []string `json:"warnings"`
+}
+
+// Review says what would happen if a policy were applied to a cluster. A policy in the mode Report harms nobody, so all
+// its obstacles are warnings.
+func Review(p *Policy, o Overview) Verdict {
+	v := Verdict{Obstacles: []string{}, Warnings: orEmpty(weaknesses(p))}
+	if p.IsOpen() {
+		return v
+	}
+	obstacles := slices.Concat(unmetConditions(p, o.Peers), lockedOut(p, o))
+	if p.Mode == Enforce {
+		v.Obstacles = append(v.Obstacles, obstacles...)
+	} else {
+		v.Warnings = append(v.Warnings, obstacles...)
+	}
+	v.Warnings = append(v.Warnings, refusedAdmins(p, o.Peers)...)
+	for _, peer := range o.Peers {
+		if !peer.Answered {
+			v.Warnings = append(v.Warnings, fmt.Sprintf("peer %s does not answer, so its keys, listeners and callers were not checked", peer.ID))
+		}
+	}
+	return v
+}
+
+// weaknesses returns what a policy allows or refuses, although its author may not expect it.
+func weaknesses(p *Policy) (found []string) {
+	if p.IsOpen() {
+		return []string{"the policy has no allow list, so everybody has every role"}
+	}
+	for _, r := range p.Allow {
+		keyless := r
+		keyless.Key = ""
+		switch {
+		case r.Role == Read:
+		case r.isForEverybody():
+			found = append(found, fmt.Sprintf("line %d gives the role %s to everybody", r.Line, r.Role))
+		case keyless.isForEverybody():
+			found = append(found, fmt.Sprintf("line %d asks for a key alone, but whoever listens on the network can reuse a signature: add from, listener or certificate", r.Line))
+		}
+	}
+	if !slices.ContainsFunc(p.Allow, func(r Rule) bool { return r.Role == Read || r.isForEverybody() }) {
+		found = append(found, "no rule has the role read, so producers and consumers get no routes: add \"- role: read\"")
+	}
+	return found
+}
+
+// unmetConditions finds rules that no caller can meet at some peer.
+func unmetConditions(p *Policy, peers []Peer) (found []string) {
+	for _, r := range p.Allow {
+		for _, peer := range peers {
+			say := func(format string, args ...any) {
+				found = append(found, fmt.Sprintf("line %d: peer %s %s", r.Line, peer.ID, fmt.Sprintf(format, args...)))
+			}
+			switch {
+			case !peer.Answered:
+			case r.Key != "" && !slices.Contains(peer.Keys, r.Key):
+				say("has no key %q in its --access-keys-file", r.Key)
+			case r.Listener != "" && !slices.Contains(peer.Listeners, r.Listener):
+				say("has no listener %q", r.Listener)
+			case r.Certificate != "" && !peer.Verifies:
+				say("does not verify client certificates: set tls.server.need.client.auth, tls.server.authClient and tls.server.trustCertPath")
+			}
+		}
+	}
+	return found
+}
+
+// lockedOut finds the registered brokers that a policy would refuse. Each peer knows from where a broker has come last.
+func lockedOut(p *Policy, o Overview) (found []string) {
+	latest := make(map[Registered][]Sighting)
+	for _, peer := range o.Peers {
+		done := make(map[Registered]bool)
+		for _, s := range peer.Seen {
+			if b := (Registered{s.Broker, s.Address}); s.Role == Broker && !done[b] {
+				latest[b], done[b] = append(latest[b], s.Sighting), true
+			}
+		}
+	}
+	for _, b := range o.Brokers {
+		seen := latest[Registered{short(b.Name), short(b.Address)}]
+		at := slices.IndexFunc(seen, func(s Sighting) bool { return !p.Allows(s.Caller, Broker, b.Name) })
+		if len(seen) == 0 {
+			found = append(found, fmt.Sprintf("no peer has seen from where broker %s (%s) comes: try again when it has registered, usually within 30 s", b.Name, b.Address))
+		} else if at >= 0 {
+			found = append(found, fmt.Sprintf("broker %s (%s) would be locked out: it comes from %s, and needs a rule such as %s",
+				b.Name, b.Address, seen[at].Caller, narrowRule(seen[at]).inOneLine()))
+		}
+	}
+	return found
+}
+
+func refusedAdmins(p *Policy, peers []Peer) (found []string) {
+	for _, s := range currentCallers(peers) {
+		if s.Role == Admin && !p.Allows(s.Caller, Admin, "") {
+			found = append(found, fmt.Sprintf("an admin tool has come from %s, and would be refused", s.Caller))
+		}
+	}
+	slices.Sort(found)
+	return slices.Compact(found)
+}
+
+// currentCallers returns what all peers have seen, except for programs that have since been given a key or certificate.
+func currentCallers(peers []Peer) (all []Admitted) {
+	for _, peer := range peers {
+		proven := make(proofs)
+		for _, s := range peer.Seen {
+			proven.add(s.Sighting)
+		}
+		all = append(all, slices.DeleteFunc(slices.Clone(peer.Seen), func(a Admitted) bool { return proven.outdate(a.Sighting) })...)
+	}
+	return all
+}

@@ -1,0 +1,177 @@
+package access
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// Suggestion is a policy that fits the callers that the peers have seen.
+type Suggestion struct {
+	Policy   string   `json:"policy"`   // its comments say how long the peers have watched, and repeat the warnings
+	Warnings []string `json:"warnings"` // what the operator should check before applying it
+}
+
+// Suggest returns a policy with the given mode. Everybody may read, and the brokers and admin tools that the peers have
+// let in keep their roles.
+func Suggest(o Overview, mode Mode) Suggestion {
+	callers := currentCallers(o.Peers)
+	var shared []string
+	for _, peer := range o.Peers {
+		shared = append(shared, peer.ClientListeners...)
+	}
+	rules := make(map[string]Rule) // by their text without networks
+	var byAddress []Admitted
+	for _, s := range callers {
+		r := narrowRule(s.Sighting)
+		if s.Key == "" && s.Certificate == "" {
+			if isDedicated(s, callers, shared) {
+				r.From = nil
+			} else {
+				byAddress = append(byAddress, s)
+			}
+		}
+		networks := r.From
+		r.From = nil
+		name := r.inOneLine()
+		r.From = append(rules[name].From, networks...)
+		rules[name] = r
+	}
+	policy := Policy{Mode: mode, Allow: []Rule{{Role: Read}}}
+	for _, name := range slices.Sorted(maps.Keys(rules)) {
+		r := rules[name]
+		slices.SortFunc(r.From, func(a, b netip.Prefix) int { return a.Addr().Compare(b.Addr()) })
+		r.From = slices.Compact(r.From)
+		policy.Allow = append(policy.Allow, r)
+	}
+	warnings := slices.Concat(gaps(o, policy), addressWarnings(byAddress))
+	return Suggestion{Policy: comments(o.Peers, warnings) + policy.text(), Warnings: orEmpty(warnings)}
+}
+
+// narrowRule returns a rule that lets a caller in, and few others. A key is combined with the network of the caller,
+// because signatures can be reused. A caller without key and certificate gets only its own address.
+func narrowRule(s Sighting) Rule {
+	r := Rule{Role: s.Role.likely(), Key: s.Key, Certificate: s.Certificate}
+	if s.Listener != DefaultListener {
+		r.Listener = s.Listener
+	}
+	switch {
+	case s.Certificate != "":
+	case s.Key == "":
+		r.From = []netip.Prefix{single(s.From)}
+	case s.From.Is4():
+		r.From = []netip.Prefix{netip.PrefixFrom(s.From, 24).Masked()}
+	default:
+		r.From = []netip.Prefix{netip.PrefixFrom(s.From, 64).Masked()}
+	}
+	return r
+}
+
+// isDedicated reports whether only callers with the role of s have used its listener, so that the listener alone can
+// grant the role.
+func isDedicated(s Admitted, callers []Admitted, ofClients []string) bool {
+	return s.Listener != DefaultListener && !slices.Contains(ofClients, s.Listener) &&
+		!slices.ContainsFunc(callers, func(other Admitted) bool { return other.Listener == s.Listener && other.Role != s.Role })
+}
+
+// gaps returns what a suggested policy may lack.
+func gaps(o Overview, p Policy) (found []string) {
+	for _, peer := range o.Peers {
+		if !peer.Answered {
+			found = append(found, fmt.Sprintf("peer %s does not answer, so callers that use only this peer are missing", peer.ID))
+		}
+	}
+	found = append(found, lockedOut(&p, o)...)
+	for _, role := range []Role{Broker, Admin} {
+		if !slices.ContainsFunc(p.Allow, func(r Rule) bool { return r.Role == role }) {
+			found = append(found, fmt.Sprintf("no peer has let in a caller that needs the role %s, so nobody gets it", role))
+		}
+	}
+	for _, r := range p.Allow {
+		if r.Listener != "" && r.Key == "" && r.Certificate == "" && len(r.From) == 0 {
+			found = append(found, fmt.Sprintf("whoever reaches the listener %s gets the role %s: close its port to others", r.Listener, r.Role))
+		}
+	}
+	return found
+}
+
+// addressWarnings returns the warnings about callers that are known only by their address.
+func addressWarnings(callers []Admitted) (found []string) {
+	for _, role := range []Role{Broker, Admin} {
+		var all, withClients []netip.Addr
+		for _, s := range callers {
+			if s.Role == role {
+				all = append(all, s.From)
+				if s.Clients {
+					withClients = append(withClients, s.From)
+				}
+			}
+		}
+		if len(all) > 0 {
+			found = append(found, fmt.Sprintf("the role %s goes to single addresses (%s): a program that moves is refused, so use a key, a certificate or a network", role, some(all)))
+		}
+		if len(withClients) > 0 {
+			found = append(found, fmt.Sprintf("plain clients have also come from %s, and would get the role %s", some(withClients), role))
+		}
+	}
+	return found
+}
+
+// some lists the first few of the given addresses.
+func some(addrs []netip.Addr) string {
+	const most = 5
+	addrs = slices.Compact(slices.SortedFunc(slices.Values(addrs), netip.Addr.Compare))
+	var texts []string
+	for _, a := range addrs[:min(len(addrs), most)] {
+		texts = append(texts, a.String())
+	}
+	if len(addrs) > most {
+		texts = append(texts, fmt.Sprintf("and %d more", len(addrs)-most))
+	}
+	return strings.Join(texts, ", ")
+}
+
+func comments(peers []Peer, warnings []string) string {
+	var text strings.Builder
+	comment := func(line string) { // names from requests must not end the comment
+		fmt.Fprintf(&text, "# %s\n", strings.Map(func(r rune) rune {
+			if strconv.IsPrint(r) {
+				return r
+			}
+			return '?'
+		}, line))
+	}
+	for _, p := range peers {
+		if p.Answered {
+			comment(fmt.Sprintf("Peer %s has watched for %s.", p.ID, time.Duration(p.WatchedSeconds)*time.Second))
+		}
+	}
+	comment("Programs that did not come in this time are missing.")
+	for _, w := range warnings {
+		comment("Warning: " + w)
+	}
+	return text.String()
+}
+
+// text returns the policy as YAML.
+func (p Policy) text() string {
+	var text strings.Builder
+	out := yaml.NewEncoder(&text)
+	out.SetIndent(2)
+	_ = out.Encode(p) // every policy can be encoded
+	return text.String()
+}
+
+// inOneLine returns the rule as YAML in flow style.
+func (r Rule) inOneLine() string {
+	text, _ := yaml.Marshal(struct { // every rule can be encoded
+		R Rule `yaml:"r,flow"`
+	}{r})
+	return strings.TrimSpace(strings.TrimPrefix(string(text), "r: "))
+}

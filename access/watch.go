@@ -1,0 +1,212 @@
+package access
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+)
+
+// Sighting says that a caller has sent requests that need a role.
+type Sighting struct {
+	Caller
+	Role    Role   `json:"role"`
+	Broker  string `json:"broker"`  // broker name in the requests, for the role Broker
+	Address string `json:"address"` // broker address in the requests; "" if they name none
+
+	Requests int       `json:"requests"`
+	First    time.Time `json:"first"` // by the clock of the peer
+	Last     time.Time `json:"last"`
+}
+
+// Admitted describes a broker or an admin tool that a peer has let in.
+type Admitted struct {
+	Sighting
+	Clients bool `json:"clients"` // plain clients have come from the same address
+}
+
+// subject identifies a Sighting.
+type subject struct {
+	Caller
+	role            Role
+	broker, address string
+}
+
+func (s Sighting) subject() subject { return subject{s.Caller, s.Role, s.Broker, s.Address} }
+
+// Limits of the memory of a guard. Refused callers have a table of their own, so that they displace no brokers.
+const (
+	maxPassed  = 10_000
+	maxRefused = 1000
+	maxClients = 100_000 // addresses; further ones are not remembered
+)
+
+// watch is the memory of a guard. It begins with the start of the peer.
+type watch struct {
+	since time.Time
+
+	mu        sync.Mutex
+	passed    map[subject]*Refusal // only the Sighting is set
+	refused   map[subject]*Refusal
+	clients   map[netip.Addr]int // number of connections of plain clients so far, by their address
+	listeners map[string]int     // the same by listener
+}
+
+func newWatch(now time.Time) *watch {
+	return &watch{since: now, passed: make(map[subject]*Refusal), refused: make(map[subject]*Refusal),
+		clients: make(map[netip.Addr]int), listeners: make(map[string]int)}
+}
+
+// Values of Visit.kind.
+const (
+	unknownKind = iota
+	plainClient // has asked for a route, and for nothing that needs more than the role Read
+	privileged
+)
+
+// noteClient counts a connection as that of a plain client, until it sends a request of a broker or an administrator.
+func (w *watch) noteClient(v *Visit) {
+	if v.kind.Load() != unknownKind {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if v.kind.CompareAndSwap(unknownKind, plainClient) {
+		w.listeners[v.Listener]++
+		if len(w.clients) < maxClients || w.clients[v.From] > 0 {
+			w.clients[v.From]++
+		}
+	}
+}
+
+func (w *watch) notePassed(v *Visit, s Sighting, now time.Time) {
+	if s.Role != Broker && s.Role != Admin { // other requests do not show what the caller is
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if v.kind.Swap(privileged) == plainClient {
+		w.listeners[v.Listener]--
+		if w.clients[v.From]--; w.clients[v.From] <= 0 {
+			delete(w.clients, v.From)
+		}
+	}
+	note(w.passed, maxPassed, Refusal{Sighting: s}, now)
+}
+
+func (w *watch) noteRefused(r Refusal, now time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	note(w.refused, maxRefused, r, now)
+}
+
+// note counts a request in a table. A full table first loses the half that was seen longest ago.
+func note(table map[subject]*Refusal, limit int, r Refusal, now time.Time) {
+	r.Requests, r.First, r.Last = 1, now, now
+	if known := table[r.subject()]; known != nil {
+		r.Requests, r.First = known.Requests+1, known.First
+		*known = r
+		return
+	}
+	if len(table) >= limit {
+		for _, old := range newestFirst(table)[limit/2:] {
+			delete(table, old.subject())
+		}
+	}
+	kept := r
+	table[r.subject()] = &kept
+}
+
+func newestFirst(table map[subject]*Refusal) []*Refusal {
+	return slices.SortedFunc(maps.Values(table), func(a, b *Refusal) int { return b.Last.Compare(a.Last) })
+}
+
+// Peer is what one peer reports about its client port.
+type Peer struct {
+	ID       string `json:"id"`
+	Answered bool   `json:"answered"` // if false, the fields below are empty
+
+	WatchedSeconds  int64      `json:"watched_seconds"`
+	Keys            []string   `json:"keys"`                  // names of its keys
+	Listeners       []string   `json:"listeners"`             // names of its listeners
+	ClientListeners []string   `json:"client_listeners"`      // listeners that plain clients have used
+	Verifies        bool       `json:"verifies_certificates"` // whether it verifies client certificates with a file of authorities
+	Seen            []Admitted `json:"seen"`                  // brokers and administrators that it has let in, the latest first
+	Refused         []Refusal  `json:"refused"`               // see Guard.Refusals
+}
+
+// WithEmptyLists returns the report with empty lists instead of nil, which JSON would show as null.
+func (p Peer) WithEmptyLists() Peer {
+	p.Keys, p.Listeners, p.ClientListeners = orEmpty(p.Keys), orEmpty(p.Listeners), orEmpty(p.ClientListeners)
+	p.Seen, p.Refused = orEmpty(p.Seen), orEmpty(p.Refused)
+	return p
+}
+
+func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
+
+// Report returns what the guard has seen. The caller adds the fields about the peer and its listeners.
+func (g *Guard) Report() Peer {
+	w := g.seen
+	p := Peer{Answered: true, WatchedSeconds: int64(time.Since(w.since).Seconds()), Keys: g.cfg.Keys().Names(), Refused: g.Refusals()}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, r := range newestFirst(w.passed) {
+		p.Seen = append(p.Seen, Admitted{r.Sighting, w.clients[r.From] > 0})
+	}
+	for _, name := range slices.Sorted(maps.Keys(w.listeners)) {
+		if w.listeners[name] > 0 {
+			p.ClientListeners = append(p.ClientListeners, name)
+		}
+	}
+	return p
+}
+
+// Refusals returns the callers that the guard has refused or reported, the latest first. It leaves out those that the
+// present policy lets in, and those that have come back with a key or a certificate.
+func (g *Guard) Refusals() (all []Refusal) {
+	w, policy := g.seen, g.Policy()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.refused) == 0 {
+		return nil
+	}
+	proven := make(proofs)
+	for _, r := range w.passed {
+		if policy.Allows(r.Caller, r.Role, r.Broker) {
+			proven.add(r.Sighting)
+		}
+	}
+	for _, r := range newestFirst(w.refused) {
+		if r.Outside || !policy.Allows(r.Caller, r.Role, r.Broker) && !proven.outdate(r.Sighting) {
+			all = append(all, *r)
+		}
+	}
+	return all
+}
+
+// proofs contains the time at which a program has last shown a key or certificate that it had not shown before. A
+// program is known by its source address, role and broker name.
+type proofs map[subject]time.Time
+
+func programOf(s Sighting) subject {
+	return subject{Caller: Caller{From: s.From}, role: s.Role.likely(), broker: s.Broker}
+}
+
+func (p proofs) add(s Sighting) {
+	if s.Key == "" && s.Certificate == "" {
+		return
+	}
+	nameless := s
+	nameless.Broker = ""
+	for _, program := range []subject{programOf(s), programOf(nameless)} {
+		if s.First.After(p[program]) {
+			p[program] = s.First
+		}
+	}
+}
+
+// outdate reports whether a caller without key and certificate has since been restarted with one.
+func (p proofs) outdate(s Sighting) bool {
+	return s.Key == "" && s.Certificate == "" && p[programOf(s)].After(s.Last)
+}
