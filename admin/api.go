@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"namesrv/access"
 	"namesrv/findings"
 	"namesrv/internal/membership"
 	"namesrv/internal/settings"
@@ -148,6 +149,8 @@ type Status struct {
 	Linearizable bool      `json:"linearizable"`  // whether reads at this peer are linearizable; false if answers may be outdated, because there is no leader
 	Version      string    `json:"version"`
 	Started      time.Time `json:"started"`
+
+	Access access.State `json:"access"` // how well the client port of this peer is protected
 }
 
 // Broker is one registered broker address.

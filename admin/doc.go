@@ -19,6 +19,9 @@
 //	GET    /v1/health                     whether the cluster works and would survive the loss of a member
 //	GET    /v1/findings                   problems that "namesrv doctor" shows
 //	GET    /v1/events?after=&since=&topic=&broker=&kind=&limit=  history of changes, also as server-sent events
+//	GET    /v1/access                     access policy, and the callers that the peers have seen
+//	PUT    /v1/access                     replace the access policy: {"policy", "force"}
+//	DELETE /v1/access                     remove the access policy
 //	GET    /v1/config                     settings: [{"name", "value", "after_restart", "shared"}]
 //	PATCH  /v1/config                     {name: value, …}: changes settings
 //	GET    /v1/snapshot                   a backup of tables and settings, in binary form

@@ -32,6 +32,7 @@ const (
 type Config struct {
 	Cluster  Cluster
 	Tables   Tables
+	Access   Access
 	Gatherer prometheus.Gatherer // source of the metrics for /metrics
 	Token    string              // token that requests to /v1 must contain; "" if no token is required
 	Pages    http.Handler        // serves the web pages: all paths that this package does not serve itself
@@ -101,6 +102,9 @@ func (h *handler) api() http.Handler {
 	mux.Handle("GET /v1/kv", h.fewAtATime(h.readHandler(h.allKV)))
 	mux.Handle("GET /v1/config", h.readShared(listCall(h.Tables.Settings)))
 	mux.Handle("PATCH /v1/config", h.changeHandler("set config", h.setSettings))
+	mux.Handle("GET /v1/access", h.fewAtATime(h.readHandler(h.accessOverview)))
+	mux.Handle("PUT /v1/access", h.changeHandler("apply access policy", h.applyPolicy))
+	mux.Handle("DELETE /v1/access", h.changeHandler("remove access policy", h.removePolicy))
 	mux.HandleFunc("GET /v1/snapshot", h.saveSnapshot)
 	mux.HandleFunc("PUT /v1/snapshot", h.restoreSnapshot)
 	mux.Handle("GET /v1/snapshot/restore", h.readHandler(h.restoreState))

@@ -100,6 +100,7 @@ func Rules() []Rule {
 		{Name: "unreachable-address", Find: unreachableAddresses},
 		{Name: "same-address", Find: sameAddresses},
 		{Name: "refused-clients", Find: refusedClients},
+		{Name: "access-refused", Find: deniedCallers},
 		{Name: "order-config", Find: wrongOrders},
 		{Name: "separate-servers", Find: separateServers},
 
@@ -113,6 +114,7 @@ func Rules() []Rule {
 		{Name: "certificate-expires", Find: oldCertificates},
 		{Name: "clocks-differ", Find: differentClocks},
 		{Name: "settings-differ", Find: differentSettings},
+		{Name: "access-keys-differ", Find: differentKeys},
 		{Name: "versions-differ", Find: differentVersions},
 		{Name: "one-broker-only", Find: TopicsOnOneBroker},
 	}

@@ -57,6 +57,8 @@ type Peer struct {
 	DiskFree     uint64 // bytes that are free in the file system of DataDir
 	DiskSize     uint64 // size of the file system of DataDir in bytes; 0 if unknown
 	Refusals     []Refusal
+	Denied       []Denied
+	AccessKeys   string // hash of the keys in --access-keys-file; "" if there are none. Never show it
 }
 
 // Refusal describes a client whose connections a peer has refused in the last minutes, because of TLS or the PROXY

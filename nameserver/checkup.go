@@ -29,6 +29,16 @@ func AskConditions(ctx context.Context, members peers.Members) map[string]Checku
 	})
 }
 
+// AskAccess asks all members about the callers of their client ports. The result contains the reports by member ID. A
+// member that does not answer before ctx ends is missing.
+func AskAccess(ctx context.Context, members peers.Members) map[string][]byte {
+	return peers.FromEach(members, func(member string) ([]byte, error) {
+		var answer peerpb.AccessReport
+		err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Access{Access: &peerpb.AccessQuestion{}}}, &answer)
+		return answer.Report, err
+	})
+}
+
 // Connection describes how a broker is connected to a peer. A peer remembers only the newest connections of each
 // broker. When all of these have ended, an older one may still be open, so the broker still counts as connected for a
 // while. Source is then "", and Open and Version are 0.

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -52,9 +51,7 @@ func newControllerRig(t *testing.T, brokers int, change ...func(*Config)) *contr
 }
 
 // trustLoopback makes a rig accept request 1011 from other hosts than that of the broker.
-func trustLoopback(cfg *Config) {
-	cfg.ChangesFrom = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
-}
+func trustLoopback(cfg *Config) { changesFrom("127.0.0.0/8")(cfg) }
 
 // start starts a group of brokers. All of them are in sync, and the first one is master.
 func (r *controllerRig) start(group string, brokers int) (list []*client) {

@@ -24,6 +24,7 @@ type LeaderTasks struct {
 	notifier  *notifier
 	elector   *controller.Elector
 	condition func() (*peerpb.Condition, error)
+	access    func() ([]byte, error)
 	log       hclog.Logger
 }
 
@@ -34,7 +35,9 @@ type LeaderConfig struct {
 	// Condition returns the settings, certificates, disk space and clock of this peer, for peers that look for problems in
 	// the cluster.
 	Condition func() (*peerpb.Condition, error)
-	Logger    hclog.Logger
+	// Access returns the report of this peer for AskAccess.
+	Access func() ([]byte, error)
+	Logger hclog.Logger
 }
 
 // NewLeaderTasks returns the leader's tasks for one peer. They do nothing until Lead is called.
@@ -48,6 +51,7 @@ func NewLeaderTasks(cfg LeaderConfig, tables *Tables, sessions *Sessions) *Leade
 		notifier:  &notifier{notices: tables.notices, sender: cfg.Sender, log: cfg.Logger},
 		elector:   controller.NewElector(tables, sessions.replicas, cfg.Sender, cfg.Logger.ResetNamed("namesrv.controller")),
 		condition: cfg.Condition,
+		access:    cfg.Access,
 		log:       cfg.Logger,
 	}
 }

@@ -95,6 +95,12 @@ func (l *LeaderTasks) answerPeer(payload []byte) ([]byte, error) {
 			return nil, err
 		}
 		return proto.Marshal(c)
+	case m.GetAccess() != nil:
+		report, err := l.access()
+		if err != nil {
+			return nil, err
+		}
+		return proto.Marshal(&peerpb.AccessReport{Report: report})
 	case m.GetListClients() != nil:
 		return proto.Marshal(l.sessions.clients.List(m.GetListClients()))
 	case m.GetListWriters() != nil:

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/netip"
 	"slices"
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/access"
 	"namesrv/internal/settings"
 	"namesrv/nameserver/controller"
 	"namesrv/remoting"
@@ -23,9 +23,8 @@ type Config struct {
 	// WithoutLeader says which requests this peer answers from its own, possibly outdated tables while it can reach no
 	// leader.
 	WithoutLeader LeaderlessReads
-	// ChangesFrom contains the networks from which brokers and tools can change something. Clients in all other
-	// networks can only read. If the list is empty, every client can change everything.
-	ChangesFrom []netip.Prefix
+	// Guard decides who may send which request. If it is nil, the service creates one without keys.
+	Guard *access.Guard
 	// Settings are the settings that the service uses when it starts.
 	Settings settings.Settings
 	// SaveSettings saves changes of this peer's own settings for the next start. If it is nil, a restart reverts such
@@ -51,13 +50,16 @@ type Service struct {
 	*settingHandlers
 	Controller *controller.Handlers
 
-	admission   admission
-	changesFrom changesFrom
-	log         hclog.Logger
+	admission admission
+	guard     *access.Guard
+	log       hclog.Logger
 }
 
 // NewService returns the name server of one peer.
 func NewService(cfg Config, tables *Tables, group Group, sessions *Sessions) *Service {
+	if cfg.Guard == nil {
+		cfg.Guard = access.NewGuard(access.Config{Policy: func() string { return tables.State().AccessPolicy() }})
+	}
 	data := &store{tables: tables, group: group, nodeID: cfg.NodeID, localReads: cfg.LocalReads, withoutLeader: cfg.WithoutLeader, large: newLimiter(1), slowChange: newLimiter(1)}
 	audit := &auditLog{log: cfg.Logger.Named("audit"), group: group, tables: tables}
 	s := &Service{
@@ -66,11 +68,11 @@ func NewService(cfg Config, tables *Tables, group Group, sessions *Sessions) *Se
 		brokerHandlers:  &brokerHandlers{store: data, audit: audit, brokers: cfg.Brokers},
 		kvHandlers:      newKVHandlers(data, audit),
 		settingHandlers: newSettingHandlers(cfg, data, audit),
-		changesFrom:     cfg.ChangesFrom,
+		guard:           cfg.Guard,
 		log:             cfg.Logger,
 	}
 	s.Controller = controller.NewHandlers(controller.Config{Store: data, Group: group, Heartbeats: sessions.replicas, Brokers: cfg.Brokers,
-		Failure: failureOf, Audit: audit.record, Logger: cfg.Logger.Named("controller"), TrustsSenders: len(cfg.ChangesFrom) > 0})
+		Failure: failureOf, Audit: audit.record, Logger: cfg.Logger.Named("controller"), TrustsSenders: cfg.Guard.IsClosed})
 	s.admission.clock = sessions.clock
 	s.routeHandlers = &routeHandlers{store: data, clients: sessions.clients, cache: newRouteCache(routeCacheBytes), isWarmingUp: s.settingHandlers.isWarmingUp}
 	s.registrationHandlers = newRegistrationHandlers(data, &s.admission, sessions, s.Controller, cfg.Logger)
@@ -93,7 +95,7 @@ func (s *Service) Default(pools Pools) remoting.Processor {
 	}})
 }
 
-// Processors returns the processor of each supported request code.
+// Processors returns the processor of each supported request code. Its table also says who may send the request.
 func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 	plain := func(h remoting.Handler) remoting.Processor {
 		return s.admission.orGoAway(remoting.Processor{Handle: s.admission.withTimeLimit(requestLimit, withClientName(h)), Pool: pools.Default})
@@ -114,43 +116,55 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 		p.Arrived = s.recordArrival
 		return p
 	}
-	change := s.changesFrom.restrict
 	route := query(s.routeInline, s.route, pools.Routes)
 	route.Query = !s.localReads
-	processors := map[protocol.Code]remoting.Processor{
-		protocol.GetRouteInfoByTopic:          route,
-		protocol.RegisterBroker:               change(signOfLife(ordered(s.register))),
-		protocol.UnregisterBroker:             change(ordered(s.admission.withTimeLimit(requestLimit, s.unregister))),
-		protocol.BrokerHeartbeat:              change(signOfLife(inline(s.heartbeatInline, s.heartbeat))),
-		protocol.QueryDataVersion:             change(signOfLife(plain(s.queryDataVersion))),
-		protocol.PutKVConfig:                  change(plain(s.putKV)),
-		protocol.GetKVConfig:                  query(s.getKVInline, s.admission.withTimeLimit(requestLimit, s.getKV), pools.Default),
-		protocol.DeleteKVConfig:               change(plain(s.deleteKV)),
-		protocol.GetKVListByNamespace:         list(s.listKV),
-		protocol.GetBrokerClusterInfo:         list(s.clusterInfo),
-		protocol.GetBrokerMemberGroup:         plain(s.memberGroup),
-		protocol.GetAllTopicList:              list(s.allTopics),
-		protocol.GetTopicsByCluster:           list(s.topicsByCluster),
-		protocol.GetSystemTopicList:           list(s.systemTopics),
-		protocol.GetUnitTopicList:             list(s.unitTopics("unit", func(f int32) bool { return f&unitFlag != 0 })),
-		protocol.GetHasUnitSubTopicList:       list(s.unitTopics("subscribed by units", func(f int32) bool { return f&unitSubFlag != 0 })),
-		protocol.GetHasUnitSubUnunitTopicList: list(s.unitTopics("only subscribed by units", func(f int32) bool { return f&(unitFlag|unitSubFlag) == unitSubFlag })),
-		protocol.DeleteTopicInNamesrv:         change(plain(s.deleteTopic)),
-		protocol.RegisterTopicInNamesrv:       change(plain(s.registerTopic)),
-		protocol.UpdateNamesrvConfig:          change(plain(s.updateConfig)),
-		protocol.GetNamesrvConfig:             plain(s.getConfig),
-		protocol.WipeWritePermOfBroker:        change(plain(s.permissionChange("wipe write permission", "wipeTopicCount", s.WipeWrite))),
-		protocol.AddWritePermOfBroker:         change(plain(s.permissionChange("add write permission", "addTopicCount", s.AddWrite))),
+	controls := s.Controller.All()
+	table := map[protocol.Code]struct {
+		need
+		remoting.Processor
+	}{
+		protocol.GetRouteInfoByTopic:          {anyReader, route},
+		protocol.GetKVConfig:                  {anyReader, query(s.getKVInline, s.admission.withTimeLimit(requestLimit, s.getKV), pools.Default)},
+		protocol.GetKVListByNamespace:         {anyReader, list(s.listKV)},
+		protocol.GetBrokerClusterInfo:         {anyReader, list(s.clusterInfo)},
+		protocol.GetBrokerMemberGroup:         {anyReader, plain(s.memberGroup)},
+		protocol.GetAllTopicList:              {anyReader, list(s.allTopics)},
+		protocol.GetTopicsByCluster:           {anyReader, list(s.topicsByCluster)},
+		protocol.GetSystemTopicList:           {anyReader, list(s.systemTopics)},
+		protocol.GetUnitTopicList:             {anyReader, list(s.unitTopics("unit", func(f int32) bool { return f&unitFlag != 0 }))},
+		protocol.GetHasUnitSubTopicList:       {anyReader, list(s.unitTopics("subscribed by units", func(f int32) bool { return f&unitSubFlag != 0 }))},
+		protocol.GetHasUnitSubUnunitTopicList: {anyReader, list(s.unitTopics("only subscribed by units", func(f int32) bool { return f&(unitFlag|unitSubFlag) == unitSubFlag }))},
+
+		protocol.RegisterBroker:         {theBroker, signOfLife(ordered(s.register))},
+		protocol.UnregisterBroker:       {theBroker, ordered(s.admission.withTimeLimit(requestLimit, s.unregister))},
+		protocol.BrokerHeartbeat:        {theBroker, signOfLife(inline(s.heartbeatInline, s.heartbeat))},
+		protocol.QueryDataVersion:       {theBroker, signOfLife(plain(s.queryDataVersion))},
+		protocol.RegisterTopicInNamesrv: {theBrokersOfQueues, plain(s.registerTopic)},
+
+		protocol.PutKVConfig:           {anAdmin, plain(s.putKV)},
+		protocol.DeleteKVConfig:        {anAdmin, plain(s.deleteKV)},
+		protocol.DeleteTopicInNamesrv:  {anAdmin, plain(s.deleteTopic)},
+		protocol.UpdateNamesrvConfig:   {anAdmin, plain(s.updateConfig)},
+		protocol.GetNamesrvConfig:      {aReadingAdmin, plain(s.getConfig)},
+		protocol.WipeWritePermOfBroker: {anAdmin, plain(s.permissionChange("wipe write permission", "wipeTopicCount", s.WipeWrite))},
+		protocol.AddWritePermOfBroker:  {anAdmin, plain(s.permissionChange("add write permission", "addTopicCount", s.AddWrite))},
+
+		protocol.AlterSyncStateSet:      {theBroker, plain(controls[protocol.AlterSyncStateSet])},
+		protocol.ControllerRegister:     {theBroker, plain(controls[protocol.ControllerRegister])},
+		protocol.GetReplicaInfo:         {theBroker, plain(controls[protocol.GetReplicaInfo])},
+		protocol.GetNextBrokerID:        {theBroker, plain(controls[protocol.GetNextBrokerID])},
+		protocol.ApplyBrokerID:          {theBroker, plain(controls[protocol.ApplyBrokerID])},
+		protocol.ElectMaster:            {theElector, plain(controls[protocol.ElectMaster])},
+		protocol.GetControllerMetadata:  {brokerOrAdmin, plain(controls[protocol.GetControllerMetadata])},
+		protocol.GetSyncStateData:       {anAdmin, list(controls[protocol.GetSyncStateData])},
+		protocol.CleanBrokerData:        {anAdmin, plain(controls[protocol.CleanBrokerData])},
+		protocol.UpdateControllerConfig: {anAdmin, plain(s.Controller.IfEnabled(s.updateConfig))},
+		protocol.GetControllerConfig:    {aReadingAdmin, plain(s.Controller.IfEnabled(s.getConfig))},
 	}
-	processors[protocol.GetControllerConfig] = plain(s.Controller.IfEnabled(s.getConfig))
-	processors[protocol.UpdateControllerConfig] = change(plain(s.Controller.IfEnabled(s.updateConfig)))
-	for code, handler := range s.Controller.All() {
-		processors[code] = change(plain(handler))
-	}
-	processors[protocol.GetSyncStateData] = change(list(s.Controller.All()[protocol.GetSyncStateData]))
-	for code, p := range processors {
-		p.Refuse = refusalFor
-		processors[code] = p
+	processors := make(map[protocol.Code]remoting.Processor, len(table))
+	for code, row := range table {
+		row.Refuse = refusalFor
+		processors[code] = s.guarded(row.need, row.Processor)
 	}
 	return processors
 }
@@ -168,6 +182,7 @@ func (s *Service) Codes() []protocol.Code {
 // when its process is killed, and cannot be told apart from a reset by a firewall.
 func (s *Service) OnEvent(kind remoting.EventKind, c *remoting.Conn) {
 	if kind == remoting.Connected {
+		c.Caller = newVisit(c)
 		s.clients.Connected(c)
 		return
 	}

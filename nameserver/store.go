@@ -198,6 +198,9 @@ func (s *store) change(ctx context.Context, command []byte, done func(*fsm.State
 // which reports whether the command has taken effect. A fifth of the time limit is reserved for this check. If the
 // function is nil, Change returns cluster.ErrUnknownOutcome instead. In both cases, it sets Result.Unknown.
 func (s *store) Change(ctx context.Context, command []byte, done func(*fsm.State) bool) (fsm.Result, error) {
+	if err := s.confirmAccess(ctx); err != nil {
+		return fsm.Result{}, err
+	}
 	proposing, cancel := context.WithTimeout(ctx, mostOf(ctx))
 	defer cancel()
 	cause := causeOf(ctx)

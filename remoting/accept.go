@@ -17,7 +17,10 @@ const acceptPause = 50 * time.Millisecond
 // Serve accepts connections from l until the server stops, and then returns ErrServerClosed. If l is closed while the
 // server is running, Serve returns the error of l.Accept. It ignores all other errors of l.Accept, such as a lack of
 // file descriptors, and continues after a pause. It always closes l before it returns.
-func (s *Server) Serve(l net.Listener) error {
+func (s *Server) Serve(l net.Listener) error { return s.ServeAs("", l) }
+
+// ServeAs is like Serve, and gives the listener a name, see Conn.Listener.
+func (s *Server) ServeAs(name string, l net.Listener) error {
 	defer func() { _ = l.Close() }()
 	if !s.track(l) {
 		return ErrServerClosed
@@ -29,7 +32,7 @@ func (s *Server) Serve(l net.Listener) error {
 		nc, err := l.Accept()
 		switch {
 		case err == nil:
-			s.accept(nc)
+			s.accept(nc, name)
 		case s.isClosing():
 			return ErrServerClosed
 		case errors.Is(err, net.ErrClosed):
@@ -69,13 +72,14 @@ func (s *Server) isClosing() bool {
 
 // accept starts the goroutine of a new connection. It calls newConn without holding Server.mu, because newConn calls
 // functions of the ServerConfig, which may block.
-func (s *Server) accept(nc net.Conn) {
+func (s *Server) accept(nc net.Conn, listener string) {
 	if !s.takePlace() {
 		_ = nc.Close()
 		return
 	}
 	sockets.Unwatch(nc) // see limitSocketMemory
 	c := newConn(s, nc)
+	c.listener = listener
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closing {

@@ -1,6 +1,7 @@
 package remoting
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"io"
@@ -38,6 +39,11 @@ type Conn struct {
 	// Data is a value that the user of this package can attach to the connection. It must be set while
 	// ServerConfig.OnEvent handles the event Connected, and must not change later.
 	Data any
+	// Caller is a second such value, for what is known about the client.
+	Caller any
+
+	listener    string // name from Server.ServeAs
+	certificate string // see Conn.Certificate
 
 	active    atomic.Int64 // when a byte was last read or written, counted from the start of the server
 	asked     atomic.Bool  // the client has sent at least one complete request
@@ -95,6 +101,12 @@ func (c *Conn) IP() netip.Addr {
 	}
 	return tcp.AddrPort().Addr().Unmap().WithZone("")
 }
+
+// Listener returns the name that Server.ServeAs has given to the listener of the connection, or else the argument.
+func (c *Conn) Listener(unnamed string) string { return cmp.Or(c.listener, unnamed) }
+
+// Certificate returns the name in the client's certificate, if ServerConfig.Wrap has verified one, and otherwise "".
+func (c *Conn) Certificate() string { return c.certificate }
 
 // Active returns the time at which the last byte was read from the connection or written to it. A handler can use this
 // as the approximate arrival time of its request, because calling Active is much faster than calling time.Now.
@@ -216,6 +228,9 @@ func (c *Conn) wrap() bool {
 	}
 	if _, secured := nc.(interface{ ConnectionState() tls.ConnectionState }); secured && !c.usesTLS() {
 		return false
+	}
+	if named, ok := nc.(interface{ ClientName() string }); ok {
+		c.certificate = named.ClientName()
 	}
 	c.touch()
 	c.nc = nc

@@ -98,7 +98,7 @@ func TestClientGivesUpAsTheAnswerIsSent(t *testing.T) {
 			defer s.Close()
 			time.Sleep(time.Second)
 			nc, client := net.Pipe()
-			s.accept(connFrom{nc, "10.0.0.1"})
+			s.accept(connFrom{nc, "10.0.0.1"}, "")
 			_, _ = client.Write(protocol.AppendFrame(nil, &protocol.Command{}))
 			_, _ = client.Read(make([]byte, 1000))
 			_ = client.Close()

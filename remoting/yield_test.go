@@ -119,7 +119,7 @@ func waitsForTurn(t *testing.T, cfg ServerConfig, sent []byte) (waits bool) {
 		defer s.Close()
 		s.yielding.take(nil)
 		nc, client := net.Pipe()
-		s.accept(connFrom{nc, "10.0.0.1"})
+		s.accept(connFrom{nc, "10.0.0.1"}, "")
 		go func() { _, _ = client.Write(sent) }()
 		synctest.Wait()
 		waits = len(s.hosts.of("10.0.0.1")) > 0

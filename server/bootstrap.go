@@ -17,12 +17,16 @@ import (
 const MaxKVFile = 64 << 20
 
 // bootstrapSettings returns what this peer contributes to a new cluster: the settings that apply to the whole cluster,
-// and the KV entries of the Apache name server's kvConfig.json. Once the peer belongs to a cluster, it ignores
+// the access policy, and the KV entries of the Apache name server's kvConfig.json. Once the peer belongs to a cluster, it ignores
 // kvConfig.json. Otherwise, keys that were deleted in the cluster would come back.
 func bootstrapSettings(cfg *Config) (map[string]string, error) {
 	values := cfg.Settings.ClusterOptions()
-	if disk.ReadIdentity(cfg.DataDir).UUID != "" {
-		return values, nil
+	policy, err := firstPolicy(cfg)
+	if err != nil || disk.ReadIdentity(cfg.DataDir).UUID != "" {
+		return values, err
+	}
+	if policy != "" {
+		values[policySetting] = policy
 	}
 	path := cfg.Settings.Text(settings.KVConfigPath)
 	raw, err := files.Read(path, MaxKVFile)
@@ -44,6 +48,9 @@ func bootstrapSettings(cfg *Config) (map[string]string, error) {
 	}
 	return values, nil
 }
+
+// policySetting is the name of the bootstrap setting that contains the access policy.
+const policySetting = "--access-policy-file"
 
 // kvFormat is the format of a setting name that stands for a KV entry from kvConfig.json. It contains the namespace and
 // the key, in quotes because both can contain any character. For each namespace, there is also a setting with an empty
@@ -68,5 +75,5 @@ func firstCommand(values map[string]string) []byte {
 			kv[namespace][key] = value
 		}
 	}
-	return fsm.EncodeInit(options, kv)
+	return fsm.EncodeInitWithPolicy(options, kv, values[policySetting])
 }

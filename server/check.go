@@ -23,7 +23,8 @@ func Check(cfg *Config) error {
 	_, adminErr := loadAdminCert(cfg)
 	_, kvErr := bootstrapSettings(cfg)
 	_, tokenErr := adminToken(cfg, func(*Config) (string, error) { return "", nil })
-	return errors.Join(cfg.Validate(), checkDataDir(cfg), tokenErr, gateErr, dialErr, peerErr, adminErr, kvErr)
+	_, keysErr := openKeysFile(cfg)
+	return errors.Join(cfg.Validate(), keysErr, checkDataDir(cfg), tokenErr, gateErr, dialErr, peerErr, adminErr, kvErr)
 }
 
 // checkDataDir checks the data directory without creating it or writing to it.

@@ -27,7 +27,7 @@ func (v *clusterView) Status(context.Context) (admin.Status, error) {
 		AppliedIndex: s.Applied, CommitIndex: s.Commit, LastIndex: s.LastIndex, Voters: s.Voters, FeatureLevel: s.FeatureLevel, KnownLevel: s.Knows, Linearizable: s.Linearizable,
 		Formed: s.Formed, LastContact: s.LastContact.Milliseconds(), Snapshot: s.Snapshot, LogBytes: s.LogBytes,
 		Topics: figures.Topics, Brokers: figures.Addresses, Sessions: figures.Sessions, Unconfirmed: figures.Unconfirmed, Connections: v.peer.clients.Conns(),
-		Version: v.peer.cfg.Version, Started: v.peer.metrics.started}, nil
+		Access: v.peer.accessState(), Version: v.peer.cfg.Version, Started: v.peer.metrics.started}, nil
 }
 
 func (v *clusterView) Findings(ctx context.Context) ([]findings.Finding, error) {

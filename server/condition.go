@@ -25,6 +25,7 @@ func (d *doctor) ownCondition() (*peerpb.Condition, error) {
 		return nil, errStarting
 	}
 	report := findings.Peer{DataDir: d.peer.cfg.DataDir, Settings: d.peer.service.SameEverywhere(), Refusals: d.peer.refusals.recentRefusals(),
+		Denied: d.peer.deniedCallers(), AccessKeys: d.peer.keys.get().Fingerprint(d.peer.node.Status().UUID),
 		Certificates: slices.Concat(d.atStart, clientCertificate(d.peer.cfg))}
 	var disk syscall.Statfs_t
 	if syscall.Statfs(d.peer.cfg.DataDir, &disk) == nil {
@@ -37,6 +38,16 @@ func (d *doctor) ownCondition() (*peerpb.Condition, error) {
 	var err error
 	c.Report, err = json.Marshal(report)
 	return c, err
+}
+
+// ownAccess returns the report about the callers of this peer, as JSON.
+func (d *doctor) ownAccess() ([]byte, error) {
+	select {
+	case <-d.opened:
+		return json.Marshal(d.peer.ownAccess())
+	default:
+		return nil, errStarting
+	}
 }
 
 // clientCertificate returns the certificate of the client port. The server reloads this file when it changes.

@@ -31,7 +31,8 @@ type Config struct {
 	// ControllerListen is the address of a second port for clients and brokers. It can be the old address of an Apache
 	// controller, so that brokers can keep their setting controllerAddr. Port 0 means that there is no second port.
 	ControllerListen hostport.Addr
-	Advertise        hostport.Addr // address that clients and brokers use to reach Listen; port 0 if Listen has port 0
+	NamedListeners   map[string]hostport.Addr // further ports for clients and brokers, by their names in the access policy
+	Advertise        hostport.Addr            // address that clients and brokers use to reach Listen; port 0 if Listen has port 0
 	PeerListen       hostport.Addr
 	PeerAdvertise    hostport.Addr // address that other peers use to reach PeerListen; port 0 if PeerListen has port 0
 	AdminListen      hostport.Addr
@@ -47,6 +48,10 @@ type Config struct {
 	PeerCA, PeerCert, PeerKey string // paths of the TLS files for connections between peers; all are set or none
 	AdminCert, AdminKey       string // paths of the TLS files for the admin port; both are set, or none for plain HTTP
 	AdminTokenFile            string // path of the file with the token for the admin API; "" if no token is required
+
+	AccessKeysFile   string // path of the file with the keys of brokers and tools; "" if there is none
+	AccessPolicyFile string // path of the access policy of a new cluster; "" if it starts without one
+	IgnorePolicy     bool   // this peer gives everybody every role, whatever the access policy says
 
 	WAN           bool                       // use longer Raft timeouts, for peers that are far apart
 	LocalReads    bool                       // answer route queries without a read index, so that answers can be outdated

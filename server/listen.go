@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"syscall"
 
+	"namesrv/access"
 	"namesrv/internal/hostport"
 	"namesrv/internal/sockets"
 )
@@ -21,6 +24,44 @@ func listen(flag string, addr hostport.Addr) (net.Listener, error) {
 		return nil, fmt.Errorf("cannot listen on %s: %w: %s with %s", addr, err, listenAdvice(err), flag)
 	}
 	return sockets.NewListener(l.(*net.TCPListener)), nil
+}
+
+// clientListener is a port for clients and brokers.
+type clientListener struct {
+	name string // name for the access policy
+	flag string
+	addr hostport.Addr
+}
+
+// clientListeners returns all ports for clients and brokers, beginning with Config.Listen.
+func (c *Config) clientListeners() []clientListener {
+	all := []clientListener{{access.DefaultListener, "--listen", c.Listen}}
+	if c.ControllerListen.Port != 0 {
+		all = append(all, clientListener{access.DefaultListener, "--controller-listen", c.ControllerListen})
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.NamedListeners)) {
+		all = append(all, clientListener{name, "--listen " + name, c.NamedListeners[name]})
+	}
+	return all
+}
+
+// listenForClients opens the ports of Config.clientListeners, or none of them.
+func listenForClients(cfg *Config) (all []net.Listener, err error) {
+	for _, wanted := range cfg.clientListeners() {
+		l, err := listen(wanted.flag, wanted.addr)
+		if err != nil {
+			return nil, errors.Join(err, closeAll(all))
+		}
+		all = append(all, l)
+	}
+	return all, nil
+}
+
+func closeAll(listeners []net.Listener) (err error) {
+	for _, l := range listeners {
+		err = errors.Join(err, l.Close())
+	}
+	return err
 }
 
 // listenAdvice returns what the user can do if net.Listen has returned an error.

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"namesrv/access"
 	"namesrv/cluster"
 	"namesrv/format1"
 	"namesrv/internal/awake"
@@ -34,6 +35,8 @@ type runningPeer struct {
 	metrics  *metrics
 	gate     *gate.Gate
 	refusals *refusals
+	keys     *keysFile
+	guard    *access.Guard
 	clients  *remoting.Server // server of the client port
 	admin    *http.Server
 	doctor   *doctor
@@ -54,9 +57,12 @@ func open(cfg *Config) (_ *runningPeer, err error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &runningPeer{cfg: cfg, doctor: newDoctor(), removed: make(chan struct{}), served: make(chan error, 3)}
+	p := &runningPeer{cfg: cfg, doctor: newDoctor(), removed: make(chan struct{}), served: make(chan error, 1+len(cfg.clientListeners()))}
 	p.failed, p.fail = context.WithCancelCause(context.Background())
 	if err := p.openClientTLS(); err != nil {
+		return nil, err
+	}
+	if p.keys, err = openKeysFile(cfg); err != nil {
 		return nil, err
 	}
 	if err := format1.Prepare(cfg.DataDir, cfg.Logger); err != nil {
@@ -75,9 +81,11 @@ func open(cfg *Config) (_ *runningPeer, err error) {
 		_ = peers.Close() // cluster.Open may have closed the listener already
 		return nil, errors.Join(err, admins.Close())
 	}
+	guard, refused := p.newGuard()
+	p.guard = guard
 	p.service = p.newService()
 	p.metrics = newMetrics(p.service.Codes(), buildInfo(cfg))
-	p.metrics.registry.MustRegister(p.node.Collector())
+	p.metrics.registry.MustRegister(p.node.Collector(), refused)
 	p.metrics.registry.MustRegister(p.service.Collectors()...)
 	p.metrics.registry.MustRegister(p.leading.Collectors()...)
 	p.metrics.registry.MustRegister(p.doctor.collectors()...)
@@ -103,11 +111,8 @@ func checkStart(cfg *Config) (token string, err error) {
 	if err := createDataDir(cfg.DataDir); err != nil {
 		return "", err
 	}
-	l, err := listen("--listen", cfg.Listen) // only checks that the address is free, because the client port opens last
-	if err != nil {
-		return "", err
-	}
-	return token, l.Close()
+	listeners, err := listenForClients(cfg) // only checks that the addresses are free, because the client port opens last
+	return token, errors.Join(err, closeAll(listeners))
 }
 
 // openClientTLS prepares TLS for the client port and for connections to brokers.
@@ -125,7 +130,7 @@ func (p *runningPeer) openClientTLS() (err error) {
 func (p *runningPeer) join(peers, admins net.Listener) error {
 	p.clock, p.tables = awake.NewClock(), nameserver.NewTables()
 	p.sessions = nameserver.NewSessions(p.tables, p.clock)
-	p.leading = nameserver.NewLeaderTasks(nameserver.LeaderConfig{Interval: time.Duration(p.cfg.Settings.Int(settings.ScanInterval)) * time.Millisecond, Sender: p.brokers, Condition: p.doctor.ownCondition, Logger: p.cfg.Logger.Named("liveness")}, p.tables, p.sessions)
+	p.leading = nameserver.NewLeaderTasks(nameserver.LeaderConfig{Interval: time.Duration(p.cfg.Settings.Int(settings.ScanInterval)) * time.Millisecond, Sender: p.brokers, Condition: p.doctor.ownCondition, Access: p.doctor.ownAccess, Logger: p.cfg.Logger.Named("liveness")}, p.tables, p.sessions)
 	conf, err := p.clusterConfig(peers, admins)
 	if err != nil {
 		return err

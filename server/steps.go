@@ -43,24 +43,24 @@ func (p *runningPeer) serveClients(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return nil
 	}
-	l, err := listen("--listen", p.cfg.Listen)
+	listeners, err := listenForClients(p.cfg)
 	if err != nil {
 		return err
 	}
-	if second := p.cfg.ControllerListen; second.Port != 0 {
-		l, err := listen("--controller-listen", second)
-		if err != nil {
-			return err
-		}
-		go func() { p.served <- p.clients.Serve(l) }()
-	}
 	p.reportSettings()
+	p.reportPolicy()
 	p.listening.Store(true)
 	defer p.listening.Store(false)
-	go func() { p.served <- p.clients.Serve(l) }()
+	for i, port := range p.cfg.clientListeners() {
+		go func() { p.served <- p.clients.ServeAs(port.name, listeners[i]) }()
+	}
+	l := listeners[0]
 	message := fmt.Sprintf("The Name Server boot success. serializeType=%s, address %s\n", p.cfg.Serialize, stockAddress(l))
 	if !p.node.WasMember() {
 		message += p.welcomeText(l)
+	}
+	if notice := p.accessState().Notice(); notice != "" {
+		message += notice + "\n"
 	}
 	fmt.Fprint(p.cfg.Stdout, message)
 	p.cfg.Logger.Info("serving", "clients", stockAddress(l), "peers", p.cfg.PeerListen, "admin", p.cfg.AdminListen, "member", p.node.MemberID())

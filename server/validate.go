@@ -54,10 +54,7 @@ func (c *Config) validateAddresses() error {
 
 // validatePorts returns an error if two listeners have the same port.
 func (c *Config) validatePorts() error {
-	listeners := []struct {
-		flag string
-		addr hostport.Addr
-	}{{"--listen", c.Listen}, {"--peer-listen", c.PeerListen}, {"--admin-listen", c.AdminListen}, {"--controller-listen", c.ControllerListen}}
+	listeners := slices.Insert(c.clientListeners(), 1, clientListener{flag: "--peer-listen", addr: c.PeerListen}, clientListener{flag: "--admin-listen", addr: c.AdminListen})
 	for i, a := range listeners {
 		for _, b := range listeners[i+1:] {
 			overlap := a.addr.Unspecified() || b.addr.Unspecified() || a.addr == b.addr

@@ -83,7 +83,7 @@ func (p *runningPeer) newService() *nameserver.Service {
 	return nameserver.NewService(nameserver.Config{
 		LocalReads:    p.cfg.LocalReads,
 		WithoutLeader: p.cfg.WithoutLeader,
-		ChangesFrom:   p.cfg.ChangesFrom,
+		Guard:         p.guard,
 		Settings:      p.cfg.Settings,
 		SaveSettings:  saveSettings(p.cfg),
 		Brokers:       p.brokers,
@@ -123,7 +123,7 @@ func (p *runningPeer) newAdminServer(token string) *http.Server {
 	view := &clusterView{Node: p.node, peer: p}
 	tables := &tablesView{Service: p.service, cfg: p.cfg, tables: p.tables, node: p.node, version: p.cfg.Version}
 	return admin.NewServer(admin.NewHandler(admin.Config{
-		Cluster: view, Tables: tables, Translate: translate,
+		Cluster: view, Tables: tables, Access: accessView{p}, Translate: translate,
 		Pages:    web.New(web.Config{Source: &pageView{clusterView: view, tablesView: tables}, Token: token, HTTPS: p.cfg.AdminCert != ""}),
 		Reading:  nameserver.WithUnconfirmed,
 		Changing: nameserver.WithClient,

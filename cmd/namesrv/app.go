@@ -21,7 +21,7 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 			exitCodeText() + "\n\nExamples:\n  namesrv server\n  namesrv status",
 		Commands: []*cli.Command{
 			serverCommand(), statusCommand(), doctorCommand(), eventsCommand(), clusterCommand(), kvCommand(), topicCommand(), brokerCommand(), clientCommand(),
-			controllerCommand(), configCommand(), snapshotCommand(), recoverCommand(), tokenCommand(), tlsCommand(), healthcheckCommand(),
+			controllerCommand(), accessCommand(), configCommand(), snapshotCommand(), recoverCommand(), tokenCommand(), tlsCommand(), healthcheckCommand(),
 			completionCommand(), versionCommand(), helpCommand(), suggestCommand(), inventoryCommand(),
 		},
 		Flags:          []cli.Flag{cli.HelpFlag}, // the cli library adds --help only together with its own help command

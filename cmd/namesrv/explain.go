@@ -89,7 +89,27 @@ func explainBroker(ctx context.Context, client *admin.Client, c *cli.Context) (e
 	}
 	e.Events = changes.Events
 	e.Answer = admin.ExplainBroker(name, all, e.Events).String()
+	if refusals := refusalsOf(ctx, client, name); refusals != "" && len(e.Brokers) == 0 && len(e.Events) == 0 {
+		e.Answer, e.Similar = strings.TrimSpace(refusals), "" // the name is right, and the broker reaches the name servers
+	} else {
+		e.Answer = refusals + e.Answer
+	}
 	return e, nil
+}
+
+// refusalsOf returns a line for each caller that is refused when it speaks for a broker.
+func refusalsOf(ctx context.Context, client *admin.Client, broker string) string {
+	o, _ := client.Access(ctx) // peers of older releases do not know this call
+	var lines []string
+	for _, p := range o.Peers {
+		for _, r := range p.Refused {
+			if r.Broker == broker && r.Enforced {
+				lines = append(lines, visible.Text(fmt.Sprintf("Requests from %s are refused: %s. To let it in, %s", r.Caller, r.Why(), r.Remedy()))+"\n")
+			}
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(slices.Compact(lines), "")
 }
 
 func explanationText(w io.Writer, e explanation) {

@@ -83,6 +83,12 @@ var outputs = map[string]string{
 	"broker wipe-write": "b",
 	"broker add-write":  "b",
 	"broker evict":      "h:1",
+	"access suggest":    "",
+	"access apply":      "policy.yaml",
+	"access show":       "",
+	"access test":       "policy.yaml",
+	"access off":        "",
+	"access key":        "ops",
 	"client list":       "",
 	"controller list":   "",
 	"controller show":   "b",
@@ -120,6 +126,9 @@ func prepareOutputs(t *testing.T) *fakePeer {
 		t.Fatal(err)
 	}
 	err := os.WriteFile("kv.json", []byte(`{"configTable":{"NS":{"k":"v"}}}`), 0o600)
+	if err == nil {
+		err = os.WriteFile("policy.yaml", []byte(fakePolicy), 0o600)
+	}
 	if err == nil {
 		err = os.Mkdir("with-ca", 0o700)
 	}
@@ -194,5 +203,5 @@ func TestFailuresPrintNoJSON(t *testing.T) {
 
 // worksOffline reports whether a command works without a server.
 func worksOffline(command string) bool {
-	return strings.HasPrefix(command, "tls ") || slices.Contains([]string{"recover", "version", "snapshot inspect", "cluster secret"}, command)
+	return strings.HasPrefix(command, "tls ") || slices.Contains([]string{"recover", "version", "snapshot inspect", "cluster secret", "access key"}, command)
 }

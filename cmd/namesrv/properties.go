@@ -6,6 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/access"
 	"namesrv/internal/settings"
 )
 
@@ -57,7 +58,7 @@ func (l *loader) addProperties() error {
 // overridingFlags returns the flags that have priority over saved settings, by the name of the setting.
 func overridingFlags(c *cli.Context) map[string]string {
 	flags := make(map[string]string)
-	if strings.TrimSpace(c.String(flagListen)) != "" {
+	if _, given := listenFlags(c)[access.DefaultListener]; given {
 		flags[settings.BindAddress], flags[settings.ListenPort] = "--"+flagListen, "--"+flagListen
 	}
 	if given, ok := c.Generic(flagProperty).(*repeated); ok {

@@ -76,7 +76,13 @@ func serverSettings() []serverSetting {
 		{flag: "on-no-leader", setting: settings.OnNoLeader, def: "routes", choices: []string{"routes", "serve", "refuse"},
 			usage: "`MODE` of reads without a leader: routes returns the last known routes but no KV, serve returns everything last known, refuse returns errors"},
 		{flag: "changes-from", setting: settings.ChangesFrom,
-			usage: "`NETWORKS` of brokers and administrators, for example 10.1.0.0/16,10.2.0.7; all other clients can only read; by default, every client can change everything"},
+			usage: "`NETWORKS` of brokers and administrators, for example 10.1.0.0/16,10.2.0.7; all other clients can only read, whatever the access policy says"},
+		{flag: flagKeysFile, setting: settings.AccessKeys,
+			usage: "`FILE` with the keys that the access policy names, created by namesrv access key; read again when it changes"},
+		{flag: "access-policy-file", setting: settings.AccessPolicy,
+			usage: "`FILE` with the access policy of a new cluster; later, namesrv access apply changes it"},
+		{flag: "access-ignore-policy", setting: settings.AccessIgnore, def: "false", choices: []string{"true", "false"},
+			usage: "give everybody every role at this peer; for emergencies without a leader, when namesrv access off cannot work"},
 	}
 }
 
@@ -106,7 +112,7 @@ func serverFlags() []cli.Flag {
 		&cli.BoolFlag{Name: flagPrintConfig, Aliases: []string{"p"}, Usage: "print the settings in force and exit"},
 		&cli.BoolFlag{Name: flagCheck, Usage: "check all settings and the files that they name, and exit with 1 if there is a mistake"},
 		&cli.StringFlag{Name: flagNamesrvAddr, Aliases: []string{"n"}, Usage: "`ADDRESS` is accepted and ignored, like in the stock server"},
-		&cli.StringFlag{Name: flagListen, Usage: "`HOST:PORT` to listen on for clients and brokers",
+		&cli.StringSliceFlag{Name: flagListen, Usage: "`HOST:PORT` to listen on for clients and brokers; each NAME=HOST:PORT adds a listener that the access policy can name",
 			DefaultText: "bindAddress and listenPort of the file, or 0.0.0.0:9876"},
 	}
 	for _, s := range serverSettings() {
@@ -128,6 +134,8 @@ func withEnvironment(flags []cli.Flag) []cli.Flag {
 	for _, flag := range flags {
 		switch f := flag.(type) {
 		case *cli.StringFlag:
+			f.EnvVars = append([]string{envVariable(f.Name)}, f.EnvVars...)
+		case *cli.StringSliceFlag:
 			f.EnvVars = append([]string{envVariable(f.Name)}, f.EnvVars...)
 		case *cli.BoolFlag:
 			f.EnvVars = append([]string{envVariable(f.Name)}, f.EnvVars...)

@@ -3,7 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
-	"net/netip"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
 
+	"namesrv/access"
 	"namesrv/internal/files"
 	"namesrv/internal/hostport"
 	"namesrv/internal/properties"
@@ -155,13 +156,15 @@ func (l *loader) setValues() {
 	cfg.PeerCA, cfg.PeerCert, cfg.PeerKey = values[settings.PeerCA], values[settings.PeerCert], values[settings.PeerKey]
 	cfg.AdminCert, cfg.AdminKey = values[settings.AdminCert], values[settings.AdminKey]
 	cfg.AdminTokenFile = values[settings.AdminTokenFile]
+	cfg.AccessKeysFile, cfg.AccessPolicyFile = values[settings.AccessKeys], values[settings.AccessPolicy]
+	cfg.IgnorePolicy = values[settings.AccessIgnore] == "true"
 	cfg.WAN = values[settings.RaftProfile] == "wan"
 	cfg.LocalReads = values[settings.ReadConsistency] == "local"
 	cfg.WithoutLeader = map[string]nameserver.LeaderlessReads{
 		"routes": nameserver.AnswerRoutes, "serve": nameserver.AnswerAll, "refuse": nameserver.AnswerNothing,
 	}[values[settings.OnNoLeader]]
 	for entry := range strings.FieldsFuncSeq(values[settings.ChangesFrom], func(r rune) bool { return r == ',' || r == ' ' }) {
-		network, err := parseNetwork(entry)
+		network, err := access.ParseNetwork(entry)
 		if err != nil {
 			l.refuse("changes-from", entry, "use IP addresses and networks such as 10.1.0.0/16, separated by commas")
 		}
@@ -184,14 +187,6 @@ func (l *loader) setValues() {
 	}
 }
 
-// parseNetwork parses a network, such as 10.1.0.0/16, or a single IP address.
-func parseNetwork(text string) (netip.Prefix, error) {
-	if ip, err := netip.ParseAddr(text); err == nil {
-		return netip.PrefixFrom(ip, ip.BitLen()), nil
-	}
-	return netip.ParsePrefix(text)
-}
-
 // setAddresses fills in the addresses on which the server listens, and the addresses that it advertises to clients and
 // other peers.
 func (l *loader) setAddresses() {
@@ -203,9 +198,7 @@ func (l *loader) setAddresses() {
 		}
 	}
 	cfg.Listen = hostport.Addr{Host: cfg.Settings.Text(settings.BindAddress), Port: cfg.Settings.Int(settings.ListenPort)}
-	if listen := strings.TrimSpace(l.c.String(flagListen)); listen != "" {
-		cfg.Listen = l.address(flagListen, listen)
-	}
+	l.setListeners()
 	if cfg.Listen.Host == "" {
 		cfg.Listen.Host = "0.0.0.0"
 	}
@@ -221,6 +214,37 @@ func (l *loader) setAddresses() {
 		if entry = strings.TrimSpace(entry); entry != "" {
 			cfg.Join = append(cfg.Join, l.address("join", entry))
 		}
+	}
+}
+
+// listenFlags returns the values of --listen by the name of the listener. Of several with one name, the last counts.
+func listenFlags(c *cli.Context) map[string]string {
+	byName := make(map[string]string)
+	for _, value := range c.StringSlice(flagListen) {
+		if name, addr, isNamed := strings.Cut(strings.TrimSpace(value), "="); isNamed {
+			byName[name] = addr
+		} else if name != "" {
+			byName[access.DefaultListener] = name
+		}
+	}
+	return byName
+}
+
+func (l *loader) setListeners() {
+	given := listenFlags(l.c)
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		addr := l.address(flagListen, given[name])
+		if err := access.CheckName(name); err != nil {
+			l.refuse(flagListen, name+"="+given[name], err.Error())
+		}
+		if name == access.DefaultListener {
+			l.cfg.Listen = addr
+			continue
+		}
+		if l.cfg.NamedListeners == nil {
+			l.cfg.NamedListeners = make(map[string]hostport.Addr)
+		}
+		l.cfg.NamedListeners[name] = addr
 	}
 }
 

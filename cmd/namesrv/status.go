@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/access"
 	"namesrv/admin"
 	"namesrv/findings"
 	"namesrv/internal/membership"
@@ -44,6 +45,7 @@ type overview struct {
 	Brokers  []admin.Broker      `json:"brokers"`
 	Topics   int                 `json:"topics"` // number of topics with a route
 	Findings []findings.Finding  `json:"findings"`
+	Access   access.State        `json:"access"`
 }
 
 func fetchOverview(client *admin.Client, ctx context.Context) (o overview, err error) {
@@ -60,7 +62,7 @@ func fetchOverview(client *admin.Client, ctx context.Context) (o overview, err e
 		return o, err
 	}
 	status, err := client.Status(ctx)
-	o.Topics = status.Topics
+	o.Topics, o.Access = status.Topics, status.Access
 	return o, err
 }
 
@@ -77,6 +79,9 @@ func overviewTable(w io.Writer, o overview) {
 	} else {
 		brokerTable(w, o.Brokers)
 		fmt.Fprintf(w, "\n%s: see namesrv topic list\n", quantity(o.Topics, "topic", "topics"))
+	}
+	if notice := o.Access.Notice(); notice != "" {
+		fmt.Fprintf(w, "\n%s\n", notice)
 	}
 	problemList(w, o.Findings)
 }

@@ -76,6 +76,9 @@ const (
 	ReadConsistency = "readConsistency"
 	OnNoLeader      = "onNoLeader"
 	ChangesFrom     = "changesFrom"
+	AccessKeys      = "accessKeysFile"
+	AccessPolicy    = "accessPolicyFile"
+	AccessIgnore    = "accessIgnorePolicy"
 )
 
 // Names of the TLS settings. In the Apache name server they are JVM system properties (TlsSystemConfig), but here the
@@ -203,7 +206,7 @@ func limitKeys() []Key {
 func ownKeys() []Key {
 	names := []string{NodeID, DataDir, Advertise, PeerListen, PeerAdvertise, AdminListen, ControlListen, BootstrapExpect, Join, PeerCA,
 		PeerCert, PeerKey, AdminCert, AdminKey, AdminTokenFile, LogLevel, LogJSON, RaftProfile, ReadConsistency, OnNoLeader, ChangesFrom,
-		PeerSecretFile, TrustedNetwork,
+		PeerSecretFile, TrustedNetwork, AccessKeys, AccessPolicy, AccessIgnore,
 		TLSServerMode, TLSConfigFile, TLSTestMode, TLSEnable, TLSServerKey, TLSServerPassword, TLSServerCert, TLSServerClientAuth,
 		TLSServerVerify, TLSServerTrust, TLSClientKey, TLSClientPassword, TLSClientCert, TLSClientVerify, TLSClientTrust}
 	keys := make([]Key, 0, len(names))

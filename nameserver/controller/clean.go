@@ -54,7 +54,7 @@ func (h *Handlers) checkCleanRequest(state *fsm.State, set *elections.Set, chang
 		case !change.Removes(m.ID):
 		case state.Live(set.Cluster, set.Name, m.Addr) != nil: // peers that have just started have no heartbeats yet
 			return refuseAlive(set, m)
-		case !h.TrustsSenders && !protocol.IsAt(m.FirstAddr(), host):
+		case !h.TrustsSenders() && !protocol.IsAt(m.FirstAddr(), host):
 			return refuseClean("the request does not come from the first address of broker %d of %s; to delete it, use", m.ID, set.Name)
 		}
 	}

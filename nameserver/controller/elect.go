@@ -32,7 +32,7 @@ var errNotFromMaster error = &elections.Refusal{Code: protocol.ElectMasterFailed
 // choose another master.
 func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	w := wish{id: noBroker, designated: req.ExtFields["designateElect"] == "true"}
-	if !h.TrustsSenders {
+	if !h.TrustsSenders() {
 		w.untrustedHost = c.Host()
 	}
 	if _, given := req.Field("brokerId"); given {

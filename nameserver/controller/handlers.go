@@ -47,7 +47,7 @@ type Config struct {
 	Audit  func(what string, c *remoting.Conn, err error, fields ...any)
 	Logger hclog.Logger
 
-	TrustsSenders bool // changes are accepted only from networks that the operator has listed
+	TrustsSenders func() bool // reports whether the operator has limited who may change something
 }
 
 // Handlers answers the requests of brokers and tools to the controller. Every peer answers them, so no answer has the

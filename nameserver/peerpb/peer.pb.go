@@ -38,6 +38,7 @@ type Message struct {
 	//	*Message_Replicas
 	//	*Message_ListWriters
 	//	*Message_ListUsed
+	//	*Message_Access
 	Kind          isMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -161,6 +162,15 @@ func (x *Message) GetListUsed() *ListUsed {
 	return nil
 }
 
+func (x *Message) GetAccess() *AccessQuestion {
+	if x != nil {
+		if x, ok := x.Kind.(*Message_Access); ok {
+			return x.Access
+		}
+	}
+	return nil
+}
+
 type isMessage_Kind interface {
 	isMessage_Kind()
 }
@@ -201,6 +211,10 @@ type Message_ListUsed struct {
 	ListUsed *ListUsed `protobuf:"bytes,9,opt,name=list_used,json=listUsed,oneof"`
 }
 
+type Message_Access struct {
+	Access *AccessQuestion `protobuf:"bytes,10,opt,name=access,oneof"`
+}
+
 func (*Message_Disconnected) isMessage_Kind() {}
 
 func (*Message_Question) isMessage_Kind() {}
@@ -219,6 +233,89 @@ func (*Message_ListWriters) isMessage_Kind() {}
 
 func (*Message_ListUsed) isMessage_Kind() {}
 
+func (*Message_Access) isMessage_Kind() {}
+
+// AccessQuestion asks a peer about the callers of its client port. The answer is an AccessReport.
+type AccessQuestion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AccessQuestion) Reset() {
+	*x = AccessQuestion{}
+	mi := &file_peer_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AccessQuestion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AccessQuestion) ProtoMessage() {}
+
+func (x *AccessQuestion) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AccessQuestion.ProtoReflect.Descriptor instead.
+func (*AccessQuestion) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{1}
+}
+
+type AccessReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Report        []byte                 `protobuf:"bytes,1,opt,name=report" json:"report,omitempty"` // an access.Peer as JSON
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AccessReport) Reset() {
+	*x = AccessReport{}
+	mi := &file_peer_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AccessReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AccessReport) ProtoMessage() {}
+
+func (x *AccessReport) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AccessReport.ProtoReflect.Descriptor instead.
+func (*AccessReport) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *AccessReport) GetReport() []byte {
+	if x != nil {
+		return x.Report
+	}
+	return nil
+}
+
 // Disconnected tells the leader which brokers have closed their last connection to the sender. The answer is empty.
 type Disconnected struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -229,7 +326,7 @@ type Disconnected struct {
 
 func (x *Disconnected) Reset() {
 	*x = Disconnected{}
-	mi := &file_peer_proto_msgTypes[1]
+	mi := &file_peer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -241,7 +338,7 @@ func (x *Disconnected) String() string {
 func (*Disconnected) ProtoMessage() {}
 
 func (x *Disconnected) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[1]
+	mi := &file_peer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -254,7 +351,7 @@ func (x *Disconnected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Disconnected.ProtoReflect.Descriptor instead.
 func (*Disconnected) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{1}
+	return file_peer_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Disconnected) GetBrokers() []string {
@@ -274,7 +371,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_peer_proto_msgTypes[2]
+	mi := &file_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -286,7 +383,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[2]
+	mi := &file_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -299,7 +396,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{2}
+	return file_peer_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Question) GetBrokers() []string {
@@ -319,7 +416,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_peer_proto_msgTypes[3]
+	mi := &file_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -331,7 +428,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[3]
+	mi := &file_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -344,7 +441,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{3}
+	return file_peer_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Answer) GetBrokers() []*Answer_Broker {
@@ -366,7 +463,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -378,7 +475,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -391,7 +488,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{4}
+	return file_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Mark) GetBroker() string {
@@ -417,7 +514,7 @@ type Marked struct {
 
 func (x *Marked) Reset() {
 	*x = Marked{}
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -429,7 +526,7 @@ func (x *Marked) String() string {
 func (*Marked) ProtoMessage() {}
 
 func (x *Marked) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -442,7 +539,7 @@ func (x *Marked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marked.ProtoReflect.Descriptor instead.
 func (*Marked) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{5}
+	return file_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Marked) GetDone() bool {
@@ -462,7 +559,7 @@ type Suspects struct {
 
 func (x *Suspects) Reset() {
 	*x = Suspects{}
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -474,7 +571,7 @@ func (x *Suspects) String() string {
 func (*Suspects) ProtoMessage() {}
 
 func (x *Suspects) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -487,7 +584,7 @@ func (x *Suspects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspects.ProtoReflect.Descriptor instead.
 func (*Suspects) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{6}
+	return file_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Suspects) GetBrokers() []string {
@@ -507,7 +604,7 @@ type ReplicaQuestion struct {
 
 func (x *ReplicaQuestion) Reset() {
 	*x = ReplicaQuestion{}
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -519,7 +616,7 @@ func (x *ReplicaQuestion) String() string {
 func (*ReplicaQuestion) ProtoMessage() {}
 
 func (x *ReplicaQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -532,7 +629,7 @@ func (x *ReplicaQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaQuestion.ProtoReflect.Descriptor instead.
 func (*ReplicaQuestion) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{7}
+	return file_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReplicaQuestion) GetBrokers() []string {
@@ -552,7 +649,7 @@ type ReplicaAnswer struct {
 
 func (x *ReplicaAnswer) Reset() {
 	*x = ReplicaAnswer{}
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -564,7 +661,7 @@ func (x *ReplicaAnswer) String() string {
 func (*ReplicaAnswer) ProtoMessage() {}
 
 func (x *ReplicaAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -577,7 +674,7 @@ func (x *ReplicaAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAnswer.ProtoReflect.Descriptor instead.
 func (*ReplicaAnswer) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{8}
+	return file_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReplicaAnswer) GetGroups() []*ReplicaAnswer_Group {
@@ -596,7 +693,7 @@ type Checkup struct {
 
 func (x *Checkup) Reset() {
 	*x = Checkup{}
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -608,7 +705,7 @@ func (x *Checkup) String() string {
 func (*Checkup) ProtoMessage() {}
 
 func (x *Checkup) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -621,7 +718,7 @@ func (x *Checkup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkup.ProtoReflect.Descriptor instead.
 func (*Checkup) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{9}
+	return file_peer_proto_rawDescGZIP(), []int{11}
 }
 
 type Condition struct {
@@ -635,7 +732,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -647,7 +744,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -660,7 +757,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{10}
+	return file_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Condition) GetClockMillis() int64 {
@@ -695,7 +792,7 @@ type ListClients struct {
 
 func (x *ListClients) Reset() {
 	*x = ListClients{}
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -707,7 +804,7 @@ func (x *ListClients) String() string {
 func (*ListClients) ProtoMessage() {}
 
 func (x *ListClients) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -720,7 +817,7 @@ func (x *ListClients) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClients.ProtoReflect.Descriptor instead.
 func (*ListClients) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{11}
+	return file_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListClients) GetTopic() string {
@@ -749,7 +846,7 @@ type ListWriters struct {
 
 func (x *ListWriters) Reset() {
 	*x = ListWriters{}
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -761,7 +858,7 @@ func (x *ListWriters) String() string {
 func (*ListWriters) ProtoMessage() {}
 
 func (x *ListWriters) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -774,7 +871,7 @@ func (x *ListWriters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWriters.ProtoReflect.Descriptor instead.
 func (*ListWriters) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{12}
+	return file_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListWriters) GetBroker() string {
@@ -803,7 +900,7 @@ type ClientList struct {
 
 func (x *ClientList) Reset() {
 	*x = ClientList{}
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -815,7 +912,7 @@ func (x *ClientList) String() string {
 func (*ClientList) ProtoMessage() {}
 
 func (x *ClientList) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -828,7 +925,7 @@ func (x *ClientList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientList.ProtoReflect.Descriptor instead.
 func (*ClientList) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{13}
+	return file_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ClientList) GetClients() []*Client {
@@ -869,7 +966,7 @@ type ListUsed struct {
 
 func (x *ListUsed) Reset() {
 	*x = ListUsed{}
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -881,7 +978,7 @@ func (x *ListUsed) String() string {
 func (*ListUsed) ProtoMessage() {}
 
 func (x *ListUsed) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -894,7 +991,7 @@ func (x *ListUsed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsed.ProtoReflect.Descriptor instead.
 func (*ListUsed) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{14}
+	return file_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListUsed) GetWithinMillis() uint64 {
@@ -914,7 +1011,7 @@ type UsedTopics struct {
 
 func (x *UsedTopics) Reset() {
 	*x = UsedTopics{}
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -926,7 +1023,7 @@ func (x *UsedTopics) String() string {
 func (*UsedTopics) ProtoMessage() {}
 
 func (x *UsedTopics) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -939,7 +1036,7 @@ func (x *UsedTopics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedTopics.ProtoReflect.Descriptor instead.
 func (*UsedTopics) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{15}
+	return file_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *UsedTopics) GetTopics() []uint64 {
@@ -971,7 +1068,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -983,7 +1080,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -996,7 +1093,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{16}
+	return file_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Client) GetAddress() string {
@@ -1066,7 +1163,7 @@ type Answer_Broker struct {
 
 func (x *Answer_Broker) Reset() {
 	*x = Answer_Broker{}
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1078,7 +1175,7 @@ func (x *Answer_Broker) String() string {
 func (*Answer_Broker) ProtoMessage() {}
 
 func (x *Answer_Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1091,7 +1188,7 @@ func (x *Answer_Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer_Broker.ProtoReflect.Descriptor instead.
 func (*Answer_Broker) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{3, 0}
+	return file_peer_proto_rawDescGZIP(), []int{5, 0}
 }
 
 func (x *Answer_Broker) GetConnected() bool {
@@ -1163,7 +1260,7 @@ type ReplicaAnswer_Member struct {
 
 func (x *ReplicaAnswer_Member) Reset() {
 	*x = ReplicaAnswer_Member{}
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1175,7 +1272,7 @@ func (x *ReplicaAnswer_Member) String() string {
 func (*ReplicaAnswer_Member) ProtoMessage() {}
 
 func (x *ReplicaAnswer_Member) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1188,7 +1285,7 @@ func (x *ReplicaAnswer_Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAnswer_Member.ProtoReflect.Descriptor instead.
 func (*ReplicaAnswer_Member) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{8, 0}
+	return file_peer_proto_rawDescGZIP(), []int{10, 0}
 }
 
 func (x *ReplicaAnswer_Member) GetId() int64 {
@@ -1235,7 +1332,7 @@ type ReplicaAnswer_Group struct {
 
 func (x *ReplicaAnswer_Group) Reset() {
 	*x = ReplicaAnswer_Group{}
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1247,7 +1344,7 @@ func (x *ReplicaAnswer_Group) String() string {
 func (*ReplicaAnswer_Group) ProtoMessage() {}
 
 func (x *ReplicaAnswer_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1260,7 +1357,7 @@ func (x *ReplicaAnswer_Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAnswer_Group.ProtoReflect.Descriptor instead.
 func (*ReplicaAnswer_Group) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{8, 1}
+	return file_peer_proto_rawDescGZIP(), []int{10, 1}
 }
 
 func (x *ReplicaAnswer_Group) GetMembers() []*ReplicaAnswer_Member {
@@ -1275,7 +1372,7 @@ var File_peer_proto protoreflect.FileDescriptor
 const file_peer_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"peer.proto\x12\x0fnamesrv.peer.v1\"\xab\x04\n" +
+	"peer.proto\x12\x0fnamesrv.peer.v1\"\xe6\x04\n" +
 	"\aMessage\x12C\n" +
 	"\fdisconnected\x18\x01 \x01(\v2\x1d.namesrv.peer.v1.DisconnectedH\x00R\fdisconnected\x127\n" +
 	"\bquestion\x18\x02 \x01(\v2\x19.namesrv.peer.v1.QuestionH\x00R\bquestion\x12+\n" +
@@ -1285,8 +1382,13 @@ const file_peer_proto_rawDesc = "" +
 	"\bsuspects\x18\x06 \x01(\v2\x19.namesrv.peer.v1.SuspectsH\x00R\bsuspects\x12>\n" +
 	"\breplicas\x18\a \x01(\v2 .namesrv.peer.v1.ReplicaQuestionH\x00R\breplicas\x12A\n" +
 	"\flist_writers\x18\b \x01(\v2\x1c.namesrv.peer.v1.ListWritersH\x00R\vlistWriters\x128\n" +
-	"\tlist_used\x18\t \x01(\v2\x19.namesrv.peer.v1.ListUsedH\x00R\blistUsedB\x06\n" +
-	"\x04kind\"(\n" +
+	"\tlist_used\x18\t \x01(\v2\x19.namesrv.peer.v1.ListUsedH\x00R\blistUsed\x129\n" +
+	"\x06access\x18\n" +
+	" \x01(\v2\x1f.namesrv.peer.v1.AccessQuestionH\x00R\x06accessB\x06\n" +
+	"\x04kind\"\x10\n" +
+	"\x0eAccessQuestion\"&\n" +
+	"\fAccessReport\x12\x16\n" +
+	"\x06report\x18\x01 \x01(\fR\x06report\"(\n" +
 	"\fDisconnected\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\"$\n" +
 	"\bQuestion\x12\x18\n" +
@@ -1372,50 +1474,53 @@ func file_peer_proto_rawDescGZIP() []byte {
 	return file_peer_proto_rawDescData
 }
 
-var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_peer_proto_goTypes = []any{
 	(*Message)(nil),              // 0: namesrv.peer.v1.Message
-	(*Disconnected)(nil),         // 1: namesrv.peer.v1.Disconnected
-	(*Question)(nil),             // 2: namesrv.peer.v1.Question
-	(*Answer)(nil),               // 3: namesrv.peer.v1.Answer
-	(*Mark)(nil),                 // 4: namesrv.peer.v1.Mark
-	(*Marked)(nil),               // 5: namesrv.peer.v1.Marked
-	(*Suspects)(nil),             // 6: namesrv.peer.v1.Suspects
-	(*ReplicaQuestion)(nil),      // 7: namesrv.peer.v1.ReplicaQuestion
-	(*ReplicaAnswer)(nil),        // 8: namesrv.peer.v1.ReplicaAnswer
-	(*Checkup)(nil),              // 9: namesrv.peer.v1.Checkup
-	(*Condition)(nil),            // 10: namesrv.peer.v1.Condition
-	(*ListClients)(nil),          // 11: namesrv.peer.v1.ListClients
-	(*ListWriters)(nil),          // 12: namesrv.peer.v1.ListWriters
-	(*ClientList)(nil),           // 13: namesrv.peer.v1.ClientList
-	(*ListUsed)(nil),             // 14: namesrv.peer.v1.ListUsed
-	(*UsedTopics)(nil),           // 15: namesrv.peer.v1.UsedTopics
-	(*Client)(nil),               // 16: namesrv.peer.v1.Client
-	(*Answer_Broker)(nil),        // 17: namesrv.peer.v1.Answer.Broker
-	(*ReplicaAnswer_Member)(nil), // 18: namesrv.peer.v1.ReplicaAnswer.Member
-	(*ReplicaAnswer_Group)(nil),  // 19: namesrv.peer.v1.ReplicaAnswer.Group
-	nil,                          // 20: namesrv.peer.v1.Condition.FindingsEntry
+	(*AccessQuestion)(nil),       // 1: namesrv.peer.v1.AccessQuestion
+	(*AccessReport)(nil),         // 2: namesrv.peer.v1.AccessReport
+	(*Disconnected)(nil),         // 3: namesrv.peer.v1.Disconnected
+	(*Question)(nil),             // 4: namesrv.peer.v1.Question
+	(*Answer)(nil),               // 5: namesrv.peer.v1.Answer
+	(*Mark)(nil),                 // 6: namesrv.peer.v1.Mark
+	(*Marked)(nil),               // 7: namesrv.peer.v1.Marked
+	(*Suspects)(nil),             // 8: namesrv.peer.v1.Suspects
+	(*ReplicaQuestion)(nil),      // 9: namesrv.peer.v1.ReplicaQuestion
+	(*ReplicaAnswer)(nil),        // 10: namesrv.peer.v1.ReplicaAnswer
+	(*Checkup)(nil),              // 11: namesrv.peer.v1.Checkup
+	(*Condition)(nil),            // 12: namesrv.peer.v1.Condition
+	(*ListClients)(nil),          // 13: namesrv.peer.v1.ListClients
+	(*ListWriters)(nil),          // 14: namesrv.peer.v1.ListWriters
+	(*ClientList)(nil),           // 15: namesrv.peer.v1.ClientList
+	(*ListUsed)(nil),             // 16: namesrv.peer.v1.ListUsed
+	(*UsedTopics)(nil),           // 17: namesrv.peer.v1.UsedTopics
+	(*Client)(nil),               // 18: namesrv.peer.v1.Client
+	(*Answer_Broker)(nil),        // 19: namesrv.peer.v1.Answer.Broker
+	(*ReplicaAnswer_Member)(nil), // 20: namesrv.peer.v1.ReplicaAnswer.Member
+	(*ReplicaAnswer_Group)(nil),  // 21: namesrv.peer.v1.ReplicaAnswer.Group
+	nil,                          // 22: namesrv.peer.v1.Condition.FindingsEntry
 }
 var file_peer_proto_depIdxs = []int32{
-	1,  // 0: namesrv.peer.v1.Message.disconnected:type_name -> namesrv.peer.v1.Disconnected
-	2,  // 1: namesrv.peer.v1.Message.question:type_name -> namesrv.peer.v1.Question
-	4,  // 2: namesrv.peer.v1.Message.mark:type_name -> namesrv.peer.v1.Mark
-	9,  // 3: namesrv.peer.v1.Message.checkup:type_name -> namesrv.peer.v1.Checkup
-	11, // 4: namesrv.peer.v1.Message.list_clients:type_name -> namesrv.peer.v1.ListClients
-	6,  // 5: namesrv.peer.v1.Message.suspects:type_name -> namesrv.peer.v1.Suspects
-	7,  // 6: namesrv.peer.v1.Message.replicas:type_name -> namesrv.peer.v1.ReplicaQuestion
-	12, // 7: namesrv.peer.v1.Message.list_writers:type_name -> namesrv.peer.v1.ListWriters
-	14, // 8: namesrv.peer.v1.Message.list_used:type_name -> namesrv.peer.v1.ListUsed
-	17, // 9: namesrv.peer.v1.Answer.brokers:type_name -> namesrv.peer.v1.Answer.Broker
-	19, // 10: namesrv.peer.v1.ReplicaAnswer.groups:type_name -> namesrv.peer.v1.ReplicaAnswer.Group
-	20, // 11: namesrv.peer.v1.Condition.findings:type_name -> namesrv.peer.v1.Condition.FindingsEntry
-	16, // 12: namesrv.peer.v1.ClientList.clients:type_name -> namesrv.peer.v1.Client
-	18, // 13: namesrv.peer.v1.ReplicaAnswer.Group.members:type_name -> namesrv.peer.v1.ReplicaAnswer.Member
-	14, // [14:14] is the sub-list for method output_type
-	14, // [14:14] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	3,  // 0: namesrv.peer.v1.Message.disconnected:type_name -> namesrv.peer.v1.Disconnected
+	4,  // 1: namesrv.peer.v1.Message.question:type_name -> namesrv.peer.v1.Question
+	6,  // 2: namesrv.peer.v1.Message.mark:type_name -> namesrv.peer.v1.Mark
+	11, // 3: namesrv.peer.v1.Message.checkup:type_name -> namesrv.peer.v1.Checkup
+	13, // 4: namesrv.peer.v1.Message.list_clients:type_name -> namesrv.peer.v1.ListClients
+	8,  // 5: namesrv.peer.v1.Message.suspects:type_name -> namesrv.peer.v1.Suspects
+	9,  // 6: namesrv.peer.v1.Message.replicas:type_name -> namesrv.peer.v1.ReplicaQuestion
+	14, // 7: namesrv.peer.v1.Message.list_writers:type_name -> namesrv.peer.v1.ListWriters
+	16, // 8: namesrv.peer.v1.Message.list_used:type_name -> namesrv.peer.v1.ListUsed
+	1,  // 9: namesrv.peer.v1.Message.access:type_name -> namesrv.peer.v1.AccessQuestion
+	19, // 10: namesrv.peer.v1.Answer.brokers:type_name -> namesrv.peer.v1.Answer.Broker
+	21, // 11: namesrv.peer.v1.ReplicaAnswer.groups:type_name -> namesrv.peer.v1.ReplicaAnswer.Group
+	22, // 12: namesrv.peer.v1.Condition.findings:type_name -> namesrv.peer.v1.Condition.FindingsEntry
+	18, // 13: namesrv.peer.v1.ClientList.clients:type_name -> namesrv.peer.v1.Client
+	20, // 14: namesrv.peer.v1.ReplicaAnswer.Group.members:type_name -> namesrv.peer.v1.ReplicaAnswer.Member
+	15, // [15:15] is the sub-list for method output_type
+	15, // [15:15] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_peer_proto_init() }
@@ -1433,6 +1538,7 @@ func file_peer_proto_init() {
 		(*Message_Replicas)(nil),
 		(*Message_ListWriters)(nil),
 		(*Message_ListUsed)(nil),
+		(*Message_Access)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1440,7 +1546,7 @@ func file_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peer_proto_rawDesc), len(file_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -55,6 +55,7 @@ type Config struct {
 type Gate struct {
 	mode  Mode
 	files *source // certificate files; nil if TLS is disabled
+	names bool    // see NamesClients
 }
 
 // New returns a Gate. If it cannot use the certificate files, it returns an error in the mode Enforcing. Otherwise it
@@ -67,6 +68,7 @@ func New(cfg Config) (*Gate, error) {
 	if cfg.Mode == Disabled {
 		return g, nil
 	}
+	g.names = !cfg.TLS.SelfSigned && cfg.TLS.refusesUntrusted() && cfg.TLS.TrustFile != ""
 	g.files = &source{files: cfg.TLS.files(), build: cfg.TLS.build, log: cfg.Logger}
 	if err := g.files.load(); err != nil {
 		if cfg.Mode == Enforcing {
@@ -76,6 +78,10 @@ func New(cfg Config) (*Gate, error) {
 	}
 	return g, nil
 }
+
+// NamesClients reports whether the name in a client's certificate can be believed: the gate verifies it with a file of
+// authorities. Those of the operating system do not count, because they issue certificates to everybody.
+func (g *Gate) NamesClients() bool { return g.names }
 
 // Wrap removes a PROXY header from the connection nc, and does the TLS handshake if the client uses TLS. Reads from the
 // returned connection give only the decrypted data that follows. Wrap blocks until it has read enough, or until the
@@ -122,6 +128,11 @@ func (g *Gate) secure(c *conn) (net.Conn, error) {
 	}
 	if err := secured.handshake(context.Background()); err != nil { // the deadline of the connection limits the handshake
 		return nil, fmt.Errorf("TLS handshake: %w", err)
+	}
+	if g.names {
+		if chain := secured.ConnectionState().PeerCertificates; len(chain) > 0 {
+			secured.client = chain[0].Subject.CommonName
+		}
 	}
 	return secured, nil
 }

@@ -20,6 +20,7 @@ const closeTimeout = 5 * time.Second
 type tlsConn struct {
 	*tls.Conn
 	transport *transport
+	client    string // see ClientName
 
 	reading sync.Mutex // this mutex is held during Read
 	writing sync.Mutex // this mutex is held until encrypted data is sent, and guards the field below
@@ -31,6 +32,9 @@ func newTLSConn(nc net.Conn, side func(net.Conn, *tls.Config) *tls.Conn, cfg *tl
 	below := &transport{Conn: nc, in: bufio.NewReaderSize(nc, inputBuffer), limit: maxWithoutData}
 	return &tlsConn{Conn: side(below, cfg), transport: below}
 }
+
+// ClientName returns the common name in the client's certificate if Gate.NamesClients is true, and otherwise "".
+func (c *tlsConn) ClientName() string { return c.client }
 
 func (c *tlsConn) handshake(ctx context.Context) error {
 	c.transport.tlsMu.Lock()

@@ -1,0 +1,67 @@
+package main
+
+import (
+	"context"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"namesrv/access"
+	"namesrv/server"
+)
+
+const fakePolicy = "allow:\n- role: read\n- {role: broker, from: 10.0.4.0/24}\n"
+
+// fakeAccess is a peer with one broker that fakePolicy lets in, and one that it refuses.
+type fakeAccess struct{ peer *fakePeer }
+
+func (a fakeAccess) Overview(context.Context) (access.Overview, error) {
+	broker := func(name, from string) access.Sighting {
+		return access.Sighting{Caller: access.Caller{From: netip.MustParseAddr(from), Listener: access.DefaultListener}, Role: access.Broker, Broker: name, Address: "h:1"}
+	}
+	p := access.Peer{ID: "n1", Answered: true, Keys: []string{"ops"}, Listeners: []string{"default"}, ClientListeners: []string{"default"},
+		Seen: []access.Admitted{{Sighting: broker("b", "10.0.4.1")}}, Refused: []access.Refusal{{Sighting: broker("new\nbroker", "10.0.5.1"), Enforced: true}}}
+	return access.Overview{Policy: fakePolicy, Peers: []access.Peer{p}, Brokers: []access.Registered{{Name: "b", Address: "h:1"}}}, a.peer.err
+}
+
+func (a fakeAccess) Apply(context.Context, string, bool) ([]string, error) { return nil, a.peer.err }
+func (a fakeAccess) Off(context.Context) error                             { return a.peer.err }
+
+func TestAccessCommands(t *testing.T) {
+	servePeer(t, "")
+	closed := writeFile(t, "mode: report\nallow: [{role: read}]")
+	for _, tc := range []struct {
+		args []string
+		code int
+		want string
+	}{
+		{[]string{"access", "test"}, exitDone, "locks out no registered broker"},
+		{[]string{"access", "test", closed}, exitFailed, "broker b (h:1) would be locked out"},
+		{[]string{"access", "test", "--role", "broker", "--from", "10.0.4.9"}, exitDone, "line 3 gives the role broker to 10.0.4.9"},
+		{[]string{"access", "test", "--role", "admin", "--from", "10.0.4.9"}, exitFailed, "{role: admin, from: [10.0.4.9/32]}"},
+		{[]string{"access", "show"}, exitDone, "10.0.5.1 at listener default was refused"},
+		{[]string{"broker", "explain", "new\nbroker"}, exitDone, "{role: broker, from: [10.0.5.1/32]}"},
+	} {
+		if got := runProgram(t, tc.args...); got.code != tc.code || !strings.Contains(got.stdout, tc.want) {
+			t.Errorf("%q: %+v", tc.args, got)
+		}
+	}
+	if _, err := access.Parse(runProgram(t, "access", "show").stdout); err != nil {
+		t.Errorf("the output of show cannot be applied: %v", err)
+	}
+	runProgram(t, "access", "apply", writeFile(t, "allow:\n- role: root")).oneLine(t, exitFailed, "line 2", "nothing was changed")
+}
+
+func TestAccessKey(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "keys")
+	if err := os.WriteFile(file, []byte("old secret"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	got := runProgram(t, "access", "key", "ops", "--access-keys-file", file)
+	runProgram(t, "access", "key", "ops", "--access-keys-file", file).oneLine(t, exitFailed, "already has a key ops")
+	if keys, err := server.ReadKeys(file); err != nil || keys["old"] != "secret" || got.stdout != "ops "+keys["ops"]+"\n" {
+		t.Errorf("%+v, but the file has %v, %v", got, keys, err)
+	}
+}

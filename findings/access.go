@@ -1,0 +1,61 @@
+package findings
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Denied is a caller that a peer has refused in the last minutes, because of the access policy or --changes-from.
+type Denied struct {
+	Caller   string // address, listener, key and certificate
+	Broker   string // name of the broker, if the caller is one
+	Why      string
+	Remedy   string
+	Enforced bool // false if the policy only reports the caller
+}
+
+// deniedCallers finds callers that lack a role. Their own programs hide the refusal: a broker prints "boot success", and
+// a producer reports a missing route.
+func deniedCallers(s *Snapshot) (found []Finding) {
+	var order []Denied
+	peers := make(map[Denied][]string)
+	for _, p := range s.answeredPeers() {
+		for _, d := range p.Denied {
+			if len(peers[d]) == 0 {
+				order = append(order, d)
+			}
+			if n := len(peers[d]); n == 0 || peers[d][n-1] != p.ID {
+				peers[d] = append(peers[d], p.ID)
+			}
+		}
+	}
+	for _, d := range order {
+		f := Finding{About: about(kindPeer, peers[d]...), Fix: byHand("if you know this caller, %s", d.Remedy), detail: d.Caller + " " + d.Why,
+			Affects: "Its requests fail, and its own program may not show why."}
+		verb := "is refused"
+		if d.Broker != "" {
+			f.About = append(about(kindBroker, d.Broker), f.About...)
+			f.Affects = "The broker runs, but clients get no route to it."
+		}
+		if !d.Enforced {
+			verb, f.Affects = "would be refused", "Nothing yet, because the policy has the mode report."
+		}
+		f.Title = replaceHidden(fmt.Sprintf("%s %s by %s: %s", d.Caller, verb, strings.Join(peers[d], ", "), d.Why))
+		found = append(found, f)
+	}
+	return found
+}
+
+// differentKeys finds peers whose --access-keys-file has other keys than those of the other peers.
+func differentKeys(s *Snapshot) (found []Finding) {
+	_, others := mostFrequent(s.answeredPeers(), func(p *Peer) string { return p.AccessKeys })
+	for _, p := range others {
+		found = append(found, Finding{
+			Title:   fmt.Sprintf("Peer %s has other access keys than the other peers", p.ID),
+			Affects: "A broker or tool with a key can be refused, depending on the peer that it asks.",
+			About:   about(kindPeer, p.ID),
+			Fix:     byHand("give all peers the same --access-keys-file; a peer notices a change of its file within a second"),
+		})
+	}
+	return found
+}

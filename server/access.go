@@ -1,0 +1,113 @@
+package server
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"namesrv/access"
+	"namesrv/findings"
+	"namesrv/internal/files"
+	"namesrv/internal/hostport"
+	"namesrv/internal/loglimit"
+)
+
+// firstPolicy returns the text of --access-policy-file, or "" without this flag.
+func firstPolicy(cfg *Config) (string, error) {
+	if cfg.AccessPolicyFile == "" {
+		return "", nil
+	}
+	text, err := files.Read(cfg.AccessPolicyFile, access.MaxPolicyBytes)
+	if err != nil {
+		return "", fmt.Errorf("--access-policy-file: %w", err)
+	}
+	if _, err := access.Parse(string(text)); err != nil {
+		return "", fmt.Errorf("--access-policy-file %s: %w", cfg.AccessPolicyFile, err)
+	}
+	return string(text), nil
+}
+
+// newGuard returns the guard of the client port, and the counter of the requests that it refuses.
+func (p *runningPeer) newGuard() (*access.Guard, prometheus.Collector) {
+	counter := prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "access_refused_total",
+		Help: "Requests whose sender lacked a role. With enforced=false, the policy only reported them."}, []string{"role", "enforced"})
+	for _, role := range []access.Role{access.Read, access.Broker, access.Admin, access.BrokerOrAdmin} {
+		counter.WithLabelValues(string(role), "true") // create the counters, so that monitoring sees 0 before the first refusal
+		counter.WithLabelValues(string(role), "false")
+	}
+	log, limit := p.cfg.Logger.Named("access"), new(loglimit.Limit)
+	cfg := access.Config{Keys: p.keys.get, ChangesFrom: p.cfg.ChangesFrom, Policy: func() string { return p.tables.State().AccessPolicy() }}
+	if p.cfg.IgnorePolicy {
+		cfg.Policy = func() string { return "" }
+	}
+	cfg.OnRefusal = func(r access.Refusal) {
+		counter.WithLabelValues(string(r.Role), strconv.FormatBool(r.Enforced)).Inc()
+		if !limit.Allow(fmt.Sprint(r.Caller, r.Role, r.Enforced)) {
+			return
+		}
+		message := "refused a request"
+		if !r.Enforced {
+			message = "would refuse a request in the mode enforce"
+		}
+		log.Warn(message, "who", r.Caller.String(), "code", r.Code, "why", r.Why(), "advice", r.Remedy())
+	}
+	return access.NewGuard(cfg), counter
+}
+
+// accessState says how well the client port of this peer is protected.
+func (p *runningPeer) accessState() access.State {
+	switch policy := p.guard.Policy(); {
+	case p.cfg.IgnorePolicy && p.tables.State().AccessPolicy() != "":
+		return access.StateIgnored
+	case !policy.IsOpen() && policy.Mode == access.Enforce:
+		return access.StateEnforce
+	case !policy.IsOpen():
+		return access.StateReport
+	case len(p.cfg.ChangesFrom) > 0:
+		return access.StateChangesFrom
+	case slices.ContainsFunc(p.cfg.clientListeners(), func(l clientListener) bool { return !isLoopback(l.addr) }):
+		return access.StateOpen
+	}
+	return access.StateLocal
+}
+
+func isLoopback(a hostport.Addr) bool {
+	ip, err := netip.ParseAddr(a.Host)
+	return a.Host == "localhost" || err == nil && ip.IsLoopback()
+}
+
+// reportPolicy logs where the access policy is not what the flags of this peer suggest.
+func (p *runningPeer) reportPolicy() {
+	if text, _ := firstPolicy(p.cfg); text != "" && text != p.tables.State().AccessPolicy() && p.node.HasLastKnownState() {
+		p.cfg.Logger.Warn("--access-policy-file is not in force, because it counts only for a new cluster: use namesrv access apply", "file", p.cfg.AccessPolicyFile)
+	}
+}
+
+// ownAccess returns what this peer knows about access to its client port.
+func (p *runningPeer) ownAccess() access.Peer {
+	p.keys.reload() // an operator may have added a key a moment ago
+	report := p.guard.Report()
+	for _, l := range p.cfg.clientListeners() {
+		report.Listeners = append(report.Listeners, l.name)
+	}
+	slices.Sort(report.Listeners)
+	report.Listeners, report.Verifies = slices.Compact(report.Listeners), p.gate.NamesClients()
+	return report
+}
+
+// maxDenied is how many refused callers a peer reports as problems. "namesrv access show" lists more.
+const maxDenied = 20
+
+// deniedCallers returns the callers that this peer has recently refused.
+func (p *runningPeer) deniedCallers() (all []findings.Denied) {
+	for _, r := range p.guard.Refusals() {
+		if len(all) < maxDenied && time.Since(r.Last) < refusalMemory {
+			all = append(all, findings.Denied{Caller: r.Caller.String(), Broker: r.Broker, Why: r.Why(), Remedy: r.Remedy(), Enforced: r.Enforced})
+		}
+	}
+	return all
+}

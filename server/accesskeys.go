@@ -1,0 +1,87 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/access"
+	"namesrv/internal/files"
+	"namesrv/internal/loglimit"
+)
+
+const (
+	maxKeysFile  = 1 << 20
+	keysInterval = time.Second // time between two reads of the file
+)
+
+// ReadKeys reads the file of --access-keys-file.
+func ReadKeys(path string) (access.Keys, error) {
+	text, err := files.Read(path, maxKeysFile)
+	if err != nil {
+		return nil, fmt.Errorf("--access-keys-file: %w", err)
+	}
+	keys, err := access.ParseKeys(string(text))
+	if err != nil {
+		return nil, fmt.Errorf("--access-keys-file %s: %w", path, err)
+	}
+	return keys, nil
+}
+
+// keysFile contains the keys of this peer, and follows changes of their file.
+type keysFile struct {
+	path     string // "" if the peer has no keys
+	log      hclog.Logger
+	warnings loglimit.Limit
+
+	reading sync.Mutex // keeps an older content from replacing a newer one
+	keys    atomic.Pointer[access.Keys]
+}
+
+func openKeysFile(cfg *Config) (f *keysFile, err error) {
+	var keys access.Keys
+	if cfg.AccessKeysFile != "" {
+		keys, err = ReadKeys(cfg.AccessKeysFile)
+	}
+	f = &keysFile{path: cfg.AccessKeysFile, log: cfg.Logger.Named("access")}
+	f.keys.Store(&keys)
+	return f, err
+}
+
+func (f *keysFile) get() access.Keys { return *f.keys.Load() }
+
+// reload reads the file again. If that fails, the old keys stay, so that a slip in an editor locks out no broker.
+func (f *keysFile) reload() {
+	if f.path == "" {
+		return
+	}
+	f.reading.Lock()
+	defer f.reading.Unlock()
+	keys, err := ReadKeys(f.path)
+	switch {
+	case err != nil && f.warnings.Allow(""):
+		f.log.Warn("the keys stay as they were", "error", err)
+	case err == nil && !maps.Equal(keys, f.get()):
+		f.keys.Store(&keys)
+		f.log.Info("the keys have changed", "names", keys.Names())
+	}
+}
+
+// follow reloads the file until ctx ends.
+func (f *keysFile) follow(ctx context.Context) {
+	tick := time.NewTicker(keysInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			f.reload()
+		}
+	}
+}

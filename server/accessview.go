@@ -1,0 +1,80 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"namesrv/access"
+	"namesrv/admin"
+	"namesrv/fsm"
+	"namesrv/nameserver"
+)
+
+// accessView implements admin.Access.
+type accessView struct{ peer *runningPeer }
+
+func (v accessView) Overview(ctx context.Context) (access.Overview, error) {
+	if err := v.peer.service.Update(ctx); err != nil {
+		return access.Overview{}, err
+	}
+	state := v.peer.tables.State()
+	o := access.Overview{Policy: state.AccessPolicy(), Brokers: []access.Registered{}}
+	for g := range state.Brokers() {
+		for l := range state.LivesOf(g) {
+			o.Brokers = append(o.Brokers, access.Registered{Name: g.Name, Address: l.Addr})
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	reports := nameserver.AskAccess(ctx, v.peer.node)
+	for _, m := range v.peer.node.KnownMembers() {
+		var p access.Peer
+		if json.Unmarshal(reports[m.Member], &p) != nil {
+			p = access.Peer{}
+		}
+		p.ID = m.ID
+		o.Peers = append(o.Peers, p.WithEmptyLists())
+	}
+	return o, nil
+}
+
+func (v accessView) Apply(ctx context.Context, text string, force bool) (warnings []string, err error) {
+	policy, err := access.Parse(text)
+	if err != nil {
+		return nil, &admin.Error{Kind: admin.KindBadRequest, Message: err.Error()}
+	}
+	if _, err := v.peer.service.Current(ctx); err != nil {
+		return nil, err
+	}
+	o, err := v.Overview(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if v.peer.node.Status().FeatureLevel < fsm.Needs(fsm.EncodeSetPolicy("")) {
+		return nil, &admin.Error{Kind: admin.KindRefused, Message: "the policy must wait for the old peers: upgrade all peers first, see namesrv cluster members"}
+	}
+	verdict := access.Review(policy, o)
+	if len(verdict.Obstacles) > 0 && !force {
+		return nil, &admin.Error{Kind: admin.KindRefused, Message: obstacleText(verdict.Obstacles)}
+	}
+	return append(verdict.Obstacles, verdict.Warnings...), v.peer.service.SetPolicy(ctx, text)
+}
+
+func obstacleText(obstacles []string) string {
+	const most = 3
+	text := strings.Join(obstacles[:min(len(obstacles), most)], "; ")
+	if more := len(obstacles) - most; more > 0 {
+		text += fmt.Sprintf("; namesrv access test lists %d more", more)
+	}
+	return text + "; nothing was changed (--force applies it all the same)"
+}
+
+func (v accessView) Off(ctx context.Context) error {
+	state, err := v.peer.service.Current(ctx)
+	if err != nil || state.AccessPolicy() == "" {
+		return err
+	}
+	return v.peer.service.SetPolicy(ctx, "")
+}
