@@ -13,6 +13,12 @@ image:
 # Kubernetes secret with the file peer.secret, which "namesrv cluster secret peer.secret" creates.
 peerSecret: namesrv-peer
 
+# Access policy of a new cluster, as text: --set-file accessPolicy=policy.yaml. It counts only when the cluster is
+# founded. Later, use "namesrv access apply". Without a policy, everybody who reaches the client port has every role.
+accessPolicy: ""
+# Kubernetes secret with the file access.keys, which "namesrv access key" creates. Needed if the policy names keys.
+accessKeysSecret: ""
+
 storage:
   size: 5Gi
   class: "" # storage class; "" is the default of the Kubernetes cluster

@@ -4,6 +4,11 @@
 #   kubectl create secret generic namesrv-peer -n rocketmq --from-file=peer.secret
 #   kubectl apply -n rocketmq -f namesrv.yaml
 #
+# Everybody who reaches the client port can change routes and settings. To start closed, write policy.yaml and create
+# access.keys as docs/access.md explains. Uncomment the two NAMESRV_ACCESS_ variables below, and create the secret with:
+#
+#   kubectl create secret generic namesrv-peer -n rocketmq --from-file=peer.secret --from-file=policy.yaml --from-file=access.keys
+#
 # Before you apply a change, check that no peer is down. Kubernetes would stop a second one:
 #
 #   kubectl exec -n rocketmq namesrv-0 -- namesrv cluster health && kubectl apply -n rocketmq -f namesrv.yaml
@@ -116,6 +121,10 @@ spec:
               value: "3"
             - name: NAMESRV_PEER_SECRET_FILE
               value: /etc/namesrv/peer.secret
+            # - name: NAMESRV_ACCESS_POLICY_FILE # counts only for a new cluster; later, use "namesrv access apply"
+            #   value: /etc/namesrv/policy.yaml
+            # - name: NAMESRV_ACCESS_KEYS_FILE
+            #   value: /etc/namesrv/access.keys
             - name: NAMESRV_JOIN
               value: namesrv-0.namesrv-peers:9875,namesrv-1.namesrv-peers:9875,namesrv-2.namesrv-peers:9875
             - name: NAMESRV_LOG_JSON

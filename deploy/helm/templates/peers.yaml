@@ -73,6 +73,12 @@ spec:
             - {name: NAMESRV_JOIN, value: "{{ include "namesrv.addresses" (list . 9875 ",") }}"}
             - {name: NAMESRV_LOG_JSON, value: "true"}
             - {name: GOMEMLIMIT, value: {{ .Values.goMemoryLimit }}}
+            {{- if .Values.accessPolicy }}
+            - {name: NAMESRV_ACCESS_POLICY_FILE, value: /etc/namesrv-policy/policy.yaml}
+            {{- end }}
+            {{- if .Values.accessKeysSecret }}
+            - {name: NAMESRV_ACCESS_KEYS_FILE, value: /etc/namesrv-keys/access.keys}
+            {{- end }}
             {{- range $name, $value := .Values.env }}
             - {name: {{ $name }}, value: {{ $value | quote }}}
             {{- end }}
@@ -107,9 +113,23 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: peer-secret, mountPath: /etc/namesrv, readOnly: true}
+            {{- if .Values.accessPolicy }}
+            - {name: access-policy, mountPath: /etc/namesrv-policy, readOnly: true}
+            {{- end }}
+            {{- if .Values.accessKeysSecret }}
+            - {name: access-keys, mountPath: /etc/namesrv-keys, readOnly: true}
+            {{- end }}
       volumes:
         - name: peer-secret # peers notice changes without a restart
           secret: {secretName: {{ .Values.peerSecret }}, defaultMode: 0440}
+        {{- if .Values.accessPolicy }}
+        - name: access-policy
+          configMap: {name: {{ .Release.Name }}-access}
+        {{- end }}
+        {{- with .Values.accessKeysSecret }}
+        - name: access-keys # peers notice changes without a restart
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
