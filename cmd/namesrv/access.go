@@ -21,7 +21,7 @@ func accessCommand() *cli.Command {
 	return &cli.Command{
 		Name: "access", Usage: "decide who may use the client port",
 		Description: "A policy gives the roles read, broker and admin to networks, listeners, certificates and keys. Without a policy,\n" +
-			"everybody has every role. See docs/access.md.",
+			"everybody has every role. See docs/access.md.\n\nExample:\n  namesrv access show",
 		Subcommands: []*cli.Command{
 			{
 				Name: "suggest", Usage: "print a policy that fits the brokers and admin tools that the peers have seen",

@@ -22,8 +22,7 @@ func accessKeyCommand() *cli.Command {
 		Description: "The command prints a line for the --access-keys-file of the peers: the name and a random secret. With that flag, it also\n" +
 			"adds the line to the file. Every peer needs the same file. No server is contacted.\n\n" +
 			"Example:\n  namesrv access key brokers --access-keys-file access.keys",
-		Flags: append(withEnvironment([]cli.Flag{
-			&cli.StringFlag{Name: flagKeysFile, Usage: "`FILE` to which the key is added; a missing one is created"}}), outputFlag()),
+		Flags:  []cli.Flag{&cli.StringFlag{Name: flagKeysFile, Usage: "`FILE` to which the key is added; a missing one is created"}, outputFlag()},
 		Action: createKey,
 	}
 }
