@@ -27,6 +27,7 @@ type BrokerConfig struct {
 	Dir         string   // folder for messages, configuration and logs of the broker
 	Properties  []string // further lines KEY=VALUE for the broker's configuration file
 	Topics      []string // topics that the broker has from the beginning, each with 8 queues
+	Options     []string // further JVM options, such as -Dtls.enable=true
 }
 
 // Broker is a running RocketMQ broker.
@@ -70,7 +71,7 @@ func startBroker(ctx context.Context, cfg BrokerConfig, port int) (*Broker, erro
 	}
 	p := program{
 		version: cfg.Version, name: "broker", dir: cfg.Dir, class: "org.apache.rocketmq.broker.BrokerStartup",
-		jvm: brokerJVM,
+		jvm: slices.Concat(brokerJVM, cfg.Options),
 	}
 	file, err := p.writeProperties(brokerProperties(cfg, port)...)
 	if err != nil {

@@ -18,15 +18,33 @@ var shortJVM = []string{"-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC
 // output. This takes 1–3 seconds. The exit code of mqadmin is 0 even if the command fails, so the caller must check the
 // output.
 func MQAdmin(ctx context.Context, v Version, args ...string) (string, error) {
+	return MQAdminWithKey(ctx, v, Key{}, args...)
+}
+
+// Key is the name and the secret with which a RocketMQ program signs its requests.
+type Key struct{ Name, Secret string }
+
+// MQAdminWithKey is like [MQAdmin], but mqadmin signs its requests unless the key is empty.
+func MQAdminWithKey(ctx context.Context, v Version, key Key, args ...string) (string, error) {
 	dir, err := os.MkdirTemp("", "mqadmin-")
 	if err != nil {
 		return "", err
 	}
 	defer os.RemoveAll(dir)
-	return program{
+	p := program{
 		version: v, name: "mqadmin " + args[0], dir: dir, class: "org.apache.rocketmq.tools.command.MQAdminStartup",
 		jvm: shortJVM, args: args, quiet: true,
-	}.run(ctx)
+	}
+	if key != (Key{}) {
+		if err := os.Mkdir(p.conf(), 0o755); err != nil {
+			return "", err
+		}
+		text := fmt.Sprintf("accessKey: %q\nsecretKey: %q\n", key.Name, key.Secret)
+		if err := os.WriteFile(filepath.Join(p.conf(), "tools.yml"), []byte(text), 0o600); err != nil {
+			return "", err
+		}
+	}
+	return p.run(ctx)
 }
 
 // AdminCommand is one command for [MQAdminBatch].

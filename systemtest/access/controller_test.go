@@ -1,0 +1,56 @@
+package access
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/internal/rocketmq"
+	"namesrv/systemtest/harness"
+)
+
+const keyPolicy = `mode: enforce
+allow:
+  - role: read
+  - {role: broker, key: brokers, from: [127.0.0.0/24], names: [group-*]}
+`
+
+// TestControllerModeAndProxy promises that a 5.5.0 broker with a key becomes master under a closed policy that limits
+// the key to some broker names, and that a Java client can use it through a proxy. The proxy and the client have no key.
+func TestControllerModeAndProxy(t *testing.T) {
+	harness.ParallelJVMs(t)
+	harness.NeedProxy(t)
+	keys := keysFile(t)
+	key := newKey(t, keys, "brokers")
+	c := harness.StartCluster(t, "--access-keys-file", keys, "--access-policy-file", harness.WriteFile(t, "policy.yaml", keyPolicy),
+		"-c", harness.WriteFile(t, "namesrv.properties", "enableControllerInNamesrv=true\n"))
+	b := harness.StartBroker(t, rocketmq.BrokerConfig{
+		Name: "group-a", NameServers: c.Clients(), Topics: []string{"orders"},
+		Properties: append(signingProperties(key), "enableControllerMode=true", "controllerAddr="+strings.Join(c.Clients(), ";")),
+	})
+	awaitRoute(t, c, "orders", fmt.Sprintf(`"0":%q`, b.Addr))
+
+	proxy, err := rocketmq.StartProxy(harness.Context(t, 3*time.Minute), "DefaultCluster", t.TempDir(), c.Clients()...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(proxy.Kill)
+	out, err := rocketmq.MessagesInJava(harness.Context(t, 4*time.Minute),
+		rocketmq.Exchange{NameServers: []string{proxy.Addr}, Topic: "orders", Name: "proxy", Count: 10})
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	checkNobodyRefused(t, c)
+
+	n, info := c.Nodes[0], rocketmq.Replica{Group: b.Name}.Info
+	expect(t, rocketmq.NoPermission, localhost, n, info())
+	expect(t, rocketmq.NoPermission, localhost, n, signed(rocketmq.Replica{Group: "other"}.Info(), key))
+	answer, err := harness.Try(t, n.Client, signed(info(), key))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if elected, err := rocketmq.ElectedIn(answer); err != nil || elected.Addr != b.Addr {
+		t.Errorf("the controller reports %+v, %v; want the master %s", elected, err, b.Addr)
+	}
+}
