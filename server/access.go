@@ -82,7 +82,7 @@ func isLoopback(a hostport.Addr) bool {
 
 // reportPolicy logs where the access policy is not what the flags of this peer suggest.
 func (p *runningPeer) reportPolicy() {
-	if text, _ := firstPolicy(p.cfg); text != "" && text != p.tables.State().AccessPolicy() && p.node.HasLastKnownState() {
+	if text, _ := firstPolicy(p.cfg); p.cfg.AccessPolicyFile != "" && text != p.tables.State().AccessPolicy() && p.node.HasLastKnownState() {
 		p.cfg.Logger.Warn("--access-policy-file is not in force, because it counts only for a new cluster: use namesrv access apply", "file", p.cfg.AccessPolicyFile)
 	}
 }

@@ -17,13 +17,16 @@ import (
 const MaxKVFile = 64 << 20
 
 // bootstrapSettings returns what this peer contributes to a new cluster: the settings that apply to the whole cluster,
-// the access policy, and the KV entries of the Apache name server's kvConfig.json. Once the peer belongs to a cluster, it ignores
-// kvConfig.json. Otherwise, keys that were deleted in the cluster would come back.
+// the access policy, and the KV entries of the Apache name server's kvConfig.json. Once the peer belongs to a cluster,
+// it ignores both files. Otherwise, keys that were deleted in the cluster would come back.
 func bootstrapSettings(cfg *Config) (map[string]string, error) {
 	values := cfg.Settings.ClusterOptions()
+	if disk.ReadIdentity(cfg.DataDir).UUID != "" {
+		return values, nil
+	}
 	policy, err := firstPolicy(cfg)
-	if err != nil || disk.ReadIdentity(cfg.DataDir).UUID != "" {
-		return values, err
+	if err != nil {
+		return nil, err
 	}
 	if policy != "" {
 		values[policySetting] = policy
