@@ -119,6 +119,7 @@ func (g *Guard) Check(v *Visit, need Need, req *protocol.Command) error {
 	if !r.Outside && !lacks {
 		return nil
 	}
+	r.KeyWanted = policy.keyFor(r.Sighting)
 	g.seen.noteRefused(r, now)
 	if g.cfg.OnRefusal != nil {
 		g.cfg.OnRefusal(r)
@@ -126,8 +127,12 @@ func (g *Guard) Check(v *Visit, need Need, req *protocol.Command) error {
 	switch {
 	case r.Outside:
 		return errOutside
-	case r.Enforced: // do not tell a stranger which key names exist
-		return errors.New("the access policy of the name server does not give " + r.Missing() + " to " + r.Caller.String() + ": see namesrv access show")
+	case r.Enforced:
+		signature := ""
+		if r.Key == "" && req.ExtFields[fieldKey] != "" { // KeyProblem would tell a stranger which keys exist
+			signature = ", whose key is unknown or has a wrong secret"
+		}
+		return errors.New("the access policy of the name server does not give " + r.Missing() + " to " + r.Caller.String() + signature + ": see namesrv access show")
 	}
 	return nil
 }
@@ -152,6 +157,16 @@ func (p *Policy) lacks(c Caller, need Need) (broker string, lacks bool) {
 	return need.Brokers[0], false
 }
 
+// keyFor returns a key that would give a caller its role under the present rules, or "".
+func (p *Policy) keyFor(s Sighting) string {
+	for _, r := range p.Allow {
+		if s.Key = r.Key; r.Key != "" && r.grants(s.Caller, s.Role, s.Broker) {
+			return r.Key
+		}
+	}
+	return ""
+}
+
 // maxName is how many bytes of a name from a request the guard remembers.
 const maxName = 255
 
@@ -167,6 +182,7 @@ type Refusal struct {
 	Enforced   bool   `json:"enforced"`     // false if the request was executed, because the mode is Report
 	Outside    bool   `json:"changes_from"` // the cause is Config.ChangesFrom
 	KeyProblem string `json:"key_problem"`  // why the caller has no key; "" if it has one
+	KeyWanted  string `json:"key_wanted"`   // key with which a present rule would let the caller in; "" if there is none
 }
 
 // Missing names the role that the caller needs.
@@ -190,5 +206,9 @@ func (r Refusal) Remedy() string {
 	if r.Outside {
 		return "add " + r.From.String() + " to --changes-from"
 	}
-	return "add this rule to the policy: - " + narrowRule(r.Sighting).inOneLine()
+	remedy := "add this rule to the policy: - " + narrowRule(r.Sighting).inOneLine()
+	if r.KeyWanted != "" {
+		return "give it the key " + r.KeyWanted + " with the right secret, or " + remedy
+	}
+	return remedy
 }

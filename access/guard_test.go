@@ -76,6 +76,7 @@ func TestRefusalEndsWhenTheBrokerGetsItsKey(t *testing.T) {
 	if p.send(from("10.0.4.7"), Broker, "broker-a") == nil || len(p.Refusals()) != 1 {
 		t.Fatal("not refused")
 	}
+	checkWords(t, p.Refusals()[0].Remedy(), "give it the key brokers")
 	if err := p.send(from("10.0.4.7").withKey("brokers"), Broker, "broker-a"); err != nil || len(p.Refusals()) != 0 {
 		t.Errorf("%v, %+v", err, p.Refusals())
 	}

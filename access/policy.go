@@ -74,6 +74,10 @@ type Rule struct {
 	Line int `yaml:"-"` // line in the policy at which the rule begins
 }
 
+func (r *Rule) grants(c Caller, needed Role, broker string) bool {
+	return r.Role.covers(needed) && r.fits(c) && (needed != Broker || r.coversBroker(broker))
+}
+
 func (r *Rule) fits(c Caller) bool {
 	return (r.Key == "" || r.Key == c.Key) &&
 		(r.Certificate == "" || r.Certificate == c.Certificate) &&
@@ -111,7 +115,7 @@ func (p *Policy) IsOpen() bool { return len(p.Allow) == 0 }
 // RuleFor returns the first rule that gives a role to a caller, or nil. The broker name counts only for the role Broker.
 func (p *Policy) RuleFor(c Caller, needed Role, broker string) *Rule {
 	for i := range p.Allow {
-		if r := &p.Allow[i]; r.Role.covers(needed) && r.fits(c) && (needed != Broker || r.coversBroker(broker)) {
+		if r := &p.Allow[i]; r.grants(c, needed, broker) {
 			return r
 		}
 	}

@@ -38,16 +38,14 @@ func TestCloseRunningCluster(t *testing.T) {
 		}
 	}
 
-	policy := command(t, n, "access", "suggest")
-	harness.CheckWords(t, policy, "mode: report", "key: brokers", "127.0.0.0/24", "Peer n1 has watched", "Peer n2 has watched", "Peer n3 has watched")
-	harness.CheckWords(t, command(t, n, "access", "apply", harness.WriteFile(t, "policy.yaml", policy)), "in the mode report")
+	dir := t.TempDir()
+	shown := runBlockOfPage(t, n, dir, 0)
+	harness.CheckWords(t, shown, "in the mode report", "key: brokers", "127.0.0.0/24", "Peer n1 has watched", "Peer n2 has watched", "Peer n3 has watched")
 	useNewTopic("reported")
-	shown := command(t, c.Nodes[1], "access", "show")
-	if strings.Count(shown, "Callers that lack a role: 0") != len(c.Nodes) {
+	if strings.Count(command(t, c.Nodes[1], "access", "show"), "Callers that lack a role: 0") != len(c.Nodes) {
 		t.Error("the suggested policy would refuse a caller")
 	}
-	policy = strings.Replace(shown, "mode: report", "mode: enforce", 1)
-	harness.CheckWords(t, command(t, c.Nodes[2], "access", "apply", harness.WriteFile(t, "policy.yaml", policy)), "in the mode enforce")
+	harness.CheckWords(t, runBlockOfPage(t, c.Nodes[2], dir, 1), "in the mode enforce")
 	useNewTopic("enforced")
 	checkNobodyRefused(t, c)
 
