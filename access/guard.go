@@ -201,12 +201,22 @@ func (r Refusal) Why() string {
 	return strings.TrimSuffix("it lacks "+r.Missing()+"; "+r.KeyProblem, "; ")
 }
 
+// literal turns a name into a pattern that matches only this name.
+var literal = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`)
+
 // Remedy says what would let the caller in.
 func (r Refusal) Remedy() string {
 	if r.Outside {
 		return "add " + r.From.String() + " to --changes-from"
 	}
-	remedy := "add this rule to the policy: - " + narrowRule(r.Sighting).inOneLine()
+	rule, remedy := narrowRule(r.Sighting), "add this rule to the policy: - "
+	if r.Key != "" && r.Broker != "" { // the policy may limit this key to some names
+		rule.Names = []string{literal.Replace(r.Broker)}
+	}
+	if r.Role == BrokerOrAdmin {
+		remedy = "add this rule, with the role admin if the caller is a tool, to the policy: - "
+	}
+	remedy += rule.inOneLine()
 	if r.KeyWanted != "" {
 		return "give it the key " + r.KeyWanted + " with the right secret, or " + remedy
 	}

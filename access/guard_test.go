@@ -163,3 +163,21 @@ func TestReview(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 }
+
+func TestReviewKnowsTheListenerOfTheController(t *testing.T) {
+	p := newPort("")
+	_ = p.send(from("10.0.0.1").at("inner"), Broker, "b")
+	_ = p.Check(&Visit{Caller: from("10.0.0.1")}, Need{Role: Broker, Brokers: []string{"b"}}, &protocol.Command{Code: protocol.GetReplicaInfo})
+	v := Review(mustParse(t, "allow: [{role: broker, listener: inner}]"), p.overview("b"))
+	checkWords(t, strings.Join(v.Obstacles, "\n"), "would be locked out: it comes from 10.0.0.1 at listener default")
+}
+
+func TestSuggestLeavesOutRemovedKeys(t *testing.T) {
+	p := newPort("")
+	_ = p.send(from("10.0.0.1").withKey("ops"), Admin, "")
+	o := p.overview()
+	o.Peers[0].Keys = nil
+	if policy := Suggest(o, Report).Policy; strings.Contains(policy, "key: ops") {
+		t.Error(policy)
+	}
+}

@@ -44,11 +44,8 @@ func ParseKeys(text string) (Keys, error) {
 // Names returns the sorted names of the keys.
 func (k Keys) Names() []string { return slices.Sorted(maps.Keys(k)) }
 
-// Fingerprint returns a hash that is equal for equal keys and an equal salt, or "" if there are no keys.
+// Fingerprint returns a hash that is equal for equal keys and an equal salt.
 func (k Keys) Fingerprint(salt string) string {
-	if len(k) == 0 {
-		return ""
-	}
 	sum := hmac.New(sha256.New, []byte(salt))
 	for _, name := range k.Names() {
 		fmt.Fprintln(sum, name, k[name])

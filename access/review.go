@@ -3,6 +3,7 @@ package access
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 // Overview is the state of access control in a cluster.
@@ -89,21 +90,28 @@ func unmetConditions(p *Policy, peers []Peer) (found []string) {
 	return found
 }
 
+// controllerMemory is how long a request without a broker address counts for lockedOut. Such requests go to the controller
+// every few seconds, and may use another listener than registrations.
+const controllerMemory = 30 * time.Second
+
 // lockedOut finds the registered brokers that a policy would refuse. Each peer knows from where a broker has come last.
 func lockedOut(p *Policy, o Overview) (found []string) {
 	latest := make(map[Registered][]Sighting)
 	for _, peer := range o.Peers {
 		done := make(map[Registered]bool)
 		for _, s := range peer.Seen {
-			if b := (Registered{s.Broker, s.Address}); s.Role == Broker && !done[b] {
+			isOld := s.Address == "" && peer.Seen[0].Last.Sub(s.Last) > controllerMemory
+			if b := (Registered{s.Broker, s.Address}); s.Role == Broker && !done[b] && !isOld {
 				latest[b], done[b] = append(latest[b], s.Sighting), true
 			}
 		}
 	}
 	for _, b := range o.Brokers {
 		seen := latest[Registered{short(b.Name), short(b.Address)}]
+		isKnown := len(seen) > 0
+		seen = slices.Concat(seen, latest[Registered{Name: short(b.Name)}])
 		at := slices.IndexFunc(seen, func(s Sighting) bool { return !p.Allows(s.Caller, Broker, b.Name) })
-		if len(seen) == 0 {
+		if !isKnown {
 			found = append(found, fmt.Sprintf("no peer has seen from where broker %s (%s) comes: try again when it has registered, usually within 30 s", b.Name, b.Address))
 		} else if at >= 0 {
 			found = append(found, fmt.Sprintf("broker %s (%s) would be locked out: it comes from %s, and needs a rule such as %s",
@@ -123,14 +131,17 @@ func refusedAdmins(p *Policy, peers []Peer) (found []string) {
 	return slices.Compact(found)
 }
 
-// currentCallers returns what all peers have seen, except for programs that have since been given a key or certificate.
+// currentCallers returns what all peers have seen, except for programs that have since been given a key or certificate,
+// and for keys that have been removed.
 func currentCallers(peers []Peer) (all []Admitted) {
 	for _, peer := range peers {
 		proven := make(proofs)
 		for _, s := range peer.Seen {
 			proven.add(s.Sighting)
 		}
-		all = append(all, slices.DeleteFunc(slices.Clone(peer.Seen), func(a Admitted) bool { return proven.outdate(a.Sighting) })...)
+		all = append(all, slices.DeleteFunc(slices.Clone(peer.Seen), func(a Admitted) bool {
+			return proven.outdate(a.Sighting) || a.Key != "" && !slices.Contains(peer.Keys, a.Key)
+		})...)
 	}
 	return all
 }

@@ -2,6 +2,7 @@ package findings
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -48,7 +49,8 @@ func deniedCallers(s *Snapshot) (found []Finding) {
 
 // differentKeys finds peers whose --access-keys-file has other keys than those of the other peers.
 func differentKeys(s *Snapshot) (found []Finding) {
-	_, others := mostFrequent(s.answeredPeers(), func(p *Peer) string { return p.AccessKeys })
+	peers := slices.DeleteFunc(s.answeredPeers(), func(p *Peer) bool { return p.AccessKeys == "" })
+	_, others := mostFrequent(peers, func(p *Peer) string { return p.AccessKeys })
 	for _, p := range others {
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Peer %s has other access keys than the other peers", p.ID),

@@ -58,7 +58,7 @@ type Peer struct {
 	DiskSize     uint64 // size of the file system of DataDir in bytes; 0 if unknown
 	Refusals     []Refusal
 	Denied       []Denied
-	AccessKeys   string // hash of the keys in --access-keys-file; "" if there are none. Never show it
+	AccessKeys   string // hash of the keys in --access-keys-file; "" from releases without keys. Never show it
 }
 
 // Refusal describes a client whose connections a peer has refused in the last minutes, because of TLS or the PROXY

@@ -54,21 +54,33 @@ func newVisit(c *remoting.Conn) *access.Visit {
 func visitOf(c *remoting.Conn) *access.Visit { return c.Caller.(*access.Visit) }
 
 // guarded returns a processor that runs p only for callers with the needed role.
+//
+// A peer whose tables have not been current since its start may have an outdated policy, or none. It therefore updates
+// the tables before it checks a change.
 func (s *Service) guarded(needOf need, p remoting.Processor) remoting.Processor {
 	handle, inline, arrived := p.Handle, p.Inline, p.Arrived
+	isSure := func(n access.Need) bool { return !n.Change || s.group.HasBeenCurrent() }
 	p.Handle = func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
-		isCurrent, n := s.group.HasBeenCurrent(), needOf(req) // read first, because the tables may become current meanwhile
+		var outdated error
+		n := needOf(req)
+		if !isSure(n) {
+			outdated = s.updatePolicy(ctx)
+		}
 		if err := s.guard.Check(visitOf(c), n, req); err != nil {
 			return protocol.NewResponse(protocol.NoPermission, err.Error())
 		}
-		if !isCurrent && n.Change {
+		switch {
+		case outdated == nil:
+		case req.Code == protocol.RegisterBroker, req.Code == protocol.GetControllerMetadata: // brokers need these answers even without a leader
 			ctx = context.WithValue(ctx, admitsKey{}, func() bool { return s.guard.Admits(visitOf(c), n, req) })
+		default:
+			return refusalFor(req, failureOf(outdated))
 		}
 		return handle(ctx, c, req)
 	}
 	if inline != nil {
 		p.Inline = func(c *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
-			if !s.guard.Allows(visitOf(c), needOf(req), req) {
+			if n := needOf(req); !isSure(n) || !s.guard.Allows(visitOf(c), n, req) {
 				return nil, false
 			}
 			return inline(c, req)
@@ -76,7 +88,7 @@ func (s *Service) guarded(needOf need, p remoting.Processor) remoting.Processor 
 	}
 	if arrived != nil {
 		p.Arrived = func(c *remoting.Conn, req *protocol.Command) {
-			if s.guard.Admits(visitOf(c), needOf(req), req) {
+			if n := needOf(req); isSure(n) && s.guard.Admits(visitOf(c), n, req) {
 				arrived(c, req)
 			}
 		}
@@ -84,13 +96,20 @@ func (s *Service) guarded(needOf need, p remoting.Processor) remoting.Processor 
 	return p
 }
 
+func (s *store) updatePolicy(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, mostOf(ctx))
+	defer cancel()
+	_, err := s.group.ReadIndex(ctx)
+	return err
+}
+
 // admitsKey is the context key of a function that checks the access of the current request again.
 type admitsKey struct{}
 
 var errNewerPolicy = refusal{errors.New("the access policy has changed, and does not allow this request")}
 
-// confirmAccess must succeed before a request changes something. A peer whose tables have not been current since its
-// start may have admitted the request under an outdated policy. It then updates the tables, and checks again.
+// confirmAccess must succeed before a request writes to the Raft log. If the request was admitted under a policy that may
+// be outdated, confirmAccess updates the tables and checks it again.
 func (s *store) confirmAccess(ctx context.Context) error {
 	admits, isUnsure := ctx.Value(admitsKey{}).(func() bool)
 	if !isUnsure {

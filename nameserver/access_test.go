@@ -128,7 +128,7 @@ func TestEachCodeWithEachRole(t *testing.T) {
 // TestOutdatedPeerLetsNoChangeIn restarts a peer with tables from before the policy.
 func TestOutdatedPeerLetsNoChangeIn(t *testing.T) {
 	b := master("t1", "t2")
-	for _, code := range []protocol.Code{protocol.PutKVConfig, protocol.UnregisterBroker, protocol.UpdateNamesrvConfig} {
+	for _, code := range []protocol.Code{protocol.PutKVConfig, protocol.RegisterBroker, protocol.UnregisterBroker, protocol.BrokerHeartbeat, protocol.UpdateNamesrvConfig} {
 		r := newRig(t)
 		c := r.dial()
 		c.register(b)
@@ -147,9 +147,10 @@ func TestOutdatedPeerLetsNoChangeIn(t *testing.T) {
 				_, _ = applyTo(g.tables, g.index, fsm.EncodeSetPolicy("allow: [{role: read}]"))
 			}
 		})
-		if res := c.send(req); res.Code == protocol.Success || r.group.entries() != entries {
+		if res := c.send(req); res.Code != protocol.NoPermission || r.group.entries() != entries {
 			t.Errorf("request %d: %+v, and %d new log entries", code, res, r.group.entries()-entries)
 		}
+		r.group.set(func(g *fakeGroup) { g.reading = nil })
 		if err := r.service.SetPolicy(context.Background(), ""); err != nil || c.send(req).Code == protocol.NoPermission {
 			t.Errorf("request %d is refused without a policy: %v", code, err)
 		}

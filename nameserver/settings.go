@@ -86,9 +86,7 @@ func (h *settingHandlers) updateConfig(ctx context.Context, c *remoting.Conn, re
 		h.audit.record("update config", c, fmt.Errorf("%w: %s", ErrRefused, remarkBlackList), "settings", listed(names), "forbidden", listed(fixed))
 		return protocol.NewResponse(protocol.NoPermission, remarkBlackList)
 	}
-	if err = h.confirmAccess(ctx); err == nil { // settings of this peer change without the Raft log
-		err = h.UpdateConfig(ctx, changes)
-	}
+	err = h.UpdateConfig(ctx, changes)
 	h.audit.record("update config", c, err, "settings", listed(names))
 	return answerChange(err)
 }
