@@ -36,6 +36,8 @@ func TestMain(m *testing.M) {
 type fakeGroup struct {
 	tables *Tables
 
+	setting sync.Mutex // held by set, in addition to mu
+
 	mu        sync.Mutex
 	index     uint64
 	logged    [][]byte
@@ -143,8 +145,14 @@ func (g *fakeGroup) AfterReadIndex(done func(error)) {
 	}()
 }
 
-func (g *fakeGroup) IsSoleMember() bool   { return g.locked(func() bool { return g.lone }) }
-func (g *fakeGroup) HasBeenCurrent() bool { return g.locked(func() bool { return g.confirmed }) }
+func (g *fakeGroup) IsSoleMember() bool { return g.locked(func() bool { return g.lone }) }
+
+// HasBeenCurrent does not wait for running changes, like that of a real node.
+func (g *fakeGroup) HasBeenCurrent() bool {
+	g.setting.Lock()
+	defer g.setting.Unlock()
+	return g.confirmed
+}
 
 func (g *fakeGroup) HasLastKnownState() bool {
 	return g.locked(func() bool { return g.confirmed || g.restored })
@@ -165,6 +173,8 @@ func (g *fakeGroup) Applied() uint64 {
 func (g *fakeGroup) set(f func(*fakeGroup)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.setting.Lock()
+	defer g.setting.Unlock()
 	f(g)
 }
 
