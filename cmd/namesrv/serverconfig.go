@@ -277,6 +277,9 @@ func (l *loader) showInSettings() error {
 	l.values[settings.ListenPort] = strconv.Itoa(cfg.Listen.Port)
 	l.values[settings.Advertise] = cfg.Advertise.String()
 	l.values[settings.PeerAdvertise] = cfg.PeerAdvertise.String()
+	if !cfg.IgnorePolicy {
+		l.values[settings.AccessIgnore] = "" // a switch for emergencies is shown only while it is on
+	}
 	inForce, err := cfg.Settings.With(l.values)
 	cfg.Settings = inForce
 	return err
