@@ -2,7 +2,6 @@ package server
 
 import (
 	"fmt"
-	"net/netip"
 	"slices"
 	"strconv"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"namesrv/access"
 	"namesrv/findings"
 	"namesrv/internal/files"
-	"namesrv/internal/hostport"
 	"namesrv/internal/loglimit"
 )
 
@@ -69,15 +67,10 @@ func (p *runningPeer) accessState() access.State {
 		return access.StateReport
 	case len(p.cfg.ChangesFrom) > 0:
 		return access.StateChangesFrom
-	case slices.ContainsFunc(p.cfg.clientListeners(), func(l clientListener) bool { return !isLoopback(l.addr) }):
+	case slices.ContainsFunc(p.cfg.clientListeners(), func(l clientListener) bool { return !l.addr.Loopback() }):
 		return access.StateOpen
 	}
 	return access.StateLocal
-}
-
-func isLoopback(a hostport.Addr) bool {
-	ip, err := netip.ParseAddr(a.Host)
-	return a.Host == "localhost" || err == nil && ip.IsLoopback()
 }
 
 // reportPolicy logs where the access policy is not what the flags of this peer suggest.
