@@ -261,8 +261,11 @@ func soon(t *testing.T) context.Context {
 	return ctx
 }
 
+// propose writes a command. A node that has been without a leader for a while refuses commands at once, also in the
+// moment between an election and its first contact with the winner. Therefore propose waits for this contact.
 func propose(t *testing.T, n *testNode, c string) {
 	t.Helper()
+	eventually(t, n.cfg.NodeID+" has found a leader", func() bool { return !n.leader.missing.Load() })
 	res, err := n.Propose(soon(t), []byte(c))
 	if err != nil {
 		t.Fatalf("propose %s at %s: %v", c, n.cfg.NodeID, err)
