@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"time"
 
@@ -27,7 +28,7 @@ type link struct {
 // ends, with the error that has ended it.
 func (l *link) run(cfg *ClientConfig, addr string) error {
 	ctx, cancel := context.WithTimeout(l.ctx, cfg.Timeout)
-	nc, err := cfg.Dial(ctx, addr)
+	nc, err := cfg.Dial(ctx, withBrackets(addr))
 	cancel()
 	if err != nil {
 		return fmt.Errorf("cannot connect: %w", err)
@@ -45,6 +46,16 @@ func (l *link) run(cfg *ClientConfig, addr string) error {
 			return err
 		}
 	}
+}
+
+// withBrackets returns an address in the form that package net needs. Brokers write an IPv6 address without brackets,
+// as in fd00::1:10911. The port then follows the last colon.
+func withBrackets(addr string) string {
+	colon := strings.LastIndexByte(addr, ':')
+	if colon < 0 || strings.HasPrefix(addr, "[") {
+		return addr
+	}
+	return net.JoinHostPort(addr[:colon], addr[colon+1:])
 }
 
 // linkBuffer is the size of the kernel's buffers for a connection to a broker, in bytes. Any client can register an address
