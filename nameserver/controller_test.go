@@ -50,9 +50,6 @@ func newControllerRig(t *testing.T, brokers int, change ...func(*Config)) *contr
 	return r
 }
 
-// trustLoopback makes a rig accept request 1011 from other hosts than that of the broker.
-func trustLoopback(cfg *Config) { changesFrom("127.0.0.0/8")(cfg) }
-
 // start starts a group of brokers. All of them are in sync, and the first one is master.
 func (r *controllerRig) start(group string, brokers int) (list []*client) {
 	r.t.Helper()
@@ -94,15 +91,7 @@ type brokerCalls struct {
 	notices []string
 }
 
-// Resolve lets the name "host" stand for the IP address of the test.
-func (b *brokerCalls) Resolve(_ context.Context, addr, _ string) (string, error) {
-	return strings.Replace(addr, "host:", "127.0.0.1:", 1), nil
-}
-
-func unresolved(addr string) string { return strings.Replace(addr, "127.0.0.1:", "host:", 1) }
-
 func (b *brokerCalls) InvokeSync(_ context.Context, addr string, _ *protocol.Command) (*protocol.Command, error) {
-	addr = unresolved(addr)
 	isGone := addr == "host:1" && !b.firstAnswers() && !b.alwaysAnswers.Load()
 	if isGone && b.replaced.Load() {
 		return &protocol.Command{Body: []byte(`{"brokerName":"other"}`)}, nil
@@ -118,7 +107,7 @@ func (b *brokerCalls) InvokeSync(_ context.Context, addr string, _ *protocol.Com
 func (b *brokerCalls) InvokeOneway(_ context.Context, addr string, cmd *protocol.Command) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.notices = append(b.notices, unresolved(addr)+" "+cmd.ExtFields["masterAddress"])
+	b.notices = append(b.notices, addr+" "+cmd.ExtFields["masterAddress"])
 	return nil
 }
 
@@ -205,7 +194,7 @@ func TestGroupIsDeletedMeanwhile(t *testing.T) {
 }
 
 func heartbeat(id string) fields {
-	return fields{"clusterName": "c", "brokerName": "g", "brokerAddr": "host:" + id, "brokerId": id, "epoch": "1", "maxOffset": "5", "confirmOffset": "5",
+	return fields{"clusterName": "c", "brokerName": "g", "brokerAddr": "host:" + id, "brokerId": id, "epoch": "0", "maxOffset": "5", "confirmOffset": "5",
 		"heartbeatTimeoutMills": "10000", "electionPriority": "2147483647"}
 }
 
@@ -233,7 +222,7 @@ func TestCompactionKeepsHeartbeats(t *testing.T) {
 }
 
 func TestControllerAnswers(t *testing.T) {
-	r := newControllerRig(t, 2, trustLoopback)
+	r := newControllerRig(t, 2)
 	for _, tc := range []struct {
 		code protocol.Code
 		ext  fields
@@ -271,7 +260,7 @@ func TestControllerAnswers(t *testing.T) {
 // TestControllerRefuses sends requests with every kind of mistake. Each must get the response code of the Apache
 // controller, and must not change anything.
 func TestControllerRefuses(t *testing.T) {
-	r := newControllerRig(t, 2, trustLoopback)
+	r := newControllerRig(t, 2)
 	before, long := r.shown(), strings.Repeat("x", 2000)
 	for _, tc := range []struct {
 		name string
@@ -301,7 +290,7 @@ func TestControllerRefuses(t *testing.T) {
 		{"first id of a group", protocol.ApplyBrokerID, fields{"clusterName": "c", "brokerName": "u", "appliedBrokerId": "2", "registerCheckCode": "host:3;1"}, "", protocol.BrokerIDInvalid},
 		{"cleaning a live broker", protocol.CleanBrokerData, fields{"brokerName": "g", "brokerControllerIdsToClean": "2"}, "", protocol.InvalidCleanRequest},
 		{"cleaning a live group", protocol.CleanBrokerData, fields{"brokerName": "g"}, "", protocol.InvalidCleanRequest},
-		{"cleaning ids that are no numbers", protocol.CleanBrokerData, fields{"brokerName": "g", "brokerControllerIdsToClean": "2;x", "isCleanLivingBroker": "true"}, "", protocol.InvalidCleanRequest},
+		{"cleaning ids that are no numbers", protocol.CleanBrokerData, fields{"brokerName": "g", "brokerControllerIdsToClean": "2;x"}, "", protocol.InvalidCleanRequest},
 		{"cleaning an unknown group", protocol.CleanBrokerData, fields{"brokerName": "u"}, "", protocol.InvalidCleanRequest},
 		{"forbidden setting", protocol.UpdateControllerConfig, nil, "enableElectUncleanMaster=true", protocol.NoPermission},
 	} {
@@ -328,7 +317,7 @@ func TestLiveMasterIsElected(t *testing.T) {
 // TestDeadBrokers promises that a broker that has closed its connection can neither be reported as in sync nor be
 // elected.
 func TestDeadBrokers(t *testing.T) {
-	r := newControllerRig(t, 2, trustLoopback)
+	r := newControllerRig(t, 2)
 	r.brokers[0].want(protocol.Success, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
 	r.brokers[1].Close()
 	r.eventually("broker 2 is dead", func() bool { return strings.Contains(r.shown(), `"notInSyncReplicas":[{"alive":false`) })
@@ -364,86 +353,9 @@ func TestLiveMasterStays(t *testing.T) {
 	})
 }
 
-// TestUnregisteredByStranger promises that a broker stays master if another client sends an unregistration in its name.
-func TestUnregisteredByStranger(t *testing.T) {
-	r := newControllerRig(t, 2)
-	b := broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}}
-	before := r.shown()
-	r.brokers[0].register(b)
-	for range 2 { // when the second request arrives, the broker is already unregistered
-		r.dial().want(protocol.Success, protocol.UnregisterBroker, b.unregister())
-	}
-	since := r.sessions.clock.Now()
-	r.eventually("a stopped broker would be dead", func() bool { return r.sessions.clock.Now() > since+time.Second })
-	if after := r.shown(); after != before {
-		t.Errorf("the group has changed: %s", after)
-	}
-}
-
-// TestRequestsOfOtherHosts promises that only the host of a broker can send requests for it. No other host can report
-// which brokers are in sync, raise the epoch, unregister the master, or keep a dead master alive.
-func TestRequestsOfOtherHosts(t *testing.T) {
-	r := newControllerRig(t, 2)
-	r.brokers[1].register(broker{cluster: "c", name: "g", addr: "host:2", id: 2, epoch: 1, counter: 1, topics: []string{"t", "u"}}) // shows that the group uses this controller
-	stranger, before := r.dialFrom("127.0.0.2"), r.shown()
-	stranger.want(protocol.InvalidMaster, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
-	b := broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}}
-	stranger.register(b)
-	stranger.want(protocol.Success, protocol.UnregisterBroker, b.unregister())
-	b.epoch = 9
-	stranger.register(b)
-	since := r.sessions.clock.Now()
-	r.eventually("an unregistered broker would be dead", func() bool { return r.sessions.clock.Now() > since+time.Second })
-	if after := r.shown(); after != before {
-		t.Errorf("the group has changed: %s", after)
-	}
-	r.lead(t)
-	r.brokers[0].Close()
-	r.eventually("broker 2 is master", func() bool {
-		stranger.want(protocol.Success, protocol.BrokerHeartbeat, heartbeat("1"))
-		return r.tables.State().Replicas("g").Master == 2
-	})
-}
-
-// TestHostOfLiveMaster promises that the controller does not accept requests in the name of a live master from another
-// host. This also applies if the other host has registered the master at the name server. Otherwise, a client on that
-// host could depose the master, and choose which brokers can become the next one.
-func TestHostOfLiveMaster(t *testing.T) {
-	r := newControllerRig(t, 2)
-	b := broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}}
-	r.brokers[0].register(b)
-	r.brokers[0].want(protocol.Success, protocol.BrokerHeartbeat, heartbeat("1"))
-	r.dial().want(protocol.Success, protocol.UnregisterBroker, b.unregister()) // the master still counts as alive after this, because its first connection is open
-	stranger := r.dialFrom("127.0.0.2")
-	stranger.register(b)
-	stranger.want(protocol.Success, protocol.BrokerHeartbeat, heartbeat("1"))
-	stranger.want(protocol.InvalidMaster, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
-}
-
-// TestBrokerRegainsItsHost covers a client on another host that sends heartbeats in the name of a broker. When the
-// broker itself sends a heartbeat, those of the other client must no longer count. The name server recognizes the
-// broker by the IP address from which the heartbeat comes: the broker's address contains it, or the broker has
-// registered from there. From then on, the broker counts as dead when it closes its own connection.
-func TestBrokerRegainsItsHost(t *testing.T) {
-	for _, addr := range []string{"127.0.0.1:3", "host:3"} {
-		r := newControllerRig(t, 2)
-		third := heartbeat("3")
-		third["brokerAddr"], third["brokerAddress"], third["heartbeatTimeoutMills"] = addr, addr, "600000"
-		stranger, own := r.dialFrom("127.0.0.2"), r.dial()
-		stranger.want(protocol.Success, protocol.ControllerRegister, third)
-		stranger.want(protocol.Success, protocol.BrokerHeartbeat, third)
-		if addr == "host:3" {
-			own.register(broker{cluster: "c", name: "g", addr: addr, id: 3, epoch: 1, counter: 1, topics: []string{"t", "u"}})
-		}
-		own.want(protocol.Success, protocol.BrokerHeartbeat, third)
-		own.Close()
-		r.eventually("broker 3 is dead", func() bool { return strings.Contains(r.shown(), `"alive":false,"brokerAddress":"`+addr+`"`) })
-	}
-}
-
-// TestAddressOfLiveBroker promises that nobody can replace the address of a live broker. If another client has replaced
-// the address of a dead broker, the broker gets it back with its next heartbeat, because a running broker does not
-// register again.
+// TestAddressOfLiveBroker promises that a second broker with the same id cannot replace the address of a live one. If it has
+// replaced the address while the first counted as dead, the first gets it back with its next heartbeat, because a
+// running broker does not register again.
 func TestAddressOfLiveBroker(t *testing.T) {
 	r := newControllerRig(t, 2)
 	r.lead(t)
@@ -455,9 +367,9 @@ func TestAddressOfLiveBroker(t *testing.T) {
 	}
 	r.brokers[1].Close()
 	r.eventually("broker 2 is dead", func() bool { return strings.Contains(r.shown(), `"alive":false`) })
-	stranger := r.dial()
-	stranger.want(protocol.Success, protocol.ControllerRegister, moved)
-	stranger.Close()
+	second := r.dial()
+	second.want(protocol.Success, protocol.ControllerRegister, moved)
+	second.Close()
 	back := r.dial()
 	r.eventually("broker 2 has its address again", func() bool {
 		back.want(protocol.Success, protocol.BrokerHeartbeat, heartbeat("2"))

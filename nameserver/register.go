@@ -140,7 +140,7 @@ func (h *registrationHandlers) logRegistration(ctx context.Context, r *registrat
 	if err := r.decode(ctx); err != nil {
 		return fsm.RegisterOutcome{Refused: err.Error()}, nil
 	}
-	switch wrong, err := h.elections.Contradicts(ctx, r.from, r.reg); {
+	switch wrong, err := h.elections.Contradicts(ctx, r.reg); {
 	case err != nil:
 		return fsm.RegisterOutcome{}, err
 	case wrong:

@@ -26,8 +26,6 @@ func (c *topicCreator) InvokeSync(_ context.Context, addr string, cmd *protocol.
 	return protocol.NewResponse(protocol.Success, ""), nil
 }
 
-func (c *topicCreator) Resolve(_ context.Context, addr, _ string) (string, error) { return addr, nil }
-
 func (c *topicCreator) InvokeOneway(context.Context, string, *protocol.Command) error { return nil }
 
 // TestRestoreTopics promises that RestoreTopics creates lost topics with their old settings. If the broker refuses to

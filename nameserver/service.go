@@ -72,7 +72,7 @@ func NewService(cfg Config, tables *Tables, group Group, sessions *Sessions) *Se
 		log:             cfg.Logger,
 	}
 	s.Controller = controller.NewHandlers(controller.Config{Store: data, Group: group, Heartbeats: sessions.replicas, Brokers: cfg.Brokers,
-		Failure: failureOf, Audit: audit.record, Logger: cfg.Logger.Named("controller"), TrustsSenders: cfg.Guard.IsClosed})
+		Failure: failureOf, Audit: audit.record, Logger: cfg.Logger.Named("controller")})
 	s.admission.clock = sessions.clock
 	s.routeHandlers = &routeHandlers{store: data, clients: sessions.clients, cache: newRouteCache(routeCacheBytes), isWarmingUp: s.settingHandlers.isWarmingUp}
 	s.registrationHandlers = newRegistrationHandlers(data, &s.admission, sessions, s.Controller, cfg.Logger)

@@ -63,7 +63,7 @@ func (h *registrationHandlers) unregister(ctx context.Context, c *remoting.Conn,
 // same broker under different addresses, for example in Docker.
 func (h *registrationHandlers) stopReplica(c *remoting.Conn, key, broker, addr string) {
 	if c.ClientIsThere() && h.isOnlyConnection(c, key) {
-		h.sessions.replicas.Unregistered(c, broker, addr)
+		h.sessions.replicas.Unregistered(broker, addr)
 	}
 }
 
@@ -90,7 +90,7 @@ func (h *registrationHandlers) removeFor(ctx context.Context, c *remoting.Conn, 
 	}
 	own, log := h.isOnlyConnection(c, key), h.changeLog(c, live.Broker)
 	if own {
-		h.sessions.replicas.Unregistered(c, live.Broker, live.Addr)
+		h.sessions.replicas.Unregistered(live.Broker, live.Addr)
 	}
 	removal := []fsm.Removal{{Key: key, Registered: live.Registered, Why: "unregistered: the broker was stopped"}}
 	isGone := func(st *fsm.State) bool { return st.LiveByKey(key) == nil }

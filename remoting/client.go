@@ -106,24 +106,6 @@ func (c *Client) invoke(ctx context.Context, addr string, request protocol.Comma
 	return answer, nil
 }
 
-// Resolve replaces the host name in an address by one of its IP addresses. It prefers one at the given host, which is a result
-// of Conn.Host, and then one of IPv4.
-func (c *Client) Resolve(ctx context.Context, addr, host string) (string, error) {
-	name, port, err := net.SplitHostPort(addr)
-	if err != nil {
-		return "", err
-	}
-	ips, err := net.DefaultResolver.LookupIP(ctx, "ip", name)
-	if err != nil {
-		return "", err
-	}
-	at := slices.IndexFunc(ips, func(ip net.IP) bool { return protocol.IsAt(net.JoinHostPort(ip.String(), port), host) })
-	if at < 0 {
-		at = max(slices.IndexFunc(ips, func(ip net.IP) bool { return ip.To4() != nil }), 0)
-	}
-	return net.JoinHostPort(ips[at].String(), port), nil
-}
-
 // acquire returns the connection to addr. If there is none, it returns a new one that is not established yet. When the
 // caller has received the answer to its request, or has given up, it must pass the connection to release.
 func (c *Client) acquire(addr string) (*link, error) {

@@ -370,10 +370,19 @@ func TestBusyConnectionsAreLimited(t *testing.T) {
 	}
 }
 
-func TestResolve(t *testing.T) {
-	for addr, want := range map[string]string{"localhost:1": "127.0.0.1:1", "[::1]:2": "[::1]:2", "no port": ""} {
-		if got, err := new(Client).Resolve(t.Context(), addr, ""); got != want || (err != nil) != (want == "") {
-			t.Errorf("%s: got %q and %v, want %q", addr, got, err, want)
+func TestIPv6AddressWithoutBrackets(t *testing.T) {
+	dialed := make(chan string, 1)
+	c := newTestClient(t, ClientConfig{Dial: func(_ context.Context, addr string) (net.Conn, error) {
+		dialed <- addr
+		return nil, syscall.ECONNREFUSED
+	}})
+	for addr, want := range map[string]string{
+		"fd00::1:10911": "[fd00::1]:10911", "0:0:0:0:0:0:0:1:2": "[0:0:0:0:0:0:0:1]:2", "fe80::1%eth0:2": "[fe80::1%eth0]:2",
+		"[::1]:2": "[::1]:2", "10.0.0.1:2": "10.0.0.1:2", "broker-a:2": "broker-a:2", "no port": "no port",
+	} {
+		err := c.InvokeOneway(t.Context(), addr, &protocol.Command{})
+		if got := <-dialed; got != want || !errors.Is(err, syscall.ECONNREFUSED) {
+			t.Errorf("%s: dialed %s with the error %v, want %s", addr, got, err, want)
 		}
 	}
 }

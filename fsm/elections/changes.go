@@ -56,14 +56,13 @@ type Join struct {
 	Cluster string
 	ID      int64
 	Addr    string
-	Host    string // IP address of the sender, see Member.PendingHost
+	Host    string // IP address of the sender in log entries of earlier releases, see Member.PendingHost
 
-	// Same is set if the sender is certainly the broker that already has this id. Otherwise, it could be another
-	// client that pretends to be this broker. A broker with a new address then leaves the sync state set, until the
-	// master reports that it has every acknowledged message.
+	// Same keeps a broker with a new address in the sync state set. Only log entries of earlier releases lack it. The
+	// broker then leaves the set, until the master reports that it has every acknowledged message.
 	Same bool
 
-	// From is the address that the member had when the peer computed the field Same. If the address has changed since, the
+	// From is the address that the member had when the peer checked the change. If the address has changed since, the
 	// change is refused. "" turns this check off.
 	From string
 
@@ -147,8 +146,8 @@ type Sync struct {
 	MasterEpoch, SyncEpoch int32 // epochs that the master knows
 	InSync                 []int64
 
-	// Addrs are the addresses that these brokers had when the report arrived, sorted by id. The change is refused if a
-	// client has taken one of the ids since. nil turns this check off.
+	// Addrs are the addresses that these brokers had when the report arrived, sorted by id. The change is refused if one
+	// of them has changed since. Only log entries of earlier releases contain them; nil turns this check off.
 	Addrs []string
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"namesrv/remoting/protocol"
 )
@@ -37,14 +36,8 @@ type Member struct {
 
 	// PendingHost is "" if the member is verified. Until then, it is the IP address of the client that has added the
 	// member or changed its address. The member becomes verified when a broker on that host registers at the name server
-	// with the member's address.
+	// with the member's address, or by a Join without a host. Only log entries of earlier releases contain a host.
 	PendingHost string
-}
-
-// FirstAddr returns the first address that the broker had. Unlike the field Addr, it never changes.
-func (m Member) FirstAddr() string {
-	addr, _, _ := strings.Cut(m.CheckCode, ";")
-	return addr
 }
 
 // Set is the record of one broker group.

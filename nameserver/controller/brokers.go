@@ -22,7 +22,7 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 	if err != nil || !state.Options().EnableControllerInNamesrv || checkFields(req) != nil {
 		return
 	}
-	who := sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddr"], originOf(c), c.RemoteAddr()}
+	who := sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddr"], c, signOf(req)}
 	set := state.Replicas(who.broker)
 	m, found := set.Member(id)
 	switch {
@@ -30,42 +30,24 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 	case set.Cluster != who.cluster:
 		return
 	case m.Addr != who.addr:
-		if h.isAlive(set.Name, id) && !hasReturned(state, set, m, who) {
+		if h.isAlive(set.Name, id) {
 			return
 		}
-	case !h.alive(who.origin, member{set.Name, id}, signOf(c, req)):
-		return
-	}
-	h.queue(who)
-}
-
-// queue passes a heartbeat to Handlers.Run. If too many heartbeats are waiting already, in total or from the same host,
-// queue drops the new one. This does no harm, because the broker sends the next one a second later.
-func (h *Heartbeats) queue(who sender) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.waiting[who.host] == maxOthersOfHost {
-		return
+	default:
+		returned := h.alive(c.ID(), member{set.Name, id}, who.sign)
+		if !returned && m.PendingHost == "" { // a Join verifies a member that an earlier release has left pending
+			return
+		}
+		who.sign = nil
 	}
 	select {
 	case h.others <- who:
-		h.waiting[who.host]++
-	default:
+	default: // the broker sends its next heartbeat a second later
 	}
 }
 
-// dequeued must be called when Handlers.Run has taken a heartbeat from the queue. The parameter host is the host that
-// has sent the heartbeat. Each host can have only a limited number of heartbeats in the queue.
-func (h *Heartbeats) dequeued(host string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.waiting[host]--; h.waiting[host] == 0 {
-		delete(h.waiting, host)
-	}
-}
-
-func signOf(c *remoting.Conn, req *protocol.Command) *sign {
-	s := &sign{backlog: c, timeout: defaultTimeout, priority: 1<<31 - 1}
+func signOf(req *protocol.Command) *sign {
+	s := new(defaultSign)
 	if millis, err := numberOf[int32](req, "heartbeatTimeoutMills"); err == nil {
 		s.timeout = min(max(time.Duration(millis)*time.Millisecond, minTimeout), maxTimeout)
 	}
@@ -98,17 +80,17 @@ func names(req *protocol.Command) map[string]string {
 }
 
 // applyID answers CONTROLLER_APPLY_BROKER_ID, with which a new broker claims an id.
-func (h *Handlers) applyID(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
+func (h *Handlers) applyID(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
 	id, err := numberOf[int64](req, "appliedBrokerId")
 	if err != nil {
 		return answer(protocol.SystemError, err.Error(), nil)
 	}
 	code := req.ExtFields["registerCheckCode"]
 	addr, _, _ := strings.Cut(code, ";")
-	claim := elections.Claim{Cluster: req.ExtFields["clusterName"], Member: elections.Member{ID: id, Addr: addr, CheckCode: code, PendingHost: c.Host()}}
+	claim := elections.Claim{Cluster: req.ExtFields["clusterName"], Member: elections.Member{ID: id, Addr: addr, CheckCode: code}}
 	state, err := h.Store.Current(ctx)
 	if err == nil {
-		err = checkClaim(state, req.ExtFields["brokerName"], c.Host())
+		err = checkClaim(state, req.ExtFields["brokerName"], addr)
 	}
 	if err != nil {
 		return h.refused(err, names(req))
@@ -130,7 +112,7 @@ func (h *Handlers) register(ctx context.Context, c *remoting.Conn, req *protocol
 	if err != nil {
 		return answer(protocol.SystemError, err.Error(), nil)
 	}
-	set, err := h.join(ctx, sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddress"], originOf(c), c.RemoteAddr()})
+	set, err := h.join(ctx, sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddress"], c, nil})
 	if err != nil {
 		return h.refused(err, names(req))
 	}
@@ -184,18 +166,10 @@ func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req 
 	if err != nil {
 		return h.refused(err, failed)
 	}
-	if !h.Heartbeats.mayReport(c.Host(), next) {
-		return answer(protocol.InvalidMaster, "broker "+strconv.FormatInt(master, 10)+" of "+name+" sends its heartbeats from another host", failed)
-	}
-	h.Heartbeats.alive(originOf(c), member{next.Name, master}, nil)
+	h.Heartbeats.alive(c.ID(), member{next.Name, master}, nil)
 	if id, alive := h.areAlive(ctx, next, next.InSync...); !alive {
 		return answer(protocol.BrokerNotAlive, "broker "+strconv.FormatInt(id, 10)+" is not alive", failed)
 	}
-	if err := checkRegistered(state, state.Replicas(name), next.InSync); err != nil {
-		h.logChange(originOf(c), "a slave does not count as in sync yet", "broker", name, "because", err.Error())
-		return h.refused(err, failed)
-	}
-	change.Addrs = next.AddrsInSync()
 	set, err := h.update(ctx, name, change, func(set *elections.Set) bool {
 		return set != nil && set.MasterEpoch == next.MasterEpoch && set.SyncEpoch == next.SyncEpoch && slices.Equal(set.InSync, next.InSync)
 	})

@@ -7,9 +7,9 @@
 //
 // # Who counts as alive
 //
-// A broker is alive while it sends heartbeats to any peer. It counts as dead:
+// A broker is alive while it sends heartbeats to any peer, from any address. It counts as dead:
 //
-//   - immediately if it closes its connection, because this also happens when its process is killed,
+//   - immediately if it closes the connection of its latest heartbeat, because this also happens when its process is killed,
 //   - half a second after it has unregistered at the name server, because it accepts messages until then,
 //   - otherwise when no heartbeat has arrived for the timeout that the broker has chosen, usually ten seconds.
 //

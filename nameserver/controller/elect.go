@@ -18,23 +18,14 @@ const noBroker = -1
 type wish struct {
 	id         int64 // id of the broker that asks, or that a tool has chosen; noBroker means any broker
 	designated bool  // the broker must become master, even if the present master is alive
-
-	untrustedHost string // host of the client that asks; "" if an admin or a trusted client asks
 }
 
 var errMasterStays error = &elections.Refusal{Code: protocol.MasterStillExists, Remark: "the present master is alive, so it stays master"}
-
-// errNotFromMaster protects the present master, which an election takes out of the routes until it has registered as a slave.
-var errNotFromMaster error = &elections.Refusal{Code: protocol.ElectMasterFailed,
-	Remark: "the request does not come from the IP address of the present master; to replace it, use: namesrv controller elect"}
 
 // electMaster answers CONTROLLER_ELECT_MASTER. A broker sends this request when no master is known, and mqadmin sends it to
 // choose another master.
 func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	w := wish{id: noBroker, designated: req.ExtFields["designateElect"] == "true"}
-	if !h.TrustsSenders() {
-		w.untrustedHost = c.Host()
-	}
 	if _, given := req.Field("brokerId"); given {
 		var err error
 		if w.id, err = numberOf[int64](req, "brokerId"); err != nil {
@@ -44,7 +35,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	name := req.ExtFields["brokerName"]
 	before := h.Store.State().Replicas(name)
 	if _, known := before.Member(w.id); known && !w.designated {
-		h.Heartbeats.alive(originOf(c), member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
+		h.Heartbeats.alive(c.ID(), member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
 	}
 	set, err := h.elect(ctx, name, w)
 	if w.designated {
@@ -59,7 +50,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 		return h.refused(err, map[string]string{})
 	}
 	if !w.designated { // if designated is set, Audit has logged the election
-		h.logChange(originOf(c), "a broker has asked for a master, and one was elected", "broker", name, "master", set.MasterAddr(), "id", set.Master, "epoch", set.MasterEpoch, "connection", c.RemoteAddr())
+		h.logChange(c, "a broker has asked for a master, and one was elected", "broker", name, "master", set.MasterAddr(), "id", set.Master, "epoch", set.MasterEpoch, "connection", c.RemoteAddr())
 	}
 	res := answer(protocol.Success, "", masterFields(set))
 	members := make([]protocol.BrokerAddr, len(set.Members))
@@ -123,12 +114,9 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 	case w.id != noBroker && !isMember && !w.designated:
 		return 0, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: set.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
 	case h.Heartbeats.hasMaster(set, known) && (!w.designated || w.id == set.Master),
-		!w.designated && h.Heartbeats.masterAnswers(ctx, h.Brokers, set):
+		!w.designated && h.Heartbeats.masterAnswers(ctx, h.Brokers, set, known):
 		return 0, errMasterStays
-	case w.designated && set.IsInSync(w.id) && known[w.id].Alive && !lacksRegistration(h.Store.State(), set, w.id):
-		if w.untrustedHost != "" && set.Master != 0 && !protocol.IsAt(set.MasterAddr(), w.untrustedHost) { // the host in the routes can be forged
-			return 0, errNotFromMaster
-		}
+	case w.designated && h.canBeDesignated(set, known, w.id):
 		return w.id, nil
 	case w.designated:
 		return 0, nobody
@@ -142,6 +130,14 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 		return 0, nobody
 	}
 	return winner.ID, nil
+}
+
+// canBeDesignated reports whether an admin may make the broker with the given id master.
+func (h *Handlers) canBeDesignated(set *elections.Set, known map[int64]Status, id int64) bool {
+	if !known[id].Alive || h.Heartbeats.isStopping(member{set.Name, id}) {
+		return false
+	}
+	return set.IsInSync(id) || h.Store.State().Options().EnableElectUncleanMaster || len(set.InSync) == 0 && !isBehind(id, known)
 }
 
 // isBehind reports whether another live broker of the group has a longer log. Such a broker must not become the first

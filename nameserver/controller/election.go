@@ -19,7 +19,6 @@ const logEndLimit = 300 * time.Millisecond
 
 // Brokers sends requests to brokers. remoting.Client implements it.
 type Brokers interface {
-	Resolve(ctx context.Context, addr, host string) (string, error)
 	InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error)
 	InvokeOneway(ctx context.Context, addr string, cmd *protocol.Command) error
 }
@@ -46,7 +45,11 @@ func alive(members []elections.Member, known map[int64]Status) (list []candidate
 //
 //   - A master that is still in the routes. Its heartbeats may be missing because peers are overloaded.
 //   - A master that is stopping. It may still accept messages, which would be lost after an election.
-func (h *Heartbeats) masterAnswers(ctx context.Context, brokers Brokers, set *elections.Set) bool {
+func (h *Heartbeats) masterAnswers(ctx context.Context, brokers Brokers, set *elections.Set, known map[int64]Status) bool {
+	hasItsAddr := func(c candidate) bool { return c.ID != set.Master && c.Addr == set.MasterAddr() }
+	if slices.ContainsFunc(alive(set.Members, known), hasItsAddr) {
+		return false // another broker of the group has restarted at the master's address, and would answer in its place
+	}
 	stopping := h.isStopping(member{set.Name, set.Master})
 	routed := h.tables.State().MasterOf(set.Cluster, set.Name)
 	if (routed == nil || routed.Addr != set.MasterAddr()) && !stopping {
@@ -84,7 +87,7 @@ func choose(ctx context.Context, brokers Brokers, state *fsm.State, set *electio
 	case 1:
 		return list[0], true
 	}
-	askLogEnds(ctx, brokers, list, func(c candidate) bool { return state.Live(set.Cluster, set.Name, c.Addr) != nil })
+	askLogEnds(ctx, brokers, list)
 	return slices.MinFunc(list, func(a, b candidate) int {
 		return cmp.Or(b.End.Compare(a.End), cmp.Compare(a.Priority, b.Priority), cmp.Compare(a.ID, b.ID))
 	}), true
@@ -93,17 +96,11 @@ func choose(ctx context.Context, brokers Brokers, state *fsm.State, set *electio
 // askLogEnds asks the candidates for master where their logs end now, because their last heartbeats are up to a second
 // old. Masters with allAckInSyncStateSet=false acknowledge messages that some candidates do not have yet. The longest
 // log then contains most of these messages. A candidate that does not answer keeps the values of its last heartbeat.
-//
-// askLogEnds does not ask brokers that are not registered at the name server. Any client can create many groups of
-// brokers that never answer. If they were asked, the elections in other groups would have to wait.
-func askLogEnds(ctx context.Context, brokers Brokers, list []candidate, isRegistered func(candidate) bool) {
+func askLogEnds(ctx context.Context, brokers Brokers, list []candidate) {
 	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
 	defer cancel()
 	var asking sync.WaitGroup
-	for i, c := range list {
-		if !isRegistered(c) {
-			continue
-		}
+	for i := range list {
 		asking.Go(func() {
 			answer, err := brokers.InvokeSync(ctx, list[i].Addr, &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
 			if err != nil || answer.Code != protocol.Success {

@@ -32,7 +32,7 @@ type Elector struct {
 	heartbeats *Heartbeats
 	notices    *notices
 	log        hclog.Logger
-	elections  loglimit.Limit // limits the log lines about new masters, because any client can create groups
+	elections  loglimit.Limit // limits the log lines about new masters
 	failures   loglimit.Limit // limits the log lines about groups without a new master
 
 	wake chan struct{} // holds an element if Lead must look for dead masters at once
@@ -46,7 +46,7 @@ type Elector struct {
 
 // NewElector returns an Elector that does nothing until Lead is called.
 func NewElector(tables Tables, heartbeats *Heartbeats, brokers Brokers, log hclog.Logger) *Elector {
-	return &Elector{tables: tables, heartbeats: heartbeats, notices: newNotices(heartbeats, brokers), log: log,
+	return &Elector{tables: tables, heartbeats: heartbeats, notices: newNotices(brokers), log: log,
 		wake: make(chan struct{}, 1), suspects: make(map[string]struct{})}
 }
 
@@ -105,9 +105,8 @@ type leader struct {
 	unclear map[string]time.Duration
 }
 
-// scan begins an election in each broker group whose master is gone. It does not wait for the elections to end.
-// Otherwise, a client could delay the election in a real group by creating thousands of groups whose masters disappear
-// at the same time.
+// scan begins an election in each broker group whose master is gone. It does not wait for the elections to end, so that
+// a slow one does not delay those of the next scan.
 func (l *leader) scan(ctx context.Context) {
 	state := l.tables.State()
 	if !state.Options().EnableControllerInNamesrv {
@@ -181,7 +180,7 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 	if set == nil || l.heartbeats.hasMaster(set, known) {
 		return true
 	}
-	if l.heartbeats.masterAnswers(ctx, l.notices.brokers, set) {
+	if l.heartbeats.masterAnswers(ctx, l.notices.brokers, set, known) {
 		return true // the next scan tries again
 	}
 	winner, ok := choose(ctx, l.notices.brokers, state, set, known)

@@ -46,8 +46,6 @@ type Config struct {
 	// names and values alternately.
 	Audit  func(what string, c *remoting.Conn, err error, fields ...any)
 	Logger hclog.Logger
-
-	TrustsSenders func() bool // reports whether the operator has limited who may change something
 }
 
 // Handlers answers the requests of brokers and tools to the controller. Every peer answers them, so no answer has the
@@ -61,13 +59,13 @@ type Handlers struct {
 
 // NewHandlers returns the handlers of one peer.
 func NewHandlers(cfg Config) *Handlers {
-	return &Handlers{Config: cfg, notices: newNotices(cfg.Heartbeats, cfg.Brokers), listing: make(chan struct{}, 1)}
+	return &Handlers{Config: cfg, notices: newNotices(cfg.Brokers), listing: make(chan struct{}, 1)}
 }
 
 // logChange logs a change that a client has caused. It limits the number of lines, because a client can cause any
 // number of changes.
-func (h *Handlers) logChange(from origin, what string, fields ...any) {
-	if h.lines.Allow(from.host, fmt.Sprintf("%s %q", what, fields[:4])) {
+func (h *Handlers) logChange(c *remoting.Conn, what string, fields ...any) {
+	if h.lines.Allow(c.Host(), fmt.Sprintf("%s %q", what, fields[:4])) {
 		h.Logger.Info(what, fields...)
 	}
 }

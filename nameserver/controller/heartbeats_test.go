@@ -1,93 +1,94 @@
 package controller
 
 import (
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/internal/awake"
+	"namesrv/nameserver/peerpb"
 	"namesrv/remoting"
 )
 
-// TestHeartbeatsOfStrangers covers another client that sends heartbeats in the name of a live broker. The broker must
-// not count as dead when this client stops or disconnects.
-func TestHeartbeatsOfStrangers(t *testing.T) {
-	const broker, stranger, again = 1, 2, 3 // ids of connections; the third one is a new connection of the broker
-	h, m := NewHeartbeats(fsm.New(), awake.NewClock()), member{"g", 1}
-	beat := func(conn uint64, timeout time.Duration) { h.alive(origin{conn: conn}, m, &sign{timeout: timeout}) }
-	isAlive := func(want bool, when string) {
-		t.Helper()
-		if h.isAlive(m.broker, m.id) != want {
-			t.Errorf("%s: alive is %t", when, !want)
-		}
-	}
-	beat(broker, time.Hour)
-	beat(stranger, 0)
-	isAlive(true, "after a heartbeat with a short timeout")
-	h.Disconnected(stranger, remoting.Closed)
-	isAlive(true, "after the other connection has ended")
-	beat(again, time.Hour)
-	h.Disconnected(broker, remoting.Closed)
-	isAlive(true, "after the broker has connected again")
-	beat(again, time.Hour)
-	h.Disconnected(again, remoting.Closed)
-	isAlive(false, "after the last connection has ended")
-}
-
-// TestFirstHeartbeatAfterAStart promises that another host cannot speak for a registered broker before the broker has had time
-// to connect. It could otherwise make a live master seem dead by disconnecting.
-func TestFirstHeartbeatAfterAStart(t *testing.T) {
-	tables := fsm.New()
-	for i, command := range [][]byte{
-		fsm.EncodeReplicaChange("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "10.0.0.1:1"}}),
-		fsm.EncodeRegister(&fsm.Registration{Cluster: "c", Broker: "g", Addr: "10.0.0.1:1"}),
+// TestConnectionsOfABroker promises that the end of a connection counts only if the broker was using it. Each step names
+// an event and a connection: h is a heartbeat, r another request, c a close, a a close with an unanswered request. The step
+// u is an unregistration, and w lets four seconds pass.
+func TestConnectionsOfABroker(t *testing.T) {
+	for _, tc := range []struct {
+		name, steps string
+		alive       bool
+	}{
+		{"killed", "h1 c1", false},
+		{"killed before its first heartbeat", "r1 c1", false},
+		{"old connection closes late", "h1 h2 c1 w", true},
+		{"old connection closes after a late heartbeat", "h1 h2 h1 c1 h2 w", true},
+		{"killed while old connections stay open", "h1 h2 h3 c3", false},
+		{"request over a short connection", "h1 r2 c2 w", true},
+		{"killed after a request over another connection", "h1 r2 c1", false},
+		{"one of two used connections closes", "h1 h2 h1 c1", true},
+		{"killed with two used connections", "h1 h2 h1 c1 c2", false},
+		{"killed with two used connections, older one first", "h1 h2 h1 c2 c1", false},
+		{"gives up a request", "h1 a1", true},
+		{"gives up a request, and stays away", "h1 a1 w", false},
+		{"stops", "h1 u h1 w h1", false},
+		{"restarts", "h1 u r2 c1 w", true},
+		{"unregistered by mistake", "h1 u w w w h1", true},
 	} {
-		decoded, err := fsm.Decode(command)
-		if err != nil {
-			t.Fatal(err)
-		}
-		tables.Apply(uint64(i+1), 0, decoded)
-	}
-	h, m := NewHeartbeats(tables, awake.NewClock()), member{"g", 1}
-	if !h.isForeign("10.6.6.6", m) || h.isForeign("10.0.0.1", m) {
-		t.Error("want only the host of the broker to be accepted")
-	}
-}
-
-// TestFloodFromOneHost promises that a heartbeat of a broker is not dropped when another host sends very many
-// heartbeats for unknown broker groups.
-func TestFloodFromOneHost(t *testing.T) {
-	h, broker := NewHeartbeats(fsm.New(), awake.NewClock()), sender{origin: origin{host: "10.0.0.1"}}
-	for range 2 { // the second flood shows that heartbeats no longer count for the limit of their host once they are handled
-		for range maxOthers {
-			h.queue(sender{origin: origin{host: "10.6.6.6"}})
-		}
-		h.queue(broker)
-		if len(h.others) != maxOthersOfHost+1 {
-			t.Fatalf("%d heartbeats are waiting", len(h.others))
-		}
-		var last sender
-		for len(h.others) > 0 {
-			last = <-h.others
-			h.dequeued(last.host)
-		}
-		if last != broker {
-			t.Errorf("the last heartbeat is from %s", last.host)
-		}
+		t.Run(tc.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				h := newTestHeartbeats(t)
+				for step := range strings.FieldsSeq(tc.steps) {
+					h.play(step)
+				}
+				if got := h.isAlive("g", 1); got != tc.alive {
+					t.Errorf("after %s, alive is %t", tc.steps, got)
+				}
+			})
+		})
 	}
 }
 
-// unreadFor is a connection whose last bytes have arrived the given time ago, and are still unread.
-type unreadFor time.Duration
+// newTestHeartbeats returns the heartbeats of a peer that knows broker 1 of the group "g".
+func newTestHeartbeats(t *testing.T) *Heartbeats {
+	claim, err := fsm.Decode(fsm.EncodeReplicaChange("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "host:1"}}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	tables, clock := fsm.New(), awake.NewClock()
+	tables.Apply(1, 0, claim)
+	go clock.Run(t.Context())
+	return NewHeartbeats(tables, clock)
+}
 
-func (u unreadFor) Unread() (time.Duration, bool) { return time.Duration(u), true }
+func (h *Heartbeats) play(step string) {
+	conn, pause := uint64(step[len(step)-1]), time.Millisecond
+	switch step[0] {
+	case 'h':
+		h.alive(conn, member{"g", 1}, &defaultSign)
+	case 'r':
+		h.alive(conn, member{"g", 1}, nil)
+	case 'c':
+		h.Disconnected(conn, remoting.Closed)
+	case 'a':
+		h.Disconnected(conn, remoting.Abandoned)
+	case 'u':
+		h.Unregistered("g", "host:1")
+	case 'w':
+		pause = 4 * time.Second
+	}
+	time.Sleep(pause) // advances the simulated clock
+}
 
-func TestUnreadHeartbeatsCount(t *testing.T) {
-	for ago, want := range map[time.Duration]bool{time.Second: true, 2 * defaultTimeout: false} {
-		b := heartbeat{sign: sign{timeout: defaultTimeout, backlog: unreadFor(ago)}}
-		if got := b.isAlive(time.Minute); got != want {
-			t.Errorf("with a heartbeat that has been unread for %v, alive is %t", ago, got)
-		}
+// TestPeerWithoutHeartbeatHidesNoEpoch covers a peer that knows a broker only from its request for a master.
+func TestPeerWithoutHeartbeatHidesNoEpoch(t *testing.T) {
+	known := map[int64]Status{}
+	for _, epoch := range []int32{0, 40, 0} {
+		combine(known, &peerpb.ReplicaAnswer_Group{Members: []*peerpb.ReplicaAnswer_Member{{Id: 1, Alive: true, Epoch: epoch}}})
+	}
+	if known[1].End.Epoch != 40 {
+		t.Errorf("%+v", known[1])
 	}
 }

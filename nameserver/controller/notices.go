@@ -16,13 +16,12 @@ const (
 
 // notices tells brokers who has become master.
 type notices struct {
-	heartbeats *Heartbeats
-	brokers    Brokers
-	slots      chan struct{}
+	brokers Brokers
+	slots   chan struct{}
 }
 
-func newNotices(heartbeats *Heartbeats, brokers Brokers) *notices {
-	return &notices{heartbeats: heartbeats, brokers: brokers, slots: make(chan struct{}, maxNotices)}
+func newNotices(brokers Brokers) *notices {
+	return &notices{brokers: brokers, slots: make(chan struct{}, maxNotices)}
 }
 
 // send tells brokers of a group who their new master is: all living ones, and the former master. The former master may
@@ -48,27 +47,19 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 			defer func() { <-n.slots }()
 			ctx, cancel := context.WithTimeout(context.Background(), noticeTimeout)
 			defer cancel()
-			who := member{set.Name, m.ID}
-			addr, err := n.brokers.Resolve(ctx, m.Addr, n.heartbeats.hostOf(who)) // only once, because the owner of a host name could point it to another broker after the check
-			if err == nil && n.reachesMember(ctx, addr, who, m.PendingHost == "") {
-				_ = n.brokers.InvokeOneway(ctx, addr, cmd) // ignore the error, because the broker will ask who is master
+			if !n.isOtherGroup(ctx, m.Addr, set.Name) {
+				_ = n.brokers.InvokeOneway(ctx, m.Addr, cmd) // ignore the error, because the broker will ask who is master
 			}
 		}()
 	}
 }
 
-// reachesMember reports whether the broker at the address of a member belongs to the group. A notice about a new
-// master does not say which group it is for, and brokers obey every such notice. An attacker could add the address of a real
-// master to an invented group. The notice for that group would then turn the real master into a slave.
-//
-// A member whose heartbeats come from its own address gets the notice, unless it tells another name. Other members, for
-// example behind NAT, must tell the right name and be verified, because the broker may use another controller.
-func (n *notices) reachesMember(ctx context.Context, addr string, m member, isVerified bool) bool {
+// isOtherGroup reports whether the broker at an address says that it belongs to another group. A notice does not name its
+// group, and brokers obey every notice. If the master of another group has got the IP address of a dead member, the
+// notice would turn it into a slave. A broker that does not answer may be a paused master, which needs the notice.
+func (n *notices) isOtherGroup(ctx context.Context, addr, group string) bool {
 	name, _ := askName(ctx, n.brokers, addr)
-	if protocol.IsAt(addr, n.heartbeats.hostOf(m)) {
-		return name == "" || name == m.broker
-	}
-	return name == m.broker && isVerified
+	return name != "" && name != group
 }
 
 // masterFields returns the header fields that name the master of a group.

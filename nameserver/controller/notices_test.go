@@ -20,25 +20,12 @@ func (b namedBroker) InvokeSync(context.Context, string, *protocol.Command) (*pr
 	return &protocol.Command{Body: []byte(`{"brokerName":"` + b.name + `"}`)}, nil
 }
 
-// TestNoticesReachOnlyMembers promises that no client can make the controller send a notice to a broker of another group.
-func TestNoticesReachOnlyMembers(t *testing.T) {
-	for _, tc := range []struct {
-		what, addr, heartbeatsFrom, answer string
-		verified, want                     bool
-	}{
-		{"member", "10.0.0.1:1", "10.0.0.1", "g", true, true},
-		{"member behind NAT", "10.0.0.1:1", "10.0.0.9", "g", true, true},
-		{"broker of another controller", "10.0.0.1:01", "10.6.6.6", "g", false, false},
-		{"paused member", "10.0.0.1:1", "10.0.0.1", "", false, true},
-		{"another broker has got the address", "10.0.0.1:1", "10.0.0.1", "other", true, false},
-		{"address of another broker", "10.0.0.1:01", "10.6.6.6", "other", true, false},
-		{"address of a slow broker", "10.0.0.1:1", "10.6.6.6", "", true, false},
-		{"slow broker without heartbeats", "10.0.0.1:1", "", "", true, false},
-	} {
-		heartbeats := &Heartbeats{byMember: map[member]*heartbeat{{"g", 1}: {origin: origin{host: tc.heartbeatsFrom}}}}
-		n := newNotices(heartbeats, namedBroker{name: tc.answer})
-		if got := n.reachesMember(t.Context(), tc.addr, member{"g", 1}, tc.verified); got != tc.want {
-			t.Errorf("%s: gets a notice: %v, want %v", tc.what, got, tc.want)
+// TestNoticesSpareOtherGroups promises that a broker that has got the address of a member gets no notice, and that a paused
+// member, which does not answer, gets one.
+func TestNoticesSpareOtherGroups(t *testing.T) {
+	for answer, want := range map[string]bool{"g": false, "": false, "other": true} {
+		if got := newNotices(namedBroker{name: answer}).isOtherGroup(t.Context(), "10.0.0.1:1", "g"); got != want {
+			t.Errorf("a broker that answers %q belongs to another group: %t", answer, got)
 		}
 	}
 }

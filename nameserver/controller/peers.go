@@ -109,12 +109,13 @@ func askAll(ctx context.Context, members peers.Members, groups []string) []map[i
 }
 
 // combine adds the answer of one peer about the brokers of a group to the map known, which contains the answers of the
-// other peers. A broker counts as alive if at least one peer says so.
+// other peers. A broker counts as alive if at least one peer says so. Of these peers, the one with the latest log end
+// counts, because the others may not have received a heartbeat yet.
 func combine(known map[int64]Status, g *peerpb.ReplicaAnswer_Group) {
 	for _, m := range g.Members {
-		if known[m.Id].Alive && !m.Alive {
-			continue
+		s := Status{Alive: m.Alive, End: protocol.LogEnd{Epoch: m.Epoch, Offset: m.Offset}, Priority: m.Priority}
+		if old := known[m.Id]; !old.Alive || s.Alive && s.End.Compare(old.End) >= 0 {
+			known[m.Id] = s
 		}
-		known[m.Id] = Status{Alive: m.Alive, End: protocol.LogEnd{Epoch: m.Epoch, Offset: m.Offset}, Priority: m.Priority}
 	}
 }

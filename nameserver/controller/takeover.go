@@ -14,14 +14,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-const (
-	// maxOthers is the maximum number of heartbeats in the queue for Handlers.Run. Each can take 3 kB.
-	maxOthers = 256
-
-	// maxOthersOfHost is how many heartbeats from one host may wait for Handlers.Run. Without this limit, a client that
-	// sends heartbeats for thousands of unknown broker groups would delay those of real brokers.
-	maxOthersOfHost = 8
-)
+// maxOthers is the maximum number of heartbeats in the queue for Handlers.Run. Each can take 3 kB.
+const maxOthers = 256
 
 const joinTimeout = 3 * time.Second
 
@@ -30,8 +24,8 @@ type sender struct {
 	cluster, broker string
 	id              int64
 	addr            string
-	origin
-	remote string // address of the client, for logs
+	conn            *remoting.Conn
+	sign            *sign // content of a heartbeat that Heartbeats has not recorded yet, or nil
 }
 
 // Run does the slow part of handling heartbeats: it changes the tables, and tells brokers who is master. The method
@@ -50,7 +44,6 @@ func (h *Handlers) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case who := <-h.Heartbeats.others:
-			h.Heartbeats.dequeued(who.host)
 			_ = panics.Catch(h.Logger, "handle a heartbeat", func() { h.welcome(ctx, who) })
 		}
 	}
@@ -71,7 +64,7 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error)
 		return nil, err
 	}
 	before := state.Replicas(who.broker)
-	change := elections.Join{Cluster: who.cluster, ID: who.id, Addr: who.addr, Host: who.host}
+	change := elections.Join{Cluster: who.cluster, ID: who.id, Addr: who.addr, Same: true}
 	if before == nil {
 		change.FirstEpoch = firstEpoch(time.Now())
 		if change.MasterEpoch, err = masterEpoch(state, who); err != nil {
@@ -81,7 +74,7 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error)
 	m, known := before.Member(who.id)
 	change.From = cmp.Or(m.Addr, who.addr)
 	if known && m.Addr != who.addr {
-		if change.Same, err = h.checkMove(ctx, before, m, who); err != nil {
+		if err := h.checkMove(ctx, before, m, who.addr); err != nil {
 			return nil, err
 		}
 	}
@@ -92,88 +85,39 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error)
 	if err != nil {
 		return nil, err
 	}
-	h.Heartbeats.alive(who.origin, member{set.Name, who.id}, nil)
+	if who.conn.IsOpen() { // the broker can have died while its heartbeat was in the queue
+		h.Heartbeats.alive(who.conn.ID(), member{set.Name, who.id}, who.sign)
+	}
 	switch {
 	case !known:
-		h.logChange(who.origin, "a broker keeps its id from another controller", "broker", who.broker, "id", who.id, "address", who.addr, "master", set.Master, "epoch", set.MasterEpoch, "connection", who.remote)
+		h.logChange(who.conn, "a broker keeps its id from another controller", "broker", who.broker, "id", who.id, "address", who.addr, "master", set.Master, "epoch", set.MasterEpoch, "connection", who.conn.RemoteAddr())
 	case m.Addr != who.addr:
-		h.logChange(who.origin, "a broker has another address", "broker", who.broker, "id", who.id, "address", who.addr, "before", m.Addr, "connection", who.remote)
+		h.logChange(who.conn, "a broker has another address", "broker", who.broker, "id", who.id, "address", who.addr, "before", m.Addr, "connection", who.conn.RemoteAddr())
 	}
 	return set, nil
 }
 
-// checkMove decides whether the broker m may register with another address. While a broker restarts, any client can
-// pretend to be this broker at another address, and could then become master. Therefore a broker that returns with
-// another IP address does not count as in sync any more, and must copy all messages again.
-//
-// There is an exception if no other broker in sync is alive, because the group would then have no master. In this case,
-// the broker stays in sync, but can use the new address only when it has been dead for reserveTime.
-//
-// The result is true if the broker stays in sync.
-func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m elections.Member, who sender) (same bool, err error) {
-	refuse := func(why string) (bool, error) {
-		return false, &elections.Refusal{Code: protocol.BrokerIDInvalid, Remark: fmt.Sprintf("broker %d of %s cannot be at %s: %s", m.ID, set.Name, who.addr, why)}
-	}
+// checkMove returns an error if the member m is alive at its old address. Two brokers then have the same id, for example
+// because one was started from a copy of the other's files.
+func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m elections.Member, addr string) error {
 	known := askAll(ctx, h.Group, []string{set.Name})[0]
-	switch {
-	case hasReturned(h.Heartbeats.tables.State(), set, m, who):
-		return false, nil
-	case known[m.ID].Alive,
-		m.ID == set.Master && (h.Heartbeats.hasMaster(set, known) || h.Heartbeats.masterAnswers(ctx, h.Brokers, set)): // a new address would cost the master its role
-		return refuse("it is alive at " + m.Addr)
-	case protocol.IsAt(m.Addr, who.host):
-		return true, nil
-	case !set.IsInSync(m.ID) || len(alive(set.Candidates(false), known)) > 0:
-		return false, nil
-	case h.Heartbeats.isReserved(member{set.Name, m.ID}):
-		return refuse(fmt.Sprintf("it can still return to %s; try again %v after its end", m.Addr, reserveTime))
-	}
-	return true, nil
-}
-
-// hasReturned reports whether the sender may take its id back from the client that holds it now. The sender must have
-// the first address of the id, or be registered with the id at the name server, and must connect from the matching
-// host. A holder that is in sync keeps the id, because it has every acknowledged message.
-func hasReturned(state *fsm.State, set *elections.Set, m elections.Member, who sender) bool {
-	l := state.Live(set.Cluster, set.Name, who.addr)
-	isRegistered := l != nil && l.ID == m.ID && l.IsFrom(who.host)
-	isFirst := who.addr == m.FirstAddr() && protocol.IsAt(who.addr, who.host)
-	return (isRegistered || isFirst) && !set.IsInSync(m.ID)
-}
-
-// checkRegistered returns an error if a master reports a slave as newly in sync, but the member with this id is not
-// registered at the name server with the same id. The report contains only ids. If a client has taken the id of a running
-// slave, it would otherwise count as in sync, and could become master.
-//
-// The master repeats a refused report, and meanwhile waits for this slave before it acknowledges a message.
-func checkRegistered(state *fsm.State, set *elections.Set, inSync []int64) error {
-	for _, id := range inSync {
-		if !set.IsInSync(id) && lacksRegistration(state, set, id) {
-			return &elections.Refusal{Code: protocol.InvalidReplicas, Remark: fmt.Sprintf("broker %d of %s has not registered at the name server", id, set.Name)}
-		}
+	if known[m.ID].Alive || m.ID == set.Master && h.Heartbeats.masterAnswers(ctx, h.Brokers, set, known) {
+		return &elections.Refusal{Code: protocol.BrokerIDInvalid, Remark: fmt.Sprintf("broker %d of %s cannot be at %s: it is alive at %s", m.ID, set.Name, addr, m.Addr)}
 	}
 	return nil
 }
 
-// lacksRegistration reports whether a member is not registered as a slave, although other brokers of its group are
-// registered. A group without any registration may use other name servers.
-func lacksRegistration(state *fsm.State, set *elections.Set, id int64) bool {
-	m, _ := set.Member(id)
-	l := state.Live(set.Cluster, set.Name, m.Addr)
-	return state.Broker(set.Name) != nil && (l == nil || l.ID != id)
-}
-
-// checkClaim returns an error if a host wants to create a broker group at this controller, but another host has
-// registered brokers with this name at the name server. Those brokers use another controller, or none. Without this
-// check, any client could make this controller elect a master for them. A master that another controller has elected is
-// protected against its own host, too, because many clients can share the address of a load balancer.
-func checkClaim(state *fsm.State, broker, host string) error {
+// checkClaim returns an error if the broker at addr wants to create a group whose name is in use without this controller.
+// The group would then have two masters. A slave without a controller is no obstacle, and neither is the broker's own
+// registration from the time before it used a controller.
+func checkClaim(state *fsm.State, broker, addr string) error {
 	g := state.Broker(broker)
 	if g == nil || state.Replicas(broker) != nil {
 		return nil
 	}
 	for l := range state.LivesOf(g) {
-		if isElected := l.ID == 0 && l.DataVersion.StateVersion > 0; isElected || !l.IsFrom(host) {
+		isMaster, hasController := l.ID == 0, l.DataVersion.StateVersion > 0
+		if isMaster && hasController || l.Addr != addr && (isMaster || hasController) {
 			return &elections.Refusal{Code: protocol.BrokerIDInvalid, Remark: "the broker name " + broker + " is in use at " + l.Addr + "; stop that broker first, or choose another name"}
 		}
 	}
@@ -187,8 +131,8 @@ func checkClaim(state *fsm.State, broker, host string) error {
 //
 // If another broker is registered as master, masterEpoch returns an error, because the master must be added to the
 // group first. Groups that use no controller are therefore never added, because their masters send no heartbeats to a
-// controller. Without a master, any registered broker of the group can be the first. A client that has not registered
-// cannot, because it could then become master and keep the real one out of the routes.
+// controller. Without a master, any registered broker of the group can be the first. A broker that has not registered
+// cannot, because the registered ones may use another controller.
 func masterEpoch(state *fsm.State, who sender) (int32, error) {
 	g := state.Broker(who.broker)
 	if g == nil {
@@ -198,48 +142,42 @@ func masterEpoch(state *fsm.State, who sender) (int32, error) {
 		return 0, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: who.broker + " is unknown until " + first + " has sent a heartbeat"}
 	}
 	own := state.Live(who.cluster, who.broker, who.addr)
-	isRegistered := own != nil && own.IsFrom(who.host)
 	addr, _ := g.Addr(0)
 	switch master := state.LiveOf(g, addr); {
 	case master == nil || master.DataVersion.StateVersion > elections.MaxForeignEpoch:
-		if !isRegistered {
+		if own == nil {
 			return refuse("one of its registered brokers")
 		}
 		return 0, nil
-	case master != own || !isRegistered:
+	case master != own:
 		return refuse("its master " + master.Addr)
 	}
 	return int32(max(own.DataVersion.StateVersion, 0)), nil
 }
 
-// Contradicts reports whether to refuse a registration which says that another controller has elected the broker as
-// master. Any client can send such a registration to replace the master that this controller has elected. It is refused
-// in three cases:
-//
-//   - The elected master is another broker, and is alive.
-//   - The broker is not known to have every acknowledged message.
-//   - The registration does not come from the host of the broker.
-func (h *Handlers) Contradicts(ctx context.Context, c *remoting.Conn, r *fsm.Registration) (bool, error) {
+// Contradicts reports whether to ignore a registration which says that another controller has elected the broker as
+// master. This happens if an old controller still runs after a migration. The registration is ignored if the master
+// that this controller has elected is another broker and alive, or if the broker may lack acknowledged messages.
+func (h *Handlers) Contradicts(ctx context.Context, r *fsm.Registration) (bool, error) {
 	if !h.Store.State().IsElectedElsewhere(r) {
 		return false, nil
 	}
 	state, err := h.Store.Current(ctx) // this peer's tables may not show yet that this controller has elected the broker
-	if err != nil || !state.IsElectedElsewhere(r) || !usesThisController(state, r, c.Host()) {
+	if err != nil || !state.IsElectedElsewhere(r) || !usesThisController(state, r) {
 		return false, err
 	}
 	set := state.Replicas(r.Broker)
 	candidates := set.Candidates(state.Options().EnableElectUncleanMaster)
-	at := slices.IndexFunc(candidates, func(m elections.Member) bool { return m.Addr == r.Addr })
-	if at < 0 || h.Heartbeats.isForeign(c.Host(), member{set.Name, candidates[at].ID}) {
+	if !slices.ContainsFunc(candidates, func(m elections.Member) bool { return m.Addr == r.Addr }) {
 		return true, nil
 	}
 	return set.MasterAddr() != r.Addr && h.Heartbeats.hasMaster(set, askAll(ctx, h.Group, []string{set.Name})[0]), nil
 }
 
-// usesThisController reports whether the sender of a registration, or a registered broker of its group, has used this
-// controller. If not, any client can have created the controller's record of the group.
-func usesThisController(state *fsm.State, r *fsm.Registration, host string) bool {
-	set := state.Replicas(r.Broker).WithVerified(func(m elections.Member) bool { return m.Addr == r.Addr && m.PendingHost == host })
+// usesThisController reports whether the registering broker, or a registered broker of its group, is a member at this
+// controller. If not, the controller's record belongs to earlier brokers with the same name.
+func usesThisController(state *fsm.State, r *fsm.Registration) bool {
+	set := state.Replicas(r.Broker)
 	isVerified := func(a protocol.BrokerAddr) bool { return set.HasVerified(a.Addr) }
 	g := state.Broker(r.Broker)
 	return set.HasVerified(r.Addr) || g != nil && slices.ContainsFunc(g.Addrs, isVerified)
