@@ -212,6 +212,9 @@ func (d *draft) enterNewMaster(set *elections.Set) []MinIDNotice {
 	return []MinIDNotice{joinNotice(next, master.HAServerAddr)}
 }
 
+// electAboveVersion is the command version that has introduced [elections.Elect.Above].
+const electAboveVersion = 2
+
 // EncodeReplicaChange returns the command that changes the controller's record of a broker group. If the change is
 // refused, the result has the response code of the [elections.Refusal].
 func EncodeReplicaChange(broker string, change elections.Change) []byte {
@@ -224,7 +227,10 @@ func EncodeReplicaChange(broker string, change elections.Change) []byte {
 	case elections.Sync:
 		m.Change = &fsmpb.ReplicaChange_Sync{Sync: &fsmpb.Sync{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, InSync: c.InSync, Addrs: c.Addrs}}
 	case elections.Elect:
-		m.Change = &fsmpb.ReplicaChange_Elect{Elect: &fsmpb.Elect{Winner: c.Winner, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch}}
+		m.Change = &fsmpb.ReplicaChange_Elect{Elect: &fsmpb.Elect{Winner: c.Winner, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, Above: c.Above}}
+		if c.Above != 0 {
+			return marshal(&fsmpb.Command{Version: electAboveVersion, Kind: &fsmpb.Command_ReplicaChange{ReplicaChange: m}})
+		}
 	case elections.Clean:
 		m.Change = &fsmpb.ReplicaChange_Clean{Clean: &fsmpb.Clean{Ids: c.IDs, SyncEpoch: c.SyncEpoch}}
 	default:
@@ -233,7 +239,10 @@ func EncodeReplicaChange(broker string, change elections.Change) []byte {
 	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_ReplicaChange{ReplicaChange: m}})
 }
 
-func loadReplicaChange(m *fsmpb.ReplicaChange) (command, error) {
+func loadReplicaChange(m *fsmpb.ReplicaChange, version uint32) (command, error) {
+	if version < electAboveVersion && m.GetElect().GetAbove() != 0 {
+		return nil, fmt.Errorf("%w: an election of version %d cannot skip epochs", ErrBadCommand, version)
+	}
 	c := replicaCommand{broker: m.Broker}
 	switch {
 	case m.GetClaim() != nil:
@@ -246,7 +255,7 @@ func loadReplicaChange(m *fsmpb.ReplicaChange) (command, error) {
 		c.change = elections.Sync{Master: sync.Master, MasterEpoch: sync.MasterEpoch, SyncEpoch: sync.SyncEpoch, InSync: sync.InSync, Addrs: sync.Addrs}
 	case m.GetElect() != nil:
 		elect := m.GetElect()
-		c.change = elections.Elect{Winner: elect.Winner, MasterEpoch: elect.MasterEpoch, SyncEpoch: elect.SyncEpoch}
+		c.change = elections.Elect{Winner: elect.Winner, MasterEpoch: elect.MasterEpoch, SyncEpoch: elect.SyncEpoch, Above: elect.Above}
 	case m.GetClean() != nil:
 		c.change = elections.Clean{IDs: m.GetClean().Ids, SyncEpoch: m.GetClean().SyncEpoch}
 	default:

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"namesrv/fsm/elections"
+	"namesrv/fsm/fsmpb"
 	"namesrv/remoting/protocol"
 )
 
@@ -303,5 +304,15 @@ func TestReportForAnotherAddress(t *testing.T) {
 	report := elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}, Addrs: []string{"A", "B"}}
 	if r := w.apply(EncodeReplicaChange("x", report)); r.Code != protocol.InvalidReplicas {
 		t.Errorf("%+v", r)
+	}
+}
+
+func TestElectionAboveAnEpochNeedsLevel2(t *testing.T) {
+	if Needs(EncodeReplicaChange("x", elections.Elect{Winner: 1, Above: 40})) != 2 || Needs(EncodeReplicaChange("x", elections.Elect{Winner: 1})) != 1 {
+		t.Error("wrong versions")
+	}
+	change := &fsmpb.ReplicaChange{Broker: "x", Change: &fsmpb.ReplicaChange_Elect{Elect: &fsmpb.Elect{Winner: 1, Above: 40}}}
+	if _, err := Decode(encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_ReplicaChange{ReplicaChange: change}})); !errors.Is(err, ErrBadCommand) {
+		t.Errorf("with version 1: %v", err)
 	}
 }

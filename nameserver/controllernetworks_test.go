@@ -118,6 +118,29 @@ func TestMasterStopsFromAnotherSource(t *testing.T) {
 	r.awaitMaster("2", "host:2")
 }
 
+// TestEpochFromAnotherController promises that a master gets a higher epoch than any in the logs of its group, whether a
+// broker asks for the election or the leader begins it.
+func TestEpochFromAnotherController(t *testing.T) {
+	r := newControllerRig(t, 2)
+	c, beat := r.dial(), heartbeat("1")
+	beat["brokerName"], beat["epoch"] = "b", "40"
+	c.want(protocol.Success, protocol.ApplyBrokerID, fields{"clusterName": "c", "brokerName": "b", "appliedBrokerId": "1", "registerCheckCode": "host:1;1"})
+	c.want(protocol.Success, protocol.BrokerHeartbeat, beat)
+	if got := c.want(protocol.Success, protocol.ElectMaster, fields{"brokerName": "b", "brokerId": "1"}).ExtFields["masterEpoch"]; got != "41" {
+		t.Errorf("the first master has epoch %s", got)
+	}
+
+	beat = heartbeat("2")
+	beat["epoch"] = "50"
+	r.brokers[1].want(protocol.Success, protocol.BrokerHeartbeat, beat)
+	r.lead(t)
+	r.brokers[0].Close()
+	r.awaitMaster("2", "host:2")
+	if got := r.tables.State().Replicas("g").MasterEpoch; got != 51 {
+		t.Errorf("the next master has epoch %d", got)
+	}
+}
+
 // TestPendingMemberIsVerified covers a member that an earlier release has left pending, because it has seen the broker under
 // two addresses. Elections change the routes only for verified members.
 func TestPendingMemberIsVerified(t *testing.T) {

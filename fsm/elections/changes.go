@@ -188,6 +188,10 @@ func (c Sync) Apply(name string, s *Set, _ Rules) (*Set, error) {
 type Elect struct {
 	Winner                 int64
 	MasterEpoch, SyncEpoch int32 // epochs of the record on which the decision is based
+
+	// Above is an epoch that the new master epoch must exceed, because a broker of the group has it in its log. It must
+	// not be higher than MaxForeignEpoch. Any other value than 0 needs feature level 2.
+	Above int32
 }
 
 // Apply implements [Change].
@@ -201,12 +205,12 @@ func (c Elect) Apply(name string, s *Set, rules Rules) (*Set, error) {
 		return nil, refuse(protocol.ElectMasterFailed, "%s has changed since the decision", name)
 	case c.Winner == s.Master || !slices.ContainsFunc(s.Candidates(rules.Unclean), isWinner):
 		return nil, refuse(protocol.ElectMasterFailed, "broker %d of %s cannot become master", c.Winner, name)
-	case max(s.MasterEpoch, s.SyncEpoch) >= maxEpoch:
+	case max(s.MasterEpoch, s.SyncEpoch) >= maxEpoch || c.Above > MaxForeignEpoch:
 		return nil, refuse(protocol.ElectMasterFailed, "%s has used up its epochs", name)
 	}
 	next := *s
 	next.Master, next.InSync, next.Inherited = c.Winner, []int64{c.Winner}, false
-	next.MasterEpoch, next.SyncEpoch = s.MasterEpoch+1, s.SyncEpoch+1
+	next.MasterEpoch, next.SyncEpoch = max(s.MasterEpoch, c.Above)+1, s.SyncEpoch+1
 	return &next, nil
 }
 

@@ -2391,6 +2391,7 @@ type Elect struct {
 	Winner        int64                  `protobuf:"zigzag64,1,opt,name=winner" json:"winner,omitempty"`
 	MasterEpoch   int32                  `protobuf:"zigzag32,2,opt,name=master_epoch,json=masterEpoch" json:"master_epoch,omitempty"`
 	SyncEpoch     int32                  `protobuf:"zigzag32,3,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
+	Above         int32                  `protobuf:"zigzag32,4,opt,name=above" json:"above,omitempty"` // needs version 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2442,6 +2443,13 @@ func (x *Elect) GetMasterEpoch() int32 {
 func (x *Elect) GetSyncEpoch() int32 {
 	if x != nil {
 		return x.SyncEpoch
+	}
+	return 0
+}
+
+func (x *Elect) GetAbove() int32 {
+	if x != nil {
+		return x.Above
 	}
 	return 0
 }
@@ -3797,12 +3805,13 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
 	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\x12\x17\n" +
 	"\ain_sync\x18\x04 \x03(\x12R\x06inSync\x12\x14\n" +
-	"\x05addrs\x18\x05 \x03(\tR\x05addrs\"a\n" +
+	"\x05addrs\x18\x05 \x03(\tR\x05addrs\"w\n" +
 	"\x05Elect\x12\x16\n" +
 	"\x06winner\x18\x01 \x01(\x12R\x06winner\x12!\n" +
 	"\fmaster_epoch\x18\x02 \x01(\x11R\vmasterEpoch\x12\x1d\n" +
 	"\n" +
-	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\"?\n" +
+	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\x12\x14\n" +
+	"\x05above\x18\x04 \x01(\x11R\x05above\"?\n" +
 	"\x05Clean\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\x12R\x03ids\x12$\n" +
 	"\n" +

@@ -87,9 +87,10 @@ func (h *Handlers) elect(ctx context.Context, broker string, w wish) (*elections
 		if err != nil {
 			return set, err
 		}
-		change := elections.Elect{Winner: winner, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch}
-		elected, err := h.update(ctx, broker, change, func(now *elections.Set) bool {
-			return now != nil && now.Master == winner && now.MasterEpoch > set.MasterEpoch
+		elected, err := proposeElection(set, known, winner, func(change elections.Elect) (*elections.Set, error) {
+			return h.update(ctx, broker, change, func(now *elections.Set) bool {
+				return now != nil && now.Master == winner && now.MasterEpoch > set.MasterEpoch
+			})
 		})
 		var refusal *elections.Refusal
 		if errors.As(err, &refusal) && try < maxTries {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/remoting"
@@ -91,6 +92,24 @@ func choose(ctx context.Context, brokers Brokers, state *fsm.State, set *electio
 	return slices.MinFunc(list, func(a, b candidate) int {
 		return cmp.Or(b.End.Compare(a.End), cmp.Compare(a.Priority, b.Priority), cmp.Compare(a.ID, b.ID))
 	}), true
+}
+
+// proposeElection calls propose with the change that makes a broker master. A broker does not become master in an epoch
+// below the last one in its log, which another controller may have given it. The new epoch is therefore above all that
+// the brokers have reported. During an upgrade, older peers cannot skip epochs, and the group gets its next one.
+func proposeElection[T any](set *elections.Set, known map[int64]Status, winner int64, propose func(elections.Elect) (T, error)) (T, error) {
+	change := elections.Elect{Winner: winner, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch}
+	for _, s := range known {
+		if s.End.Epoch > set.MasterEpoch && s.End.Epoch <= elections.MaxForeignEpoch {
+			change.Above = max(change.Above, s.End.Epoch)
+		}
+	}
+	result, err := propose(change)
+	if change.Above != 0 && errors.Is(err, cluster.ErrTooNew) {
+		change.Above = 0
+		return propose(change)
+	}
+	return result, err
 }
 
 // askLogEnds asks the candidates for master where their logs end now, because their last heartbeats are up to a second

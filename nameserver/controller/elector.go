@@ -188,7 +188,9 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 		l.fail("a broker group has no master: none of the brokers that have all acknowledged messages is alive. Start one of them", "broker", name, "ids", set.InSync)
 		return false
 	}
-	raw, err := l.node.ProposeInTerm(ctx, l.term, fsm.EncodeReplicaChange(name, elections.Elect{Winner: winner.ID, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch}))
+	raw, err := proposeElection(set, known, winner.ID, func(change elections.Elect) ([]byte, error) {
+		return l.node.ProposeInTerm(ctx, l.term, fsm.EncodeReplicaChange(name, change))
+	})
 	if err != nil {
 		l.fail("a new master could not be elected", "broker", name, "error", err)
 		return true
