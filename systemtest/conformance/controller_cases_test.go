@@ -51,7 +51,7 @@ func registerReplicas(r *run) {
 
 // electMasters sends the requests with which brokers and mqadmin ask for a new master.
 func electMasters(r *run) {
-	a, b, unknown, foreign := r.localReplica(1), r.replica(2), r.replica(7), r.replica(2)
+	a, b, unknown, foreign := r.replica(1), r.replica(2), r.replica(7), r.replica(2)
 	foreign.Cluster = r.name("c2")
 	r.tell("in an unknown group", a.Elect(false))
 	r.join(a)
@@ -138,7 +138,7 @@ func controllerRequests(r *run) {
 
 // cleanBrokers removes brokers from the tables of the controller, like the command "mqadmin cleanBrokerMetadata".
 func cleanBrokers(r *run) {
-	replica := r.localReplica
+	replica := r.replica
 	clean := func(ids, living string) *rocketmq.Frame {
 		f := replica(1).Request(rocketmq.CodeCleanReplicas, "isCleanLivingBroker", living)
 		if ids != "" {

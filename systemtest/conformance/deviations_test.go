@@ -202,7 +202,7 @@ var deviations = []deviation{
 	},
 	{
 		key: "1003-other-address", scenario: "replicas", label: "register (another address.*|without the master)", stock: "^code 0,", ours: "^code 2014,|^nothing$",
-		reason: "anyone could replace the address of a broker that is alive",
+		reason: "two running brokers would have one ID",
 	},
 	{
 		key: "controller-other-cluster", scenario: "replicas", label: "another cluster .*", stock: "^code 0,", ours: "^code 20(10|14),|^nothing$",
@@ -219,10 +219,6 @@ var deviations = []deviation{
 	{
 		key: "1010-settings", scenario: "controllers", label: "settings", stock: "notifies true", ours: "^code 0, notifies false",
 		reason: "name server and controller have the same settings here, and brokers always learn about a new master",
-	},
-	{
-		key: "1011-living", scenario: "cleans", label: "a live broker, as the request demands.*", stock: "^code ", ours: "^code 2009,|^nothing$",
-		reason: "anyone could remove the live master of a group",
 	},
 	{
 		key: "1011-epochs", scenario: "cleans", label: "a new group of this name: changes|its first master.*", stock: `"masterEpoch":"[01]"`, ours: `"masterEpoch":"[1-9]`,

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
 	"time"
 
@@ -26,13 +25,6 @@ func forController(code int) bool {
 // replica returns a broker in controller mode. All such brokers of one scenario belong to the same broker group.
 func (r *run) replica(id int) rocketmq.Replica {
 	return rocketmq.Replica{Cluster: r.name("c"), Group: r.name("g"), Addr: r.addr(id), ID: id}
-}
-
-// localReplica returns a broker on the host of the test. Our server lets only this host delete the broker, or replace it as master.
-func (r *run) localReplica(id int) rocketmq.Replica {
-	local := r.replica(id)
-	local.Addr = "127.0.0.1:" + strconv.Itoa(id)
-	return local
 }
 
 // of(f) converts a request of the package rocketmq to the type request of this package.

@@ -25,9 +25,6 @@ func TestHalfOfAllMastersVanish(t *testing.T) {
 		groups = append(groups, g)
 	}
 	awaitMasters(t, groups, c.Clients(), func(_ int, e rocketmq.Elected) bool { return len(e.InSync) == 3 })
-	// Wait until each broker has sent another heartbeat. Otherwise, when its connection closes, a peer could assume
-	// that the broker has already opened another one, and would elect a new master three seconds later.
-	harness.Sleep(t, heartbeatTimeout/4)
 	lost, began := make([]int, len(groups)), time.Now() // ID of the vanished master of each group, or 0
 	var vanishing sync.WaitGroup
 	for i := 0; i < len(groups); i += 2 {
