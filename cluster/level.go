@@ -133,3 +133,6 @@ func (n *Node) raiseLevel(ctx context.Context, term uint64) {
 		}
 	}
 }
+
+// FeatureLevel returns the feature level of the cluster, as far as this member has applied the log.
+func (n *Node) FeatureLevel() uint32 { return n.levels.clusterLevel() }

@@ -35,10 +35,10 @@ func EncodeRegister(r *Registration) []byte {
 	sorted.Topics = protocol.SortedTopics(r.Topics)
 	m := storeRegistration(&sorted)
 	if proto.Size(m) < deflateFrom {
-		return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_Register{Register: m}})
+		return marshal(&fsmpb.Command{Version: registrationVersion(r.Level1), Kind: &fsmpb.Command_Register{Register: m}})
 	}
 	plain := marshal(m)
-	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_RegisterDeflated{
+	return marshal(&fsmpb.Command{Version: registrationVersion(r.Level1), Kind: &fsmpb.Command_RegisterDeflated{
 		RegisterDeflated: &fsmpb.Deflated{Size: uint32(len(plain)), Data: deflate(plain)},
 	}})
 }
@@ -65,14 +65,23 @@ func EncodeDeleteTopic(topic, cluster string) []byte {
 }
 
 // EncodeRegisterTopic returns the command for request code 217, which sets the queues of
-// a topic on some brokers.
+// a topic on some brokers. It needs feature level 2.
 func EncodeRegisterTopic(topic string, queues []protocol.QueueData) []byte {
+	return encodeRegisterTopic(topic, queues, anyHostVersion)
+}
+
+// EncodeRegisterTopicAtLevel1 is like [EncodeRegisterTopic], for a cluster for which [IsLevel1] holds.
+func EncodeRegisterTopicAtLevel1(topic string, queues []protocol.QueueData) []byte {
+	return encodeRegisterTopic(topic, queues, firstVersion)
+}
+
+func encodeRegisterTopic(topic string, queues []protocol.QueueData, version uint32) []byte {
 	m := &fsmpb.RegisterTopic{Topic: topic, Queues: new(fsmpb.Queues)}
 	for _, q := range queues {
 		m.Brokers = append(m.Brokers, q.BrokerName)
 		appendRow(m.Queues, QueueSettings{Read: q.Read, Write: q.Write, Perm: q.Perm, SysFlag: q.SysFlag})
 	}
-	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_RegisterTopic{RegisterTopic: m}})
+	return marshal(&fsmpb.Command{Version: version, Kind: &fsmpb.Command_RegisterTopic{RegisterTopic: m}})
 }
 
 // EncodeWipeWrite returns the command for request code 205, which removes the write permission from all topics of a
@@ -174,8 +183,7 @@ func deflate(plain []byte) []byte {
 	return out.Bytes()
 }
 
-// WithCause adds to an encoded command which client has requested it. The history of changes shows this client. The
-// rules for registrations also use its host, because a client on another host than the broker has fewer rights.
+// WithCause adds to an encoded command which client has requested it. The history of changes shows this client.
 func WithCause(command []byte, c history.Cause) []byte {
 	return append(command, marshal(&fsmpb.Command{Cause: storeCause(c)})...) // protobuf merges concatenated messages
 }

@@ -30,6 +30,7 @@ type registerTopicCommand struct {
 	topic  string
 	queues []protocol.QueueData
 	host   string // host that sent the request; Decode takes it from the cause of the command
+	level1 bool   // the command has version 1, so that its effect depends on host
 }
 
 type setPermCommand struct{ *fsmpb.SetPerm }

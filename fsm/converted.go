@@ -3,8 +3,8 @@ package fsm
 // UnknownHost is the host of a broker whose registration was converted from format 1, which stored none. No request can
 // come from this host. Only clusters at feature level 2 contain it, because earlier binaries lack the rules below.
 //
-// Such a registration belongs to the next host that repeats it. Format 1 also did not store what the broker has declared,
-// so a permission that an administrator has removed looks like a declaration that the broker has changed since. Therefore
+// Format 1 also did not store what the broker has declared, so
+// a permission that an administrator has removed looks like a declaration that the broker has changed since. Therefore
 // the settings in effect stay until the broker sends a new DataVersion, as they did in format 1.
 const UnknownHost = "unknown"
 
@@ -12,14 +12,14 @@ const UnknownHost = "unknown"
 const convertedVersion = 2
 
 // keepsConverted reports whether the queue settings of the group were converted from format 1, and must stay in effect.
-// The argument says whether the registration has a new DataVersion. In that case, the topics now belong to its host.
+// The argument says whether the registration has a new DataVersion. In that case, they count as converted no longer.
 func (g *registering) keepsConverted(isNew bool) bool {
 	of, _ := g.d.index.get(g.after.Name)
 	if of.host != UnknownHost {
 		return false
 	}
-	if isNew && !g.isForeign() {
-		of.host = g.r.Host
+	if isNew {
+		of.host = ""
 		g.d.index.put(g.after.Name, of)
 	}
 	return !isNew

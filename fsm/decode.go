@@ -61,9 +61,9 @@ func Decode(encoded []byte) (Command, error) {
 	cause := loadCause(m.Cause)
 	switch known := c.(type) {
 	case registerCommand:
-		known.r.Host = cause.Host
+		known.r.Host, known.r.Level1 = cause.Host, IsLevel1(m.Version)
 	case registerTopicCommand:
-		known.host = cause.Host
+		known.host, known.level1 = cause.Host, IsLevel1(m.Version)
 		c = known
 	}
 	return Command{command: c, cause: cause}, err

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
@@ -47,21 +46,4 @@ func TestDied(t *testing.T) {
 	check("it has died again", "x")
 	w.apply(WithCause(EncodeForgetLost("x"), asked))
 	check("it was forgotten")
-}
-
-// TestOneHostCannotHideDeadBrokers promises that the death of a broker stays visible, even if another host registers
-// many brokers that then die.
-func TestOneHostCannotHideDeadBrokers(t *testing.T) {
-	w := newWorld(t)
-	for i := range 3 * maxDiedPerHost {
-		host := "10.0.0.8"
-		if i == 0 {
-			host = "10.0.0.7"
-		}
-		w.apply(WithCause(EncodeRegister(reg(fmt.Sprint("x", i), 0, "A")), history.Cause{Host: host, Peer: "n1"}))
-		w.removeAll()
-	}
-	if died := w.state().Died(); len(died) != maxDiedPerHost+1 || died[1].Broker != "x0" {
-		t.Errorf("%d dead brokers, the second is %s; want %d, the second x0", len(died), died[1].Broker, maxDiedPerHost+1)
-	}
 }

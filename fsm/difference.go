@@ -35,11 +35,9 @@ func (s *State) NeedsAllTopics(r *Registration) bool {
 		return true
 	}
 	_, hasLost := s.lost.get(r.Broker)
-	of, _ := s.index.get(r.Broker)
 	mayHaveLostTopics := hasLost || r.DataVersion.Counter < known.DataVersion.Counter
-	undoesOtherHost := len(of.foreign) > 0 || of.host != r.Host && !r.isForeignTo(known)
 	changesRole := known.ID != r.ID || s.Broker(r.Broker).Acting != (r.Acting == ActingTrue)
-	return mayHaveLostTopics || undoesOtherHost || changesRole
+	return mayHaveLostTopics || changesRole || s.undoesOtherHost(r, known)
 }
 
 // declaredTopic is a topic in a broker's registration, together with what the tables know about this topic.

@@ -24,8 +24,9 @@ type brokerIndex struct {
 	undeclared nameSet  // topics that no registration with the newest DataVersion contains
 	requests   []uint64 // hashes of the registrations that were received since undeclared last changed; nil if deleteTopicWithBrokerRegistration was off
 
-	foreign nameSet // topics that the broker itself has never registered, but a client on another host has; see registering.findForeign
-	host    string  // host that has registered the topics of the broker; see registering.replaceHost
+	// Only the rules in level1.go set foreign and host, except that host is UnknownHost for converted topics.
+	foreign nameSet // topics that the broker itself has never registered, but a client on another host has
+	host    string  // host that has registered the topics of the broker
 }
 
 // entrySource returns queue entries for the topics of one broker name. Topics with equal settings share one queue

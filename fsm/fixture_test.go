@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"testing"
 
 	"namesrv/fsm/fsmpb"
@@ -14,6 +15,8 @@ type world struct {
 	t     testing.TB
 	f     *FSM
 	index uint64
+
+	level1 bool // apply changes the version of each command to 1
 }
 
 func newWorld(t testing.TB) *world { return &world{t: t, f: New()} }
@@ -21,6 +24,9 @@ func newWorld(t testing.TB) *world { return &world{t: t, f: New()} }
 func (w *world) apply(command []byte) Result {
 	w.t.Helper()
 	w.index++
+	if w.level1 {
+		command = slices.Concat(command, encodeCommand(new(fsmpb.Command))) // of a repeated field, the last value counts
+	}
 	return w.f.Apply(w.index, 0, mustDecode(command))
 }
 

@@ -15,6 +15,10 @@ const (
 
 	// policyVersion is the version of the commands that contain an access policy.
 	policyVersion = 2
+
+	// anyHostVersion is the version of the registrations of brokers and topics whose effect does not depend on the host
+	// that has sent them.
+	anyHostVersion = 2
 )
 
 // fieldVersion is the protobuf field number of the version in a command.

@@ -24,7 +24,10 @@ func TestNeeds(t *testing.T) {
 		want    uint32
 	}{
 		{"of the first version", EncodeDeleteKV("n", "k"), 1},
-		{"compressed", EncodeRegister(reg("x", 0, "A", topics(manyNames(200)...))), 1},
+		{"compressed", EncodeRegister(reg("x", 0, "A", topics(manyNames(200)...))), 2},
+		{"a registration at level 1", EncodeRegister(&Registration{Level1: true}), 1},
+		{"a topic", EncodeRegisterTopic("t", nil), 2},
+		{"a topic at level 1", EncodeRegisterTopicAtLevel1("t", nil), 1},
 		{"change of the members", EncodeMemberChange("n4", "joined the cluster"), 1},
 		{"change of the leader", EncodeLeaderChange(LeaderChange{Node: "n1"}), 2},
 		{"newer", newerCommand(7), 7},

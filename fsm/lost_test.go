@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"testing"
@@ -68,27 +67,6 @@ func TestUsualRestartLosesNothing(t *testing.T) {
 	w.register(reg("x", 0, "A"))
 	if n := w.state().lost.len(); n > 0 {
 		t.Errorf("%d brokers have lost topics", n)
-	}
-}
-
-// TestTopicsOfOtherHostsAreNotLost promises that topics do not count as lost if only a client on another host has registered
-// them in the name of the broker. Otherwise, an administrator would be advised to create them.
-func TestTopicsOfOtherHostsAreNotLost(t *testing.T) {
-	w := newWorld(t)
-	register := func(host string, counter int64, names ...string) {
-		r := reg("x", 0, "A", topics(names...), version(0, 1, counter))
-		r.Host = host
-		w.apply(WithCause(EncodeRegister(w.state().Difference(r, w.index)), history.Cause{Host: host}))
-	}
-	register("10.0.0.1", 5, "a", "b", "e")
-	register("10.0.0.2", 99, "a", "junk1", "junk2", "d")
-	if err := w.f.RestoreSnapshot(bytes.NewReader(w.snapshot())); err != nil {
-		t.Fatal(err)
-	}
-	register("10.0.0.1", 6, "a", "b", "e", "d")
-	register("10.0.0.1", 1, "a")
-	if got := w.lost("x"); !slices.Equal(got, []string{"b", "d", "e"}) {
-		t.Errorf("lost topics %v, want b, d and e", got)
 	}
 }
 

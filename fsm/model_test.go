@@ -308,12 +308,7 @@ func (m *model) deleteTopic(topic, cluster string) {
 
 func (m *model) registerTopic(topic string, queues []protocol.QueueData) {
 	for _, q := range queues {
-		g := m.Groups[q.BrokerName]
-		if g == nil {
-			return
-		}
-		_, hasMaster := m.Lives[modelKey{g.Cluster, q.BrokerName, g.Addrs[0]}]
-		if e := m.Topics[topic][q.BrokerName]; e.Declared != (QueueSettings{}) && !hasMaster {
+		if m.Groups[q.BrokerName] == nil {
 			return
 		}
 	}

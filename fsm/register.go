@@ -61,10 +61,13 @@ type Registration struct {
 	// the hash is unknown.
 	Request uint64
 
-	Host string // host that sent the request; Decode takes it from the cause of the command
+	// Host is the IP address from which the request came. Decode takes it from the cause of the command.
+	Host string
 
-	// AtAddr says that the host name in Addr stands for the IP address in Host. It is not set if Addr contains an IP
-	// address.
+	// Level1 says that the command has version 1, so that its effect depends on Host. See [IsLevel1] and level1.go.
+	Level1 bool
+
+	// AtAddr says that the host name in Addr stands for the IP address in Host. Only release 21dde2af has set it.
 	AtAddr bool
 }
 
@@ -113,11 +116,6 @@ type MinIDNotice struct {
 // tables. If not, the peer does not write the registration to the log.
 //
 // The rules follow RouteInfoManager.registerBroker of RocketMQ 5.x. DESIGN.md lists the differences.
-//
-// Any client can send a registration in the name of a broker. Therefore the first host that registers a broker counts
-// as the host of the broker. Only a registration from the IP address of the broker's address changes that.
-// Registrations from other hosts are accepted, but have less effect. For example, they cannot turn a topic into a
-// static topic.
 func (s *State) Register(r *Registration, index uint64) (*State, RegisterOutcome) {
 	if r.Broker == "" || r.Addr == "" || r.Cluster == "" {
 		return s, RegisterOutcome{Refused: remarkIncomplete}
@@ -179,7 +177,7 @@ func (g *registering) conflicts() bool {
 }
 
 // hasElectedPlace reports whether a broker registers with the id that this controller has given it. Such a broker wins
-// regardless of state versions. Otherwise, a client could keep it out of the routes by registering once with a huge one.
+// regardless of state versions. They may come from another controller, which has counted further.
 func (g *registering) hasElectedPlace() bool {
 	set := g.s.elected(g.r.Broker)
 	if set == nil || !set.HasVerified(g.r.Addr) {
@@ -231,7 +229,11 @@ func (g *registering) accept() (*State, RegisterOutcome) {
 	if g.suppliesTopics() {
 		g.findLost()
 		g.registerTopics()
-		if limit := g.topicLimit(); g.d.addsTooManyTopics(g.after.Name, limit) {
+		limit := g.s.topicLimit()
+		if g.r.Level1 {
+			limit = g.topicLimitAtLevel1()
+		}
+		if g.d.addsTooManyTopics(g.after.Name, limit) {
 			return g.s, RegisterOutcome{Refused: remarkTooManyInTotal(limit)}
 		}
 	}
@@ -311,8 +313,11 @@ func (g *registering) enter() *Live {
 	if live.TimeoutMillis <= 0 {
 		live.TimeoutMillis = DefaultTimeoutMillis
 	}
-	if g.isForeign() {
-		live.Host, live.TimeoutMillis = g.owner.Host, g.owner.TimeoutMillis // with a short timeout, the broker would be removed before its next registration
+	switch {
+	case g.r.Level1:
+		live.Host, live.TimeoutMillis = g.hostAtLevel1(live.TimeoutMillis)
+	case g.known != nil && g.known.Host != UnknownHost:
+		live.Host = g.known.Host // each peer may see another source address, and that must not cause log entries
 	}
 	if !g.r.HasFilters {
 		live.Filters = nil

@@ -5,7 +5,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"namesrv/fsm/history"
 	"namesrv/remoting/protocol"
 )
 
@@ -189,16 +188,6 @@ func TestRegisterRenamedCluster(t *testing.T) {
 	w.remove(reg("x", 1, "B", cluster("c1")))
 	if got := w.members("x"); got != "0=A" {
 		t.Errorf("members %s after the member under the old name expired", got)
-	}
-}
-
-// TestHostStays promises that another host cannot take over a live broker by registering it in another cluster.
-func TestHostStays(t *testing.T) {
-	w := newWorld(t)
-	w.apply(WithCause(EncodeRegister(reg("x", 0, "A")), history.Cause{Host: "first"}))
-	w.apply(WithCause(EncodeRegister(reg("x", 0, "A", func(r *Registration) { r.Cluster = "other" })), history.Cause{Host: "second"}))
-	if l := w.state().Live("other", "x", "A"); l == nil || l.Host != "first" {
-		t.Errorf("%+v, want a broker of the first host", l)
 	}
 }
 

@@ -33,100 +33,20 @@ func (g *registering) suppliesTopics() bool {
 // A broker can send parts of its topic table in several registrations with the same DataVersion. Therefore new settings
 // of a topic are stored even if the DataVersion is the same as before.
 func (g *registering) registerTopics() {
-	isNew := g.holder == "" || g.known == nil || g.known.DataVersion != g.r.DataVersion || g.regainsAddr()
+	isNew := g.holder == "" || g.known == nil || g.known.DataVersion != g.r.DataVersion
+	if g.r.Level1 {
+		g.registerTopicsAtLevel1(isNew)
+		return
+	}
+	g.forgetForeign()
 	keepsSettings := g.keepsConverted(isNew)
-	isNew = !keepsSettings && g.replaceHost() || isNew
 	if g.s.options.DeleteTopicWithBrokerRegistration {
-		g.dropDeleted(isNew)
+		g.dropDeleted(isNew, nil)
 	}
 	g.putTopics(isNew, keepsSettings)
-	if !g.hasForeignTopics() && g.r.ID >= masterID { // a client on another host must not turn topics of the broker into static topics
+	if g.r.ID >= masterID {
 		g.putMappings()
 	}
-	g.findForeign()
-}
-
-// regainsAddr reports whether a broker replaces a registration that another host has made with its address. That host may
-// have used the broker's DataVersion, so the settings in the tables say nothing.
-func (g *registering) regainsAddr() bool {
-	return g.known.Host != g.r.Host && g.known.Host != UnknownHost && !g.isForeign()
-}
-
-// replaceHost removes the topics that another host has registered as master of the broker group, apart from those that
-// the new registration contains. It also removes all static mappings. Any client can register as master, and change
-// topics as the new host of the broker. When the real master registers again, no trace of these changes must remain.
-// replaceHost returns true if the host has changed. The settings in the new registration must then replace all others.
-func (g *registering) replaceHost() bool {
-	of, _ := g.d.index.get(g.after.Name)
-	if of.host == g.r.Host || g.isForeign() || of.host != "" && len(g.r.Topics) < 2 { // a registration with only one topic is incremental
-		return false
-	}
-	if of.host != "" && g.r.ID == masterID {
-		missing, lists := of.topics.with(g.removals()), make(queueLists)
-		for name := range of.topics.all() {
-			t := g.d.topic(name)
-			next := t.without(g.isThis, lists)
-			if next != t && !missing.has(name) {
-				next = &Topic{Name: name, Queues: t.Queues, Mappings: next.Mappings}
-			}
-			g.d.replaceTopic(t, next)
-		}
-	}
-	of.host = g.r.Host
-	g.d.index.put(g.after.Name, of)
-	return true
-}
-
-// findForeign updates the list of topics that only clients on other hosts have registered in the name of the broker.
-// Any client can do that. When the broker restarts, these topics must not count as lost.
-func (g *registering) findForeign() {
-	switch of, _ := g.d.index.get(g.after.Name); {
-	case g.hasForeignTopics():
-		g.d.markNewAsForeign(g.after.Name)
-	case len(of.foreign) > 0:
-		g.d.changeForeign(g.after.Name, slices.DeleteFunc(g.removals(), func(c nameChange) bool { return !of.foreign.has(c.name) }))
-	}
-}
-
-// markNewAsForeign stores that a client on another host has added the topics that the present command adds to a broker.
-// Such topics do not count against the host of the broker when the tables are full, see hostNeeds.
-func (d *draft) markNewAsForeign(broker string) {
-	d.changeForeign(broker, slices.Clone(d.moved[broker]))
-}
-
-func (d *draft) changeForeign(broker string, changes []nameChange) {
-	if len(changes) > 0 {
-		of, _ := d.index.get(broker)
-		of.foreign = of.foreign.with(changes)
-		d.index.put(broker, of)
-	}
-}
-
-// isForeign reports whether the registration comes from another host than the one that counts as the host of the
-// broker.
-func (g *registering) isForeign() bool { return g.owner != nil && g.r.isForeignTo(g.owner) }
-
-// hasForeignTopics reports whether the topics of the registration come from another host than the other topics of the
-// broker. It must be called after replaceHost.
-//
-// isForeign is not enough: a client can register as master at another address, with too few topics for replaceHost to
-// notice. The return of the real master would then not remove what this client has added.
-func (g *registering) hasForeignTopics() bool {
-	of, _ := g.d.index.get(g.after.Name)
-	return g.isForeign() || of.host != "" && of.host != UnknownHost && of.host != g.r.Host
-}
-
-func (r *Registration) isForeignTo(owner *Live) bool { return !owner.IsFrom(r.Host) && !r.AtAddr }
-
-// topicLimit returns how many topics the tables may contain for the broker after this registration. The limit is twice
-// that of a single registration, because topics that a broker has deleted usually stay in the tables. A registration
-// from another host than that of the broker may use only half of the limit. Otherwise, a client could use up the limit
-// and prevent the broker from registering new topics.
-func (g *registering) topicLimit() int64 {
-	if g.hasForeignTopics() {
-		return g.s.options.MaxTopicsPerRegistration
-	}
-	return 2 * g.s.options.MaxTopicsPerRegistration
 }
 
 // putTopics stores the topics of the registration. isNew says that the DataVersion is new, so that the
@@ -195,14 +115,11 @@ const maxRequests = 16
 // same registration twice, and no registration in between has added a topic that was missing before. The peers then
 // know the whole table, and dropDeleted removes all topics that are still missing.
 //
-// Topics that other hosts have added are already listed in brokerIndex.foreign, and are removed at the same time. In
-// brokerIndex.undeclared, they would count twice towards the size of the tables, and could keep the broker out of them.
-func (g *registering) dropDeleted(isNew bool) {
+// The names in added are removed at the same time, without being listed in brokerIndex.undeclared. Only commands of
+// version 1 have such names.
+func (g *registering) dropDeleted(isNew bool, added nameSet) {
 	of, _ := g.d.index.get(g.after.Name)
-	before, added := of.undeclared, of.foreign
-	if g.hasForeignTopics() {
-		added = nil // these can be the sender's own topics, if it is a broker whose IP address has changed
-	}
+	before := of.undeclared
 	if isNew = isNew || of.requests == nil; isNew {
 		before = of.topics.with(removalsOf(added))
 	}

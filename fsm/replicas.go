@@ -106,26 +106,13 @@ func (c replicaCommand) apply(s *State, _ uint64) (*State, Result) {
 	return d.commit(), res
 }
 
-// withVerified verifies the members of a record whose brokers have already registered, see [elections.Member].
-func (s *State) withVerified(set *elections.Set) *elections.Set {
-	if set == nil {
-		return nil
-	}
-	return set.WithVerified(func(m elections.Member) bool {
-		l := s.Live(set.Cluster, set.Name, m.Addr)
-		return l != nil && l.IsFrom(m.PendingHost)
-	})
-}
-
-// verifyMember does the work of withVerified for a broker that is just registering.
+// verifyMember verifies the member of the controller that is just registering, see [elections.Member].
 func (d *draft) verifyMember(r *Registration) {
 	set, found := d.replicas.get(r.Broker)
 	if !found {
 		return
 	}
-	isSender := func(m elections.Member) bool {
-		return m.Addr == r.Addr && (m.PendingHost == r.Host || protocol.IsAt(r.Addr, m.PendingHost))
-	}
+	isSender := func(m elections.Member) bool { return m.Addr == r.Addr && r.comesFrom(m.PendingHost) }
 	if next := set.WithVerified(isSender); next != set {
 		d.putReplicas(set.Name, next)
 	}

@@ -103,9 +103,9 @@ func (s *State) enforceSize(c command, next *State, r Result) (*State, Result) {
 	return next, r
 }
 
-// canUseReserve reports whether a command may use the last tenth of [Options.MaxTableBytes]. Any client can fill the
-// tables. Therefore the last tenth is reserved for brokers on hosts whose brokers need at most a hundredth of the
-// limit. A broker can then register again after a restart. The parameter next is the state after the command.
+// canUseReserve reports whether a command may use the last tenth of [Options.MaxTableBytes]. KV entries may not, so that
+// a program that fills the tables by mistake does not keep brokers from registering. The parameter next is the state
+// after the command.
 func (s *State) canUseReserve(c command, next *State) bool {
 	switch c := c.(type) {
 	case putKVCommand:
@@ -113,44 +113,19 @@ func (s *State) canUseReserve(c command, next *State) bool {
 	case registerTopicCommand, kvBatchCommand:
 		return false
 	case registerCommand:
-		l := next.Live(c.r.Cluster, c.r.Broker, c.r.Addr)
-		return l != nil && l.Host == c.r.Host && !s.addsUncounted(c, next) && len(c.r.Mappings) == 0 && !next.hostNeeds(l.Host, s.options.MaxTableBytes/100)
+		return !c.r.Level1 || s.isOfSmallHost(c, next)
 	}
 	return true
-}
-
-// addsUncounted reports whether c adds data that hostNeeds does not count: static mappings, or topics for a broker of another
-// host. Such a command must not use the last tenth of the tables, even if it frees as much as it adds. A host could repeat
-// this swap until that tenth is full.
-func (s *State) addsUncounted(c command, next *State) bool {
-	register, ok := c.(registerCommand)
-	if !ok {
-		return false
-	}
-	of, _ := next.index.get(register.r.Broker)
-	addsNames := next.topics.bytes+next.index.bytes > s.topics.bytes+s.index.bytes
-	return next.mapped > s.mapped || addsNames && of.host != register.r.Host
-}
-
-// hostNeeds reports whether the brokers of a host need more than size bytes. It counts their topics, except for those
-// that only clients on other hosts have registered. Static mappings do not count.
-func (s *State) hostNeeds(host string, size int64) bool {
-	keys, _ := s.hosts.get(host)
-	for key := range keys.all() {
-		l := s.LiveByKey(key)
-		of, _ := s.index.get(l.Broker)
-		size -= int64(groupBytes + sizeOfLive(key, l) + of.topics.bytes(topicBytes+queueBytes) - of.foreign.bytes(topicBytes+queueBytes))
-		if size < 0 {
-			return true
-		}
-	}
-	return false
 }
 
 func remarkFull(size, limit int64) string {
 	return fmt.Sprintf("the name server is full: topics, brokers and KV would take %d bytes of memory and may take %d; "+
 		"delete some, or raise maxTableBytes with: namesrv config set", size, limit)
 }
+
+// topicLimit returns how many topics the tables may contain for one broker name. The limit is twice that of a single
+// registration, because topics that a broker has deleted usually stay in the tables.
+func (s *State) topicLimit() int64 { return 2 * s.options.MaxTopicsPerRegistration }
 
 // addsTooManyTopics reports whether this command adds topics to a broker name that then has more than limit topics. The
 // limit is necessary because the removal of a broker and a change of its permissions modify all its topics, and delay

@@ -5,7 +5,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"namesrv/fsm/history"
 	"namesrv/remoting/protocol"
 )
 
@@ -70,26 +69,6 @@ func TestRegisterTopicIsAllOrNothing(t *testing.T) {
 				t.Errorf("perm %d, want %d", got, tc.perm)
 			}
 		})
-	}
-}
-
-// TestOnlyBrokerChangesItsTopics promises that no other client can take the queues of a live broker out of the routes.
-// A broker with enableSingleTopicRegister=true changes its own topics with request code 217.
-func TestOnlyBrokerChangesItsTopics(t *testing.T) {
-	w := newWorld(t)
-	w.apply(WithCause(EncodeRegister(reg("x", 0, "A")), history.Cause{Host: "10.0.0.1"}))
-	w.apply(WithCause(EncodeRegister(reg("x", 1, "B")), history.Cause{Host: "10.0.0.2"}))
-	set := func(topic, host string, perm int32) {
-		queues := []protocol.QueueData{{BrokerName: "x", Perm: perm}}
-		if r := w.apply(WithCause(EncodeRegisterTopic(topic, queues), history.Cause{Host: host})); r.Code != protocol.Success {
-			t.Errorf("%s from %s: %+v", topic, host, r)
-		}
-	}
-	set("t1", "10.0.0.2", 0)
-	set("new", "10.0.0.2", 2)
-	set("t2", "10.0.0.1", 4)
-	if w.perm("t1", "x") != 6 || w.perm("new", "x") != 2 || w.perm("t2", "x") != 4 {
-		t.Errorf("permissions %d, %d and %d, want 6, 2 and 4", w.perm("t1", "x"), w.perm("new", "x"), w.perm("t2", "x"))
 	}
 }
 

@@ -29,18 +29,24 @@ func (c deleteTopicCommand) apply(s *State, _ uint64) (*State, Result) {
 	}
 }
 
-// apply handles request code 217, which sets the queues of a topic on some brokers. If one of the brokers is unknown, or
-// the sender is not allowed to change its queues, apply stores nothing. Like the Apache name server, it returns Success
-// in all cases.
+// apply handles request code 217, which sets the queues of a topic on some brokers. If one of the brokers is unknown, it
+// stores nothing, but returns Success like the Apache name server.
 func (c registerTopicCommand) apply(s *State, _ uint64) (*State, Result) {
-	d := s.edit()
-	t := d.topic(c.topic)
-	if slices.ContainsFunc(c.queues, func(q protocol.QueueData) bool { return !c.maySet(s, t, q.BrokerName) }) {
+	if slices.ContainsFunc(c.queues, func(q protocol.QueueData) bool { return s.Broker(q.BrokerName) == nil }) {
 		return s, Result{Code: protocol.Success}
 	}
+	if c.level1 {
+		return c.applyAtLevel1(s)
+	}
+	d := s.edit()
+	return c.commit(d, c.setQueues(d), s.topicLimit())
+}
+
+// setQueues stores the queues of the command, and returns the entries that have changed.
+func (c registerTopicCommand) setQueues(d *draft) (changed []*QueueEntry) {
+	t := d.topic(c.topic)
 	sorted := slices.Clone(c.queues)
 	slices.SortStableFunc(sorted, func(a, b protocol.QueueData) int { return strings.Compare(a.BrokerName, b.BrokerName) })
-	var changed []*QueueEntry
 	for i, q := range sorted {
 		if i+1 < len(sorted) && sorted[i+1].BrokerName == q.BrokerName {
 			continue // if a broker is listed twice, the last one counts
@@ -53,47 +59,22 @@ func (c registerTopicCommand) apply(s *State, _ uint64) (*State, Result) {
 			}
 			declared = t.Queues[at].Declared
 		}
-		entries := d.entriesOf(s.Broker(q.BrokerName).Name)
+		entries := d.entriesOf(d.base.Broker(q.BrokerName).Name)
 		changed = append(changed, entries.get(declared, want))
 		entries.keep()
 	}
 	if len(changed) > 0 {
 		d.replaceTopic(t, t.withQueues(changed))
 	}
-	limit := s.options.MaxTopicsPerRegistration
+	return changed
+}
+
+// commit ends the command, unless it has given a broker more than limit topics.
+func (c registerTopicCommand) commit(d *draft, changed []*QueueEntry, limit int64) (*State, Result) {
 	if slices.ContainsFunc(changed, func(e *QueueEntry) bool { return d.addsTooManyTopics(e.Broker, limit) }) {
-		return s, Result{Code: protocol.SystemError, Remark: remarkTooManyInTotal(limit)}
-	}
-	for _, e := range changed {
-		if of, _ := s.index.get(e.Broker); of.host != c.host && !c.isFromMaster(s, e.Broker) {
-			d.markNewAsForeign(e.Broker)
-		}
+		return d.base, Result{Code: protocol.SystemError, Remark: remarkTooManyInTotal(limit)}
 	}
 	return d.commit(), Result{Code: protocol.Success, Count: len(c.queues), Changed: d.dirty()}
-}
-
-// maySet reports whether the client that sent the command is allowed to set the queues of a topic on a broker. If the
-// broker itself has registered the topic, only a client on the host of the master is allowed to do that. Otherwise,
-// any client could remove these queues from the routes. Masters use this request (code 217) if
-// enableSingleTopicRegister=true is set.
-func (c registerTopicCommand) maySet(s *State, t *Topic, broker string) bool {
-	if s.Broker(broker) == nil {
-		return false
-	}
-	at, found := t.find(broker, 0)
-	if !found || t.Queues[at].Declared == (QueueSettings{}) {
-		return true
-	}
-	return c.isFromMaster(s, broker)
-}
-
-// isFromMaster reports whether c comes from the host that runs the master of a group and has also registered its topics. The
-// second condition guards against a client that poses as master. That client must first register the topics, and replaceHost
-// then undoes its changes when the real master registers again.
-func (c registerTopicCommand) isFromMaster(s *State, broker string) bool {
-	master := s.MasterOf(s.Broker(broker).Cluster, broker)
-	of, _ := s.index.get(broker)
-	return master != nil && master.IsFrom(c.host) && (master.Host == of.host || of.host == UnknownHost)
 }
 
 // apply handles request codes 205 and 327, which change the write permission of all topics

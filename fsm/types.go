@@ -246,15 +246,9 @@ type Live struct {
 	HAServerAddr  string
 	Filters       []string // addresses of filter servers, as the broker sent them
 
-	// Host is the IP address of the broker's host. The comment of [State.Register] says which host this is. The event
-	// about the removal of the broker names this host, because the history has limited space for each host.
+	// Host is the IP address from which the broker has first registered. The event about the removal of the broker names
+	// this host, because the history has limited space for each host.
 	Host string
-}
-
-// IsFrom reports whether requests from a host can come from the broker itself. This is the case if the host has
-// registered the broker, or if the address of the broker contains the IP address of the host.
-func (l *Live) IsFrom(host string) bool {
-	return l.Host == host || l.Host == UnknownHost || protocol.IsAt(l.Addr, host)
 }
 
 // The method same reports whether two registrations of one broker are equal, apart from their log indexes.

@@ -7,7 +7,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/cluster"
-	"namesrv/fsm"
 	"namesrv/fsm/history"
 	"namesrv/internal/loglimit"
 	"namesrv/remoting"
@@ -28,9 +27,8 @@ func unlessAbsent(err error) error {
 // auditLog writes log lines that say which client has requested which change over the client port, and whether the
 // change has succeeded.
 type auditLog struct {
-	log    hclog.Logger
-	group  Group
-	tables *Tables
+	log   hclog.Logger
+	group Group
 
 	lines loglimit.PerClient // limits the log lines about changes
 	more  loglimit.PerClient // limits the log lines which say that other lines were left out
@@ -52,11 +50,7 @@ func (a *auditLog) record(what string, c *remoting.Conn, err error, target ...an
 	if err == nil || errors.Is(err, cluster.ErrUnknownOutcome) {
 		subject = subjectOf(what, line[2:]) // each changed object has its own limit of log lines
 	}
-	broker := ""
-	if len(target) > 1 && target[0] == "broker" {
-		broker, _ = target[1].(string)
-	}
-	if host := c.Host() + " " + otherHost(c, a.tables.State(), broker); !a.lines.Allow(host, subject) {
+	if host := c.Host(); !a.lines.Allow(host, subject) {
 		if a.more.Allow(host, "") {
 			a.log.Info("a client sends many changes: not every one is logged", line[:2]...)
 		}
@@ -86,27 +80,4 @@ func subjectOf(what string, fields []any) string {
 		subject = fmt.Append(append(subject, 0), fields[i])
 	}
 	return string(subject)
-}
-
-// usualGroup is how many brokers of a group otherHost looks at. A client can register thousands.
-const usualGroup = 16
-
-// otherHost returns the host of a broker in a group that does not run on the host of a client, or "" if there is none. What a
-// client does to such a group has its own limit of log lines. Otherwise, the client could first change many brokers of its
-// own, and the log would not show what it does to others.
-func otherHost(c *remoting.Conn, before *fsm.State, broker string) string {
-	g := before.Broker(broker)
-	if g == nil {
-		return ""
-	}
-	seen := 0
-	for l := range before.LivesOf(g) {
-		if l.Host != c.Host() {
-			return l.Host
-		}
-		if seen++; seen == usualGroup {
-			return "unknown"
-		}
-	}
-	return ""
 }

@@ -2,7 +2,6 @@ package nameserver
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -189,46 +188,5 @@ func TestSettingOfTheNextStart(t *testing.T) {
 	}
 	if len(want) > 0 {
 		t.Errorf("not listed: %v", want)
-	}
-}
-
-// TestFloodDoesNotHideChanges promises that the log names a client that changes the broker of another host, even if the
-// client has first changed so many brokers of its own that their changes are no longer logged.
-func TestFloodDoesNotHideChanges(t *testing.T) {
-	r, _, log := newAuditedRig(t)
-	stranger, victim := r.dialFrom("127.0.0.2"), master("T", "V")
-	for i := range 250 {
-		own := master("T", "V")
-		own.name, own.addr = fmt.Sprint("own", i), fmt.Sprintf("127.0.0.2:%d", 1+i)
-		stranger.register(own)
-		stranger.want(protocol.Success, protocol.WipeWritePermOfBroker, fields{"brokerName": own.name})
-	}
-	stranger.register(master("T", "V", "W"))
-	stranger.want(protocol.Success, protocol.WipeWritePermOfBroker, fields{"brokerName": victim.name})
-	usurper := master("T", "V")
-	usurper.addr = "127.0.0.2:1000"
-	stranger.register(usurper)
-	lines := log.since(0)
-	for _, what := range []string{"a broker's registration changed: broker=" + victim.name, "wipe write permission: who=127.0.0.2", "two live addresses claim one broker id: "} {
-		if !slices.ContainsFunc(lines, func(line string) bool {
-			return strings.Contains(line, what) && strings.Contains(line, "broker="+victim.name+" ") && strings.Contains(line, "=127.0.0.2:")
-		}) {
-			t.Errorf("no line with %q about the broker", what)
-		}
-	}
-}
-
-// TestManyHostsDoNotHideTheClient promises that the log names a client that replaces a broker, even if hundreds of other
-// hosts have used up the limits of the log.
-func TestManyHostsDoNotHideTheClient(t *testing.T) {
-	r, _, log := newAuditedRig(t)
-	b := master("T", "V")
-	for i := range 700 {
-		b.addr = fmt.Sprint("10.6.6.6:", i)
-		r.dialFrom(fmt.Sprintf("127.1.%d.%d", i/200, 1+i%200)).register(b)
-	}
-	r.dialFrom("127.0.0.66").register(master("T", "V"))
-	if !slices.ContainsFunc(log.since(0), func(line string) bool { return strings.Contains(line, "connection=127.0.0.66:") }) {
-		t.Error("no line names the last client")
 	}
 }

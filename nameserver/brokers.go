@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -33,46 +32,13 @@ func (h *brokerHandlers) clusterInfo(ctx context.Context, _ *remoting.Conn, _ *p
 	return withBody(h.list.get(h.tables, basisOf, brokerList))
 }
 
-// maxBrokerList is how many bytes the brokers in the list of all brokers may need. It is enough for 50,000 brokers.
-const maxBrokerList = protocol.MaxFrame - 64<<10
-
-// brokerList encodes the list of all brokers. Any client can register so many brokers that the list does not fit into
-// an answer. The hosts whose brokers need the most space are then left out, as in a route.
+// brokerList encodes the list of all brokers.
 func brokerList(st *fsm.State) []byte {
-	sizes := make(map[string]int)
-	for g := range st.Brokers() {
-		group := 150 + 3*sizeInJSON(g.Name) + 2*sizeInJSON(g.Cluster) + sizeInJSON(g.Zone)
-		for l := range st.LivesOf(g) {
-			sizes[l.Host] += group + sizeInJSON(l.Addr)
-		}
-	}
-	without, dropped := largestHosts(sizes, maxBrokerList), make(map[string]bool)
 	var brokers []protocol.BrokerData
 	for g := range st.Brokers() {
-		if addrs, _ := membersOf(st, g, without); len(addrs) > 0 {
-			brokers = append(brokers, protocol.BrokerData{Name: g.Name, Cluster: g.Cluster, Zone: g.Zone, ActingMaster: g.Acting, Addrs: addrs})
-		} else {
-			dropped[g.Name] = true
-		}
+		brokers = append(brokers, protocol.BrokerData{Name: g.Name, Cluster: g.Cluster, Zone: g.Zone, ActingMaster: g.Acting, Addrs: g.Addrs})
 	}
-	var clusters []protocol.Cluster
-	for _, c := range st.Clusters() {
-		if c.Brokers = slices.DeleteFunc(c.Brokers, func(name string) bool { return dropped[name] }); len(c.Brokers) > 0 {
-			clusters = append(clusters, c)
-		}
-	}
-	return protocol.AppendClusterInfo(nil, brokers, clusters)
-}
-
-// sizeInJSON returns an upper bound for the size of a text in JSON, in bytes.
-func sizeInJSON(text string) int {
-	size := len(text)
-	for _, b := range []byte(text) {
-		if b < ' ' || b > '~' || b == '"' || b == '/' || b == '\\' {
-			size += len(`\u0000`) - 1
-		}
-	}
-	return size
+	return protocol.AppendClusterInfo(nil, brokers, st.Clusters())
 }
 
 // remarkMemberGroup is the remark of every answer to GET_BROKER_MEMBER_GROUP, even if the request succeeds. The Apache

@@ -12,7 +12,7 @@ import (
 )
 
 // conflictLog counts and logs registrations that replace the registration of another broker, or claim its id, although
-// that broker seems to be alive. The client port has no access control, so such registrations are accepted, as on the
+// that broker seems to be alive. Such registrations are accepted, as on the
 // Apache name server. The log contains the address of the sender.
 type conflictLog struct {
 	// Numbers of registrations, in this order: those that took a broker id from another address that seems to be alive,
@@ -66,7 +66,7 @@ func (h *registrationHandlers) warnOfSameID(holder *fsm.Live, r *registration, r
 		outcome, count = "it was ignored, since the other has a higher state version", &h.conflicts.ignored
 	}
 	count.Add(1)
-	if h.conflicts.warnings.Allow(r.from.Host()+" "+holder.Host, "id "+r.who.addr+" "+holder.Addr) {
+	if h.conflicts.warnings.Allow(r.from.Host(), "id "+r.who.addr+" "+holder.Addr) {
 		h.log.Warn("two live addresses claim one broker id: remove the wrong one with namesrv broker evict ADDRESS", "broker", r.who.broker,
 			"cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr, "connection", r.from.RemoteAddr(), "other", holder.Addr, "outcome", outcome)
 	}
@@ -83,24 +83,6 @@ func (h *registrationHandlers) ignoreOtherMaster(r *registration) fsm.RegisterOu
 	return fsm.RegisterOutcome{Conflict: true}
 }
 
-// logUnregistration logs which client unregistered a broker. The log level is warning, unless the request came over the
-// only connection of the broker.
-func logUnregistration(log changeLog, l *fsm.Live, own bool) {
-	level, what := hclog.Info, "broker unregistered"
-	if !own {
-		level, what = hclog.Warn, "broker unregistered over a connection that is not its own"
-	}
-	log(level, what, brokerFields(l)...)
-}
-
-// logForeignUnregistration logs that a client has tried to unregister a broker that runs on another host.
-func (h *registrationHandlers) logForeignUnregistration(l *fsm.Live, c *remoting.Conn) {
-	if h.conflicts.warnings.Allow(c.Host(), "unregister "+l.Addr) {
-		h.log.Warn("an unregistration is ignored, because it comes from another host than the broker", append(brokerFields(l),
-			"host", l.Host, "connection", c.RemoteAddr())...)
-	}
-}
-
 // logDisconnected logs that brokers have closed their last connection to this peer. The log line contains the address
 // of the client, because it can be another program that has registered in the name of the broker.
 func (h *registrationHandlers) logDisconnected(c *remoting.Conn, keys []string) {
@@ -110,12 +92,6 @@ func (h *registrationHandlers) logDisconnected(c *remoting.Conn, keys []string) 
 			h.changeLog(c, l.Broker)(hclog.Info, "a broker has closed its last connection to this peer", brokerFields(l)...)
 		}
 	}
-}
-
-// isOnlyConnection reports whether the broker has registered over the given connection, and over no other connection to
-// this peer.
-func (h *registrationHandlers) isOnlyConnection(c *remoting.Conn, key string) bool {
-	return h.sessions.isConnected(key, c.ID()) && len(h.sessions.otherClients(key, c.ID())) == 0
 }
 
 func keyOf(l *fsm.Live) string { return fsm.Key(l.Cluster, l.Broker, l.Addr) }

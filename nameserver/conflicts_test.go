@@ -97,8 +97,8 @@ func TestEvict(t *testing.T) {
 	}
 }
 
-// TestLogNamesWhoActsOnALiveBroker promises a warning with the address of the client for each request that changes or
-// removes the registration of a connected broker.
+// TestLogNamesWhoActsOnALiveBroker promises a warning with the address of the client for each request that changes
+// the registration of a connected broker.
 func TestLogNamesWhoActsOnALiveBroker(t *testing.T) {
 	real := master("t1", "t2")
 	for _, tc := range []struct {
@@ -106,11 +106,6 @@ func TestLogNamesWhoActsOnALiveBroker(t *testing.T) {
 		do   func(c *client)
 		want string
 	}{
-		{"unregisters it", func(c *client) { c.want(protocol.Success, protocol.UnregisterBroker, real.unregister()) }, "broker unregistered over a connection that is not its own"},
-		{"registers and then unregisters it", func(c *client) {
-			c.register(real)
-			c.want(protocol.Success, protocol.UnregisterBroker, real.unregister())
-		}, "broker unregistered over a connection that is not its own"},
 		{"takes its topics", func(c *client) {
 			b := real
 			b.topics, b.counter = []string{"x", "y"}, 2
@@ -195,57 +190,6 @@ func TestUnknownOutcomeIsLogged(t *testing.T) {
 				t.Errorf("applied=%v: no line with %q names the client", applied, what)
 			}
 		}
-	}
-}
-
-// TestChangesToOthersAreAlwaysLogged promises that one line names both the client and the broker that it has changed, even
-// if decoys have used up all limits of the log, and another host has just done the same.
-func TestChangesToOthersAreAlwaysLogged(t *testing.T) {
-	r, owner, log := newAuditedRig(t)
-	victim := master("T", "V")
-	owner.register(victim)
-	for i := range 1000 {
-		r.service.changes.Allow(strconv.Itoa(i), strconv.Itoa(i))
-	}
-	newGroup := victim // the group can be new when a registration arrives, and belong to a real broker when it is applied
-	newGroup.name = "new"
-	if r.dialFrom("127.1.1.1").register(newGroup); !strings.Contains(strings.Join(log.since(0), "\n"), "broker=new cluster=") {
-		t.Error("no line about a new group")
-	}
-	sameBroker, newSlave, newMaster, nextMaster := master("T", "V", "W"), victim, victim, victim
-	newSlave.id, newSlave.addr, newMaster.addr, nextMaster.addr = 5, "10.6.6.7:1", "10.6.6.7:2", "10.6.6.7:3"
-	for i, b := range []broker{sameBroker, newSlave, newMaster, nextMaster} {
-		host := "127.1.0." + strconv.Itoa(1+i)
-		r.dialFrom(host).register(b)
-		if !slices.ContainsFunc(log.since(0), func(line string) bool {
-			return strings.Contains(line, "broker="+victim.name+" ") && strings.Contains(line, "index=") && strings.Contains(line, "connection="+host+":")
-		}) {
-			t.Errorf("no line names %s, which has registered %s", host, b.addr)
-		}
-	}
-}
-
-// TestDecoysDoNotHideARemoval covers a client that first changes a large group of its own, and the brokers of an accomplice.
-func TestDecoysDoNotHideARemoval(t *testing.T) {
-	r, owner, log := newAuditedRig(t)
-	victim := master("T", "V")
-	owner.register(victim)
-	attacker, accomplice := r.dialFrom("127.0.0.2"), r.dialFrom("127.0.0.3")
-	for i := range 300 {
-		decoy := master("D", "E")
-		decoy.name, decoy.id, decoy.addr = "decoy", i, "10.6.6.7:"+strconv.Itoa(1+i)
-		if i > 290 {
-			accomplice.register(decoy)
-			decoy.cluster = "other"
-		}
-		attacker.register(decoy)
-	}
-	victim.cluster = "other"
-	attacker.register(victim)
-	if !slices.ContainsFunc(log.since(0), func(line string) bool {
-		return strings.Contains(line, "broker="+victim.name+" ") && strings.Contains(line, "index=") && strings.Contains(line, "connection=127.0.0.2:")
-	}) {
-		t.Error("no line names the attacker together with the broker")
 	}
 }
 

@@ -91,7 +91,7 @@ func (d *deadlineTable) updatedTable(keys []string) *liveness.Table {
 }
 
 func keyOfLive(id string, l *fsm.Live) liveness.Key {
-	return liveness.Key{ID: id, Registered: l.Registered, Timeout: timeoutOf(l.TimeoutMillis), Host: l.Host}
+	return liveness.Key{ID: id, Registered: l.Registered, Timeout: timeoutOf(l.TimeoutMillis)}
 }
 
 func registeredKeys(s *fsm.State) iter.Seq[liveness.Key] {

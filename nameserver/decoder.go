@@ -21,7 +21,6 @@ type registrationDecoder struct {
 	cores  chan struct{} // limits how many large bodies are decoded at the same time, so that CPU cores stay free for other requests
 
 	inflating limiter // limits how many small compressed bodies are decoded at the same time
-	lookups   limiter // limits how many host names of brokers are looked up at the same time, see registration.isAtAddr
 }
 
 // sizeClass limits how many registrations of similar size are handled at the same time.
@@ -46,7 +45,7 @@ const quickBody = 256 << 10
 const maxWaitingCompressed = 256
 
 func newRegistrationDecoder(tables *Tables) *registrationDecoder {
-	d := &registrationDecoder{tables: tables, cores: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), lookups: newLimiter(16), sizes: []*sizeClass{
+	d := &registrationDecoder{tables: tables, cores: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), sizes: []*sizeClass{
 		{bytes: 32 << 10},                         // enough for a registration with several hundred topics
 		{bytes: 2 << 20, limiter: newLimiter(16)}, // enough for a registration with 10,000 topics and names of 150 bytes
 		{bytes: maxRegistration, limiter: newLimiter(1)},

@@ -20,7 +20,6 @@ import (
 	"namesrv/fsm"
 	"namesrv/internal/awake"
 	"namesrv/internal/membership"
-	"namesrv/internal/settings"
 	"namesrv/nameserver/peerpb"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
@@ -164,6 +163,8 @@ func (g *fakeGroup) locked(f func() bool) bool {
 	return f()
 }
 
+func (g *fakeGroup) FeatureLevel() uint32 { return fsm.Level }
+
 func (g *fakeGroup) Applied() uint64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -263,11 +264,10 @@ func (r *rig) dial() *client {
 	return c
 }
 
-// enableOrders changes a setting, so that routes contain the configurations of ordered topics. Clients cannot change
-// this setting, only administrators can.
+// enableOrders changes a setting, so that routes contain the configurations of ordered topics.
 func (r *rig) enableOrders() {
 	r.t.Helper()
-	if err := r.service.SetSettings(context.Background(), map[string]string{settings.OrderMessageEnable: "true"}); err != nil {
+	if err := r.service.SetSettings(context.Background(), map[string]string{"orderMessageEnable": "true"}); err != nil {
 		r.t.Fatal(err)
 	}
 }

@@ -82,26 +82,18 @@ func (h *registrationHandlers) queryDataVersion(ctx context.Context, conn *remot
 	if req.OneWay() {
 		return nil // the sender expects no answer, and recordArrival has already recorded the sign of life
 	}
-	own := h.sessions.isFrom(key, conn)
-	var heard []string // broker whose deadline the leader extends
-	if own {
-		heard = append(heard, key)
-	}
-	expiring, err := h.group.ReadIndex(ctx, heard...)
-	if err == nil && !own && h.sessions.isFrom(key, conn) { // the broker has registered at another peer, and this one has only now learned of it
-		own = true
-		expiring, err = h.group.ReadIndex(ctx, key)
-	}
+	expiring, err := h.group.ReadIndex(ctx, key)
 	if err != nil {
 		return refusalFor(req, failureOf(err))
 	}
+	h.sessions.recordRequest(key, conn, req.Version) // this peer may only now have learned that the broker has registered at another one
 	c := versionChanged()
 	live := h.tables.State().LiveByKey(key)
 	if live == nil {
 		return c
 	}
 	c.Body = live.DataVersion.AppendJSON(nil)
-	if own && !expiring && given && live.DataVersion == asked {
+	if !expiring && given && live.DataVersion == asked {
 		c.ExtFields["changed"] = "false"
 	}
 	return c

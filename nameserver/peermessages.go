@@ -126,7 +126,7 @@ func (l *LeaderTasks) answerPeer(payload []byte) ([]byte, error) {
 }
 
 // answerQuestion answers the question of another peer about some brokers: whether each of them is connected to this
-// peer, and how long it has been silent, see session.silentFor.
+// peer, and how long it has been silent.
 func (s *Sessions) answerQuestion(q *peerpb.Question) *peerpb.Answer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -135,9 +135,8 @@ func (s *Sessions) answerQuestion(q *peerpb.Question) *peerpb.Answer {
 	for i, key := range q.Brokers {
 		a.Brokers[i] = new(peerpb.Answer_Broker)
 		if e := s.byBroker[key]; e != nil {
-			a.Brokers[i].Connected = e.isConnected(now)
-			a.Brokers[i].FromOwnHost = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return c.registered && s.isOwnHost(key, c.Conn) })
-			a.Brokers[i].LockedOut = e.mayBeLockedOut(now)
+			a.Brokers[i].Connected = len(e.conns) > 0
+			a.Brokers[i].Registered = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return c.registered })
 			if len(e.conns) > 0 {
 				newest := e.conns[len(e.conns)-1]
 				a.Brokers[i].Source = newest.RemoteAddr()
@@ -145,7 +144,7 @@ func (s *Sessions) answerQuestion(q *peerpb.Question) *peerpb.Answer {
 				a.Brokers[i].Version = newest.version
 			}
 			a.Brokers[i].RequestAgoMillis = uint64((now - e.heard) / time.Millisecond)
-			a.Brokers[i].HeardAgoMillis = proto.Uint64(uint64(e.silentFor(now) / time.Millisecond))
+			a.Brokers[i].HeardAgoMillis = proto.Uint64(a.Brokers[i].RequestAgoMillis)
 		}
 	}
 	return a
@@ -173,8 +172,8 @@ func askAll(ctx context.Context, members raftMembers, keys []string) []liveness.
 	for _, brokers := range answers {
 		for i, b := range brokers {
 			seen[i].PeerBusy = isBusy
-			seen[i].Incomplete = seen[i].Incomplete || missing && !b.FromOwnHost
-			seen[i].Connected = seen[i].Connected || b.Connected || b.LockedOut
+			seen[i].Incomplete = seen[i].Incomplete || missing && !b.Registered
+			seen[i].Connected = seen[i].Connected || b.Connected
 			if b.HeardAgoMillis == nil {
 				continue
 			}

@@ -84,7 +84,6 @@ func (h *registrationHandlers) register(ctx context.Context, c *remoting.Conn, r
 		h.sessions.detach(r.who.key(), c.ID())
 	} else {
 		h.sessions.recordRegistration(r.who.key(), c, req.Version)
-		c.Keep()
 	}
 	return h.registerAnswer(r.who, outcome.Conflict)
 }
@@ -272,9 +271,9 @@ func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string) change
 	}
 }
 
-// maxOrderList is the maximum size of the configuration of ordered topics in an answer, in bytes. Any client can store a large
-// configuration, which every broker would get every 30 seconds.
-const maxOrderList = 1 << 20
+// maxOrderList is the maximum size of the configuration of ordered topics in an answer, in bytes. A larger one does not fit
+// into a frame, and the broker would get no answer at all.
+const maxOrderList = protocol.MaxFrame - 64<<10
 
 // registerAnswer returns the answer to a registration. A slave gets the address of its master, and every broker gets
 // the configuration of ordered topics.

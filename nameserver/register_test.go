@@ -212,16 +212,17 @@ func BenchmarkRegister(b *testing.B) {
 	}
 }
 
-// TestLargeOrderConfigurationIsNotSent promises that clients cannot make every answer to a registration large by
-// storing a large configuration of ordered topics.
-func TestLargeOrderConfigurationIsNotSent(t *testing.T) {
+// TestLargeOrderConfiguration promises that a broker gets the configuration of ordered topics, and still gets an answer if
+// the configuration does not fit into a frame.
+func TestLargeOrderConfiguration(t *testing.T) {
 	r := newRig(t)
 	c := r.dial()
 	c.want(0, protocol.UpdateNamesrvConfig, nil, []byte("returnOrderTopicConfigToBroker=true")...)
-	for _, size := range []int{10, maxOrderList} {
-		c.want(0, protocol.PutKVConfig, fields{"namespace": fsm.OrderNamespace, "key": "T", "value": strings.Repeat("b", size)})
-		if sent := len(c.register(master("t1", "t2")).Body) > 0; sent != (size == 10) {
-			t.Errorf("%d bytes: sent %v", size, sent)
+	const size = 3 << 20
+	for n := 1; n <= 6; n++ {
+		c.want(0, protocol.PutKVConfig, fields{"namespace": fsm.OrderNamespace, "key": fmt.Sprint("T", n), "value": strings.Repeat("b", size)})
+		if sent := len(c.register(master("t1", "t2")).Body) > 0; sent != (n*size < maxOrderList) {
+			t.Errorf("%d bytes: sent %v", n*size, sent)
 		}
 	}
 }

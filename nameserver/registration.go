@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 	"unsafe"
 
 	"namesrv/fsm"
@@ -23,6 +22,7 @@ type registration struct {
 	req    *protocol.Command
 	who    brokerID
 	from   *remoting.Conn
+	level1 bool       // the cluster still needs commands of version 1, see fsm.IsLevel1
 	digest uint64     // hash of the request, see digestOf
 	last   comparison // last registration of the broker that did not change the tables
 
@@ -57,8 +57,9 @@ func (h *registrationHandlers) newRegistration(ctx context.Context, c *remoting.
 	if err := protocol.CheckCRC(req.Body, req.ExtFields); err != nil {
 		return nil, err
 	}
+	level1 := fsm.IsLevel1(h.group.FeatureLevel())
 	r := &registration{
-		req: req, who: who, from: c, digest: digestOf(req, c.Host(), h.hashSeed), last: h.sessions.lastComparison(who.key()), decoder: h.decoder, release: noRelease,
+		req: req, who: who, from: c, level1: level1, digest: digestOf(req, level1, h.hashSeed), last: h.sessions.lastComparison(who.key()), decoder: h.decoder, release: noRelease,
 	}
 	if r.last.digest == r.digest {
 		return r, nil
@@ -73,34 +74,9 @@ func (r *registration) decode(ctx context.Context) (err error) {
 	}
 	r.reg, r.release, err = r.decoder.decode(ctx, r.req, r.who)
 	if err == nil {
-		r.reg.Request, r.reg.Host, r.reg.AtAddr = r.digest, r.from.Host(), r.isAtAddr(ctx)
+		r.reg.Request, r.reg.Host, r.reg.Level1 = r.digest, r.from.Host(), r.level1
 	}
 	return err
-}
-
-// lookupTime limits how long a registration waits for the IP addresses of a broker's host name.
-const lookupTime = time.Second
-
-// isAtAddr reports whether the host name in the address of the broker stands for the IP address of the client that has
-// sent the registration. It only looks up the name if another host counts as the host of the broker. The result is also
-// false if this takes too long, or if the address contains an IP address.
-func (r *registration) isAtAddr(ctx context.Context) bool {
-	state, host := r.decoder.tables.State(), r.from.Host()
-	group := state.Broker(r.who.broker)
-	if group == nil || protocol.HostOf(r.who.addr) != "" {
-		return false
-	}
-	if live := state.LiveOf(group, r.who.addr); live == nil || live.Host == host {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, lookupTime)
-	defer cancel()
-	release, err := r.decoder.lookups.acquire(ctx)
-	if err != nil {
-		return false
-	}
-	defer release()
-	return remoting.ResolvesTo(ctx, r.who.addr, host)
 }
 
 // compare returns what a registration would change in the tables. It avoids comparing all topics if the result is
@@ -162,10 +138,10 @@ func (r *registration) hasNewVersion(live *fsm.Live) bool {
 	return r.reg != nil && len(r.reg.Topics) > 1 && (live == nil || live.DataVersion != r.reg.DataVersion)
 }
 
-// digestOf hashes everything in a registration that a name server uses, and the host that has sent it. A repeated registration must have the same
+// digestOf hashes everything in a registration that a name server uses, and which rules apply to it. A repeated registration must have the same
 // hash. Therefore digestOf leaves out the field mappingDataVersion, into which a 5.x broker writes the current time,
 // and the checksum of the body, which changes with this field.
-func digestOf(req *protocol.Command, host string, seed maphash.Seed) uint64 {
+func digestOf(req *protocol.Command, level1 bool, seed maphash.Seed) uint64 {
 	var h maphash.Hash
 	h.SetSeed(seed)
 	add := func(text string) {
@@ -173,7 +149,7 @@ func digestOf(req *protocol.Command, host string, seed maphash.Seed) uint64 {
 		h.WriteString(text)
 	}
 	maphash.WriteComparable(&h, req.Version)
-	add(host)
+	maphash.WriteComparable(&h, level1)
 	for _, name := range slices.Sorted(maps.Keys(req.ExtFields)) {
 		if name != "bodyCrc32" {
 			add(name)

@@ -3,14 +3,12 @@ package nameserver
 import (
 	"math"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"namesrv/fsm"
-	"namesrv/fsm/history"
 	"namesrv/remoting/protocol"
 )
 
@@ -43,66 +41,6 @@ func TestManyActingMasters(t *testing.T) {
 	actMasters(&r)
 	if took := time.Since(began); took > 5*time.Second {
 		t.Errorf("took %v", took)
-	}
-}
-
-// TestRouteFitsIntoAnAnswer covers texts in a route that belong to no registration: the cluster of a group, which a slave
-// can leave behind, and static mappings. The host that has added them must be left out.
-func TestRouteFitsIntoAnAnswer(t *testing.T) {
-	long := strings.Repeat("\a", 1000)
-	for _, kind := range []string{"cluster", "mapping", "mapping without queues", "mapping and 217"} {
-		static := kind != "cluster"
-		f := fsm.New()
-		apply := func(command []byte, host string) {
-			f.Apply(1, 0, decoded(t, fsm.WithCause(command, history.Cause{Host: host})))
-		}
-		for i := range 3000 {
-			name, host := strconv.Itoa(i), "10.6.6.6"
-			if i == 0 {
-				host = "10.0.0.1"
-			}
-			r := &fsm.Registration{Broker: name, Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: "U"}}}
-			if strings.HasPrefix(kind, "mapping ") && i > 0 {
-				r.Topics[0].Name = "S"
-			}
-			if static {
-				r.Mappings = []protocol.QueueMapping{{Topic: "T", BrokerName: name, Scope: long}}
-			}
-			apply(fsm.EncodeRegister(r), host)
-			if kind == "mapping and 217" && i > 0 { // as many queues without a mapping as mappings without queues
-				other := &fsm.Registration{Broker: name + "q", Addr: "q:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "S"}, {Name: "U"}}}
-				apply(fsm.EncodeRegister(other), host)
-				apply(fsm.EncodeRegisterTopic("T", []protocol.QueueData{{BrokerName: other.Broker, Read: 1}}), host)
-			}
-			if !static {
-				apply(fsm.EncodeRegister(&fsm.Registration{Broker: name, ID: 1, Addr: "b:1", Cluster: long}), host)
-				apply(fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key(long, name, "b:1"), Registered: 1}}), host)
-			}
-		}
-		route := buildRoute(f.State(), "T")
-		if size := len(route.AppendJSON(nil, protocol.Standard)); size > protocol.MaxFrame || route.Brokers[0].Name != "0" {
-			t.Errorf("%s: the route has %d bytes, and begins with the broker %s", kind, size, route.Brokers[0].Name)
-		}
-	}
-}
-
-// TestManyQueuesDisplaceNoBroker promises that a few registrations with very many queues cannot push a broker out of a
-// route, not even if one of them is in the name of another broker on its host.
-func TestManyQueuesDisplaceNoBroker(t *testing.T) {
-	f := fsm.New()
-	register := func(broker, host string, queues int32) {
-		r := &fsm.Registration{Broker: broker, Addr: broker + ":1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T", ReadQueueNums: queues}, {Name: "U"}}}
-		f.Apply(1, 0, decoded(t, fsm.WithCause(fsm.EncodeRegister(r), history.Cause{Host: host})))
-	}
-	register("a", "10.0.0.1", 8)
-	register("b", "10.0.0.1", 8)
-	register("b", "10.6.6.6", maxQueues)
-	for i := range 4 {
-		register("stranger"+strconv.Itoa(i), "10.6.6."+strconv.Itoa(i), 65000)
-	}
-	route := buildRoute(f.State(), "T")
-	if q := route.Queues[0]; q.BrokerName != "a" || q.Read != 8 {
-		t.Errorf("the route begins with %+v", q)
 	}
 }
 

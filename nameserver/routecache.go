@@ -250,17 +250,14 @@ func hasMoreBrokers(state *fsm.State, topic string, limit int) bool {
 	return false
 }
 
-// isLarge reports whether a route has more than about 100 kB when it is encoded as JSON, or more than about 12,000
-// queues. Clients can create very large routes. With static queue mappings, a route can contain millions of queue ids.
+// isLarge reports whether a route has more than about 100 kB when it is encoded as JSON.
+// With static queue mappings, a route can contain millions of queue ids.
 // For an ordered topic, it can contain a long configuration.
 func isLarge(r *protocol.TopicRoute) bool {
 	const escaped = 6 // bytes that a control character needs in JSON
 	n := escaped*len(r.OrderConf) + 100*len(r.Queues)
 	for i := range r.Brokers {
 		n += sizeOfAddrs(r.Brokers[i].Addrs) + 2*len(r.Brokers[i].Name) + len(r.Brokers[i].Cluster) + len(r.Brokers[i].Zone)
-	}
-	for i := range r.Queues {
-		n += sizeOfQueues(r.Queues[i].Read, r.Queues[i].Write)
 	}
 	for i := range r.Mappings {
 		n += 10*len(r.Mappings[i].CurrIDs) + escaped*(len(r.Mappings[i].BrokerName)+len(r.Mappings[i].Scope)+len(r.Mappings[i].Topic))

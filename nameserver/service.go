@@ -61,7 +61,7 @@ func NewService(cfg Config, tables *Tables, group Group, sessions *Sessions) *Se
 		cfg.Guard = access.NewGuard(access.Config{Policy: func() string { return tables.State().AccessPolicy() }})
 	}
 	data := &store{tables: tables, group: group, nodeID: cfg.NodeID, localReads: cfg.LocalReads, withoutLeader: cfg.WithoutLeader, large: newLimiter(1), slowChange: newLimiter(1)}
-	audit := &auditLog{log: cfg.Logger.Named("audit"), group: group, tables: tables}
+	audit := &auditLog{log: cfg.Logger.Named("audit"), group: group}
 	s := &Service{
 		store:           data,
 		topicHandlers:   &topicHandlers{store: data, audit: audit},
@@ -188,9 +188,6 @@ func (s *Service) OnEvent(kind remoting.EventKind, c *remoting.Conn) {
 	}
 	s.clients.Disconnected(c)
 	s.sessions.replicas.Disconnected(c.ID(), kind)
-	if kind != remoting.Closed {
-		s.sessions.connectionLost(c, kind)
-	}
 	s.logDisconnected(c, s.sessions.connectionEnded(c.ID(), kind == remoting.Closed && !s.admission.leaving.Load()))
 }
 

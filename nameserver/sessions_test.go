@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
-	"unsafe"
 
 	"google.golang.org/protobuf/proto"
 
@@ -85,32 +85,41 @@ func TestNewestOfSeveralConnectionsEnds(t *testing.T) {
 	}
 }
 
-// TestRequestsInTheNameOfADeadBroker promises that only the host of a broker, and connections over which it has registered,
-// show that it is alive. Otherwise, any client could keep a dead broker in the routes.
-func TestRequestsInTheNameOfADeadBroker(t *testing.T) {
+// TestHeartbeatsCountFromAnyAddress covers a broker behind NAT whose new connection comes from another IP address.
+func TestHeartbeatsCountFromAnyAddress(t *testing.T) {
 	b := master("t1", "t2")
-	r := newRig(t)
-	first, moved := r.dial(), r.dialFrom("127.0.0.3")
-	first.register(b)
-	moved.register(b)
-	for _, tc := range []struct {
-		from  *client
-		alive bool
-	}{{r.dialFrom("127.0.0.2"), false}, {r.dial(), true}, {moved, true}} {
-		for _, code := range []protocol.Code{protocol.BrokerHeartbeat, protocol.QueryDataVersion} {
-			heard := func() time.Duration { return r.sessions.byBroker[b.key()].heard }
-			before := heard()
-			r.group.set(func(g *fakeGroup) { g.heard = nil })
-			for r.sessions.clock.Now() == before {
-				time.Sleep(time.Millisecond)
-			}
-			tc.from.want(protocol.Success, code, b.unregister())
-			if alive := heard() > before; alive != tc.alive {
-				t.Errorf("request %d: alive %v, want %v", code, alive, tc.alive)
-			}
-			if extended := len(r.group.heard) > 0; extended != (tc.alive && code == protocol.QueryDataVersion) {
-				t.Errorf("request %d: deadline extended %v", code, extended)
-			}
+	for _, code := range []protocol.Code{protocol.BrokerHeartbeat, protocol.QueryDataVersion} {
+		r := newRig(t)
+		first := r.dial()
+		first.register(b)
+		first.Close()
+		r.awaitConns(b, 0)
+		r.group.set(func(g *fakeGroup) { g.heard = nil })
+		r.dialFrom("127.0.0.2").want(protocol.Success, code, b.unregister())
+		if extended := len(r.group.heard) > 0; !r.isConnected(b) || extended != (code == protocol.QueryDataVersion) {
+			t.Errorf("request %d: connected %v, deadline extended %v", code, r.isConnected(b), extended)
+		}
+	}
+}
+
+// TestOldConnectionOfAMovedBroker promises that a connection which a broker has left open at its old source address does
+// not hide its death, and that one which it still uses keeps it connected.
+func TestOldConnectionOfAMovedBroker(t *testing.T) {
+	b := master("t1", "t2")
+	for _, stillUsed := range []bool{false, true} {
+		r := newRig(t)
+		old, moved := r.dial(), r.dialFrom("127.0.0.2")
+		old.register(b)
+		moved.register(b)
+		left := 0
+		if stillUsed {
+			old.register(b)
+			left = 1
+		}
+		moved.Close()
+		r.awaitConns(b, left)
+		if gone := len(r.sessions.recentlyGone()) == 1; gone == stillUsed {
+			t.Errorf("the old connection is still used: %v; the broker is gone: %v", stillUsed, gone)
 		}
 	}
 }
@@ -136,7 +145,7 @@ func TestRemovedBrokersAreForgotten(t *testing.T) {
 	r := newRig(t)
 	c, b := r.dial(), master("t1", "t2")
 	for _, code := range []protocol.Code{protocol.RegisterBroker, protocol.UnregisterBroker} {
-		for i := range minSessions / sessionBytes {
+		for i := range 10 {
 			if b.name = fmt.Sprint("b", i); code == protocol.RegisterBroker {
 				c.register(b)
 			} else {
@@ -164,16 +173,6 @@ func TestManyConnectionsAndNames(t *testing.T) {
 	r.sessions.recordRegistration(fsm.Key("c", "refused", "a"), conn, 513)
 	if n := len(r.sessions.byBroker); n != 1 {
 		t.Errorf("%d brokers are remembered, but only one is registered", n)
-	}
-	for i := range 5000 {
-		r.sessions.getLocked(fsm.Key("c", "removed", fmt.Sprintf("%d %3000d", i, 0)))
-	}
-	remembered := 0
-	for key := range r.sessions.byBroker {
-		remembered += len(key)
-	}
-	if remembered > 2*minSessions {
-		t.Errorf("the remembered names have %d bytes, want at most %d", remembered, 2*minSessions)
 	}
 	if !r.isConnected(b) {
 		t.Error("a registered broker was forgotten")
@@ -209,30 +208,6 @@ func TestManyDisconnectedBrokers(t *testing.T) {
 			delete(want, key)
 		}
 	}
-}
-
-// TestConnectionsThatClaimToBeABroker promises that other clients cannot make a live broker seem disconnected by
-// registering it over many connections and closing them. When the broker registers the next time, the name server knows
-// the broker's own connection again.
-func TestConnectionsThatClaimToBeABroker(t *testing.T) {
-	b := master("t1", "t2")
-	r := newRig(t)
-	real := r.dial()
-	real.register(b)
-	var others []*client
-	for range maxConns {
-		others = append(others, r.dial())
-		others[len(others)-1].register(b)
-	}
-	for i, c := range others {
-		c.Close()
-		r.awaitConns(b, maxConns-1-i)
-	}
-	if !r.isConnected(b) || len(r.sessions.recentlyGone()) > 0 {
-		t.Errorf("connected %v, gone %q; the broker is still connected", r.isConnected(b), r.sessions.recentlyGone())
-	}
-	real.register(b)
-	r.awaitConns(b, 1)
 }
 
 // TestRefusedRegistrationKeepsTheConnection covers a connected broker whose changed registration is refused, because
@@ -286,27 +261,18 @@ func TestUnregistrationWhoseSenderIsGone(t *testing.T) {
 	}
 }
 
-// TestUnregistrationFromAnotherHost promises that only the host of a broker can unregister it, even if another host has
-// also registered it.
+// TestUnregistrationFromAnotherHost promises that an unregistration counts from any address, and that the log names it.
 func TestUnregistrationFromAnotherHost(t *testing.T) {
 	log := new(logText)
 	r := newRig(t, logTo(log))
 	b := master("t1", "t2")
 	r.dial().register(b)
-	stranger := r.dialFrom("127.0.0.2")
-	for range 2 {
-		stranger.want(protocol.Success, protocol.UnregisterBroker, b.unregister())
-		if r.tables.State().LiveByKey(b.key()) == nil {
-			t.Fatal("another host has unregistered the broker")
-		}
-		stranger.register(b)
-	}
-	if lines := log.warnings(); len(lines) != 1 || !strings.Contains(lines[0], "connection=127.0.0.2:") {
-		t.Errorf("warnings %q, want one that names the client", lines)
-	}
-	r.dial().want(protocol.Success, protocol.UnregisterBroker, b.unregister())
+	r.dialFrom("127.0.0.2").want(protocol.Success, protocol.UnregisterBroker, b.unregister())
 	if r.tables.State().LiveByKey(b.key()) != nil {
-		t.Error("the broker could not unregister itself over a new connection")
+		t.Error("the broker is still registered")
+	}
+	if !regexp.MustCompile(`broker unregistered.*connection=127\.0\.0\.2:`).MatchString(strings.Join(log.since(0), "\n")) {
+		t.Errorf("the log does not name the client: %q", log.since(0))
 	}
 }
 
@@ -324,7 +290,7 @@ func TestPeersTogetherKnowABroker(t *testing.T) {
 		t.Errorf("a peer without an answer knows %+v", seen)
 	}
 	for missing, want := range map[string]bool{"stopped": false, "busy": true} {
-		if seen := askAll(t.Context(), answeringMembers{"n1": {FromOwnHost: true}, missing: nil}, []string{"k"})[0]; seen.PeerBusy != want {
+		if seen := askAll(t.Context(), answeringMembers{"n1": {Registered: true}, missing: nil}, []string{"k"})[0]; seen.PeerBusy != want {
 			t.Errorf("a %s peer has not answered: %+v", missing, seen)
 		}
 	}
@@ -378,7 +344,7 @@ func TestHeartbeatsConnect(t *testing.T) {
 	r.dial().register(b)
 	old := r.newest.Load()
 	r.dial().want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
-	if !r.service.isOnlyConnection(old, b.key()) || r.sessions.isConnected(b.key(), r.newest.Load().ID()) {
+	if len(r.sessions.otherClients(b.key(), 0)) != 1 {
 		t.Error("a heartbeat counts as a registration")
 	}
 	r.service.OnEvent(remoting.Closed, old)
@@ -407,74 +373,5 @@ func TestEndOfHeartbeatsProvesNothing(t *testing.T) {
 		if gone := len(r.sessions.recentlyGone()) == 1; gone != wantGone {
 			t.Errorf("the connection with the registration ended as %v: gone %v, want %v", first, gone, wantGone)
 		}
-	}
-}
-
-// TestEndOfForeignConnectionProvesNothing covers a broker without a connection, as after a restart of this peer. Another host must
-// not make it seem dead by registering in its name and disconnecting.
-func TestEndOfForeignConnectionProvesNothing(t *testing.T) {
-	r, b := newRig(t), master("t1", "t2")
-	r.dial().register(b)
-	r.service.OnEvent(remoting.Stopped, r.newest.Load())
-	r.dialFrom("127.0.0.2").register(b)
-	r.service.OnEvent(remoting.Closed, r.newest.Load())
-	if gone := r.sessions.recentlyGone(); len(gone) > 0 {
-		t.Errorf("gone: %q", gone)
-	}
-}
-
-// TestDisplacedConnectionStillCounts covers a broker behind NAT whose IP address has changed. Its heartbeats must count even if a
-// client has registered in its name over so many connections that this peer has forgotten the real one.
-func TestDisplacedConnectionStillCounts(t *testing.T) {
-	r, b := newRig(t), master("t1", "t2")
-	r.dial().register(b)
-	r.dialFrom("127.0.0.2").register(b)
-	moved := r.newest.Load()
-	for range maxConns {
-		r.dialFrom("127.0.0.66").register(b)
-	}
-	if !r.sessions.isFrom(b.key(), moved) {
-		t.Error("the heartbeats of the broker do not count")
-	}
-}
-
-// TestHeartbeatsAfterAnEvictionCount covers a broker behind NAT that connects from another IP address after an eviction.
-func TestHeartbeatsAfterAnEvictionCount(t *testing.T) {
-	r, b := newRig(t), master("t1", "t2")
-	r.dial().register(b)
-	r.service.OnEvent(remoting.Evicted, r.newest.Load())
-	r.dialFrom("127.0.0.2").want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
-	if !r.sessions.isFrom(b.key(), r.newest.Load()) {
-		t.Error("the heartbeats of the broker do not count")
-	}
-}
-
-func TestHeartbeatsDoNotReplaceARegistration(t *testing.T) {
-	r, b := newRig(t), master("t1", "t2")
-	r.dial().register(b)
-	own := r.newest.Load()
-	for range 2 * maxConns {
-		r.dial().want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
-	}
-	if !r.sessions.isConnected(b.key(), own.ID()) {
-		t.Error("the connection of the broker was forgotten")
-	}
-}
-
-// TestCompactFreesTheKeysOfSessions promises that a compaction leaves no name from a request in the sessions, and that the
-// brokers stay connected.
-func TestCompactFreesTheKeysOfSessions(t *testing.T) {
-	r, b := newRig(t), master("t1", "t2")
-	r.dial().register(b)
-	if err := r.service.Compact(); err != nil {
-		t.Fatal(err)
-	}
-	for key := range r.tables.State().Lives() {
-		if unsafe.StringData(r.sessions.byBroker[key].key) != unsafe.StringData(key) {
-			t.Error("the session has its own copy of the key")
-		}
-	}
-	if !r.isConnected(b) {
-		t.Error("the broker is no longer connected")
 	}
 }

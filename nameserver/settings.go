@@ -100,14 +100,14 @@ func listed(names []string) (short []string) {
 	return short
 }
 
-// adminOnly returns those of the given settings that only administrators can change: with "namesrv config set", or in
-// the property file. Requests on the client port must not change them, because anyone can send such requests. An
-// attacker could use these settings to prevent the next start of the server, use up the memory of all peers, exclude
-// live brokers, or lead all producers of a topic to brokers that do not exist.
+// adminOnly returns those of the given settings that can be changed only with "namesrv config set", or in the property
+// file: the addresses of the client port, because clients might not find the server after its next start, and the
+// settings that only this server has, such as files and limits.
 func adminOnly(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		key, _ := settings.Lookup(name)
-		return !key.Extra && !slices.Contains([]string{settings.BindAddress, settings.ListenPort, settings.OrderMessageEnable}, name)
+		isOurs := key.Extra && name != settings.ElectUncleanMaster // Apache's controller has this one
+		return !isOurs && name != settings.BindAddress && name != settings.ListenPort
 	})
 }
 

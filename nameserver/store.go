@@ -33,6 +33,8 @@ type Group interface {
 	HasBeenCurrent() bool
 	// HasLastKnownState reports whether the tables have been current since the start, or were restored from the disk.
 	HasLastKnownState() bool
+	// FeatureLevel returns the feature level of the cluster, which may be outdated.
+	FeatureLevel() uint32
 	// Applied returns the index of the last applied log entry.
 	Applied() uint64
 	// KnownMembers returns the members of the cluster from the memory of this peer, which may be outdated.

@@ -159,9 +159,7 @@ func (s *Service) ClearCaches() {
 // and frees the names in the record of clients, the sessions and the waiting notices, which can keep such pages in use, too.
 func (s *Service) Compact() error {
 	s.clients.Clear()
-	s.sessions.compact()
 	runtime.GC() // frees the pages that names from requests have kept in use, before the copy of the tables needs memory
-	defer s.sessions.compact()
 	defer s.cache.clear()
 	s.tables.writing.Lock()
 	defer s.tables.writing.Unlock()

@@ -176,8 +176,7 @@ func (h *topicHandlers) Topics(ctx context.Context) ([]string, error) {
 }
 
 // registerTopic answers REGISTER_TOPIC_IN_NAMESRV. Either all queues of the request are registered or none. Nothing is
-// registered if one of the brokers is unknown, or if the sender is not allowed to change the queues of one of them. The
-// answer is success nevertheless, because brokers expect it.
+// registered if one of the brokers is unknown. The answer is success nevertheless, because brokers expect it.
 func (h *topicHandlers) registerTopic(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	topic, ok := req.Field("topic")
 	if !ok || topic == "" {
@@ -193,7 +192,11 @@ func (h *topicHandlers) registerTopic(ctx context.Context, c *remoting.Conn, req
 	if len(queues) == 0 {
 		return success
 	}
-	res, err := h.change(ctx, fsm.EncodeRegisterTopic(topic, queues), func(st *fsm.State) bool { return hasQueues(st, topic, queues) })
+	encode := fsm.EncodeRegisterTopic
+	if fsm.IsLevel1(h.group.FeatureLevel()) {
+		encode = fsm.EncodeRegisterTopicAtLevel1
+	}
+	res, err := h.change(ctx, encode(topic, queues), func(st *fsm.State) bool { return hasQueues(st, topic, queues) })
 	if err != nil || res.Changed {
 		h.audit.record("register topic", c, err, "topic", topic)
 	}

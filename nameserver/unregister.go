@@ -16,10 +16,6 @@ import (
 // If a peer hangs, it may read the request only after the broker has started and registered again. The old request must
 // then have no effect. Therefore a request only counts while the client that has sent it is still connected and waits
 // for the answer.
-//
-// A request from another host than the broker's is ignored, because any client can send one. Behind a load balancer,
-// the request of the broker itself can come from an unexpected IP address. In this case, the broker is only removed
-// when it closes its connections.
 func (h *registrationHandlers) unregister(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	id, err := strconv.ParseInt(req.ExtFields["brokerId"], 10, 64)
 	if err != nil {
@@ -36,15 +32,10 @@ func (h *registrationHandlers) unregister(ctx context.Context, c *remoting.Conn,
 		}
 		live := state.LiveByKey(key)
 		if live == nil || live.ID != id {
-			if live == nil {
-				h.stopReplica(c, key, req.ExtFields["brokerName"], req.ExtFields["brokerAddr"])
+			if live == nil && c.ClientIsThere() { // another peer has removed the broker, but this one still gets its heartbeats
+				h.sessions.replicas.Unregistered(req.ExtFields["brokerName"], req.ExtFields["brokerAddr"])
 			}
 			h.sessions.detach(key, c.ID())
-			return success
-		}
-		if !live.IsFrom(c.Host()) {
-			h.stopReplica(c, key, live.Broker, live.Addr)
-			h.logForeignUnregistration(live, c)
 			return success
 		}
 		done, err := h.removeFor(ctx, c, key, live)
@@ -55,15 +46,6 @@ func (h *registrationHandlers) unregister(ctx context.Context, c *remoting.Conn,
 			h.sessions.detach(key, c.ID())
 			return success
 		}
-	}
-}
-
-// stopReplica tells the controller that a broker is stopping, if the unregistration comes over the only connection over
-// which the broker has registered at this peer. The IP address of the sender proves nothing, because peers can see the
-// same broker under different addresses, for example in Docker.
-func (h *registrationHandlers) stopReplica(c *remoting.Conn, key, broker, addr string) {
-	if c.ClientIsThere() && h.isOnlyConnection(c, key) {
-		h.sessions.replicas.Unregistered(broker, addr)
 	}
 }
 
@@ -88,10 +70,8 @@ func (h *registrationHandlers) removeFor(ctx context.Context, c *remoting.Conn, 
 		h.log.Debug("late copy of an unregistration ignored", "broker", live.Broker, "address", live.Addr, "connection", c.RemoteAddr())
 		return true, nil
 	}
-	own, log := h.isOnlyConnection(c, key), h.changeLog(c, live.Broker)
-	if own {
-		h.sessions.replicas.Unregistered(live.Broker, live.Addr)
-	}
+	h.sessions.replicas.Unregistered(live.Broker, live.Addr)
+	log := h.changeLog(c, live.Broker)
 	removal := []fsm.Removal{{Key: key, Registered: live.Registered, Why: "unregistered: the broker was stopped"}}
 	isGone := func(st *fsm.State) bool { return st.LiveByKey(key) == nil }
 	res, err := h.change(ctx, fsm.EncodeRemove(removal), isGone)
@@ -102,7 +82,7 @@ func (h *registrationHandlers) removeFor(ctx context.Context, c *remoting.Conn, 
 		return false, err
 	}
 	if res.Changed {
-		logUnregistration(log, live, own)
+		log(hclog.Info, "broker unregistered", brokerFields(live)...)
 	}
 	return isGone(h.tables.State()), nil
 }

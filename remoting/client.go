@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/netip"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -171,15 +169,4 @@ func (c *Client) Close() {
 	c.cancel(ErrClientClosed)
 	c.mu.Unlock()
 	c.wg.Wait()
-}
-
-// ResolvesTo reports whether an address belongs to the given host, which must be a result of Conn.Host. The address can
-// contain an IP address or a host name. The result is false if a name cannot be looked up before ctx ends.
-func ResolvesTo(ctx context.Context, addr, host string) bool {
-	name, _, err := net.SplitHostPort(addr)
-	if err != nil || host == "" {
-		return false
-	}
-	ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", name) // after an error, the list is empty
-	return slices.ContainsFunc(ips, func(ip netip.Addr) bool { return protocol.IsAt(netip.AddrPortFrom(ip, 1).String(), host) })
 }

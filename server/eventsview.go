@@ -43,44 +43,26 @@ func eventsOf(log history.Log, cluster string, f admin.EventFilter) admin.Events
 	return out
 }
 
-// selectEvents returns the positions of the newest events that match a filter.
-//
-// A client that makes many changes must not hide the event that explains why a topic or broker is gone. Therefore, if
-// the filter has a limit, the events of one host fill at most three quarters of the result, unless there are too few
-// others. Events that possibly do not concern the topic in the filter are returned only if there is space left.
+// selectEvents returns the positions of the newest events that match a filter. An event that names only some of its many
+// topics, and not the one in the filter, possibly does not concern it, and is returned only if there is space left.
 func selectEvents(events []*history.Event, f admin.EventFilter) []int {
-	type source struct {
-		host     string
-		isUnsure bool // the event names only some of its many topics, and not the one in the filter
-	}
-	var found, unsure, rest []int
-	counts, share := make(map[source]int), len(events)
-	if f.Limit > 0 && f.Topic+f.Broker != "" {
-		share = f.Limit - f.Limit/4
-	}
+	var found, unsure []int
 	for i, e := range slices.Backward(events) {
 		if f.Limit > 0 && len(found) == f.Limit {
 			break
 		}
-		if !isSelected(e, f) {
-			continue
-		}
-		from := source{e.Host, f.Topic != "" && e.Kind != history.Table && !slices.Contains(e.Topics, f.Topic)}
-		counts[from]++
 		switch {
-		case counts[from] > share:
-			rest = append(rest, i)
-		case from.isUnsure:
+		case !isSelected(e, f):
+		case f.Topic != "" && e.Kind != history.Table && !slices.Contains(e.Topics, f.Topic):
 			unsure = append(unsure, i)
 		default:
 			found = append(found, i)
 		}
 	}
-	rest = append(unsure, rest...)
 	if f.Limit > 0 {
-		rest = rest[:min(len(rest), f.Limit-len(found))]
+		unsure = unsure[:min(len(unsure), f.Limit-len(found))]
 	}
-	found = append(found, rest...)
+	found = append(found, unsure...)
 	slices.Sort(found)
 	return found
 }

@@ -20,9 +20,7 @@ type Candidates struct {
 // whose deadline has passed. Such a broker can still be alive and connected to another peer. Therefore, the leader must
 // first ask all peers about the returned brokers, and call Seen with the answers.
 //
-// Due returns at most maxDue brokers, and takes them from all hosts in turn. Otherwise, a host that registers thousands
-// of brokers and then disconnects could fill the whole result. Of each host, the broker that has seemed to be dead for
-// the longest time comes first.
+// Due returns at most maxDue brokers. The one that has seemed to be dead for the longest time comes first.
 func (t *Table) Due() Candidates {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -32,9 +30,9 @@ func (t *Table) Due() Candidates {
 	for id, e := range t.entries {
 		switch {
 		case t.isDisconnected(e, now):
-			due = append(due, suspect{id, e.host, e.disconnected})
+			due = append(due, suspect{id, e.disconnected})
 		case now > e.deadline:
-			silent = append(silent, suspect{id, e.host, e.deadline})
+			silent = append(silent, suspect{id, e.deadline})
 		}
 	}
 	postponed := 0
@@ -43,7 +41,6 @@ func (t *Table) Due() Candidates {
 	}
 	due = append(due, silent...)
 	slices.SortFunc(due, func(a, b suspect) int { return cmp.Or(cmp.Compare(a.deadSince, b.deadSince), cmp.Compare(a.id, b.id)) })
-	TakeTurns(due, func(c suspect) string { return c.host })
 	due = due[:min(len(due), maxDue)]
 	c := Candidates{Keys: make([]string, len(due)), Postponed: postponed}
 	for i := range due {
@@ -55,27 +52,8 @@ func (t *Table) Due() Candidates {
 // suspect is the registration of a broker that seems to be dead. The field deadSince is the time at which it closed its
 // last connection to some peer, or at which its deadline passed.
 type suspect struct {
-	id, host  string
+	id        string
 	deadSince time.Duration
-}
-
-// TakeTurns sorts a list whose elements belong to hosts. The sorted list begins with one element of each host, followed
-// by a second element of each host, and so on. The elements of one host keep their order.
-func TakeTurns[E any](list []E, hostOf func(E) string) {
-	type turn struct {
-		round   int
-		element E
-	}
-	turns, rounds := make([]turn, len(list)), make(map[string]int)
-	for i, e := range list {
-		host := hostOf(e)
-		turns[i] = turn{rounds[host], e}
-		rounds[host]++
-	}
-	slices.SortStableFunc(turns, func(a, b turn) int { return cmp.Compare(a.round, b.round) })
-	for i, t := range turns {
-		list[i] = t.element
-	}
 }
 
 func (t *Table) isDisconnected(e *entry, now time.Duration) bool {

@@ -113,24 +113,6 @@ func TestOldRequestDoesNotExtendTheDeadline(t *testing.T) {
 	})
 }
 
-// TestHostsTakeTurns promises that the leader checks the brokers of different hosts in turn. Otherwise, a client could
-// delay the removal of a dead broker by registering and disconnecting many others.
-func TestHostsTakeTurns(t *testing.T) {
-	check(t, func(t *testing.T) {
-		table := newTable(2 * maxDue)
-		for k := range keys(2 * maxDue) {
-			table.Disconnected([]string{k.ID})
-		}
-		elapse(table, time.Second)
-		table.Update(Key{ID: "dead", Registered: 1, Timeout: timeout, Host: "10.0.0.1"})
-		table.Disconnected([]string{"dead"})
-		elapse(table, time.Second)
-		if due := table.Due().Keys; len(due) != maxDue || !slices.Contains(due[:2], "dead") {
-			t.Errorf("%d brokers are due, beginning with %v", len(due), due[:2])
-		}
-	})
-}
-
 func TestDisconnectedBroker(t *testing.T) {
 	for _, tc := range []struct {
 		name  string

@@ -19,7 +19,7 @@ const (
 const markTime = 30 * time.Second
 
 // incompleteTimeout is the shortest timeout of a broker whose heartbeats may go to a peer that does not answer, see
-// Sighting.Incomplete. With a timeout of seconds, a client could remove a live broker by briefly overloading a follower.
+// Sighting.Incomplete. With a timeout of seconds, a follower that is briefly overloaded would cost a live broker its routes.
 const incompleteTimeout = 2 * time.Minute
 
 // Key describes one broker registration in the replicated tables.
@@ -27,7 +27,6 @@ type Key struct {
 	ID         string
 	Registered uint64        // log index of the registration; a new index means that the broker has registered again, which extends its deadline
 	Timeout    time.Duration // time without a request after which the registration expires
-	Host       string        // host from which the broker was registered
 }
 
 // Table contains the deadlines of all broker registrations while this peer is the leader.
@@ -44,7 +43,6 @@ type Table struct {
 // entry is what the leader knows about one registered broker. All times are those of Table.clock.
 type entry struct {
 	registered   uint64
-	host         string
 	timeout      time.Duration
 	deadline     time.Duration // time at which the registration expires
 	extended     bool          // the deadline was extended because most brokers were silent; this happens only once until the broker sends a request
@@ -90,7 +88,7 @@ func (t *Table) updateLocked(k Key, now time.Duration) {
 		e = &entry{}
 		t.entries[k.ID] = e
 	}
-	e.timeout, e.host = k.Timeout, k.Host
+	e.timeout = k.Timeout
 	if e.registered != k.Registered {
 		e.registered, e.marked = k.Registered, 0
 		e.heardAt(now)
@@ -155,15 +153,15 @@ func (t *Table) Disconnected(keys []string) {
 
 // Sighting combines the answers of all peers to the question whether a broker is still alive.
 type Sighting struct {
-	Connected bool          // the broker has an open connection to some peer, or an overloaded peer may keep it from opening one
+	Connected bool          // the broker has an open connection to some peer
 	Heard     bool          // the broker has sent a request to some peer
 	Ago       time.Duration // time since the last sign of life of the broker; only set if Heard is true
 
-	// Incomplete means that one peer has not answered, and that the broker has not registered from its own host at
+	// Incomplete means that one peer has not answered, and that the broker has not registered at
 	// some other peer. The heartbeats may then go only to the missing peer, for example through a load balancer.
 	Incomplete bool
 
-	// PeerBusy means that one peer is running, but has not answered in time. A client can cause this. The broker may be
+	// PeerBusy means that one peer is running, but has not answered in time. The broker may be
 	// connected to that peer, whatever the others have seen.
 	PeerBusy bool
 }

@@ -48,7 +48,7 @@ const (
 	LowWaterMark          = "writeBufferLowWaterMark"
 	ShutdownGracefully    = "enableShutdownGracefully"
 	ShutdownWaitSeconds   = "shutdownWaitTimeSeconds"
-	OrderMessageEnable    = "orderMessageEnable"
+	ElectUncleanMaster    = "enableElectUncleanMaster"
 )
 
 // Names of settings that are also flags of "namesrv server". For example, peerListen is the flag --peer-listen.
@@ -139,7 +139,7 @@ func namesrvKeys() []Key {
 		text(ConfigStorePath, ""),
 		text("productEnvName", "center"),
 		boolean(ClusterTest, "false"),
-		shared(boolean(OrderMessageEnable, "false")),
+		shared(boolean("orderMessageEnable", "false")),
 		shared(boolean("returnOrderTopicConfigToBroker", "true")),
 		number("clientRequestThreadPoolNums", "8", 1, maxThreads),
 		number("clientRequestThreadPoolQueueCapacity", "50000", 1, maxQueue),
@@ -186,7 +186,7 @@ func nettyServerKeys() []Key {
 
 // controllerKeys returns the settings of the Apache controller (ControllerConfig) that have an effect here.
 func controllerKeys() []Key {
-	return []Key{extra(shared(boolean("enableElectUncleanMaster", "false")))}
+	return []Key{extra(shared(boolean(ElectUncleanMaster, "false")))}
 }
 
 // limitKeys returns the settings that limit the size of the replicated data. The defaults must equal those of

@@ -10,11 +10,12 @@
 package peerpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1148,14 +1149,12 @@ func (x *Client) GetMoreTopics() uint64 {
 type Answer_Broker struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Connected bool                   `protobuf:"varint,1,opt,name=connected" json:"connected,omitempty"` // the broker has an open connection to the peer that answers
-	// heard_ago_millis is how long the broker has been silent although it could have sent something. An overload of the
-	// peer shortens this time. It is absent if there was no request.
+	// heard_ago_millis is how long the broker has been silent. It is absent if there was no request.
 	HeardAgoMillis     *uint64 `protobuf:"varint,2,opt,name=heard_ago_millis,json=heardAgoMillis" json:"heard_ago_millis,omitempty"`
 	Source             string  `protobuf:"bytes,3,opt,name=source" json:"source,omitempty"`                                                      // HOST:PORT from which the broker has connected last; empty if there is no open connection
 	ConnectedAgoMillis uint64  `protobuf:"varint,4,opt,name=connected_ago_millis,json=connectedAgoMillis" json:"connected_ago_millis,omitempty"` // time since the first request of the broker over that connection
 	Version            uint32  `protobuf:"varint,5,opt,name=version" json:"version,omitempty"`                                                   // protocol version of the broker, such as 513 for 5.5.0
-	FromOwnHost        bool    `protobuf:"varint,6,opt,name=from_own_host,json=fromOwnHost" json:"from_own_host,omitempty"`                      // the broker has registered over an open connection from its own host
-	LockedOut          bool    `protobuf:"varint,7,opt,name=locked_out,json=lockedOut" json:"locked_out,omitempty"`                              // the broker has lost a connection, and an overload may keep it from opening another one
+	Registered         bool    `protobuf:"varint,6,opt,name=registered" json:"registered,omitempty"`                                             // the broker has registered over an open connection
 	RequestAgoMillis   uint64  `protobuf:"varint,8,opt,name=request_ago_millis,json=requestAgoMillis" json:"request_ago_millis,omitempty"`       // time since the peer has read the last request of the broker, for operators
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
@@ -1226,16 +1225,9 @@ func (x *Answer_Broker) GetVersion() uint32 {
 	return 0
 }
 
-func (x *Answer_Broker) GetFromOwnHost() bool {
+func (x *Answer_Broker) GetRegistered() bool {
 	if x != nil {
-		return x.FromOwnHost
-	}
-	return false
-}
-
-func (x *Answer_Broker) GetLockedOut() bool {
-	if x != nil {
-		return x.LockedOut
+		return x.Registered
 	}
 	return false
 }
@@ -1392,19 +1384,19 @@ const file_peer_proto_rawDesc = "" +
 	"\fDisconnected\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\"$\n" +
 	"\bQuestion\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xf1\x02\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xd4\x02\n" +
 	"\x06Answer\x128\n" +
-	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xac\x02\n" +
+	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\x8f\x02\n" +
 	"\x06Broker\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12/\n" +
 	"\x10heard_ago_millis\x18\x02 \x01(\x04B\x05\xaa\x01\x02\b\x01R\x0eheardAgoMillis\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x120\n" +
 	"\x14connected_ago_millis\x18\x04 \x01(\x04R\x12connectedAgoMillis\x12\x18\n" +
-	"\aversion\x18\x05 \x01(\rR\aversion\x12\"\n" +
-	"\rfrom_own_host\x18\x06 \x01(\bR\vfromOwnHost\x12\x1d\n" +
+	"\aversion\x18\x05 \x01(\rR\aversion\x12\x1e\n" +
 	"\n" +
-	"locked_out\x18\a \x01(\bR\tlockedOut\x12,\n" +
-	"\x12request_ago_millis\x18\b \x01(\x04R\x10requestAgoMillis\">\n" +
+	"registered\x18\x06 \x01(\bR\n" +
+	"registered\x12,\n" +
+	"\x12request_ago_millis\x18\b \x01(\x04R\x10requestAgoMillisJ\x04\b\a\x10\b\">\n" +
 	"\x04Mark\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x1e\n" +
 	"\n" +
