@@ -63,12 +63,6 @@ func (g *Guard) Policy() *Policy {
 	return policy
 }
 
-// IsClosed reports whether the operator has limited who may change something.
-func (g *Guard) IsClosed() bool {
-	policy := g.Policy()
-	return len(g.cfg.ChangesFrom) > 0 || !policy.IsOpen() && policy.Mode == Enforce
-}
-
 // Visit is one connection.
 type Visit struct {
 	Caller // without a key, because each request has a signature of its own

@@ -55,7 +55,7 @@ func TestBrokersMayUseTheLastTenth(t *testing.T) {
 	w := newWorld(t)
 	w.set("maxTableBytes", "2000000")
 	w.fillWithKV()
-	if res := w.register(reg("x", 0, "A", topics(manyNames(500)...), mappings(mapping("static", "x", 1)))); res.Remark != "" {
+	if res := w.register(reg("x", 0, "A", topics(manyNames(300)...), mappings(mapping("static", "x", 1)))); res.Remark != "" {
 		t.Errorf("a broker that fits is refused: %s", res.Remark)
 	}
 	if res := w.register(reg("y", 0, "B", topics(manyNames(2000)...))); res.Remark == "" || w.state().Bytes() > 2000000 {

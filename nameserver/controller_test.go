@@ -292,7 +292,7 @@ func TestControllerRefuses(t *testing.T) {
 		{"cleaning a live group", protocol.CleanBrokerData, fields{"brokerName": "g"}, "", protocol.InvalidCleanRequest},
 		{"cleaning ids that are no numbers", protocol.CleanBrokerData, fields{"brokerName": "g", "brokerControllerIdsToClean": "2;x"}, "", protocol.InvalidCleanRequest},
 		{"cleaning an unknown group", protocol.CleanBrokerData, fields{"brokerName": "u"}, "", protocol.InvalidCleanRequest},
-		{"forbidden setting", protocol.UpdateControllerConfig, nil, "enableElectUncleanMaster=true", protocol.NoPermission},
+		{"forbidden setting", protocol.UpdateControllerConfig, nil, "enableControllerInNamesrv=false", protocol.NoPermission},
 	} {
 		if got := r.brokers[0].call(tc.code, tc.ext, []byte(tc.body)...); got.Code != tc.want || got.Remark == "" {
 			t.Errorf("%s: %v %q, want %v", tc.name, got.Code, got.Remark, tc.want)

@@ -56,6 +56,11 @@ func newLedRig(t *testing.T) *ledRig {
 	case <-time.After(20 * time.Second):
 		t.Fatal("it does not lead")
 	}
+	for end := time.Now().Add(20 * time.Second); node.FeatureLevel() < fsm.Level; time.Sleep(time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("it does not raise the feature level")
+		}
+	}
 	r.service = NewService(Config{Logger: hclog.NewNullLogger()}, tables, node, sessions)
 	r.serve(t)
 	return r

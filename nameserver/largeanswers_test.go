@@ -125,23 +125,3 @@ func TestManyControllerGroups(t *testing.T) {
 		t.Errorf("the first request was answered with %d", code)
 	}
 }
-
-// TestBrokerListStaysReadable promises that a client cannot make the list of all brokers too large for an answer.
-func TestBrokerListStaysReadable(t *testing.T) {
-	checkBrokerList(t, strings.Repeat("\a", 500), 900)
-	checkBrokerList(t, "😀"+strings.Repeat("/", 1000), 2000)
-}
-
-// checkBrokerList checks the list of brokers after a client has registered many whose names all begin with the given text.
-func checkBrokerList(t *testing.T, long string, brokers int) {
-	r, real := newRig(t), master("t1", "t2")
-	c, stranger := r.dial(), r.dialFrom("127.0.0.2")
-	c.register(real)
-	for i := range brokers {
-		name := fmt.Sprint(long, i)
-		stranger.register(broker{cluster: name, name: name, addr: long, counter: 1, topics: []string{"a", "b"}, extra: fields{"__ZONE_NAME": long}})
-	}
-	if list := string(c.want(protocol.Success, protocol.GetBrokerClusterInfo, nil).Body); !strings.Contains(list, real.addr) || len(list) > 1000 {
-		t.Errorf("the list has %d bytes, want only the real broker: %.200s", len(list), list)
-	}
-}

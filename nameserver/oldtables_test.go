@@ -36,7 +36,9 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 			r := newRig(t)
 			c := r.dial()
 			c.register(repeated)
-			queues := []protocol.QueueData{{BrokerName: repeated.request().ExtFields["brokerName"], Read: maxQueues}}
+			r.enableOrders()
+			c.want(protocol.Success, protocol.PutKVConfig, fields{"namespace": fsm.OrderNamespace, "key": "large", "value": strings.Repeat("b", 100_000)})
+			queues := []protocol.QueueData{{BrokerName: repeated.request().ExtFields["brokerName"], Read: 8}}
 			if _, err := r.service.change(t.Context(), fsm.EncodeRegisterTopic("large", queues), nil); err != nil {
 				t.Fatal(err)
 			}

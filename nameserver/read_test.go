@@ -218,7 +218,7 @@ func TestConfig(t *testing.T) {
 		{"a port", "listenPort=1", protocol.NoPermission, "listenPort=9876\n"},
 		{"an idle timeout that cuts off brokers", "serverChannelMaxIdleTimeSeconds=89", protocol.SystemError, "serverChannelMaxIdleTimeSeconds=120\n"},
 		{"a text that makes the file too large to be read", "productEnvName=" + strings.Repeat("x", 1<<20), protocol.SystemError, "productEnvName=center\n"},
-		{"orders, which can stop all producers of a topic", "orderMessageEnable=true", protocol.NoPermission, "orderMessageEnable=false\n"},
+		{"ordered topics", "orderMessageEnable=true", protocol.Success, "orderMessageEnable=true\n"},
 		{"membership", "join=a:1", protocol.NoPermission, "enableTopicList=false\n"},
 		{"no properties", `a=\uZZZZ`, protocol.SystemError, "enableTopicList=false\n"},
 		{"empty", "", protocol.Success, "enableTopicList=false\n"},

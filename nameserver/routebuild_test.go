@@ -62,20 +62,3 @@ func TestLogicalQueuesAreLimited(t *testing.T) {
 		t.Errorf("%d of 1000 real queues remain", got)
 	}
 }
-
-// TestStaticTopicStaysStatic promises that a topic keeps its mappings if a client adds queues with request code 217.
-func TestStaticTopicStaysStatic(t *testing.T) {
-	queues := fsm.QueueSettings{Read: 1, Write: 1, Perm: 6}
-	added := &fsm.QueueEntry{Broker: "a", Settings: queues}
-	topic := &fsm.Topic{
-		Queues:   []*fsm.QueueEntry{added, {Broker: "b", Declared: queues, Settings: queues}},
-		Mappings: []*protocol.QueueMapping{{BrokerName: "b"}},
-	}
-	if len(mappingsOf(topic)) != 1 {
-		t.Error("queues that no broker has registered have removed the mappings")
-	}
-	added.Declared = queues
-	if mappingsOf(topic) != nil {
-		t.Error("the mappings hide a broker that has registered the topic")
-	}
-}

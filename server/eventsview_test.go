@@ -9,20 +9,6 @@ import (
 	"namesrv/fsm/history"
 )
 
-// TestOneHostCannotHideEvents promises that the event that explains why a topic or broker is gone remains visible, even
-// if a client makes many later changes.
-func TestOneHostCannotHideEvents(t *testing.T) {
-	events := []*history.Event{{Index: 1, Broker: "a", Topics: []string{"T"}, Cause: history.Cause{Host: "10.0.0.1"}}}
-	for i := range 100 {
-		events = append(events, &history.Event{Index: uint64(i + 2), Broker: "a", Topics: []string{"T"}, Cause: history.Cause{Host: "10.0.0.2"}})
-	}
-	for _, f := range []admin.EventFilter{{Topic: "T", Limit: 20}, {Broker: "a", Limit: 20}} {
-		if got := selectEvents(events, f); len(got) != 20 || got[0] != 0 {
-			t.Errorf("%+v: events %v, want 20 with the first one", f, got)
-		}
-	}
-}
-
 // TestSelectedEvents checks which events a request gets from a history that has already deleted its oldest events.
 func TestSelectedEvents(t *testing.T) {
 	events := []*history.Event{

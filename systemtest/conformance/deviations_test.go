@@ -26,7 +26,7 @@ var deviations = []deviation{
 	},
 	{
 		key: "negative-id", label: ".*(with a candidate|brokerId is -1).*", stock: `"-1":.*bare integer keys`, ours: `"-1":.*(mixed|quoted) integer keys`, only: `"-1":`,
-		reason: "the client for Node cannot read a negative key without quotes, and anyone can register such an id",
+		reason: "the client for Node cannot read a negative key without quotes, and DLedger candidates register the id -1",
 	},
 	{
 		key: "exception-text", stock: `^code 1, remark ` + exceptionText + `, fields none, .*body none`,
@@ -164,16 +164,8 @@ var deviations = []deviation{
 		reason: "whoever reaches the port could make the next start fail, or serve nobody",
 	},
 	{
-		key: "318-orders", scenario: "blacklist", label: "ordered topics", stock: "^code 0,", ours: `^code 16, remark "Can not update config in black list."`,
-		reason: "with this setting, anyone can stop all producers of a topic",
-	},
-	{
 		key: "105-while-waiting", scenario: "waiting", label: "105 .*", stock: `^code 1, remark "name server not ready"`, ours: "^code 0,",
-		reason: "tables survive restarts, so a known route is right; anybody can turn the waiting on",
-	},
-	{
-		key: "105-partly-static", scenario: "static", label: `(two brokers|no mappings|a slave's|back): (legacy )?t2`, stock: `"topicQueueMappingByBroker"`, ours: `"queueDatas":\[[^]]*\]\}`,
-		reason: "clients would use only the brokers with a mapping, and anyone can add such a broker",
+		reason: "tables survive restarts, so a known route is right",
 	},
 	{
 		key: "static-topics-leave", scenario: "static", label: "(the other left|new): .*", stock: `"static-[bo]":\{"bname"`,

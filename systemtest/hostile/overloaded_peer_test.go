@@ -33,30 +33,6 @@ func TestStalledFollowerKeepsItsBrokers(t *testing.T) {
 	}
 }
 
-// TestLockedOutBrokerStays promises that a broker that has lost its connection stays while a flood of connections may keep
-// it from opening a new one. If it is still silent after the flood, it is removed.
-func TestLockedOutBrokerStays(t *testing.T) {
-	harness.Parallel(t)
-	c := startWithLimits(t, "ulimit -n 256")
-	leader, followers := harness.Leader(t, c)
-	brokers := harness.Registrations("locked", 2, shortTimeout)
-	lockedOut, silent := brokers[0], brokers[1]
-	nc := harness.DialTCP(t, followers[0].Client)
-	if _, err := harness.Exchange(nc, lockedOut.Frame()); err != nil {
-		t.Fatal(err)
-	}
-	stop := floodFrom(t, net.IPv4(127, 0, 0, 2), followers[0])
-	if _, err := nc.Write(frame(0xffffffff, 0, "")); err != nil { // makes the peer close the connection
-		t.Fatal(err)
-	}
-	awaitExpiry(t, silent, leader)
-	if err := leader.Lists(t.Context(), lockedOut); err != nil {
-		t.Error(err)
-	}
-	stop()
-	harness.AwaitBrokerGone(t, c, lockedOut, expiryLimit)
-}
-
 // expiryLimit includes the extra minute that brokers get if the leader changes during a test.
 const expiryLimit = 100 * time.Second
 

@@ -30,7 +30,6 @@ func TestHarmfulSettings(t *testing.T) {
 		{"the list of protected settings", "configBlackList=none", rocketmq.NoPermission},
 		{"the path of the KV file", "kvConfigPath=/tmp/elsewhere", rocketmq.NoPermission},
 		{"the data directory", "dataDir=/tmp/elsewhere", rocketmq.NoPermission},
-		{"orders, which can stop all producers of a topic", "orderMessageEnable=true", rocketmq.NoPermission},
 		{"the other peers", "join=192.0.2.1:9875", rocketmq.NoPermission},
 		{"TLS", "tls.server.mode=disabled", rocketmq.NoPermission},
 		{"a valid and a protected one", "enableTopicList=false\nrocketmqHome=/tmp", rocketmq.NoPermission},
