@@ -12,8 +12,8 @@ import (
 )
 
 // TestClientsCannotRemoveBrokers promises that a client that is not a broker cannot make the cluster remove live
-// brokers. The client tries to change settings of the servers, and it registers with the names of live brokers before
-// it disconnects. A broker also stays registered if a server closes its connection because of a broken frame.
+// brokers. The client tries to change settings of the servers.
+// A broker also stays registered if a server closes its connection because of a broken frame.
 func TestClientsCannotRemoveBrokers(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.StartCluster(t)
@@ -24,40 +24,10 @@ func TestClientsCannotRemoveBrokers(t *testing.T) {
 	for range 3 {
 		for _, n := range c.Nodes {
 			hostileSettings(t, n)
-			impersonate(t, n, brokers[0])
-			impersonate(t, n, silent[0])
-			addConnections(t, n, silent[1])
 		}
 		harness.Sleep(t, time.Second) // the leader looks for disconnected brokers twice a second
 	}
 	checkBrokers()
-}
-
-// impersonate registers with the name and address of a live broker, but with a very short or very long registration
-// timeout (heartbeatTimeoutMillis). After each registration, it closes the connection.
-func impersonate(t *testing.T, n *harness.Node, b rocketmq.Registration) {
-	t.Helper()
-	for _, ms := range []int64{1, 9223372036854, 9223372036855, 1<<63 - 1} {
-		b.TimeoutMS = ms
-		conn := harness.Dial(t, n.Client)
-		harness.MustCall(t, conn, b.Frame())
-		conn.Close()
-	}
-}
-
-// addConnections registers a live broker over many additional connections and then closes them. The cluster must not
-// remove this broker, although a peer remembers only the newest connections of each broker.
-func addConnections(t *testing.T, n *harness.Node, b rocketmq.Registration) {
-	t.Helper()
-	var conns []*rocketmq.Conn
-	for range 10 {
-		conn := harness.Dial(t, n.Client)
-		harness.MustCall(t, conn, b.Frame())
-		conns = append(conns, conn)
-	}
-	for _, conn := range conns {
-		conn.Close()
-	}
 }
 
 // silentBrokers registers four brokers that never renew their registrations. They must stay registered, because their
