@@ -86,16 +86,6 @@ func (d *doctor) latestCheck(maxAge time.Duration) *web.Check {
 	return last
 }
 
-// withoutResult discards the result of the last check, and blocks new checks while compact runs. Otherwise, each name in
-// that result could keep a page of memory in use.
-func (d *doctor) withoutResult(compact func() error) error {
-	d.turn <- struct{}{}
-	defer func() { <-d.turn }()
-	d.last.Store(nil)
-	defer d.latestCheck(0) // starts the next check now; until it has ended, the metrics show no problems
-	return compact()
-}
-
 // check returns all current problems of the cluster. Only one check runs at a time. Calls that arrive meanwhile share
 // the result of the next check.
 func (d *doctor) check(ctx context.Context) ([]findings.Finding, error) {

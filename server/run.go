@@ -56,10 +56,6 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.doctor.run(ctx) })
 	tasks.Go(func() { p.keys.follow(ctx) })
 	tasks.Go(func() { p.node.CompareRegularly(ctx) })
-	tasks.Go(func() { tuneGarbageCollector(ctx) })
-	tasks.Go(func() { limitFragmentation(ctx, p.compact, p.cfg.Logger) })
-	tasks.Go(func() { pauseForGarbage(ctx, p.clients.Pause) })
-	tasks.Go(func() { p.saveMemoryWhenShort(ctx) })
 
 	// Open the client port only when this peer's data is current. Clients that find the port closed
 	// try another peer. That is better than an answer from outdated data.
