@@ -58,7 +58,7 @@ var rules = []rule{
 		why: "it is data only: frames, headers and bodies, without I/O, so that every other package can use and test it alone",
 	},
 	{
-		dir: "remoting", rooms: []string{"remoting/protocol", "internal/loglimit", "internal/files", "internal/sockets"},
+		dir: "remoting", rooms: []string{"remoting/protocol", "internal/loglimit", "internal/files", "internal/sockets", "internal/tlslimit"},
 		modules: []string{logging, metrics, "github.com/pires/go-proxyproto", "golang.org/x/sys/unix"},
 		why:     "it is the wire as a library and knows no word of a name server; its dependencies stay few and small",
 	},
@@ -86,7 +86,7 @@ var rules = []rule{
 		why:       "it is the data directory of one peer: it knows files, and no network, membership or command line",
 	},
 	{
-		dir: "cluster/peer", rooms: []string{"cluster/clusterpb", "internal/loglimit", "internal/sockets", "internal/tlslimit"},
+		dir: "cluster/peer", rooms: []string{"cluster/clusterpb", "internal/loglimit", "internal/tlslimit"},
 		modules: []string{logging, "github.com/hashicorp/raft", "google.golang.org/protobuf"},
 		why:     "it is the connections between members: it does not decide who is a member, and has no state on disk",
 	},

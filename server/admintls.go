@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/internal/tlslimit"
 	"namesrv/remoting/gate"
 )
 
@@ -26,7 +27,7 @@ func listenAdmin(cfg *Config) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	return gate.NewHTTPSListener(l, &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, NextProtos: []string{"http/1.1"}}), nil
+	return tlslimit.NewListener(l, &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, NextProtos: []string{"http/1.1"}}), nil
 }
 
 // loadAdminCert returns the certificate of the admin port, or an empty one if the port uses plain HTTP.

@@ -7,12 +7,12 @@ import (
 	"net"
 )
 
-// maxHandshake is how many bytes the other end may send during a handshake. A chain of three certificates with large
-// RSA keys has about 6 KiB.
-const maxHandshake = 16 << 10
+// maxHandshake is how many bytes the other end may send during a handshake. By default, Java accepts handshake messages
+// of up to 32 KiB. The limit has room for two of them: a chain of certificates, and a list of trusted authorities.
+const maxHandshake = 64 << 10
 
 // ErrTooLarge means that the other end has sent too many bytes during a handshake.
-var ErrTooLarge = errors.New("the TLS handshake is larger than 16 KiB: the other end sends too many certificates, or too many names of authorities")
+var ErrTooLarge = errors.New("the TLS handshake is larger than 64 KiB: the other end sends too many certificates, or too many names of authorities")
 
 // Client does the handshake of a client. After an error, the caller must close nc.
 func Client(ctx context.Context, nc net.Conn, cfg *tls.Config) (*tls.Conn, error) {
@@ -30,7 +30,7 @@ func Server(ctx context.Context, nc net.Conn, cfg *tls.Config) (*tls.Conn, error
 type input struct {
 	net.Conn
 	left int  // bytes that the handshake may still read
-	done bool // the handshake has succeeded, so that the limit no longer applies
+	done bool // the limit no longer applies
 }
 
 func (in *input) handshake(ctx context.Context, c *tls.Conn) (*tls.Conn, error) {

@@ -42,7 +42,7 @@ func connect(t *testing.T) (ours, theirs net.Conn) {
 // TestOnlyTheHandshakeIsLimited promises that both ends refuse a long chain, and that any amount of data can follow a
 // short one.
 func TestOnlyTheHandshakeIsLimited(t *testing.T) {
-	for certificates, want := range map[int]error{3: nil, 200: ErrTooLarge} {
+	for certificates, want := range map[int]error{3: nil, 200: nil, 600: ErrTooLarge} {
 		for _, isServer := range []bool{false, true} {
 			ours, theirs := connect(t)
 			handshake, other := Client, tls.Server(theirs, configWith(t, certificates))

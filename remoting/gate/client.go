@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/internal/sockets"
+	"namesrv/internal/tlslimit"
 )
 
 // ClientTLS configures outgoing TLS connections. It corresponds to RocketMQ's class TlsHelper. The zero value trusts
@@ -35,28 +35,24 @@ func NewDialer(cfg ClientTLS, logger hclog.Logger) (func(ctx context.Context, ad
 	}, s.load()
 }
 
-// maxTickets is how many bytes of session tickets a server may send before its first answer.
-const maxTickets = 8 << 10
-
 func dial(ctx context.Context, addr string, cfg *tls.Config) (net.Conn, error) {
-	nc, err := sockets.Dial(ctx, addr)
+	var d net.Dialer
+	nc, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}
 	cfg = cfg.Clone()
 	cfg.ServerName, _, _ = net.SplitHostPort(addr) // a proxy can choose the server by this name
-	secured := newTLSConn(nc, tls.Client, cfg)
-	if err := secured.handshake(ctx); err != nil {
+	secured, err := tlslimit.Client(ctx, nc, cfg)
+	if err != nil {
 		_ = nc.Close()
 		return nil, err
 	}
-	secured.transport.limit += maxTickets
 	return secured, nil
 }
 
 func (t ClientTLS) build() (*tls.Config, error) {
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true} // VerifyConnection below checks the certificate instead
-	cfg.VerifyPeerCertificate = checkSize
 	if t.Identity.CertFile != "" || t.Identity.KeyFile != "" {
 		pair, err := t.Identity.Load()
 		if err != nil {

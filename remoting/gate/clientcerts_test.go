@@ -3,12 +3,17 @@ package gate
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"namesrv/internal/tlslimit"
 )
 
 func TestClientCertificates(t *testing.T) {
@@ -48,19 +53,24 @@ func TestClientCertificates(t *testing.T) {
 	}
 }
 
-// TestExpensiveCertificatesAreRefused covers a server and a dialer that accept the certificates of any authority.
-func TestExpensiveCertificatesAreRefused(t *testing.T) {
+// TestLargeCertificates promises that the server and the dialer accept a certificate with many names, up to the limit
+// for a handshake.
+func TestLargeCertificates(t *testing.T) {
 	a, key := newAuthority(t), newKey(t)
-	s := startServer(t, Config{TLS: ServerTLS{Identity: a.identity(t, "server"), ClientAuth: tls.RequestClientCert}}, 0)
-	for _, template := range []*x509.Certificate{
-		{URIs: slices.Repeat([]*url.URL{{Path: "a"}}, maxCertificateURIs+1)},
-		{DNSNames: slices.Repeat([]string{"a"}, maxCertificateBytes/3)},
-	} {
-		shown := tls.Certificate{Certificate: [][]byte{sign(t, template, template, &key.PublicKey, key).Raw}, PrivateKey: key}
-		mustRefuse(t, client(s.dial(t), tls.VersionTLS12, shown))
-		mustRefuse(t, client(s.dial(t), tls.VersionTLS13, shown))
-		if err := dialServerWith(t, shown); err == nil {
-			t.Error("the dialer accepts the certificate")
+	s := startServer(t, Config{TLS: ServerTLS{Identity: a.identity(t, "server"), ClientAuth: tls.RequireAndVerifyClientCert, TrustFile: a.certificateFile(t)}}, 0)
+	name := &url.URL{Scheme: "spiffe", Host: "example.org", Path: "/" + strings.Repeat("x", 77)} // 100 bytes in a certificate
+	for names, want := range map[int]error{500: nil, 700: tlslimit.ErrTooLarge} {
+		template := &x509.Certificate{URIs: slices.Repeat([]*url.URL{name}, names), NotAfter: time.Now().Add(time.Hour)}
+		shown := tls.Certificate{Certificate: [][]byte{sign(t, template, a.cert, &key.PublicKey, a.key).Raw}, PrivateKey: key}
+		for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
+			if nc := client(s.dial(t), version, shown); want == nil {
+				mustServe(t, nc)
+			} else {
+				mustRefuse(t, nc)
+			}
+		}
+		if err := dialServerWith(t, shown); !errors.Is(err, want) {
+			t.Errorf("dial a server with %d names: %v, want %v", names, err, want)
 		}
 	}
 }

@@ -1,6 +1,15 @@
 package gate
 
-import "net"
+import (
+	"crypto/tls"
+	"io"
+	"net"
+	"slices"
+)
+
+// minPeek is the least number of bytes for which conn.peek makes room. It is small, because a client can stay silent for
+// minutes before its first request.
+const minPeek = 512
 
 // conn is an accepted connection whose first bytes Gate.Wrap has already read.
 type conn struct {
@@ -9,15 +18,32 @@ type conn struct {
 	remote net.Addr // client address from the PROXY header; nil without a header
 }
 
+// peek reads from the connection until c.replay has at least the given number of bytes.
+func (c *conn) peek(size int) error {
+	have := len(c.replay)
+	if have >= size {
+		return nil
+	}
+	b := slices.Grow(c.replay, max(size-have, minPeek))
+	n, err := io.ReadAtLeast(c.Conn, b[have:cap(b)], size-have)
+	c.replay = b[:have+n]
+	return err
+}
+
+// discard removes n bytes from c.replay, and frees its memory after the last one.
+func (c *conn) discard(n int) {
+	if c.replay = c.replay[n:]; len(c.replay) == 0 {
+		c.replay = nil
+	}
+}
+
 // Read returns at first the bytes that Gate.Wrap has already read, and then reads from the connection.
 func (c *conn) Read(b []byte) (int, error) {
 	if c.replay == nil {
 		return c.Conn.Read(b)
 	}
 	n := copy(b, c.replay)
-	if c.replay = c.replay[n:]; len(c.replay) == 0 {
-		c.replay = nil
-	}
+	c.discard(n)
 	return n, nil
 }
 
@@ -29,3 +55,12 @@ func (c *conn) RemoteAddr() net.Addr {
 	}
 	return c.Conn.RemoteAddr()
 }
+
+// tlsConn is an accepted connection after its TLS handshake.
+type tlsConn struct {
+	*tls.Conn
+	client string
+}
+
+// ClientName returns the common name in the client's certificate if Gate.NamesClients is true, and otherwise "".
+func (c *tlsConn) ClientName() string { return c.client }

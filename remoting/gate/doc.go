@@ -19,6 +19,8 @@
 // address. It checks at most once a second whether the certificate files have changed. If new files are not usable, it
 // continues with the old ones. Existing connections are not affected.
 //
+// TLS is that of package crypto/tls. The only limit of our own is the size of a handshake, see package tlslimit.
+//
 // # Concurrency
 //
 // All methods may be called from any goroutine. [Gate.Wrap] blocks at most until the deadline of the connection, and

@@ -1,14 +1,14 @@
 package gate
 
 import (
-	"bufio"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
 
 	"github.com/hashicorp/go-hclog"
+
+	"namesrv/internal/tlslimit"
 )
 
 // Mode decides whether connections with and without TLS are accepted. It corresponds to TlsMode of RocketMQ.
@@ -40,7 +40,6 @@ var (
 	ErrProxyHeader = errors.New("malformed PROXY header")
 	ErrPlainText   = errors.New("plain text, and only TLS is served")
 	ErrNoTLS       = errors.New("TLS, which is disabled or has no usable certificate")
-	ErrTLSMessage  = errors.New("the messages of the TLS handshake are too large")
 )
 
 // Config configures a Gate.
@@ -87,22 +86,18 @@ func (g *Gate) NamesClients() bool { return g.names }
 // returned connection give only the decrypted data that follows. Wrap blocks until it has read enough, or until the
 // deadline of nc. It never closes nc, so the caller must do that after an error.
 func (g *Gate) Wrap(nc net.Conn) (net.Conn, error) {
-	in := bufio.NewReaderSize(nc, maxV2)
-	remote, err := takeProxyHeader(in)
-	if err != nil {
+	c := &conn{Conn: nc}
+	if err := c.takeProxyHeader(); err != nil {
 		return nil, err
 	}
-	if rester, ok := nc.(interface{ Rest() }); ok && in.Buffered() == 0 { // after a PROXY header, the client may stay silent until its first request
+	if rester, ok := nc.(interface{ Rest() }); ok && c.replay == nil { // after a PROXY header, the client may stay silent until its first request
 		rester.Rest()
 	}
-	first, err := in.Peek(1)
-	if err != nil {
+	if err := c.peek(1); err != nil {
 		return nil, err
 	}
-	c := &conn{Conn: nc, remote: remote}
-	c.replay, _ = in.Peek(in.Buffered())
 	switch {
-	case first[0] == tlsHandshake:
+	case c.replay[0] == tlsHandshake:
 		return g.secure(c)
 	case g.mode == Enforcing:
 		return nil, ErrPlainText
@@ -122,17 +117,12 @@ func (g *Gate) secure(c *conn) (net.Conn, error) {
 	if cfg == nil {
 		return nil, ErrNoTLS
 	}
-	secured := newTLSConn(c, tls.Server, cfg)
-	if yielder, ok := c.Conn.(interface{ Yield() error }); ok {
-		secured.transport.yield = yielder.Yield
-	}
-	if err := secured.handshake(context.Background()); err != nil { // the deadline of the connection limits the handshake
+	secured, err := tlslimit.Server(context.Background(), c, cfg) // the deadline of the connection limits the handshake
+	if err != nil {
 		return nil, fmt.Errorf("TLS handshake: %w", err)
 	}
-	if g.names {
-		if chain := secured.ConnectionState().PeerCertificates; len(chain) > 0 {
-			secured.client = chain[0].Subject.CommonName
-		}
+	if chain := secured.ConnectionState().PeerCertificates; g.names && len(chain) > 0 {
+		return &tlsConn{secured, chain[0].Subject.CommonName}, nil
 	}
-	return secured, nil
+	return &tlsConn{Conn: secured}, nil
 }

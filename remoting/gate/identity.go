@@ -78,6 +78,23 @@ func LoadTrusted(file string) (*x509.CertPool, error) {
 	return pool, nil
 }
 
+// Verify returns an error if a certificate chain is not valid for the given usage. The chain begins with the certificate of
+// the other end. Verify does not check host names, because brokers are known by their IP addresses. If no trusted
+// certificates are given, those of the operating system are used.
+func Verify(chain []*x509.Certificate, trusted *x509.CertPool, usage x509.ExtKeyUsage) error {
+	if len(chain) == 0 {
+		return errors.New("the other end has sent no certificate")
+	}
+	options := x509.VerifyOptions{Roots: trusted, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{usage}}
+	for _, issuer := range chain[1:] {
+		options.Intermediates.AddCert(issuer)
+	}
+	if _, err := chain[0].Verify(options); err != nil {
+		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
+	}
+	return nil
+}
+
 // parseKey finds the first private key in a PEM file. It decrypts the key if necessary, and returns it in PEM format.
 func parseKey(text []byte, password string) ([]byte, error) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {

@@ -20,22 +20,21 @@ const (
 	v2Command, v2Family, v2Unspecified = 12, 13, 0x00
 )
 
-// takeProxyHeader removes a PROXY header from the beginning of the connection, and returns the address in it. It
-// returns nil if there is no header or no address. It never waits for more bytes than it needs to recognize and read
-// the header.
-func takeProxyHeader(in *bufio.Reader) (net.Addr, error) {
+// takeProxyHeader removes a PROXY header from the beginning of the connection, if there is one, and stores its address in
+// c.remote. It never waits for more bytes than it needs to recognize and read the header.
+func (c *conn) takeProxyHeader() error {
 	for {
-		begin, _ := in.Peek(in.Buffered())
-		size, err := proxyHeaderSize(begin)
+		size, err := proxyHeaderSize(c.replay)
 		switch {
 		case err != nil || size == 0:
-			return nil, err
-		case size <= len(begin):
-			_, _ = in.Discard(size)
-			return proxySource(begin[:size])
+			return err
+		case size <= len(c.replay):
+			c.remote, err = proxySource(c.replay[:size])
+			c.discard(size)
+			return err
 		}
-		if _, err := in.Peek(len(begin) + 1); err != nil {
-			return nil, err
+		if err := c.peek(len(c.replay) + 1); err != nil {
+			return err
 		}
 	}
 }

@@ -47,21 +47,9 @@ func (t ServerTLS) build() (*tls.Config, error) {
 		return nil, err
 	}
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, ClientAuth: t.ClientAuth}
-	cfg.VerifyPeerCertificate = checkSize // with TLS 1.2, VerifyConnection would first wait for the client's next message
-	if !t.refusesUntrusted() {
-		return cfg, nil
+	if t.refusesUntrusted() {
+		cfg.ClientCAs, err = LoadTrusted(t.TrustFile)
 	}
-	cfg.ClientAuth = tls.RequireAnyClientCert // Verify replaces the check of crypto/tls
-	if t.ClientAuth == tls.VerifyClientCertIfGiven {
-		cfg.ClientAuth = tls.RequestClientCert
-	}
-	cfg.VerifyConnection = func(state tls.ConnectionState) error {
-		if len(state.PeerCertificates) == 0 {
-			return nil // crypto/tls has already refused the client if it needs a certificate
-		}
-		return Verify(state.PeerCertificates, cfg.ClientCAs, x509.ExtKeyUsageClientAuth)
-	}
-	cfg.ClientCAs, err = LoadTrusted(t.TrustFile)
 	return cfg, err
 }
 

@@ -1,7 +1,9 @@
-package gate
+package tlslimit
 
 import (
+	"bytes"
 	"crypto/tls"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -10,13 +12,10 @@ import (
 	"time"
 )
 
-// TestHTTPSListener promises that an HTTPS server accepts large requests, tells clients that they need HTTPS, and closes
-// connections with very large handshake messages.
-func TestHTTPSListener(t *testing.T) {
-	cfg, err := ServerTLS{SelfSigned: true}.build()
-	if err != nil {
-		t.Fatal(err)
-	}
+// TestListener promises that an HTTPS server accepts large requests, and tells clients that they need HTTPS.
+func TestListener(t *testing.T) {
+	cfg := configWith(t, 1)
+	cfg.ClientAuth = tls.NoClientCert
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -25,7 +24,7 @@ func TestHTTPSListener(t *testing.T) {
 		_, _ = io.Copy(w, r.Body)
 	})}
 	served := make(chan error, 1)
-	go func() { served <- server.Serve(NewHTTPSListener(l, cfg)) }()
+	go func() { served <- server.Serve(NewListener(l, cfg)) }()
 	defer func() { _ = server.Close(); <-served }()
 
 	insecure := &tls.Config{InsecureSkipVerify: true}
@@ -38,10 +37,29 @@ func TestHTTPSListener(t *testing.T) {
 	if answer := post(t, client, "http://"+l.Addr().String(), ""); !strings.Contains(answer, "HTTP request to an HTTPS server") {
 		t.Errorf("the answer to a request without TLS: %q", answer)
 	}
-	large := &tls.Config{InsecureSkipVerify: true, NextProtos: strings.Split(strings.Repeat("protocol ", 5000), " ")[:5000]}
-	if c, err := tls.Dial("tcp", l.Addr().String(), large); err == nil {
-		_ = c.Close()
-		t.Error("the server accepts a handshake message of 45 kB")
+}
+
+// TestListenerRefusesLargeMessage promises that the server does not wait for the end of a first message above the limit.
+func TestListenerRefusesLargeMessage(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	record := append([]byte{22, 3, 3, 0x40, 0, 1, 1}, make([]byte, 16<<10-2)...) // 16 KiB of a ClientHello of 64 KiB
+	go func() { _, _ = client.Write(bytes.Repeat(record, 5)) }()
+	c, err := NewListener(l, configWith(t, 1)).Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if err := c.(*tls.Conn).Handshake(); !errors.Is(err, ErrTooLarge) {
+		t.Errorf("%v, want %v", err, ErrTooLarge)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"math/big"
-	"slices"
 	"testing"
 	"time"
 )
@@ -36,7 +35,7 @@ func TestVerify(t *testing.T) {
 		{"a missing intermediate", []*authority{leaf, upper}, false},
 		{"a forged chain", []*authority{forgedUpper.below(t, "leaf"), forgedUpper, forged}, false},
 		{"a forged leaf before a real chain", []*authority{forgedUpper.below(t, "leaf"), upper}, false},
-		{"too long", slices.Repeat([]*authority{upper}, maxChain+1), false},
+		{"intermediates in another order", []*authority{leaf, upper, lower}, true},
 		{"empty", nil, false},
 	} {
 		var chain []*x509.Certificate
