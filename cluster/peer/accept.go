@@ -7,7 +7,6 @@ import (
 	"net"
 	"time"
 
-	"namesrv/internal/sockets"
 	"namesrv/internal/tlslimit"
 )
 
@@ -67,7 +66,6 @@ func (n *Network) open(t *trackedConn) {
 	}
 	if sender.trusted {
 		n.conns.markTrusted(t, sender)
-		sockets.Trust(t.Conn)
 	}
 	if sender.kind == connRequests {
 		n.serve(c, sender)

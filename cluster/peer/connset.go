@@ -1,21 +1,9 @@
 package peer
 
 import (
-	"math"
 	"net"
-	"net/netip"
 	"slices"
 	"sync"
-)
-
-const (
-	// memberHandshakes is how many more connections a host may have if a member has run on it. When there are too many
-	// incoming connections, limitUntrusted closes one from the host that has the most.
-	memberHandshakes = 16
-
-	// maxMemberHosts limits how many hosts this peer remembers as hosts of members. Their number can grow, because a
-	// member can have another address after each restart.
-	maxMemberHosts = 256
 )
 
 // connSet contains all open connections that other peers have opened to this one, and those that this peer has opened
@@ -23,8 +11,7 @@ const (
 type connSet struct {
 	mu        sync.Mutex // this mutex guards the fields below
 	conns     map[*trackedConn]sender
-	untrusted []*trackedConn            // connections that are not known to come from a member, the oldest first
-	members   map[netip.Prefix]struct{} // hosts of members: those that this peer has connected to, or that have passed a handshake
+	untrusted []*trackedConn // connections that are not known to come from a member, the oldest first
 	closed    bool
 }
 
@@ -62,69 +49,21 @@ func (s *connSet) markTrusted(c *trackedConn, from sender) {
 		s.conns[c] = from
 	}
 	s.removeUntrustedLocked(c)
-	s.addMemberLocked(c.RemoteAddr())
-}
-
-// rememberHost must be called after this peer has connected to the address of a member. It remembers the member's host.
-func (s *connSet) rememberHost(addr net.Addr) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.addMemberLocked(addr)
-}
-
-func (s *connSet) addMemberLocked(addr net.Addr) {
-	if s.members == nil || len(s.members) == maxMemberHosts {
-		s.members = make(map[netip.Prefix]struct{})
-	}
-	s.members[hostOf(addr)] = struct{}{}
 }
 
 // limitUntrusted must be called for each new incoming connection. If there are more than maxUntrusted connections that
-// are not known to come from a member, it closes the oldest one of the host with the most such connections. Hosts of
-// members may have more of them, see memberHandshakes. Therefore, other hosts cannot keep members out by opening many
-// connections.
+// are not known to come from a member, it closes the oldest one. Silent connections therefore cannot keep members out.
 func (s *connSet) limitUntrusted(c *trackedConn) {
 	s.mu.Lock()
 	s.untrusted = append(s.untrusted, c)
 	var victim *trackedConn
 	if len(s.untrusted) > maxUntrusted {
-		victim = s.oldestOfLargestHostLocked()
+		victim = s.untrusted[0]
 	}
 	s.mu.Unlock()
 	if victim != nil {
 		victim.Close()
 	}
-}
-
-func (s *connSet) oldestOfLargestHostLocked() (oldest *trackedConn) {
-	byHost, most := make(map[netip.Prefix][]*trackedConn), math.MinInt
-	for _, c := range s.untrusted {
-		host := hostOf(c.RemoteAddr())
-		byHost[host] = append(byHost[host], c)
-		size := len(byHost[host])
-		if _, ok := s.members[host]; ok {
-			size -= memberHandshakes
-		}
-		if size > most {
-			oldest, most = byHost[host][0], size
-		}
-	}
-	return oldest
-}
-
-// hostOf returns the host that a connection comes from: an IPv4 address, or a /64 network of IPv6 addresses, because a
-// single host often has such a whole network.
-func hostOf(addr net.Addr) netip.Prefix {
-	remote, err := netip.ParseAddrPort(addr.String())
-	if err != nil {
-		return netip.Prefix{}
-	}
-	ip, bits := remote.Addr().Unmap().WithZone(""), 64
-	if ip.Is4() {
-		bits = 32
-	}
-	host, _ := ip.Prefix(bits) // Prefix cannot fail, because the number of bits is valid
-	return host
 }
 
 // ofOtherProcesses returns the open connections from a member, except for those from the given process. A member has

@@ -41,7 +41,6 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 	if err != nil {
 		return nil, receiver{}, err
 	}
-	n.conns.rememberHost(c.RemoteAddr()) // before the handshake, which a flood can keep from succeeding until both sides know each other
 	raw := c
 	for _, done := range []context.Context{n.ctx, ctx} {
 		stop := context.AfterFunc(done, func() { raw.Close() })

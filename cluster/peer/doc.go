@@ -31,6 +31,8 @@
 // therefore refuses all senders that name a member. Senders that name no member can only make the requests
 // [KindIntroduce] and [KindAdmit]. Without TLS, anyone who reaches the port can claim to be a member.
 //
+// At most 32 incoming connections can be untrusted at a time. Each further one closes the oldest of them.
+//
 // # Concurrency
 //
 // All methods of a [Network] may be called from any goroutine. They hold no lock while they wait for

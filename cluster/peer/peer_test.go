@@ -9,7 +9,6 @@ import (
 	"net"
 	"os"
 	"runtime"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -204,70 +203,29 @@ func TestUntrustedConnectionsAreLimited(t *testing.T) {
 	}
 }
 
-// connFrom is a connection from the given address.
-type connFrom struct {
-	net.Conn
-	addr net.Addr
-}
-
-func (c connFrom) RemoteAddr() net.Addr { return c.addr }
-
-// TestManyHostsCannotKeepOutMembers promises that members can still do a handshake while hundreds of other hosts open
-// connections.
-func TestManyHostsCannotKeepOutMembers(t *testing.T) {
-	set := new(connSet)
-	member := &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1), Port: 1}
-	set.rememberHost(member)
-	open := func(from net.Addr) *trackedConn {
-		c, other := net.Pipe()
-		t.Cleanup(func() { c.Close(); other.Close() })
-		tracked := &trackedConn{Conn: connFrom{c, from}, set: set}
-		set.add(tracked)
-		set.limitUntrusted(tracked)
-		return tracked
+// TestSilentConnectionsLeaveRoomForMembers promises that a member can connect while silent connections take all places,
+// and that further ones do not close its connection.
+func TestSilentConnectionsLeaveRoomForMembers(t *testing.T) {
+	n, member := start(t, testLocal{"n1-1", "ours"}), start(t, testLocal{"n2-1", "ours"})
+	for range maxUntrusted {
+		dialPort(t, n)
 	}
-	handshakes := []*trackedConn{open(member), open(member), open(member)}
-	for i := range 10 * maxUntrusted {
-		open(&net.TCPAddr{IP: net.IPv4(10, 0, byte(i>>8), byte(i)), Port: 1})
+	c, _, err := member.dial(t.Context(), n.cfg.Advertise, connRaft, "n1-1")
+	if err != nil {
+		t.Fatal(err)
 	}
-	for i, c := range handshakes {
-		if !slices.Contains(set.untrusted, c) {
-			t.Errorf("handshake %d of the member was interrupted", i+1)
-		}
+	defer c.Close()
+	accepted := <-n.raft
+	defer accepted.Close()
+	first := dialPort(t, n)
+	for range maxUntrusted {
+		dialPort(t, n)
 	}
-}
-
-// TestHostIsKnownBeforeItsFirstHandshake promises that a peer that has just started protects the handshakes of the other
-// members, although a flood has kept it from finishing one with them.
-func TestHostIsKnownBeforeItsFirstHandshake(t *testing.T) {
-	n, other := start(t, testLocal{"n1-1", "ours"}), start(t, testLocal{"n2-1", "theirs"})
-	if _, _, err := n.dial(t.Context(), other.cfg.Advertise, connRequests, "n2-1"); err == nil {
-		t.Fatal("the handshake has succeeded")
+	if _, err := first.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Fatalf("a silent connection is still open: %v", err)
 	}
-	if _, known := n.conns.members[hostOf(other.cfg.Listener.Addr())]; !known {
-		t.Error("the host of the other member is unknown")
-	}
-}
-
-// TestHostOf promises that all addresses of an IPv6 network count as one host. Otherwise, one host with many IPv6
-// addresses could push out the connections of other hosts.
-func TestHostOf(t *testing.T) {
-	tests := []struct {
-		a, b string
-		same bool
-	}{
-		{"192.0.2.1", "192.0.2.1", true},
-		{"192.0.2.1", "192.0.2.2", false},
-		{"::ffff:192.0.2.1", "192.0.2.1", true},
-		{"::ffff:192.0.2.1", "::ffff:192.0.2.2", false},
-		{"2001:db8:0:1::1", "2001:db8:0:1:ffff::2", true},
-		{"2001:db8:0:1::1", "2001:db8:0:2::1", false},
-	}
-	for _, tt := range tests {
-		a, b := hostOf(&net.TCPAddr{IP: net.ParseIP(tt.a), Port: 1}), hostOf(&net.TCPAddr{IP: net.ParseIP(tt.b), Port: 2})
-		if !a.IsValid() || (a == b) != tt.same {
-			t.Errorf("%s and %s: %v and %v", tt.a, tt.b, a, b)
-		}
+	if _, err := accepted.Write([]byte{1}); err != nil {
+		t.Errorf("the connection of the member: %v", err)
 	}
 }
 
