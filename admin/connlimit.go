@@ -10,8 +10,7 @@ import (
 // connLimit limits the connections and the concurrent requests of the HTTP port. If there are too many connections,
 // it closes the oldest one that has no request in progress. Therefore idle connections and incomplete requests cannot
 // block a health check, and a long download is not interrupted. If too many requests are in progress, the server
-// refuses new ones, except for health checks and subscriptions to events. A single client host can use only half of
-// the allowed requests, so that it cannot block other hosts.
+// refuses new ones, except for health checks and subscriptions to events.
 type connLimit struct {
 	max     int             // maximum number of requests in progress, except for health checks
 	running context.Context // ends when the server stops
@@ -50,7 +49,6 @@ func KeepOpen(r *http.Request) (ctx context.Context, release func(), err error) 
 		return nil, nil, failure(KindBusy, "this peer has %d subscribers already: ask another one", maxStreams)
 	}
 	l.streams++
-	conn.streams++
 	forget := context.AfterFunc(l.running, cancel)
 	return ctx, func() {
 		forget()
@@ -58,17 +56,13 @@ func KeepOpen(r *http.Request) (ctx context.Context, release func(), err error) 
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.streams--
-		conn.streams--
 	}, nil
 }
 
 type trackedConn struct {
 	limit  *connLimit
 	number uint64 // sequence number of the connection
-	host   string // IP address of the client
-
-	calls   int // number of requests in progress on the connection
-	streams int // number of these requests that stay open until the client disconnects
+	calls  int    // number of requests in progress on the connection
 }
 
 // connKey is the key under which the context of each request contains its *trackedConn.
@@ -108,20 +102,14 @@ func (l *connLimit) apply(server *http.Server) {
 }
 
 // countRequest must be called with 1 when a request begins, and with -1 when it ends. isFull means that too many
-// requests are in progress, in total or for the same host.
+// requests are in progress.
 func (l *connLimit) countRequest(r *http.Request, change int) (isFull bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	conn := r.Context().Value(connKey{}).(*trackedConn)
 	conn.calls += change
 	l.calls += change
-	sameHost := 0
-	for _, other := range l.conns {
-		if other.host == conn.host {
-			sameHost += other.calls - other.streams
-		}
-	}
-	return sameHost > l.max/2 || l.calls-l.streams > l.max
+	return l.calls-l.streams > l.max
 }
 
 // enter registers a new connection. If there are too many connections now, the second result is the oldest one without
@@ -130,8 +118,7 @@ func (l *connLimit) enter(conn net.Conn) (at *trackedConn, out net.Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.last++
-	host, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
-	at = &trackedConn{limit: l, number: l.last, host: host}
+	at = &trackedConn{limit: l, number: l.last}
 	l.conns[conn] = at
 	if len(l.conns) <= maxStreams+l.max+spareConns {
 		return at, nil

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net"
@@ -71,8 +70,8 @@ func TestSilentConnectionsMakeRoom(t *testing.T) {
 	}
 }
 
-// TestSlowReadersLeaveHealthChecks promises that health checks get answers although a host has the maximum number of
-// requests in progress, and that other requests of this host are refused.
+// TestSlowReadersLeaveHealthChecks promises that health checks get answers although the maximum number of
+// requests is in progress, and that other requests are refused.
 func TestSlowReadersLeaveHealthChecks(t *testing.T) {
 	entered, leave := make(chan struct{}), make(chan struct{})
 	server := NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -86,9 +85,9 @@ func TestSlowReadersLeaveHealthChecks(t *testing.T) {
 		t.Fatal(err)
 	}
 	url := "http://" + listener.Addr().String()
-	served, long := make(chan error, 1), make(chan int, maxConns/2)
+	served, long := make(chan error, 1), make(chan int, maxConns)
 	go func() { served <- server.Serve(listener) }()
-	for range maxConns / 2 {
+	for range maxConns {
 		go func() {
 			status, _ := send(t, "GET", url+"/long", "", nil)
 			long <- status
@@ -103,7 +102,7 @@ func TestSlowReadersLeaveHealthChecks(t *testing.T) {
 		}
 	}
 	close(leave)
-	for range maxConns / 2 {
+	for range maxConns {
 		if status := <-long; status != http.StatusOK {
 			t.Errorf("a request in progress answered %d", status)
 		}
@@ -116,38 +115,13 @@ func TestSlowReadersLeaveHealthChecks(t *testing.T) {
 	}
 }
 
-func TestOneHostLeavesRoomForOthers(t *testing.T) {
-	l := &connLimit{max: maxConns, conns: make(map[net.Conn]*trackedConn)}
-	request := func(host string) bool {
-		conn := &fakeConn{addr: net.TCPAddr{IP: net.ParseIP(host)}}
-		at, _ := l.enter(conn)
-		r, _ := http.NewRequestWithContext(context.WithValue(t.Context(), connKey{}, at), "GET", "/", nil)
-		return l.countRequest(r, 1)
-	}
-	for i := range maxConns/2 + 1 {
-		if got, want := request("10.0.0.1"), i == maxConns/2; got != want {
-			t.Fatalf("request %d of the first host is refused: %t, want %t", i+1, got, want)
-		}
-	}
-	if request("10.0.0.2") {
-		t.Error("the request of another host is refused")
-	}
-}
-
 // TestSubscribersConnectAtOnce promises that the server closes no connection if many subscribers to events connect at
 // the same moment.
 func TestSubscribersConnectAtOnce(t *testing.T) {
 	l := &connLimit{max: maxConns, conns: make(map[net.Conn]*trackedConn)}
 	for i := range maxStreams {
-		if _, out := l.enter(&fakeConn{}); out != nil {
+		if _, out := l.enter(new(net.TCPConn)); out != nil {
 			t.Fatalf("connection %d closes another one before its first request", i+1)
 		}
 	}
 }
-
-type fakeConn struct {
-	net.Conn
-	addr net.TCPAddr
-}
-
-func (c *fakeConn) RemoteAddr() net.Addr { return &c.addr }
