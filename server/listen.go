@@ -11,19 +11,17 @@ import (
 
 	"namesrv/access"
 	"namesrv/internal/hostport"
-	"namesrv/internal/sockets"
 )
 
-// listen opens a TCP port whose connections, open or closed, cannot take much memory in the kernel. If this fails, the error names the flag
-// of "namesrv server" that sets the address.
+// listen opens a TCP port. If this fails, the error names the flag of "namesrv server" that sets the address.
 func listen(flag string, addr hostport.Addr) (net.Listener, error) {
 	var tcp net.ListenConfig
-	tcp.SetMultipathTCP(false) // the kernel does not report the buffers of such connections, so nothing could limit them
+	tcp.SetMultipathTCP(false) // older kernels lack TCP_NOTSENT_LOWAT for such connections, with which package remoting limits unsent answers
 	l, err := tcp.Listen(context.Background(), "tcp", addr.String())
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on %s: %w: %s with %s", addr, err, listenAdvice(err), flag)
 	}
-	return sockets.NewListener(l.(*net.TCPListener)), nil
+	return l, nil
 }
 
 // clientListener is a port for clients and brokers.

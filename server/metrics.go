@@ -9,7 +9,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"namesrv/internal/sockets"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -35,9 +34,8 @@ func newMetrics(codes []protocol.Code, info prometheus.Collector) *metrics {
 	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), info)
 	m.registerRequests(codes)
 	m.registerConnections()
-	m.registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "full_buffer_resets_total",
-		Help: "Connections at the peer port, at the admin port or to brokers that were reset because their receive buffers took too much memory."},
-		func() float64 { return float64(sockets.Resets()) }))
+	m.registry.MustRegister(prometheus.NewCounter(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "full_buffer_resets_total",
+		Help: "Always 0. The name remains for existing dashboards and alerts."}))
 	return m
 }
 
