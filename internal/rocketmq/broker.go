@@ -2,6 +2,7 @@ package rocketmq
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,7 +29,11 @@ type BrokerConfig struct {
 	Properties  []string // further lines KEY=VALUE for the broker's configuration file
 	Topics      []string // topics that the broker has from the beginning, each with 8 queues
 	Options     []string // further JVM options, such as -Dtls.enable=true
+	Host        string   // IPv4 address that the broker registers (brokerIP1); "" means 127.0.0.1
+	Netns       string   // path of the Linux network namespace in which the broker runs; "" means that of the caller
 }
+
+func (cfg BrokerConfig) host() string { return cmp.Or(cfg.Host, "127.0.0.1") }
 
 // Broker is a running RocketMQ broker.
 type Broker struct {
@@ -71,7 +76,7 @@ func startBroker(ctx context.Context, cfg BrokerConfig, port int) (*Broker, erro
 	}
 	p := program{
 		version: cfg.Version, name: "broker", dir: cfg.Dir, class: "org.apache.rocketmq.broker.BrokerStartup",
-		jvm: slices.Concat(brokerJVM, cfg.Options),
+		jvm: slices.Concat(brokerJVM, cfg.Options), netns: cfg.Netns,
 	}
 	file, err := p.writeProperties(brokerProperties(cfg, port)...)
 	if err != nil {
@@ -85,7 +90,7 @@ func startBroker(ctx context.Context, cfg BrokerConfig, port int) (*Broker, erro
 	if err != nil {
 		return nil, err
 	}
-	return &Broker{Name: cfg.Name, Addr: fmt.Sprintf("127.0.0.1:%d", port), port: port, cfg: cfg, proc: proc}, nil
+	return &Broker{Name: cfg.Name, Addr: fmt.Sprintf("%s:%d", cfg.host(), port), port: port, cfg: cfg, proc: proc}, nil
 }
 
 // brokerPort returns a free port P for a broker. The ports P-2 and P+1 are free, too, because the broker also listens
@@ -101,8 +106,8 @@ func brokerProperties(cfg BrokerConfig, port int) []string {
 		"brokerClusterName=" + cfg.Cluster,
 		"brokerName=" + cfg.Name,
 		fmt.Sprintf("brokerId=%d", cfg.ID),
-		"brokerIP1=127.0.0.1",
-		"brokerIP2=127.0.0.1",
+		"brokerIP1=" + cfg.host(),
+		"brokerIP2=" + cfg.host(),
 		fmt.Sprintf("listenPort=%d", port),
 		"storePathRootDir=" + store,
 		"storePathCommitLog=" + filepath.Join(store, "commitlog"),

@@ -42,6 +42,7 @@ type program struct {
 	further bool     // whether the program is the proxy or the broker container, whose jar files FurtherArtifacts downloads
 	quiet   bool     // whether to log only warnings; the default logging of 5.x makes the start slower
 	ready   string   // text that a server prints when it is ready; "" means "boot success", which brokers and name servers print
+	netns   string   // path of the Linux network namespace in which the program runs; "" means that of the caller
 }
 
 // start writes the logging configuration of a Java program and starts the program.
@@ -55,8 +56,12 @@ func (p program) start(ctx context.Context) (*process.Process, error) {
 	}
 	args := append([]string{"-Duser.home=" + p.dir, "-Djava.io.tmpdir=" + p.dir, "-cp", classpath}, p.jvm...)
 	args = append(append(args, p.class), p.args...)
+	path := "java"
+	if p.netns != "" {
+		path, args = "nsenter", append([]string{"--net=" + p.netns, path}, args...)
+	}
 	return process.Start(process.Config{
-		Path: "java",
+		Path: path,
 		Args: args,
 		Env:  []string{"ROCKETMQ_HOME=" + p.dir},
 		Hide: []string{"NAMESRV_ADDR"}, // a broker ignores its address server if this environment variable exists, even if it is empty

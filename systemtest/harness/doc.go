@@ -31,7 +31,7 @@
 //     [StartRoutePoller]
 //   - real brokers and clients: [StartBrokers], [MQAdmin], and the package goclient
 //   - brokers in controller mode: [StartBrokerGroup] for real ones, [StartReplicas] for many simulated ones
-//   - faults: [Network], [StepClock], [SmallDisk], [MountReadOnly], [Relay]
+//   - faults: [Network], [NAT], [StepClock], [SmallDisk], [MountReadOnly], [Relay]
 //
 // # Running tests at the same time
 //

@@ -78,21 +78,21 @@ func (n *Network) build() error {
 		{"ip", "link", "set", n.outsideDevice(), "up"},
 	}
 	for i := range n.size {
-		steps = append(steps,
-			[]string{"ip", "netns", "add", n.hostNamespace(i)},
-			[]string{"ip", "-n", n.hostNamespace(i), "link", "add", "eth0", "type", "veth", "peer", "name", n.bridgePort(i), "netns", n.hubName()},
-			[]string{"ip", "-n", n.hubName(), "link", "set", n.bridgePort(i), "master", "br0", "up"},
-			[]string{"ip", "-n", n.hostNamespace(i), "addr", "add", n.address(i) + "/24", "dev", "eth0"},
-			[]string{"ip", "-n", n.hostNamespace(i), "link", "set", "eth0", "up"},
-			[]string{"ip", "-n", n.hostNamespace(i), "link", "set", "lo", "up"},
-		)
+		steps = append(steps, n.hostSteps(i)...)
 	}
-	for _, step := range steps {
-		if err := runProgram(step...); err != nil {
-			return err
-		}
+	return runPrograms(steps)
+}
+
+// hostSteps returns the commands that create a simulated host and connect it to the network bridge.
+func (n *Network) hostSteps(i int) [][]string {
+	return [][]string{
+		{"ip", "netns", "add", n.hostNamespace(i)},
+		{"ip", "-n", n.hostNamespace(i), "link", "add", "eth0", "type", "veth", "peer", "name", n.bridgePort(i), "netns", n.hubName()},
+		{"ip", "-n", n.hubName(), "link", "set", n.bridgePort(i), "master", "br0", "up"},
+		{"ip", "-n", n.hostNamespace(i), "addr", "add", n.address(i) + "/24", "dev", "eth0"},
+		{"ip", "-n", n.hostNamespace(i), "link", "set", "eth0", "up"},
+		{"ip", "-n", n.hostNamespace(i), "link", "set", "lo", "up"},
 	}
-	return nil
 }
 
 // Cut drops all packets from one host to another. Open connections stay open but transfer nothing.
@@ -235,6 +235,16 @@ func (n *Network) NewCluster(binary, dir string, flags ...string) (*Cluster, err
 		c.Nodes = append(c.Nodes, node)
 	}
 	return c, nil
+}
+
+// runPrograms runs commands one after the other, until one fails.
+func runPrograms(steps [][]string) error {
+	for _, step := range steps {
+		if err := runProgram(step...); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func runProgram(words ...string) error {
