@@ -24,7 +24,8 @@ allow:
 `
 
 // TestFoundedClosed promises that real programs work with a cluster that has had a policy from its first start: a 4.9.7
-// broker, which cannot sign, with a certificate; mqadmin with a key; and a client with a key that the peers do not know.
+// broker, which cannot sign, with a certificate; mqadmin with a key; and Go and Java clients with a key that the peers do
+// not know.
 func TestFoundedClosed(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedProgram(t, "openssl", "openssl")
@@ -47,6 +48,7 @@ func TestFoundedClosed(t *testing.T) {
 	harness.CheckWords(t, command(t, c.Nodes[0], "access", "suggest"), "certificate: old-brokers")
 
 	t.Run("Go client with an unknown key", func(t *testing.T) { sendWithUnknownKey(t, c, "orders") })
+	t.Run("Java client with an unknown key", func(t *testing.T) { sendInJavaWithUnknownKey(t, c, "orders") })
 	checkNobodyRefused(t, c)
 	t.Run("mqadmin", func(t *testing.T) { mqadminNeedsKey(t, c.Nodes[0], ops) })
 }
@@ -81,6 +83,21 @@ func sendWithUnknownKey(t *testing.T, c *harness.Cluster, topic string) {
 	if err != nil || result.Status != primitive.SendOK {
 		t.Errorf("send: %v, %v", result, err)
 	}
+}
+
+// sendInJavaWithUnknownKey promises the same as sendWithUnknownKey for the Java producer. The command "mqadmin
+// sendMessage" starts a DefaultMQProducer that signs all its requests, also those for routes.
+func sendInJavaWithUnknownKey(t *testing.T, c *harness.Cluster, topic string) {
+	key := rocketmq.Key{Name: "app", Secret: "app-secret"}
+	// The producer waits only 3 s for an answer, which can be too short on a busy machine.
+	harness.Eventually(t, 2*time.Minute, "a signed message", func() error {
+		out, err := rocketmq.MQAdminWithKey(harness.Context(t, 2*time.Minute), rocketmq.V550, key,
+			"sendMessage", "-n", strings.Join(c.Clients(), ";"), "-t", topic, "-p", "signed")
+		if err != nil {
+			return err
+		}
+		return harness.Contains([]byte(out), "SEND_OK")
+	})
 }
 
 // mqadminNeedsKey promises that mqadmin can store a value with the key of an administrator, and not without it.
