@@ -105,7 +105,7 @@ func registeredKeys(s *fsm.State) iter.Seq[liveness.Key] {
 }
 
 // Limits for the timeout of a broker, which is how long the broker may be silent before it is removed. Each
-// registration chooses this timeout, and anyone can send a registration.
+// registration chooses this timeout.
 const (
 	// With minTimeout, a broker that sends a heartbeat every second can lose two of them.
 	minTimeout = 3 * time.Second

@@ -18,6 +18,9 @@ const (
 	// maxConns is how many connections of one broker a peer remembers. Behind a load balancer, a broker can have several.
 	maxConns = 8
 
+	// oneRound is the time within which a broker sends the same registration over all its connections.
+	oneRound = 5 * time.Second
+
 	// cleanInterval is the time between two calls of Sessions.clean.
 	cleanInterval = 5 * time.Second
 
@@ -190,12 +193,14 @@ func (s *Sessions) connectionEnded(conn uint64, byBroker bool) (gone []string) {
 	return gone
 }
 
-// dropAbandonedLocked forgets the connections of a broker that has since registered from another source address. After a
-// pod has moved, or NAT has changed, the old connections seem open for minutes, and must not keep a dead broker in the
-// routes. A connection that the broker has used after it opened the newer one stays.
+// dropAbandonedLocked forgets the connections that a broker has left for a newer one. After a pod has moved, or NAT has
+// changed, they seem open for minutes, and must not keep a dead broker in the routes.
+//
+// Behind a load balancer, a broker opens several connections at the same moment, and uses all of them. Therefore an older
+// connection counts as left only if it has another source address, or has missed a round of registrations.
 func (s *Sessions) dropAbandonedLocked(e *session, newer brokerConn) {
 	for _, c := range slices.Clone(e.conns) {
-		if c.used < newer.since && c.Host() != newer.Host() {
+		if c.used < newer.since && (c.IP() != newer.IP() || newer.used-c.used > oneRound) {
 			s.disconnectLocked(e, c.ID())
 		}
 	}

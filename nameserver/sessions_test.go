@@ -124,6 +124,22 @@ func TestOldConnectionOfAMovedBroker(t *testing.T) {
 	}
 }
 
+// TestOldConnectionFromTheSameAddress covers a broker that has connected again through the same NAT address, a round of
+// registrations later.
+func TestOldConnectionFromTheSameAddress(t *testing.T) {
+	r, b := newRig(t), master("t1", "t2")
+	r.dial().register(b)
+	r.sessions.mu.Lock()
+	r.sessions.byBroker[b.key()].conns[0].used -= 30 * time.Second
+	r.sessions.mu.Unlock()
+	again := r.dial()
+	again.register(b)
+	again.Close()
+	if r.awaitConns(b, 0); len(r.sessions.recentlyGone()) != 1 {
+		t.Error("the broker does not count as gone")
+	}
+}
+
 // TestRegistrationsWithoutALeaderConnect promises that a broker counts as connected when it registers while there is no leader.
 // Otherwise, the next leader would remove the broker, because all its old connections have ended.
 func TestRegistrationsWithoutALeaderConnect(t *testing.T) {

@@ -3,6 +3,7 @@ package controller
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 
 	"namesrv/fsm/elections"
@@ -36,6 +37,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	before := h.Store.State().Replicas(name)
 	if _, known := before.Member(w.id); known && !w.designated {
 		h.Heartbeats.alive(c.ID(), member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
+		h.Heartbeats.awaitFirst(ctx, member{before.Name, w.id})
 	}
 	set, err := h.elect(ctx, name, w)
 	if w.designated {
@@ -120,6 +122,7 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 	case w.designated && h.canBeDesignated(set, known, w.id):
 		return w.id, nil
 	case w.designated:
+		nobody.Remark = fmt.Sprintf("Failed to elect a new master: %s has no live broker with id %d that has all messages", set.Name, w.id)
 		return 0, nobody
 	case len(set.InSync) == 0 && !set.Inherited && w.id != noBroker && !isBehind(w.id, known):
 		return w.id, nil // the group never had a master, so no acknowledged message can be lost

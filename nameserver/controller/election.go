@@ -30,11 +30,11 @@ type candidate struct {
 	Status
 }
 
-// alive returns those of the given brokers that are alive. The parameter known is a map with the status of each broker
+// alive returns those of the given brokers that are alive and not stopping. The parameter known is a map with the status of each broker
 // of the group by its id.
 func alive(members []elections.Member, known map[int64]Status) (list []candidate) {
 	for _, m := range members {
-		if s := known[m.ID]; s.Alive {
+		if s := known[m.ID]; s.Alive && !s.Stopping {
 			list = append(list, candidate{m, s})
 		}
 	}

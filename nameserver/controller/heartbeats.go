@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"context"
 	"math"
 	"sync"
 	"time"
@@ -21,6 +22,8 @@ const (
 	// stopTime is how long a broker accepts messages after it has unregistered. If another master was elected earlier, these
 	// messages would be lost.
 	stopTime = 500 * time.Millisecond
+
+	firstHeartbeatTime = 300 * time.Millisecond // time limit of awaitFirst
 
 	// returnTime is how long this peer waits for the next heartbeat of a broker that has closed its connection, but is
 	// probably still running, see Disconnected.
@@ -62,6 +65,7 @@ type heartbeat struct {
 	heard    time.Duration // time of the last request of the broker
 	gone     time.Duration // time from which the broker counts as dead, even if its timeout has not passed; 0 if only the timeout counts
 	stopping bool          // the broker has unregistered
+	first    chan struct{} // this channel is closed at the first heartbeat
 	told     bool          // this peer has told the leader that the broker is gone
 }
 
@@ -92,7 +96,7 @@ func (h *Heartbeats) alive(conn uint64, m member, content *sign) (returned bool)
 		if n := len(h.byMember); n&(n-1) == 0 { // clean only when the number reaches a power of two, because it takes long
 			h.cleanLocked()
 		}
-		b = &heartbeat{sign: defaultSign}
+		b = &heartbeat{sign: defaultSign, first: make(chan struct{})}
 		h.byMember[m] = b
 	}
 	now := h.clock.Now()
@@ -102,12 +106,33 @@ func (h *Heartbeats) alive(conn uint64, m member, content *sign) (returned bool)
 	returned = b.heard > 0 && !b.isAlive(now)
 	if content != nil {
 		b.sign = *content
+		select {
+		case <-b.first:
+		default:
+			close(b.first)
+		}
 	}
 	if content != nil || b.conn == 0 || b.stopping || returned {
 		h.useLocked(conn, m, b)
 	}
 	b.heard, b.gone, b.stopping, b.told = now, 0, false, false
 	return returned
+}
+
+// awaitFirst waits briefly for the first heartbeat of a broker for which alive was called. A starting broker sends it on
+// another thread than its request for a master, and only the heartbeat says which epoch the broker already has.
+func (h *Heartbeats) awaitFirst(ctx context.Context, m member) {
+	h.mu.Lock()
+	b := h.byMember[m]
+	h.mu.Unlock()
+	if b == nil {
+		return
+	}
+	select {
+	case <-b.first:
+	case <-time.After(firstHeartbeatTime):
+	case <-ctx.Done():
+	}
 }
 
 // useLocked makes conn the connection of a broker.
@@ -224,8 +249,10 @@ func (h *Heartbeats) isStopping(m member) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	b := h.byMember[m]
-	return b != nil && b.stopping && h.clock.Now() < b.gone+returnTime
+	return b != nil && b.isStopping(h.clock.Now())
 }
+
+func (b *heartbeat) isStopping(now time.Duration) bool { return b.stopping && now < b.gone+returnTime }
 
 func (h *Heartbeats) wakeUp() {
 	select {
@@ -247,6 +274,7 @@ func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 // Status is what is known about one member of a broker group.
 type Status struct {
 	Alive    bool
+	Stopping bool // the broker has just unregistered, so it must not become master
 	End      protocol.LogEnd
 	Priority int32
 }
@@ -260,7 +288,7 @@ func (h *Heartbeats) of(set *elections.Set) map[int64]Status {
 	known := make(map[int64]Status)
 	for _, m := range set.Members {
 		if b := h.byMember[member{set.Name, m.ID}]; b != nil {
-			known[m.ID] = Status{Alive: b.isAlive(now), End: b.end, Priority: b.priority}
+			known[m.ID] = Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
 		}
 	}
 	return known

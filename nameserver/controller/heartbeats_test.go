@@ -92,3 +92,40 @@ func TestPeerWithoutHeartbeatHidesNoEpoch(t *testing.T) {
 		t.Errorf("%+v", known[1])
 	}
 }
+
+// TestFirstHeartbeatIsAwaited covers a starting broker whose request for a master overtakes its first heartbeat.
+func TestFirstHeartbeatIsAwaited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, m := newTestHeartbeats(t), member{"g", 1}
+		waited := func() time.Duration {
+			began := time.Now()
+			h.awaitFirst(t.Context(), m)
+			return time.Since(began)
+		}
+		h.play("r1")
+		if took := waited(); took != firstHeartbeatTime {
+			t.Errorf("waited %v for a heartbeat that never comes", took)
+		}
+		time.AfterFunc(time.Millisecond, func() { h.alive(1, m, &defaultSign) })
+		if first, second := waited(), waited(); first != time.Millisecond || second != 0 {
+			t.Errorf("waited %v for a heartbeat after 1 ms, and then %v", first, second)
+		}
+	})
+}
+
+// TestStoppingSlaveIsNoCandidate covers a group whose brokers are stopped together. If the slave became master just before
+// its end, the former master could not return alone.
+func TestStoppingSlaveIsNoCandidate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, known := newTestHeartbeats(t), map[int64]Status{}
+		question := &peerpb.ReplicaQuestion{Brokers: []string{"g"}}
+		h.play("h1")
+		unaware := h.Answer(question).Groups[0] // a peer that has not got the unregistration yet
+		h.play("u")
+		combine(known, h.Answer(question).Groups[0])
+		combine(known, unaware)
+		if list := alive(h.tables.State().Replicas("g").Members, known); !known[1].Alive || len(list) > 0 {
+			t.Errorf("status %+v, candidates %v; want a live broker that is no candidate", known[1], list)
+		}
+	})
+}

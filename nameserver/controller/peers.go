@@ -78,7 +78,7 @@ func (h *Heartbeats) Answer(q *peerpb.ReplicaQuestion) *peerpb.ReplicaAnswer {
 			continue
 		}
 		for id, s := range h.of(set) {
-			a.Groups[i].Members = append(a.Groups[i].Members, &peerpb.ReplicaAnswer_Member{Id: id, Alive: s.Alive,
+			a.Groups[i].Members = append(a.Groups[i].Members, &peerpb.ReplicaAnswer_Member{Id: id, Alive: s.Alive, Stopping: s.Stopping,
 				Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority})
 		}
 	}
@@ -109,7 +109,7 @@ func askAll(ctx context.Context, members peers.Members, groups []string) []map[i
 }
 
 // combine adds the answer of one peer about the brokers of a group to the map known, which contains the answers of the
-// other peers. A broker counts as alive if at least one peer says so. Of these peers, the one with the latest log end
+// other peers. A broker counts as alive, or as stopping, if at least one peer says so. Of these peers, the one with the latest log end
 // counts, because the others may not have received a heartbeat yet.
 func combine(known map[int64]Status, g *peerpb.ReplicaAnswer_Group) {
 	for _, m := range g.Members {

@@ -10,12 +10,11 @@
 package peerpb
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1246,6 +1245,7 @@ type ReplicaAnswer_Member struct {
 	Epoch         int32                  `protobuf:"zigzag32,3,opt,name=epoch" json:"epoch,omitempty"`
 	Offset        int64                  `protobuf:"zigzag64,4,opt,name=offset" json:"offset,omitempty"`
 	Priority      int32                  `protobuf:"zigzag32,5,opt,name=priority" json:"priority,omitempty"`
+	Stopping      bool                   `protobuf:"varint,6,opt,name=stopping" json:"stopping,omitempty"` // the broker has just unregistered
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1313,6 +1313,13 @@ func (x *ReplicaAnswer_Member) GetPriority() int32 {
 		return x.Priority
 	}
 	return 0
+}
+
+func (x *ReplicaAnswer_Member) GetStopping() bool {
+	if x != nil {
+		return x.Stopping
+	}
+	return false
 }
 
 type ReplicaAnswer_Group struct {
@@ -1407,15 +1414,16 @@ const file_peer_proto_rawDesc = "" +
 	"\bSuspects\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\"+\n" +
 	"\x0fReplicaQuestion\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\x91\x02\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xae\x02\n" +
 	"\rReplicaAnswer\x12<\n" +
-	"\x06groups\x18\x01 \x03(\v2$.namesrv.peer.v1.ReplicaAnswer.GroupR\x06groups\x1ax\n" +
+	"\x06groups\x18\x01 \x03(\v2$.namesrv.peer.v1.ReplicaAnswer.GroupR\x06groups\x1a\x94\x01\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x14\n" +
 	"\x05alive\x18\x02 \x01(\bR\x05alive\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x11R\x05epoch\x12\x16\n" +
 	"\x06offset\x18\x04 \x01(\x12R\x06offset\x12\x1a\n" +
-	"\bpriority\x18\x05 \x01(\x11R\bpriority\x1aH\n" +
+	"\bpriority\x18\x05 \x01(\x11R\bpriority\x12\x1a\n" +
+	"\bstopping\x18\x06 \x01(\bR\bstopping\x1aH\n" +
 	"\x05Group\x12?\n" +
 	"\amembers\x18\x01 \x03(\v2%.namesrv.peer.v1.ReplicaAnswer.MemberR\amembers\"\t\n" +
 	"\aCheckup\"\xc9\x01\n" +
