@@ -21,7 +21,7 @@ func TestControllerKeepsNoHeaders(t *testing.T) {
 	}
 	c := newControllerRig(t, 2).dial()
 	c.want(protocol.SystemError, protocol.GetNextBrokerID, fields{strings.Repeat("k", 2000): "v"})
-	header := fields{"clusterName": "c", "brokerId": "1", "appliedBrokerId": "1", "registerCheckCode": "host:1;1"}
+	header := fields{"clusterName": "c", "brokerId": "1", "brokerAddr": "host:1", "appliedBrokerId": "1", "registerCheckCode": "host:1;1"}
 	for i := range 50 {
 		header[fmt.Sprint(i)] = strings.Repeat("v", 1000)
 	}
@@ -29,6 +29,7 @@ func TestControllerKeepsNoHeaders(t *testing.T) {
 	for i := range 200 {
 		header["brokerName"] = fmt.Sprint("group", i)
 		c.want(protocol.Success, protocol.ApplyBrokerID, header)
+		c.want(protocol.Success, protocol.BrokerHeartbeat, header)
 		c.want(protocol.Success, protocol.ElectMaster, header)
 	}
 	if used := heap() - before; used > 5<<20 {

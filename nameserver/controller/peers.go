@@ -109,13 +109,15 @@ func askAll(ctx context.Context, members peers.Members, groups []string) []map[i
 }
 
 // combine adds the answer of one peer about the brokers of a group to the map known, which contains the answers of the
-// other peers. A broker counts as alive, or as stopping, if at least one peer says so. Of these peers, the one with the latest log end
-// counts, because the others may not have received a heartbeat yet.
+// other peers. A broker counts as alive, or as stopping, if at least one peer says so. Of the peers that hear it, the one
+// with the latest log end counts, because the others may not have received a heartbeat yet.
 func combine(known map[int64]Status, g *peerpb.ReplicaAnswer_Group) {
 	for _, m := range g.Members {
-		s := Status{Alive: m.Alive, End: protocol.LogEnd{Epoch: m.Epoch, Offset: m.Offset}, Priority: m.Priority}
-		if old := known[m.Id]; !old.Alive || s.Alive && s.End.Compare(old.End) >= 0 {
-			known[m.Id] = s
+		s, old := Status{Alive: m.Alive, End: protocol.LogEnd{Epoch: m.Epoch, Offset: m.Offset}, Priority: m.Priority}, known[m.Id]
+		if old.Alive && (!s.Alive || s.End.Compare(old.End) < 0) {
+			s = old
 		}
+		s.Stopping = old.Stopping || m.Stopping
+		known[m.Id] = s
 	}
 }
