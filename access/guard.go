@@ -211,6 +211,9 @@ func (r Refusal) Remedy() string {
 		remedy = "add this rule, with the role admin if the caller is a tool, to the policy: - "
 	}
 	remedy += rule.inOneLine()
+	if r.KeyWanted != "" && r.Key != "" && r.Role == Admin { // a rule could make the key of the brokers an admin key
+		return "give it the key " + r.KeyWanted + " instead of " + r.Key
+	}
 	if r.KeyWanted != "" {
 		return "give it the key " + r.KeyWanted + " with the right secret, or " + remedy
 	}
