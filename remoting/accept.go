@@ -4,8 +4,6 @@ import (
 	"errors"
 	"net"
 	"time"
-
-	"namesrv/internal/sockets"
 )
 
 // ErrServerClosed is returned by Serve after Close, Shutdown or CloseListeners.
@@ -26,8 +24,6 @@ func (s *Server) ServeAs(name string, l net.Listener) error {
 		return ErrServerClosed
 	}
 	defer s.untrack(l)
-	setFirstReceiveBuffer(l, smallReceiveBuffer)
-	limitPackets(l, smallReceiveBuffer)
 	for {
 		nc, err := l.Accept()
 		switch {
@@ -51,10 +47,6 @@ func (s *Server) track(l net.Listener) bool {
 		return false
 	}
 	s.listeners[l] = struct{}{}
-	s.startLimits.Do(func() {
-		s.limiting.Go(func() { s.limitSocketMemory(s.ctx) })
-		s.limiting.Go(func() { s.brake.run(s.ctx, s.now) })
-	})
 	return true
 }
 
@@ -77,14 +69,13 @@ func (s *Server) accept(nc net.Conn, listener string) {
 		_ = nc.Close()
 		return
 	}
-	sockets.Unwatch(nc) // see limitSocketMemory
 	c := newConn(s, nc)
 	c.listener = listener
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closing {
 		_ = nc.Close()
-		s.places.Add(-1)
+		s.limit.open.Add(-1)
 		return
 	}
 	s.conns[c] = struct{}{}

@@ -26,7 +26,7 @@ const (
 	largeHeader = 4 << 10
 )
 
-// answerWriter sends the answers of one connection. Conn.mu guards its fields, except sent, deadline and unreported.
+// answerWriter sends the answers of one connection. Conn.mu guards its fields, except sent and deadline.
 type answerWriter struct {
 	conn *Conn
 
@@ -36,8 +36,7 @@ type answerWriter struct {
 
 	sent atomic.Int64 // how many bytes of answerWriter.sending are already written; changed without holding Conn.mu
 
-	deadline   time.Duration // write deadline of the connection, counted from the start of the server; only the goroutine that writes uses it
-	unreported int           // written bytes that the socketMeter does not know of; only the goroutine that writes uses it
+	deadline time.Duration // write deadline of the connection, counted from the start of the server; only the goroutine that writes uses it
 }
 
 // addLocked queues the answer to a request. The caller must hold Conn.mu.
@@ -181,10 +180,6 @@ func (w *answerWriter) setEncoded(bytes int) {
 func (w *answerWriter) write(b []byte) error {
 	for len(b) > 0 {
 		n := min(len(b), maxWrite)
-		if w.unreported += n; w.unreported > unreported {
-			w.conn.srv.announceWrite(w.unreported, w.conn.ended)
-			w.unreported = 0
-		}
 		w.extendDeadline()
 		if _, err := w.conn.nc.Write(b[:n]); err != nil {
 			return err

@@ -10,21 +10,15 @@ import (
 	"sync/atomic"
 	"time"
 
-	"namesrv/internal/sockets"
 	"namesrv/remoting/protocol"
 )
 
 // ErrClientClosed is returned by calls of a closed client, including those that were running when it was closed.
 var ErrClientClosed = errors.New("remoting client closed")
 
-// maxLinks is how many connections a client keeps open. To open another one, it first closes an unused connection. It
-// exceeds the limit only if all connections are in use. Without a limit, an attacker could register many addresses as
-// brokers, and the name server would keep a connection to each of them.
-const maxLinks = 64
-
-// maxBusyLinks is how many connections a client may have if all are in use. Further calls fail, so that requests about
-// invented brokers cannot use up the file descriptors of the name server.
-const maxBusyLinks = 512
+// maxLinks is how many connections a client can have, so that they do not use up the file descriptors of the name server.
+// To open another one, the client closes an unused one. If all are in use, the call fails.
+const maxLinks = 512
 
 // ErrClientBusy says that a request was not sent, because the client has too many connections in use.
 var ErrClientBusy = errors.New("calls to too many other addresses are running")
@@ -58,7 +52,9 @@ func NewClient(cfg ClientConfig) *Client {
 	cfg.IdleTimeout = cmp.Or(cfg.IdleTimeout, 120*time.Second)
 	cfg.MaxFrame = cmp.Or(cfg.MaxFrame, protocol.MaxFrame)
 	if cfg.Dial == nil {
-		cfg.Dial = sockets.Dial
+		cfg.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp", addr)
+		}
 	}
 	c := &Client{cfg: cfg, links: map[string]*link{}}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
@@ -88,7 +84,7 @@ func (c *Client) invoke(ctx context.Context, addr string, request protocol.Comma
 	if err != nil {
 		return nil, err
 	}
-	defer c.release(addr, l)
+	defer c.release(l)
 	request.Opaque = c.lastOpaque.Add(1)
 	select {
 	case <-l.ready:
@@ -114,10 +110,7 @@ func (c *Client) acquire(addr string) (*link, error) {
 	}
 	l := c.links[addr]
 	if l == nil || l.ctx.Err() != nil { // a connection that has ended stays in the map for a moment, but cannot be used any more
-		if len(c.links) >= maxLinks {
-			c.closeUnusedLocked()
-		}
-		if len(c.links) >= maxBusyLinks {
+		if len(c.links) >= maxLinks && !c.closeUnusedLocked() {
 			return nil, ErrClientBusy
 		}
 		l = &link{ready: make(chan struct{})}
@@ -132,25 +125,23 @@ func (c *Client) acquire(addr string) (*link, error) {
 	return l, nil
 }
 
-// release ends a call. It closes the connection if nobody else uses it, and the client has more than maxLinks.
-func (c *Client) release(addr string, l *link) {
+// release ends a call.
+func (c *Client) release(l *link) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if l.users--; l.users == 0 && len(c.links) > maxLinks && c.links[addr] == l {
-		l.end(nil)
-		delete(c.links, addr)
-	}
+	l.users--
 }
 
-// closeUnusedLocked closes one connection on which no call is running, if there is any.
-func (c *Client) closeUnusedLocked() {
+// closeUnusedLocked closes one connection on which no call is running. It returns false if there is none.
+func (c *Client) closeUnusedLocked() bool {
 	for addr, l := range c.links {
 		if l.users == 0 {
 			l.end(nil)
 			delete(c.links, addr)
-			return
+			return true
 		}
 	}
+	return false
 }
 
 // forget removes a closed connection from the client, so that the next call to its address establishes a new one.

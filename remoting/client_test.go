@@ -311,7 +311,7 @@ func TestUnusedConnectionsMakeRoom(t *testing.T) {
 	s := newTestServer(ServerConfig{Processors: testProcessors()})
 	_, port, _ := net.SplitHostPort(serve(t, s))
 	c := newTestClient(t, ClientConfig{})
-	for i := range 2 * maxLinks {
+	for i := range maxLinks + 10 {
 		addr := fmt.Sprintf("127.0.0.1:%0*s", len(port)+i, port) // with leading zeros in the port, the client takes the same address for a new one
 		if _, err := c.InvokeSync(t.Context(), addr, &protocol.Command{Code: codeEcho}); err != nil {
 			t.Fatal(err)
@@ -335,36 +335,14 @@ func BenchmarkInvokeSync(b *testing.B) {
 	})
 }
 
-// TestSurplusConnectionsAreClosed promises that a client returns to maxLinks connections after many calls at the same time.
-func TestSurplusConnectionsAreClosed(t *testing.T) {
-	c := NewClient(ClientConfig{Timeout: time.Minute, Dial: func(ctx context.Context, _ string) (net.Conn, error) {
-		<-ctx.Done()
-		return nil, ctx.Err()
-	}})
-	defer c.Close()
-	inUse := map[string]*link{}
-	for i := range 2 * maxLinks {
-		inUse[strconv.Itoa(i)], _ = c.acquire(strconv.Itoa(i))
-	}
-	open := 0
-	for addr, l := range inUse {
-		if c.release(addr, l); l.ctx.Err() == nil {
-			open++
-		}
-	}
-	if open != maxLinks {
-		t.Errorf("%d connections stay open, want %d", open, maxLinks)
-	}
-}
-
 func TestBusyConnectionsAreLimited(t *testing.T) {
 	c := NewClient(ClientConfig{Timeout: time.Minute, Dial: func(ctx context.Context, _ string) (net.Conn, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}})
 	defer c.Close()
-	for i := range maxBusyLinks + 1 {
-		if _, err := c.acquire(strconv.Itoa(i)); errors.Is(err, ErrClientBusy) != (i == maxBusyLinks) {
+	for i := range maxLinks + 1 {
+		if _, err := c.acquire(strconv.Itoa(i)); errors.Is(err, ErrClientBusy) != (i == maxLinks) {
 			t.Fatalf("connection %d: %v", i+1, err)
 		}
 	}

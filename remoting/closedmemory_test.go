@@ -106,22 +106,3 @@ func TestEscapedHeadersAreEncodedLater(t *testing.T) {
 		t.Errorf("the answer takes %d bytes", got)
 	}
 }
-
-// TestFewClosedConnectionsWait promises that a long queue does not keep a closed connection in memory for each of its
-// places, and that other pools still accept requests.
-func TestFewClosedConnectionsWait(t *testing.T) {
-	blocked := blockedUntilEnd(t)
-	blocked.Pool = NewPool("blocked", 1, 50_000)
-	s := newTestServer(ServerConfig{Default: blocked, Processors: map[protocol.Code]Processor{codeEcho: {Handle: echo}}})
-	addr := serve(t, s)
-	for range 2 * minClosed {
-		p := dial(t, addr)
-		p.send(&protocol.Command{Flag: protocol.FlagOneWay})
-		p.send(&protocol.Command{Code: codeEcho})
-		if got := p.mustReceive(); got.Code == protocol.SystemBusy {
-			t.Fatal("a request for another pool was refused")
-		}
-		_ = p.nc.Close()
-	}
-	eventually(t, "the connections freed", func() bool { return s.Conns() < minClosed*3/2 })
-}

@@ -2,7 +2,6 @@ package remoting
 
 import (
 	"cmp"
-	"crypto/tls"
 	"errors"
 	"io"
 	"net"
@@ -12,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"namesrv/internal/sockets"
 	"namesrv/remoting/protocol"
 )
 
@@ -32,7 +30,6 @@ type Conn struct {
 	raw    net.Conn // accepted connection, before ServerConfig.Wrap replaces it
 	nc     net.Conn // connection that ServerConfig.Wrap has returned; set before the event Connected
 	remote string
-	host   string
 	idle   time.Duration // idle timeout of this connection
 	ended  chan struct{} // this channel is closed when the connection is closed
 
@@ -45,12 +42,9 @@ type Conn struct {
 	listener    string // name from Server.ServeAs
 	certificate string // see Conn.Certificate
 
-	active    atomic.Int64 // when a byte was last read or written, counted from the start of the server
-	asked     atomic.Bool  // the client has sent at least one complete request
-	busy      atomic.Bool  // the connection must yield before its next requests, see Conn.markBusyIfSlow
-	undecoded atomic.Bool  // requests wait in the read buffer while the connection yields
-	wasReset  atomic.Bool  // this server has reset the connection, see Conn.reset
-	keeping   atomic.Bool  // close this connection last if room for new ones is needed, see Conn.Keep
+	active  atomic.Int64 // when a byte was last read or written, counted from the start of the server
+	asked   atomic.Bool  // the client has sent at least one complete request
+	keeping atomic.Bool  // close this connection last if room for new ones is needed, see Conn.Keep
 
 	requests requestReader
 
@@ -60,7 +54,6 @@ type Conn struct {
 	draining bool      // the server reads no more requests, and closes the connection when all earlier ones are answered
 	kind     EventKind // why the connection was closed
 	err      error     // the error that has ended the connection, if any
-	places   int       // how many connections this one counts as, see connLimit
 
 	dispatcher dispatcher
 	answers    answerWriter
@@ -69,9 +62,7 @@ type Conn struct {
 }
 
 func newConn(s *Server, nc net.Conn) *Conn {
-	c := &Conn{id: s.lastID.Add(1), srv: s, raw: nc, nc: nc, remote: nc.RemoteAddr().String(), idle: s.cfg.Idle(), places: 1, ended: make(chan struct{})}
-	c.host = protocol.HostOf(c.remote)
-	s.overload.accepted(c.id)
+	c := &Conn{id: s.lastID.Add(1), srv: s, raw: nc, nc: nc, remote: nc.RemoteAddr().String(), idle: s.cfg.Idle(), ended: make(chan struct{})}
 	c.requests.conn, c.dispatcher.conn, c.answers.conn, c.memory.conn = c, c, c, c
 	c.dispatcher.ordered.limit, c.dispatcher.unordered.limit = 1, maxPooled
 	c.progress.L = &c.mu
@@ -87,10 +78,9 @@ func (c *Conn) ID() uint64 { return c.id }
 // may be wrong.
 func (c *Conn) RemoteAddr() string { return c.remote }
 
-// Host returns the IP address from which the TCP connection comes. For IPv6, it returns only the /64 network of this
-// address, because one host often has a whole /64 network. Addresses in PROXY headers are not used, because anyone can
-// send such a header.
-func (c *Conn) Host() string { return c.host }
+// Host returns the IP address from which the TCP connection comes, for the history and for lists of clients. For IPv6, it
+// returns only the /64 network. Addresses in PROXY headers are not used, because anyone can send such a header.
+func (c *Conn) Host() string { return protocol.HostOf(c.raw.RemoteAddr().String()) }
 
 // IP returns the IP address from which the TCP connection comes. This is the address of the client, or of the last
 // proxy in front of the server. The result is the zero netip.Addr if the connection does not use TCP.
@@ -131,22 +121,8 @@ func (c *Conn) ClientIsThere() bool {
 		return true
 	}
 	established := false // stays false if this server has closed the connection
-	sockets.Control(c.raw, func(fd int) { established = isEstablished(fd) })
+	control(c.raw, func(fd int) { established = isEstablished(fd) })
 	return established
-}
-
-// Unread reports whether the client has sent bytes that the server has not looked at yet, and how long ago the last of
-// them arrived. Only Linux reports this time and the bytes that wait in the kernel. While the server is overloaded, unread
-// bytes do not age, because the client may be unable to send more.
-func (c *Conn) Unread() (ago time.Duration, found bool) {
-	if !hasUnread(c.raw) && !c.undecoded.Load() {
-		return 0, false
-	}
-	ago = sinceLastData(c.raw)
-	if overloaded, found := c.srv.overload.Last(); found {
-		ago = min(ago, overloaded)
-	}
-	return ago, true
 }
 
 // Close closes the connection immediately. Running requests finish without an answer. Waiting ones are dropped,
@@ -157,30 +133,41 @@ func (c *Conn) Close() error {
 	return nil
 }
 
-// serve reads requests until the connection ends. It runs on the connection's own goroutine.
+// serve begins to serve a new connection, on its own goroutine.
 func (c *Conn) serve() {
-	defer c.srv.forget(c)
 	if !c.open() {
 		c.shut(Errored, nil)
+		c.srv.forget(c)
 		return
 	}
 	c.srv.cfg.OnEvent(Connected, c)
-	kind, err := c.requests.read()
+	c.srv.serving.Go(c.rest)
+}
+
+// rest waits for the next request, and then serves the connection until it ends or is idle again. Most connections are idle
+// most of the time. Therefore rest always runs on a new goroutine, whose stack has not grown yet.
+func (c *Conn) rest() {
+	kind, err := c.requests.read(c.requests.fill())
+	if kind == Connected {
+		c.srv.serving.Go(c.rest)
+		return
+	}
+	c.end(kind, err)
+}
+
+// end closes the connection, reports its last event, and waits for its requests.
+func (c *Conn) end(kind EventKind, err error) {
+	defer c.srv.forget(c)
 	if kind == Closed && (c.requests.frames.size > largeRequest || c.owesAnswer()) { // a large request can time out while it is sent
 		kind = Abandoned
 	}
 	if kind != Stopped {
-		dropUnsent(c.raw, 0)
+		dropUnsent(c.raw)
 	}
 	_ = c.nc.Close()
 	c.shut(kind, err)
 	c.freeBuffers()
-	c.srv.closed.Add(1)
-	defer c.srv.closed.Add(-1)
 	kind, err = c.dispatcher.awaitOrdered()
-	if kind == Evicted || kind == Abandoned {
-		c.requests.reportIncomplete()
-	}
 	c.srv.cfg.Logger.Debug("connection ended", "remote", c.remote, "kind", kind, "error", err)
 	c.srv.cfg.OnEvent(kind, c)
 	c.dispatcher.awaitAll()
@@ -189,10 +176,8 @@ func (c *Conn) serve() {
 // freeBuffers frees the incomplete frame, the queries before a malformed frame, and the TLS state of a closed connection.
 // No limit counts this memory any more, but a running request keeps the Conn alive.
 func (c *Conn) freeBuffers() {
-	if c.requests.hasLargeBuffer {
-		c.srv.largeBuffers.remove(c)
-	}
-	c.requests.frames.discardBody()
+	c.srv.uploads.release(c.requests.turn, false)
+	c.requests.frames = nil
 	c.requests.queries = nil
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -205,9 +190,7 @@ func (c *Conn) freeBuffers() {
 // open calls ServerConfig.Wrap for a new connection, and sets the first read deadline. It returns false if the
 // connection must be closed.
 func (c *Conn) open() bool {
-	limitKernelBuffer(c.raw)
-	setReceiveBuffer(c.raw, smallReceiveBuffer)
-	c.nc = &yieldingConn{Conn: c.raw, owner: c}
+	limitUnsent(c.raw)
 	if c.srv.cfg.Wrap != nil && !c.wrap() {
 		return false
 	}
@@ -222,11 +205,9 @@ func (c *Conn) wrap() bool {
 	accepted := &wrapping{Conn: c.nc, requests: &c.requests}
 	nc, err := c.srv.cfg.Wrap(accepted)
 	accepted.requests, c.requests.partial = nil, 0
+	c.memory.setArriving(0)
 	if err != nil {
 		c.srv.cfg.Logger.Debug("connection refused", "remote", c.remote, "error", err)
-		return false
-	}
-	if _, secured := nc.(interface{ ConnectionState() tls.ConnectionState }); secured && !c.usesTLS() {
 		return false
 	}
 	if named, ok := nc.(interface{ ClientName() string }); ok {
@@ -319,15 +300,6 @@ func (c *Conn) linger() {
 	_, _ = io.Copy(io.Discard, c.nc)
 }
 
-// dropUnsent makes the kernel discard the undelivered data of nc when nc is closed. Call it before closing. Without it, the
-// kernel would keep this data for minutes, outside every memory limit. It does nothing if everything has been sent, and at
-// most onTheWay bytes are not acknowledged yet.
-func dropUnsent(nc net.Conn, onTheWay uint32) {
-	if tcp, ok := nc.(interface{ SetLinger(seconds int) error }); ok && hasUnsent(nc, onTheWay) {
-		_ = tcp.SetLinger(0)
-	}
-}
-
 // shut closes the connection, and stores the kind and the error of the connection's last event. If the connection was
 // already closed, shut changes nothing and returns false.
 func (c *Conn) shut(kind EventKind, err error) bool {
@@ -336,19 +308,13 @@ func (c *Conn) shut(kind EventKind, err error) bool {
 		c.mu.Unlock()
 		return false
 	}
-	if c.wasReset.Load() { // the error of the read must not look like the death of the client
-		kind, err = Evicted, nil
-	}
 	c.closed, c.kind, c.err = true, kind, err
-	if kind == Evicted {
-		c.srv.overload.record()
-	}
 	close(c.ended)
-	dropUnsent(c.raw, 0)
+	dropUnsent(c.raw)
 	c.answers.discardLocked()
 	c.memory.updateLocked()
 	c.progress.Broadcast()
-	c.srv.places.Add(-int64(c.places)) // under the lock, so that makeRoom never sees a closed connection that still takes places
+	c.srv.limit.open.Add(-1) // under the lock, so that takePlace never sees a closed connection that still counts
 	c.mu.Unlock()
 	_ = c.raw.Close()
 	return true

@@ -1,12 +1,8 @@
 package remoting
 
 import (
-	"crypto/tls"
-	"fmt"
 	"net"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -33,44 +29,27 @@ func newTestConn(t *testing.T, s *Server, ip string) *Conn {
 }
 
 // TestOrderOfEvictions checks the order in which the server closes connections to make room for new ones. The type
-// connLimit explains this order.
+// connLimit explains this order. All connections come from one address, as behind NAT.
 func TestOrderOfEvictions(t *testing.T) {
-	s := newTestServer(ServerConfig{MaxConns: 64 * 100})
-	conn := func(ip string, rank int, idle int64) *Conn {
-		c := newTestConn(t, s, ip)
+	const limit = 64 * 10
+	s := newTestServer(ServerConfig{MaxConns: limit})
+	conn := func(rank int, idle int64) *Conn {
+		c := newTestConn(t, s, "10.0.0.1")
 		c.asked.Store(rank >= rankClient)
 		c.keeping.Store(rank == rankKept)
 		c.active.Store(-idle)
 		return c
 	}
-	check := func(want ...*Conn) {
-		t.Helper()
-		got := s.victims()
-		for i := range max(len(got), len(want)) {
-			if i >= len(got) || i >= len(want) || got[i].conn != want[i] {
-				t.Fatalf("eviction %d of %d is another connection, want %d", i, len(got), len(want))
-			}
-		}
+	broker, busy, idle, silent := conn(rankKept, 99), conn(rankClient, 5), conn(rankClient, 50), conn(rankSilent, 9)
+	s.lastID.Add(limit / 8)
+	newcomer := conn(rankSilent, 1)
+	var got []uint64
+	for _, v := range s.victims() {
+		got = append(got, v.conn.id)
 	}
-	var brokers, crowds []*Conn // connections of brokers, and connections from addresses that have too many; the newest first
-	for i := range 16 {
-		brokers = append([]*Conn{conn(fmt.Sprint("10.1.0.", i), rankKept, 90)}, brokers...)
+	if want := []uint64{silent.id, idle.id, busy.id, newcomer.id, broker.id}; !slices.Equal(got, want) {
+		t.Errorf("the connections are closed in the order %v, want %v", got, want)
 	}
-	busy := conn("10.0.0.1", rankClient, 1)
-	idle := conn("10.0.0.1", rankClient, 50)
-	alone := conn("10.0.0.2", rankClient, 99)
-	old := conn("10.0.0.3", rankSilent, 1)
-	young := conn("10.0.0.3", rankSilent, 50)
-	new1, new2 := conn("10.0.0.4", rankSilent, 3), conn("10.0.0.5", rankSilent, 2) // an eighth of all connections
-	check(append([]*Conn{old, young, idle, busy, alone, new1, new2}, brokers...)...)
-	for _, c := range []*Conn{old, young} {
-		delete(s.conns, c)
-	}
-
-	for i := range 40 { // an attacker with two addresses, who has registered a broker over each connection
-		crowds = append([]*Conn{conn(fmt.Sprint("10.0.1.", i%2), rankKept, 0)}, crowds...)
-	}
-	check(slices.Concat(crowds, []*Conn{idle, busy, alone, new1, new2}, brokers)...)
 }
 
 // TestNewConnectionsReplaceSilentOnes promises that, when the maximum number of connections is open, the server makes
@@ -121,54 +100,6 @@ func TestFirstRequestMustComeSoon(t *testing.T) {
 	events.await(t, "connected", "connected", "connected", "idle")
 }
 
-// TestTLSConnectionsTakeMorePlaces promises that fewer connections can be open if they use TLS, because each of them
-// needs more memory.
-func TestTLSConnectionsTakeMorePlaces(t *testing.T) {
-	const places = 4 * tlsPlaces
-	var connected atomic.Int64
-	onEvent := func(kind EventKind, _ *Conn) {
-		if kind == Connected {
-			connected.Add(1)
-		}
-	}
-	s := newTestServer(ServerConfig{MaxConns: places, OnEvent: onEvent, Wrap: func(nc net.Conn) (net.Conn, error) {
-		_, err := nc.Read(make([]byte, 1))
-		return tls.Server(nc, nil), err
-	}})
-	addr := serve(t, s)
-	for i := range int64(places) { // one at a time: in a burst, more connections than necessary can be closed
-		dial(t, addr).write([]byte{0})
-		eventually(t, "the handshake is complete", func() bool { return connected.Load() == i+1 })
-	}
-	eventually(t, "only four connections are open", func() bool { return s.Conns() == places/tlsPlaces && s.places.Load() == places })
-	s.Close()
-	if left := s.places.Load(); left != 0 {
-		t.Errorf("%d places are taken after the end", left)
-	}
-}
-
-// TestSimultaneousHandshakesKeepTheLimit promises that connections do not take the same free places if their TLS
-// handshakes end at the same moment.
-func TestSimultaneousHandshakesKeepTheLimit(t *testing.T) {
-	const places = 4 * tlsPlaces
-	for range 500 {
-		s := newTestServer(ServerConfig{MaxConns: places})
-		var conns []*Conn
-		for range places {
-			conns = append(conns, admitTestConn(t, s, "10.0.0.1"))
-		}
-		var handshakes sync.WaitGroup
-		for _, c := range conns {
-			handshakes.Go(func() { c.usesTLS() })
-		}
-		handshakes.Wait()
-		open := slices.DeleteFunc(conns, func(c *Conn) bool { return !c.IsOpen() })
-		if taken := s.places.Load(); taken > places || taken != int64(len(open)*tlsPlaces) {
-			t.Fatalf("%d connections with TLS take %d of %d places", len(open), taken, places)
-		}
-	}
-}
-
 func TestUnfinishedHandshakeIsCounted(t *testing.T) {
 	s := newTestServer(ServerConfig{Default: Processor{Handle: echo}, Wrap: func(nc net.Conn) (net.Conn, error) {
 		_, _ = nc.Write([]byte("hello"))
@@ -181,60 +112,25 @@ func TestUnfinishedHandshakeIsCounted(t *testing.T) {
 	eventually(t, "nothing counted", func() bool { return s.MemoryUsed() == 0 })
 }
 
-func TestSaveMemoryLeavesAQuarter(t *testing.T) {
-	s := newTestServer(ServerConfig{MaxConns: 16, Default: Processor{Handle: echo}})
-	addr := serve(t, s)
-	for range 15 {
-		dial(t, addr)
-	}
-	good := dial(t, addr)
-	for range 3 {
-		good.send(&protocol.Command{Code: codeEcho})
-		good.mustReceive()
-		s.SaveMemory(true)
-	}
-	connect := func() {
-		c := dial(t, addr)
-		c.send(&protocol.Command{Code: codeEcho})
-		c.mustReceive()
-	}
-	connect()
-	eventually(t, "four connections are open", func() bool { return s.Conns() == 4 })
-	s.SaveMemory(false)
-	connect()
-	eventually(t, "five connections are open", func() bool { return s.Conns() == 5 })
-}
-
 // admitTestConn adds a connection from the given address. A full server first closes another one.
 func admitTestConn(t *testing.T, s *Server, ip string) *Conn {
 	s.takePlace()
 	return newTestConn(t, s, ip)
 }
 
-// TestFloodLeavesTimeForFirstRequest promises that a broker can connect while another host keeps replacing all other
-// connections, whether or not that host sends requests.
-func TestFloodLeavesTimeForFirstRequest(t *testing.T) {
-	for _, asks := range []bool{true, false} {
-		s := newTestServer(ServerConfig{MaxConns: 32})
-		broker := admitTestConn(t, s, "10.0.0.1")
-		for range 100 {
-			admitTestConn(t, s, "10.0.0.2").asked.Store(asks)
-		}
-		if !broker.IsOpen() {
-			t.Errorf("flood with requests %v: the connection of the broker was closed", asks)
-		}
+// TestNewcomerHasTimeForFirstRequest promises that the next connections to a full server do not replace a new one before it
+// has sent its first request.
+func TestNewcomerHasTimeForFirstRequest(t *testing.T) {
+	const limit = 64
+	s := newTestServer(ServerConfig{MaxConns: limit})
+	for range limit {
+		admitTestConn(t, s, "10.0.0.1").asked.Store(true)
 	}
-}
-
-// TestInventedBrokersLeaveTimeForFirstRequest promises that a broker can connect while many hosts keep replacing all other
-// connections, and register a broker over each of them.
-func TestInventedBrokersLeaveTimeForFirstRequest(t *testing.T) {
-	s := newTestServer(ServerConfig{MaxConns: 100})
 	broker := admitTestConn(t, s, "10.0.0.1")
-	for i := range 300 {
-		admitTestConn(t, s, fmt.Sprint("10.0.1.", i%20)).Keep()
+	for range limit/8 - 1 {
+		admitTestConn(t, s, "10.0.0.1").asked.Store(true)
 	}
-	if !broker.IsOpen() {
-		t.Error("the connection of the broker was closed")
+	if open := s.limit.open.Load(); !broker.IsOpen() || open != limit {
+		t.Errorf("the new connection is open: %v; %d are open, want %d", broker.IsOpen(), open, limit)
 	}
 }

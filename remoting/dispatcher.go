@@ -67,6 +67,7 @@ type job struct {
 	req    *protocol.Command
 	memory []byte // memory of the request's frame, if the frame is large
 	size   int    // memory of the request in bytes
+	turn   int64  // result of uploads.await, or 0
 
 	inOneWay bool          // dispatcher.oneWay counts the request
 	queued   time.Duration // when the request began to wait for a pool, counted from the start of the server
@@ -169,7 +170,7 @@ func (d *dispatcher) submit(j job) {
 func (d *dispatcher) submitCounted(j job) {
 	l := d.lane(j)
 	for ok := true; ok; j, ok = d.nextWaiting(l) {
-		if next := j; !d.conn.srv.isClogged(j.proc.Pool) && next.proc.Pool.submit(func() { d.run(next) }) {
+		if next := j; next.proc.Pool.submit(func() { d.run(next) }) {
 			return
 		}
 		d.refuse(j)
@@ -244,7 +245,6 @@ func (d *dispatcher) awaitOrdered() (EventKind, error) {
 func (d *dispatcher) handle(j job) {
 	srv := d.conn.srv
 	srv.awaitMemory(nil)
-	srv.brake.await(srv.now)
 	began := srv.now()
 	if !d.conn.IsOpen() && (!j.req.OneWay() || began-j.queued > closedTimeout) {
 		d.finish(j, nil)
@@ -284,6 +284,7 @@ func (d *dispatcher) refuse(j job) {
 func (d *dispatcher) finish(j job, resp *protocol.Command) {
 	if j.memory != nil {
 		reuseFrameMemory(j.memory)
+		d.conn.srv.uploads.release(j.turn, true)
 	}
 	c := d.conn
 	c.mu.Lock()

@@ -4,7 +4,7 @@
 // # How a request is served
 //
 //  1. Each connection has a goroutine that reads. It decodes all frames that have arrived, and looks up the [Processor] for
-//     each request code.
+//     each request code. After 50 ms without traffic, a new goroutine takes over, with a small stack and a small buffer.
 //  2. If the processor has an [Inline] function that can answer now, the answer is written before the next read.
 //  3. Requests with Processor.Query need current data. If the data is not current, all such requests that have arrived
 //     in one read wait together until ServerConfig.Refresh has made it current. Another goroutine then answers them
@@ -26,12 +26,9 @@
 // The server limits how much memory and how many connections clients can use:
 //
 //   - The server stops reading from a connection that has too many unanswered requests or unsent answers.
-//   - Connections that send many or slow requests take turns, so that they do not delay other connections and Raft.
-//   - While goroutines wait long for a processor, the pools start no further requests.
+//   - Large requests take turns, so that many at once do not exceed ServerConfig.Memory.
 //   - A connection ends if a frame takes longer than the idle timeout to arrive, or an answer is not read for 30 s.
-//   - On Linux, a connection ends if many requests are still unread 10 s after its last byte has arrived.
 //   - If requests and answers need more than ServerConfig.Memory, the slowest connections are closed.
-//   - On Linux, the same happens if the buffers of the connections in the kernel need more than that.
 //   - If MaxConns connections are open, an old one is closed for each new one.
 //
 // # Concurrency

@@ -5,33 +5,52 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 
 	"namesrv/remoting/protocol"
 )
 
-// readBuffer is the size of the buffer that each open connection has, in bytes. A larger frame gets its own memory.
-const readBuffer = 4 << 10
+const (
+	// readBuffer is the size of the buffer that a connection has while it is in use, in bytes. A larger frame gets its own memory.
+	readBuffer = 4 << 10
 
-// maxExpected limits the memory that a new frame gets in advance because the previous frame of its connection was large,
-// in bytes. Brokers send registrations of similar size again and again, and growing a buffer for each takes time.
-const maxExpected = 256 << 10
+	// restBuffer is the size of the buffer of an idle connection, in bytes. It is enough for a route query.
+	restBuffer = 384
+)
+
+var readBuffers = sync.Pool{New: func() any { return new([readBuffer]byte) }}
 
 // frameReader splits a stream into frames. Whatever length a frame claims, it gets at most twice the memory of the bytes
-// that have arrived, or as much as the previous large frame.
+// that have arrived, unless the caller sets the field whole.
 type frameReader struct {
 	src io.Reader
 	max int // maximum size of a frame, with its length field
 
-	buf  []byte
-	r, w int // buf[r:w] holds the bytes that are read but not yet returned
+	buf   []byte // small, or memory from readBuffers
+	r, w  int    // buf[r:w] holds the bytes that are read but not yet returned
+	small [restBuffer]byte
 
-	large    []byte // the part of a large frame that has arrived
-	size     int    // size of the large frame when it is complete, with its length field; 0 if there is no large frame
-	previous int    // size of the last complete large frame, at most maxExpected
+	large []byte // the part of a large frame that has arrived
+	size  int    // size of the large frame when it is complete, with its length field; 0 if there is no large frame
+	whole bool   // the large frame gets all its memory at once
 }
 
 func newFrameReader(src io.Reader, limit int) *frameReader {
-	return &frameReader{src: src, max: limit, buf: make([]byte, readBuffer)}
+	f := &frameReader{src: src, max: limit}
+	f.buf = f.small[:]
+	return f
+}
+
+// rest gives up the read buffer until it is needed again. It returns false if the beginning of a frame has arrived.
+func (f *frameReader) rest() bool {
+	if f.hasPartial() {
+		return false
+	}
+	if len(f.buf) == readBuffer {
+		readBuffers.Put((*[readBuffer]byte)(f.buf))
+	}
+	f.buf, f.r, f.w = f.small[:], 0, 0
+	return true
 }
 
 // next returns the next frame without its length field, or nil if the frame has not arrived completely. A small frame
@@ -69,14 +88,8 @@ func (f *frameReader) nextLarge() (frame, memory []byte) {
 		return nil, nil
 	}
 	memory, frame = f.large, f.large[4:]
-	f.large, f.size, f.previous = nil, 0, min(f.size, maxExpected)
+	f.large, f.size, f.whole = nil, 0, false
 	return frame, memory
-}
-
-// discardBody frees the memory of a connection that has ended. Only the beginning of an incomplete large frame stays,
-// which contains its header. The frameReader cannot read afterwards.
-func (f *frameReader) discardBody() {
-	*f = frameReader{large: slices.Clone(f.large[:min(len(f.large), readBuffer)])}
 }
 
 // hasPartial reports whether the beginning of a frame has arrived. Call it only if frameReader.next has returned nil.
@@ -96,6 +109,9 @@ func (f *frameReader) fill() (int, error) {
 
 func (f *frameReader) makeRoom() {
 	switch {
+	case f.w == restBuffer && len(f.buf) == restBuffer:
+		f.buf = readBuffers.Get().(*[readBuffer]byte)[:]
+		f.r, f.w = 0, copy(f.buf, f.small[f.r:])
 	case f.r == f.w:
 		f.r, f.w = 0, 0
 	case f.w == len(f.buf): // f.r cannot be 0 here, because frames that are larger than buf have their own memory
@@ -107,10 +123,13 @@ func (f *frameReader) makeRoom() {
 // If a large frame is incomplete, this method returns how many bytes of memory it will use after the next call of
 // frameReader.fill. Otherwise, it returns 0.
 func (f *frameReader) needs() int {
-	if f.size > 0 && len(f.large) == cap(f.large) {
-		return roundUp(min(f.size, max(2*len(f.large), firstMemory, f.previous)))
+	switch {
+	case f.size == 0 || len(f.large) < cap(f.large):
+		return cap(f.large)
+	case f.whole:
+		return roundUp(f.size)
 	}
-	return cap(f.large)
+	return roundUp(min(f.size, max(2*len(f.large), firstMemory)))
 }
 
 func (f *frameReader) fillLarge() (int, error) {

@@ -106,15 +106,34 @@ func TestFrameReaderRefuses(t *testing.T) {
 	}
 }
 
+// TestIdleReaderHasNoBuffer promises that a reader can give up its buffer between frames, but not within one.
+func TestIdleReaderHasNoBuffer(t *testing.T) {
+	frame := protocol.AppendFrame(nil, &protocol.Command{Body: make([]byte, 3*restBuffer)})
+	f := newFrameReader(bytes.NewReader(frame), protocol.MaxFrame)
+	var got []byte
+	for got == nil {
+		_, err := f.fill()
+		if err == nil {
+			got, _, err = f.next()
+		}
+		if err != nil || got == nil && f.rest() {
+			t.Fatalf("the reader has failed, or rests within a frame: %v", err)
+		}
+	}
+	if !bytes.Equal(got, frame[4:]) || !f.rest() || len(f.buf) != restBuffer {
+		t.Errorf("a frame of %d bytes, and then a buffer of %d", len(got), len(f.buf))
+	}
+}
+
 // TestLargeFrameIsCountedBeforeItGetsMemory promises that four bytes from each of many connections cannot make the server
 // allocate more than its budget.
 func TestLargeFrameIsCountedBeforeItGetsMemory(t *testing.T) {
 	f := newFrameReader(bytes.NewReader([]byte{0, 16, 0, 0}), protocol.MaxFrame)
-	f.previous = maxExpected
+	f.whole = true
 	if _, err := f.fill(); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := f.next(); err != nil || cap(f.large) > readBuffer || f.needs() != maxExpected {
+	if _, _, err := f.next(); err != nil || cap(f.large) > readBuffer || f.needs() != 2<<20 {
 		t.Errorf("the frame has %d bytes and asks for %d: %v", cap(f.large), f.needs(), err)
 	}
 }

@@ -144,15 +144,3 @@ func TestLargeOrderedRequestDoesNotPauseItsConnection(t *testing.T) {
 	p.send(&protocol.Command{Code: codeEcho})
 	p.mustReceive()
 }
-
-// TestEvictedRequestHasArrived promises that a registration shows that its broker is alive, even if the server has no
-// memory for its body.
-func TestEvictedRequestHasArrived(t *testing.T) {
-	var events recorder
-	p := dial(t, serve(t, newTestServer(ServerConfig{Memory: 64 << 10, OnEvent: events.record, Processors: map[protocol.Code]Processor{
-		codeEcho: {Handle: echo, Arrived: func(_ *Conn, req *protocol.Command) { events.add(req.ExtFields["name"]) }},
-	}})))
-	req := &protocol.Command{Code: codeEcho, ExtFields: map[string]string{"name": "broker"}, Body: make([]byte, 1<<20)}
-	_, _ = p.nc.Write(protocol.AppendFrame(nil, req)) // the server can close the connection during the write
-	events.await(t, "connected", "broker", "evicted")
-}

@@ -33,7 +33,7 @@ func (l *link) run(cfg *ClientConfig, addr string) error {
 	if err != nil {
 		return fmt.Errorf("cannot connect: %w", err)
 	}
-	closeConn := limitLink(nc)
+	closeConn := func() { _ = nc.Close() }
 	defer closeConn()
 	defer context.AfterFunc(l.ctx, closeConn)()
 	l.nc, l.idle = nc, cfg.IdleTimeout
@@ -56,38 +56,6 @@ func withBrackets(addr string) string {
 		return addr
 	}
 	return net.JoinHostPort(addr[:colon], addr[colon+1:])
-}
-
-// linkBuffer is the size of the kernel's buffers for a connection to a broker, in bytes. Any client can register an address
-// that reads nothing or sends without end, and the buffers would then grow to megabytes.
-const linkBuffer = 32 << 10
-
-// maxNotice is the size of a one-way request, in bytes, that the kernel still delivers after its connection was closed.
-const maxNotice = 4 << 10
-
-// resizable is a TCP connection whose buffers in the kernel can be given a size.
-type resizable interface {
-	SetReadBuffer(bytes int) error
-	SetWriteBuffer(bytes int) error
-}
-
-// limitLink limits the kernel's buffers for a connection. It returns a function that closes the connection and frees them.
-func limitLink(nc net.Conn) (closeConn func()) {
-	raw := nc
-	for {
-		layer, ok := raw.(interface{ NetConn() net.Conn })
-		if !ok {
-			break
-		}
-		raw = layer.NetConn()
-	}
-	if tcp, ok := raw.(resizable); ok {
-		_, _ = tcp.SetReadBuffer(linkBuffer), tcp.SetWriteBuffer(linkBuffer) // the client also works without these options
-	}
-	return sync.OnceFunc(func() {
-		dropUnsent(raw, maxNotice)
-		nc.Close()
-	})
 }
 
 // receive passes the next answer to the call that waits for it. If no complete answer has arrived, the method reads

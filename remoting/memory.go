@@ -48,9 +48,8 @@ func (t turn) release() { <-t }
 // memoryBudget is shared by all connections of a server. It counts the memory of incomplete frames, of requests that
 // wait or run, and of unsent answers.
 type memoryBudget struct {
-	limit    atomic.Int64
+	limit    int64
 	used     atomic.Int64
-	paused   atomic.Bool  // Server.Pause holds the lock freeing, and all connections must wait for it
 	requests atomic.Int64 // how much of the used memory belongs to complete requests, which keep their memory until they are done
 
 	freeing turn          // held while slow connections are closed; guards the next field
@@ -60,12 +59,12 @@ type memoryBudget struct {
 	bodies map[*byte]int
 }
 
-func (m *memoryBudget) exceeded() bool { return m.used.Load() > m.limit.Load() }
+func (m *memoryBudget) exceeded() bool { return m.used.Load() > m.limit }
 
 // hasRoomForRequests reports whether complete requests use at most half of the memory budget. The server can free the
 // memory of slow connections by closing them, but not that of requests that are being executed. Therefore it must
 // refuse requests before they use up the budget.
-func (m *memoryBudget) hasRoomForRequests() bool { return m.requests.Load() <= m.limit.Load()/2 }
+func (m *memoryBudget) hasRoomForRequests() bool { return m.requests.Load() <= m.limit/2 }
 
 // countShared must be called for each answer with a large body that waits to be sent. It counts the body in the memory
 // budget, but only once if several waiting answers share the same body.
@@ -136,13 +135,6 @@ func (m *connMemory) setArriving(bytes int) {
 	m.conn.srv.awaitMemory(m.conn.ended)
 }
 
-// bytes returns how much of the memory budget this connection uses, without the bodies that it shares with others.
-func (m *connMemory) bytes() int64 {
-	m.conn.mu.Lock()
-	defer m.conn.mu.Unlock()
-	return int64(m.counted)
-}
-
 // heldSince returns the time since which a slow client has kept memory of the server in use, either because it has not
 // sent the rest of a large frame, or because it has not read its answers. The second result is false if the client
 // keeps no memory in use.
@@ -173,25 +165,25 @@ func (m *connMemory) heldSince() (since time.Duration, ok bool) {
 
 func patienceFor(bytes int) time.Duration { return patience * time.Duration(bytes) >> 20 }
 
-// awaitMemory closes the slowest connections if the memory budget is exceeded, until a quarter of it is free. It also
-// blocks during Server.Pause. The caller must not hold a lock. If another goroutine is already
+// awaitMemory closes the slowest connections if the memory budget is exceeded, until a quarter of it is free. The
+// caller must not hold a lock. If another goroutine is already
 // freeing memory, awaitMemory waits for it, but only until the channel ended is closed.
 func (s *Server) awaitMemory(ended <-chan struct{}) {
 	m := &s.memory
-	if mustWait := m.exceeded() || m.paused.Load(); !mustWait || !m.freeing.take(ended) {
+	if !m.exceeded() || !m.freeing.take(ended) {
 		return
 	}
 	defer m.freeing.release()
 	if !m.exceeded() || m.failed > 0 && s.now()-m.failed < freeMemoryPause {
 		return
 	}
-	closed := s.closeSlow(m.limit.Load() * 3 / 4)
+	closed := s.closeSlow(m.limit * 3 / 4)
 	m.failed = 0
 	if m.exceeded() {
 		m.failed = s.now()
 	}
 	if closed > 0 {
-		s.warn("the slowest connections are closed: requests and unsent answers hold too much memory", "closed", closed, "limit_bytes", m.limit.Load())
+		s.warn("the slowest connections are closed: requests and unsent answers hold too much memory", "closed", closed, "limit_bytes", m.limit)
 	}
 }
 
@@ -207,67 +199,21 @@ func (s *Server) closeSlow(bytes int64) (closed int) {
 	return closed
 }
 
-// SaveMemory lowers the limits of the server to a quarter of ServerConfig.Memory and of ServerConfig.MaxConns, and closes
-// the connections that no longer fit. SaveMemory(false) restores the full limits.
-func (s *Server) SaveMemory(save bool) {
-	memory, conns := s.cfg.Memory, s.cfg.MaxConns
-	if save {
-		memory = min(memory, max(memory/4, 3*s.cfg.MaxFrame)) // the largest request must still fit
-		conns = (conns + 3) / 4                               // round up, because 0 would mean no limit
-	}
-	s.memory.limit.Store(int64(memory))
-	s.limit.max.Store(int64(conns))
-	s.awaitMemory(nil)
-	s.makeRoom()
-}
-
-// Pause calls a function, for example a garbage collection. Meanwhile, the server starts no requests, reads no large
-// frames and sends no answers. Running requests continue.
-func (s *Server) Pause(during func()) {
-	m := &s.memory
-	m.paused.Store(true)
-	m.freeing.take(nil)
-	defer m.freeing.release()
-	defer m.paused.Store(false)
-	during()
-}
-
 // slowConn is a connection whose client reads answers or sends a request so slowly that the server must keep them in memory
 // for a long time.
 type slowConn struct {
 	conn  *Conn
 	since time.Duration
-	rank  int // see rankOfHost
 }
 
-// compare returns a negative number if the connection c must be closed before d.
-func (c slowConn) compare(d slowConn) int {
-	return cmp.Or(cmp.Compare(c.rank, d.rank), cmp.Compare(c.since, d.since))
-}
-
-// rankOfHost returns 0 if the slow connections of a host together hold more than half of a limit, otherwise 1.
-func rankOfHost(held, limit int64) int {
-	if held > limit/2 {
-		return 0
-	}
-	return 1
-}
-
-// slowConns returns the connections that the server can close to free memory, the slowest first. A host that holds most of
-// the memory comes before all others. Otherwise, its many small frames would push out every large registration.
-func (s *Server) slowConns() []slowConn {
-	var found []slowConn
-	perHost := map[string]int64{}
+// slowConns returns the connections that the server can close to free memory, the slowest first.
+func (s *Server) slowConns() (found []slowConn) {
 	for _, c := range s.openConns() {
 		if since, ok := c.memory.heldSince(); ok {
 			found = append(found, slowConn{conn: c, since: since})
-			perHost[c.Host()] += c.memory.bytes()
 		}
 	}
-	for i := range found {
-		found[i].rank = rankOfHost(perHost[found[i].conn.Host()], s.memory.limit.Load())
-	}
-	slices.SortFunc(found, slowConn.compare)
+	slices.SortFunc(found, func(a, b slowConn) int { return cmp.Compare(a.since, b.since) })
 	return found
 }
 

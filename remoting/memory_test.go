@@ -296,19 +296,6 @@ func TestSmallAnswersTakeLittleMemory(t *testing.T) {
 	}
 }
 
-// TestFrameOfAPausedConnectionIsCounted covers a frame that begins just before the server stops reading from its
-// connection. The frame has already got as much memory as the one before it.
-func TestFrameOfAPausedConnectionIsCounted(t *testing.T) {
-	s := newTestServer(ServerConfig{HighWater: 1, Default: Processor{Handle: func(context.Context, *Conn, *protocol.Command) *protocol.Command {
-		<-t.Context().Done()
-		return nil
-	}}})
-	ignored := protocol.AppendFrame(nil, &protocol.Command{Flag: protocol.FlagResponse, Body: make([]byte, maxExpected/2)})
-	blocking := protocol.AppendFrame(nil, &protocol.Command{Code: codeLarge})
-	dial(t, serve(t, s)).write(slices.Concat(ignored, blocking, ignored[:8]))
-	eventually(t, "the request and the frame counted", func() bool { return s.MemoryUsed() > maxExpected })
-}
-
 // TestWaitingRequestsKeepNoLargeMaps covers small requests that follow requests with many header fields.
 func TestWaitingRequestsKeepNoLargeMaps(t *testing.T) {
 	var fields []string
@@ -345,20 +332,6 @@ func TestWaitingRequestsKeepNoLargeMaps(t *testing.T) {
 		if used := heap() - before; used > 2<<20 {
 			t.Errorf("1000 small requests take %d bytes after headers that end with %s", used, end)
 		}
-	}
-}
-
-// TestHostWithMostMemoryMakesRoom promises that a client cannot cut off the large registration of a broker by filling the
-// memory budget with many small frames.
-func TestHostWithMostMemoryMakesRoom(t *testing.T) {
-	s := newTestServer(ServerConfig{Memory: 16 << 20})
-	for range 60 {
-		newTestConn(t, s, "10.0.0.66").memory.setArriving(256 << 10)
-	}
-	broker := newTestConn(t, s, "10.0.0.1")
-	broker.memory.setArriving(4 << 20)
-	if !broker.IsOpen() || s.memory.exceeded() {
-		t.Errorf("the broker is connected: %v; %d bytes are in use", broker.IsOpen(), s.MemoryUsed())
 	}
 }
 

@@ -106,3 +106,26 @@ func TestClientGivesUpAsTheAnswerIsSent(t *testing.T) {
 		})
 	}
 }
+
+// TestOneWayRequestsOfClosedConnectionsExpire promises that a client cannot keep the server busy for long after it has left.
+func TestOneWayRequestsOfClosedConnectionsExpire(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTestConn(t, newTestServer(ServerConfig{}), "10.0.0.1")
+		c.shut(Closed, nil)
+		var executed atomic.Int32
+		c.dispatcher.handle(oneWayJob(&executed))
+		time.Sleep(2 * closedTimeout)
+		c.dispatcher.handle(oneWayJob(&executed))
+		if executed.Load() != 1 {
+			t.Errorf("%d requests were executed, want only the first", executed.Load())
+		}
+	})
+}
+
+// oneWayJob returns a one-way request that counts how often it is executed.
+func oneWayJob(executed *atomic.Int32) job {
+	return job{req: &protocol.Command{Flag: protocol.FlagOneWay}, proc: &Processor{
+		Ordered: true,
+		Handle:  func(context.Context, *Conn, *protocol.Command) *protocol.Command { executed.Add(1); return nil },
+	}}
+}

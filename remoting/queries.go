@@ -51,13 +51,8 @@ func (q *queries) refreshed(current bool) {
 
 // answerAll answers these queries, and then all others of the connection that have become ready meanwhile.
 func (q *queries) answerAll() {
-	c := q.conn
-	began := c.srv.now()
-	for next := q.answer(); next != nil; next = next.answer() {
-		if c.srv.now()-began > shortWait {
-			c.yield()
-			began = c.srv.now()
-		}
+	for q != nil {
+		q = q.answer()
 	}
 }
 
@@ -68,9 +63,6 @@ const queriesPerCheck = 4
 // pools of their processors instead. It returns the next queries of the connection that are ready, or nil.
 func (q *queries) answer() (next *queries) {
 	c, finished, size := q.conn, 0, 0
-	if len(q.jobs) > fewQueries && c.srv.now()-q.began > shortWait {
-		c.yield()
-	}
 	began, late := c.srv.now(), false
 	for i, j := range q.jobs {
 		q.jobs[i] = job{} // drop the reference: the request object is reused, and could keep a large frame alive while this loop blocks
@@ -88,7 +80,7 @@ func (q *queries) answer() (next *queries) {
 			c.dispatcher.submit(j)
 		}
 	}
-	c.markBusyIfSlow(began)
+	defer c.srv.yieldIfSlow(began)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.answers.flushLocked()

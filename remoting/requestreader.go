@@ -5,9 +5,19 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"runtime"
 	"time"
 
 	"namesrv/remoting/protocol"
+)
+
+const (
+	// restAfter is how long a connection must be unused before it gives up its read buffer and its grown stack. It is short,
+	// because thousands of clients can connect within a second.
+	restAfter = 50 * time.Millisecond
+
+	// timeSlice is how long the requests of one read may take before other goroutines get the processor.
+	timeSlice = 200 * time.Microsecond
 )
 
 // requestReader reads the requests of a connection and answers some of them immediately. Only the goroutine of the
@@ -19,52 +29,79 @@ type requestReader struct {
 	arrived time.Duration // when execute began to decode the last read, counted from the start of the server
 	partial time.Duration // when the first byte of an incomplete frame, TLS handshake or PROXY header arrived, counted from the start of the server; 0 if none is incomplete
 
-	hasLargeBuffer bool // see growReceiveBuffer
-
-	unchecked int           // number of frames since the last check of hasOldBacklog, see also orderedWeight
-	nextCheck time.Duration // when hasOldBacklog may ask the kernel again, counted from the start of the server
+	isBusy bool  // the read deadline is at most restAfter away
+	waited bool  // the incomplete large frame has waited for its turn
+	turn   int64 // result of uploads.await for this frame
 }
 
-// read reads and executes requests until the connection ends. It returns the last event of the connection, and the
-// error that has ended the connection, if any.
-func (r *requestReader) read() (EventKind, error) {
+// read executes requests until the connection ends. Its argument is the result of the first call of fill. It returns the last
+// event of the connection, and the error that has ended it, if any. The event Connected means that the connection is idle,
+// and that the caller must call fill and read again.
+func (r *requestReader) read(err error) (EventKind, error) {
 	c := r.conn
-	for {
+	for ; ; err = r.fill() {
+		timedOut := errors.Is(err, os.ErrDeadlineExceeded)
+		switch {
+		case err != nil && !timedOut:
+			return kindOf(err, Closed), err
+		case timedOut && r.timeLeft() <= 0:
+			return Idle, nil
+		case timedOut || !r.isBusy:
+			r.isBusy = !timedOut || c.srv.now()-time.Duration(c.active.Load()) < restAfter
+			if !r.extendDeadline() && timedOut {
+				return c.finish()
+			}
+		}
 		if err := r.execute(); err != nil {
 			return Errored, err
 		}
-		if r.isTrickling() || r.hasOldBacklog() {
+		if r.isTrickling() {
 			return Idle, nil
 		}
-		c.memory.setArriving(r.frames.needs()) // count the memory first, because a client that does not read can block flush and awaitRoom
-		r.growReceiveBuffer()
+		r.reserveMemory() // count the memory first, because a client that does not read can block flush and awaitRoom
 		c.answers.flush()
 		if !r.awaitRoom() {
 			return c.finish()
 		}
-		n, err := r.frames.fill()
-		if n > 0 {
-			c.touch()
+		if !r.isBusy && r.frames.rest() {
+			return Connected, nil
 		}
-		switch {
-		case err == nil:
-		case errors.Is(err, os.ErrDeadlineExceeded):
-			if r.timeLeft() <= 0 {
-				return Idle, nil
-			}
-			if !r.extendDeadline() {
-				return c.finish()
-			}
-		default:
-			return kindOf(err, Closed), err
-		}
+	}
+}
+
+// fill reads once from the connection.
+func (r *requestReader) fill() error {
+	n, err := r.frames.fill()
+	if n > 0 {
+		r.conn.touch()
+	}
+	return err
+}
+
+// reserveMemory counts the memory of an incomplete large frame. A large request first waits for its turn, and then gets
+// all its memory at once.
+func (r *requestReader) reserveMemory() {
+	c := r.conn
+	if r.frames.size > largeRequest && !r.waited {
+		c.answers.flush()
+		r.waited, r.turn = true, c.srv.uploads.await(r.frames.size, c.ended)
+		r.frames.whole = r.turn > 0
+		c.touch()
+	}
+	c.memory.setArriving(r.frames.needs())
+}
+
+// yieldIfSlow lets other goroutines run if the caller has used the processor for long, so that a few busy clients do not
+// delay brokers and Raft.
+func (s *Server) yieldIfSlow(began time.Duration) {
+	if s.now()-began > timeSlice {
+		runtime.Gosched()
 	}
 }
 
 // execute decodes all requests that have arrived completely, and answers each of them or gives it to a goroutine pool.
 // Requests that need up-to-date data wait together for one read index, see ServerConfig.Refresh.
 func (r *requestReader) execute() error {
-	r.conn.yieldIfBusy()
 	r.arrived = r.conn.srv.now()
 	count := 0
 	for ; ; count++ {
@@ -85,7 +122,7 @@ func (r *requestReader) execute() error {
 		r.queries = nil
 	}
 	if count > 1 { // a single request, such as a heartbeat, must not make its connection wait
-		r.conn.markBusyIfSlow(r.arrived)
+		r.conn.srv.yieldIfSlow(r.arrived)
 	}
 	return nil
 }
@@ -101,21 +138,20 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	if !r.conn.asked.Load() { // mark the connection as used before the client can receive an answer
 		r.conn.asked.Store(true)
 	}
-	r.unchecked++
+	turn := r.turn
+	r.waited, r.turn = false, 0
 	if req.IsResponse() {
+		r.conn.srv.uploads.release(turn, false)
 		return nil
 	}
 	proc := r.conn.srv.processors[req.Code]
 	if proc == nil {
 		proc = &r.conn.srv.cfg.Default
 	}
-	if proc.Ordered {
-		r.unchecked += orderedWeight
-	}
 	if proc.Arrived != nil {
 		proc.Arrived(r.conn, req)
 	}
-	j := job{proc: proc, req: req, memory: memory, size: sizeOfRequest(req, frame)}
+	j := job{proc: proc, req: req, memory: memory, size: sizeOfRequest(req, frame), turn: turn}
 	switch {
 	case memory != nil: // large requests run in a pool, because they could delay small requests on this goroutine
 		r.conn.dispatcher.enqueue(j)
@@ -138,9 +174,6 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 // need several times the memory that the budget counts for the frame.
 func (r *requestReader) decode(req *protocol.Command, frame, memory []byte) error {
 	size := protocol.HeaderSize(frame)
-	if size > slowHeader {
-		r.conn.yield()
-	}
 	if min(size, len(frame)) <= maxCopied {
 		return decode(req, frame, memory)
 	}
@@ -170,21 +203,6 @@ func sizeOfRequest(req *protocol.Command, frame []byte) int {
 	return size
 }
 
-// reportIncomplete calls Processor.Arrived with the header of a large request whose connection has ended before the
-// body was complete. Other clients can fill the memory budget or slow down the server, so that this happens to every
-// registration of a broker. The header still shows that the broker is alive.
-func (r *requestReader) reportIncomplete() {
-	frame := r.frames.large
-	var req protocol.Command
-	if len(frame) < 4 || req.Decode(frame[4:min(len(frame), readBuffer)]) != nil || req.IsResponse() {
-		return
-	}
-	req.Body = nil
-	if proc := r.conn.srv.processors[req.Code]; proc != nil && proc.Arrived != nil {
-		proc.Arrived(r.conn, &req)
-	}
-}
-
 // isTrickling reports whether a client has been sending the same frame for longer than the idle timeout. The server then
 // closes the connection. Otherwise, a client could keep it open forever by sending a byte now and then.
 func (r *requestReader) isTrickling() bool {
@@ -193,28 +211,6 @@ func (r *requestReader) isTrickling() bool {
 	}
 	r.startTimeout()
 	return r.conn.srv.now()-r.partial >= r.conn.idle
-}
-
-// backlogInterval is the number of frames after which hasOldBacklog may ask the kernel again.
-const backlogInterval = 32
-
-// orderedWeight is how many further frames a request with Processor.Ordered counts as, because it can be very slow.
-const orderedWeight = 7
-
-// hasOldBacklog reports whether the server is reading requests that have waited too long in the kernel. The server then
-// closes the connection. The kernel can hold a million requests for all connections, and even refusing them takes long. The age of
-// the backlog is the time since its newest byte arrived.
-func (r *requestReader) hasOldBacklog() bool {
-	if r.unchecked < backlogInterval {
-		return false
-	}
-	r.unchecked = 0
-	now := r.conn.srv.now()
-	if now < r.nextCheck {
-		return false
-	}
-	r.nextCheck = now + r.conn.srv.maxBacklog/100 // saves system calls on fast connections
-	return hasUnread(r.conn.raw) && sinceLastData(r.conn.raw) > r.conn.srv.maxBacklog
 }
 
 // startTimeout must be called when the first byte of a frame, TLS handshake or PROXY header has arrived. It starts the
@@ -243,8 +239,8 @@ func (r *requestReader) timeLeft() time.Duration {
 	return min(left, c.srv.cfg.FirstRequest-(now-r.partial))
 }
 
-// extendDeadline sets the read deadline to the time at which the connection must be closed if no more bytes arrive. It
-// is not called for each read, because setting a deadline takes more time than decoding a request. It returns false if
+// extendDeadline sets the read deadline to the time at which the connection must rest, or be closed, if no more bytes arrive.
+// It is not called for each read, because setting a deadline takes more time than decoding a request. It returns false if
 // the server must not read from the connection any more.
 func (r *requestReader) extendDeadline() bool {
 	c := r.conn
@@ -253,7 +249,11 @@ func (r *requestReader) extendDeadline() bool {
 	if c.draining || c.closed {
 		return false
 	}
-	_ = c.nc.SetReadDeadline(time.Now().Add(r.timeLeft()))
+	left := r.timeLeft()
+	if r.isBusy {
+		left = min(left, restAfter)
+	}
+	_ = c.nc.SetReadDeadline(time.Now().Add(left))
 	return true
 }
 

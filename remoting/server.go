@@ -43,8 +43,7 @@ type Processor struct {
 
 	// Arrived, if not nil, is called for each request as soon as it is decoded, even if the request then waits for a
 	// long time or is refused. It runs on the goroutine that reads the connection, must not block, and must not use the
-	// request after it has returned. If a connection is evicted or abandoned in the middle of a large body, Arrived gets the request
-	// without its body.
+	// request after it has returned.
 	Arrived func(c *Conn, req *protocol.Command)
 
 	// Refuse, if not nil, chooses the answer to a request that the server cannot execute, because it is busy or the
@@ -76,7 +75,7 @@ const (
 	Closed                     // the client has closed or reset the connection, and had all its answers
 	Abandoned                  // the client has closed or reset the connection while it sent a large request or waited for an answer
 	Errored                    // the server closed the connection after a malformed frame, an answer that was not read for 30 s, or a network error
-	Idle                       // the server closed the connection because it was unused for the idle timeout, a frame took longer to arrive, or its unread requests were too old
+	Idle                       // the server closed the connection because it was unused for the idle timeout, or a frame took longer to arrive
 	Stopped                    // the server closed the connection because it stops, or because of Conn.Close or Server.Disconnect
 	Evicted                    // the server closed the connection to free memory, or to accept another connection
 )
@@ -107,21 +106,18 @@ type ServerConfig struct {
 	// connection, counted from the first byte; 0 means 10 s. When more than 64 KiB of a large first request have
 	// arrived, only the idle timeout applies. Before a client sends its first byte, the idle timeout applies, too.
 	FirstRequest time.Duration
-	// MaxConns is the maximum number of open connections; 0 means no limit. A connection with TLS counts as three,
-	// because it needs more memory. When the maximum is reached, the server closes old connections for each new one.
-	// Their last event is Evicted.
+	// MaxConns is the maximum number of open connections; 0 means no limit. When the maximum is reached,
+	// the server closes an old connection for each new one. Its last event is Evicted.
 	MaxConns int
 	// Memory is how many bytes the requests and unsent answers of all connections may use together. If they use more,
-	// the server closes the slowest connections. The last event of such a connection is Evicted. On Linux, the buffers of
-	// all connections in the kernel have a second limit of the same size, half of which is for large receive buffers.
+	// the server closes the slowest connections. The last event of such a connection is Evicted.
 	Memory int
 
 	// Wrap, if not nil, adds TLS or the PROXY protocol to an accepted connection, and returns the resulting connection.
 	// It runs on the connection's own goroutine, and may read and write until the deadline of the connection. After an
 	// error, the server closes the connection. Package gate has an implementation. If the given connection has a method
 	// Rest, Wrap may call it after a PROXY header. Until the next byte arrives, the idle timeout then applies instead
-	// of FirstRequest. Wrap should call the method Yield of the connection before each step of a TLS handshake. If the
-	// result has a method ClientName, it provides Conn.Certificate.
+	// of FirstRequest. If the result has a method ClientName, it provides Conn.Certificate.
 	Wrap func(net.Conn) (net.Conn, error)
 
 	// IsCurrent reports whether the data from which requests with Processor.Query are answered is up to date. If it is
@@ -149,28 +145,17 @@ type Server struct {
 	start      time.Time // time at which the server was created; Server.now counts from here
 	lastID     atomic.Uint64
 	memory     memoryBudget
-	sockets    socketMeter
+	uploads    *uploads
 	limit      connLimit
-	encoding   turn       // allows only one large header to be encoded at a time, because this needs much memory
-	decoding   turn       // the same for decoding a large header
-	yielding   turn       // busy connections wait here for a CPU, see Conn.yield
-	hosts      *hostTurns // busy connections first wait here for others of their host
-	overload   Overload
-	brake      brake
-	places     atomic.Int64  // number of open connections, in which one with TLS counts as tlsPlaces
-	closed     atomic.Int64  // number of closed connections that wait for their requests
-	maxBacklog time.Duration // how long requests may wait in the kernel
+	encoding   turn // allows only one large header to be encoded at a time, because this needs much memory
+	decoding   turn // the same for decoding a large header
 	warnings   loglimit.Limit
-
-	largeBuffers largeBuffers
 
 	ctx    context.Context // context for all handlers
 	cancel context.CancelFunc
 
-	serving     sync.WaitGroup // waits for the goroutines of connections
-	limiting    sync.WaitGroup // waits for the goroutines that measure the buffers in the kernel and the load of the processors
-	startLimits sync.Once
-	writers     *Pool // workers that send answers; their number is not limited, because a slow client can block one
+	serving sync.WaitGroup // waits for the goroutines of connections
+	writers *Pool          // workers that send answers; their number is not limited, because a slow client can block one
 
 	mu        sync.Mutex // this mutex guards the fields below
 	closing   bool       // set when the server accepts no more listeners and connections
@@ -189,19 +174,12 @@ func NewServer(cfg ServerConfig) *Server {
 		start:      time.Now(),
 		listeners:  map[net.Listener]struct{}{},
 		conns:      map[*Conn]struct{}{},
-		memory:     memoryBudget{freeing: newTurn()},
-		sockets:    socketMeter{measuring: newTurn()},
+		memory:     memoryBudget{limit: int64(cfg.Memory), freeing: newTurn()},
+		uploads:    newUploads(cfg.Memory / 3),
 		encoding:   newTurn(),
 		decoding:   newTurn(),
-		yielding:   newTurn(),
-		hosts:      newHostTurns(),
-		brake:      brake{waiting: newTurn()},
-		maxBacklog: clientTimeout,
 		writers:    NewPool("writers", math.MaxInt, 0),
 	}
-	s.largeBuffers.max = cfg.Memory / 2 / largeReceiveBuffer
-	s.overload.start = s.start
-	s.SaveMemory(false)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	for code, p := range cfg.Processors {
 		s.processors[code] = &p
@@ -289,7 +267,6 @@ func (s *Server) wait() {
 	s.cfg.Default.Pool.close()
 	s.writers.close()
 	s.cancel()
-	s.limiting.Wait()
 }
 
 // Error texts of answers that the server gives without a handler. When the server is busy, it uses the text of the

@@ -47,18 +47,3 @@ func (w *wrapping) Rest() {
 	w.requests.partial = 0
 	w.requests.extendDeadline()
 }
-
-// Yield waits until it is the turn of this connection to use a CPU for a TLS handshake, which can take milliseconds. It
-// returns an error if the connection ended before the server's first handshake message. It does nothing after
-// ServerConfig.Wrap has returned.
-func (w *wrapping) Yield() error {
-	if w.requests == nil {
-		return nil
-	}
-	c := w.requests.conn
-	c.yield()
-	if w.base == 0 && !c.ClientIsThere() { // later, a client that has left may have sent one-way requests, which must still run
-		return net.ErrClosed
-	}
-	return nil
-}

@@ -38,6 +38,8 @@ type Config struct {
 	AdminListen      hostport.Addr
 	AdminAdvertise   hostport.Addr // address that other peers use to reach AdminListen; port 0 if AdminListen has port 0
 
+	MaxConnections int // limit for the connections to the client ports; 0 derives it from the memory limit
+
 	// BootstrapExpect is the number of peers that form a new cluster together. The field Join contains their addresses.
 	// 0 means that this peer waits until "namesrv cluster join" adds it to an existing cluster.
 	BootstrapExpect int

@@ -100,7 +100,10 @@ func (p *runningPeer) newClientServer() *remoting.Server {
 		Default: remoting.NewPool("default", defaultWorkers, defaultQueue),
 	}
 	processors := p.service.Processors(pools)
-	limits := currentClientLimits()
+	limits := currentClientLimits(p.cfg.MaxConnections)
+	if limits.conns < p.cfg.MaxConnections {
+		p.cfg.Logger.Warn("--max-connections is above what the limit for open files allows: raise nofile", "connections", limits.conns)
+	}
 	p.cfg.Logger.Debug("limits of the client port", "connections", limits.conns, "bytes", limits.memory)
 	server := remoting.NewServer(remoting.ServerConfig{
 		MaxConns: limits.conns, Memory: limits.memory,

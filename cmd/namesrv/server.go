@@ -75,6 +75,8 @@ func serverSettings() []serverSetting {
 			usage: "`MODE` linearizable, or local for faster route queries that may return slightly old routes"},
 		{flag: "on-no-leader", setting: settings.OnNoLeader, def: "routes", choices: []string{"routes", "serve", "refuse"},
 			usage: "`MODE` of reads without a leader: routes returns the last known routes but no KV, serve returns everything last known, refuse returns errors"},
+		{flag: "max-connections", setting: settings.MaxConnections, defText: "one for each 48 KiB of the memory limit",
+			usage: "`NUMBER` of connections to the client ports; above it, each new one replaces an idle one"},
 		{flag: "changes-from", setting: settings.ChangesFrom,
 			usage: "`NETWORKS` of brokers and administrators, for example 10.1.0.0/16,10.2.0.7; all other clients can only read, whatever the access policy says"},
 		{flag: flagKeysFile, setting: settings.AccessKeys,

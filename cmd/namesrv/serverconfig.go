@@ -170,6 +170,13 @@ func (l *loader) setValues() {
 		}
 		cfg.ChangesFrom = append(cfg.ChangesFrom, network)
 	}
+	if text := values[settings.MaxConnections]; text != "" {
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 1 {
+			l.refuse("max-connections", text, "use a whole number above 0")
+		}
+		cfg.MaxConnections = n
+	}
 	cfg.BootstrapExpect = server.Standalone
 	if text := values[settings.BootstrapExpect]; text != "" {
 		n, err := strconv.Atoi(text)

@@ -75,6 +75,7 @@ const (
 	RaftProfile     = "raftProfile"
 	ReadConsistency = "readConsistency"
 	OnNoLeader      = "onNoLeader"
+	MaxConnections  = "maxConnections"
 	ChangesFrom     = "changesFrom"
 	AccessKeys      = "accessKeysFile"
 	AccessPolicy    = "accessPolicyFile"
@@ -206,7 +207,7 @@ func limitKeys() []Key {
 func ownKeys() []Key {
 	names := []string{NodeID, DataDir, Advertise, PeerListen, PeerAdvertise, AdminListen, ControlListen, BootstrapExpect, Join, PeerCA,
 		PeerCert, PeerKey, AdminCert, AdminKey, AdminTokenFile, LogLevel, LogJSON, RaftProfile, ReadConsistency, OnNoLeader, ChangesFrom,
-		PeerSecretFile, TrustedNetwork, AccessKeys, AccessPolicy, AccessIgnore,
+		PeerSecretFile, TrustedNetwork, AccessKeys, AccessPolicy, AccessIgnore, MaxConnections,
 		TLSServerMode, TLSConfigFile, TLSTestMode, TLSEnable, TLSServerKey, TLSServerPassword, TLSServerCert, TLSServerClientAuth,
 		TLSServerVerify, TLSServerTrust, TLSClientKey, TLSClientPassword, TLSClientCert, TLSClientVerify, TLSClientTrust}
 	keys := make([]Key, 0, len(names))

@@ -1,0 +1,78 @@
+package remoting
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+)
+
+const (
+	// largeRequest is the size of a request, in bytes, above which it waits for its turn before the server reads it.
+	largeRequest = 64 << 10
+
+	// stalledTime is how long large requests wait for their turn if none of those before them is done in this time.
+	stalledTime = 2 * time.Second
+)
+
+// uploads lets large requests take turns. When hundreds of brokers register at the same moment, their tables together exceed
+// the memory budget. The server then reads only as many as fit into a third of the budget, and TCP holds back the others.
+//
+// This is only a queue, not a limit. A request that has waited in vain is read without a turn, so that senders which stop
+// half way cannot block the others. The memory budget then closes the slowest connections.
+type uploads struct {
+	size int64
+	room *semaphore.Weighted
+	done atomic.Uint64 // number of requests that had a turn and are done
+}
+
+func newUploads(bytes int) *uploads {
+	return &uploads{size: int64(bytes), room: semaphore.NewWeighted(int64(bytes))}
+}
+
+// await waits until a request of the given size has its turn, and returns the bytes to pass to release. It returns 0 after
+// clientTimeout, after stalledTime without progress, or when the channel ended is closed.
+func (u *uploads) await(size int, ended <-chan struct{}) (reserved int64) {
+	reserved = min(int64(size), u.size)
+	if u.room.TryAcquire(reserved) {
+		return reserved
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), clientTimeout)
+	defer cancel()
+	go func() {
+		defer cancel()
+		u.awaitStall(ctx, ended)
+	}()
+	if u.room.Acquire(ctx, reserved) != nil {
+		return 0
+	}
+	return reserved
+}
+
+func (u *uploads) awaitStall(ctx context.Context, ended <-chan struct{}) {
+	for {
+		before := u.done.Load()
+		select {
+		case <-time.After(stalledTime):
+		case <-ended:
+			return
+		case <-ctx.Done():
+			return
+		}
+		if u.done.Load() == before {
+			return
+		}
+	}
+}
+
+// release ends a turn. The argument wasComplete is false if the connection has ended in the middle of the request.
+func (u *uploads) release(reserved int64, wasComplete bool) {
+	if reserved == 0 {
+		return
+	}
+	if wasComplete {
+		u.done.Add(1)
+	}
+	u.room.Release(reserved)
+}
