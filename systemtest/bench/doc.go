@@ -7,4 +7,7 @@
 // servers, it divides measurements that were made shortly after each other, and shows the median of these ratios. The
 // speed of a machine changes, so only compare figures of the same execution of the command. The command never fails because
 // of a slow server.
+//
+// With --only fleet, the command instead simulates large fleets of brokers and clients, see scenarios.go. Closed
+// connections and failed requests are figures in its tables. It fails only if it cannot make a measurement.
 package main

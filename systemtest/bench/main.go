@@ -23,6 +23,10 @@ type options struct {
 	warm  time.Duration
 	large tableSize // number of brokers and topics when memory is measured
 	only  string    // only measure the rows of the table whose name contains this text
+
+	quick    bool          // make the fleets smaller
+	interval time.Duration // replaces the interval of each fleet, unless it is 0
+	chosen   string        // servers against which the fleets run, separated by commas; empty for all
 }
 
 // tableSize says how many brokers a server has, and how many topics each of them has. All brokers have the same
@@ -31,11 +35,13 @@ type tableSize struct{ brokers, topics int }
 
 func main() {
 	var o options
-	quick := flag.Bool("quick", false, "check that the benchmark works; the figures are not reliable")
+	flag.BoolVar(&o.quick, "quick", false, "check that the benchmark works; the figures are not reliable")
 	echo := flag.String("echo", "", "run the echo server at `ADDR`")
 	flag.StringVar(&o.binary, "binary", "", "path of the name server; required")
 	flag.StringVar(&o.other, "against", "", "compare with another build of the name server instead of the stock server")
 	flag.StringVar(&o.only, "only", "", "only measure the rows of the table whose name contains `TEXT`, such as route or memory")
+	flag.StringVar(&o.chosen, "systems", "", "run the fleets only against the servers in `LIST`, such as stock,ours,leader,follower")
+	flag.DurationVar(&o.interval, "interval", 0, "let the fleets register and ask every `DURATION`, for short trials")
 	rounds := flag.Int("rounds", 5, "measure each server `N` times")
 	flag.Parse()
 	if *echo != "" {
@@ -43,7 +49,7 @@ func main() {
 		return
 	}
 	o.rounds, o.each, o.warm, o.large = max(*rounds, 1), time.Second, 12*time.Second, tableSize{100, 10000}
-	if *quick {
+	if o.quick {
 		o.rounds, o.each, o.warm, o.large = 1, time.Second, 2*time.Second, tableSize{20, 1000}
 	}
 	parts := []part{measureStart, measureLoad, measureMemory, measureFailover}
@@ -52,6 +58,10 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	if strings.HasPrefix(o.only, "fleet") {
+		fail(runFleets(ctx, o))
+		return
+	}
 	fail(run(ctx, o, parts))
 }
 

@@ -38,10 +38,13 @@ func CPUTime(pid int) (time.Duration, error) {
 // ResidentBytes returns how much memory of a process is in RAM (VmRSS). It needs Linux.
 func ResidentBytes(pid int) (int, error) { return statusBytes(pid, "VmRSS") }
 
+// PeakBytes returns the largest resident memory that a process ever had (VmHWM). It needs Linux.
+func PeakBytes(pid int) (int, error) { return statusBytes(pid, "VmHWM") }
+
 // PeakMemory returns the largest resident memory that the process of a server ever had, in MiB. It needs Linux.
 func PeakMemory(t *testing.T, n *Node) (mib int) {
 	t.Helper()
-	b, err := statusBytes(n.Process().Pid(), "VmHWM")
+	b, err := PeakBytes(n.Process().Pid())
 	if err != nil {
 		t.Fatalf("memory of %s: %v", n.ID, err)
 	}

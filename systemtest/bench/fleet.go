@@ -1,0 +1,190 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"math/rand/v2"
+	"strconv"
+	"sync"
+	"time"
+
+	"namesrv/internal/rocketmq"
+)
+
+const (
+	clusterSize     = 10 // number of brokers that have the same topics
+	routesPerClient = 5
+)
+
+// fleet describes simulated brokers and clients. In each interval, every broker registers all its topics at every
+// server, and every client asks one server for its routes. Both are spread evenly over the interval. The clients begin
+// one interval after the brokers. Each broker and each client has its own IP address.
+type fleet struct {
+	brokers, topics, clients int // topics is the number of topics of each broker
+	interval                 time.Duration
+}
+
+func (f fleet) String() string {
+	return fmt.Sprintf("%d brokers × %d topics, %d clients, every %v", f.brokers, f.topics, f.clients, f.interval)
+}
+
+func (f fleet) clusters() int { return f.brokers / clusterSize }
+
+// fleetTopic returns a name of 16 bytes.
+func fleetTopic(cluster, i int) string { return fmt.Sprintf("topic-%03d-%06d", cluster, i) }
+
+func brokerAddr(i int) string { return hostOf(brokerNet, i).String() + ":10911" }
+
+func hasBroker(route []byte, i int) bool { return bytes.Contains(route, []byte(`"`+brokerAddr(i)+`"`)) }
+
+// encodeTables returns for each cluster the end of a registration's body, beginning with the table of topics. This
+// part never changes.
+func (f fleet) encodeTables() [][]byte {
+	tables := make([][]byte, f.clusters())
+	for c := range tables {
+		r := rocketmq.Registration{Topics: make([]string, f.topics)}
+		for i := range r.Topics {
+			r.Topics[i] = fleetTopic(c, i)
+		}
+		body := r.Frame().Body
+		tables[c] = body[bytes.Index(body, []byte(`"topicConfigTable"`)):]
+	}
+	return tables
+}
+
+// register sends the registration of broker i. Like a 5.5.0 broker, it writes the current time into the field
+// mappingDataVersion, so that no two registrations have the same bytes.
+func register(ctx context.Context, l *link, i int, table []byte) error {
+	head := fmt.Appendf(nil, `{"filterServerList":[],"topicConfigSerializeWrapper":{`+
+		`"dataVersion":{"counter":1,"stateVersion":0,"timestamp":%d},`+
+		`"mappingDataVersion":{"counter":0,"stateVersion":0,"timestamp":%d},`, 1700000000000+int64(i), time.Now().UnixMilli())
+	crc := crc32.Update(crc32.ChecksumIEEE(head), crc32.IEEETable, table)
+	fields, err := json.Marshal(map[string]string{
+		"clusterName": fmt.Sprintf("cluster-%03d", i/clusterSize), "brokerName": fmt.Sprintf("broker-%04d", i), "brokerId": "0",
+		"brokerAddr": brokerAddr(i), "haServerAddr": hostOf(brokerNet, i).String() + ":10912",
+		"enableActingMaster": "false", "compressed": "false", "bodyCrc32": strconv.Itoa(int(crc & 0x7fffffff)),
+	})
+	if err == nil {
+		_, err = l.call(ctx, rocketmq.CodeRegisterBroker, fields, head, table)
+	}
+	return err
+}
+
+// tally counts what happened to the brokers or to the clients of a fleet.
+type tally struct {
+	mu       sync.Mutex // guards the fields below until the fleet has stopped
+	closed   int        // connections that the server has closed
+	failed   int
+	first    error // why the first request failed
+	ownFault error // a failure of the load generator, which makes the measurement worthless
+	times    []time.Duration
+}
+
+// request counts a request that began at the given time and has just ended.
+func (t *tally) request(begin time.Time, err error) {
+	took := time.Since(begin)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.times = append(t.times, took)
+	if err != nil {
+		t.failed, t.first = t.failed+1, cmp.Or(t.first, err)
+		if isOwnFault(err) {
+			t.ownFault = err
+		}
+	}
+}
+
+// finish counts the connections of a link that is no longer used.
+func (t *tally) finish(l *link) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.closed += l.closed
+}
+
+// check logs the first failed request. It returns an error if the load generator itself has failed.
+func (t *tally) check(requests string) error {
+	if t.failed > 0 {
+		progress("%d of %d %s failed, the first with: %v", t.failed, len(t.times), requests, t.first)
+	}
+	return t.ownFault
+}
+
+// play is one run of a fleet against a server or cluster.
+type play struct {
+	fleet
+	tables    [][]byte
+	intervals int // length of the run
+	begin     time.Time
+
+	running                sync.WaitGroup // brokers, clients and probes; they leave their connections open until the context ends
+	registrations, queries tally
+}
+
+// at returns the time at which the given number of intervals has passed.
+func (p *play) at(intervals float64) time.Time {
+	return p.begin.Add(time.Duration(intervals * float64(p.interval)))
+}
+
+func (p *play) end() time.Time { return p.at(float64(p.intervals)) }
+
+// startBroker starts broker i, which registers at the given servers. Ending ctx has the effect of killing the broker.
+func (p *play) startBroker(ctx context.Context, i int, addrs []string) {
+	for _, addr := range addrs {
+		p.running.Go(func() {
+			l := &link{from: hostOf(brokerNet, i), to: addr, timeout: registerTimeout}
+			defer p.registrations.finish(l)
+			for n := range p.intervals {
+				if !l.idle(ctx, p.at(float64(n)+float64(i)/float64(p.brokers))) {
+					return
+				}
+				begin := time.Now()
+				if err := register(ctx, l, i, p.tables[i/clusterSize]); ctx.Err() == nil {
+					p.registrations.request(begin, err)
+				}
+			}
+			l.idle(ctx, p.end())
+		})
+	}
+}
+
+// client is a simulated client with topics from all over the fleet, which are the same in each run.
+type client struct {
+	link
+	topics [routesPerClient]string
+}
+
+func (f fleet) newClient(i int, addr string) *client {
+	c := &client{link: link{from: hostOf(clientNet, i), to: addr, timeout: queryTimeout}}
+	random := rand.New(rand.NewPCG(uint64(i), 0))
+	for k := range c.topics {
+		c.topics[k] = fleetTopic(random.IntN(f.clusters()), random.IntN(f.topics))
+	}
+	return c
+}
+
+// turn returns when client i asks for its routes in interval n.
+func (p *play) turn(i, n int) time.Time { return p.at(float64(n) + float64(i)/float64(p.clients)) }
+
+// ask sends the route queries of a client one after the other, like the Java client.
+func (p *play) ask(ctx context.Context, c *client, topics []string) {
+	for _, topic := range topics {
+		begin := time.Now()
+		_, err := c.route(ctx, topic)
+		p.queries.request(begin, err)
+	}
+}
+
+func (p *play) startClient(ctx context.Context, i int, addr string) {
+	p.running.Go(func() {
+		c := p.newClient(i, addr)
+		defer p.queries.finish(&c.link)
+		for n := 1; n < p.intervals && c.idle(ctx, p.turn(i, n)); n++ {
+			p.ask(ctx, c, c.topics[:])
+		}
+		c.idle(ctx, p.end())
+	})
+}
