@@ -95,7 +95,7 @@ var rules = []rule{
 		why: "it moves opaque commands and hands back opaque results: it knows neither the tables nor the wire",
 	},
 	{
-		dir: "nameserver/clients", rooms: []string{"nameserver/peerpb", "remoting", "fsm", "internal/sets"}, modules: []string{"google.golang.org/protobuf"}, noGo: true,
+		dir: "nameserver/clients", rooms: []string{"nameserver/peerpb", "remoting", "fsm"}, modules: []string{"google.golang.org/protobuf"}, noGo: true,
 		why: "it is a record in memory, which others fill and read",
 	},
 	{

@@ -60,7 +60,7 @@ func (h *handler) authorized(r *http.Request) bool {
 // because a client can repeat them as fast as it likes.
 func (h *handler) deny(w http.ResponseWriter, r *http.Request, why *Error) {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
-	if r.Method != http.MethodGet && r.Method != http.MethodHead && h.denied.Allow(host, string(why.Kind)) {
+	if r.Method != http.MethodGet && r.Method != http.MethodHead && h.denied.Allow(host+" "+string(why.Kind)) {
 		h.audit.Info("change denied", "who", r.RemoteAddr, "call", r.Method+" "+r.URL.EscapedPath(), "result", string(why.Kind), "error", why.Message)
 	}
 	fail(w, why)

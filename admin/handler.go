@@ -55,11 +55,11 @@ type Config struct {
 type handler struct {
 	Config
 	audit    hclog.Logger
-	denied   loglimit.PerClient // limits the log lines about denied changes
-	caughtUp atomic.Bool        // whether this peer has been ready at least once since its start; see nsaddr
-	backlogs chan struct{}      // contains an element for each subscriber that is receiving events of the past at the moment
-	lists    chan struct{}      // contains an element for each client that is getting a long list at the moment, see fewAtATime
-	newest   sharedMessage      // latest message with new events, which all subscribers get
+	denied   loglimit.Limit // limits the log lines about denied changes
+	caughtUp atomic.Bool    // whether this peer has been ready at least once since its start; see nsaddr
+	backlogs chan struct{}  // contains an element for each subscriber that is receiving events of the past at the moment
+	lists    chan struct{}  // contains an element for each client that is getting a long list at the moment, see fewAtATime
+	newest   sharedMessage  // latest message with new events, which all subscribers get
 
 	subscribers subscribers     // clients that get each new event
 	restores    runningRestores // restores that this peer is working on

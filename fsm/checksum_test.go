@@ -21,11 +21,11 @@ func checksumOf(t rapid.TB, s *State) string {
 	return hex.EncodeToString(sum)
 }
 
-// TestChecksumOfRandomCommands promises that the checksum is the same at a peer that applies the whole log, at one that
-// restores snapshots and at one that compacts its tables. Their histories differ. Each change of the tables must change it.
+// TestChecksumOfRandomCommands promises that the checksum is the same at a peer that applies the whole log and at one that
+// restores snapshots. Their histories differ. Each change of the tables must change it.
 func TestChecksumOfRandomCommands(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		replaying, restoring, compacting := New(), New(), New()
+		replaying, restoring := New(), New()
 		var past []*Registration
 		all := rapid.Bool().Draw(t, "all options on")
 		for index := range uint64(rapid.IntRange(1, 60).Draw(t, "commands")) {
@@ -39,20 +39,15 @@ func TestChecksumOfRandomCommands(t *testing.T) {
 			}
 			result := replaying.Apply(index, 0, mustDecode(st.command))
 			restoring.Apply(index, 1, mustDecode(st.command))
-			compacting.Apply(index, 2, mustDecode(st.command))
 			switch rapid.IntRange(0, 5).Draw(t, "event") {
 			case 0:
 				restoring = restored(t, restoring.State(), index)
 			case 1:
 				restoring = restored(t, restoring.State().WithoutHistory(), index)
-			case 2:
-				if err := compacting.Compact(bytes.NewReader(image(t, compacting.State(), 0))); err != nil {
-					t.Fatal(err)
-				}
 			}
 			want := checksumOf(t, replaying.State())
-			if a, b := checksumOf(t, restoring.State()), checksumOf(t, compacting.State()); a != want || b != want {
-				t.Fatalf("checksum %s, but %s after a snapshot and %s after a compaction", want, a, b)
+			if got := checksumOf(t, restoring.State()); got != want {
+				t.Fatalf("checksum %s, but %s after a snapshot", want, got)
 			}
 			if result.Changed && !st.restore && want == checksumOf(t, before) {
 				t.Fatal("the tables have changed, but not their checksum")

@@ -4,6 +4,7 @@ import (
 	"weak"
 
 	"namesrv/fsm/elections"
+	"namesrv/remoting/protocol"
 )
 
 // maxShared is the maximum number of different queue entries that are remembered for each broker, so that topics with
@@ -100,10 +101,18 @@ func (es *entrySource) trim() {
 // A caller can keep a Basis for a long time, because it does not keep this data in memory.
 type Basis struct {
 	group   weak.Pointer[BrokerGroup]
-	live    weak.Pointer[Live]
+	live    liveBasis
 	entries Version
 	options Options
 	elected weak.Pointer[elections.Set]
+}
+
+// liveBasis is a registration without its log index, which changes whenever another peer logs its copy of a request.
+type liveBasis struct {
+	timeoutMillis int64 // 0 if the broker is not registered
+	dataVersion   protocol.DataVersion
+	haAddr, host  string
+	filters       Version
 }
 
 // Basis returns the [Basis] for registrations of the broker with the given names and address. It saves work when a
@@ -111,9 +120,13 @@ type Basis struct {
 // the same, the repeated registration changes nothing either.
 func (s *State) Basis(cluster, broker, addr string) Basis {
 	index, _ := s.index.get(broker)
+	var live liveBasis
+	if l := s.Live(cluster, broker, addr); l != nil {
+		live = liveBasis{l.TimeoutMillis, l.DataVersion, l.HAServerAddr, l.Host, s.filters}
+	}
 	return Basis{
 		group:   weak.Make(s.Broker(broker)),
-		live:    weak.Make(s.Live(cluster, broker, addr)),
+		live:    live,
 		entries: index.version,
 		options: s.options,
 		elected: weak.Make(s.Replicas(broker)),

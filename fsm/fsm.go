@@ -1,9 +1,6 @@
 package fsm
 
 import (
-	"fmt"
-	"io"
-	"math"
 	"sync/atomic"
 )
 
@@ -42,16 +39,4 @@ func (f *FSM) Apply(index uint64, millis int64, c Command) Result {
 	}
 	f.state.Store(next)
 	return res
-}
-
-// Compact replaces the state by an equal one in newly allocated memory. r must contain a snapshot of the current state.
-// Compact must not run at the same time as Apply or RestoreSnapshot. After an error, the state is unchanged.
-func (f *FSM) Compact(r io.Reader) error {
-	next, _, err := readSnapshot(r, snapshotLimits{record: math.MaxInt32, tables: math.MaxInt64})
-	if err != nil {
-		return fmt.Errorf("compact: %w", err)
-	}
-	next.restored = f.State().restored
-	f.state.Store(next)
-	return nil
 }

@@ -112,8 +112,7 @@ type MinIDNotice struct {
 // Raft log.
 //
 // This method contains all rules for request code 103. The state machine calls it for each registration in the Raft
-// log. A peer also calls it when it receives a registration, to find out whether the registration would change its
-// tables. If not, the peer does not write the registration to the log.
+// log. [State.Preview] calls it, too, to find out whether a registration needs a log entry.
 //
 // The rules follow RouteInfoManager.registerBroker of RocketMQ 5.x. DESIGN.md lists the differences.
 func (s *State) Register(r *Registration, index uint64) (*State, RegisterOutcome) {

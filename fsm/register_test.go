@@ -301,7 +301,8 @@ func TestBasis(t *testing.T) {
 		{"topic deleted", EncodeDeleteTopic("t1", ""), false},
 		{"topic deleted in the cluster", EncodeDeleteTopic("t1", "c"), false},
 		{"topic registered", EncodeRegisterTopic("t9", []protocol.QueueData{{BrokerName: "x", Perm: 6}}), false},
-		{"renewed", EncodeRegister(r), false},
+		{"renewed", EncodeRegister(r), true},
+		{"new data version", EncodeRegister(reg("x", 0, "A", version(0, 2, 2))), false},
 		{"slave", EncodeRegister(reg("x", 1, "B")), false},
 		{"option", EncodeSetOptions(map[string]string{"supportActingMaster": "true"}), false},
 	} {

@@ -155,7 +155,7 @@ var ErrRegistrationTooLarge = errors.New("registration too large")
 // check the size of the broker's request: the body of the request can be compressed, and replacing invalid UTF-8 in
 // names makes them up to three times as long.
 func (r *Registration) CheckSize() error {
-	if size := r.maxEncoded(); size > maxInflated {
+	if size := r.MaxEncoded(); size > maxInflated {
 		return fmt.Errorf("%w: %d MiB of at most %d", ErrRegistrationTooLarge, size>>20, maxInflated>>20)
 	}
 	return nil
@@ -171,8 +171,8 @@ const (
 	idPairSize  = 2 * 5
 )
 
-// maxEncoded returns an upper bound for the size of the encoded registration, in bytes.
-func (r *Registration) maxEncoded() int {
+// MaxEncoded returns an upper bound for the size of the encoded registration, in bytes.
+func (r *Registration) MaxEncoded() int {
 	size := fixedSize + len(r.Broker) + len(r.Addr) + len(r.Cluster) + len(r.HAServerAddr) + len(r.Zone)
 	for i := range r.Topics {
 		size += topicSize + len(r.Topics[i].Name)

@@ -131,8 +131,8 @@ func TestCheckSizeIsStricterThanDecode(t *testing.T) {
 			r.Mappings = append(r.Mappings, protocol.QueueMapping{TotalQueues: n, Epoch: int64(n) << 32, Dirty: true, CurrIDs: []protocol.IDPair{{Logic: n, Phys: n}}})
 			r.ID, r.TimeoutMillis = int64(n)<<32, int64(n)<<32
 		}
-		if stored := proto.Size(storeRegistration(r)); stored > r.maxEncoded() {
-			t.Fatalf("stored in %d bytes, expected at most %d", stored, r.maxEncoded())
+		if stored := proto.Size(storeRegistration(r)); stored > r.MaxEncoded() {
+			t.Fatalf("stored in %d bytes, expected at most %d", stored, r.MaxEncoded())
 		}
 	})
 }

@@ -294,14 +294,3 @@ func TestDigestIsOfWhatARestoreBringsBack(t *testing.T) {
 		}
 	}
 }
-
-func TestCompactChangesNothing(t *testing.T) {
-	w := newWorld(t)
-	w.register(reg("x", 0, "A", topics("t", "u")))
-	w.apply(must(EncodeRestore(w.state())).Command)
-	before, saved := w.state(), w.snapshot()
-	must(0, w.f.Compact(reader(saved)))
-	if now := w.state(); now.Topic("t") == before.Topic("t") || now.Restored() != before.Restored() || !bytes.Equal(w.snapshot(), saved) {
-		t.Error("want equal tables in other memory")
-	}
-}

@@ -1,11 +1,12 @@
 package nameserver
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"namesrv/internal/awake"
 	"namesrv/remoting"
@@ -81,43 +82,13 @@ func (a *admission) orGoAway(p remoting.Processor) remoting.Processor {
 	return p
 }
 
-// limiter limits how many requests do an expensive step at the same time, and how many wait for it. Its zero value has
-// no limit.
-type limiter struct {
-	slots   chan struct{} // holds an element for each request that does the step
-	waiting atomic.Int32  // number of requests that wait for a slot
-	queue   int32         // how many requests may wait; 0 means maxWaiting
-}
-
-// maxWaiting is how many requests may usually wait for a limiter. Further ones are refused immediately, because each
-// waiting request occupies a worker that other requests need.
-const maxWaiting = 32
-
+// errBusy means that the time limit of a request has passed while it waited for other large requests.
 var errBusy = errors.New("other large requests are being worked on: try again")
 
-func newLimiter(slots int) limiter { return limiter{slots: make(chan struct{}, slots)} }
-
-func noRelease() {}
-
-// acquire waits for a free slot. It returns errBusy if too many requests wait already, or if ctx ends.
-func (l *limiter) acquire(ctx context.Context) (release func(), err error) {
-	if l.slots == nil {
-		return noRelease, nil
+// acquire waits for n units of a semaphore, in the order of arrival. It returns errBusy if ctx ends first.
+func acquire(ctx context.Context, s *semaphore.Weighted, n int64) error {
+	if s.Acquire(ctx, n) != nil {
+		return errBusy
 	}
-	release = func() { <-l.slots }
-	select {
-	case l.slots <- struct{}{}:
-		return release, nil
-	default:
-	}
-	defer l.waiting.Add(-1)
-	if l.waiting.Add(1) > cmp.Or(l.queue, maxWaiting) {
-		return noRelease, errBusy
-	}
-	select {
-	case l.slots <- struct{}{}:
-		return release, nil
-	case <-ctx.Done():
-		return noRelease, errBusy
-	}
+	return nil
 }

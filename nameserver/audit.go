@@ -29,9 +29,7 @@ func unlessAbsent(err error) error {
 type auditLog struct {
 	log   hclog.Logger
 	group Group
-
-	lines loglimit.PerClient // limits the log lines about changes
-	more  loglimit.PerClient // limits the log lines which say that other lines were left out
+	lines loglimit.Limit
 }
 
 // maxResult is the maximum length of the error text in an audit line, in bytes. An error can repeat a name from the
@@ -50,17 +48,12 @@ func (a *auditLog) record(what string, c *remoting.Conn, err error, target ...an
 	if err == nil || errors.Is(err, cluster.ErrUnknownOutcome) {
 		subject = subjectOf(what, line[2:]) // each changed object has its own limit of log lines
 	}
-	if host := c.Host(); !a.lines.Allow(host, subject) {
-		if a.more.Allow(host, "") {
-			a.log.Info("a client sends many changes: not every one is logged", line[:2]...)
-		}
-		return
-	}
+	log := a.lines.For(a.log, c.Host()+" "+subject)
 	if err != nil {
-		a.log.Info(what, append(line, "result", history.Cut(err.Error(), maxResult))...)
+		log.Info(what, append(line, "result", history.Cut(err.Error(), maxResult))...)
 		return
 	}
-	a.log.Info(what, append(line, "result", "done", "index", a.group.Applied())...)
+	log.Info(what, append(line, "result", "done", "index", a.group.Applied())...)
 }
 
 // shortened cuts the long texts among the fields of a log line, and returns these fields.

@@ -19,7 +19,7 @@ type conflictLog struct {
 	// and those that claimed a broker id, but did not get it.
 	taken, ignored atomic.Uint64
 
-	warnings loglimit.PerClient
+	warnings loglimit.Limit
 }
 
 // rivals are the stored registrations that a new registration can replace. A request keeps only these while it waits,
@@ -50,8 +50,9 @@ func (h *registrationHandlers) warnOfConflicts(before rivals, r *registration, r
 		return
 	}
 	others := h.sessions.otherClients(keyOf(old), r.from.ID())
-	if len(others) > 0 && h.conflicts.warnings.Allow(r.from.Host(), "address "+r.who.addr+" "+r.from.RemoteAddr()) {
-		h.log.Warn("a broker's registration was changed while another connection registers the same address", append(brokerFields(old),
+	if len(others) > 0 {
+		log := h.conflicts.warnings.For(h.log, "address "+r.who.addr+" "+r.from.RemoteAddr())
+		log.Warn("a broker's registration was changed while another connection registers the same address", append(brokerFields(old),
 			"connection", r.from.RemoteAddr(), "others", others)...)
 	}
 }
@@ -66,20 +67,18 @@ func (h *registrationHandlers) warnOfSameID(holder *fsm.Live, r *registration, r
 		outcome, count = "it was ignored, since the other has a higher state version", &h.conflicts.ignored
 	}
 	count.Add(1)
-	if h.conflicts.warnings.Allow(r.from.Host(), "id "+r.who.addr+" "+holder.Addr) {
-		h.log.Warn("two live addresses claim one broker id: remove the wrong one with namesrv broker evict ADDRESS", "broker", r.who.broker,
-			"cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr, "connection", r.from.RemoteAddr(), "other", holder.Addr, "outcome", outcome)
-	}
+	log := h.conflicts.warnings.For(h.log, "id "+r.who.addr+" "+holder.Addr)
+	log.Warn("two live addresses claim one broker id: remove the wrong one with namesrv broker evict ADDRESS", "broker", r.who.broker,
+		"cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr, "connection", r.from.RemoteAddr(), "other", holder.Addr, "outcome", outcome)
 }
 
 // ignoreOtherMaster logs and counts a registration that has no effect, because the broker claims to be master, but the
 // controller of this cluster does not accept it as master. See Contradicts in package controller.
 func (h *registrationHandlers) ignoreOtherMaster(r *registration) fsm.RegisterOutcome {
 	h.conflicts.ignored.Add(1)
-	if h.conflicts.warnings.Allow(r.from.Host(), "master "+r.who.broker+" "+r.who.addr) {
-		h.log.Warn("a broker registers as master, but the controller has elected another one, which is alive: the registration is ignored",
-			"broker", r.who.broker, "address", r.who.addr, "epoch", r.reg.DataVersion.StateVersion, "connection", r.from.RemoteAddr())
-	}
+	log := h.conflicts.warnings.For(h.log, "master "+r.who.broker+" "+r.who.addr)
+	log.Warn("a broker registers as master, but the controller has elected another one, which is alive: the registration is ignored",
+		"broker", r.who.broker, "address", r.who.addr, "epoch", r.reg.DataVersion.StateVersion, "connection", r.from.RemoteAddr())
 	return fsm.RegisterOutcome{Conflict: true}
 }
 
@@ -89,7 +88,7 @@ func (h *registrationHandlers) logDisconnected(c *remoting.Conn, keys []string) 
 	state := h.tables.State()
 	for _, key := range keys {
 		if l := state.LiveByKey(key); l != nil {
-			h.changeLog(c, l.Broker)(hclog.Info, "a broker has closed its last connection to this peer", brokerFields(l)...)
+			h.logChange(c, hclog.Info, "a broker has closed its last connection to this peer", brokerFields(l)...)
 		}
 	}
 }

@@ -206,7 +206,7 @@ func TestAddressWithCommaIsRefused(t *testing.T) {
 func TestRepeatedChangesCannotFillTheLog(t *testing.T) {
 	r, first, log := newAuditedRig(t)
 	second := r.dialFrom("127.0.0.2")
-	const changes = 2000
+	const changes, most = 3000, 2000 // changes and conflicts have a limit of 1,000 each
 	for i := range changes / 2 {
 		b := master("T", "V")
 		b.addr = "10.6.6.7:" + strconv.Itoa(1+i)
@@ -214,7 +214,7 @@ func TestRepeatedChangesCannotFillTheLog(t *testing.T) {
 		b.cluster = "other"
 		second.register(b)
 	}
-	if n := len(log.since(0)); n > changes/2 {
+	if n := len(log.since(0)); n > most {
 		t.Errorf("%d lines about %d changes", n, changes)
 	}
 }

@@ -208,19 +208,6 @@ func (r *controllerRig) shown() string {
 	return string(r.brokers[0].want(protocol.Success, protocol.GetSyncStateData, nil, []byte(`["g","unknown"]`)...).Body)
 }
 
-// TestCompactionKeepsHeartbeats promises that the controller still knows its brokers and their connections after a compaction.
-func TestCompactionKeepsHeartbeats(t *testing.T) {
-	r := newControllerRig(t, 2)
-	if err := r.service.Compact(); err != nil {
-		t.Fatal(err)
-	}
-	if shown := r.shown(); strings.Contains(shown, `"alive":false`) {
-		t.Fatalf("a broker counts as dead: %s", shown)
-	}
-	r.brokers[1].Close()
-	r.eventually("the closed connection counts", func() bool { return strings.Contains(r.shown(), `"alive":false`) })
-}
-
 func TestControllerAnswers(t *testing.T) {
 	r := newControllerRig(t, 2)
 	for _, tc := range []struct {

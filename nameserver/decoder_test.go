@@ -3,14 +3,14 @@ package nameserver
 import (
 	"context"
 	"errors"
+	"strconv"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"namesrv/fsm"
 	"namesrv/internal/settings"
+	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
@@ -23,68 +23,6 @@ func TestDefaultsOfLimits(t *testing.T) {
 			t.Errorf("%s is %s in the tables, %q in the settings", name, have, key.Default)
 		}
 	}
-}
-
-// TestLargeRegistrationsTakeTurns promises that large registrations are decoded one after another, and that small
-// ones do not wait for them.
-func TestLargeRegistrationsTakeTurns(t *testing.T) {
-	d := newRegistrationDecoder(NewTables())
-	large, small := master(manyTopics(50_000)...), master("t1", "t2")
-	decode := func(b broker, limit time.Duration) (func(), error) {
-		ctx, cancel := context.WithTimeout(t.Context(), limit)
-		defer cancel()
-		reg, release, err := d.decode(ctx, b.request(), brokerID{})
-		if err == nil && len(reg.Topics) != len(b.topics) {
-			t.Errorf("%d topics of %d", len(reg.Topics), len(b.topics))
-		}
-		return release, err
-	}
-	first, err := decode(large, time.Minute)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := decode(large, 10*time.Millisecond); !errors.Is(err, errBusy) {
-		t.Errorf("a second large one beside the first: %v", err)
-	}
-	if _, err := decode(small, 0); err != nil {
-		t.Errorf("a small one beside the first: %v", err)
-	}
-	first()
-	if release, err := decode(large, time.Minute); err != nil {
-		t.Errorf("a large one after the first: %v", err)
-	} else {
-		release()
-	}
-}
-
-// TestFewRegistrationsWait promises that a registration is refused immediately if many others of similar size wait
-// already.
-func TestFewRegistrationsWait(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		size := newLimiter(1)
-		release, err := size.acquire(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		var got atomic.Int32
-		for range maxWaiting {
-			go func() {
-				if release, err := size.acquire(t.Context()); err == nil {
-					got.Add(1)
-					release()
-				}
-			}()
-		}
-		synctest.Wait()
-		if _, err := size.acquire(t.Context()); !errors.Is(err, errBusy) {
-			t.Errorf("one more than may wait: %v", err)
-		}
-		release()
-		synctest.Wait()
-		if got.Load() != maxWaiting {
-			t.Errorf("%d of %d got their turn", got.Load(), maxWaiting)
-		}
-	})
 }
 
 func TestLimitsAreSettings(t *testing.T) {
@@ -131,45 +69,54 @@ func TestFullServerKeepsItsBrokers(t *testing.T) {
 	r.dial().register(changed)
 	rival := master("t1", "t2")
 	rival.name, rival.addr = "other", "10.0.0.2:10911"
+	before := r.group.entries()
 	if res := r.dial().send(rival.request()); res.Code != protocol.SystemError || !strings.Contains(res.Remark, "raise maxTableBytes") {
 		t.Errorf("a new broker: %d %q", res.Code, res.Remark)
 	}
+	if n := r.group.entries() - before; n != 0 {
+		t.Errorf("the refused broker has caused %d log entries", n)
+	}
 }
 
-// TestRepeatedRegistrationFreesItsSlot promises that a large registration counts towards the limit of concurrently
-// decoded registrations only until it is answered. This must also hold for a repeated registration, which the server
-// usually does not decode again.
-func TestRepeatedRegistrationFreesItsSlot(t *testing.T) {
+// TestRegistrationsWaitForMemory promises that any number of registrations wait while others use the memory for decoding,
+// and are then all served. A repeated registration needs no memory, not even the first time.
+func TestRegistrationsWaitForMemory(t *testing.T) {
+	const fleet = 100
 	r := newRig(t)
-	known, conn := master(manyTopics(1000)...), r.dial()
-	slave := known
-	slave.id, slave.addr, slave.topics = 1, "10.0.0.2:10911", []string{"t1", "t2"}
-	for range 3 {
-		conn.register(known)
+	r.serveWith(t, Pools{Routes: r.pools.Routes, Lists: r.pools.Lists, Default: remoting.NewPool("default", 2*fleet, 1000)})
+	known, c := master("t1", "t2"), r.dial()
+	c.register(known)
+	free := fill(r.service.decoder.memory, maxDecoded)
+	var brokers sync.WaitGroup
+	for i := range fleet {
+		b, c := master("t1", "t2"), r.dial()
+		b.name = strconv.Itoa(i)
+		brokers.Go(func() {
+			if res, err := c.InvokeSync(t.Context(), r.addr, b.request()); err != nil || res.Code != protocol.Success {
+				t.Errorf("broker %s: %v, %v", b.name, res, err)
+			}
+		})
 	}
-	r.dial().register(slave)
-	conn.register(known)
-	for _, size := range r.service.decoder.sizes {
-		if len(size.slots) > 0 {
-			t.Errorf("%d registrations of up to %d bytes still count as being decoded", len(size.slots), size.bytes)
-		}
+	r.eventually("all brokers have arrived", func() bool { return r.group.locked(func() bool { return len(r.group.heard) > fleet }) })
+	c.register(known)
+	if n := r.tables.State().Counts().Brokers; n != 1 {
+		t.Errorf("%d brokers are registered without memory", n)
+	}
+	free()
+	brokers.Wait()
+	c.want(protocol.SystemError, protocol.RegisterBroker, known.unregister(), []byte("{broken")...)
+	if !r.service.decoder.memory.TryAcquire(maxDecoded) {
+		t.Error("answered registrations still hold memory")
 	}
 }
 
-// TestCompressedRegistrationsWaitForACore promises that small compressed bodies cannot occupy the CPUs with hundreds of
-// workers, and that uncompressed ones do not wait for them.
-func TestCompressedRegistrationsWaitForACore(t *testing.T) {
-	d := newRegistrationDecoder(NewTables())
-	for range cap(d.inflating.slots) {
-		d.inflating.slots <- struct{}{}
-	}
+func TestBusyIsNotRefused(t *testing.T) {
+	r := newRig(t)
+	defer fill(r.service.decoder.memory, maxDecoded)()
 	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	for body, waits := range map[string]bool{"": false, "{}": false, "\x78\x9c": true} {
-		req := master().request()
-		req.Body = []byte(body)
-		if _, _, err := d.decode(ctx, req, brokerID{}); errors.Is(err, errBusy) != waits {
-			t.Errorf("body %q: %v", body, err)
-		}
+	r.group.set(func(g *fakeGroup) { g.reading = cancel })
+	_, err := r.service.registerBroker(ctx, &registration{req: master("t1", "t2").request()})
+	if !errors.Is(err, errBusy) || errors.As(err, new(invalidBody)) {
+		t.Errorf("%v, want errBusy, which is no mistake of the broker", err)
 	}
 }

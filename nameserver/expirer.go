@@ -30,8 +30,7 @@ type expirer struct {
 	clock        *awake.Clock // clock that measures the deadlines of brokers
 	interval     time.Duration
 	log          hclog.Logger
-	lines        loglimit.Limit // limits the log lines about removed brokers, because any client can register as many as it likes
-	more         loglimit.Limit // limits the log lines which say that other lines were left out
+	lines        loglimit.Limit // limits the log lines about removed brokers
 	disconnected chan struct{}  // holds an element if a peer has reported that brokers have closed their last connection
 
 	// Numbers of broker addresses, in this order: removed after their timeout; removed because they had closed their
@@ -147,7 +146,7 @@ func (e *expirer) remove(ctx context.Context, lead cluster.Leadership, marked []
 		e.log.Warn("silent brokers could not be removed", "brokers", len(marked), "error", err)
 		return
 	}
-	state, hidden := e.tables.State(), false
+	state := e.tables.State()
 	for i, k := range marked {
 		removed := before[i]
 		if removed == nil || state.LiveByKey(k.ID) != nil {
@@ -158,14 +157,8 @@ func (e *expirer) remove(ctx context.Context, lead cluster.Leadership, marked []
 			count = &e.closed
 		}
 		count.Add(1)
-		if !e.lines.Allow(k.ID) {
-			hidden = true
-			continue
-		}
-		e.log.Info("broker removed", append(brokerFields(removed), "because", whyRemoved(k), "index", lead.Node.Applied())...)
-	}
-	if hidden && e.more.Allow("") {
-		e.log.Info("many brokers were removed: not every one is logged")
+		log := e.lines.For(e.log, fmt.Sprint(k.ID, " ", k.Registered))
+		log.Info("broker removed", append(brokerFields(removed), "because", whyRemoved(k), "index", lead.Node.Applied())...)
 	}
 }
 

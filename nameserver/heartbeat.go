@@ -82,7 +82,7 @@ func (h *registrationHandlers) queryDataVersion(ctx context.Context, conn *remot
 	if req.OneWay() {
 		return nil // the sender expects no answer, and recordArrival has already recorded the sign of life
 	}
-	expiring, err := h.group.ReadIndex(ctx, key)
+	mustLog, err := h.renewAndReadIndex(ctx, key)
 	if err != nil {
 		return refusalFor(req, failureOf(err))
 	}
@@ -93,7 +93,7 @@ func (h *registrationHandlers) queryDataVersion(ctx context.Context, conn *remot
 		return c
 	}
 	c.Body = live.DataVersion.AppendJSON(nil)
-	if !expiring && given && live.DataVersion == asked {
+	if !mustLog && given && live.DataVersion == asked {
 		c.ExtFields["changed"] = "false"
 	}
 	return c

@@ -18,12 +18,11 @@ type kvHandlers struct {
 	audit   *auditLog
 	batches kvBatcher
 	list    sharedBody // cached body of the last answer to GET_KVLIST_BY_NAMESPACE
-	large   limiter    // admits only one change to a large value at a time
 }
 
 func newKVHandlers(data *store, audit *auditLog) *kvHandlers {
 	return &kvHandlers{
-		store: data, audit: audit, large: newLimiter(1),
+		store: data, audit: audit,
 		batches: kvBatcher{store: data, running: make(chan struct{}, 1)},
 	}
 }
@@ -134,9 +133,9 @@ func (h *kvHandlers) PutKV(ctx context.Context, namespace, key, value string) er
 // admit waits until a KV change of the given size in bytes may be replicated. The caller must call release afterwards.
 func (h *kvHandlers) admit(ctx context.Context, size int) (release func(), err error) {
 	if size <= largeValue {
-		return noRelease, nil
+		return func() {}, nil
 	}
-	return h.large.acquire(ctx)
+	return h.awaitTurn(ctx)
 }
 
 func hasKV(st *fsm.State, namespace, key, value string) bool {

@@ -30,32 +30,28 @@ func TestLargeAnswersAreBuiltOneByOne(t *testing.T) {
 	}
 	tests := []struct {
 		name         string
-		class        *limiter
+		waitsIn      string
 		code         protocol.Code
 		large, small fields
 	}{
-		{"members of a broker group", &r.service.store.large, protocol.GetBrokerMemberGroup,
+		{"members of a broker group", "(*store).buildBody", protocol.GetBrokerMemberGroup,
 			fields{"clusterName": "c", "brokerName": "large"}, fields{"clusterName": "c", "brokerName": "small"}},
-		{"route", &r.service.cache.building, protocol.GetRouteInfoByTopic, fields{"topic": "T"}, fields{"topic": "V"}},
+		{"route", "(*routeHandlers).awaitRoute", protocol.GetRouteInfoByTopic, fields{"topic": "T"}, fields{"topic": "V"}},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			release, err := tc.class.acquire(t.Context()) // simulates another large answer that is being built
-			if err != nil {
-				t.Fatal(err)
-			}
+			release := fill(r.service.largeAnswers, 1) // simulates another large answer that is being built
 			answered := make(chan *protocol.Command, 1)
 			waiting := r.dial()
 			go func() {
 				res, _ := waiting.InvokeSync(context.Background(), r.addr, &protocol.Command{Code: tc.code, ExtFields: tc.large, Version: protocol.Version})
 				answered <- res // the answer is nil after an error
 			}()
-			for end := time.Now().Add(2 * time.Second); tc.class.waiting.Load() == 0; time.Sleep(time.Millisecond) {
-				if time.Now().After(end) || len(answered) > 0 {
-					t.Fatal("the large answer did not wait")
-				}
+			awaitCall(t, tc.waitsIn)
+			waiting.want(protocol.Success, tc.code, tc.small) // over the same connection, whose reader must not wait
+			if len(answered) > 0 {
+				t.Error("the large answer did not wait")
 			}
-			r.dial().want(protocol.Success, tc.code, tc.small)
 			release()
 			if res := <-answered; res == nil || res.Code != protocol.Success || len(res.Body) < largeAnswer {
 				t.Errorf("the large answer: %v", res)
@@ -68,10 +64,7 @@ func TestLargeAnswersAreBuiltOneByOne(t *testing.T) {
 // each needs several times its size in memory. Small values do not wait.
 func TestLargeValuesAreWrittenOneByOne(t *testing.T) {
 	r := newRig(t)
-	release, err := r.service.kvHandlers.large.acquire(t.Context()) // simulates another large value that is being written
-	if err != nil {
-		t.Fatal(err)
-	}
+	release := fill(r.service.turn, 1) // simulates another large value that is being written
 	large := strings.Repeat("v", largeValue+1)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()

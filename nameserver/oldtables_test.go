@@ -1,6 +1,7 @@
 package nameserver
 
 import (
+	"context"
 	"runtime"
 	"strconv"
 	"strings"
@@ -8,6 +9,8 @@ import (
 	"testing"
 	"time"
 	"weak"
+
+	"golang.org/x/sync/semaphore"
 
 	"namesrv/fsm"
 	"namesrv/remoting/protocol"
@@ -25,11 +28,11 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 		block   func(*Service) (unblock func())
 		waitsIn string
 	}{
-		"changed registration":  {changed.request(), func(s *Service) func() { return fill(s.slowChange.slots) }, "(*store).awaitTurn"},
-		"repeated registration": {repeated.request(), func(s *Service) func() { return fill(s.previews.slots) }, "(*registrationHandlers).preview"},
-		"large route":           {route, func(s *Service) func() { return fill(s.cache.building.slots) }, "(*limiter).acquire"},
-		"topics":                {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(&s.all.mu) }, "(*sharedBody).get"},
-		"brokers":               {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(&s.brokerHandlers.list.mu) }, "(*sharedBody).get"},
+		"changed registration":   {changed.request(), func(s *Service) func() { return fill(s.turn, 1) }, "(*store).awaitTurn"},
+		"undecoded registration": {changed.request(), func(s *Service) func() { return fill(s.decoder.memory, maxDecoded) }, "(*registrationDecoder).decode"},
+		"large route":            {route, func(s *Service) func() { return fill(s.largeAnswers, 1) }, "(*routeHandlers).awaitRoute"},
+		"topics":                 {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(&s.all.mu) }, "(*sharedBody).get"},
+		"brokers":                {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(&s.brokerHandlers.list.mu) }, "(*sharedBody).get"},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -59,12 +62,10 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 	}
 }
 
-// fill takes all places of a semaphore.
-func fill(slots chan struct{}) (freeOne func()) {
-	for range cap(slots) {
-		slots <- struct{}{}
-	}
-	return func() { <-slots }
+// fill takes all units of a semaphore of the given size.
+func fill(s *semaphore.Weighted, size int64) (free func()) {
+	_ = s.Acquire(context.Background(), size) // fails only when the context ends
+	return func() { s.Release(size) }
 }
 
 // awaitCall waits until a goroutine runs a method with the given name.
@@ -107,7 +108,7 @@ func TestLargeUnregistrationWaitsForItsTurn(t *testing.T) {
 	r, b := newRig(t), master(manyTopics(2*slowTopics)...)
 	c := r.dial()
 	c.register(b)
-	unblock := fill(r.service.slowChange.slots)
+	unblock := fill(r.service.turn, 1)
 	var sending sync.WaitGroup
 	defer sending.Wait()
 	defer unblock()

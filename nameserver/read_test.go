@@ -140,7 +140,7 @@ func TestOtherBrokersOfATopic(t *testing.T) {
 		if _, err := applyTo(tables, index, fsm.WithCause(fsm.EncodeRegister(r), history.Cause{Host: broker})); err != nil {
 			t.Fatal(err)
 		}
-		return buildRoute(tables.State(), "t")
+		return buildRoute(tables.State(), tables.State().Topic("t"))
 	}
 	if route := register(1, "static", math.MaxInt32, true); len(route.Mappings) != 1 || route.Queues[0].Read != maxQueues || route.Queues[0].Write != maxQueues {
 		t.Errorf("%+v, want a mapping and %d queues", route, maxQueues)
@@ -159,7 +159,7 @@ func TestRouteCacheIsBounded(t *testing.T) {
 	cache := newRouteCache(routeShards * 4096)
 	for range 2 {
 		for _, topic := range manyTopics(500) {
-			if cache.get(r.tables, topic, protocol.Standard) == nil {
+			if answer, _ := cache.get(r.tables.State(), topic, routeFormat{zone: topic}, false); answer == nil { // without zones, all topics would share one answer
 				t.Fatalf("no route of %s", topic)
 			}
 		}
@@ -184,12 +184,9 @@ func TestLargeRoutesAreShared(t *testing.T) {
 	r.enableOrders()
 	c.want(0, protocol.PutKVConfig, fields{"namespace": fsm.OrderNamespace, "key": "t1", "value": strings.Repeat("b", 200_000)})
 	cache := newRouteCache(0) // every route is too large for this cache
-	first := cache.get(r.tables, "t1", protocol.Standard)
-	if second := cache.get(r.tables, "t1", protocol.Standard); first == nil || first != second {
+	first := standardRoute(cache, r.tables.fsm, "t1")
+	if second := standardRoute(cache, r.tables.fsm, "t1"); first == nil || first != second {
 		t.Error("the second query got another copy")
-	}
-	if cache.clear(); cache.find(routeKey{"t1", protocol.Standard}) != nil {
-		t.Error("the route is still in memory after the cache was cleared")
 	}
 	if len(first.Body) < 200_000 {
 		t.Errorf("the route has %d bytes", len(first.Body))

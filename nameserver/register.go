@@ -5,7 +5,6 @@ import (
 	"errors"
 	"hash/maphash"
 	"sync/atomic"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -26,13 +25,9 @@ type registrationHandlers struct {
 	sessions  *Sessions
 	elections *controller.Handlers
 	decoder   *registrationDecoder
-	previews  limiter // limits the running calls of preview
-	costly    limiter // limits small registrations that affect thousands of topics, see admitCostly
 	conflicts conflictLog
-	refusals  loglimit.PerClient   // limits the log lines about refused registrations
-	changes   loglimit.PerClient   // limits the log lines about changed registrations
-	extra     loglimit.EachSubject // allows further lines, see changeLog
-	more      loglimit.EachSubject // limits the log lines which say that other lines were left out
+	refusals  loglimit.Limit // limits the log lines about refused registrations
+	changes   loglimit.Limit // limits the log lines about changed registrations
 	log       hclog.Logger
 	hashSeed  maphash.Seed // seed for the hashes of requests
 	orderList sharedBody   // encoded configuration of ordered topics, for the answers to registrations
@@ -43,7 +38,6 @@ type registrationHandlers struct {
 func newRegistrationHandlers(data *store, a *admission, sessions *Sessions, elections *controller.Handlers, logger hclog.Logger) *registrationHandlers {
 	return &registrationHandlers{
 		store: data, admission: a, sessions: sessions, elections: elections, decoder: newRegistrationDecoder(data.tables), log: logger, hashSeed: maphash.MakeSeed(),
-		previews: limiter{slots: make(chan struct{}, maxPreviews), queue: maxWaitingPreviews}, costly: newLimiter(maxCostly),
 	}
 }
 
@@ -61,18 +55,14 @@ func (h *registrationHandlers) register(ctx context.Context, c *remoting.Conn, r
 	if ctx.Err() != nil {
 		return failureOf(errBusy)
 	}
-	r, err := h.newRegistration(ctx, c, req)
-	if r != nil {
-		defer func() { r.release() }() // r.release must be read when this function returns, because decoding the body replaces it
-	}
+	r, err := h.newRegistration(c, req)
 	if err != nil {
-		h.refuse(c, req, err.Error())
-		if errors.Is(err, protocol.ErrCRC) {
-			return withExtFields(failure(err.Error()))
-		}
-		return failure(err.Error()) // the Apache name server throws an exception here, so its answer has no extFields object
+		return h.refuseInvalid(c, req, err)
 	}
 	outcome, err := h.registerBroker(ctx, r)
+	if errors.As(err, new(invalidBody)) {
+		return h.refuseInvalid(c, req, err)
+	}
 	if err != nil {
 		return failureOf(err)
 	}
@@ -88,78 +78,83 @@ func (h *registrationHandlers) register(ctx context.Context, c *remoting.Conn, r
 	return h.registerAnswer(r.who, outcome.Conflict)
 }
 
+// invalidBody is the error for a registration whose body cannot be decoded, or is above a limit.
+type invalidBody struct{ error }
+
+// registerBroker replicates a registration if it changes the tables, or if the leader needs it to keep the broker. Most
+// registrations need no log entry and are not even decoded, because brokers send the same one every 30 s.
+func (h *registrationHandlers) registerBroker(ctx context.Context, r *registration) (fsm.RegisterOutcome, error) {
+	mustLog, noLeader := h.renewAndReadIndex(ctx, r.who.key())
+	if noLeader != nil && (!errors.Is(noLeader, cluster.ErrNoLeader) || h.withoutLeader == AnswerNothing || !h.group.HasLastKnownState()) {
+		return fsm.RegisterOutcome{}, noLeader
+	}
+	if !mustLog && h.isKnownUnchanged(r) {
+		h.unchanged.Add(1)
+		return fsm.RegisterOutcome{}, nil
+	}
+
+	reg, release, err := h.decoder.decode(ctx, r.req, r.who)
+	if err != nil {
+		return fsm.RegisterOutcome{}, err
+	}
+	defer release()
+	r.reg = reg
+	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), r.level1
+
+	switch outcome := h.preview(r); {
+	case !mustLog && outcome.IsUnchanged():
+		h.unchanged.Add(1)
+		return outcome, nil
+	case noLeader != nil:
+		return fsm.RegisterOutcome{}, noLeader // the tables may be outdated, so even a refusal could be wrong
+	case outcome.Refused != "":
+		return outcome, nil
+	}
+
+	outcome, err := h.logRegistration(ctx, r)
+	if err == nil && mustLog && outcome.Refused == "" {
+		h.preview(r) // a new broker will repeat this request, and comparing it now is much cheaper than decoding it again
+	}
+	return outcome, err
+}
+
+// refuseInvalid returns the answer to a registration with a mistake in its header or body.
+func (h *registrationHandlers) refuseInvalid(c *remoting.Conn, req *protocol.Command, err error) *protocol.Command {
+	h.refuse(c, req, err.Error())
+	if errors.Is(err, protocol.ErrCRC) {
+		return withExtFields(failure(err.Error()))
+	}
+	return failure(err.Error()) // the Apache name server throws an exception here, so its answer has no extFields object
+}
+
 // refuse counts and logs a refused registration.
 func (h *registrationHandlers) refuse(c *remoting.Conn, req *protocol.Command, remark string) {
 	h.refused.Add(1)
 	f := req.ExtFields
 	broker, addr := history.Cut(f["brokerName"], maxEcho), history.Cut(f["brokerAddr"], maxEcho)
-	if h.refusals.Allow(c.Host(), broker+" "+addr+" "+remark) {
-		h.log.Warn("registration refused", "broker", broker, "address", addr, "connection", c.RemoteAddr(), "because", remark)
-	}
-}
-
-// registerBroker replicates a registration only if it changes the tables. Most do not: brokers send the same registration
-// every 30 s. The comparison uses State.Register, the same function that applies a registration from the log.
-func (h *registrationHandlers) registerBroker(ctx context.Context, r *registration) (fsm.RegisterOutcome, error) {
-	release, err := h.admitCostly(ctx, r)
-	if err != nil {
-		return fsm.RegisterOutcome{Refused: err.Error()}, nil
-	}
-	defer release()
-	key := r.who.key()
-	if live := h.tables.State().LiveByKey(key); live != nil && r.hasNewVersion(live) {
-		return h.logRegistration(ctx, r) // skips the read index, because the registration needs a Raft log entry anyway
-	}
-	expiring, err := h.group.ReadIndex(ctx, key)
-	withoutLeader := errors.Is(err, cluster.ErrNoLeader)
-	if err != nil && (!withoutLeader || h.withoutLeader == AnswerNothing || !h.group.HasLastKnownState()) {
-		return fsm.RegisterOutcome{}, err
-	}
-	live := h.tables.State().LiveByKey(key)
-	outcome, derr := h.compare(ctx, r, live)
-	changes := outcome.Changed || outcome.Conflict || expiring || live == nil
-	switch {
-	case expiring && live != nil && errors.Is(derr, errBusy) && r.reg != nil:
-		return h.logRegistration(ctx, r) // only a log entry keeps the broker in the routes, whatever the comparison would say
-	case derr != nil:
-		return fsm.RegisterOutcome{Refused: derr.Error()}, nil
-	case withoutLeader && (outcome.Changed || outcome.Conflict || outcome.Refused != ""):
-		return outcome, err
-	case withoutLeader || outcome.Refused != "":
-		return outcome, nil
-	case changes:
-		return h.logRegistration(ctx, r)
-	}
-	h.unchanged.Add(1)
-	return outcome, nil
+	h.refusals.For(h.log, broker+" "+addr+" "+remark).Warn("registration refused", "broker", broker, "address", addr, "connection", c.RemoteAddr(), "because", remark)
 }
 
 // logRegistration writes a registration to the Raft log.
 func (h *registrationHandlers) logRegistration(ctx context.Context, r *registration) (fsm.RegisterOutcome, error) {
-	if err := r.decode(ctx); err != nil {
-		return fsm.RegisterOutcome{Refused: err.Error()}, nil
-	}
 	switch wrong, err := h.elections.Contradicts(ctx, r.reg); {
 	case err != nil:
 		return fsm.RegisterOutcome{}, err
 	case wrong:
 		return h.ignoreOtherMaster(r), nil
 	}
-	key := r.who.key()
 	what, before := "broker registered", rivalsOf(h.tables.State(), r.who)
 	if before.sameAddr != nil && before.sameAddr.Cluster == r.who.cluster {
-		what = "a broker's registration changed"
+		what = lineChanged
 	}
-	isDone := func(*fsm.State) bool {
+	isDone := func(state *fsm.State) bool {
 		again := *r.reg
 		again.Request = 0 // 0 tells State.Register that this is not a repeated request of the broker
-		out, st, err := h.preview(ctx, &again)
-		return err == nil && !out.Changed && !out.Conflict && out.Refused == "" && st.LiveByKey(key) != nil
+		return state.Preview(&again).IsUnchanged()
 	}
 	res, err := h.proposeRegistration(ctx, r.reg, isDone)
-	log := h.changeLog(r.from, r.who.broker)
 	logChange := func(level hclog.Level, what string, more ...any) {
-		log(level, what, append([]any{"broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr}, more...)...)
+		h.logChange(r.from, level, what, append([]any{"broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr}, more...)...)
 	}
 	if res.Unknown {
 		logChange(hclog.Info, "a registration may have changed the routes")
@@ -187,40 +182,6 @@ const slowTopics = 1000
 
 func hasManyTopics(state *fsm.State, broker string) bool {
 	return state.TopicsAt(broker) > slowTopics || len(state.Lost(broker)) > slowTopics
-}
-
-// Limits of admitCostly.
-const (
-	maxCostly    = 2               // registrations that run at the same time
-	costlyLimit  = 5 * time.Second // time after its arrival in which a registration must be admitted
-	maxPipelined = 10              // requests that may wait behind a refused registration; a broker registers with at most 10 threads
-)
-
-// admitCostly limits small registrations that can affect thousands of stored topics. Most of a flood of them is refused
-// here, before it occupies all workers by waiting for read indexes and previews. The decoder does the same for large
-// registrations. The caller must call release when the registration is done.
-func (h *registrationHandlers) admitCostly(ctx context.Context, r *registration) (release func(), err error) {
-	if len(r.req.Body) > quickBody || !hasManyTopics(h.State(), r.who.broker) || r.isKnownUnchanged(h.State()) {
-		return noRelease, nil
-	}
-	if err := r.decode(ctx); err != nil {
-		return noRelease, err
-	}
-	if len(r.reg.Topics) > slowTopics || !h.State().NeedsAllTopics(r.reg) {
-		return noRelease, nil
-	}
-	ctx, cancel := context.WithDeadline(ctx, r.from.OrderedArrival().Add(costlyLimit))
-	defer cancel()
-	isFlood := func() bool { return r.from.OrderedWaiting() > maxPipelined }
-	if ctx.Err() == nil || !isFlood() { // a real broker may still take a free slot if other requests have delayed it
-		if release, err := h.costly.acquire(ctx); err == nil {
-			return release, nil
-		}
-	}
-	if isFlood() {
-		_ = r.from.Close() // refusing a million requests one by one takes so much CPU time that the peers lose their leader
-	}
-	return noRelease, errBusy
 }
 
 // proposeRegistration writes a registration to the Raft log, without the topics that it does not change.
@@ -253,22 +214,17 @@ func (h *registrationHandlers) proposeRegistration(ctx context.Context, r *fsm.R
 	return res, err
 }
 
-// changeLog logs that a client has changed the registration of a broker.
-type changeLog func(level hclog.Level, what string, fields ...any)
+const lineChanged = "a broker's registration changed"
 
-// changeLog returns a function that logs a client's changes to a broker group.
-//
-// Each pair of a client and a group gets at least one line a minute. These lines have no total limit, because an attacker could
-// use it up with harmless changes and so hide a harmful one. Further lines are limited, and one line says when others are left out.
-func (h *registrationHandlers) changeLog(c *remoting.Conn, broker string) changeLog {
-	return func(level hclog.Level, what string, fields ...any) {
-		switch {
-		case h.changes.Allow(c.Host(), subjectOf(what, fields)), h.extra.Allow(c.Host() + " " + broker):
-			h.log.Log(level, what, append(shortened(fields), "index", h.group.Applied(), "connection", c.RemoteAddr())...)
-		case h.more.Allow(c.Host()):
-			h.log.Info("a client often changes registrations: not every change is logged", "connection", c.RemoteAddr(), "broker", history.Cut(broker, maxEcho))
-		}
+// logChange logs that a request or the end of a connection has changed the state of a broker. The fields begin with those of
+// brokerFields. A broker can change its topics many times a second, so it gets only one lineChanged a minute.
+func (h *registrationHandlers) logChange(c *remoting.Conn, level hclog.Level, what string, fields ...any) {
+	line := append(shortened(fields), "index", h.group.Applied(), "connection", c.RemoteAddr())
+	subject := line
+	if what == lineChanged {
+		subject = line[:8]
 	}
+	h.changes.For(h.log, subjectOf(what, subject)).Log(level, what, line...)
 }
 
 // maxOrderList is the maximum size of the configuration of ordered topics in an answer, in bytes. A larger one does not fit

@@ -4,16 +4,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"io"
-	"net"
 	"os"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"namesrv/cluster"
 	"namesrv/fsm"
@@ -227,67 +222,6 @@ func TestLargeOrderConfiguration(t *testing.T) {
 	}
 }
 
-// TestComparisonsAreLimited promises that the server compares only a few registrations with its topics at the same time.
-// Further registrations wait.
-func TestComparisonsAreLimited(t *testing.T) {
-	h := newRegistrationHandlers(&store{tables: NewTables()}, nil, nil, nil, nil)
-	for range maxPreviews {
-		h.previews.slots <- struct{}{}
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if _, err := h.compare(ctx, &registration{reg: new(fsm.Registration)}, nil); !errors.Is(err, errBusy) {
-		t.Errorf("%v, want errBusy", err)
-	}
-}
-
-// TestFewComparisonsWait promises that registrations cannot occupy all workers while they wait for their comparison.
-func TestFewComparisonsWait(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		h := newRegistrationHandlers(&store{tables: NewTables()}, nil, nil, nil, nil)
-		for range maxPreviews {
-			h.previews.slots <- struct{}{}
-		}
-		refused := make(chan error, maxWaitingPreviews+1)
-		for range cap(refused) {
-			go func() { _, _, err := h.preview(t.Context(), new(fsm.Registration)); refused <- err }()
-		}
-		if synctest.Wait(); len(refused) != 1 {
-			t.Errorf("%d registrations were refused at once, want 1", len(refused))
-		}
-	})
-}
-
-// TestCostlyRegistrationsAreLimited promises that a flood of small registrations that affect thousands of topics is
-// refused, while usual registrations of the same broker succeed.
-func TestCostlyRegistrationsAreLimited(t *testing.T) {
-	r := newRig(t)
-	c := r.dial()
-	full, incremental, other := master(manyTopics(2*slowTopics)...), master("new"), master("t1", "t2")
-	incremental.counter++
-	other.addr = "10.9.9.9:1"
-	c.register(full)
-	fill(r.service.costly.slots)
-	r.service.costly.waiting.Store(maxWaiting)
-	if res := c.send(other.request()); res.Remark != errBusy.Error() {
-		t.Errorf("the costly registration got %d %q", res.Code, res.Remark)
-	}
-	c.register(full)
-	c.register(incremental)
-
-	flood, err := net.Dial("tcp", r.addr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer flood.Close()
-	r.service.costly.waiting.Store(0) // the first request now waits for costlyLimit, while the server reads the others
-	_ = flood.SetDeadline(time.Now().Add(4 * costlyLimit))
-	_, _ = flood.Write(bytes.Repeat(protocol.AppendFrame(nil, other.request()), 2*maxPipelined))
-	if _, err := flood.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-		t.Errorf("the connection with a backlog was not closed: %v", err)
-	}
-}
-
 // lateGroup is a cluster in which another peer is faster: it logs the same command just before each of the first
 // commands of this peer.
 type lateGroup struct {
@@ -307,7 +241,7 @@ func (g *lateGroup) Propose(ctx context.Context, command []byte) ([]byte, error)
 func TestRegistrationAtSeveralPeers(t *testing.T) {
 	for overtaken, wantAll := range []bool{false, false, true} {
 		g := &lateGroup{fakeGroup: &fakeGroup{tables: NewTables()}}
-		h := newRegistrationHandlers(&store{tables: g.tables, group: g}, nil, nil, nil, nil)
+		h := newRegistrationHandlers(newStore(Config{}, g.tables, g), nil, nil, nil, nil)
 		r := &fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true, Topics: []protocol.TopicConfig{{Name: "unchanged"}}}
 		for _, topic := range []string{"first", "second"} {
 			r.Topics = append(r.Topics, protocol.TopicConfig{Name: topic})

@@ -2,7 +2,6 @@ package nameserver
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"hash/maphash"
@@ -22,13 +21,9 @@ type registration struct {
 	req    *protocol.Command
 	who    brokerID
 	from   *remoting.Conn
-	level1 bool       // the cluster still needs commands of version 1, see fsm.IsLevel1
-	digest uint64     // hash of the request, see digestOf
-	last   comparison // last registration of the broker that did not change the tables
-
-	decoder *registrationDecoder
-	reg     *fsm.Registration // decoded body of the registration; nil until decode is called
-	release func()            // must be called when reg is no longer needed, so that the decoder admits other registrations
+	level1 bool              // the cluster still needs commands of version 1, see fsm.IsLevel1
+	digest uint64            // hash of the request, see digestOf
+	reg    *fsm.Registration // decoded body; nil until registerBroker has decoded it
 }
 
 // brokerID identifies a broker by its cluster, name and address, and contains its numeric broker id.
@@ -48,8 +43,8 @@ type comparison struct {
 	basis  fsm.Basis // version of the tables with which the registration was compared
 }
 
-// newRegistration checks the header of a request and the checksum of its body. It decodes the body only if the broker has not sent the same bytes before.
-func (h *registrationHandlers) newRegistration(ctx context.Context, c *remoting.Conn, req *protocol.Command) (*registration, error) {
+// newRegistration checks the header of a request and the checksum of its body.
+func (h *registrationHandlers) newRegistration(c *remoting.Conn, req *protocol.Command) (*registration, error) {
 	who, err := brokerIDOf(req)
 	if err != nil {
 		return nil, err
@@ -58,85 +53,33 @@ func (h *registrationHandlers) newRegistration(ctx context.Context, c *remoting.
 		return nil, err
 	}
 	level1 := fsm.IsLevel1(h.group.FeatureLevel())
-	r := &registration{
-		req: req, who: who, from: c, level1: level1, digest: digestOf(req, level1, h.hashSeed), last: h.sessions.lastComparison(who.key()), decoder: h.decoder, release: noRelease,
-	}
-	if r.last.digest == r.digest {
-		return r, nil
-	}
-	return r, r.decode(ctx)
+	return &registration{req: req, who: who, from: c, level1: level1, digest: digestOf(req, level1, h.hashSeed)}, nil
 }
 
-// decode decodes the body of the registration when it is called for the first time.
-func (r *registration) decode(ctx context.Context) (err error) {
-	if r.reg != nil {
-		return nil
-	}
-	r.reg, r.release, err = r.decoder.decode(ctx, r.req, r.who)
-	if err == nil {
-		r.reg.Request, r.reg.Host, r.reg.Level1 = r.digest, r.from.Host(), r.level1
-	}
-	return err
-}
-
-// compare returns what a registration would change in the tables. It avoids comparing all topics if the result is
-// certain. Nothing changes if the broker has sent the same bytes before, and the tables are still the same. Something
-// certainly changes if the registration has a new DataVersion.
-func (h *registrationHandlers) compare(ctx context.Context, r *registration, live *fsm.Live) (fsm.RegisterOutcome, error) {
-	if live != nil && r.isKnownUnchanged(h.State()) {
-		return fsm.RegisterOutcome{}, nil
-	}
-	if err := r.decode(ctx); err != nil {
-		return fsm.RegisterOutcome{}, err
-	}
-	if r.hasNewVersion(live) {
-		return fsm.RegisterOutcome{Changed: true}, nil // an invalid registration is refused when its log entry is applied
-	}
-	outcome, state, err := h.preview(ctx, r.reg)
-	if err != nil {
-		return outcome, err
-	}
-	if !outcome.Changed && !outcome.Conflict && outcome.Refused == "" {
-		h.sessions.setComparison(r.who.key(), comparison{digest: r.digest, basis: r.basisIn(state)})
-	}
-	return outcome, nil
-}
-
-func (r *registration) basisIn(state *fsm.State) fsm.Basis {
-	return state.Basis(r.who.cluster, r.who.broker, r.who.addr)
+func (r *registration) comparisonWith(state *fsm.State) comparison {
+	return comparison{digest: r.digest, basis: state.Basis(r.who.cluster, r.who.broker, r.who.addr)}
 }
 
 // isKnownUnchanged reports whether the same request was compared with the same tables before, and changed nothing.
-func (r *registration) isKnownUnchanged(state *fsm.State) bool {
-	return r.reg == nil && r.last.basis == r.basisIn(state)
+func (h *registrationHandlers) isKnownUnchanged(r *registration) bool {
+	last := h.sessions.lastComparison(r.who.key())
+	return last.digest == r.digest && last == r.comparisonWith(h.State())
 }
 
-// maxPreviews is how many registrations are compared with the tables at the same time. Even an empty registration can
-// affect all topics of a broker, and its comparison then needs tens of megabytes.
-const maxPreviews = 4
-
-// maxWaitingPreviews is how many registrations may wait for their comparison. They must leave workers for other requests.
-const maxWaitingPreviews = 512
-
-// preview returns the outcome that a registration would have, without changing the tables. It also returns the version of
-// the tables for which this outcome is valid.
-func (h *registrationHandlers) preview(ctx context.Context, r *fsm.Registration) (fsm.RegisterOutcome, *fsm.State, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestLimit) // each waiting registration occupies a worker that other requests need
-	defer cancel()
-	release, err := h.previews.acquire(ctx)
-	if err != nil {
-		return fsm.RegisterOutcome{}, nil, err
-	}
-	defer release()
+// preview returns the outcome that a decoded registration would have. If it would change nothing, preview remembers this
+// for isKnownUnchanged.
+func (h *registrationHandlers) preview(r *registration) fsm.RegisterOutcome {
 	state := h.State()
-	_, outcome := state.Register(r, 0)
-	return outcome, state, nil
+	outcome := state.Preview(r.reg)
+	if outcome.IsUnchanged() {
+		h.sessions.setComparison(r.who.key(), r.comparisonWith(state))
+	}
+	return outcome
 }
 
-// hasNewVersion reports whether the registration certainly changes the tables, because its DataVersion is new.
-func (r *registration) hasNewVersion(live *fsm.Live) bool {
-	return r.reg != nil && len(r.reg.Topics) > 1 && (live == nil || live.DataVersion != r.reg.DataVersion)
-}
+// versionsEnd is how many bytes of a body digestOf searches for mappingDataVersion. Brokers write only their filter
+// servers and their data version before this field. Searching a whole table takes much longer than hashing it.
+const versionsEnd = maxFilters + 1024
 
 // digestOf hashes everything in a registration that a name server uses, and which rules apply to it. A repeated registration must have the same
 // hash. Therefore digestOf leaves out the field mappingDataVersion, into which a 5.x broker writes the current time,
@@ -156,7 +99,10 @@ func digestOf(req *protocol.Command, level1 bool, seed maphash.Seed) uint64 {
 			add(req.ExtFields[name])
 		}
 	}
-	before, after, _ := bytes.Cut(req.Body, []byte(`"mappingDataVersion":{`))
+	before, after := req.Body, []byte(nil)
+	if at := bytes.Index(before[:min(len(before), versionsEnd)], []byte(`"mappingDataVersion":{`)); at >= 0 {
+		before, after = req.Body[:at], req.Body[at:]
+	}
 	for _, part := range [][]byte{before, after[bytes.IndexByte(after, '}')+1:]} {
 		maphash.WriteComparable(&h, unsafe.String(unsafe.SliceData(part), len(part))) // h.Write is slower, because it hashes 128 bytes at a time
 	}

@@ -26,7 +26,11 @@ type routeHandlers struct {
 func (h *routeHandlers) routeInline(conn *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
 	topic := textOf(req, "topic")
 	h.clients.Asks(conn, req, topic, h.group.Applied()) // read the index before the tables, so that they include all log entries up to it
-	c := h.routeAnswer(req, topic)
+	route, done := h.cache.get(h.State(), topic, formatOf(req), false)
+	if !done {
+		return nil, false // a large route must wait for its turn, and Inline must not wait
+	}
+	c := h.routeAnswer(route, topic)
 	if c.Code == protocol.SystemError {
 		return nil, false // routeHandlers.route decides whether the client may get an error
 	}
@@ -34,12 +38,12 @@ func (h *routeHandlers) routeInline(conn *remoting.Conn, req *protocol.Command) 
 }
 
 // route answers those GET_ROUTEINFO_BY_TOPIC requests that routeInline cannot answer, because the tables may be
-// outdated.
+// outdated, or because the route is large and not cached.
 func (h *routeHandlers) route(ctx context.Context, conn *remoting.Conn, req *protocol.Command) *protocol.Command {
 	topic := textOf(req, "topic")
 	h.clients.Asks(conn, req, topic, h.group.Applied())
 	answer, _, err := lookUp(ctx, h.store, h.read, func(*fsm.State) (*protocol.Command, bool) {
-		c := h.routeAnswer(req, topic)
+		c := h.routeAnswer(h.awaitRoute(ctx, topic, formatOf(req)), topic)
 		return c, c.Code == protocol.Success
 	})
 	if err != nil {
@@ -51,25 +55,30 @@ func (h *routeHandlers) route(ctx context.Context, conn *remoting.Conn, req *pro
 	return answer
 }
 
-// routeAnswer answers a route query from this peer's tables. While the server waits for brokers after its start (setting
-// needWaitForService), it answers a query for an unknown topic with "not ready". Known topics are answered, since the
-// tables survive a restart.
-func (h *routeHandlers) routeAnswer(req *protocol.Command, topic string) *protocol.Command {
-	c := h.lookUpRoute(req, topic)
-	if c.Code == protocol.TopicNotExist && h.isWarmingUp() {
-		return failure(remarkNotReady)
+// awaitRoute returns the answer with the route of a topic, or nil if there is no route. If it has to build a large route, it
+// waits for other large answers first. Meanwhile it holds no tables, because they would keep deleted data in memory.
+func (h *routeHandlers) awaitRoute(ctx context.Context, topic string, f routeFormat) *protocol.Command {
+	if route, done := h.cache.get(h.State(), topic, f, false); done {
+		return route
 	}
-	return c
+	ctx, cancel := context.WithTimeout(ctx, requestLimit)
+	defer cancel()
+	if err := acquire(ctx, h.largeAnswers, 1); err != nil {
+		return failureOf(err)
+	}
+	defer h.largeAnswers.Release(1)
+	route, _ := h.cache.get(h.State(), topic, f, true)
+	return route
 }
 
-func (h *routeHandlers) lookUpRoute(req *protocol.Command, topic string) *protocol.Command {
-	zone, zoned := zoneOf(req)
-	if zoned {
-		return h.cache.zoneAnswer(h.tables, topic, zone)
-	}
-	d := protocol.DialectFor(req.Version, isTrue(req.ExtFields["acceptStandardJsonOnly"]))
-	if answer := h.cache.get(h.tables, topic, d); answer != nil {
-		return answer
+// routeAnswer returns route, or the answer for an unknown topic if route is nil. While the server waits for brokers after its
+// start (setting needWaitForService), this answer is "not ready". Known topics are answered, since the tables survive a restart.
+func (h *routeHandlers) routeAnswer(route *protocol.Command, topic string) *protocol.Command {
+	switch {
+	case route != nil:
+		return route
+	case h.isWarmingUp():
+		return failure(remarkNotReady)
 	}
 	return noRoute(topic)
 }
@@ -83,7 +92,7 @@ func noRoute(topic string) *protocol.Command {
 // Route returns the route of a topic as standard JSON, or false if the topic has no route.
 func (h *routeHandlers) Route(ctx context.Context, topic string) (body json.RawMessage, found bool, err error) {
 	answer, found, err := lookUp(ctx, h.store, h.read, func(*fsm.State) (*protocol.Command, bool) {
-		c := h.cache.get(h.tables, topic, protocol.Standard)
+		c := h.awaitRoute(ctx, topic, routeFormat{dialect: protocol.Standard})
 		return c, c != nil
 	})
 	if err != nil || !found {

@@ -18,12 +18,8 @@ const maxQueues = 1 << 16
 
 // buildRoute returns the route of a topic, or nil if it has none. As in RocketMQ's RouteInfoManager, a topic has no route
 // when none of its brokers is registered.
-func buildRoute(state *fsm.State, topic string) *protocol.TopicRoute {
-	t := state.Topic(topic)
-	if t == nil || len(t.Queues) == 0 {
-		return nil
-	}
-	r := &protocol.TopicRoute{Mappings: mappingsOf(t)}
+func buildRoute(state *fsm.State, t *fsm.Topic) *protocol.TopicRoute {
+	r := &protocol.TopicRoute{Mappings: mappingsOf(t), Queues: make([]protocol.QueueData, 0, len(t.Queues)), Brokers: make([]protocol.BrokerData, 0, len(t.Queues))}
 	for _, q := range t.Queues {
 		queues := protocol.QueueData{BrokerName: q.Broker, Read: min(q.Settings.Read, maxQueues), Write: min(q.Settings.Write, maxQueues), Perm: q.Settings.Perm, SysFlag: q.Settings.SysFlag}
 		if state.IsDrained(q.Broker) {
@@ -43,15 +39,47 @@ func buildRoute(state *fsm.State, topic string) *protocol.TopicRoute {
 		return nil
 	}
 	slices.SortStableFunc(r.Filters, func(a, b protocol.FilterServers) int { return strings.Compare(a.Addr, b.Addr) })
-	opts := state.Options()
-	if opts.OrderMessageEnable {
-		conf, ok := state.KV(fsm.OrderNamespace, t.Name)
-		r.OrderConf, r.HasOrderConf = withoutDrained(state, conf), ok
+	if order, isOrdered := orderOf(state, t); isOrdered {
+		r.OrderConf, r.HasOrderConf = withoutDrained(state, order), true
 	}
-	if opts.SupportActingMaster && !strings.HasPrefix(t.Name, protocol.SyncTopicPrefix) {
+	if state.Options().SupportActingMaster && !strings.HasPrefix(t.Name, protocol.SyncTopicPrefix) {
 		actMasters(r)
 	}
 	return r
+}
+
+// isLargeRoute reports whether the route of a topic can take more than largeAnswer bytes as JSON. It stops counting at
+// this size, so it is quick for every topic.
+func isLargeRoute(state *fsm.State, t *fsm.Topic) bool {
+	const escaped = 6 // bytes that a control character needs in JSON
+	order, _ := orderOf(state, t)
+	n := escaped * len(order)
+	for _, m := range t.Mappings {
+		if n += 100 + 10*len(m.CurrIDs) + escaped*(len(m.BrokerName)+len(m.Scope)+len(m.Topic)); n > largeAnswer {
+			return true
+		}
+	}
+	for _, q := range t.Queues {
+		g := state.Broker(q.Broker)
+		if g == nil {
+			continue
+		}
+		n += 160 + 2*len(g.Name) + len(g.Cluster) + len(g.Zone)
+		for l := range state.LivesOf(g) {
+			if n += 16 + len(l.Addr) + escaped*sizeOfList(l.Filters); n > largeAnswer {
+				return true
+			}
+		}
+	}
+	return n > largeAnswer
+}
+
+// orderOf returns the configuration of an ordered topic, if routes contain it.
+func orderOf(state *fsm.State, t *fsm.Topic) (order string, isOrdered bool) {
+	if !state.Options().OrderMessageEnable {
+		return "", false
+	}
+	return state.KV(fsm.OrderNamespace, t.Name)
 }
 
 // withoutDrained removes drained brokers from the configuration of an ordered topic, such as "broker-a:4;broker-b:4". Producers
@@ -126,32 +154,38 @@ func queuesOf(queues []protocol.QueueData, broker string) *protocol.QueueData {
 	return &queues[at]
 }
 
-// zoneOf returns the zone of a client that asks only for the brokers of its zone.
-func zoneOf(req *protocol.Command) (zone string, ok bool) {
-	if !isTrue(req.ExtFields["__ZONE_MODE"]) {
-		return "", false
+// routeFormat is what a client asks for apart from the topic.
+type routeFormat struct {
+	dialect protocol.Dialect
+	zone    string // if not empty, the client wants only the brokers of this zone
+}
+
+// formatOf returns the format that a route query asks for. As in RocketMQ's ZoneRouteRPCHook, the answer for a zone always has
+// the JSON for clients before 4.9.4.
+func formatOf(req *protocol.Command) routeFormat {
+	if isTrue(req.ExtFields["__ZONE_MODE"]) {
+		if zone := req.ExtFields["__ZONE_NAME"]; strings.TrimSpace(zone) != "" {
+			return routeFormat{dialect: protocol.Legacy, zone: zone}
+		}
 	}
-	zone = req.ExtFields["__ZONE_NAME"]
-	return zone, strings.TrimSpace(zone) != ""
+	return routeFormat{dialect: protocol.DialectFor(req.Version, isTrue(req.ExtFields["acceptStandardJsonOnly"]))}
 }
 
-// zoneAnswer answers a route query with the brokers of one zone. Broker groups without a master are part of every
-// answer. As in RocketMQ's ZoneRouteRPCHook, the list of brokers can be empty, and the JSON always has the format for
-// clients before 4.9.4.
-func (c *routeCache) zoneAnswer(tables routeSource, topic, zone string) *protocol.Command {
-	return c.build(tables, topic, func(state *fsm.State, mayBeLarge bool) (*protocol.Command, bool) {
-		r := buildRoute(state, topic)
-		if r == nil {
-			return noRoute(topic), true
-		}
-		if r = inZone(r, zone); !mayBeLarge && isLarge(r) {
-			return nil, false
-		}
-		return withBody(r.AppendJSON(nil, protocol.Legacy)), true
-	})
+// encodeRoute returns the route of a topic as JSON, or nil if it has none.
+func encodeRoute(state *fsm.State, t *fsm.Topic, f routeFormat) []byte {
+	r := buildRoute(state, t)
+	if r == nil {
+		return nil
+	}
+	if f.zone != "" {
+		r = inZone(r, f.zone)
+	}
+	const usualGroup = 224 // bytes of JSON for a broker group; the list grows if this is too little
+	return r.AppendJSON(make([]byte, 0, usualGroup*len(r.Queues)+64), f.dialect)
 }
 
-// inZone returns a route without the broker groups that have a master and belong to another zone.
+// inZone returns a route without the broker groups that have a master and belong to another zone. The list of brokers can
+// be empty then.
 func inZone(r *protocol.TopicRoute, zone string) *protocol.TopicRoute {
 	kept := &protocol.TopicRoute{OrderConf: r.OrderConf, HasOrderConf: r.HasOrderConf, Mappings: r.Mappings}
 	dropped := map[string]bool{}

@@ -23,7 +23,7 @@ func TestFilterServersAreSorted(t *testing.T) {
 		f.Apply(uint64(i+1), 0, decoded(t, fsm.EncodeRegister(r)))
 	}
 	want := []protocol.FilterServers{{Addr: "10.0.0.1:1", Servers: []string{"10.0.0.1:11"}}, {Addr: "10.0.0.2:1", Servers: []string{"10.0.0.2:11"}}}
-	if diff := cmp.Diff(want, buildRoute(f.State(), "T").Filters); diff != "" {
+	if diff := cmp.Diff(want, buildRoute(f.State(), f.State().Topic("T")).Filters); diff != "" {
 		t.Error(diff)
 	}
 }

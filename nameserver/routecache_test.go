@@ -2,11 +2,7 @@ package nameserver
 
 import (
 	"runtime"
-	"strconv"
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
-	"time"
 	"weak"
 
 	"namesrv/fsm"
@@ -48,16 +44,16 @@ func TestRouteCacheFollowsTheTables(t *testing.T) {
 			f.Apply(1, 0, decoded(t, fsm.EncodeSetOptions(map[string]string{"orderMessageEnable": "true"})))
 			f.Apply(2, 0, decoded(t, fsm.EncodeRegister(registration("b0", "10.0.0.1:1", 6, "T", "U"))))
 			c := newRouteCache(1 << 20)
-			before := c.get(f, "T", protocol.Standard)
+			before := standardRoute(c, f, "T")
 			f.Apply(3, 0, decoded(t, tt.change))
-			after := c.get(f, "T", protocol.Standard)
+			after := standardRoute(c, f, "T")
 			if (after == before) != tt.kept {
 				t.Errorf("kept: %v, want %v\nbefore %s\nafter  %s", after == before, tt.kept, before.Body, after.Body)
 			}
-			if fresh := newRouteCache(1<<20).get(f, "T", protocol.Standard); string(fresh.Body) != string(after.Body) {
+			if fresh := standardRoute(newRouteCache(1<<20), f, "T"); string(fresh.Body) != string(after.Body) {
 				t.Errorf("answered %s, want %s", after.Body, fresh.Body)
 			}
-			if again := c.get(f, "T", protocol.Standard); again != after {
+			if again := standardRoute(c, f, "T"); again != after {
 				t.Error("built twice for the same tables")
 			}
 		})
@@ -72,9 +68,9 @@ func TestRouteCacheAsksTheTablesOnce(t *testing.T) {
 		Topics: []protocol.TopicConfig{{Name: "T", Perm: 6}, {Name: "U", Perm: 6}}}
 	f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
 	c := newRouteCache(1 << 20)
-	c.get(f, "T", protocol.Standard)
+	standardRoute(c, f, "T")
 	f.Apply(2, 0, decoded(t, fsm.EncodePutKV("N", "K", "v")))
-	c.get(f, "T", protocol.Standard)
+	standardRoute(c, f, "T")
 	for i := range c.shards {
 		shard := &c.shards[i]
 		for _, e := range shard.byHash {
@@ -98,7 +94,7 @@ func TestRouteCacheFreesOldTables(t *testing.T) {
 	f, c := fsm.New(), newRouteCache(1<<20)
 	r := &fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: "U"}}}
 	f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
-	c.get(f, "T", protocol.Standard)
+	standardRoute(c, f, "T")
 	topic, group := weak.Make(f.State().Topic("T")), weak.Make(f.State().Broker("b"))
 	f.Apply(2, 0, decoded(t, fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("c", "b", "a:1"), Registered: 1}})))
 	runtime.GC()
@@ -108,83 +104,39 @@ func TestRouteCacheFreesOldTables(t *testing.T) {
 	runtime.KeepAlive(c)
 }
 
-// TestLargeRoutesAreBuiltInTurn promises that a route with many brokers is refused while too many such routes wait, and
-// that other routes are still answered.
-func TestLargeRoutesAreBuiltInTurn(t *testing.T) {
+func standardRoute(c *routeCache, f *fsm.FSM, topic string) *protocol.Command {
+	answer, _ := c.get(f.State(), topic, routeFormat{dialect: protocol.Standard}, true)
+	return answer
+}
+
+// TestEqualTopicsShareARoute promises that topics with the same queues have one answer for each format, unless something
+// else distinguishes their routes.
+func TestEqualTopicsShareARoute(t *testing.T) {
 	f, c := fsm.New(), newRouteCache(1<<20)
-	for i := range manyBrokers + 1 {
-		name := strconv.Itoa(i)
-		r := &fsm.Registration{Broker: name, Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: name}}}
-		f.Apply(uint64(i+1), 0, decoded(t, fsm.EncodeRegister(r)))
-	}
-	c.building.slots <- struct{}{}
-	c.building.waiting.Store(maxWaiting)
-	for topic, want := range map[string]protocol.Code{"T": protocol.SystemError, "0": protocol.Success} {
-		if all, zone := c.get(f, topic, protocol.Standard), c.zoneAnswer(f, topic, "z"); all.Code != want || zone.Code != want {
-			t.Errorf("topic %s: codes %d and %d, want %d", topic, all.Code, zone.Code, want)
+	sync := protocol.SyncTopicPrefix + "b"
+	r := &fsm.Registration{Broker: "b", Addr: "a:1", Cluster: "c", Zone: "z", HasTable: true,
+		Topics:   []protocol.TopicConfig{{Name: "T"}, {Name: "U"}, {Name: "ordered"}, {Name: "static"}, {Name: sync}},
+		Mappings: []protocol.QueueMapping{{Topic: "static", BrokerName: "b"}}}
+	f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
+	f.Apply(2, 0, decoded(t, fsm.EncodeSetOptions(map[string]string{"orderMessageEnable": "true"})))
+	f.Apply(3, 0, decoded(t, fsm.EncodePutKV(fsm.OrderNamespace, "ordered", "")))
+	for _, format := range []routeFormat{{dialect: protocol.Standard}, {dialect: protocol.Legacy}, {protocol.Legacy, "z"}, {protocol.Legacy, "other"}} {
+		first, _ := c.get(f.State(), "T", format, false)
+		for topic, shares := range map[string]bool{"T": true, "U": true, "ordered": false, "static": false, sync: false} {
+			got, _ := c.get(f.State(), topic, format, false)
+			if want := encodeRoute(f.State(), f.State().Topic(topic), format); (got == first) != shares || string(got.Body) != string(want) {
+				t.Errorf("%s as %v: shared: %t, want %t\ngot  %s\nwant %s", topic, format, got == first, shares, got.Body, want)
+			}
 		}
 	}
-}
-
-func TestCompactFreesTablesAndRoutes(t *testing.T) {
-	r := newRig(t)
-	r.dial().register(master("t1", "t2"))
-	before := r.tables.State()
-	route := r.service.cache.get(r.tables, "t1", protocol.Standard)
-	if err := r.service.Compact(); err != nil {
-		t.Fatal(err)
-	}
-	if r.tables.State().Topic("t1") == before.Topic("t1") || r.service.cache.find(routeKey{"t1", protocol.Standard}) != nil {
-		t.Error("the old topic or its route is still in use")
-	}
-	if now := r.service.cache.get(r.tables, "t1", protocol.Standard); string(now.Body) != string(route.Body) {
-		t.Errorf("the route has changed to %s", now.Body)
-	}
-}
-
-// TestOneRouteIsBuiltPerCPU promises that queries for a route with a hundred brokers wait for a free CPU, and that
-// their number and their waiting time are limited.
-func TestOneRouteIsBuiltPerCPU(t *testing.T) {
-	f := fsm.New()
-	for i := range 100 {
-		r := &fsm.Registration{Broker: strconv.Itoa(i), Addr: "a:1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "T"}, {Name: "U"}}}
-		f.Apply(uint64(i+1), 0, decoded(t, fsm.EncodeRegister(r)))
-	}
-	synctest.Test(t, func(t *testing.T) {
-		c, cpus, finish := newRouteCache(1<<20), runtime.GOMAXPROCS(0), make(chan *protocol.Command)
-		defer close(finish)
-		var running, refused atomic.Int32
-		for range cpus + maxWaitingRoutes + 10 {
-			go func() {
-				answer := c.build(f, "T", func(*fsm.State, bool) (*protocol.Command, bool) {
-					running.Add(1)
-					return <-finish, true
-				})
-				if answer != nil && answer.Code == protocol.SystemError {
-					refused.Add(1)
-				}
-			}()
-		}
-		synctest.Wait()
-		if got := int(running.Load()); got != cpus {
-			t.Errorf("%d routes are built on %d CPUs", got, cpus)
-		}
-		if got := refused.Load(); got != 10 {
-			t.Errorf("%d queries were refused immediately, want 10", got)
-		}
-		time.Sleep(2 * requestLimit)
-		if got := refused.Load(); got != maxWaitingRoutes+10 {
-			t.Errorf("only %d queries were refused after the time limit", got)
-		}
-	})
 }
 
 func TestEscapesMakeARouteLarge(t *testing.T) {
-	r := new(protocol.TopicRoute)
-	for range 80 {
-		r.Mappings = append(r.Mappings, protocol.QueueMapping{Scope: string(make([]byte, 1000))})
+	topic := new(fsm.Topic)
+	for range 20 {
+		topic.Mappings = append(topic.Mappings, &protocol.QueueMapping{Scope: string(make([]byte, 1000))})
 	}
-	if !isLarge(r) {
-		t.Errorf("a route of %d bytes counts as small", len(r.AppendJSON(nil, protocol.Legacy)))
+	if !isLargeRoute(fsm.New().State(), topic) {
+		t.Error("a route of 120 kB counts as small")
 	}
 }

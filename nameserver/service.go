@@ -60,7 +60,7 @@ func NewService(cfg Config, tables *Tables, group Group, sessions *Sessions) *Se
 	if cfg.Guard == nil {
 		cfg.Guard = access.NewGuard(access.Config{Policy: func() string { return tables.State().AccessPolicy() }})
 	}
-	data := &store{tables: tables, group: group, nodeID: cfg.NodeID, localReads: cfg.LocalReads, withoutLeader: cfg.WithoutLeader, large: newLimiter(1), slowChange: newLimiter(1)}
+	data := newStore(cfg, tables, group)
 	audit := &auditLog{log: cfg.Logger.Named("audit"), group: group}
 	s := &Service{
 		store:           data,

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"namesrv/internal/awake"
-	"namesrv/internal/sets"
 	"namesrv/nameserver/clients"
 	"namesrv/nameserver/controller"
 	"namesrv/remoting"
@@ -45,7 +44,7 @@ type Sessions struct {
 
 	mu       sync.Mutex // this mutex guards the fields below
 	byBroker map[string]*session
-	byConn   sets.ByKey[uint64, *session] // brokers that use each open connection
+	byConn   map[uint64]map[*session]bool // brokers that use each open connection
 }
 
 // session is what this peer knows about one registered broker. All times are measured by the field Sessions.clock.
@@ -74,7 +73,7 @@ func NewSessions(tables *Tables, clock *awake.Clock) *Sessions {
 	return &Sessions{
 		clients: clients.New(tables.State), tables: tables, clock: clock, ended: make(chan struct{}, 1),
 		replicas: controller.NewHeartbeats(tables, clock),
-		byBroker: make(map[string]*session), byConn: make(sets.ByKey[uint64, *session]),
+		byBroker: make(map[string]*session), byConn: make(map[uint64]map[*session]bool),
 	}
 }
 
@@ -114,8 +113,8 @@ func (s *Sessions) clean() {
 			continue
 		}
 		delete(s.byBroker, key)
-		for _, c := range e.conns {
-			s.byConn.Remove(c.ID(), e)
+		for len(e.conns) > 0 {
+			s.disconnectLocked(e, e.conns[0].ID())
 		}
 	}
 }
@@ -145,7 +144,10 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 		s.disconnectLocked(e, slices.MinFunc(e.conns, func(a, b brokerConn) int { return cmp.Compare(a.used, b.used) }).ID())
 	}
 	e.conns = append(e.conns, brokerConn{Conn: c, since: e.heard, used: e.heard, version: uint32(max(version, 0)), registered: isRegistration})
-	s.byConn.Add(c.ID(), e)
+	if s.byConn[c.ID()] == nil {
+		s.byConn[c.ID()] = make(map[*session]bool)
+	}
+	s.byConn[c.ID()][e] = true
 }
 
 // recordRequest stores that a broker has sent another request than a registration. A broker that has connected again
@@ -173,7 +175,7 @@ func (s *Sessions) connectionEnded(conn uint64, byBroker bool) (gone []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.clock.Now()
-	for e := range s.byConn[conn].All() {
+	for e := range s.byConn[conn] {
 		c := *e.find(conn)
 		s.disconnectLocked(e, conn)
 		if byBroker && c.registered {
@@ -218,7 +220,9 @@ func (e *session) find(conn uint64) *brokerConn {
 
 // disconnectLocked removes a connection from the session of a broker.
 func (s *Sessions) disconnectLocked(e *session, conn uint64) {
-	s.byConn.Remove(conn, e)
+	if delete(s.byConn[conn], e); len(s.byConn[conn]) == 0 {
+		delete(s.byConn, conn)
+	}
 	e.conns = slices.DeleteFunc(e.conns, func(c brokerConn) bool { return c.ID() == conn })
 }
 
@@ -262,10 +266,7 @@ func (s *Sessions) otherClients(key string, conn uint64) []string {
 func (s *Sessions) hasBroker(c *remoting.Conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for range s.byConn[c.ID()].All() {
-		return true
-	}
-	return false
+	return len(s.byConn[c.ID()]) > 0
 }
 
 // hasClosed reports whether a broker has closed its last connection to this peer.

@@ -33,7 +33,6 @@ type settingHandlers struct {
 	started time.Time
 	atStart settings.Settings
 	live    *liveSettings
-	updates limiter // limits how many requests to change settings run at the same time, see maxUpdates
 
 	warnings loglimit.Limit
 }
@@ -42,7 +41,6 @@ func newSettingHandlers(cfg Config, data *store, audit *auditLog) *settingHandle
 	return &settingHandlers{
 		store: data, audit: audit, log: cfg.Logger, started: time.Now(),
 		atStart: cfg.Settings, live: newLiveSettings(cfg.Settings, cfg.SaveSettings),
-		updates: newLimiter(maxUpdates),
 	}
 }
 
@@ -70,12 +68,6 @@ func (h *settingHandlers) updateConfig(ctx context.Context, c *remoting.Conn, re
 	if len(req.Body) == 0 {
 		return success
 	}
-	release, err := h.updates.acquire(ctx)
-	if err != nil {
-		h.audit.record("update config", c, err)
-		return failureOf(err)
-	}
-	defer release()
 	changes, err := parseChanges(req.Body)
 	if err != nil {
 		h.audit.record("update config", c, err)
@@ -113,10 +105,6 @@ func adminOnly(names []string) []string {
 
 // maxChanges is the maximum size of a request that changes settings, in bytes. All settings together take about 2 kB.
 const maxChanges = 64 << 10
-
-// maxUpdates is how many requests to change settings run at the same time. Parsing one can take megabytes of memory. The
-// limit is above 1, so that other requests are still answered immediately while one waits for the disk or the cluster.
-const maxUpdates = 2
 
 func parseChanges(text []byte) (map[string]string, error) {
 	if len(text) > maxChanges {

@@ -178,21 +178,3 @@ func TestSlowSaveHoldsNothingElseUp(t *testing.T) {
 		t.Errorf("in force after it is saved: %s", got)
 	}
 }
-
-// TestFewUpdatesRunAtATime promises that a request to change settings is refused before it is parsed if too many others
-// run or wait. A thousand parsed requests would use up the memory.
-func TestFewUpdatesRunAtATime(t *testing.T) {
-	r := newRig(t)
-	c, update := r.dial(), &protocol.Command{Code: protocol.UpdateNamesrvConfig, Body: []byte("unknown=1")}
-	freeOne := fill(r.service.updates.slots)
-	r.service.updates.waiting.Store(maxWaiting)
-	if res := c.send(update); res.Code == protocol.Success {
-		t.Error("the request has run although all places are taken")
-	}
-	freeOne()
-	for range 2 {
-		if res := c.send(update); res.Code != protocol.Success {
-			t.Errorf("with a free place: %d %q", res.Code, res.Remark)
-		}
-	}
-}

@@ -53,14 +53,6 @@ func (s *sharedBody) get(tables *Tables, basisOf func(*fsm.State) bodyBasis, bui
 	return s.body
 }
 
-// clear frees the body, unless it is being built.
-func (s *sharedBody) clear() {
-	if s.mu.TryLock() {
-		s.body = nil
-		s.mu.Unlock()
-	}
-}
-
 // namespace returns a body that lists all entries of a KV namespace, or nil if the namespace does not exist.
 func (s *sharedBody) namespace(tables *Tables, name string) []byte {
 	basisOf := func(st *fsm.State) bodyBasis { return bodyBasis{namespace: weak.Make(st.Namespace(name)), name: name} }

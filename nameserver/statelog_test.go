@@ -1,6 +1,7 @@
 package nameserver
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -63,5 +64,19 @@ func TestValuesAreCutBetweenCharacters(t *testing.T) {
 		if got := history.Cut(tt.in, 4); got != tt.want {
 			t.Errorf("%q: %q, want %q", tt.in, got, tt.want)
 		}
+	}
+}
+
+func TestEveryBrokerOfAFleetIsLogged(t *testing.T) {
+	const fleet = 400
+	log := new(logText)
+	c := newRig(t, logTo(log)).dial()
+	for i := range fleet {
+		b := master("T", "V")
+		b.name = strconv.Itoa(i)
+		c.register(b)
+	}
+	if n := len(log.since(0)); n != fleet {
+		t.Errorf("%d lines about %d brokers", n, fleet)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/internal/membership"
@@ -68,24 +70,31 @@ type store struct {
 
 	localReads    bool            // answer reads without a read index, see Config.LocalReads
 	withoutLeader LeaderlessReads // reads that are answered without a leader, see Config.WithoutLeader
-	large         limiter         // limits how many large answers are built at the same time, see build
-	slowChange    limiter         // admits only one change of thousands of topics at a time, see awaitTurn
 	unconfirmed   atomic.Uint64   // number of answers from tables that may be outdated, because there was no leader
+
+	largeAnswers *semaphore.Weighted // admits one large answer at a time, see buildBody
+	turn         *semaphore.Weighted // admits one large change at a time, see awaitTurn
 }
 
-// largeAnswer is the size from which an answer counts as large: the total length of the names in the answer, in bytes.
+func newStore(cfg Config, tables *Tables, group Group) *store {
+	return &store{
+		tables: tables, group: group, nodeID: cfg.NodeID, localReads: cfg.LocalReads, withoutLeader: cfg.WithoutLeader,
+		largeAnswers: semaphore.NewWeighted(1), turn: semaphore.NewWeighted(1),
+	}
+}
+
+// largeAnswer is the estimated size in bytes above which an answer counts as large.
 const largeAnswer = 64 << 10
 
 // buildBody builds the body of an answer. Large answers are built one after another, because one can need 40 MB, and
-// the server's memory limit does not count an answer before it is complete. If too many requests are waiting, it
-// returns nil.
+// the server's memory limit does not count an answer before it is complete. The result is nil if ctx ends
+// first.
 func (s *store) buildBody(ctx context.Context, size int, body func() []byte) []byte {
 	if size > largeAnswer {
-		release, err := s.large.acquire(ctx)
-		if err != nil {
+		if acquire(ctx, s.largeAnswers, 1) != nil {
 			return nil
 		}
-		defer release()
+		defer s.largeAnswers.Release(1)
 	}
 	return body()
 }
@@ -219,15 +228,21 @@ func (s *store) Change(ctx context.Context, command []byte, done func(*fsm.State
 	return fsm.DecodeResult(raw)
 }
 
-// awaitTurn waits until this peer may change thousands of topics at once. The caller must call release after the
-// change. Every peer can need half a second to apply such a change. Therefore this peer makes only one at a time, and
-// waits until it has applied all earlier changes. Otherwise, a client with many small requests could stop the cluster
-// for minutes.
+// renewAndReadIndex tells the leader that a broker is alive, and brings the tables up to date, in one round trip. The
+// result is true if only a registration in the log keeps the broker in the routes: the leader does not know the broker,
+// or has marked it for removal.
+func (s *store) renewAndReadIndex(ctx context.Context, key string) (mustLog bool, err error) {
+	return s.group.ReadIndex(ctx, key)
+}
+
+// awaitTurn waits until this peer may make a large change: one of thousands of topics, or of a large KV value. The caller
+// must call release after the change. Every peer can need half a second or tens of megabytes for such a change. Therefore
+// this peer makes one at a time, and only after it has applied all earlier changes.
 func (s *store) awaitTurn(ctx context.Context) (release func(), err error) {
-	release, err = s.slowChange.acquire(ctx)
-	if err != nil {
+	if err := acquire(ctx, s.turn, 1); err != nil {
 		return nil, err
 	}
+	release = func() { s.turn.Release(1) }
 	if _, err := s.group.ReadIndex(ctx); err != nil {
 		release()
 		return nil, err

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,8 +19,6 @@ type Tables struct {
 	notices chan queuedNotice // notices that the leader has to send to brokers
 
 	checksum atomic.Pointer[stateChecksum] // the checksum that was computed last
-
-	writing sync.Mutex // this mutex is held while the state machine gets a new state; readers do not need it
 
 	mu      sync.Mutex    // this mutex guards the field below
 	changed chan struct{} // this channel is closed and replaced when the history changes
@@ -49,9 +46,7 @@ func (t *Tables) Decode(command []byte) (decoded any, err error) {
 // Apply implements cluster.StateMachine.
 func (t *Tables) Apply(index uint64, logged time.Time, decoded any) []byte {
 	before := t.State().History().Last()
-	t.writing.Lock()
 	res := t.fsm.Apply(index, logged.UnixMilli(), decoded.(fsm.Command))
-	t.writing.Unlock()
 	if t.State().History().Last() != before {
 		t.announce()
 	}
@@ -93,17 +88,6 @@ func (t *Tables) queueNotice(index uint64, notice fsm.MinIDNotice) {
 	}
 }
 
-// dropNotices empties the queue of notices, which stays full on a follower.
-func (t *Tables) dropNotices() {
-	for {
-		select {
-		case <-t.notices:
-		default:
-			return
-		}
-	}
-}
-
 // Snapshot implements cluster.StateMachine.
 func (t *Tables) Snapshot() func(io.Writer) error {
 	state := t.State()
@@ -133,9 +117,7 @@ type stateChecksum struct {
 
 // Restore implements cluster.StateMachine.
 func (t *Tables) Restore(r io.Reader) error {
-	t.writing.Lock()
 	err := t.fsm.RestoreSnapshot(r)
-	t.writing.Unlock()
 	switch {
 	case errors.Is(err, fsm.ErrSnapshotVersion):
 		return fmt.Errorf("tables: %w: %w", cluster.ErrNewerSnapshot, err)
@@ -144,29 +126,4 @@ func (t *Tables) Restore(r io.Reader) error {
 	}
 	t.announce()
 	return nil
-}
-
-// ClearCaches frees the memory of all cached routes and lists. Later requests build them again.
-func (s *Service) ClearCaches() {
-	s.cache.clear()
-	for _, list := range []*sharedBody{&s.orderList, &s.kvHandlers.list, &s.brokerHandlers.list, &s.topicHandlers.all, &s.topicHandlers.filtered} {
-		list.clear()
-	}
-}
-
-// Compact moves the tables of this peer into new memory, so that the garbage collector can free pages that are almost
-// empty. Log entries wait in the meantime. Compact also clears the route cache, which shares names with the old tables,
-// and frees the names in the record of clients, the sessions and the waiting notices, which can keep such pages in use, too.
-func (s *Service) Compact() error {
-	s.clients.Clear()
-	runtime.GC() // frees the pages that names from requests have kept in use, before the copy of the tables needs memory
-	defer s.cache.clear()
-	s.tables.writing.Lock()
-	defer s.tables.writing.Unlock()
-	s.tables.dropNotices()
-	write := s.tables.Snapshot()
-	r, w := io.Pipe()
-	defer r.Close()
-	go func() { w.CloseWithError(write(w)) }()
-	return s.tables.fsm.Compact(r)
 }

@@ -149,13 +149,6 @@ func (h *topicHandlers) DeleteTopic(ctx context.Context, topic, cluster string) 
 		})
 	}
 	_, err := h.Current(ctx)
-	if t := h.State().Topic(topic); err == nil && cluster != "" && t != nil && len(t.Queues) > slowTopics {
-		release, err := h.large.acquire(ctx) // looking up thousands of brokers must not occupy all workers at once
-		if err != nil {
-			return err
-		}
-		defer release()
-	}
 	switch absent := err == nil && gone(h.State()); {
 	case absent && cluster != "":
 		return fmt.Errorf("no topic %.1024q in cluster %.1024q: %w", topic, cluster, ErrAbsent)

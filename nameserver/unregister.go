@@ -71,18 +71,17 @@ func (h *registrationHandlers) removeFor(ctx context.Context, c *remoting.Conn, 
 		return true, nil
 	}
 	h.sessions.replicas.Unregistered(live.Broker, live.Addr)
-	log := h.changeLog(c, live.Broker)
 	removal := []fsm.Removal{{Key: key, Registered: live.Registered, Why: "unregistered: the broker was stopped"}}
 	isGone := func(st *fsm.State) bool { return st.LiveByKey(key) == nil }
 	res, err := h.change(ctx, fsm.EncodeRemove(removal), isGone)
 	if res.Unknown {
-		log(hclog.Info, "an unregistration may have removed a broker", brokerFields(live)...)
+		h.logChange(c, hclog.Info, "an unregistration may have removed a broker", brokerFields(live)...)
 	}
 	if err != nil {
 		return false, err
 	}
 	if res.Changed {
-		log(hclog.Info, "broker unregistered", brokerFields(live)...)
+		h.logChange(c, hclog.Info, "broker unregistered", brokerFields(live)...)
 	}
 	return isGone(h.tables.State()), nil
 }

@@ -2,42 +2,78 @@ package loglimit
 
 import (
 	"hash/maphash"
+	"slices"
 	"sync"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 const (
 	// pause is the minimum time between two log lines about the same subject.
 	pause = time.Minute
 
-	// maxSubjects is how many log lines a Limit allows in a minute, about all subjects together.
-	maxSubjects = 200
-
-	// maxClients is the number of clients for which a PerClient keeps separate limits. All further clients share one
-	// limit.
-	maxClients = 200
-
-	// maxLines is how many log lines a PerClient allows in a minute for all clients together. After that, it still
-	// allows one line for each client that has not caused any. Without this limit, an attacker with many addresses
-	// could fill the disk.
-	maxLines = 1000
+	// maxSubjects is about how many subjects a Limit allows lines in a minute. It is enough for 500 masters and their
+	// slaves that start together.
+	maxSubjects = 1000
 )
 
 var seed = maphash.MakeSeed()
 
-// Limit allows one log line a minute about each subject, such as an address, and 200 lines a minute in total. Its zero
-// value is ready to use. Allow may be called from any goroutine.
+// Limit allows one log line a minute about each subject, such as an address, and 1,000 lines a minute in total. Its zero
+// value is ready to use. Its methods may be called from any goroutine.
 type Limit struct {
-	mu     sync.Mutex           // this mutex guards the fields below
-	logged map[uint64]time.Time // time of the last line, by the hash of its subject, because a subject can be long
-	since  time.Time            // time at which the map above was last empty
+	mu      sync.Mutex           // this mutex guards the fields below
+	logged  map[uint64]time.Time // time of the last line, by the hash of its subject, because a subject can be long
+	since   time.Time            // time at which the map above was last empty
+	dropped int                  // number of lines that For has dropped since it last allowed one
 }
 
-// Allow reports whether a log line about the subject may be written now. If so, it assumes that the
-// caller writes the line.
+// For returns the next line about a subject. If the line is above the limit, writing it does nothing. The next line that
+// is written ends with the number of such lines in the field "dropped".
+func (l *Limit) For(log hclog.Logger, subject string) Line {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.allowLocked(subject) {
+		l.dropped++
+		return Line{}
+	}
+	line := Line{log: log, dropped: l.dropped}
+	l.dropped = 0
+	return line
+}
+
+// Line is one log line that is not written yet. Call one of its methods, once.
+type Line struct {
+	log     hclog.Logger // nil if the line is dropped
+	dropped int
+}
+
+// Log writes the line at the given level.
+func (l Line) Log(level hclog.Level, what string, fields ...any) {
+	if l.dropped > 0 {
+		fields = append(slices.Clip(fields), "dropped", l.dropped)
+	}
+	if l.log != nil {
+		l.log.Log(level, what, fields...)
+	}
+}
+
+// Info writes the line at the level Info.
+func (l Line) Info(what string, fields ...any) { l.Log(hclog.Info, what, fields...) }
+
+// Warn writes the line at the level Warn.
+func (l Line) Warn(what string, fields ...any) { l.Log(hclog.Warn, what, fields...) }
+
+// Allow reports whether a log line about the subject may be written now. If so, it assumes that the caller writes the
+// line. Allow is for warnings about a lasting state, whose repetitions nobody needs to count.
 func (l *Limit) Allow(subject string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	return l.allowLocked(subject)
+}
+
+func (l *Limit) allowLocked(subject string) bool {
 	now, key := time.Now(), maphash.String(seed, subject)
 	last, found := l.logged[key]
 	if found && now.Sub(last) < pause {
@@ -54,64 +90,4 @@ func (l *Limit) Allow(subject string) bool {
 	}
 	l.logged[key] = now
 	return true
-}
-
-// PerClient has a Limit for each client, so that one client cannot use up the limit of the others. Its zero value is
-// ready to use. Allow may be called from any goroutine.
-type PerClient struct {
-	mu      sync.Mutex        // this mutex guards the fields below
-	clients map[string]*Limit // limits of log lines by client IP address
-	lines   int               // number of log lines that were allowed since the last reset
-	since   time.Time         // time of the last reset, which happens once a minute
-}
-
-// Allow reports whether a log line about the subject may be written now. The first argument is the IP address of the
-// client that has caused the line.
-func (p *PerClient) Allow(client, subject string) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if now := time.Now(); now.Sub(p.since) >= pause {
-		p.clients, p.lines, p.since = make(map[string]*Limit), 0, now
-	}
-	if p.clients[client] == nil && len(p.clients) >= maxClients {
-		client = "" // all further clients share one limit
-	}
-	limit := p.clients[client]
-	switch {
-	case limit == nil:
-		limit = new(Limit)
-		p.clients[client] = limit
-	case p.lines >= maxLines:
-		return false
-	}
-	if !limit.Allow(subject) {
-		return false
-	}
-	p.lines++
-	return true
-}
-
-// maxNamed is the number of subjects that an EachSubject remembers.
-const maxNamed = 1 << 16
-
-// EachSubject allows one log line a minute for each subject, however many subjects there are. Use it only for lines that
-// an attacker with many addresses must not be able to suppress. Its zero value is ready to use. Allow may be called
-// from any goroutine.
-type EachSubject struct {
-	mu    sync.Mutex      // this mutex guards the fields below
-	named map[uint64]bool // hashes of the subjects that have caused a line since the last reset
-	since time.Time       // time of the last reset, which happens once a minute, or after maxNamed subjects
-}
-
-// Allow reports whether a log line about the subject may be written now.
-func (e *EachSubject) Allow(subject string) bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if now := time.Now(); now.Sub(e.since) >= pause || len(e.named) == maxNamed {
-		e.named, e.since = make(map[uint64]bool), now
-	}
-	key := maphash.String(seed, subject)
-	isNew := !e.named[key]
-	e.named[key] = true
-	return isNew
 }

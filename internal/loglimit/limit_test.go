@@ -2,9 +2,12 @@ package loglimit
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 func TestOneLineAMinuteForEachSubject(t *testing.T) {
@@ -46,49 +49,16 @@ func countAllowed(l *Limit, n int) (count int) {
 	return count
 }
 
-// TestClientsDoNotSuppressEachOther promises that a client which causes a flood of log lines does not suppress the
-// lines of other clients, and that many clients cannot use up the memory.
-func TestClientsDoNotSuppressEachOther(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var p PerClient
-		for i := range 10 * maxSubjects {
-			p.Allow("flood", strconv.Itoa(i))
-		}
-		if p.Allow("flood", "x") || !p.Allow("other", "x") || p.Allow("other", "x") {
-			t.Error("want no more line about the flood, and one about the other client")
-		}
-		for i := range 10 * maxClients {
-			p.Allow(strconv.Itoa(i), "x")
-		}
-		if n := len(p.clients); n > maxClients+1 {
-			t.Errorf("%d clients in memory", n)
-		}
-		time.Sleep(pause)
-		if !p.Allow("new", "x") || len(p.clients) > 1 {
-			t.Errorf("after a minute, %d clients are in memory", len(p.clients))
-		}
-	})
-}
-
-// TestManyClientsAreLimitedTogether promises that an attacker with many addresses cannot fill the disk with log lines.
-// After maxLines log lines in a minute, each further client can cause only one.
-func TestManyClientsAreLimitedTogether(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var p PerClient
-		for range 3 {
-			lines := 0
-			for i := range maxClients * maxSubjects {
-				if p.Allow(strconv.Itoa(i%(maxClients-1)), strconv.Itoa(i)) {
-					lines++
-				}
-			}
-			if lines != maxLines {
-				t.Errorf("%d lines in a minute, want %d", lines, maxLines)
-			}
-			if !p.Allow("other", "x") || p.Allow("other", "y") {
-				t.Error("want one line about another client")
-			}
-			time.Sleep(pause)
-		}
-	})
+func TestNextLineCountsDroppedOnes(t *testing.T) {
+	var (
+		l    Limit
+		text strings.Builder
+	)
+	log := hclog.New(&hclog.LoggerOptions{Output: &text, DisableTime: true})
+	for _, subject := range []string{"a", "a", "a", "b", "c"} {
+		l.For(log, subject).Info(subject)
+	}
+	if want := "[INFO]  a\n[INFO]  b: dropped=2\n[INFO]  c\n"; text.String() != want {
+		t.Errorf("logged %q, want %q", text.String(), want)
+	}
 }

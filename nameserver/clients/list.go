@@ -2,6 +2,7 @@ package clients
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,16 +17,15 @@ const (
 	maxListedTopics = 100 // maximum number of topics for each client
 )
 
-// topicFilter reports whether a list of clients should show that the client c has asked for the route of the topic. The
-// last argument describes the client's last request for this route.
-type topicFilter func(c *client, topic string, q *query) bool
+// topicFilter reports whether a list of clients should show that the client c has made the request q.
+type topicFilter func(c *client, q query) bool
 
 // List answers a request of another peer. It returns the clients that have asked this peer for routes. The request can
 // limit the list to a single topic, or to topics that do not exist.
 func (r *Record) List(question *peerpb.ListClients) *peerpb.ClientList {
 	tables, wanted := r.tables(), question.Topic
-	return r.list(func(_ *client, topic string, _ *query) bool {
-		return (wanted == "" || topic == wanted) && (!question.Unknown || isMissing(tables, topic))
+	return r.list(func(_ *client, q query) bool {
+		return (wanted == "" || q.topic == wanted) && (!question.Unknown || isMissing(tables, q.topic))
 	})
 }
 
@@ -51,14 +51,7 @@ func (r *Record) list(filter topicFilter) *peerpb.ClientList {
 func (r *Record) allClients() (clients []*client, complete time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, h := range r.hosts {
-		for c := range h.connected.All() {
-			clients = append(clients, c)
-		}
-		for _, c := range h.gone {
-			clients = append(clients, c)
-		}
-	}
+	clients = slices.AppendSeq(slices.Collect(maps.Keys(r.connected)), maps.Values(r.gone))
 	return clients, r.complete
 }
 
@@ -71,9 +64,9 @@ func (c *client) listEntry(now time.Duration, filter topicFilter) *peerpb.Client
 		last   time.Duration
 		topics []string
 	)
-	for topic, q := range c.topics {
-		if filter(c, topic, q) {
-			topics, last = append(topics, topic), max(last, q.at)
+	for _, q := range c.all {
+		if filter(c, q) {
+			topics, last = append(topics, q.topic), max(last, q.at)
 		}
 	}
 	if len(topics) == 0 {
@@ -82,7 +75,7 @@ func (c *client) listEntry(now time.Duration, filter topicFilter) *peerpb.Client
 	slices.Sort(topics)
 	listed := topics[:min(len(topics), maxListedTopics)]
 	return &peerpb.Client{
-		Address: c.remote, Language: uint32(c.program.language), Version: c.program.version, Connected: !c.ended,
+		Address: c.remote, Language: uint32(c.language), Version: c.version, Connected: !c.ended,
 		AskedAgoMillis: uint64(max(0, now-last).Milliseconds()), Topics: listed, MoreTopics: uint64(len(topics) - len(listed)),
 	}
 }

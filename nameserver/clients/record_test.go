@@ -2,6 +2,7 @@ package clients
 
 import (
 	"fmt"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -27,13 +28,13 @@ func newRecord(t *testing.T, limit int) (*Record, func(host string, number int, 
 	return r, func(host string, number int, topic string) {
 		key := fmt.Sprint(host, ":", number)
 		if known[key] == nil {
-			known[key] = &client{host: host, remote: key}
+			known[key] = &client{remote: key}
 		}
-		r.add(known[key], new(protocol.Command), topic, &query{at: r.now()})
+		r.add(known[key], new(protocol.Command), query{topic: topic, at: r.now()})
 	}
 }
 
-// TestFloodDoesNotPushOutClients promises that one host cannot make the peer forget the clients on other hosts, and that the
+// TestFloodDoesNotPushOutClients promises that requests for random names do not make the peer forget the users of real topics, and that the
 // memory stays limited.
 func TestFloodDoesNotPushOutClients(t *testing.T) {
 	const limit = 100_000
@@ -57,10 +58,10 @@ func TestFloodDoesNotPushOutClients(t *testing.T) {
 		t.Error("the record counts as incomplete, although only requests for unknown topics were forgotten")
 	}
 	size := 0
-	for _, h := range r.hosts {
-		for c := range h.connected.All() {
-			for topic := range c.topics {
-				size += queryBytes + len(topic)
+	for c := range r.connected {
+		for _, q := range c.all {
+			if size += q.size(); *c.find(q.topic) != q {
+				t.Fatalf("the request for %s is not found", q.topic)
 			}
 		}
 	}
@@ -89,7 +90,7 @@ func TestForgottenTopicsCountAsUsed(t *testing.T) {
 	ask("10.0.0.1", 1, "T0")
 	r.limit = 0
 	ask("10.0.0.1", 2, "T1")
-	if clients, _ := r.allClients(); len(clients) > 0 && len(clients[0].topics) > 0 {
+	if clients, _ := r.allClients(); len(clients) > 0 && len(clients[0].all) > 0 {
 		t.Fatal("nothing was forgotten")
 	}
 	used := r.Used(&peerpb.ListUsed{WithinMillis: 1 << 40})
@@ -102,11 +103,24 @@ func TestForgottenTopicsCountAsUsed(t *testing.T) {
 	}
 }
 
-func TestClear(t *testing.T) {
-	r, ask := newRecord(t, maxBytes)
-	ask("10.0.0.1", 1, "T0")
-	ask("10.0.0.2", 1, "unknown")
-	if r.Clear(); r.size != 0 || r.complete == 0 {
-		t.Errorf("%d bytes are left, and the record is complete since %v", r.size, r.complete)
+func TestIdleClientTakesLittleMemory(t *testing.T) {
+	const clients, most = 15_000, 500
+	heap := func() int {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int(m.HeapAlloc)
+	}
+	r, _ := newRecord(t, maxBytes)
+	before := heap()
+	for range clients {
+		c := new(client)
+		for _, topic := range []string{"T0", "T1", "T2", "unknown", "missing"} {
+			r.add(c, new(protocol.Command), query{topic: topic})
+		}
+	}
+	each := (heap() - before) / clients
+	if t.Log(each, "bytes for each client"); each > most || len(r.connected) != clients {
+		t.Errorf("%d clients take %d bytes each, want at most %d", len(r.connected), each, most)
 	}
 }

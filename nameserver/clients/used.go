@@ -32,9 +32,9 @@ func (r *Record) Used(question *peerpb.ListUsed) *peerpb.UsedTopics {
 	isRecent := func(at time.Duration) bool { return uint64((now - at).Milliseconds()) <= question.WithinMillis }
 	for _, c := range clients {
 		c.mu.Lock()
-		for topic, q := range c.topics {
-			if isRecent(q.at) && tables.Topic(topic) != nil {
-				used[Hash(topic)] = struct{}{}
+		for _, q := range c.all {
+			if isRecent(q.at) && tables.Topic(q.topic) != nil {
+				used[Hash(q.topic)] = struct{}{}
 			}
 		}
 		c.mu.Unlock()

@@ -25,16 +25,16 @@ const defaultTopic = "TBW102"
 // broker, because they got a route with this broker before the drain.
 func (r *Record) Writers(question *peerpb.ListWriters) *peerpb.ClientList {
 	tables, broker, now := r.tables(), question.Broker, r.now()
-	uses := func(c *client, topic string, q *query) bool {
+	uses := func(c *client, q query) bool {
 		keeps := forgetTime
-		if c.program.language == protocol.Go {
+		if c.language == protocol.Go {
 			keeps = forgetTimeGo
 		}
-		t := tables.Topic(topic)
-		return !c.ended && now-q.at < keeps && topic != defaultTopic && t != nil && t.Queue(broker) != nil
+		t := tables.Topic(q.topic)
+		return !c.ended && now-q.at < keeps && q.topic != defaultTopic && t != nil && t.Queue(broker) != nil
 	}
 	users := r.list(uses)
-	writers := r.list(func(c *client, topic string, q *query) bool { return q.applied < question.Drained && uses(c, topic, q) })
+	writers := r.list(func(c *client, q query) bool { return q.applied < question.Drained && uses(c, q) })
 	writers.Users = uint64(len(users.Clients)) + users.LeftOut
 	return writers
 }

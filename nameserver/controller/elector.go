@@ -200,9 +200,8 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 		return true
 	}
 	if elected := l.tables.State().Replicas(name); elected != nil {
-		if l.elections.Allow(fmt.Sprint(name, elected.MasterEpoch)) {
-			l.log.Info("new master elected", "broker", name, "master", winner.Addr, "id", winner.ID, "epoch", elected.MasterEpoch, "before", set.MasterAddr())
-		}
+		log := l.elections.For(l.log, fmt.Sprint(name, elected.MasterEpoch))
+		log.Info("new master elected", "broker", name, "master", winner.Addr, "id", winner.ID, "epoch", elected.MasterEpoch, "before", set.MasterAddr())
 		l.notices.send(elected, known, set.Master)
 		l.replaced.Add(1)
 	}
@@ -210,9 +209,7 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 }
 
 func (l *leader) fail(what string, fields ...any) {
-	if l.failures.Allow(what + fmt.Sprint(fields[:2])) {
-		l.log.Warn(what, fields...)
-	}
+	l.failures.For(l.log, what+fmt.Sprint(fields[:2])).Warn(what, fields...)
 }
 
 // Replaced returns how many masters this peer has replaced while it was the leader.

@@ -53,8 +53,8 @@ type Config struct {
 type Handlers struct {
 	Config
 	notices *notices
-	lines   loglimit.PerClient // limits the log lines about changes that clients cause
-	listing chan struct{}      // contains an element while a request for the state of many groups is being answered
+	lines   loglimit.Limit // limits the log lines about changes that clients cause
+	listing chan struct{}  // contains an element while a request for the state of many groups is being answered
 }
 
 // NewHandlers returns the handlers of one peer.
@@ -65,9 +65,7 @@ func NewHandlers(cfg Config) *Handlers {
 // logChange logs a change that a client has caused. It limits the number of lines, because a client can cause any
 // number of changes.
 func (h *Handlers) logChange(c *remoting.Conn, what string, fields ...any) {
-	if h.lines.Allow(c.Host(), fmt.Sprintf("%s %q", what, fields[:4])) {
-		h.Logger.Info(what, fields...)
-	}
+	h.lines.For(h.Logger, fmt.Sprintf("%s %s %q", c.Host(), what, fields[:4])).Info(what, fields...)
 }
 
 // All returns the handler of each request code.
