@@ -135,24 +135,51 @@ func storeLive(l *Live) *fsmpb.Live {
 	}
 }
 
+// maxEncodedLists is how many encoded lists of queues a snapshot remembers while it is written.
+const maxEncodedLists = 1024
+
 // topics uses one record for all topics. A new one for each of a million topics would keep the garbage collector busy.
+//
+// Most topics share their list of queues with others. Such a list is encoded once, and then added to each record as raw
+// fields. Protobuf writes these after the name, so the bytes are the same as for a complete message.
 func (sw *snapshotWriter) topics(s *State) {
-	m := &fsmpb.Topic{Queues: new(fsmpb.Queues), Declared: new(fsmpb.Queues)}
-	record := &fsmpb.Record{Kind: &fsmpb.Record_Topic{Topic: m}}
+	short, whole := new(fsmpb.Topic), &fsmpb.Topic{Queues: new(fsmpb.Queues), Declared: new(fsmpb.Queues)}
+	kind := new(fsmpb.Record_Topic)
+	record := &fsmpb.Record{Kind: kind}
+	encoded := make(map[**QueueEntry][]byte)
 	for t := range s.topics.all() {
-		m.Name, m.Brokers, m.Mappings = t.Name, m.Brokers[:0], nil
-		clearRows(m.Queues)
-		clearRows(m.Declared)
-		for _, e := range t.Queues {
-			m.Brokers = append(m.Brokers, sw.pos[e.Broker])
-			appendRow(m.Queues, e.Settings)
-			appendRow(m.Declared, e.Declared)
+		if len(t.Mappings) > 0 || len(t.Queues) == 0 { // a static topic can have megabytes, and must not be copied once more
+			kind.Topic = sw.storeTopic(whole, t.Name, t)
+			sw.message(record)
+			continue
 		}
-		for _, mapping := range t.Mappings {
-			m.Mappings = append(m.Mappings, storeMapping(*mapping))
+		list := &t.Queues[0]
+		if encoded[list] == nil {
+			if len(encoded) == maxEncodedLists {
+				clear(encoded)
+			}
+			encoded[list] = marshal(sw.storeTopic(whole, "", t))
 		}
+		kind.Topic, short.Name = short, t.Name
+		short.ProtoReflect().SetUnknown(encoded[list])
 		sw.message(record)
 	}
+}
+
+// storeTopic fills m with a name and with the queues and mappings of a topic, and returns m.
+func (sw *snapshotWriter) storeTopic(m *fsmpb.Topic, name string, t *Topic) *fsmpb.Topic {
+	m.Name, m.Brokers, m.Mappings = name, m.Brokers[:0], nil
+	clearRows(m.Queues)
+	clearRows(m.Declared)
+	for _, e := range t.Queues {
+		m.Brokers = append(m.Brokers, sw.pos[e.Broker])
+		appendRow(m.Queues, e.Settings)
+		appendRow(m.Declared, e.Declared)
+	}
+	for _, mapping := range t.Mappings {
+		m.Mappings = append(m.Mappings, storeMapping(*mapping))
+	}
+	return m
 }
 
 func clearRows(q *fsmpb.Queues) {
