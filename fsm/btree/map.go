@@ -11,6 +11,11 @@ type Map[T any] struct {
 	root  *node[T]
 	count int
 	owner *byte // identifies the nodes that this Map has created, and may therefore change in place
+
+	// The last call of Set has replaced the value at this position, and has not changed the shape of the tree. Otherwise,
+	// leaf is nil.
+	leaf *node[T]
+	at   int
 }
 
 // node is a leaf or an inner node. Only the root can be empty. Two nodes never share an array.
@@ -102,8 +107,15 @@ func (n *node[T]) scan(yield func(string, T) bool) bool {
 	return true
 }
 
-// Set stores a value, and returns the value that the key had before.
+// Set stores a value, and returns the value that the key had before. It is fastest when it replaces the values of
+// neighbouring keys in their order.
 func (m *Map[T]) Set(key string, value T) (old T, replaced bool) {
+	if n := m.leaf; n != nil && n.owner == m.owner && m.at+1 < len(n.keys) && n.keys[m.at+1] == key {
+		m.at++
+		old, n.keys[m.at], n.values[m.at] = n.values[m.at], key, value
+		return old, true
+	}
+	m.leaf = nil
 	if m.root == nil {
 		m.root = &node[T]{owner: m.owner}
 	}
@@ -126,6 +138,7 @@ func (m *Map[T]) set(n *node[T], key string, value T) (old T, replaced bool) {
 	case at >= 0 && n.keys[at] == key:
 		old, replaced = n.values[at], true
 		n.keys[at], n.values[at] = key, value // the new key often shares its memory with the new value
+		m.leaf, m.at = n, at
 	default:
 		n.keys, n.values = slices.Insert(n.keys, at+1, key), slices.Insert(n.values, at+1, value)
 	}
@@ -135,6 +148,7 @@ func (m *Map[T]) set(n *node[T], key string, value T) (old T, replaced bool) {
 // Delete removes a key, and returns its value.
 func (m *Map[T]) Delete(key string) (old T, found bool) {
 	if old, found = m.Get(key); found {
+		m.leaf = nil
 		m.delete(m.writable(&m.root), key)
 		m.count--
 		if len(m.root.children) == 1 {
@@ -158,7 +172,7 @@ func (m *Map[T]) delete(n *node[T], key string) {
 // one.
 func (m *Map[T]) rebalance(n *node[T], at int) {
 	if len(n.children[at].keys) < maxKeys/4 {
-		at = max(at-1, 0)
+		m.leaf, at = nil, max(at-1, 0)
 		a, b := n.children[at], n.children[at+1]
 		n.children[at] = &node[T]{slices.Concat(a.keys, b.keys), slices.Concat(a.values, b.values), slices.Concat(a.children, b.children), m.owner}
 		n.keys, n.children = slices.Delete(n.keys, at+1, at+2), slices.Delete(n.children, at+1, at+2)

@@ -20,6 +20,12 @@ func TestLikeAMap(t *testing.T) {
 			if m = m.Copy(); random.IntN(2) == 0 {
 				m, original = original, m
 			}
+			if percentSet > 0 && random.IntN(2) == 0 { // neighbouring keys in their order, for which Set has a shortcut
+				first := 1000 + random.IntN(keys-1100)
+				for i := range batch {
+					batch[i] = first + i
+				}
+			}
 			for _, n := range batch {
 				key := strconv.Itoa(n)
 				old, had := want[key]
