@@ -78,6 +78,10 @@ type Rule struct {
 	// pages show such problems in red.
 	Broken bool
 
+	// ReadsTopics is set if Find looks at all topics. Such a rule may use only what comes from the tables, and
+	// Snapshot.ClientAddresses, because History runs it again only when one of these has changed.
+	ReadsTopics bool
+
 	// Find returns the problems that a snapshot shows. It sets Finding.Since only if the snapshot contains the time
 	// when the problem began. The caller sets the fields that are the same for all findings of the rule, such as
 	// Finding.Rule.
@@ -94,9 +98,9 @@ func Rules() []Rule {
 
 		// These rules find problems that cause errors or wrong answers for clients.
 		{Name: "broker-died", Broken: true, Find: deadBrokers},
-		{Name: "broker-read-only", Broken: true, Find: readOnlyBrokers},
-		{Name: "no-master", Broken: true, Find: groupsWithoutMaster},
-		{Name: "lost-topics", Broken: true, Find: lostTopics},
+		{Name: "broker-read-only", Broken: true, ReadsTopics: true, Find: readOnlyBrokers},
+		{Name: "no-master", Broken: true, ReadsTopics: true, Find: groupsWithoutMaster},
+		{Name: "lost-topics", Broken: true, ReadsTopics: true, Find: lostTopics},
 		{Name: "unreachable-address", Find: unreachableAddresses},
 		{Name: "same-address", Find: sameAddresses},
 		{Name: "refused-clients", Find: refusedClients},
@@ -116,7 +120,7 @@ func Rules() []Rule {
 		{Name: "settings-differ", Find: differentSettings},
 		{Name: "access-keys-differ", Find: differentKeys},
 		{Name: "versions-differ", Find: differentVersions},
-		{Name: "one-broker-only", Find: TopicsOnOneBroker},
+		{Name: "one-broker-only", ReadsTopics: true, Find: TopicsOnOneBroker},
 	}
 }
 
@@ -127,18 +131,16 @@ const maxCommands = 2
 // findings by registering brokers.
 const maxPerRule = 100
 
-// find applies all rules to a snapshot.
-func find(s *Snapshot) (all []Finding) {
-	for _, rule := range Rules() {
-		found := rule.Find(s)
-		for _, f := range found[:min(len(found), maxPerRule)] {
-			f.Rule, f.Broken, f.lasting = rule.Name, rule.Broken, rule.Lasting
-			f.About = f.About[:min(len(f.About), maxAbout)]
-			if more := f.commands - maxCommands; more > 0 {
-				f.Fix += "\n" + byHand("%s when these are done", withNoun(more, "more command follows", "more commands follow"))
-			}
-			all = append(all, f)
+// apply returns the problems that the rule finds in a snapshot.
+func (rule Rule) apply(s *Snapshot) (all []Finding) {
+	found := rule.Find(s)
+	for _, f := range found[:min(len(found), maxPerRule)] {
+		f.Rule, f.Broken, f.lasting = rule.Name, rule.Broken, rule.Lasting
+		f.About = f.About[:min(len(f.About), maxAbout)]
+		if more := f.commands - maxCommands; more > 0 {
+			f.Fix += "\n" + byHand("%s when these are done", withNoun(more, "more command follows", "more commands follow"))
 		}
+		all = append(all, f)
 	}
 	return all
 }

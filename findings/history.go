@@ -8,8 +8,35 @@ import (
 
 // History remembers when each problem was first noticed. Its methods can be called from any goroutine.
 type History struct {
-	mu    sync.Mutex           // guards the field below
+	mu    sync.Mutex           // guards the fields below
 	since map[uint64]time.Time // time at which each problem was first noticed, by Finding.ID
+
+	// byRule contains the last results of the rules with ReadsTopics, for these tables and client addresses.
+	tables    any
+	addresses string
+	byRule    map[string][]Finding
+	sums      topicSums // what these rules have left in their snapshot
+}
+
+// findLocked applies all rules to a snapshot.
+func (h *History) findLocked(s *Snapshot) (all []Finding) {
+	if s.Tables == nil || s.Tables != h.tables || s.ClientAddresses() != h.addresses {
+		h.tables, h.addresses, h.byRule = s.Tables, s.ClientAddresses(), make(map[string][]Finding)
+	} else {
+		s.topicSums = h.sums // web pages apply a rule to one topic of the snapshot, and need the sums of all
+	}
+	for _, rule := range Rules() {
+		found, known := h.byRule[rule.Name]
+		if !known {
+			found = rule.apply(s)
+		}
+		if rule.ReadsTopics {
+			h.byRule[rule.Name] = found
+		}
+		all = append(all, found...)
+	}
+	h.sums = s.topicSums
+	return all
 }
 
 // Check applies all rules to a snapshot, and returns the problems that have lasted long enough to be reported. It also
@@ -20,7 +47,7 @@ func (h *History) Check(s *Snapshot, others ...map[uint64]time.Time) []Finding {
 	defer h.mu.Unlock()
 	next := make(map[uint64]time.Time)
 	reported := []Finding{}
-	for _, f := range find(s) {
+	for _, f := range h.findLocked(s) {
 		id := f.ID()
 		if f.Since.IsZero() {
 			f.Since = earliest(id, s.Now, append(others, h.since)...)

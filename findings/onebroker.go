@@ -6,6 +6,9 @@ import (
 	"slices"
 )
 
+// maxSpread is how many lists of queues TopicsOnOneBroker remembers.
+const maxSpread = 1024
+
 // TopicsOnOneBroker finds topics that exist on only one broker group, although their cluster has several. It leaves out
 // topics for which this is intended, and topics with a more urgent problem, which another rule reports.
 func TopicsOnOneBroker(s *Snapshot) (found []Finding) {
@@ -17,16 +20,25 @@ func TopicsOnOneBroker(s *Snapshot) (found []Finding) {
 	skip := s.exemptTopics()
 	alone := make(map[string]*Finding)  // one finding per cluster, about its topics with a single broker group
 	hosting := make(map[string]int, 16) // number of broker groups that have the current topic, by cluster
+	spread := make(map[*Queue]bool)     // lists of queues in which no broker group is alone; many topics share one list
 	for t := range s.topics() {
+		if len(t.Queues) == 0 || spread[&t.Queues[0]] || skip[t.Name] {
+			continue
+		}
+		if len(spread) == maxSpread {
+			clear(spread)
+		}
+		spread[&t.Queues[0]] = true
 		clear(hosting)
 		for _, q := range t.Queues {
 			hosting[clusters[q.Group]]++
 		}
 		for _, q := range t.Queues {
 			cluster := clusters[q.Group]
-			if hosting[cluster] > 1 || groups[cluster] == 1 || skip[t.Name] {
+			if hosting[cluster] > 1 || groups[cluster] == 1 {
 				continue
 			}
+			delete(spread, &t.Queues[0])
 			if alone[cluster] == nil {
 				alone[cluster] = &Finding{Affects: "If the only broker of a topic fails, nobody can send to the topic.", detail: cluster}
 			}

@@ -32,7 +32,11 @@ func readOnlyBrokers(s *Snapshot) (found []Finding) {
 // stoppedTopics returns the topics to which nobody can send, because somebody has told the name server to stop new
 // messages to their brokers. The result maps the name of each broker group to its topics.
 func (s *Snapshot) stoppedTopics() map[string][]string {
+	if s.stopped != nil {
+		return s.stopped
+	}
 	topics := make(map[string][]string)
+	s.stopped = topics
 	accepts := func(q Queue) bool {
 		g := s.group(q.Group)
 		return q.Writable && g != nil && g.hasMaster()

@@ -20,18 +20,27 @@ type Snapshot struct {
 	// Disputed is set if peers have different tables, and no majority of the voters has decided which are right.
 	Disputed bool
 
-	// Topics iterates over all topics except those that brokers create by themselves, sorted by name. The field
-	// Queues of a topic is only valid until the next step of the iteration, which can reuse its memory. If Topics is
-	// nil, there are no topics.
+	// Topics iterates over all topics except those that brokers create by themselves, sorted by name. Topics with
+	// equal queues can share one list, which must not change. If Topics is nil, there are no topics.
 	Topics iter.Seq[Topic]
 
 	Orders []Order // configurations of ordered topics, sorted by topic
+
+	// Tables identifies the version of the tables that Groups, Died, Topics and Orders come from. It must be comparable. As
+	// long as it stays the same, History does not look at the topics again. nil means that the version is unknown.
+	Tables any
 
 	// NameServers is the list of name servers that a broker has in its configuration. It is empty if the cluster has
 	// more than one peer.
 	NameServers []string
 
-	counts map[string]int // result of countTopics for each broker group; nil before its first call
+	topicSums
+}
+
+// topicSums contains results for which a Snapshot has looked at all topics.
+type topicSums struct {
+	counts  map[string]int      // result of countTopics for each broker group; nil before its first call
+	stopped map[string][]string // result of stoppedTopics; nil before its first call
 }
 
 // Peer is one member of the name server cluster. If Answered is false, the field Clock and all fields below it are

@@ -3,6 +3,7 @@ package server
 import (
 	"iter"
 	"time"
+	"weak"
 
 	"namesrv/admin"
 	"namesrv/cluster"
@@ -10,6 +11,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/fsm/history"
 	"namesrv/nameserver"
+	"namesrv/remoting/protocol"
 )
 
 // keysOf returns the keys of all broker registrations in the replicated data. fsm.Key forms such a key from the
@@ -47,7 +49,7 @@ func addTables(s *findings.Snapshot, state *fsm.State, connections map[string][]
 	for _, e := range state.Died() {
 		s.Died = append(s.Died, diedBroker(state, e))
 	}
-	s.Topics, s.Orders = userTopics(state), ordersOf(state)
+	s.Topics, s.Orders, s.Tables = userTopics(state), ordersOf(state), weak.Make(state)
 }
 
 // diedBroker describes a broker group that has no live broker any more. e is the event in which its last broker was
@@ -86,17 +88,33 @@ func ordersOf(state *fsm.State) (orders []findings.Order) {
 	return orders
 }
 
-// userTopics returns all topics except those that brokers create by themselves.
+// maxSharedLists is how many lists of queues userTopics remembers.
+const maxSharedLists = 1024
+
+// userTopics returns all topics except those that brokers create by themselves. Topics that share their list of queues in
+// the tables also share it in the result, so that the work depends on the number of topics and not of queue entries.
 func userTopics(state *fsm.State) iter.Seq[findings.Topic] {
+	clusters := make(map[string]bool)
+	for g := range state.Brokers() {
+		clusters[g.Cluster] = true
+	}
 	return func(yield func(findings.Topic) bool) {
-		var queues []findings.Queue
+		lists := make(map[**fsm.QueueEntry][]findings.Queue)
 		for t := range state.Topics() {
-			if len(t.Name) > maxTopicName || state.IsInternal(t) {
+			mayBeInternal := protocol.IsSystemTopic(t.Name) || state.Broker(t.Name) != nil || clusters[t.Name] // IsInternal looks at each queue
+			if len(t.Name) > maxTopicName || mayBeInternal && state.IsInternal(t) {
 				continue
 			}
-			queues = queues[:0]
-			for _, q := range t.Queues {
-				queues = append(queues, queueOf(state, q))
+			queues := lists[&t.Queues[0]]
+			if queues == nil {
+				if len(lists) == maxSharedLists {
+					clear(lists)
+				}
+				queues = make([]findings.Queue, len(t.Queues))
+				for i, q := range t.Queues {
+					queues[i] = queueOf(state, q)
+				}
+				lists[&t.Queues[0]] = queues
 			}
 			if !yield(findings.Topic{Name: t.Name, Queues: queues}) {
 				return

@@ -1,0 +1,25 @@
+package findings
+
+import "testing"
+
+func TestTopicsAreReadOnlyAfterAChange(t *testing.T) {
+	var h History
+	for _, step := range []struct {
+		tables any
+		client string
+		reads  bool
+	}{{1, "a:1", true}, {1, "a:1", false}, {2, "a:1", true}, {2, "b:1", true}, {2, "b:1", false}, {nil, "b:1", true}, {nil, "b:1", true}} {
+		read, alone := false, []Queue{{Group: "x"}}
+		s := &Snapshot{Tables: step.tables, Peers: []Peer{{Client: step.client, Answered: true}}, HasLeader: true, Groups: []Group{{Name: "x"}, {Name: "y"}}}
+		s.Topics = func(yield func(Topic) bool) {
+			read = true
+			_ = yield(Topic{Name: "T", Queues: alone}) && yield(Topic{Name: "U", Queues: alone})
+		}
+		found := h.Check(s)
+		if read != step.reads || len(found) != 1 || len(found[0].About) != 2 {
+			t.Errorf("%+v: topics were read: %t; found %+v", step, read, found)
+		}
+	}
+}
+
+func find(s *Snapshot) []Finding { return new(History).findLocked(s) }
