@@ -33,7 +33,8 @@ type Options struct {
 
 // Defaults of the limits for the tables. A million topics with different names take about 200 MB. While a peer installs
 // a snapshot from another peer, it needs twice the limit. With the default limits, a peer fits into a container with 1
-// GiB.
+// GiB. These values decide about old log entries, and must not change. A new cluster stores a higher maxTableBytes with its
+// first command, see package settings.
 const (
 	defaultMaxTableBytes = 256 << 20
 	defaultMaxTopics     = 100_000

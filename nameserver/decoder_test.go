@@ -14,12 +14,12 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// TestDefaultsOfLimits promises that the settings in the replicated tables of a new cluster have the default values
-// that package settings defines.
+// TestDefaultsOfLimits promises that the settings in the replicated tables have the default values that package
+// settings defines. The exception is maxTableBytes, which a new cluster stores with its first command.
 func TestDefaultsOfLimits(t *testing.T) {
 	for _, name := range fsm.OptionKeys() {
 		have, _ := fsm.DefaultOptions().Get(name)
-		if key, known := settings.Lookup(name); !known || key.Default != have {
+		if key, known := settings.Lookup(name); !known || key.Default != have && name != settings.MaxTableBytes {
 			t.Errorf("%s is %s in the tables, %q in the settings", name, have, key.Default)
 		}
 	}
@@ -40,8 +40,13 @@ func TestLimitsAreSettings(t *testing.T) {
 	if res := set(strings.Repeat("x", maxChanges+1)); res.Code != protocol.SystemError {
 		t.Errorf("a very long change: %d %q", res.Code, res.Remark)
 	}
-	if body := string(c.want(protocol.Success, protocol.GetNamesrvConfig, nil).Body); strings.Contains(body, "maxTableBytes") {
-		t.Error("tools are shown a setting that the stock server does not have")
+	for _, limit := range []string{"268435456", "314572800"} { // the defaults of old and of new clusters
+		if err := r.service.SetSettings(t.Context(), map[string]string{"maxTableBytes": limit}); err != nil {
+			t.Fatal(err)
+		}
+		if body := string(c.want(protocol.Success, protocol.GetNamesrvConfig, nil).Body); strings.Contains(body, "maxTableBytes") {
+			t.Errorf("with %s, tools are shown a setting that the stock server does not have", limit)
+		}
 	}
 	if err := r.service.SetSettings(t.Context(), map[string]string{"maxTopicsPerRegistration": "1000", "maxTableBytes": "1048576"}); err != nil {
 		t.Fatal(err)

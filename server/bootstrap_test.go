@@ -57,6 +57,16 @@ func TestWithoutStockKV(t *testing.T) {
 	}
 }
 
+func TestTableLimitOfANewCluster(t *testing.T) {
+	for want, given := range map[int64]map[string]string{300 << 20: nil, 2 << 20: {"maxTableBytes": "2097152"}} {
+		tables := fsm.New()
+		tables.Apply(1, 0, commandOf(t, firstCommand(given)))
+		if got := tables.State().Options().MaxTableBytes; got != want {
+			t.Errorf("with %v: %d, want %d", given, got, want)
+		}
+	}
+}
+
 func TestDamagedStockKVIsRefused(t *testing.T) {
 	for name, content := range map[string]string{"cut in half": `{"configTable":{"ORDER_TOPIC_CONFIG":{"Top`, "blank": " ", "trailing garbage": `{"configTable":{}}}`} {
 		t.Run(name, func(t *testing.T) {

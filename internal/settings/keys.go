@@ -190,12 +190,22 @@ func controllerKeys() []Key {
 	return []Key{extra(shared(boolean(ElectUncleanMaster, "false")))}
 }
 
-// limitKeys returns the settings that limit the size of the replicated data. The defaults must equal those of
-// fsm.DefaultOptions. The smallest allowed values of maxTableBytes and maxTopicsPerRegistration leave enough room for
+// MaxTableBytes is the name of the setting that limits the memory of the tables.
+const MaxTableBytes = "maxTableBytes"
+
+// A new cluster stores newTableBytes as maxTableBytes with its first command. Clusters of earlier releases have stored
+// nothing, and keep the value of fsm.DefaultOptions, which must never change.
+const (
+	newTableBytes    = "314572800" // 300 MiB: KV has room beside 300 brokers with 10,000 topics each, and two copies fit into 800 MiB
+	formerTableBytes = "268435456"
+)
+
+// limitKeys returns the settings that limit the size of the replicated data. Apart from maxTableBytes, the defaults must
+// equal those of fsm.DefaultOptions. The smallest allowed values of maxTableBytes and maxTopicsPerRegistration leave enough room for
 // one ordinary broker. The maximum of 500,000 topics keeps a registration within the memory limit of the client port.
 func limitKeys() []Key {
 	return []Key{
-		extra(shared(long("maxTableBytes", "268435456", 1<<20, 1<<40))),
+		extra(shared(long(MaxTableBytes, newTableBytes, 1<<20, 1<<40))),
 		extra(shared(long("maxTopicsPerRegistration", "100000", 1000, 500_000))),
 		extra(shared(long("maxHistoryBytes", "16777216", 1, 1<<30))),
 		extra(shared(long("historyAddressDays", "30", 1, 3650))),

@@ -270,7 +270,8 @@ func (s Settings) Shown() map[string]string {
 func (s Settings) Render() []byte {
 	shown := s.Shown()
 	maps.DeleteFunc(shown, func(name, value string) bool {
-		return byName[name].Extra && name != EnableController && value == byName[name].Default
+		isDefault := value == byName[name].Default || name == MaxTableBytes && value == formerTableBytes
+		return byName[name].Extra && name != EnableController && isDefault
 	})
 	breaks := strings.NewReplacer("\n", `\n`, "\r", `\r`)
 	var text []byte
