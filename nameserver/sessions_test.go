@@ -13,7 +13,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster"
-	"namesrv/cluster/liveness"
 	"namesrv/fsm"
 	"namesrv/nameserver/peerpb"
 	"namesrv/remoting"
@@ -367,13 +366,6 @@ func TestHeartbeatsConnect(t *testing.T) {
 	if !r.isConnected(b) || len(r.sessions.recentlyGone()) > 0 {
 		t.Errorf("connected %v, gone %q; the broker is still connected", r.isConnected(b), r.sessions.recentlyGone())
 	}
-}
-
-// sighting returns what the leader learns about a broker from this peer, while a second peer does not answer.
-func (r *rig) sighting(b broker) liveness.Sighting {
-	keys := []string{b.key()}
-	answer := r.sessions.answerQuestion(&peerpb.Question{Brokers: keys})
-	return askAll(r.t.Context(), answeringMembers{"n1": answer.Brokers[0], "n2": nil}, keys)[0]
 }
 
 // TestEndOfHeartbeatsProvesNothing covers a broker whose connection this peer has closed. A client on the same host must
