@@ -99,7 +99,7 @@ func (h *registrationHandlers) registerBroker(ctx context.Context, r *registrati
 	}
 	defer release()
 	r.reg = reg
-	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), r.level1
+	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), fsm.IsLevel1(h.group.FeatureLevel()) // after the read index, the level is current
 
 	switch outcome := h.preview(r); {
 	case !mustLog && outcome.IsUnchanged():

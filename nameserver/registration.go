@@ -21,7 +21,6 @@ type registration struct {
 	req    *protocol.Command
 	who    brokerID
 	from   *remoting.Conn
-	level1 bool              // the cluster still needs commands of version 1, see fsm.IsLevel1
 	digest uint64            // hash of the request, see digestOf
 	reg    *fsm.Registration // decoded body; nil until registerBroker has decoded it
 }
@@ -53,7 +52,7 @@ func (h *registrationHandlers) newRegistration(c *remoting.Conn, req *protocol.C
 		return nil, err
 	}
 	level1 := fsm.IsLevel1(h.group.FeatureLevel())
-	return &registration{req: req, who: who, from: c, level1: level1, digest: digestOf(req, level1, h.hashSeed)}, nil
+	return &registration{req: req, who: who, from: c, digest: digestOf(req, level1, h.hashSeed)}, nil
 }
 
 func (r *registration) comparisonWith(state *fsm.State) comparison {

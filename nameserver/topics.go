@@ -187,6 +187,9 @@ func (h *topicHandlers) registerTopic(ctx context.Context, c *remoting.Conn, req
 	}
 	encode := fsm.EncodeRegisterTopic
 	if fsm.IsLevel1(h.group.FeatureLevel()) {
+		_ = h.Update(ctx) // the level may be outdated; without a leader, the change fails below
+	}
+	if fsm.IsLevel1(h.group.FeatureLevel()) {
 		encode = fsm.EncodeRegisterTopicAtLevel1
 	}
 	res, err := h.change(ctx, encode(topic, queues), func(st *fsm.State) bool { return hasQueues(st, topic, queues) })
