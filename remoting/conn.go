@@ -106,13 +106,6 @@ func (c *Conn) Active() time.Time { return c.srv.start.Add(time.Duration(c.activ
 // request may call it.
 func (c *Conn) OrderedArrival() time.Time { return c.srv.start.Add(c.dispatcher.orderedSince) }
 
-// OrderedWaiting returns how many requests with Processor.Ordered wait for an earlier one of this connection.
-func (c *Conn) OrderedWaiting() int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return len(c.dispatcher.ordered.waiting)
-}
-
 // ClientIsThere reports whether the TCP connection is still open at both ends. It is false as soon as the client has hung
 // up, even if requests of the client are still unread, provided that they fit into the receive buffer. On systems other
 // than Linux and macOS, it is true until this server closes the connection.
@@ -141,11 +134,11 @@ func (c *Conn) serve() {
 		return
 	}
 	c.srv.cfg.OnEvent(Connected, c)
-	c.srv.serving.Go(c.rest)
+	c.rest()
 }
 
 // rest waits for the next request, and then serves the connection until it ends or is idle again. Most connections are idle
-// most of the time. Therefore rest always runs on a new goroutine, whose stack has not grown yet.
+// most of the time. Therefore rest then continues on a new goroutine, whose stack has not grown yet.
 func (c *Conn) rest() {
 	kind, err := c.requests.read(c.requests.fill())
 	if kind == Connected {
@@ -191,6 +184,7 @@ func (c *Conn) freeBuffers() {
 // connection must be closed.
 func (c *Conn) open() bool {
 	limitUnsent(c.raw)
+	c.nc = quiet(c.raw)
 	if c.srv.cfg.Wrap != nil && !c.wrap() {
 		return false
 	}

@@ -2,6 +2,7 @@ package remoting
 
 import (
 	"cmp"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -35,8 +36,13 @@ const (
 const victimsLife = time.Second
 
 // Keep protects the connection. If the server must close connections to make room for new ones, it closes protected
-// ones last. Use Keep for important clients, such as brokers.
-func (c *Conn) Keep() { c.keeping.Store(true) }
+// ones last. Use Keep for important clients, such as brokers. The connection also gets TCP keep-alive probes, which end
+// it soon if the other machine has restarted.
+func (c *Conn) Keep() {
+	if tcp, ok := c.raw.(*net.TCPConn); !c.keeping.Swap(true) && ok {
+		_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true}) // the server also works without probes
+	}
+}
 
 // rank returns the rank of a connection. A connection counts as new, and has time for its TLS handshake and its first
 // request, until an eighth of ServerConfig.MaxConns have been accepted after it.

@@ -29,7 +29,7 @@ type requestReader struct {
 	arrived time.Duration // when execute began to decode the last read, counted from the start of the server
 	partial time.Duration // when the first byte of an incomplete frame, TLS handshake or PROXY header arrived, counted from the start of the server; 0 if none is incomplete
 
-	isBusy bool  // the read deadline is at most restAfter away
+	isBusy bool  // the read deadline is near, so that the reader notices when the connection becomes idle
 	waited bool  // the incomplete large frame has waited for its turn
 	turn   int64 // result of uploads.await for this frame
 }
@@ -251,7 +251,7 @@ func (r *requestReader) extendDeadline() bool {
 	}
 	left := r.timeLeft()
 	if r.isBusy {
-		left = min(left, restAfter)
+		left = min(left, 2*restAfter-c.srv.now()%restAfter) // rounded, so that one wake-up of the process serves many connections
 	}
 	_ = c.nc.SetReadDeadline(time.Now().Add(left))
 	return true

@@ -15,7 +15,10 @@ import (
 
 // listen opens a TCP port. If this fails, the error names the flag of "namesrv server" that sets the address.
 func listen(flag string, addr hostport.Addr) (net.Listener, error) {
-	var tcp net.ListenConfig
+	return listenWith(net.ListenConfig{}, flag, addr)
+}
+
+func listenWith(tcp net.ListenConfig, flag string, addr hostport.Addr) (net.Listener, error) {
 	tcp.SetMultipathTCP(false) // older kernels lack TCP_NOTSENT_LOWAT for such connections, with which package remoting limits unsent answers
 	l, err := tcp.Listen(context.Background(), "tcp", addr.String())
 	if err != nil {
@@ -46,7 +49,7 @@ func (c *Config) clientListeners() []clientListener {
 // listenForClients opens the ports of Config.clientListeners, or none of them.
 func listenForClients(cfg *Config) (all []net.Listener, err error) {
 	for _, wanted := range cfg.clientListeners() {
-		l, err := listen(wanted.flag, wanted.addr)
+		l, err := listenWith(net.ListenConfig{KeepAlive: -1}, wanted.flag, wanted.addr) // only brokers get keep-alive probes, see remoting.Conn.Keep
 		if err != nil {
 			return nil, errors.Join(err, closeAll(all))
 		}
