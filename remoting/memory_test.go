@@ -112,11 +112,12 @@ func TestUnfinishedRequestsMakeRoom(t *testing.T) {
 	const budget = 4 << 20
 	evicted, onEvent := countEvictions()
 	s := newTestServer(ServerConfig{Memory: budget, OnEvent: onEvent, Default: Processor{Handle: echo}})
+	s.uploads.stalled = time.Millisecond
 	addr := serve(t, s)
 	good := dial(t, addr)
 	begun := append(binary.BigEndian.AppendUint32(nil, 8<<20), make([]byte, 1<<20)...)
 	for range 20 {
-		dial(t, addr).write(begun)
+		_, _ = dial(t, addr).nc.Write(begun) // the server may close the connection
 		good.send(&protocol.Command{Code: codeLarge, Body: make([]byte, 1000<<10)})
 		if got := good.mustReceive(); got.Code != protocol.Success || len(got.Body) != 1000<<10 {
 			t.Fatalf("a complete request: %v %q with %d bytes", got.Code, got.Remark, len(got.Body))

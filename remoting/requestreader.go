@@ -85,7 +85,7 @@ func (r *requestReader) reserveMemory() {
 	if r.frames.size > largeRequest && !r.waited {
 		c.answers.flush()
 		r.waited, r.turn = true, c.srv.uploads.await(r.frames.size, c.ended)
-		r.frames.whole = r.turn > 0
+		r.frames.whole = r.turn == int64(r.frames.size)
 		c.touch()
 	}
 	c.memory.setArriving(r.frames.needs())

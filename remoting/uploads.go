@@ -22,13 +22,14 @@ const (
 // This is only a queue, not a limit. A request that has waited in vain is read without a turn, so that senders which stop
 // half way cannot block the others. The memory budget then closes the slowest connections.
 type uploads struct {
-	size int64
-	room *semaphore.Weighted
-	done atomic.Uint64 // number of requests that had a turn and are done
+	size    int64
+	stalled time.Duration // stalledTime, except in tests
+	room    *semaphore.Weighted
+	done    atomic.Uint64 // number of requests that had a turn and are done
 }
 
 func newUploads(bytes int) *uploads {
-	return &uploads{size: int64(bytes), room: semaphore.NewWeighted(int64(bytes))}
+	return &uploads{size: int64(bytes), stalled: stalledTime, room: semaphore.NewWeighted(int64(bytes))}
 }
 
 // await waits until a request of the given size has its turn, and returns the bytes to pass to release. It returns 0 after
@@ -54,7 +55,7 @@ func (u *uploads) awaitStall(ctx context.Context, ended <-chan struct{}) {
 	for {
 		before := u.done.Load()
 		select {
-		case <-time.After(stalledTime):
+		case <-time.After(u.stalled):
 		case <-ended:
 			return
 		case <-ctx.Done():

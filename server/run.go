@@ -54,6 +54,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.service.Controller.Run(ctx) })
 	tasks.Go(func() { p.service.SendClientsOn(ctx, p.clients) })
 	tasks.Go(func() { p.doctor.run(ctx) })
+	tasks.Go(func() { tuneGarbageCollector(ctx) })
 	tasks.Go(func() { p.keys.follow(ctx) })
 	tasks.Go(func() { p.node.CompareRegularly(ctx) })
 
