@@ -19,7 +19,7 @@ func configCommand() *cli.Command {
 		Name:  "config",
 		Usage: "show and change the settings of a running peer",
 		Description: "Settings have their stock names. Those that exist only here limit topics, brokers, KV and the history of changes.\n" +
-			"docs/deploy.md and docs/history.md explain them. Settings that are flags of the server, such as addresses, change only\n" +
+			"docs/limits.md and docs/history.md explain them. Settings that are flags of the server, such as addresses, change only\n" +
 			"with a restart.\n\n" +
 			"Examples:\n  namesrv config get\n  namesrv config set orderMessageEnable=true",
 		Subcommands: []*cli.Command{

@@ -3,7 +3,7 @@ package protocol
 import "testing"
 
 // TestHostOf promises that all addresses of an IPv6 /64 network count as one host. Otherwise, a client could avoid the
-// limits for one host by using a new address for each request.
+// limit for one host in the history by using a new address for each request.
 func TestHostOf(t *testing.T) {
 	for addr, want := range map[string]string{
 		"192.0.2.1:1":                "192.0.2.1",
