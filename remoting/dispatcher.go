@@ -1,6 +1,7 @@
 package remoting
 
 import (
+	"cmp"
 	"time"
 
 	"namesrv/remoting/protocol"
@@ -70,7 +71,7 @@ type job struct {
 	turn   int64  // result of uploads.await, or 0
 
 	inOneWay bool          // dispatcher.oneWay counts the request
-	queued   time.Duration // when the request began to wait for a pool, counted from the start of the server
+	queued   time.Duration // when the request began to wait for a pool or for its turn, counted from the start of the server
 }
 
 // isOverdue reports whether the request has waited for so long that its sender has given up.
@@ -150,7 +151,7 @@ func (d *dispatcher) enqueue(j job) {
 // submit gives a request to the goroutine pool of its processor. If too many requests of this connection are already in
 // pools, the request first waits in the dispatcher.
 func (d *dispatcher) submit(j job) {
-	j.queued = d.conn.srv.now()
+	j.queued = cmp.Or(j.queued, d.conn.srv.now())
 	d.conn.mu.Lock()
 	l := d.lane(j)
 	if l.pooled >= l.limit {

@@ -29,9 +29,9 @@ type requestReader struct {
 	arrived time.Duration // when execute began to decode the last read, counted from the start of the server
 	partial time.Duration // when the first byte of an incomplete frame, TLS handshake or PROXY header arrived, counted from the start of the server; 0 if none is incomplete
 
-	isBusy bool  // the read deadline is near, so that the reader notices when the connection becomes idle
-	waited bool  // the incomplete large frame has waited for its turn
-	turn   int64 // result of uploads.await for this frame
+	isBusy bool          // the read deadline is near, so that the reader notices when the connection becomes idle
+	waited time.Duration // when the incomplete large frame began to wait for its turn; 0 if it has not
+	turn   int64         // result of uploads.await for this frame
 }
 
 // read executes requests until the connection ends. Its argument is the result of the first call of fill. It returns the last
@@ -82,11 +82,13 @@ func (r *requestReader) fill() error {
 // all its memory at once.
 func (r *requestReader) reserveMemory() {
 	c := r.conn
-	if r.frames.size > largeRequest && !r.waited {
+	if r.frames.size > largeRequest && r.waited == 0 {
 		c.answers.flush()
-		r.waited, r.turn = true, c.srv.uploads.await(r.frames.size, c.ended)
+		r.waited = c.srv.now()
+		r.turn = c.srv.uploads.await(r.frames.size, c.ended)
 		r.frames.whole = r.turn == int64(r.frames.size)
-		c.touch()
+		c.touch() // restart the timeouts, because the server did not read meanwhile
+		r.partial = c.srv.now()
 	}
 	c.memory.setArriving(r.frames.needs())
 }
@@ -138,8 +140,8 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	if !r.conn.asked.Load() { // mark the connection as used before the client can receive an answer
 		r.conn.asked.Store(true)
 	}
-	turn := r.turn
-	r.waited, r.turn = false, 0
+	waited, turn := r.waited, r.turn
+	r.waited, r.turn = 0, 0
 	if req.IsResponse() {
 		r.conn.srv.uploads.release(turn, false)
 		return nil
@@ -151,7 +153,7 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	if proc.Arrived != nil {
 		proc.Arrived(r.conn, req)
 	}
-	j := job{proc: proc, req: req, memory: memory, size: sizeOfRequest(req, frame), turn: turn}
+	j := job{proc: proc, req: req, memory: memory, size: sizeOfRequest(req, frame), turn: turn, queued: waited}
 	switch {
 	case memory != nil: // large requests run in a pool, because they could delay small requests on this goroutine
 		r.conn.dispatcher.enqueue(j)

@@ -12,7 +12,8 @@ const (
 	// largeRequest is the size of a request, in bytes, above which it waits for its turn before the server reads it.
 	largeRequest = 64 << 10
 
-	// stalledTime is how long large requests wait for their turn if none of those before them is done in this time.
+	// stalledTime is the time in which the requests with a turn must get on, by a quarter of their room. Otherwise,
+	// the others stop waiting.
 	stalledTime = 2 * time.Second
 )
 
@@ -25,7 +26,7 @@ type uploads struct {
 	size    int64
 	stalled time.Duration // stalledTime, except in tests
 	room    *semaphore.Weighted
-	done    atomic.Uint64 // number of requests that had a turn and are done
+	done    atomic.Int64 // bytes of the requests that had a turn and are done
 }
 
 func newUploads(bytes int) *uploads {
@@ -61,7 +62,7 @@ func (u *uploads) awaitStall(ctx context.Context, ended <-chan struct{}) {
 		case <-ctx.Done():
 			return
 		}
-		if u.done.Load() == before {
+		if u.done.Load()-before < u.size/4 {
 			return
 		}
 	}
@@ -73,7 +74,7 @@ func (u *uploads) release(reserved int64, wasComplete bool) {
 		return
 	}
 	if wasComplete {
-		u.done.Add(1)
+		u.done.Add(reserved)
 	}
 	u.room.Release(reserved)
 }

@@ -46,13 +46,14 @@ func TestStalledUploadsBlockNobody(t *testing.T) {
 		u := newUploads(100)
 		u.await(1000, nil)
 		began := time.Now()
+		time.AfterFunc(stalledTime/2, func() { u.release(1, true) }) // a trickle of small requests is no progress
 		if turn := u.await(10, nil); turn != 0 || time.Since(began) != stalledTime {
 			t.Errorf("turn %d after %v, want none after %v", turn, time.Since(began), stalledTime)
 		}
 		began = time.Now()
-		time.AfterFunc(stalledTime/2, func() { u.release(5, true) })
-		time.AfterFunc(stalledTime*3/2, func() { u.release(95, true) })
-		if turn := u.await(10, nil); turn != 10 || time.Since(began) != stalledTime*3/2 {
+		time.AfterFunc(stalledTime/2, func() { u.release(29, true) })
+		time.AfterFunc(stalledTime*3/2, func() { u.release(70, true) })
+		if turn := u.await(50, nil); turn != 50 || time.Since(began) != stalledTime*3/2 {
 			t.Errorf("turn %d after %v, want one as soon as there is room", turn, time.Since(began))
 		}
 	})
@@ -72,5 +73,17 @@ func TestTurnsAreReturned(t *testing.T) {
 			_, _ = io.Copy(io.Discard, p.nc) // returns when the server has closed the connection
 			eventually(t, "all room is free", func() bool { return s.uploads.room.TryAcquire(s.uploads.size) })
 		})
+	}
+}
+
+// TestFirstRequestMayWaitForItsTurn promises that the time of waiting does not count against ServerConfig.FirstRequest.
+func TestFirstRequestMayWaitForItsTurn(t *testing.T) {
+	s := newTestServer(ServerConfig{FirstRequest: time.Second, Default: Processor{Handle: echo}})
+	s.uploads.stalled = 1200 * time.Millisecond
+	s.uploads.await(DefaultMemory, nil)
+	p := dial(t, serve(t, s))
+	p.send(&protocol.Command{Code: codeLarge, Body: make([]byte, largeRequest)})
+	if answer := p.mustReceive(); len(answer.Body) != largeRequest {
+		t.Errorf("%v %s", answer.Code, answer.Remark)
 	}
 }
