@@ -111,6 +111,18 @@ var rules = []rule{
 		why: "it turns data of the first release into format 2 before anything runs; only server and cmd call it",
 	},
 	{
+		dir: "admin/api", rooms: []string{"access", "fsm/history"}, forbidden: outside, noGo: true,
+		why: "it is data only: what the handlers and the client exchange",
+	},
+	{
+		dir: "admin/client", rooms: []string{"admin/api", "access", "findings", "internal/membership", "internal/settings"},
+		why: "it knows a peer only by its HTTP API, and none of the handlers",
+	},
+	{
+		dir: "admin/explain", rooms: []string{"admin/api", "findings", "fsm/history", "internal/visible"}, forbidden: outside, noGo: true,
+		why: "it turns answers of the HTTP API into sentences, for the commands and the web pages alike",
+	},
+	{
 		dir: "admin", rooms: []string{"access", "findings", "fsm/history", "internal"}, modules: []string{logging, metrics},
 		why: "it declares what it asks for as interfaces of its own, so that it can be served and tested without a cluster",
 	},

@@ -8,9 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/membership"
-
 	"github.com/google/go-cmp/cmp"
+
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/internal/membership"
 )
 
 // awkward contains names with special characters. The client must escape them in URL paths, and the
@@ -30,7 +32,7 @@ func TestKVCarriesEveryName(t *testing.T) {
 			if err != nil {
 				t.Fatalf("GetKV: %v", err)
 			}
-			if diff := cmp.Diff(KV{Namespace: name, Key: name, Value: "v" + name}, got); diff != "" {
+			if diff := cmp.Diff(api.KV{Namespace: name, Key: name, Value: "v" + name}, got); diff != "" {
 				t.Errorf("GetKV (-want +got):\n%s", diff)
 			}
 			all, err := client.ListKV(ctx, name)
@@ -43,7 +45,7 @@ func TestKVCarriesEveryName(t *testing.T) {
 			if err := client.DeleteKV(ctx, name, name); err != nil {
 				t.Fatalf("DeleteKV: %v", err)
 			}
-			if _, err := client.GetKV(ctx, name, name); !isKind(err, KindNotFound) {
+			if _, err := client.GetKV(ctx, name, name); !isKind(err, api.KindNotFound) {
 				t.Errorf("GetKV after DeleteKV: %v", err)
 			}
 		})
@@ -81,7 +83,7 @@ func TestMembersAndStatus(t *testing.T) {
 		t.Errorf("Members (-want +got):\n%s", diff)
 	}
 
-	f.cluster.status = Status{ID: "n1", State: "follower", Started: time.Unix(1700000000, 0).UTC()}
+	f.cluster.status = api.Status{ID: "n1", State: "follower", Started: time.Unix(1700000000, 0).UTC()}
 	f.cluster.notReady = []string{"no leader", "behind"}
 	want := f.cluster.status
 	want.NotReady = f.cluster.notReady
@@ -101,7 +103,7 @@ func TestMembersAndStatus(t *testing.T) {
 func TestRouteIsPassedThrough(t *testing.T) {
 	f := serve(t, nil)
 	client := f.client(t, "")
-	if _, err := client.Route(t.Context(), "T"); !isKind(err, KindNotFound) {
+	if _, err := client.Route(t.Context(), "T"); !isKind(err, api.KindNotFound) {
 		t.Errorf("Route of an unknown topic: %v", err)
 	}
 	f.tables.route = `{"brokerDatas":[], "x":"<&>"}`
@@ -117,10 +119,10 @@ func TestListsAreSortedAndNeverNull(t *testing.T) {
 	if topics, err := client.Topics(t.Context()); err != nil || topics == nil {
 		t.Errorf("Topics = %v, %v", topics, err)
 	}
-	if _, err := client.ListKV(t.Context(), "none"); !isKind(err, KindNotFound) {
+	if _, err := client.ListKV(t.Context(), "none"); !isKind(err, api.KindNotFound) {
 		t.Errorf("ListKV of an unknown namespace: %v", err)
 	}
-	f.tables.brokers = []Broker{{Cluster: "c", Name: "b", ID: 1}, {Cluster: "c", Name: "b", ID: 0}, {Cluster: "c", Name: "a", ID: 2}}
+	f.tables.brokers = []api.Broker{{Cluster: "c", Name: "b", ID: 1}, {Cluster: "c", Name: "b", ID: 0}, {Cluster: "c", Name: "a", ID: 2}}
 	brokers, err := client.Brokers(t.Context())
 	if err != nil {
 		t.Fatalf("Brokers: %v", err)
@@ -139,11 +141,11 @@ func TestErrorsKeepTheirMeaning(t *testing.T) {
 		name string
 		err  error
 		want error
-		kind Kind
+		kind api.Kind
 	}{
-		{"no leader", fmt.Errorf("put: %w", ErrNoLeader), ErrNoLeader, KindNoLeader},
-		{"deadline", fmt.Errorf("put: %w", context.DeadlineExceeded), context.DeadlineExceeded, KindTimeout},
-		{"anything else", errors.New("disk on fire"), nil, KindInternal},
+		{"no leader", fmt.Errorf("put: %w", api.ErrNoLeader), api.ErrNoLeader, api.KindNoLeader},
+		{"deadline", fmt.Errorf("put: %w", context.DeadlineExceeded), context.DeadlineExceeded, api.KindTimeout},
+		{"anything else", errors.New("disk on fire"), nil, api.KindInternal},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
@@ -166,7 +168,7 @@ func TestErrorsKeepTheirMeaning(t *testing.T) {
 func TestEveryCallHasADeadline(t *testing.T) {
 	f := serve(t, func(cfg *Config) { cfg.Timeout = 20 * time.Millisecond })
 	f.tables.block = true
-	if err := f.client(t, "").PutKV(t.Context(), "ns", "k", "v"); !isKind(err, KindTimeout) {
+	if err := f.client(t, "").PutKV(t.Context(), "ns", "k", "v"); !isKind(err, api.KindTimeout) {
 		t.Errorf("PutKV that never ends: %v", err)
 	}
 }
@@ -183,13 +185,13 @@ func TestClientGivesUpInTime(t *testing.T) {
 
 func TestClientAddresses(t *testing.T) {
 	for _, bad := range []string{"", "ftp://a", "http://", "http://a b", "http://a?x=1", "http://a#f", "://"} {
-		if _, err := NewClient(ClientConfig{URL: bad}); err == nil {
+		if _, err := client.New(client.Config{URL: bad}); err == nil {
 			t.Errorf("NewClient(%q) took it", bad)
 		}
 	}
 	f := serve(t, nil)
 	for _, good := range []string{f.url, f.url + "/", strings.TrimPrefix(f.url, "http://")} {
-		client, err := NewClient(ClientConfig{URL: good})
+		client, err := client.New(client.Config{URL: good})
 		if err != nil {
 			t.Fatalf("NewClient(%q): %v", good, err)
 		}
@@ -199,7 +201,7 @@ func TestClientAddresses(t *testing.T) {
 	}
 }
 
-func isKind(err error, kind Kind) bool {
-	var failed *Error
+func isKind(err error, kind api.Kind) bool {
+	var failed *api.Error
 	return errors.As(err, &failed) && failed.Kind == kind
 }

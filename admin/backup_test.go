@@ -8,14 +8,15 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/settings"
-
 	"github.com/google/go-cmp/cmp"
+
+	"namesrv/admin/api"
+	"namesrv/internal/settings"
 )
 
 func TestSnapshotCalls(t *testing.T) {
 	f := serve(t, nil)
-	f.cluster.status = Status{Cluster: "u-1"}
+	f.cluster.status = api.Status{Cluster: "u-1"}
 	client, ctx := f.client(t, ""), t.Context()
 	got, err := client.SaveSnapshot(ctx)
 	if err != nil || string(got) != "tables\x00u-1" {
@@ -24,7 +25,7 @@ func TestSnapshotCalls(t *testing.T) {
 	if restored, err := client.RestoreSnapshot(ctx, "u-1", got, false); err != nil || restored.Addresses != len(got) || f.tables.restored[0] != string(got) {
 		t.Errorf("%+v, %v", restored, err)
 	}
-	if _, err := client.RestoreSnapshot(ctx, "u-2", got, false); !isKind(err, KindRefused) || !strings.Contains(err.Error(), "--force") || len(f.tables.restored) != 1 {
+	if _, err := client.RestoreSnapshot(ctx, "u-2", got, false); !isKind(err, api.KindRefused) || !strings.Contains(err.Error(), "--force") || len(f.tables.restored) != 1 {
 		t.Errorf("of another cluster: %v", err)
 	}
 	if _, err := client.RestoreSnapshot(ctx, "u-2", got, true); err != nil || len(f.tables.restored) != 2 {
@@ -35,8 +36,8 @@ func TestSnapshotCalls(t *testing.T) {
 			t.Errorf("no %q in:\n%s", part, f.log)
 		}
 	}
-	f.tables.err = ErrNoLeader
-	if _, err := client.SaveSnapshot(ctx); !errors.Is(err, ErrNoLeader) {
+	f.tables.err = api.ErrNoLeader
+	if _, err := client.SaveSnapshot(ctx); !errors.Is(err, api.ErrNoLeader) {
 		t.Errorf("without a leader: %v", err)
 	}
 }
@@ -45,7 +46,7 @@ func TestSnapshotCalls(t *testing.T) {
 // memory if it sent two complete backups at the same time.
 func TestSnapshotIsSentInParts(t *testing.T) {
 	f := serve(t, nil)
-	f.cluster.status = Status{Cluster: strings.Repeat("u", 1<<20)}
+	f.cluster.status = api.Status{Cluster: strings.Repeat("u", 1<<20)}
 	f.tables.saving = make(chan struct{})
 	defer close(f.tables.saving)
 	answer, err := (&http.Client{Timeout: 10 * time.Second}).Get(f.url + "/v1/snapshot")
@@ -61,11 +62,11 @@ func TestSnapshotIsSentInParts(t *testing.T) {
 func TestRefusalOfALargeSnapshotArrives(t *testing.T) {
 	large := make([]byte, 64<<20) // larger than all network buffers between client and server
 	f := serve(t, func(cfg *Config) { cfg.Token = "secret" })
-	f.cluster.status = Status{Cluster: "u-1"}
-	if _, err := f.client(t, "secret").RestoreSnapshot(t.Context(), "u-2", large, false); !isKind(err, KindRefused) {
+	f.cluster.status = api.Status{Cluster: "u-1"}
+	if _, err := f.client(t, "secret").RestoreSnapshot(t.Context(), "u-2", large, false); !isKind(err, api.KindRefused) {
 		t.Errorf("of another cluster: %v", err)
 	}
-	if _, err := f.client(t, "guess").RestoreSnapshot(t.Context(), "u-2", large, true); !isKind(err, KindUnauthorized) {
+	if _, err := f.client(t, "guess").RestoreSnapshot(t.Context(), "u-2", large, true); !isKind(err, api.KindUnauthorized) {
 		t.Errorf("without the token: %v", err)
 	}
 	if restored, err := f.client(t, "secret").RestoreSnapshot(t.Context(), "u-2", large, true); err != nil || restored.Addresses != len(large) {
@@ -75,10 +76,10 @@ func TestRefusalOfALargeSnapshotArrives(t *testing.T) {
 
 func TestSnapshotsAskForTheToken(t *testing.T) {
 	f := serve(t, func(cfg *Config) { cfg.Token = "secret" })
-	if _, err := f.client(t, "").SaveSnapshot(t.Context()); !isKind(err, KindUnauthorized) {
+	if _, err := f.client(t, "").SaveSnapshot(t.Context()); !isKind(err, api.KindUnauthorized) {
 		t.Errorf("save: %v", err)
 	}
-	if _, err := f.client(t, "").RestoreSnapshot(t.Context(), "", nil, true); !isKind(err, KindUnauthorized) || f.tables.restored != nil {
+	if _, err := f.client(t, "").RestoreSnapshot(t.Context(), "", nil, true); !isKind(err, api.KindUnauthorized) || f.tables.restored != nil {
 		t.Errorf("restore: %v", err)
 	}
 }
@@ -96,7 +97,7 @@ func TestConfigCalls(t *testing.T) {
 	if !strings.Contains(f.log.String(), "audit: set config: who=127.0.0.1:") || !strings.Contains(f.log.String(), `settings="a,b" result=done`) || strings.Contains(f.log.String(), "secret value") {
 		t.Errorf("audit:\n%s", f.log)
 	}
-	if err := client.SetSettings(ctx, nil); !isKind(err, KindBadRequest) {
+	if err := client.SetSettings(ctx, nil); !isKind(err, api.KindBadRequest) {
 		t.Errorf("nothing to set: %v", err)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"context"
 	"net/http"
 	"slices"
+
+	"namesrv/admin/api"
 )
 
 func (h *handler) status(r *http.Request) (any, error) {
@@ -18,7 +20,7 @@ func (h *handler) listKV(r *http.Request) (any, error) {
 	namespace := r.PathValue("ns")
 	values, found, err := h.Tables.ListKV(r.Context(), namespace)
 	if err == nil && !found {
-		err = failure(KindNotFound, "no namespace %q", namespace)
+		err = failure(api.KindNotFound, "no namespace %q", namespace)
 	}
 	return values, err
 }
@@ -27,18 +29,18 @@ func (h *handler) getKV(r *http.Request) (any, error) {
 	namespace, key := r.PathValue("ns"), r.PathValue("key")
 	value, found, err := h.Tables.GetKV(r.Context(), namespace, key)
 	if err == nil && !found {
-		err = failure(KindNotFound, "no key %q in namespace %q", key, namespace)
+		err = failure(api.KindNotFound, "no key %q in namespace %q", key, namespace)
 	}
 	return map[string]string{"namespace": namespace, "key": key, "value": value}, err // same fields as in the JSON of type KV
 }
 
 func (h *handler) putKV(r *http.Request) (any, error) {
-	var body putBody
+	var body api.PutBody
 	if err := decode(r, &body); err != nil {
 		return nil, err
 	}
 	if body.Value == nil {
-		return nil, failure(KindBadRequest, `the body has no "value"`)
+		return nil, failure(api.KindBadRequest, `the body has no "value"`)
 	}
 	return nil, h.Tables.PutKV(r.Context(), r.PathValue("ns"), r.PathValue("key"), *body.Value)
 }
@@ -51,7 +53,7 @@ func (h *handler) route(r *http.Request) (any, error) {
 	topic := r.PathValue("topic")
 	route, found, err := h.Tables.Route(r.Context(), topic)
 	if err == nil && !found {
-		err = failure(KindNotFound, "no route for topic %q", topic)
+		err = failure(api.KindNotFound, "no route for topic %q", topic)
 	}
 	return route, err
 }
@@ -62,7 +64,7 @@ func (h *handler) deleteTopic(r *http.Request) (any, error) {
 
 func (h *handler) brokers(r *http.Request) (any, error) {
 	brokers, err := h.Tables.Brokers(r.Context())
-	slices.SortStableFunc(brokers, func(a, b Broker) int {
+	slices.SortStableFunc(brokers, func(a, b api.Broker) int {
 		return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
 	})
 	return brokers, err
@@ -70,7 +72,7 @@ func (h *handler) brokers(r *http.Request) (any, error) {
 
 func (h *handler) restoreTopics(r *http.Request) (any, error) {
 	created, left, err := h.Tables.RestoreTopics(r.Context(), r.PathValue("name"))
-	return RestoredTopics{Created: created, Left: left}, err
+	return api.RestoredTopics{Created: created, Left: left}, err
 }
 
 func (h *handler) evict(r *http.Request) (any, error) {
@@ -89,7 +91,7 @@ func listCall[T any](getList func(context.Context) ([]T, error)) call {
 func countCall(changeBroker func(ctx context.Context, broker string) (int, error)) call {
 	return func(r *http.Request) (any, error) {
 		count, err := changeBroker(r.Context(), r.PathValue("name"))
-		return countBody{Count: count}, err
+		return api.CountBody{Count: count}, err
 	}
 }
 

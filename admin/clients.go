@@ -1,51 +1,11 @@
 package admin
 
 import (
-	"context"
 	"net/http"
-	"net/url"
 	"time"
+
+	"namesrv/admin/api"
 )
-
-// ClientList contains the programs that have asked the peers for routes.
-type ClientList struct {
-	Clients []RouteClient `json:"clients"`  // sorted by address
-	LeftOut int           `json:"left_out"` // number of further clients, because a peer lists only some thousand
-	Peers   []Watching    `json:"peers"`    // all peers, sorted by node ID
-}
-
-// RouteClient is a program that has asked a peer for routes. Programs that have disconnected share one RouteClient if
-// they had the same host, language and version.
-type RouteClient struct {
-	Address       string   `json:"address"` // HOST:PORT of the connection; behind a proxy also the address of the proxy
-	Language      string   `json:"language"`
-	Version       string   `json:"version"` // RocketMQ version that the program reports; "" if unknown
-	Peer          string   `json:"peer"`    // node ID of the peer that the program has asked
-	Connected     bool     `json:"connected"`
-	LastRequestMS int64    `json:"last_request_ms"` // milliseconds since the program last asked for one of the topics in Topics
-	Topics        []string `json:"topics"`          // topics for which it has asked, sorted; only those that the caller has selected
-	MoreTopics    int      `json:"more_topics"`     // number of further topics, because Topics contains at most 100
-}
-
-// Watching says since when a peer has recorded all programs that ask it for routes.
-type Watching struct {
-	Peer     string    `json:"peer"` // node ID
-	Answered bool      `json:"answered"`
-	Since    time.Time `json:"since"` // when the peer started, or when it last forgot requests to save memory; zero if it has not answered
-}
-
-// UnusedTopics contains the topics whose routes no client has requested within a period.
-type UnusedTopics struct {
-	Topics []string `json:"topics"` // sorted names of the unused topics; empty if Unsure is not empty
-	Unsure []Unsure `json:"unsure"` // peers that do not know all requests within the period
-}
-
-// Unsure is a peer that does not know all requests for routes within the requested period, for example because the
-// peer was restarted during this period. As long as there is such a peer, UnusedTopics names no topics.
-type Unsure struct {
-	Peer      string `json:"peer"`       // node ID
-	WatchedMS int64  `json:"watched_ms"` // time for which the peer knows all requests, in milliseconds; 0 if it has not answered
-}
 
 func (h *handler) clients(r *http.Request) (any, error) {
 	list, err := h.Tables.Clients(r.Context(), r.URL.Query().Get("topic"))
@@ -60,31 +20,14 @@ func (h *handler) unknownTopics(r *http.Request) (any, error) {
 func (h *handler) unusedTopics(r *http.Request) (any, error) {
 	period, err := time.ParseDuration(r.URL.Query().Get("period"))
 	if err != nil || period <= 0 {
-		return nil, failure(KindBadRequest, "period must be a duration, such as 168h")
+		return nil, failure(api.KindBadRequest, "period must be a duration, such as 168h")
 	}
 	unused, err := h.Tables.UnusedTopics(r.Context(), period)
 	unused.Topics, unused.Unsure = orEmpty(unused.Topics), orEmpty(unused.Unsure)
 	return unused, err
 }
 
-func withoutNil(list ClientList) ClientList {
+func withoutNil(list api.ClientList) api.ClientList {
 	list.Clients, list.Peers = orEmpty(list.Clients), orEmpty(list.Peers)
 	return list
-}
-
-// UnknownTopics returns the programs that have asked any peer for topics that do not exist, and the names of these
-// topics.
-func (c *Client) UnknownTopics(ctx context.Context) (ClientList, error) {
-	return get[ClientList](ctx, c, "unknown-topics")
-}
-
-// UnusedTopics returns the topics whose routes no client has requested from any peer within the given period.
-func (c *Client) UnusedTopics(ctx context.Context, period time.Duration) (UnusedTopics, error) {
-	return fetch[UnusedTopics](ctx, c, request{method: http.MethodGet, path: path("unused-topics") + "?period=" + period.String()})
-}
-
-// Clients returns the programs that have asked any peer for the route of a topic, or for any route if no topic is
-// given.
-func (c *Client) Clients(ctx context.Context, topic string) (ClientList, error) {
-	return fetch[ClientList](ctx, c, request{method: http.MethodGet, path: path("clients") + "?topic=" + url.QueryEscape(topic)})
 }

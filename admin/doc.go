@@ -1,5 +1,5 @@
-// Package admin contains the HTTP server of a peer and its client. The server has a JSON API for administrators, health
-// checks, metrics, and a list of name server addresses for brokers and clients.
+// Package admin serves the HTTP port of a peer: a JSON API for administrators, health checks, metrics, and a list of
+// name server addresses for brokers and clients. The JSON types are in admin/api, and the client is in admin/client.
 //
 // The package knows neither Raft nor the RocketMQ protocol. It declares what it needs as the interfaces [Cluster] and
 // [Tables]. It never retries a change: if an answer is lost, the caller must read the value to find out what happened.
@@ -8,7 +8,7 @@
 //
 // Each name is one segment of the path, with escapes: the key a/b in the namespace %RETRY%g is
 // /v1/kv/%25RETRY%25g/a%2Fb. A body is one JSON object. Unknown fields are refused. An error has a matching HTTP status and
-// the body {"error": text, "kind": word}, see [Kind]. An answer that may be outdated, because the peer has no leader, has
+// the body {"error": text, "kind": word}, see [api.Kind]. An answer that may be outdated, because the peer has no leader, has
 // the header Namesrv-Unconfirmed: true.
 //
 //	GET    /v1/members                    all members of the name server cluster
@@ -60,5 +60,5 @@
 //
 // # Concurrency
 //
-// Servers and clients may be used from any goroutine. Implementations of Cluster and Tables must allow that, too.
+// The handler may be used from any goroutine. Implementations of Cluster and Tables must allow that, too.
 package admin

@@ -5,78 +5,42 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-)
 
-// Kind is the reason for a failed API call in a form that programs can use.
-type Kind string
-
-// Kinds of errors.
-const (
-	KindBadRequest   Kind = "bad_request"
-	KindUnauthorized Kind = "unauthorized" // the token is missing or wrong
-	KindForbidden    Kind = "forbidden"    // a browser sent the request for a page of another site, or the server has no token and the request does not name localhost
-	KindNotFound     Kind = "not_found"
-	KindTooLarge     Kind = "too_large"
-	KindInternal     Kind = "internal"
-	KindNoLeader     Kind = "no_leader" // there is no leader, and nothing was changed
-	KindWaiting      Kind = "waiting"   // the peer waits until it is added to a cluster
-	KindBusy         Kind = "busy"      // the peer has too many requests or subscribers
-	KindRefused      Kind = "refused"   // the server refused the change, because it would do harm or makes no sense; nothing was changed
-	KindTimeout      Kind = "timeout"   // the time limit was exceeded; if the call was a change, it is unknown whether the change was made
+	"namesrv/admin/api"
 )
 
 // statuses contains the HTTP status for each kind of error.
-var statuses = map[Kind]int{
-	KindBadRequest:   http.StatusBadRequest,
-	KindUnauthorized: http.StatusUnauthorized,
-	KindForbidden:    http.StatusForbidden,
-	KindNotFound:     http.StatusNotFound,
-	KindTooLarge:     http.StatusRequestEntityTooLarge,
-	KindInternal:     http.StatusInternalServerError,
-	KindNoLeader:     http.StatusServiceUnavailable,
-	KindWaiting:      http.StatusServiceUnavailable,
-	KindBusy:         http.StatusServiceUnavailable,
-	KindRefused:      http.StatusConflict,
-	KindTimeout:      http.StatusGatewayTimeout,
-}
-
-// Error is an error that a server has returned.
-type Error struct {
-	Kind    Kind   `json:"kind"`
-	Message string `json:"error"`
-}
-
-// Error implements error.
-func (e *Error) Error() string { return e.Message }
-
-// Is lets callers use errors.Is to compare an error from a server with errors such as ErrNoLeader.
-func (e *Error) Is(target error) bool {
-	switch target {
-	case ErrNoLeader:
-		return e.Kind == KindNoLeader || e.Kind == KindWaiting
-	case context.DeadlineExceeded:
-		return e.Kind == KindTimeout
-	}
-	return false
+var statuses = map[api.Kind]int{
+	api.KindBadRequest:   http.StatusBadRequest,
+	api.KindUnauthorized: http.StatusUnauthorized,
+	api.KindForbidden:    http.StatusForbidden,
+	api.KindNotFound:     http.StatusNotFound,
+	api.KindTooLarge:     http.StatusRequestEntityTooLarge,
+	api.KindInternal:     http.StatusInternalServerError,
+	api.KindNoLeader:     http.StatusServiceUnavailable,
+	api.KindWaiting:      http.StatusServiceUnavailable,
+	api.KindBusy:         http.StatusServiceUnavailable,
+	api.KindRefused:      http.StatusConflict,
+	api.KindTimeout:      http.StatusGatewayTimeout,
 }
 
 // failure returns an Error of the given kind with a formatted message.
-func failure(kind Kind, format string, args ...any) *Error {
-	return &Error{Kind: kind, Message: fmt.Sprintf(format, args...)}
+func failure(kind api.Kind, format string, args ...any) *api.Error {
+	return &api.Error{Kind: kind, Message: fmt.Sprintf(format, args...)}
 }
 
 // asError converts any error to an Error, which has an HTTP status. Unknown errors have
 // KindInternal.
-func asError(err error) *Error {
-	var known *Error
+func asError(err error) *api.Error {
+	var known *api.Error
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &known):
 		return known
 	case errors.As(err, &tooLarge):
-		return failure(KindTooLarge, "the body is longer than %d bytes", tooLarge.Limit)
+		return failure(api.KindTooLarge, "the body is longer than %d bytes", tooLarge.Limit)
 	case errors.Is(err, context.DeadlineExceeded):
-		return failure(KindTimeout, "no answer in time: %v", err)
+		return failure(api.KindTimeout, "no answer in time: %v", err)
 	}
-	return failure(KindInternal, "%v", err)
+	return failure(api.KindInternal, "%v", err)
 }

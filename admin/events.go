@@ -1,32 +1,46 @@
 package admin
 
 import (
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
 	"time"
 
-	"namesrv/fsm/history"
+	"namesrv/admin/api"
 )
 
-// Event is one entry in the history of changes. It describes a change of the replicated tables.
-type Event struct {
-	Time time.Time `json:"time"` // time of the change, on the clock of the leader
-	history.Event
+// This API call returns a part of the history of changes.
+func (h *handler) events(r *http.Request) (any, error) {
+	filter, err := filterOf(r.URL.Query())
+	if err != nil {
+		return nil, err
+	}
+	found, err := h.Tables.Events(r.Context(), filter)
+	found.Events = orEmpty(found.Events)
+	return found, err
 }
 
-// EventFilter selects events from the history of changes. A field with the zero value excludes no events.
-type EventFilter struct {
-	After   uint64    // only events with a higher log index
-	Cluster string    // UUID of the cluster to which After belongs; "" means that of the peer
-	Since   time.Time // only events at this time or later
-	Topic   string    // only events that name this topic, and events that may be about it because their list of topics is incomplete
-	Broker  string    // only events about the broker group with this name
-	Kind    string    // only events of this kind
-	Limit   int       // maximum number of events; 0 means no limit. If there are more, events that name Topic take precedence, then newer ones
-}
-
-// Events is a part of the history of changes.
-type Events struct {
-	Cluster string  `json:"cluster"` // UUID of the cluster to which the log indexes belong
-	Index   uint64  `json:"index"`   // log index up to which these events are complete; as EventFilter.After, it selects later events
-	Reset   bool    `json:"reset"`   // whether events after EventFilter.After are missing from the history. The caller must then read the tables again, and ask for the events after Index
-	Events  []Event `json:"events"`  // selected events, oldest first
+// filterOf reads the event filter from the query of a URL. The parameter "after" is either the result of
+// Events.Position, or a Raft log index.
+func filterOf(query url.Values) (f api.EventFilter, err error) {
+	f = api.EventFilter{Topic: query.Get("topic"), Broker: query.Get("broker"), Kind: query.Get("kind")}
+	if after := query.Get("after"); after != "" {
+		at := strings.LastIndexByte(after, ':')
+		f.Cluster = after[:max(at, 0)]
+		if f.After, err = strconv.ParseUint(after[at+1:], 10, 64); err != nil {
+			return f, failure(api.KindBadRequest, "after=%s is no position: use the one of an earlier answer", after)
+		}
+	}
+	if since := query.Get("since"); since != "" {
+		if f.Since, err = time.Parse(time.RFC3339, since); err != nil {
+			return f, failure(api.KindBadRequest, "since=%s is no time like 2026-01-31T15:04:05Z", since)
+		}
+	}
+	if limit := query.Get("limit"); limit != "" {
+		if f.Limit, err = strconv.Atoi(limit); err != nil || f.Limit < 1 {
+			return f, failure(api.KindBadRequest, "limit=%s is no positive number", limit)
+		}
+	}
+	return f, nil
 }

@@ -3,7 +3,6 @@ package admin
 import (
 	"context"
 	"errors"
-	"namesrv/fsm/history"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -15,6 +14,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
+
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/fsm/history"
 )
 
 var errEnough = errors.New("enough")
@@ -22,9 +25,9 @@ var errEnough = errors.New("enough")
 // follow receives events that are newer than those in previous, until it has at least minimum events. It returns their
 // titles and the last message. After each message before the last one, it calls onMessage, so that the test can cause
 // further events.
-func follow(t *testing.T, client *Client, previous Events, minimum int, onMessage func()) (titles []string, last Events) {
+func follow(t *testing.T, client *client.Client, previous api.Events, minimum int, onMessage func()) (titles []string, last api.Events) {
 	t.Helper()
-	err := client.FollowEvents(t.Context(), EventFilter{Cluster: previous.Cluster, After: previous.Index}, time.Minute, func(found Events) error {
+	err := client.FollowEvents(t.Context(), api.EventFilter{Cluster: previous.Cluster, After: previous.Index}, time.Minute, func(found api.Events) error {
 		for _, e := range found.Events {
 			titles = append(titles, e.Title)
 		}
@@ -51,7 +54,7 @@ func TestSubscriberContinuesElsewhere(t *testing.T) {
 	both(3, 1)
 	both(4, 3*streamBatch)
 	both(5, 1)
-	first, at := follow(t, f.client(t, ""), Events{}, 1, func() {})
+	first, at := follow(t, f.client(t, ""), api.Events{}, 1, func() {})
 	if at.Index != 4 || len(first) != 1+3*streamBatch {
 		t.Fatalf("%d events up to log index %d: the events of one log entry must stay together", len(first), at.Index)
 	}
@@ -64,8 +67,8 @@ func TestSubscriberContinuesElsewhere(t *testing.T) {
 func TestPositionOfAnotherCluster(t *testing.T) {
 	f := serve(t, nil)
 	f.tables.add(3, 1)
-	got, err := f.client(t, "").Events(t.Context(), EventFilter{Cluster: "u0", After: 1000})
-	if want := (Events{Cluster: "u1", Index: 3, Reset: true, Events: []Event{}}); err != nil || cmp.Diff(want, got) != "" {
+	got, err := f.client(t, "").Events(t.Context(), api.EventFilter{Cluster: "u0", After: 1000})
+	if want := (api.Events{Cluster: "u1", Index: 3, Reset: true, Events: []api.Event{}}); err != nil || cmp.Diff(want, got) != "" {
 		t.Errorf("%+v, %v", got, err)
 	}
 }
@@ -94,7 +97,7 @@ func TestSubscribersLeaveRoom(t *testing.T) {
 	for range 2 * maxConns {
 		connected := make(chan struct{})
 		go func() {
-			ended <- f.client(t, "").FollowEvents(context.WithoutCancel(t.Context()), EventFilter{}, time.Minute, func(Events) error {
+			ended <- f.client(t, "").FollowEvents(context.WithoutCancel(t.Context()), api.EventFilter{}, time.Minute, func(api.Events) error {
 				close(connected)
 				return nil
 			})
@@ -114,7 +117,7 @@ func TestSubscribersLeaveRoom(t *testing.T) {
 		t.Error(err)
 	}
 	for range 2 * maxConns {
-		if err := <-ended; !errors.Is(err, ErrUnreachable) {
+		if err := <-ended; !errors.Is(err, client.ErrUnreachable) {
 			t.Error(err)
 		}
 	}
@@ -124,7 +127,7 @@ func TestSubscribersLeaveRoom(t *testing.T) {
 }
 
 func TestQueryOfFilter(t *testing.T) {
-	want := EventFilter{After: 7, Cluster: "u1", Since: time.Unix(1_700_000_000, 0).UTC(), Topic: "a&b", Broker: "b", Kind: history.KV, Limit: 3}
+	want := api.EventFilter{After: 7, Cluster: "u1", Since: time.Unix(1_700_000_000, 0).UTC(), Topic: "a&b", Broker: "b", Kind: history.KV, Limit: 3}
 	f := serve(t, nil)
 	if _, err := f.client(t, "").Events(t.Context(), want); err != nil {
 		t.Fatal(err)
@@ -154,14 +157,14 @@ func (c slowClient) Write(p []byte) (int, error) {
 // still request a list of events.
 func TestOldEventsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cfg := Config{Tables: &fakeTables{events: []Event{{Event: history.Event{Index: 1}}}}, Cluster: &fakeCluster{}, Timeout: time.Hour,
+		cfg := Config{Tables: &fakeTables{events: []api.Event{{Event: history.Event{Index: 1}}}}, Cluster: &fakeCluster{}, Timeout: time.Hour,
 			Translate: func(err error) error { return err },
 			Reading:   func(ctx context.Context, _ func()) context.Context { return ctx }}
 		h := &handler{Config: cfg, backlogs: make(chan struct{}, maxBacklogs), lists: make(chan struct{}, maxLists)}
 		var reached atomic.Int32
 		reads := make(chan struct{})
 		for range maxBacklogs + 2 {
-			go h.sendBacklog(t.Context(), newStream(slowClient{httptest.NewRecorder(), &reached, reads}), EventFilter{})
+			go h.sendBacklog(t.Context(), newStream(slowClient{httptest.NewRecorder(), &reached, reads}), api.EventFilter{})
 		}
 		synctest.Wait()
 		list := httptest.NewRecorder()
@@ -182,25 +185,25 @@ func TestOldEventsTakeTurns(t *testing.T) {
 // TestSubscribersShareMessages promises that events are read from the history and encoded only once if several
 // subscribers wait for the same events.
 func TestSubscribersShareMessages(t *testing.T) {
-	tables := &fakeTables{events: []Event{{Event: history.Event{Index: 5, Title: "first"}}}, changed: make(chan struct{})}
+	tables := &fakeTables{events: []api.Event{{Event: history.Event{Index: 5, Title: "first"}}}, changed: make(chan struct{})}
 	h := &handler{Config: Config{Tables: tables}}
-	send := func(filter EventFilter) string {
+	send := func(filter api.EventFilter) string {
 		out := httptest.NewRecorder()
 		if events, ok := h.sendNew(newStream(out), tables.Changed(), filter); !ok || events.Index < 5 {
 			t.Errorf("index %d, connected %t", events.Index, ok)
 		}
 		return out.Body.String()
 	}
-	first := send(EventFilter{After: 4})
-	tables.filter = EventFilter{}
-	if again := send(EventFilter{After: 4}); !strings.Contains(first, "first") || again != first || tables.filter.After != 0 {
+	first := send(api.EventFilter{After: 4})
+	tables.filter = api.EventFilter{}
+	if again := send(api.EventFilter{After: 4}); !strings.Contains(first, "first") || again != first || tables.filter.After != 0 {
 		t.Errorf("%q, then %q after reading with %+v", first, again, tables.filter)
 	}
-	if next := send(EventFilter{After: 5}); next != "" {
+	if next := send(api.EventFilter{After: 5}); next != "" {
 		t.Errorf("%q without new events", next)
 	}
 	tables.add(6, 1)
-	if next := send(EventFilter{After: 5}); strings.Contains(next, "first") || !strings.Contains(next, "6/0") {
+	if next := send(api.EventFilter{After: 5}); strings.Contains(next, "first") || !strings.Contains(next, "6/0") {
 		t.Errorf("%q after event 6", next)
 	}
 }

@@ -9,13 +9,11 @@ import (
 	"reflect"
 	"strings"
 	"time"
+
+	"namesrv/admin/api"
 )
 
-// eventStream is the media type of server-sent events.
-const eventStream = "text/event-stream"
-
 const (
-	streamPause   = 15 * time.Second // interval of messages without events, which let client and server notice a broken connection
 	streamTimeout = 30 * time.Second // time limit for sending one message; a subscriber that reads more slowly is disconnected
 	streamBatch   = 100              // maximum number of events in one message; more are possible only if one log entry has caused them
 	maxBacklogs   = 8                // maximum number of subscribers that receive events of the past at the same time; each can need 10 MB of memory for them
@@ -23,7 +21,7 @@ const (
 
 // wantsStream reports whether the client asks for a stream of server-sent events.
 func wantsStream(r *http.Request) bool {
-	return strings.Contains(r.Header.Get("Accept"), eventStream)
+	return strings.Contains(r.Header.Get("Accept"), api.EventStream)
 }
 
 // streamEvents sends the events that the request selects: first those that the history already contains, and then
@@ -47,7 +45,7 @@ func (h *handler) streamEvents(w http.ResponseWriter, r *http.Request) {
 	filter, err := filterOf(r.URL.Query())
 	if err == nil {
 		_, err = h.run(w, r.WithContext(h.Reading(r.Context(), func() {})), h.Timeout, func(r *http.Request) (any, error) {
-			return h.Tables.Events(r.Context(), EventFilter{Limit: 1}) // this call waits until the peer knows all events
+			return h.Tables.Events(r.Context(), api.EventFilter{Limit: 1}) // this call waits until the peer knows all events
 		})
 	}
 	if err != nil {
@@ -58,11 +56,11 @@ func (h *handler) streamEvents(w http.ResponseWriter, r *http.Request) {
 }
 
 // subscribe sends events until ctx ends or the client is gone.
-func (h *handler) subscribe(ctx context.Context, out *stream, filter EventFilter) {
+func (h *handler) subscribe(ctx context.Context, out *stream, filter api.EventFilter) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var last Events // what the client has got last, without the list of events
-	sent := func(events Events, ok bool) {
+	var last api.Events // what the client has got last, without the list of events
+	sent := func(events api.Events, ok bool) {
 		if !ok {
 			cancel()
 		}
@@ -77,7 +75,7 @@ func (h *handler) subscribe(ctx context.Context, out *stream, filter EventFilter
 	s.sendNew()
 	for ctx.Err() == nil {
 		select {
-		case <-time.After(streamPause):
+		case <-time.After(api.StreamPause):
 			s.mu.Lock()
 			sent(last, out.sendPosition(last))
 			s.mu.Unlock()
@@ -89,11 +87,11 @@ func (h *handler) subscribe(ctx context.Context, out *stream, filter EventFilter
 }
 
 // sendBacklog sends the events that the history already contains. It returns false if the client is gone.
-func (h *handler) sendBacklog(ctx context.Context, out *stream, filter EventFilter) (Events, bool) {
+func (h *handler) sendBacklog(ctx context.Context, out *stream, filter api.EventFilter) (api.Events, bool) {
 	select {
 	case h.backlogs <- struct{}{}:
 	case <-ctx.Done():
-		return Events{}, false
+		return api.Events{}, false
 	}
 	defer func() { <-h.backlogs }()
 	events := h.Tables.NewEvents(filter)
@@ -109,17 +107,17 @@ type stream struct {
 func newStream(w http.ResponseWriter) *stream {
 	s := &stream{w: w, control: http.NewResponseController(w)}
 	_ = s.control.SetReadDeadline(time.Time{}) // the server would otherwise end the request after its timeout
-	w.Header().Set("Content-Type", eventStream)
+	w.Header().Set("Content-Type", api.EventStream)
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Accel-Buffering", "no") // asks proxies to pass each event on immediately
 	return s
 }
 
 // send writes events in messages of limited size. It returns false if the client is gone.
-func (s *stream) send(events Events) bool {
+func (s *stream) send(events api.Events) bool {
 	for {
-		part, rest := events.split()
-		if !s.write(part.writeMessage) {
+		part, rest := split(events)
+		if !s.write(func(w io.Writer) error { return writeMessage(w, part) }) {
 			return false
 		}
 		if len(rest.Events) == 0 {
@@ -131,7 +129,7 @@ func (s *stream) send(events Events) bool {
 
 // sendPosition writes a message without events. It only contains the id with which the client can continue later. The
 // server regularly sends such messages to find out whether the client is still there.
-func (s *stream) sendPosition(events Events) bool {
+func (s *stream) sendPosition(events api.Events) bool {
 	return s.write(func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "id: %s\n\n", events.Position())
 		return err
@@ -145,19 +143,19 @@ func (s *stream) write(message func(io.Writer) error) bool {
 }
 
 // writeMessage writes all events in e as a single message in the format of server-sent events.
-func (e Events) writeMessage(w io.Writer) error {
+func writeMessage(w io.Writer, e api.Events) error {
 	_, _ = fmt.Fprintf(w, "id: %s\ndata: ", e.Position()) // ignore the error, because the next write returns it again
-	err := e.write(w)
+	err := writeEvents(w, e)
 	if err == nil {
 		_, err = io.WriteString(w, "\n")
 	}
 	return err
 }
 
-// write writes the events as one line of JSON.
-func (e Events) write(w io.Writer) error {
+// writeEvents writes the events as one line of JSON.
+func writeEvents(w io.Writer, e api.Events) error {
 	frame := e
-	frame.Events = []Event{}
+	frame.Events = []api.Event{}
 	text, err := encode(frame)
 	if err != nil {
 		return err
@@ -172,7 +170,7 @@ func (e Events) write(w io.Writer) error {
 // split divides the events into those for the next message and the rest. All events of one Raft log entry stay in the
 // same message. A client that connects again continues after the log index of its last message, and would otherwise
 // miss the remaining events of this entry.
-func (e Events) split() (first, rest Events) {
+func split(e api.Events) (first, rest api.Events) {
 	at := min(len(e.Events), streamBatch)
 	for at > 0 && at < len(e.Events) && e.Events[at].Index == e.Events[at-1].Index {
 		at++

@@ -18,6 +18,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
 
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 	"namesrv/findings"
 	"namesrv/fsm/history"
 	"namesrv/internal/membership"
@@ -30,7 +32,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 type fakeCluster struct {
 	lastKnown bool
 	members   []membership.Member
-	status    Status
+	status    api.Status
 	notReady  []string
 	err       error
 
@@ -38,7 +40,7 @@ type fakeCluster struct {
 }
 
 func (f *fakeCluster) Members(context.Context) ([]membership.Member, error) { return f.members, f.err }
-func (f *fakeCluster) Status(context.Context) (Status, error)               { return f.status, f.err }
+func (f *fakeCluster) Status(context.Context) (api.Status, error)           { return f.status, f.err }
 func (f *fakeCluster) Findings(context.Context) ([]findings.Finding, error) {
 	return []findings.Finding{{Rule: "no-master", Title: "Broker b has no master"}}, f.err
 }
@@ -65,7 +67,7 @@ type fakeTables struct {
 	mu      sync.Mutex // guards the fields below
 	kv      map[string]map[string]string
 	deleted []string
-	brokers []Broker
+	brokers []api.Broker
 	route   string
 	err     error
 	block   bool
@@ -73,9 +75,9 @@ type fakeTables struct {
 	set      map[string]string
 	restored []string
 
-	filter  EventFilter   // filter of the last call of NewEvents
-	events  []Event       // history of the cluster "u1"
-	changed chan struct{} // closed when events changes
+	filter  api.EventFilter // filter of the last call of NewEvents
+	events  []api.Event     // history of the cluster "u1"
+	changed chan struct{}   // closed when events changes
 
 	saving chan struct{} // if not nil, SaveSnapshot waits until this channel is closed
 }
@@ -122,8 +124,8 @@ func (f *fakeTables) ListKV(ctx context.Context, ns string) (map[string]string, 
 	return values, ok, f.fail(ctx)
 }
 
-func (f *fakeTables) ReplicaGroups(ctx context.Context) ([]ReplicaGroup, error) {
-	return []ReplicaGroup{{Name: "b", Master: 1}}, f.fail(ctx)
+func (f *fakeTables) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
+	return []api.ReplicaGroup{{Name: "b", Master: 1}}, f.fail(ctx)
 }
 
 func (f *fakeTables) ElectMaster(ctx context.Context, _ string, _ int64) error { return f.fail(ctx) }
@@ -145,11 +147,13 @@ func (f *fakeTables) DeleteTopic(ctx context.Context, topic, cluster string) err
 	return f.fail(ctx)
 }
 
-func (f *fakeTables) Clients(_ context.Context, topic string) (ClientList, error) {
-	return ClientList{Clients: []RouteClient{{Address: "10.0.0.7:4242", Topics: []string{topic}}}}, nil
+func (f *fakeTables) Clients(_ context.Context, topic string) (api.ClientList, error) {
+	return api.ClientList{Clients: []api.RouteClient{{Address: "10.0.0.7:4242", Topics: []string{topic}}}}, nil
 }
 
-func (f *fakeTables) Brokers(ctx context.Context) ([]Broker, error) { return f.brokers, f.fail(ctx) }
+func (f *fakeTables) Brokers(ctx context.Context) ([]api.Broker, error) {
+	return f.brokers, f.fail(ctx)
+}
 
 func (f *fakeTables) RestoreTopics(ctx context.Context, broker string) (created, left int, err error) {
 	return len(broker), 1, f.fail(ctx)
@@ -159,17 +163,19 @@ func (f *fakeTables) ForgetLostTopics(ctx context.Context, broker string) (int, 
 	return len(broker), f.fail(ctx)
 }
 
-func (f *fakeTables) UnknownTopics(context.Context) (ClientList, error) { return ClientList{}, nil }
+func (f *fakeTables) UnknownTopics(context.Context) (api.ClientList, error) {
+	return api.ClientList{}, nil
+}
 
-func (f *fakeTables) UnusedTopics(context.Context, time.Duration) (UnusedTopics, error) {
-	return UnusedTopics{}, nil
+func (f *fakeTables) UnusedTopics(context.Context, time.Duration) (api.UnusedTopics, error) {
+	return api.UnusedTopics{}, nil
 }
 
 func (f *fakeTables) Drain(ctx context.Context, _ string) (uint64, error) { return 7, f.fail(ctx) }
 func (f *fakeTables) Undrain(ctx context.Context, _ string) error         { return f.fail(ctx) }
 
-func (f *fakeTables) Writers(ctx context.Context, _ string, index uint64) (Writers, error) {
-	return Writers{Clients: int(index)}, f.fail(ctx)
+func (f *fakeTables) Writers(ctx context.Context, _ string, index uint64) (api.Writers, error) {
+	return api.Writers{Clients: int(index)}, f.fail(ctx)
 }
 
 func (f *fakeTables) WipeWrite(ctx context.Context, broker string) (int, error) {
@@ -180,8 +186,8 @@ func (f *fakeTables) AddWrite(ctx context.Context, broker string) (int, error) {
 	return -len(broker), f.fail(ctx)
 }
 
-func (f *fakeTables) Evict(ctx context.Context, address, broker string) ([]Broker, error) {
-	return []Broker{{Name: broker, Address: address}}, f.fail(ctx)
+func (f *fakeTables) Evict(ctx context.Context, address, broker string) ([]api.Broker, error) {
+	return []api.Broker{{Name: broker, Address: address}}, f.fail(ctx)
 }
 
 func (f *fakeTables) AllKV(ctx context.Context) (map[string]map[string]string, error) {
@@ -197,15 +203,15 @@ func (f *fakeTables) SetSettings(ctx context.Context, changes map[string]string)
 	return f.fail(ctx)
 }
 
-func (f *fakeTables) Events(ctx context.Context, filter EventFilter) (Events, error) {
+func (f *fakeTables) Events(ctx context.Context, filter api.EventFilter) (api.Events, error) {
 	return f.NewEvents(filter), f.fail(ctx)
 }
 
-func (f *fakeTables) NewEvents(filter EventFilter) Events {
+func (f *fakeTables) NewEvents(filter api.EventFilter) api.Events {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.filter = filter
-	found := Events{Cluster: "u1", Index: filter.After}
+	found := api.Events{Cluster: "u1", Index: filter.After}
 	if filter.Cluster != "" && filter.Cluster != "u1" {
 		found.Index, found.Reset = 0, true
 	}
@@ -229,7 +235,7 @@ func (f *fakeTables) add(index uint64, count int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for i := range count {
-		f.events = append(f.events, Event{Event: history.Event{Index: index, Title: fmt.Sprint(index, "/", i)}})
+		f.events = append(f.events, api.Event{Event: history.Event{Index: index, Title: fmt.Sprint(index, "/", i)}})
 	}
 	close(f.changed)
 	f.changed = make(chan struct{})
@@ -246,9 +252,9 @@ func (f *fakeTables) SaveSnapshot(ctx context.Context, cluster string, to io.Wri
 	return 7, err
 }
 
-func (f *fakeTables) RestoreSnapshot(ctx context.Context, data []byte) (Restored, error) {
+func (f *fakeTables) RestoreSnapshot(ctx context.Context, data []byte) (api.Restored, error) {
 	f.restored = append(f.restored, string(data))
-	return Restored{Addresses: len(data)}, f.fail(ctx)
+	return api.Restored{Addresses: len(data)}, f.fail(ctx)
 }
 
 // fixture is a running HTTP server with a fake cluster, fake tables and a log in memory.
@@ -280,8 +286,8 @@ func (l *logText) String() string {
 func testConfig(cluster Cluster, tables Tables) Config {
 	return Config{Cluster: cluster, Tables: tables, Gatherer: prometheus.NewRegistry(), Pages: http.NotFoundHandler(), Timeout: 5 * time.Second,
 		Translate: func(err error) error {
-			if errors.Is(err, ErrNoLeader) {
-				return failure(KindNoLeader, "%v", err)
+			if errors.Is(err, api.ErrNoLeader) {
+				return failure(api.KindNoLeader, "%v", err)
 			}
 			return err
 		},
@@ -314,9 +320,9 @@ func serve(t *testing.T, modifyConfig func(*Config)) *fixture {
 	return f
 }
 
-func (f *fixture) client(t *testing.T, token string) *Client {
+func (f *fixture) client(t *testing.T, token string) *client.Client {
 	t.Helper()
-	client, err := NewClient(ClientConfig{URL: f.url, Token: token})
+	client, err := client.New(client.Config{URL: f.url, Token: token})
 	if err != nil {
 		t.Fatalf("NewClient: %v", err)
 	}

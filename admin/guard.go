@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/internal/membership"
 )
 
@@ -20,7 +21,7 @@ func (h *handler) localOnly(next http.Handler) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !namesLoopback(r) {
-			h.deny(w, r, failure(KindForbidden,
+			h.deny(w, r, failure(api.KindForbidden,
 				"refused: the request is for host %q, and a server without a token answers only to localhost and 127.0.0.1: "+
 					"use one of them, or start the server with --admin-token-file", r.Host))
 			return
@@ -35,10 +36,10 @@ func (h *handler) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case fromOtherSite(r):
-			h.deny(w, r, failure(KindForbidden, "refused: the request comes from a page of another site"))
+			h.deny(w, r, failure(api.KindForbidden, "refused: the request comes from a page of another site"))
 		case !h.authorized(r):
 			w.Header().Set("WWW-Authenticate", "Bearer")
-			h.deny(w, r, failure(KindUnauthorized, "the token is missing or wrong"))
+			h.deny(w, r, failure(api.KindUnauthorized, "the token is missing or wrong"))
 		default:
 			next.ServeHTTP(w, r)
 		}
@@ -58,7 +59,7 @@ func (h *handler) authorized(r *http.Request) bool {
 
 // deny answers a request with an error. It logs denied changes, but only one a minute for each client and reason,
 // because a client can repeat them as fast as it likes.
-func (h *handler) deny(w http.ResponseWriter, r *http.Request, why *Error) {
+func (h *handler) deny(w http.ResponseWriter, r *http.Request, why *api.Error) {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
 	if r.Method != http.MethodGet && r.Method != http.MethodHead && h.denied.Allow(host+" "+string(why.Kind)) {
 		h.audit.Info("change denied", "who", r.RemoteAddr, "call", r.Method+" "+r.URL.EscapedPath(), "result", string(why.Kind), "error", why.Message)
@@ -101,13 +102,13 @@ func (h *handler) resultOf(ctx context.Context, answer any, err error) []any {
 	}
 	result := []any{"result", "done"}
 	switch done := answer.(type) {
-	case countBody:
+	case api.CountBody:
 		result = []any{"topics", done.Count, "result", "done"}
 	case membership.Change:
 		result = []any{"member", done.Member, "voters", done.VotersAfter, "result", done.Outcome}
-	case RestoredTopics:
+	case api.RestoredTopics:
 		result = []any{"topics", done.Created, "left", done.Left, "result", "done"}
-	case Restored:
+	case api.Restored:
 		result = []any{"addresses", done.Addresses, "result", "done"}
 	}
 	if status, err := h.Cluster.Status(ctx); err == nil {

@@ -18,13 +18,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"namesrv/admin/api"
 	"namesrv/internal/loglimit"
 )
 
 const (
 	memberTimeout  = 30 * time.Second // time limit for changes of the cluster membership, which may need a new leader first
 	restoreTimeout = 20 * time.Second // time limit for creating topics at a broker
-	maxBody        = 4 << 20          // size limit for a request body in bytes; enough for the longest KV value
 	maxScrapes     = 4                // maximum number of concurrent requests for /metrics
 )
 
@@ -131,7 +131,7 @@ func (h *handler) api() http.Handler {
 	mux.Handle("POST /v1/replicas/{name}/master/{id}", h.changeHandler("elect master", h.electMaster))
 	mux.Handle("DELETE /v1/replicas/{name}", h.changeHandler("clean brokers", h.cleanReplicas))
 	mux.HandleFunc("/v1/", func(w http.ResponseWriter, r *http.Request) {
-		fail(w, failure(KindNotFound, "no such call: %s %s", r.Method, r.URL.EscapedPath()))
+		fail(w, failure(api.KindNotFound, "no such call: %s %s", r.Method, r.URL.EscapedPath()))
 	})
 	return mux
 }
@@ -153,10 +153,10 @@ func (h *handler) run(w http.ResponseWriter, r *http.Request, limit time.Duratio
 	ctx, cancel := context.WithTimeout(r.Context(), limit)
 	defer cancel()
 	r = r.WithContext(ctx)
-	r.Body = http.MaxBytesReader(w, r.Body, maxBody)
+	r.Body = http.MaxBytesReader(w, r.Body, api.MaxBody)
 	for _, name := range []string{"ns", "key", "topic", "name", "address", "id"} {
 		if !utf8.ValidString(r.PathValue(name)) {
-			return nil, failure(KindBadRequest, "a name in the path is not valid UTF-8")
+			return nil, failure(api.KindBadRequest, "a name in the path is not valid UTF-8")
 		}
 	}
 	answer, err := do(r)
@@ -174,7 +174,7 @@ func respond(w http.ResponseWriter, answer any, err error) {
 	}
 }
 
-func fail(w http.ResponseWriter, err *Error) {
+func fail(w http.ResponseWriter, err *api.Error) {
 	writeJSON(w, statuses[err.Kind], err)
 }
 
@@ -187,8 +187,8 @@ func writeJSON(w http.ResponseWriter, status int, value any) {
 		_, _ = w.Write(append(slices.Clip(encoded), '\n'))
 		return
 	}
-	if events, ok := value.(Events); ok {
-		_ = events.write(w)
+	if events, ok := value.(api.Events); ok {
+		_ = writeEvents(w, events)
 		return
 	}
 	if writeValue(w, reflect.ValueOf(value)) == nil {
@@ -204,7 +204,7 @@ func decode(r *http.Request, into any) error {
 		return badBody(err)
 	}
 	if _, err := body.Token(); !errors.Is(err, io.EOF) {
-		return failure(KindBadRequest, "the body holds more than one JSON value")
+		return failure(api.KindBadRequest, "the body holds more than one JSON value")
 	}
 	return nil
 }
@@ -214,5 +214,5 @@ func badBody(err error) error {
 	if errors.As(err, &tooLarge) {
 		return err
 	}
-	return failure(KindBadRequest, "the body is not what this call takes: %v", err)
+	return failure(api.KindBadRequest, "the body is not what this call takes: %v", err)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/admin/api"
 	"namesrv/internal/membership"
 )
 
@@ -14,17 +15,8 @@ import (
 // entries behind.
 const lagLimit = 1000
 
-// Health describes whether the cluster works and would survive the loss of a member.
-type Health struct {
-	Healthy  bool     `json:"healthy"`
-	Leader   string   `json:"leader"`   // node ID of the leader; "" if unknown
-	Reasons  []string `json:"reasons"`  // problems that make the cluster unhealthy; empty if it is healthy
-	Warnings []string `json:"warnings"` // problems that do not make the cluster unhealthy yet
-
-	Voters    int `json:"voters"`
-	Reachable int `json:"reachable"` // number of voters that have answered a status request
-	Majority  int `json:"majority"`  // number of voters that a quorum needs
-}
+// healthReport is an api.Health with the methods that fill it.
+type healthReport api.Health
 
 func (h *handler) health(r *http.Request) (any, error) {
 	status, err := h.Cluster.Status(r.Context())
@@ -32,9 +24,9 @@ func (h *handler) health(r *http.Request) (any, error) {
 		return nil, err
 	}
 	members, err := h.Cluster.Members(r.Context())
-	var failed *Error
-	if err = h.Translate(err); errors.As(err, &failed) && failed.Kind == KindWaiting {
-		return Health{Reasons: []string{failed.Message}, Warnings: []string{}}, nil
+	var failed *api.Error
+	if err = h.Translate(err); errors.As(err, &failed) && failed.Kind == api.KindWaiting {
+		return api.Health{Reasons: []string{failed.Message}, Warnings: []string{}}, nil
 	}
 	health := healthOf(status, members)
 	if err != nil {
@@ -46,18 +38,18 @@ func (h *handler) health(r *http.Request) (any, error) {
 	return health, nil
 }
 
-func (h *Health) complain(format string, args ...any) {
+func (h *healthReport) complain(format string, args ...any) {
 	h.Reasons = append(h.Reasons, fmt.Sprintf(format, args...))
 	h.Healthy = false
 }
 
-func (h *Health) warn(format string, args ...any) {
+func (h *healthReport) warn(format string, args ...any) {
 	h.Warnings = append(h.Warnings, fmt.Sprintf(format, args...))
 }
 
 // healthOf returns the health of the cluster, based on what one peer knows about its members.
-func healthOf(status Status, members []membership.Member) Health {
-	h := Health{Healthy: true, Leader: status.Leader, Reasons: []string{}, Warnings: []string{}}
+func healthOf(status api.Status, members []membership.Member) healthReport {
+	h := healthReport{Healthy: true, Leader: status.Leader, Reasons: []string{}, Warnings: []string{}}
 	if status.Leader == "" {
 		h.complain("no leader is known to %s", status.ID)
 	}
@@ -99,7 +91,7 @@ func sizeWarnings(voters int) []string {
 
 // addMember takes one member into account for the health of the cluster: it counts voters, and adds a reason or a
 // warning if the member has a problem.
-func (h *Health) addMember(from string, m membership.Member) {
+func (h *healthReport) addMember(from string, m membership.Member) {
 	if m.Voter {
 		h.Voters++
 		if m.Reachable {

@@ -11,6 +11,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
+
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 )
 
 // send sends one HTTP request and returns the status and the body of the answer.
@@ -40,21 +43,21 @@ func TestBadInput(t *testing.T) {
 	tests := []struct {
 		name, method, path, body string
 		status                   int
-		kind                     Kind
+		kind                     api.Kind
 	}{
-		{"no body", "PUT", "/v1/kv/a/b", "", 400, KindBadRequest},
-		{"not JSON", "PUT", "/v1/kv/a/b", "value=1", 400, KindBadRequest},
-		{"no value", "PUT", "/v1/kv/a/b", "{}", 400, KindBadRequest},
-		{"null", "PUT", "/v1/kv/a/b", `{"value":null}`, 400, KindBadRequest},
-		{"a number", "PUT", "/v1/kv/a/b", `{"value":1}`, 400, KindBadRequest},
-		{"an unknown member", "PUT", "/v1/kv/a/b", `{"value":"1","ttl":1}`, 400, KindBadRequest},
-		{"two values", "PUT", "/v1/kv/a/b", `{"value":"1"}{"value":"2"}`, 400, KindBadRequest},
-		{"too long", "PUT", "/v1/kv/a/b", `{"value":"` + strings.Repeat("x", maxBody) + `"}`, 413, KindTooLarge},
-		{"not UTF-8", "PUT", "/v1/kv/a/%FF", `{"value":"1"}`, 400, KindBadRequest},
-		{"wrong method", "POST", "/v1/status", "", 404, KindNotFound},
-		{"join without an address", "POST", "/v1/members", `{"id":"n4"}`, 400, KindBadRequest},
-		{"a switch that is none", "DELETE", "/v1/members/n4?force=maybe", "", 400, KindBadRequest},
-		{"unknown call", "GET", "/v1/nothing", "", 404, KindNotFound},
+		{"no body", "PUT", "/v1/kv/a/b", "", 400, api.KindBadRequest},
+		{"not JSON", "PUT", "/v1/kv/a/b", "value=1", 400, api.KindBadRequest},
+		{"no value", "PUT", "/v1/kv/a/b", "{}", 400, api.KindBadRequest},
+		{"null", "PUT", "/v1/kv/a/b", `{"value":null}`, 400, api.KindBadRequest},
+		{"a number", "PUT", "/v1/kv/a/b", `{"value":1}`, 400, api.KindBadRequest},
+		{"an unknown member", "PUT", "/v1/kv/a/b", `{"value":"1","ttl":1}`, 400, api.KindBadRequest},
+		{"two values", "PUT", "/v1/kv/a/b", `{"value":"1"}{"value":"2"}`, 400, api.KindBadRequest},
+		{"too long", "PUT", "/v1/kv/a/b", `{"value":"` + strings.Repeat("x", api.MaxBody) + `"}`, 413, api.KindTooLarge},
+		{"not UTF-8", "PUT", "/v1/kv/a/%FF", `{"value":"1"}`, 400, api.KindBadRequest},
+		{"wrong method", "POST", "/v1/status", "", 404, api.KindNotFound},
+		{"join without an address", "POST", "/v1/members", `{"id":"n4"}`, 400, api.KindBadRequest},
+		{"a switch that is none", "DELETE", "/v1/members/n4?force=maybe", "", 400, api.KindBadRequest},
+		{"unknown call", "GET", "/v1/nothing", "", 404, api.KindNotFound},
 	}
 	f := serve(t, nil)
 	for _, tc := range tests {
@@ -101,7 +104,7 @@ func TestToken(t *testing.T) {
 	f := serve(t, func(cfg *Config) { cfg.Token = "secret" })
 	for name, token := range map[string]string{"none": "", "wrong": "secreT", "longer": "secret1", "shorter": "secre"} {
 		err := f.client(t, token).PutKV(t.Context(), "ns", "k", "v")
-		if !isKind(err, KindUnauthorized) {
+		if !isKind(err, api.KindUnauthorized) {
 			t.Errorf("token %s: %v", name, err)
 		}
 	}
@@ -160,7 +163,7 @@ func TestServerLife(t *testing.T) {
 		t.Errorf("Serve: %v", err)
 	}
 	f := &fixture{url: "http://" + listener.Addr().String()}
-	if _, err := f.client(t, "").Topics(t.Context()); !errors.Is(err, ErrUnreachable) {
+	if _, err := f.client(t, "").Topics(t.Context()); !errors.Is(err, client.ErrUnreachable) {
 		t.Errorf("Topics of a stopped server: %v", err)
 	}
 }

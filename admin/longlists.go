@@ -3,6 +3,8 @@ package admin
 import (
 	"net/http"
 	"time"
+
+	"namesrv/admin/api"
 )
 
 // maxLists is the maximum number of clients to which this peer sends a list of topics, brokers, KV entries or events at
@@ -18,7 +20,7 @@ func (h *handler) fewAtATime(next http.Handler) http.Handler {
 			defer func() { <-h.lists }()
 			next.ServeHTTP(w, r)
 		case <-time.After(h.Timeout):
-			fail(w, failure(KindBusy, "this peer is sending %d long lists already: try again, or ask another one", maxLists))
+			fail(w, failure(api.KindBusy, "this peer is sending %d long lists already: try again, or ask another one", maxLists))
 		case <-r.Context().Done():
 		}
 	})

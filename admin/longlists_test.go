@@ -5,6 +5,8 @@ import (
 	"net/http/httptest"
 	"testing"
 	"time"
+
+	"namesrv/admin/api"
 )
 
 // TestFewAtATime promises that the server sends only a few long lists at the same time, because each of them needs
@@ -15,7 +17,7 @@ func TestFewAtATime(t *testing.T) {
 	for range maxLists {
 		h.lists <- struct{}{}
 	}
-	for _, want := range []int{statuses[KindBusy], http.StatusOK} {
+	for _, want := range []int{statuses[api.KindBusy], http.StatusOK} {
 		answer := httptest.NewRecorder()
 		if list.ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/v1/kv", nil)); answer.Code != want {
 			t.Errorf("status %d, want %d", answer.Code, want)

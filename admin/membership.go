@@ -1,19 +1,12 @@
 package admin
 
 import (
-	"context"
 	"net/http"
-	"net/url"
 	"strconv"
 
+	"namesrv/admin/api"
 	"namesrv/internal/membership"
 )
-
-// transferBody is the body of a request for a leadership transfer. It contains the ID of the next leader, or "" for the
-// voter with the longest log.
-type transferBody struct {
-	To string `json:"to"`
-}
 
 func (h *handler) join(r *http.Request) (any, error) {
 	var body membership.JoinRequest
@@ -21,7 +14,7 @@ func (h *handler) join(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if body.ID == "" || body.Address == "" {
-		return nil, failure(KindBadRequest, `the body needs "id" and "address"`)
+		return nil, failure(api.KindBadRequest, `the body needs "id" and "address"`)
 	}
 	addAuditFields(r, "id", body.ID, "address", body.Address, "replace", body.Replace)
 	return changed(h.Cluster.Join(r.Context(), body))
@@ -36,7 +29,7 @@ func (h *handler) remove(r *http.Request) (any, error) {
 }
 
 func (h *handler) transfer(r *http.Request) (any, error) {
-	var body transferBody
+	var body api.TransferBody
 	if err := decode(r, &body); err != nil {
 		return nil, err
 	}
@@ -63,27 +56,7 @@ func flagOf(r *http.Request, name string) (bool, error) {
 	}
 	yes, err := strconv.ParseBool(text)
 	if err != nil {
-		return false, failure(KindBadRequest, "%s=%q: use true or false", name, text)
+		return false, failure(api.KindBadRequest, "%s=%q: use true or false", name, text)
 	}
 	return yes, nil
-}
-
-// Join adds a new peer to the cluster, or changes the address of a member.
-func (c *Client) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
-	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members"), body: req})
-}
-
-// Remove removes a member from the cluster. The id is its node ID or its Raft server ID.
-func (c *Client) Remove(ctx context.Context, id string, force bool) (membership.Change, error) {
-	return fetch[membership.Change](ctx, c, request{method: http.MethodDelete, path: path("members", id) + "?force=" + url.QueryEscape(strconv.FormatBool(force))})
-}
-
-// Transfer makes another member the leader. If no ID is given, the voter with the longest log becomes the leader.
-func (c *Client) Transfer(ctx context.Context, id string) (membership.Change, error) {
-	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("leader"), body: transferBody{To: id}})
-}
-
-// Health returns the health of the cluster as the called peer sees it.
-func (c *Client) Health(ctx context.Context) (Health, error) {
-	return get[Health](ctx, c, "health")
 }

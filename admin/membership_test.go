@@ -8,9 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/membership"
-
 	"github.com/google/go-cmp/cmp"
+
+	"namesrv/admin/api"
+	"namesrv/internal/membership"
 )
 
 func TestMembershipCalls(t *testing.T) {
@@ -38,9 +39,9 @@ func TestMembershipCalls(t *testing.T) {
 
 func TestRefusedKeepsItsMeaning(t *testing.T) {
 	f := serve(t, nil)
-	f.cluster.err = failure(KindRefused, "it is the last peer")
+	f.cluster.err = failure(api.KindRefused, "it is the last peer")
 	_, err := f.client(t, "").Remove(t.Context(), "n1", true)
-	if !isKind(err, KindRefused) || !strings.Contains(err.Error(), "last peer") {
+	if !isKind(err, api.KindRefused) || !strings.Contains(err.Error(), "last peer") {
 		t.Errorf("%v, want KindRefused with its reason", err)
 	}
 	if !strings.Contains(f.log.String(), "result=refused") {
@@ -84,7 +85,7 @@ func TestJudge(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			h := healthOf(Status{ID: "n1", Leader: tc.leader}, tc.members)
+			h := healthOf(api.Status{ID: "n1", Leader: tc.leader}, tc.members)
 			if h.Healthy != (len(tc.reasons) == 0) {
 				t.Errorf("healthy is %v", h.Healthy)
 			}
@@ -109,7 +110,7 @@ func wantParts(t *testing.T, what string, want, got []string) {
 
 func TestHealthIsAsked(t *testing.T) {
 	f := serve(t, nil)
-	f.cluster.status, f.cluster.notReady = Status{ID: "n1", Leader: "n1"}, []string{"it is stopping"}
+	f.cluster.status, f.cluster.notReady = api.Status{ID: "n1", Leader: "n1"}, []string{"it is stopping"}
 	f.cluster.members = []membership.Member{{ID: "n1", Voter: true, Reachable: true}}
 	h, err := f.client(t, "").Health(t.Context())
 	if err != nil || h.Healthy || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], "it is stopping") {

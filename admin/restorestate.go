@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"context"
 	"crypto/rand"
 	"net/http"
 	"regexp"
@@ -11,18 +10,12 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"namesrv/admin/api"
 	"namesrv/fsm/history"
 )
 
 // maxRestoreID is the size limit for the ID of a restore, in bytes.
 const maxRestoreID = 64
-
-// RestoreState says what became of restores.
-type RestoreState struct {
-	Restored string `json:"restored"` // ID of the last restore in the history of changes, which all peers share; "" if there is none
-	Running  string `json:"running"`  // ID of the newest restore that the asked peer is working on; "" if there is none
-	Bytes    uint64 `json:"bytes"`    // bytes of the running restore that have arrived
-}
 
 // restoreID returns the ID that the caller has given to a restore, or a new one.
 func restoreID(r *http.Request) (string, error) {
@@ -31,7 +24,7 @@ func restoreID(r *http.Request) (string, error) {
 	case id == "":
 		return rand.Text(), nil
 	case len(id) > maxRestoreID || strings.ContainsFunc(id, func(c rune) bool { return c <= ' ' || c > '~' }):
-		return "", failure(KindBadRequest, "the id of a restore has at most %d visible ASCII characters", maxRestoreID)
+		return "", failure(api.KindBadRequest, "the id of a restore has at most %d visible ASCII characters", maxRestoreID)
 	}
 	return id, nil
 }
@@ -50,12 +43,12 @@ var restoreInProgram = regexp.MustCompile(` \(restore (\S+)\)$`)
 func (h *handler) restoreState(r *http.Request) (any, error) {
 	state := h.restores.newest() // before the history, so that a restore that ends meanwhile is in one of the two
 	var stale atomic.Bool
-	found, err := h.Tables.Events(h.Reading(r.Context(), func() { stale.Store(true) }), EventFilter{Kind: history.Table, Limit: 1})
+	found, err := h.Tables.Events(h.Reading(r.Context(), func() { stale.Store(true) }), api.EventFilter{Kind: history.Table, Limit: 1})
 	if err != nil {
 		return nil, err
 	}
 	if stale.Load() {
-		return nil, failure(KindNoLeader, "no leader: this peer may not know the last restore")
+		return nil, failure(api.KindNoLeader, "no leader: this peer may not know the last restore")
 	}
 	for _, e := range found.Events {
 		state.Restored = "index-" + strconv.FormatUint(e.Index, 10) // some releases give no ID to a restore
@@ -95,17 +88,12 @@ func (l *runningRestores) begin(id string) (running *runningRestore, end func())
 	}
 }
 
-func (l *runningRestores) newest() RestoreState {
+func (l *runningRestores) newest() api.RestoreState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.list) == 0 {
-		return RestoreState{}
+		return api.RestoreState{}
 	}
 	last := l.list[len(l.list)-1]
-	return RestoreState{Running: last.id, Bytes: last.bytes.Load()}
-}
-
-// RestoreState returns what became of restores.
-func (c *Client) RestoreState(ctx context.Context) (RestoreState, error) {
-	return get[RestoreState](ctx, c, "snapshot", "restore")
+	return api.RestoreState{Running: last.id, Bytes: last.bytes.Load()}
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"namesrv/admin/api"
 )
 
 // Time limits of an HTTP connection. writeTimeout is the longest, because a list of routes can be large and the
@@ -15,7 +17,6 @@ const (
 	readTimeout       = 15 * time.Second
 	writeTimeout      = 60 * time.Second
 	idleTimeout       = 2 * time.Minute
-	maxHeaderBytes    = 16 << 10
 	maxConns          = 64
 )
 
@@ -27,7 +28,7 @@ func NewServer(handler http.Handler, logger hclog.Logger) *http.Server {
 		ReadTimeout:       readTimeout,
 		WriteTimeout:      writeTimeout,
 		IdleTimeout:       idleTimeout,
-		MaxHeaderBytes:    maxHeaderBytes,
+		MaxHeaderBytes:    api.MaxHeaderBytes,
 		ErrorLog:          logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}
 	(&connLimit{max: maxConns, conns: make(map[net.Conn]*trackedConn)}).apply(server)

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"io"
 	"sync"
+
+	"namesrv/admin/api"
 )
 
 // sharedMessage is a message with new events that the server encodes once and then sends to many subscribers, because
@@ -11,19 +13,19 @@ import (
 type sharedMessage struct {
 	mu      sync.Mutex // guards the fields below
 	changed <-chan struct{}
-	filter  EventFilter
-	encoded func() (Events, []byte)
+	filter  api.EventFilter
+	encoded func() (api.Events, []byte)
 }
 
 // sendNew sends the new events that the filter selects to one client. It returns false if the client is gone. The given
 // channel must be the latest result of Tables.Changed. As long as this result is the same, all clients with the same
 // filter get the same encoded message.
-func (h *handler) sendNew(out *stream, changed <-chan struct{}, filter EventFilter) (Events, bool) {
+func (h *handler) sendNew(out *stream, changed <-chan struct{}, filter api.EventFilter) (api.Events, bool) {
 	m := &h.newest
 	m.mu.Lock()
 	if m.changed != changed || m.filter != filter {
 		m.changed, m.filter = changed, filter
-		m.encoded = sync.OnceValues(func() (Events, []byte) { return encodeMessage(h.Tables.NewEvents(filter)) })
+		m.encoded = sync.OnceValues(func() (api.Events, []byte) { return encodeMessage(h.Tables.NewEvents(filter)) })
 	}
 	encoded := m.encoded
 	m.mu.Unlock()
@@ -39,12 +41,12 @@ func (h *handler) sendNew(out *stream, changed <-chan struct{}, filter EventFilt
 
 // encodeMessage encodes the events as one message for subscribers. The message is nil if there is nothing to send, or
 // if there are too many events for one message.
-func encodeMessage(events Events) (Events, []byte) {
+func encodeMessage(events api.Events) (api.Events, []byte) {
 	if !events.Reset && len(events.Events) == 0 || len(events.Events) > streamBatch {
 		return events, nil
 	}
 	var message bytes.Buffer
-	_ = events.writeMessage(&message) // writing to a buffer cannot fail
+	_ = writeMessage(&message, events) // writing to a buffer cannot fail
 	events.Events = nil
 	return events, message.Bytes()
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"namesrv/admin/api"
 )
 
 // TestSlowSubscriber promises that a subscriber that does not read its messages does not block the others. When it
@@ -19,7 +21,7 @@ func TestSlowSubscriber(t *testing.T) {
 		defer l.add(&subscriber{send: func() { fast.Add(1) }})()
 		for range 3 {
 			time.Sleep(time.Second) // this is the virtual time of package synctest
-			tables.add(tables.NewEvents(EventFilter{}).Index+1, 1)
+			tables.add(tables.NewEvents(api.EventFilter{}).Index+1, 1)
 		}
 		time.Sleep(time.Second)
 		if slow.Load() != 1 || fast.Load() < 3 {

@@ -4,10 +4,9 @@ import (
 	"context"
 	"net/http"
 	"sync/atomic"
-)
 
-// headerUnconfirmed is the HTTP header of an answer that may be outdated because the peer has no leader.
-const headerUnconfirmed = "Namesrv-Unconfirmed"
+	"namesrv/admin/api"
+)
 
 // readShared serves a read of replicated data. It adds the header Namesrv-Unconfirmed if the answer may be outdated.
 func (h *handler) readShared(do call) http.Handler {
@@ -16,7 +15,7 @@ func (h *handler) readShared(do call) http.Handler {
 		r = r.WithContext(h.Reading(r.Context(), func() { old.Store(true) }))
 		answer, err := h.run(w, r, h.Timeout, do)
 		if err == nil && (old.Load() || h.leaderless(r.Context())) {
-			w.Header().Set(headerUnconfirmed, "true")
+			w.Header().Set(api.HeaderUnconfirmed, "true")
 		}
 		respond(w, answer, err)
 	})

@@ -2,10 +2,10 @@ package admin
 
 import (
 	"context"
-	"io"
 	"net/http"
-	"strings"
 	"testing"
+
+	"namesrv/admin/api"
 )
 
 // TestUnconfirmedAnswersAreMarked promises that an answer has the header Namesrv-Unconfirmed if it contains possibly
@@ -46,21 +46,9 @@ func TestUnconfirmedAnswersAreMarked(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer answer.Body.Close()
-			if marked := answer.Header.Get(headerUnconfirmed) == "true"; answer.StatusCode != tc.status || marked != tc.marked {
+			if marked := answer.Header.Get(api.HeaderUnconfirmed) == "true"; answer.StatusCode != tc.status || marked != tc.marked {
 				t.Errorf("answered %d, marked %v; want %d, %v", answer.StatusCode, marked, tc.status, tc.marked)
 			}
 		})
-	}
-}
-
-// TestAnswersHaveABound promises that the client returns an error if an answer is too long, instead of a part of the
-// answer.
-func TestAnswersHaveABound(t *testing.T) {
-	client := (&fixture{url: "http://127.0.0.1:1"}).client(t, "")
-	for text, fits := range map[string]bool{"": true, "1234": true, "12345": false} {
-		got, err := client.readUpTo(t.Context(), &http.Response{Body: io.NopCloser(strings.NewReader(text))}, 4)
-		if fits && string(got) != text || (err == nil) != fits {
-			t.Errorf("%q: %q, %v", text, got, err)
-		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"namesrv/access"
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/nameserver"
 )
@@ -43,7 +43,7 @@ func (v accessView) Overview(ctx context.Context) (access.Overview, error) {
 func (v accessView) Apply(ctx context.Context, text string, force bool) (warnings []string, err error) {
 	policy, err := access.Parse(text)
 	if err != nil {
-		return nil, &admin.Error{Kind: admin.KindBadRequest, Message: err.Error()}
+		return nil, &api.Error{Kind: api.KindBadRequest, Message: err.Error()}
 	}
 	if _, err := v.peer.service.Current(ctx); err != nil {
 		return nil, err
@@ -53,11 +53,11 @@ func (v accessView) Apply(ctx context.Context, text string, force bool) (warning
 		return nil, err
 	}
 	if v.peer.node.Status().FeatureLevel < fsm.Needs(fsm.EncodeSetPolicy("")) {
-		return nil, &admin.Error{Kind: admin.KindRefused, Message: "the policy must wait for the old peers: upgrade all peers first, see namesrv cluster members"}
+		return nil, &api.Error{Kind: api.KindRefused, Message: "the policy must wait for the old peers: upgrade all peers first, see namesrv cluster members"}
 	}
 	verdict := access.Review(policy, o)
 	if len(verdict.Obstacles) > 0 && !force {
-		return nil, &admin.Error{Kind: admin.KindRefused, Message: obstacleText(verdict.Obstacles)}
+		return nil, &api.Error{Kind: api.KindRefused, Message: obstacleText(verdict.Obstacles)}
 	}
 	return append(verdict.Obstacles, verdict.Warnings...), v.peer.service.SetPolicy(ctx, text)
 }

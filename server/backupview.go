@@ -6,7 +6,7 @@ import (
 	"io"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/format1"
 	"namesrv/fsm"
 	"namesrv/nameserver"
@@ -16,11 +16,11 @@ func (v *tablesView) SaveSnapshot(ctx context.Context, cluster string, to io.Wri
 	return v.Service.Save(ctx, fsm.Origin{Cluster: cluster, Saved: time.Now().Unix(), Program: v.version}, to)
 }
 
-func (v *tablesView) RestoreSnapshot(ctx context.Context, data []byte) (admin.Restored, error) {
+func (v *tablesView) RestoreSnapshot(ctx context.Context, data []byte) (api.Restored, error) {
 	data, err := format1.UpgradeBackup(data, v.tables.State().Options())
 	if err != nil {
-		return admin.Restored{}, fmt.Errorf("%w: %w", nameserver.ErrRefused, err)
+		return api.Restored{}, fmt.Errorf("%w: %w", nameserver.ErrRefused, err)
 	}
 	restored, err := v.Service.Restore(ctx, data)
-	return admin.Restored{Addresses: restored.Addresses, RoutesLeftOut: restored.RoutesLeftOut}, err
+	return api.Restored{Addresses: restored.Addresses, RoutesLeftOut: restored.RoutesLeftOut}, err
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/nameserver"
 	"namesrv/nameserver/clients"
@@ -14,20 +14,20 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-func (v *tablesView) Clients(ctx context.Context, topic string) (admin.ClientList, error) {
+func (v *tablesView) Clients(ctx context.Context, topic string) (api.ClientList, error) {
 	return v.clientList(nameserver.AskClients(ctx, v.node, topic)), nil
 }
 
-func (v *tablesView) UnknownTopics(ctx context.Context) (admin.ClientList, error) {
+func (v *tablesView) UnknownTopics(ctx context.Context) (api.ClientList, error) {
 	return v.clientList(nameserver.AskUnknown(ctx, v.node)), nil
 }
 
-func (v *tablesView) UnusedTopics(ctx context.Context, period time.Duration) (admin.UnusedTopics, error) {
-	answers, used, unused := nameserver.AskUsed(ctx, v.node, period), make(map[uint64]bool), admin.UnusedTopics{}
+func (v *tablesView) UnusedTopics(ctx context.Context, period time.Duration) (api.UnusedTopics, error) {
+	answers, used, unused := nameserver.AskUsed(ctx, v.node, period), make(map[uint64]bool), api.UnusedTopics{}
 	for _, member := range v.node.MemberIDs() {
 		watched := time.Duration(answers[member].GetWatchedMillis()) * time.Millisecond
 		if watched < period {
-			unused.Unsure = append(unused.Unsure, admin.Unsure{Peer: cluster.NodeID(member), WatchedMS: watched.Milliseconds()})
+			unused.Unsure = append(unused.Unsure, api.Unsure{Peer: cluster.NodeID(member), WatchedMS: watched.Milliseconds()})
 		}
 		for _, topic := range answers[member].GetTopics() {
 			used[topic] = true
@@ -45,11 +45,11 @@ func (v *tablesView) UnusedTopics(ctx context.Context, period time.Duration) (ad
 }
 
 // clientList combines the lists of clients that the peers have returned.
-func (v *tablesView) clientList(answers map[string]nameserver.ClientList) (list admin.ClientList) {
+func (v *tablesView) clientList(answers map[string]nameserver.ClientList) (list api.ClientList) {
 	for _, member := range v.node.MemberIDs() {
 		answer, answered := answers[member]
 		peer := cluster.NodeID(member)
-		list.Peers = append(list.Peers, admin.Watching{Peer: peer, Answered: answered, Since: answer.Since})
+		list.Peers = append(list.Peers, api.Watching{Peer: peer, Answered: answered, Since: answer.Since})
 		if !answered {
 			continue
 		}
@@ -58,23 +58,23 @@ func (v *tablesView) clientList(answers map[string]nameserver.ClientList) (list 
 			list.Clients = append(list.Clients, shownClient(peer, c))
 		}
 	}
-	slices.SortFunc(list.Peers, func(a, b admin.Watching) int { return cmp.Compare(a.Peer, b.Peer) })
-	slices.SortStableFunc(list.Clients, func(a, b admin.RouteClient) int { return cmp.Compare(a.Address, b.Address) })
+	slices.SortFunc(list.Peers, func(a, b api.Watching) int { return cmp.Compare(a.Peer, b.Peer) })
+	slices.SortStableFunc(list.Clients, func(a, b api.RouteClient) int { return cmp.Compare(a.Address, b.Address) })
 	return list
 }
 
-func shownClient(peer string, c *peerpb.Client) admin.RouteClient {
-	return admin.RouteClient{
+func shownClient(peer string, c *peerpb.Client) api.RouteClient {
+	return api.RouteClient{
 		Address: c.Address, Language: protocol.Language(c.Language).String(), Version: protocol.VersionName(int(c.Version)),
 		Peer: peer, Connected: c.Connected, LastRequestMS: int64(c.AskedAgoMillis), MoreTopics: int(c.MoreTopics),
 		Topics: c.Topics,
 	}
 }
 
-func (v *tablesView) Writers(ctx context.Context, broker string, index uint64) (admin.Writers, error) {
+func (v *tablesView) Writers(ctx context.Context, broker string, index uint64) (api.Writers, error) {
 	answers := nameserver.AskWriters(ctx, v.node, broker, index)
 	list := v.clientList(answers)
-	w := admin.Writers{Writers: len(list.Clients) + list.LeftOut}
+	w := api.Writers{Writers: len(list.Clients) + list.LeftOut}
 	for _, answer := range answers {
 		w.Clients += int(answer.Users)
 	}
@@ -82,7 +82,7 @@ func (v *tablesView) Writers(ctx context.Context, broker string, index uint64) (
 		w.Example = list.Clients[0].Address
 	}
 	for _, peer := range list.Peers {
-		if !peer.Answered || time.Since(peer.Since) < admin.PollInterval {
+		if !peer.Answered || time.Since(peer.Since) < api.PollInterval {
 			w.Unsure = append(w.Unsure, peer.Peer)
 		}
 	}

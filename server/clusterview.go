@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/findings"
 	"namesrv/internal/membership"
@@ -21,9 +21,9 @@ type clusterView struct {
 	peer *runningPeer
 }
 
-func (v *clusterView) Status(context.Context) (admin.Status, error) {
+func (v *clusterView) Status(context.Context) (api.Status, error) {
 	s, figures := v.peer.node.Status(), v.peer.service.Figures()
-	return admin.Status{ID: s.ID, Member: s.Member, Cluster: s.UUID, State: strings.ToLower(s.State), Term: s.Term, Leader: s.Leader,
+	return api.Status{ID: s.ID, Member: s.Member, Cluster: s.UUID, State: strings.ToLower(s.State), Term: s.Term, Leader: s.Leader,
 		AppliedIndex: s.Applied, CommitIndex: s.Commit, LastIndex: s.LastIndex, Voters: s.Voters, FeatureLevel: s.FeatureLevel, KnownLevel: s.Knows, Linearizable: s.Linearizable,
 		Formed: s.Formed, LastContact: s.LastContact.Milliseconds(), Snapshot: s.Snapshot, LogBytes: s.LogBytes,
 		Topics: figures.Topics, Brokers: figures.Addresses, Sessions: figures.Sessions, Unconfirmed: figures.Unconfirmed, Connections: v.peer.clients.Conns(),

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"slices"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/fsm/elections"
 	"namesrv/remoting/protocol"
 )
 
-func (v *tablesView) ReplicaGroups(ctx context.Context) ([]admin.ReplicaGroup, error) {
+func (v *tablesView) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
 	if err := v.controllerOff(); err != nil {
 		return nil, err
 	}
@@ -18,14 +18,14 @@ func (v *tablesView) ReplicaGroups(ctx context.Context) ([]admin.ReplicaGroup, e
 	if err != nil {
 		return nil, err
 	}
-	list := make([]admin.ReplicaGroup, len(groups))
+	list := make([]api.ReplicaGroup, len(groups))
 	for i, g := range groups {
-		list[i] = admin.ReplicaGroup{Name: g.Name, Master: g.MasterID, MasterEpoch: g.MasterEpoch, SyncEpoch: g.SyncEpoch}
+		list[i] = api.ReplicaGroup{Name: g.Name, Master: g.MasterID, MasterEpoch: g.MasterEpoch, SyncEpoch: g.SyncEpoch}
 		for _, r := range slices.Concat(g.InSync, g.OutOfSync) {
 			inSync := slices.Contains(g.InSync, r)
-			list[i].Replicas = append(list[i].Replicas, admin.Replica{ID: r.ID, Address: r.Addr, Alive: r.Alive, InSync: inSync})
+			list[i].Replicas = append(list[i].Replicas, api.Replica{ID: r.ID, Address: r.Addr, Alive: r.Alive, InSync: inSync})
 		}
-		slices.SortFunc(list[i].Replicas, func(a, b admin.Replica) int { return int(a.ID - b.ID) })
+		slices.SortFunc(list[i].Replicas, func(a, b api.Replica) int { return int(a.ID - b.ID) })
 	}
 	return list, nil
 }
@@ -49,7 +49,7 @@ func (v *tablesView) controllerOff() error {
 	if v.tables.State().Options().EnableControllerInNamesrv {
 		return nil
 	}
-	return &admin.Error{Kind: admin.KindRefused, Message: "the controller is turned off: turn it on with namesrv config set enableControllerInNamesrv=true"}
+	return &api.Error{Kind: api.KindRefused, Message: "the controller is turned off: turn it on with namesrv config set enableControllerInNamesrv=true"}
 }
 
 // translateRefusal converts errors of the controller, which elects the masters of brokers, to errors of the HTTP API.
@@ -58,9 +58,9 @@ func translateRefusal(err error) error {
 	if !errors.As(err, &refusal) {
 		return err
 	}
-	kind := admin.KindRefused
+	kind := api.KindRefused
 	if refusal.Code == protocol.BrokerNeedsRegistration {
-		kind = admin.KindNotFound
+		kind = api.KindNotFound
 	}
-	return &admin.Error{Kind: kind, Message: refusal.Remark}
+	return &api.Error{Kind: kind, Message: refusal.Remark}
 }

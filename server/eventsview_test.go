@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/fsm/history"
 )
 
@@ -20,23 +20,23 @@ func TestSelectedEvents(t *testing.T) {
 	}
 	log := history.Restored(events, 4)
 	tests := []struct {
-		filter admin.EventFilter
+		filter api.EventFilter
 		want   []uint64
 		index  uint64
 		reset  bool
 	}{
-		{admin.EventFilter{}, []uint64{5, 6, 8, 9, 10}, 10, false},
-		{admin.EventFilter{Limit: 2}, []uint64{9, 10}, 10, false},
-		{admin.EventFilter{After: 4, Cluster: "u"}, []uint64{5, 6, 8, 9, 10}, 10, false},
-		{admin.EventFilter{After: 3, Cluster: "u"}, nil, 10, true},
-		{admin.EventFilter{After: 6, Cluster: "u"}, []uint64{8, 9, 10}, 10, false},
-		{admin.EventFilter{After: 20, Cluster: "u"}, nil, 20, false}, // the client has got the events up to index 20 from another peer, but this peer only has those up to index 10
-		{admin.EventFilter{After: 6, Cluster: "other"}, nil, 10, true},
-		{admin.EventFilter{Topic: "T"}, []uint64{5, 8, 9, 10}, 10, false},
-		{admin.EventFilter{Topic: "T", Limit: 2}, []uint64{8, 9}, 10, false}, // event 8 names the topic, so it is more useful than the newer event 10, whose list of topics is incomplete
-		{admin.EventFilter{Topic: "V", Limit: 2}, []uint64{9, 10}, 10, false},
-		{admin.EventFilter{Broker: "b"}, []uint64{8, 9}, 10, false},
-		{admin.EventFilter{Kind: history.KV}, []uint64{6}, 10, false},
+		{api.EventFilter{}, []uint64{5, 6, 8, 9, 10}, 10, false},
+		{api.EventFilter{Limit: 2}, []uint64{9, 10}, 10, false},
+		{api.EventFilter{After: 4, Cluster: "u"}, []uint64{5, 6, 8, 9, 10}, 10, false},
+		{api.EventFilter{After: 3, Cluster: "u"}, nil, 10, true},
+		{api.EventFilter{After: 6, Cluster: "u"}, []uint64{8, 9, 10}, 10, false},
+		{api.EventFilter{After: 20, Cluster: "u"}, nil, 20, false}, // the client has got the events up to index 20 from another peer, but this peer only has those up to index 10
+		{api.EventFilter{After: 6, Cluster: "other"}, nil, 10, true},
+		{api.EventFilter{Topic: "T"}, []uint64{5, 8, 9, 10}, 10, false},
+		{api.EventFilter{Topic: "T", Limit: 2}, []uint64{8, 9}, 10, false}, // event 8 names the topic, so it is more useful than the newer event 10, whose list of topics is incomplete
+		{api.EventFilter{Topic: "V", Limit: 2}, []uint64{9, 10}, 10, false},
+		{api.EventFilter{Broker: "b"}, []uint64{8, 9}, 10, false},
+		{api.EventFilter{Kind: history.KV}, []uint64{6}, 10, false},
 	}
 	for _, tc := range tests {
 		t.Run(fmt.Sprintf("%+v", tc.filter), func(t *testing.T) {

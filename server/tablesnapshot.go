@@ -5,7 +5,7 @@ import (
 	"time"
 	"weak"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/findings"
 	"namesrv/fsm"
@@ -30,7 +30,7 @@ func addTables(s *findings.Snapshot, state *fsm.State, connections map[string][]
 		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Options().EnableControllerInNamesrv && state.Replicas(g.Name) != nil,
 			Drained: state.IsDrained(g.Name)}
 		if e := stops[g.Name]; e != nil {
-			group.Stop = findings.Change{Time: time.UnixMilli(e.Millis), Why: admin.Event{Event: *e}.Reason()}
+			group.Stop = findings.Change{Time: time.UnixMilli(e.Millis), Why: api.Event{Event: *e}.Reason()}
 		}
 		for l := range state.LivesOf(g) {
 			b := findings.Broker{ID: l.ID, Address: l.Addr, Registered: l.Registered}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/nameserver"
 	"namesrv/remoting/protocol"
@@ -20,18 +20,18 @@ type tablesView struct {
 	version string // program version for the header of backups
 }
 
-func (v *tablesView) Brokers(ctx context.Context) ([]admin.Broker, error) {
+func (v *tablesView) Brokers(ctx context.Context) ([]api.Broker, error) {
 	brokers, err := v.Service.Brokers(ctx)
 	return v.shownBrokers(brokers), err
 }
 
-func (v *tablesView) shownBrokers(brokers []nameserver.Broker) []admin.Broker {
-	out := make([]admin.Broker, len(brokers))
+func (v *tablesView) shownBrokers(brokers []nameserver.Broker) []api.Broker {
+	out := make([]api.Broker, len(brokers))
 	topics := v.tables.State().CountTopics()
 	for i, b := range brokers {
-		out[i] = admin.Broker{Name: b.Live.Broker, Cluster: b.Cluster, Zone: b.Zone, ActingMaster: b.Acting, ID: b.ID, Address: b.Addr,
+		out[i] = api.Broker{Name: b.Live.Broker, Cluster: b.Cluster, Zone: b.Zone, ActingMaster: b.Acting, ID: b.ID, Address: b.Addr,
 			TimeoutMS: b.Timeout.Milliseconds(), Registered: b.Registered, Peers: []string{},
-			DataVersion: admin.DataVersion{StateVersion: b.DataVersion.StateVersion, Timestamp: b.DataVersion.Timestamp, Counter: b.DataVersion.Counter},
+			DataVersion: api.DataVersion{StateVersion: b.DataVersion.StateVersion, Timestamp: b.DataVersion.Timestamp, Counter: b.DataVersion.Counter},
 			HeartbeatMS: -1, ConnectedMS: -1, Topics: topics[b.Live.Broker].All, WriteTopics: topics[b.Live.Broker].Write}
 		if v.tables.State().IsDrained(b.Live.Broker) {
 			out[i].Drained, out[i].WriteTopics = true, 0
@@ -44,7 +44,7 @@ func (v *tablesView) shownBrokers(brokers []nameserver.Broker) []admin.Broker {
 // addConnections adds the connections of a broker to its description b, which the HTTP API returns. The broker can be
 // connected to several peers. The RocketMQ version and the times in b are those of the connection over which the broker
 // has sent its latest request.
-func addConnections(b *admin.Broker, conns []nameserver.Connection) {
+func addConnections(b *api.Broker, conns []nameserver.Connection) {
 	for _, c := range conns {
 		b.Peers = append(b.Peers, cluster.NodeID(c.Member))
 		if heard := c.Heard.Milliseconds(); b.HeartbeatMS < 0 || heard < b.HeartbeatMS {
@@ -53,7 +53,7 @@ func addConnections(b *admin.Broker, conns []nameserver.Connection) {
 	}
 }
 
-func (v *tablesView) Evict(ctx context.Context, address, broker string) ([]admin.Broker, error) {
+func (v *tablesView) Evict(ctx context.Context, address, broker string) ([]api.Broker, error) {
 	evicted, err := v.Service.Evict(ctx, address, broker)
 	return v.shownBrokers(evicted), err
 }
@@ -70,15 +70,15 @@ func translate(err error) error {
 	err = WithAdvice(err)
 	switch {
 	case waiting:
-		return &admin.Error{Kind: admin.KindWaiting, Message: err.Error()}
+		return &api.Error{Kind: api.KindWaiting, Message: err.Error()}
 	case errors.Is(err, cluster.ErrNoLeader):
-		return &admin.Error{Kind: admin.KindNoLeader, Message: err.Error()}
+		return &api.Error{Kind: api.KindNoLeader, Message: err.Error()}
 	case errors.Is(err, nameserver.ErrAbsent):
-		return &admin.Error{Kind: admin.KindNotFound, Message: err.Error()}
+		return &api.Error{Kind: api.KindNotFound, Message: err.Error()}
 	case errors.Is(err, nameserver.ErrRefused), errors.Is(err, cluster.ErrRefused), errors.Is(err, cluster.ErrTooNew):
-		return &admin.Error{Kind: admin.KindRefused, Message: err.Error()}
+		return &api.Error{Kind: api.KindRefused, Message: err.Error()}
 	case errors.Is(err, cluster.ErrUnknownOutcome):
-		return &admin.Error{Kind: admin.KindTimeout, Message: err.Error()}
+		return &api.Error{Kind: api.KindTimeout, Message: err.Error()}
 	}
 	return err
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/nameserver"
 	"namesrv/remoting"
@@ -22,25 +22,25 @@ import (
 )
 
 // TestTranslate promises that the HTTP API returns errors of the server with the right kind, such as
-// admin.KindNotFound, and with the same text.
+// api.KindNotFound, and with the same text.
 func TestTranslate(t *testing.T) {
 	late := context.DeadlineExceeded
 	tests := []struct {
 		name string
 		err  error
-		kind admin.Kind
+		kind api.Kind
 	}{
-		{"no leader", fmt.Errorf("%w: %w", cluster.ErrNoLeader, late), admin.KindNoLeader},
-		{"absent", nameserver.ErrAbsent, admin.KindNotFound},
-		{"refused", fmt.Errorf("%w: it is the last peer", cluster.ErrRefused), admin.KindRefused},
-		{"refused by the service", fmt.Errorf("%w: there is no setting x", nameserver.ErrRefused), admin.KindRefused},
-		{"not known to all", cluster.ErrTooNew, admin.KindRefused},
-		{"open", fmt.Errorf("%w: %w", cluster.ErrUnknownOutcome, late), admin.KindTimeout},
+		{"no leader", fmt.Errorf("%w: %w", cluster.ErrNoLeader, late), api.KindNoLeader},
+		{"absent", nameserver.ErrAbsent, api.KindNotFound},
+		{"refused", fmt.Errorf("%w: it is the last peer", cluster.ErrRefused), api.KindRefused},
+		{"refused by the service", fmt.Errorf("%w: there is no setting x", nameserver.ErrRefused), api.KindRefused},
+		{"not known to all", cluster.ErrTooNew, api.KindRefused},
+		{"open", fmt.Errorf("%w: %w", cluster.ErrUnknownOutcome, late), api.KindTimeout},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			got := translate(tc.err)
-			var known *admin.Error
+			var known *api.Error
 			if !errors.As(got, &known) || known.Kind != tc.kind || got.Error() != tc.err.Error() {
 				t.Errorf("%v (%T), want kind %s and the words %v", got, got, tc.kind, tc.err)
 			}

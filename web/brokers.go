@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
@@ -107,7 +107,7 @@ type brokerData struct {
 	Explanation explanation // problem of the broker, with its cause; empty if there is none, or if Findings contains it
 	Findings    []findings.Finding
 	Addresses   []addressRow
-	Changes     []admin.Event // changes of the broker group, the newest one first
+	Changes     []api.Event // changes of the broker group, the newest one first
 	List        topicList
 }
 
@@ -124,7 +124,7 @@ func (v *visit) broker() (*content, error) {
 	if g == nil {
 		return v.vanishedBroker(object)
 	}
-	d := brokerData{brokerRow: v.brokerRow(g), Changes: v.changesOf(admin.EventFilter{Broker: object, Limit: explainedEvents})}
+	d := brokerData{brokerRow: v.brokerRow(g), Changes: v.changesOf(api.EventFilter{Broker: object, Limit: explainedEvents})}
 	if d.Findings, _ = v.problemsOf("broker", g.Name); !slices.ContainsFunc(d.Findings, isExplained) {
 		d.Explanation = v.explainBroker(g, d.Changes)
 	}

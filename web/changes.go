@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/findings"
 )
 
@@ -14,7 +14,7 @@ const (
 )
 
 // changesOf returns the changes that a filter selects, the newest one first.
-func (v *visit) changesOf(f admin.EventFilter) []admin.Event {
+func (v *visit) changesOf(f api.EventFilter) []api.Event {
 	changes := v.source.NewEvents(f).Events
 	slices.Reverse(changes)
 	return changes
@@ -23,13 +23,13 @@ func (v *visit) changesOf(f admin.EventFilter) []admin.Event {
 type changesData struct {
 	*pager
 	Object string // name of the topic or broker whose changes the page shows; "" if it shows all
-	Rows   []admin.Event
+	Rows   []api.Event
 }
 
 func (v *visit) changes() (*content, error) {
 	topic, broker := v.query.Get("topic"), v.query.Get("broker")
 	d := changesData{pager: newPager(v, rowsPerPage), Object: topic + broker}
-	for _, e := range v.changesOf(admin.EventFilter{Topic: topic, Broker: broker, Limit: maxChanges}) {
+	for _, e := range v.changesOf(api.EventFilter{Topic: topic, Broker: broker, Limit: maxChanges}) {
 		if (d.matchesFilter(e.Title) || d.matchesFilter(e.Why) || d.matchesFilter(e.Client) || slices.ContainsFunc(e.Topics, d.matchesFilter)) && d.countRow() {
 			d.Rows = append(d.Rows, e)
 		}
@@ -40,7 +40,7 @@ func (v *visit) changes() (*content, error) {
 
 // changedObjects returns the brokers, peers and topics that an event is about. The page uses them to turn names in the
 // title of the event into links.
-func changedObjects(e admin.Event) (about []findings.Object) {
+func changedObjects(e api.Event) (about []findings.Object) {
 	about = []findings.Object{{Kind: "broker", Name: e.Broker}, {Kind: "peer", Name: e.Member}}
 	for _, topic := range e.Topics {
 		about = append(about, findings.Object{Kind: "topic", Name: topic})
@@ -56,7 +56,7 @@ type changedTopics struct {
 
 // topicsOfChange returns the topics that a page lists below an event. It returns nil if there are none, or if the title
 // of the event already names the only one.
-func topicsOfChange(e admin.Event) *changedTopics {
+func topicsOfChange(e api.Event) *changedTopics {
 	const most = 3
 	if len(e.Topics) == 0 || len(e.Topics) == 1 && strings.Contains(e.Title, e.Topics[0]) {
 		return nil
@@ -66,7 +66,7 @@ func topicsOfChange(e admin.Event) *changedTopics {
 }
 
 // causeText says why something changed, which program asked for it, and at which peer.
-func causeText(e admin.Event) string {
+func causeText(e api.Event) string {
 	parts := []string{e.Why}
 	if e.Client != "" {
 		by := "by " + e.Client

@@ -4,13 +4,13 @@ import (
 	"context"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 )
 
 type clientsData struct {
 	*pager
 	Topic   string // topic for which the clients have asked; "" for any
-	Rows    []admin.RouteClient
+	Rows    []api.RouteClient
 	LeftOut int      // number of clients that the peers do not list
 	Silent  []string // node IDs of the peers that have not answered
 }

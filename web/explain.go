@@ -3,7 +3,8 @@ package web
 import (
 	"slices"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/explain"
 	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/remoting/protocol"
@@ -19,12 +20,12 @@ const maxExplained = 8
 // explain" print the same.
 type explanation struct {
 	Color string // class in style.css: warn or bad
-	admin.Explanation
+	explain.Explanation
 }
 
 // explainTopic explains the problems of a topic that has a route. The second argument is the history of this topic, the
 // newest change first.
-func (v *visit) explainTopic(t *fsm.Topic, changes []admin.Event, color string) explanation {
+func (v *visit) explainTopic(t *fsm.Topic, changes []api.Event, color string) explanation {
 	var route protocol.TopicRoute
 	for _, q := range t.Queues {
 		perm := q.Settings.Perm
@@ -34,27 +35,27 @@ func (v *visit) explainTopic(t *fsm.Topic, changes []admin.Event, color string) 
 		route.Queues = append(route.Queues, protocol.QueueData{BrokerName: q.Broker, Write: q.Settings.Write, Perm: perm})
 		route.Brokers = append(route.Brokers, protocol.BrokerData{Name: q.Broker, Addrs: v.State.Broker(q.Broker).Addrs})
 	}
-	e, _ := admin.ExplainTopic(t.Name, route.AppendJSON(nil, protocol.Standard), oldestFirst(changes)) // ignore the error, because the route is valid JSON
-	e.Answer = ""                                                                                      // the page itself says whether producers can send
+	e, _ := explain.Topic(t.Name, route.AppendJSON(nil, protocol.Standard), oldestFirst(changes)) // ignore the error, because the route is valid JSON
+	e.Answer = ""                                                                                 // the page itself says whether producers can send
 	e.Problems = e.Problems[:min(len(e.Problems), maxExplained)]
 	return explanation{color, e}
 }
 
 // explainBroker explains the problem of a registered broker group. The result is empty if there is none. The second
 // argument is the history of this group, the newest change first.
-func (v *visit) explainBroker(g *fsm.BrokerGroup, changes []admin.Event) explanation {
+func (v *visit) explainBroker(g *fsm.BrokerGroup, changes []api.Event) explanation {
 	topics := v.counts[g.Name]
 	if v.State.IsDrained(g.Name) {
 		topics.Write = 0
 	}
-	var brokers []admin.Broker
+	var brokers []api.Broker
 	for _, a := range g.Addrs {
-		brokers = append(brokers, admin.Broker{Name: g.Name, ID: a.ID, Address: a.Addr, Topics: topics.All, WriteTopics: topics.Write})
+		brokers = append(brokers, api.Broker{Name: g.Name, ID: a.ID, Address: a.Addr, Topics: topics.All, WriteTopics: topics.Write})
 	}
-	return explanation{"warn", admin.Explanation{Problems: admin.ExplainBroker(g.Name, brokers, oldestFirst(changes)).Problems}}
+	return explanation{"warn", explain.Explanation{Problems: explain.Broker(g.Name, brokers, oldestFirst(changes)).Problems}}
 }
 
-func oldestFirst(changes []admin.Event) []admin.Event {
+func oldestFirst(changes []api.Event) []api.Event {
 	changes = slices.Clone(changes)
 	slices.Reverse(changes)
 	return changes

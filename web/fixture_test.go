@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/internal/membership"
@@ -31,8 +31,8 @@ type fixture struct {
 	found    []findings.Finding
 	snapshot findings.Snapshot
 	noLeader bool
-	events   []admin.Event // if nil, the pages show the history of the tables
-	asking   admin.ClientList
+	events   []api.Event // if nil, the pages show the history of the tables
+	asking   api.ClientList
 	changed  chan struct{} // closed by apply
 }
 
@@ -125,22 +125,22 @@ func (f *fixture) Changed() <-chan struct{} {
 	return f.changed
 }
 
-func (f *fixture) NewEvents(filter admin.EventFilter) admin.Events {
+func (f *fixture) NewEvents(filter api.EventFilter) api.Events {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	events := slices.Clone(f.events)
 	for _, e := range f.State().History().All() {
 		if f.events == nil && (filter.Topic == "" || e.Changes(filter.Topic)) && (filter.Broker == "" || e.Broker == filter.Broker) {
-			events = append(events, admin.Event{Time: time.UnixMilli(e.Millis), Event: *e})
+			events = append(events, api.Event{Time: time.UnixMilli(e.Millis), Event: *e})
 		}
 	}
 	if extra := len(events) - filter.Limit; filter.Limit > 0 && extra > 0 {
 		events = events[extra:]
 	}
-	return admin.Events{Events: events}
+	return api.Events{Events: events}
 }
 
-func (f *fixture) Clients(context.Context, string) (admin.ClientList, error) { return f.asking, nil }
+func (f *fixture) Clients(context.Context, string) (api.ClientList, error) { return f.asking, nil }
 
 func (f *fixture) State() *fsm.State { return f.tables.State() }
 
@@ -153,10 +153,10 @@ func (f *fixture) KV(context.Context) (*fsm.State, error) {
 	return f.State(), nil
 }
 
-func (f *fixture) Status(context.Context) (admin.Status, error) {
+func (f *fixture) Status(context.Context) (api.Status, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return admin.Status{ID: "ns1", Formed: true, Linearizable: !f.noLeader, Version: "2.0.0"}, nil
+	return api.Status{ID: "ns1", Formed: true, Linearizable: !f.noLeader, Version: "2.0.0"}, nil
 }
 
 func (f *fixture) Check(context.Context) *Check {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/findings"
 )
 
@@ -19,14 +19,14 @@ type overviewData struct {
 	Findings []findings.Finding
 	More     int // number of problems that are not shown
 	Peers    []peerRow
-	Brokers  []brokerRow   // broker groups, those with problems first
-	Changes  []admin.Event // latest changes of the tables, the newest one first
-	Answered int           // number of peers that have answered the latest check
+	Brokers  []brokerRow // broker groups, those with problems first
+	Changes  []api.Event // latest changes of the tables, the newest one first
+	Answered int         // number of peers that have answered the latest check
 }
 
 func (v *visit) overview() (*content, error) {
 	d := overviewData{Verdict: v.clusterCondition(), Findings: v.Check.Findings, Peers: v.peerRows(),
-		Changes: v.changesOf(admin.EventFilter{Limit: recentChanges})}
+		Changes: v.changesOf(api.EventFilter{Limit: recentChanges})}
 	if d.More = len(d.Findings) - maxShownFindings; d.More > 0 {
 		d.Findings = d.Findings[:maxShownFindings]
 	}

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/fsm"
 )
 
@@ -116,11 +116,11 @@ func (p *Pages) build(ctx context.Context, s section, r *http.Request, state *fs
 }
 
 func statusOf(err error) int {
-	var known *admin.Error
+	var known *api.Error
 	switch {
 	case err == nil:
 		return http.StatusOK
-	case errors.As(err, &known) && known.Kind == admin.KindNotFound:
+	case errors.As(err, &known) && known.Kind == api.KindNotFound:
 		return http.StatusNotFound
 	}
 	return http.StatusServiceUnavailable

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/fsm/history"
@@ -23,8 +23,8 @@ func TestEveryPageEscapesNames(t *testing.T) {
 	f.register("c", hostile, hostile, 1)
 	f.register("c", "headless", "10.0.0.2:10911", 1)
 	f.apply(fsm.EncodePutKV(hostile, hostile, hostile))
-	f.events = []admin.Event{{Event: history.Event{Title: "t" + hostile + " was deleted", Why: hostile, Topics: []string{"t" + hostile}, Cause: history.Cause{Client: hostile}}}}
-	f.asking.Clients = []admin.RouteClient{{Address: hostile, Language: hostile, Peer: "ns1", Topics: []string{hostile}}}
+	f.events = []api.Event{{Event: history.Event{Title: "t" + hostile + " was deleted", Why: hostile, Topics: []string{"t" + hostile}, Cause: history.Cause{Client: hostile}}}}
+	f.asking.Clients = []api.RouteClient{{Address: hostile, Language: hostile, Peer: "ns1", Topics: []string{hostile}}}
 	f.check()
 	server, escaped := f.serve(t, ""), url.PathEscape(hostile)
 	for path, want := range map[string]string{
@@ -103,7 +103,7 @@ func TestMissingObjects(t *testing.T) {
 // TestVanishedTopic promises that the page of a topic that was deleted says what happened to it.
 func TestVanishedTopic(t *testing.T) {
 	f := newFixture(1)
-	f.events = []admin.Event{{Event: history.Event{Kind: history.Topic, Topics: []string{"orders"}, Title: "orders was deleted", Why: "a program deleted the topic", Cause: history.Cause{Client: "10.0.0.9:1", Program: "JAVA 5.5.0", Peer: "ns1"}}}}
+	f.events = []api.Event{{Event: history.Event{Kind: history.Topic, Topics: []string{"orders"}, Title: "orders was deleted", Why: "a program deleted the topic", Cause: history.Cause{Client: "10.0.0.9:1", Program: "JAVA 5.5.0", Peer: "ns1"}}}}
 	status, text := load(t, f.serve(t, ""), "/topics/orders")
 	if status != http.StatusNotFound {
 		t.Errorf("status %d, want 404", status)

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/internal/membership"
@@ -20,12 +20,12 @@ type Source interface {
 	// Changed returns a channel that is closed when the history of changes gets the next event.
 	Changed() <-chan struct{}
 	// NewEvents returns the events in this peer's history of changes that match the filter.
-	NewEvents(f admin.EventFilter) admin.Events
+	NewEvents(f api.EventFilter) api.Events
 	// Clients returns the programs that have asked any peer for the route of a topic, or for any route if no topic is
 	// given.
-	Clients(ctx context.Context, topic string) (admin.ClientList, error)
+	Clients(ctx context.Context, topic string) (api.ClientList, error)
 	// Status returns the status of this peer.
-	Status(ctx context.Context) (admin.Status, error)
+	Status(ctx context.Context) (api.Status, error)
 	// Check returns the problems and the members that this peer found when it last asked all peers. It waits for the
 	// answers of the peers only if it has never asked them before. The result is nil if this peer is not a member of a
 	// cluster yet.

@@ -3,7 +3,7 @@ package web
 import (
 	"strings"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/findings"
 	"namesrv/fsm"
 )
@@ -101,9 +101,9 @@ type topicData struct {
 	More        int // number of brokers that are not shown
 	Read        int32
 	Write       int32
-	AllGroups   int           // number of all broker groups
-	Changes     []admin.Event // changes of the topic, the newest one first
-	Clients     *clientsData  // clients that have asked for the topic; nil if they are unknown
+	AllGroups   int          // number of all broker groups
+	Changes     []api.Event  // changes of the topic, the newest one first
+	Clients     *clientsData // clients that have asked for the topic; nil if they are unknown
 }
 
 // routeCard shows the queues that one broker has for a topic.
@@ -126,7 +126,7 @@ func (v *visit) topic() (*content, error) {
 	if t == nil || len(t.Queues) == 0 {
 		return v.vanishedTopic(object)
 	}
-	d := topicData{Name: t.Name, AllGroups: v.State.Counts().Brokers, Changes: v.changesOf(admin.EventFilter{Topic: object, Limit: explainedEvents})}
+	d := topicData{Name: t.Name, AllGroups: v.State.Counts().Brokers, Changes: v.changesOf(api.EventFilter{Topic: object, Limit: explainedEvents})}
 	d.Clients, _ = v.clientsOf(object, maxAskers) // ignore the error, because the page is useful without the list of clients, too
 	reached := d.addRoute(v, t)
 	d.Reach = reachSentence(reached)

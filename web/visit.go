@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/findings"
 	"namesrv/fsm"
 )
@@ -23,7 +23,7 @@ type visit struct {
 	counts map[string]fsm.TopicCount // topics of each broker group
 
 	State  *fsm.State
-	Status admin.Status
+	Status api.Status
 	Check  *Check
 	Now    time.Time
 
@@ -83,7 +83,7 @@ func (v *visit) sinceText(t time.Time) string {
 }
 
 // notFound returns the error for a page about a broker, topic or other object that does not exist.
-func notFound(text string) error { return &admin.Error{Kind: admin.KindNotFound, Message: text} }
+func notFound(text string) error { return &api.Error{Kind: api.KindNotFound, Message: text} }
 
 // condition says in a few words how the cluster, a broker, a topic or a peer is doing, such as "no master".
 type condition struct {

@@ -10,7 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/access"
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 	"namesrv/internal/files"
 	"namesrv/internal/visible"
 )
@@ -41,14 +42,14 @@ func accessCommand() *cli.Command {
 			{
 				Name: "show", Usage: "print the policy, and the callers that it refuses",
 				Description: "The refusals are YAML comments, so you can edit the output and apply it.\n\nExample:\n  namesrv access show",
-				Flags:       clientFlags(), Action: listAction((*admin.Client).Access, accessText),
+				Flags:       clientFlags(), Action: listAction((*client.Client).Access, accessText),
 			},
 			accessTestCommand(),
 			{
 				Name: "off", Usage: "remove the policy, so that everybody has every role",
 				Description: "The flag --changes-from of each peer still applies.\n\nExample:\n  namesrv access off",
 				Flags:       clientFlags(),
-				Action: changeAction("", func(ctx context.Context, client *admin.Client, _ *cli.Context) (any, string, error) {
+				Action: changeAction("", func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
 					return map[string]string{"policy": ""}, "there is no access policy now: everybody has every role", client.RemovePolicy(ctx)
 				}),
 			},
@@ -57,7 +58,7 @@ func accessCommand() *cli.Command {
 	}
 }
 
-func suggestPolicy(ctx context.Context, client *admin.Client, c *cli.Context) (access.Suggestion, error) {
+func suggestPolicy(ctx context.Context, client *client.Client, c *cli.Context) (access.Suggestion, error) {
 	mode := access.Mode(c.String(flagMode))
 	if mode != access.Report && mode != access.Enforce {
 		return access.Suggestion{}, usagef(c, "--mode %q: use report or enforce", mode)
@@ -92,10 +93,10 @@ func applyPolicy(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	apply := func(ctx context.Context, client *admin.Client, c *cli.Context) (admin.AppliedPolicy, error) {
+	apply := func(ctx context.Context, client *client.Client, c *cli.Context) (api.AppliedPolicy, error) {
 		return client.ApplyPolicy(ctx, text, c.Bool(flagForce))
 	}
-	return printAction(runChange, apply, func(w io.Writer, applied admin.AppliedPolicy) {
+	return printAction(runChange, apply, func(w io.Writer, applied api.AppliedPolicy) {
 		printLines(w, "warning: ", applied.Warnings...)
 		fmt.Fprintf(w, "applied %s in the mode %s\n", quantity(len(policy.Allow), "rule", "rules"), policy.Mode)
 		if policy.Mode == access.Report {

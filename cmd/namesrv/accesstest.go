@@ -11,7 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/access"
-	"namesrv/admin"
+	"namesrv/admin/client"
 )
 
 // callerFlags describe the caller for "namesrv access test".
@@ -52,7 +52,7 @@ func testPolicy(c *cli.Context) (err error) {
 	}
 	var o access.Overview
 	if policy == nil || !isForCaller {
-		err = runQuery(c, func(ctx context.Context, client *admin.Client) (err error) { o, err = client.Access(ctx); return err })
+		err = runQuery(c, func(ctx context.Context, client *client.Client) (err error) { o, err = client.Access(ctx); return err })
 	}
 	if err == nil && policy == nil {
 		if policy = new(access.Policy); o.Policy != "" {

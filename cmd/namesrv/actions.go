@@ -7,16 +7,16 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/client"
 )
 
 // printAction returns the action of a command that prints one result of the HTTP API. The first parameter must be
 // runQuery if the command only reads data, and runChange if the command changes something. printTable prints the result
 // as a table for people.
-func printAction[T any](queryOrChange func(c *cli.Context, useClient func(ctx context.Context, client *admin.Client) error) error,
-	getResult func(ctx context.Context, client *admin.Client, c *cli.Context) (T, error), printTable func(w io.Writer, value T)) cli.ActionFunc {
+func printAction[T any](queryOrChange func(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error,
+	getResult func(ctx context.Context, client *client.Client, c *cli.Context) (T, error), printTable func(w io.Writer, value T)) cli.ActionFunc {
 	return func(c *cli.Context) error {
-		return queryOrChange(c, func(ctx context.Context, client *admin.Client) error {
+		return queryOrChange(c, func(ctx context.Context, client *client.Client) error {
 			value, err := getResult(ctx, client, c)
 			if err != nil {
 				return err
@@ -26,18 +26,18 @@ func printAction[T any](queryOrChange func(c *cli.Context, useClient func(ctx co
 	}
 }
 
-// listAction returns the action of a command that prints the result of a method of [admin.Client], such as Members.
+// listAction returns the action of a command that prints the result of a method of [client.Client], such as Members.
 // printTable prints this result as a table for people.
-func listAction[T any](get func(client *admin.Client, ctx context.Context) (T, error), printTable func(w io.Writer, value T)) cli.ActionFunc {
-	return printAction(runQuery, func(ctx context.Context, client *admin.Client, _ *cli.Context) (T, error) { return get(client, ctx) }, printTable)
+func listAction[T any](get func(client *client.Client, ctx context.Context) (T, error), printTable func(w io.Writer, value T)) cli.ActionFunc {
+	return printAction(runQuery, func(ctx context.Context, client *client.Client, _ *cli.Context) (T, error) { return get(client, ctx) }, printTable)
 }
 
 // changeAction returns the action of a command that changes something in the cluster. makeChange returns the result for
 // -o json, and a sentence about the result for people. If the user names something that does not exist, such as an
 // unknown topic, the error message recommends listCommand, for example "namesrv topic list".
-func changeAction(listCommand string, makeChange func(ctx context.Context, client *admin.Client, c *cli.Context) (result any, sentence string, err error)) cli.ActionFunc {
+func changeAction(listCommand string, makeChange func(ctx context.Context, client *client.Client, c *cli.Context) (result any, sentence string, err error)) cli.ActionFunc {
 	return func(c *cli.Context) error {
-		return runChange(c, func(ctx context.Context, client *admin.Client) error {
+		return runChange(c, func(ctx context.Context, client *client.Client) error {
 			result, sentence, err := makeChange(ctx, client, c)
 			if err != nil {
 				return suggestList(err, listCommand)

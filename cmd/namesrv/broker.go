@@ -9,12 +9,13 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 )
 
 // permissionChange is the type of the functions that change the write permission of a broker:
-// (*admin.Client).WipeWrite and (*admin.Client).AddWrite.
-type permissionChange func(client *admin.Client, ctx context.Context, broker string) (int, error)
+// (*client.Client).WipeWrite and (*client.Client).AddWrite.
+type permissionChange func(client *client.Client, ctx context.Context, broker string) (int, error)
 
 func brokerCommand() *cli.Command {
 	return &cli.Command{
@@ -30,7 +31,7 @@ func brokerCommand() *cli.Command {
 					"after wipe-write or drain.\n\n" +
 					"The table leaves out the cluster, the zone, the timeout and the acting master if they are the same for all brokers.\n\n" +
 					"Example:\n  namesrv broker list",
-				Flags: clientFlags(), Action: listAction((*admin.Client).Brokers, brokerTable),
+				Flags: clientFlags(), Action: listAction((*client.Client).Brokers, brokerTable),
 			},
 			brokerDrainCommand(),
 			{
@@ -42,12 +43,12 @@ func brokerCommand() *cli.Command {
 				Name: "wipe-write", Usage: "take the write permission from a broker's queues", ArgsUsage: "NAME",
 				Description: "Producers avoid the broker from then on, and consumers continue. Unlike drain, this ends for topics that change on the\n" +
 					"broker, and has no effect on new topics.\n\nExample:\n  namesrv broker wipe-write broker-a",
-				Flags: clientFlags(), Action: changePermission((*admin.Client).WipeWrite),
+				Flags: clientFlags(), Action: changePermission((*client.Client).WipeWrite),
 			},
 			{
 				Name: "add-write", Usage: "give the write permission back", ArgsUsage: "NAME",
 				Description: "All queues of the broker become readable and writable.\n\nExample:\n  namesrv broker add-write broker-a",
-				Flags:       clientFlags(), Action: changePermission((*admin.Client).AddWrite),
+				Flags:       clientFlags(), Action: changePermission((*client.Client).AddWrite),
 			},
 			{
 				Name: "evict", Usage: "remove the registration of a broker address", ArgsUsage: "ADDRESS",
@@ -65,7 +66,7 @@ func brokerCommand() *cli.Command {
 	}
 }
 
-func brokerTable(w io.Writer, brokers []admin.Broker) {
+func brokerTable(w io.Writer, brokers []api.Broker) {
 	rows := make([][]string, 0, len(brokers))
 	for _, b := range brokers {
 		timeout := time.Duration(b.TimeoutMS) * time.Millisecond
@@ -77,19 +78,19 @@ func brokerTable(w io.Writer, brokers []admin.Broker) {
 	printColumns(w, heading, rows)
 }
 
-func brokerEvict(ctx context.Context, client *admin.Client, c *cli.Context) ([]admin.Broker, error) {
+func brokerEvict(ctx context.Context, client *client.Client, c *cli.Context) ([]api.Broker, error) {
 	evicted, err := client.Evict(ctx, c.Args().First(), c.String("broker"))
 	return evicted, suggestList(err, "namesrv broker list")
 }
 
-func evictedText(w io.Writer, evicted []admin.Broker) {
+func evictedText(w io.Writer, evicted []api.Broker) {
 	for _, b := range evicted {
 		fmt.Fprintf(w, "evicted %s, which was %s with id %d in %s\n", cell(b.Address), cell(b.Name), b.ID, cell(b.Cluster))
 	}
 }
 
 func changePermission(set permissionChange) cli.ActionFunc {
-	return changeAction("namesrv broker list", func(ctx context.Context, client *admin.Client, c *cli.Context) (any, string, error) {
+	return changeAction("namesrv broker list", func(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 		broker := c.Args().First()
 		count, err := set(client, ctx, broker)
 		return map[string]any{"broker": broker, "count": count}, fmt.Sprintf("changed %s of %s", quantity(count, "topic", "topics"), cell(broker)), err

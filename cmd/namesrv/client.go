@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/client"
 	"namesrv/remoting/gate"
 	"namesrv/server"
 )
@@ -51,22 +51,22 @@ func connectionFlags(timeout time.Duration) []cli.Flag {
 
 // runChange calls useClient with a client of the HTTP API. If this takes too long, the error message says that a change
 // was possibly made.
-func runChange(c *cli.Context, useClient func(ctx context.Context, client *admin.Client) error) error {
-	return advise(connect(c, admin.ClientConfig{}, useClient), true)
+func runChange(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
+	return advise(connect(c, client.Config{}, useClient), true)
 }
 
 // runQuery calls useClient with a client of the HTTP API. useClient must only read data. If the server could not
 // confirm that its answer is current, runQuery prints a warning.
-func runQuery(c *cli.Context, useClient func(ctx context.Context, client *admin.Client) error) error {
+func runQuery(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
 	warn := sync.OnceFunc(func() { fmt.Fprint(c.App.ErrWriter, staleWarning) })
-	return advise(connect(c, admin.ClientConfig{Unconfirmed: warn}, useClient), false)
+	return advise(connect(c, client.Config{Unconfirmed: warn}, useClient), false)
 }
 
 const staleWarning = "namesrv: warning: there is no leader, so this is the last state that the peer knew and may be old; see: namesrv cluster health\n"
 
 // connect creates a client of the HTTP API for the server that the command line flags select, and calls useClient with
 // it. The flag --timeout limits the time.
-func connect(c *cli.Context, cfg admin.ClientConfig, useClient func(ctx context.Context, client *admin.Client) error) error {
+func connect(c *cli.Context, cfg client.Config, useClient func(ctx context.Context, client *client.Client) error) error {
 	timeout := c.Duration(flagTimeout)
 	if timeout <= 0 {
 		return usagef(c, "--timeout %s: it must be longer than 0s", timeout)
@@ -84,14 +84,14 @@ func connect(c *cli.Context, cfg admin.ClientConfig, useClient func(ctx context.
 	}
 	ctx, cancel := context.WithTimeout(c.Context, timeout)
 	defer cancel()
-	client, err := admin.FirstAnswering(ctx, c.String(flagAdmin), cfg)
+	peer, err := client.FirstAnswering(ctx, c.String(flagAdmin), cfg)
 	switch {
-	case errors.Is(err, admin.ErrUnreachable):
+	case errors.Is(err, client.ErrUnreachable):
 		return err
 	case err != nil:
 		return usagef(c, "--admin: %v", err)
 	}
-	return useClient(ctx, client)
+	return useClient(ctx, peer)
 }
 
 func healthcheckCommand() *cli.Command {
@@ -108,7 +108,7 @@ func healthcheckCommand() *cli.Command {
 // healthcheck is the action of "namesrv healthcheck". Its exit code is 1 for every problem of the
 // server, because Docker reserves the other codes.
 func healthcheck(c *cli.Context) error {
-	err := runQuery(c, func(ctx context.Context, client *admin.Client) error {
+	err := runQuery(c, func(ctx context.Context, client *client.Client) error {
 		reasons, err := client.NotReady(ctx)
 		if err == nil && len(reasons) > 0 {
 			err = fmt.Errorf("not ready: %s", joinLines(reasons))

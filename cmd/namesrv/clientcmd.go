@@ -8,7 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 )
 
 func clientCommand() *cli.Command {
@@ -31,7 +32,7 @@ func clientCommand() *cli.Command {
 	}
 }
 
-func clientList(ctx context.Context, client *admin.Client, c *cli.Context) (admin.ClientList, error) {
+func clientList(ctx context.Context, client *client.Client, c *cli.Context) (api.ClientList, error) {
 	if c.Bool("unknown") {
 		return client.UnknownTopics(ctx)
 	}
@@ -41,7 +42,7 @@ func clientList(ctx context.Context, client *admin.Client, c *cli.Context) (admi
 // maxShownTopics is the maximum number of topics that the table shows for a client.
 const maxShownTopics = 3
 
-func clientTable(w io.Writer, list admin.ClientList) {
+func clientTable(w io.Writer, list api.ClientList) {
 	rows := make([][]string, 0, len(list.Clients))
 	for _, c := range list.Clients {
 		rows = append(rows, []string{c.Address, c.Language, c.Version, shortList(c.Topics, c.MoreTopics), formatAge(c.LastRequestMS), yesNo(c.Connected), c.Peer})

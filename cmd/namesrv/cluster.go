@@ -7,7 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 	"namesrv/internal/membership"
 )
 
@@ -25,14 +26,14 @@ func clusterCommand() *cli.Command {
 				Description: "LAG is the number of log entries that a peer is behind. PEER and CLIENT are its addresses for other peers and for\n" +
 					"clients. The table shows versions only if they differ. -o json prints more.\n\nExample:\n  namesrv cluster members -o json",
 				Flags:  clientFlags(),
-				Action: listAction((*admin.Client).Members, memberTable),
+				Action: listAction((*client.Client).Members, memberTable),
 			},
 			{
 				Name:        "status",
 				Usage:       "show the state of one peer",
 				Description: "This also works without a leader.\n\nExample:\n  namesrv cluster status --admin http://ns2:9874",
 				Flags:       clientFlags(),
-				Action:      listAction((*admin.Client).Status, statusTable),
+				Action:      listAction((*client.Client).Status, statusTable),
 			},
 		}, membershipCommands()...),
 	}
@@ -61,7 +62,7 @@ func role(m membership.Member) string {
 	return "non-voter"
 }
 
-func statusTable(w io.Writer, s admin.Status) {
+func statusTable(w io.Writer, s api.Status) {
 	leader := s.Leader
 	if leader == "" {
 		leader = "none"
@@ -94,7 +95,7 @@ func statusTable(w io.Writer, s admin.Status) {
 	})
 }
 
-func lastContact(s admin.Status) string {
+func lastContact(s api.Status) string {
 	switch {
 	case s.State == "leader":
 		return "this peer leads"
@@ -104,7 +105,7 @@ func lastContact(s admin.Status) string {
 	return fmt.Sprintf("with the leader %d ms ago", s.LastContact)
 }
 
-func linearizable(s admin.Status) string {
+func linearizable(s api.Status) string {
 	if s.Unconfirmed == 0 {
 		return yesNo(s.Linearizable)
 	}
@@ -114,7 +115,7 @@ func linearizable(s admin.Status) string {
 // featureLevel formats the feature level of the cluster, which is the highest version of Raft log commands that all
 // voters support. If the peer that answered the command supports a higher version, the result also contains that
 // version.
-func featureLevel(s admin.Status) string {
+func featureLevel(s api.Status) string {
 	if s.KnownLevel > s.FeatureLevel {
 		return fmt.Sprintf("%d, %d once all voters run this version", s.FeatureLevel, s.KnownLevel)
 	}

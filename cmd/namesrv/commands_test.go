@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/fsm"
 )
 
@@ -180,7 +180,7 @@ func TestStatus(t *testing.T) {
 }
 
 // notFound is the server's error for a change of something that does not exist.
-var notFound = &admin.Error{Kind: admin.KindNotFound, Message: "no such thing: nothing was changed"}
+var notFound = &api.Error{Kind: api.KindNotFound, Message: "no such thing: nothing was changed"}
 
 func TestCommandsFail(t *testing.T) {
 	tests := []struct {
@@ -190,7 +190,7 @@ func TestCommandsFail(t *testing.T) {
 		code  int
 		parts []string
 	}{
-		{"no leader", func(p *fakePeer) { p.err = fmt.Errorf("put: %w", admin.ErrNoLeader) }, []string{"kv", "put", "NS", "k", "v"},
+		{"no leader", func(p *fakePeer) { p.err = fmt.Errorf("put: %w", api.ErrNoLeader) }, []string{"kv", "put", "NS", "k", "v"},
 			exitNoLeader, []string{"no leader", "namesrv cluster status"}},
 		{"time-out there", func(p *fakePeer) { p.err = context.DeadlineExceeded }, []string{"broker", "list"}, exitTimeout, []string{"--timeout"}},
 		{"something else", func(p *fakePeer) { p.err = fmt.Errorf("first\nsecond") }, []string{"cluster", "members"}, exitFailed, []string{"first; second"}},

@@ -8,7 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 )
 
 func controllerCommand() *cli.Command {
@@ -23,7 +24,7 @@ func controllerCommand() *cli.Command {
 				Name: "list", Usage: "print the master of every broker group",
 				Description: "IN SYNC are the IDs of the brokers that have every acknowledged message. One of them becomes the next master.\n" +
 					"These IDs never change. In routes, the master has the ID 0.\n\nExample:\n  namesrv controller list",
-				Flags: clientFlags(), Action: listAction((*admin.Client).ReplicaGroups, groupTable),
+				Flags: clientFlags(), Action: listAction((*client.Client).ReplicaGroups, groupTable),
 			},
 			{
 				Name: "show", Usage: "print the brokers of one group", ArgsUsage: "NAME",
@@ -45,7 +46,7 @@ func controllerCommand() *cli.Command {
 	}
 }
 
-func groupTable(w io.Writer, groups []admin.ReplicaGroup) {
+func groupTable(w io.Writer, groups []api.ReplicaGroup) {
 	rows := make([][]string, len(groups))
 	for i, g := range groups {
 		var inSync, dead []string
@@ -66,7 +67,7 @@ func groupTable(w io.Writer, groups []admin.ReplicaGroup) {
 	printColumns(w, []string{"BROKER", "MASTER", "EPOCH", "IN SYNC", "DEAD"}, rows)
 }
 
-func controllerShow(ctx context.Context, client *admin.Client, c *cli.Context) (admin.ReplicaGroup, error) {
+func controllerShow(ctx context.Context, client *client.Client, c *cli.Context) (api.ReplicaGroup, error) {
 	groups, err := client.ReplicaGroups(ctx)
 	for _, g := range groups {
 		if g.Name == c.Args().First() {
@@ -76,10 +77,10 @@ func controllerShow(ctx context.Context, client *admin.Client, c *cli.Context) (
 	if err == nil {
 		err = fmt.Errorf("no broker group %q uses the controller; see: namesrv controller list", c.Args().First())
 	}
-	return admin.ReplicaGroup{}, err
+	return api.ReplicaGroup{}, err
 }
 
-func replicaTable(w io.Writer, g admin.ReplicaGroup) {
+func replicaTable(w io.Writer, g api.ReplicaGroup) {
 	rows := make([][]string, len(g.Replicas))
 	for i, r := range g.Replicas {
 		rows[i] = []string{number(r.ID), r.Address, yesNo(r.ID == g.Master), yesNo(r.InSync), yesNo(r.Alive)}
@@ -87,13 +88,13 @@ func replicaTable(w io.Writer, g admin.ReplicaGroup) {
 	printColumns(w, []string{"ID", "ADDRESS", "MASTER", "IN SYNC", "ALIVE"}, rows)
 }
 
-func controllerElect(ctx context.Context, client *admin.Client, c *cli.Context) (any, string, error) {
+func controllerElect(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker, id := c.Args().Get(0), c.Args().Get(1)
 	sentence := fmt.Sprintf("broker %s is now the master of %s", cell(id), cell(broker))
 	return map[string]string{"broker": broker, "id": id}, sentence, client.ElectMaster(ctx, broker, id)
 }
 
-func controllerClean(ctx context.Context, client *admin.Client, c *cli.Context) (any, string, error) {
+func controllerClean(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker, ids := c.Args().First(), c.Args().Tail()
 	return map[string]any{"broker": broker, "ids": ids}, fmt.Sprintf("deleted %s of %s", orAll(ids), cell(broker)), client.CleanReplicas(ctx, broker, ids)
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/client"
 	"namesrv/findings"
 	"namesrv/internal/visible"
 )
@@ -27,7 +27,7 @@ func doctorCommand() *cli.Command {
 }
 
 func doctor(c *cli.Context) error {
-	return runQuery(c, func(ctx context.Context, client *admin.Client) error {
+	return runQuery(c, func(ctx context.Context, client *client.Client) error {
 		found, err := client.Findings(ctx)
 		if err != nil {
 			return err

@@ -10,7 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 )
 
 const flagWait = "wait"
@@ -49,7 +50,7 @@ type drainedBroker struct {
 func brokerDrain(c *cli.Context) error {
 	args := c.Args().Slice()
 	var index uint64
-	err := runChange(c, func(ctx context.Context, client *admin.Client) (err error) {
+	err := runChange(c, func(ctx context.Context, client *client.Client) (err error) {
 		index, err = client.Drain(ctx, args[0])
 		return suggestList(err, "namesrv broker list")
 	})
@@ -84,10 +85,10 @@ type drainWatch struct {
 
 // isSafe reports whether a drained broker can be stopped because clients no longer send messages to it. This requires
 // that all known clients have asked for new routes. If a peer possibly does not know all its clients, for example after
-// a restart, admin.PollInterval must also have passed. Most clients ask for new routes within this time.
-func (d *drainWatch) isSafe(w admin.Writers, now time.Time) bool {
+// a restart, api.PollInterval must also have passed. Most clients ask for new routes within this time.
+func (d *drainWatch) isSafe(w api.Writers, now time.Time) bool {
 	if !slices.Equal(w.Unsure, d.unsure) {
-		d.unsure, d.sure = w.Unsure, now.Add(admin.PollInterval)
+		d.unsure, d.sure = w.Unsure, now.Add(api.PollInterval)
 	}
 	return w.Writers == 0 && (len(d.unsure) == 0 || !now.Before(d.sure))
 }
@@ -97,9 +98,9 @@ func (d *drainWatch) isSafe(w admin.Writers, now time.Time) bool {
 func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 	progress := newProgress(c.App.ErrWriter)
 	defer progress.end()
-	begin, seen, last := time.Now(), drainWatch{}, admin.Writers{}
+	begin, seen, last := time.Now(), drainWatch{}, api.Writers{}
 	for done := false; !done; {
-		err := runChange(c, func(ctx context.Context, client *admin.Client) error {
+		err := runChange(c, func(ctx context.Context, client *client.Client) error {
 			now, err := client.Writers(ctx, result.Broker, index)
 			if err != nil {
 				return err
@@ -128,7 +129,7 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 	return nil
 }
 
-func brokerUndrain(ctx context.Context, client *admin.Client, c *cli.Context) (any, string, error) {
+func brokerUndrain(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker := c.Args().First()
 	return map[string]string{"broker": broker}, fmt.Sprintf("undrained %s: producers write to it again", cell(broker)), client.Undrain(ctx, broker)
 }

@@ -4,26 +4,26 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 )
 
 // TestSafeToStop promises that "broker drain --wait" waits until all known clients have asked for new routes. If a peer
-// possibly does not know all its clients, for example after a restart, the command also waits for admin.PollInterval.
+// possibly does not know all its clients, for example after a restart, the command also waits for api.PollInterval.
 func TestSafeToStop(t *testing.T) {
 	restarted, now := []string{"n2"}, time.Now()
 	steps := []struct {
 		after time.Duration
-		w     admin.Writers
+		w     api.Writers
 		want  bool
 	}{
-		{0, admin.Writers{Writers: 1}, false},
-		{0, admin.Writers{}, true},
-		{0, admin.Writers{Unsure: restarted}, false},
-		{admin.PollInterval - 1, admin.Writers{Unsure: restarted}, false},
-		{1, admin.Writers{Unsure: restarted}, true},
-		{0, admin.Writers{Unsure: restarted, Writers: 1}, false},
-		{0, admin.Writers{Unsure: []string{"n3"}}, false},
-		{0, admin.Writers{}, true},
+		{0, api.Writers{Writers: 1}, false},
+		{0, api.Writers{}, true},
+		{0, api.Writers{Unsure: restarted}, false},
+		{api.PollInterval - 1, api.Writers{Unsure: restarted}, false},
+		{1, api.Writers{Unsure: restarted}, true},
+		{0, api.Writers{Unsure: restarted, Writers: 1}, false},
+		{0, api.Writers{Unsure: []string{"n3"}}, false},
+		{0, api.Writers{}, true},
 	}
 	var watch drainWatch
 	for i, step := range steps {

@@ -13,7 +13,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 	"namesrv/internal/visible"
 )
 
@@ -135,7 +136,7 @@ func isServer(c *cli.Context) bool { return c.Command.Name == serverName }
 // advise adds a hint to the error of a command that has contacted a server. The hint says what the user can do about
 // the error. If isChange is true, the hint after a timeout also warns that the change was possibly made.
 func advise(err error, isChange bool) error {
-	var failed *admin.Error
+	var failed *api.Error
 	var untrusted *tls.CertificateVerificationError
 	var otherHost x509.HostnameError
 	switch {
@@ -143,9 +144,9 @@ func advise(err error, isChange bool) error {
 		return fmt.Errorf("%w; use a host name from the certificate in --admin", err)
 	case errors.As(err, &untrusted):
 		return fmt.Errorf("%w; --admin-ca names the file with the CA of the server's certificate", err)
-	case errors.As(err, &failed) && failed.Kind == admin.KindWaiting:
+	case errors.As(err, &failed) && failed.Kind == api.KindWaiting:
 		return &exitError{exitNoLeader, err} // this error already says how to add the peer to a cluster
-	case errors.As(err, &failed) && failed.Kind == admin.KindUnauthorized:
+	case errors.As(err, &failed) && failed.Kind == api.KindUnauthorized:
 		return fmt.Errorf("%w; give the server's token with --token-file", err)
 	}
 	uncertain := ""
@@ -157,10 +158,10 @@ func advise(err error, isChange bool) error {
 		code int   // exit code of the program after such an error
 		next string
 	}{
-		{admin.ErrNoLeader, exitNoLeader, "a majority of the voters must run and reach each other: check each peer with namesrv cluster status"},
+		{api.ErrNoLeader, exitNoLeader, "a majority of the voters must run and reach each other: check each peer with namesrv cluster status"},
 		{context.DeadlineExceeded, exitTimeout, "try again or raise --timeout" + uncertain},
 		{context.Canceled, exitFailed, "interrupted" + uncertain},
-		{admin.ErrUnreachable, exitFailed, "is the server running? --admin names another peer"},
+		{client.ErrUnreachable, exitFailed, "is the server running? --admin names another peer"},
 	} {
 		if errors.Is(err, advice.err) {
 			return &exitError{advice.code, fmt.Errorf("%w; %s", err, advice.next)}

@@ -11,7 +11,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 	"namesrv/internal/visible"
 )
 
@@ -38,14 +39,14 @@ func eventsCommand() *cli.Command {
 }
 
 func events(c *cli.Context) error {
-	filter := admin.EventFilter{Topic: c.String("topic"), Broker: c.String("broker"), Limit: newestEvents}
+	filter := api.EventFilter{Topic: c.String("topic"), Broker: c.String("broker"), Limit: newestEvents}
 	if since := c.Duration("since"); since > 0 {
 		filter.Since, filter.Limit = time.Now().Add(-since), 0
 	}
 	if c.Bool("follow") {
 		return followEvents(c, filter)
 	}
-	return runQuery(c, func(ctx context.Context, client *admin.Client) error {
+	return runQuery(c, func(ctx context.Context, client *client.Client) error {
 		found, err := client.Events(ctx, filter)
 		if err != nil {
 			return err
@@ -64,12 +65,12 @@ const reconnectPause = time.Second
 
 // followEvents prints events until the user stops the command. If the peer stops or hangs, followEvents connects to the
 // next peer that answers, and continues after the last printed event.
-func followEvents(c *cli.Context, filter admin.EventFilter) error {
+func followEvents(c *cli.Context, filter api.EventFilter) error {
 	wasConnected := false
 	for {
 		hasAnswered := false
-		err := runQuery(c, func(_ context.Context, client *admin.Client) error { // --timeout does not limit the whole call, because it waits for new events
-			return client.FollowEvents(c.Context, filter, c.Duration(flagTimeout), func(found admin.Events) error {
+		err := runQuery(c, func(_ context.Context, client *client.Client) error { // --timeout does not limit the whole call, because it waits for new events
+			return client.FollowEvents(c.Context, filter, c.Duration(flagTimeout), func(found api.Events) error {
 				wasConnected, hasAnswered = true, true
 				filter.Cluster, filter.After, filter.Limit = found.Cluster, found.Index, 0
 				return printNew(c, found)
@@ -96,7 +97,7 @@ func followEvents(c *cli.Context, filter admin.EventFilter) error {
 // errOutput means that events cannot be printed, usually because the program that reads the output has ended.
 var errOutput = errors.New("write the output")
 
-func printNew(c *cli.Context, found admin.Events) error {
+func printNew(c *cli.Context, found api.Events) error {
 	if found.Reset {
 		fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: some changes are missing here, because the history is limited")
 	}
@@ -116,7 +117,7 @@ func printNew(c *cli.Context, found admin.Events) error {
 	return nil
 }
 
-func eventsText(w io.Writer, events []admin.Event) {
+func eventsText(w io.Writer, events []api.Event) {
 	for _, e := range events {
 		what := e.Title
 		if e.Detail != "" {

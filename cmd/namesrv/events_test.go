@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/fsm/history"
 )
 
@@ -14,7 +14,7 @@ func TestEventsSayWhoAndWhy(t *testing.T) {
 	if got := runProgram(t, "events"); got.code != exitDone || got.stdout != "no changes found\n" {
 		t.Errorf("%+v", got)
 	}
-	p.events = []admin.Event{
+	p.events = []api.Event{
 		{Time: time.Now(), Event: history.Event{Index: 3, Title: "T changed on b\x1b[2J", Detail: "8 → 16 queues", Why: "new table", Cause: history.Cause{Client: "10.0.0.7:1", Program: "JAVA 5.5.0", Peer: "n1"}}},
 		{Time: time.Now(), Event: history.Event{Index: 4, Title: "b lost its master", Why: "silent for 120 s"}},
 	}

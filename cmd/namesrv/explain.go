@@ -11,7 +11,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/admin/explain"
 	"namesrv/internal/settings"
 	"namesrv/internal/visible"
 )
@@ -23,9 +25,9 @@ const explainedEvents = 20
 type explanation struct {
 	Answer  string          `json:"answer"`
 	Similar string          `json:"similar"` // similar existing name, if the given name does not exist; otherwise ""
-	Events  []admin.Event   `json:"events"`
+	Events  []api.Event     `json:"events"`
 	Route   json.RawMessage `json:"-"` // left out of the JSON output, because other commands print it
-	Brokers []admin.Broker  `json:"-"`
+	Brokers []api.Broker    `json:"-"`
 }
 
 func topicExplainCommand() *cli.Command {
@@ -46,9 +48,9 @@ func brokerExplainCommand() *cli.Command {
 	}
 }
 
-func explainTopic(ctx context.Context, client *admin.Client, c *cli.Context) (e explanation, err error) {
+func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e explanation, err error) {
 	topic := c.Args().First()
-	changes, err := client.Events(ctx, admin.EventFilter{Topic: topic, Limit: explainedEvents})
+	changes, err := client.Events(ctx, api.EventFilter{Topic: topic, Limit: explainedEvents})
 	if err != nil {
 		return e, err
 	}
@@ -62,14 +64,14 @@ func explainTopic(ctx context.Context, client *admin.Client, c *cli.Context) (e 
 	} else if err != nil {
 		return e, err
 	}
-	answer, err := admin.ExplainTopic(topic, e.Route, e.Events)
+	answer, err := explain.Topic(topic, e.Route, e.Events)
 	e.Answer = answer.String()
 	return e, err
 }
 
-func explainBroker(ctx context.Context, client *admin.Client, c *cli.Context) (e explanation, err error) {
+func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (e explanation, err error) {
 	name := c.Args().First()
-	changes, err := client.Events(ctx, admin.EventFilter{Broker: name, Limit: explainedEvents})
+	changes, err := client.Events(ctx, api.EventFilter{Broker: name, Limit: explainedEvents})
 	if err != nil {
 		return e, err
 	}
@@ -88,7 +90,7 @@ func explainBroker(ctx context.Context, client *admin.Client, c *cli.Context) (e
 		e.Similar = settings.Closest(name, slices.Sorted(maps.Keys(names)))
 	}
 	e.Events = changes.Events
-	e.Answer = admin.ExplainBroker(name, all, e.Events).String()
+	e.Answer = explain.Broker(name, all, e.Events).String()
 	if refusals := refusalsOf(ctx, client, name); refusals != "" && len(e.Brokers) == 0 && len(e.Events) == 0 {
 		e.Answer, e.Similar = strings.TrimSpace(refusals), "" // the name is right, and the broker reaches the name servers
 	} else {
@@ -98,7 +100,7 @@ func explainBroker(ctx context.Context, client *admin.Client, c *cli.Context) (e
 }
 
 // refusalsOf returns a line for each caller that is refused when it speaks for a broker.
-func refusalsOf(ctx context.Context, client *admin.Client, broker string) string {
+func refusalsOf(ctx context.Context, client *client.Client, broker string) string {
 	o, _ := client.Access(ctx) // peers of older releases do not know this call
 	var lines []string
 	for _, p := range o.Peers {

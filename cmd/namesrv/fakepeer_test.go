@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/findings"
 	"namesrv/internal/membership"
 	"namesrv/internal/settings"
@@ -40,7 +41,7 @@ type fakePeer struct {
 	largeTopics        bool   // pretend that a restored backup has too many topics, so that the routes are missing
 	leader             string // leader in the result of Status
 	findings           []findings.Finding
-	events             []admin.Event
+	events             []api.Event
 	lost               int // number of topics that RestoreTopics can still create; each call creates two
 }
 
@@ -62,8 +63,8 @@ func (p *fakePeer) fail(ctx context.Context) error {
 	return p.err
 }
 
-func (p *fakePeer) ReplicaGroups(ctx context.Context) ([]admin.ReplicaGroup, error) {
-	return []admin.ReplicaGroup{{Name: "b", Master: 2, MasterEpoch: 3, SyncEpoch: 5, Replicas: []admin.Replica{
+func (p *fakePeer) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
+	return []api.ReplicaGroup{{Name: "b", Master: 2, MasterEpoch: 3, SyncEpoch: 5, Replicas: []api.Replica{
 		{ID: 1, Address: "h:1"}, {ID: 2, Address: "h:2", Alive: true, InSync: true}}}}, p.fail(ctx)
 }
 
@@ -104,8 +105,8 @@ func (p *fakePeer) Members(ctx context.Context) ([]membership.Member, error) {
 	}, p.fail(ctx)
 }
 
-func (p *fakePeer) Status(context.Context) (admin.Status, error) {
-	return admin.Status{ID: "n1", State: "follower", Term: 3, Leader: p.leader, Cluster: p.uuid, Started: time.Unix(1700000000, 0).UTC()}, nil
+func (p *fakePeer) Status(context.Context) (api.Status, error) {
+	return api.Status{ID: "n1", State: "follower", Term: 3, Leader: p.leader, Cluster: p.uuid, Started: time.Unix(1700000000, 0).UTC()}, nil
 }
 
 func (p *fakePeer) Findings(context.Context) ([]findings.Finding, error) { return p.findings, p.err }
@@ -150,22 +151,22 @@ func (p *fakePeer) DeleteTopic(ctx context.Context, topic, cluster string) error
 	return p.fail(ctx)
 }
 
-func fakeBroker(name, address string) admin.Broker {
-	return admin.Broker{Name: name, Cluster: "C", Address: address, TimeoutMS: 120000, Registered: 42, Version: "5.5.0", Topics: 3, WriteTopics: 2, HeartbeatMS: 5000, ConnectedMS: 7200000, Peers: []string{"n1", "n2"}}
+func fakeBroker(name, address string) api.Broker {
+	return api.Broker{Name: name, Cluster: "C", Address: address, TimeoutMS: 120000, Registered: 42, Version: "5.5.0", Topics: 3, WriteTopics: 2, HeartbeatMS: 5000, ConnectedMS: 7200000, Peers: []string{"n1", "n2"}}
 }
 
-func (p *fakePeer) Brokers(ctx context.Context) ([]admin.Broker, error) {
-	return []admin.Broker{fakeBroker("broker-a", "h:1")}, p.fail(ctx)
+func (p *fakePeer) Brokers(ctx context.Context) ([]api.Broker, error) {
+	return []api.Broker{fakeBroker("broker-a", "h:1")}, p.fail(ctx)
 }
 
-func (p *fakePeer) Clients(ctx context.Context, topic string) (admin.ClientList, error) {
+func (p *fakePeer) Clients(ctx context.Context, topic string) (api.ClientList, error) {
 	topics := []string{"TopicA", "TopicB", "TopicC", "TopicD"}
 	if topic != "" {
 		topics = []string{topic}
 	}
-	return admin.ClientList{
-		Clients: []admin.RouteClient{{Address: "h:4242", Language: "JAVA", Version: "5.5.0", Peer: "n1", Connected: true, LastRequestMS: 5000, Topics: topics}},
-		Peers:   []admin.Watching{{Peer: "n1", Answered: true, Since: time.Date(2026, 1, 2, 3, 4, 5, 0, time.Local)}, {Peer: "n2"}},
+	return api.ClientList{
+		Clients: []api.RouteClient{{Address: "h:4242", Language: "JAVA", Version: "5.5.0", Peer: "n1", Connected: true, LastRequestMS: 5000, Topics: topics}},
+		Peers:   []api.Watching{{Peer: "n1", Answered: true, Since: time.Date(2026, 1, 2, 3, 4, 5, 0, time.Local)}, {Peer: "n2"}},
 	}, p.fail(ctx)
 }
 
@@ -179,29 +180,29 @@ func (p *fakePeer) ForgetLostTopics(ctx context.Context, _ string) (int, error) 
 	return p.lost, p.fail(ctx)
 }
 
-func (p *fakePeer) UnknownTopics(ctx context.Context) (admin.ClientList, error) {
+func (p *fakePeer) UnknownTopics(ctx context.Context) (api.ClientList, error) {
 	return p.Clients(ctx, "Typo")
 }
 
-func (p *fakePeer) UnusedTopics(ctx context.Context, period time.Duration) (admin.UnusedTopics, error) {
+func (p *fakePeer) UnusedTopics(ctx context.Context, period time.Duration) (api.UnusedTopics, error) {
 	if period > time.Hour {
-		return admin.UnusedTopics{Unsure: []admin.Unsure{{Peer: "n2", WatchedMS: 60_000}}}, nil
+		return api.UnusedTopics{Unsure: []api.Unsure{{Peer: "n2", WatchedMS: 60_000}}}, nil
 	}
-	return admin.UnusedTopics{Topics: []string{"TopicA"}}, p.fail(ctx)
+	return api.UnusedTopics{Topics: []string{"TopicA"}}, p.fail(ctx)
 }
 
 func (p *fakePeer) Drain(ctx context.Context, _ string) (uint64, error) { return 7, p.fail(ctx) }
 func (p *fakePeer) Undrain(ctx context.Context, _ string) error         { return p.fail(ctx) }
 
-func (p *fakePeer) Writers(ctx context.Context, _ string, _ uint64) (admin.Writers, error) {
-	return admin.Writers{Clients: 2}, p.fail(ctx)
+func (p *fakePeer) Writers(ctx context.Context, _ string, _ uint64) (api.Writers, error) {
+	return api.Writers{Clients: 2}, p.fail(ctx)
 }
 
 func (p *fakePeer) WipeWrite(ctx context.Context, _ string) (int, error) { return 3, p.fail(ctx) }
 func (p *fakePeer) AddWrite(ctx context.Context, _ string) (int, error)  { return 4, p.fail(ctx) }
 
-func (p *fakePeer) Evict(ctx context.Context, address, broker string) ([]admin.Broker, error) {
-	return []admin.Broker{fakeBroker(broker, address)}, p.fail(ctx)
+func (p *fakePeer) Evict(ctx context.Context, address, broker string) ([]api.Broker, error) {
+	return []api.Broker{fakeBroker(broker, address)}, p.fail(ctx)
 }
 
 func (p *fakePeer) AllKV(ctx context.Context) (map[string]map[string]string, error) {
@@ -227,11 +228,11 @@ func (p *fakePeer) SetSettings(ctx context.Context, changes map[string]string) e
 	return p.fail(ctx)
 }
 
-func (p *fakePeer) Events(ctx context.Context, _ admin.EventFilter) (admin.Events, error) {
-	return admin.Events{Events: p.events}, p.fail(ctx)
+func (p *fakePeer) Events(ctx context.Context, _ api.EventFilter) (api.Events, error) {
+	return api.Events{Events: p.events}, p.fail(ctx)
 }
 
-func (p *fakePeer) NewEvents(admin.EventFilter) admin.Events { return admin.Events{} }
+func (p *fakePeer) NewEvents(api.EventFilter) api.Events { return api.Events{} }
 
 func (p *fakePeer) Changed() <-chan struct{} { return nil }
 
@@ -243,14 +244,14 @@ func (p *fakePeer) SaveSnapshot(ctx context.Context, _ string, to io.Writer) (ui
 	return 42, err
 }
 
-func (p *fakePeer) RestoreSnapshot(ctx context.Context, data []byte) (admin.Restored, error) {
+func (p *fakePeer) RestoreSnapshot(ctx context.Context, data []byte) (api.Restored, error) {
 	p.restored = data
-	return admin.Restored{Addresses: 1, RoutesLeftOut: p.largeTopics}, p.fail(ctx)
+	return api.Restored{Addresses: 1, RoutesLeftOut: p.largeTopics}, p.fail(ctx)
 }
 
 func translate(err error) error {
-	if errors.Is(err, admin.ErrNoLeader) {
-		return &admin.Error{Kind: admin.KindNoLeader, Message: err.Error()}
+	if errors.Is(err, api.ErrNoLeader) {
+		return &api.Error{Kind: api.KindNoLeader, Message: err.Error()}
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/findings"
 	"namesrv/fsm/history"
 )
@@ -119,7 +119,7 @@ func prepareOutputs(t *testing.T) *fakePeer {
 	p := servePeer(t, "")
 	p.uuid, p.snapshot, p.leader = "u-1", tablesOf(t), "n1"
 	p.findings = []findings.Finding{{Title: "Broker b has no master", About: []findings.Object{{Kind: "broker", Name: "b"}}}}
-	p.events = []admin.Event{{Event: history.Event{Detail: "1 → 2", Broker: "b", Address: "h:1", Topics: []string{"T"}, MoreTopics: 1, Namespace: "NS", Key: "k", Setting: "s",
+	p.events = []api.Event{{Event: history.Event{Detail: "1 → 2", Broker: "b", Address: "h:1", Topics: []string{"T"}, MoreTopics: 1, Namespace: "NS", Key: "k", Setting: "s",
 		Member: "n1", Cause: history.Cause{Client: "h:2", Program: "JAVA 5.5.0", Peer: "n1"}}}}
 	member := openMember(t, "member")
 	if err := member.Close(); err != nil {
@@ -189,7 +189,7 @@ func TestEveryOutputInJSONIsDocumented(t *testing.T) {
 
 func TestFailuresPrintNoJSON(t *testing.T) {
 	p := prepareOutputs(t)
-	p.err = admin.ErrNoLeader
+	p.err = api.ErrNoLeader
 	for command, args := range outputs {
 		if worksOffline(command) || command == "cluster status" || command == "cluster health" {
 			continue

@@ -9,7 +9,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 )
 
 // kvCommand returns the command "kv", which replaces updateKvConfig and deleteKvConfig of mqadmin.
@@ -23,7 +24,7 @@ func kvCommand() *cli.Command {
 			{
 				Name: "get", Usage: "print one value", ArgsUsage: "NAMESPACE KEY",
 				Description: "Example:\n  namesrv kv get ORDER_TOPIC_CONFIG TopicA",
-				Flags:       clientFlags(), Action: printAction(runQuery, kvGet, func(w io.Writer, kv admin.KV) { printValue(w, kv.Value) }),
+				Flags:       clientFlags(), Action: printAction(runQuery, kvGet, func(w io.Writer, kv api.KV) { printValue(w, kv.Value) }),
 			},
 			{
 				Name: "put", Usage: "store a value", ArgsUsage: "NAMESPACE KEY VALUE",
@@ -45,7 +46,7 @@ func kvCommand() *cli.Command {
 	}
 }
 
-func kvGet(ctx context.Context, client *admin.Client, c *cli.Context) (admin.KV, error) {
+func kvGet(ctx context.Context, client *client.Client, c *cli.Context) (api.KV, error) {
 	namespace, key := c.Args().Get(0), c.Args().Get(1)
 	kv, err := client.GetKV(ctx, namespace, key)
 	return kv, suggestSimilar(err, key, func() []string {
@@ -54,14 +55,14 @@ func kvGet(ctx context.Context, client *admin.Client, c *cli.Context) (admin.KV,
 	}, "namesrv kv list "+namespace)
 }
 
-func kvPut(ctx context.Context, client *admin.Client, c *cli.Context) (any, string, error) {
-	kv := admin.KV{Namespace: c.Args().Get(0), Key: c.Args().Get(1), Value: c.Args().Get(2)}
+func kvPut(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
+	kv := api.KV{Namespace: c.Args().Get(0), Key: c.Args().Get(1), Value: c.Args().Get(2)}
 	return kv, fmt.Sprintf("stored %s in %s", cell(kv.Key), cell(kv.Namespace)), client.PutKV(ctx, kv.Namespace, kv.Key, kv.Value)
 }
 
 func kvDelete(c *cli.Context) error {
 	args := c.Args().Slice()
-	return runChange(c, func(ctx context.Context, client *admin.Client) error {
+	return runChange(c, func(ctx context.Context, client *client.Client) error {
 		if err := client.DeleteKV(ctx, args[0], args[1]); err != nil {
 			return suggestList(err, "namesrv kv list "+args[0])
 		}
@@ -73,11 +74,11 @@ func kvDelete(c *cli.Context) error {
 // kvList prints all keys of a namespace, or all namespaces with the number of their keys.
 func kvList(c *cli.Context) error {
 	if c.Args().Present() {
-		return listAction(func(client *admin.Client, ctx context.Context) (map[string]string, error) {
+		return listAction(func(client *client.Client, ctx context.Context) (map[string]string, error) {
 			return client.ListKV(ctx, c.Args().First())
 		}, func(w io.Writer, values map[string]string) { mapTable(w, []string{"KEY", "VALUE"}, values) })(c)
 	}
-	return listAction(func(client *admin.Client, ctx context.Context) (map[string]int, error) {
+	return listAction(func(client *client.Client, ctx context.Context) (map[string]int, error) {
 		all, err := client.AllKV(ctx)
 		keys := make(map[string]int, len(all))
 		for namespace, values := range all {

@@ -12,7 +12,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 	"namesrv/fsm"
 	"namesrv/internal/files"
 	"namesrv/remoting/protocol"
@@ -44,7 +45,7 @@ func kvImport(c *cli.Context) error {
 		return fmt.Errorf("%s: nothing was changed: %w", args[0], err)
 	}
 	for stored, e := range entries {
-		err := runChange(c, func(ctx context.Context, client *admin.Client) error { // --timeout applies to each key, not to the whole import
+		err := runChange(c, func(ctx context.Context, client *client.Client) error { // --timeout applies to each key, not to the whole import
 			return client.PutKV(ctx, e.Namespace, e.Key, e.Value)
 		})
 		if err != nil {
@@ -57,7 +58,7 @@ func kvImport(c *cli.Context) error {
 
 // readKVFile reads a kvConfig.json of the Apache name server. It returns an error if any entry is invalid, because an
 // import that stops halfway would leave a mixture of old and new values. It sorts the entries by namespace and key.
-func readKVFile(file string) (tables map[string]map[string]string, entries []admin.KV, err error) {
+func readKVFile(file string) (tables map[string]map[string]string, entries []api.KV, err error) {
 	raw, err := files.Read(file, server.MaxKVFile)
 	if err != nil {
 		return nil, nil, err
@@ -73,7 +74,7 @@ func readKVFile(file string) (tables map[string]map[string]string, entries []adm
 	}
 	for _, namespace := range slices.Sorted(maps.Keys(tables)) {
 		for _, key := range slices.Sorted(maps.Keys(tables[namespace])) {
-			entry := admin.KV{Namespace: namespace, Key: key, Value: tables[namespace][key]}
+			entry := api.KV{Namespace: namespace, Key: key, Value: tables[namespace][key]}
 			if err := checkKV(entry); err != nil {
 				return nil, nil, fmt.Errorf("%s cannot be stored: %w", nameOf(entry), err)
 			}
@@ -84,27 +85,27 @@ func readKVFile(file string) (tables map[string]map[string]string, entries []adm
 }
 
 // checkKV returns an error if a server would refuse to store this KV entry.
-func checkKV(e admin.KV) error {
+func checkKV(e api.KV) error {
 	const overhead = 32 // maximum number of bytes that a log entry needs besides namespace, key and value
 	if size := len(fsm.EncodePutKV(e.Namespace, e.Key, e.Value)) + overhead; size > fsm.MaxCommand {
 		return fmt.Errorf("it takes %d bytes of the log, more than the limit of %d", size, fsm.MaxCommand)
 	}
-	return admin.CheckKV(e.Namespace, e.Key, e.Value)
+	return client.CheckKV(e.Namespace, e.Key, e.Value)
 }
 
 // nameOf returns namespace and key of a KV entry for an error message. It shortens long names.
-func nameOf(e admin.KV) string {
+func nameOf(e api.KV) string {
 	return fmt.Sprintf("key %.120q of namespace %.120q", e.Key, e.Namespace)
 }
 
 // importStopped returns the error for an incomplete import of KV entries. The message says how many
 // entries were stored and whether to repeat the import.
-func importStopped(stored int, entries []admin.KV, err error) error {
+func importStopped(stored int, entries []api.KV, err error) error {
 	if isUsage(err) {
 		return err
 	}
 	repeat := ""
-	for _, temporary := range []error{admin.ErrNoLeader, admin.ErrUnreachable, context.DeadlineExceeded, context.Canceled} {
+	for _, temporary := range []error{api.ErrNoLeader, client.ErrUnreachable, context.DeadlineExceeded, context.Canceled} {
 		if errors.Is(err, temporary) {
 			repeat = ", run the import again to store all"
 		}
@@ -117,7 +118,7 @@ func kvExport(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return runQuery(c, func(ctx context.Context, client *admin.Client) error {
+	return runQuery(c, func(ctx context.Context, client *client.Client) error {
 		all, err := client.AllKV(ctx)
 		if err != nil {
 			return err

@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/fsm"
 )
 
@@ -48,8 +48,8 @@ func TestImportSaysWhetherToTryAgain(t *testing.T) {
 		code  int
 		again bool
 	}{
-		"no leader": {admin.ErrNoLeader, exitNoLeader, true},
-		"refused":   {&admin.Error{Kind: admin.KindRefused, Message: "refused"}, exitFailed, false},
+		"no leader": {api.ErrNoLeader, exitNoLeader, true},
+		"refused":   {&api.Error{Kind: api.KindRefused, Message: "refused"}, exitFailed, false},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -67,7 +67,7 @@ func TestImportSaysWhetherToTryAgain(t *testing.T) {
 // TestCheckKVKnowsTheLogLimit checks an entry whose key and value are each short enough, but are together too large for
 // a log entry.
 func TestCheckKVKnowsTheLogLimit(t *testing.T) {
-	entry := admin.KV{Namespace: "NS", Key: strings.Repeat("k", 1<<12), Value: strings.Repeat("v", fsm.MaxCommand-1<<12)}
+	entry := api.KV{Namespace: "NS", Key: strings.Repeat("k", 1<<12), Value: strings.Repeat("v", fsm.MaxCommand-1<<12)}
 	if err := checkKV(entry); err == nil || !strings.Contains(err.Error(), "of the log") {
 		t.Error(err)
 	}

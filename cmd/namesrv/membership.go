@@ -8,7 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 	"namesrv/internal/hostport"
 	"namesrv/internal/membership"
 )
@@ -67,7 +68,7 @@ func clusterJoin(c *cli.Context) error {
 		return usagef(c, "PEER_ADDR: %v", err)
 	}
 	var joined membership.Change
-	err := runChange(c, func(ctx context.Context, client *admin.Client) (err error) {
+	err := runChange(c, func(ctx context.Context, client *client.Client) (err error) {
 		joined, err = client.Join(ctx, membership.JoinRequest{ID: args[0], Address: args[1], Replace: c.Bool(flagReplace)})
 		return err
 	})
@@ -113,7 +114,7 @@ func awaitVote(c *cli.Context, joined membership.Change) error {
 	defer end.Stop()
 	for {
 		done := false
-		err := runChange(c, func(ctx context.Context, client *admin.Client) error {
+		err := runChange(c, func(ctx context.Context, client *client.Client) error {
 			members, err := client.Members(ctx)
 			done = err == nil && hasVote(members, joined, progress)
 			return err
@@ -179,7 +180,7 @@ func (p *progress) end() {
 	}
 }
 
-func clusterRemove(ctx context.Context, client *admin.Client, c *cli.Context) (membership.Change, error) {
+func clusterRemove(ctx context.Context, client *client.Client, c *cli.Context) (membership.Change, error) {
 	return client.Remove(ctx, c.Args().First(), c.Bool(flagForce))
 }
 
@@ -204,7 +205,7 @@ func printMajorities(w io.Writer, change membership.Change) {
 	}
 }
 
-func clusterTransfer(ctx context.Context, client *admin.Client, c *cli.Context) (membership.Change, error) {
+func clusterTransfer(ctx context.Context, client *client.Client, c *cli.Context) (membership.Change, error) {
 	return client.Transfer(ctx, c.Args().First())
 }
 
@@ -220,7 +221,7 @@ func transferredText(w io.Writer, done membership.Change) {
 }
 
 func clusterHealth(c *cli.Context) error {
-	return runQuery(c, func(ctx context.Context, client *admin.Client) error {
+	return runQuery(c, func(ctx context.Context, client *client.Client) error {
 		health, err := client.Health(ctx)
 		if err != nil {
 			return err
@@ -239,7 +240,7 @@ func clusterHealth(c *cli.Context) error {
 
 // unhealthyError returns the error of a command that has found an unhealthy cluster. With -o json, it
 // also prints the details on standard output.
-func unhealthyError(c *cli.Context, health admin.Health) error {
+func unhealthyError(c *cli.Context, health api.Health) error {
 	if c.String(flagOutput) == outputJSON {
 		if err := show(c, health, nil); err != nil {
 			return err

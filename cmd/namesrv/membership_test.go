@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/internal/membership"
 )
 
@@ -51,7 +51,7 @@ func TestMembershipCommandsPrint(t *testing.T) {
 }
 
 func TestMembershipCommandsFail(t *testing.T) {
-	refused := &admin.Error{Kind: admin.KindRefused, Message: "refused: it is the last peer"}
+	refused := &api.Error{Kind: api.KindRefused, Message: "refused: it is the last peer"}
 	tests := []struct {
 		name  string
 		args  []string
@@ -60,7 +60,7 @@ func TestMembershipCommandsFail(t *testing.T) {
 		parts []string
 	}{
 		{"refused", []string{"cluster", "remove", "n1", "--force"}, refused, exitFailed, []string{"refused: it is the last peer"}},
-		{"no leader", []string{"cluster", "join", "n4", "ns4:9875"}, admin.ErrNoLeader, exitNoLeader, []string{"no leader", "cluster status"}},
+		{"no leader", []string{"cluster", "join", "n4", "ns4:9875"}, api.ErrNoLeader, exitNoLeader, []string{"no leader", "cluster status"}},
 		{"no address", []string{"cluster", "join", "n4", "ns4"}, nil, exitUsage, []string{"PEER_ADDR", "HOST:PORT"}},
 		{"no id", []string{"cluster", "remove"}, nil, exitUsage, []string{"ID is missing"}},
 		{"two ids", []string{"cluster", "transfer", "n1", "n2"}, nil, exitUsage, []string{`"n2"`}},

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/findings"
 	"namesrv/internal/membership"
 )
@@ -37,7 +37,7 @@ func TestNoPeerAnswers(t *testing.T) {
 // leader.
 func TestWatchContinuesAfterErrors(t *testing.T) {
 	p := servePeer(t, "")
-	p.err = admin.ErrNoLeader
+	p.err = api.ErrNoLeader
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	refreshed := make(writeChan)

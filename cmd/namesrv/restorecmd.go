@@ -10,7 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 )
 
 func snapshotRestore(c *cli.Context) error {
@@ -18,9 +19,9 @@ func snapshotRestore(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w; nothing was changed", err)
 	}
-	return runChange(c, func(ctx context.Context, client *admin.Client) error {
+	return runChange(c, func(ctx context.Context, peer *client.Client) error {
 		id := rand.Text()
-		restored, err := client.Restore(ctx, b.data, admin.RestoreOptions{ID: id, Cluster: b.Cluster, Force: c.Bool(flagForce)})
+		restored, err := peer.Restore(ctx, b.data, client.RestoreOptions{ID: id, Cluster: b.Cluster, Force: c.Bool(flagForce)})
 		if err != nil {
 			return explainRestore(id, err)
 		}
@@ -28,7 +29,7 @@ func snapshotRestore(c *cli.Context) error {
 	})
 }
 
-func (b *backup) showRestored(c *cli.Context, restored admin.Restored) error {
+func (b *backup) showRestored(c *cli.Context, restored api.Restored) error {
 	shown := map[string]any{"file": b.File, "id": restored.ID, "addresses": restored.Addresses, "topics": b.Topics,
 		"namespaces": b.Namespaces, "keys": b.keys, "restored": true, "routes_left_out": restored.RoutesLeftOut}
 	return show(c, shown, func(w io.Writer) {
@@ -42,11 +43,11 @@ func (b *backup) showRestored(c *cli.Context, restored admin.Restored) error {
 
 // explainRestore adds advice to the error of "namesrv snapshot restore".
 func explainRestore(id string, err error) error {
-	if errors.Is(err, admin.ErrNotTaken) || errors.Is(err, admin.ErrNoLeader) {
+	if errors.Is(err, client.ErrNotTaken) || errors.Is(err, api.ErrNoLeader) {
 		return fmt.Errorf("%w; nothing was changed", err)
 	}
-	var answered *admin.Error
-	if errors.As(err, &answered) && answered.Kind != admin.KindTimeout && answered.Kind != admin.KindInternal {
+	var answered *api.Error
+	if errors.As(err, &answered) && answered.Kind != api.KindTimeout && answered.Kind != api.KindInternal {
 		return err // the server has refused the restore, so nothing was changed
 	}
 	// %v instead of %w hides the type of err. Otherwise, the caller would add its usual advice for this type, which is
@@ -59,7 +60,7 @@ func snapshotStatus(c *cli.Context) error {
 	if err := cmp.Or(checkArguments(c), checkOutput(c)); err != nil { // prepare skips hidden commands
 		return err
 	}
-	return runQuery(c, func(ctx context.Context, client *admin.Client) error {
+	return runQuery(c, func(ctx context.Context, client *client.Client) error {
 		state, err := client.RestoreState(ctx)
 		if err != nil {
 			return err

@@ -10,7 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/client"
 	"namesrv/internal/settings"
 )
 
@@ -45,7 +45,7 @@ func configCommand() *cli.Command {
 
 func configGet(c *cli.Context) error {
 	wanted := c.Args().Slice()
-	return runQuery(c, func(ctx context.Context, client *admin.Client) error {
+	return runQuery(c, func(ctx context.Context, client *client.Client) error {
 		list, err := client.Settings(ctx)
 		if err != nil {
 			return err
@@ -119,7 +119,7 @@ func configSet(c *cli.Context) error {
 		}
 		changes[name] = value
 	}
-	return runChange(c, func(ctx context.Context, client *admin.Client) error {
+	return runChange(c, func(ctx context.Context, client *client.Client) error {
 		if err := client.SetSettings(ctx, changes); err != nil {
 			return err
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/client"
 )
 
 const snapshotTimeout = 5 * time.Minute
@@ -73,7 +73,7 @@ func snapshotSave(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return runQuery(c, func(ctx context.Context, client *admin.Client) error {
+	return runQuery(c, func(ctx context.Context, client *client.Client) error {
 		data, err := client.SaveSnapshot(ctx)
 		if err != nil {
 			return err

@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"google.golang.org/protobuf/encoding/protodelim"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/fsm/fsmpb"
 )
@@ -121,7 +121,7 @@ func TestSpoiltBackupsAreRefused(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, "new.save")); err == nil {
 		t.Error("a file of damaged tables was written")
 	}
-	p.err = admin.ErrNoLeader
+	p.err = api.ErrNoLeader
 	runProgram(t, "snapshot", "save", file).oneLine(t, exitNoLeader, "no leader")
 }
 
@@ -152,9 +152,9 @@ func TestRestoreOfUnknownOutcome(t *testing.T) {
 		code    int
 		unknown bool
 	}{
-		"refused":        {&admin.Error{Kind: admin.KindRefused, Message: "refused: x; nothing was changed"}, exitFailed, false},
-		"no leader":      {admin.ErrNoLeader, exitNoLeader, false},
-		"open":           {&admin.Error{Kind: admin.KindTimeout, Message: "outcome unknown"}, exitTimeout, true},
+		"refused":        {&api.Error{Kind: api.KindRefused, Message: "refused: x; nothing was changed"}, exitFailed, false},
+		"no leader":      {api.ErrNoLeader, exitNoLeader, false},
+		"open":           {&api.Error{Kind: api.KindTimeout, Message: "outcome unknown"}, exitTimeout, true},
 		"internal error": {errors.New("disk"), exitTimeout, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -214,7 +214,7 @@ func TestKVFiles(t *testing.T) {
 	}
 	runProgram(t, "kv", "import", writeFile(t, `{"configTable":{"NS":{"k":`)).oneLine(t, exitFailed, "not a stock kvConfig.json", "nothing was changed")
 	runProgram(t, "kv", "import", "/nonexistent").oneLine(t, exitFailed, "/nonexistent")
-	p.err = admin.ErrNoLeader
+	p.err = api.ErrNoLeader
 	runProgram(t, "kv", "import", file).oneLine(t, exitNoLeader, "0 of 2 keys are stored", "no leader")
 	runProgram(t, "kv", "export", file).oneLine(t, exitNoLeader, "no leader")
 }
@@ -245,6 +245,6 @@ func TestConfigCommands(t *testing.T) {
 	runProgram(t, "config", "set").oneLine(t, exitUsage, "KEY=VALUE is missing")
 	runProgram(t, "config", "set", "x").oneLine(t, exitUsage, `"x"`, "KEY=VALUE")
 	runProgram(t, "config", "set", "x=1", "x=2").oneLine(t, exitUsage, "x is given twice")
-	p.err = &admin.Error{Kind: admin.KindRefused, Message: "refused: there is no setting x"}
+	p.err = &api.Error{Kind: api.KindRefused, Message: "refused: there is no setting x"}
 	runProgram(t, "config", "set", "x=1").oneLine(t, exitFailed, "there is no setting x")
 }

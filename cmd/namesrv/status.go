@@ -11,7 +11,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/access"
-	"namesrv/admin"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
 	"namesrv/findings"
 	"namesrv/internal/membership"
 	"namesrv/internal/visible"
@@ -40,15 +41,15 @@ func statusCommand() *cli.Command {
 
 // overview is the JSON output of "namesrv status".
 type overview struct {
-	Health   admin.Health        `json:"health"`
+	Health   api.Health          `json:"health"`
 	Peers    []membership.Member `json:"peers"`
-	Brokers  []admin.Broker      `json:"brokers"`
+	Brokers  []api.Broker        `json:"brokers"`
 	Topics   int                 `json:"topics"` // number of topics with a route
 	Findings []findings.Finding  `json:"findings"`
 	Access   access.State        `json:"access"`
 }
 
-func fetchOverview(client *admin.Client, ctx context.Context) (o overview, err error) {
+func fetchOverview(client *client.Client, ctx context.Context) (o overview, err error) {
 	if o.Peers, err = client.Members(ctx); err != nil {
 		return o, err
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/internal/settings"
 )
 
@@ -41,8 +41,8 @@ func suggestList(err error, command string) error {
 }
 
 func isNotFound(err error) bool {
-	var failed *admin.Error
-	return errors.As(err, &failed) && failed.Kind == admin.KindNotFound
+	var failed *api.Error
+	return errors.As(err, &failed) && failed.Kind == api.KindNotFound
 }
 
 // suggestSimilar adds a hint to a "not found" error: the existing name that is most similar to the given one. If none

@@ -4,13 +4,13 @@ import (
 	"context"
 	"slices"
 
-	"namesrv/admin"
+	"namesrv/admin/client"
 	"namesrv/remoting/protocol"
 )
 
 // userTopics returns the topics that users have created. It leaves out those that RocketMQ creates, and those that each broker
 // creates with its own name and with the name of its cluster.
-func userTopics(client *admin.Client, ctx context.Context) ([]string, error) {
+func userTopics(client *client.Client, ctx context.Context) ([]string, error) {
 	topics, err := client.Topics(ctx)
 	if err != nil {
 		return nil, err

@@ -11,7 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/client"
 )
 
 const flagHideSystem = "hide-system"
@@ -50,7 +50,7 @@ func topicCommand() *cli.Command {
 }
 
 func topicList(c *cli.Context) error {
-	get := (*admin.Client).Topics
+	get := (*client.Client).Topics
 	if c.Bool(flagHideSystem) {
 		get = userTopics
 	}
@@ -59,7 +59,7 @@ func topicList(c *cli.Context) error {
 		if err != nil {
 			return usagef(c, "--%s: %v", flagUnused, err)
 		}
-		get = func(client *admin.Client, ctx context.Context) ([]string, error) {
+		get = func(client *client.Client, ctx context.Context) ([]string, error) {
 			return unusedTopics(ctx, client, period)
 		}
 	}
@@ -72,7 +72,7 @@ func topicTable(w io.Writer, topics []string) {
 	}
 }
 
-func topicRoute(ctx context.Context, client *admin.Client, c *cli.Context) (json.RawMessage, error) {
+func topicRoute(ctx context.Context, client *client.Client, c *cli.Context) (json.RawMessage, error) {
 	topic := c.Args().First()
 	route, err := client.Route(ctx, topic)
 	return route, suggestSimilar(err, topic, func() []string {
@@ -131,7 +131,7 @@ func formatPermission(bits int32) string {
 	return string(text)
 }
 
-func topicDelete(ctx context.Context, client *admin.Client, c *cli.Context) (any, string, error) {
+func topicDelete(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	topic, cluster := c.Args().First(), c.String("cluster")
 	deleted := map[string]any{"topic": topic, "cluster": cluster, "deleted": true}
 	return deleted, "deleted " + cell(topic), client.DeleteTopic(ctx, topic, cluster)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin"
+	"namesrv/admin/client"
 )
 
 const flagForget = "forget"
@@ -44,7 +44,7 @@ func topicRestore(c *cli.Context) error {
 	result := restoredTopics{Broker: args[0]}
 	var err error
 	if c.Bool(flagForget) {
-		err = runChange(c, func(ctx context.Context, client *admin.Client) error {
+		err = runChange(c, func(ctx context.Context, client *client.Client) error {
 			result.Forgotten, err = client.ForgetLostTopics(ctx, args[0])
 			return suggestList(err, "namesrv broker list")
 		})
@@ -72,7 +72,7 @@ func restoreAll(c *cli.Context, broker string) (created int, err error) {
 	progress := newProgress(c.App.ErrWriter)
 	defer progress.end()
 	for left := 1; left > 0 && err == nil; {
-		err = runChange(c, func(ctx context.Context, client *admin.Client) error {
+		err = runChange(c, func(ctx context.Context, client *client.Client) error {
 			done, err := client.RestoreTopics(ctx, broker)
 			created, left = created+done.Created, done.Left
 			return suggestList(err, "namesrv broker list")

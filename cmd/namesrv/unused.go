@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/client"
 )
 
 const flagUnused = "unused"
@@ -29,7 +29,7 @@ func parsePeriod(text string) (time.Duration, error) {
 
 // unusedTopics returns the topics that users have created, but for whose routes no client has asked within the given
 // period. It returns an error if a peer has not watched its clients for the whole period.
-func unusedTopics(ctx context.Context, client *admin.Client, period time.Duration) ([]string, error) {
+func unusedTopics(ctx context.Context, client *client.Client, period time.Duration) ([]string, error) {
 	unused, err := client.UnusedTopics(ctx, period)
 	if err != nil {
 		return nil, err

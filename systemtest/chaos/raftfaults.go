@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/internal/rocketmq"
 	"namesrv/systemtest/harness"
 )
@@ -42,7 +42,7 @@ func (in *injector) transferTo(ctx context.Context, fault string, leader, target
 		_, err := client.Transfer(transferring, target.ID)
 		cancel()
 		in.note("  transfer to %s: %v", target.ID, err)
-		if failed := new(admin.Error); errors.As(err, &failed) && failed.Kind == admin.KindUnauthorized {
+		if failed := new(api.Error); errors.As(err, &failed) && failed.Kind == api.KindUnauthorized {
 			return nil, err
 		}
 		in.checkWrite(ctx, leader)

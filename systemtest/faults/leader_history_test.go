@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/systemtest/harness"
 )
 
@@ -79,9 +79,9 @@ func awaitLevel(t *testing.T, n *harness.Node, want float64) {
 	})
 }
 
-func eventsAt(t *testing.T, n *harness.Node) []admin.Event {
+func eventsAt(t *testing.T, n *harness.Node) []api.Event {
 	t.Helper()
-	var found admin.Events
+	var found api.Events
 	if err := json.Unmarshal([]byte(harness.MustCommand(t, n, "events", "-o", "json")), &found); err != nil {
 		t.Fatal(err)
 	}
@@ -90,11 +90,11 @@ func eventsAt(t *testing.T, n *harness.Node) []admin.Event {
 
 // awaitElection returns the first election after the given time. It waits until the history also contains that of the
 // given leader, which is a later one if a busy machine has caused several.
-func awaitElection(t *testing.T, at, leader *harness.Node, after time.Time) (first admin.Event) {
+func awaitElection(t *testing.T, at, leader *harness.Node, after time.Time) (first api.Event) {
 	t.Helper()
 	harness.Eventually(t, 30*time.Second, "the election is in the history", func() error {
-		elections := slices.DeleteFunc(eventsAt(t, at), func(e admin.Event) bool { return e.Kind != "leader" || e.Time.Before(after) })
-		if !slices.ContainsFunc(elections, func(e admin.Event) bool { return e.Member == leader.ID }) {
+		elections := slices.DeleteFunc(eventsAt(t, at), func(e api.Event) bool { return e.Kind != "leader" || e.Time.Before(after) })
+		if !slices.ContainsFunc(elections, func(e api.Event) bool { return e.Member == leader.ID }) {
 			return fmt.Errorf("the elections are %+v", elections)
 		}
 		first = elections[0]
@@ -103,7 +103,7 @@ func awaitElection(t *testing.T, at, leader *harness.Node, after time.Time) (fir
 	return first
 }
 
-func leaderless(t *testing.T, e admin.Event) time.Duration {
+func leaderless(t *testing.T, e api.Event) time.Duration {
 	t.Helper()
 	seconds := regexp.MustCompile(`^no leader for at most ([\d.]+) s`).FindStringSubmatch(e.Detail)
 	if seconds == nil {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/client"
 	"namesrv/internal/membership"
 )
 
@@ -27,8 +27,8 @@ const (
 )
 
 // AdminClient returns a client for the HTTP port of the server.
-func (n *Node) AdminClient() (*admin.Client, error) {
-	return admin.NewClient(admin.ClientConfig{URL: "http://" + n.Admin, Token: n.token})
+func (n *Node) AdminClient() (*client.Client, error) {
+	return client.New(client.Config{URL: "http://" + n.Admin, Token: n.token})
 }
 
 // Members asks the server for the members of its cluster.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/admin"
+	"namesrv/admin/api"
 	"namesrv/internal/rocketmq"
 	"namesrv/systemtest/harness"
 )
@@ -32,7 +32,7 @@ func TestEveryPeerKnowsTheLastRestore(t *testing.T) {
 	check := func(want string, nodes ...*harness.Node) {
 		t.Helper()
 		for _, n := range nodes {
-			if got := commandJSON[admin.RestoreState](t, n, "snapshot", "status"); got != (admin.RestoreState{Restored: want}) {
+			if got := commandJSON[api.RestoreState](t, n, "snapshot", "status"); got != (api.RestoreState{Restored: want}) {
 				t.Errorf("%s says %+v, want the restore %q", n.ID, got, want)
 			}
 		}
@@ -42,7 +42,7 @@ func TestEveryPeerKnowsTheLastRestore(t *testing.T) {
 	harness.MustCommand(t, leader, "snapshot", "save", file)
 	var last string
 	for _, n := range followers {
-		id := commandJSON[admin.Restored](t, n, "snapshot", "restore", file).ID
+		id := commandJSON[api.Restored](t, n, "snapshot", "restore", file).ID
 		if id == "" || id == last {
 			t.Fatalf("the restore has the ID %q after %q", id, last)
 		}

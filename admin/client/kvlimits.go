@@ -1,10 +1,12 @@
-package admin
+package client
 
 import (
 	"encoding/json"
 	"errors"
 	"fmt"
 	"unicode/utf8"
+
+	"namesrv/admin/api"
 )
 
 // CheckKV returns an error if no server can accept a KV entry, because it is malformed or too long for an API request.
@@ -18,15 +20,15 @@ func CheckKV(namespace, key, value string) error {
 	case !utf8.ValidString(namespace) || !utf8.ValidString(key) || !utf8.ValidString(value):
 		return errors.New("it is not valid UTF-8")
 	}
-	if sent := len(path("kv", namespace, key)); sent > maxHeaderBytes {
-		return fmt.Errorf("namespace and key take %d bytes of a URL and may take %d", sent, maxHeaderBytes)
+	if sent := len(path("kv", namespace, key)); sent > api.MaxHeaderBytes {
+		return fmt.Errorf("namespace and key take %d bytes of a URL and may take %d", sent, api.MaxHeaderBytes)
 	}
-	body, err := json.Marshal(putBody{Value: &value})
+	body, err := json.Marshal(api.PutBody{Value: &value})
 	if err != nil {
 		return fmt.Errorf("encode the value: %w", err)
 	}
-	if len(body) > maxBody {
-		return fmt.Errorf("the value takes %d bytes of JSON and may take %d", len(body), maxBody)
+	if len(body) > api.MaxBody {
+		return fmt.Errorf("the value takes %d bytes of JSON and may take %d", len(body), api.MaxBody)
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package admin
+package explain
 
 import (
 	"cmp"
@@ -8,28 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/findings"
 	"namesrv/fsm/history"
 	"namesrv/internal/visible"
 )
-
-// Reason says in one line why a change was made, and who asked for it.
-func (e Event) Reason() string {
-	var by []string
-	if e.Client != "" {
-		by = append(by, "from "+e.Client)
-	}
-	if e.Program != "" {
-		by = append(by, e.Program)
-	}
-	if e.Peer != "" {
-		by = append(by, "at peer "+e.Peer)
-	}
-	if len(by) == 0 {
-		return e.Why
-	}
-	return e.Why + " (" + strings.Join(by, ", ") + ")"
-}
 
 // Explanation says whether programs can use a topic or broker group.
 type Explanation struct {
@@ -40,11 +23,11 @@ type Explanation struct {
 // Problem says what does not work, since when, why, and what to do. Names of brokers and topics in Title, Advice and
 // Command are quoted for the shell.
 type Problem struct {
-	Title   string // such as "broker-a has no master"
-	Broker  string // name of the broker group with the problem
-	Change  *Event // the change that caused the problem; nil if the history does not contain it
-	Advice  string // what to do
-	Command string // shell command at the end of the advice; "" if there is none
+	Title   string     // such as "broker-a has no master"
+	Broker  string     // name of the broker group with the problem
+	Change  *api.Event // the change that caused the problem; nil if the history does not contain it
+	Advice  string     // what to do
+	Command string     // shell command at the end of the advice; "" if there is none
 }
 
 // String returns the explanation as lines for a terminal.
@@ -66,7 +49,7 @@ func (e Explanation) String() string {
 }
 
 // lastOf returns the last event for which isWanted returns true, or nil if there is none.
-func lastOf(events []Event, isWanted func(Event) bool) *Event {
+func lastOf(events []api.Event, isWanted func(api.Event) bool) *api.Event {
 	for i, e := range slices.Backward(events) {
 		if isWanted(e) {
 			return &events[i]
@@ -89,9 +72,9 @@ type topicRoute struct {
 	} `json:"queueDatas"`
 }
 
-// ExplainTopic says whether programs can use a topic, and if not, why. The given route is the result of Tables.Route,
+// Topic says whether programs can use a topic, and if not, why. The given route is the result of Tables.Route,
 // or nil if the topic has no route. The events are the changes of the topic, oldest first.
-func ExplainTopic(topic string, route json.RawMessage, events []Event) (e Explanation, err error) {
+func Topic(topic string, route json.RawMessage, events []api.Event) (e Explanation, err error) {
 	if route == nil {
 		return explainMissingTopic(topic, events), nil
 	}
@@ -106,14 +89,14 @@ func ExplainTopic(topic string, route json.RawMessage, events []Event) (e Explan
 	var usable []string
 	for _, q := range r.Queues {
 		broker := findings.Word(q.Broker)
-		isChange := func(e Event) bool { return e.Kind != history.Broker }
+		isChange := func(e api.Event) bool { return e.Kind != history.Broker }
 		switch {
 		case masters[q.Broker] == "":
 			e.Problems = append(e.Problems, Problem{Title: broker + " has no master", Broker: q.Broker, Advice: "Start it again.",
-				Change: lastOf(events, func(e Event) bool { return e.Broker == q.Broker && e.Kind == history.Broker })})
+				Change: lastOf(events, func(e api.Event) bool { return e.Broker == q.Broker && e.Kind == history.Broker })})
 		case q.Write == 0:
 			e.Problems = append(e.Problems, Problem{Title: broker + " has no queues for messages to this topic", Broker: q.Broker,
-				Change: lastOf(events, func(e Event) bool { return e.Broker == q.Broker && isChange(e) }), Advice: "To create 8 queues, run:",
+				Change: lastOf(events, func(e api.Event) bool { return e.Broker == q.Broker && isChange(e) }), Advice: "To create 8 queues, run:",
 				Command: fmt.Sprintf("mqadmin updateTopic %s %s -r 8 -w 8", findings.Option("-b", masters[q.Broker]), findings.Option("-t", topic))})
 		case q.Perm&2 == 0:
 			e.Problems = append(e.Problems, readOnly(broker+" accepts no messages for this topic", q.Broker, events, isChange))
@@ -134,7 +117,7 @@ func ExplainTopic(topic string, route json.RawMessage, events []Event) (e Explan
 // explainOrder returns a problem if the order configuration of a topic, such as "broker-a:4;broker-b:4", names no
 // broker that has a master. Producers cannot send to the topic then, because they use only the brokers in the
 // configuration.
-func explainOrder(topic, order string, masters map[string]string, events []Event) []Problem {
+func explainOrder(topic, order string, masters map[string]string, events []api.Event) []Problem {
 	if order == "" {
 		return nil
 	}
@@ -144,15 +127,15 @@ func explainOrder(topic, order string, masters map[string]string, events []Event
 		}
 	}
 	name := findings.Word(topic)
-	return []Problem{{Title: "The order configuration of " + name + " names no live broker", Change: lastOf(events, func(e Event) bool { return e.Kind == history.KV }),
+	return []Problem{{Title: "The order configuration of " + name + " names no live broker", Change: lastOf(events, func(e api.Event) bool { return e.Kind == history.KV }),
 		Advice: "Producers send only to the brokers in it. To remove it, run:", Command: findings.Command("namesrv kv delete", findings.OrderNamespace, topic)}}
 }
 
-func explainMissingTopic(topic string, events []Event) Explanation {
-	last := lastOf(events, func(e Event) bool { return e.Kind != history.KV && slices.Contains(e.Topics, topic) })
+func explainMissingTopic(topic string, events []api.Event) Explanation {
+	last := lastOf(events, func(e api.Event) bool { return e.Kind != history.KV && slices.Contains(e.Topics, topic) })
 	title := findings.Word(topic) + " has no route"
 	switch {
-	case last == nil && slices.ContainsFunc(events, func(e Event) bool { return e.MoreTopics > 0 }):
+	case last == nil && slices.ContainsFunc(events, func(e api.Event) bool { return e.MoreTopics > 0 }):
 		return Explanation{Answer: title + ". One of the changes below may be the reason: the history names only some topics of brokers with many."}
 	case last == nil:
 		return Explanation{Answer: title + ", and the history does not contain the topic. Check its name, or create it with: mqadmin updateTopic"}
@@ -174,18 +157,18 @@ func explainMissingTopic(topic string, events []Event) Explanation {
 	return Explanation{Problems: []Problem{p}}
 }
 
-// ExplainBroker says whether programs can use a broker group, and if not, why. The brokers come from Tables.Brokers.
+// Broker says whether programs can use a broker group, and if not, why. The brokers come from Tables.Brokers.
 // The events are the changes of the broker group, oldest first.
-func ExplainBroker(name string, brokers []Broker, events []Event) Explanation {
+func Broker(name string, brokers []api.Broker, events []api.Event) Explanation {
 	quoted := findings.Word(name)
-	registered := lastOf(events, func(e Event) bool { return e.Broker == name && e.Kind == history.Broker })
-	var group []Broker
+	registered := lastOf(events, func(e api.Event) bool { return e.Broker == name && e.Kind == history.Broker })
+	var group []api.Broker
 	for _, b := range brokers {
 		if b.Name == name {
 			group = append(group, b)
 		}
 	}
-	at := slices.IndexFunc(group, func(b Broker) bool { return b.ID == 0 })
+	at := slices.IndexFunc(group, func(b api.Broker) bool { return b.ID == 0 })
 	switch {
 	case len(group) == 0 && registered == nil:
 		return Explanation{Answer: quoted + " is not registered, and the history does not contain it. Check its name, and the setting namesrvAddr of the broker."}
@@ -193,12 +176,12 @@ func ExplainBroker(name string, brokers []Broker, events []Event) Explanation {
 		return Explanation{Problems: []Problem{{Title: quoted + " is gone", Broker: name, Change: registered,
 			Advice: "Start it again. If it runs, check whether it reaches the name servers."}}}
 	case at < 0:
-		lost := lastOf(events, func(e Event) bool { return e.Broker == name && strings.Contains(e.Title, " lost its master ") })
+		lost := lastOf(events, func(e api.Event) bool { return e.Broker == name && strings.Contains(e.Title, " lost its master ") })
 		return Explanation{Problems: []Problem{{Title: quoted + " has no master", Broker: name, Change: cmp.Or(lost, registered),
 			Advice: "Producers cannot send to it, and consumers read from its slaves. Start the master again."}}}
 	case group[at].WriteTopics == 0 && group[at].Topics > 0:
 		return Explanation{Problems: []Problem{readOnly(quoted+" accepts no messages", name, events,
-			func(e Event) bool { return e.Kind == history.Permission || e.Kind == history.Drain })}}
+			func(e api.Event) bool { return e.Kind == history.Permission || e.Kind == history.Drain })}}
 	}
 	usable := "all its topics"
 	if group[at].WriteTopics < group[at].Topics {
@@ -209,15 +192,15 @@ func ExplainBroker(name string, brokers []Broker, events []Event) Explanation {
 
 // readOnly describes the problem of a broker that accepts no messages. The field Change is the broker's last event for
 // which isCause returns true.
-func readOnly(title, broker string, events []Event, isCause func(Event) bool) Problem {
+func readOnly(title, broker string, events []api.Event, isCause func(api.Event) bool) Problem {
 	command := "add-write"
-	stop := lastOf(events, func(e Event) bool {
+	stop := lastOf(events, func(e api.Event) bool {
 		return e.Broker == broker && (e.Kind == history.Drain || e.Kind == history.Permission)
 	})
 	if stop != nil && stop.Kind == history.Drain {
 		command = "undrain"
 	}
-	return Problem{Title: title, Broker: broker, Change: lastOf(events, func(e Event) bool { return e.Broker == broker && isCause(e) }),
+	return Problem{Title: title, Broker: broker, Change: lastOf(events, func(e api.Event) bool { return e.Broker == broker && isCause(e) }),
 		Advice: "To allow them again, run:", Command: findings.Command("namesrv broker "+command, broker)}
 }
 

@@ -1,4 +1,4 @@
-package admin
+package client
 
 import (
 	"bufio"
@@ -11,11 +11,13 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"namesrv/admin/api"
 )
 
 // Events returns a part of the history of changes.
-func (c *Client) Events(ctx context.Context, f EventFilter) (Events, error) {
-	return fetch[Events](ctx, c, request{method: http.MethodGet, path: path("events") + f.query()})
+func (c *Client) Events(ctx context.Context, f api.EventFilter) (api.Events, error) {
+	return fetch[api.Events](ctx, c, request{method: http.MethodGet, path: path("events") + queryOf(f)})
 }
 
 // FollowEvents subscribes to the events that f selects. It calls onEvents first with the events that the history
@@ -26,24 +28,24 @@ func (c *Client) Events(ctx context.Context, f EventFilter) (Events, error) {
 // late by timeout. A peer that hangs leads to context.DeadlineExceeded, and a broken connection to ErrUnreachable. The
 // caller can then continue at any peer: the fields Cluster and Index of the last Events become Cluster and After of the
 // next filter.
-func (c *Client) FollowEvents(ctx context.Context, f EventFilter, timeout time.Duration, onEvents func(Events) error) error {
+func (c *Client) FollowEvents(ctx context.Context, f api.EventFilter, timeout time.Duration, onEvents func(api.Events) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	giveUp := time.AfterFunc(timeout, func() { cancel(context.DeadlineExceeded) })
 	defer giveUp.Stop()
-	answer, err := c.send(ctx, request{method: http.MethodGet, path: path("events") + f.query(), accept: eventStream})
+	answer, err := c.send(ctx, request{method: http.MethodGet, path: path("events") + queryOf(f), accept: api.EventStream})
 	if err != nil {
 		return err
 	}
 	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK || answer.Header.Get("Content-Type") != eventStream {
-		text, err := c.readUpTo(ctx, answer, maxBody)
+	if answer.StatusCode != http.StatusOK || answer.Header.Get("Content-Type") != api.EventStream {
+		text, err := c.readUpTo(ctx, answer, api.MaxBody)
 		if err != nil {
 			return err
 		}
 		return c.answeredError(answer.StatusCode, text)
 	}
-	return c.readEvents(ctx, timedReader{answer.Body, giveUp, streamPause + timeout}, onEvents)
+	return c.readEvents(ctx, timedReader{answer.Body, giveUp, api.StreamPause + timeout}, onEvents)
 }
 
 // timedReader lets a timer expire if a single read takes longer than limit. The time between two reads does not count,
@@ -62,7 +64,7 @@ func (t timedReader) Read(p []byte) (int, error) {
 }
 
 // readEvents calls onEvents for each message in a stream of server-sent events. It always returns an error.
-func (c *Client) readEvents(ctx context.Context, stream io.Reader, onEvents func(Events) error) error {
+func (c *Client) readEvents(ctx context.Context, stream io.Reader, onEvents func(api.Events) error) error {
 	lines := bufio.NewScanner(stream)
 	lines.Buffer(nil, maxAnswer)
 	for lines.Scan() {
@@ -70,7 +72,7 @@ func (c *Client) readEvents(ctx context.Context, stream io.Reader, onEvents func
 		if !found {
 			continue
 		}
-		var events Events
+		var events api.Events
 		if err := json.Unmarshal([]byte(data), &events); err != nil {
 			return fmt.Errorf("%s sent events that cannot be read: %w", c.base, err)
 		}
@@ -85,8 +87,8 @@ func (c *Client) readEvents(ctx context.Context, stream io.Reader, onEvents func
 	return c.unreachableError(ctx, err)
 }
 
-// query returns the filter as the query of a URL.
-func (f EventFilter) query() string {
+// queryOf returns the filter as the query of a URL.
+func queryOf(f api.EventFilter) string {
 	query := url.Values{}
 	set := func(name, value string) {
 		if value != "" {
@@ -94,7 +96,7 @@ func (f EventFilter) query() string {
 		}
 	}
 	if f.After > 0 || f.Cluster != "" {
-		set("after", Events{Cluster: f.Cluster, Index: f.After}.Position())
+		set("after", api.Events{Cluster: f.Cluster, Index: f.After}.Position())
 	}
 	if !f.Since.IsZero() {
 		set("since", f.Since.UTC().Format(time.RFC3339))

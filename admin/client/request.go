@@ -1,4 +1,4 @@
-package admin
+package client
 
 import (
 	"bytes"
@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"namesrv/admin/api"
 )
 
 // maxAnswer is the size limit for an answer of the HTTP API, in bytes.
@@ -57,7 +59,7 @@ func (c *Client) call(ctx context.Context, req request, dest any) error {
 // answeredError returns the error that an HTTP answer describes. If another program than namesrv has answered, only the
 // HTTP status is known.
 func (c *Client) answeredError(status int, text []byte) error {
-	var failed Error
+	var failed api.Error
 	if json.Unmarshal(text, &failed) == nil && failed.Kind != "" {
 		return &failed
 	}
@@ -112,7 +114,7 @@ func (c *Client) send(ctx context.Context, req request) (*http.Response, error) 
 	if err != nil {
 		return nil, c.unreachableError(ctx, err)
 	}
-	if c.unconfirmed != nil && answer.Header.Get(headerUnconfirmed) != "" {
+	if c.unconfirmed != nil && answer.Header.Get(api.HeaderUnconfirmed) != "" {
 		c.unconfirmed()
 	}
 	return answer, nil

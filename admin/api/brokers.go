@@ -1,0 +1,77 @@
+package api
+
+import (
+	"time"
+)
+
+// Broker is one registered broker address.
+type Broker struct {
+	Name         string      `json:"name"`
+	Cluster      string      `json:"cluster"`
+	Zone         string      `json:"zone"`
+	ActingMaster bool        `json:"acting_master"` // whether the broker group allows a slave to act as master when the master is lost
+	ID           int64       `json:"id"`            // broker ID within the broker group; 0 is the master
+	Address      string      `json:"address"`
+	TimeoutMS    int64       `json:"timeout_ms"` // milliseconds without a heartbeat after which the broker is removed
+	DataVersion  DataVersion `json:"data_version"`
+	Registered   uint64      `json:"registered"` // Raft log index of the last registration that changed the data of this broker
+	Peers        []string    `json:"peers"`      // node IDs of the peers to which the broker is connected
+
+	Version     string `json:"version"`      // RocketMQ version of the broker; "" if unknown
+	Topics      int    `json:"topics"`       // number of topics of the broker group
+	WriteTopics int    `json:"write_topics"` // number of topics of the broker group to which producers may write; 0 if it is drained
+	Drained     bool   `json:"drained"`      // no route lets producers write to the broker group, see Tables.Drain
+	// HeartbeatMS is the time since the last heartbeat or registration of the broker at any peer. ConnectedMS is the
+	// time since the broker first registered over its current connection. Both are in milliseconds, and -1 if the
+	// broker is connected to no peer.
+	HeartbeatMS int64 `json:"last_heartbeat_ms"`
+	ConnectedMS int64 `json:"connected_ms"`
+}
+
+// RestoredTopics is the result of creating the former topics on a broker that was restarted with an empty disk.
+type RestoredTopics struct {
+	Created int `json:"created"` // number of topics that were created
+	Left    int `json:"left"`    // number of topics that are still missing
+}
+
+// DataVersion is the version that a broker assigns to its list of topics.
+type DataVersion struct {
+	StateVersion int64 `json:"state_version"`
+	Timestamp    int64 `json:"timestamp"` // time by the clock of the broker, in milliseconds since 1970
+	Counter      int64 `json:"counter"`
+}
+
+// PollInterval is the time within which most clients ask for their routes again: 30 s, and some seconds for slow
+// clients.
+const PollInterval = 35 * time.Second
+
+// Drained is the answer to a request that stops new messages to a broker.
+type Drained struct {
+	Index uint64 `json:"index"` // log index of the change; clients stop sending to the broker when they get routes from tables that include this index
+}
+
+// Writers says how many clients can still send messages to a broker after Drain, because they have not asked for new
+// routes since then.
+type Writers struct {
+	Clients int      `json:"clients"` // number of connected clients that use topics of the broker
+	Writers int      `json:"writers"` // number of these clients that have not asked for new routes yet
+	Example string   `json:"example"` // address of one client that has not asked for new routes yet; "" if there is none
+	Unsure  []string `json:"unsure"`  // node IDs of peers that do not know all their clients, because they do not answer or have started less than PollInterval ago
+}
+
+// ReplicaGroup is a broker group whose master the controller elects.
+type ReplicaGroup struct {
+	Name        string    `json:"name"`
+	Master      int64     `json:"master"` // ID of the master; 0 if there is none
+	MasterEpoch int32     `json:"master_epoch"`
+	SyncEpoch   int32     `json:"sync_epoch"`
+	Replicas    []Replica `json:"replicas"`
+}
+
+// Replica is one broker of a ReplicaGroup.
+type Replica struct {
+	ID      int64  `json:"id"` // ID that the controller has given to the broker
+	Address string `json:"address"`
+	Alive   bool   `json:"alive"`
+	InSync  bool   `json:"in_sync"` // the broker has every acknowledged message
+}

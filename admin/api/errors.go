@@ -1,0 +1,48 @@
+package api
+
+import (
+	"context"
+	"errors"
+)
+
+// Kind is the reason for a failed API call in a form that programs can use.
+type Kind string
+
+// Kinds of errors.
+const (
+	KindBadRequest   Kind = "bad_request"
+	KindUnauthorized Kind = "unauthorized" // the token is missing or wrong
+	KindForbidden    Kind = "forbidden"    // a browser sent the request for a page of another site, or the server has no token and the request does not name localhost
+	KindNotFound     Kind = "not_found"
+	KindTooLarge     Kind = "too_large"
+	KindInternal     Kind = "internal"
+	KindNoLeader     Kind = "no_leader" // there is no leader, and nothing was changed
+	KindWaiting      Kind = "waiting"   // the peer waits until it is added to a cluster
+	KindBusy         Kind = "busy"      // the peer has too many requests or subscribers
+	KindRefused      Kind = "refused"   // the server refused the change, because it would do harm or makes no sense; nothing was changed
+	KindTimeout      Kind = "timeout"   // the time limit was exceeded; if the call was a change, it is unknown whether the change was made
+)
+
+// Error is an error that a server has returned.
+type Error struct {
+	Kind    Kind   `json:"kind"`
+	Message string `json:"error"`
+}
+
+// Error implements error.
+func (e *Error) Error() string { return e.Message }
+
+// Is lets callers use errors.Is to compare an error from a server with errors such as ErrNoLeader.
+func (e *Error) Is(target error) bool {
+	switch target {
+	case ErrNoLeader:
+		return e.Kind == KindNoLeader || e.Kind == KindWaiting
+	case context.DeadlineExceeded:
+		return e.Kind == KindTimeout
+	}
+	return false
+}
+
+// ErrNoLeader means that the peer found no leader and therefore changed nothing. To compare the error of a client
+// method with it, use errors.Is.
+var ErrNoLeader = errors.New("no leader")

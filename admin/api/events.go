@@ -1,0 +1,56 @@
+package api
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"namesrv/fsm/history"
+)
+
+// Event is one entry in the history of changes. It describes a change of the replicated tables.
+type Event struct {
+	Time time.Time `json:"time"` // time of the change, on the clock of the leader
+	history.Event
+}
+
+// EventFilter selects events from the history of changes. A field with the zero value excludes no events.
+type EventFilter struct {
+	After   uint64    // only events with a higher log index
+	Cluster string    // UUID of the cluster to which After belongs; "" means that of the peer
+	Since   time.Time // only events at this time or later
+	Topic   string    // only events that name this topic, and events that may be about it because their list of topics is incomplete
+	Broker  string    // only events about the broker group with this name
+	Kind    string    // only events of this kind
+	Limit   int       // maximum number of events; 0 means no limit. If there are more, events that name Topic take precedence, then newer ones
+}
+
+// Events is a part of the history of changes.
+type Events struct {
+	Cluster string  `json:"cluster"` // UUID of the cluster to which the log indexes belong
+	Index   uint64  `json:"index"`   // log index up to which these events are complete; as EventFilter.After, it selects later events
+	Reset   bool    `json:"reset"`   // whether events after EventFilter.After are missing from the history. The caller must then read the tables again, and ask for the events after Index
+	Events  []Event `json:"events"`  // selected events, oldest first
+}
+
+// Position returns a value for the query parameter "after". A request with this value returns only later events. It can
+// go to any peer.
+func (e Events) Position() string { return e.Cluster + ":" + strconv.FormatUint(e.Index, 10) }
+
+// Reason says in one line why a change was made, and who asked for it.
+func (e Event) Reason() string {
+	var by []string
+	if e.Client != "" {
+		by = append(by, "from "+e.Client)
+	}
+	if e.Program != "" {
+		by = append(by, e.Program)
+	}
+	if e.Peer != "" {
+		by = append(by, "at peer "+e.Peer)
+	}
+	if len(by) == 0 {
+		return e.Why
+	}
+	return e.Why + " (" + strings.Join(by, ", ") + ")"
+}

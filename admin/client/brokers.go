@@ -1,0 +1,95 @@
+package client
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"namesrv/admin/api"
+)
+
+// Brokers returns all registered broker addresses.
+func (c *Client) Brokers(ctx context.Context) ([]api.Broker, error) {
+	return get[[]api.Broker](ctx, c, "brokers")
+}
+
+// WipeWrite removes the write permission from all queues of a broker and returns how many topics the broker has. The
+// error has KindNotFound if the broker is unknown.
+func (c *Client) WipeWrite(ctx context.Context, broker string) (int, error) {
+	return c.permission(ctx, broker, "wipe-write")
+}
+
+// AddWrite allows clients to read and write all queues of a broker, and returns how many topics the broker has. The
+// error has KindNotFound if the broker is unknown.
+func (c *Client) AddWrite(ctx context.Context, broker string) (int, error) {
+	return c.permission(ctx, broker, "add-write")
+}
+
+// RestoreTopics repairs a broker group whose master was restarted with an empty disk: it creates the former topics on the
+// master again. It stops after some seconds, and can be called again for the remaining topics. The error has KindNotFound if
+// the broker group or its master is not registered.
+func (c *Client) RestoreTopics(ctx context.Context, broker string) (api.RestoredTopics, error) {
+	return fetch[api.RestoredTopics](ctx, c, request{method: http.MethodPost, path: path("brokers", broker, "restore-topics")})
+}
+
+// ForgetLostTopics deletes the list of topics that RestoreTopics would create, and returns their number. The error has
+// KindNotFound if the broker is unknown.
+func (c *Client) ForgetLostTopics(ctx context.Context, broker string) (int, error) {
+	return c.permission(ctx, broker, "forget-topics")
+}
+
+// Evict removes the registrations of a broker address and returns them. If a broker name is given, only the
+// registration under this name is removed. The error has KindNotFound if there is no such registration.
+func (c *Client) Evict(ctx context.Context, address, broker string) ([]api.Broker, error) {
+	target := path("brokers", address)
+	if broker != "" {
+		target += "?broker=" + url.QueryEscape(broker)
+	}
+	return fetch[[]api.Broker](ctx, c, request{method: http.MethodDelete, path: target})
+}
+
+func (c *Client) permission(ctx context.Context, broker, verb string) (int, error) {
+	counted, err := fetch[api.CountBody](ctx, c, request{method: http.MethodPost, path: path("brokers", broker, verb)})
+	return counted.Count, err
+}
+
+// Drain stops clients from sending messages to a broker until Undrain is called. It returns a Raft log index. Pass
+// this index to the method Writers to find out how many clients can still send messages. The error has KindNotFound
+// if the broker is unknown.
+func (c *Client) Drain(ctx context.Context, broker string) (uint64, error) {
+	drained, err := fetch[api.Drained](ctx, c, request{method: http.MethodPost, path: path("brokers", broker, "drain")})
+	return drained.Index, err
+}
+
+// Undrain allows clients to send messages to a broker again after Drain. The error has KindNotFound if the broker is
+// not drained.
+func (c *Client) Undrain(ctx context.Context, broker string) error {
+	return c.call(ctx, request{method: http.MethodPost, path: path("brokers", broker, "undrain")}, nil)
+}
+
+// Writers reports how many clients can still send messages to a broker after Drain, because they have not asked for new
+// routes since then. The given index is the result of Drain.
+func (c *Client) Writers(ctx context.Context, broker string, index uint64) (api.Writers, error) {
+	target := path("brokers", broker, "writers") + "?drained=" + strconv.FormatUint(index, 10)
+	return fetch[api.Writers](ctx, c, request{method: http.MethodGet, path: target})
+}
+
+// ReplicaGroups returns the broker groups that use the controller.
+func (c *Client) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error) {
+	return get[[]api.ReplicaGroup](ctx, c, "replicas")
+}
+
+// ElectMaster makes a broker the master of its group.
+func (c *Client) ElectMaster(ctx context.Context, broker, id string) error {
+	return c.call(ctx, request{method: http.MethodPost, path: path("replicas", broker, "master", id)}, nil)
+}
+
+// CleanReplicas removes brokers from their group. Without ids, it removes the whole group.
+func (c *Client) CleanReplicas(ctx context.Context, broker string, ids []string) error {
+	target := path("replicas", broker)
+	if len(ids) > 0 {
+		target += "?" + url.Values{"id": ids}.Encode()
+	}
+	return c.call(ctx, request{method: http.MethodDelete, path: target}, nil)
+}

@@ -1,0 +1,106 @@
+package client
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+)
+
+// ErrUnreachable means that a call got no HTTP answer.
+var ErrUnreachable = errors.New("server unreachable")
+
+// Config configures a Client.
+type Config struct {
+	URL   string // URL of a peer's HTTP port, such as http://127.0.0.1:9874; "http://" may be left out
+	Token string // token for the HTTP API; "" sends none
+	// RootCAs are the trusted CA certificates for https URLs. nil means those of the operating system.
+	RootCAs *x509.CertPool
+	// Unconfirmed, if not nil, is called for each answer that may be outdated because the peer has no leader.
+	Unconfirmed func()
+}
+
+// Client calls the HTTP API of one peer. If the server answers a call with an error, the call returns an *Error. A call
+// has no time limit except that of its context.
+type Client struct {
+	base        string // URL of the server without a slash at the end
+	token       string
+	unconfirmed func()
+	http        *http.Client
+}
+
+// continueTimeout is how long a client waits for the HTTP response "100 Continue" before it sends a large body anyway.
+const continueTimeout = 5 * time.Second
+
+// New returns a client, or an error if the URL is malformed.
+func New(cfg Config) (*Client, error) {
+	base, err := baseURL(cfg.URL)
+	if err != nil {
+		return nil, err
+	}
+	return &Client{
+		base:        base,
+		token:       cfg.Token,
+		unconfirmed: cfg.Unconfirmed,
+		http: &http.Client{
+			Transport: &http.Transport{Proxy: nil, DisableKeepAlives: true, ExpectContinueTimeout: continueTimeout, TLSClientConfig: &tls.Config{RootCAs: cfg.RootCAs, MinVersion: tls.VersionTLS12}},
+			// Do not follow redirects, because another server would get the token.
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		},
+	}, nil
+}
+
+// answerLimit is how long FirstAnswering waits for one peer.
+const answerLimit = time.Second
+
+// FirstAnswering tries the peers in a comma-separated list of URLs, and returns a client for the first one that answers. The
+// field URL of cfg is ignored. If the list has a single URL, FirstAnswering returns a client without trying the peer. The
+// client never switches to another peer, because repeating a change there could make the change twice.
+func FirstAnswering(ctx context.Context, urls string, cfg Config) (*Client, error) {
+	var clients []*Client
+	for u := range strings.SplitSeq(urls, ",") {
+		cfg.URL = strings.TrimSpace(u)
+		client, err := New(cfg)
+		if err != nil {
+			return nil, err
+		}
+		clients = append(clients, client)
+	}
+	if len(clients) == 1 {
+		return clients[0], nil
+	}
+	var failed []string
+	for _, client := range clients {
+		err := client.probe(ctx)
+		if err == nil {
+			return client, nil
+		}
+		failed = append(failed, strings.TrimPrefix(err.Error(), ErrUnreachable.Error()+": "))
+	}
+	return nil, fmt.Errorf("%w: %s", ErrUnreachable, strings.Join(failed, "; "))
+}
+
+// probe returns an error if the peer does not answer within answerLimit.
+func (c *Client) probe(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	defer cancel()
+	_, _, err := c.do(ctx, request{method: http.MethodGet, path: "/livez"})
+	return err
+}
+
+func baseURL(given string) (string, error) {
+	base := given
+	if !strings.Contains(given, "://") {
+		base = "http://" + given
+	}
+	u, err := url.Parse(base)
+	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") || u.RawQuery != "" || u.Fragment != "" {
+		return "", fmt.Errorf("%q is no URL of the form http://HOST:PORT", given)
+	}
+	return strings.TrimSuffix(base, "/"), nil
+}

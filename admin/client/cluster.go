@@ -1,0 +1,63 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"namesrv/admin/api"
+	"namesrv/findings"
+	"namesrv/internal/membership"
+)
+
+// Members returns the members of the cluster.
+func (c *Client) Members(ctx context.Context) ([]membership.Member, error) {
+	return get[[]membership.Member](ctx, c, "members")
+}
+
+// Status returns the status of the peer.
+func (c *Client) Status(ctx context.Context) (api.Status, error) {
+	return get[api.Status](ctx, c, "status")
+}
+
+// Findings returns the problems of the cluster, the most urgent ones first.
+func (c *Client) Findings(ctx context.Context) ([]findings.Finding, error) {
+	return get[[]findings.Finding](ctx, c, "findings")
+}
+
+// NotReady returns the reasons why clients should not use the peer. It returns none if the peer is ready.
+func (c *Client) NotReady(ctx context.Context) (reasons []string, err error) {
+	status, text, err := c.do(ctx, request{method: http.MethodGet, path: "/readyz"})
+	switch {
+	case err != nil:
+		return nil, err
+	case status == http.StatusOK:
+		return nil, nil
+	case status == http.StatusServiceUnavailable:
+		return strings.Split(strings.TrimSpace(string(text)), "\n"), nil
+	}
+	return nil, fmt.Errorf("%s/readyz answered %d: is this the HTTP port of a namesrv?", c.base, status)
+}
+
+// Join adds a new peer to the cluster, or changes the address of a member.
+func (c *Client) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
+	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members"), body: req})
+}
+
+// Remove removes a member from the cluster. The id is its node ID or its Raft server ID.
+func (c *Client) Remove(ctx context.Context, id string, force bool) (membership.Change, error) {
+	return fetch[membership.Change](ctx, c, request{method: http.MethodDelete, path: path("members", id) + "?force=" + url.QueryEscape(strconv.FormatBool(force))})
+}
+
+// Transfer makes another member the leader. If no ID is given, the voter with the longest log becomes the leader.
+func (c *Client) Transfer(ctx context.Context, id string) (membership.Change, error) {
+	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("leader"), body: api.TransferBody{To: id}})
+}
+
+// Health returns the health of the cluster as the called peer sees it.
+func (c *Client) Health(ctx context.Context) (api.Health, error) {
+	return get[api.Health](ctx, c, "health")
+}

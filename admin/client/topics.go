@@ -1,0 +1,48 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"time"
+
+	"namesrv/admin/api"
+)
+
+// Topics returns the names of all topics.
+func (c *Client) Topics(ctx context.Context) ([]string, error) {
+	return get[[]string](ctx, c, "topics")
+}
+
+// Route returns the route of a topic as standard JSON.
+func (c *Client) Route(ctx context.Context, topic string) (json.RawMessage, error) {
+	return get[json.RawMessage](ctx, c, "topics", topic, "route")
+}
+
+// DeleteTopic removes a topic from one RocketMQ cluster, or from all if no cluster is given. The error has KindNotFound
+// if the topic does not exist.
+func (c *Client) DeleteTopic(ctx context.Context, topic, cluster string) error {
+	target := path("topics", topic)
+	if cluster != "" {
+		target += "?cluster=" + url.QueryEscape(cluster)
+	}
+	return c.call(ctx, request{method: http.MethodDelete, path: target}, nil)
+}
+
+// UnknownTopics returns the programs that have asked any peer for topics that do not exist, and the names of these
+// topics.
+func (c *Client) UnknownTopics(ctx context.Context) (api.ClientList, error) {
+	return get[api.ClientList](ctx, c, "unknown-topics")
+}
+
+// UnusedTopics returns the topics whose routes no client has requested from any peer within the given period.
+func (c *Client) UnusedTopics(ctx context.Context, period time.Duration) (api.UnusedTopics, error) {
+	return fetch[api.UnusedTopics](ctx, c, request{method: http.MethodGet, path: path("unused-topics") + "?period=" + period.String()})
+}
+
+// Clients returns the programs that have asked any peer for the route of a topic, or for any route if no topic is
+// given.
+func (c *Client) Clients(ctx context.Context, topic string) (api.ClientList, error) {
+	return fetch[api.ClientList](ctx, c, request{method: http.MethodGet, path: path("clients") + "?topic=" + url.QueryEscape(topic)})
+}

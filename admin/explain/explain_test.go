@@ -1,0 +1,116 @@
+package explain
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/admin/api"
+	"namesrv/fsm/history"
+)
+
+const route = `{"brokerDatas":[{"brokerName":"a","brokerAddrs":{"0":"h:1"}},{"brokerName":"b","brokerAddrs":{"1":"h:2"}}],` +
+	`"queueDatas":[{"brokerName":"a","writeQueueNums":8,"perm":6},{"brokerName":"b","writeQueueNums":8,"perm":4}]}`
+
+// checkAnswer fails the test if one of the texts is missing from the answer.
+func checkAnswer(t *testing.T, answer string, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(answer, text) {
+			t.Errorf("no %q in:\n%s", text, answer)
+		}
+	}
+}
+
+func TestExplainTopic(t *testing.T) {
+	at := time.Date(2026, 1, 31, 15, 4, 5, 0, time.Local)
+	left := api.Event{Time: at, Event: history.Event{Kind: history.Broker, Broker: "b", Address: "h:2", Topics: []string{"T"}, Title: "b lost its master h:2", Why: "silent for 120 s"}}
+	deleted := api.Event{Time: at, Event: history.Event{Kind: history.Topic, Topics: []string{"T"}, Title: "T was deleted", Why: "a program deleted the topic", Cause: history.Cause{Client: "h:9", Program: "JAVA 5.5.0", Peer: "n1"}}}
+	gone := api.Event{Time: at, Event: history.Event{Kind: history.Broker, Broker: "d", Topics: []string{"T"}, Title: "d lost its master h:4"}}
+	other := api.Event{Time: at, Event: history.Event{Kind: history.Broker, Broker: "c", Topics: []string{"S"}, MoreTopics: 3, Title: "c lost its master h:3"}}
+	readOnly := api.Event{Time: at, Event: history.Event{Kind: history.Permission, Broker: "a", Topics: []string{"T"}, Title: "T changed on a", Why: "a program removed the write permission of the broker"}}
+	ordered := api.Event{Time: at, Event: history.Event{Kind: history.KV, Topics: []string{"T"}, Title: "KV key T was set in ORDER_TOPIC_CONFIG"}}
+	tests := []struct {
+		name   string
+		route  string
+		events []api.Event
+		want   []string
+	}{
+		{"one broker without a master", route, []api.Event{left, deleted}, []string{
+			"Producers and consumers can use T on a.\n", "b has no master since 2026-01-31 15:04:05.\nChange: b lost its master h:2\nReason: silent for 120 s\n"}},
+		{"write permission removed", strings.ReplaceAll(route, `"perm":6`, `"perm":4`), []api.Event{readOnly, left}, []string{
+			"Producers cannot send to T.\n", "Change: T changed on a\n", "namesrv broker add-write a\n"}},
+		{"no queues", strings.Replace(route, `"writeQueueNums":8`, `"writeQueueNums":0`, 1), []api.Event{readOnly}, []string{
+			"Producers cannot send to T.\n", "a has no queues for messages to this topic since 2026", "mqadmin updateTopic -b h:1 -t T -r 8 -w 8\n"}},
+		{"ordered on a dead broker", `{"orderTopicConf":"nobody:1",` + route[1:], []api.Event{ordered, left}, []string{
+			"Producers cannot send to T.\n", "The order configuration of T names no live broker since 2026", "namesrv kv delete ORDER_TOPIC_CONFIG T"}},
+		{"ordered on a live broker", `{"orderTopicConf":"b:1;a:1",` + route[1:], nil, []string{"Producers and consumers can use T on a.\n"}},
+		{"no history", route, nil, []string{"b has no master since before the start of the history."}},
+		{"broker gone", "", []api.Event{left, other}, []string{"T has no route since 2026-01-31 15:04:05.\n", "Reason: silent for 120 s\n", "It was on b (h:2). Start b: "}},
+		{"two brokers gone", "", []api.Event{left, gone}, []string{"It was on b and d. Start them: "}},
+		{"topic deleted", "", []api.Event{left, deleted}, []string{"Reason: a program deleted the topic (from h:9, JAVA 5.5.0, at peer n1)\n", "mqadmin updateTopic"}},
+		{"not named", "", []api.Event{other}, []string{"One of the changes below may be the reason"}},
+		{"never existed", "", nil, []string{"the history does not contain the topic"}},
+	}
+	for _, tc := range tests {
+		t.Run(tc.name, func(t *testing.T) {
+			var known json.RawMessage
+			if tc.route != "" {
+				known = json.RawMessage(tc.route)
+			}
+			answer, err := Topic("T", known, tc.events)
+			if err != nil {
+				t.Fatal(err)
+			}
+			checkAnswer(t, answer.String(), tc.want...)
+		})
+	}
+}
+
+func TestExplainBroker(t *testing.T) {
+	left := api.Event{Event: history.Event{Kind: history.Broker, Broker: "b", Title: "b lost its master h:1", Why: "last connection closed"}}
+	readOnly := api.Event{Event: history.Event{Kind: history.Permission, Broker: "b", Title: "3 topics changed on b", Why: "a program removed the write permission"}}
+	drained := api.Event{Event: history.Event{Kind: history.Drain, Broker: "b", Title: "b was drained"}}
+	slave := api.Event{Event: history.Event{Kind: history.Broker, Broker: "b", Title: "b has a new slave h:2"}}
+	events := []api.Event{left, readOnly}
+	tests := []struct {
+		name    string
+		brokers []api.Broker
+		events  []api.Event
+		want    []string
+	}{
+		{"works", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 3}}, events, []string{"b works: its master is h:1", "can send to all its topics"}},
+		{"partly read only", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 2}}, events, []string{"can send to 2 of its 3 topics"}},
+		{"read only", []api.Broker{{Name: "b", Address: "h:1", Topics: 3}}, events, []string{"b accepts no messages since", "Reason: a program removed", "namesrv broker add-write b"}},
+		{"drained", []api.Broker{{Name: "b", Address: "h:1", Topics: 3}}, []api.Event{readOnly, drained}, []string{"Change: b was drained\n", "namesrv broker undrain b"}},
+		{"only a slave", []api.Broker{{Name: "b", ID: 1, Address: "h:2"}}, events, []string{"b has no master since", "Reason: last connection closed\n"}},
+		{"only a slave, which came later", []api.Broker{{Name: "b", ID: 1, Address: "h:2"}}, []api.Event{left, slave}, []string{"Change: b lost its master h:1\n"}},
+		{"gone", []api.Broker{{Name: "c"}}, events, []string{"b is gone since", "Change: b lost its master h:1\n"}},
+		{"never seen", nil, nil, []string{"the history does not contain it"}},
+	}
+	for _, tc := range tests {
+		t.Run(tc.name, func(t *testing.T) { checkAnswer(t, Broker("b", tc.brokers, tc.events).String(), tc.want...) })
+	}
+}
+
+// TestForeignNamesAreQuoted promises that a registered name with special characters can neither add a line to an
+// explanation, nor add a command to the shell command that the explanation recommends.
+func TestForeignNamesAreQuoted(t *testing.T) {
+	const name, quoted = "x;reboot\nb works.", "'x;reboot?b works.'"
+	event := api.Event{Event: history.Event{Kind: history.Permission, Broker: name, Title: name + " changed", Why: name}}
+	want := quoted + " accepts no messages since " + time.Time{}.Local().Format(time.DateTime) +
+		".\nChange: x;reboot\\nb works. changed\nReason: x;reboot\\nb works.\nTo allow them again, run: namesrv broker add-write " + quoted
+	if got := Broker(name, []api.Broker{{Name: name, Address: "h:1", Topics: 1}}, []api.Event{event}).String(); got != want {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+	readOnly, _ := json.Marshal(map[string]any{
+		"brokerDatas": []any{map[string]any{"brokerName": name, "brokerAddrs": map[string]string{"0": "h:1"}}},
+		"queueDatas":  []any{map[string]any{"brokerName": name, "writeQueueNums": 8, "perm": 4}},
+	})
+	got, err := Topic("T", readOnly, nil)
+	if want := "Producers cannot send to T.\n" + quoted + " accepts no messages for this topic since before the start of the history.\n" +
+		"To allow them again, run: namesrv broker add-write " + quoted; err != nil || got.String() != want {
+		t.Errorf("%v, got:\n%s\nwant:\n%s", err, got, want)
+	}
+}
