@@ -45,22 +45,40 @@ type Cluster interface {
 // makes a change waits until this peer has applied the change. If the topic, broker or key to change does not exist,
 // the error has KindNotFound.
 type Tables interface {
+	KVEntries
+	Routes
+	RouteClients
+	Brokers
+	Settings
+	History
+	Backups
 	Elections
+}
 
+// KVEntries reads and changes the KV configuration.
+type KVEntries interface {
 	GetKV(ctx context.Context, namespace, key string) (value string, found bool, err error)
 	PutKV(ctx context.Context, namespace, key, value string) error
 	DeleteKV(ctx context.Context, namespace, key string) error
 	// ListKV returns all keys of a namespace with their values. If the namespace does not exist, the second result is
 	// false.
 	ListKV(ctx context.Context, namespace string) (values map[string]string, found bool, err error)
+	// AllKV returns all KV entries, by namespace and key.
+	AllKV(ctx context.Context) (map[string]map[string]string, error)
+}
 
+// Routes reads and removes topics.
+type Routes interface {
 	// Topics returns the sorted names of all topics.
 	Topics(ctx context.Context) ([]string, error)
 	// Route returns the route of a topic as standard JSON, unlike the responses to RocketMQ clients before 4.9.4.
 	Route(ctx context.Context, topic string) (route json.RawMessage, found bool, err error)
 	// DeleteTopic removes a topic from one RocketMQ cluster, or from all if no cluster is given.
 	DeleteTopic(ctx context.Context, topic, cluster string) error
+}
 
+// RouteClients says which programs have asked the peers for routes.
+type RouteClients interface {
 	// Clients returns the programs that have asked any peer for the route of a topic, or for any route if no topic is
 	// given.
 	Clients(ctx context.Context, topic string) (api.ClientList, error)
@@ -68,15 +86,10 @@ type Tables interface {
 	UnknownTopics(ctx context.Context) (api.ClientList, error)
 	// UnusedTopics returns the topics whose routes no client has requested within the given period.
 	UnusedTopics(ctx context.Context, period time.Duration) (api.UnusedTopics, error)
+}
 
-	// Drain stops clients from sending messages to a broker until Undrain is called: it removes the write permission
-	// for the broker from all routes. It returns a Raft log index for the method Writers.
-	Drain(ctx context.Context, broker string) (index uint64, err error)
-	Undrain(ctx context.Context, broker string) error
-	// Writers reports how many clients can still send messages to a broker after Drain, because they have not asked for
-	// new routes since then. The given index is the result of Drain.
-	Writers(ctx context.Context, broker string, index uint64) (api.Writers, error)
-
+// Brokers lists registered brokers, and changes their registrations and permissions.
+type Brokers interface {
 	// Brokers returns all registered broker addresses.
 	Brokers(ctx context.Context) ([]api.Broker, error)
 	// WipeWrite removes the write permission from all queues of a broker. AddWrite allows clients to read and write all
@@ -92,13 +105,25 @@ type Tables interface {
 	// ForgetLostTopics deletes the list of topics that RestoreTopics would create, and returns their number.
 	ForgetLostTopics(ctx context.Context, broker string) (int, error)
 
-	// AllKV returns all KV entries, by namespace and key.
-	AllKV(ctx context.Context) (map[string]map[string]string, error)
+	// Drain stops clients from sending messages to a broker until Undrain is called: it removes the write permission
+	// for the broker from all routes. It returns a Raft log index for the method Writers.
+	Drain(ctx context.Context, broker string) (index uint64, err error)
+	Undrain(ctx context.Context, broker string) error
+	// Writers reports how many clients can still send messages to a broker after Drain, because they have not asked for
+	// new routes since then. The given index is the result of Drain.
+	Writers(ctx context.Context, broker string, index uint64) (api.Writers, error)
+}
+
+// Settings reads and changes the server settings.
+type Settings interface {
 	// Settings returns the server settings of this peer, sorted by name, without secrets.
 	Settings(ctx context.Context) ([]settings.Setting, error)
 	// SetSettings changes several server settings. If one of the new values is refused, no setting changes.
 	SetSettings(ctx context.Context, changes map[string]string) error
+}
 
+// History reads the history of changes to the replicated data.
+type History interface {
 	// Events returns events from the history of changes to the replicated data. It first waits until this peer has
 	// applied all committed changes. If there is no leader, the newest events can be missing.
 	Events(ctx context.Context, f api.EventFilter) (api.Events, error)
@@ -107,11 +132,27 @@ type Tables interface {
 	NewEvents(f api.EventFilter) api.Events
 	// Changed returns a channel that is closed when this peer adds the next event to its history of changes.
 	Changed() <-chan struct{}
+}
 
+// Backups saves and restores the replicated data and settings.
+type Backups interface {
 	// SaveSnapshot writes a backup of the replicated data and settings. The backup includes every change that was
 	// committed before the call. The caller passes the UUID of this cluster, which is stored in the backup. The result
 	// is the Raft log index up to which the backup is complete.
 	SaveSnapshot(ctx context.Context, cluster string, to io.Writer) (index uint64, err error)
 	// RestoreSnapshot replaces the replicated data and settings of all peers by those of a backup.
 	RestoreSnapshot(ctx context.Context, data []byte) (api.Restored, error)
+}
+
+// Elections contains the methods for broker groups whose masters are elected by the RocketMQ controller in this name
+// server. While the controller is turned off, all methods return an error of KindRefused.
+type Elections interface {
+	// ReplicaGroups returns the broker groups that use the controller, sorted by name.
+	ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error)
+	// ElectMaster makes a broker the master of its group. It fails if the broker is not alive, or if it is not in sync and
+	// may therefore lack acknowledged messages.
+	ElectMaster(ctx context.Context, broker string, id int64) error
+	// CleanReplicas removes brokers from their group. Use it for brokers that will never start again. Without ids, it
+	// removes the whole group.
+	CleanReplicas(ctx context.Context, broker string, ids []int64) error
 }

@@ -18,7 +18,7 @@ type sharedMessage struct {
 }
 
 // sendNew sends the new events that the filter selects to one client. It returns false if the client is gone. The given
-// channel must be the latest result of Tables.Changed. As long as this result is the same, all clients with the same
+// channel must be the latest result of History.Changed. As long as this result is the same, all clients with the same
 // filter get the same encoded message.
 func (h *handler) sendNew(out *stream, changed <-chan struct{}, filter api.EventFilter) (api.Events, bool) {
 	m := &h.newest

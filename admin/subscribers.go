@@ -17,7 +17,7 @@ const (
 // of them, one after the other. With a goroutine for each subscriber, hundreds of goroutines would run after each
 // change, and delay the registrations of brokers.
 type subscribers struct {
-	changed func() <-chan struct{} // the method Tables.Changed
+	changed func() <-chan struct{} // the method History.Changed
 
 	mu   sync.Mutex    // guards the fields below
 	list []*subscriber // oldest subscriber first

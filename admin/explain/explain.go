@@ -72,7 +72,7 @@ type topicRoute struct {
 	} `json:"queueDatas"`
 }
 
-// Topic says whether programs can use a topic, and if not, why. The given route is the result of Tables.Route,
+// Topic says whether programs can use a topic, and if not, why. The given route is the result of admin.Routes.Route,
 // or nil if the topic has no route. The events are the changes of the topic, oldest first.
 func Topic(topic string, route json.RawMessage, events []api.Event) (e Explanation, err error) {
 	if route == nil {
@@ -157,7 +157,7 @@ func explainMissingTopic(topic string, events []api.Event) Explanation {
 	return Explanation{Problems: []Problem{p}}
 }
 
-// Broker says whether programs can use a broker group, and if not, why. The brokers come from Tables.Brokers.
+// Broker says whether programs can use a broker group, and if not, why. The brokers come from admin.Brokers.Brokers.
 // The events are the changes of the broker group, oldest first.
 func Broker(name string, brokers []api.Broker, events []api.Event) Explanation {
 	quoted := findings.Word(name)
