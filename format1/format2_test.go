@@ -35,9 +35,9 @@ func registration(broker string, topics int) *format1pb.Command {
 	return &format1pb.Command{Kind: &format1pb.Command_Register{Register: r}}
 }
 
-func converted(t *testing.T, old *tables) *fsm.State {
+func converted(t *testing.T, old *tables, defaults fsm.Options) *fsm.State {
 	t.Helper()
-	data, err := old.asFormat2(fsm.Origin{}, fsm.DefaultOptions())
+	data, err := old.asFormat2(fsm.Origin{}, defaults)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,13 +52,14 @@ func converted(t *testing.T, old *tables) *fsm.State {
 // next registration.
 func TestTablesAboveTheLimits(t *testing.T) {
 	defaults, old := fsm.DefaultOptions(), newTables()
+	defaults.MaxTopicsPerRegistration, defaults.MaxTableBytes = 1000, 4<<20 // low limits keep the test short
 	topics := int(defaults.MaxTopicsPerRegistration) + 1
 	mustApply(t, old, 1, registration("b", topics))
 	value := strings.Repeat("x", 1<<20)
 	for i := range defaults.MaxTableBytes >> 20 {
 		old.namespace("large")[strconv.FormatInt(i, 10)] = value
 	}
-	state := converted(t, old)
+	state := converted(t, old, defaults)
 	if got := state.TopicsAt("b"); got != topics || state.Namespace("large").Len() != len(old.kv["large"]) {
 		t.Errorf("%d of %d topics, %d keys", got, topics, state.Namespace("large").Len())
 	}
@@ -81,7 +82,7 @@ func TestExpiryNamesItsRegistration(t *testing.T) {
 	mustApply(t, old, 2, registration("back", 2))
 	mustApply(t, old, 3, &format1pb.Command{Kind: &format1pb.Command_Touch{Touch: &format1pb.Touch{Key: "1:cback:1", Registered: 2}}})
 	mustApply(t, old, 4, &format1pb.Command{Kind: &format1pb.Command_Expire{Expire: &format1pb.Expire{Keys: []string{"1:csilent:1", "1:cback:1"}, Registered: []uint64{1, 2}}}})
-	if state := converted(t, old); state.Broker("silent") != nil || state.TopicsAt("back") != 2 {
+	if state := converted(t, old, fsm.DefaultOptions()); state.Broker("silent") != nil || state.TopicsAt("back") != 2 {
 		t.Errorf("left: %+v", state.Counts())
 	}
 }
@@ -90,7 +91,7 @@ func TestExpiryNamesItsRegistration(t *testing.T) {
 func TestRestoreNeedsLevel2(t *testing.T) {
 	old := newTables()
 	for brokers := range uint32(2) {
-		restore, err := fsm.EncodeRestore(converted(t, old))
+		restore, err := fsm.EncodeRestore(converted(t, old, fsm.DefaultOptions()))
 		if got := fsm.Needs(restore.Command); err != nil || got != 1+brokers {
 			t.Errorf("with %d brokers, the restore needs level %d: %v", brokers, got, err)
 		}
