@@ -2,121 +2,72 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"sync"
-	"time"
+	"io"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/remoting/gate"
-	"namesrv/server"
 )
 
-// Names of the flags that every command with access to the HTTP API has.
-const (
-	flagAdmin     = "admin"
-	flagAdminCA   = "admin-ca"
-	flagTokenFile = "token-file"
-	flagTimeout   = "timeout"
-	flagOutput    = "output"
-)
-
-const (
-	defaultTimeout    = 5 * time.Second
-	membershipTimeout = 30 * time.Second // default of --timeout for membership changes, which can include a transfer of leadership
-)
-
-// clientFlags returns the flags of a command that uses the HTTP API: the common flags, such as
-// --admin, and the command's own. Only the common flags can be set by environment variables. A
-// variable for --force would affect every command in the same shell.
-func clientFlags(own ...cli.Flag) []cli.Flag { return clientFlagsWithin(defaultTimeout, own...) }
-
-// clientFlagsWithin returns the same flags as clientFlags, but with another default for --timeout.
-func clientFlagsWithin(timeout time.Duration, own ...cli.Flag) []cli.Flag {
-	return append(append(own, outputFlag()), connectionFlags(timeout)...)
-}
-
-// connectionFlags returns the flags that select a server and authenticate the user.
-func connectionFlags(timeout time.Duration) []cli.Flag {
-	return withEnvironment([]cli.Flag{
-		&cli.StringFlag{Name: flagAdmin, Usage: "`URL,...` of the HTTP API of one or more peers; the first that answers is used", Value: server.DefaultAdminURL},
-		&cli.StringFlag{Name: flagAdminCA, Usage: "`FILE` with the CA certificates for an https URL", DefaultText: "those of the system"},
-		&cli.StringFlag{Name: flagTokenFile, Usage: "`FILE` with the token of the HTTP API, if it requires one",
-			EnvVars: []string{envVariable("admin-token-file")}}, // the server reads the same environment variable, so commands in its container find the token
-		&cli.DurationFlag{Name: flagTimeout, Usage: "`DURATION` to wait for a response, as in 500ms, 10s or 2m", Value: timeout},
-	})
-}
-
-// runChange calls useClient with a client of the HTTP API. If this takes too long, the error message says that a change
-// was possibly made.
-func runChange(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
-	return advise(connect(c, client.Config{}, useClient), true)
-}
-
-// runQuery calls useClient with a client of the HTTP API. useClient must only read data. If the server could not
-// confirm that its answer is current, runQuery prints a warning.
-func runQuery(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
-	warn := sync.OnceFunc(func() { fmt.Fprint(c.App.ErrWriter, staleWarning) })
-	return advise(connect(c, client.Config{Unconfirmed: warn}, useClient), false)
-}
-
-const staleWarning = "namesrv: warning: there is no leader, so this is the last state that the peer knew and may be old; see: namesrv cluster health\n"
-
-// connect creates a client of the HTTP API for the server that the command line flags select, and calls useClient with
-// it. The flag --timeout limits the time.
-func connect(c *cli.Context, cfg client.Config, useClient func(ctx context.Context, client *client.Client) error) error {
-	timeout := c.Duration(flagTimeout)
-	if timeout <= 0 {
-		return usagef(c, "--timeout %s: it must be longer than 0s", timeout)
-	}
-	var err error
-	if file := c.String(flagTokenFile); file != "" {
-		if cfg.Token, err = server.ReadToken(file); err != nil {
-			return usagef(c, "--token-file: %v", err)
-		}
-	}
-	if file := c.String(flagAdminCA); file != "" {
-		if cfg.RootCAs, err = gate.LoadTrusted(file); err != nil {
-			return usagef(c, "--admin-ca: %v", err)
-		}
-	}
-	ctx, cancel := context.WithTimeout(c.Context, timeout)
-	defer cancel()
-	peer, err := client.FirstAnswering(ctx, c.String(flagAdmin), cfg)
-	switch {
-	case errors.Is(err, client.ErrUnreachable):
-		return err
-	case err != nil:
-		return usagef(c, "--admin: %v", err)
-	}
-	return useClient(ctx, peer)
-}
-
-func healthcheckCommand() *cli.Command {
+func clientCommand() *cli.Command {
 	return &cli.Command{
-		Name:  "healthcheck",
-		Usage: "exit with 0 if a peer is ready, otherwise with 1",
-		Description: "A peer is ready if its client port is open and it has caught up with a leader.\n\n" +
-			"Example:\n  namesrv healthcheck --timeout 2s",
-		Flags:  connectionFlags(defaultTimeout),
-		Action: healthcheck,
+		Name:        "client",
+		Usage:       "list the clients that ask for routes",
+		Description: "Examples:\n  namesrv client list\n  namesrv client list --topic TopicA",
+		Subcommands: []*cli.Command{{
+			Name: "list", Usage: "print the clients of all peers with their topics",
+			Description: "Clients are all programs that ask for the routes of topics: producers, consumers, proxies, tools and some brokers.\n" +
+				"LAST REQUEST is the time since the client last asked for one of its topics. Usual clients do this every 30 s.\n" +
+				"Clients that have disconnected have \"no\" under CONNECTED. Programs on one host with the same language and version\n" +
+				"then share a line.\n\n" +
+				"Peers keep this list in memory only. After a restart, they have to watch for a while before it is complete.\n\n" +
+				"Examples:\n  namesrv client list --topic TopicA\n  namesrv client list --unknown",
+			Flags: clientFlags(&cli.StringFlag{Name: "topic", Usage: "print only the clients that have asked for this topic `NAME`"},
+				&cli.BoolFlag{Name: "unknown", Usage: "print only clients that have asked for topics that do not exist, and these topics"}),
+			Action: printAction(runQuery, clientList, clientTable),
+		}},
 	}
 }
 
-// healthcheck is the action of "namesrv healthcheck". Its exit code is 1 for every problem of the
-// server, because Docker reserves the other codes.
-func healthcheck(c *cli.Context) error {
-	err := runQuery(c, func(ctx context.Context, client *client.Client) error {
-		reasons, err := client.NotReady(ctx)
-		if err == nil && len(reasons) > 0 {
-			err = fmt.Errorf("not ready: %s", joinLines(reasons))
-		}
-		return err
-	})
-	if err == nil || isUsage(err) {
-		return err
+func clientList(ctx context.Context, client *client.Client, c *cli.Context) (api.ClientList, error) {
+	if c.Bool("unknown") {
+		return client.UnknownTopics(ctx)
 	}
-	return &exitError{code: exitFailed, err: err}
+	return client.Clients(ctx, c.String("topic"))
+}
+
+// maxShownTopics is the maximum number of topics that the table shows for a client.
+const maxShownTopics = 3
+
+func clientTable(w io.Writer, list api.ClientList) {
+	rows := make([][]string, 0, len(list.Clients))
+	for _, c := range list.Clients {
+		rows = append(rows, []string{c.Address, c.Language, c.Version, shortList(c.Topics, c.MoreTopics), formatAge(c.LastRequestMS), yesNo(c.Connected), c.Peer})
+	}
+	printColumns(w, []string{"ADDRESS", "LANGUAGE", "VERSION", "TOPICS", "LAST REQUEST", "CONNECTED", "PEER"}, rows)
+	if list.LeftOut > 0 {
+		fmt.Fprintf(w, "\n%s left out: use --topic\n", quantity(list.LeftOut, "more client is", "more clients are"))
+	}
+	fmt.Fprintln(w)
+	for _, p := range list.Peers {
+		if p.Answered {
+			fmt.Fprintf(w, "%s has watched its clients since %s\n", cell(p.Peer), p.Since.Local().Format("2006-01-02 15:04:05"))
+		} else {
+			fmt.Fprintf(w, "%s did not answer: its clients are missing\n", cell(p.Peer))
+		}
+	}
+}
+
+// shortList formats the topics of a client, for example as "A,B,C and 5 more". If the client uses more topics than the
+// given names, the caller must pass the number of the others.
+func shortList(names []string, more int) string {
+	shown := names[:min(len(names), maxShownTopics)]
+	text := strings.Join(shown, ",")
+	if more += len(names) - len(shown); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
 }

@@ -1,14 +1,22 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cluster/secret"
+	"namesrv/internal/files"
+	"namesrv/internal/hostport"
 	"namesrv/internal/membership"
 )
 
@@ -120,4 +128,301 @@ func featureLevel(s api.Status) string {
 		return fmt.Sprintf("%d, %d once all voters run this version", s.FeatureLevel, s.KnownLevel)
 	}
 	return fmt.Sprint(s.FeatureLevel)
+}
+
+const (
+	flagReplace     = "replace"
+	flagForce       = "force"
+	flagVoteTimeout = "vote-timeout"
+	flagOldWait     = "wait" // earlier name of --vote-timeout
+)
+
+const (
+	defaultWait   = 2 * time.Minute
+	progressPause = 500 * time.Millisecond // time between two status queries while a new member catches up
+)
+
+func membershipCommands() []*cli.Command {
+	return []*cli.Command{
+		{
+			Name: "join", Usage: "add a peer to the cluster", ArgsUsage: "ID PEER_ADDR",
+			Description: "Start the peer first, with --bootstrap-expect 0 and an empty --data-dir. ID is its --node-id, and PEER_ADDR is its\n" +
+				"--peer-advertise. The command waits until the peer has caught up and become a voter. If the peer is a member\n" +
+				"already, it only gets a new address. With --replace, it replaces the member of the same ID, whose data is lost.\n\n" +
+				"Examples:\n  namesrv cluster join n4 ns4:9875\n  namesrv cluster join n2 ns2:9875 --replace",
+			Flags: clientFlagsWithin(membershipTimeout,
+				&cli.BoolFlag{Name: flagReplace, Usage: "replace the member with the same ID"},
+				&cli.DurationFlag{Name: flagVoteTimeout, Usage: "`DURATION` to wait until the peer is a voter, as in 30s or 5m; 0 does not wait", Value: defaultWait},
+				&cli.DurationFlag{Name: flagOldWait, Hidden: true, Usage: "`DURATION` to wait, as in 30s or 5m; the same as --vote-timeout"}),
+			Action: clusterJoin,
+		},
+		{
+			Name: "remove", Usage: "remove a peer from the cluster", ArgsUsage: "ID",
+			Description: "The removal is refused if the remaining voters that can be reached are not a majority, and for the last peer. A\n" +
+				"leader transfers leadership first. The command waits until the removed peer has stopped by itself. Its data directory\n" +
+				"cannot be used again.\n\n" +
+				"Example:\n  namesrv cluster remove n4",
+			Flags:  clientFlagsWithin(membershipTimeout, &cli.BoolFlag{Name: flagForce, Usage: "remove the peer even if the cluster has no majority afterwards"}),
+			Action: printAction(runChange, clusterRemove, removedText),
+		},
+		{
+			Name: "transfer", Usage: "transfer leadership to another peer", ArgsUsage: "[ID]",
+			Description: "Without ID, the most up-to-date peer becomes the leader.\n\nExample:\n  namesrv cluster transfer n2",
+			Flags:       clientFlagsWithin(membershipTimeout), Action: printAction(runChange, clusterTransfer, transferredText),
+		},
+		{
+			Name: "health", Usage: "check that the cluster works and survives the loss of a peer",
+			Description: "The exit code is 0 for a healthy cluster, 3 without a leader, and 1 for any other problem.\n\nExample:\n  namesrv cluster health -o json",
+			Flags:       clientFlags(), Action: clusterHealth,
+		},
+	}
+}
+
+func clusterJoin(c *cli.Context) error {
+	args := c.Args().Slice()
+	if _, err := hostport.Parse(args[1]); err != nil {
+		return usagef(c, "PEER_ADDR: %v", err)
+	}
+	var joined membership.Change
+	err := runChange(c, func(ctx context.Context, client *client.Client) (err error) {
+		joined, err = client.Join(ctx, membership.JoinRequest{ID: args[0], Address: args[1], Replace: c.Bool(flagReplace)})
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if joined.Outcome == membership.OutcomeAdded && voteTimeout(c) > 0 {
+		if err := awaitVote(c, joined); err != nil {
+			return err
+		}
+	}
+	return show(c, joined, func(w io.Writer) { joinOutcome(w, c, joined) })
+}
+
+// voteTimeout returns how long "cluster join" waits for the vote. If both names of the flag are given, the new one wins.
+func voteTimeout(c *cli.Context) time.Duration {
+	if c.IsSet(flagOldWait) && !c.IsSet(flagVoteTimeout) {
+		return c.Duration(flagOldWait)
+	}
+	return c.Duration(flagVoteTimeout)
+}
+
+func joinOutcome(w io.Writer, c *cli.Context, joined membership.Change) {
+	switch {
+	case joined.Outcome == membership.OutcomeMember:
+		fmt.Fprintf(w, "%s is a member already: nothing was changed\n", cell(joined.ID))
+	case joined.Outcome == membership.OutcomeMoved:
+		fmt.Fprintf(w, "%s has a new address\n", cell(joined.ID))
+	case voteTimeout(c) > 0:
+		fmt.Fprintf(w, "%s is a voter\n", cell(joined.ID))
+	default:
+		fmt.Fprintf(w, "%s is a member and becomes a voter when it has caught up; see: namesrv cluster members\n", cell(joined.ID))
+	}
+	printMajorities(w, joined)
+}
+
+// awaitVote waits until a new member has caught up and become a voter. On a terminal, it shows how
+// many log entries are missing.
+func awaitVote(c *cli.Context, joined membership.Change) error {
+	progress := newProgress(c.App.ErrWriter)
+	defer progress.end()
+	end := time.NewTimer(voteTimeout(c))
+	defer end.Stop()
+	for {
+		done := false
+		err := runChange(c, func(ctx context.Context, client *client.Client) error {
+			members, err := client.Members(ctx)
+			done = err == nil && hasVote(members, joined, progress)
+			return err
+		})
+		if done {
+			return nil
+		}
+		if err != nil {
+			progress.say("%v", err) // a temporary error, for example during a change of leadership
+		}
+		select {
+		case <-time.After(progressPause):
+		case <-c.Context.Done():
+			return advise(c.Context.Err(), true)
+		case <-end.C:
+			return &exitError{exitTimeout, fmt.Errorf("%s is a member but not a voter after %s: it becomes one when it has caught up; see: namesrv cluster members", joined.ID, voteTimeout(c))}
+		}
+	}
+}
+
+// hasVote reports whether a new member has become a voter. If the new member replaces an old one, the old one must also
+// have been removed.
+func hasVote(members []membership.Member, joined membership.Change, progress *progress) bool {
+	votes, others := false, false
+	for _, m := range members {
+		switch {
+		case m.Member != joined.Member:
+			others = others || m.ID == joined.ID
+		case m.Voter:
+			votes = true
+		case m.Reachable:
+			progress.say("%s is catching up: %d log entries behind", m.ID, m.Lag)
+		default:
+			progress.say("%s is a member but cannot be reached yet", m.ID)
+		}
+	}
+	return votes && !others
+}
+
+// progress shows the progress of a command in one line of a terminal, which it overwrites.
+type progress struct {
+	w     io.Writer // terminal for the progress line; nil if there is none
+	wrote bool
+}
+
+func newProgress(w io.Writer) *progress {
+	if isTerminal(w) {
+		return &progress{w: w}
+	}
+	return &progress{}
+}
+
+func (p *progress) say(format string, args ...any) {
+	if p.w != nil {
+		p.wrote = true
+		fmt.Fprintf(p.w, "\r\x1b[K%s", cell(fmt.Sprintf(format, args...)))
+	}
+}
+
+func (p *progress) end() {
+	if p.wrote {
+		fmt.Fprint(p.w, "\r\x1b[K")
+	}
+}
+
+func clusterRemove(ctx context.Context, client *client.Client, c *cli.Context) (membership.Change, error) {
+	return client.Remove(ctx, c.Args().First(), c.Bool(flagForce))
+}
+
+func removedText(w io.Writer, removed membership.Change) {
+	fmt.Fprintf(w, "removed %s (%s)\n", cell(removed.ID), cell(removed.Member))
+	printMajorities(w, removed)
+}
+
+// printMajorities prints how many voters the cluster needs for a quorum before and after a membership
+// change.
+func printMajorities(w io.Writer, change membership.Change) {
+	if change.VotersBefore > 0 {
+		reachable := ""
+		if change.Reachable > 0 {
+			reachable = fmt.Sprintf("; %d can be reached now", change.Reachable)
+		}
+		fmt.Fprintf(w, "voters: %d before, of which %d must be reachable; %d now, of which %d must be%s\n",
+			change.VotersBefore, change.MajorityBefore, change.VotersAfter, change.MajorityAfter, reachable)
+	}
+	for _, warning := range change.Warnings {
+		fmt.Fprintf(w, "Warning: %s\n", cell(warning))
+	}
+}
+
+func clusterTransfer(ctx context.Context, client *client.Client, c *cli.Context) (membership.Change, error) {
+	return client.Transfer(ctx, c.Args().First())
+}
+
+func transferredText(w io.Writer, done membership.Change) {
+	switch {
+	case done.Outcome == membership.OutcomeLedBefore:
+		fmt.Fprintf(w, "%s leads already: nothing was changed\n", cell(done.ID))
+	case done.ID == "":
+		fmt.Fprintln(w, "leadership was transferred; see: namesrv cluster members")
+	default:
+		fmt.Fprintf(w, "%s leads\n", cell(done.ID))
+	}
+}
+
+func clusterHealth(c *cli.Context) error {
+	return runQuery(c, func(ctx context.Context, client *client.Client) error {
+		health, err := client.Health(ctx)
+		if err != nil {
+			return err
+		}
+		if !health.Healthy {
+			return unhealthyError(c, health)
+		}
+		return show(c, health, func(w io.Writer) {
+			fmt.Fprintf(w, "healthy: %s leads, %d of %d voters can be reached\n", cell(health.Leader), health.Reachable, health.Voters)
+			for _, warning := range health.Warnings {
+				fmt.Fprintf(w, "Warning: %s\n", cell(warning))
+			}
+		})
+	})
+}
+
+// unhealthyError returns the error of a command that has found an unhealthy cluster. With -o json, it
+// also prints the details on standard output.
+func unhealthyError(c *cli.Context, health api.Health) error {
+	if c.String(flagOutput) == outputJSON {
+		if err := show(c, health, nil); err != nil {
+			return err
+		}
+	}
+	code := exitFailed
+	if health.Leader == "" {
+		code = exitNoLeader
+	}
+	return &exitError{code, fmt.Errorf("unhealthy: %s", joinLines(health.Reasons))}
+}
+
+const flagIfMissing = "if-missing"
+
+// secretCommand returns the command that creates a secret file for the flag --peer-secret-file.
+func secretCommand() *cli.Command {
+	return &cli.Command{
+		Name: "secret", Usage: "create the secret with which the peers of a cluster authenticate each other", ArgsUsage: "FILE",
+		Description: "Copy FILE to every peer, and start each with --peer-secret-file FILE. Use a different secret for each cluster. Only\n" +
+			"the owner can read FILE, and an existing FILE is never replaced. No server is contacted.\n\n" +
+			"Example:\n  namesrv cluster secret peer.secret",
+		Flags:  []cli.Flag{&cli.BoolFlag{Name: flagIfMissing, Usage: "do nothing if FILE exists"}, outputFlag()},
+		Action: clusterSecret,
+	}
+}
+
+// createdSecret is the JSON output of "namesrv cluster secret". It never contains the secret
+// itself.
+type createdSecret struct {
+	File    string `json:"file"`
+	Created bool   `json:"created"` // false if the secret file already existed
+}
+
+func clusterSecret(c *cli.Context) error {
+	args := c.Args().Slice()
+	made := createdSecret{File: args[0], Created: true}
+	err := writeSecret(made.File)
+	if errors.Is(err, fs.ErrExist) {
+		if !c.Bool(flagIfMissing) {
+			return fmt.Errorf("%s exists and is not replaced: peers may be using it", made.File)
+		}
+		made.Created, err = false, nil
+	}
+	if err != nil {
+		return err
+	}
+	return show(c, made, func(w io.Writer) {
+		if !made.Created {
+			fmt.Fprintf(w, "%s exists: nothing was changed\n", made.File)
+			return
+		}
+		fmt.Fprintf(w, "wrote %s. Copy it to every peer of the cluster, and start each with --peer-secret-file %s\n", made.File, made.File)
+	})
+}
+
+// writeSecret creates a secret file atomically, so that a server that starts at the same time never reads an incomplete
+// secret.
+func writeSecret(path string) error {
+	draft, err := os.CreateTemp(filepath.Dir(path), ".secret-") // CreateTemp makes the file readable only for its owner
+	if err != nil {
+		return files.HideTemporary(path, err)
+	}
+	defer os.Remove(draft.Name())
+	_, err = fmt.Fprintln(draft, secret.New())
+	if err = errors.Join(err, draft.Sync(), draft.Close()); err != nil {
+		return files.HideTemporary(path, err)
+	}
+	return files.HideTemporary(path, os.Link(draft.Name(), path)) // unlike os.Rename, os.Link does not replace an existing file
 }

@@ -2,15 +2,22 @@ package main
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/fsm"
+	"namesrv/internal/files"
+	"namesrv/remoting/protocol"
+	"namesrv/server"
 )
 
 // kvCommand returns the command "kv", which replaces updateKvConfig and deleteKvConfig of mqadmin.
@@ -94,4 +101,127 @@ func mapTable[V any](w io.Writer, heading []string, values map[string]V) {
 		rows = append(rows, []string{key, fmt.Sprint(values[key])})
 	}
 	printColumns(w, heading, rows)
+}
+
+func countedKeys(keys, namespaces int) string {
+	return quantity(keys, "key", "keys") + " of " + quantity(namespaces, "namespace", "namespaces")
+}
+
+// kvFileCommands returns the commands that import and export all KV entries in the file format of
+// the Apache name server.
+func kvFileCommands() []*cli.Command {
+	return []*cli.Command{
+		{
+			Name: "import", Usage: "store all keys of a stock kvConfig.json", ArgsUsage: "FILE",
+			Description: "Stored keys that are not in the file stay. If one key of the file cannot be stored, nothing is imported.\n\n" +
+				"Example:\n  namesrv kv import kvConfig.json",
+			Flags: clientFlags(), Action: kvImport,
+		},
+		{
+			Name: "export", Usage: "write all keys to a file in the format of the stock kvConfig.json", ArgsUsage: "FILE",
+			Description: "An existing FILE is replaced if it is a regular file.\n\nExample:\n  namesrv kv export kvConfig.json",
+			Flags:       clientFlags(), Action: kvExport,
+		},
+	}
+}
+
+func kvImport(c *cli.Context) error {
+	args := c.Args().Slice()
+	tables, entries, err := readKVFile(args[0])
+	if err != nil {
+		return fmt.Errorf("%s: nothing was changed: %w", args[0], err)
+	}
+	for stored, e := range entries {
+		err := runChange(c, func(ctx context.Context, client *client.Client) error { // --timeout applies to each key, not to the whole import
+			return client.PutKV(ctx, e.Namespace, e.Key, e.Value)
+		})
+		if err != nil {
+			return importStopped(stored, entries, err)
+		}
+	}
+	shown := map[string]any{"file": args[0], "keys": len(entries), "namespaces": len(tables)}
+	return show(c, shown, func(w io.Writer) { fmt.Fprintf(w, "stored %s\n", countedKeys(len(entries), len(tables))) })
+}
+
+// readKVFile reads a kvConfig.json of the Apache name server. It returns an error if any entry is invalid, because an
+// import that stops halfway would leave a mixture of old and new values. It sorts the entries by namespace and key.
+func readKVFile(file string) (tables map[string]map[string]string, entries []api.KV, err error) {
+	raw, err := files.Read(file, server.MaxKVFile)
+	if err != nil {
+		return nil, nil, err
+	}
+	tables, err = protocol.ParseKVConfig(raw)
+	switch {
+	case err != nil:
+		return nil, nil, fmt.Errorf("it is not a stock kvConfig.json: %w", err)
+	case tables == nil:
+		return nil, nil, errors.New(`it is not a stock kvConfig.json: it has no object "configTable"`)
+	case !utf8.Valid(raw):
+		return nil, nil, errors.New("it is not valid UTF-8")
+	}
+	for _, namespace := range slices.Sorted(maps.Keys(tables)) {
+		for _, key := range slices.Sorted(maps.Keys(tables[namespace])) {
+			entry := api.KV{Namespace: namespace, Key: key, Value: tables[namespace][key]}
+			if err := checkKV(entry); err != nil {
+				return nil, nil, fmt.Errorf("%s cannot be stored: %w", nameOf(entry), err)
+			}
+			entries = append(entries, entry)
+		}
+	}
+	return tables, entries, nil
+}
+
+// checkKV returns an error if a server would refuse to store this KV entry.
+func checkKV(e api.KV) error {
+	const overhead = 32 // maximum number of bytes that a log entry needs besides namespace, key and value
+	if size := len(fsm.EncodePutKV(e.Namespace, e.Key, e.Value)) + overhead; size > fsm.MaxCommand {
+		return fmt.Errorf("it takes %d bytes of the log, more than the limit of %d", size, fsm.MaxCommand)
+	}
+	return client.CheckKV(e.Namespace, e.Key, e.Value)
+}
+
+// nameOf returns namespace and key of a KV entry for an error message. It shortens long names.
+func nameOf(e api.KV) string {
+	return fmt.Sprintf("key %.120q of namespace %.120q", e.Key, e.Namespace)
+}
+
+// importStopped returns the error for an incomplete import of KV entries. The message says how many
+// entries were stored and whether to repeat the import.
+func importStopped(stored int, entries []api.KV, err error) error {
+	if isUsage(err) {
+		return err
+	}
+	repeat := ""
+	for _, temporary := range []error{api.ErrNoLeader, client.ErrUnreachable, context.DeadlineExceeded, context.Canceled} {
+		if errors.Is(err, temporary) {
+			repeat = ", run the import again to store all"
+		}
+	}
+	return fmt.Errorf("%d of %s stored%s: %s: %w", stored, quantity(len(entries), "key is", "keys are"), repeat, nameOf(entries[stored]), err)
+}
+
+func kvExport(c *cli.Context) error {
+	file, err := outputArgument(c)
+	if err != nil {
+		return err
+	}
+	return runQuery(c, func(ctx context.Context, client *client.Client) error {
+		all, err := client.AllKV(ctx)
+		if err != nil {
+			return err
+		}
+		text, err := json.MarshalIndent(map[string]any{"configTable": all}, "", "\t")
+		if err != nil {
+			return fmt.Errorf("encode: %w", err)
+		}
+		if err := files.Replace(file, append(text, '\n'), 0o644); err != nil {
+			return fmt.Errorf("write the export: %w", err)
+		}
+		keys := 0
+		for _, table := range all {
+			keys += len(table)
+		}
+		shown := map[string]any{"file": file, "keys": keys, "namespaces": len(all)}
+		return show(c, shown, func(w io.Writer) { fmt.Fprintf(w, "wrote %s\n", countedKeys(keys, len(all))) })
+	})
 }

@@ -211,8 +211,4 @@ func quantity(n int, one, many string) string {
 	return fmt.Sprintf("%d %s", n, many)
 }
 
-func countedKeys(keys, namespaces int) string {
-	return quantity(keys, "key", "keys") + " of " + quantity(namespaces, "namespace", "namespaces")
-}
-
 func joinLines(lines []string) string { return strings.Join(lines, "; ") }

@@ -1,13 +1,25 @@
 package main
 
 import (
+	"bufio"
+	"bytes"
+	"cmp"
 	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
 	"io"
+	"math"
+	"os"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/format1"
+	"namesrv/fsm"
+	"namesrv/internal/files"
 )
 
 const snapshotTimeout = 5 * time.Minute
@@ -92,4 +104,148 @@ func snapshotInspect(c *cli.Context) error {
 		return err
 	}
 	return show(c, b, b.table)
+}
+
+func snapshotRestore(c *cli.Context) error {
+	b, err := readBackup(c.Args().First())
+	if err != nil {
+		return fmt.Errorf("%w; nothing was changed", err)
+	}
+	return runChange(c, func(ctx context.Context, peer *client.Client) error {
+		id := rand.Text()
+		restored, err := peer.Restore(ctx, b.data, client.RestoreOptions{ID: id, Cluster: b.Cluster, Force: c.Bool(flagForce)})
+		if err != nil {
+			return explainRestore(id, err)
+		}
+		return b.showRestored(c, restored)
+	})
+}
+
+func (b *backup) showRestored(c *cli.Context, restored api.Restored) error {
+	shown := map[string]any{"file": b.File, "id": restored.ID, "addresses": restored.Addresses, "topics": b.Topics,
+		"namespaces": b.Namespaces, "keys": b.keys, "restored": true, "routes_left_out": restored.RoutesLeftOut}
+	return show(c, shown, func(w io.Writer) {
+		fmt.Fprintf(w, "restored %s: %s, %s, %s\n", cell(b.File), quantity(b.Topics, "topic", "topics"),
+			quantity(restored.Addresses, "broker address", "broker addresses"), countedKeys(b.keys, b.Namespaces))
+		if restored.RoutesLeftOut {
+			fmt.Fprintln(w, "The topics are too large to restore. Brokers that are running register them again within 30 seconds.")
+		}
+	})
+}
+
+// explainRestore adds advice to the error of "namesrv snapshot restore".
+func explainRestore(id string, err error) error {
+	if errors.Is(err, client.ErrNotTaken) || errors.Is(err, api.ErrNoLeader) {
+		return fmt.Errorf("%w; nothing was changed", err)
+	}
+	var answered *api.Error
+	if errors.As(err, &answered) && answered.Kind != api.KindTimeout && answered.Kind != api.KindInternal {
+		return err // the server has refused the restore, so nothing was changed
+	}
+	// %v instead of %w hides the type of err. Otherwise, the caller would add its usual advice for this type, which is
+	// wrong for a restore.
+	return &exitError{exitTimeout, fmt.Errorf("it is not known whether the restore took effect (%v): run the same command again; this restore has the ID %s", err, id)}
+}
+
+// snapshotStatus shows what became of restores. The command exists for scripts of earlier releases.
+func snapshotStatus(c *cli.Context) error {
+	if err := cmp.Or(checkArguments(c), checkOutput(c)); err != nil { // prepare skips hidden commands
+		return err
+	}
+	return runQuery(c, func(ctx context.Context, client *client.Client) error {
+		state, err := client.RestoreState(ctx)
+		if err != nil {
+			return err
+		}
+		return show(c, state, func(w io.Writer) {
+			printColumns(w, nil, [][]string{{"last restore", state.Restored}, {"under way", state.Running}, {"bytes of it", fmt.Sprint(state.Bytes)}})
+		})
+	})
+}
+
+// maxBackup is the size of the largest backup file that commands read, in bytes. A server does not
+// accept a larger one.
+const maxBackup = 1 << 30
+
+// errNoBackup means that a file is not a valid backup.
+var errNoBackup = errors.New("no backup that could be used")
+
+// backup is a backup file that was read and checked. Package fsm defines the format. The commands "namesrv snapshot save"
+// and "namesrv snapshot inspect" print the exported fields as JSON.
+type backup struct {
+	File         string    `json:"file"`
+	Cluster      string    `json:"cluster"` // UUID of the cluster
+	Index        uint64    `json:"index"`   // the backup includes all log entries up to this index
+	Saved        time.Time `json:"saved"`   // time of the backup, by the clock of the peer that created it
+	Program      string    `json:"program"` // program version of the peer that created the backup
+	Size         int       `json:"size"`    // size of the backup file in bytes
+	Topics       int       `json:"topics"`
+	QueueEntries int       `json:"queue_entries"` // number of pairs of topic and broker name
+	Brokers      int       `json:"brokers"`
+	Addresses    int       `json:"addresses"`
+	Namespaces   int       `json:"namespaces"`
+	Digest       string    `json:"digest"` // hash of the content; it is equal for two clusters with the same data
+
+	data []byte // complete content of the backup file
+	keys int    // number of KV entries
+}
+
+// writeBackup checks a backup and writes it to a file atomically.
+func writeBackup(path string, data []byte) (*backup, error) {
+	b, err := parseBackup(path, data)
+	if err != nil {
+		return nil, err
+	}
+	if err := files.Replace(path, data, 0o600); err != nil {
+		return nil, fmt.Errorf("write the backup: %w", err)
+	}
+	return b, nil
+}
+
+// readBackup reads a backup file and checks all of its content.
+func readBackup(path string) (*backup, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	r := bufio.NewReaderSize(file, fsm.MaxHeader)
+	begin, err := r.Peek(fsm.MaxHeader)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	// Check the header before reading the rest of the file. Otherwise, the program would read much useless data if the
+	// user names an endless device such as /dev/zero.
+	if _, err := fsm.ReadOrigin(bytes.NewReader(begin)); err != nil && !format1.IsBackup(begin) {
+		return nil, fmt.Errorf("%s: %w: %w", path, errNoBackup, err)
+	}
+	data, err := files.ReadAll(r, maxBackup)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w: %w", path, errNoBackup, err)
+	}
+	b, err := parseBackup(path, data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return b, nil
+}
+
+func parseBackup(path string, file []byte) (*backup, error) {
+	data, err := format1.UpgradeBackup(file, fsm.DefaultOptions())
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errNoBackup, err)
+	}
+	tables, from, err := fsm.ReadBackup(data, math.MaxInt64)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errNoBackup, err)
+	}
+	counts := tables.Counts()
+	b := &backup{File: path, Cluster: from.Cluster, Index: from.Index, Saved: time.Unix(from.Saved, 0).UTC(), Program: from.Program,
+		Size: len(file), data: file, Topics: counts.Topics, QueueEntries: counts.QueueEntries, Brokers: counts.Brokers,
+		Addresses: counts.Addresses, Namespaces: counts.Namespaces}
+	for namespace := range tables.Namespaces() {
+		b.keys += namespace.Len()
+	}
+	b.Digest, err = tables.Digest()
+	return b, err
 }

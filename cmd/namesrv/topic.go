@@ -8,10 +8,13 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
+	"namesrv/remoting/protocol"
 )
 
 const flagHideSystem = "hide-system"
@@ -135,4 +138,130 @@ func topicDelete(ctx context.Context, client *client.Client, c *cli.Context) (an
 	topic, cluster := c.Args().First(), c.String("cluster")
 	deleted := map[string]any{"topic": topic, "cluster": cluster, "deleted": true}
 	return deleted, "deleted " + cell(topic), client.DeleteTopic(ctx, topic, cluster)
+}
+
+// userTopics returns the topics that users have created. It leaves out those that RocketMQ creates, and those that each broker
+// creates with its own name and with the name of its cluster.
+func userTopics(client *client.Client, ctx context.Context) ([]string, error) {
+	topics, err := client.Topics(ctx)
+	if err != nil {
+		return nil, err
+	}
+	brokers, err := client.Brokers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	owners := make(map[string]bool)
+	for _, b := range brokers {
+		owners[b.Name], owners[b.Cluster] = true, true
+	}
+	return slices.DeleteFunc(topics, func(topic string) bool { return owners[topic] || protocol.IsSystemTopic(topic) }), nil
+}
+
+const flagUnused = "unused"
+
+// parsePeriod parses a duration, such as 12h, or a number of days, such as 7d.
+func parsePeriod(text string) (time.Duration, error) {
+	period, err := time.ParseDuration(text)
+	if number, days := strings.CutSuffix(text, "d"); days {
+		var count uint64
+		count, err = strconv.ParseUint(number, 10, 16)
+		period = time.Duration(count) * 24 * time.Hour
+	}
+	if err != nil || period <= 0 {
+		return 0, fmt.Errorf("%q is not a period; use 12h or 7d, for example", text)
+	}
+	return period, nil
+}
+
+// unusedTopics returns the topics that users have created, but for whose routes no client has asked within the given
+// period. It returns an error if a peer has not watched its clients for the whole period.
+func unusedTopics(ctx context.Context, client *client.Client, period time.Duration) ([]string, error) {
+	unused, err := client.UnusedTopics(ctx, period)
+	if err != nil {
+		return nil, err
+	}
+	if len(unused.Unsure) > 0 {
+		p := unused.Unsure[0]
+		if p.WatchedMS == 0 {
+			return nil, fmt.Errorf("%s did not answer, so nobody knows which topics are unused", p.Peer)
+		}
+		return nil, fmt.Errorf("%s has watched its clients only for %s, so nobody knows which topics are unused: choose a shorter period", p.Peer, formatAge(p.WatchedMS))
+	}
+	users, err := userTopics(client, ctx)
+	return slices.DeleteFunc(users, func(topic string) bool {
+		_, found := slices.BinarySearch(unused.Topics, topic)
+		return !found
+	}), err
+}
+
+const flagForget = "forget"
+
+// restoreTopicsTimeout is the default of the flag --timeout for "namesrv topic restore". A server can take ten seconds
+// to answer, because it first creates topics on the broker.
+const restoreTopicsTimeout = 20 * time.Second
+
+func topicRestoreCommand() *cli.Command {
+	return &cli.Command{
+		Name: "restore", Usage: "create the topics that a broker has lost", ArgsUsage: "BROKER",
+		Description: "Use this for a broker that came back with an empty disk; namesrv doctor finds it. The name server remembers the topics\n" +
+			"that the broker had before. This command creates them on the master of BROKER, with the same queues and permissions.\n" +
+			"It cannot restore messages and consumer offsets, or attributes such as message.type.\n" +
+			"If the broker requires client certificates, the name servers need tls.client.certPath and tls.client.keyPath.\n\n" +
+			"If the topics were deleted on purpose, or if the broker does not return, --forget makes the name server forget them.\n" +
+			"namesrv doctor then no longer says that the broker is gone.\n\n" +
+			"Examples:\n  namesrv topic restore broker-a\n  namesrv topic restore broker-a --forget",
+		Flags:  clientFlagsWithin(restoreTopicsTimeout, &cli.BoolFlag{Name: flagForget, Usage: "create no topics, and forget which ones the broker has lost"}),
+		Action: topicRestore,
+	}
+}
+
+// restoredTopics is the output of "namesrv topic restore" with -o json.
+type restoredTopics struct {
+	Broker    string `json:"broker"`
+	Created   int    `json:"created"`
+	Forgotten int    `json:"forgotten"`
+}
+
+func topicRestore(c *cli.Context) error {
+	args := c.Args().Slice()
+	result := restoredTopics{Broker: args[0]}
+	var err error
+	if c.Bool(flagForget) {
+		err = runChange(c, func(ctx context.Context, client *client.Client) error {
+			result.Forgotten, err = client.ForgetLostTopics(ctx, args[0])
+			return suggestList(err, "namesrv broker list")
+		})
+	} else {
+		result.Created, err = restoreAll(c, args[0])
+	}
+	if err != nil {
+		return err
+	}
+	return show(c, result, func(w io.Writer) {
+		switch {
+		case c.Bool(flagForget):
+			fmt.Fprintf(w, "forgot %s of %s\n", quantity(result.Forgotten, "lost topic", "lost topics"), cell(args[0]))
+		case result.Created == 0:
+			fmt.Fprintf(w, "%s has lost no topics: nothing was changed\n", cell(args[0]))
+		default:
+			fmt.Fprintf(w, "created %s on %s\n", quantity(result.Created, "topic", "topics"), cell(args[0]))
+		}
+	})
+}
+
+// restoreAll creates the topics that a broker had registered before its master restarted, but has not registered since
+// then. One request to the server creates only some of them, so restoreAll sends requests until none are left.
+func restoreAll(c *cli.Context, broker string) (created int, err error) {
+	progress := newProgress(c.App.ErrWriter)
+	defer progress.end()
+	for left := 1; left > 0 && err == nil; {
+		err = runChange(c, func(ctx context.Context, client *client.Client) error {
+			done, err := client.RestoreTopics(ctx, broker)
+			created, left = created+done.Created, done.Left
+			return suggestList(err, "namesrv broker list")
+		})
+		progress.say("%s created, %d left", quantity(created, "topic", "topics"), left)
+	}
+	return created, err
 }

@@ -3,10 +3,37 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 )
+
+// helpCommand returns the command "help". The help command of the cli library does not list
+// subcommands and has other exit codes.
+func helpCommand() *cli.Command {
+	return &cli.Command{
+		Name: "help", Aliases: []string{"h"}, Usage: "print the help text of a command", ArgsUsage: "[COMMAND...]",
+		Description: "Examples:\n  namesrv help cluster\n  namesrv help cluster join",
+		Action:      func(c *cli.Context) error { return showHelp(c, c.Args().Slice()) },
+	}
+}
+
+// showHelp prints the help text of a command, or of the whole program if no command is given.
+func showHelp(c *cli.Context, names []string) error {
+	if len(names) == 0 {
+		return cli.ShowAppHelp(c)
+	}
+	commands := c.App.Commands
+	for _, name := range names {
+		at := slices.IndexFunc(commands, func(command *cli.Command) bool { return command.HasName(name) })
+		if at < 0 {
+			return usagef(c, "unknown command %q%s", name, similarTo(name, commands))
+		}
+		commands = commands[at].Subcommands
+	}
+	return c.App.RunContext(c.Context, slices.Concat([]string{c.App.Name}, names, []string{"--help"}))
+}
 
 // inventoryCommand lists all commands, flags and variables, including the hidden ones that no help text shows.
 // systemtest/interfaces records this list for each release.

@@ -1,0 +1,95 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/admin/client"
+	"namesrv/remoting/gate"
+	"namesrv/server"
+)
+
+// Names of the flags that every command with access to the HTTP API has.
+const (
+	flagAdmin     = "admin"
+	flagAdminCA   = "admin-ca"
+	flagTokenFile = "token-file"
+	flagTimeout   = "timeout"
+	flagOutput    = "output"
+)
+
+const (
+	defaultTimeout    = 5 * time.Second
+	membershipTimeout = 30 * time.Second // default of --timeout for membership changes, which can include a transfer of leadership
+)
+
+// clientFlags returns the flags of a command that uses the HTTP API: the common flags, such as
+// --admin, and the command's own. Only the common flags can be set by environment variables. A
+// variable for --force would affect every command in the same shell.
+func clientFlags(own ...cli.Flag) []cli.Flag { return clientFlagsWithin(defaultTimeout, own...) }
+
+// clientFlagsWithin returns the same flags as clientFlags, but with another default for --timeout.
+func clientFlagsWithin(timeout time.Duration, own ...cli.Flag) []cli.Flag {
+	return append(append(own, outputFlag()), connectionFlags(timeout)...)
+}
+
+// connectionFlags returns the flags that select a server and authenticate the user.
+func connectionFlags(timeout time.Duration) []cli.Flag {
+	return withEnvironment([]cli.Flag{
+		&cli.StringFlag{Name: flagAdmin, Usage: "`URL,...` of the HTTP API of one or more peers; the first that answers is used", Value: server.DefaultAdminURL},
+		&cli.StringFlag{Name: flagAdminCA, Usage: "`FILE` with the CA certificates for an https URL", DefaultText: "those of the system"},
+		&cli.StringFlag{Name: flagTokenFile, Usage: "`FILE` with the token of the HTTP API, if it requires one",
+			EnvVars: []string{envVariable("admin-token-file")}}, // the server reads the same environment variable, so commands in its container find the token
+		&cli.DurationFlag{Name: flagTimeout, Usage: "`DURATION` to wait for a response, as in 500ms, 10s or 2m", Value: timeout},
+	})
+}
+
+// runChange calls useClient with a client of the HTTP API. If this takes too long, the error message says that a change
+// was possibly made.
+func runChange(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
+	return advise(connect(c, client.Config{}, useClient), true)
+}
+
+// runQuery calls useClient with a client of the HTTP API. useClient must only read data. If the server could not
+// confirm that its answer is current, runQuery prints a warning.
+func runQuery(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
+	warn := sync.OnceFunc(func() { fmt.Fprint(c.App.ErrWriter, staleWarning) })
+	return advise(connect(c, client.Config{Unconfirmed: warn}, useClient), false)
+}
+
+const staleWarning = "namesrv: warning: there is no leader, so this is the last state that the peer knew and may be old; see: namesrv cluster health\n"
+
+// connect creates a client of the HTTP API for the server that the command line flags select, and calls useClient with
+// it. The flag --timeout limits the time.
+func connect(c *cli.Context, cfg client.Config, useClient func(ctx context.Context, client *client.Client) error) error {
+	timeout := c.Duration(flagTimeout)
+	if timeout <= 0 {
+		return usagef(c, "--timeout %s: it must be longer than 0s", timeout)
+	}
+	var err error
+	if file := c.String(flagTokenFile); file != "" {
+		if cfg.Token, err = server.ReadToken(file); err != nil {
+			return usagef(c, "--token-file: %v", err)
+		}
+	}
+	if file := c.String(flagAdminCA); file != "" {
+		if cfg.RootCAs, err = gate.LoadTrusted(file); err != nil {
+			return usagef(c, "--admin-ca: %v", err)
+		}
+	}
+	ctx, cancel := context.WithTimeout(c.Context, timeout)
+	defer cancel()
+	peer, err := client.FirstAnswering(ctx, c.String(flagAdmin), cfg)
+	switch {
+	case errors.Is(err, client.ErrUnreachable):
+		return err
+	case err != nil:
+		return usagef(c, "--admin: %v", err)
+	}
+	return useClient(ctx, peer)
+}

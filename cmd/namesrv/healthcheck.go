@@ -1,0 +1,37 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/admin/client"
+)
+
+func healthcheckCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "healthcheck",
+		Usage: "exit with 0 if a peer is ready, otherwise with 1",
+		Description: "A peer is ready if its client port is open and it has caught up with a leader.\n\n" +
+			"Example:\n  namesrv healthcheck --timeout 2s",
+		Flags:  connectionFlags(defaultTimeout),
+		Action: healthcheck,
+	}
+}
+
+// healthcheck is the action of "namesrv healthcheck". Its exit code is 1 for every problem of the
+// server, because Docker reserves the other codes.
+func healthcheck(c *cli.Context) error {
+	err := runQuery(c, func(ctx context.Context, client *client.Client) error {
+		reasons, err := client.NotReady(ctx)
+		if err == nil && len(reasons) > 0 {
+			err = fmt.Errorf("not ready: %s", joinLines(reasons))
+		}
+		return err
+	})
+	if err == nil || isUsage(err) {
+		return err
+	}
+	return &exitError{code: exitFailed, err: err}
+}
