@@ -147,6 +147,15 @@ var rules = []rule{
 		dir: "systemtest", rooms: []string{"access", "internal", "remoting", "admin"}, modules: []string{everything},
 		why: "it looks at the built program from outside",
 	},
+	{
+		dir: "cmd/namesrv/internal/kit", rooms: []string{"admin", "internal", "remoting/gate", "server"}, modules: []string{"github.com/urfave/cli/v2"}, noGo: true,
+		why: "it is what all commands share, and depends on none of them",
+	},
+	{
+		dir: "cmd/namesrv/internal/serve", rooms: []string{"cmd/namesrv/internal/kit", "access", "internal", "nameserver", "remoting/protocol", "server"},
+		modules: []string{logging, "github.com/urfave/cli/v2", "github.com/KimMachineGun/automemlimit"}, noGo: true,
+		why: "it only turns flags into a server.Config, and leaves the running to server",
+	},
 	{dir: "cmd", rooms: []string{everything}, modules: []string{everything}, why: "it holds the commands, which may use every package"},
 	{dir: "scripts", rooms: []string{everything}, modules: []string{everything}, why: "it holds programs for those who work on this one"},
 }

@@ -18,6 +18,8 @@ import (
 	"namesrv/access"
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/serve"
 	"namesrv/internal/files"
 	"namesrv/internal/visible"
 	"namesrv/server"
@@ -35,28 +37,28 @@ func accessCommand() *cli.Command {
 				Name: "suggest", Usage: "print a policy that fits the brokers and admin tools that the peers have seen",
 				Description: "The peers watch from their start. Comments in the policy say for how long, and what you should check.\n\n" +
 					"Example:\n  namesrv access suggest > policy.yaml",
-				Flags:  clientFlags(&cli.StringFlag{Name: flagMode, Value: string(access.Report), Usage: "`MODE` of the policy: report or enforce"}),
-				Action: printAction(runQuery, suggestPolicy, func(w io.Writer, s access.Suggestion) { fmt.Fprint(w, s.Policy) }),
+				Flags:  kit.ClientFlags(&cli.StringFlag{Name: flagMode, Value: string(access.Report), Usage: "`MODE` of the policy: report or enforce"}),
+				Action: kit.PrintAction(kit.RunQuery, suggestPolicy, func(w io.Writer, s access.Suggestion) { fmt.Fprint(w, s.Policy) }),
 			},
 			{
 				Name: "apply", Usage: "replace the policy of the cluster", ArgsUsage: "FILE",
 				Description: "The policy takes effect without a restart, also for open connections. The command refuses a policy that would lock out\n" +
 					"a registered broker, or that names a key or listener which a peer lacks. FILE - is the standard input.\n\n" +
 					"Example:\n  namesrv access apply policy.yaml",
-				Flags:  clientFlags(&cli.BoolFlag{Name: flagForce, Usage: "apply the policy even if it locks out brokers"}),
+				Flags:  kit.ClientFlags(&cli.BoolFlag{Name: flagForce, Usage: "apply the policy even if it locks out brokers"}),
 				Action: applyPolicy,
 			},
 			{
 				Name: "show", Usage: "print the policy, and the callers that it refuses",
 				Description: "The refusals are YAML comments, so you can edit the output and apply it.\n\nExample:\n  namesrv access show",
-				Flags:       clientFlags(), Action: listAction((*client.Client).Access, accessText),
+				Flags:       kit.ClientFlags(), Action: kit.ListAction((*client.Client).Access, accessText),
 			},
 			accessTestCommand(),
 			{
 				Name: "off", Usage: "remove the policy, so that everybody has every role",
 				Description: "The flag --changes-from of each peer still applies.\n\nExample:\n  namesrv access off",
-				Flags:       clientFlags(),
-				Action: changeAction("", func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
+				Flags:       kit.ClientFlags(),
+				Action: kit.ChangeAction("", func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
 					return map[string]string{"policy": ""}, "there is no access policy now: everybody has every role", client.RemovePolicy(ctx)
 				}),
 			},
@@ -68,7 +70,7 @@ func accessCommand() *cli.Command {
 func suggestPolicy(ctx context.Context, client *client.Client, c *cli.Context) (access.Suggestion, error) {
 	mode := access.Mode(c.String(flagMode))
 	if mode != access.Report && mode != access.Enforce {
-		return access.Suggestion{}, usagef(c, "--mode %q: use report or enforce", mode)
+		return access.Suggestion{}, kit.Usagef(c, "--mode %q: use report or enforce", mode)
 	}
 	o, err := client.Access(ctx)
 	return access.Suggest(o, mode), err
@@ -103,9 +105,9 @@ func applyPolicy(c *cli.Context) error {
 	apply := func(ctx context.Context, client *client.Client, c *cli.Context) (api.AppliedPolicy, error) {
 		return client.ApplyPolicy(ctx, text, c.Bool(flagForce))
 	}
-	return printAction(runChange, apply, func(w io.Writer, applied api.AppliedPolicy) {
+	return kit.PrintAction(kit.RunChange, apply, func(w io.Writer, applied api.AppliedPolicy) {
 		printLines(w, "warning: ", applied.Warnings...)
-		fmt.Fprintf(w, "applied %s in the mode %s\n", quantity(len(policy.Allow), "rule", "rules"), policy.Mode)
+		fmt.Fprintf(w, "applied %s in the mode %s\n", kit.Quantity(len(policy.Allow), "rule", "rules"), policy.Mode)
 		if policy.Mode == access.Report {
 			fmt.Fprintln(w, "Nobody is refused yet. When namesrv access show lists no caller that you need, apply the policy with mode: enforce")
 		}
@@ -142,13 +144,11 @@ func accessText(w io.Writer, o access.Overview) {
 				verb = "was refused"
 			}
 			printLines(w, "#   ", fmt.Sprintf("%s %s (%s, last code %d at %s): %s", r.Caller, verb,
-				quantity(r.Requests, "request", "requests"), r.Code, r.Last.Local().Format(time.DateTime), r.Why()))
+				kit.Quantity(r.Requests, "request", "requests"), r.Code, r.Last.Local().Format(time.DateTime), r.Why()))
 			printLines(w, "#     ", "To let it in, "+r.Remedy())
 		}
 	}
 }
-
-const flagKeysFile = "access-keys-file"
 
 func accessKeyCommand() *cli.Command {
 	return &cli.Command{
@@ -156,7 +156,7 @@ func accessKeyCommand() *cli.Command {
 		Description: "The command prints a line for the --access-keys-file of the peers: the name and a random secret. With that flag, it also\n" +
 			"adds the line to the file. Every peer needs the same file. No server is contacted.\n\n" +
 			"Example:\n  namesrv access key brokers --access-keys-file access.keys",
-		Flags:  []cli.Flag{&cli.StringFlag{Name: flagKeysFile, Usage: "`FILE` to which the key is added; a missing one is created"}, outputFlag()},
+		Flags:  []cli.Flag{&cli.StringFlag{Name: serve.FlagKeysFile, Usage: "`FILE` to which the key is added; a missing one is created"}, kit.OutputFlag()},
 		Action: createKey,
 	}
 }
@@ -170,14 +170,14 @@ type createdKey struct {
 func createKey(c *cli.Context) error {
 	key := createdKey{Name: c.Args().First(), Secret: rand.Text()}
 	if err := access.CheckName(key.Name); err != nil {
-		return usagef(c, "%q: %v", key.Name, err)
+		return kit.Usagef(c, "%q: %v", key.Name, err)
 	}
-	if file := c.String(flagKeysFile); file != "" {
+	if file := c.String(serve.FlagKeysFile); file != "" {
 		if err := addKey(file, key); err != nil {
 			return err
 		}
 	}
-	return show(c, key, func(w io.Writer) { fmt.Fprintln(w, key.Name, key.Secret) })
+	return kit.Show(c, key, func(w io.Writer) { fmt.Fprintln(w, key.Name, key.Secret) })
 }
 
 func addKey(path string, key createdKey) error {
@@ -210,7 +210,7 @@ func accessTestCommand() *cli.Command {
 			"brokers and tools that the peers have seen. With --role, it checks only the caller that the flags describe; with FILE,\n" +
 			"this needs no server. The exit code is 1 if apply would refuse the policy, or if the caller lacks the role.\n\n" +
 			"Examples:\n  namesrv access test policy.yaml\n  namesrv access test --role broker --from 10.0.4.7 --key brokers --name broker-a",
-		Flags: clientFlags(
+		Flags: kit.ClientFlags(
 			&cli.StringFlag{Name: "role", Usage: "`ROLE` that the caller needs: read, broker or admin"},
 			&cli.StringFlag{Name: "from", Usage: "`IP` address of the caller"},
 			&cli.StringFlag{Name: "key", Usage: "`NAME` of the key with which the caller signs"},
@@ -238,7 +238,7 @@ func testPolicy(c *cli.Context) (err error) {
 	}
 	var o access.Overview
 	if policy == nil || !isForCaller {
-		err = runQuery(c, func(ctx context.Context, client *client.Client) (err error) { o, err = client.Access(ctx); return err })
+		err = kit.RunQuery(c, func(ctx context.Context, client *client.Client) (err error) { o, err = client.Access(ctx); return err })
 	}
 	if err == nil && policy == nil {
 		if policy = new(access.Policy); o.Policy != "" {
@@ -256,7 +256,7 @@ func testPolicy(c *cli.Context) (err error) {
 		}
 	}
 	result.Passed = len(result.Obstacles) == 0
-	err = show(c, result, func(w io.Writer) {
+	err = kit.Show(c, result, func(w io.Writer) {
 		printLines(w, "warning: ", result.Warnings...)
 		printLines(w, "", result.Obstacles...)
 		if result.Passed {
@@ -274,14 +274,14 @@ func testCaller(c *cli.Context, policy *access.Policy) (testedPolicy, string, er
 	result := testedPolicy{Verdict: access.Verdict{Obstacles: []string{}, Warnings: []string{}}}
 	s := access.Sighting{Role: access.Role(c.String("role")), Caller: access.Caller{Listener: c.String("listener"), Key: c.String("key"), Certificate: c.String("certificate")}}
 	if !slices.Contains([]access.Role{access.Read, access.Broker, access.Admin}, s.Role) {
-		return result, "", usagef(c, "--role %q: use read, broker or admin", s.Role)
+		return result, "", kit.Usagef(c, "--role %q: use read, broker or admin", s.Role)
 	}
 	if s.Role == access.Broker {
 		s.Broker = c.String("name")
 	}
 	from, err := netip.ParseAddr(c.String("from"))
 	if err != nil {
-		return result, "", usagef(c, "--from %q: give the IP address of the caller", c.String("from"))
+		return result, "", kit.Usagef(c, "--from %q: give the IP address of the caller", c.String("from"))
 	}
 	s.From = from.Unmap()
 	if policy.IsOpen() {

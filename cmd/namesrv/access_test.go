@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"namesrv/access"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/server"
 )
 
@@ -37,12 +38,12 @@ func TestAccessCommands(t *testing.T) {
 		code int
 		want string
 	}{
-		{[]string{"access", "test"}, exitDone, "locks out no registered broker"},
-		{[]string{"access", "test", closed}, exitFailed, "broker b (h:1) would be locked out"},
-		{[]string{"access", "test", "--role", "broker", "--from", "10.0.4.9"}, exitDone, "line 3 gives the role broker to 10.0.4.9"},
-		{[]string{"access", "test", "--role", "admin", "--from", "10.0.4.9"}, exitFailed, "{role: admin, from: [10.0.4.9/32]}"},
-		{[]string{"access", "show"}, exitDone, "10.0.5.1 at listener default was refused"},
-		{[]string{"broker", "explain", "new\nbroker"}, exitDone, "{role: broker, from: [10.0.5.1/32]}"},
+		{[]string{"access", "test"}, kit.ExitDone, "locks out no registered broker"},
+		{[]string{"access", "test", closed}, kit.ExitFailed, "broker b (h:1) would be locked out"},
+		{[]string{"access", "test", "--role", "broker", "--from", "10.0.4.9"}, kit.ExitDone, "line 3 gives the role broker to 10.0.4.9"},
+		{[]string{"access", "test", "--role", "admin", "--from", "10.0.4.9"}, kit.ExitFailed, "{role: admin, from: [10.0.4.9/32]}"},
+		{[]string{"access", "show"}, kit.ExitDone, "10.0.5.1 at listener default was refused"},
+		{[]string{"broker", "explain", "new\nbroker"}, kit.ExitDone, "{role: broker, from: [10.0.5.1/32]}"},
 	} {
 		if got := runProgram(t, tc.args...); got.code != tc.code || !strings.Contains(got.stdout, tc.want) {
 			t.Errorf("%q: %+v", tc.args, got)
@@ -51,7 +52,7 @@ func TestAccessCommands(t *testing.T) {
 	if _, err := access.Parse(runProgram(t, "access", "show").stdout); err != nil {
 		t.Errorf("the output of show cannot be applied: %v", err)
 	}
-	runProgram(t, "access", "apply", writeFile(t, "allow:\n- role: root")).oneLine(t, exitFailed, "line 2", "nothing was changed")
+	runProgram(t, "access", "apply", writeFile(t, "allow:\n- role: root")).oneLine(t, kit.ExitFailed, "line 2", "nothing was changed")
 }
 
 func TestAccessKey(t *testing.T) {
@@ -60,7 +61,7 @@ func TestAccessKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := runProgram(t, "access", "key", "ops", "--access-keys-file", file)
-	runProgram(t, "access", "key", "ops", "--access-keys-file", file).oneLine(t, exitFailed, "already has a key ops")
+	runProgram(t, "access", "key", "ops", "--access-keys-file", file).oneLine(t, kit.ExitFailed, "already has a key ops")
 	if keys, err := server.ReadKeys(file); err != nil || keys["old"] != "secret" || got.stdout != "ops "+keys["ops"]+"\n" {
 		t.Errorf("%+v, but the file has %v, %v", got, keys, err)
 	}

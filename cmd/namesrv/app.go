@@ -2,11 +2,13 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 	"io"
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/serve"
 )
 
 func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
@@ -18,9 +20,10 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 			"Commands that print data accept -o json. An error is one line on standard error.\n" +
 			"Without a leader, commands cannot read KV. They show the last known state of everything else, with a warning on\n" +
 			"standard error.\n\n" +
-			exitCodeText() + "\n\nExamples:\n  namesrv server\n  namesrv status",
+			kit.ExitCodeText() + "\n\nExamples:\n  namesrv server\n  namesrv status",
 		Commands: []*cli.Command{
-			serverCommand(), statusCommand(), doctorCommand(), eventsCommand(), clusterCommand(), kvCommand(), topicCommand(), brokerCommand(), clientCommand(),
+			serve.Command(programVersion(), programCommit()),
+			statusCommand(), doctorCommand(), eventsCommand(), clusterCommand(), kvCommand(), topicCommand(), brokerCommand(), clientCommand(),
 			controllerCommand(), accessCommand(), configCommand(), snapshotCommand(), recoverCommand(), tokenCommand(), tlsCommand(), healthcheckCommand(),
 			completionCommand(), versionCommand(), helpCommand(), suggestCommand(), inventoryCommand(),
 		},
@@ -29,7 +32,7 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 		Writer:         stdout,
 		ErrWriter:      stderr,
 		Action:         helpOrUnknown,
-		OnUsageError:   onUsageError,
+		OnUsageError:   kit.OnUsageError,
 		ExitErrHandler: func(*cli.Context, error) {}, // an empty handler keeps the cli library from ending the process
 	}
 	for _, command := range app.Commands {
@@ -38,24 +41,16 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 	return app
 }
 
-func exitCodeText() string {
-	lines := []string{"Exit codes:"}
-	for _, e := range exitCodes() {
-		lines = append(lines, fmt.Sprintf("  %d  %s", e.code, e.meaning))
-	}
-	return strings.Join(lines, "\n")
-}
-
 // prepare makes a command and its subcommands check their arguments before they run, and sets their handler for invalid
 // flags. A command that only has subcommands gets an action that prints its help text.
 func prepare(command *cli.Command) {
 	command.HideHelpCommand = true // otherwise the cli library would treat an argument "help" as a command
-	command.OnUsageError = onUsageError
+	command.OnUsageError = kit.OnUsageError
 	if action := command.Action; action == nil {
 		command.Action = helpOrUnknown
 	} else if !command.Hidden {
 		command.Action = func(c *cli.Context) error {
-			if err := cmp.Or(checkArguments(c), checkOutput(c)); err != nil {
+			if err := cmp.Or(checkArguments(c), kit.CheckOutput(c)); err != nil {
 				return err
 			}
 			return action(c)
@@ -75,7 +70,7 @@ func helpOrUnknown(c *cli.Context) error {
 	if asked := c.Args().Slice(); helpCommand().HasName(asked[0]) {
 		return showHelp(c, append(strings.Fields(c.Command.HelpName)[1:], asked[1:]...)) // [1:] skips the name of the program
 	}
-	return usagef(c, "unknown command %q%s", c.Args().First(), similarTo(c.Args().First(), c.Command.Subcommands))
+	return kit.Usagef(c, "unknown command %q%s", c.Args().First(), kit.SimilarTo(c.Args().First(), c.Command.Subcommands))
 }
 
 // argValue stands for the new value of a KV entry in the usage text of a command. Only this argument can be an empty
@@ -91,16 +86,16 @@ func checkArguments(c *cli.Context) error {
 		}
 	}
 	if len(given) > len(names) {
-		return usagef(c, "unexpected argument %q", given[len(names)])
+		return kit.Usagef(c, "unexpected argument %q", given[len(names)])
 	}
 	for i, name := range names {
 		isOptional := name[0] == '['
 		name = strings.TrimSuffix(strings.Trim(name, "[]"), "...")
 		switch {
 		case i >= len(given) && !isOptional:
-			return usagef(c, "%s is missing", name)
+			return kit.Usagef(c, "%s is missing", name)
 		case i < len(given) && given[i] == "" && name != argValue:
-			return usagef(c, "%s is empty", name)
+			return kit.Usagef(c, "%s is empty", name)
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
 )
 
 // permissionChange is the type of the functions that change the write permission of a broker:
@@ -32,24 +33,24 @@ func brokerCommand() *cli.Command {
 					"after wipe-write or drain.\n\n" +
 					"The table leaves out the cluster, the zone, the timeout and the acting master if they are the same for all brokers.\n\n" +
 					"Example:\n  namesrv broker list",
-				Flags: clientFlags(), Action: listAction((*client.Client).Brokers, brokerTable),
+				Flags: kit.ClientFlags(), Action: kit.ListAction((*client.Client).Brokers, brokerTable),
 			},
 			brokerDrainCommand(),
 			{
 				Name: "undrain", Usage: "let producers write to a drained broker again", ArgsUsage: "NAME",
 				Description: "All permissions are the same as before the broker was drained.\n\nExample:\n  namesrv broker undrain broker-a",
-				Flags:       clientFlags(), Action: changeAction("namesrv broker list", brokerUndrain),
+				Flags:       kit.ClientFlags(), Action: kit.ChangeAction("namesrv broker list", brokerUndrain),
 			},
 			{
 				Name: "wipe-write", Usage: "take the write permission from a broker's queues", ArgsUsage: "NAME",
 				Description: "Producers avoid the broker from then on, and consumers continue. Unlike drain, this ends for topics that change on the\n" +
 					"broker, and has no effect on new topics.\n\nExample:\n  namesrv broker wipe-write broker-a",
-				Flags: clientFlags(), Action: changePermission((*client.Client).WipeWrite),
+				Flags: kit.ClientFlags(), Action: changePermission((*client.Client).WipeWrite),
 			},
 			{
 				Name: "add-write", Usage: "give the write permission back", ArgsUsage: "NAME",
 				Description: "All queues of the broker become readable and writable.\n\nExample:\n  namesrv broker add-write broker-a",
-				Flags:       clientFlags(), Action: changePermission((*client.Client).AddWrite),
+				Flags:       kit.ClientFlags(), Action: changePermission((*client.Client).AddWrite),
 			},
 			{
 				Name: "evict", Usage: "remove the registration of a broker address", ArgsUsage: "ADDRESS",
@@ -59,8 +60,8 @@ func brokerCommand() *cli.Command {
 					"Stop the wrong broker first, or block it with a firewall, because it can register again at any time. The same\n" +
 					"line of the log names its connection.\n\n" +
 					"Example:\n  namesrv broker evict 10.0.0.9:10911 --broker broker-a",
-				Flags:  clientFlags(&cli.StringFlag{Name: "broker", Usage: "remove only the registration under this broker `NAME`"}),
-				Action: printAction(runChange, brokerEvict, evictedText),
+				Flags:  kit.ClientFlags(&cli.StringFlag{Name: "broker", Usage: "remove only the registration under this broker `NAME`"}),
+				Action: kit.PrintAction(kit.RunChange, brokerEvict, evictedText),
 			},
 			brokerExplainCommand(),
 		},
@@ -71,30 +72,30 @@ func brokerTable(w io.Writer, brokers []api.Broker) {
 	rows := make([][]string, 0, len(brokers))
 	for _, b := range brokers {
 		timeout := time.Duration(b.TimeoutMS) * time.Millisecond
-		rows = append(rows, []string{b.Cluster, b.Name, number(b.ID), b.Address, b.Version, number(b.Topics), yesNo(b.WriteTopics > 0),
-			formatAge(b.HeartbeatMS), formatAge(b.ConnectedMS), b.Zone, yesNo(b.ActingMaster), timeout.String(), strings.Join(b.Peers, ",")})
+		rows = append(rows, []string{b.Cluster, b.Name, kit.Number(b.ID), b.Address, b.Version, kit.Number(b.Topics), kit.YesNo(b.WriteTopics > 0),
+			kit.FormatAge(b.HeartbeatMS), kit.FormatAge(b.ConnectedMS), b.Zone, kit.YesNo(b.ActingMaster), timeout.String(), strings.Join(b.Peers, ",")})
 	}
 	heading := []string{"CLUSTER", "BROKER", "ID", "ADDRESS", "VERSION", "TOPICS", "WRITE", "HEARTBEAT", "CONNECTED", "ZONE", "ACTING MASTER", "TIMEOUT", "PEERS"}
-	heading, rows = withoutRepetition(heading, rows, "CLUSTER", "ZONE", "ACTING MASTER", "TIMEOUT")
-	printColumns(w, heading, rows)
+	heading, rows = kit.WithoutRepetition(heading, rows, "CLUSTER", "ZONE", "ACTING MASTER", "TIMEOUT")
+	kit.PrintColumns(w, heading, rows)
 }
 
 func brokerEvict(ctx context.Context, client *client.Client, c *cli.Context) ([]api.Broker, error) {
 	evicted, err := client.Evict(ctx, c.Args().First(), c.String("broker"))
-	return evicted, suggestList(err, "namesrv broker list")
+	return evicted, kit.SuggestList(err, "namesrv broker list")
 }
 
 func evictedText(w io.Writer, evicted []api.Broker) {
 	for _, b := range evicted {
-		fmt.Fprintf(w, "evicted %s, which was %s with id %d in %s\n", cell(b.Address), cell(b.Name), b.ID, cell(b.Cluster))
+		fmt.Fprintf(w, "evicted %s, which was %s with id %d in %s\n", kit.Cell(b.Address), kit.Cell(b.Name), b.ID, kit.Cell(b.Cluster))
 	}
 }
 
 func changePermission(set permissionChange) cli.ActionFunc {
-	return changeAction("namesrv broker list", func(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
+	return kit.ChangeAction("namesrv broker list", func(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 		broker := c.Args().First()
 		count, err := set(client, ctx, broker)
-		return map[string]any{"broker": broker, "count": count}, fmt.Sprintf("changed %s of %s", quantity(count, "topic", "topics"), cell(broker)), err
+		return map[string]any{"broker": broker, "count": count}, fmt.Sprintf("changed %s of %s", kit.Quantity(count, "topic", "topics"), kit.Cell(broker)), err
 	})
 }
 
@@ -118,7 +119,7 @@ func brokerDrainCommand() *cli.Command {
 			"With --wait, the command returns when every client has a new route, so that no message goes to the broker any more.\n" +
 			"Usual clients ask for routes every 30 s. If a client has stopped asking, this takes up to five minutes.\n\n" +
 			"Example:\n  namesrv broker drain broker-a --wait",
-		Flags:  clientFlags(&cli.BoolFlag{Name: flagWait, Usage: "wait until no client sends messages to the broker"}),
+		Flags:  kit.ClientFlags(&cli.BoolFlag{Name: flagWait, Usage: "wait until no client sends messages to the broker"}),
 		Action: brokerDrain,
 	}
 }
@@ -134,9 +135,9 @@ type drainedBroker struct {
 func brokerDrain(c *cli.Context) error {
 	args := c.Args().Slice()
 	var index uint64
-	err := runChange(c, func(ctx context.Context, client *client.Client) (err error) {
+	err := kit.RunChange(c, func(ctx context.Context, client *client.Client) (err error) {
 		index, err = client.Drain(ctx, args[0])
-		return suggestList(err, "namesrv broker list")
+		return kit.SuggestList(err, "namesrv broker list")
 	})
 	if err != nil {
 		return err
@@ -147,18 +148,18 @@ func brokerDrain(c *cli.Context) error {
 			return err
 		}
 	}
-	return show(c, result, func(w io.Writer) { drainOutcome(w, result, c.Bool(flagWait)) })
+	return kit.Show(c, result, func(w io.Writer) { drainOutcome(w, result, c.Bool(flagWait)) })
 }
 
 func drainOutcome(w io.Writer, result drainedBroker, waited bool) {
 	if !waited {
-		fmt.Fprintf(w, "drained %s: clients notice it when they next ask for routes, usually within 30 s\n", cell(result.Broker))
+		fmt.Fprintf(w, "drained %s: clients notice it when they next ask for routes, usually within 30 s\n", kit.Cell(result.Broker))
 		return
 	}
 	if len(result.Unsure) > 0 {
-		fmt.Fprintf(w, "%s may not know all clients, so the command has waited until these had asked again\n", cell(strings.Join(result.Unsure, ", ")))
+		fmt.Fprintf(w, "%s may not know all clients, so the command has waited until these had asked again\n", kit.Cell(strings.Join(result.Unsure, ", ")))
 	}
-	fmt.Fprintf(w, "safe to stop %s: %d of %d clients, %d s\n", cell(result.Broker), result.Clients, result.Clients, result.Seconds)
+	fmt.Fprintf(w, "safe to stop %s: %d of %d clients, %d s\n", kit.Cell(result.Broker), result.Clients, result.Clients, result.Seconds)
 }
 
 // drainWatch decides when a drained broker can be stopped.
@@ -184,7 +185,7 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 	defer progress.end()
 	begin, seen, last := time.Now(), drainWatch{}, api.Writers{}
 	for done := false; !done; {
-		err := runChange(c, func(ctx context.Context, client *client.Client) error {
+		err := kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
 			now, err := client.Writers(ctx, result.Broker, index)
 			if err != nil {
 				return err
@@ -197,7 +198,7 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 			progress.say("%v", err) // a temporary error, for example during a change of leadership
 		}
 		if time.Since(begin) > drainTimeout {
-			return &exitError{exitTimeout, fmt.Errorf("%s is drained, but %d clients, such as %s, may still write to it", result.Broker, last.Writers, last.Example)}
+			return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("%s is drained, but %d clients, such as %s, may still write to it", result.Broker, last.Writers, last.Example)}
 		}
 		pause := progressPause
 		if done {
@@ -206,7 +207,7 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 		select {
 		case <-time.After(pause):
 		case <-c.Context.Done():
-			return advise(c.Context.Err(), true)
+			return kit.Advise(c.Context.Err(), true)
 		}
 	}
 	result.Clients, result.Unsure, result.Seconds = last.Clients, last.Unsure, int(time.Since(begin).Seconds())
@@ -215,5 +216,5 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 
 func brokerUndrain(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker := c.Args().First()
-	return map[string]string{"broker": broker}, fmt.Sprintf("undrained %s: producers write to it again", cell(broker)), client.Undrain(ctx, broker)
+	return map[string]string{"broker": broker}, fmt.Sprintf("undrained %s: producers write to it again", kit.Cell(broker)), client.Undrain(ctx, broker)
 }

@@ -10,6 +10,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
 )
 
 func clientCommand() *cli.Command {
@@ -25,9 +26,9 @@ func clientCommand() *cli.Command {
 				"then share a line.\n\n" +
 				"Peers keep this list in memory only. After a restart, they have to watch for a while before it is complete.\n\n" +
 				"Examples:\n  namesrv client list --topic TopicA\n  namesrv client list --unknown",
-			Flags: clientFlags(&cli.StringFlag{Name: "topic", Usage: "print only the clients that have asked for this topic `NAME`"},
+			Flags: kit.ClientFlags(&cli.StringFlag{Name: "topic", Usage: "print only the clients that have asked for this topic `NAME`"},
 				&cli.BoolFlag{Name: "unknown", Usage: "print only clients that have asked for topics that do not exist, and these topics"}),
-			Action: printAction(runQuery, clientList, clientTable),
+			Action: kit.PrintAction(kit.RunQuery, clientList, clientTable),
 		}},
 	}
 }
@@ -45,18 +46,18 @@ const maxShownTopics = 3
 func clientTable(w io.Writer, list api.ClientList) {
 	rows := make([][]string, 0, len(list.Clients))
 	for _, c := range list.Clients {
-		rows = append(rows, []string{c.Address, c.Language, c.Version, shortList(c.Topics, c.MoreTopics), formatAge(c.LastRequestMS), yesNo(c.Connected), c.Peer})
+		rows = append(rows, []string{c.Address, c.Language, c.Version, shortList(c.Topics, c.MoreTopics), kit.FormatAge(c.LastRequestMS), kit.YesNo(c.Connected), c.Peer})
 	}
-	printColumns(w, []string{"ADDRESS", "LANGUAGE", "VERSION", "TOPICS", "LAST REQUEST", "CONNECTED", "PEER"}, rows)
+	kit.PrintColumns(w, []string{"ADDRESS", "LANGUAGE", "VERSION", "TOPICS", "LAST REQUEST", "CONNECTED", "PEER"}, rows)
 	if list.LeftOut > 0 {
-		fmt.Fprintf(w, "\n%s left out: use --topic\n", quantity(list.LeftOut, "more client is", "more clients are"))
+		fmt.Fprintf(w, "\n%s left out: use --topic\n", kit.Quantity(list.LeftOut, "more client is", "more clients are"))
 	}
 	fmt.Fprintln(w)
 	for _, p := range list.Peers {
 		if p.Answered {
-			fmt.Fprintf(w, "%s has watched its clients since %s\n", cell(p.Peer), p.Since.Local().Format("2006-01-02 15:04:05"))
+			fmt.Fprintf(w, "%s has watched its clients since %s\n", kit.Cell(p.Peer), p.Since.Local().Format("2006-01-02 15:04:05"))
 		} else {
-			fmt.Fprintf(w, "%s did not answer: its clients are missing\n", cell(p.Peer))
+			fmt.Fprintf(w, "%s did not answer: its clients are missing\n", kit.Cell(p.Peer))
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cluster/secret"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/files"
 	"namesrv/internal/hostport"
 	"namesrv/internal/membership"
@@ -33,15 +34,15 @@ func clusterCommand() *cli.Command {
 				Usage: "list the peers with their roles and how far they are behind",
 				Description: "LAG is the number of log entries that a peer is behind. PEER and CLIENT are its addresses for other peers and for\n" +
 					"clients. The table shows versions only if they differ. -o json prints more.\n\nExample:\n  namesrv cluster members -o json",
-				Flags:  clientFlags(),
-				Action: listAction((*client.Client).Members, memberTable),
+				Flags:  kit.ClientFlags(),
+				Action: kit.ListAction((*client.Client).Members, memberTable),
 			},
 			{
 				Name:        "status",
 				Usage:       "show the state of one peer",
 				Description: "This also works without a leader.\n\nExample:\n  namesrv cluster status --admin http://ns2:9874",
-				Flags:       clientFlags(),
-				Action:      listAction((*client.Client).Status, statusTable),
+				Flags:       kit.ClientFlags(),
+				Action:      kit.ListAction((*client.Client).Status, statusTable),
 			},
 		}, membershipCommands()...),
 	}
@@ -52,12 +53,12 @@ func memberTable(w io.Writer, members []membership.Member) {
 	for _, m := range members {
 		lag := "" // this column stays empty if the member cannot be reached
 		if m.Reachable {
-			lag = number(m.Lag)
+			lag = kit.Number(m.Lag)
 		}
-		rows = append(rows, []string{m.ID, role(m), yesNo(m.Reachable), lag, m.Peer, m.Client, m.Version})
+		rows = append(rows, []string{m.ID, role(m), kit.YesNo(m.Reachable), lag, m.Peer, m.Client, m.Version})
 	}
-	heading, rows := withoutRepetition([]string{"ID", "ROLE", "REACHABLE", "LAG", "PEER", "CLIENT", "VERSION"}, rows, "VERSION")
-	printColumns(w, heading, rows)
+	heading, rows := kit.WithoutRepetition([]string{"ID", "ROLE", "REACHABLE", "LAG", "PEER", "CLIENT", "VERSION"}, rows, "VERSION")
+	kit.PrintColumns(w, heading, rows)
 }
 
 func role(m membership.Member) string {
@@ -75,26 +76,26 @@ func statusTable(w io.Writer, s api.Status) {
 	if leader == "" {
 		leader = "none"
 	}
-	ready := yesNo(s.Ready)
+	ready := kit.YesNo(s.Ready)
 	if len(s.NotReady) > 0 {
-		ready += ": " + joinLines(s.NotReady)
+		ready += ": " + kit.JoinLines(s.NotReady)
 	}
-	printColumns(w, nil, [][]string{
+	kit.PrintColumns(w, nil, [][]string{
 		{"id", s.ID},
 		{"member", s.Member},
 		{"cluster", s.Cluster},
 		{"state", s.State},
-		{"term", number(s.Term)},
+		{"term", kit.Number(s.Term)},
 		{"leader", leader},
-		{"applied index", number(s.AppliedIndex)},
-		{"commit index", number(s.CommitIndex)},
-		{"last index", number(s.LastIndex)},
-		{"voters", number(s.Voters)},
+		{"applied index", kit.Number(s.AppliedIndex)},
+		{"commit index", kit.Number(s.CommitIndex)},
+		{"last index", kit.Number(s.LastIndex)},
+		{"voters", kit.Number(s.Voters)},
 		{"last contact", lastContact(s)},
 		{"log", fmt.Sprintf("%d bytes, snapshot at index %d", s.LogBytes, s.Snapshot)},
-		{"topics", number(s.Topics)},
+		{"topics", kit.Number(s.Topics)},
 		{"brokers", fmt.Sprintf("%d addresses, %d of them connected here", s.Brokers, s.Sessions)},
-		{"connections", number(s.Connections)},
+		{"connections", kit.Number(s.Connections)},
 		{"ready", ready},
 		{"feature level", featureLevel(s)},
 		{"linearizable", linearizable(s)},
@@ -115,9 +116,9 @@ func lastContact(s api.Status) string {
 
 func linearizable(s api.Status) string {
 	if s.Unconfirmed == 0 {
-		return yesNo(s.Linearizable)
+		return kit.YesNo(s.Linearizable)
 	}
-	return fmt.Sprintf("%s; %d responses since the start came from the last known state", yesNo(s.Linearizable), s.Unconfirmed)
+	return fmt.Sprintf("%s; %d responses since the start came from the last known state", kit.YesNo(s.Linearizable), s.Unconfirmed)
 }
 
 // featureLevel formats the feature level of the cluster, which is the highest version of Raft log commands that all
@@ -134,10 +135,11 @@ const (
 	flagReplace     = "replace"
 	flagForce       = "force"
 	flagVoteTimeout = "vote-timeout"
-	flagOldWait     = "wait" // earlier name of --vote-timeout
 )
 
 const (
+	membershipTimeout = 30 * time.Second // default of --timeout for membership changes, which can include a transfer of leadership
+
 	defaultWait   = 2 * time.Minute
 	progressPause = 500 * time.Millisecond // time between two status queries while a new member catches up
 )
@@ -150,10 +152,10 @@ func membershipCommands() []*cli.Command {
 				"--peer-advertise. The command waits until the peer has caught up and become a voter. If the peer is a member\n" +
 				"already, it only gets a new address. With --replace, it replaces the member of the same ID, whose data is lost.\n\n" +
 				"Examples:\n  namesrv cluster join n4 ns4:9875\n  namesrv cluster join n2 ns2:9875 --replace",
-			Flags: clientFlagsWithin(membershipTimeout,
+			Flags: kit.ClientFlagsWithin(membershipTimeout,
 				&cli.BoolFlag{Name: flagReplace, Usage: "replace the member with the same ID"},
 				&cli.DurationFlag{Name: flagVoteTimeout, Usage: "`DURATION` to wait until the peer is a voter, as in 30s or 5m; 0 does not wait", Value: defaultWait},
-				&cli.DurationFlag{Name: flagOldWait, Hidden: true, Usage: "`DURATION` to wait, as in 30s or 5m; the same as --vote-timeout"}),
+				&cli.DurationFlag{Name: kit.FlagOldWait, Hidden: true, Usage: "`DURATION` to wait, as in 30s or 5m; the same as --vote-timeout"}),
 			Action: clusterJoin,
 		},
 		{
@@ -162,18 +164,18 @@ func membershipCommands() []*cli.Command {
 				"leader transfers leadership first. The command waits until the removed peer has stopped by itself. Its data directory\n" +
 				"cannot be used again.\n\n" +
 				"Example:\n  namesrv cluster remove n4",
-			Flags:  clientFlagsWithin(membershipTimeout, &cli.BoolFlag{Name: flagForce, Usage: "remove the peer even if the cluster has no majority afterwards"}),
-			Action: printAction(runChange, clusterRemove, removedText),
+			Flags:  kit.ClientFlagsWithin(membershipTimeout, &cli.BoolFlag{Name: flagForce, Usage: "remove the peer even if the cluster has no majority afterwards"}),
+			Action: kit.PrintAction(kit.RunChange, clusterRemove, removedText),
 		},
 		{
 			Name: "transfer", Usage: "transfer leadership to another peer", ArgsUsage: "[ID]",
 			Description: "Without ID, the most up-to-date peer becomes the leader.\n\nExample:\n  namesrv cluster transfer n2",
-			Flags:       clientFlagsWithin(membershipTimeout), Action: printAction(runChange, clusterTransfer, transferredText),
+			Flags:       kit.ClientFlagsWithin(membershipTimeout), Action: kit.PrintAction(kit.RunChange, clusterTransfer, transferredText),
 		},
 		{
 			Name: "health", Usage: "check that the cluster works and survives the loss of a peer",
 			Description: "The exit code is 0 for a healthy cluster, 3 without a leader, and 1 for any other problem.\n\nExample:\n  namesrv cluster health -o json",
-			Flags:       clientFlags(), Action: clusterHealth,
+			Flags:       kit.ClientFlags(), Action: clusterHealth,
 		},
 	}
 }
@@ -181,10 +183,10 @@ func membershipCommands() []*cli.Command {
 func clusterJoin(c *cli.Context) error {
 	args := c.Args().Slice()
 	if _, err := hostport.Parse(args[1]); err != nil {
-		return usagef(c, "PEER_ADDR: %v", err)
+		return kit.Usagef(c, "PEER_ADDR: %v", err)
 	}
 	var joined membership.Change
-	err := runChange(c, func(ctx context.Context, client *client.Client) (err error) {
+	err := kit.RunChange(c, func(ctx context.Context, client *client.Client) (err error) {
 		joined, err = client.Join(ctx, membership.JoinRequest{ID: args[0], Address: args[1], Replace: c.Bool(flagReplace)})
 		return err
 	})
@@ -196,13 +198,13 @@ func clusterJoin(c *cli.Context) error {
 			return err
 		}
 	}
-	return show(c, joined, func(w io.Writer) { joinOutcome(w, c, joined) })
+	return kit.Show(c, joined, func(w io.Writer) { joinOutcome(w, c, joined) })
 }
 
 // voteTimeout returns how long "cluster join" waits for the vote. If both names of the flag are given, the new one wins.
 func voteTimeout(c *cli.Context) time.Duration {
-	if c.IsSet(flagOldWait) && !c.IsSet(flagVoteTimeout) {
-		return c.Duration(flagOldWait)
+	if c.IsSet(kit.FlagOldWait) && !c.IsSet(flagVoteTimeout) {
+		return c.Duration(kit.FlagOldWait)
 	}
 	return c.Duration(flagVoteTimeout)
 }
@@ -210,13 +212,13 @@ func voteTimeout(c *cli.Context) time.Duration {
 func joinOutcome(w io.Writer, c *cli.Context, joined membership.Change) {
 	switch {
 	case joined.Outcome == membership.OutcomeMember:
-		fmt.Fprintf(w, "%s is a member already: nothing was changed\n", cell(joined.ID))
+		fmt.Fprintf(w, "%s is a member already: nothing was changed\n", kit.Cell(joined.ID))
 	case joined.Outcome == membership.OutcomeMoved:
-		fmt.Fprintf(w, "%s has a new address\n", cell(joined.ID))
+		fmt.Fprintf(w, "%s has a new address\n", kit.Cell(joined.ID))
 	case voteTimeout(c) > 0:
-		fmt.Fprintf(w, "%s is a voter\n", cell(joined.ID))
+		fmt.Fprintf(w, "%s is a voter\n", kit.Cell(joined.ID))
 	default:
-		fmt.Fprintf(w, "%s is a member and becomes a voter when it has caught up; see: namesrv cluster members\n", cell(joined.ID))
+		fmt.Fprintf(w, "%s is a member and becomes a voter when it has caught up; see: namesrv cluster members\n", kit.Cell(joined.ID))
 	}
 	printMajorities(w, joined)
 }
@@ -230,7 +232,7 @@ func awaitVote(c *cli.Context, joined membership.Change) error {
 	defer end.Stop()
 	for {
 		done := false
-		err := runChange(c, func(ctx context.Context, client *client.Client) error {
+		err := kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
 			members, err := client.Members(ctx)
 			done = err == nil && hasVote(members, joined, progress)
 			return err
@@ -244,9 +246,9 @@ func awaitVote(c *cli.Context, joined membership.Change) error {
 		select {
 		case <-time.After(progressPause):
 		case <-c.Context.Done():
-			return advise(c.Context.Err(), true)
+			return kit.Advise(c.Context.Err(), true)
 		case <-end.C:
-			return &exitError{exitTimeout, fmt.Errorf("%s is a member but not a voter after %s: it becomes one when it has caught up; see: namesrv cluster members", joined.ID, voteTimeout(c))}
+			return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("%s is a member but not a voter after %s: it becomes one when it has caught up; see: namesrv cluster members", joined.ID, voteTimeout(c))}
 		}
 	}
 }
@@ -277,7 +279,7 @@ type progress struct {
 }
 
 func newProgress(w io.Writer) *progress {
-	if isTerminal(w) {
+	if kit.IsTerminal(w) {
 		return &progress{w: w}
 	}
 	return &progress{}
@@ -286,7 +288,7 @@ func newProgress(w io.Writer) *progress {
 func (p *progress) say(format string, args ...any) {
 	if p.w != nil {
 		p.wrote = true
-		fmt.Fprintf(p.w, "\r\x1b[K%s", cell(fmt.Sprintf(format, args...)))
+		fmt.Fprintf(p.w, "\r\x1b[K%s", kit.Cell(fmt.Sprintf(format, args...)))
 	}
 }
 
@@ -301,7 +303,7 @@ func clusterRemove(ctx context.Context, client *client.Client, c *cli.Context) (
 }
 
 func removedText(w io.Writer, removed membership.Change) {
-	fmt.Fprintf(w, "removed %s (%s)\n", cell(removed.ID), cell(removed.Member))
+	fmt.Fprintf(w, "removed %s (%s)\n", kit.Cell(removed.ID), kit.Cell(removed.Member))
 	printMajorities(w, removed)
 }
 
@@ -317,7 +319,7 @@ func printMajorities(w io.Writer, change membership.Change) {
 			change.VotersBefore, change.MajorityBefore, change.VotersAfter, change.MajorityAfter, reachable)
 	}
 	for _, warning := range change.Warnings {
-		fmt.Fprintf(w, "Warning: %s\n", cell(warning))
+		fmt.Fprintf(w, "Warning: %s\n", kit.Cell(warning))
 	}
 }
 
@@ -328,16 +330,16 @@ func clusterTransfer(ctx context.Context, client *client.Client, c *cli.Context)
 func transferredText(w io.Writer, done membership.Change) {
 	switch {
 	case done.Outcome == membership.OutcomeLedBefore:
-		fmt.Fprintf(w, "%s leads already: nothing was changed\n", cell(done.ID))
+		fmt.Fprintf(w, "%s leads already: nothing was changed\n", kit.Cell(done.ID))
 	case done.ID == "":
 		fmt.Fprintln(w, "leadership was transferred; see: namesrv cluster members")
 	default:
-		fmt.Fprintf(w, "%s leads\n", cell(done.ID))
+		fmt.Fprintf(w, "%s leads\n", kit.Cell(done.ID))
 	}
 }
 
 func clusterHealth(c *cli.Context) error {
-	return runQuery(c, func(ctx context.Context, client *client.Client) error {
+	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		health, err := client.Health(ctx)
 		if err != nil {
 			return err
@@ -345,10 +347,10 @@ func clusterHealth(c *cli.Context) error {
 		if !health.Healthy {
 			return unhealthyError(c, health)
 		}
-		return show(c, health, func(w io.Writer) {
-			fmt.Fprintf(w, "healthy: %s leads, %d of %d voters can be reached\n", cell(health.Leader), health.Reachable, health.Voters)
+		return kit.Show(c, health, func(w io.Writer) {
+			fmt.Fprintf(w, "healthy: %s leads, %d of %d voters can be reached\n", kit.Cell(health.Leader), health.Reachable, health.Voters)
 			for _, warning := range health.Warnings {
-				fmt.Fprintf(w, "Warning: %s\n", cell(warning))
+				fmt.Fprintf(w, "Warning: %s\n", kit.Cell(warning))
 			}
 		})
 	})
@@ -357,16 +359,16 @@ func clusterHealth(c *cli.Context) error {
 // unhealthyError returns the error of a command that has found an unhealthy cluster. With -o json, it
 // also prints the details on standard output.
 func unhealthyError(c *cli.Context, health api.Health) error {
-	if c.String(flagOutput) == outputJSON {
-		if err := show(c, health, nil); err != nil {
+	if c.String(kit.FlagOutput) == kit.OutputJSON {
+		if err := kit.Show(c, health, nil); err != nil {
 			return err
 		}
 	}
-	code := exitFailed
+	code := kit.ExitFailed
 	if health.Leader == "" {
-		code = exitNoLeader
+		code = kit.ExitNoLeader
 	}
-	return &exitError{code, fmt.Errorf("unhealthy: %s", joinLines(health.Reasons))}
+	return &kit.ExitError{Code: code, Err: fmt.Errorf("unhealthy: %s", kit.JoinLines(health.Reasons))}
 }
 
 const flagIfMissing = "if-missing"
@@ -378,7 +380,7 @@ func secretCommand() *cli.Command {
 		Description: "Copy FILE to every peer, and start each with --peer-secret-file FILE. Use a different secret for each cluster. Only\n" +
 			"the owner can read FILE, and an existing FILE is never replaced. No server is contacted.\n\n" +
 			"Example:\n  namesrv cluster secret peer.secret",
-		Flags:  []cli.Flag{&cli.BoolFlag{Name: flagIfMissing, Usage: "do nothing if FILE exists"}, outputFlag()},
+		Flags:  []cli.Flag{&cli.BoolFlag{Name: flagIfMissing, Usage: "do nothing if FILE exists"}, kit.OutputFlag()},
 		Action: clusterSecret,
 	}
 }
@@ -403,7 +405,7 @@ func clusterSecret(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return show(c, made, func(w io.Writer) {
+	return kit.Show(c, made, func(w io.Writer) {
 		if !made.Created {
 			fmt.Fprintf(w, "%s exists: nothing was changed\n", made.File)
 			return

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/membership"
 )
 
@@ -59,11 +60,11 @@ func TestMembershipCommandsFail(t *testing.T) {
 		code  int
 		parts []string
 	}{
-		{"refused", []string{"cluster", "remove", "n1", "--force"}, refused, exitFailed, []string{"refused: it is the last peer"}},
-		{"no leader", []string{"cluster", "join", "n4", "ns4:9875"}, api.ErrNoLeader, exitNoLeader, []string{"no leader", "cluster status"}},
-		{"no address", []string{"cluster", "join", "n4", "ns4"}, nil, exitUsage, []string{"PEER_ADDR", "HOST:PORT"}},
-		{"no id", []string{"cluster", "remove"}, nil, exitUsage, []string{"ID is missing"}},
-		{"two ids", []string{"cluster", "transfer", "n1", "n2"}, nil, exitUsage, []string{`"n2"`}},
+		{"refused", []string{"cluster", "remove", "n1", "--force"}, refused, kit.ExitFailed, []string{"refused: it is the last peer"}},
+		{"no leader", []string{"cluster", "join", "n4", "ns4:9875"}, api.ErrNoLeader, kit.ExitNoLeader, []string{"no leader", "cluster status"}},
+		{"no address", []string{"cluster", "join", "n4", "ns4"}, nil, kit.ExitUsage, []string{"PEER_ADDR", "HOST:PORT"}},
+		{"no id", []string{"cluster", "remove"}, nil, kit.ExitUsage, []string{"ID is missing"}},
+		{"two ids", []string{"cluster", "transfer", "n1", "n2"}, nil, kit.ExitUsage, []string{`"n2"`}},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
@@ -76,23 +77,23 @@ func TestMembershipCommandsFail(t *testing.T) {
 func TestJoinThatTakesTooLong(t *testing.T) {
 	p := servePeer(t, "")
 	p.slowVote = true
-	runProgram(t, "cluster", "join", "n4", "ns4:9875", "--vote-timeout", "10ms").oneLine(t, exitTimeout, "not a voter after 10ms", "namesrv cluster members")
+	runProgram(t, "cluster", "join", "n4", "ns4:9875", "--vote-timeout", "10ms").oneLine(t, kit.ExitTimeout, "not a voter after 10ms", "namesrv cluster members")
 }
 
 func TestClusterHealth(t *testing.T) {
 	p := servePeer(t, "")
 	p.leader = "n1"
-	runProgram(t, "cluster", "health").oneLine(t, exitFailed, "n2 (ns2:9875) cannot be reached", "nothing can be changed")
+	runProgram(t, "cluster", "health").oneLine(t, kit.ExitFailed, "n2 (ns2:9875) cannot be reached", "nothing can be changed")
 	got := runProgram(t, "cluster", "health", "-o", "json")
-	if health, ok := decoded(t, got.stdout).(map[string]any); !ok || health["healthy"] != false || got.code != exitFailed {
+	if health, ok := decoded(t, got.stdout).(map[string]any); !ok || health["healthy"] != false || got.code != kit.ExitFailed {
 		t.Errorf("in json: %+v", got)
 	}
 	p.joined = "n1"
-	if got := runProgram(t, "cluster", "health"); got.code != exitDone || !strings.HasPrefix(got.stdout, "healthy: n1 leads, 1 of 1 voters can be reached\nWarning: ") {
+	if got := runProgram(t, "cluster", "health"); got.code != kit.ExitDone || !strings.HasPrefix(got.stdout, "healthy: n1 leads, 1 of 1 voters can be reached\nWarning: ") {
 		t.Errorf("a healthy one: %+v", got)
 	}
 	p.leader = ""
-	runProgram(t, "cluster", "health").oneLine(t, exitNoLeader, "no leader is known")
+	runProgram(t, "cluster", "health").oneLine(t, kit.ExitNoLeader, "no leader is known")
 }
 
 func TestClusterHealthOfOtherGroups(t *testing.T) {
@@ -112,17 +113,17 @@ func TestClusterHealthOfOtherGroups(t *testing.T) {
 		code    int
 		want    string
 	}{
-		{"one lags", group(3, func(m []membership.Member) { m[2].Lag = 5000 }), exitFailed, "n3 is 5000 log entries behind"},
-		{"one of five is away", group(5, func(m []membership.Member) { m[4].Reachable = false }), exitFailed, "n5 (n5:9875) cannot be reached from n1"},
-		{"two", group(2, nil), exitFailed, "the loss of one more stops the group"},
-		{"four", group(4, nil), exitDone, "healthy: n1 leads, 4 of 4 voters can be reached\nWarning: 4 voters survive the loss of 1, no more than 3 would: an odd number is better\n"},
+		{"one lags", group(3, func(m []membership.Member) { m[2].Lag = 5000 }), kit.ExitFailed, "n3 is 5000 log entries behind"},
+		{"one of five is away", group(5, func(m []membership.Member) { m[4].Reachable = false }), kit.ExitFailed, "n5 (n5:9875) cannot be reached from n1"},
+		{"two", group(2, nil), kit.ExitFailed, "the loss of one more stops the group"},
+		{"four", group(4, nil), kit.ExitDone, "healthy: n1 leads, 4 of 4 voters can be reached\nWarning: 4 voters survive the loss of 1, no more than 3 would: an odd number is better\n"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			p := servePeer(t, "")
 			p.leader, p.members = "n1", tc.members
 			got := runProgram(t, "cluster", "health")
-			if tc.code == exitDone {
+			if tc.code == kit.ExitDone {
 				if got != (result{stdout: tc.want}) {
 					t.Errorf("got %+v, want %q", got, tc.want)
 				}

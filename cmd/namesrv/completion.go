@@ -7,6 +7,9 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/serve"
 )
 
 // suggestName is the hidden command that the shell completion scripts call. The cli library has its
@@ -83,7 +86,7 @@ func suggest(commands []*cli.Command, words []string) []string {
 		return nil
 	}
 	before, word := splitAtEquals(words)
-	command, _, _, arguments := find(commands, append([]string{"namesrv"}, before...))
+	command, _, _, arguments := kit.Find(commands, append([]string{"namesrv"}, before...))
 	var found []string
 	switch flag := pendingFlag(command, before); {
 	case flag != nil:
@@ -91,9 +94,9 @@ func suggest(commands []*cli.Command, words []string) []string {
 	case strings.HasPrefix(word, "-") && command != nil:
 		found = unusedFlags(command, before)
 	case command == nil && len(arguments) == 0:
-		found = namesOf(commands)
+		found = kit.NamesOf(commands)
 	case command != nil && len(arguments) == 0:
-		found = namesOf(command.Subcommands)
+		found = kit.NamesOf(command.Subcommands)
 	}
 	return slices.DeleteFunc(found, func(s string) bool { return !strings.HasPrefix(s, word) })
 }
@@ -115,8 +118,8 @@ func pendingFlag(command *cli.Command, before []string) cli.Flag {
 	if command == nil || len(before) == 0 {
 		return nil
 	}
-	flag, inline := flagOf(command, before[len(before)-1])
-	if flag == nil || inline || !takesValue(flag) {
+	flag, inline := kit.FlagOf(command, before[len(before)-1])
+	if flag == nil || inline || !kit.TakesValue(flag) {
 		return nil
 	}
 	return flag
@@ -125,15 +128,10 @@ func pendingFlag(command *cli.Command, before []string) cli.Flag {
 // flagValues returns the values that a flag accepts, or nil if the shell should suggest file names.
 func flagValues(flag cli.Flag) []string {
 	name := flag.Names()[0]
-	if name == flagOutput {
-		return []string{outputTable, outputJSON}
+	if name == kit.FlagOutput {
+		return []string{kit.OutputTable, kit.OutputJSON}
 	}
-	for _, s := range serverSettings() {
-		if s.flag == name {
-			return s.choices
-		}
-	}
-	return nil
+	return serve.Choices(name)
 }
 
 // unusedFlags returns the flags of a command that the typed words do not contain yet.
@@ -141,7 +139,7 @@ func unusedFlags(command *cli.Command, before []string) []string {
 	var found []string
 	for _, flag := range append(slices.Clone(command.Flags), cli.HelpFlag) {
 		used := slices.ContainsFunc(before, func(w string) bool {
-			given, _ := flagOf(command, w)
+			given, _ := kit.FlagOf(command, w)
 			return given == flag && !repeatable(flag)
 		})
 		if documented, ok := flag.(cli.VisibleFlag); !used && (!ok || documented.IsVisible()) {
@@ -165,14 +163,4 @@ func withDashes(name string) string {
 		return "-" + name
 	}
 	return "--" + name
-}
-
-func namesOf(commands []*cli.Command) []string {
-	var names []string
-	for _, command := range commands {
-		if !command.Hidden {
-			names = append(names, command.Name)
-		}
-	}
-	return names
 }

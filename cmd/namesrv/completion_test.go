@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"namesrv/cmd/namesrv/internal/kit"
 )
 
 func TestSuggest(t *testing.T) {
@@ -47,7 +49,7 @@ func TestCompletionScripts(t *testing.T) {
 			t.Errorf("%s: %+v", shell, got)
 		}
 	}
-	runProgram(t, "completion", "tcsh").oneLine(t, exitUsage, `unknown command "tcsh"`)
+	runProgram(t, "completion", "tcsh").oneLine(t, kit.ExitUsage, `unknown command "tcsh"`)
 }
 
 // inBash is a Bash script that loads the completion script of namesrv and prints the completions

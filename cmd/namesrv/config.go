@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/settings"
 )
 
@@ -27,7 +28,7 @@ func configCommand() *cli.Command {
 				Name: "get", Usage: "print all settings of a peer, or some of them", ArgsUsage: "[KEY...]",
 				Description: "Settings with the scope \"cluster\" are the same at every peer. AFTER RESTART shows values that were changed but\n" +
 					"need a restart of the peer.\n\nExamples:\n  namesrv config get\n  namesrv config get orderMessageEnable -o json",
-				Flags: clientFlags(), Action: configGet,
+				Flags: kit.ClientFlags(), Action: configGet,
 			},
 			{
 				Name: "set", Usage: "change all of the given settings, or none", ArgsUsage: "KEY=VALUE...",
@@ -37,7 +38,7 @@ func configCommand() *cli.Command {
 					"If the file cannot be written, or the cluster refuses a change, nothing changes. If the cluster does not answer\n" +
 					"in time, its settings may have changed, and the error says so.\n\n" +
 					"Example:\n  namesrv config set orderMessageEnable=true",
-				Flags: clientFlags(), Action: configSet,
+				Flags: kit.ClientFlags(), Action: configSet,
 			},
 		},
 	}
@@ -45,7 +46,7 @@ func configCommand() *cli.Command {
 
 func configGet(c *cli.Context) error {
 	wanted := c.Args().Slice()
-	return runQuery(c, func(ctx context.Context, client *client.Client) error {
+	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		list, err := client.Settings(ctx)
 		if err != nil {
 			return err
@@ -55,10 +56,10 @@ func configGet(c *cli.Context) error {
 				return err
 			}
 		}
-		if len(wanted) == 1 && c.String(flagOutput) != outputJSON && list[0].Next != list[0].Value {
-			fmt.Fprintf(c.App.ErrWriter, "%s: %s after restart\n", list[0].Name, cell(list[0].Next))
+		if len(wanted) == 1 && c.String(kit.FlagOutput) != kit.OutputJSON && list[0].Next != list[0].Value {
+			fmt.Fprintf(c.App.ErrWriter, "%s: %s after restart\n", list[0].Name, kit.Cell(list[0].Next))
 		}
-		return show(c, list, func(w io.Writer) { settingsTable(w, list, len(wanted) == 1) })
+		return kit.Show(c, list, func(w io.Writer) { settingsTable(w, list, len(wanted) == 1) })
 	})
 }
 
@@ -72,7 +73,7 @@ func pick(list []settings.Setting, wanted []string) ([]settings.Setting, error) 
 			for i, s := range list {
 				names[i] = s.Name
 			}
-			return nil, fmt.Errorf("there is no setting %s, or it is a secret; see: namesrv config get%s", cell(name), didYouMean(settings.Closest(name, names)))
+			return nil, fmt.Errorf("there is no setting %s, or it is a secret; see: namesrv config get%s", kit.Cell(name), kit.DidYouMean(settings.Closest(name, names)))
 		}
 		picked = append(picked, list[at])
 	}
@@ -92,9 +93,9 @@ func settingsTable(w io.Writer, list []settings.Setting, valueOnly bool) {
 		}
 	}
 	if !slices.ContainsFunc(list, func(s settings.Setting) bool { return s.Next != s.Value }) {
-		heading, rows = withoutRepetition(heading, rows, "AFTER RESTART")
+		heading, rows = kit.WithoutRepetition(heading, rows, "AFTER RESTART")
 	}
-	printColumns(w, heading, rows)
+	kit.PrintColumns(w, heading, rows)
 }
 
 func scopeOf(s settings.Setting) string {
@@ -106,20 +107,20 @@ func scopeOf(s settings.Setting) string {
 
 func configSet(c *cli.Context) error {
 	if !c.Args().Present() {
-		return usagef(c, "KEY=VALUE is missing")
+		return kit.Usagef(c, "KEY=VALUE is missing")
 	}
 	changes := make(map[string]string)
 	for _, arg := range c.Args().Slice() {
 		name, value, ok := strings.Cut(arg, "=")
 		if !ok || name == "" {
-			return usagef(c, "%q is not of the form KEY=VALUE", arg)
+			return kit.Usagef(c, "%q is not of the form KEY=VALUE", arg)
 		}
 		if _, twice := changes[name]; twice {
-			return usagef(c, "%s is given twice", name)
+			return kit.Usagef(c, "%s is given twice", name)
 		}
 		changes[name] = value
 	}
-	return runChange(c, func(ctx context.Context, client *client.Client) error {
+	return kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
 		if err := client.SetSettings(ctx, changes); err != nil {
 			return err
 		}
@@ -131,7 +132,7 @@ func configSet(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		return show(c, changed, func(w io.Writer) { changedTable(w, changed) })
+		return kit.Show(c, changed, func(w io.Writer) { changedTable(w, changed) })
 	})
 }
 
@@ -142,9 +143,9 @@ const keepHint = "To keep settings of this peer after a restart, start it with -
 // keepHint. Settings of the whole cluster need no hint, because a restart never resets them.
 func changedTable(w io.Writer, changed []settings.Setting) {
 	for _, s := range changed {
-		fmt.Fprintf(w, "%s is %s", s.Name, cell(s.Value))
+		fmt.Fprintf(w, "%s is %s", s.Name, kit.Cell(s.Value))
 		if s.Next != s.Value {
-			fmt.Fprintf(w, ", and %s after restart", cell(s.Next))
+			fmt.Fprintf(w, ", and %s after restart", kit.Cell(s.Next))
 		}
 		fmt.Fprintln(w)
 	}

@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"namesrv/cmd/namesrv/internal/kit"
 )
 
 // TestTimeoutWarnsOfChanges promises that after a timeout, commands that change something warn that the change was
@@ -17,7 +19,7 @@ func TestTimeoutWarnsOfChanges(t *testing.T) {
 		t.Run(command, func(t *testing.T) {
 			servePeer(t, "").block = true
 			got := runProgram(t, append(strings.Fields(command), "--timeout", "50ms")...)
-			got.oneLine(t, exitTimeout, "--timeout")
+			got.oneLine(t, kit.ExitTimeout, "--timeout")
 			if strings.Contains(got.stderr, "may have been made") != changes {
 				t.Error(got.stderr)
 			}
@@ -28,5 +30,5 @@ func TestTimeoutWarnsOfChanges(t *testing.T) {
 func TestWrongURLIsNamed(t *testing.T) {
 	servePeer(t, "")
 	url := strings.TrimSuffix(os.Getenv("NAMESRV_ADMIN"), "/") + "/elsewhere"
-	runProgram(t, "cluster", "members", "--admin", url).oneLine(t, exitFailed, url+" answered 404", "is this the HTTP port")
+	runProgram(t, "cluster", "members", "--admin", url).oneLine(t, kit.ExitFailed, url+" answered 404", "is this the HTTP port")
 }

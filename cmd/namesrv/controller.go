@@ -10,6 +10,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
 )
 
 func controllerCommand() *cli.Command {
@@ -24,23 +25,23 @@ func controllerCommand() *cli.Command {
 				Name: "list", Usage: "print the master of every broker group",
 				Description: "IN SYNC are the IDs of the brokers that have every acknowledged message. One of them becomes the next master.\n" +
 					"These IDs never change. In routes, the master has the ID 0.\n\nExample:\n  namesrv controller list",
-				Flags: clientFlags(), Action: listAction((*client.Client).ReplicaGroups, groupTable),
+				Flags: kit.ClientFlags(), Action: kit.ListAction((*client.Client).ReplicaGroups, groupTable),
 			},
 			{
 				Name: "show", Usage: "print the brokers of one group", ArgsUsage: "NAME",
 				Description: "Example:\n  namesrv controller show broker-a",
-				Flags:       clientFlags(), Action: printAction(runQuery, controllerShow, replicaTable),
+				Flags:       kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, controllerShow, replicaTable),
 			},
 			{
 				Name: "elect", Usage: "make a broker the master of its group", ArgsUsage: "NAME ID",
 				Description: "The broker must be alive and in sync. controller show prints the IDs.\n\nExample:\n  namesrv controller elect broker-a 2",
-				Flags:       clientFlags(), Action: changeAction("namesrv controller list", controllerElect),
+				Flags:       kit.ClientFlags(), Action: kit.ChangeAction("namesrv controller list", controllerElect),
 			},
 			{
 				Name: "clean", Usage: "delete brokers that will not return", ArgsUsage: "NAME [ID...]",
 				Description: "Without an ID, the command deletes the whole group. It refuses to delete brokers that are alive. If no broker in sync\n" +
 					"remains, the one with the longest log becomes master, so messages can be missing.\n\nExample:\n  namesrv controller clean broker-a 3",
-				Flags: clientFlags(), Action: changeAction("namesrv controller list", controllerClean),
+				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv controller list", controllerClean),
 			},
 		},
 	}
@@ -56,15 +57,15 @@ func groupTable(w io.Writer, groups []api.ReplicaGroup) {
 				master = r.Address
 			}
 			if r.InSync {
-				inSync = append(inSync, number(r.ID))
+				inSync = append(inSync, kit.Number(r.ID))
 			}
 			if !r.Alive {
-				dead = append(dead, number(r.ID))
+				dead = append(dead, kit.Number(r.ID))
 			}
 		}
-		rows[i] = []string{g.Name, master, number(g.MasterEpoch), strings.Join(inSync, ","), strings.Join(dead, ",")}
+		rows[i] = []string{g.Name, master, kit.Number(g.MasterEpoch), strings.Join(inSync, ","), strings.Join(dead, ",")}
 	}
-	printColumns(w, []string{"BROKER", "MASTER", "EPOCH", "IN SYNC", "DEAD"}, rows)
+	kit.PrintColumns(w, []string{"BROKER", "MASTER", "EPOCH", "IN SYNC", "DEAD"}, rows)
 }
 
 func controllerShow(ctx context.Context, client *client.Client, c *cli.Context) (api.ReplicaGroup, error) {
@@ -83,25 +84,25 @@ func controllerShow(ctx context.Context, client *client.Client, c *cli.Context) 
 func replicaTable(w io.Writer, g api.ReplicaGroup) {
 	rows := make([][]string, len(g.Replicas))
 	for i, r := range g.Replicas {
-		rows[i] = []string{number(r.ID), r.Address, yesNo(r.ID == g.Master), yesNo(r.InSync), yesNo(r.Alive)}
+		rows[i] = []string{kit.Number(r.ID), r.Address, kit.YesNo(r.ID == g.Master), kit.YesNo(r.InSync), kit.YesNo(r.Alive)}
 	}
-	printColumns(w, []string{"ID", "ADDRESS", "MASTER", "IN SYNC", "ALIVE"}, rows)
+	kit.PrintColumns(w, []string{"ID", "ADDRESS", "MASTER", "IN SYNC", "ALIVE"}, rows)
 }
 
 func controllerElect(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker, id := c.Args().Get(0), c.Args().Get(1)
-	sentence := fmt.Sprintf("broker %s is now the master of %s", cell(id), cell(broker))
+	sentence := fmt.Sprintf("broker %s is now the master of %s", kit.Cell(id), kit.Cell(broker))
 	return map[string]string{"broker": broker, "id": id}, sentence, client.ElectMaster(ctx, broker, id)
 }
 
 func controllerClean(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker, ids := c.Args().First(), c.Args().Tail()
-	return map[string]any{"broker": broker, "ids": ids}, fmt.Sprintf("deleted %s of %s", orAll(ids), cell(broker)), client.CleanReplicas(ctx, broker, ids)
+	return map[string]any{"broker": broker, "ids": ids}, fmt.Sprintf("deleted %s of %s", orAll(ids), kit.Cell(broker)), client.CleanReplicas(ctx, broker, ids)
 }
 
 func orAll(ids []string) string {
 	if len(ids) == 0 {
 		return "all brokers"
 	}
-	return "broker " + cell(strings.Join(ids, ", "))
+	return "broker " + kit.Cell(strings.Join(ids, ", "))
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/findings"
 	"namesrv/internal/visible"
 )
@@ -22,21 +23,21 @@ func doctorCommand() *cli.Command {
 			"Each problem is shown with the time at which a peer first noticed it, with what it affects, and with the command\n" +
 			"that fixes it. Text after # says what to do by hand.\n\n" +
 			"Examples:\n  namesrv doctor\n  namesrv doctor -o json",
-		Flags: clientFlags(), Action: doctor,
+		Flags: kit.ClientFlags(), Action: doctor,
 	}
 }
 
 func doctor(c *cli.Context) error {
-	return runQuery(c, func(ctx context.Context, client *client.Client) error {
+	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		found, err := client.Findings(ctx)
 		if err != nil {
 			return err
 		}
-		if err := show(c, found, func(w io.Writer) { findingsText(w, found) }); err != nil {
+		if err := kit.Show(c, found, func(w io.Writer) { findingsText(w, found) }); err != nil {
 			return err
 		}
 		if len(found) > 0 {
-			return &exitError{exitFailed, fmt.Errorf("found %s", quantity(len(found), "problem", "problems"))}
+			return &kit.ExitError{Code: kit.ExitFailed, Err: fmt.Errorf("found %s", kit.Quantity(len(found), "problem", "problems"))}
 		}
 		return nil
 	})

@@ -13,6 +13,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/visible"
 )
 
@@ -28,7 +29,7 @@ func eventsCommand() *cli.Command {
 			"--follow also shows new changes as they happen, until Ctrl+C. With -o json, it prints one line for each change. If the\n" +
 			"peer stops or hangs, it continues at another one of --admin.\n\n" +
 			"Examples:\n  namesrv events --since 2h\n  namesrv events --topic TopicA --follow",
-		Flags: clientFlags(
+		Flags: kit.ClientFlags(
 			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "wait for new changes"},
 			&cli.StringFlag{Name: "topic", Usage: "only changes of the topic `NAME`"},
 			&cli.StringFlag{Name: "broker", Usage: "only changes of the broker `NAME`"},
@@ -46,12 +47,12 @@ func events(c *cli.Context) error {
 	if c.Bool("follow") {
 		return followEvents(c, filter)
 	}
-	return runQuery(c, func(ctx context.Context, client *client.Client) error {
+	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		found, err := client.Events(ctx, filter)
 		if err != nil {
 			return err
 		}
-		return show(c, found, func(w io.Writer) {
+		return kit.Show(c, found, func(w io.Writer) {
 			if len(found.Events) == 0 {
 				fmt.Fprintln(w, "no changes found")
 			}
@@ -69,8 +70,8 @@ func followEvents(c *cli.Context, filter api.EventFilter) error {
 	wasConnected := false
 	for {
 		hasAnswered := false
-		err := runQuery(c, func(_ context.Context, client *client.Client) error { // --timeout does not limit the whole call, because it waits for new events
-			return client.FollowEvents(c.Context, filter, c.Duration(flagTimeout), func(found api.Events) error {
+		err := kit.RunQuery(c, func(_ context.Context, client *client.Client) error { // --timeout does not limit the whole call, because it waits for new events
+			return client.FollowEvents(c.Context, filter, c.Duration(kit.FlagTimeout), func(found api.Events) error {
 				wasConnected, hasAnswered = true, true
 				filter.Cluster, filter.After, filter.Limit = found.Cluster, found.Index, 0
 				return printNew(c, found)
@@ -84,8 +85,8 @@ func followEvents(c *cli.Context, filter api.EventFilter) error {
 		case hasAnswered:
 			fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: the peer has stopped answering; connecting again")
 		}
-		if first, rest, ok := strings.Cut(c.String(flagAdmin), ","); ok { // a peer can answer the health check although its events hang
-			_ = c.Set(flagAdmin, rest+","+first) // the flag exists and accepts any text
+		if first, rest, ok := strings.Cut(c.String(kit.FlagAdmin), ","); ok { // a peer can answer the health check although its events hang
+			_ = c.Set(kit.FlagAdmin, rest+","+first) // the flag exists and accepts any text
 		}
 		select {
 		case <-time.After(reconnectPause):
@@ -101,18 +102,18 @@ func printNew(c *cli.Context, found api.Events) error {
 	if found.Reset {
 		fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: some changes are missing here, because the history is limited")
 	}
-	w := &checkedWriter{w: c.App.Writer}
-	if c.String(flagOutput) == outputJSON {
+	w := &kit.CheckedWriter{W: c.App.Writer}
+	if c.String(kit.FlagOutput) == kit.OutputJSON {
 		lines := json.NewEncoder(visible.JSON(w))
 		lines.SetEscapeHTML(false)
 		for _, e := range found.Events {
-			_ = lines.Encode(e) // checkedWriter remembers the error
+			_ = lines.Encode(e) // kit.CheckedWriter remembers the error
 		}
 	} else {
 		eventsText(w, found.Events)
 	}
-	if w.err != nil {
-		return fmt.Errorf("%w: %w", errOutput, w.err)
+	if w.Err != nil {
+		return fmt.Errorf("%w: %w", errOutput, w.Err)
 	}
 	return nil
 }

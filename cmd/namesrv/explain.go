@@ -14,6 +14,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/admin/explain"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/settings"
 	"namesrv/internal/visible"
 )
@@ -35,7 +36,7 @@ func topicExplainCommand() *cli.Command {
 		Name: "explain", Usage: "say whether a topic works, and if not, why and since when", ArgsUsage: "TOPIC",
 		Description: "The answer is followed by the route of the topic and its last 20 changes. \"namesrv events --topic\" shows older ones.\n\n" +
 			"Example:\n  namesrv topic explain TopicA",
-		Flags: clientFlags(), Action: printAction(runQuery, explainTopic, explanationText),
+		Flags: kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, explainTopic, explanationText),
 	}
 }
 
@@ -44,7 +45,7 @@ func brokerExplainCommand() *cli.Command {
 		Name: "explain", Usage: "say whether a broker works, and if not, why and since when", ArgsUsage: "NAME",
 		Description: "The answer is followed by the addresses of the broker and its last 20 changes. \"namesrv events --broker\" shows older ones.\n\n" +
 			"Example:\n  namesrv broker explain broker-a",
-		Flags: clientFlags(), Action: printAction(runQuery, explainBroker, explanationText),
+		Flags: kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, explainBroker, explanationText),
 	}
 }
 
@@ -55,7 +56,7 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 		return e, err
 	}
 	e.Events = changes.Events
-	if e.Route, err = client.Route(ctx, topic); isNotFound(err) {
+	if e.Route, err = client.Route(ctx, topic); kit.IsNotFound(err) {
 		topics, err := client.Topics(ctx)
 		if err != nil {
 			return e, err
@@ -119,7 +120,7 @@ func explanationText(w io.Writer, e explanation) {
 		fmt.Fprintln(w, visible.Text(line))
 	}
 	if e.Similar != "" {
-		fmt.Fprintf(w, "A similar name exists: %s\n", cell(e.Similar))
+		fmt.Fprintf(w, "A similar name exists: %s\n", kit.Cell(e.Similar))
 	}
 	if e.Route != nil {
 		fmt.Fprintln(w)

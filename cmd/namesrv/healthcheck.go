@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
 )
 
 func healthcheckCommand() *cli.Command {
@@ -15,7 +16,7 @@ func healthcheckCommand() *cli.Command {
 		Usage: "exit with 0 if a peer is ready, otherwise with 1",
 		Description: "A peer is ready if its client port is open and it has caught up with a leader.\n\n" +
 			"Example:\n  namesrv healthcheck --timeout 2s",
-		Flags:  connectionFlags(defaultTimeout),
+		Flags:  kit.ConnectionFlags(kit.DefaultTimeout),
 		Action: healthcheck,
 	}
 }
@@ -23,15 +24,15 @@ func healthcheckCommand() *cli.Command {
 // healthcheck is the action of "namesrv healthcheck". Its exit code is 1 for every problem of the
 // server, because Docker reserves the other codes.
 func healthcheck(c *cli.Context) error {
-	err := runQuery(c, func(ctx context.Context, client *client.Client) error {
+	err := kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		reasons, err := client.NotReady(ctx)
 		if err == nil && len(reasons) > 0 {
-			err = fmt.Errorf("not ready: %s", joinLines(reasons))
+			err = fmt.Errorf("not ready: %s", kit.JoinLines(reasons))
 		}
 		return err
 	})
-	if err == nil || isUsage(err) {
+	if err == nil || kit.IsUsage(err) {
 		return err
 	}
-	return &exitError{code: exitFailed, err: err}
+	return &kit.ExitError{Code: kit.ExitFailed, Err: err}
 }

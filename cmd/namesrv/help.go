@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"namesrv/cmd/namesrv/internal/kit"
 )
 
 // helpCommand returns the command "help". The help command of the cli library does not list
@@ -28,7 +30,7 @@ func showHelp(c *cli.Context, names []string) error {
 	for _, name := range names {
 		at := slices.IndexFunc(commands, func(command *cli.Command) bool { return command.HasName(name) })
 		if at < 0 {
-			return usagef(c, "unknown command %q%s", name, similarTo(name, commands))
+			return kit.Usagef(c, "unknown command %q%s", name, kit.SimilarTo(name, commands))
 		}
 		commands = commands[at].Subcommands
 	}

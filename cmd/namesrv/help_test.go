@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/urfave/cli/v2"
+
+	"namesrv/cmd/namesrv/internal/kit"
 )
 
 // everyCommand calls a function for each command of the program, including hidden ones. The function gets the command
@@ -26,7 +28,7 @@ func TestEveryHelpTextIsComplete(t *testing.T) {
 	everyCommand(func(command *cli.Command, path []string) {
 		t.Run(strings.Join(path, " "), func(t *testing.T) {
 			got := runProgram(t, append(path, "--help")...)
-			if got.code != exitDone || got.stderr != "" {
+			if got.code != kit.ExitDone || got.stderr != "" {
 				t.Errorf("exit code %d, stderr %q", got.code, got.stderr)
 			}
 			if command.Usage == "" || strings.Contains(command.Usage, "\n") || strings.HasSuffix(command.Usage, ".") {
@@ -41,7 +43,7 @@ func TestEveryHelpTextIsComplete(t *testing.T) {
 			}
 		})
 	})
-	if got := runProgram(t); got.code != exitDone || !strings.Contains(got.stdout, "namesrv server") || !strings.Contains(got.stdout, "Exit codes:") {
+	if got := runProgram(t); got.code != kit.ExitDone || !strings.Contains(got.stdout, "namesrv server") || !strings.Contains(got.stdout, "Exit codes:") {
 		t.Errorf("without arguments: %+v", got)
 	}
 }
@@ -67,10 +69,10 @@ func checkFlag(t *testing.T, flag cli.Flag) {
 // TestOnlyCommonFlagsHaveVariables promises that no environment variable sets a flag such as --force, --replace or
 // --yes. A variable that somebody set for one command would affect others.
 func TestOnlyCommonFlagsHaveVariables(t *testing.T) {
-	common := []string{flagAdmin, flagAdminCA, flagTokenFile, flagTimeout, flagOutput}
+	common := []string{kit.FlagAdmin, kit.FlagAdminCA, kit.FlagTokenFile, kit.FlagTimeout, kit.FlagOutput}
 	more := map[string][]string{"recover": {flagDataDir, flagPeerAdvertise}}
 	everyCommand(func(command *cli.Command, path []string) {
-		if command.Name == serverName {
+		if command.Name == kit.ServerName {
 			return
 		}
 		for _, flag := range command.Flags {

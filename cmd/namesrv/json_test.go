@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/findings"
 	"namesrv/fsm/history"
 )
@@ -136,7 +137,7 @@ func prepareOutputs(t *testing.T) *fakePeer {
 		t.Fatal(err)
 	}
 	for _, args := range []string{"tls ca --dir with-ca", "snapshot save old.save"} {
-		if got := runProgram(t, strings.Fields(args)...); got.code != exitDone {
+		if got := runProgram(t, strings.Fields(args)...); got.code != kit.ExitDone {
 			t.Fatalf("%s: %+v", args, got)
 		}
 	}
@@ -148,7 +149,7 @@ func TestEveryOutputInJSONIsDocumented(t *testing.T) {
 	prepareOutputs(t)
 	var commands []string
 	everyCommand(func(command *cli.Command, path []string) {
-		if flag, _ := flagOf(command, "-o"); flag != nil {
+		if flag, _ := kit.FlagOf(command, "-o"); flag != nil {
 			commands = append(commands, strings.Join(path, " "))
 		}
 	})
@@ -163,7 +164,7 @@ func TestEveryOutputInJSONIsDocumented(t *testing.T) {
 		t.Run(command, func(t *testing.T) {
 			got := runProgram(t, append(strings.Fields(command+" "+outputs[command]), "-o", "json")...)
 			showsProblems := command == "cluster health" || command == "doctor"
-			if !showsProblems && (got.code != exitDone || got.stderr != "") {
+			if !showsProblems && (got.code != kit.ExitDone || got.stderr != "") {
 				t.Fatalf("%+v", got)
 			}
 			want := slices.Sorted(slices.Values(documented[command]))
@@ -196,7 +197,7 @@ func TestFailuresPrintNoJSON(t *testing.T) {
 		}
 		t.Run(command, func(t *testing.T) {
 			got := runProgram(t, append(strings.Fields(command+" "+args), "-o", "json")...)
-			got.oneLine(t, exitNoLeader, "no leader")
+			got.oneLine(t, kit.ExitNoLeader, "no leader")
 		})
 	}
 }

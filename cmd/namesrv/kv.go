@@ -14,6 +14,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/fsm"
 	"namesrv/internal/files"
 	"namesrv/remoting/protocol"
@@ -31,23 +32,23 @@ func kvCommand() *cli.Command {
 			{
 				Name: "get", Usage: "print one value", ArgsUsage: "NAMESPACE KEY",
 				Description: "Example:\n  namesrv kv get ORDER_TOPIC_CONFIG TopicA",
-				Flags:       clientFlags(), Action: printAction(runQuery, kvGet, func(w io.Writer, kv api.KV) { printValue(w, kv.Value) }),
+				Flags:       kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, kvGet, func(w io.Writer, kv api.KV) { kit.PrintValue(w, kv.Value) }),
 			},
 			{
 				Name: "put", Usage: "store a value", ArgsUsage: "NAMESPACE KEY VALUE",
 				Description: "Write \"--\" in front of a value that begins with two hyphens.\n\n" +
 					"Example:\n  namesrv kv put ORDER_TOPIC_CONFIG TopicA broker-a:8",
-				Flags: clientFlags(), Action: changeAction("namesrv kv list", kvPut),
+				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv kv list", kvPut),
 			},
 			{
 				Name: "delete", Usage: "remove a key", ArgsUsage: "NAMESPACE KEY",
 				Description: "The exit code is 1 if the key does not exist.\n\nExample:\n  namesrv kv delete ORDER_TOPIC_CONFIG TopicA",
-				Flags:       clientFlags(), Action: kvDelete,
+				Flags:       kit.ClientFlags(), Action: kvDelete,
 			},
 			{
 				Name: "list", Usage: "print all namespaces, or all keys of one", ArgsUsage: "[NAMESPACE]",
 				Description: "Examples:\n  namesrv kv list\n  namesrv kv list ORDER_TOPIC_CONFIG -o json",
-				Flags:       clientFlags(), Action: kvList,
+				Flags:       kit.ClientFlags(), Action: kvList,
 			},
 		}, kvFileCommands()...),
 	}
@@ -56,7 +57,7 @@ func kvCommand() *cli.Command {
 func kvGet(ctx context.Context, client *client.Client, c *cli.Context) (api.KV, error) {
 	namespace, key := c.Args().Get(0), c.Args().Get(1)
 	kv, err := client.GetKV(ctx, namespace, key)
-	return kv, suggestSimilar(err, key, func() []string {
+	return kv, kit.SuggestSimilar(err, key, func() []string {
 		values, _ := client.ListKV(ctx, namespace) // ignore this error: without the list of keys, the user still gets the original error, but no similar key
 		return slices.Sorted(maps.Keys(values))
 	}, "namesrv kv list "+namespace)
@@ -64,28 +65,28 @@ func kvGet(ctx context.Context, client *client.Client, c *cli.Context) (api.KV, 
 
 func kvPut(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	kv := api.KV{Namespace: c.Args().Get(0), Key: c.Args().Get(1), Value: c.Args().Get(2)}
-	return kv, fmt.Sprintf("stored %s in %s", cell(kv.Key), cell(kv.Namespace)), client.PutKV(ctx, kv.Namespace, kv.Key, kv.Value)
+	return kv, fmt.Sprintf("stored %s in %s", kit.Cell(kv.Key), kit.Cell(kv.Namespace)), client.PutKV(ctx, kv.Namespace, kv.Key, kv.Value)
 }
 
 func kvDelete(c *cli.Context) error {
 	args := c.Args().Slice()
-	return runChange(c, func(ctx context.Context, client *client.Client) error {
+	return kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
 		if err := client.DeleteKV(ctx, args[0], args[1]); err != nil {
-			return suggestList(err, "namesrv kv list "+args[0])
+			return kit.SuggestList(err, "namesrv kv list "+args[0])
 		}
 		deleted := map[string]any{"namespace": args[0], "key": args[1], "deleted": true}
-		return show(c, deleted, func(w io.Writer) { fmt.Fprintf(w, "deleted %s from %s\n", cell(args[1]), cell(args[0])) })
+		return kit.Show(c, deleted, func(w io.Writer) { fmt.Fprintf(w, "deleted %s from %s\n", kit.Cell(args[1]), kit.Cell(args[0])) })
 	})
 }
 
 // kvList prints all keys of a namespace, or all namespaces with the number of their keys.
 func kvList(c *cli.Context) error {
 	if c.Args().Present() {
-		return listAction(func(client *client.Client, ctx context.Context) (map[string]string, error) {
+		return kit.ListAction(func(client *client.Client, ctx context.Context) (map[string]string, error) {
 			return client.ListKV(ctx, c.Args().First())
 		}, func(w io.Writer, values map[string]string) { mapTable(w, []string{"KEY", "VALUE"}, values) })(c)
 	}
-	return listAction(func(client *client.Client, ctx context.Context) (map[string]int, error) {
+	return kit.ListAction(func(client *client.Client, ctx context.Context) (map[string]int, error) {
 		all, err := client.AllKV(ctx)
 		keys := make(map[string]int, len(all))
 		for namespace, values := range all {
@@ -100,11 +101,11 @@ func mapTable[V any](w io.Writer, heading []string, values map[string]V) {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		rows = append(rows, []string{key, fmt.Sprint(values[key])})
 	}
-	printColumns(w, heading, rows)
+	kit.PrintColumns(w, heading, rows)
 }
 
 func countedKeys(keys, namespaces int) string {
-	return quantity(keys, "key", "keys") + " of " + quantity(namespaces, "namespace", "namespaces")
+	return kit.Quantity(keys, "key", "keys") + " of " + kit.Quantity(namespaces, "namespace", "namespaces")
 }
 
 // kvFileCommands returns the commands that import and export all KV entries in the file format of
@@ -115,12 +116,12 @@ func kvFileCommands() []*cli.Command {
 			Name: "import", Usage: "store all keys of a stock kvConfig.json", ArgsUsage: "FILE",
 			Description: "Stored keys that are not in the file stay. If one key of the file cannot be stored, nothing is imported.\n\n" +
 				"Example:\n  namesrv kv import kvConfig.json",
-			Flags: clientFlags(), Action: kvImport,
+			Flags: kit.ClientFlags(), Action: kvImport,
 		},
 		{
 			Name: "export", Usage: "write all keys to a file in the format of the stock kvConfig.json", ArgsUsage: "FILE",
 			Description: "An existing FILE is replaced if it is a regular file.\n\nExample:\n  namesrv kv export kvConfig.json",
-			Flags:       clientFlags(), Action: kvExport,
+			Flags:       kit.ClientFlags(), Action: kvExport,
 		},
 	}
 }
@@ -132,7 +133,7 @@ func kvImport(c *cli.Context) error {
 		return fmt.Errorf("%s: nothing was changed: %w", args[0], err)
 	}
 	for stored, e := range entries {
-		err := runChange(c, func(ctx context.Context, client *client.Client) error { // --timeout applies to each key, not to the whole import
+		err := kit.RunChange(c, func(ctx context.Context, client *client.Client) error { // --timeout applies to each key, not to the whole import
 			return client.PutKV(ctx, e.Namespace, e.Key, e.Value)
 		})
 		if err != nil {
@@ -140,7 +141,7 @@ func kvImport(c *cli.Context) error {
 		}
 	}
 	shown := map[string]any{"file": args[0], "keys": len(entries), "namespaces": len(tables)}
-	return show(c, shown, func(w io.Writer) { fmt.Fprintf(w, "stored %s\n", countedKeys(len(entries), len(tables))) })
+	return kit.Show(c, shown, func(w io.Writer) { fmt.Fprintf(w, "stored %s\n", countedKeys(len(entries), len(tables))) })
 }
 
 // readKVFile reads a kvConfig.json of the Apache name server. It returns an error if any entry is invalid, because an
@@ -188,7 +189,7 @@ func nameOf(e api.KV) string {
 // importStopped returns the error for an incomplete import of KV entries. The message says how many
 // entries were stored and whether to repeat the import.
 func importStopped(stored int, entries []api.KV, err error) error {
-	if isUsage(err) {
+	if kit.IsUsage(err) {
 		return err
 	}
 	repeat := ""
@@ -197,15 +198,15 @@ func importStopped(stored int, entries []api.KV, err error) error {
 			repeat = ", run the import again to store all"
 		}
 	}
-	return fmt.Errorf("%d of %s stored%s: %s: %w", stored, quantity(len(entries), "key is", "keys are"), repeat, nameOf(entries[stored]), err)
+	return fmt.Errorf("%d of %s stored%s: %s: %w", stored, kit.Quantity(len(entries), "key is", "keys are"), repeat, nameOf(entries[stored]), err)
 }
 
 func kvExport(c *cli.Context) error {
-	file, err := outputArgument(c)
+	file, err := kit.OutputArgument(c)
 	if err != nil {
 		return err
 	}
-	return runQuery(c, func(ctx context.Context, client *client.Client) error {
+	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		all, err := client.AllKV(ctx)
 		if err != nil {
 			return err
@@ -222,6 +223,6 @@ func kvExport(c *cli.Context) error {
 			keys += len(table)
 		}
 		shown := map[string]any{"file": file, "keys": keys, "namespaces": len(all)}
-		return show(c, shown, func(w io.Writer) { fmt.Fprintf(w, "wrote %s\n", countedKeys(keys, len(all))) })
+		return kit.Show(c, shown, func(w io.Writer) { fmt.Fprintf(w, "wrote %s\n", countedKeys(keys, len(all))) })
 	})
 }

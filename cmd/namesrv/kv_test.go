@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/fsm"
 )
 
@@ -30,7 +31,7 @@ func TestImportIsCheckedWhole(t *testing.T) {
 			p := servePeer(t, "")
 			p.kv = map[string]map[string]string{}
 			got := runProgram(t, "kv", "import", writeFile(t, tc.file))
-			got.oneLine(t, exitFailed, append(tc.want, "nothing was changed")...)
+			got.oneLine(t, kit.ExitFailed, append(tc.want, "nothing was changed")...)
 			if strings.Contains(got.stderr, "again") || len(got.stderr) > 1000 {
 				t.Errorf("%.2000s", got.stderr)
 			}
@@ -48,8 +49,8 @@ func TestImportSaysWhetherToTryAgain(t *testing.T) {
 		code  int
 		again bool
 	}{
-		"no leader": {api.ErrNoLeader, exitNoLeader, true},
-		"refused":   {&api.Error{Kind: api.KindRefused, Message: "refused"}, exitFailed, false},
+		"no leader": {api.ErrNoLeader, kit.ExitNoLeader, true},
+		"refused":   {&api.Error{Kind: api.KindRefused, Message: "refused"}, kit.ExitFailed, false},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -61,7 +62,7 @@ func TestImportSaysWhetherToTryAgain(t *testing.T) {
 			}
 		})
 	}
-	runProgram(t, "kv", "import", "--timeout", "0s", file).oneLine(t, exitUsage, "--timeout")
+	runProgram(t, "kv", "import", "--timeout", "0s", file).oneLine(t, kit.ExitUsage, "--timeout")
 }
 
 // TestCheckKVKnowsTheLogLimit checks an entry whose key and value are each short enough, but are together too large for

@@ -8,6 +8,8 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"namesrv/cmd/namesrv/internal/kit"
 )
 
 func main() {
@@ -16,7 +18,7 @@ func main() {
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	go watchSignals(signals, stopTimeout(os.Args), stop, func() {
 		fmt.Fprintln(os.Stderr, "namesrv: interrupted")
-		os.Exit(exitFailed)
+		os.Exit(kit.ExitFailed)
 	})
 	os.Exit(run(ctx, os.Args, os.Stdin, os.Stdout, os.Stderr))
 }
@@ -30,7 +32,7 @@ const interruptTimeout = 200 * time.Millisecond
 // The result 0 means that there is no limit. Servers have no limit, because they need time to transfer leadership and
 // to answer requests in progress.
 func stopTimeout(args []string) time.Duration {
-	if command, _, _, _ := find(newApp(nil, nil, nil).Commands, args); command != nil && command.Name == serverName {
+	if command, _, _, _ := kit.Find(newApp(nil, nil, nil).Commands, args); command != nil && command.Name == kit.ServerName {
 		return 0
 	}
 	return interruptTimeout
@@ -55,5 +57,5 @@ func watchSignals(signals <-chan os.Signal, timeout time.Duration, stop, kill fu
 // run executes a command line and returns the exit code. args[0] is the name of the program.
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	app := newApp(stdin, stdout, stderr)
-	return reportError(stderr, app.RunContext(ctx, arrange(app.Commands, args)))
+	return kit.ReportError(stderr, app.RunContext(ctx, kit.Arrange(app.Commands, args)))
 }

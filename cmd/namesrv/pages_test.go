@@ -12,6 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/urfave/cli/v2"
+
+	"namesrv/cmd/namesrv/internal/kit"
 )
 
 // indexPage is the file name of the page that lists all commands and exit codes. Each other page
@@ -73,7 +75,7 @@ func createPages(app *cli.App) map[string]string {
 func index(app *cli.App) string {
 	var page strings.Builder
 	description, examples := splitExamples(app.Description)
-	fmt.Fprintf(&page, "# %s\n\n%s.\n\n%s\n", app.Name, capitalize(app.Usage), strings.TrimSpace(strings.TrimSuffix(description, exitCodeText())))
+	fmt.Fprintf(&page, "# %s\n\n%s.\n\n%s\n", app.Name, capitalize(app.Usage), strings.TrimSpace(strings.TrimSuffix(description, kit.ExitCodeText())))
 	writeExamples(&page, examples)
 	page.WriteString("\n| command | |\n|---|---|\n")
 	for _, command := range app.Commands {
@@ -86,8 +88,8 @@ func index(app *cli.App) string {
 		}
 	}
 	page.WriteString("\n## Exit codes\n\n| code | meaning |\n|---|---|\n")
-	for _, e := range exitCodes() {
-		fmt.Fprintf(&page, "| %d | %s |\n", e.code, e.meaning)
+	for _, e := range kit.ExitCodes() {
+		fmt.Fprintf(&page, "| %d | %s |\n", e.Code, e.Meaning)
 	}
 	page.WriteString("\n`-o json` prints one JSON value; [json.md](json.md) describes each.\n")
 	return page.String()

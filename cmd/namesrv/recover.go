@@ -12,6 +12,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/cluster/disk"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/format1"
 	"namesrv/fsm"
 	"namesrv/internal/hostport"
@@ -39,11 +40,11 @@ func recoverCommand() *cli.Command {
 			"the entry.\n\n" +
 			"Examples:\n  namesrv recover --data-dir /var/lib/namesrv\n  namesrv recover --data-dir /var/lib/namesrv --yes\n" +
 			"  namesrv recover --data-dir /var/lib/namesrv --skip 1234 --yes",
-		Flags: append(withEnvironment([]cli.Flag{
+		Flags: append(kit.WithEnvironment([]cli.Flag{
 			&cli.StringFlag{Name: flagDataDir, Usage: "`DIR` with the data of the remaining peer"},
 			&cli.StringFlag{Name: flagPeerAdvertise, Usage: "`HOST:PORT` at which other peers reach this one", DefaultText: "as before"},
 		}), &cli.StringSliceFlag{Name: flagSkip, Usage: "remove the log entry at `INDEX`; may be repeated"},
-			&cli.BoolFlag{Name: flagYes, Usage: "rebuild the cluster"}, outputFlag()),
+			&cli.BoolFlag{Name: flagYes, Usage: "rebuild the cluster"}, kit.OutputFlag()),
 		Action: recoverGroup,
 	}
 }
@@ -51,7 +52,7 @@ func recoverCommand() *cli.Command {
 func recoverGroup(c *cli.Context) error {
 	dir, advertise := strings.TrimSpace(c.String(flagDataDir)), strings.TrimSpace(c.String(flagPeerAdvertise))
 	if dir == "" {
-		return usagef(c, "--data-dir is missing")
+		return kit.Usagef(c, "--data-dir is missing")
 	}
 	if advertise != "" {
 		address, err := hostport.Parse(advertise)
@@ -59,12 +60,12 @@ func recoverGroup(c *cli.Context) error {
 			err = address.CheckReachable()
 		}
 		if err != nil {
-			return usagef(c, "--peer-advertise: %v", err)
+			return kit.Usagef(c, "--peer-advertise: %v", err)
 		}
 	}
 	skip, err := parseIndexes(c.StringSlice(flagSkip))
 	if err != nil {
-		return usagef(c, "--skip: %v", err)
+		return kit.Usagef(c, "--skip: %v", err)
 	}
 	run := format1.Survey
 	if c.Bool(flagYes) {
@@ -75,7 +76,7 @@ func recoverGroup(c *cli.Context) error {
 	if err != nil {
 		return explainRecover(err)
 	}
-	return show(c, found, func(w io.Writer) { surveyTable(w, found) })
+	return kit.Show(c, found, func(w io.Writer) { surveyTable(w, found) })
 }
 
 func explainRecover(err error) error {
@@ -92,8 +93,8 @@ func surveyTable(w io.Writer, s cluster.Survey) {
 		{"member", s.MemberID},
 		{"cluster", s.Cluster},
 		{"members", strings.Join(s.Members, " ")},
-		{"last term", number(s.LastTerm)},
-		{"last index", number(s.LastIndex)},
+		{"last term", kit.Number(s.LastTerm)},
+		{"last index", kit.Number(s.LastIndex)},
 	}
 	if s.Format != disk.Format && s.NewCluster == "" {
 		rows = append(rows, []string{"format", fmt.Sprintf("%d: --yes converts it to format %d", s.Format, disk.Format)})
@@ -105,19 +106,19 @@ func surveyTable(w io.Writer, s cluster.Survey) {
 		rows = append(rows, []string{"new cluster", s.NewCluster})
 	}
 	rows = append(rows, entryRows(s.Entries)...)
-	printColumns(w, nil, rows)
+	kit.PrintColumns(w, nil, rows)
 	if s.NewCluster == "" {
 		fmt.Fprintf(w, "\nNothing was changed. Compare the last term and the last index with those of every other remaining peer. To rebuild the cluster from this one:\n"+
 			"  namesrv recover --data-dir %s%s --yes\n", s.DataDir, skipFlags(s.Entries))
 		return
 	}
 	fmt.Fprintf(w, "\n%s is now a cluster by itself. Start it as before. For every other peer, empty its data directory, start it as\n"+
-		"before, and run on %s:\n  namesrv cluster join ID PEER_ADDR\n", cell(s.NodeID), cell(s.NodeID))
+		"before, and run on %s:\n  namesrv cluster join ID PEER_ADDR\n", kit.Cell(s.NodeID), kit.Cell(s.NodeID))
 }
 
 func entryRows(entries []cluster.Entry) (rows [][]string) {
 	for _, e := range entries {
-		rows = append(rows, []string{"log entry " + number(e.Index), fmt.Sprintf("%s, %d bytes, term %d", e.What, e.Bytes, e.Term)})
+		rows = append(rows, []string{"log entry " + kit.Number(e.Index), fmt.Sprintf("%s, %d bytes, term %d", e.What, e.Bytes, e.Term)})
 		if e.Problem != "" {
 			rows = append(rows, []string{"  cannot be applied", e.Problem})
 		}

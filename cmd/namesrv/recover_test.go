@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/cluster"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/fsm"
 	"namesrv/nameserver"
 )
@@ -50,18 +51,18 @@ func openMember(t *testing.T, dir string) *cluster.Node {
 func TestRecoverCommand(t *testing.T) {
 	dir := t.TempDir()
 	node := openMember(t, dir)
-	runProgram(t, "recover", "--data-dir", dir, "--yes").oneLine(t, exitFailed, "in use", "stop the peer first", "nothing was changed")
+	runProgram(t, "recover", "--data-dir", dir, "--yes").oneLine(t, kit.ExitFailed, "in use", "stop the peer first", "nothing was changed")
 	old := node.Status().UUID
 	if err := node.Close(); err != nil {
 		t.Fatal(err)
 	}
 	survey := runProgram(t, "recover", "--data-dir", dir)
-	if survey.code != exitDone || !strings.Contains(survey.stdout, "last term") || !strings.Contains(survey.stdout, "namesrv recover --data-dir "+dir+" --yes") {
+	if survey.code != kit.ExitDone || !strings.Contains(survey.stdout, "last term") || !strings.Contains(survey.stdout, "namesrv recover --data-dir "+dir+" --yes") {
 		t.Errorf("without --yes: %+v", survey)
 	}
 	var done cluster.Survey
 	got := runProgram(t, "recover", "--data-dir", dir, "--yes", "-o", "json")
-	if err := json.Unmarshal([]byte(got.stdout), &done); err != nil || got.code != exitDone || done.Cluster != old || done.NewCluster == "" || done.NewCluster == old {
+	if err := json.Unmarshal([]byte(got.stdout), &done); err != nil || got.code != kit.ExitDone || done.Cluster != old || done.NewCluster == "" || done.NewCluster == old {
 		t.Fatalf("%+v, %v", got, err)
 	}
 	node = openMember(t, dir)
@@ -69,13 +70,13 @@ func TestRecoverCommand(t *testing.T) {
 		t.Errorf("cluster %s, want %s", uuid, done.NewCluster)
 	}
 	node.Close()
-	if got := runProgram(t, "recover", "--data-dir", dir, "--yes", "--peer-advertise", "ns1:9875"); got.code != exitDone || !strings.Contains(got.stdout, "namesrv cluster join ID PEER_ADDR") {
+	if got := runProgram(t, "recover", "--data-dir", dir, "--yes", "--peer-advertise", "ns1:9875"); got.code != kit.ExitDone || !strings.Contains(got.stdout, "namesrv cluster join ID PEER_ADDR") {
 		t.Errorf("the next step: %+v", got)
 	}
 }
 
 func TestRecoverCommandFails(t *testing.T) {
-	runProgram(t, "recover").oneLine(t, exitUsage, "--data-dir is missing")
-	runProgram(t, "recover", "--data-dir", t.TempDir(), "--yes").oneLine(t, exitFailed, "nothing to recover")
-	runProgram(t, "recover", "--data-dir", t.TempDir(), "--peer-advertise", "0.0.0.0:1").oneLine(t, exitUsage, "--peer-advertise")
+	runProgram(t, "recover").oneLine(t, kit.ExitUsage, "--data-dir is missing")
+	runProgram(t, "recover", "--data-dir", t.TempDir(), "--yes").oneLine(t, kit.ExitFailed, "nothing to recover")
+	runProgram(t, "recover", "--data-dir", t.TempDir(), "--peer-advertise", "0.0.0.0:1").oneLine(t, kit.ExitUsage, "--peer-advertise")
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/rocketmq"
 )
 
@@ -106,7 +107,7 @@ func scriptBroker(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 func scriptSaysOnce(ts *testscript.TestScript, _ bool, words []string) {
-	result{code: exitFailed, stderr: ts.ReadFile("stderr")}.oneLine(scriptT{ts}, exitFailed, words...)
+	result{code: kit.ExitFailed, stderr: ts.ReadFile("stderr")}.oneLine(scriptT{ts}, kit.ExitFailed, words...)
 }
 
 // scriptT lets test scripts call result.oneLine. If oneLine reports an error, the running script fails.

@@ -1,20 +1,12 @@
 package main
 
 import (
-	"bytes"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-	"github.com/urfave/cli/v2"
-
-	"namesrv/internal/settings"
-	"namesrv/nameserver"
-	"namesrv/remoting/protocol"
-	"namesrv/server"
+	"namesrv/cmd/namesrv/internal/kit"
 )
 
 // writeFile creates a temporary file and returns its path.
@@ -25,112 +17,6 @@ func writeFile(t *testing.T, text string) string {
 		t.Fatal(err)
 	}
 	return path
-}
-
-// configOf returns the configuration that "namesrv server" derives from the given command line
-// arguments.
-func configOf(t *testing.T, args ...string) (*server.Config, error) {
-	t.Helper()
-	var cfg *server.Config
-	var out bytes.Buffer
-	app := newApp(strings.NewReader(""), &out, &out)
-	app.Command(serverName).Action = func(c *cli.Context) (err error) {
-		cfg, err = loadConfig(c)
-		return err
-	}
-	err := app.RunContext(t.Context(), append([]string{"namesrv", serverName}, args...))
-	return cfg, err
-}
-
-func mustConfig(t *testing.T, args ...string) *server.Config {
-	t.Helper()
-	cfg, err := configOf(t, args...)
-	if err != nil {
-		t.Fatalf("load %v: %v", args, err)
-	}
-	return cfg
-}
-
-// valueIn returns the value of a setting as "namesrv config get" prints it.
-func valueIn(cfg *server.Config, name string) string {
-	value, _ := cfg.Settings.Value(name)
-	return value
-}
-
-func TestDefaultsMakeACompleteServer(t *testing.T) {
-	t.Setenv("HOME", "/home/u")
-	host, err := os.Hostname()
-	if err != nil {
-		t.Fatal(err)
-	}
-	cfg := mustConfig(t)
-	got := []any{cfg.NodeID, cfg.NodeIDGiven, cfg.DataDir, cfg.Listen.String(), cfg.Advertise.String(), cfg.PeerListen.String(),
-		cfg.PeerAdvertise.String(), cfg.AdminListen.String(), cfg.AdminAdvertise.String(), cfg.BootstrapExpect, len(cfg.Join),
-		cfg.WAN, cfg.LocalReads, cfg.WithoutLeader, valueIn(cfg, settings.LogLevel), valueIn(cfg, settings.LogJSON), cfg.Serialize, cfg.Settings.Text(settings.KVConfigPath)}
-	want := []any{host, false, "/home/u/namesrv/raft", "0.0.0.0:9876", host + ":9876", "127.0.0.1:9875",
-		"127.0.0.1:9875", "127.0.0.1:9874", "127.0.0.1:9874", server.Standalone, 0,
-		false, false, nameserver.AnswerRoutes, "info", "false", protocol.JSON, "/home/u/namesrv/kvConfig.json"}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("defaults (-want +got):\n%s", diff)
-	}
-}
-
-func TestPrecedence(t *testing.T) {
-	file := writeFile(t, "listenPort=1001\nbindAddress=127.0.0.2\nnodeId=from-file\nlogJson=true\nraftProfile=wan\njoin=a:1, b:1\nbootstrapExpect=0\npeerSecretFile=peer.secret\n")
-	cfg := mustConfig(t, "-c", file)
-	if got := cfg.Listen.String() + " " + cfg.NodeID + " " + valueIn(cfg, settings.RaftProfile) + " " + fmt.Sprint(cfg.Join); got != "127.0.0.2:1001 from-file wan [a:1 b:1]" {
-		t.Errorf("from the file: %s", got)
-	}
-	if valueIn(cfg, settings.LogJSON) != "true" || !cfg.WAN || !cfg.NodeIDGiven || cfg.BootstrapExpect != 0 {
-		t.Errorf("from the file: %+v", cfg)
-	}
-
-	t.Setenv("NAMESRV_LISTEN", "127.0.0.3:1002")
-	t.Setenv("NAMESRV_NODE_ID", "from-env")
-	t.Setenv("NAMESRV_JOIN", "")
-	t.Setenv("NAMESRV_LOG_JSON", "false")
-	t.Setenv("NAMESRV_CONFIG_FILE", file)
-	cfg = mustConfig(t)
-	if got := cfg.Listen.String() + " " + cfg.NodeID + " " + valueIn(cfg, settings.RaftProfile) + " " + fmt.Sprint(cfg.Join); got != "127.0.0.3:1002 from-env wan [a:1 b:1]" {
-		t.Errorf("environment over file: %s", got)
-	}
-	if valueIn(cfg, settings.LogJSON) != "false" {
-		t.Error("NAMESRV_LOG_JSON=false does not win over the file")
-	}
-
-	cfg = mustConfig(t, "--listen", ":1003", "--node-id", "from-flag")
-	if got := cfg.Listen.String() + " " + cfg.NodeID; got != "0.0.0.0:1003 from-flag" {
-		t.Errorf("flag over environment: %s", got)
-	}
-	shown := string(cfg.Settings.Render())
-	for _, line := range []string{"bindAddress=0.0.0.0", "listenPort=1003", "nodeId=from-flag", "raftProfile=wan", "configStorePath=" + file} {
-		if !strings.Contains("\n"+shown, "\n"+line+"\n") {
-			t.Errorf("the shown settings lack %s:\n%s", line, shown)
-		}
-	}
-}
-
-func TestPeersOfAGroup(t *testing.T) {
-	list := "ns1:9875,NS2:9875,[2001:db8::3]:9875"
-	cfg := mustConfig(t, "--bootstrap-expect", "3", "--join", list, "--peer-advertise", "ns2:9875",
-		"--admin-listen", "0.0.0.0:9874", "--admin-token-file", "token", "--advertise", "ns2:9876", "--peer-secret-file", "peer.secret")
-	if cfg.PeerListen.String() != "0.0.0.0:9875" || cfg.BootstrapExpect != 3 || len(cfg.Join) != 3 {
-		t.Errorf("a peer of three: %+v", cfg)
-	}
-	for name, args := range map[string][]string{
-		"waiting":           {"--bootstrap-expect", "0", "--peer-secret-file", "peer.secret"},
-		"asking":            {"--bootstrap-expect", "0", "--join", "ns1:9875", "--peer-secret-file", "peer.secret"},
-		"on loopback":       {"--bootstrap-expect", "0", "--peer-listen", "127.0.0.1:9875"},
-		"with certificates": {"--bootstrap-expect", "0", "--peer-ca", "ca.pem", "--peer-cert", "n1.pem", "--peer-key", "n1-key.pem"},
-		"one that may grow": {"--bootstrap-expect", "1", "--peer-network-trusted"},
-		"one, spelt out":    {"--bootstrap-expect", "1", "--join", "ns1:9875", "--peer-advertise", "ns1:9875", "--peer-network-trusted"},
-		"any free ports":    {"--listen", "127.0.0.1:0", "--peer-listen", "127.0.0.1:0", "--admin-listen", "127.0.0.1:0"},
-		"one port each":     {"--listen", "127.0.0.1:99", "--peer-listen", "127.0.0.2:99"},
-	} {
-		if _, err := configOf(t, args...); err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
-	}
 }
 
 func TestServerRefuses(t *testing.T) {
@@ -182,7 +68,7 @@ func TestServerRefuses(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			runProgram(t, append([]string{"server"}, tc.args...)...).oneLine(t, exitFailed, tc.parts...)
+			runProgram(t, append([]string{"server"}, tc.args...)...).oneLine(t, kit.ExitFailed, tc.parts...)
 		})
 	}
 }
@@ -190,18 +76,18 @@ func TestServerRefuses(t *testing.T) {
 func TestServerRefusesItsEnvironment(t *testing.T) {
 	t.Run("serialization", func(t *testing.T) {
 		t.Setenv("ROCKETMQ_SERIALIZE_TYPE", "XML")
-		runProgram(t, "server").oneLine(t, exitFailed, "ROCKETMQ_SERIALIZE_TYPE", "JSON, ROCKETMQ")
+		runProgram(t, "server").oneLine(t, kit.ExitFailed, "ROCKETMQ_SERIALIZE_TYPE", "JSON, ROCKETMQ")
 	})
 	t.Run("no home", func(t *testing.T) {
 		t.Setenv("HOME", "")
-		runProgram(t, "server").oneLine(t, exitFailed, "--data-dir")
+		runProgram(t, "server").oneLine(t, kit.ExitFailed, "--data-dir")
 	})
 }
 
 func TestPrintConfig(t *testing.T) {
 	file := writeFile(t, "socksProxyConfig = hello\r\norderMessageEnable=TRUE\r\n")
 	got := runProgram(t, "server", "-p", "-c", file, "-n", "ignored:9876")
-	if got.code != exitDone {
+	if got.code != kit.ExitDone {
 		t.Fatalf("exit code %d: %s", got.code, got.stderr)
 	}
 	for _, line := range []string{"listenPort=9876", "socksProxyConfig=hello", "orderMessageEnable=true", "bindAddress=0.0.0.0"} {
@@ -223,12 +109,12 @@ func TestUnknownVariables(t *testing.T) {
 	} {
 		t.Setenv(name, value)
 	}
-	if got := runProgram(t, "server", "--check"); got.code != exitDone || got.stdout != "the settings are valid\n" {
+	if got := runProgram(t, "server", "--check"); got.code != kit.ExitDone || got.stdout != "the settings are valid\n" {
 		t.Errorf("%+v", got)
 	}
 	t.Setenv("NAMESRV_DATADIR", "x")
 	t.Setenv("NAMESRV_PORT", "9876")
-	runProgram(t, "server", "--check").oneLine(t, exitFailed, "unknown variable NAMESRV_DATADIR", "did you mean NAMESRV_DATA_DIR?", "unknown variable NAMESRV_PORT")
+	runProgram(t, "server", "--check").oneLine(t, kit.ExitFailed, "unknown variable NAMESRV_DATADIR", "did you mean NAMESRV_DATA_DIR?", "unknown variable NAMESRV_PORT")
 }
 
 func TestCheck(t *testing.T) {
@@ -249,7 +135,7 @@ func TestCheck(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "data")
-			runProgram(t, append([]string{"server", "--check", "--data-dir", dir}, tc.args...)...).oneLine(t, exitFailed, tc.part)
+			runProgram(t, append([]string{"server", "--check", "--data-dir", dir}, tc.args...)...).oneLine(t, kit.ExitFailed, tc.part)
 			if _, err := os.Stat(dir); err == nil {
 				t.Error("the data directory was created")
 			}
@@ -257,26 +143,8 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestVariable(t *testing.T) {
-	for flag, want := range map[string]string{"node-id": "NAMESRV_NODE_ID", "configFile": "NAMESRV_CONFIG_FILE", "join": "NAMESRV_JOIN"} {
-		if got := envVariable(flag); got != want {
-			t.Errorf("variable(%s) = %s, want %s", flag, got, want)
-		}
-	}
-}
-
-func TestTLSProperties(t *testing.T) {
-	file := writeFile(t, "tls.server.certPath=c-of-file\ntls.server.keyPath=k-of-file\n")
-	cfg := mustConfig(t, "-c", file, "-D", "tls.server.certPath=c,of,flag", "-D=tls.server.keyPassword=p=of=flag")
-	for name, want := range map[string]string{"tls.server.certPath": "c,of,flag", "tls.server.keyPath": "k-of-file", "tls.server.keyPassword": "p=of=flag"} {
-		if got := valueIn(cfg, name); got != want {
-			t.Errorf("%s=%s, want %s", name, got, want)
-		}
-	}
-	if shown := string(cfg.Settings.Render()); strings.Contains(shown, "assword") || !strings.Contains(shown, "tls.server.certPath=c,of,flag\n") {
-		t.Errorf("shown:\n%s", shown)
-	}
+func TestServerRefusesProperties(t *testing.T) {
 	for _, value := range []string{"tls.server.mode", "tls.server.modus=x", "listenPort=1", "=x"} {
-		runProgram(t, "server", "-D", value).oneLine(t, exitFailed, `-D "`+strings.SplitN(value, "=", 2)[0])
+		runProgram(t, "server", "-D", value).oneLine(t, kit.ExitFailed, `-D "`+strings.SplitN(value, "=", 2)[0])
 	}
 }

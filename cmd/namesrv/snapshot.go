@@ -17,6 +17,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/format1"
 	"namesrv/fsm"
 	"namesrv/internal/files"
@@ -36,12 +37,12 @@ func snapshotCommand() *cli.Command {
 				Description: "Any peer can be asked. The backup includes everything that was committed before. An existing file of\n" +
 					"that name is replaced. Anything else than a regular file is refused.\n\n" +
 					"Example:\n  namesrv snapshot save /var/backups/namesrv.save",
-				Flags: clientFlagsWithin(snapshotTimeout), Action: snapshotSave,
+				Flags: kit.ClientFlagsWithin(snapshotTimeout), Action: snapshotSave,
 			},
 			{
 				Name: "inspect", Usage: "check a backup and print what is in it; needs no server", ArgsUsage: "FILE",
 				Description: "Example:\n  namesrv snapshot inspect /var/backups/namesrv.save",
-				Flags:       []cli.Flag{outputFlag()}, Action: snapshotInspect,
+				Flags:       []cli.Flag{kit.OutputFlag()}, Action: snapshotInspect,
 			},
 			{
 				Name: "restore", Usage: "replace topics, brokers, KV and shared settings by those of a backup", ArgsUsage: "FILE",
@@ -49,7 +50,7 @@ func snapshotCommand() *cli.Command {
 					"changed since the backup. Brokers that are gone expire after their timeout and 30 seconds. Exit code 4 means that\n" +
 					"the outcome is unknown: run the same command again.\n\n" +
 					"Example:\n  namesrv snapshot restore /var/backups/namesrv.save",
-				Flags: clientFlagsWithin(snapshotTimeout,
+				Flags: kit.ClientFlagsWithin(snapshotTimeout,
 					&cli.BoolFlag{Name: flagForce, Usage: "restore a backup of another cluster too"}),
 				Action: snapshotRestore,
 			},
@@ -57,35 +58,35 @@ func snapshotCommand() *cli.Command {
 				Name: "status", Hidden: true, Usage: "show which restore took effect last, and which one the peer is working on",
 				Description: "The last restore comes from the history of changes, so every peer knows it until the history is full. A KV table\n" +
 					"that is too large for one log entry follows key by key, and can be incomplete if that restore has failed.\n\nExample:\n  namesrv snapshot status",
-				Flags: clientFlags(), Action: snapshotStatus,
+				Flags: kit.ClientFlags(), Action: snapshotStatus,
 			},
 		},
 	}
 }
 
 func (b *backup) table(w io.Writer) {
-	printColumns(w, nil, [][]string{
+	kit.PrintColumns(w, nil, [][]string{
 		{"file", b.File},
-		{"size", number(b.Size)},
+		{"size", kit.Number(b.Size)},
 		{"saved", b.Saved.Format(time.RFC3339)},
 		{"cluster", b.Cluster},
-		{"log index", number(b.Index)},
+		{"log index", kit.Number(b.Index)},
 		{"program", b.Program},
-		{"topics", number(b.Topics)},
-		{"queue entries", number(b.QueueEntries)},
-		{"brokers", number(b.Brokers)},
-		{"addresses", number(b.Addresses)},
-		{"namespaces", number(b.Namespaces)},
+		{"topics", kit.Number(b.Topics)},
+		{"queue entries", kit.Number(b.QueueEntries)},
+		{"brokers", kit.Number(b.Brokers)},
+		{"addresses", kit.Number(b.Addresses)},
+		{"namespaces", kit.Number(b.Namespaces)},
 		{"digest", b.Digest},
 	})
 }
 
 func snapshotSave(c *cli.Context) error {
-	file, err := outputArgument(c)
+	file, err := kit.OutputArgument(c)
 	if err != nil {
 		return err
 	}
-	return runQuery(c, func(ctx context.Context, client *client.Client) error {
+	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		data, err := client.SaveSnapshot(ctx)
 		if err != nil {
 			return err
@@ -94,7 +95,7 @@ func snapshotSave(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		return show(c, saved, saved.table)
+		return kit.Show(c, saved, saved.table)
 	})
 }
 
@@ -103,7 +104,7 @@ func snapshotInspect(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return show(c, b, b.table)
+	return kit.Show(c, b, b.table)
 }
 
 func snapshotRestore(c *cli.Context) error {
@@ -111,7 +112,7 @@ func snapshotRestore(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w; nothing was changed", err)
 	}
-	return runChange(c, func(ctx context.Context, peer *client.Client) error {
+	return kit.RunChange(c, func(ctx context.Context, peer *client.Client) error {
 		id := rand.Text()
 		restored, err := peer.Restore(ctx, b.data, client.RestoreOptions{ID: id, Cluster: b.Cluster, Force: c.Bool(flagForce)})
 		if err != nil {
@@ -124,9 +125,9 @@ func snapshotRestore(c *cli.Context) error {
 func (b *backup) showRestored(c *cli.Context, restored api.Restored) error {
 	shown := map[string]any{"file": b.File, "id": restored.ID, "addresses": restored.Addresses, "topics": b.Topics,
 		"namespaces": b.Namespaces, "keys": b.keys, "restored": true, "routes_left_out": restored.RoutesLeftOut}
-	return show(c, shown, func(w io.Writer) {
-		fmt.Fprintf(w, "restored %s: %s, %s, %s\n", cell(b.File), quantity(b.Topics, "topic", "topics"),
-			quantity(restored.Addresses, "broker address", "broker addresses"), countedKeys(b.keys, b.Namespaces))
+	return kit.Show(c, shown, func(w io.Writer) {
+		fmt.Fprintf(w, "restored %s: %s, %s, %s\n", kit.Cell(b.File), kit.Quantity(b.Topics, "topic", "topics"),
+			kit.Quantity(restored.Addresses, "broker address", "broker addresses"), countedKeys(b.keys, b.Namespaces))
 		if restored.RoutesLeftOut {
 			fmt.Fprintln(w, "The topics are too large to restore. Brokers that are running register them again within 30 seconds.")
 		}
@@ -144,21 +145,21 @@ func explainRestore(id string, err error) error {
 	}
 	// %v instead of %w hides the type of err. Otherwise, the caller would add its usual advice for this type, which is
 	// wrong for a restore.
-	return &exitError{exitTimeout, fmt.Errorf("it is not known whether the restore took effect (%v): run the same command again; this restore has the ID %s", err, id)}
+	return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("it is not known whether the restore took effect (%v): run the same command again; this restore has the ID %s", err, id)}
 }
 
 // snapshotStatus shows what became of restores. The command exists for scripts of earlier releases.
 func snapshotStatus(c *cli.Context) error {
-	if err := cmp.Or(checkArguments(c), checkOutput(c)); err != nil { // prepare skips hidden commands
+	if err := cmp.Or(checkArguments(c), kit.CheckOutput(c)); err != nil { // prepare skips hidden commands
 		return err
 	}
-	return runQuery(c, func(ctx context.Context, client *client.Client) error {
+	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		state, err := client.RestoreState(ctx)
 		if err != nil {
 			return err
 		}
-		return show(c, state, func(w io.Writer) {
-			printColumns(w, nil, [][]string{{"last restore", state.Restored}, {"under way", state.Running}, {"bytes of it", fmt.Sprint(state.Bytes)}})
+		return kit.Show(c, state, func(w io.Writer) {
+			kit.PrintColumns(w, nil, [][]string{{"last restore", state.Restored}, {"under way", state.Running}, {"bytes of it", fmt.Sprint(state.Bytes)}})
 		})
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"namesrv/access"
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/findings"
 	"namesrv/internal/membership"
 	"namesrv/internal/visible"
@@ -29,12 +30,12 @@ func statusCommand() *cli.Command {
 		Usage: "show peers, brokers, topics and problems at a glance",
 		Description: "The exit code is 0 whenever the peer answers. For scripts, use namesrv cluster health.\n\n" +
 			"Examples:\n  namesrv status --watch\n  namesrv status --admin http://ns1:9874,http://ns2:9874",
-		Flags: clientFlags(&cli.BoolFlag{Name: flagWatch, Aliases: []string{"w"}, Usage: "repeat every two seconds until Ctrl+C"}),
+		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWatch, Aliases: []string{"w"}, Usage: "repeat every two seconds until Ctrl+C"}),
 		Action: func(c *cli.Context) error {
 			if c.Bool(flagWatch) {
 				return watchStatus(c)
 			}
-			return listAction(fetchOverview, overviewTable)(c)
+			return kit.ListAction(fetchOverview, overviewTable)(c)
 		},
 	}
 }
@@ -69,17 +70,17 @@ func fetchOverview(client *client.Client, ctx context.Context) (o overview, err 
 
 func overviewTable(w io.Writer, o overview) {
 	if o.Health.Healthy {
-		fmt.Fprintf(w, "healthy: %s leads\n\n", cell(o.Health.Leader))
+		fmt.Fprintf(w, "healthy: %s leads\n\n", kit.Cell(o.Health.Leader))
 	} else {
-		fmt.Fprintf(w, "unhealthy: %s\n\n", cell(joinLines(o.Health.Reasons)))
+		fmt.Fprintf(w, "unhealthy: %s\n\n", kit.Cell(kit.JoinLines(o.Health.Reasons)))
 	}
 	memberTable(w, o.Peers)
 	fmt.Fprintln(w)
 	if len(o.Brokers) == 0 {
-		fmt.Fprintf(w, "no broker is registered: start brokers with namesrvAddr=%s\n", cell(clientAddresses(o.Peers)))
+		fmt.Fprintf(w, "no broker is registered: start brokers with namesrvAddr=%s\n", kit.Cell(clientAddresses(o.Peers)))
 	} else {
 		brokerTable(w, o.Brokers)
-		fmt.Fprintf(w, "\n%s: see namesrv topic list\n", quantity(o.Topics, "topic", "topics"))
+		fmt.Fprintf(w, "\n%s: see namesrv topic list\n", kit.Quantity(o.Topics, "topic", "topics"))
 	}
 	if notice := o.Access.Notice(); notice != "" {
 		fmt.Fprintf(w, "\n%s\n", notice)
@@ -94,7 +95,7 @@ func problemList(w io.Writer, found []findings.Finding) {
 	if len(found) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "\n%s: see namesrv doctor\n", quantity(len(found), "problem", "problems"))
+	fmt.Fprintf(w, "\n%s: see namesrv doctor\n", kit.Quantity(len(found), "problem", "problems"))
 	for _, f := range found[:min(len(found), maxProblems)] {
 		fmt.Fprintf(w, "  %s\n", visible.Text(f.Title))
 	}
@@ -118,7 +119,7 @@ func clientAddresses(peers []membership.Member) string {
 // watchStatus prints the status again and again until the user stops the command. An error, for example while a peer
 // restarts, appears in place of the status.
 func watchStatus(c *cli.Context) error {
-	out, errOut, terminal := c.App.Writer, c.App.ErrWriter, isTerminal(c.App.Writer)
+	out, errOut, terminal := c.App.Writer, c.App.ErrWriter, kit.IsTerminal(c.App.Writer)
 	defer func() { c.App.Writer, c.App.ErrWriter = out, errOut }()
 	for {
 		var page bytes.Buffer // write each refresh in a single call, so that the terminal does not flicker
@@ -127,12 +128,12 @@ func watchStatus(c *cli.Context) error {
 			c.App.ErrWriter = &page // print warnings after clearing the terminal, which would otherwise remove them
 		}
 		c.App.Writer = &page
-		err := listAction(fetchOverview, overviewTable)(c)
-		if isUsage(err) {
+		err := kit.ListAction(fetchOverview, overviewTable)(c)
+		if kit.IsUsage(err) {
 			return err
 		}
 		if err != nil && c.Context.Err() == nil {
-			reportError(&page, err)
+			kit.ReportError(&page, err)
 		}
 		if _, err := out.Write(page.Bytes()); err != nil {
 			return err

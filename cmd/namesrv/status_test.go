@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/findings"
 	"namesrv/internal/membership"
 )
@@ -55,7 +56,7 @@ func TestOverview(t *testing.T) {
 
 // TestNoPeerAnswers promises that the error message names all peers in the flag --admin if none of them answers.
 func TestNoPeerAnswers(t *testing.T) {
-	runProgram(t, "status", "--admin", "127.0.0.1:1, 127.0.0.1:2").oneLine(t, exitFailed, "127.0.0.1:1", "127.0.0.1:2", "is the server running?")
+	runProgram(t, "status", "--admin", "127.0.0.1:1, 127.0.0.1:2").oneLine(t, kit.ExitFailed, "127.0.0.1:1", "127.0.0.1:2", "is the server running?")
 }
 
 // TestWatchContinuesAfterErrors promises that "status --watch" runs until it is interrupted, even if there is no
@@ -76,7 +77,7 @@ func TestWatchContinuesAfterErrors(t *testing.T) {
 		}
 	}
 	cancel()
-	if code := <-done; code != exitDone {
+	if code := <-done; code != kit.ExitDone {
 		t.Errorf("exit code %d", code)
 	}
 }

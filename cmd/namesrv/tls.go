@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/certs"
 	"namesrv/server"
 )
@@ -40,7 +41,7 @@ func tlsCommand() *cli.Command {
 				Name: "ca", Usage: "create a CA: DIR/ca.pem, which you distribute, and DIR/ca-key.pem, which you keep secret",
 				Description: "DIR is created if it does not exist.\n\nExample:\n  namesrv tls ca --dir peers",
 				Flags: []cli.Flag{dirFlag(), daysFlag(caDays),
-					&cli.StringFlag{Name: flagName, Usage: "`NAME` in the certificate", Value: "namesrv CA"}, outputFlag()},
+					&cli.StringFlag{Name: flagName, Usage: "`NAME` in the certificate", Value: "namesrv CA"}, kit.OutputFlag()},
 				Action: tlsCA,
 			},
 			{
@@ -50,7 +51,7 @@ func tlsCommand() *cli.Command {
 					"Examples:\n  namesrv tls cert ns1 --dir peers --host ns1 --host 10.0.0.1\n  namesrv tls cert broker-a --dir clients --client",
 				Flags: []cli.Flag{dirFlag(), daysFlag(certDays),
 					&cli.StringSliceFlag{Name: flagHost, Usage: "`HOST` name or IP address of the peer; may be repeated", DefaultText: "NAME"},
-					&cli.BoolFlag{Name: flagClient, Usage: "create a certificate for a client only"}, outputFlag()},
+					&cli.BoolFlag{Name: flagClient, Usage: "create a certificate for a client only"}, kit.OutputFlag()},
 				Action: tlsCert,
 			},
 		},
@@ -90,7 +91,7 @@ func tlsCert(c *cli.Context) error {
 	args := c.Args().Slice()
 	name := args[0]
 	if !server.ValidNodeID(name) || name == certs.CAName || strings.HasSuffix(name, "-key") {
-		return usagef(c, "NAME %q: use letters, digits, dots, hyphens and underscores, but not the name of the CA; the files get this name", name)
+		return kit.Usagef(c, "NAME %q: use letters, digits, dots, hyphens and underscores, but not the name of the CA; the files get this name", name)
 	}
 	days, err := daysOf(c)
 	if err != nil {
@@ -101,7 +102,7 @@ func tlsCert(c *cli.Context) error {
 		hosts = []string{name}
 	}
 	if at := slices.IndexFunc(hosts, notAHost); at >= 0 {
-		return usagef(c, "--host %q: give a host name or an IP address, without a port", hosts[at])
+		return kit.Usagef(c, "--host %q: give a host name or an IP address, without a port", hosts[at])
 	}
 	pair, err := certs.New(c.String(flagDir), certs.Request{Name: name, Hosts: hosts, ClientOnly: c.Bool(flagClient), Days: days})
 	if err != nil {
@@ -118,7 +119,7 @@ func notAHost(host string) bool {
 func daysOf(c *cli.Context) (int, error) {
 	days := c.Int(flagDays)
 	if days < 1 || days > maxDays {
-		return 0, usagef(c, "--days %d: it must be from 1 to %d", days, maxDays)
+		return 0, kit.Usagef(c, "--days %d: it must be from 1 to %d", days, maxDays)
 	}
 	return days, nil
 }
@@ -131,7 +132,7 @@ func showPair(c *cli.Context, p certs.Pair) error {
 	if made.Hosts == nil {
 		made.Hosts = []string{}
 	}
-	return show(c, made, func(w io.Writer) {
+	return kit.Show(c, made, func(w io.Writer) {
 		fmt.Fprintf(w, "wrote %s and %s, valid until %s\n", made.Certificate, made.Key, made.Expires.Format(time.DateOnly))
 	})
 }

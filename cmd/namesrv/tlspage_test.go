@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/process"
 	"namesrv/internal/rocketmq"
 	"namesrv/remoting/gate"
@@ -223,7 +224,7 @@ func TestCertificatesAreAsDescribed(t *testing.T) {
 	before := syscall.Umask(0o022)
 	t.Cleanup(func() { syscall.Umask(before) })
 	for _, args := range []string{"tls ca --dir certs --name Ours", "tls cert n1 --dir certs --host ns1,10.0.0.1 --host ::1 --days 3"} {
-		if got := runProgram(t, strings.Fields(args)...); got.code != exitDone {
+		if got := runProgram(t, strings.Fields(args)...); got.code != kit.ExitDone {
 			t.Fatalf("%s: %+v", args, got)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/server"
 )
 
@@ -14,15 +15,15 @@ func tokenCommand() *cli.Command {
 		Usage: "print the token that the web page asks for",
 		Description: "The command reads the token file of a server on this machine. It does not connect to the server.\n\n" +
 			"Examples:\n  namesrv token --token-file /var/lib/namesrv/admin-token\n  docker-compose exec ns1 namesrv token",
-		Flags: connectionFlags(defaultTimeout),
+		Flags: kit.ConnectionFlags(kit.DefaultTimeout),
 		Action: func(c *cli.Context) error {
-			file := c.String(flagTokenFile)
+			file := c.String(kit.FlagTokenFile)
 			if file == "" {
-				return usagef(c, "name the token file of the server with --token-file: it is the adminTokenFile in the configuration of the server")
+				return kit.Usagef(c, "name the token file of the server with --token-file: it is the adminTokenFile in the configuration of the server")
 			}
 			token, err := server.ReadToken(file)
 			if err != nil {
-				return usagef(c, "--token-file: %v", err)
+				return kit.Usagef(c, "--token-file: %v", err)
 			}
 			fmt.Fprintln(c.App.Writer, token)
 			return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/remoting/protocol"
 )
 
@@ -32,20 +33,20 @@ func topicCommand() *cli.Command {
 					"With --unused 7d, the command prints the topics of users for whose routes no client has asked in the last seven days. It\n" +
 					"fails if a peer has not watched its clients for so long. Dashboards that ask for all topics make them appear used.\n\n" +
 					"Examples:\n  namesrv topic list --hide-system\n  namesrv topic list --unused 7d",
-				Flags: clientFlags(&cli.BoolFlag{Name: flagHideSystem, Usage: "print only the topics of users"},
+				Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagHideSystem, Usage: "print only the topics of users"},
 					&cli.StringFlag{Name: flagUnused, Usage: "print only topics that no client has used for this `PERIOD`, as in 12h or 7d"}),
 				Action: topicList,
 			},
 			{
 				Name: "route", Usage: "print the brokers and queues of a topic", ArgsUsage: "TOPIC",
 				Description: "With -o json, the output is what clients get.\n\nExample:\n  namesrv topic route TopicA -o json",
-				Flags:       clientFlags(), Action: printAction(runQuery, topicRoute, routeTable),
+				Flags:       kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, topicRoute, routeTable),
 			},
 			{
 				Name: "delete", Usage: "delete the routes of a topic", ArgsUsage: "TOPIC",
 				Description: "Delete the topic at its brokers first, or use mqadmin deleteTopic, which does both. Otherwise, the brokers add the\n" +
 					"routes again with their next registration.\n\nExample:\n  namesrv topic delete TopicA --cluster DefaultCluster",
-				Flags: clientFlags(&cli.StringFlag{Name: "cluster", Usage: "delete only the routes of this broker cluster `NAME`"}), Action: changeAction("namesrv topic list", topicDelete),
+				Flags: kit.ClientFlags(&cli.StringFlag{Name: "cluster", Usage: "delete only the routes of this broker cluster `NAME`"}), Action: kit.ChangeAction("namesrv topic list", topicDelete),
 			},
 			topicRestoreCommand(), topicExplainCommand(),
 		},
@@ -60,25 +61,25 @@ func topicList(c *cli.Context) error {
 	if c.IsSet(flagUnused) {
 		period, err := parsePeriod(c.String(flagUnused))
 		if err != nil {
-			return usagef(c, "--%s: %v", flagUnused, err)
+			return kit.Usagef(c, "--%s: %v", flagUnused, err)
 		}
 		get = func(client *client.Client, ctx context.Context) ([]string, error) {
 			return unusedTopics(ctx, client, period)
 		}
 	}
-	return listAction(get, topicTable)(c)
+	return kit.ListAction(get, topicTable)(c)
 }
 
 func topicTable(w io.Writer, topics []string) {
 	for _, topic := range topics {
-		fmt.Fprintln(w, cell(topic))
+		fmt.Fprintln(w, kit.Cell(topic))
 	}
 }
 
 func topicRoute(ctx context.Context, client *client.Client, c *cli.Context) (json.RawMessage, error) {
 	topic := c.Args().First()
 	route, err := client.Route(ctx, topic)
-	return route, suggestSimilar(err, topic, func() []string {
+	return route, kit.SuggestSimilar(err, topic, func() []string {
 		topics, _ := client.Topics(ctx) // ignore this error: without the list of topics, the original error is still right
 		return topics
 	}, "namesrv topic list")
@@ -101,16 +102,16 @@ func routeTable(w io.Writer, text json.RawMessage) {
 	_ = json.Unmarshal(text, &route) // ignore the error, because the server always sends routes as valid JSON
 	var queues, addresses [][]string
 	for _, q := range route.Queues {
-		queues = append(queues, []string{q.Broker, number(q.Read), number(q.Write), formatPermission(q.Perm)})
+		queues = append(queues, []string{q.Broker, kit.Number(q.Read), kit.Number(q.Write), formatPermission(q.Perm)})
 	}
 	for _, b := range route.Brokers {
 		for _, id := range slices.SortedFunc(maps.Keys(b.Addrs), byNumber) {
 			addresses = append(addresses, []string{b.Name, b.Cluster, id, b.Addrs[id]})
 		}
 	}
-	printColumns(w, []string{"BROKER", "READ QUEUES", "WRITE QUEUES", "PERMISSION"}, queues)
+	kit.PrintColumns(w, []string{"BROKER", "READ QUEUES", "WRITE QUEUES", "PERMISSION"}, queues)
 	fmt.Fprintln(w)
-	printColumns(w, []string{"BROKER", "CLUSTER", "ID", "ADDRESS"}, addresses)
+	kit.PrintColumns(w, []string{"BROKER", "CLUSTER", "ID", "ADDRESS"}, addresses)
 }
 
 // byNumber compares two broker IDs by their numeric values. The IDs are strings, because they are keys of a
@@ -137,7 +138,7 @@ func formatPermission(bits int32) string {
 func topicDelete(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	topic, cluster := c.Args().First(), c.String("cluster")
 	deleted := map[string]any{"topic": topic, "cluster": cluster, "deleted": true}
-	return deleted, "deleted " + cell(topic), client.DeleteTopic(ctx, topic, cluster)
+	return deleted, "deleted " + kit.Cell(topic), client.DeleteTopic(ctx, topic, cluster)
 }
 
 // userTopics returns the topics that users have created. It leaves out those that RocketMQ creates, and those that each broker
@@ -186,7 +187,7 @@ func unusedTopics(ctx context.Context, client *client.Client, period time.Durati
 		if p.WatchedMS == 0 {
 			return nil, fmt.Errorf("%s did not answer, so nobody knows which topics are unused", p.Peer)
 		}
-		return nil, fmt.Errorf("%s has watched its clients only for %s, so nobody knows which topics are unused: choose a shorter period", p.Peer, formatAge(p.WatchedMS))
+		return nil, fmt.Errorf("%s has watched its clients only for %s, so nobody knows which topics are unused: choose a shorter period", p.Peer, kit.FormatAge(p.WatchedMS))
 	}
 	users, err := userTopics(client, ctx)
 	return slices.DeleteFunc(users, func(topic string) bool {
@@ -211,7 +212,7 @@ func topicRestoreCommand() *cli.Command {
 			"If the topics were deleted on purpose, or if the broker does not return, --forget makes the name server forget them.\n" +
 			"namesrv doctor then no longer says that the broker is gone.\n\n" +
 			"Examples:\n  namesrv topic restore broker-a\n  namesrv topic restore broker-a --forget",
-		Flags:  clientFlagsWithin(restoreTopicsTimeout, &cli.BoolFlag{Name: flagForget, Usage: "create no topics, and forget which ones the broker has lost"}),
+		Flags:  kit.ClientFlagsWithin(restoreTopicsTimeout, &cli.BoolFlag{Name: flagForget, Usage: "create no topics, and forget which ones the broker has lost"}),
 		Action: topicRestore,
 	}
 }
@@ -228,9 +229,9 @@ func topicRestore(c *cli.Context) error {
 	result := restoredTopics{Broker: args[0]}
 	var err error
 	if c.Bool(flagForget) {
-		err = runChange(c, func(ctx context.Context, client *client.Client) error {
+		err = kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
 			result.Forgotten, err = client.ForgetLostTopics(ctx, args[0])
-			return suggestList(err, "namesrv broker list")
+			return kit.SuggestList(err, "namesrv broker list")
 		})
 	} else {
 		result.Created, err = restoreAll(c, args[0])
@@ -238,14 +239,14 @@ func topicRestore(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return show(c, result, func(w io.Writer) {
+	return kit.Show(c, result, func(w io.Writer) {
 		switch {
 		case c.Bool(flagForget):
-			fmt.Fprintf(w, "forgot %s of %s\n", quantity(result.Forgotten, "lost topic", "lost topics"), cell(args[0]))
+			fmt.Fprintf(w, "forgot %s of %s\n", kit.Quantity(result.Forgotten, "lost topic", "lost topics"), kit.Cell(args[0]))
 		case result.Created == 0:
-			fmt.Fprintf(w, "%s has lost no topics: nothing was changed\n", cell(args[0]))
+			fmt.Fprintf(w, "%s has lost no topics: nothing was changed\n", kit.Cell(args[0]))
 		default:
-			fmt.Fprintf(w, "created %s on %s\n", quantity(result.Created, "topic", "topics"), cell(args[0]))
+			fmt.Fprintf(w, "created %s on %s\n", kit.Quantity(result.Created, "topic", "topics"), kit.Cell(args[0]))
 		}
 	})
 }
@@ -256,12 +257,12 @@ func restoreAll(c *cli.Context, broker string) (created int, err error) {
 	progress := newProgress(c.App.ErrWriter)
 	defer progress.end()
 	for left := 1; left > 0 && err == nil; {
-		err = runChange(c, func(ctx context.Context, client *client.Client) error {
+		err = kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
 			done, err := client.RestoreTopics(ctx, broker)
 			created, left = created+done.Created, done.Left
-			return suggestList(err, "namesrv broker list")
+			return kit.SuggestList(err, "namesrv broker list")
 		})
-		progress.say("%s created, %d left", quantity(created, "topic", "topics"), left)
+		progress.say("%s created, %d left", kit.Quantity(created, "topic", "topics"), left)
 	}
 	return created, err
 }

@@ -8,6 +8,8 @@ import (
 	"runtime/debug"
 
 	"github.com/urfave/cli/v2"
+
+	"namesrv/cmd/namesrv/internal/kit"
 )
 
 // These variables describe the build. Release builds set them with -ldflags "-X main.version=...", see the script
@@ -56,7 +58,7 @@ func versionCommand() *cli.Command {
 		Name:        "version",
 		Usage:       "print the version of this program, its Git commit and the date of that commit",
 		Description: "Use namesrv cluster members for the versions of running peers.\n\nExample:\n  namesrv version -o json",
-		Flags:       []cli.Flag{outputFlag()},
+		Flags:       []cli.Flag{kit.OutputFlag()},
 		Action: func(c *cli.Context) error {
 			shown := map[string]string{
 				"version": programVersion(),
@@ -65,7 +67,7 @@ func versionCommand() *cli.Command {
 				"go":      runtime.Version(),
 				"system":  runtime.GOOS + "/" + runtime.GOARCH,
 			}
-			return show(c, shown, func(w io.Writer) {
+			return kit.Show(c, shown, func(w io.Writer) {
 				fmt.Fprintf(w, "namesrv %s (commit %s, %s, %s, %s)\n", shown["version"], cmp.Or(shown["commit"], "unknown"),
 					cmp.Or(shown["date"], "date unknown"), shown["go"], shown["system"])
 			})

@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"errors"
@@ -37,10 +37,10 @@ type loader struct {
 }
 
 // loadConfig reads and checks the configuration of "namesrv server".
-func loadConfig(c *cli.Context) (*server.Config, error) {
+func loadConfig(c *cli.Context, version, commit string) (*server.Config, error) {
 	l := &loader{c: c, values: make(map[string]string), fromFile: make(map[string]string)}
 	l.cfg = &server.Config{ConfigFile: strings.TrimSpace(c.String(flagConfigFile)), Stdout: c.App.Writer,
-		Version: programVersion(), Commit: programCommit()}
+		Version: version, Commit: commit}
 	home, _ := os.UserHomeDir() // if there is no home directory, server.Config.Validate asks for --data-dir
 	if err := l.readFile(home); err != nil {
 		return nil, err

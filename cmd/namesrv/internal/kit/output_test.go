@@ -1,4 +1,4 @@
-package main
+package kit
 
 import (
 	"bytes"
@@ -19,7 +19,7 @@ func TestCells(t *testing.T) {
 		" a":                  `" a"`,
 		`"a"`:                 `"\"a\""`,
 	} {
-		if got := cell(text); got != want {
+		if got := Cell(text); got != want {
 			t.Errorf("cell(%q) = %s, want %s", text, got, want)
 		}
 	}
@@ -29,7 +29,7 @@ func TestCells(t *testing.T) {
 // terminal.
 func TestErrorsAreOneVisibleLine(t *testing.T) {
 	var stderr bytes.Buffer
-	reportError(&stderr, errors.Join(errors.New("no topic \x1b[31mred"), errors.New("second")))
+	ReportError(&stderr, errors.Join(errors.New("no topic \x1b[31mred"), errors.New("second")))
 	if want := `namesrv: no topic \x1b[31mred; second` + "\n"; stderr.String() != want {
 		t.Errorf("got %q, want %q", stderr.String(), want)
 	}
@@ -38,7 +38,7 @@ func TestErrorsAreOneVisibleLine(t *testing.T) {
 // TestStoredValuesStayExact promises that a stored value is printed without any change if the output is not a terminal.
 func TestStoredValuesStayExact(t *testing.T) {
 	var out bytes.Buffer
-	printValue(&checkedWriter{w: &out}, "a\x1b\n b")
+	PrintValue(&CheckedWriter{W: &out}, "a\x1b\n b")
 	if out.String() != "a\x1b\n b\n" {
 		t.Errorf("got %q", out.String())
 	}

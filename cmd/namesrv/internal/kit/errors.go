@@ -1,4 +1,4 @@
-package main
+package kit
 
 import (
 	"context"
@@ -18,73 +18,76 @@ import (
 	"namesrv/internal/visible"
 )
 
+// Exit codes of the program.
 const (
-	exitDone     = 0
-	exitFailed   = 1
-	exitUsage    = 2
-	exitNoLeader = 3
-	exitTimeout  = 4
+	ExitDone     = 0
+	ExitFailed   = 1
+	ExitUsage    = 2
+	ExitNoLeader = 3
+	ExitTimeout  = 4
 )
 
-// exitCode describes one exit code of the program in the help text.
-type exitCode struct {
-	code    int
-	meaning string
+// ExitCode describes one exit code of the program in the help text.
+type ExitCode struct {
+	Code    int
+	Meaning string
 }
 
-func exitCodes() []exitCode {
-	return []exitCode{
-		{exitDone, "success"},
-		{exitFailed, "failed or refused: standard error says why, and what to do next; namesrv server also uses it for wrong usage, like the stock server"},
-		{exitUsage, "wrong usage: no server was contacted"},
-		{exitNoLeader, "no leader: nothing was changed"},
-		{exitTimeout, "timeout: a change may have been made anyway"},
+// ExitCodes returns all exit codes with their meanings.
+func ExitCodes() []ExitCode {
+	return []ExitCode{
+		{ExitDone, "success"},
+		{ExitFailed, "failed or refused: standard error says why, and what to do next; namesrv server also uses it for wrong usage, like the stock server"},
+		{ExitUsage, "wrong usage: no server was contacted"},
+		{ExitNoLeader, "no leader: nothing was changed"},
+		{ExitTimeout, "timeout: a change may have been made anyway"},
 	}
 }
 
-type exitError struct {
-	code int
-	err  error
+// ExitError is an error that ends the program with a certain exit code.
+type ExitError struct {
+	Code int
+	Err  error
 }
 
-func (e *exitError) Error() string { return e.err.Error() }
-func (e *exitError) Unwrap() error { return e.err }
+func (e *ExitError) Error() string { return e.Err.Error() }
+func (e *ExitError) Unwrap() error { return e.Err }
 
-// isUsage reports whether an error means that the command line is wrong.
-func isUsage(err error) bool {
-	var exit *exitError
-	return errors.As(err, &exit) && exit.code == exitUsage
+// IsUsage reports whether an error means that the command line is wrong.
+func IsUsage(err error) bool {
+	var exit *ExitError
+	return errors.As(err, &exit) && exit.Code == ExitUsage
 }
 
-// reportError writes an error as one line to standard error and returns the exit code of the program.
-func reportError(stderr io.Writer, err error) int {
+// ReportError writes an error as one line to standard error and returns the exit code of the program.
+func ReportError(stderr io.Writer, err error) int {
 	if err == nil {
-		return exitDone
+		return ExitDone
 	}
 	fmt.Fprintf(stderr, "namesrv: %s\n", visible.Text(strings.ReplaceAll(err.Error(), "\n", "; ")))
-	var exit *exitError
+	var exit *ExitError
 	if errors.As(err, &exit) {
-		return exit.code
+		return exit.Code
 	}
-	return exitFailed
+	return ExitFailed
 }
 
-// usagef returns the error for an invalid command line.
-func usagef(c *cli.Context, format string, args ...any) error {
+// Usagef returns the error for an invalid command line.
+func Usagef(c *cli.Context, format string, args ...any) error {
 	name := "namesrv"
 	if c.Command.HelpName != "" {
 		name = c.Command.HelpName
 	}
-	code := exitUsage
+	code := ExitUsage
 	if isServer(c) {
-		code = exitFailed
+		code = ExitFailed
 	}
-	return &exitError{code: code, err: fmt.Errorf("%s; see: %s --help", fmt.Sprintf(format, args...), name)}
+	return &ExitError{Code: code, Err: fmt.Errorf("%s; see: %s --help", fmt.Sprintf(format, args...), name)}
 }
 
-// onUsageError handles flags that the cli library does not accept. For "namesrv server", it also
+// OnUsageError handles flags that the cli library does not accept. For "namesrv server", it also
 // prints the usage on standard error, like the Apache name server.
-func onUsageError(c *cli.Context, err error, _ bool) error {
+func OnUsageError(c *cli.Context, err error, _ bool) error {
 	reason := explainDuration(c, err.Error())
 	if name, unknown := strings.CutPrefix(reason, "flag provided but not defined: "); unknown {
 		if len(name) > len("-x") {
@@ -100,7 +103,7 @@ func onUsageError(c *cli.Context, err error, _ bool) error {
 		defer fmt.Fprintln(c.App.ErrWriter)
 		_ = cli.ShowSubcommandHelp(c)
 	}
-	return usagef(c, "%s", reason)
+	return Usagef(c, "%s", reason)
 }
 
 // badDuration matches the cli library's error messages for an invalid duration on the command line
@@ -131,11 +134,11 @@ func explainDuration(c *cli.Context, reason string) string {
 	return fmt.Sprintf("--%s %s%s: it is not a duration; use 500ms, 10s or 2m, for example", name, value, from)
 }
 
-func isServer(c *cli.Context) bool { return c.Command.Name == serverName }
+func isServer(c *cli.Context) bool { return c.Command.Name == ServerName }
 
-// advise adds a hint to the error of a command that has contacted a server. The hint says what the user can do about
+// Advise adds a hint to the error of a command that has contacted a server. The hint says what the user can do about
 // the error. If isChange is true, the hint after a timeout also warns that the change was possibly made.
-func advise(err error, isChange bool) error {
+func Advise(err error, isChange bool) error {
 	var failed *api.Error
 	var untrusted *tls.CertificateVerificationError
 	var otherHost x509.HostnameError
@@ -145,7 +148,7 @@ func advise(err error, isChange bool) error {
 	case errors.As(err, &untrusted):
 		return fmt.Errorf("%w; --admin-ca names the file with the CA of the server's certificate", err)
 	case errors.As(err, &failed) && failed.Kind == api.KindWaiting:
-		return &exitError{exitNoLeader, err} // this error already says how to add the peer to a cluster
+		return &ExitError{Code: ExitNoLeader, Err: err} // this error already says how to add the peer to a cluster
 	case errors.As(err, &failed) && failed.Kind == api.KindUnauthorized:
 		return fmt.Errorf("%w; give the server's token with --token-file", err)
 	}
@@ -158,14 +161,26 @@ func advise(err error, isChange bool) error {
 		code int   // exit code of the program after such an error
 		next string
 	}{
-		{api.ErrNoLeader, exitNoLeader, "a majority of the voters must run and reach each other: check each peer with namesrv cluster status"},
-		{context.DeadlineExceeded, exitTimeout, "try again or raise --timeout" + uncertain},
-		{context.Canceled, exitFailed, "interrupted" + uncertain},
-		{client.ErrUnreachable, exitFailed, "is the server running? --admin names another peer"},
+		{api.ErrNoLeader, ExitNoLeader, "a majority of the voters must run and reach each other: check each peer with namesrv cluster status"},
+		{context.DeadlineExceeded, ExitTimeout, "try again or raise --timeout" + uncertain},
+		{context.Canceled, ExitFailed, "interrupted" + uncertain},
+		{client.ErrUnreachable, ExitFailed, "is the server running? --admin names another peer"},
 	} {
 		if errors.Is(err, advice.err) {
-			return &exitError{advice.code, fmt.Errorf("%w; %s", err, advice.next)}
+			return &ExitError{Code: advice.code, Err: fmt.Errorf("%w; %s", err, advice.next)}
 		}
 	}
 	return err
+}
+
+// ServerName is the name of the command that runs a name server.
+const ServerName = "server"
+
+// ExitCodeText lists the exit codes for the help text.
+func ExitCodeText() string {
+	lines := []string{"Exit codes:"}
+	for _, e := range ExitCodes() {
+		lines = append(lines, fmt.Sprintf("  %d  %s", e.Code, e.Meaning))
+	}
+	return strings.Join(lines, "\n")
 }

@@ -1,17 +1,18 @@
-package main
+package serve
 
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/settings"
 	"namesrv/server"
 )
 
-const serverName = "server"
+// FlagKeysFile is a flag of "namesrv server" and of "namesrv access key".
+const FlagKeysFile = "access-keys-file"
 
 // Flags of "namesrv server" that are not settings of the property file.
 const (
@@ -79,7 +80,7 @@ func serverSettings() []serverSetting {
 			usage: "`NUMBER` of connections to the client ports; above it, each new one replaces an idle one"},
 		{flag: "changes-from", setting: settings.ChangesFrom,
 			usage: "`NETWORKS` of brokers and administrators, for example 10.1.0.0/16,10.2.0.7; all other clients can only read, whatever the access policy says"},
-		{flag: flagKeysFile, setting: settings.AccessKeys,
+		{flag: FlagKeysFile, setting: settings.AccessKeys,
 			usage: "`FILE` with the keys that the access policy names, created by namesrv access key; read again when it changes"},
 		{flag: "access-policy-file", setting: settings.AccessPolicy,
 			usage: "`FILE` with the access policy of a new cluster; later, namesrv access apply changes it"},
@@ -88,9 +89,10 @@ func serverSettings() []serverSetting {
 	}
 }
 
-func serverCommand() *cli.Command {
+// Command returns the command "server". version and commit describe the build of the program.
+func Command(version, commit string) *cli.Command {
 	return &cli.Command{
-		Name:  serverName,
+		Name:  kit.ServerName,
 		Usage: "run a name server",
 		Description: "Without any flag, the server is a complete cluster by itself. Flags take precedence over environment variables,\n" +
 			"and these over the file of -c. The file accepts the stock keys and the flags below, written without hyphens:\n" +
@@ -104,7 +106,7 @@ func serverCommand() *cli.Command {
 			"  namesrv server --node-id n1 --peer-advertise ns1:9875 \\\n" +
 			"      --bootstrap-expect 3 --join ns1:9875,ns2:9875,ns3:9875 --peer-secret-file peer.secret",
 		Flags:  serverFlags(),
-		Action: serve,
+		Action: func(c *cli.Context) error { return serve(c, version, commit) },
 	}
 }
 
@@ -124,49 +126,24 @@ func serverFlags() []cli.Flag {
 		}
 		flags = append(flags, &cli.StringFlag{Name: s.flag, Usage: s.usage, DefaultText: cmp.Or(s.defText, s.def)})
 	}
-	return append(withEnvironment(flags), propertyFlag())
+	return append(kit.WithEnvironment(flags), propertyFlag())
+}
+
+// Choices returns the values that a flag of the server accepts, or nil if it accepts any text.
+func Choices(name string) []string {
+	for _, s := range serverSettings() {
+		if s.flag == name {
+			return s.choices
+		}
+	}
+	return nil
 }
 
 // isSwitch reports whether a flag is boolean and therefore needs no value.
 func (s serverSetting) isSwitch() bool { return s.def == "false" }
 
-// withEnvironment adds an environment variable to each flag, for example NAMESRV_PEER_LISTEN to
-// --peer-listen.
-func withEnvironment(flags []cli.Flag) []cli.Flag {
-	for _, flag := range flags {
-		switch f := flag.(type) {
-		case *cli.StringFlag:
-			f.EnvVars = append([]string{envVariable(f.Name)}, f.EnvVars...)
-		case *cli.StringSliceFlag:
-			f.EnvVars = append([]string{envVariable(f.Name)}, f.EnvVars...)
-		case *cli.BoolFlag:
-			f.EnvVars = append([]string{envVariable(f.Name)}, f.EnvVars...)
-		case *cli.DurationFlag:
-			f.EnvVars = append([]string{envVariable(f.Name)}, f.EnvVars...)
-		}
-	}
-	return flags
-}
-
-// envVariable returns the name of the environment variable for a flag, for example NAMESRV_PEER_LISTEN for peer-listen.
-// A flag in camel case, such as configFile, becomes NAMESRV_CONFIG_FILE.
-func envVariable(flag string) string {
-	var name strings.Builder
-	for _, r := range flag {
-		switch {
-		case r == '-':
-			name.WriteByte('_')
-			continue
-		case r >= 'A' && r <= 'Z':
-			name.WriteByte('_')
-		}
-		name.WriteRune(r)
-	}
-	return "NAMESRV_" + strings.ToUpper(name.String())
-}
-
-func serve(c *cli.Context) error {
-	cfg, err := loadConfig(c)
+func serve(c *cli.Context, version, commit string) error {
+	cfg, err := loadConfig(c, version, commit)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package main
+package kit
 
 import (
 	"encoding/json"
@@ -19,57 +19,59 @@ import (
 
 // Values of the flag --output.
 const (
-	outputTable = "table"
-	outputJSON  = "json"
+	OutputTable = "table"
+	OutputJSON  = "json"
 )
 
-func outputFlag() cli.Flag {
-	return withEnvironment([]cli.Flag{
-		&cli.StringFlag{Name: flagOutput, Aliases: []string{"o"}, Usage: "`FORMAT` of the output: table, or json for scripts", Value: outputTable},
+// OutputFlag returns the flag --output.
+func OutputFlag() cli.Flag {
+	return WithEnvironment([]cli.Flag{
+		&cli.StringFlag{Name: FlagOutput, Aliases: []string{"o"}, Usage: "`FORMAT` of the output: table, or json for scripts", Value: OutputTable},
 	})[0]
 }
 
-func checkOutput(c *cli.Context) error {
-	switch output := c.String(flagOutput); output {
-	case outputTable, outputJSON, "":
+// CheckOutput returns an error if --output names an unknown format.
+func CheckOutput(c *cli.Context) error {
+	switch output := c.String(FlagOutput); output {
+	case OutputTable, OutputJSON, "":
 		return nil
 	default:
-		return usagef(c, "-o %q: use table or json", output)
+		return Usagef(c, "-o %q: use table or json", output)
 	}
 }
 
-// show prints a result as JSON if the user gave -o json. Otherwise it calls printTable, which prints the same result as
+// Show prints a result as JSON if the user gave -o json. Otherwise it calls printTable, which prints the same result as
 // text for people.
-func show(c *cli.Context, value any, printTable func(w io.Writer)) error {
-	if c.String(flagOutput) == outputJSON {
+func Show(c *cli.Context, value any, printTable func(w io.Writer)) error {
+	if c.String(FlagOutput) == OutputJSON {
 		encoder := json.NewEncoder(visible.JSON(c.App.Writer))
 		encoder.SetEscapeHTML(false)
 		encoder.SetIndent("", "  ")
 		return encoder.Encode(value)
 	}
-	w := &checkedWriter{w: c.App.Writer}
+	w := &CheckedWriter{W: c.App.Writer}
 	printTable(w)
-	return w.err
+	return w.Err
 }
 
-// checkedWriter remembers the first write error, so that code that prints tables can ignore the
+// CheckedWriter remembers the first write error, so that code that prints tables can ignore the
 // errors of single writes.
-type checkedWriter struct {
-	w   io.Writer
-	err error
+type CheckedWriter struct {
+	W   io.Writer
+	Err error
 }
 
-func (c *checkedWriter) Write(p []byte) (int, error) {
-	if c.err != nil {
-		return 0, c.err
+func (c *CheckedWriter) Write(p []byte) (int, error) {
+	if c.Err != nil {
+		return 0, c.Err
 	}
-	n, err := c.w.Write(p)
-	c.err = err
+	n, err := c.W.Write(p)
+	c.Err = err
 	return n, err
 }
 
-// printColumns prints a table with aligned columns. The heading may be nil.
-func printColumns(w io.Writer, heading []string, rows [][]string) {
+// PrintColumns prints a table with aligned columns. The heading may be nil.
+func PrintColumns(w io.Writer, heading []string, rows [][]string) {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	if heading != nil {
 		fmt.Fprintln(table, strings.Join(heading, "\t"))
@@ -77,16 +79,16 @@ func printColumns(w io.Writer, heading []string, rows [][]string) {
 	for _, row := range rows {
 		cells := make([]string, len(row))
 		for i, text := range row {
-			cells[i] = cell(text)
+			cells[i] = Cell(text)
 		}
 		fmt.Fprintln(table, strings.Join(cells, "\t"))
 	}
-	_ = table.Flush() // ignore the error, because checkedWriter remembers it
+	_ = table.Flush() // ignore the error, because CheckedWriter remembers it
 }
 
-// withoutRepetition removes columns that have the same value in every row. It removes only columns with the given
+// WithoutRepetition removes columns that have the same value in every row. It removes only columns with the given
 // optional headings.
-func withoutRepetition(heading []string, rows [][]string, optional ...string) ([]string, [][]string) {
+func WithoutRepetition(heading []string, rows [][]string, optional ...string) ([]string, [][]string) {
 	repeated := func(column int) bool {
 		return slices.Contains(optional, heading[column]) &&
 			!slices.ContainsFunc(rows, func(row []string) bool { return row[column] != rows[0][column] })
@@ -111,9 +113,9 @@ func withoutRepetition(heading []string, rows [][]string, optional ...string) ([
 	return pick(heading), short
 }
 
-// formatAge formats a time span in milliseconds for a table, with one unit. It returns "" for a negative time span,
+// FormatAge formats a time span in milliseconds for a table, with one unit. It returns "" for a negative time span,
 // which means that the time is unknown.
-func formatAge(millis int64) string {
+func FormatAge(millis int64) string {
 	d := time.Duration(millis) * time.Millisecond
 	switch {
 	case millis < 0:
@@ -128,10 +130,10 @@ func formatAge(millis int64) string {
 	return fmt.Sprintf("%dd", d/(24*time.Hour))
 }
 
-// This function prepares text for one cell of a printed table. It escapes control characters, because anyone can
+// Cell prepares text for one cell of a printed table. It escapes control characters, because anyone can
 // register names that contain them and a terminal would interpret them. It also quotes text that would look like
 // several cells.
-func cell(text string) string {
+func Cell(text string) string {
 	switch {
 	case text == "":
 		return "-"
@@ -141,15 +143,15 @@ func cell(text string) string {
 	return text
 }
 
-// outputArgument returns the only argument of a command, which is the path of the file to write. If the command cannot
-// write there, outputArgument returns an error, so that the command fails before it contacts a server.
-func outputArgument(c *cli.Context) (string, error) {
+// OutputArgument returns the only argument of a command, which is the path of the file to write. If the command cannot
+// write there, OutputArgument returns an error, so that the command fails before it contacts a server.
+func OutputArgument(c *cli.Context) (string, error) {
 	path := c.Args().First()
 	if path == "-" {
-		return "", usagef(c, "FILE is -, but this command does not write to standard output: give the name of a file, or ./- for a file with that name")
+		return "", Usagef(c, "FILE is -, but this command does not write to standard output: give the name of a file, or ./- for a file with that name")
 	}
 	if isStandardOutput(path) { // if standard output is a file, replacing this file would delete the output of other commands
-		return "", usagef(c, "%s is the standard output of this command, which does not write there: give the name of a file", path)
+		return "", Usagef(c, "%s is the standard output of this command, which does not write there: give the name of a file", path)
 	}
 	_, err := files.Target(path)
 	return path, err
@@ -170,9 +172,10 @@ func isStandardOutput(path string) bool {
 	return false
 }
 
-func isTerminal(w io.Writer) bool {
-	if checked, ok := w.(*checkedWriter); ok {
-		w = checked.w
+// IsTerminal reports whether w writes to a terminal.
+func IsTerminal(w io.Writer) bool {
+	if checked, ok := w.(*CheckedWriter); ok {
+		w = checked.W
 	}
 	f, ok := w.(*os.File)
 	if !ok {
@@ -182,10 +185,10 @@ func isTerminal(w io.Writer) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
-// printValue prints a stored value and a newline. If the output is a terminal, it escapes control
+// PrintValue prints a stored value and a newline. If the output is a terminal, it escapes control
 // characters, which the terminal would interpret.
-func printValue(w io.Writer, value string) {
-	if isTerminal(w) {
+func PrintValue(w io.Writer, value string) {
+	if IsTerminal(w) {
 		lines := strings.Split(value, "\n")
 		for i, line := range lines {
 			lines[i] = visible.Text(line)
@@ -195,20 +198,24 @@ func printValue(w io.Writer, value string) {
 	fmt.Fprintln(w, value)
 }
 
-func yesNo(yes bool) string {
+// YesNo formats a truth value for a table.
+func YesNo(yes bool) string {
 	if yes {
 		return "yes"
 	}
 	return "no"
 }
 
-func number[T int | int32 | int64 | uint64](n T) string { return fmt.Sprint(n) }
+// Number formats a number for a table.
+func Number[T int | int32 | int64 | uint64](n T) string { return fmt.Sprint(n) }
 
-func quantity(n int, one, many string) string {
+// Quantity returns a number with the singular or the plural of a noun, such as "2 keys".
+func Quantity(n int, one, many string) string {
 	if n == 1 {
 		return "1 " + one
 	}
 	return fmt.Sprintf("%d %s", n, many)
 }
 
-func joinLines(lines []string) string { return strings.Join(lines, "; ") }
+// JoinLines turns several lines into one, for an error message.
+func JoinLines(lines []string) string { return strings.Join(lines, "; ") }

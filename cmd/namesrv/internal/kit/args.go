@@ -1,4 +1,4 @@
-package main
+package kit
 
 import (
 	"slices"
@@ -8,10 +8,10 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// arrange puts a command line into the order that the cli library expects: first the words that name the command, then
+// Arrange puts a command line into the order that the cli library expects: first the words that name the command, then
 // its flags, then its arguments. People also write "--admin URL kv get NS KEY" and "kv get NS KEY -o json".
-func arrange(commands []*cli.Command, args []string) []string {
-	command, name, early, rest := find(commands, args)
+func Arrange(commands []*cli.Command, args []string) []string {
+	command, name, early, rest := Find(commands, args)
 	if command == nil || len(command.Subcommands) > 0 {
 		return args
 	}
@@ -22,11 +22,11 @@ func arrange(commands []*cli.Command, args []string) []string {
 			positional = append(positional, rest[1:]...)
 			break
 		}
-		flag, inline := flagOf(command, arg)
+		flag, inline := FlagOf(command, arg)
 		switch {
 		case flag != nil:
 			flags = append(flags, arg)
-			if takesValue(flag) && !inline && len(rest) > 1 {
+			if TakesValue(flag) && !inline && len(rest) > 1 {
 				flags = append(flags, rest[1])
 				rest = rest[1:]
 			}
@@ -43,10 +43,10 @@ func arrange(commands []*cli.Command, args []string) []string {
 	return arranged
 }
 
-// find splits a command line into four parts. For "namesrv --admin URL kv get NS KEY", it returns the command "get" of
+// Find splits a command line into four parts. For "namesrv --admin URL kv get NS KEY", it returns the command "get" of
 // "kv", the name "namesrv kv get", the early flags "--admin URL", and the rest "NS KEY". If the command line names no
 // command, the first result is nil.
-func find(commands []*cli.Command, args []string) (command *cli.Command, name, early, rest []string) {
+func Find(commands []*cli.Command, args []string) (command *cli.Command, name, early, rest []string) {
 	name = args[:min(1, len(args))]
 	all := commands
 	for i := len(name); i < len(args); i++ {
@@ -55,7 +55,7 @@ func find(commands []*cli.Command, args []string) (command *cli.Command, name, e
 		}
 		if flag, inline := anyFlag(all, args[i]); flag != nil {
 			end := i + 1
-			if takesValue(flag) && !inline && !isWaitSwitch(flag, args[i+1:]) {
+			if TakesValue(flag) && !inline && !isWaitSwitch(flag, args[i+1:]) {
 				end = min(i+2, len(args))
 			}
 			early, i = append(early, args[i:end]...), end-1
@@ -73,10 +73,13 @@ func find(commands []*cli.Command, args []string) (command *cli.Command, name, e
 	return command, name, early, nil
 }
 
+// FlagOldWait is the earlier name of --vote-timeout.
+const FlagOldWait = "wait"
+
 // isWaitSwitch reports whether a flag in front of the command's name is the --wait of "broker drain", which has no value.
 // The --wait of "cluster join" is followed by a duration.
 func isWaitSwitch(flag cli.Flag, following []string) bool {
-	if flag.Names()[0] != flagOldWait || len(following) == 0 {
+	if flag.Names()[0] != FlagOldWait || len(following) == 0 {
 		return false
 	}
 	_, err := time.ParseDuration(following[0])
@@ -88,7 +91,7 @@ func isWaitSwitch(flag cli.Flag, following []string) bool {
 // same meaning in all commands, except for --wait.
 func anyFlag(commands []*cli.Command, arg string) (flag cli.Flag, inline bool) {
 	for _, command := range commands {
-		if flag, inline = flagOf(command, arg); flag == nil {
+		if flag, inline = FlagOf(command, arg); flag == nil {
 			flag, inline = anyFlag(command.Subcommands, arg)
 		}
 		if flag != nil {
@@ -98,9 +101,9 @@ func anyFlag(commands []*cli.Command, arg string) (flag cli.Flag, inline bool) {
 	return nil, false
 }
 
-// flagOf returns the flag that a command line argument names, or nil. The second result reports whether the argument
+// FlagOf returns the flag that a command line argument names, or nil. The second result reports whether the argument
 // also contains the value of the flag, as in --output=json.
-func flagOf(command *cli.Command, arg string) (flag cli.Flag, inline bool) {
+func FlagOf(command *cli.Command, arg string) (flag cli.Flag, inline bool) {
 	if !strings.HasPrefix(arg, "-") {
 		return nil, false
 	}
@@ -113,7 +116,8 @@ func flagOf(command *cli.Command, arg string) (flag cli.Flag, inline bool) {
 	return nil, false
 }
 
-func takesValue(flag cli.Flag) bool {
+// TakesValue reports whether a flag is followed by a value.
+func TakesValue(flag cli.Flag) bool {
 	documented, ok := flag.(cli.DocGenerationFlag)
 	return ok && documented.TakesValue()
 }

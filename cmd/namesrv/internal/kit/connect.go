@@ -1,0 +1,94 @@
+package kit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/admin/client"
+	"namesrv/remoting/gate"
+	"namesrv/server"
+)
+
+// Names of the flags that every command with access to the HTTP API has.
+const (
+	FlagAdmin     = "admin"
+	FlagAdminCA   = "admin-ca"
+	FlagTokenFile = "token-file"
+	FlagTimeout   = "timeout"
+	FlagOutput    = "output"
+)
+
+// DefaultTimeout is the default of --timeout for most commands.
+const DefaultTimeout = 5 * time.Second
+
+// ClientFlags returns the flags of a command that uses the HTTP API: the common flags, such as
+// --admin, and the command's own. Only the common flags can be set by environment variables. A
+// variable for --force would affect every command in the same shell.
+func ClientFlags(own ...cli.Flag) []cli.Flag { return ClientFlagsWithin(DefaultTimeout, own...) }
+
+// ClientFlagsWithin returns the same flags as ClientFlags, but with another default for --timeout.
+func ClientFlagsWithin(timeout time.Duration, own ...cli.Flag) []cli.Flag {
+	return append(append(own, OutputFlag()), ConnectionFlags(timeout)...)
+}
+
+// ConnectionFlags returns the flags that select a server and authenticate the user.
+func ConnectionFlags(timeout time.Duration) []cli.Flag {
+	return WithEnvironment([]cli.Flag{
+		&cli.StringFlag{Name: FlagAdmin, Usage: "`URL,...` of the HTTP API of one or more peers; the first that answers is used", Value: server.DefaultAdminURL},
+		&cli.StringFlag{Name: FlagAdminCA, Usage: "`FILE` with the CA certificates for an https URL", DefaultText: "those of the system"},
+		&cli.StringFlag{Name: FlagTokenFile, Usage: "`FILE` with the token of the HTTP API, if it requires one",
+			EnvVars: []string{envVariable("admin-token-file")}}, // the server reads the same environment variable, so commands in its container find the token
+		&cli.DurationFlag{Name: FlagTimeout, Usage: "`DURATION` to wait for a response, as in 500ms, 10s or 2m", Value: timeout},
+	})
+}
+
+// RunChange calls useClient with a client of the HTTP API. If this takes too long, the error message says that a change
+// was possibly made.
+func RunChange(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
+	return Advise(connect(c, client.Config{}, useClient), true)
+}
+
+// RunQuery calls useClient with a client of the HTTP API. useClient must only read data. If the server could not
+// confirm that its answer is current, RunQuery prints a warning.
+func RunQuery(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
+	warn := sync.OnceFunc(func() { fmt.Fprint(c.App.ErrWriter, StaleWarning) })
+	return Advise(connect(c, client.Config{Unconfirmed: warn}, useClient), false)
+}
+
+// StaleWarning is printed if the server could not confirm that its answer is current.
+const StaleWarning = "namesrv: warning: there is no leader, so this is the last state that the peer knew and may be old; see: namesrv cluster health\n"
+
+// connect creates a client of the HTTP API for the server that the command line flags select, and calls useClient with
+// it. The flag --timeout limits the time.
+func connect(c *cli.Context, cfg client.Config, useClient func(ctx context.Context, client *client.Client) error) error {
+	timeout := c.Duration(FlagTimeout)
+	if timeout <= 0 {
+		return Usagef(c, "--timeout %s: it must be longer than 0s", timeout)
+	}
+	var err error
+	if file := c.String(FlagTokenFile); file != "" {
+		if cfg.Token, err = server.ReadToken(file); err != nil {
+			return Usagef(c, "--token-file: %v", err)
+		}
+	}
+	if file := c.String(FlagAdminCA); file != "" {
+		if cfg.RootCAs, err = gate.LoadTrusted(file); err != nil {
+			return Usagef(c, "--admin-ca: %v", err)
+		}
+	}
+	ctx, cancel := context.WithTimeout(c.Context, timeout)
+	defer cancel()
+	peer, err := client.FirstAnswering(ctx, c.String(FlagAdmin), cfg)
+	switch {
+	case errors.Is(err, client.ErrUnreachable):
+		return err
+	case err != nil:
+		return Usagef(c, "--admin: %v", err)
+	}
+	return useClient(ctx, peer)
+}
