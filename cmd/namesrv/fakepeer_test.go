@@ -28,6 +28,7 @@ type fakePeer struct {
 	notReady []string
 	err      error // error of every call except Status
 	block    bool
+	ended    <-chan struct{} // closed at the end of the test
 
 	unconfirmed bool // pretend that there is no leader when a command reads data
 
@@ -57,8 +58,12 @@ func (p *fakePeer) reading(ctx context.Context, unconfirmed func()) context.Cont
 
 func (p *fakePeer) fail(ctx context.Context) error {
 	if p.block {
-		<-ctx.Done()
-		return ctx.Err()
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-p.ended: // a change continues after its client has left, and closing the server waits for it
+			return context.Canceled
+		}
 	}
 	return p.err
 }
@@ -259,7 +264,7 @@ func translate(err error) error {
 // servePeer starts a fake peer and makes all commands of the test connect to it. Its HTTP API requires the given token.
 func servePeer(t *testing.T, token string) *fakePeer {
 	t.Helper()
-	p := &fakePeer{leader: "n1", kv: map[string]map[string]string{"NS": {"k": "v", "a": "1"}}}
+	p := &fakePeer{leader: "n1", ended: t.Context().Done(), kv: map[string]map[string]string{"NS": {"k": "v", "a": "1"}}}
 	server := httptest.NewServer(admin.NewHandler(admin.Config{Cluster: p, Tables: p, Access: fakeAccess{p}, Reading: p.reading, Gatherer: prometheus.NewRegistry(), Token: token,
 		Changing: func(ctx context.Context, _, _ string) context.Context { return ctx }, Translate: translate,
 		Pages: http.NotFoundHandler(), Timeout: 5 * time.Second, Logger: hclog.NewNullLogger()}))

@@ -38,6 +38,8 @@ func (t topLevel) Run() int {
 			_ = os.Unsetenv(name)
 		}
 	}
+	// With the race detector, each program that a test starts would sleep for a second before it exits.
+	_ = os.Setenv("GORACE", "atexit_sleep_ms=0 "+os.Getenv("GORACE"))
 	code := t.m.Run()
 	if code == 0 {
 		// Report goroutines that are still running, except those that wait for an answer of the Raft library. Some of

@@ -29,6 +29,7 @@ const scriptLimit = 30 * time.Second
 //	broker ADDR NAME TOPIC TOPIC...  registers a broker and keeps its connection until the script ends
 //	saysonce WORD...                 checks that standard error is a single line that contains all these words
 func TestScripts(t *testing.T) {
+	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){

@@ -75,6 +75,7 @@ func onThisMachine(page string, hosts []tlsHost) string {
 
 // TestTLSPage runs the commands of docs/tls.md with three name servers on this machine.
 func TestTLSPage(t *testing.T) {
+	t.Parallel()
 	if _, err := exec.LookPath("openssl"); err != nil {
 		if mustNotSkip {
 			t.Fatal(err)
