@@ -132,6 +132,29 @@ var rules = []rule{
 		why:     "it only shows what its Source offers: it changes nothing, and asks no other peer",
 	},
 	{
+		dir: "server/config", rooms: []string{"access", "nameserver", "remoting/protocol", "internal/hostport", "internal/settings"},
+		modules: []string{logging}, forbidden: outside, noGo: true,
+		why: "it holds values and checks them, without files or ports",
+	},
+	{
+		dir: "server/tlsconf", rooms: []string{"server/config", "cluster/secret", "findings", "remoting/gate", "internal"}, modules: []string{logging}, noGo: true,
+		why: "it reads TLS settings and files, and knows no running peer",
+	},
+	{
+		dir: "server/advice", rooms: []string{"cluster", "internal/settings"}, noGo: true,
+		why: "it only adds words to errors",
+	},
+	{
+		dir: "server/doctor", modules: []string{metrics},
+		rooms: []string{"server/config", "server/tlsconf", "access", "admin/api", "cluster", "findings", "fsm", "nameserver", "remoting", "web", "internal"},
+		why:   "it collects what package findings checks, and neither starts nor stops a peer",
+	},
+	{
+		dir: "server/backend", noGo: true,
+		rooms: []string{"server/advice", "server/config", "server/doctor", "access", "admin", "cluster", "findings", "format1", "fsm", "nameserver", "remoting/protocol", "web", "internal"},
+		why:   "it adapts the parts of a peer to admin and web, and neither starts nor stops them",
+	},
+	{
 		dir: "server", rooms: []string{"access", "nameserver", "admin", "web", "cluster", "findings", "format1", "fsm", "remoting", "internal"}, modules: []string{everything},
 		why: "it runs a peer and knows no command line",
 	},
@@ -154,7 +177,7 @@ var rules = []rule{
 	{
 		dir: "cmd/namesrv/internal/serve", rooms: []string{"cmd/namesrv/internal/kit", "access", "internal", "nameserver", "remoting/protocol", "server"},
 		modules: []string{logging, "github.com/urfave/cli/v2", "github.com/KimMachineGun/automemlimit"}, noGo: true,
-		why: "it only turns flags into a server.Config, and leaves the running to server",
+		why: "it only turns flags into a config.Config, and leaves the running to server",
 	},
 	{dir: "cmd", rooms: []string{everything}, modules: []string{everything}, why: "it holds the commands, which may use every package"},
 	{dir: "scripts", rooms: []string{everything}, modules: []string{everything}, why: "it holds programs for those who work on this one"},

@@ -12,10 +12,11 @@ import (
 	"namesrv/findings"
 	"namesrv/internal/files"
 	"namesrv/internal/loglimit"
+	"namesrv/server/config"
 )
 
 // firstPolicy returns the text of --access-policy-file, or "" without this flag.
-func firstPolicy(cfg *Config) (string, error) {
+func firstPolicy(cfg *config.Config) (string, error) {
 	if cfg.AccessPolicyFile == "" {
 		return "", nil
 	}
@@ -67,7 +68,7 @@ func (p *runningPeer) accessState() access.State {
 		return access.StateReport
 	case len(p.cfg.ChangesFrom) > 0:
 		return access.StateChangesFrom
-	case slices.ContainsFunc(p.cfg.clientListeners(), func(l clientListener) bool { return !l.addr.Loopback() }):
+	case slices.ContainsFunc(p.cfg.ClientListeners(), func(l config.Listener) bool { return !l.Addr.Loopback() }):
 		return access.StateOpen
 	}
 	return access.StateLocal
@@ -84,8 +85,8 @@ func (p *runningPeer) reportPolicy() {
 func (p *runningPeer) ownAccess() access.Peer {
 	p.keys.reload() // an operator may have added a key a moment ago
 	report := p.guard.Report()
-	for _, l := range p.cfg.clientListeners() {
-		report.Listeners = append(report.Listeners, l.name)
+	for _, l := range p.cfg.ClientListeners() {
+		report.Listeners = append(report.Listeners, l.Name)
 	}
 	slices.Sort(report.Listeners)
 	report.Listeners, report.Verifies = slices.Compact(report.Listeners), p.gate.NamesClients()

@@ -13,6 +13,7 @@ import (
 	"namesrv/access"
 	"namesrv/internal/files"
 	"namesrv/internal/loglimit"
+	"namesrv/server/config"
 )
 
 const (
@@ -43,7 +44,7 @@ type keysFile struct {
 	keys    atomic.Pointer[access.Keys]
 }
 
-func openKeysFile(cfg *Config) (f *keysFile, err error) {
+func openKeysFile(cfg *config.Config) (f *keysFile, err error) {
 	var keys access.Keys
 	if cfg.AccessKeysFile != "" {
 		keys, err = ReadKeys(cfg.AccessKeysFile)

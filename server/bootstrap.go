@@ -11,6 +11,7 @@ import (
 	"namesrv/internal/files"
 	"namesrv/internal/settings"
 	"namesrv/remoting/protocol"
+	"namesrv/server/config"
 )
 
 // MaxKVFile is the size limit for the Apache name server's kvConfig.json, in bytes. Real files are much smaller.
@@ -19,7 +20,7 @@ const MaxKVFile = 64 << 20
 // bootstrapSettings returns what this peer contributes to a new cluster: the settings that apply to the whole cluster,
 // the access policy, and the KV entries of the Apache name server's kvConfig.json. Once the peer belongs to a cluster,
 // it ignores both files. Otherwise, keys that were deleted in the cluster would come back.
-func bootstrapSettings(cfg *Config) (map[string]string, error) {
+func bootstrapSettings(cfg *config.Config) (map[string]string, error) {
 	values := cfg.Settings.ClusterOptions()
 	if disk.ReadIdentity(cfg.DataDir).UUID != "" {
 		return values, nil

@@ -7,28 +7,22 @@ import (
 	"os"
 
 	"namesrv/cluster/disk"
-	"namesrv/remoting/gate"
+	"namesrv/server/config"
+	"namesrv/server/tlsconf"
 )
 
 // Check returns all mistakes in the configuration and in the files that it names. It opens no port and writes nothing, so it
 // can run beside a server with the same configuration.
-func Check(cfg *Config) error {
-	mode := clientTLSMode(cfg)
-	_, dialErr := brokerDial(cfg, mode)
-	if mode == gate.Permissive {
-		mode = gate.Enforcing // report unusable TLS files as a mistake, although a server that also accepts plain text only logs a warning about them
-	}
-	_, gateErr := clientGate(cfg, mode)
-	_, peerErr := peerTLS(cfg)
-	_, adminErr := loadAdminCert(cfg)
+func Check(cfg *config.Config) error {
+	tlsErr := tlsconf.Check(cfg)
 	_, kvErr := bootstrapSettings(cfg)
-	_, tokenErr := adminToken(cfg, func(*Config) (string, error) { return "", nil })
+	_, tokenErr := adminToken(cfg, func(*config.Config) (string, error) { return "", nil })
 	_, keysErr := openKeysFile(cfg)
-	return errors.Join(cfg.Validate(), keysErr, checkDataDir(cfg), tokenErr, gateErr, dialErr, peerErr, adminErr, kvErr)
+	return errors.Join(cfg.Validate(), keysErr, checkDataDir(cfg), tokenErr, tlsErr, kvErr)
 }
 
 // checkDataDir checks the data directory without creating it or writing to it.
-func checkDataDir(cfg *Config) error {
+func checkDataDir(cfg *config.Config) error {
 	info, err := os.Stat(cfg.DataDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"namesrv/internal/settings"
+	"namesrv/server/config"
 )
 
 // TestProgramInTheHomeDirectory promises a clear message if the data directory cannot be created because the user has
@@ -21,7 +22,7 @@ func TestProgramInTheHomeDirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg := &Config{Settings: loaded, DataDir: filepath.Join(program, "raft")}
+	cfg := &config.Config{Settings: loaded, DataDir: filepath.Join(program, "raft")}
 	for name, err := range map[string]error{"start": createDataDir(cfg.DataDir), "check": checkDataDir(cfg)} {
 		if err == nil || !strings.Contains(err.Error(), "because "+program+" is a file: move this file") {
 			t.Errorf("%s: %v", name, err)

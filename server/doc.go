@@ -1,5 +1,5 @@
-// Package server runs one peer of a name server cluster. It connects the other packages, reads TLS files, saves changed
-// settings, and starts and stops all components in the right order.
+// Package server runs one peer of a name server cluster. It connects the other packages, gives them the files of
+// the peer, and starts and stops all components in the right order.
 //
 // A peer starts in this order:
 //

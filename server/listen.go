@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
-	"slices"
 	"syscall"
 
-	"namesrv/access"
 	"namesrv/internal/hostport"
+	"namesrv/internal/tlslimit"
+	"namesrv/server/config"
+	"namesrv/server/tlsconf"
 )
 
 // listen opens a TCP port. If this fails, the error names the flag of "namesrv server" that sets the address.
@@ -27,29 +27,10 @@ func listenWith(tcp net.ListenConfig, flag string, addr hostport.Addr) (net.List
 	return l, nil
 }
 
-// clientListener is a port for clients and brokers.
-type clientListener struct {
-	name string // name for the access policy
-	flag string
-	addr hostport.Addr
-}
-
-// clientListeners returns all ports for clients and brokers, beginning with Config.Listen.
-func (c *Config) clientListeners() []clientListener {
-	all := []clientListener{{access.DefaultListener, "--listen", c.Listen}}
-	if c.ControllerListen.Port != 0 {
-		all = append(all, clientListener{access.DefaultListener, "--controller-listen", c.ControllerListen})
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.NamedListeners)) {
-		all = append(all, clientListener{name, "--listen " + name, c.NamedListeners[name]})
-	}
-	return all
-}
-
-// listenForClients opens the ports of Config.clientListeners, or none of them.
-func listenForClients(cfg *Config) (all []net.Listener, err error) {
-	for _, wanted := range cfg.clientListeners() {
-		l, err := listenWith(net.ListenConfig{KeepAlive: -1}, wanted.flag, wanted.addr) // only brokers get keep-alive probes, see remoting.Conn.Keep
+// listenForClients opens the ports of Config.ClientListeners, or none of them.
+func listenForClients(cfg *config.Config) (all []net.Listener, err error) {
+	for _, wanted := range cfg.ClientListeners() {
+		l, err := listenWith(net.ListenConfig{KeepAlive: -1}, wanted.Flag, wanted.Addr) // only brokers get keep-alive probes, see remoting.Conn.Keep
 		if err != nil {
 			return nil, errors.Join(err, closeAll(all))
 		}
@@ -79,4 +60,21 @@ func listenAdvice(err error) string {
 		return "the host is neither an IP address nor a name that resolves: give an address of this machine, or 0.0.0.0 for all,"
 	}
 	return "give another address"
+}
+
+// listenAdmin opens the admin port. It uses TLS if a certificate for this port is configured.
+// Clients authenticate with the admin token and need no certificate.
+func listenAdmin(cfg *config.Config) (net.Listener, error) {
+	if cfg.AdminCert == "" {
+		return listen("--admin-listen", cfg.AdminListen)
+	}
+	conf, err := tlsconf.Admin(cfg)
+	if err != nil {
+		return nil, err
+	}
+	l, err := listen("--admin-listen", cfg.AdminListen)
+	if err != nil {
+		return nil, err
+	}
+	return tlslimit.NewListener(l, conf), nil
 }

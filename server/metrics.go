@@ -11,6 +11,7 @@ import (
 
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
+	"namesrv/server/config"
 )
 
 const metricsNamespace = "namesrv"
@@ -39,7 +40,7 @@ func newMetrics(codes []protocol.Code, info prometheus.Collector) *metrics {
 	return m
 }
 
-func buildInfo(cfg *Config) prometheus.Collector {
+func buildInfo(cfg *config.Config) prometheus.Collector {
 	info := prometheus.NewGauge(prometheus.GaugeOpts{Namespace: metricsNamespace, Name: "build_info", Help: "Always 1; the labels describe the program.",
 		ConstLabels: prometheus.Labels{"version": cfg.Version, "commit": cfg.Commit, "go": runtime.Version()}})
 	info.Set(1)

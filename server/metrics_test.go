@@ -8,6 +8,7 @@ import (
 
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
+	"namesrv/server/config"
 )
 
 // metricValues returns the values of all Prometheus metrics that are not zero, by name and labels. The
@@ -34,7 +35,7 @@ func metricValues(t *testing.T, m *metrics) map[string]float64 {
 }
 
 func TestMetricsCountRequestsAndConnections(t *testing.T) {
-	m, other := newMetrics([]protocol.Code{protocol.GetRouteInfoByTopic, protocol.PutKVConfig}, buildInfo(&Config{})), newMetrics([]protocol.Code{protocol.PutKVConfig}, buildInfo(&Config{}))
+	m, other := newMetrics([]protocol.Code{protocol.GetRouteInfoByTopic, protocol.PutKVConfig}, buildInfo(&config.Config{})), newMetrics([]protocol.Code{protocol.PutKVConfig}, buildInfo(&config.Config{}))
 	for _, r := range []struct{ code, result protocol.Code }{
 		{protocol.GetRouteInfoByTopic, protocol.Success},
 		{protocol.GetRouteInfoByTopic, protocol.Success},
@@ -68,7 +69,7 @@ func TestMetricsCountRequestsAndConnections(t *testing.T) {
 // TestCountingARequestAllocatesNothing promises that counting a request allocates no memory,
 // because that would slow down route queries.
 func TestCountingARequestAllocatesNothing(t *testing.T) {
-	m := newMetrics([]protocol.Code{protocol.GetRouteInfoByTopic}, buildInfo(&Config{}))
+	m := newMetrics([]protocol.Code{protocol.GetRouteInfoByTopic}, buildInfo(&config.Config{}))
 	m.countRequest(protocol.GetRouteInfoByTopic, protocol.TopicNotExist, time.Microsecond)
 	for _, result := range []protocol.Code{protocol.Success, protocol.TopicNotExist} {
 		if n := testing.AllocsPerRun(100, func() { m.countRequest(protocol.GetRouteInfoByTopic, result, time.Microsecond) }); n != 0 {
@@ -78,7 +79,7 @@ func TestCountingARequestAllocatesNothing(t *testing.T) {
 }
 
 func BenchmarkCountRequest(b *testing.B) {
-	m := newMetrics([]protocol.Code{protocol.GetRouteInfoByTopic, protocol.BrokerHeartbeat}, buildInfo(&Config{}))
+	m := newMetrics([]protocol.Code{protocol.GetRouteInfoByTopic, protocol.BrokerHeartbeat}, buildInfo(&config.Config{}))
 	for _, result := range []protocol.Code{protocol.Success, protocol.TopicNotExist} {
 		b.Run(result.String(), func(b *testing.B) {
 			b.RunParallel(func(pb *testing.PB) {

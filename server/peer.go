@@ -16,6 +16,9 @@ import (
 	"namesrv/nameserver"
 	"namesrv/remoting"
 	"namesrv/remoting/gate"
+	"namesrv/server/config"
+	"namesrv/server/doctor"
+	"namesrv/server/tlsconf"
 )
 
 // maxBrokerResponse is the largest response that this server accepts from a broker, in bytes. Real responses have at
@@ -24,7 +27,7 @@ const maxBrokerResponse = 64 << 10
 
 // runningPeer contains the components of a running server.
 type runningPeer struct {
-	cfg      *Config
+	cfg      *config.Config
 	clock    *awake.Clock
 	tables   *nameserver.Tables
 	sessions *nameserver.Sessions
@@ -39,7 +42,7 @@ type runningPeer struct {
 	guard    *access.Guard
 	clients  *remoting.Server // server of the client port
 	admin    *http.Server
-	doctor   *doctor
+	doctor   *doctor.Doctor
 
 	listening atomic.Bool // whether the client port is open for new connections
 	adminAddr string      // HOST:PORT of the admin port, for the message at the first start
@@ -52,12 +55,12 @@ type runningPeer struct {
 
 // open creates the components of a peer and opens the admin port and the peer port. If it returns
 // an error, it has closed both ports again.
-func open(cfg *Config) (_ *runningPeer, err error) {
+func open(cfg *config.Config) (_ *runningPeer, err error) {
 	token, err := checkStart(cfg)
 	if err != nil {
 		return nil, err
 	}
-	p := &runningPeer{cfg: cfg, doctor: newDoctor(), removed: make(chan struct{}), served: make(chan error, 1+len(cfg.clientListeners()))}
+	p := &runningPeer{cfg: cfg, doctor: doctor.New(), removed: make(chan struct{}), served: make(chan error, 1+len(cfg.ClientListeners()))}
 	p.failed, p.fail = context.WithCancelCause(context.Background())
 	if err := p.openClientTLS(); err != nil {
 		return nil, err
@@ -88,9 +91,9 @@ func open(cfg *Config) (_ *runningPeer, err error) {
 	p.metrics.registry.MustRegister(p.node.Collector(), refused)
 	p.metrics.registry.MustRegister(p.service.Collectors()...)
 	p.metrics.registry.MustRegister(p.leading.Collectors()...)
-	p.metrics.registry.MustRegister(p.doctor.collectors()...)
+	p.metrics.registry.MustRegister(p.doctor.Collectors()...)
 	p.refusals = newRefusals(cfg.Logger.Named("tls"), p.metrics.registry)
-	p.doctor.open(p)
+	p.doctor.Open(doctor.Peer{Config: cfg, Node: p.node, Tables: p.tables, Brokers: p.brokers, Report: p.ownReport, Access: p.ownAccess})
 	p.clients = p.newClientServer()
 	p.admin = p.newAdminServer(token)
 	go func() { p.served <- p.admin.Serve(admins) }()
@@ -98,11 +101,11 @@ func open(cfg *Config) (_ *runningPeer, err error) {
 }
 
 // checkStart checks the configuration, the data directory and the client address before any port is opened.
-func checkStart(cfg *Config) (token string, err error) {
+func checkStart(cfg *config.Config) (token string, err error) {
 	if err := cfg.Validate(); err != nil {
 		return "", err
 	}
-	if !cfg.peersAuthenticated() {
+	if !cfg.PeersAuthenticated() {
 		cfg.Logger.Warn("--peer-network-trusted: any machine that can connect to the peer port can pose as a peer", "--peer-listen", cfg.PeerListen)
 	}
 	if token, err = adminToken(cfg, createToken); err != nil {
@@ -117,11 +120,11 @@ func checkStart(cfg *Config) (token string, err error) {
 
 // openClientTLS prepares TLS for the client port and for connections to brokers.
 func (p *runningPeer) openClientTLS() (err error) {
-	mode := clientTLSMode(p.cfg)
-	if p.gate, err = clientGate(p.cfg, mode); err != nil {
+	mode := tlsconf.ClientMode(p.cfg)
+	if p.gate, err = tlsconf.ClientGate(p.cfg, mode); err != nil {
 		return err
 	}
-	dial, err := brokerDial(p.cfg, mode)
+	dial, err := tlsconf.BrokerDial(p.cfg, mode)
 	p.brokers = remoting.NewClient(remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse})
 	return err
 }
@@ -130,7 +133,7 @@ func (p *runningPeer) openClientTLS() (err error) {
 func (p *runningPeer) join(peers, admins net.Listener) error {
 	p.clock, p.tables = awake.NewClock(), nameserver.NewTables()
 	p.sessions = nameserver.NewSessions(p.tables, p.clock)
-	p.leading = nameserver.NewLeaderTasks(nameserver.LeaderConfig{Interval: time.Duration(p.cfg.Settings.Int(settings.ScanInterval)) * time.Millisecond, Sender: p.brokers, Condition: p.doctor.ownCondition, Access: p.doctor.ownAccess, Logger: p.cfg.Logger.Named("liveness")}, p.tables, p.sessions)
+	p.leading = nameserver.NewLeaderTasks(nameserver.LeaderConfig{Interval: time.Duration(p.cfg.Settings.Int(settings.ScanInterval)) * time.Millisecond, Sender: p.brokers, Condition: p.doctor.OwnCondition, Access: p.doctor.OwnAccess, Logger: p.cfg.Logger.Named("liveness")}, p.tables, p.sessions)
 	conf, err := p.clusterConfig(peers, admins)
 	if err != nil {
 		return err

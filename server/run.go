@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"namesrv/server/config"
 )
 
 const (
@@ -18,7 +20,7 @@ const (
 // Run runs one peer until ctx ends, the peer fails, or the cluster removes the peer. It returns nil if ctx has ended
 // and the peer has stopped without a problem. After an error, the process should exit soon, because goroutines may
 // still wait for a broken disk.
-func Run(ctx context.Context, cfg *Config) error {
+func Run(ctx context.Context, cfg *config.Config) error {
 	p, err := open(cfg)
 	if err != nil {
 		return err
@@ -53,7 +55,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.sessions.Run(ctx, p.node, p.cfg.Logger.Named("liveness")) })
 	tasks.Go(func() { p.service.Controller.Run(ctx) })
 	tasks.Go(func() { p.service.SendClientsOn(ctx, p.clients) })
-	tasks.Go(func() { p.doctor.run(ctx) })
+	tasks.Go(func() { p.doctor.Run(ctx) })
 	tasks.Go(func() { tuneGarbageCollector(ctx) })
 	tasks.Go(func() { p.keys.follow(ctx) })
 	tasks.Go(func() { p.node.CompareRegularly(ctx) })

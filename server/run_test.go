@@ -13,6 +13,7 @@ import (
 	"namesrv/cluster/disk"
 	"namesrv/internal/hostport"
 	"namesrv/internal/rocketmq"
+	"namesrv/server/config"
 )
 
 func TestRunStopsWithoutError(t *testing.T) {
@@ -31,7 +32,7 @@ func TestReadyOnlyWithTheClientPort(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	view := &clusterView{Node: p.node, peer: p}
+	view := p.newViews().Cluster
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	if err := p.node.Formed(ctx); err != nil {
@@ -68,11 +69,11 @@ func TestFailedStartClosesItsPorts(t *testing.T) {
 	stop := startPeer(t, used)
 	tests := []struct {
 		name string
-		fail func(cfg *Config)
+		fail func(cfg *config.Config)
 		want error // expected error; nil allows any error
 	}{
-		{"a missing certificate", func(cfg *Config) { cfg.PeerCA, cfg.PeerCert, cfg.PeerKey = "none", "none", "none" }, nil},
-		{"a data directory in use", func(cfg *Config) { cfg.DataDir = used.DataDir }, disk.ErrInUse},
+		{"a missing certificate", func(cfg *config.Config) { cfg.PeerCA, cfg.PeerCert, cfg.PeerKey = "none", "none", "none" }, nil},
+		{"a data directory in use", func(cfg *config.Config) { cfg.DataDir = used.DataDir }, disk.ErrInUse},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {

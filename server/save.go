@@ -15,12 +15,13 @@ import (
 	"namesrv/internal/properties"
 	"namesrv/internal/settings"
 	"namesrv/nameserver"
+	"namesrv/server/config"
 )
 
 // saveSettings returns the function that writes changed settings to the property file. If the server was started
 // without a property file (flag -c), the function writes to the default path of the Apache name server, and only logs
 // errors.
-func saveSettings(cfg *Config) nameserver.SaveSettings {
+func saveSettings(cfg *config.Config) nameserver.SaveSettings {
 	path := cfg.Settings.Text(settings.ConfigStorePath)
 	var warnings loglimit.Limit
 	return func(changes map[string]string) (func() error, error) {

@@ -14,6 +14,7 @@ import (
 	"namesrv/internal/properties"
 )
 
+
 // readSettings reads a property file in the same way as a starting server.
 func readSettings(t rapid.TB, path string) map[string]string {
 	t.Helper()
@@ -149,4 +150,13 @@ func TestSettingsAreSavedToRegularFiles(t *testing.T) {
 			t.Errorf("%s was replaced: %v, %v", path, info.Mode(), err)
 		}
 	}
+}
+
+func readText(t *testing.T, file string) string {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }

@@ -16,6 +16,7 @@ import (
 
 	"namesrv/internal/hostport"
 	"namesrv/internal/settings"
+	"namesrv/server/config"
 )
 
 // TestMain checks that no goroutines are left after the tests. It ignores goroutines that wait for an answer of the
@@ -26,7 +27,7 @@ func TestMain(m *testing.M) {
 
 // newConfig returns the configuration of a peer that forms a cluster alone and listens on free
 // loopback ports.
-func newConfig(t *testing.T, stock map[string]string) *Config {
+func newConfig(t *testing.T, stock map[string]string) *config.Config {
 	t.Helper()
 	dir := t.TempDir()
 	loaded, _, err := settings.Load(settings.Source{Home: dir, File: stock})
@@ -34,13 +35,13 @@ func newConfig(t *testing.T, stock map[string]string) *Config {
 		t.Fatal(err)
 	}
 	local := hostport.Addr{Host: "127.0.0.1"}
-	return &Config{Settings: loaded, NodeID: "n1", DataDir: filepath.Join(dir, "data"), BootstrapExpect: Standalone,
+	return &config.Config{Settings: loaded, NodeID: "n1", DataDir: filepath.Join(dir, "data"), BootstrapExpect: config.Standalone,
 		Listen: local, Advertise: local, PeerListen: local, PeerAdvertise: local, AdminListen: local, AdminAdvertise: local,
 		Logger: hclog.NewNullLogger(), Stdout: io.Discard}
 }
 
 // logInto redirects the log of a server to the returned buffer.
-func logInto(cfg *Config) *bytes.Buffer {
+func logInto(cfg *config.Config) *bytes.Buffer {
 	var log bytes.Buffer
 	cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: &log})
 	return &log
@@ -57,7 +58,7 @@ func writeFile(t *testing.T, text string) string {
 
 // startPeer runs a peer and returns when the peer accepts clients. The returned function ends the peer and returns the
 // error of Run.
-func startPeer(t *testing.T, cfg *Config) (stop func() error) {
+func startPeer(t *testing.T, cfg *config.Config) (stop func() error) {
 	t.Helper()
 	ready, stdout := io.Pipe()
 	cfg.Stdout = stdout

@@ -4,9 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"namesrv/internal/settings"
 	"net"
 	"time"
+
+	"namesrv/internal/settings"
 )
 
 // errRemoved is the error of serveClients after the cluster has removed this peer.
@@ -51,8 +52,8 @@ func (p *runningPeer) serveClients(ctx context.Context) error {
 	p.reportPolicy()
 	p.listening.Store(true)
 	defer p.listening.Store(false)
-	for i, port := range p.cfg.clientListeners() {
-		go func() { p.served <- p.clients.ServeAs(port.name, listeners[i]) }()
+	for i, port := range p.cfg.ClientListeners() {
+		go func() { p.served <- p.clients.ServeAs(port.Name, listeners[i]) }()
 	}
 	l := listeners[0]
 	message := fmt.Sprintf("The Name Server boot success. serializeType=%s, address %s\n", p.cfg.Serialize, stockAddress(l))

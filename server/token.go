@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"namesrv/internal/files"
+	"namesrv/server/config"
 )
 
 const maxTokenFile = 4096 // size limit of the token file in bytes
@@ -31,7 +32,7 @@ func ReadToken(file string) (string, error) {
 // adminToken returns the token of the admin API from the file that --admin-token-file names, or "" if this flag is not
 // set. If the file does not exist, but its path is in the data directory, adminToken calls newToken, which must create
 // the file and return the new token.
-func adminToken(cfg *Config, newToken func(*Config) (string, error)) (string, error) {
+func adminToken(cfg *config.Config, newToken func(*config.Config) (string, error)) (string, error) {
 	file := cfg.AdminTokenFile
 	if file == "" {
 		return "", nil
@@ -48,7 +49,7 @@ func adminToken(cfg *Config, newToken func(*Config) (string, error)) (string, er
 
 // createToken writes a new token for the admin API into the data directory, where commands in the
 // same container find it.
-func createToken(cfg *Config) (string, error) {
+func createToken(cfg *config.Config) (string, error) {
 	if err := createDataDir(cfg.DataDir); err != nil {
 		return "", err
 	}

@@ -9,10 +9,15 @@ import (
 	"namesrv/admin"
 	"namesrv/cluster"
 	"namesrv/cluster/disk"
+	"namesrv/findings"
 	"namesrv/internal/hostport"
 	"namesrv/internal/settings"
 	"namesrv/nameserver"
 	"namesrv/remoting"
+	"namesrv/server/advice"
+	"namesrv/server/backend"
+	"namesrv/server/config"
+	"namesrv/server/tlsconf"
 	"namesrv/web"
 )
 
@@ -30,7 +35,7 @@ const apiTimeout = 5 * time.Second
 
 func (p *runningPeer) clusterConfig(peers, admins net.Listener) (cluster.Config, error) {
 	cfg := p.cfg
-	tlsConfig, err := peerTLS(cfg)
+	tlsConfig, err := tlsconf.Peer(cfg)
 	if err != nil {
 		return cluster.Config{}, err
 	}
@@ -49,7 +54,7 @@ func (p *runningPeer) clusterConfig(peers, admins net.Listener) (cluster.Config,
 		Init:              firstCommand,
 		Machine:           p.tables, Renewer: p.leading, Lead: p.leading.Lead, HandlePeerMessage: p.leading.HandlePeerMessage,
 		Profile: cluster.LAN,
-		Advise:  advise,
+		Advise:  advice.For,
 		Removed: func() { close(p.removed) },
 		Fatal:   func(err error) { p.fail(fmt.Errorf("this peer cannot continue: %w", err)) },
 		Logger:  cfg.Logger.Named("cluster"),
@@ -60,7 +65,7 @@ func (p *runningPeer) clusterConfig(peers, admins net.Listener) (cluster.Config,
 	if stored := disk.ReadIdentity(cfg.DataDir).NodeID; stored != "" && !cfg.NodeIDGiven {
 		conf.NodeID = stored
 	}
-	if cfg.BootstrapExpect == Standalone {
+	if cfg.BootstrapExpect == config.Standalone {
 		conf.Single = true
 		return conf, nil
 	}
@@ -121,13 +126,23 @@ func (p *runningPeer) newClientServer() *remoting.Server {
 	return server
 }
 
+// ownReport returns what the doctor cannot find out about this peer by itself.
+func (p *runningPeer) ownReport() findings.Peer {
+	return findings.Peer{Settings: p.service.SameEverywhere(), Refusals: p.refusals.recentRefusals(),
+		Denied: p.deniedCallers(), AccessKeys: p.keys.get().Fingerprint(p.node.Status().UUID)}
+}
+
+func (p *runningPeer) newViews() backend.Views {
+	return backend.New(&backend.Peer{Config: p.cfg, Node: p.node, Service: p.service, Tables: p.tables, Doctor: p.doctor,
+		Started: p.metrics.started, Connections: p.clients.Conns, Listening: p.listening.Load, AccessState: p.accessState})
+}
+
 func (p *runningPeer) newAdminServer(token string) *http.Server {
 	log := p.cfg.Logger.Named("admin")
-	view := &clusterView{Node: p.node, peer: p}
-	tables := &tablesView{Service: p.service, cfg: p.cfg, tables: p.tables, node: p.node, version: p.cfg.Version}
+	views := p.newViews()
 	return admin.NewServer(admin.NewHandler(admin.Config{
-		Cluster: view, Tables: tables, Access: accessView{p}, Translate: translate,
-		Pages:    web.New(web.Config{Source: &pageView{clusterView: view, tablesView: tables}, Token: token, HTTPS: p.cfg.AdminCert != ""}),
+		Cluster: views.Cluster, Tables: views.Tables, Access: views.Access, Translate: backend.Translate,
+		Pages:    web.New(web.Config{Source: views.Pages, Token: token, HTTPS: p.cfg.AdminCert != ""}),
 		Reading:  nameserver.WithUnconfirmed,
 		Changing: nameserver.WithClient,
 		Gatherer: p.metrics.registry, Token: token, Logger: log,

@@ -18,7 +18,7 @@ import (
 	"namesrv/internal/hostport"
 	"namesrv/internal/visible"
 	"namesrv/nameserver"
-	"namesrv/server"
+	"namesrv/server/advice"
 )
 
 const (
@@ -83,7 +83,7 @@ func explainRecover(err error) error {
 	if errors.Is(err, disk.ErrInUse) {
 		return fmt.Errorf("%w: stop the peer first; nothing was changed", err)
 	}
-	return server.WithAdvice(err)
+	return advice.Add(err)
 }
 
 func surveyTable(w io.Writer, s cluster.Survey) {

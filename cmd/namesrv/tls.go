@@ -11,7 +11,7 @@ import (
 
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/certs"
-	"namesrv/server"
+	"namesrv/server/config"
 )
 
 const (
@@ -90,7 +90,7 @@ func tlsCA(c *cli.Context) error {
 func tlsCert(c *cli.Context) error {
 	args := c.Args().Slice()
 	name := args[0]
-	if !server.ValidNodeID(name) || name == certs.CAName || strings.HasSuffix(name, "-key") {
+	if !config.ValidNodeID(name) || name == certs.CAName || strings.HasSuffix(name, "-key") {
 		return kit.Usagef(c, "NAME %q: use letters, digits, dots, hyphens and underscores, but not the name of the CA; the files get this name", name)
 	}
 	days, err := daysOf(c)

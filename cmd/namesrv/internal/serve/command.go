@@ -9,6 +9,7 @@ import (
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/settings"
 	"namesrv/server"
+	"namesrv/server/advice"
 )
 
 // FlagKeysFile is a flag of "namesrv server" and of "namesrv access key".
@@ -162,5 +163,5 @@ func serve(c *cli.Context, version, commit string) error {
 		fmt.Fprintf(c.App.Writer, "load config properties file OK, %s\n", cfg.ConfigFile)
 	}
 	limitMemory(cfg.Logger)
-	return server.WithAdvice(server.Run(c.Context, cfg))
+	return advice.Add(server.Run(c.Context, cfg))
 }

@@ -21,13 +21,13 @@ import (
 	"namesrv/internal/visible"
 	"namesrv/nameserver"
 	"namesrv/remoting/protocol"
-	"namesrv/server"
+	"namesrv/server/config"
 )
 
-// loader turns flags, environment variables and the property file into a server.Config.
+// loader turns flags, environment variables and the property file into a config.Config.
 type loader struct {
 	c        *cli.Context
-	cfg      *server.Config
+	cfg      *config.Config
 	host     string            // host name of this machine
 	lines    map[string]int    // line number in the property file, by setting name
 	warnings []string          // warnings about unknown or invalid settings in the property file
@@ -37,11 +37,11 @@ type loader struct {
 }
 
 // loadConfig reads and checks the configuration of "namesrv server".
-func loadConfig(c *cli.Context, version, commit string) (*server.Config, error) {
+func loadConfig(c *cli.Context, version, commit string) (*config.Config, error) {
 	l := &loader{c: c, values: make(map[string]string), fromFile: make(map[string]string)}
-	l.cfg = &server.Config{ConfigFile: strings.TrimSpace(c.String(flagConfigFile)), Stdout: c.App.Writer,
+	l.cfg = &config.Config{ConfigFile: strings.TrimSpace(c.String(flagConfigFile)), Stdout: c.App.Writer,
 		Version: version, Commit: commit}
-	home, _ := os.UserHomeDir() // if there is no home directory, server.Config.Validate asks for --data-dir
+	home, _ := os.UserHomeDir() // if there is no home directory, config.Config.Validate asks for --data-dir
 	if err := l.readFile(home); err != nil {
 		return nil, err
 	}
@@ -147,7 +147,7 @@ func (l *loader) refuse(flag, value, advice string) {
 	l.errs = append(l.errs, fmt.Errorf("--%s %q%s: %s", flag, value, l.fromFile[flag], advice))
 }
 
-// setValues fills in all fields of the server.Config except addresses.
+// setValues fills in all fields of the config.Config except addresses.
 func (l *loader) setValues() {
 	cfg, values := l.cfg, l.values
 	cfg.NodeID, cfg.DataDir = values[settings.NodeID], values[settings.DataDir]
@@ -177,7 +177,7 @@ func (l *loader) setValues() {
 		}
 		cfg.MaxConnections = n
 	}
-	cfg.BootstrapExpect = server.Standalone
+	cfg.BootstrapExpect = config.Standalone
 	if text := values[settings.BootstrapExpect]; text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 0 {
@@ -200,7 +200,7 @@ func (l *loader) setAddresses() {
 	cfg, values := l.cfg, l.values
 	if values[settings.PeerListen] == "" {
 		values[settings.PeerListen] = "0.0.0.0:9875"
-		if cfg.BootstrapExpect == server.Standalone {
+		if cfg.BootstrapExpect == config.Standalone {
 			values[settings.PeerListen] = "127.0.0.1:9875"
 		}
 	}

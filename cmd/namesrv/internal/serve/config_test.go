@@ -15,7 +15,7 @@ import (
 	"namesrv/internal/settings"
 	"namesrv/nameserver"
 	"namesrv/remoting/protocol"
-	"namesrv/server"
+	"namesrv/server/config"
 )
 
 // TestMain removes the environment variables that set flags. The user who runs the tests may have set them.
@@ -41,9 +41,9 @@ func writeFile(t *testing.T, text string) string {
 
 // configOf returns the configuration that "namesrv server" derives from the given command line
 // arguments.
-func configOf(t *testing.T, args ...string) (*server.Config, error) {
+func configOf(t *testing.T, args ...string) (*config.Config, error) {
 	t.Helper()
-	var cfg *server.Config
+	var cfg *config.Config
 	var out bytes.Buffer
 	app := &cli.App{Commands: []*cli.Command{Command("", "")}, Writer: &out, ErrWriter: &out}
 	app.Command(kit.ServerName).Action = func(c *cli.Context) (err error) {
@@ -54,7 +54,7 @@ func configOf(t *testing.T, args ...string) (*server.Config, error) {
 	return cfg, err
 }
 
-func mustConfig(t *testing.T, args ...string) *server.Config {
+func mustConfig(t *testing.T, args ...string) *config.Config {
 	t.Helper()
 	cfg, err := configOf(t, args...)
 	if err != nil {
@@ -64,7 +64,7 @@ func mustConfig(t *testing.T, args ...string) *server.Config {
 }
 
 // valueIn returns the value of a setting as "namesrv config get" prints it.
-func valueIn(cfg *server.Config, name string) string {
+func valueIn(cfg *config.Config, name string) string {
 	value, _ := cfg.Settings.Value(name)
 	return value
 }
@@ -80,7 +80,7 @@ func TestDefaultsMakeACompleteServer(t *testing.T) {
 		cfg.PeerAdvertise.String(), cfg.AdminListen.String(), cfg.AdminAdvertise.String(), cfg.BootstrapExpect, len(cfg.Join),
 		cfg.WAN, cfg.LocalReads, cfg.WithoutLeader, valueIn(cfg, settings.LogLevel), valueIn(cfg, settings.LogJSON), cfg.Serialize, cfg.Settings.Text(settings.KVConfigPath)}
 	want := []any{host, false, "/home/u/namesrv/raft", "0.0.0.0:9876", host + ":9876", "127.0.0.1:9875",
-		"127.0.0.1:9875", "127.0.0.1:9874", "127.0.0.1:9874", server.Standalone, 0,
+		"127.0.0.1:9875", "127.0.0.1:9874", "127.0.0.1:9874", config.Standalone, 0,
 		false, false, nameserver.AnswerRoutes, "info", "false", protocol.JSON, "/home/u/namesrv/kvConfig.json"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("defaults (-want +got):\n%s", diff)

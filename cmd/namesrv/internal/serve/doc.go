@@ -1,3 +1,3 @@
 // Package serve is the command "namesrv server". It turns flags, environment variables and the property file into a
-// server.Config and calls server.Run.
+// config.Config and calls server.Run.
 package serve

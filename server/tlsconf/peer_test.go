@@ -1,4 +1,4 @@
-package server
+package tlsconf
 
 import (
 	"crypto/tls"
@@ -12,7 +12,9 @@ import (
 
 	"namesrv/internal/certs"
 	"namesrv/internal/settings"
+	"namesrv/server/config"
 )
+
 
 // newCert creates a certificate, and its CA if necessary. It returns the path of the certificate
 // file without the extension.
@@ -29,14 +31,14 @@ func newCert(t *testing.T, dir, name string, clientOnly bool) string {
 	return filepath.Join(dir, name)
 }
 
-func withPeerCert(cfg *Config, ca, cert string) *Config {
+func withPeerCert(cfg *config.Config, ca, cert string) *config.Config {
 	cfg.PeerCA, cfg.PeerCert, cfg.PeerKey = ca, cert+".pem", cert+"-key.pem"
 	return cfg
 }
 
 func mustPeerTLS(t *testing.T, ca, cert string) *tls.Config {
 	t.Helper()
-	conf, err := peerTLS(withPeerCert(newConfig(t, nil), ca, cert))
+	conf, err := Peer(withPeerCert(newConfig(t, nil), ca, cert))
 	if err != nil {
 		t.Fatal(err)
 	}

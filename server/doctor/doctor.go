@@ -1,4 +1,4 @@
-package server
+package doctor
 
 import (
 	"context"
@@ -10,28 +10,44 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"namesrv/access"
+	"namesrv/cluster"
 	"namesrv/findings"
 	"namesrv/internal/membership"
 	"namesrv/internal/panics"
 	"namesrv/nameserver"
 	"namesrv/nameserver/peerpb"
+	"namesrv/remoting"
+	"namesrv/server/config"
+	"namesrv/server/tlsconf"
 	"namesrv/web"
 )
 
 const (
 	checkInterval = 15 * time.Second // time between two checks for problems
-	checkTimeout  = 2 * time.Second  // how long a check waits for the answers of the peers
+	CheckTimeout  = 2 * time.Second  // how long a check waits for the answers of the peers
 )
 
-// doctor looks for problems in the whole cluster, such as full disks. Every peer has a doctor, which asks the other
+// Peer contains the parts of a running peer that a Doctor uses.
+type Peer struct {
+	Config  *config.Config
+	Node    *cluster.Node
+	Tables  *nameserver.Tables
+	Brokers *remoting.Client // sends requests to brokers
+	// Report returns the settings, keys and refused clients of this peer. The doctor adds its disk and certificates.
+	Report func() findings.Peer
+	Access func() access.Peer // returns what this peer knows about access to its client port
+}
+
+// Doctor looks for problems in the whole cluster, such as full disks. Every peer has a doctor, which asks the other
 // peers for the necessary data.
-type doctor struct {
+type Doctor struct {
 	opened  chan struct{} // this channel is closed when the fields peer and atStart are set
-	peer    *runningPeer
+	peer    Peer
 	atStart []findings.Certificate // certificates that are read only when the peer starts
 
 	turn    chan struct{} // semaphore that allows only one check for problems at a time
-	wanted  chan struct{} // receives a value when run should check for problems now
+	wanted  chan struct{} // receives a value when Run should check for problems now
 	history findings.History
 	last    atomic.Pointer[web.Check] // result of the latest check, which the web pages show
 
@@ -41,25 +57,23 @@ type doctor struct {
 	asked       time.Time
 }
 
-func newDoctor() *doctor {
-	return &doctor{opened: make(chan struct{}), turn: make(chan struct{}, 1), wanted: make(chan struct{}, 1)}
+// New returns a doctor that is not open yet.
+func New() *Doctor {
+	return &Doctor{opened: make(chan struct{}), turn: make(chan struct{}, 1), wanted: make(chan struct{}, 1)}
 }
 
 var errStarting = errors.New("this peer is still starting")
 
-// open must be called when all parts of this peer exist, such as its Raft node. Until then, other peers that ask this
+// Open must be called when all parts of this peer exist, such as its Raft node. Until then, other peers that ask this
 // peer for its settings and disk space get an error.
-func (d *doctor) open(p *runningPeer) {
-	d.peer = p
-	for _, file := range []string{p.cfg.PeerCert, p.cfg.AdminCert} {
-		d.atStart = append(d.atStart, certificateOf(file, true)...)
-	}
+func (d *Doctor) Open(p Peer) {
+	d.peer, d.atStart = p, tlsconf.StartCertificates(p.Config)
 	close(d.opened)
 }
 
-// run checks the cluster for problems at regular intervals until ctx ends, even if nobody asks for the result. This
+// Run checks the cluster for problems at regular intervals until ctx ends, even if nobody asks for the result. This
 // keeps the metrics up to date, and the peer knows since when a problem exists.
-func (d *doctor) run(ctx context.Context) {
+func (d *Doctor) Run(ctx context.Context) {
 	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
 	for {
@@ -69,13 +83,13 @@ func (d *doctor) run(ctx context.Context) {
 		case <-tick.C:
 		case <-d.wanted:
 		}
-		_ = panics.Catch(d.peer.cfg.Logger, "check for problems", func() { _, _ = d.check(ctx) }) // check fails only if this peer is not a member yet, or if it stops
+		_ = panics.Catch(d.peer.Config.Logger, "check for problems", func() { _, _ = d.Check(ctx) }) // Check fails only if this peer is not a member yet, or if it stops
 	}
 }
 
-// latestCheck returns the result of the latest check without waiting, or nil if there is none. If the result is
+// Latest returns the result of the latest check without waiting, or nil if there is none. If the result is
 // older than maxAge, another check begins soon.
-func (d *doctor) latestCheck(maxAge time.Duration) *web.Check {
+func (d *Doctor) Latest(maxAge time.Duration) *web.Check {
 	last := d.last.Load()
 	if last == nil || time.Since(last.Began) > maxAge {
 		select {
@@ -86,9 +100,9 @@ func (d *doctor) latestCheck(maxAge time.Duration) *web.Check {
 	return last
 }
 
-// check returns all current problems of the cluster. Only one check runs at a time. Calls that arrive meanwhile share
+// Check returns all current problems of the cluster. Only one check runs at a time. Calls that arrive meanwhile share
 // the result of the next check.
-func (d *doctor) check(ctx context.Context) ([]findings.Finding, error) {
+func (d *Doctor) Check(ctx context.Context) ([]findings.Finding, error) {
 	called := time.Now()
 	select {
 	case d.turn <- struct{}{}:
@@ -109,18 +123,18 @@ func (d *doctor) check(ctx context.Context) ([]findings.Finding, error) {
 
 // checkNonMember returns the only problem that a peer can find before it is a member: it has lost its data directory, and
 // waits to replace its former self. In all other cases, it returns the given error.
-func (d *doctor) checkNonMember(ctx context.Context, notMember error) ([]findings.Finding, error) {
-	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+func (d *Doctor) checkNonMember(ctx context.Context, notMember error) ([]findings.Finding, error) {
+	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
 	defer cancel()
-	self, lost := d.peer.node.LostDirectory(ctx)
+	self, lost := d.peer.Node.LostDirectory(ctx)
 	if !lost {
 		return nil, notMember
 	}
 	return d.history.Check(&findings.Snapshot{Now: time.Now(), Peers: []findings.Peer{{ID: self.ID, Learner: true, WaitsAt: self.Address}}}), nil
 }
 
-func (d *doctor) checkNow(ctx context.Context) (*web.Check, error) {
-	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
+	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
 	defer cancel()
 	var (
 		began       = time.Now()
@@ -132,7 +146,7 @@ func (d *doctor) checkNow(ctx context.Context) (*web.Check, error) {
 		conditions  map[string]nameserver.Checkup
 		connections map[string][]nameserver.Connection
 	)
-	node, tables := d.peer.node, d.peer.tables
+	node, tables := d.peer.Node, d.peer.Tables
 	asking.Go(func() { members, err = node.Members(ctx); waiting = node.FindWaiting(ctx, members) })
 	asking.Go(func() { conditions = nameserver.AskConditions(ctx, node) })
 	asking.Go(func() { connections = nameserver.AskConnections(ctx, node, keysOf(tables.State())) })
@@ -169,10 +183,10 @@ func sinceOf(c *peerpb.Condition) map[uint64]time.Time {
 	return since
 }
 
-// collectors returns metrics with the number of problems that each rule has found in the latest check.
-func (d *doctor) collectors() (all []prometheus.Collector) {
+// Collectors returns metrics with the number of problems that each rule has found in the latest check.
+func (d *Doctor) Collectors() (all []prometheus.Collector) {
 	for _, rule := range findings.Rules() {
-		all = append(all, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: metricsNamespace, Name: "findings",
+		all = append(all, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "namesrv", Name: "findings",
 			Help: "Problems that namesrv doctor shows, by rule.", ConstLabels: prometheus.Labels{"rule": rule.Name}}, func() float64 {
 			count := 0
 			if last := d.last.Load(); last != nil {

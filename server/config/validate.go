@@ -1,4 +1,4 @@
-package server
+package config
 
 import (
 	"errors"
@@ -54,12 +54,12 @@ func (c *Config) validateAddresses() error {
 
 // validatePorts returns an error if two listeners have the same port.
 func (c *Config) validatePorts() error {
-	listeners := slices.Insert(c.clientListeners(), 1, clientListener{flag: "--peer-listen", addr: c.PeerListen}, clientListener{flag: "--admin-listen", addr: c.AdminListen})
+	listeners := slices.Insert(c.ClientListeners(), 1, Listener{Flag: "--peer-listen", Addr: c.PeerListen}, Listener{Flag: "--admin-listen", Addr: c.AdminListen})
 	for i, a := range listeners {
 		for _, b := range listeners[i+1:] {
-			overlap := a.addr.Unspecified() || b.addr.Unspecified() || a.addr == b.addr
-			if a.addr.Port == b.addr.Port && a.addr.Port != 0 && overlap {
-				return fmt.Errorf("%s %s and %s %s use the same port: give each its own", a.flag, a.addr, b.flag, b.addr)
+			overlap := a.Addr.Unspecified() || b.Addr.Unspecified() || a.Addr == b.Addr
+			if a.Addr.Port == b.Addr.Port && a.Addr.Port != 0 && overlap {
+				return fmt.Errorf("%s %s and %s %s use the same port: give each its own", a.Flag, a.Addr, b.Flag, b.Addr)
 			}
 		}
 	}
@@ -102,7 +102,7 @@ func (c *Config) validateSecurity() error {
 	if given != 0 && c.PeerSecretFile != "" {
 		return errors.New("--peer-secret-file and --peer-ca are two ways to authenticate peers: give one of them, the same at all peers")
 	}
-	if !c.peersAuthenticated() && !c.PeerNetworkTrusted {
+	if !c.PeersAuthenticated() && !c.PeerNetworkTrusted {
 		return fmt.Errorf("other machines can connect to --peer-listen %s, and any of them could pose as a peer: add --peer-secret-file FILE, with the same FILE at all peers (namesrv cluster secret FILE creates it), or --peer-network-trusted if only peers can connect", c.PeerListen)
 	}
 	if (c.AdminCert == "") != (c.AdminKey == "") {
@@ -114,9 +114,9 @@ func (c *Config) validateSecurity() error {
 	return nil
 }
 
-// peersAuthenticated reports whether the configuration protects the peer port from programs that are not members of the
+// PeersAuthenticated reports whether the configuration protects the peer port from programs that are not members of the
 // cluster. The port must require a secret or a certificate, or accept connections only from this machine.
-func (c *Config) peersAuthenticated() bool {
+func (c *Config) PeersAuthenticated() bool {
 	return c.PeerListen.Loopback() || !c.PeerNetworkTrusted && (c.PeerSecretFile != "" || c.PeerCA != "")
 }
 

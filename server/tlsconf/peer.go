@@ -1,4 +1,4 @@
-package server
+package tlsconf
 
 import (
 	"crypto/tls"
@@ -11,12 +11,13 @@ import (
 	"namesrv/cluster/secret"
 	"namesrv/internal/settings"
 	"namesrv/remoting/gate"
+	"namesrv/server/config"
 )
 
-// peerTLS returns the TLS configuration for incoming and outgoing connections between peers. Each
+// Peer returns the TLS configuration for incoming and outgoing connections between peers. Each
 // side proves that it has the cluster's secret, or shows a certificate of the peers' CA. The result
 // is nil if neither is configured.
-func peerTLS(cfg *Config) (*tls.Config, error) {
+func Peer(cfg *config.Config) (*tls.Config, error) {
 	switch {
 	case cfg.PeerSecretFile != "":
 		return secretTLS(cfg)
@@ -26,7 +27,7 @@ func peerTLS(cfg *Config) (*tls.Config, error) {
 	return nil, nil
 }
 
-func secretTLS(cfg *Config) (*tls.Config, error) {
+func secretTLS(cfg *config.Config) (*tls.Config, error) {
 	conf, err := secret.TLS(cfg.PeerSecretFile, cfg.Logger)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("--peer-secret-file: %w: copy it from another peer, or create the first one with namesrv cluster secret %s", err, cfg.PeerSecretFile)
@@ -37,7 +38,7 @@ func secretTLS(cfg *Config) (*tls.Config, error) {
 	return conf, nil
 }
 
-func certificateTLS(cfg *Config) (*tls.Config, error) {
+func certificateTLS(cfg *config.Config) (*tls.Config, error) {
 	pool, err := gate.LoadTrusted(cfg.PeerCA)
 	if err != nil {
 		return nil, fmt.Errorf("--peer-ca: %w", err)
@@ -70,11 +71,11 @@ func checkPeer(chain []*x509.Certificate, pool *x509.CertPool) error {
 
 // warnOfSharedCA logs a warning if the certificates of peers and clients come from the same CA. Somebody who can get a
 // client certificate might then also get a certificate that the peer port accepts.
-func warnOfSharedCA(cfg *Config, own tls.Certificate) {
+func warnOfSharedCA(cfg *config.Config, own tls.Certificate) {
 	values, err := loadTLSSettings(cfg)
 	trust := values.text(settings.TLSServerTrust)
 	if err != nil || trust == "" {
-		return // ignore the error, because clientGate reports it
+		return // ignore the error, because ClientGate reports it
 	}
 	clientCAs, err := gate.LoadTrusted(trust)
 	if err == nil && gate.Verify([]*x509.Certificate{own.Leaf}, clientCAs, x509.ExtKeyUsageServerAuth) == nil {

@@ -1,4 +1,4 @@
-package server
+package backend
 
 import (
 	"context"
@@ -18,34 +18,34 @@ import (
 // from the embedded cluster.Node.
 type clusterView struct {
 	*cluster.Node
-	peer *runningPeer
+	peer *Peer
 }
 
 func (v *clusterView) Status(context.Context) (api.Status, error) {
-	s, figures := v.peer.node.Status(), v.peer.service.Figures()
+	s, figures := v.peer.Node.Status(), v.peer.Service.Figures()
 	return api.Status{ID: s.ID, Member: s.Member, Cluster: s.UUID, State: strings.ToLower(s.State), Term: s.Term, Leader: s.Leader,
 		AppliedIndex: s.Applied, CommitIndex: s.Commit, LastIndex: s.LastIndex, Voters: s.Voters, FeatureLevel: s.FeatureLevel, KnownLevel: s.Knows, Linearizable: s.Linearizable,
 		Formed: s.Formed, LastContact: s.LastContact.Milliseconds(), Snapshot: s.Snapshot, LogBytes: s.LogBytes,
-		Topics: figures.Topics, Brokers: figures.Addresses, Sessions: figures.Sessions, Unconfirmed: figures.Unconfirmed, Connections: v.peer.clients.Conns(),
-		Access: v.peer.accessState(), Version: v.peer.cfg.Version, Started: v.peer.metrics.started}, nil
+		Topics: figures.Topics, Brokers: figures.Addresses, Sessions: figures.Sessions, Unconfirmed: figures.Unconfirmed, Connections: v.peer.Connections(),
+		Access: v.peer.AccessState(), Version: v.peer.Config.Version, Started: v.peer.Started}, nil
 }
 
 func (v *clusterView) Findings(ctx context.Context) ([]findings.Finding, error) {
-	return v.peer.doctor.check(ctx)
+	return v.peer.Doctor.Check(ctx)
 }
 
 func (v *clusterView) NotReady() []string {
-	if reasons := v.peer.node.NotReady(); len(reasons) > 0 {
+	if reasons := v.peer.Node.NotReady(); len(reasons) > 0 {
 		return reasons
 	}
-	if !v.peer.listening.Load() { // check the client port last, because it can close while NotReady runs, which can take a second
+	if !v.peer.Listening() { // check the client port last, because it can close while NotReady runs, which can take a second
 		return []string{"the client port is closed"}
 	}
 	return nil
 }
 
 func (v *clusterView) ClientAddresses() (addresses []string) {
-	for _, m := range v.peer.node.KnownMembers() {
+	for _, m := range v.peer.Node.KnownMembers() {
 		if m.Voter && m.Client != "" { // the client address of a new voter can still be unknown
 			addresses = append(addresses, m.Client)
 		}
@@ -54,13 +54,13 @@ func (v *clusterView) ClientAddresses() (addresses []string) {
 }
 
 func (v *clusterView) ServesLastKnownState() bool {
-	return v.peer.node.IsLeaderless() && v.peer.node.HasLastKnownState()
+	return v.peer.Node.IsLeaderless() && v.peer.Node.HasLastKnownState()
 }
 
 func (v *clusterView) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
-	done, err := v.peer.node.Join(ctx, req)
+	done, err := v.peer.Node.Join(ctx, req)
 	if err == nil && done.Outcome == membership.OutcomeAdded {
-		v.peer.service.RecordMember(ctx, done.ID, "joined the cluster")
+		v.peer.Service.RecordMember(ctx, done.ID, "joined the cluster")
 	}
 	return done, err
 }
@@ -68,16 +68,16 @@ func (v *clusterView) Join(ctx context.Context, req membership.JoinRequest) (mem
 // Remove removes a peer from the cluster and waits until that peer has stopped. Until then, no other peer should be
 // removed, because the first one may need answers from a majority of the remaining members to learn of its removal.
 func (v *clusterView) Remove(ctx context.Context, id string, force bool) (membership.Change, error) {
-	if self := v.peer.node.MemberID(); id == self || id == cluster.NodeID(self) {
-		v.peer.service.RecordMember(ctx, cluster.NodeID(self), "was asked to leave the cluster") // after its removal, this peer cannot write to the log
+	if self := v.peer.Node.MemberID(); id == self || id == cluster.NodeID(self) {
+		v.peer.Service.RecordMember(ctx, cluster.NodeID(self), "was asked to leave the cluster") // after its removal, this peer cannot write to the log
 	}
-	members, _ := v.peer.node.Members(ctx) // ignore the error: if the members are unknown, Remove does not wait until the removed peer has stopped
-	done, err := v.peer.node.Remove(ctx, id, force)
-	if err != nil || done.Member == v.peer.node.MemberID() {
+	members, _ := v.peer.Node.Members(ctx) // ignore the error: if the members are unknown, Remove does not wait until the removed peer has stopped
+	done, err := v.peer.Node.Remove(ctx, id, force)
+	if err != nil || done.Member == v.peer.Node.MemberID() {
 		return done, err
 	}
 	if done.Outcome == membership.OutcomeRemoved {
-		v.peer.service.RecordMember(ctx, done.ID, "was removed from the cluster")
+		v.peer.Service.RecordMember(ctx, done.ID, "was removed from the cluster")
 	}
 	at := slices.IndexFunc(members, func(m membership.Member) bool { return m.Member == done.Member })
 	if at >= 0 && !awaitStop(ctx, members[at].Peer) {
@@ -102,7 +102,7 @@ func awaitStop(ctx context.Context, address string) bool {
 		}
 		_ = conn.Close()
 		select {
-		case <-time.After(4 * pollInterval):
+		case <-time.After(200 * time.Millisecond):
 		case <-ctx.Done():
 			return false
 		}

@@ -1,4 +1,4 @@
-package server
+package backend
 
 import (
 	"context"
@@ -10,26 +10,27 @@ import (
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/nameserver"
+	"namesrv/server/doctor"
 )
 
 // accessView implements admin.Access.
-type accessView struct{ peer *runningPeer }
+type accessView struct{ peer *Peer }
 
 func (v accessView) Overview(ctx context.Context) (access.Overview, error) {
-	if err := v.peer.service.Update(ctx); err != nil {
+	if err := v.peer.Service.Update(ctx); err != nil {
 		return access.Overview{}, err
 	}
-	state := v.peer.tables.State()
+	state := v.peer.Tables.State()
 	o := access.Overview{Policy: state.AccessPolicy(), Brokers: []access.Registered{}}
 	for g := range state.Brokers() {
 		for l := range state.LivesOf(g) {
 			o.Brokers = append(o.Brokers, access.Registered{Name: g.Name, Address: l.Addr})
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	ctx, cancel := context.WithTimeout(ctx, doctor.CheckTimeout)
 	defer cancel()
-	reports := nameserver.AskAccess(ctx, v.peer.node)
-	for _, m := range v.peer.node.KnownMembers() {
+	reports := nameserver.AskAccess(ctx, v.peer.Node)
+	for _, m := range v.peer.Node.KnownMembers() {
 		var p access.Peer
 		if json.Unmarshal(reports[m.Member], &p) != nil {
 			p = access.Peer{}
@@ -45,21 +46,21 @@ func (v accessView) Apply(ctx context.Context, text string, force bool) (warning
 	if err != nil {
 		return nil, &api.Error{Kind: api.KindBadRequest, Message: err.Error()}
 	}
-	if _, err := v.peer.service.Current(ctx); err != nil {
+	if _, err := v.peer.Service.Current(ctx); err != nil {
 		return nil, err
 	}
 	o, err := v.Overview(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if v.peer.node.Status().FeatureLevel < fsm.Needs(fsm.EncodeSetPolicy("")) {
+	if v.peer.Node.Status().FeatureLevel < fsm.Needs(fsm.EncodeSetPolicy("")) {
 		return nil, &api.Error{Kind: api.KindRefused, Message: "the policy must wait for the old peers: upgrade all peers first, see namesrv cluster members"}
 	}
 	verdict := access.Review(policy, o)
 	if len(verdict.Obstacles) > 0 && !force {
 		return nil, &api.Error{Kind: api.KindRefused, Message: obstacleText(verdict.Obstacles)}
 	}
-	return append(verdict.Obstacles, verdict.Warnings...), v.peer.service.SetPolicy(ctx, text)
+	return append(verdict.Obstacles, verdict.Warnings...), v.peer.Service.SetPolicy(ctx, text)
 }
 
 func obstacleText(obstacles []string) string {
@@ -72,9 +73,9 @@ func obstacleText(obstacles []string) string {
 }
 
 func (v accessView) Off(ctx context.Context) error {
-	state, err := v.peer.service.Current(ctx)
+	state, err := v.peer.Service.Current(ctx)
 	if err != nil || state.AccessPolicy() == "" {
 		return err
 	}
-	return v.peer.service.SetPolicy(ctx, "")
+	return v.peer.Service.SetPolicy(ctx, "")
 }

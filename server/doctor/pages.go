@@ -1,42 +1,15 @@
-package server
+package doctor
 
 import (
-	"context"
 	"time"
 
 	"namesrv/cluster"
 	"namesrv/findings"
-	"namesrv/fsm"
 	"namesrv/internal/membership"
 	"namesrv/nameserver"
 	"namesrv/remoting/protocol"
 	"namesrv/web"
 )
-
-// pageView implements web.Source, which gives the web pages read access to this peer.
-type pageView struct {
-	*clusterView
-	*tablesView
-}
-
-func (v *pageView) State() *fsm.State { return v.tables.State() }
-
-func (v *pageView) KV(ctx context.Context) (*fsm.State, error) {
-	_, _, err := v.GetKV(ctx, "", "") // returns an error if KV entries may be outdated
-	return v.State(), translate(err)
-}
-
-// maxCheckAge is how old the latest check for problems can be when somebody opens a web page. If it is older, the peer
-// begins another check.
-const maxCheckAge = 2 * time.Second
-
-func (v *pageView) Check(ctx context.Context) *web.Check {
-	if last := v.peer.doctor.latestCheck(maxCheckAge); last != nil {
-		return last
-	}
-	_, _ = v.peer.doctor.check(ctx) // fails if this peer is not a member yet; the pages say so
-	return v.peer.doctor.latestCheck(maxCheckAge)
-}
 
 // pagePeers returns what the web pages show about each member of the cluster. Both parameters must have the same order:
 // reports[i] describes members[i].

@@ -1,4 +1,4 @@
-package server
+package doctor
 
 import (
 	"bytes"
@@ -26,8 +26,8 @@ const (
 // findNameServers asks a broker which name servers it uses, and remembers the list for the next checks. It asks only if
 // this server is the only member of its cluster. The user may then have started other servers, too, but forgotten to
 // connect them. Only the brokers know all these servers.
-func (d *doctor) findNameServers(ctx context.Context) {
-	if !d.peer.node.IsSoleMember() {
+func (d *Doctor) findNameServers(ctx context.Context) {
+	if !d.peer.Node.IsSoleMember() {
 		d.nameServers = nil
 		return
 	}
@@ -35,18 +35,18 @@ func (d *doctor) findNameServers(ctx context.Context) {
 		return
 	}
 	left := maxBrokersAsked
-	for _, broker := range d.peer.tables.State().Lives() {
+	for _, broker := range d.peer.Tables.State().Lives() {
 		if left--; left < 0 {
 			return
 		}
 		d.asked = time.Now()
-		answer, err := d.peer.brokers.InvokeSync(ctx, broker.Addr, &protocol.Command{Code: protocol.GetBrokerConfig, Version: protocol.Version})
+		answer, err := d.peer.Brokers.InvokeSync(ctx, broker.Addr, &protocol.Command{Code: protocol.GetBrokerConfig, Version: protocol.Version})
 		if err != nil || answer.Code != protocol.Success {
 			continue // the broker may be unreachable from here, or accept this request only from administrators
 		}
 		list := nameServersIn(answer.Body)
 		if len(list) > 1 && !slices.Equal(d.nameServers, list) {
-			d.peer.cfg.Logger.Warn("brokers use several name servers, but this one works alone and shares no data with the others",
+			d.peer.Config.Logger.Warn("brokers use several name servers, but this one works alone and shares no data with the others",
 				"name servers", strings.Join(list, ";"), "advice", "namesrv doctor shows the settings that make them one cluster")
 		}
 		d.nameServers = list

@@ -1,37 +1,28 @@
-package server
+package tlsconf
 
 import (
 	"crypto/tls"
 	"fmt"
-	"net"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/internal/tlslimit"
 	"namesrv/remoting/gate"
+	"namesrv/server/config"
 )
 
-// listenAdmin opens the admin port. It uses TLS if a certificate for this port is configured.
-// Clients authenticate with the admin token and need no certificate.
-func listenAdmin(cfg *Config) (net.Listener, error) {
-	if cfg.AdminCert == "" {
-		return listen("--admin-listen", cfg.AdminListen)
-	}
+// Admin returns the TLS configuration of the admin port. Config.AdminCert must be set.
+func Admin(cfg *config.Config) (*tls.Config, error) {
 	pair, err := loadAdminCert(cfg)
 	if err != nil {
 		return nil, err
 	}
 	warnOfExpiry(cfg.Logger, "--admin-cert", pair, time.Now())
-	l, err := listen("--admin-listen", cfg.AdminListen)
-	if err != nil {
-		return nil, err
-	}
-	return tlslimit.NewListener(l, &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, NextProtos: []string{"http/1.1"}}), nil
+	return &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, NextProtos: []string{"http/1.1"}}, nil
 }
 
 // loadAdminCert returns the certificate of the admin port, or an empty one if the port uses plain HTTP.
-func loadAdminCert(cfg *Config) (tls.Certificate, error) {
+func loadAdminCert(cfg *config.Config) (tls.Certificate, error) {
 	if cfg.AdminCert == "" {
 		return tls.Certificate{}, nil
 	}

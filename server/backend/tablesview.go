@@ -1,4 +1,4 @@
-package server
+package backend
 
 import (
 	"context"
@@ -8,13 +8,15 @@ import (
 	"namesrv/cluster"
 	"namesrv/nameserver"
 	"namesrv/remoting/protocol"
+	"namesrv/server/advice"
+	"namesrv/server/config"
 )
 
 // tablesView implements admin.Tables, which gives the HTTP API access to the replicated data. It inherits most methods
 // from nameserver.Service.
 type tablesView struct {
 	*nameserver.Service
-	cfg     *Config
+	cfg     *config.Config
 	tables  *nameserver.Tables
 	node    *cluster.Node
 	version string // program version for the header of backups
@@ -60,14 +62,14 @@ func (v *tablesView) Evict(ctx context.Context, address, broker string) ([]api.B
 
 func (v *tablesView) RestoreTopics(ctx context.Context, broker string) (created, left int, err error) {
 	created, left, err = v.Service.RestoreTopics(ctx, broker)
-	return created, left, adviseOnCertificate(err)
+	return created, left, advice.AddOnCertificate(err)
 }
 
-// translate converts errors of the packages cluster and nameserver to errors of the HTTP API.
-func translate(err error) error {
+// Translate converts errors of the packages cluster and nameserver to errors of the HTTP API.
+func Translate(err error) error {
 	var problem *cluster.Error
 	waiting := errors.As(err, &problem) && problem.Reason == cluster.NotAdmitted
-	err = WithAdvice(err)
+	err = advice.Add(err)
 	switch {
 	case waiting:
 		return &api.Error{Kind: api.KindWaiting, Message: err.Error()}

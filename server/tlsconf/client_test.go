@@ -1,4 +1,4 @@
-package server
+package tlsconf
 
 import (
 	"crypto/tls"
@@ -36,10 +36,10 @@ func TestTLSDefaults(t *testing.T) {
 	if diff := cmp.Diff(gate.ClientTLS{}, s.client()); diff != "" {
 		t.Errorf("client (-want +got):\n%s", diff)
 	}
-	if mode := clientTLSMode(s.cfg); mode != gate.Permissive {
+	if mode := ClientMode(s.cfg); mode != gate.Permissive {
 		t.Errorf("mode %v", mode)
 	}
-	if dial, err := brokerDial(s.cfg, clientTLSMode(s.cfg)); dial != nil || err != nil {
+	if dial, err := BrokerDial(s.cfg, ClientMode(s.cfg)); dial != nil || err != nil {
 		t.Errorf("connections to brokers use TLS, %v", err)
 	}
 }
@@ -55,7 +55,7 @@ func TestTLSFileTakesPrecedence(t *testing.T) {
 	if diff := cmp.Diff(want, s.server()); diff != "" {
 		t.Errorf("server (-want +got):\n%s", diff)
 	}
-	if mode := clientTLSMode(s.cfg); mode != gate.Permissive {
+	if mode := ClientMode(s.cfg); mode != gate.Permissive {
 		t.Errorf("the mode comes from the file: %v", mode)
 	}
 }
@@ -77,7 +77,7 @@ func TestTLSToBrokers(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			cfg := newConfig(t, map[string]string{tc.setting: tc.value})
-			dial, err := brokerDial(cfg, clientTLSMode(cfg))
+			dial, err := BrokerDial(cfg, ClientMode(cfg))
 			if err != nil || (dial != nil) != tc.tls {
 				t.Errorf("TLS %v, %v; want %v", dial != nil, err, tc.tls)
 			}
@@ -88,7 +88,7 @@ func TestTLSToBrokers(t *testing.T) {
 func TestUnknownTLSValues(t *testing.T) {
 	cfg := newConfig(t, map[string]string{"tls.server.mode": "Enforcing", "tls.server.need.client.auth": "always"})
 	log := logInto(cfg)
-	if _, err := clientGate(cfg, clientTLSMode(cfg)); err != nil {
+	if _, err := ClientGate(cfg, ClientMode(cfg)); err != nil {
 		t.Fatal(err)
 	}
 	for _, part := range []string{"value=Enforcing", "using permissive", "value=always"} {
@@ -112,11 +112,11 @@ func TestEnforcedTLSNeedsItsFiles(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			if _, err := clientGate(newConfig(t, tc.stock), gate.Enforcing); err == nil || !strings.Contains(err.Error(), tc.part) {
+			if _, err := ClientGate(newConfig(t, tc.stock), gate.Enforcing); err == nil || !strings.Contains(err.Error(), tc.part) {
 				t.Errorf("enforcing: %v, want %q", err, tc.part)
 			}
 			for _, mode := range []gate.Mode{gate.Permissive, gate.Disabled} {
-				if _, err := clientGate(newConfig(t, tc.stock), mode); err != nil {
+				if _, err := ClientGate(newConfig(t, tc.stock), mode); err != nil {
 					t.Errorf("%s: %v", mode, err)
 				}
 			}

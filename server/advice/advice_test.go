@@ -1,4 +1,4 @@
-package server
+package advice
 
 import (
 	"errors"
@@ -36,10 +36,10 @@ func TestAdvice(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			if got := advise(tt.err); !strings.Contains(got, tt.want) || (tt.want == "") != (got == "") {
+			if got := For(tt.err); !strings.Contains(got, tt.want) || (tt.want == "") != (got == "") {
 				t.Errorf("%q, want %q", got, tt.want)
 			}
-			if text := WithAdvice(tt.err).Error(); !strings.HasPrefix(text, tt.err.Error()) {
+			if text := Add(tt.err).Error(); !strings.HasPrefix(text, tt.err.Error()) {
 				t.Errorf("%q does not begin with the error", text)
 			}
 		})
@@ -49,7 +49,7 @@ func TestAdvice(t *testing.T) {
 // TestEachReasonHasAdvice checks that an operator gets advice for every error reason in the source
 // of package cluster.
 func TestEachReasonHasAdvice(t *testing.T) {
-	file, err := parser.ParseFile(token.NewFileSet(), "../cluster/errors.go", nil, parser.SkipObjectResolution)
+	file, err := parser.ParseFile(token.NewFileSet(), "../../cluster/errors.go", nil, parser.SkipObjectResolution)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func TestEachReasonHasAdvice(t *testing.T) {
 		}
 		found++
 		reason := strings.Trim(spec.Values[0].(*ast.BasicLit).Value, `"`)
-		if advise(&cluster.Error{Reason: cluster.Reason(reason)}) == "" {
+		if For(&cluster.Error{Reason: cluster.Reason(reason)}) == "" {
 			t.Errorf("no advice for %s", spec.Names[0].Name)
 		}
 		return true

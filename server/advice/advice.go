@@ -1,4 +1,4 @@
-package server
+package advice
 
 import (
 	"errors"
@@ -16,17 +16,17 @@ const (
 	newPeerAdvice    = "if its data is not needed, start it with an empty --data-dir and --bootstrap-expect 0, then join it again"
 )
 
-// WithAdvice adds advice for operators to an error of package cluster.
-func WithAdvice(err error) error {
-	if advice := advise(err); advice != "" {
+// Add adds advice for operators to an error of package cluster.
+func Add(err error) error {
+	if advice := For(err); advice != "" {
 		return fmt.Errorf("%w; %s", err, advice)
 	}
 	return err
 }
 
-// advise returns what an operator can do about an error of package cluster or of the data directory. It returns "" if
+// For returns what an operator can do about an error of package cluster or of the data directory. It returns "" if
 // there is nothing to add.
-func advise(err error) string {
+func For(err error) string {
 	var (
 		problem   *cluster.Error
 		badEntry  *cluster.BadEntryError
@@ -96,9 +96,9 @@ func adviseOn(e *cluster.Error) string {
 	return strings.NewReplacer("NODE", e.Node, "ADDRESS", e.Address).Replace(text)
 }
 
-// adviseOnCertificate adds advice to the error of a request to a broker, if the broker requires a client certificate and
+// AddOnCertificate adds advice to the error of a request to a broker, if the broker requires a client certificate and
 // this server has none that the broker trusts.
-func adviseOnCertificate(err error) error {
+func AddOnCertificate(err error) error {
 	var alert *net.OpError
 	if !errors.As(err, &alert) || alert.Op != "remote error" { // package crypto/tls sets Op to this text if the other side has sent a TLS alert
 		return err

@@ -1,4 +1,4 @@
-package server
+package tlsconf
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 	"namesrv/internal/properties"
 	"namesrv/internal/settings"
 	"namesrv/remoting/gate"
+	"namesrv/server/config"
 )
 
 // stockTLSFile is the default path of the TLS property file in the Apache name server (setting tls.config.file).
@@ -24,14 +25,14 @@ const stockTLSFile = "/etc/rocketmq/tls.properties"
 // server uses. They come from the configuration of the server and from a separate TLS property file, whose path is the
 // setting tls.config.file.
 type tlsSettings struct {
-	cfg  *Config
+	cfg  *config.Config
 	file map[string]string // content of the file that tls.config.file names; it takes precedence over cfg.Settings
 }
 
 // loadTLSSettings reads the TLS property file that tls.config.file names. The file at the default
 // path may be missing. A file that the user named must exist: without it, the server would use a
 // self-signed certificate and accept every client.
-func loadTLSSettings(cfg *Config) (tlsSettings, error) {
+func loadTLSSettings(cfg *config.Config) (tlsSettings, error) {
 	s := tlsSettings{cfg: cfg}
 	path := s.text(settings.TLSConfigFile)
 	named := path != ""
@@ -76,9 +77,9 @@ func (s tlsSettings) isTrue(name string, def bool) bool {
 // Apache name server.
 func (s tlsSettings) testMode() bool { return s.isTrue(settings.TLSTestMode, true) }
 
-// clientGate returns the gate for the client port, which decides for each new connection whether it
+// ClientGate returns the gate for the client port, which decides for each new connection whether it
 // uses TLS. If TLS is only optional, unusable TLS files disable TLS instead of stopping the server.
-func clientGate(cfg *Config, mode gate.Mode) (*gate.Gate, error) {
+func ClientGate(cfg *config.Config, mode gate.Mode) (*gate.Gate, error) {
 	log := cfg.Logger.Named("tls")
 	if mode == gate.Disabled {
 		return gate.New(gate.Config{Mode: mode})
@@ -108,9 +109,9 @@ func clientGate(cfg *Config, mode gate.Mode) (*gate.Gate, error) {
 	return g, nil
 }
 
-// clientTLSMode returns whether TLS is disabled, optional or required on the client port (setting tls.server.mode).
+// ClientMode returns whether TLS is disabled, optional or required on the client port (setting tls.server.mode).
 // Like the Apache name server, it treats an unknown value as "permissive", which means optional.
-func clientTLSMode(cfg *Config) gate.Mode {
+func ClientMode(cfg *config.Config) gate.Mode {
 	name := cfg.Settings.Text(settings.TLSServerMode)
 	mode, known := gate.ParseMode(name)
 	if !known && name != "" {
@@ -148,9 +149,9 @@ func (s tlsSettings) clientAuth() tls.ClientAuthType {
 	return tls.NoClientCert
 }
 
-// brokerDial returns the function that opens TLS connections to brokers, or nil for plain TCP. The
+// BrokerDial returns the function that opens TLS connections to brokers, or nil for plain TCP. The
 // server uses TLS if tls.enable is true, or if the client port accepts only TLS.
-func brokerDial(cfg *Config, mode gate.Mode) (func(context.Context, string) (net.Conn, error), error) {
+func BrokerDial(cfg *config.Config, mode gate.Mode) (func(context.Context, string) (net.Conn, error), error) {
 	if !strings.EqualFold(cfg.Settings.Text(settings.TLSEnable), "true") && mode != gate.Enforcing {
 		return nil, nil
 	}

@@ -1,0 +1,42 @@
+package backend
+
+import (
+	"time"
+
+	"namesrv/access"
+	"namesrv/admin"
+	"namesrv/cluster"
+	"namesrv/nameserver"
+	"namesrv/server/config"
+	"namesrv/server/doctor"
+	"namesrv/web"
+)
+
+// Peer contains the parts of a running peer that the views use.
+type Peer struct {
+	Config  *config.Config
+	Node    *cluster.Node
+	Service *nameserver.Service
+	Tables  *nameserver.Tables
+	Doctor  *doctor.Doctor
+
+	Started     time.Time
+	Connections func() int          // returns the number of connections to the client port
+	Listening   func() bool         // reports whether the client port is open for new connections
+	AccessState func() access.State // says how well the client port is protected
+}
+
+// Views are the sources of data for the HTTP API and the web pages.
+type Views struct {
+	Cluster admin.Cluster
+	Tables  admin.Tables
+	Access  admin.Access
+	Pages   web.Source
+}
+
+// New returns the views of a peer.
+func New(p *Peer) Views {
+	members := &clusterView{Node: p.Node, peer: p}
+	tables := &tablesView{Service: p.Service, cfg: p.Config, tables: p.Tables, node: p.Node, version: p.Config.Version}
+	return Views{Cluster: members, Tables: tables, Access: accessView{p}, Pages: &pageView{clusterView: members, tablesView: tables}}
+}

@@ -1,0 +1,5 @@
+// Package backend gives the HTTP API and the web pages their data. It implements the interfaces of the packages admin
+// and web with the parts of a running peer.
+//
+// The views copy values into the types of admin/api, so that the JSON output stays the same when other packages change.
+package backend

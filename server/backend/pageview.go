@@ -1,0 +1,34 @@
+package backend
+
+import (
+	"context"
+	"time"
+
+	"namesrv/fsm"
+	"namesrv/web"
+)
+
+// pageView implements web.Source, which gives the web pages read access to this peer.
+type pageView struct {
+	*clusterView
+	*tablesView
+}
+
+func (v *pageView) State() *fsm.State { return v.tables.State() }
+
+func (v *pageView) KV(ctx context.Context) (*fsm.State, error) {
+	_, _, err := v.GetKV(ctx, "", "") // returns an error if KV entries may be outdated
+	return v.State(), Translate(err)
+}
+
+// maxCheckAge is how old the latest check for problems can be when somebody opens a web page. If it is older, the peer
+// begins another check.
+const maxCheckAge = 2 * time.Second
+
+func (v *pageView) Check(ctx context.Context) *web.Check {
+	if last := v.peer.Doctor.Latest(maxCheckAge); last != nil {
+		return last
+	}
+	_, _ = v.peer.Doctor.Check(ctx) // fails if this peer is not a member yet; the pages say so
+	return v.peer.Doctor.Latest(maxCheckAge)
+}

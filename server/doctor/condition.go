@@ -1,0 +1,59 @@
+package doctor
+
+import (
+	"encoding/json"
+	"slices"
+	"syscall"
+	"time"
+
+	"namesrv/findings"
+	"namesrv/internal/membership"
+	"namesrv/nameserver"
+	"namesrv/nameserver/peerpb"
+	"namesrv/server/tlsconf"
+)
+
+// OwnCondition returns the data about this peer that other peers need when they check the cluster for problems: for
+// example its settings, its free disk space, and when its certificates expire.
+func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
+	select {
+	case <-d.opened:
+	default:
+		return nil, errStarting
+	}
+	report := d.peer.Report()
+	report.DataDir, report.Certificates = d.peer.Config.DataDir, slices.Concat(d.atStart, tlsconf.ClientCertificate(d.peer.Config))
+	var disk syscall.Statfs_t
+	if syscall.Statfs(d.peer.Config.DataDir, &disk) == nil {
+		report.DiskFree, report.DiskSize = uint64(disk.Bavail)*uint64(disk.Bsize), uint64(disk.Blocks)*uint64(disk.Bsize)
+	}
+	c := &peerpb.Condition{ClockMillis: time.Now().UnixMilli(), Findings: make(map[uint64]int64)}
+	for id, since := range d.history.Since() {
+		c.Findings[id] = since.UnixMilli()
+	}
+	var err error
+	c.Report, err = json.Marshal(report)
+	return c, err
+}
+
+// OwnAccess returns the report about the callers of this peer, as JSON.
+func (d *Doctor) OwnAccess() ([]byte, error) {
+	select {
+	case <-d.opened:
+		return json.Marshal(d.peer.Access())
+	default:
+		return nil, errStarting
+	}
+}
+
+// peerOf combines the data about one member for package findings: m comes from the cluster's list of members, and c
+// from the member itself. If the member has not sent c, the last argument must be false.
+func peerOf(m membership.Member, c nameserver.Checkup, answered bool) findings.Peer {
+	var p findings.Peer
+	if answered {
+		answered = json.Unmarshal(c.Report, &p) == nil
+	}
+	p.ID, p.Client, p.Admin, p.Lag, p.Version, p.Answered, p.Clock = m.ID, m.Client, m.Admin, m.Lag, m.Version, answered, c.ClockAhead
+	p.Address, p.Leader, p.Learner = m.Peer, m.Leader, !m.Voter
+	return p
+}
