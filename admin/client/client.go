@@ -25,7 +25,7 @@ type Config struct {
 	Unconfirmed func()
 }
 
-// Client calls the HTTP API of one peer. If the server answers a call with an error, the call returns an *Error. A call
+// Client calls the HTTP API of one peer. If the server answers a call with an error, the call returns an *api.Error. A call
 // has no time limit except that of its context.
 type Client struct {
 	base        string // URL of the server without a slash at the end
