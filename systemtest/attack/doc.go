@@ -1,7 +1,8 @@
-// Command attack sends huge and invalid registrations to running servers. Earlier versions of the name server exited
-// or ran out of memory when they got them. The command fails if a server does not refuse such a registration, or does
-// not answer another client afterwards. scripts/compose-test runs it against the containers of docker-compose.yml,
-// which have memory limits:
+// Command attack brings running servers to one of their limits. It fails if a server gives a wrong answer, or does not
+// answer another client. scripts/compose-test runs it against the containers of docker-compose.yml, which have memory
+// limits:
 //
-//	go run ./systemtest/attack 127.0.0.1:9876 127.0.0.1:9877
+//	go run ./systemtest/attack registrations 127.0.0.1:9876 127.0.0.1:9877
+//
+// Without arguments, it lists the attacks.
 package main

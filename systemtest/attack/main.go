@@ -3,7 +3,10 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"namesrv/internal/rocketmq"
@@ -12,43 +15,54 @@ import (
 // answerTimeout is the time limit for one answer.
 const answerTimeout = 30 * time.Second
 
+// attacks contains the attacks by name. Each is run against one server after the other.
+var attacks = map[string]func(server string) error{
+	"registrations": sendHostile,
+	"readers-short": func(server string) error { return neverRead(server, 3*time.Second) },
+	"readers":       func(server string) error { return neverRead(server, 40*time.Second) }, // longer than the time for one write
+	"connections":   openConnections,
+	"overwrite":     overwriteKey,
+	"fill":          fillTables,
+}
+
 func main() {
-	if len(os.Args) < 2 {
-		fmt.Fprintln(os.Stderr, "usage: attack HOST:PORT ...")
+	if len(os.Args) < 3 || attacks[os.Args[1]] == nil {
+		fmt.Fprintf(os.Stderr, "usage: attack %s HOST:PORT ...\n", strings.Join(slices.Sorted(maps.Keys(attacks)), "|"))
 		os.Exit(2)
 	}
-	for _, server := range os.Args[1:] {
-		if err := sendHostile(server); err != nil {
-			fmt.Fprintf(os.Stderr, "attack: %s: %v\n", server, err)
+	for _, server := range os.Args[2:] {
+		if err := attacks[os.Args[1]](server); err != nil {
+			fmt.Fprintf(os.Stderr, "attack: %s: %s: %v\n", os.Args[1], server, err)
 			os.Exit(1)
 		}
 	}
 }
 
-// sendHostile sends each hostile registration to a server. The server must refuse it, and must then answer another
-// client.
-func sendHostile(server string) error {
-	for name, frame := range map[string]*rocketmq.Frame{
-		"a registration that is too large for the log":        rocketmq.InvalidUTF8Registration(),
-		"a registration with 1,200,000 topics":                rocketmq.HugeRegistration(0, 1_200_000, "%d-%07d"),
-		"a registration that repeats a topic 2,000,000 times": rocketmq.HugeRegistration(1, 2_000_000, "t"),
-	} {
-		answer, err := ask(server, frame)
-		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
-		if answer.Code != rocketmq.SystemError {
-			return fmt.Errorf("%s is answered with code %d, want %d", name, answer.Code, rocketmq.SystemError)
-		}
-		if _, err := ask(server, rocketmq.ClusterInfo()); err != nil {
-			return fmt.Errorf("another client after %s: %w", name, err)
-		}
-	}
-	return nil
-}
-
+// ask sends a request over a new connection.
 func ask(server string, request *rocketmq.Frame) (*rocketmq.Frame, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), answerTimeout)
 	defer cancel()
 	return rocketmq.Ask(ctx, server, request)
+}
+
+// insist repeats a request until it succeeds or its remark contains refusal, which may be empty. A server with one
+// processor can be busy, or lose its leader, for a moment.
+func insist(server string, request *rocketmq.Frame, refusal string) (refused bool, err error) {
+	for end := time.Now().Add(2 * answerTimeout); ; time.Sleep(100 * time.Millisecond) {
+		answer, err := ask(server, request)
+		if err == nil && refusal != "" && strings.Contains(answer.Remark, refusal) {
+			return true, nil
+		}
+		if err = rocketmq.ErrorOf(answer, err); err == nil || time.Now().After(end) {
+			return false, err
+		}
+	}
+}
+
+// serves returns an error unless a server answers a new client.
+func serves(server string) error {
+	if _, err := insist(server, rocketmq.ClusterInfo(), ""); err != nil {
+		return fmt.Errorf("another client: %w", err)
+	}
+	return nil
 }
