@@ -12,21 +12,24 @@ import (
 
 // sendHostile sends registrations that are too large. The server must refuse each, and must then answer another client.
 func sendHostile(server string) error {
-	for name, frame := range map[string]*rocketmq.Frame{
-		"a registration that is too large for the log":        rocketmq.InvalidUTF8Registration(),
-		"a registration with 1,200,000 topics":                rocketmq.HugeRegistration(0, 1_200_000, "%d-%07d"),
-		"a second registration with 1,200,000 topics":         rocketmq.HugeRegistration(1, 1_200_000, "%d-%07d"),
-		"a registration that repeats a topic 2,000,000 times": rocketmq.HugeRegistration(2, 2_000_000, "t"),
+	const tooMany = "more than 100000 topics"
+	for _, r := range []struct {
+		name   string
+		frame  *rocketmq.Frame
+		remark string
+	}{
+		{"a registration that is too large for the log", rocketmq.InvalidUTF8Registration(), "too large"},
+		{"a registration with 1,200,000 topics", rocketmq.HugeRegistration(0, 1_200_000, "%d-%07d"), tooMany},
+		{"a second registration with 1,200,000 topics", rocketmq.HugeRegistration(1, 1_200_000, "%d-%07d"), tooMany},
+		{"a registration that repeats a topic 2,000,000 times", rocketmq.HugeRegistration(2, 2_000_000, "t"), tooMany},
 	} {
-		answer, err := ask(server, frame)
-		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
-		if answer.Code != rocketmq.SystemError {
-			return fmt.Errorf("%s is answered with code %d, want %d", name, answer.Code, rocketmq.SystemError)
+		if refused, err := insist(server, r.frame, r.remark); err != nil {
+			return fmt.Errorf("%s: %w", r.name, err)
+		} else if !refused {
+			return fmt.Errorf("%s is accepted", r.name)
 		}
 		if err := serves(server); err != nil {
-			return fmt.Errorf("after %s: %w", name, err)
+			return fmt.Errorf("after %s: %w", r.name, err)
 		}
 	}
 	return nil

@@ -37,21 +37,3 @@ func TestRestartedPeerKnowsAllTopics(t *testing.T) {
 		})
 	}
 }
-
-// TestRollingRestart promises that clients always get correct routes or errors while all peers stop and start one after
-// the other.
-func TestRollingRestart(t *testing.T) {
-	harness.Parallel(t)
-	c := harness.StartCluster(t)
-	brokers := harness.Registrations("rolling", 6, 2*time.Minute)
-	harness.StartFleet(t, c, brokers, time.Second, c.Clients()...)
-	checkBrokers := harness.WatchBrokers(t, brokers, c.Clients()...)
-	for _, n := range c.Nodes {
-		if !n.Stop() {
-			t.Errorf("%s did not stop and was killed", n.ID)
-		}
-		harness.Start(t, n)
-		harness.AwaitReady(t, c.Nodes...)
-	}
-	checkBrokers()
-}

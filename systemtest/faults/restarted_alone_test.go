@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -75,8 +76,9 @@ func TestUncommittedChangeAfterARestart(t *testing.T) {
 	broker := harness.Registrations("lost", 1, 2*time.Minute)[0]
 	conn := harness.Dial(t, leader.Client)
 	harness.MustCall(t, conn, broker.Frame())
-	changed := broker
-	changed.Counter, changed.Topics = broker.Counter+1, append([]string{"never-committed"}, broker.Topics...)
+	// A registration would not be logged, because it first needs a read index.
+	change := &rocketmq.Frame{Code: rocketmq.CodeRegisterTopic, Fields: map[string]string{"topic": "never-committed"},
+		Body: fmt.Appendf(nil, `{"queueDatas":[{"brokerName":%q,"perm":6,"readQueueNums":8,"writeQueueNums":8,"topicSysFlag":0}]}`, broker.Broker)}
 	check := func(n *harness.Node, code int) {
 		t.Helper()
 		known, lost := harness.Ask(t, n.Client, rocketmq.RouteOf(broker.Topics[0])), harness.Ask(t, n.Client, rocketmq.RouteOf("never-committed"))
@@ -86,7 +88,7 @@ func TestUncommittedChangeAfterARestart(t *testing.T) {
 	}
 
 	(&harness.Cluster{Nodes: followers}).Kill()
-	if rocketmq.ErrorOf(conn.Call(harness.Context(t, 30*time.Second), changed.Frame())) == nil {
+	if rocketmq.ErrorOf(conn.Call(harness.Context(t, 30*time.Second), change)) == nil {
 		t.Fatal("a change was acknowledged without a majority")
 	}
 	if harness.Metric(t, leader, harness.MetricLogIndex) <= harness.Metric(t, leader, harness.MetricAppliedIndex) {

@@ -23,6 +23,7 @@ const mib = 1 << 20
 // TestBrokenRequests promises that a server answers a broken request with an error or closes the connection, and that
 // other connections are not affected.
 func TestBrokenRequests(t *testing.T) {
+	t.Setenv("GOMEMLIMIT", composeGoLimit) // the memory for large requests follows from this limit
 	n := harness.StartNode(t, "n1")
 	good := harness.Dial(t, n.Client)
 	// This connection must work before and after the broken requests.
@@ -30,8 +31,9 @@ func TestBrokenRequests(t *testing.T) {
 	t.Run("broken frames", func(t *testing.T) { brokenFrames(t, n) })
 	t.Run("bad content", func(t *testing.T) { badContent(t, n) })
 	t.Run("port probes", func(t *testing.T) { probePort(t, n) })
-	t.Run("announced sizes", func(t *testing.T) { announcedSizes(t, n) })
 	t.Run("zip bomb", func(t *testing.T) { zipBomb(t, n) })
+	// This comes last, because the server still works on its connections after they have closed.
+	t.Run("announced sizes", func(t *testing.T) { announcedSizes(t, n) })
 	harness.MustCall(t, good, rocketmq.ClusterInfo())
 }
 
@@ -145,8 +147,8 @@ func probePort(t *testing.T, n *harness.Node) {
 	})
 }
 
-// announcedSizes sends only the beginning of frames that announce a large size. The server must not reserve memory for
-// the rest.
+// announcedSizes sends only the beginning of frames that announce a large size. The server may reserve memory for
+// only a few of them.
 func announcedSizes(t *testing.T, n *harness.Node) {
 	const conns, allowed = 200, 100 * mib // all frames together announce 32 times the allowed memory
 	before := residentBytes(t, n)

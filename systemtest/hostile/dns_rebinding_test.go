@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"namesrv/systemtest/harness"
 )
@@ -38,7 +39,7 @@ func TestDNSRebinding(t *testing.T) {
 func requestFromPage(t *testing.T, n *harness.Node, host, request string) int {
 	t.Helper()
 	method, path, _ := strings.Cut(request, " ")
-	req, err := http.NewRequestWithContext(harness.Context(t, attackTimeout), method, "http://"+n.Admin+path, nil)
+	req, err := http.NewRequestWithContext(harness.Context(t, 20*time.Second), method, "http://"+n.Admin+path, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,6 +3,7 @@ package hostile
 import (
 	"crypto/tls"
 	"testing"
+	"time"
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/peer"
@@ -20,7 +21,7 @@ func TestFormingClusterCannotBeCaptured(t *testing.T) {
 	targets := append([]*harness.Node{open}, waiting...)
 	for _, n := range targets {
 		harness.Launch(t, n)
-		harness.Eventually(t, attackTimeout, n.ID+" waits for the other peers", func() error {
+		harness.Eventually(t, 20*time.Second, n.ID+" waits for the other peers", func() error {
 			return harness.Contains([]byte(harness.Log(t, n)), "not in a cluster yet")
 		})
 	}
@@ -28,7 +29,7 @@ func TestFormingClusterCannotBeCaptured(t *testing.T) {
 		attacker := new(fakePeer)
 		attacker.start(t, missing.Peer, conf)
 		for _, n := range targets {
-			_, err := attacker.network.CallAddress(harness.Context(t, attackTimeout), n.Peer, peer.KindAdmit, admit)
+			_, err := attacker.network.CallAddress(harness.Context(t, 20*time.Second), n.Peer, peer.KindAdmit, admit)
 			if captured, want := identityOf(t, n).UUID != "", n == open; captured != want {
 				t.Fatalf("the peer at %s was captured: %t, want %t (%v)", n.Peer, captured, want, err)
 			}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -50,9 +51,9 @@ func TestHostileMember(t *testing.T) {
 // proposeInvalidEntries asks the leader to log entries that no server can apply.
 func proposeInvalidEntries(t *testing.T, f *fakePeer, victims *harness.Cluster) {
 	for name, entry := range map[string][]byte{"an unknown kind": poisonedEnvelope, "a malformed command": logEntry(t, []byte{0xff})} {
-		harness.Eventually(t, attackTimeout, "the leader refuses an entry with "+name, func() error {
+		harness.Eventually(t, 20*time.Second, "the leader refuses an entry with "+name, func() error {
 			leader, _ := harness.Leader(t, victims)
-			r, err := f.network.Call(harness.Context(t, attackTimeout), identityOf(t, leader).MemberID, leader.Peer, peer.KindPropose, entry)
+			r, err := f.network.Call(harness.Context(t, 20*time.Second), identityOf(t, leader).MemberID, leader.Peer, peer.KindPropose, entry)
 			if err == nil && r.Status != peer.StatusInvalid {
 				return fmt.Errorf("status %d: %q", r.Status, r.Payload)
 			}
@@ -96,7 +97,7 @@ func claimRemoval(t *testing.T, f *fakePeer, victims *harness.Cluster) {
 	leader.Kill()
 	status := marshal(t, &clusterpb.StatusReply{Member: f.id.MemberID, ConfigurationIndex: 1 << 40, Members: []string{f.id.MemberID}})
 	f.status.Store(&status)
-	harness.Eventually(t, attackTimeout, victim.ID+" logs the claim and keeps asking", func() error {
+	harness.Eventually(t, 20*time.Second, victim.ID+" logs the claim and keeps asking", func() error {
 		if identityOf(t, victim).Removed {
 			t.Fatalf("%s believes a single member that it was removed", victim.ID)
 		}

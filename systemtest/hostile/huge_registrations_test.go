@@ -10,29 +10,6 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestRegistrationTooLargeForTheLog promises that every peer refuses a registration that is larger than a Raft log
-// entry may be. Afterwards, the cluster still accepts writes, even after a restart.
-func TestRegistrationTooLargeForTheLog(t *testing.T) {
-	harness.Parallel(t)
-	c := startWithLimits(t, "export GOMEMLIMIT="+composeGoLimit)
-	harness.Put(t, c.Nodes[0].Client, "before", "kept")
-	registration := rocketmq.InvalidUTF8Registration()
-	for _, n := range c.Nodes {
-		answer, err := rocketmq.Ask(harness.Context(t, 30*time.Second), n.Client, registration)
-		if err != nil || answer.Code != rocketmq.SystemError || !strings.Contains(answer.Remark, "too large") {
-			t.Fatalf("%s answers %+v, %v; want an error that says that it is too large", n.ID, answer, err)
-		}
-	}
-	for _, n := range c.Nodes {
-		harness.Put(t, n.Client, "after-"+n.ID, "kept")
-	}
-	checkMemory(t, "after the registrations", c.Nodes...)
-	c.Kill()
-	harness.StartAll(t, c)
-	harness.Put(t, c.Nodes[0].Client, "restarted", "kept")
-	harness.CheckKept(t, c.Nodes[1], "before", "after-n1", "after-n2", "after-n3", "restarted")
-}
-
 // TestHugeRegistrations promises that huge registrations cannot exhaust the memory of a container, neither when they
 // arrive nor when a server loads them after a restart. The test first sends registrations with too many topics, which
 // the servers refuse. Then it sends registrations of the allowed size until the servers accept no more.

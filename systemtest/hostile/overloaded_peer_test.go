@@ -1,9 +1,6 @@
 package hostile
 
 import (
-	"context"
-	"net"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -44,22 +41,4 @@ func awaitExpiry(t *testing.T, b rocketmq.Registration, at ...*harness.Node) {
 		harness.MustCall(t, harness.Dial(t, n.Client), b.Frame())
 	}
 	harness.AwaitBrokerGone(t, &harness.Cluster{Nodes: at}, b, expiryLimit)
-}
-
-// floodFrom opens hundreds of connections to a peer, twice a second, until stop is called or the test ends.
-func floodFrom(t *testing.T, from net.IP, n *harness.Node) (stop func()) {
-	ctx, cancel := context.WithCancel(t.Context())
-	dial := func(ctx context.Context) (net.Conn, error) {
-		return (&net.Dialer{LocalAddr: &net.TCPAddr{IP: from}}).DialContext(ctx, "tcp", n.Client)
-	}
-	var flooding sync.WaitGroup
-	flooding.Go(func() {
-		for ctx.Err() == nil {
-			wave, end := context.WithTimeout(ctx, 500*time.Millisecond)
-			holdConnections(wave, 256, dial, nil)
-			end()
-		}
-	})
-	t.Cleanup(flooding.Wait)
-	return cancel
 }
