@@ -198,8 +198,8 @@ func (m *relayedCluster) awaitAnswer(t *testing.T, limit time.Duration, name str
 // and the clients from all peers except the new one. A Go client and a Java client must then still be able to send
 // messages to a new topic.
 //
-// Clients request the list when they start, ten seconds later, and then every two minutes. The test replaces a peer
-// within the first ten seconds, so that it need not wait long. The long form of the test later replaces a second peer.
+// Clients request the list when they start, ten seconds later, and then every two minutes. Therefore, the short form
+// replaces a peer while only the broker runs. The long form replaces two peers while the clients run, too.
 func TestAddressServer(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)
@@ -213,6 +213,10 @@ func TestAddressServer(t *testing.T) {
 	}
 	topic := harness.TopicOf(b)
 	harness.CreateTopic(t, b, topic)
+	var newcomer *harness.Node
+	if !harness.Long() {
+		newcomer = g.replaceFirst(t, "n4")
+	}
 	java, err := rocketmq.StartJavaSender(harness.Context(t, 2*time.Minute), t.TempDir(), topic,
 		"-Drocketmq.namesrv.domain="+g.lb.host, "-Drocketmq.namesrv.domain.subgroup=java")
 	if err != nil {
@@ -222,14 +226,12 @@ func TestAddressServer(t *testing.T) {
 	m := goclient.StartWith(t, topic, goResolver(t, g.lb.host))
 	sends := m.StartSender(t, topic)
 
-	ids := []string{"n4"}
-	if harness.Long() {
-		ids = append(ids, "n5")
-	}
-	for _, id := range ids {
+	for _, id := range harness.ShortOrLong([]string{"n4"}, []string{"n4", "n5"}) {
 		began := time.Now()
-		newcomer := g.replaceFirst(t, id)
-		t.Logf("%s replaced another peer after %v", id, time.Since(began).Round(100*time.Millisecond))
+		if harness.Long() {
+			newcomer = g.replaceFirst(t, id)
+			t.Logf("%s replaced another peer after %v", id, time.Since(began).Round(100*time.Millisecond))
+		}
 		for _, client := range []string{"broker", "go", "java"} {
 			g.awaitAnswer(t, refreshTime, client)
 			t.Logf("%s got the new list after %v", client, time.Since(began).Round(100*time.Millisecond))

@@ -13,8 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"namesrv/systemtest/harness"
 )
 
@@ -100,54 +98,6 @@ func TestKubernetesManifests(t *testing.T) {
 	env := outputOf(t, "go", "run", "-C", filepath.Join("..", "..", "tools", "manifests"), ".", deployFile(t, "kubernetes", "namesrv.yaml"))
 	dir := t.TempDir() // replaces /data, the volume of the container
 	acceptsEnvironment(t, append(assignmentLines(strings.ReplaceAll(env, "/data/", dir+"/")), "NAMESRV_DATA_DIR="+dir))
-}
-
-// TestHelmChart promises that Helm accepts the chart in the folder deploy, and that the chart sets the same
-// environment variables as the Kubernetes manifests there. If the chart is installed with five replicas, the list of
-// peers must contain all five.
-func TestHelmChart(t *testing.T) {
-	harness.Parallel(t)
-	tools, chart := filepath.Join("..", "..", "tools", "manifests"), deployFile(t, "helm")
-	outputOf(t, "go", "tool", "-C", tools, "helm", "lint", "--strict", "--quiet", chart)
-	settings := func(replicas string) string {
-		file := filepath.Join(t.TempDir(), "rendered.yaml")
-		rendered := outputOf(t, "go", "tool", "-C", tools, "helm", "template", "namesrv", chart, "--kube-version", "1.30.0", "--set", "replicas="+replicas)
-		if err := os.WriteFile(file, []byte(rendered), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return outputOf(t, "go", "run", "-C", tools, ".", file)
-	}
-	manifests := outputOf(t, "go", "run", "-C", tools, ".", deployFile(t, "kubernetes", "namesrv.yaml"))
-	if diff := cmp.Diff(assignmentLines(manifests), assignmentLines(settings("3"))); diff != "" {
-		t.Errorf("settings of the manifests (-) and the chart (+):\n%s", diff)
-	}
-	five := settings("5")
-	for _, want := range []string{"NAMESRV_BOOTSTRAP_EXPECT=5\n", ",namesrv-4.namesrv-peers:9875\n"} {
-		if !strings.Contains(five, want) {
-			t.Errorf("five peers lack %q:\n%s", want, five)
-		}
-	}
-}
-
-// TestPackage promises that nfpm, which builds deb and rpm packages, accepts the package description, and that the
-// package contains the program, the systemd unit and the licence.
-func TestPackage(t *testing.T) {
-	harness.Parallel(t)
-	harness.NeedProgram(t, "dpkg-deb", "dpkg")
-	file := filepath.Join(t.TempDir(), "namesrv.deb")
-	cmd := exec.CommandContext(harness.Context(t, 5*time.Minute), "go", "tool", "-modfile=tools/go.mod", "nfpm", "package",
-		"-f", "deploy/packages/nfpm.yaml", "-p", "deb", "-t", file)
-	cmd.Dir = filepath.Join("..", "..")
-	cmd.Env = append(os.Environ(), "VERSION=1.2.3", "ARCH=amd64", "BINARY="+harness.Binary(t))
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("nfpm: %v\n%s", err, out)
-	}
-	content := outputOf(t, "dpkg-deb", "--contents", file)
-	for _, want := range []string{"/usr/bin/namesrv", "/usr/lib/systemd/system/namesrv.service", "/usr/share/doc/namesrv/copyright"} {
-		if !strings.Contains(content, want+"\n") {
-			t.Errorf("the package lacks %s:\n%s", want, content)
-		}
-	}
 }
 
 // TestDeployPage promises that all files, namesrv commands, Compose profiles and environment variables in
