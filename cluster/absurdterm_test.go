@@ -15,6 +15,7 @@ import (
 // TestAbsurdTermIsRefused promises that no kind of Raft message can bring the highest possible term into the cluster.
 // With that term, all later elections would fail.
 func TestAbsurdTermIsRefused(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	hostile := rest[0]
@@ -57,6 +58,7 @@ func TestAbsurdTermIsRefused(t *testing.T) {
 // TestMemberWithAbsurdTermHurtsNobody promises that a member does not disturb the others if the Raft term on its disk
 // is damaged and far too high.
 func TestMemberWithAbsurdTermHurtsNobody(t *testing.T) {
+	t.Parallel()
 	nodes, log := threeLoud(t)
 	_, rest := leaderOf(t, nodes...)
 	broken := rest[0]

@@ -16,6 +16,7 @@ import (
 // directions, as long as a third member reaches both. The receiver is told the member ID of the original sender, not
 // that of the third member.
 func TestMemberIsReachedThroughAnother(t *testing.T) {
+	t.Parallel()
 	nodes, rs := relayedThree(t, nil)
 	leader, rest := leaderOf(t, nodes...)
 	tests := []struct {
@@ -99,6 +100,7 @@ func TestAskingStoppedMemberFailsAtOnce(t *testing.T) {
 
 // TestAskOneself promises that a node can send messages to itself, by its member ID or as the current leader.
 func TestAskOneself(t *testing.T) {
+	t.Parallel()
 	n, _ := leaderOf(t, single(t))
 	for _, member := range []string{"", n.MemberID()} {
 		if out, err := n.Ask(t.Context(), member, []byte("hello")); string(out) != n.MemberID()+" says hello to n1" {
@@ -109,6 +111,7 @@ func TestAskOneself(t *testing.T) {
 
 // TestMessagesFromStrangers promises that a node does not answer messages whose sender is not a member.
 func TestMessagesFromStrangers(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	raw, err := proto.Marshal(&clusterpb.Message{From: "stranger", Payload: []byte("hello")})

@@ -14,6 +14,7 @@ import (
 // TestDamagedSnapshotIsReported promises that the error for a damaged snapshot names the data
 // directory. Raft only says that it could not load a snapshot.
 func TestDamagedSnapshotIsReported(t *testing.T) {
+	t.Parallel()
 	n := single(t)
 	propose(t, n, "command")
 	if err := n.raft().Snapshot().Error(); err != nil {
@@ -39,6 +40,7 @@ func TestDamagedSnapshotIsReported(t *testing.T) {
 // TestRemovedLogFileEndsTheProcess promises that a member stops if its log file is removed. Otherwise, it would
 // acknowledge new commands, although they would be missing after its next start.
 func TestRemovedLogFileEndsTheProcess(t *testing.T) {
+	t.Parallel()
 	n := single(t)
 	file := filepath.Join(n.cfg.DataDir, "raft.db")
 	if err := os.Rename(file, file+".old"); err != nil {

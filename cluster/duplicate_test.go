@@ -36,6 +36,7 @@ func wantDuplicate(t *testing.T, err error, at string) {
 }
 
 func TestCopyBesideARunningMember(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	for name, advertise := range map[string]string{"elsewhere": "", "said to be at the same place": nodes[1].cfg.Advertise} {
 		t.Run(name, func(t *testing.T) {
@@ -57,6 +58,7 @@ func TestCopyBesideARunningMember(t *testing.T) {
 // directory is started at another address, as if the member had moved. Then the member itself starts again. Only the
 // process whose address is in the Raft configuration must continue.
 func TestCopyThatCameFirst(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	_, rest := leaderOf(t, nodes...)
 	original := rest[0]

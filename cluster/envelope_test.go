@@ -8,6 +8,7 @@ import (
 )
 
 func TestForwardedProposalIsNotPassedOn(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	_, rest := leaderOf(t, nodes...)
 	e, err := newEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: []byte("x")})

@@ -22,6 +22,7 @@ var stubborn = Profile{Heartbeat: 20 * time.Second, Election: 20 * time.Second, 
 // does not know yet that another leader was elected. This must be true even if the voters' answers to its earlier
 // requests and heartbeats arrive late.
 func TestAnswersHeldBackConfirmNothing(t *testing.T) {
+	t.Parallel()
 	nodes, rs := relayedThree(t, func(cfgs []Config) { cfgs[0].Profile = stubborn })
 	old := nodes[0]
 	rest := makeLeader(t, old, nodes)
@@ -115,6 +116,7 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 // TestForwardedCommandWithoutAnAnswer promises that a follower forwards a command to the leader only once, even if the
 // request or the response is lost or delayed. Propose must then report that the outcome is unknown.
 func TestForwardedCommandWithoutAnAnswer(t *testing.T) {
+	t.Parallel()
 	nodes, rs := relayedThree(t, nil)
 	tests := []struct {
 		name    string

@@ -18,6 +18,7 @@ import (
 // TestLateCopyUndoesNothing promises that a forwarded command is not applied if it reaches the leader after Propose has
 // returned an error. Otherwise, the command could undo newer changes.
 func TestLateCopyUndoesNothing(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		name      string
 		limit     time.Duration                                           // timeout of the context that Propose gets
@@ -106,6 +107,7 @@ func TestLargestCommandIsForwarded(t *testing.T) {
 // Raft v1.8.0 installs any snapshot of the current term, even if it was delayed. The member must confirm the snapshot,
 // so that the leader continues with its log.
 func TestSnapshotThatCameLate(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	propose(t, leader, "old")

@@ -56,6 +56,7 @@ func stayIdle(t *testing.T, d time.Duration) {
 // TestReadIndexAfterInternalEntries promises that ReadIndex does not wait for ever if the newest log entry is one of
 // Raft's own entries, which Raft does not pass to the state machine.
 func TestReadIndexAfterInternalEntries(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	confirmed := func(t *testing.T) {
 		t.Helper()
@@ -90,6 +91,7 @@ func TestReadIndexAfterInternalEntries(t *testing.T) {
 // TestNonVotersConfirmNothing promises that a leader that reaches no other voter gets no read index, even if it reaches
 // members without a vote. raft.VerifyLeader would also count these members.
 func TestNonVotersConfirmNothing(t *testing.T) {
+	t.Parallel()
 	nodes, rs := relayedThree(t, func(cfgs []Config) { cfgs[0].Profile = stubborn })
 	old := nodes[0]
 	rest := makeLeader(t, old, nodes)
@@ -119,6 +121,7 @@ func TestNonVotersConfirmNothing(t *testing.T) {
 // TestDelaysAndReordering promises that ReadIndex is correct even if messages are delayed and reordered: after it returns,
 // the peer has applied everything that any peer had acknowledged before the call.
 func TestDelaysAndReordering(t *testing.T) {
+	t.Parallel()
 	nodes, rs := relayedThree(t, nil)
 	rs.mu.Lock()
 	rs.delay = 15 * time.Millisecond

@@ -12,6 +12,7 @@ import (
 // TestWipedVoterDoesNotVote promises that a voter with an emptied directory does not vote under its old ID. Otherwise,
 // its vote could help to elect a leader that lacks acknowledged commands.
 func TestWipedVoterDoesNotVote(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	behind, wiped := rest[0], rest[1]
@@ -51,6 +52,7 @@ func TestWipedVoterDoesNotVote(t *testing.T) {
 // connections. The connecting peer can ask for the present member ID, for the ID from before the data directory was
 // emptied, or for none.
 func TestUnadmittedDirectoryTakesNoRaftConnection(t *testing.T) {
+	t.Parallel()
 	cfg, tn := testConfig(t, "n1", listen(t))
 	open(t, cfg, tn)
 	for name, to := range map[string]string{"the member before": "n1-00000000", "itself": tn.MemberID(), "nobody": ""} {

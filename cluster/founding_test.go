@@ -52,6 +52,7 @@ func problemAt(n *testNode) string {
 }
 
 func TestFormingIsRefused(t *testing.T) {
+	t.Parallel()
 	tests := map[string]struct {
 		change func(cfgs []Config)
 		want   string
@@ -93,6 +94,7 @@ func TestFormingIsRefused(t *testing.T) {
 }
 
 func TestUnresolvedPeerIsNamed(t *testing.T) {
+	t.Parallel()
 	cfg, tn := testConfig(t, "n1", listen(t))
 	cfg.Expect, cfg.Join = 2, []string{cfg.Advertise, "no-such-host.invalid:9875"}
 	open(t, cfg, tn)
@@ -102,6 +104,7 @@ func TestUnresolvedPeerIsNamed(t *testing.T) {
 }
 
 func TestEmptiedDirectoryDoesNotWalkInAgain(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	lost := rest[0]
@@ -126,6 +129,7 @@ func TestEmptiedDirectoryDoesNotWalkInAgain(t *testing.T) {
 }
 
 func TestDirectoryOfAnotherClusterIsRefused(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	stranger := single(t)
 	stranger.Close()
@@ -140,6 +144,7 @@ func TestDirectoryOfAnotherClusterIsRefused(t *testing.T) {
 }
 
 func TestDirectoryFormedAloneIsNotServedAsOneOfSeveral(t *testing.T) {
+	t.Parallel()
 	alone := single(t)
 	alone.Close()
 	cfg, _ := testConfig(t, "n1", listen(t))
@@ -155,6 +160,7 @@ func TestDirectoryFormedAloneIsNotServedAsOneOfSeveral(t *testing.T) {
 // TestWaitingPeerIsNoMember promises that a peer that does not belong to a cluster yet says so in its errors.
 // Otherwise, its operator would search for a missing leader.
 func TestWaitingPeerIsNoMember(t *testing.T) {
+	t.Parallel()
 	cfg, tn := testConfig(t, "n4", listen(t))
 	n := open(t, cfg, tn) // this peer waits until an admin adds it to a cluster
 	_, read := n.ReadIndex(soon(t))

@@ -23,6 +23,7 @@ func (m *pausingMachine) Decode(command []byte) (any, error) {
 // heartbeat of the successor arrives while the old leader decodes a command. The old leader has the WAN profile, so it
 // still takes itself for the leader at that time.
 func TestHeartbeatOfTheNextLeader(t *testing.T) {
+	t.Parallel()
 	machine := new(pausingMachine)
 	nodes, rs := relayedThree(t, func(cfgs []Config) {
 		machine.StateMachine = cfgs[0].Machine

@@ -45,6 +45,7 @@ func awaitLevel(t *testing.T, want uint32, nodes ...*testNode) {
 // TestRollingUpgrade promises that peers can be upgraded one after another while the cluster works. Commands that only
 // the newer binary knows are refused until all voters run it. The error names the voters with an older binary.
 func TestRollingUpgrade(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	for i := range nodes {
 		leaderOf(t, nodes...)
@@ -81,6 +82,7 @@ func TestRollingUpgrade(t *testing.T) {
 // TestLevelOutlivesItsPeers promises that the feature level is stored in the log and in snapshots. A peer with a binary
 // that is too old stops with an error, and loses no data.
 func TestLevelOutlivesItsPeers(t *testing.T) {
+	t.Parallel()
 	for name, snapshot := range map[string]bool{"log": false, "snapshot": true} {
 		t.Run(name, func(t *testing.T) {
 			n := single(t)
@@ -119,6 +121,7 @@ func TestLevelOutlivesItsPeers(t *testing.T) {
 // TestLevelWaitsForAllFounders promises that a new cluster does not get a higher feature level before all its voters
 // have reported which level they support.
 func TestLevelWaitsForAllFounders(t *testing.T) {
+	t.Parallel()
 	cfgs, nodes := founders(t)
 	first := slices.Index(cfgs[0].Join, slices.Min(cfgs[0].Join)) // index of the peer that writes the first log entries of the cluster
 	for i, n := range nodes {
@@ -145,6 +148,7 @@ func founders(t *testing.T) (cfgs []Config, nodes []*testNode) {
 }
 
 func TestTooOldBinaryIsRefused(t *testing.T) {
+	t.Parallel()
 	n := single(t)
 	n.Close()
 	n = reopenKnowing(t, n, 2)
@@ -181,6 +185,7 @@ func TestTooOldBinaryIsRefused(t *testing.T) {
 // TestDowngradedPeerIsKeptOut promises that a member cannot connect to the others if it is restarted with a binary that
 // is too old. It reports the reason and does not disturb the others. With a newer binary, it works again.
 func TestDowngradedPeerIsKeptOut(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	for i := range nodes {
 		nodes[i].Close()
@@ -214,6 +219,7 @@ func TestDowngradedPeerIsKeptOut(t *testing.T) {
 
 // TestEntriesOfANewerBinary promises that a member stops at a log entry whose kind or version it does not know.
 func TestEntriesOfANewerBinary(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		name  string
 		entry *clusterpb.Envelope

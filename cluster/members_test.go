@@ -79,6 +79,7 @@ func wantRefused(t *testing.T, err error, parts ...string) {
 }
 
 func TestGrowAndShrinkAtAnyPeer(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	propose(t, leader, "a")
@@ -124,6 +125,7 @@ func TestGrowAndShrinkAtAnyPeer(t *testing.T) {
 
 // TestNewcomerNeedsAnAdmin promises that a peer cannot make itself a member, even if it knows the addresses of all members.
 func TestNewcomerNeedsAnAdmin(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	propose(t, leader, "secret")
@@ -153,6 +155,7 @@ func TestNewcomerNeedsAnAdmin(t *testing.T) {
 // TestNewcomerThatDisappearsGetsNoVote promises that new peers which disappear before they have caught up do not change the
 // quorum.
 func TestNewcomerThatDisappearsGetsNoVote(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	for i := range 4 {
@@ -173,6 +176,7 @@ func TestNewcomerThatDisappearsGetsNoVote(t *testing.T) {
 }
 
 func TestJoinIsRefused(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	stranger := single(t)
@@ -211,6 +215,7 @@ func TestJoinIsRefused(t *testing.T) {
 }
 
 func TestWipedPeerComesBackByReplace(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	lost := rest[0]
@@ -232,6 +237,7 @@ func TestWipedPeerComesBackByReplace(t *testing.T) {
 }
 
 func TestReplaceAtAnotherAddress(t *testing.T) {
+	t.Parallel()
 	for name, running := range map[string]bool{"old one runs": true, "old one is lost": false} {
 		t.Run(name, func(t *testing.T) {
 			nodes := three(t)
@@ -252,6 +258,7 @@ func TestReplaceAtAnotherAddress(t *testing.T) {
 }
 
 func TestLoneServerGrows(t *testing.T) {
+	t.Parallel()
 	n1 := single(t)
 	propose(t, n1, "a")
 	n2 := newWaitingPeer(t, "n2", nil)
@@ -264,6 +271,7 @@ func TestLoneServerGrows(t *testing.T) {
 }
 
 func TestTwoAdminsAtOnce(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, _ := leaderOf(t, nodes...)
 	before := leader.Node.machine.now().conf.index
@@ -292,6 +300,7 @@ func TestTwoAdminsAtOnce(t *testing.T) {
 }
 
 func TestRemoveKeepsTheMajority(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	rest[0].Close()
@@ -308,6 +317,7 @@ func TestRemoveKeepsTheMajority(t *testing.T) {
 }
 
 func TestTransfer(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	if res, err := rest[0].Transfer(soon(t), rest[0].cfg.NodeID); err != nil || res.Outcome != membership.OutcomeLeads {
@@ -334,6 +344,7 @@ func TestTransfer(t *testing.T) {
 
 // TestJoinWaitsForTheNewAddressOfTheLeader covers a server that was restarted with a public address just before the join.
 func TestJoinWaitsForTheNewAddressOfTheLeader(t *testing.T) {
+	t.Parallel()
 	cfg, tn := testConfig(t, "n1", listen(t))
 	cfg.Single, cfg.Advertise = true, "192.0.2.1:9875"
 	n1 := open(t, cfg, tn)

@@ -72,6 +72,7 @@ func TestMetricsBelongToTheirNode(t *testing.T) {
 }
 
 func TestMetricsOfAFailedProposal(t *testing.T) {
+	t.Parallel()
 	n := single(t)
 	if _, err := n.Propose(soon(t), make([]byte, MaxCommand+1)); err == nil {
 		t.Fatal("a command that is too large was taken")

@@ -55,6 +55,7 @@ func wantAddresses(t *testing.T, nodes ...*testNode) {
 }
 
 func TestAllPeersComeBackWithNewAddresses(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, _ := leaderOf(t, nodes...)
 	propose(t, leader, "before")
@@ -75,6 +76,7 @@ func TestAllPeersComeBackWithNewAddresses(t *testing.T) {
 }
 
 func TestOnePeerComesBackWithANewAddress(t *testing.T) {
+	t.Parallel()
 	for name, leads := range map[string]bool{"the leader": true, "a follower": false} {
 		t.Run(name, func(t *testing.T) {
 			nodes := three(t)
@@ -95,6 +97,7 @@ func TestOnePeerComesBackWithANewAddress(t *testing.T) {
 // TestAddressesSwapped promises that three peers find each other after they have swapped addresses, as can happen with DHCP
 // after a power failure.
 func TestAddressesSwapped(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	for _, n := range nodes {
 		n.Close()
@@ -115,6 +118,7 @@ func TestAddressesSwapped(t *testing.T) {
 }
 
 func TestMemberAtANewAddressIsOneChange(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	moved := rest[0]

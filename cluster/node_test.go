@@ -14,6 +14,7 @@ import (
 )
 
 func TestSingleKeepsWhatItAcknowledged(t *testing.T) {
+	t.Parallel()
 	n := single(t)
 	propose(t, n, "a")
 	eventually(t, "the only voter knows that it is the only member", n.IsSoleMember)
@@ -43,6 +44,7 @@ func TestLoneVoterDoesNotWaitForAnElectionTimeout(t *testing.T) {
 }
 
 func TestThreeFormOneCluster(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	uuid := nodes[0].Status().UUID
 	for _, n := range nodes {
@@ -68,6 +70,7 @@ func TestThreeFormOneCluster(t *testing.T) {
 }
 
 func TestReadIndexRenewsAtTheLeader(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	leader.renewer.refuse = []string{"gone"}
@@ -90,6 +93,7 @@ func TestReadIndexRenewsAtTheLeader(t *testing.T) {
 }
 
 func TestLeaderLostAndFollowerBack(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	propose(t, rest[0], "before")
@@ -140,6 +144,7 @@ func TestNoQuorumFailsInsteadOfWaiting(t *testing.T) {
 }
 
 func TestFencedInAnotherTerm(t *testing.T) {
+	t.Parallel()
 	n := single(t)
 	term := n.Status().Term
 	if _, err := n.ProposeInTerm(soon(t), term+1, []byte("x")); !errors.Is(err, ErrFenced) {
@@ -154,6 +159,7 @@ func TestFencedInAnotherTerm(t *testing.T) {
 }
 
 func TestTooLargeIsRefusedBeforeItIsSent(t *testing.T) {
+	t.Parallel()
 	n := single(t)
 	command := make([]byte, 2*MaxCommand)
 	rand.Read(command) // random bytes cannot be compressed

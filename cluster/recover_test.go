@@ -19,6 +19,7 @@ func recoverConfig(dir string) RecoverConfig {
 }
 
 func TestRecoverFromTheLastSurvivor(t *testing.T) {
+	t.Parallel()
 	for name, withSnapshot := range map[string]bool{"log only": false, "snapshot and log": true} {
 		t.Run(name, func(t *testing.T) {
 			nodes := three(t)
@@ -84,6 +85,7 @@ func TestRecoverFromTheLastSurvivor(t *testing.T) {
 }
 
 func TestRecoverAgainAndWithAnotherAddress(t *testing.T) {
+	t.Parallel()
 	n := single(t)
 	propose(t, n, "a")
 	n.Close()
@@ -103,6 +105,7 @@ func TestRecoverAgainAndWithAnotherAddress(t *testing.T) {
 }
 
 func TestRecoverRefuses(t *testing.T) {
+	t.Parallel()
 	waiter := newWaitingPeer(t, "n9", nil)
 	eventually(t, "it has an identity", func() bool { return disk.ReadIdentity(waiter.cfg.DataDir).MemberID != "" })
 	waiter.Close()
@@ -141,6 +144,7 @@ func (newerMachine) Decode([]byte) (any, error) {
 }
 
 func TestRecoveredPeerIsNotKeptFromStartingByOneOfBefore(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	_, rest := leaderOf(t, nodes...)
 	survivor, before := rest[0], rest[1]
@@ -171,6 +175,7 @@ func (h halfDeleted) DeleteRange(_, last uint64) error {
 // TestRecoverAfterAnInterruptedOne promises that a recovery can be repeated if its process was killed while it deleted
 // the old log.
 func TestRecoverAfterAnInterruptedOne(t *testing.T) {
+	t.Parallel()
 	n := single(t)
 	for _, text := range []string{"a", "b", "c"} {
 		propose(t, n, text)

@@ -38,6 +38,7 @@ func appendRaw(t *testing.T, n *testNode, data []byte) (index uint64) {
 // TestRecoverWithoutAnEntry promises that recovery can skip an entry that stops a member at each start. All other
 // entries must be kept.
 func TestRecoverWithoutAnEntry(t *testing.T) {
+	t.Parallel()
 	n := single(t)
 	propose(t, n, "a")
 	n.Close()

@@ -61,6 +61,7 @@ func wantRemoved(t *testing.T, n *testNode) {
 }
 
 func TestRemovedWhileRunning(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	propose(t, leader, "a")
@@ -76,6 +77,7 @@ func TestRemovedWhileRunning(t *testing.T) {
 }
 
 func TestRemovedWhileStopped(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	_, rest := leaderOf(t, nodes...)
 	eventually(t, "it was written down that it is a member", func() bool { return disk.ReadIdentity(rest[0].cfg.DataDir).Since > 0 })
@@ -86,6 +88,7 @@ func TestRemovedWhileStopped(t *testing.T) {
 
 // TestRemovalNeedsAMajority promises that a member does not stop if only one other member says that it was removed.
 func TestRemovalNeedsAMajority(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	last, rest := leaderOf(t, nodes...)
 	away, lost := rest[0], rest[1]
@@ -106,6 +109,7 @@ func TestRemovalNeedsAMajority(t *testing.T) {
 
 // TestWaitingEndsWithRemoval promises that requests to a removed member stop waiting for a leader.
 func TestWaitingEndsWithRemoval(t *testing.T) {
+	t.Parallel()
 	w := newLeaderWatch(t.Context(), hclog.NewNullLogger(), LAN.limits(), awake.NewClock(), func(context.Context) error { return ErrNoLeader })
 	close(w.removed)
 	if err := w.await(soon(t), 0); !errors.Is(err, ErrRemoved) {
@@ -114,6 +118,7 @@ func TestWaitingEndsWithRemoval(t *testing.T) {
 }
 
 func TestUnreachableIsNotRemoved(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	eventually(t, "it was written down that it is a member", func() bool { return disk.ReadIdentity(nodes[2].cfg.DataDir).Since > 0 })
 	nodes[0].Close()

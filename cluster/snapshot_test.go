@@ -11,6 +11,7 @@ import (
 )
 
 func TestSnapshotCarriesEverything(t *testing.T) {
+	t.Parallel()
 	n := single(t)
 	for i := range 20 {
 		propose(t, n, fmt.Sprint("c", i))
@@ -38,6 +39,7 @@ func TestSnapshotCarriesEverything(t *testing.T) {
 }
 
 func TestDamagedSnapshotChangesNothing(t *testing.T) {
+	t.Parallel()
 	good := snapshotOf(t, state{cluster: "u"})
 	for name, raw := range map[string][]byte{"empty": nil, "cut": good[:3], "other length": append([]byte{0xff}, good...), "no state": {2, 0xff, 0xff}} {
 		t.Run(name, func(t *testing.T) {
@@ -71,6 +73,7 @@ func (pickyMachine) Restore(io.Reader) error {
 }
 
 func TestNewerSnapshotEndsTheMember(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct {
 		app   StateMachine
 		level uint32

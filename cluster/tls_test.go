@@ -60,6 +60,7 @@ func (a *authority) config(t *testing.T) *tls.Config {
 }
 
 func TestPeersOverTLS(t *testing.T) {
+	t.Parallel()
 	ca := newAuthority(t)
 	var cfgs []Config
 	var nodes []*testNode

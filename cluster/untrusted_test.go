@@ -63,6 +63,7 @@ func writeSecrets(t *testing.T, file string, secrets ...string) {
 // the new secret to the files of all peers, move it to the first line, and delete the old secret. Peers can open new
 // connections all the time.
 func TestSecretIsChangedWhilePeersRun(t *testing.T) {
+	t.Parallel()
 	old, next := secret.New(), secret.New()
 	var cfgs []Config
 	var nodes []*testNode
@@ -119,6 +120,7 @@ func oldCertificate(t *testing.T, old string) func(*tls.CertificateRequestInfo) 
 // TestPeersThatDoNotTrustEachOther promises that both peers log why a connection between them was refused. If this
 // happens again and again, they log it only once a minute.
 func TestPeersThatDoNotTrustEachOther(t *testing.T) {
+	t.Parallel()
 	ours := secret.New()
 	openMember := func(t *testing.T) (*testNode, *lockedLog) {
 		cfg, member := testConfig(t, "n1", listen(t))
@@ -186,6 +188,7 @@ func proposeSoon(t *testing.T, n *testNode, command string) {
 // TestSecretIsIntroducedWhilePeersRun promises that an operator can introduce a secret in a running cluster by
 // restarting one peer after another. The cluster accepts commands all the time.
 func TestSecretIsIntroducedWhilePeersRun(t *testing.T) {
+	t.Parallel()
 	nodes := three(t)
 	shared := secret.New()
 	for _, optional := range []bool{true, false} {
