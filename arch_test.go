@@ -91,6 +91,16 @@ var rules = []rule{
 		why:     "it is the connections between members: it does not decide who is a member, and has no state on disk",
 	},
 	{
+		dir: "cluster/machine", rooms: []string{"cluster/clusterpb"}, forbidden: []string{"net", "os", "syscall"}, noGo: true,
+		modules: []string{logging, metrics, "github.com/hashicorp/raft", "google.golang.org/protobuf"},
+		why:     "it applies the entries that it is given: it knows no network, no disk and no leader",
+	},
+	{
+		dir: "cluster/repair", rooms: []string{"cluster/clusterpb", "cluster/disk", "cluster/machine", "internal/hostport"}, forbidden: []string{"net"}, noGo: true,
+		modules: []string{logging, "github.com/hashicorp/raft"},
+		why:     "it rewrites the data directory of a stopped member, and talks to no peer",
+	},
+	{
 		dir: "cluster", rooms: []string{"internal"}, modules: []string{everything},
 		why: "it moves opaque commands and hands back opaque results: it knows neither the tables nor the wire",
 	},

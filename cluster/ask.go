@@ -32,7 +32,7 @@ func (n *Node) Ask(ctx context.Context, receiver string, payload []byte) ([]byte
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // cancel the requests to the other members as soon as one has answered
-	others := n.members().without(n.MemberID())
+	others := n.members().Without(n.MemberID())
 	responses := make(chan peer.Response, len(others))
 	for _, s := range others {
 		go func() { responses <- n.sendMessage(ctx, s, message) }()
@@ -80,7 +80,7 @@ func (n *Node) serveMessage(ctx context.Context, req peer.Request) peer.Response
 	if err := proto.Unmarshal(req.Payload, &in); err != nil {
 		return errorResponse(err, peer.StatusError)
 	}
-	if !n.members().has(in.From) {
+	if !n.members().Has(in.From) {
 		return errorResponse(fmt.Errorf("%s is no member", in.From), peer.StatusForbidden)
 	}
 	if !n.isReceiver(in.To) {
@@ -89,7 +89,7 @@ func (n *Node) serveMessage(ctx context.Context, req peer.Request) peer.Response
 			_, leader := n.raft().LeaderWithID()
 			to = string(leader)
 		}
-		receiver, ok := n.members().without(n.MemberID()).find(to)
+		receiver, ok := n.members().Without(n.MemberID()).Find(to)
 		if !ok || in.From != req.From {
 			return peer.Response{Status: peer.StatusUnreachable}
 		}

@@ -12,8 +12,8 @@ func TestSlowFollowerHoldsFewEntries(t *testing.T) {
 	slow, command := followers[0], strings.Repeat("x", 1<<20)
 	propose(t, slow, "first")
 	func() {
-		slow.machine.mu.Lock() // stops the state machine
-		defer slow.machine.mu.Unlock()
+		slow.machine.Mu.Lock() // stops the state machine
+		defer slow.machine.Mu.Unlock()
 		for range 28 {
 			propose(t, leader, command)
 		}

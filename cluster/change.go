@@ -156,8 +156,8 @@ func (n *Node) changeMembers(ctx context.Context, prev uint64, change memberChan
 // awaitConfiguration waits until this node has applied a Raft configuration whose log index is higher than index.
 func (n *Node) awaitConfiguration(ctx context.Context, index uint64) error {
 	for {
-		s, changed := n.machine.currentState()
-		if s.conf.index > index {
+		s, changed := n.machine.CurrentState()
+		if s.Conf.Index > index {
 			return nil
 		}
 		select {

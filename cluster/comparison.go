@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 )
 
@@ -32,13 +33,13 @@ type Comparison struct {
 
 // Comparison returns the newest result of [Node.CompareRegularly] that a leader has sent to this member.
 func (n *Node) Comparison() Comparison {
-	last, received := n.machine.comparison.get()
+	last, received := n.comparison.get()
 	c := Comparison{Index: last.GetIndex()}
 	all := n.members()
 	if len(all) < 2 {
 		return c
 	}
-	for _, id := range all.ids() {
+	for _, id := range all.IDs() {
 		if slices.Contains(last.GetOutvoted(), id) {
 			c.Outvoted = append(c.Outvoted, id)
 		}
@@ -67,7 +68,7 @@ func (n *Node) CompareRegularly(ctx context.Context) {
 
 // compare runs one comparison if this node is the leader.
 func (n *Node) compare(ctx context.Context) {
-	term, all := n.machine.noopTerm.Load(), n.machine.now().conf.members
+	term, all := n.machine.NoopTerm.Load(), n.machine.Now().Conf.Members
 	if !n.leadsIn(term) {
 		return
 	}
@@ -78,7 +79,7 @@ func (n *Node) compare(ctx context.Context) {
 	if ctx.Err() != nil || !n.leadsIn(term) {
 		return
 	}
-	last, _ := n.machine.comparison.get()
+	last, _ := n.comparison.get()
 	for _, reply := range sums {
 		if isNewer(reply.Last, last) {
 			last = reply.Last
@@ -87,11 +88,11 @@ func (n *Node) compare(ctx context.Context) {
 	next := judge(last, sums.comparable(all), all)
 	next.Term, next.Round = term, last.GetRound()+1
 	n.storeComparison(next)
-	n.sendComparison(ctx, all.without(n.MemberID()), next)
+	n.sendComparison(ctx, all.Without(n.MemberID()), next)
 }
 
 // askChecksums asks all members for their checksums at the same time. Members that do not answer are missing in the result.
-func (n *Node) askChecksums(ctx context.Context, all members) checksums {
+func (n *Node) askChecksums(ctx context.Context, all machine.Members) checksums {
 	lead := n.limits.answer // time for the request to reach all members
 	wait := lead + n.limits.catchUp
 	req := &clusterpb.ChecksumRequest{BeforeMillis: time.Now().Add(lead).UnixMilli(), WaitMillis: uint32(wait.Milliseconds())}
@@ -104,7 +105,7 @@ func (n *Node) askChecksums(ctx context.Context, all members) checksums {
 	}
 	asking.Wait()
 	sums := make(checksums)
-	for i, id := range all.ids() {
+	for i, id := range all.IDs() {
 		if errs[i] != nil {
 			n.log.Debug("no checksum", "member", id, "error", errs[i])
 			continue
@@ -139,7 +140,7 @@ func (n *Node) checksumOf(ctx context.Context, s raft.Server, req *clusterpb.Che
 }
 
 // sendComparison tells members the result of a comparison. A member that misses it gets the next one.
-func (n *Node) sendComparison(ctx context.Context, to members, c *clusterpb.Comparison) {
+func (n *Node) sendComparison(ctx context.Context, to machine.Members, c *clusterpb.Comparison) {
 	raw, err := proto.Marshal(c)
 	if err != nil {
 		return
@@ -164,7 +165,7 @@ func (n *Node) serveComparison(req peer.Request) peer.Response {
 }
 
 func (n *Node) storeComparison(c *clusterpb.Comparison) {
-	before, stored := n.machine.comparison.set(c)
+	before, stored := n.comparison.set(c)
 	if !stored {
 		return
 	}
@@ -212,8 +213,8 @@ func isNewer(a, b *clusterpb.Comparison) bool {
 type checksums map[string]*clusterpb.ChecksumReply
 
 // comparable returns the largest group of checksums that have the same version and the same log index.
-func (c checksums) comparable(all members) (largest checksums) {
-	for _, id := range all.ids() {
+func (c checksums) comparable(all machine.Members) (largest checksums) {
+	for _, id := range all.IDs() {
 		one, group := c[id], make(checksums)
 		for member, other := range c {
 			if one != nil && other.Version == one.Version && other.Index == one.Index {
@@ -228,9 +229,9 @@ func (c checksums) comparable(all members) (largest checksums) {
 }
 
 // agreedBy returns the checksum that at least the needed number of the given members have, or nil if there is none.
-func (c checksums) agreedBy(some members, needed int) []byte {
+func (c checksums) agreedBy(some machine.Members, needed int) []byte {
 	votes := make(map[string]int)
-	for _, id := range some.ids() {
+	for _, id := range some.IDs() {
 		if reply := c[id]; reply != nil {
 			if votes[string(reply.Sum)]++; votes[string(reply.Sum)] >= needed {
 				return reply.Sum
@@ -243,15 +244,15 @@ func (c checksums) agreedBy(some members, needed int) []byte {
 // judge returns the result of comparing checksums with the same version and index. Only a majority of the voters can
 // outvote a member, or declare it equal again. In all other cases, a difference from the last result stays. Otherwise, an
 // alert would end whenever a member restarts.
-func judge(last *clusterpb.Comparison, sums checksums, all members) *clusterpb.Comparison {
-	agreed := sums.agreedBy(all.voters(), all.voters().majority())
+func judge(last *clusterpb.Comparison, sums checksums, all machine.Members) *clusterpb.Comparison {
+	agreed := sums.agreedBy(all.Voters(), all.Voters().Majority())
 	// A member that is outvoted already explains why it differs from others, so it causes no dispute.
-	trusted := all.only(func(s raft.Server) bool {
+	trusted := all.Only(func(s raft.Server) bool {
 		return sums[string(s.ID)] != nil && !slices.Contains(last.GetOutvoted(), string(s.ID))
 	})
 	isDispute := sums.agreedBy(trusted, len(trusted)) == nil
 	next := new(clusterpb.Comparison)
-	for _, id := range all.ids() {
+	for _, id := range all.IDs() {
 		own := sums[id]
 		if own != nil && len(sums) > 1 {
 			next.Index, next.Compared = own.Index, append(next.Compared, id)

@@ -1,10 +1,8 @@
 package cluster
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -12,60 +10,10 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
 )
-
-func checksumNow(t *testing.T, m *machine) *clusterpb.ChecksumReply {
-	t.Helper()
-	taken, takeNow, err := m.wantCheckpoint(time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	takeNow()
-	reply, err := (<-taken).checksum()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return reply
-}
-
-// TestChecksumCoversTheMembers promises that the checksum includes the state of this package, survives a snapshot, and
-// is the same in all releases with the same checksumVersion.
-func TestChecksumCoversTheMembers(t *testing.T) {
-	filled := func(member string, change func(*state)) *machine {
-		m := newMachine(new(listMachine), member, 0, func(error) {})
-		m.app.Apply(1, time.Time{}, "init")
-		m.StoreConfiguration(7, raft.Configuration{Servers: []raft.Server{{ID: "n1-1", Address: "a:1"}}})
-		m.changeState(func(s *state) {
-			s.cluster, s.peers = "uuid", map[string]*clusterpb.Peer{"n1-1": {Member: "n1-1", Node: "n1", Client: "a:2", Admin: "a:3", Version: "1"}}
-			change(s)
-		})
-		return m
-	}
-	want := checksumNow(t, filled("n1-1", func(*state) {}))
-	if got := fmt.Sprintf("%x", want.Sum); got != map[int]string{1: "e21b6604f7498e2ac000351428d330946382f6ea28a6c04c1010146341cd0849"}[checksumVersion] {
-		t.Errorf("checksum %s: if this is intended, raise checksumVersion and add the checksum here", got)
-	}
-	restored := newMachine(new(listMachine), "n2-1", 0, func(error) {})
-	if err := restored.Restore(io.NopCloser(bytes.NewReader(imageOf(t, filled("n1-1", func(*state) {}))))); err != nil {
-		t.Fatal(err)
-	}
-	if got := checksumNow(t, restored); !proto.Equal(got, want) {
-		t.Errorf("another member has %v after a snapshot, want %v", got, want)
-	}
-	for what, change := range map[string]func(*state){
-		"cluster": func(s *state) { s.cluster = "other" },
-		"level":   func(s *state) { s.level++ },
-		"address": func(s *state) { s.peers["n1-1"].Client = "b:2" },
-		"vote":    func(s *state) { s.conf.members[0].Suffrage = raft.Nonvoter },
-	} {
-		if proto.Equal(checksumNow(t, filled("n1-1", change)), want) {
-			t.Errorf("the checksum does not cover the %s", what)
-		}
-	}
-}
 
 // TestJudge runs several comparisons in a row. Each letter of a round is the checksum of one member, and "-" is a member
 // that does not answer. A capital letter is a checksum at another index, and "v" one with another version.
@@ -107,7 +55,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-func parseRound(round string, voters int) (all members, sums checksums) {
+func parseRound(round string, voters int) (all machine.Members, sums checksums) {
 	sums = make(checksums)
 	for i, letter := range round {
 		s := raft.Server{ID: raft.ServerID(fmt.Sprint(i + 1))}
@@ -135,11 +83,11 @@ func compareUntil(t *testing.T, notCompared int, nodes ...*testNode) (results []
 	t.Helper()
 	eventuallyWithin(t, time.Minute, "a complete comparison", func() bool {
 		leader, _ := leaderOf(t, nodes...)
-		before, _ := leader.Node.machine.comparison.get()
+		before, _ := leader.Node.comparison.get()
 		leader.compare(t.Context())
 		results = nil
 		for _, n := range nodes {
-			if last, _ := n.Node.machine.comparison.get(); isNewer(last, before) && n.Comparison().NotCompared == notCompared {
+			if last, _ := n.Node.comparison.get(); isNewer(last, before) && n.Comparison().NotCompared == notCompared {
 				results = append(results, n.Comparison())
 			}
 		}
@@ -217,9 +165,9 @@ func TestSlowChecksum(t *testing.T) {
 	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
-	rest[0].machine.mu.Lock()
-	rest[0].machine.hashTime = 4500 * time.Millisecond
-	rest[0].machine.mu.Unlock()
+	rest[0].machine.Mu.Lock()
+	rest[0].machine.HashTime = 4500 * time.Millisecond
+	rest[0].machine.Mu.Unlock()
 	other := time.AfterFunc(5200*time.Millisecond, func() { _, _ = leader.Members(t.Context()) })
 	defer other.Stop()
 	if sums := leader.askChecksums(t.Context(), leader.members()); sums[rest[0].MemberID()] == nil {

@@ -34,7 +34,7 @@ func (l local) Disconnected(member string) {
 		}
 		// The voters wait different times before they start an election. If all of them became candidates at the same
 		// time, each would vote for itself, and nobody would win.
-		place := slices.IndexFunc(n.members().voters().without(member), func(s raft.Server) bool { return string(s.ID) == n.MemberID() })
+		place := slices.IndexFunc(n.members().Voters().Without(member), func(s raft.Server) bool { return string(s.ID) == n.MemberID() })
 		if place < 0 || !sleep(n.ctx, time.Duration(place)*n.cfg.Profile.RoundTrip) || r.raft.CurrentTerm() != term {
 			return
 		}
@@ -51,8 +51,8 @@ func (n *Node) majorityRefusedBy(member string) bool {
 	if !n.isRefusedBy(ctx, member) {
 		return false
 	}
-	voters := n.members().voters()
-	return voters.without(n.MemberID()).without(member).enoughAgree(ctx, voters.majority()-1, func(ctx context.Context, s raft.Server) bool {
+	voters := n.members().Voters()
+	return enoughAgree(ctx, voters.Without(n.MemberID()).Without(member), voters.Majority()-1, func(ctx context.Context, s raft.Server) bool {
 		r, err := n.call(ctx, s, peer.KindRefused, []byte(member))
 		return err == nil && r.Status == peer.StatusOK
 	})
@@ -61,7 +61,7 @@ func (n *Node) majorityRefusedBy(member string) bool {
 // isRefusedBy reports whether the port of a member refuses connections, which means that its process has ended. If a
 // connection fails for another reason, isRefusedBy tries again until ctx ends.
 func (n *Node) isRefusedBy(ctx context.Context, member string) bool {
-	s, ok := n.members().find(member)
+	s, ok := n.members().Find(member)
 	for ok {
 		_, err := n.call(ctx, s, peer.KindTerm, nil)
 		if err == nil || errors.Is(err, syscall.ECONNREFUSED) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 )
 
@@ -15,11 +16,6 @@ var (
 	// ErrUnknownOutcome is returned if a command was sent to the leader, and nobody can say whether
 	// it was or will be applied. This package never retries such a command.
 	ErrUnknownOutcome = errors.New("outcome unknown: leadership or connection lost after the command was sent")
-	// ErrFenced is returned for a command that is valid only in one Raft term, but was logged in another one. The
-	// command was not applied.
-	ErrFenced = errors.New("term is over")
-	// ErrTooLarge is returned for a command larger than [MaxCommand]. The command was not logged.
-	ErrTooLarge = errors.New("command too large for the log")
 	// ErrStopped is returned by calls that wait, such as [Node.Propose], when the node has stopped.
 	ErrStopped = errors.New("cluster member is stopped")
 	// ErrOtherCluster is returned by [Open] if the data directory belongs to another cluster than the
@@ -55,23 +51,18 @@ var (
 	ErrPeerUsesTLS = peer.ErrPeerUsesTLS
 )
 
+// These errors are defined in package machine, and repeated here so that callers of this package need not import it.
+var (
+	ErrFenced        = machine.ErrFenced
+	ErrTooLarge      = machine.ErrTooLarge
+	ErrNewerSnapshot = machine.ErrNewerSnapshot
+)
+
+// BadEntryError is returned if the log contains an entry that this binary cannot apply.
+type BadEntryError = machine.BadEntryError
+
 // MaxCommand is the maximum size of a command in the log, in bytes.
-const MaxCommand = 4 << 20
-
-// BadEntryError is returned if the log contains an entry that this binary cannot apply. The member
-// stops at this entry, also after each restart.
-type BadEntryError struct {
-	Index uint64
-	Err   error
-}
-
-func (e *BadEntryError) Error() string { return fmt.Sprintf("log entry %d: %v", e.Index, e.Err) }
-
-// Unwrap returns the error in the field Err, for errors.Is.
-func (e *BadEntryError) Unwrap() error { return e.Err }
-
-// errTooOld is wrapped by errors about a binary that is too old for the log entries of its cluster.
-var errTooOld = errors.New("too old a binary")
+const MaxCommand = machine.MaxCommand
 
 // Reason identifies the problem that an [Error] describes. A program can use it to choose advice for
 // the operator. Reasons are sent between peers, so their text must not change.

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 )
 
@@ -66,7 +67,7 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 	if old.raft().State() != raft.Leader {
 		t.Fatal("the old leader noticed: this is not the schedule that was meant")
 	}
-	never, err := newEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: []byte("never")})
+	never, err := machine.NewEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: []byte("never")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,13 +102,13 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 	rs.set(nil)
 	eventually(t, "the old leader has what it missed", func() bool {
 		_, err := old.ReadIndex(soon(t))
-		return err == nil && slices.Contains(old.machine.all(), "new")
+		return err == nil && slices.Contains(old.machine.All(), "new")
 	})
 	if err := <-refused; err == nil {
 		t.Error("the replaced leader acknowledged a command")
 	}
 	for _, n := range nodes {
-		if slices.Contains(n.machine.all(), "never") {
+		if slices.Contains(n.machine.All(), "never") {
 			t.Errorf("%s applied what the replaced leader took", n.cfg.NodeID)
 		}
 	}
@@ -152,7 +153,7 @@ func TestForwardedCommandWithoutAnAnswer(t *testing.T) {
 			if tt.applied {
 				want = 1
 			}
-			if n := countOf(leader.machine.all(), command); n != want {
+			if n := countOf(leader.machine.All(), command); n != want {
 				t.Errorf("applied %d times, want %d", n, want)
 			}
 		})

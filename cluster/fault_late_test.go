@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 )
 
@@ -73,7 +74,7 @@ func TestLateCopyUndoesNothing(t *testing.T) {
 			if _, err := leader.ReadIndex(soon(t)); err != nil {
 				t.Fatal(err)
 			}
-			if all := leader.machine.all(); slices.Index(all, "late") > slices.Index(all, "newer") {
+			if all := leader.machine.All(); slices.Index(all, "late") > slices.Index(all, "newer") {
 				t.Errorf("it took effect after what was acknowledged later: %q", all)
 			}
 		})
@@ -90,7 +91,7 @@ func TestLargestCommandIsForwarded(t *testing.T) {
 	_, rest := leaderOf(t, nodes...)
 	size := MaxCommand
 	for ; ; size-- {
-		if _, err := newEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: make([]byte, size)}); err == nil {
+		if _, err := machine.NewEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: make([]byte, size)}); err == nil {
 			break
 		}
 	}
@@ -136,11 +137,11 @@ func TestSnapshotThatCameLate(t *testing.T) {
 	if err := trans.InstallSnapshot(raft.ServerID(late.MemberID()), raft.ServerAddress(late.cfg.Advertise), req, answer, bytes.NewReader(raw)); err != nil || !answer.Success {
 		t.Errorf("the leader would send the snapshot again: %+v, %v", answer, err)
 	}
-	if !slices.Contains(late.machine.all(), "new") || late.Applied() < index {
-		t.Errorf("the tables went back from log entry %d to %d: %q", index, late.Applied(), late.machine.all())
+	if !slices.Contains(late.machine.All(), "new") || late.Applied() < index {
+		t.Errorf("the tables went back from log entry %d to %d: %q", index, late.Applied(), late.machine.All())
 	}
 	propose(t, late, "after")
-	if !slices.Equal(late.machine.all(), leader.machine.all()) {
-		t.Errorf("%q here, %q at the leader", late.machine.all(), leader.machine.all())
+	if !slices.Equal(late.machine.All(), leader.machine.All()) {
+		t.Errorf("%q here, %q at the leader", late.machine.All(), leader.machine.All())
 	}
 }

@@ -25,7 +25,7 @@ func TestSparseWritesReachFollowersAtOnce(t *testing.T) {
 		for i := range 21 {
 			propose(t, leader, fmt.Sprint("sparse ", i))
 			index, began := leader.Applied(), time.Now()
-			if err := rest[i%2].Node.machine.applied.wait(soon(t), index); err != nil {
+			if err := rest[i%2].Node.machine.Applied.Wait(soon(t), index); err != nil {
 				t.Fatal(err)
 			}
 			all = append(all, time.Since(began))
@@ -143,7 +143,7 @@ func TestDelaysAndReordering(t *testing.T) {
 					continue
 				}
 				checked.Add(1)
-				if !slices.Contains(other.machine.all(), command) {
+				if !slices.Contains(other.machine.All(), command) {
 					t.Errorf("ReadIndex of %s returned without %s, which %s had acknowledged", other.cfg.NodeID, command, n.cfg.NodeID)
 				}
 			}

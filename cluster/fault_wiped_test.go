@@ -42,7 +42,7 @@ func TestWipedVoterDoesNotVote(t *testing.T) {
 		if _, err := n.ReadIndex(soon(t)); err != nil {
 			t.Fatal(err)
 		}
-		if all := n.machine.all(); !slices.Contains(all, "not seen by the one that is behind") {
+		if all := n.machine.All(); !slices.Contains(all, "not seen by the one that is behind") {
 			t.Errorf("%s lost an acknowledged command: %q", n.cfg.NodeID, all)
 		}
 	}

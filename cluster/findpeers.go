@@ -49,7 +49,7 @@ func (f *peerFinder) find() error {
 func (f *peerFinder) run() {
 	n := f.node
 	for pause := time.Second; sleep(n.ctx, pause); pause = min(2*pause, time.Minute) {
-		if n.HasBeenCurrent() && (f.foundOwn || len(n.members().voters()) > 1) {
+		if n.HasBeenCurrent() && (f.foundOwn || len(n.members().Voters()) > 1) {
 			return
 		}
 		if err := f.find(); err != nil {

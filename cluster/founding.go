@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/disk"
 	"namesrv/cluster/peer"
 	"namesrv/internal/membership"
 )
@@ -91,10 +91,10 @@ func (f *founding) enter(c newCluster) error {
 	if c.uuid != "" {
 		return f.node.enterCluster(c.uuid)
 	}
-	uuid := newUUID()
+	uuid := disk.NewUUID()
 	first, err := newOwnEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_INIT}, &clusterpb.Init{Cluster: uuid, Payload: f.node.cfg.Init(c.settings)})
 	if err == nil {
-		_, err = f.node.machine.decode(first.envelope)
+		err = f.node.machine.Validate(first.Envelope)
 	}
 	if err != nil {
 		return fmt.Errorf("first command of the cluster: %w", err)
@@ -102,7 +102,7 @@ func (f *founding) enter(c newCluster) error {
 	voters := raft.EncodeConfiguration(raft.Configuration{Servers: c.voters})
 	return f.node.enterCluster(uuid,
 		&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: voters},
-		&raft.Log{Index: 2, Term: 1, Type: raft.LogCommand, Data: first.raw, AppendedAt: time.Now()})
+		&raft.Log{Index: 2, Term: 1, Type: raft.LogCommand, Data: first.Raw, AppendedAt: time.Now()})
 }
 
 // check asks the other peers in Config.Join for their clusters and settings. If they have already formed a cluster with
@@ -183,8 +183,8 @@ func differentSettings(a, b map[string]string) (keys []string) {
 // Formed waits until this peer belongs to a cluster and has applied the first command of this cluster.
 func (n *Node) Formed(ctx context.Context) error {
 	for {
-		s, changed := n.machine.currentState()
-		if s.cluster != "" {
+		s, changed := n.machine.CurrentState()
+		if s.Cluster != "" {
 			return nil
 		}
 		select {
@@ -281,13 +281,4 @@ func (n *Node) serveIntroduce() peer.Response {
 		Join: n.cfg.founders(), Settings: n.cfg.BootstrapSettings,
 		MemberSince: id.Since, Members: n.MemberIDs(), KnownLevel: n.cfg.Machine.Knows(),
 	})
-}
-
-// newUUID returns a random (version 4) UUID for a new cluster, see RFC 9562.
-func newUUID() string {
-	b := make([]byte, 16)
-	rand.Read(b) // rand.Read never fails: crypto/rand ends the process instead
-	b[6] = b[6]&0x0f | 0x40
-	b[8] = b[8]&0x3f | 0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }

@@ -14,7 +14,7 @@ import (
 // other voter.
 func (n *Node) HandOver(ctx context.Context) error {
 	r := n.raft()
-	if r == nil || r.State() != raft.Leader || len(n.members().voters().without(n.MemberID())) == 0 {
+	if r == nil || r.State() != raft.Leader || len(n.members().Voters().Without(n.MemberID())) == 0 {
 		return nil
 	}
 	var err error
@@ -73,7 +73,7 @@ func (n *Node) hasLogged(ctx context.Context, member raft.Server, index uint64) 
 // giveUpLeadership ends the term of a leader whose Raft logs no entries. Raft has no call to step down, and refuses
 // another transfer in this state. Therefore this node asks a voter directly to start an election.
 func (n *Node) giveUpLeadership(ctx context.Context) error {
-	n.machine.noopTerm.Store(0) // from now on, this node confirms no reads and is not ready
+	n.machine.NoopTerm.Store(0) // from now on, this node confirms no reads and is not ready
 	next, err := n.chooseSuccessor(ctx)
 	if err != nil {
 		return err
@@ -87,7 +87,7 @@ func (n *Node) giveUpLeadership(ctx context.Context) error {
 func (n *Node) chooseSuccessor(ctx context.Context) (next raft.Server, err error) {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Profile.Election/2)
 	defer cancel()
-	others := n.members().voters().without(n.MemberID())
+	others := n.members().Voters().Without(n.MemberID())
 	var longest uint64
 	for i, st := range n.askStatuses(ctx, others) {
 		if st.GetLastIndex() > longest {
@@ -108,7 +108,7 @@ func (n *Node) transferTo(ctx context.Context, id string) (membership.Change, er
 	if id == "" {
 		target, err = n.chooseSuccessor(ctx)
 	} else {
-		target, err = n.machine.now().conf.members.findByID(id)
+		target, err = findByID(n.machine.Now().Conf.Members, id)
 	}
 	if err != nil {
 		return membership.Change{}, err

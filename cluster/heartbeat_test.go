@@ -31,7 +31,7 @@ func TestHeartbeatOfTheNextLeader(t *testing.T) {
 	})
 	old := nodes[0]
 	rest := makeLeader(t, old, nodes)
-	eventually(t, "all addresses are announced", func() bool { return len(old.Node.machine.now().peers) == 3 })
+	eventually(t, "all addresses are announced", func() bool { return len(old.Node.machine.Now().Peers) == 3 })
 	propose(t, old, "before")
 	eventually(t, "equal logs", func() bool {
 		return rest[0].Applied() == old.raft().LastIndex() && rest[1].Applied() == old.raft().LastIndex()
@@ -60,8 +60,8 @@ func TestHeartbeatOfTheNextLeader(t *testing.T) {
 	}
 	rs.set(nil)
 	propose(t, rest[0], "after")
-	eventually(t, "the old leader has caught up", func() bool { return slices.Contains(old.machine.all(), "after") })
-	if got, want := old.machine.all(), rest[0].machine.all(); !slices.Equal(got, want) {
+	eventually(t, "the old leader has caught up", func() bool { return slices.Contains(old.machine.All(), "after") })
+	if got, want := old.machine.All(), rest[0].machine.All(); !slices.Equal(got, want) {
 		t.Errorf("the old leader has applied %q, the others %q", got, want)
 	}
 }

@@ -12,6 +12,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/semaphore"
+
+	"namesrv/cluster/machine"
 )
 
 // maxInFlight limits the commands that are proposed and not committed yet, in bytes. Raft keeps several copies of each
@@ -127,7 +129,7 @@ func (f *inFlight) commitBatches() {
 		applied, took := 0, time.Duration(0)
 		for _, p := range batch {
 			if p.future != nil && p.future.Error() == nil { // Error waits for Raft; the goroutine that proposed the entry handles the error
-				applied, took = applied+1, took+p.future.Response().(applyResult).took
+				applied, took = applied+1, took+p.future.Response().(machine.Result).Took
 			}
 			p.release()
 			close(p.done)
@@ -196,8 +198,8 @@ func (p *proposal) result() (index uint64, res []byte, err error) {
 	if err := p.future.Error(); err != nil {
 		return 0, nil, raftError(err)
 	}
-	applied := p.future.Response().(applyResult)
-	return p.future.Index(), applied.result, applied.err
+	applied := p.future.Response().(machine.Result)
+	return p.future.Index(), applied.Value, applied.Err
 }
 
 // errTooSlow returns the error for a command that was not logged, because earlier commands took too long.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/hostport"
 	"namesrv/internal/membership"
@@ -20,17 +21,17 @@ type admission struct {
 	node *Node
 	req  membership.JoinRequest
 	peer *clusterpb.Introduction
-	conf configuration
+	conf machine.Configuration
 }
 
 // join runs at the leader. It makes a peer a member, or gives a member a new address. A new member gets its vote later,
 // when it has caught up with the leader.
 func (n *Node) join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
-	a := &admission{node: n, req: req, conf: n.machine.now().conf}
+	a := &admission{node: n, req: req, conf: n.machine.Now().Conf}
 	if err := a.introduce(ctx); err != nil {
 		return membership.Change{}, err
 	}
-	if s, isMember := a.conf.members.find(a.peer.Member); isMember {
+	if s, isMember := a.conf.Members.Find(a.peer.Member); isMember {
 		res := membership.Change{Member: a.peer.Member, ID: req.ID, Outcome: membership.OutcomeMember}
 		if string(s.Address) == req.Address {
 			return res, nil
@@ -77,11 +78,11 @@ func (a *admission) check() error {
 	case p.Address != addr:
 		return refuse(OtherAddress, "calls itself %s", p.Address)
 	}
-	if err := checkLevel(a.node.levels.clusterLevel(), p.KnownLevel); err != nil {
+	if err := machine.CheckLevel(a.node.levels.clusterLevel(), p.KnownLevel); err != nil {
 		return refuse("", "has %v", err)
 	}
 	switch {
-	case a.conf.members.has(p.Member):
+	case a.conf.Members.Has(p.Member):
 		return nil
 	case p.MemberSince > 0:
 		return refuse(WasRemoved, "was removed from this cluster")
@@ -101,15 +102,15 @@ func (a *admission) changeAddress(ctx context.Context, s raft.Server) error {
 	if s.Suffrage == raft.Voter {
 		change = addVoter(s.ID, a.req.Address)
 	}
-	return a.node.changeMembers(ctx, a.conf.index, change)
+	return a.node.changeMembers(ctx, a.conf.Index, change)
 }
 
 // admit adds the peer to the cluster as a member without a vote. If the peer replaces a member with the same node ID,
 // the old member is removed first. Usually, the old member has lost its data and will never answer again. As a voter,
 // it would still count for the majority.
 func (a *admission) admit(ctx context.Context) (membership.Change, error) {
-	res := membership.Change{Member: a.peer.Member, ID: a.req.ID, Outcome: membership.OutcomeAdded, VotersBefore: len(a.conf.members.voters())}
-	old, exists := a.conf.members.first(func(s raft.Server) bool { return nodeOf(s.ID) == a.req.ID })
+	res := membership.Change{Member: a.peer.Member, ID: a.req.ID, Outcome: membership.OutcomeAdded, VotersBefore: len(a.conf.Members.Voters())}
+	old, exists := a.conf.Members.First(func(s raft.Server) bool { return nodeOf(s.ID) == a.req.ID })
 	if exists && !a.req.Replace {
 		return res, refusal(NodeInUse, "node %s is a member with another data directory (%s)", a.req.ID, old.ID).forPeer(a.req.ID, a.req.Address)
 	}
@@ -123,19 +124,19 @@ func (a *admission) admit(ctx context.Context) (membership.Change, error) {
 		if _, err := a.node.remove(ctx, string(old.ID), false); err != nil {
 			return res, err
 		}
-		a.conf = a.node.machine.now().conf
+		a.conf = a.node.machine.Now().Conf
 	}
-	res.VotersAfter = len(a.conf.members.voters()) + 1
+	res.VotersAfter = len(a.conf.Members.Voters()) + 1
 	if err := a.node.sendAdmit(ctx, a.req.Address); err != nil {
 		return res, err
 	}
 	a.node.log.Info("admitting", "member", res.Member, "peer", a.req.Address, "replaces", old.ID)
-	return res, a.node.changeMembers(ctx, a.conf.index, addNonvoter(res.Member, a.req.Address))
+	return res, a.node.changeMembers(ctx, a.conf.Index, addNonvoter(res.Member, a.req.Address))
 }
 
 // checkFree returns an error if the address that the peer is to get already belongs to a member with another node ID.
 func (a *admission) checkFree() error {
-	if s, taken := a.conf.members.withAddress(a.req.Address); taken && nodeOf(string(s.ID)) != a.req.ID {
+	if s, taken := a.conf.Members.WithAddress(a.req.Address); taken && nodeOf(string(s.ID)) != a.req.ID {
 		return refusal(AddressInUse, "%s is the address of member %s", a.req.Address, s.ID).forPeer(nodeOf(string(s.ID)), a.req.Address)
 	}
 	return nil
@@ -147,7 +148,7 @@ func (a *admission) checkLoopback() error {
 	if isLoopback(a.req.Address) {
 		return nil
 	}
-	s, found := a.conf.members.first(func(s raft.Server) bool { return isLoopback(string(s.Address)) })
+	s, found := a.conf.Members.First(func(s raft.Server) bool { return isLoopback(string(s.Address)) })
 	if !found {
 		return nil
 	}

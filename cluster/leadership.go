@@ -11,10 +11,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
 )
 
 // IsLeader reports whether this node is the leader and has applied all entries of earlier terms.
-func (n *Node) IsLeader() bool { return n.leadsIn(n.machine.noopTerm.Load()) }
+func (n *Node) IsLeader() bool { return n.leadsIn(n.machine.NoopTerm.Load()) }
 
 // leadsIn reports whether this node is the leader in a term and has applied its own first entry of that
 // term. It has then applied everything that was committed in earlier terms.
@@ -61,7 +62,7 @@ func (n *Node) lead(ctx context.Context, previous <-chan struct{}) {
 		return
 	}
 	n.sole.setMembers(n.members(), n.MemberID())
-	if own, logged := n.dir.Identity().UUID, n.machine.now().cluster; logged != own { // the cluster UUIDs in the identity file and in the log only differ if a recovery was interrupted
+	if own, logged := n.dir.Identity().UUID, n.machine.Now().Cluster; logged != own { // the cluster UUIDs in the identity file and in the log only differ if a recovery was interrupted
 		n.stopWithError(fmt.Errorf("the Raft log belongs to cluster %s, but the identity of the data directory names cluster %s", logged, own))
 		return
 	}
@@ -79,13 +80,13 @@ func (n *Node) lead(ctx context.Context, previous <-chan struct{}) {
 // applyNoop writes an entry without content, and returns this leader's term once the entry is applied. It is the first
 // entry of each term. If Raft keeps refusing the entry, this node gives up its leadership.
 func (n *Node) applyNoop(ctx context.Context) (term uint64, err error) {
-	e, err := newEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_NOOP, Member: n.MemberID()})
+	e, err := machine.NewEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_NOOP, Member: n.MemberID()})
 	if err != nil {
 		return 0, err
 	}
 	for began := n.clock.Now(); ; {
 		_, _, err := n.applyAsLeader(ctx, e)
-		if term := n.machine.noopTerm.Load(); err == nil && n.leadsIn(term) {
+		if term := n.machine.NoopTerm.Load(); err == nil && n.leadsIn(term) {
 			return term, nil
 		}
 		n.log.Debug("write the first entry of the term", "error", err)
@@ -110,11 +111,11 @@ func (n *Node) announceSelf() {
 	id := n.dir.Identity()
 	me := &clusterpb.Peer{Member: id.MemberID, Node: id.NodeID, Client: n.cfg.ClientAddr, Admin: n.cfg.AdminAddr, Version: n.cfg.Version}
 	for {
-		s, changed := n.machine.currentState()
-		announced := s.peers[id.MemberID]
+		s, changed := n.machine.CurrentState()
+		announced := s.Peers[id.MemberID]
 		switch {
-		case s.cluster == "":
-		case n.members().has(id.MemberID) && !proto.Equal(announced, me):
+		case s.Cluster == "":
+		case n.members().Has(id.MemberID) && !proto.Equal(announced, me):
 			if err := n.proposePeer(me); err != nil && !errors.Is(err, ErrNoLeader) {
 				n.log.Debug("announce addresses", "error", err)
 			}

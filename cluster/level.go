@@ -12,15 +12,13 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
 )
 
 // The feature level decides which log entries a cluster can contain. In each handshake, a peer names the newest level
 // that its binary knows. Once all voters know a higher level than the cluster has, the leader logs that level, and only
 // then accepts entries that need it. Peers can therefore be upgraded one after another, and no voter ever gets an entry
 // that it cannot apply. The level never goes down, because the log can already contain such entries.
-
-// firstLevel is the lowest feature level. Every binary can apply log entries of this level.
-const firstLevel = 1
 
 // levelPause is the time between two checks whether all voters support a higher feature level.
 const levelPause = 250 * time.Millisecond
@@ -30,7 +28,7 @@ const levelPause = 250 * time.Millisecond
 type featureLevels struct {
 	member  string // ID of this member
 	own     uint32 // newest feature level that this binary knows
-	machine *machine
+	machine *machine.Machine
 	log     hclog.Logger
 	tooOld  atomic.Pointer[error] // set if this binary is too old for its cluster
 
@@ -40,7 +38,7 @@ type featureLevels struct {
 
 // clusterLevel returns the feature level of the cluster. The result is too low if this member has not yet applied the
 // log entry with the newest level.
-func (f *featureLevels) clusterLevel() uint32 { return f.machine.now().level }
+func (f *featureLevels) clusterLevel() uint32 { return f.machine.Now().Level }
 
 // knownBy returns the highest feature level that a member's binary supports; 0 if the member has not connected yet.
 func (f *featureLevels) knownBy(id raft.ServerID) uint32 {
@@ -53,7 +51,7 @@ func (f *featureLevels) knownBy(id raft.ServerID) uint32 {
 }
 
 // commonTo returns the highest feature level that the binaries of all the given members support.
-func (f *featureLevels) commonTo(voters members) uint32 {
+func (f *featureLevels) commonTo(voters machine.Members) uint32 {
 	lowest := f.own
 	for _, s := range voters {
 		lowest = min(lowest, f.knownBy(s.ID))
@@ -63,7 +61,7 @@ func (f *featureLevels) commonTo(voters members) uint32 {
 
 // check returns [ErrTooNew] if a log entry needs a higher feature level than the cluster has, because some voters may
 // be unable to apply it.
-func (f *featureLevels) check(needs uint32, voters members) error {
+func (f *featureLevels) check(needs uint32, voters machine.Members) error {
 	level := f.clusterLevel()
 	if needs <= level {
 		return nil
@@ -84,13 +82,13 @@ func (f *featureLevels) check(needs uint32, voters members) error {
 // checkPeer stores which feature level the binary of another member supports. It returns an error if the binary of one
 // of the two members is too old for the cluster.
 func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
-	if err := checkLevel(cluster, f.own); err != nil {
+	if err := machine.CheckLevel(cluster, f.own); err != nil {
 		if f.tooOld.CompareAndSwap(nil, &err) { // log this only once, because only a restart with a newer binary can help
 			f.log.Error("this peer cannot take part in its cluster", "error", err)
 		}
 		return err
 	}
-	if err := checkLevel(f.clusterLevel(), known); err != nil {
+	if err := machine.CheckLevel(f.clusterLevel(), known); err != nil {
 		return err
 	}
 	f.mu.Lock()
@@ -98,16 +96,7 @@ func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
 	if f.known == nil {
 		f.known = make(map[string]uint32)
 	}
-	f.known[member] = max(known, firstLevel)
-	return nil
-}
-
-// checkLevel returns an error if a binary is too old for a cluster. The parameters are the feature level of the
-// cluster, and the newest level that the binary knows.
-func checkLevel(cluster, known uint32) error {
-	if known = max(known, firstLevel); cluster > known {
-		return fmt.Errorf("%w: the cluster's feature level is %d, this binary knows %d: install a newer namesrv", errTooOld, cluster, known)
-	}
+	f.known[member] = max(known, machine.FirstLevel)
 	return nil
 }
 
@@ -115,7 +104,7 @@ func checkLevel(cluster, known uint32) error {
 // the cluster.
 func (n *Node) raiseLevel(ctx context.Context, term uint64) {
 	for {
-		to := n.levels.commonTo(n.members().voters())
+		to := n.levels.commonTo(n.members().Voters())
 		if to > n.levels.clusterLevel() {
 			e, err := newOwnEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_LEVEL, Term: term}, &clusterpb.Level{Level: to})
 			if err == nil {

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
@@ -31,7 +29,7 @@ func knowing(t *testing.T, old *testNode, knows uint32) (Config, *testNode) {
 	}
 	cfg, tn := testConfig(t, old.cfg.NodeID, l)
 	cfg.DataDir, cfg.Single, cfg.Expect, cfg.Join = old.cfg.DataDir, old.cfg.Single, old.cfg.Expect, old.cfg.Join
-	tn.machine.knows = knows
+	tn.machine.Level = knows
 	return cfg, tn
 }
 
@@ -73,8 +71,8 @@ func TestRollingUpgrade(t *testing.T) {
 		if _, err := n.ReadIndex(soon(t)); err != nil {
 			t.Error(err)
 		}
-		if !slices.Contains(n.machine.all(), "level 2: from n3") {
-			t.Errorf("%s applied %q", n.cfg.NodeID, n.machine.all())
+		if !slices.Contains(n.machine.All(), "level 2: from n3") {
+			t.Errorf("%s applied %q", n.cfg.NodeID, n.machine.All())
 		}
 	}
 }
@@ -111,7 +109,7 @@ func TestLevelOutlivesItsPeers(t *testing.T) {
 
 			n = reopenKnowing(t, n, 4)
 			awaitLevel(t, 4, n)
-			if all := n.machine.all(); !slices.Contains(all, "level 3: kept") {
+			if all := n.machine.All(); !slices.Contains(all, "level 3: kept") {
 				t.Errorf("the newer binary shows %q", all)
 			}
 		})
@@ -125,7 +123,7 @@ func TestLevelWaitsForAllFounders(t *testing.T) {
 	cfgs, nodes := founders(t)
 	first := slices.Index(cfgs[0].Join, slices.Min(cfgs[0].Join)) // index of the peer that writes the first log entries of the cluster
 	for i, n := range nodes {
-		n.machine.knows = []uint32{4, 2, 3}[(i-first+3)%3]
+		n.machine.Level = []uint32{4, 2, 3}[(i-first+3)%3]
 	}
 	for i := range cfgs {
 		open(t, cfgs[i], nodes[i])
@@ -212,42 +210,8 @@ func TestDowngradedPeerIsKeptOut(t *testing.T) {
 	}
 	last.Close()
 	last = reopenKnowing(t, last, 3)
-	if _, err := last.ReadIndex(soon(t)); err != nil || !slices.Contains(last.machine.all(), "level 3: without it") {
-		t.Errorf("%v, %q", err, last.machine.all())
-	}
-}
-
-// TestEntriesOfANewerBinary promises that a member stops at a log entry whose kind or version it does not know.
-func TestEntriesOfANewerBinary(t *testing.T) {
-	t.Parallel()
-	tests := []struct {
-		name  string
-		entry *clusterpb.Envelope
-		says  string // part of the expected error
-	}{
-		{"kind", &clusterpb.Envelope{Version: 1, Kind: 99}, "kind 99"},
-		{"version", &clusterpb.Envelope{Version: 9, Kind: 1}, "version 9"},
-		{"level", &clusterpb.Envelope{Version: 1, Kind: clusterpb.Envelope_KIND_LEVEL, Payload: []byte{8, 7}}, "level is 7"},
-		{"command", &clusterpb.Envelope{Version: 1, Kind: clusterpb.Envelope_KIND_APP, Payload: []byte("unknown")}, "unknown command"},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			var failed error
-			app := new(listMachine)
-			m := newMachine(app, "n1-1", 0, func(err error) { failed = err })
-			apply := func(index uint64, e *clusterpb.Envelope) {
-				m.Apply(&raft.Log{Index: index, Term: 1, Data: mustMarshal(t, e)})
-			}
-			apply(1, &clusterpb.Envelope{Version: 1, Kind: clusterpb.Envelope_KIND_APP, Payload: []byte("before")})
-			apply(2, tt.entry)
-			apply(3, &clusterpb.Envelope{Version: 1, Kind: clusterpb.Envelope_KIND_APP, Payload: []byte("after")})
-			if failed == nil || !strings.Contains(failed.Error(), "log entry 2: ") || !strings.Contains(failed.Error(), tt.says) {
-				t.Errorf("ended with %v, want something about entry 2 and %q", failed, tt.says)
-			}
-			if diff := cmp.Diff([]string{"before"}, app.all()); diff != "" || m.applied.get() != 1 {
-				t.Errorf("applied up to %d: %s", m.applied.get(), diff)
-			}
-		})
+	if _, err := last.ReadIndex(soon(t)); err != nil || !slices.Contains(last.machine.All(), "level 3: without it") {
+		t.Errorf("%v, %q", err, last.machine.All())
 	}
 }
 

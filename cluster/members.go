@@ -1,66 +1,17 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
-	"slices"
 	"strings"
 
 	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/machine"
 )
-
-// members are the servers of one Raft configuration, sorted by member ID. The list is never modified.
-type members []raft.Server
-
-func membersOf(c raft.Configuration) members {
-	return slices.SortedFunc(slices.Values(c.Servers), func(a, b raft.Server) int { return cmp.Compare(a.ID, b.ID) })
-}
-
-// find returns the member with the given member ID.
-func (m members) find(member string) (raft.Server, bool) {
-	return m.first(func(s raft.Server) bool { return string(s.ID) == member })
-}
-
-func (m members) has(member string) bool {
-	_, ok := m.find(member)
-	return ok
-}
-
-// withAddress returns the member with the given peer address.
-func (m members) withAddress(address string) (raft.Server, bool) {
-	return m.first(func(s raft.Server) bool { return string(s.Address) == address })
-}
-
-func (m members) first(match func(raft.Server) bool) (raft.Server, bool) {
-	if i := slices.IndexFunc(m, match); i >= 0 {
-		return m[i], true
-	}
-	return raft.Server{}, false
-}
-
-func (m members) voters() members {
-	return m.only(func(s raft.Server) bool { return s.Suffrage == raft.Voter })
-}
-
-func (m members) without(member string) members {
-	return m.only(func(s raft.Server) bool { return string(s.ID) != member })
-}
-
-func (m members) only(match func(raft.Server) bool) (out members) {
-	for _, s := range m {
-		if match(s) {
-			out = append(out, s)
-		}
-	}
-	return out
-}
-
-// majority returns how many members are a majority of m.
-func (m members) majority() int { return len(m)/2 + 1 }
 
 // enoughAgree asks all members at the same time, and reports whether at least the needed number of them agree. As soon
 // as the result is certain, it cancels the remaining calls.
-func (m members) enoughAgree(ctx context.Context, needed int, ask func(context.Context, raft.Server) bool) bool {
+func enoughAgree(ctx context.Context, m machine.Members, needed int, ask func(context.Context, raft.Server) bool) bool {
 	if needed <= 0 {
 		return true
 	}
@@ -83,29 +34,22 @@ func (m members) enoughAgree(ctx context.Context, needed int, ask func(context.C
 	return needed <= 0
 }
 
-func (m members) ids() (ids []string) {
-	for _, s := range m {
-		ids = append(ids, string(s.ID))
-	}
-	return ids
-}
-
 // findByID finds a member by its member ID or by its node ID. It returns an error if several members have this node ID.
-func (m members) findByID(id string) (raft.Server, error) {
-	if s, ok := m.find(id); ok {
+func findByID(m machine.Members, id string) (raft.Server, error) {
+	if s, ok := m.Find(id); ok {
 		return s, nil
 	}
 	var nodes []string
 	for _, s := range m {
 		nodes = append(nodes, nodeOf(s.ID))
 	}
-	switch found := m.only(func(s raft.Server) bool { return nodeOf(s.ID) == id }); len(found) {
+	switch found := m.Only(func(s raft.Server) bool { return nodeOf(s.ID) == id }); len(found) {
 	case 1:
 		return found[0], nil
 	case 0:
 		return raft.Server{}, refusal("", "no member is called %q: there are %s", id, strings.Join(nodes, ", "))
 	default:
-		return raft.Server{}, refusal("", "%q is the node ID of several members: name one of %s", id, strings.Join(found.ids(), ", "))
+		return raft.Server{}, refusal("", "%q is the node ID of several members: name one of %s", id, strings.Join(found.IDs(), ", "))
 	}
 }
 

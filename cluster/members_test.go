@@ -101,7 +101,7 @@ func TestGrowAndShrinkAtAnyPeer(t *testing.T) {
 		}
 		return slices.Equal(addresses, []string{"n1:9876", "n2:9876", "n3:9876", "n4:9876"})
 	})
-	if !slices.Contains(n4.machine.all(), "a") {
+	if !slices.Contains(n4.machine.All(), "a") {
 		t.Error("the newcomer lacks what was there before")
 	}
 	res, err := n4.Remove(soon(t), rest[0].cfg.NodeID, false)
@@ -141,7 +141,7 @@ func TestNewcomerNeedsAnAdmin(t *testing.T) {
 			}
 		}
 	}
-	if n4.Status().UUID != "" || len(leader.MemberIDs()) != 3 || len(n4.machine.all()) != 0 {
+	if n4.Status().UUID != "" || len(leader.MemberIDs()) != 3 || len(n4.machine.All()) != 0 {
 		t.Errorf("it was admitted: members %v", leader.MemberIDs())
 	}
 	join(t, rest[0], n4, false)
@@ -165,7 +165,7 @@ func TestNewcomerThatDisappearsGetsNoVote(t *testing.T) {
 	}
 	rest[1].Close()
 	propose(t, leader, "after")
-	if voters := len(leader.members().voters()); voters != 3 {
+	if voters := len(leader.members().Voters()); voters != 3 {
 		t.Errorf("%d voters, want 3", voters)
 	}
 	for i := range 4 {
@@ -266,7 +266,7 @@ func TestLoneServerGrows(t *testing.T) {
 		t.Errorf("%+v", res)
 	}
 	wantVoters(t, n1, n1, n2)
-	a := admission{node: n1.Node, conf: n1.Node.machine.now().conf, req: membership.JoinRequest{ID: "n3", Address: "192.0.2.1:9875"}}
+	a := admission{node: n1.Node, conf: n1.Node.machine.Now().Conf, req: membership.JoinRequest{ID: "n3", Address: "192.0.2.1:9875"}}
 	wantRefused(t, a.checkLoopback(), string(LoopbackAddress))
 }
 
@@ -274,7 +274,7 @@ func TestTwoAdminsAtOnce(t *testing.T) {
 	t.Parallel()
 	nodes := three(t)
 	leader, _ := leaderOf(t, nodes...)
-	before := leader.Node.machine.now().conf.index
+	before := leader.Node.machine.Now().Conf.Index
 	remove := func(n *testNode) error {
 		return leader.changeMembers(soon(t), before, removeMember(raft.ServerID(n.MemberID())))
 	}
@@ -349,6 +349,6 @@ func TestJoinWaitsForTheNewAddressOfTheLeader(t *testing.T) {
 	cfg.Single, cfg.Advertise = true, "192.0.2.1:9875"
 	n1 := open(t, cfg, tn)
 	a := admission{node: n1.Node, req: membership.JoinRequest{ID: "n2", Address: "192.0.2.2:9875"}}
-	a.conf.members = append(a.conf.members, raft.Server{ID: raft.ServerID(n1.MemberID()), Address: "127.0.0.1:9875"})
+	a.conf.Members = append(a.conf.Members, raft.Server{ID: raft.ServerID(n1.MemberID()), Address: "127.0.0.1:9875"})
 	wantRefused(t, a.checkLoopback(), string(MembersChanged)) // Join repeats the request after this refusal
 }

@@ -34,7 +34,7 @@ func TestMetricsBelongToTheirNode(t *testing.T) {
 	nodes := three(t)
 	leader, followers := leaderOf(t, nodes...)
 	follower := followers[0]
-	eventually(t, "all addresses are announced", func() bool { return len(leader.Node.machine.now().peers) == 3 })
+	eventually(t, "all addresses are announced", func() bool { return len(leader.Node.machine.Now().Peers) == 3 })
 	before, beforeAtLeader := metricValues(t, follower), metricValues(t, leader)
 	propose(t, follower, "a")
 	if _, err := follower.ReadIndex(soon(t)); err != nil {

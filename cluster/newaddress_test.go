@@ -69,7 +69,7 @@ func TestAllPeersComeBackWithNewAddresses(t *testing.T) {
 		if _, err := n.ReadIndex(soon(t)); err != nil {
 			t.Error(err)
 		}
-		if got := n.machine.all(); !slices.Equal(got, []string{"init", "before", "after"}) {
+		if got := n.machine.All(); !slices.Equal(got, []string{"init", "before", "after"}) {
 			t.Errorf("%s has %v", n.cfg.NodeID, got)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/disk"
+	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/awake"
 )
@@ -29,7 +30,7 @@ type Node struct {
 	dir     *disk.Dir
 	clock   *awake.Clock
 	network *peer.Network
-	machine *machine
+	machine *machine.Machine
 	metrics *counters
 
 	// wasMember is set if this peer was a member already when Open was called.
@@ -47,6 +48,9 @@ type Node struct {
 	sole      soleMember
 	replacing atomic.Uint64 // Raft term in which this node last checked whether the leader's process has ended; 0 if the process was still running
 	unlogged  *inFlight
+
+	// comparison is the newest result of comparing the state of this member with that of the others.
+	comparison lastComparison
 
 	failing sync.Once
 	closing sync.Once
@@ -93,10 +97,10 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 		Listener: cfg.Listener, Advertise: cfg.Advertise, TLS: cfg.TLS, TLSOptional: cfg.TLSOptional,
 		RoundTrip: cfg.Profile.RoundTrip, Local: local{n}, Logger: n.log, Advise: cfg.Advise,
 	})
-	n.machine = newMachine(cfg.Machine, id.MemberID, id.Since, n.stopWithError)
+	n.machine = machine.New(cfg.Machine, id.MemberID, id.Since, n.stopWithError)
 	n.wasMember = id.UUID != ""
 	n.addGauges()
-	n.machine.log, n.machine.applyTime = n.log, n.metrics.applied
+	n.machine.Log, n.machine.ApplyTime = n.log, n.metrics.applied
 	n.unlogged = newInFlight(n.ctx)
 	n.levels = &featureLevels{member: id.MemberID, own: cfg.Machine.Knows(), machine: n.machine, log: n.log}
 	n.leader = newLeaderWatch(n.ctx, n.log, n.limits, n.clock, n.reachLeader)
@@ -171,7 +175,7 @@ func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 			return fmt.Errorf("enter a cluster: %w", err)
 		}
 	}
-	n.machine.complete, n.machine.entryApplied = store.Complete, store.EntryApplied
+	n.machine.Complete, n.machine.EntryApplied = store.Complete, store.EntryApplied
 	leaderships := make(chan bool, 64)
 	rt, err := n.runRaft(store, leaderships)
 	if err != nil {
@@ -189,7 +193,7 @@ func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 	n.wg.Go(n.announceSelf)
 	n.wg.Go(n.watchMembership)
 	n.wg.Go(func() { store.Run(n.ctx, rt.raft) })
-	if voters := n.members().voters(); len(first) > 0 || len(voters) == 1 && voters.has(id.MemberID) {
+	if voters := n.members().Voters(); len(first) > 0 || len(voters) == 1 && voters.Has(id.MemberID) {
 		n.wg.Go(func() { rt.transport.StartElection(n.ctx) })
 	}
 	return nil
@@ -199,7 +203,7 @@ func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 // the members cannot change meanwhile.
 func (n *Node) needsFollower() bool {
 	r := n.raft()
-	return r != nil && r.State() == raft.Leader && len(n.members().voters()) > 1
+	return r != nil && r.State() == raft.Leader && len(n.members().Voters()) > 1
 }
 
 // runRaft starts Raft on an open log.
@@ -209,14 +213,14 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	transport := n.network.NewTransport(peer.TransportConfig{
 		Term:      func() uint64 { return n.currentTerm(store) },
 		Heartbeat: events.heartbeatDone, HeartbeatLimit: p.Lease,
-		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitWrite: store.AwaitWrite, Applied: n.machine.applied.get,
+		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitWrite: store.AwaitWrite, Applied: n.machine.Applied.Get,
 		TransferLimit: p.Election / 2, MaxAppendBytes: MaxCommand, Complete: store.Complete, SnapshotEnd: disk.SnapshotEnd, Logger: raftLogger(n.log, "raft-net"),
 	})
 	rc := raftConfig(p, n.MemberID(), n.log)
 	rc.NotifyCh = leaderships
 	r, err := raft.NewRaft(rc, n.machine, store, store, store.Snapshots, transport)
 	if err != nil {
-		if broken := n.machine.isBroken(); broken != nil {
+		if broken := n.machine.Broken(); broken != nil {
 			err = broken // the error of Raft only says that no snapshot can be used, but not why
 		} else {
 			err = store.ExplainStart(err)
@@ -248,12 +252,12 @@ func (n *Node) raft() *raft.Raft {
 }
 
 // members returns the newest Raft configuration in this member's log, committed or not.
-func (n *Node) members() members {
+func (n *Node) members() machine.Members {
 	r := n.raft()
 	if r == nil {
 		return nil
 	}
-	return membersOf(r.GetConfiguration().Configuration())
+	return machine.MembersOf(r.GetConfiguration().Configuration())
 }
 
 // MemberID returns the ID of this peer in the Raft configuration.
@@ -349,3 +353,6 @@ func sleep(ctx context.Context, d time.Duration) bool {
 		return false
 	}
 }
+
+// hasBacklog reports whether Raft holds committed log entries that wait for the state machine. r is nil while Raft starts.
+func hasBacklog(r *raft.Raft) bool { return r != nil && r.Stats()["fsm_pending"] != "0" }

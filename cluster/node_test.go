@@ -25,7 +25,7 @@ func TestSingleKeepsWhatItAcknowledged(t *testing.T) {
 	if _, err := n.ReadIndex(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff([]string{"init", "a"}, n.machine.all()); diff != "" {
+	if diff := cmp.Diff([]string{"init", "a"}, n.machine.All()); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -58,7 +58,7 @@ func TestThreeFormOneCluster(t *testing.T) {
 			if _, err := other.ReadIndex(soon(t)); err != nil {
 				t.Fatal(err)
 			}
-			if !slices.Contains(other.machine.all(), fmt.Sprint("c", i)) {
+			if !slices.Contains(other.machine.All(), fmt.Sprint("c", i)) {
 				t.Errorf("ReadIndex of %s returned without what %s had acknowledged", other.cfg.NodeID, n.cfg.NodeID)
 			}
 		}
@@ -109,7 +109,7 @@ func TestLeaderLostAndFollowerBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{"init", "before", "without", "without too"}
-	if diff := cmp.Diff(want, back.machine.all()); diff != "" {
+	if diff := cmp.Diff(want, back.machine.All()); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -138,7 +138,7 @@ func TestNoQuorumFailsInsteadOfWaiting(t *testing.T) {
 		_, err := last.Propose(soon(t), []byte("y"))
 		return err == nil
 	})
-	if slices.Contains(last.machine.all(), "x") {
+	if slices.Contains(last.machine.All(), "x") {
 		t.Error("a refused command was applied")
 	}
 }
@@ -153,7 +153,7 @@ func TestFencedInAnotherTerm(t *testing.T) {
 	if _, err := n.ProposeInTerm(soon(t), term, []byte("y")); err != nil {
 		t.Error(err)
 	}
-	if diff := cmp.Diff([]string{"init", "y"}, n.machine.all()); diff != "" {
+	if diff := cmp.Diff([]string{"init", "y"}, n.machine.All()); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
 )
 
 // TestOldLeaderWithALongLogComesBack cuts off a leader that has log entries which are never committed. When the old
@@ -21,7 +22,7 @@ func TestOldLeaderWithALongLogComesBack(t *testing.T) {
 			propose(t, old, "before")
 			// Wait until all nodes have logged their addresses. The test needs snapshots that end at certain log
 			// entries, so the nodes must not log anything else during the test.
-			eventually(t, "all addresses are announced", func() bool { return len(old.Node.machine.now().peers) == 3 })
+			eventually(t, "all addresses are announced", func() bool { return len(old.Node.machine.Now().Peers) == 3 })
 			rs.set(func(p packet) fate {
 				if p.from == old.cfg.NodeID || p.to == old.cfg.NodeID {
 					return hold
@@ -41,7 +42,7 @@ func TestOldLeaderWithALongLogComesBack(t *testing.T) {
 
 			propose(t, next, "after")
 			hasAll := func(n *testNode) func() bool {
-				return func() bool { return slices.Equal(n.machine.all(), next.machine.all()) }
+				return func() bool { return slices.Equal(n.machine.All(), next.machine.All()) }
 			}
 			eventually(t, "the old leader has the entries of the new one", hasAll(old))
 			if err := old.Close(); err != nil {
@@ -56,11 +57,11 @@ func TestOldLeaderWithALongLogComesBack(t *testing.T) {
 
 func lostEntry(t *testing.T, i int) []byte {
 	t.Helper()
-	e, err := newEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: fmt.Append(nil, "lost ", i)})
+	e, err := machine.NewEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: fmt.Append(nil, "lost ", i)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return e.raw
+	return e.Raw
 }
 
 // snapshotAt proposes commands until the log ends at index, and then takes a snapshot.

@@ -7,6 +7,8 @@ import (
 	"namesrv/internal/membership"
 
 	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/machine"
 )
 
 const (
@@ -22,9 +24,9 @@ const (
 func (n *Node) promoteNewMembers(ctx context.Context) {
 	caughtUp := make(map[raft.ServerID]int) // number of consecutive checks in which a member had caught up
 	for sleep(ctx, promotionPause) {
-		conf := n.machine.now().conf
+		conf := n.machine.Now().Conf
 		n.storeNewAddresses(ctx, conf)
-		for _, s := range conf.members {
+		for _, s := range conf.Members {
 			if s.Suffrage == raft.Voter || !n.hasCaughtUp(ctx, s) {
 				delete(caughtUp, s.ID)
 				continue
@@ -46,10 +48,10 @@ func (n *Node) hasCaughtUp(ctx context.Context, s raft.Server) bool {
 }
 
 // promote gives a member its vote.
-func (n *Node) promote(ctx context.Context, conf configuration, s raft.Server) {
+func (n *Node) promote(ctx context.Context, conf machine.Configuration, s raft.Server) {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	if err := n.changeMembers(ctx, conf.index, addVoter(s.ID, string(s.Address))); err != nil {
+	if err := n.changeMembers(ctx, conf.Index, addVoter(s.ID, string(s.Address))); err != nil {
 		n.log.Warn("give a newcomer its vote", "member", s.ID, "error", err)
 		return
 	}
@@ -57,12 +59,12 @@ func (n *Node) promote(ctx context.Context, conf configuration, s raft.Server) {
 }
 
 // storeNewAddresses updates the Raft configuration after a member has moved to a new address.
-func (n *Node) storeNewAddresses(ctx context.Context, conf configuration) {
+func (n *Node) storeNewAddresses(ctx context.Context, conf machine.Configuration) {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	for _, s := range conf.members {
+	for _, s := range conf.Members {
 		addr, hasMoved := n.network.NewAddress(string(s.ID), string(s.Address))
-		if _, taken := conf.members.withAddress(addr); !hasMoved || taken {
+		if _, taken := conf.Members.WithAddress(addr); !hasMoved || taken {
 			continue // if the Raft configuration still gives this address to another member, first wait until that member's new address is stored
 		}
 		if _, err := n.join(ctx, membership.JoinRequest{ID: nodeOf(string(s.ID)), Address: addr}); err != nil {

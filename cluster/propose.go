@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 )
 
@@ -22,7 +23,7 @@ import (
 // caller has cancelled the context before its deadline.
 func (n *Node) Propose(ctx context.Context, command []byte) ([]byte, error) {
 	began := time.Now()
-	e, err := newEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: command})
+	e, err := machine.NewEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: command})
 	var res []byte
 	if err == nil {
 		res, err = n.propose(ctx, e)
@@ -35,7 +36,7 @@ func (n *Node) Propose(ctx context.Context, command []byte) ([]byte, error) {
 // it is logged in the given Raft term. Otherwise, ProposeInTerm returns an error, such as [ErrFenced]. A former leader
 // that does not know yet that it was replaced can therefore change nothing.
 func (n *Node) ProposeInTerm(ctx context.Context, term uint64, command []byte) ([]byte, error) {
-	e, err := newEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: command, Term: term})
+	e, err := machine.NewEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: command, Term: term})
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +46,7 @@ func (n *Node) ProposeInTerm(ctx context.Context, term uint64, command []byte) (
 
 // propose writes an entry to the log, and waits until this peer has applied it. It tries again only if the entry was
 // certainly not logged.
-func (n *Node) propose(ctx context.Context, e entry) ([]byte, error) {
+func (n *Node) propose(ctx context.Context, e machine.Entry) ([]byte, error) {
 	for {
 		if n.leader.isRemoved() {
 			return nil, ErrRemoved
@@ -56,7 +57,7 @@ func (n *Node) propose(ctx context.Context, e entry) ([]byte, error) {
 		index, res, err := n.proposeOnce(ctx, e)
 		if err == nil {
 			n.leader.leaderAnswered()
-			if err := n.machine.applied.wait(ctx, index); err != nil {
+			if err := n.machine.Applied.Wait(ctx, index); err != nil {
 				return nil, fmt.Errorf("%w: committed as log entry %d, not applied here in time", ErrUnknownOutcome, index)
 			}
 			return res, nil
@@ -73,7 +74,7 @@ func (n *Node) propose(ctx context.Context, e entry) ([]byte, error) {
 	}
 }
 
-func (n *Node) proposeOnce(ctx context.Context, e entry) (index uint64, res []byte, err error) {
+func (n *Node) proposeOnce(ctx context.Context, e machine.Entry) (index uint64, res []byte, err error) {
 	r := n.raft()
 	if r == nil {
 		return 0, nil, n.noLeader()
@@ -86,16 +87,16 @@ func (n *Node) proposeOnce(ctx context.Context, e entry) (index uint64, res []by
 
 // forwardToLeader sends an entry to the leader. The leader accepts the entry before forwardToLeader returns, or never,
 // because it is not valid in a later term or after its deadline.
-func (n *Node) forwardToLeader(ctx context.Context, r *raft.Raft, e entry) (uint64, []byte, error) {
+func (n *Node) forwardToLeader(ctx context.Context, r *raft.Raft, e machine.Entry) (uint64, []byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, maxForward)
 	defer cancel()
-	release, err := n.unlogged.admit(ctx, len(e.raw))
+	release, err := n.unlogged.admit(ctx, len(e.Raw))
 	if err != nil {
 		return 0, nil, err
 	}
 	defer release()
 	term := r.CurrentTerm() // read the term before callLeader looks up the leader, so that the leader has the same term or a later one
-	raw, err := e.inTerm(term)
+	raw, err := e.InTerm(term)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -141,32 +142,32 @@ func (n *Node) awaitTermEnd(ctx context.Context, term uint64) {
 // applyAsLeader writes an entry to the log as the leader, and waits for its result. It refuses an entry that some peer
 // could not apply, because the entry would stop that peer at each start. This check also covers entries that followers
 // forward.
-func (n *Node) applyAsLeader(ctx context.Context, e entry) (index uint64, res []byte, err error) {
+func (n *Node) applyAsLeader(ctx context.Context, e machine.Entry) (index uint64, res []byte, err error) {
 	r := n.raft()
 	if r == nil || n.ctx.Err() != nil || r.State() != raft.Leader {
 		return 0, nil, ErrNoLeader
 	}
-	if err := n.checkEntryLevel(e.envelope); err != nil {
+	if err := n.checkEntryLevel(e.Envelope); err != nil {
 		return 0, nil, err
 	}
-	release, err := n.unlogged.admit(ctx, len(e.raw))
+	release, err := n.unlogged.admit(ctx, len(e.Raw))
 	if err != nil {
 		return 0, nil, err
 	}
-	if err := n.machine.check(e); err != nil {
+	if err := n.machine.Check(e); err != nil {
 		release()
 		return 0, nil, fmt.Errorf("%w: %w", ErrInvalidEntry, err)
 	}
-	defer n.machine.forgetChecked(e)
-	return n.unlogged.commit(&proposal{ctx: ctx, raft: r, data: e.raw, release: release, isAlone: n.IsSoleMember()})
+	defer n.machine.ForgetChecked(e)
+	return n.unlogged.commit(&proposal{ctx: ctx, raft: r, data: e.Raw, release: release, isAlone: n.IsSoleMember()})
 }
 
 // newOwnEntry returns a log entry that changes the data of package cluster, such as the addresses of a member.
-func newOwnEntry(envelope *clusterpb.Envelope, payload proto.Message) (e entry, err error) {
+func newOwnEntry(envelope *clusterpb.Envelope, payload proto.Message) (e machine.Entry, err error) {
 	if envelope.Payload, err = proto.Marshal(payload); err != nil {
-		return entry{}, fmt.Errorf("encode log entry: %w", err)
+		return machine.Entry{}, fmt.Errorf("encode log entry: %w", err)
 	}
-	return newEntry(envelope)
+	return machine.NewEntry(envelope)
 }
 
 // checkEntryLevel returns [ErrTooNew] if some voter possibly has a binary that is too old to apply a command. A new
@@ -177,13 +178,13 @@ func (n *Node) checkEntryLevel(e *clusterpb.Envelope) error {
 		return nil
 	}
 	needs := n.cfg.Machine.Needs(e.Payload)
-	if needs <= firstLevel {
+	if needs <= machine.FirstLevel {
 		return nil
 	}
 	if !n.IsLeader() {
 		return ErrNoLeader
 	}
-	return n.levels.check(needs, n.members().voters())
+	return n.levels.check(needs, n.members().Voters())
 }
 
 // raftError converts an error of Raft to [ErrNoLeader] if nothing was logged, and otherwise to [ErrUnknownOutcome].
@@ -198,7 +199,7 @@ func raftError(err error) error {
 
 // servePropose logs an entry that another member has forwarded. The entry is never forwarded again.
 func (n *Node) servePropose(ctx context.Context, req peer.Request) peer.Response {
-	if len(req.Payload) > MaxCommand+maxTermField {
+	if len(req.Payload) > MaxCommand+machine.MaxTermField {
 		return errorResponse(ErrTooLarge, peer.StatusTooLarge)
 	}
 	reply := new(clusterpb.ProposeReply)
@@ -207,7 +208,7 @@ func (n *Node) servePropose(ctx context.Context, req peer.Request) peer.Response
 		err = fmt.Errorf("%w: the entry was sent to the leader of another term", ErrNoLeader)
 	}
 	if err == nil {
-		reply.Index, reply.Result, err = n.applyAsLeader(ctx, entry{raw: req.Payload, envelope: envelope})
+		reply.Index, reply.Result, err = n.applyAsLeader(ctx, machine.Entry{Raw: req.Payload, Envelope: envelope})
 	}
 	if errors.Is(err, ErrInvalidEntry) {
 		n.log.Warn("refused a log entry of another member", "member", req.From, "because", err)
@@ -220,7 +221,7 @@ func (n *Node) servePropose(ctx context.Context, req peer.Request) peer.Response
 
 // decodeForwarded decodes a log entry that another member has forwarded. Every error wraps [ErrInvalidEntry].
 func decodeForwarded(req peer.Request) (*clusterpb.Envelope, error) {
-	envelope, err := decodeEnvelope(req.Payload)
+	envelope, err := machine.DecodeEnvelope(req.Payload)
 	if err == nil {
 		err = checkForwarded(req.From, envelope)
 	}
@@ -242,7 +243,7 @@ func checkForwarded(from string, e *clusterpb.Envelope) error {
 		return nil
 	case clusterpb.Envelope_KIND_PEER:
 		p := new(clusterpb.Peer)
-		if err := unmarshal(e, p); err != nil {
+		if err := machine.UnmarshalPayload(e, p); err != nil {
 			return err
 		}
 		if p.Member != from || len(e.Payload) > maxPeerEntry {

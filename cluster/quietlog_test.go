@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+
+	"namesrv/internal/testmachine"
 )
 
 // loudLog collects the warnings and errors of several nodes.
@@ -113,7 +115,7 @@ func listenAgain(t *testing.T, n *testNode) (net.Listener, *testNode) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return l, &testNode{machine: new(listMachine), renewer: new(renewer), fatal: make(chan error, 1)}
+	return l, &testNode{machine: new(testmachine.List), renewer: new(renewer), fatal: make(chan error, 1)}
 }
 
 // isReachable reports whether the node n answers the leader's requests.

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 )
 
@@ -83,11 +84,11 @@ func (n *Node) awaitReadIndex(r *round) (readIndex, error) {
 
 // catchUp waits until this peer has applied the log up to a read index.
 func (n *Node) catchUp(ctx context.Context, index uint64) error {
-	if n.machine.applied.get() < index {
+	if n.machine.Applied.Get() < index {
 		ctx, cancel := context.WithTimeout(ctx, n.limits.noLeader)
 		defer cancel()
 		began := time.Now()
-		err := n.machine.applied.wait(ctx, index)
+		err := n.machine.Applied.Wait(ctx, index)
 		n.metrics.applyWait.Observe(time.Since(began).Seconds())
 		if err != nil {
 			return fmt.Errorf("waiting for log entry %d: %w", index, err)
@@ -135,7 +136,7 @@ func (n *Node) readIndexOnce(ctx context.Context, r *round) (res readIndex, err 
 // raft.VerifyLeader is not enough: it also counts answers to earlier requests, and answers of members that are not
 // voters.
 func (n *Node) readIndexAsLeader(ctx context.Context, member string, memberTerm uint64, renew []string) (readIndex, error) {
-	leaderTerm := n.machine.noopTerm.Load() // a new leader knows the commit index only after it has applied an entry of its own term
+	leaderTerm := n.machine.NoopTerm.Load() // a new leader knows the commit index only after it has applied an entry of its own term
 	if !n.leadsIn(leaderTerm) {
 		return readIndex{}, ErrNoLeader
 	}
@@ -152,14 +153,14 @@ func (n *Node) readIndexAsLeader(ctx context.Context, member string, memberTerm 
 // majorityIn reports whether a majority of the voters is still in the term in which this node leads. It does not ask
 // the member that wants the read index, because that member's request already contained its term.
 func (n *Node) majorityIn(ctx context.Context, term uint64, member string, memberTerm uint64) bool {
-	voters := n.members().voters()
-	others := voters.without(n.MemberID())
+	voters := n.members().Voters()
+	others := voters.Without(n.MemberID())
 	if memberTerm == term {
-		others = others.without(member)
+		others = others.Without(member)
 	}
 	alreadyAgree := len(voters) - len(others) // this leader, and usually the member that asks
-	missing := voters.majority() - alreadyAgree
-	return others.enoughAgree(ctx, missing, func(ctx context.Context, s raft.Server) bool { return n.termOf(ctx, s) == term })
+	missing := voters.Majority() - alreadyAgree
+	return enoughAgree(ctx, others, missing, func(ctx context.Context, s raft.Server) bool { return n.termOf(ctx, s) == term })
 }
 
 // termOf returns the current term of another voter; 0 if it does not answer.
@@ -221,4 +222,6 @@ func (s *soleMember) holds() bool { return s.changing.Load() == 0 && s.is.Load()
 
 // setMembers stores whether this node is the only member. It must be called when this node has become the leader, and
 // when it has changed the Raft configuration.
-func (s *soleMember) setMembers(all members, self string) { s.is.Store(len(all) == 1 && all.has(self)) }
+func (s *soleMember) setMembers(all machine.Members, self string) {
+	s.is.Store(len(all) == 1 && all.Has(self))
+}

@@ -9,13 +9,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/disk"
+	"namesrv/cluster/repair"
+	"namesrv/internal/testmachine"
 )
 
-func recoverConfig(dir string) RecoverConfig {
-	return RecoverConfig{DataDir: dir, Machine: new(listMachine), Describe: func(command []byte) string { return string(command) }, Logger: hclog.NewNullLogger()}
+func recoverConfig(dir string) repair.Config {
+	return repair.Config{DataDir: dir, Machine: new(testmachine.List), Describe: func(command []byte) string { return string(command) }, Logger: hclog.NewNullLogger()}
 }
 
 func TestRecoverFromTheLastSurvivor(t *testing.T) {
@@ -33,20 +34,20 @@ func TestRecoverFromTheLastSurvivor(t *testing.T) {
 			}
 			propose(t, survivor, "b")
 			old := survivor.Status().UUID
-			if _, err := SurveyDir(recoverConfig(survivor.cfg.DataDir)); !errors.Is(err, disk.ErrInUse) {
+			if _, err := repair.SurveyDir(recoverConfig(survivor.cfg.DataDir)); !errors.Is(err, disk.ErrInUse) {
 				t.Errorf("while it runs: %v, want ErrInUse", err)
 			}
 			for _, n := range nodes {
 				n.Close()
 			}
-			before, err := SurveyDir(recoverConfig(survivor.cfg.DataDir))
+			before, err := repair.SurveyDir(recoverConfig(survivor.cfg.DataDir))
 			if err != nil {
 				t.Fatal(err)
 			}
 			if before.Cluster != old || before.LastIndex < 4 || before.LastTerm == 0 || len(before.Members) != 3 || before.Advertise != survivor.cfg.Advertise {
 				t.Errorf("survey: %+v", before)
 			}
-			found, err := Recover(recoverConfig(survivor.cfg.DataDir))
+			found, err := repair.Recover(recoverConfig(survivor.cfg.DataDir))
 			if err != nil || found.NewCluster == "" || found.NewCluster == old {
 				t.Fatalf("%+v, %v", found, err)
 			}
@@ -56,7 +57,7 @@ func TestRecoverFromTheLastSurvivor(t *testing.T) {
 			}
 			survivor = reopen(t, survivor)
 			propose(t, survivor, "c")
-			if diff := cmp.Diff([]string{"init", "a", "b", "c"}, survivor.machine.all()); diff != "" {
+			if diff := cmp.Diff([]string{"init", "a", "b", "c"}, survivor.machine.All()); diff != "" {
 				t.Error(diff)
 			}
 			if former := survivor.dir.Identity().Former; !slices.Contains(former, old) {
@@ -79,7 +80,7 @@ func TestRecoverFromTheLastSurvivor(t *testing.T) {
 				t.Errorf("%+v", res)
 			}
 			wantVoters(t, survivor, survivor, empty)
-			eventually(t, "everything is at the newcomer", func() bool { return slices.Equal(empty.machine.all(), survivor.machine.all()) })
+			eventually(t, "everything is at the newcomer", func() bool { return slices.Equal(empty.machine.All(), survivor.machine.All()) })
 		})
 	}
 }
@@ -89,16 +90,16 @@ func TestRecoverAgainAndWithAnotherAddress(t *testing.T) {
 	n := single(t)
 	propose(t, n, "a")
 	n.Close()
-	if _, err := Recover(recoverConfig(n.cfg.DataDir)); err != nil {
+	if _, err := repair.Recover(recoverConfig(n.cfg.DataDir)); err != nil {
 		t.Fatal(err)
 	}
 	cfg := recoverConfig(n.cfg.DataDir)
 	cfg.Advertise = "ns1:9875"
-	found, err := Recover(cfg)
+	found, err := repair.Recover(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	after, err := SurveyDir(recoverConfig(n.cfg.DataDir))
+	after, err := repair.SurveyDir(recoverConfig(n.cfg.DataDir))
 	if err != nil || after.Advertise != "ns1:9875" || after.Cluster != found.NewCluster {
 		t.Errorf("%+v, %v", after, err)
 	}
@@ -112,7 +113,7 @@ func TestRecoverRefuses(t *testing.T) {
 	missing := t.TempDir() + "/none"
 	for name, dir := range map[string]string{"missing": missing, "empty": t.TempDir(), "never in a cluster": waiter.cfg.DataDir} {
 		t.Run(name, func(t *testing.T) {
-			_, err := Recover(recoverConfig(dir))
+			_, err := repair.Recover(recoverConfig(dir))
 			if err == nil || !strings.Contains(err.Error(), "nothing to recover") || strings.Contains(err.Error(), "\n") {
 				t.Errorf("%v, want one line about nothing to recover", err)
 			}
@@ -126,13 +127,13 @@ func TestRecoverRefuses(t *testing.T) {
 	n.Close()
 	cfg := recoverConfig(n.cfg.DataDir)
 	cfg.Machine = newerMachine{}
-	if _, err := Recover(cfg); err == nil || !strings.Contains(err.Error(), "newer") {
+	if _, err := repair.Recover(cfg); err == nil || !strings.Contains(err.Error(), "newer") {
 		t.Errorf("entries of a newer version: %v", err)
 	}
 	n = reopen(t, n)
 	ctx := soon(t)
-	if _, err := n.ReadIndex(ctx); err != nil || !slices.Contains(n.machine.all(), "a") {
-		t.Errorf("a refused recovery changed something: %v %v", err, n.machine.all())
+	if _, err := n.ReadIndex(ctx); err != nil || !slices.Contains(n.machine.All(), "a") {
+		t.Errorf("a refused recovery changed something: %v %v", err, n.machine.All())
 	}
 }
 
@@ -151,7 +152,7 @@ func TestRecoveredPeerIsNotKeptFromStartingByOneOfBefore(t *testing.T) {
 	for _, n := range nodes {
 		n.Close()
 	}
-	if _, err := Recover(recoverConfig(survivor.cfg.DataDir)); err != nil {
+	if _, err := repair.Recover(recoverConfig(survivor.cfg.DataDir)); err != nil {
 		t.Fatal(err)
 	}
 	before = reopen(t, before) // this member of the old cluster can start, because the recovered member is not running yet
@@ -162,48 +163,5 @@ func TestRecoveredPeerIsNotKeptFromStartingByOneOfBefore(t *testing.T) {
 	cfg.DataDir, cfg.Expect, cfg.Join, cfg.Advertise = before.cfg.DataDir, 3, before.cfg.Join, before.cfg.Advertise
 	if _, err := Open(cfg); !errors.Is(err, ErrOtherCluster) {
 		t.Errorf("the one of before: %v, want ErrOtherCluster", err)
-	}
-}
-
-// halfDeleted is a log that fails after it has deleted its newest entries, as if the process had been killed.
-type halfDeleted struct{ raft.LogStore }
-
-func (h halfDeleted) DeleteRange(_, last uint64) error {
-	return errors.Join(errors.New("killed"), h.LogStore.DeleteRange(last-1, last))
-}
-
-// TestRecoverAfterAnInterruptedOne promises that a recovery can be repeated if its process was killed while it deleted
-// the old log.
-func TestRecoverAfterAnInterruptedOne(t *testing.T) {
-	t.Parallel()
-	n := single(t)
-	for _, text := range []string{"a", "b", "c"} {
-		propose(t, n, text)
-	}
-	n.Close()
-	cfg := recoverConfig(n.cfg.DataDir)
-	dir, store, err := disk.OpenExisting(cfg.DataDir, cfg.Logger)
-	if err != nil {
-		t.Fatal(err)
-	}
-	found, err := survey(&cfg, dir.Identity(), store)
-	if err != nil {
-		t.Fatal(err)
-	}
-	found.NewCluster = newUUID()
-	cfg.Advertise, store.LogStore = found.Advertise, halfDeleted{store.LogStore}
-	if err := rewrite(cfg, store, found); err == nil || !strings.Contains(err.Error(), "killed") {
-		t.Fatalf("the interrupted recovery: %v", err)
-	}
-	if err := dir.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := Recover(recoverConfig(n.cfg.DataDir)); err != nil {
-		t.Fatal(err)
-	}
-	n = reopen(t, n)
-	propose(t, n, "d")
-	if diff := cmp.Diff([]string{"init", "a", "b", "c", "d"}, n.machine.all()); diff != "" {
-		t.Error(diff)
 	}
 }

@@ -10,6 +10,8 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
+	"namesrv/cluster/repair"
+	"namesrv/internal/testmachine"
 )
 
 // appendRaw writes an entry to the log of a closed node, without the checks with which a leader refuses invalid
@@ -48,28 +50,28 @@ func TestRecoverWithoutAnEntry(t *testing.T) {
 
 	cfg := recoverConfig(n.cfg.DataDir)
 	stopped := new(BadEntryError)
-	if _, err := Recover(cfg); !errors.As(err, &stopped) || stopped.Index != bad {
+	if _, err := repair.Recover(cfg); !errors.As(err, &stopped) || stopped.Index != bad {
 		t.Errorf("plain recovery: %v, want a BadEntryError for entry %d", err, bad)
 	}
-	found, err := SurveyDir(cfg)
+	found, err := repair.SurveyDir(cfg)
 	if err != nil || len(found.Entries) != 2 || found.Entries[0].Index != bad || found.Entries[1].Index != worse ||
 		found.Entries[0].Problem == "" || found.Entries[1].What != "unknown" {
 		t.Errorf("%+v, %v", found.Entries, err)
 	}
 	cfg.Skip = []uint64{found.LastIndex + 1}
-	if _, err := Recover(cfg); err == nil || !strings.Contains(err.Error(), "the log ends at") {
+	if _, err := repair.Recover(cfg); err == nil || !strings.Contains(err.Error(), "the log ends at") {
 		t.Errorf("an entry that is not there: %v", err)
 	}
 	cfg.Skip = []uint64{bad, worse}
 	for range 2 { // a recovery can be repeated, in case it is interrupted
-		cfg.Machine = new(listMachine)
-		if _, err := Recover(cfg); err != nil {
+		cfg.Machine = new(testmachine.List)
+		if _, err := repair.Recover(cfg); err != nil {
 			t.Fatal(err)
 		}
 	}
 	n = reopen(t, n)
 	propose(t, n, "c")
-	if want := []string{"init", "a", "b", "c"}; !slices.Equal(n.machine.all(), want) {
-		t.Errorf("%q, want %q", n.machine.all(), want)
+	if want := []string{"init", "a", "b", "c"}; !slices.Equal(n.machine.All(), want) {
+		t.Errorf("%q, want %q", n.machine.All(), want)
 	}
 }

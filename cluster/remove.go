@@ -7,32 +7,34 @@ import (
 	"namesrv/internal/membership"
 
 	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/machine"
 )
 
 // remove runs at the leader and removes a member.
 func (n *Node) remove(ctx context.Context, id string, force bool) (membership.Change, error) {
-	conf := n.machine.now().conf
-	target, err := conf.members.findByID(id)
+	conf := n.machine.Now().Conf
+	target, err := findByID(conf.Members, id)
 	if err != nil {
 		return membership.Change{}, err
 	}
 	member, node := string(target.ID), nodeOf(string(target.ID))
-	voters := conf.members.voters()
-	left := voters.without(member)
+	voters := conf.Members.Voters()
+	left := voters.Without(member)
 	if len(left) == 0 {
 		return membership.Change{}, refusal("", "%s is the last peer: to end the cluster, stop it", node)
 	}
 	reachable := n.countReachable(ctx, left)
-	if target.Suffrage == raft.Voter && reachable < left.majority() && !force {
+	if target.Suffrage == raft.Voter && reachable < left.Majority() && !force {
 		return membership.Change{}, refusal(NoMajority, "without %s there are %d voters, of which %d must be reachable and only %d are",
-			node, len(left), left.majority(), reachable).forPeer(node, string(target.Address))
+			node, len(left), left.Majority(), reachable).forPeer(node, string(target.Address))
 	}
 	if member == n.MemberID() {
 		return membership.Change{}, n.stepDown(ctx)
 	}
 	n.log.Info("removing a member", "member", member, "voters", len(left), "force", force)
 	return membership.Change{Member: member, ID: node, Outcome: membership.OutcomeRemoved, VotersBefore: len(voters), VotersAfter: len(left),
-		Reachable: reachable}, n.changeMembers(ctx, conf.index, removeMember(target.ID))
+		Reachable: reachable}, n.changeMembers(ctx, conf.Index, removeMember(target.ID))
 }
 
 // stepDown hands over the leadership, so that the next leader can remove this node. If the handover succeeds, stepDown
@@ -45,7 +47,7 @@ func (n *Node) stepDown(ctx context.Context) error {
 }
 
 // countReachable returns how many of the given members answer now.
-func (n *Node) countReachable(ctx context.Context, all members) (count int) {
+func (n *Node) countReachable(ctx context.Context, all machine.Members) (count int) {
 	for _, st := range n.askStatuses(ctx, all) {
 		if st != nil {
 			count++

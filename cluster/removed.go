@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"namesrv/cluster/disk"
+	"namesrv/cluster/machine"
 	"namesrv/internal/loglimit"
 )
 
@@ -29,13 +30,13 @@ func (n *Node) watchMembership() {
 	defer t.Stop()
 	var warnings loglimit.Limit
 	for {
-		s, changed := n.machine.currentState()
-		if err := n.storeMembership(s.conf); err != nil {
+		s, changed := n.machine.CurrentState()
+		if err := n.storeMembership(s.Conf); err != nil {
 			n.stopWithError(err)
 			return
 		}
-		if s.conf.hasRemoved(n.MemberID()) {
-			n.endRemoved(s.conf.index)
+		if s.Conf.HasRemoved(n.MemberID()) {
+			n.endRemoved(s.Conf.Index)
 			return
 		}
 		select {
@@ -48,7 +49,7 @@ func (n *Node) watchMembership() {
 		if _, leader := n.raft().LeaderWithID(); leader != "" && !n.leader.missing.Load() {
 			continue
 		}
-		if index := n.confirmRemoval(s.conf, &warnings); index > 0 {
+		if index := n.confirmRemoval(s.Conf, &warnings); index > 0 {
 			n.endRemoved(index)
 			return
 		}
@@ -57,16 +58,16 @@ func (n *Node) watchMembership() {
 
 // storeMembership stores in the identity file what the next start must know before it reads the log: that this peer is
 // a member, and at which address the others know it.
-func (n *Node) storeMembership(conf configuration) error {
+func (n *Node) storeMembership(conf machine.Configuration) error {
 	old := n.dir.Identity()
 	address := old.Address
-	if self, isMember := conf.members.find(old.MemberID); isMember {
+	if self, isMember := conf.Members.Find(old.MemberID); isMember {
 		address = string(self.Address)
 	}
-	if old.Since == conf.memberSince && old.Address == address {
+	if old.Since == conf.MemberSince && old.Address == address {
 		return nil
 	}
-	return n.dir.ChangeIdentity(func(id *disk.Identity) { id.Since, id.Address = conf.memberSince, address })
+	return n.dir.ChangeIdentity(func(id *disk.Identity) { id.Since, id.Address = conf.MemberSince, address })
 }
 
 // endRemoved stops this member after the cluster has removed it. The given log index is that of a Raft configuration
@@ -86,21 +87,21 @@ func (n *Node) endRemoved(index uint64) {
 // confirmRemoval asks the other voters for their newest committed Raft configurations. If the configurations of a
 // majority do not contain this member, confirmRemoval returns the newest log index of these configurations, and
 // otherwise 0. A minority is not enough, because a removed member can never use its data directory again.
-func (n *Node) confirmRemoval(conf configuration, warnings *loglimit.Limit) uint64 {
-	if conf.memberSince == 0 {
+func (n *Node) confirmRemoval(conf machine.Configuration, warnings *loglimit.Limit) uint64 {
+	if conf.MemberSince == 0 {
 		return 0 // this peer is no member yet
 	}
 	self := n.MemberID()
-	others := n.members().voters().without(self)
+	others := n.members().Voters().Without(self)
 	var removed uint64
 	var claimedBy []string
 	for i, st := range n.askStatuses(n.ctx, others) {
-		if st != nil && st.ConfigurationIndex > conf.memberSince && !slices.Contains(st.Members, self) {
+		if st != nil && st.ConfigurationIndex > conf.MemberSince && !slices.Contains(st.Members, self) {
 			removed = max(removed, st.ConfigurationIndex)
 			claimedBy = append(claimedBy, string(others[i].ID))
 		}
 	}
-	if len(others) == 0 || len(claimedBy) < others.majority() {
+	if len(others) == 0 || len(claimedBy) < others.Majority() {
 		if len(claimedBy) > 0 && warnings.Allow("removal") {
 			n.log.Warn("a minority claims that this peer was removed: it keeps its data", "claimed_by", strings.Join(claimedBy, ","), "index", removed)
 		}

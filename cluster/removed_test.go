@@ -12,7 +12,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/internal/awake"
 	"namesrv/internal/loglimit"
@@ -71,7 +70,7 @@ func TestRemovedWhileRunning(t *testing.T) {
 	removeUnchecked(t, rest[0], nodes...)
 	wantRemoved(t, rest[0])
 	propose(t, rest[1], "b")
-	if diff := cmp.Diff([]string{"init", "a"}, rest[0].machine.all()); diff != "" {
+	if diff := cmp.Diff([]string{"init", "a"}, rest[0].machine.All()); diff != "" {
 		t.Errorf("the removed one: %s", diff)
 	}
 }
@@ -102,7 +101,7 @@ func TestRemovalNeedsAMajority(t *testing.T) {
 		st, err := back.statusOf(soon(t), raft.Server{ID: raft.ServerID(last.MemberID()), Address: raft.ServerAddress(last.cfg.Advertise)}, 0)
 		return err == nil && !slices.Contains(st.Members, back.MemberID())
 	})
-	if index := back.confirmRemoval(back.Node.machine.now().conf, new(loglimit.Limit)); index != 0 || back.leader.isRemoved() {
+	if index := back.confirmRemoval(back.Node.machine.Now().Conf, new(loglimit.Limit)); index != 0 || back.leader.isRemoved() {
 		t.Error("it believes one of two members")
 	}
 }
@@ -124,7 +123,7 @@ func TestUnreachableIsNotRemoved(t *testing.T) {
 	nodes[0].Close()
 	nodes[1].Close()
 	eventually(t, "nobody answers", func() bool { _, err := nodes[2].ReadIndex(soon(t)); return errors.Is(err, ErrNoLeader) })
-	if n := nodes[2].confirmRemoval(nodes[2].Node.machine.now().conf, new(loglimit.Limit)); n != 0 {
+	if n := nodes[2].confirmRemoval(nodes[2].Node.machine.Now().Conf, new(loglimit.Limit)); n != 0 {
 		t.Errorf("takes silence for entry %d", n)
 	}
 	reopen(t, nodes[0])
@@ -133,51 +132,5 @@ func TestUnreachableIsNotRemoved(t *testing.T) {
 	case err := <-nodes[2].fatal:
 		t.Errorf("ended: %v", err)
 	default:
-	}
-}
-
-// membersWith returns voters with these member IDs.
-func membersWith(ids ...string) (m members) {
-	for _, id := range ids {
-		m = append(m, raft.Server{ID: raft.ServerID(id), Address: raft.ServerAddress(id + ":1")})
-	}
-	return m
-}
-
-// TestConfigurationTellsRemovedFromNew promises that a new member does not believe that it was removed. The first Raft
-// configurations that it applies are older than the member, and do not contain it.
-func TestConfigurationTellsRemovedFromNew(t *testing.T) {
-	var c configuration
-	for _, step := range []struct {
-		index   uint64
-		members members
-		removed bool
-	}{
-		{1, membersWith("a"), false},
-		{5, membersWith("a", "b"), false},
-		{9, membersWith("a", "b", "self"), false},
-		{12, membersWith("a", "self"), false},
-		{20, membersWith("a"), true},
-	} {
-		c = c.next(step.index, step.members, "self")
-		if c.hasRemoved("self") != step.removed {
-			t.Errorf("after entry %d: removed is %v", step.index, c.hasRemoved("self"))
-		}
-	}
-	if c.memberSince != 9 {
-		t.Errorf("a member since entry %d, want 9", c.memberSince)
-	}
-}
-
-func TestConfigurationInSnapshots(t *testing.T) {
-	c := configuration{index: 7, memberSince: 3, members: membersWith("a-1", "b-2")}
-	c.members[1].Suffrage = raft.Nonvoter
-	st := new(clusterpb.State)
-	c.writeTo(st)
-	if diff := cmp.Diff(c, configuration{memberSince: 3}.fromSnapshot(st, "a-1"), cmp.AllowUnexported(configuration{})); diff != "" {
-		t.Error(diff)
-	}
-	if other := (configuration{}).fromSnapshot(st, "b-2"); other.memberSince != 7 {
-		t.Errorf("a member since entry %d, want 7: the configuration in the snapshot contains it", other.memberSince)
 	}
 }

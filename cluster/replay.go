@@ -32,7 +32,7 @@ func (n *Node) replay(rt *raftParts) {
 	if err != nil {
 		n.log.Info("until it finds a leader, this peer knows only its snapshot", "because", err)
 	}
-	if last.Index <= n.machine.applied.get() {
+	if last.Index <= n.machine.Applied.Get() {
 		last = disk.Position{}
 	}
 	if !rt.transport.Resume(n.ctx, last.Index, last.Term) {
@@ -41,14 +41,14 @@ func (n *Node) replay(rt *raftParts) {
 	}
 	contact := rt.raft.LastContact()
 	n.replayed.contact.Store(&contact)
-	n.wg.Go(func() { n.replayed.done.Store(n.machine.applied.wait(n.ctx, last.Index) == nil) })
+	n.wg.Go(func() { n.replayed.done.Store(n.machine.Applied.Wait(n.ctx, last.Index) == nil) })
 }
 
 // HasLastKnownState reports whether the state of this peer is worth reading while there is no leader. That is so if the
 // peer has been current since its start, or has applied everything that its data directory shows to be committed. In the
 // second case, the state can be older than the one before the restart.
 func (n *Node) HasLastKnownState() bool {
-	return n.HasBeenCurrent() || n.wasMember && n.replayed.done.Load() && n.machine.now().cluster != "" && !n.leader.isRemoved()
+	return n.HasBeenCurrent() || n.wasMember && n.replayed.done.Load() && n.machine.Now().Cluster != "" && !n.leader.isRemoved()
 }
 
 // saveApplied keeps the stored applied index up to date until this member stops. A failed write is only logged, because
@@ -77,7 +77,7 @@ func (n *Node) saveApplied(rt *raftParts) {
 func (n *Node) lastApplied(rt *raftParts) (disk.Position, bool) {
 	// Just after a snapshot from the leader, the log can still have an uncommitted entry at the applied index. Raft's
 	// commit index does not move until the log matches that of the leader.
-	index := min(n.machine.applied.get(), rt.raft.CommitIndex())
+	index := min(n.machine.Applied.Get(), rt.raft.CommitIndex())
 	var entry raft.Log
 	if !n.current.Load() || rt.store.GetLog(index, &entry) != nil {
 		return disk.Position{}, false

@@ -46,12 +46,12 @@ func TestReplayWithoutALeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitSaved(t, rest[0])
-	want := rest[0].machine.all()
+	want := rest[0].machine.All()
 	closeAll(t, nodes...)
 
 	alone := reopen(t, rest[0])
 	eventually(t, "the log is applied", alone.HasLastKnownState)
-	if got := alone.machine.all(); !slices.Equal(got, want) {
+	if got := alone.machine.All(); !slices.Equal(got, want) {
 		t.Fatalf("%d commands after the restart, want %d", len(got), len(want))
 	}
 	if s := alone.Status(); alone.HasBeenCurrent() || s.Voters != 3 || s.Leader != "" || s.LastContact >= 0 || len(alone.KnownMembers()) != 3 {
@@ -67,7 +67,7 @@ func TestReplayWithoutALeader(t *testing.T) {
 	propose(t, other, "last")
 	want = append(want, "after", "last")
 	for _, n := range []*testNode{alone, other} {
-		eventually(t, "each command is applied once", func() bool { return slices.Equal(n.machine.all(), want) })
+		eventually(t, "each command is applied once", func() bool { return slices.Equal(n.machine.All(), want) })
 	}
 }
 
@@ -107,7 +107,7 @@ func TestUnusableAppliedIndex(t *testing.T) {
 		alone := reopen(t, n)
 		eventually(t, name+": the snapshot is restored", alone.HasLastKnownState)
 		closeAll(t, alone)
-		if got, want := alone.machine.all(), []string{"init", "in the snapshot"}; !slices.Equal(got, want) {
+		if got, want := alone.machine.All(), []string{"init", "in the snapshot"}; !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
@@ -137,18 +137,18 @@ func TestUncommittedEntryIsNotReplayed(t *testing.T) {
 	closeAll(t, old)
 	old = restartBehindRelay(t, old)
 	eventually(t, "the log is applied", old.HasLastKnownState)
-	if got, want := old.machine.all(), []string{"init", "before"}; !slices.Equal(got, want) {
+	if got, want := old.machine.All(), []string{"init", "before"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	rs.set(nil)
-	eventually(t, "equal states", func() bool { return slices.Equal(old.machine.all(), next.machine.all()) })
+	eventually(t, "equal states", func() bool { return slices.Equal(old.machine.All(), next.machine.All()) })
 }
 
 // TestIdleMemberStoresNoIndex promises that the applied index is only written when it has changed.
 func TestIdleMemberStoresNoIndex(t *testing.T) {
 	t.Parallel()
 	n := single(t)
-	eventually(t, "own addresses", func() bool { return len(n.Node.machine.now().peers) == 1 })
+	eventually(t, "own addresses", func() bool { return len(n.Node.machine.Now().Peers) == 1 })
 	awaitSaved(t, n)
 	file := filepath.Join(n.cfg.DataDir, "applied")
 	longAgo := time.Unix(1e9, 0)

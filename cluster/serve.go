@@ -35,7 +35,7 @@ func (l local) CheckLevels(member string, known, cluster uint32) error {
 
 // Address implements peer.Local.
 func (l local) Address(member string) (addr string, ok bool) {
-	s, ok := l.node.members().find(member)
+	s, ok := l.node.members().Find(member)
 	return string(s.Address), ok
 }
 
@@ -58,7 +58,7 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	case peer.KindMessage:
 		return n.serveMessage(ctx, req)
 	}
-	if !n.members().has(req.From) {
+	if !n.members().Has(req.From) {
 		return errorResponse(fmt.Errorf("%w for %s, which is no member", ErrNoLeader, req.From), peer.StatusNoLeader)
 	}
 	switch req.Kind {

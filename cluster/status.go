@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/membership"
 )
@@ -49,7 +50,7 @@ func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
 	all := n.members()
 	out := make([]membership.Member, len(all))
 	_, leader := r.LeaderWithID()
-	announced := n.machine.now().peers
+	announced := n.machine.Now().Peers
 	answers := n.askStatuses(ctx, all)
 	for i, s := range all {
 		m := &out[i]
@@ -76,7 +77,7 @@ func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
 
 // askStatuses asks several members for their status at the same time. The result is nil for those that do not
 // answer.
-func (n *Node) askStatuses(ctx context.Context, all members) []*clusterpb.StatusReply {
+func (n *Node) askStatuses(ctx context.Context, all machine.Members) []*clusterpb.StatusReply {
 	answers := make([]*clusterpb.StatusReply, len(all))
 	var asking sync.WaitGroup
 	for i, s := range all {
@@ -111,7 +112,7 @@ func (n *Node) serveStatus(ctx context.Context, req peer.Request) peer.Response 
 	var in clusterpb.StatusRequest
 	err := proto.Unmarshal(req.Payload, &in)
 	if err == nil {
-		err = n.machine.applied.wait(ctx, in.AtLeast)
+		err = n.machine.Applied.Wait(ctx, in.AtLeast)
 	}
 	if err != nil {
 		return errorResponse(err, peer.StatusError)
@@ -120,17 +121,17 @@ func (n *Node) serveStatus(ctx context.Context, req peer.Request) peer.Response 
 }
 
 func (n *Node) statusReply() *clusterpb.StatusReply {
-	conf := n.machine.now().conf
+	conf := n.machine.Now().Conf
 	_, last := n.lastEntry()
-	return &clusterpb.StatusReply{Member: n.MemberID(), Version: n.cfg.Version, Applied: n.machine.applied.get(), LastIndex: last,
-		ConfigurationIndex: conf.index, Members: conf.members.ids()}
+	return &clusterpb.StatusReply{Member: n.MemberID(), Version: n.cfg.Version, Applied: n.machine.Applied.Get(), LastIndex: last,
+		ConfigurationIndex: conf.Index, Members: conf.Members.IDs()}
 }
 
 // Status returns the status of this peer without waiting for other peers.
 func (n *Node) Status() Status {
-	id, state := n.dir.Identity(), n.machine.now()
-	s := Status{ID: id.NodeID, Member: id.MemberID, UUID: id.UUID, State: "Waiting", LastContact: -time.Millisecond, Applied: n.machine.applied.get(),
-		Formed: state.cluster != "", FeatureLevel: state.level, Knows: n.levels.own, LogBytes: n.dir.LogSize()}
+	id, state := n.dir.Identity(), n.machine.Now()
+	s := Status{ID: id.NodeID, Member: id.MemberID, UUID: id.UUID, State: "Waiting", LastContact: -time.Millisecond, Applied: n.machine.Applied.Get(),
+		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: n.levels.own, LogBytes: n.dir.LogSize()}
 	r := n.raft()
 	if r == nil {
 		return s
@@ -141,7 +142,7 @@ func (n *Node) Status() Status {
 	s.State, s.Term, s.Commit, s.LastIndex = r.State().String(), r.CurrentTerm(), r.CommitIndex(), r.LastIndex()
 	s.isLeader = n.IsLeader()
 	all := n.members()
-	s.Members, s.Voters = len(all), len(all.voters())
+	s.Members, s.Voters = len(all), len(all.Voters())
 	s.Linearizable = n.current.Load() && !n.leader.isGone()
 	if last := r.LastContact(); s.State == raft.Leader.String() {
 		s.LastContact = 0
@@ -158,7 +159,7 @@ func (n *Node) Status() Status {
 func (n *Node) UUID() string { return n.dir.Identity().UUID }
 
 // MemberIDs returns the member IDs in the newest Raft configuration in this peer's log, committed or not.
-func (n *Node) MemberIDs() []string { return n.members().ids() }
+func (n *Node) MemberIDs() []string { return n.members().IDs() }
 
 // KnownMembers returns the members in the newest Raft configuration that this peer has applied. It sends no requests to
 // them. Therefore, it sets only the fields ID, Member, Client, Voter and Leader.
@@ -168,16 +169,16 @@ func (n *Node) KnownMembers() []membership.Member {
 		return nil
 	}
 	_, leader := r.LeaderWithID()
-	s := n.machine.now()
-	known := make([]membership.Member, len(s.conf.members))
-	for i, m := range s.conf.members {
-		known[i] = membership.Member{ID: nodeOf(string(m.ID)), Member: string(m.ID), Client: s.peers[string(m.ID)].GetClient(), Voter: m.Suffrage == raft.Voter, Leader: m.ID == leader}
+	s := n.machine.Now()
+	known := make([]membership.Member, len(s.Conf.Members))
+	for i, m := range s.Conf.Members {
+		known[i] = membership.Member{ID: nodeOf(string(m.ID)), Member: string(m.ID), Client: s.Peers[string(m.ID)].GetClient(), Voter: m.Suffrage == raft.Voter, Leader: m.ID == leader}
 	}
 	return known
 }
 
 // Applied returns the index of the newest log entry that this peer has applied.
-func (n *Node) Applied() uint64 { return n.machine.applied.get() }
+func (n *Node) Applied() uint64 { return n.machine.Applied.Get() }
 
 // WasMember reports whether this peer was a member already when [Open] was called. If so, its state can be outdated
 // until it has caught up with the other members.

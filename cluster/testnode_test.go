@@ -1,12 +1,9 @@
 package cluster
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"slices"
 	"sync"
@@ -15,6 +12,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
+
+	"namesrv/internal/testmachine"
 )
 
 func TestMain(m *testing.M) {
@@ -23,82 +22,6 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"),
 		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*Raft).leadershipTransfer"),
 		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*Raft).leaderLoop.func2"))
-}
-
-// listMachine is a state machine whose state is the list of its commands.
-type listMachine struct {
-	knows uint32 // newest feature level that the machine supports; 0 = the first
-
-	mu       sync.Mutex
-	commands []string
-	hashTime time.Duration // how long a checksum takes
-}
-
-func (l *listMachine) Knows() uint32 { return max(l.knows, firstLevel) }
-
-// Needs reads the feature level from commands such as "level 3: text".
-func (l *listMachine) Needs(c []byte) uint32 {
-	needs := uint32(firstLevel)
-	_, _ = fmt.Sscanf(string(c), "level %d:", &needs)
-	return needs
-}
-
-func (l *listMachine) Decode(c []byte) (any, error) {
-	if bytes.HasPrefix(c, []byte("unknown")) {
-		return nil, errors.New("unknown command")
-	}
-	return string(c), nil
-}
-
-func (l *listMachine) Apply(_ uint64, _ time.Time, c any) []byte {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.commands = append(l.commands, c.(string))
-	return []byte("done " + c.(string))
-}
-
-func (l *listMachine) Snapshot() func(io.Writer) error {
-	all := l.all()
-	return func(w io.Writer) error {
-		for _, c := range all {
-			if _, err := fmt.Fprintln(w, c); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-}
-
-// Checksum uses the feature level as its version, so that tests can run members with different versions.
-func (l *listMachine) Checksum() (uint32, func() ([]byte, error)) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	all, took := l.commands, l.hashTime // Apply only appends, so these elements stay as they are
-	return l.Knows(), func() ([]byte, error) {
-		time.Sleep(took)
-		sum := sha256.Sum256(fmt.Appendf(nil, "%q", all))
-		return sum[:], nil
-	}
-}
-
-func (l *listMachine) Restore(r io.Reader) error {
-	raw, err := io.ReadAll(r)
-	if err != nil {
-		return err
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.commands = nil
-	for _, c := range bytes.Split(bytes.TrimSpace(raw), []byte("\n")) {
-		l.commands = append(l.commands, string(c))
-	}
-	return nil
-}
-
-func (l *listMachine) all() []string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return slices.Clone(l.commands)
 }
 
 // renewer is a Renewer for tests. It can refuse to extend the deadlines of chosen clients.
@@ -122,7 +45,7 @@ func (r *renewer) Renew(keys []string) (refused []string) {
 
 type testNode struct {
 	*Node
-	machine *listMachine
+	machine *testmachine.List
 	renewer *renewer
 	fatal   chan error
 	cfg     Config
@@ -138,7 +61,7 @@ func listen(t *testing.T) net.Listener {
 }
 
 func testConfig(t *testing.T, id string, l net.Listener) (Config, *testNode) {
-	tn := &testNode{machine: new(listMachine), renewer: new(renewer), fatal: make(chan error, 1)}
+	tn := &testNode{machine: new(testmachine.List), renewer: new(renewer), fatal: make(chan error, 1)}
 	level := hclog.Off
 	if testing.Verbose() {
 		level = hclog.Info

@@ -12,9 +12,9 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/encoding/protodelim"
 
-	"namesrv/cluster"
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
+	"namesrv/cluster/repair"
 	"namesrv/fsm"
 )
 
@@ -48,43 +48,43 @@ func Prepare(path string, log hclog.Logger) (err error) {
 	return nil
 }
 
-// Survey is like [cluster.SurveyDir], for a directory of any format.
-func Survey(cfg cluster.RecoverConfig) (cluster.Survey, error) {
+// Survey is like [repair.SurveyDir], for a directory of any format.
+func Survey(cfg repair.Config) (repair.Survey, error) {
 	d, err := open(cfg.DataDir, cfg.Logger)
 	if err != nil {
-		return cluster.Survey{}, err
+		return repair.Survey{}, err
 	}
 	if d == nil {
-		return cluster.SurveyDir(cfg)
+		return repair.SurveyDir(cfg)
 	}
 	id := d.Identity()
-	s := cluster.Survey{
+	s := repair.Survey{
 		DataDir: cfg.DataDir, Format: 1, NodeID: id.NodeID, MemberID: id.MemberID, Cluster: id.UUID, Removed: id.Removed,
-		LastTerm: d.found.LastTerm, LastIndex: d.found.LastIndex, Entries: []cluster.Entry{},
+		LastTerm: d.found.LastTerm, LastIndex: d.found.LastIndex, Entries: []repair.Entry{},
 	}
 	for _, member := range d.found.Members.Servers {
 		s.Members = append(s.Members, string(member.ID))
 	}
 	slices.Sort(s.Members)
 	for _, index := range cfg.Skip {
-		s.Entries = append(s.Entries, cluster.Entry{Index: index, What: "entry of format 1", Skip: true})
+		s.Entries = append(s.Entries, repair.Entry{Index: index, What: "entry of format 1", Skip: true})
 	}
 	return s, d.Close()
 }
 
-// Recover is like [cluster.Recover], for a directory of any format.
-func Recover(cfg cluster.RecoverConfig) (found cluster.Survey, err error) {
+// Recover is like [repair.Recover], for a directory of any format.
+func Recover(cfg repair.Config) (found repair.Survey, err error) {
 	d, err := open(cfg.DataDir, cfg.Logger)
 	if err != nil {
 		return found, err
 	}
 	if d == nil {
-		return cluster.Recover(cfg)
+		return repair.Recover(cfg)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
 	err = d.convert(cfg.Skip, func(converted string) (err error) {
 		cfg.DataDir = converted
-		found, err = cluster.Recover(cfg)
+		found, err = repair.Recover(cfg)
 		return err
 	})
 	found.DataDir, found.Format = d.path, 1

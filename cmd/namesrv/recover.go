@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
 
-	"namesrv/cluster"
 	"namesrv/cluster/disk"
+	"namesrv/cluster/repair"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/format1"
 	"namesrv/fsm"
@@ -71,7 +71,7 @@ func recoverGroup(c *cli.Context) error {
 	if c.Bool(flagYes) {
 		run = format1.Recover
 	}
-	found, err := run(cluster.RecoverConfig{DataDir: dir, Advertise: advertise, Skip: skip, Machine: nameserver.NewTables(), Describe: fsm.Describe,
+	found, err := run(repair.Config{DataDir: dir, Advertise: advertise, Skip: skip, Machine: nameserver.NewTables(), Describe: fsm.Describe,
 		Logger: visible.NewLogger(hclog.LoggerOptions{Output: c.App.ErrWriter, Level: hclog.Error})})
 	if err != nil {
 		return explainRecover(err)
@@ -83,10 +83,13 @@ func explainRecover(err error) error {
 	if errors.Is(err, disk.ErrInUse) {
 		return fmt.Errorf("%w: stop the peer first; nothing was changed", err)
 	}
+	if errors.Is(err, repair.ErrNoAddress) {
+		return fmt.Errorf("%w; give the HOST:PORT of its --peer-advertise", err)
+	}
 	return advice.Add(err)
 }
 
-func surveyTable(w io.Writer, s cluster.Survey) {
+func surveyTable(w io.Writer, s repair.Survey) {
 	rows := [][]string{
 		{"data directory", s.DataDir},
 		{"id", s.NodeID},
@@ -116,7 +119,7 @@ func surveyTable(w io.Writer, s cluster.Survey) {
 		"before, and run on %s:\n  namesrv cluster join ID PEER_ADDR\n", kit.Cell(s.NodeID), kit.Cell(s.NodeID))
 }
 
-func entryRows(entries []cluster.Entry) (rows [][]string) {
+func entryRows(entries []repair.Entry) (rows [][]string) {
 	for _, e := range entries {
 		rows = append(rows, []string{"log entry " + kit.Number(e.Index), fmt.Sprintf("%s, %d bytes, term %d", e.What, e.Bytes, e.Term)})
 		if e.Problem != "" {
@@ -130,7 +133,7 @@ func entryRows(entries []cluster.Entry) (rows [][]string) {
 }
 
 // skipFlags returns the --skip flags with which "namesrv recover" removes the given log entries.
-func skipFlags(entries []cluster.Entry) string {
+func skipFlags(entries []repair.Entry) string {
 	var flags strings.Builder
 	for _, e := range entries {
 		fmt.Fprintf(&flags, " --%s %d", flagSkip, e.Index)

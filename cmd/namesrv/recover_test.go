@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/cluster"
+	"namesrv/cluster/repair"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/fsm"
 	"namesrv/nameserver"
@@ -60,7 +61,7 @@ func TestRecoverCommand(t *testing.T) {
 	if survey.code != kit.ExitDone || !strings.Contains(survey.stdout, "last term") || !strings.Contains(survey.stdout, "namesrv recover --data-dir "+dir+" --yes") {
 		t.Errorf("without --yes: %+v", survey)
 	}
-	var done cluster.Survey
+	var done repair.Survey
 	got := runProgram(t, "recover", "--data-dir", dir, "--yes", "-o", "json")
 	if err := json.Unmarshal([]byte(got.stdout), &done); err != nil || got.code != kit.ExitDone || done.Cluster != old || done.NewCluster == "" || done.NewCluster == old {
 		t.Fatalf("%+v, %v", got, err)

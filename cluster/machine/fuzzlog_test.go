@@ -1,4 +1,4 @@
-package cluster
+package machine
 
 import (
 	"bytes"
@@ -38,11 +38,11 @@ func (r realTables) Checksum() (uint32, func() ([]byte, error)) {
 }
 
 // newReplica returns the state machine of a peer, without Raft and without a disk.
-func newReplica() *machine {
-	return newMachine(realTables{fsm.New()}, "n1-1", 0, func(error) {})
+func newReplica() *Machine {
+	return New(realTables{fsm.New()}, "n1-1", 0, func(error) {})
 }
 
-func imageOf(t *testing.T, m *machine) []byte {
+func imageOf(t *testing.T, m *Machine) []byte {
 	t.Helper()
 	taken, err := m.Snapshot()
 	if err != nil {
@@ -60,7 +60,7 @@ func imageOf(t *testing.T, m *machine) []byte {
 
 // simulateRestart simulates the restart of a peer. It returns a new state machine, which has restored a snapshot of the
 // old one.
-func simulateRestart(t *testing.T, from *machine) *machine {
+func simulateRestart(t *testing.T, from *Machine) *Machine {
 	t.Helper()
 	m, image := newReplica(), imageOf(t, from)
 	if err := m.Restore(io.NopCloser(bytes.NewReader(image))); err != nil {
@@ -101,22 +101,22 @@ func FuzzLog(f *testing.F) {
 				follower = simulateRestart(t, leader)
 				continue
 			}
-			envelope, err := decodeEnvelope(raw)
+			envelope, err := DecodeEnvelope(raw)
 			if err == nil {
-				err = leader.check(entry{raw: raw, envelope: envelope})
+				err = leader.Check(Entry{Raw: raw, Envelope: envelope})
 			}
 			if err != nil {
 				continue // the leader has refused the entry
 			}
-			here := leader.Apply(&raft.Log{Index: index, Term: 1, Data: raw}).(applyResult)
-			there := follower.Apply(&raft.Log{Index: index, Term: 1, Data: slices.Clone(raw)}).(applyResult)
-			for _, m := range []*machine{leader, follower} {
-				if err := m.isBroken(); err != nil {
+			here := leader.Apply(&raft.Log{Index: index, Term: 1, Data: raw}).(Result)
+			there := follower.Apply(&raft.Log{Index: index, Term: 1, Data: slices.Clone(raw)}).(Result)
+			for _, m := range []*Machine{leader, follower} {
+				if err := m.Broken(); err != nil {
 					t.Fatalf("accepted, but not applied: %v", err)
 				}
 			}
-			if !bytes.Equal(here.result, there.result) || here.err != there.err {
-				t.Fatalf("entry %d: the leader answers %q, %v, a follower %q, %v", index, here.result, here.err, there.result, there.err)
+			if !bytes.Equal(here.Value, there.Value) || here.Err != there.Err {
+				t.Fatalf("entry %d: the leader answers %q, %v, a follower %q, %v", index, here.Value, here.Err, there.Value, there.Err)
 			}
 		}
 		if !bytes.Equal(imageOf(t, simulateRestart(t, leader)), imageOf(t, follower)) {
@@ -162,14 +162,14 @@ func seeds(f *testing.F) [][]byte {
 // logOf returns an input for FuzzLog that proposes these commands. A nil command restarts the follower.
 func logOf(f *testing.F, commands [][]byte) (input []byte) {
 	for _, c := range commands {
-		var e entry
+		var e Entry
 		if c != nil {
 			var err error
-			if e, err = newEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: c}); err != nil {
+			if e, err = NewEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: c}); err != nil {
 				f.Fatal(err)
 			}
 		}
-		input = append(binary.AppendUvarint(input, uint64(len(e.raw))), e.raw...)
+		input = append(binary.AppendUvarint(input, uint64(len(e.Raw))), e.Raw...)
 	}
 	return input
 }

@@ -1,27 +1,25 @@
-package cluster
+package machine
 
 import (
 	"context"
 	"sync"
 	"sync/atomic"
-
-	"github.com/hashicorp/raft"
 )
 
-// appliedIndex is the index of the newest log entry that the state machine has applied. Raft's own applied index also
+// AppliedIndex is the index of the newest log entry that the state machine has applied. Raft's own applied index also
 // counts entries that the state machine has not applied yet.
-type appliedIndex struct {
+type AppliedIndex struct {
 	index atomic.Uint64
 
 	mu      sync.Mutex // this mutex guards waiters, and is held while the applied index changes
 	waiters map[chan struct{}]uint64
 }
 
-func (a *appliedIndex) get() uint64 { return a.index.Load() }
+func (a *AppliedIndex) Get() uint64 { return a.index.Load() }
 
 // setApplied stores the log index of the newest applied entry, and wakes the callers that wait for this entry or an
 // earlier one.
-func (a *appliedIndex) setApplied(index uint64) {
+func (a *AppliedIndex) setApplied(index uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.index.Store(index)
@@ -33,10 +31,10 @@ func (a *appliedIndex) setApplied(index uint64) {
 	}
 }
 
-// wait returns nil as soon as the state machine has applied the log entry with the given index, and an error if ctx
+// Wait returns nil as soon as the state machine has applied the log entry with the given index, and an error if ctx
 // ends before that.
-func (a *appliedIndex) wait(ctx context.Context, index uint64) error {
-	if a.get() >= index {
+func (a *AppliedIndex) Wait(ctx context.Context, index uint64) error {
+	if a.Get() >= index {
 		return nil
 	}
 	ch := make(chan struct{})
@@ -60,6 +58,3 @@ func (a *appliedIndex) wait(ctx context.Context, index uint64) error {
 		return ctx.Err()
 	}
 }
-
-// hasBacklog reports whether Raft holds committed log entries that wait for the state machine. r is nil while Raft starts.
-func hasBacklog(r *raft.Raft) bool { return r != nil && r.Stats()["fsm_pending"] != "0" }

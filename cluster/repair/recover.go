@@ -1,4 +1,4 @@
-package cluster
+package repair
 
 import (
 	"errors"
@@ -8,16 +8,20 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
+	"namesrv/cluster/machine"
+	"namesrv/internal/hostport"
 )
 
-// RecoverConfig describes how [Recover] makes a new cluster from the data of one member. All fields except
+// ErrNoAddress is returned by [Recover] if neither the log nor Config.Advertise has an address that other peers can use.
+var ErrNoAddress = errors.New("the log does not contain the address of this peer")
+
+// Config describes how [Recover] makes a new cluster from the data of one member. All fields except
 // Advertise and Skip are required.
-type RecoverConfig struct {
+type Config struct {
 	DataDir   string
 	Advertise string // HOST:PORT of this peer from now on; "" = the address in the log
-	Machine   StateMachine
+	Machine   machine.StateMachine
 	Describe  func(command []byte) string // returns a text for a [Survey] that describes a command of Machine
 	Skip      []uint64                    // indexes of log entries that the recovery does not apply
 	Logger    hclog.Logger
@@ -26,7 +30,7 @@ type RecoverConfig struct {
 // Recover forms a new cluster from the data directory of a stopped member, which becomes the only member. It returns a
 // description of the old data. Members of the old cluster cannot connect to the new one. If Recover is interrupted, it
 // can be repeated.
-func Recover(cfg RecoverConfig) (found Survey, err error) {
+func Recover(cfg Config) (found Survey, err error) {
 	dir, store, err := disk.OpenExisting(cfg.DataDir, cfg.Logger)
 	if err != nil {
 		return Survey{}, err
@@ -38,10 +42,14 @@ func Recover(cfg RecoverConfig) (found Survey, err error) {
 	if cfg.Advertise == "" {
 		cfg.Advertise = found.Advertise
 	}
-	if err := checkAddress(cfg.Advertise); err != nil {
-		return found, fmt.Errorf("the log does not contain the address of this peer: %w", err)
+	address, err := hostport.Parse(cfg.Advertise)
+	if err == nil {
+		err = address.CheckReachable()
 	}
-	found.NewCluster = newUUID()
+	if err != nil {
+		return found, fmt.Errorf("%w: peer address: %v", ErrNoAddress, err)
+	}
+	found.NewCluster = disk.NewUUID()
 	if err := rewrite(cfg, store, found); err != nil {
 		return found, err
 	}
@@ -53,14 +61,19 @@ func Recover(cfg RecoverConfig) (found Survey, err error) {
 }
 
 // rewrite replaces the log and the snapshots with a single snapshot. Its Raft configuration contains only this peer.
-func rewrite(cfg RecoverConfig, store *disk.Store, found Survey) error {
+func rewrite(cfg Config, store *disk.Store, found Survey) error {
 	conf := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(found.MemberID), Address: raft.ServerAddress(cfg.Advertise)}}}
-	m := newMachine(cfg.Machine, found.MemberID, 0, func(error) {})
-	r := &recovery{machine: m, conf: conf, uuid: found.NewCluster, index: found.LastIndex, skip: cfg.Skip}
+	m := machine.New(cfg.Machine, found.MemberID, 0, func(error) {})
+	r := &recovery{Machine: m, conf: conf, uuid: found.NewCluster, index: found.LastIndex, skip: cfg.Skip}
 	_, trans := raft.NewInmemTransport(raft.ServerAddress(cfg.Advertise))
 	defer trans.Close()
-	if err := raft.RecoverCluster(raftConfig(LAN, found.MemberID, cfg.Logger), r, store, store, store.Snapshots, trans, conf); err != nil {
-		if broken := m.isBroken(); broken != nil {
+	rc := raft.DefaultConfig()
+	rc.LocalID, rc.Logger = raft.ServerID(found.MemberID), hclog.NewNullLogger()
+	if cfg.Logger.IsDebug() {
+		rc.Logger = cfg.Logger.Named("raft")
+	}
+	if err := raft.RecoverCluster(rc, r, store, store, store.Snapshots, trans, conf); err != nil {
+		if broken := m.Broken(); broken != nil {
 			err = broken // the error of Raft only says that no snapshot can be used, but not why
 		}
 		return fmt.Errorf("recover: %w", err)
@@ -70,7 +83,7 @@ func rewrite(cfg RecoverConfig, store *disk.Store, found Survey) error {
 
 // recovery is the raft.FSM to which Raft applies the old log during [Recover].
 type recovery struct {
-	*machine
+	*machine.Machine
 	conf  raft.Configuration
 	uuid  string
 	index uint64 // index of the last entry in the old log
@@ -80,30 +93,20 @@ type recovery struct {
 // Apply implements raft.FSM. It does not apply the entries that the operator wants to skip.
 func (r *recovery) Apply(l *raft.Log) any {
 	if slices.Contains(r.skip, l.Index) {
-		r.applied.setApplied(l.Index)
-		return applyResult{}
+		r.Skip(l.Index)
+		return machine.Result{}
 	}
-	return r.machine.Apply(l)
+	return r.Machine.Apply(l)
 }
 
 // Snapshot implements raft.FSM. During a recovery, Raft calls it once, after the last log entry.
 func (r *recovery) Snapshot() (raft.FSMSnapshot, error) {
-	if err := r.isBroken(); err != nil {
+	if err := r.Broken(); err != nil {
 		return nil, err
 	}
-	if r.now().cluster == "" {
+	if r.Now().Cluster == "" {
 		return nil, errors.New("nothing to recover: the log does not even contain the first command of a cluster")
 	}
-	const index = 1 // log index at which Raft stores the configuration with this peer as the only member
-	r.changeState(func(s *state) {
-		s.cluster = r.uuid
-		peers := make(map[string]*clusterpb.Peer)
-		if self := s.peers[r.member]; self != nil {
-			peers[r.member] = self
-		}
-		s.peers = peers
-		s.conf = configuration{}.next(index, membersOf(r.conf), r.member)
-	})
-	r.applied.setApplied(r.index)
-	return r.machine.Snapshot()
+	r.Refound(r.uuid, r.conf, r.index)
+	return r.Machine.Snapshot()
 }

@@ -1,4 +1,4 @@
-package cluster
+package machine
 
 import (
 	"errors"
@@ -14,10 +14,6 @@ import (
 	"namesrv/cluster/clusterpb"
 )
 
-// ErrNewerSnapshot must be wrapped by [StateMachine].Restore if a newer binary has written the snapshot. The member
-// then stops. Otherwise, Raft would try to restore the same snapshot again and again.
-var ErrNewerSnapshot = errors.New("snapshot of a newer version")
-
 // maxStateSize limits the state of this package in a snapshot, in bytes.
 const maxStateSize = 16 << 20
 
@@ -30,12 +26,12 @@ type fsmSnapshot struct {
 }
 
 // storedState returns the state of this package as it is stored in snapshots.
-func storedState(s state, applied uint64) *clusterpb.State {
-	st := &clusterpb.State{Cluster: s.cluster, Applied: applied, Level: s.level}
-	for _, id := range slices.Sorted(maps.Keys(s.peers)) {
-		st.Peers = append(st.Peers, s.peers[id])
+func storedState(s State, applied uint64) *clusterpb.State {
+	st := &clusterpb.State{Cluster: s.Cluster, Applied: applied, Level: s.Level}
+	for _, id := range slices.Sorted(maps.Keys(s.Peers)) {
+		st.Peers = append(st.Peers, s.Peers[id])
 	}
-	s.conf.writeTo(st)
+	s.Conf.writeTo(st)
 	return st
 }
 

@@ -1,4 +1,4 @@
-package cluster
+package repair
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
+	"namesrv/cluster/machine"
 )
 
 // Survey describes the data directory of a stopped member. If a cluster has lost its majority, the directory with the
@@ -25,7 +26,7 @@ type Survey struct {
 	LastIndex  uint64   `json:"last_index"`
 	Members    []string `json:"members"`     // member IDs in the newest Raft configuration
 	NewCluster string   `json:"new_cluster"` // UUID of the new cluster that the recovery has formed; "" = no recovery was done
-	Entries    []Entry  `json:"entries"`     // log entries that cannot be applied, and those in RecoverConfig.Skip
+	Entries    []Entry  `json:"entries"`     // log entries that cannot be applied, and those in Config.Skip
 	Advertise  string   `json:"-"`           // HOST:PORT of this member in the newest Raft configuration; "" = it is no member
 }
 
@@ -36,7 +37,7 @@ type Entry struct {
 	Bytes   int    `json:"bytes"`
 	What    string `json:"what"`    // kind of the entry, or the description of a command for the state machine
 	Problem string `json:"problem"` // why this binary cannot apply the entry; "" if it can
-	Skip    bool   `json:"skip"`    // the index of this entry is in RecoverConfig.Skip
+	Skip    bool   `json:"skip"`    // the index of this entry is in Config.Skip
 }
 
 // replacedBySnapshot is the value of Entry.What for log entries that a snapshot has replaced.
@@ -44,7 +45,7 @@ const replacedBySnapshot = "part of the snapshot: it is not replayed"
 
 // SurveyDir reads a data directory and changes nothing. It returns [disk.ErrInUse] while a process uses
 // the directory.
-func SurveyDir(cfg RecoverConfig) (Survey, error) {
+func SurveyDir(cfg Config) (Survey, error) {
 	dir, store, err := disk.OpenExisting(cfg.DataDir, cfg.Logger)
 	if err != nil {
 		return Survey{}, err
@@ -53,7 +54,7 @@ func SurveyDir(cfg RecoverConfig) (Survey, error) {
 	return s, errors.Join(err, dir.Close())
 }
 
-func survey(cfg *RecoverConfig, id disk.Identity, store *disk.Store) (Survey, error) {
+func survey(cfg *Config, id disk.Identity, store *disk.Store) (Survey, error) {
 	s := Survey{DataDir: cfg.DataDir, Format: disk.Format, NodeID: id.NodeID, MemberID: id.MemberID, Cluster: id.UUID, Removed: id.Removed, Entries: []Entry{}}
 	found, err := store.Read(func(l *raft.Log) { s.addEntry(cfg, l) })
 	if err != nil {
@@ -63,16 +64,16 @@ func survey(cfg *RecoverConfig, id disk.Identity, store *disk.Store) (Survey, er
 	if s.LastIndex == 0 {
 		return s, errors.New("nothing to recover: the log is empty")
 	}
-	all := membersOf(found.Members)
-	s.Members = all.ids()
-	if self, isMember := all.find(s.MemberID); isMember {
+	all := machine.MembersOf(found.Members)
+	s.Members = all.IDs()
+	if self, isMember := all.Find(s.MemberID); isMember {
 		s.Advertise = string(self.Address)
 	}
 	return s, s.checkSkip(cfg.Skip)
 }
 
 // addEntry adds a log entry to the Survey if this binary cannot apply it, or if the recovery is to skip it.
-func (s *Survey) addEntry(cfg *RecoverConfig, l *raft.Log) {
+func (s *Survey) addEntry(cfg *Config, l *raft.Log) {
 	e := Entry{Index: l.Index, Term: l.Term, Bytes: len(l.Data), What: l.Type.String(), Skip: slices.Contains(cfg.Skip, l.Index)}
 	if l.Type == raft.LogCommand {
 		e.decode(cfg, l)
@@ -84,15 +85,15 @@ func (s *Survey) addEntry(cfg *RecoverConfig, l *raft.Log) {
 
 // decode sets the field What, which describes a log entry. If this binary cannot apply the entry, the method also sets
 // Problem.
-func (e *Entry) decode(cfg *RecoverConfig, l *raft.Log) {
-	envelope, err := decodeEnvelope(l.Data)
+func (e *Entry) decode(cfg *Config, l *raft.Log) {
+	envelope, err := machine.DecodeEnvelope(l.Data)
 	if err == nil {
 		e.What = envelope.Kind.String()
 		if envelope.Kind == clusterpb.Envelope_KIND_APP {
 			e.What = cfg.Describe(envelope.Payload)
 		}
 		if envelope.Term == 0 || envelope.Term == l.Term { // an entry that was only valid in an earlier Raft term has no effect, so it is not decoded
-			_, err = newMachine(cfg.Machine, "", 0, nil).decode(envelope)
+			err = machine.New(cfg.Machine, "", 0, nil).Validate(envelope)
 		}
 	}
 	if err != nil {

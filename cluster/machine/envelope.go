@@ -1,4 +1,4 @@
-package cluster
+package machine
 
 import (
 	"errors"
@@ -14,41 +14,44 @@ import (
 // of a newer version.
 const envelopeVersion = 1
 
+// MaxCommand is the maximum size of a command in the log, in bytes.
+const MaxCommand = 4 << 20
+
 // errUnknownEntry is returned for a log entry that only newer binaries can apply. A peer must not skip such an entry.
 // Otherwise, its replicated data would differ for ever from that of the peers that apply the entry.
 var errUnknownEntry = errors.New("entry of a newer version: install a newer namesrv")
 
-// entry is a log entry, in its encoded and its decoded form.
-type entry struct {
-	raw      []byte
-	envelope *clusterpb.Envelope
+// Entry is a log entry, in its encoded and its decoded form.
+type Entry struct {
+	Raw      []byte
+	Envelope *clusterpb.Envelope
 }
 
-func newEntry(e *clusterpb.Envelope) (entry, error) {
+func NewEntry(e *clusterpb.Envelope) (Entry, error) {
 	e.Version = envelopeVersion
 	raw, err := proto.Marshal(e)
 	if err != nil {
-		return entry{}, fmt.Errorf("encode log entry: %w", err)
+		return Entry{}, fmt.Errorf("encode log entry: %w", err)
 	}
 	if len(raw) > MaxCommand {
-		return entry{}, fmt.Errorf("%w: %d bytes of at most %d", ErrTooLarge, len(raw), MaxCommand)
+		return Entry{}, fmt.Errorf("%w: %d bytes of at most %d", ErrTooLarge, len(raw), MaxCommand)
 	}
-	return entry{raw: raw, envelope: e}, nil
+	return Entry{Raw: raw, Envelope: e}, nil
 }
 
-// maxTermField is the maximum number of bytes by which an encoded log entry grows when a Raft term is added to it.
-const maxTermField = 16
+// MaxTermField is the maximum number of bytes by which an encoded log entry grows when a Raft term is added to it.
+const MaxTermField = 16
 
-// inTerm adds a Raft term to the encoded log entry. The entry has no effect if it is logged in another term.
-func (e entry) inTerm(term uint64) ([]byte, error) {
+// InTerm adds a Raft term to the encoded log entry. The entry has no effect if it is logged in another term.
+func (e Entry) InTerm(term uint64) ([]byte, error) {
 	field, err := proto.Marshal(&clusterpb.Envelope{Term: term})
 	if err != nil {
 		return nil, fmt.Errorf("encode log entry: %w", err)
 	}
-	return slices.Concat(e.raw, field), nil // append the encoded field, because protobuf merges concatenated messages when it decodes them
+	return slices.Concat(e.Raw, field), nil // append the encoded field, because protobuf merges concatenated messages when it decodes them
 }
 
-func decodeEnvelope(raw []byte) (*clusterpb.Envelope, error) {
+func DecodeEnvelope(raw []byte) (*clusterpb.Envelope, error) {
 	e := new(clusterpb.Envelope)
 	if err := proto.Unmarshal(raw, e); err != nil {
 		return nil, fmt.Errorf("decode log entry: %w", err)
