@@ -63,6 +63,10 @@ var rules = []rule{
 		why:     "it is the wire as a library and knows no word of a name server; its dependencies stay few and small",
 	},
 	{
+		dir: "fsm/table", forbidden: impure, noGo: true,
+		why: "it holds sorted collections of any values, and knows no topic or broker",
+	},
+	{
 		dir: "fsm", rooms: []string{"remoting/protocol"}, forbidden: impure, noGo: true,
 		modules: []string{"google.golang.org/protobuf"},
 		why:     "it must compute the same tables from the same log on every peer: no clock, no chance, no I/O, no goroutine",

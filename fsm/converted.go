@@ -14,24 +14,24 @@ const convertedVersion = 2
 // keepsConverted reports whether the queue settings of the group were converted from format 1, and must stay in effect.
 // The argument says whether the registration has a new DataVersion. In that case, they count as converted no longer.
 func (g *registering) keepsConverted(isNew bool) bool {
-	of, _ := g.d.index.get(g.after.Name)
+	of, _ := g.d.index.Get(g.after.Name)
 	if of.host != UnknownHost {
 		return false
 	}
 	if isNew {
 		of.host = ""
-		g.d.index.put(g.after.Name, of)
+		g.d.index.Put(g.after.Name, of)
 	}
 	return !isNew
 }
 
 // hasConverted reports whether the tables contain UnknownHost.
 func (s *State) hasConverted() bool {
-	for _, of := range s.index.pairs() {
+	for _, of := range s.index.Pairs() {
 		if of.host == UnknownHost {
 			return true
 		}
 	}
-	_, found := s.hosts.get(UnknownHost)
+	_, found := s.hosts.Get(UnknownHost)
 	return found
 }

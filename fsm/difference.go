@@ -3,7 +3,7 @@ package fsm
 import (
 	"iter"
 
-	"namesrv/fsm/btree"
+	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
 
@@ -20,7 +20,7 @@ func (s *State) Difference(r *Registration, applied uint64) *Registration {
 	}
 	changes := *r
 	changes.Compared, changes.Topics = applied, nil
-	for t := range declaredTopics(r.Broker, r.Topics, s.topics.cursor()) {
+	for t := range declaredTopics(r.Broker, r.Topics, s.topics.Cursor()) {
 		if want := settingsOf(t.config); t.entry == nil || t.entry.Declared != want || t.entry.Settings != want {
 			changes.Topics = append(changes.Topics, *t.config)
 		}
@@ -34,7 +34,7 @@ func (s *State) NeedsAllTopics(r *Registration) bool {
 	if known == nil || !r.HasTable || s.options.DeleteTopicWithBrokerRegistration || r.topicCount() > s.options.MaxTopicsPerRegistration {
 		return true
 	}
-	_, hasLost := s.lost.get(r.Broker)
+	_, hasLost := s.lost.Get(r.Broker)
 	mayHaveLostTopics := hasLost || r.DataVersion.Counter < known.DataVersion.Counter
 	changesRole := known.ID != r.ID || s.Broker(r.Broker).Acting != (r.Acting == ActingTrue)
 	return mayHaveLostTopics || changesRole || s.undoesOtherHost(r, known)
@@ -50,14 +50,14 @@ type declaredTopic struct {
 
 // declaredTopics looks up each topic of a registration in the topic table. The topics must be sorted by name. If the
 // registration contains a topic twice, only the last one counts.
-func declaredTopics(broker string, topics []protocol.TopicConfig, table *btree.Cursor[*Topic]) iter.Seq[declaredTopic] {
+func declaredTopics(broker string, topics []protocol.TopicConfig, stored *table.Cursor[*Topic]) iter.Seq[declaredTopic] {
 	return func(yield func(declaredTopic) bool) {
 		var last declaredTopic
 		for i := range topics {
 			if i+1 < len(topics) && topics[i+1].Name == topics[i].Name {
 				continue
 			}
-			stored, _ := table.Get(topics[i].Name)
+			stored, _ := stored.Get(topics[i].Name)
 			if !sharesQueues(stored, last.stored) { // in the same list of queues, the broker has the same entry
 				last.entry, last.at = stored.entryOf(broker, last.at)
 			}
@@ -72,6 +72,6 @@ func declaredTopics(broker string, topics []protocol.TopicConfig, table *btree.C
 // isComparedWithThis reports whether the broker group and its topics are unchanged since [State.Difference] shortened
 // the registration, and deleteTopicWithBrokerRegistration is off, because that option needs the complete topic table.
 func (g *registering) isComparedWithThis() bool {
-	of, _ := g.s.index.get(g.r.Broker)
+	of, _ := g.s.index.Get(g.r.Broker)
 	return g.known != nil && g.known.Registered <= g.r.Compared && of.changed <= g.r.Compared && !g.s.options.DeleteTopicWithBrokerRegistration
 }

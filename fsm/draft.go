@@ -4,36 +4,37 @@ import (
 	"slices"
 
 	"namesrv/fsm/elections"
+	"namesrv/fsm/table"
 )
 
 // draft collects the changes that one command makes to a state.
 type draft struct {
 	base     *State
 	next     State // state after the command; the method commit puts the changed tables into it
-	topics   edit[*Topic]
-	brokers  edit[*BrokerGroup]
-	lives    edit[*Live]
-	kv       edit[*Namespace]
-	index    edit[brokerIndex]
-	lost     edit[lostTopics]
-	replicas edit[*elections.Set]
-	moved    map[string][]nameChange // names of the topics that each broker gains or loses; commit updates the field index with them
-	hosts    map[string][]nameChange // keys of the registrations that each host gains or loses; commit updates State.hosts with them
+	topics   table.Edit[*Topic]
+	brokers  table.Edit[*BrokerGroup]
+	lives    table.Edit[*Live]
+	kv       table.Edit[*Namespace]
+	index    table.Edit[brokerIndex]
+	lost     table.Edit[lostTopics]
+	replicas table.Edit[*elections.Set]
+	moved    map[string][]table.NameChange // names of the topics that each broker gains or loses; commit updates the field index with them
+	hosts    map[string][]table.NameChange // keys of the registrations that each host gains or loses; commit updates State.hosts with them
 }
 
 func (s *State) edit() *draft {
 	return &draft{
 		base:     s,
 		next:     *s,
-		topics:   edit[*Topic]{base: s.topics},
-		brokers:  edit[*BrokerGroup]{base: s.brokers},
-		lives:    edit[*Live]{base: s.lives},
-		kv:       edit[*Namespace]{base: s.kv},
-		index:    edit[brokerIndex]{base: s.index},
-		lost:     edit[lostTopics]{base: s.lost},
-		replicas: edit[*elections.Set]{base: s.replicas},
-		moved:    make(map[string][]nameChange),
-		hosts:    make(map[string][]nameChange),
+		topics:   s.topics.Edit(),
+		brokers:  s.brokers.Edit(),
+		lives:    s.lives.Edit(),
+		kv:       s.kv.Edit(),
+		index:    s.index.Edit(),
+		lost:     s.lost.Edit(),
+		replicas: s.replicas.Edit(),
+		moved:    make(map[string][]table.NameChange),
+		hosts:    make(map[string][]table.NameChange),
 	}
 }
 
@@ -45,57 +46,57 @@ func (d *draft) commit() *State {
 	}
 	next := d.next
 	for broker, changes := range d.moved {
-		of, _ := d.index.get(broker)
-		last, _ := d.index.get(next.moved)
-		of.topics, of.version, of.changed = of.topics.with(changes), newVersion(), max(of.changed, d.base.applying)
-		if of.topics.share(last.topics); len(of.topics) > 0 {
+		of, _ := d.index.Get(broker)
+		last, _ := d.index.Get(next.moved)
+		of.topics, of.version, of.changed = of.topics.With(changes), table.NewVersion(), max(of.changed, d.base.applying)
+		if of.topics.Share(last.topics); len(of.topics) > 0 {
 			next.moved = broker
 		}
 		if len(of.undeclared)+len(of.foreign) > 0 {
-			removed := slices.DeleteFunc(changes, func(c nameChange) bool { return c.add })
-			of.undeclared, of.foreign = of.undeclared.with(removed), of.foreign.with(removed)
+			removed := slices.DeleteFunc(changes, func(c table.NameChange) bool { return c.Add })
+			of.undeclared, of.foreign = of.undeclared.With(removed), of.foreign.With(removed)
 		}
-		d.index.put(broker, of)
+		d.index.Put(broker, of)
 	}
-	hosts := edit[nameSet]{base: next.hosts}
+	hosts := next.hosts.Edit()
 	for host, changes := range d.hosts {
-		keys, _ := hosts.get(host)
-		if keys = keys.with(changes); len(keys) > 0 {
-			hosts.put(host, keys)
+		keys, _ := hosts.Get(host)
+		if keys = keys.With(changes); len(keys) > 0 {
+			hosts.Put(host, keys)
 		} else {
-			hosts.delete(host)
+			hosts.Delete(host)
 		}
 	}
-	next.hosts = hosts.commit()
-	next.topics = d.topics.commit()
-	next.brokers = d.brokers.commit()
-	next.lives = d.lives.commit()
-	next.kv = d.kv.commit()
-	next.index = d.index.commit()
-	next.lost = d.lost.commit()
-	next.replicas = d.replicas.commit()
+	next.hosts = hosts.Commit()
+	next.topics = d.topics.Commit()
+	next.brokers = d.brokers.Commit()
+	next.lives = d.lives.Commit()
+	next.kv = d.kv.Commit()
+	next.index = d.index.Commit()
+	next.lost = d.lost.Commit()
+	next.replicas = d.replicas.Commit()
 	next.applying, next.changes = 0, nil
 	return &next
 }
 
 func (d *draft) dirty() bool {
-	return d.topics.dirty() || d.brokers.dirty() || d.lives.dirty() || d.kv.dirty() || d.lost.dirty() || d.replicas.dirty() ||
+	return d.topics.Dirty() || d.brokers.Dirty() || d.lives.Dirty() || d.kv.Dirty() || d.lost.Dirty() || d.replicas.Dirty() ||
 		d.next.options != d.base.options || d.next.initialized != d.base.initialized || d.next.restored != d.base.restored ||
 		d.next.firstEpoch != d.base.firstEpoch || d.next.policy != d.base.policy
 }
 
 // putGroup stores a new version of a broker group.
 func (d *draft) putGroup(g *BrokerGroup) {
-	d.brokers.put(g.Name, g)
-	of, _ := d.index.get(g.Name)
+	d.brokers.Put(g.Name, g)
+	of, _ := d.index.Get(g.Name)
 	of.changed = max(of.changed, d.base.applying)
-	d.index.put(g.Name, of)
+	d.index.Put(g.Name, of)
 }
 
 // topic returns a topic, including the changes that the present command has made so far. If there is no topic with that
 // name, it returns an empty one.
 func (d *draft) topic(name string) *Topic {
-	if t, ok := d.topics.get(name); ok {
+	if t, ok := d.topics.Get(name); ok {
 		return t
 	}
 	return &Topic{Name: name}
@@ -117,12 +118,12 @@ func (d *draft) store(old, next *Topic) {
 	}
 	d.count(old, -1)
 	if len(next.Queues) > 0 || len(next.Mappings) > 0 {
-		d.topics.put(next.Name, next)
+		d.topics.Put(next.Name, next)
 		d.count(next, +1)
 		return
 	}
 	if len(old.Queues) > 0 || len(old.Mappings) > 0 {
-		d.topics.delete(next.Name)
+		d.topics.Delete(next.Name)
 	}
 }
 
@@ -169,7 +170,7 @@ func (d *draft) moveMappings(old, next *Topic) {
 
 func (d *draft) moveOne(broker string, old, next *Topic) {
 	if is := next.names(broker); is != old.names(broker) {
-		d.moved[broker] = append(d.moved[broker], nameChange{name: next.Name, add: is})
+		d.moved[broker] = append(d.moved[broker], table.NameChange{Name: next.Name, Add: is})
 	}
 }
 
@@ -193,22 +194,22 @@ func (d *draft) putLive(old, next *Live) {
 		before = old.Filters
 	}
 	if !slices.Equal(before, next.Filters) {
-		d.next.filters = newVersion()
+		d.next.filters = table.NewVersion()
 	}
 	key := next.key()
 	if old == nil || old.Host != next.Host {
 		if old != nil {
-			d.hosts[old.Host] = append(d.hosts[old.Host], nameChange{name: key})
+			d.hosts[old.Host] = append(d.hosts[old.Host], table.NameChange{Name: key})
 		}
-		d.hosts[next.Host] = append(d.hosts[next.Host], nameChange{name: key, add: true})
+		d.hosts[next.Host] = append(d.hosts[next.Host], table.NameChange{Name: key, Add: true})
 	}
-	d.lives.put(key, next)
+	d.lives.Put(key, next)
 }
 
 func (d *draft) dropLive(l *Live) {
 	if len(l.Filters) > 0 {
-		d.next.filters = newVersion()
+		d.next.filters = table.NewVersion()
 	}
-	d.hosts[l.Host] = append(d.hosts[l.Host], nameChange{name: l.key()})
-	d.lives.delete(l.key())
+	d.hosts[l.Host] = append(d.hosts[l.Host], table.NameChange{Name: l.key()})
+	d.lives.Delete(l.key())
 }

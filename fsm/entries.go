@@ -4,6 +4,7 @@ import (
 	"weak"
 
 	"namesrv/fsm/elections"
+	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
 
@@ -15,19 +16,19 @@ const maxShared = 64
 // brokerIndex describes the topics of one broker name, so that commands find these topics without a search in the whole
 // topic table. The first three fields are derived from the topics, and snapshots do not contain them.
 type brokerIndex struct {
-	topics  nameSet       // names of the topics with a queue entry or a static mapping of the broker
+	topics  table.NameSet // names of the topics with a queue entry or a static mapping of the broker
 	shared  []*QueueEntry // queue entries that topics share, at most maxShared
 	version Version       // changes when a queue entry of the broker or another field of brokerIndex changes
 	changed uint64        // log index of the last command that changed the broker group or its queue entries
 
 	// undeclared and requests are used only if the option deleteTopicWithBrokerRegistration is on. With them,
 	// registering.dropDeleted finds out which topics the broker has deleted.
-	undeclared nameSet  // topics that no registration with the newest DataVersion contains
-	requests   []uint64 // hashes of the registrations that were received since undeclared last changed; nil if deleteTopicWithBrokerRegistration was off
+	undeclared table.NameSet // topics that no registration with the newest DataVersion contains
+	requests   []uint64      // hashes of the registrations that were received since undeclared last changed; nil if deleteTopicWithBrokerRegistration was off
 
 	// Only the rules in level1.go set foreign and host, except that host is UnknownHost for converted topics.
-	foreign nameSet // topics that the broker itself has never registered, but a client on another host has
-	host    string  // host that has registered the topics of the broker
+	foreign table.NameSet // topics that the broker itself has never registered, but a client on another host has
+	host    string        // host that has registered the topics of the broker
 }
 
 // entrySource returns queue entries for the topics of one broker name. Topics with equal settings share one queue
@@ -54,7 +55,7 @@ func (es *entrySource) get(declared, settings QueueSettings) *QueueEntry {
 	}
 	if es.known == nil {
 		es.known = make(map[QueueEntry]*QueueEntry)
-		before, _ := es.d.index.get(es.broker)
+		before, _ := es.d.index.Get(es.broker)
 		for _, e := range before.shared {
 			es.known[*e] = e
 		}
@@ -77,12 +78,12 @@ func (es *entrySource) keep() {
 	if es.last == nil {
 		return
 	}
-	next, _ := es.d.index.get(es.broker)
-	next.version, next.changed = newVersion(), max(next.changed, es.d.base.applying)
+	next, _ := es.d.index.Get(es.broker)
+	next.version, next.changed = table.NewVersion(), max(next.changed, es.d.base.applying)
 	if fresh := min(maxShared-len(next.shared), len(es.fresh)); fresh > 0 {
 		next.shared = append(next.shared[:len(next.shared):len(next.shared)], es.fresh[:fresh]...)
 	}
-	es.d.index.put(es.broker, next)
+	es.d.index.Put(es.broker, next)
 }
 
 // trim forgets all but the first maxShared new queue entries, so that the entrySource needs little memory. Topics
@@ -119,7 +120,7 @@ type liveBasis struct {
 // broker repeats its registration. If the first registration was accepted and changed nothing, and the Basis is still
 // the same, the repeated registration changes nothing either.
 func (s *State) Basis(cluster, broker, addr string) Basis {
-	index, _ := s.index.get(broker)
+	index, _ := s.index.Get(broker)
 	var live liveBasis
 	if l := s.Live(cluster, broker, addr); l != nil {
 		live = liveBasis{l.TimeoutMillis, l.DataVersion, l.HAServerAddr, l.Host, s.filters}

@@ -128,13 +128,13 @@ func (done effect) leftEvent(l *Live, why string) *history.Event {
 // firstTopics returns the names of some topics of a broker, and the number of the others.
 func (s *State) firstTopics(broker string) (names []string, more int) {
 	const most = 500
-	of, _ := s.index.get(broker)
-	for name := range of.topics.all() {
+	of, _ := s.index.Get(broker)
+	for name := range of.topics.All() {
 		if names = append(names, name); len(names) == most {
 			break
 		}
 	}
-	return names, of.topics.len() - len(names)
+	return names, of.topics.Len() - len(names)
 }
 
 func roleOf(id int64) string {

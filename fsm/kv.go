@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"namesrv/fsm/fsmpb"
+	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
 
@@ -38,24 +39,24 @@ func (c deleteKVCommand) apply(s *State, index uint64) (*State, Result) {
 func (d *draft) putKV(namespace, key string, value *string) {
 	ns := d.namespace(namespace)
 	old, had := ns.Get(key)
-	values := edit[string]{base: ns.values}
+	values := ns.values.Edit()
 	switch {
 	case value == nil && had:
-		values.delete(key)
+		values.Delete(key)
 	case value != nil && (!had || old != *value):
-		values.put(key, *value)
+		values.Put(key, *value)
 	default:
 		return
 	}
-	d.kv.put(ns.Name, &Namespace{Name: ns.Name, values: values.commit()}) // with the name from the command as key, the table would hold two copies
+	d.kv.Put(ns.Name, &Namespace{Name: ns.Name, values: values.Commit()}) // with the name from the command as key, the table would hold two copies
 }
 
 // namespace returns a KV namespace, and creates it if it is missing.
 func (d *draft) namespace(name string) *Namespace {
-	ns, ok := d.kv.get(name)
+	ns, ok := d.kv.Get(name)
 	if !ok {
-		ns = &Namespace{Name: name, values: newTable(sizeOfValue)}
-		d.kv.put(name, ns)
+		ns = &Namespace{Name: name, values: table.New(sizeOfValue)}
+		d.kv.Put(name, ns)
 	}
 	return ns
 }

@@ -49,14 +49,14 @@ func shareRepeated(texts []string) {
 func (c kvBatchCommand) apply(s *State, _ uint64) (*State, Result) {
 	d := s.edit()
 	ns := d.namespace(c.Namespace)
-	values := edit[string]{base: ns.values}
+	values := ns.values.Edit()
 	for i, key := range c.Keys {
-		if old, had := values.get(key); !had || old != c.Values[i] {
-			values.put(key, c.Values[i])
+		if old, had := values.Get(key); !had || old != c.Values[i] {
+			values.Put(key, c.Values[i])
 		}
 	}
-	if values.dirty() {
-		d.kv.put(ns.Name, &Namespace{Name: ns.Name, values: values.commit()})
+	if values.Dirty() {
+		d.kv.Put(ns.Name, &Namespace{Name: ns.Name, values: values.Commit()})
 	}
 	return d.commit(), Result{Code: protocol.Success, Changed: d.dirty()}
 }

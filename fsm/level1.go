@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"namesrv/fsm/elections"
+	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
 
@@ -28,7 +29,7 @@ func registrationVersion(level1 bool) uint32 {
 func (g *registering) registerTopicsAtLevel1(isNew bool) {
 	isNew = g.replaceHost() || isNew || g.regainsAddr()
 	if g.s.options.DeleteTopicWithBrokerRegistration {
-		of, _ := g.d.index.get(g.after.Name)
+		of, _ := g.d.index.Get(g.after.Name)
 		if g.hasForeignTopics() {
 			of.foreign = nil // these can be the sender's own topics, if it is a broker whose IP address has changed
 		}
@@ -43,9 +44,9 @@ func (g *registering) registerTopicsAtLevel1(isNew bool) {
 
 // forgetForeign makes all topics of the broker its own. A command of version 2 calls it.
 func (g *registering) forgetForeign() {
-	if of, _ := g.d.index.get(g.after.Name); len(of.foreign) > 0 {
+	if of, _ := g.d.index.Get(g.after.Name); len(of.foreign) > 0 {
 		of.foreign = nil
-		g.d.index.put(g.after.Name, of)
+		g.d.index.Put(g.after.Name, of)
 	}
 }
 
@@ -67,7 +68,7 @@ func (g *registering) hostAtLevel1(timeoutMillis int64) (string, int64) {
 
 // undoesOtherHost reports whether a registration of version 1 may remove what another host has registered.
 func (s *State) undoesOtherHost(r *Registration, known *Live) bool {
-	of, _ := s.index.get(r.Broker)
+	of, _ := s.index.Get(r.Broker)
 	return r.Level1 && (len(of.foreign) > 0 || of.host != r.Host && !r.isForeignTo(known))
 }
 
@@ -92,7 +93,7 @@ func (c registerTopicCommand) applyAtLevel1(s *State) (*State, Result) {
 	}
 	changed := c.setQueues(d)
 	for _, e := range changed {
-		if of, _ := s.index.get(e.Broker); of.host != c.host && !c.isFromMaster(s, e.Broker) {
+		if of, _ := s.index.Get(e.Broker); of.host != c.host && !c.isFromMaster(s, e.Broker) {
 			d.markNewAsForeign(e.Broker)
 		}
 	}
@@ -110,34 +111,34 @@ func (g *registering) regainsAddr() bool {
 // topics as the new host of the broker. When the real master registers again, no trace of these changes must remain.
 // replaceHost returns true if the host has changed. The settings in the new registration must then replace all others.
 func (g *registering) replaceHost() bool {
-	of, _ := g.d.index.get(g.after.Name)
+	of, _ := g.d.index.Get(g.after.Name)
 	if of.host == g.r.Host || g.isForeign() || of.host != "" && len(g.r.Topics) < 2 { // a registration with only one topic is incremental
 		return false
 	}
 	if of.host != "" && g.r.ID == masterID {
-		missing, lists := of.topics.with(g.removals()), make(queueLists)
-		for name := range of.topics.all() {
+		missing, lists := of.topics.With(g.removals()), make(queueLists)
+		for name := range of.topics.All() {
 			t := g.d.topic(name)
 			next := t.without(g.isThis, lists)
-			if next != t && !missing.has(name) {
+			if next != t && !missing.Has(name) {
 				next = &Topic{Name: name, Queues: t.Queues, Mappings: next.Mappings}
 			}
 			g.d.replaceTopic(t, next)
 		}
 	}
 	of.host = g.r.Host
-	g.d.index.put(g.after.Name, of)
+	g.d.index.Put(g.after.Name, of)
 	return true
 }
 
 // findForeign updates the list of topics that only clients on other hosts have registered in the name of the broker.
 // Any client can do that. When the broker restarts, these topics must not count as lost.
 func (g *registering) findForeign() {
-	switch of, _ := g.d.index.get(g.after.Name); {
+	switch of, _ := g.d.index.Get(g.after.Name); {
 	case g.hasForeignTopics():
 		g.d.markNewAsForeign(g.after.Name)
 	case len(of.foreign) > 0:
-		g.d.changeForeign(g.after.Name, slices.DeleteFunc(g.removals(), func(c nameChange) bool { return !of.foreign.has(c.name) }))
+		g.d.changeForeign(g.after.Name, slices.DeleteFunc(g.removals(), func(c table.NameChange) bool { return !of.foreign.Has(c.Name) }))
 	}
 }
 
@@ -147,11 +148,11 @@ func (d *draft) markNewAsForeign(broker string) {
 	d.changeForeign(broker, slices.Clone(d.moved[broker]))
 }
 
-func (d *draft) changeForeign(broker string, changes []nameChange) {
+func (d *draft) changeForeign(broker string, changes []table.NameChange) {
 	if len(changes) > 0 {
-		of, _ := d.index.get(broker)
-		of.foreign = of.foreign.with(changes)
-		d.index.put(broker, of)
+		of, _ := d.index.Get(broker)
+		of.foreign = of.foreign.With(changes)
+		d.index.Put(broker, of)
 	}
 }
 
@@ -167,7 +168,7 @@ func (g *registering) isForeign() bool {
 // isForeign is not enough: a client can register as master at another address, with too few topics for replaceHost to
 // notice. The return of the real master would then not remove what this client has added.
 func (g *registering) hasForeignTopics() bool {
-	of, _ := g.d.index.get(g.after.Name)
+	of, _ := g.d.index.Get(g.after.Name)
 	return g.isForeign() || of.host != "" && of.host != g.r.Host
 }
 
@@ -196,7 +197,7 @@ func (c registerTopicCommand) maySet(s *State, t *Topic, broker string) bool {
 // then undoes its changes when the real master registers again.
 func (c registerTopicCommand) isFromMaster(s *State, broker string) bool {
 	master := s.MasterOf(s.Broker(broker).Cluster, broker)
-	of, _ := s.index.get(broker)
+	of, _ := s.index.Get(broker)
 	return master != nil && master.IsFrom(c.host) && master.Host == of.host
 }
 
@@ -219,19 +220,19 @@ func (s *State) addsUncounted(c command, next *State) bool {
 	if !ok || !register.r.Level1 {
 		return false
 	}
-	of, _ := next.index.get(register.r.Broker)
-	addsNames := next.topics.bytes+next.index.bytes > s.topics.bytes+s.index.bytes
+	of, _ := next.index.Get(register.r.Broker)
+	addsNames := next.topics.Bytes()+next.index.Bytes() > s.topics.Bytes()+s.index.Bytes()
 	return next.mapped > s.mapped || addsNames && of.host != register.r.Host
 }
 
 // hostNeeds reports whether the brokers of a host need more than size bytes. It counts their topics, except for those
 // that only clients on other hosts have registered. Static mappings do not count.
 func (s *State) hostNeeds(host string, size int64) bool {
-	keys, _ := s.hosts.get(host)
-	for key := range keys.all() {
+	keys, _ := s.hosts.Get(host)
+	for key := range keys.All() {
 		l := s.LiveByKey(key)
-		of, _ := s.index.get(l.Broker)
-		size -= int64(groupBytes + sizeOfLive(key, l) + of.topics.bytes(topicBytes+queueBytes) - of.foreign.bytes(topicBytes+queueBytes))
+		of, _ := s.index.Get(l.Broker)
+		size -= int64(groupBytes + sizeOfLive(key, l) + of.topics.Bytes(topicBytes+queueBytes) - of.foreign.Bytes(topicBytes+queueBytes))
 		if size < 0 {
 			return true
 		}

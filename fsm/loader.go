@@ -7,6 +7,7 @@ import (
 
 	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/history"
+	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
 
@@ -43,7 +44,7 @@ type loader struct {
 	listBytes int // estimated memory of the map lists
 
 	namespace *Namespace
-	values    edit[string]
+	values    table.Edit[string]
 	lastValue string
 
 	events  []*history.Event
@@ -136,10 +137,10 @@ func (l *loader) addBroker(m *fsmpb.Broker) error {
 	if len(seen) != len(g.Addrs) {
 		return fmt.Errorf("broker %q lists an address twice", g.Name)
 	}
-	l.d.index.put(g.Name, brokerIndex{requests: m.Requests, undeclared: nameSetOf(m.Undeclared), foreign: nameSetOf(m.Foreign), host: m.Host, changed: m.Changed})
+	l.d.index.Put(g.Name, brokerIndex{requests: m.Requests, undeclared: table.NameSetOf(m.Undeclared), foreign: table.NameSetOf(m.Foreign), host: m.Host, changed: m.Changed})
 	l.entries = append(l.entries, l.d.entriesOf(g.Name))
 	l.listed += len(g.Addrs)
-	l.d.brokers.put(g.Name, g)
+	l.d.brokers.Put(g.Name, g)
 	return nil
 }
 
@@ -160,7 +161,7 @@ func (l *loader) addLive(m *fsmpb.Live) error {
 		return err
 	}
 	at := listing{broker: live.Broker, id: live.ID}
-	g, ok := l.d.brokers.get(live.Broker)
+	g, ok := l.d.brokers.Get(live.Broker)
 	if !ok {
 		return fmt.Errorf("%w: no broker %q", errListing, live.Broker)
 	}
@@ -194,7 +195,7 @@ func (l *loader) addTopic(m *fsmpb.Topic) error {
 		if mapping.Topic != t.Name || i > 0 && mapping.BrokerName <= mappings[i-1].BrokerName {
 			return fmt.Errorf("topic %q: mappings: %w", t.Name, errOrder)
 		}
-		if _, ok := l.d.brokers.get(mapping.BrokerName); !ok {
+		if _, ok := l.d.brokers.Get(mapping.BrokerName); !ok {
 			return fmt.Errorf("topic %q: mapping of an unknown broker %q", t.Name, mapping.BrokerName)
 		}
 		t.Mappings = append(t.Mappings, new(mapping)) // a pointer into the slice would keep deleted mappings in memory
@@ -240,26 +241,26 @@ func (l *loader) addNamespace(name string) error {
 		return err
 	}
 	l.closeNamespace()
-	l.namespace = &Namespace{Name: name, values: newTable(sizeOfValue)}
-	l.values = edit[string]{base: l.namespace.values}
+	l.namespace = &Namespace{Name: name, values: table.New(sizeOfValue)}
+	l.values = l.namespace.values.Edit()
 	return nil
 }
 
 func (l *loader) addValue(key, value string) error {
-	if l.part != partKV || l.namespace == nil || l.values.dirty() && key <= l.lastValue {
+	if l.part != partKV || l.namespace == nil || l.values.Dirty() && key <= l.lastValue {
 		return fmt.Errorf("%w: value %q", errOrder, key)
 	}
 	l.lastValue = key
-	l.values.put(key, value)
+	l.values.Put(key, value)
 	return nil
 }
 
 // bytes estimates the memory of the tables that were read so far. This includes the KV namespace whose keys are being
 // read.
 func (l *loader) bytes() int64 {
-	size := l.d.bytes() + l.d.lost.bytes() + l.d.replicas.bytes()
+	size := l.d.bytes() + l.d.lost.Bytes() + l.d.replicas.Bytes()
 	if l.namespace != nil {
-		size += l.values.bytes()
+		size += l.values.Bytes()
 	}
 	return size
 }
@@ -267,8 +268,8 @@ func (l *loader) bytes() int64 {
 // closeNamespace stores the KV namespace whose values were read last.
 func (l *loader) closeNamespace() {
 	if l.namespace != nil {
-		l.namespace.values = l.values.commit()
-		l.d.kv.put(l.namespace.Name, l.namespace)
+		l.namespace.values = l.values.Commit()
+		l.d.kv.Put(l.namespace.Name, l.namespace)
 	}
 }
 
@@ -285,8 +286,8 @@ func (l *loader) finish() (*State, error) {
 	}
 	l.closeNamespace()
 	s := l.d.commit()
-	for broker, of := range s.index.pairs() {
-		for _, name := range slices.AppendSeq(slices.Collect(of.undeclared.all()), of.foreign.all()) {
+	for broker, of := range s.index.Pairs() {
+		for _, name := range slices.AppendSeq(slices.Collect(of.undeclared.All()), of.foreign.All()) {
 			if t := s.Topic(name); t == nil || !t.names(broker) {
 				return nil, fmt.Errorf("broker %q has no topic %q", broker, name)
 			}

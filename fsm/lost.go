@@ -48,24 +48,24 @@ func sizeOfLost(broker string, l lostTopics) int {
 // Lost returns the topics that a broker group had before its master restarted without them, sorted by name. If no
 // broker of the group is registered, it returns the topics that the group had before its last broker was removed.
 func (s *State) Lost(broker string) []LostTopic {
-	l, _ := s.lost.get(broker)
+	l, _ := s.lost.Get(broker)
 	return l.topics
 }
 
 // loseTopics marks the topics of a broker group as lost, until the broker registers them again. It leaves out topics
 // that only clients on other hosts have registered in the name of the broker.
 func (d *draft) loseTopics(g *BrokerGroup) {
-	of, _ := d.index.get(g.Name)
-	lost, _ := d.lost.get(g.Name)
-	declared, topics := make([]LostTopic, 0, of.topics.len()), d.topics.cursor()
+	of, _ := d.index.Get(g.Name)
+	lost, _ := d.lost.Get(g.Name)
+	declared, topics := make([]LostTopic, 0, of.topics.Len()), d.topics.Cursor()
 	var e *QueueEntry
 	at := 0
-	for name := range of.topics.all() {
+	for name := range of.topics.All() {
 		t, _ := topics.Get(name)
 		if e, at = t.entryOf(g.Name, at); e == nil || e.Declared == (QueueSettings{}) {
 			continue
 		}
-		if !of.foreign.has(name) && !protocol.IsSystemTopic(name) && name != g.Name && name != g.Cluster {
+		if !of.foreign.Has(name) && !protocol.IsSystemTopic(name) && name != g.Name && name != g.Cluster {
 			declared = append(declared, LostTopic{Name: name, Declared: e.Declared})
 		}
 	}
@@ -93,16 +93,16 @@ func mergeLost(a, b []LostTopic) []LostTopic {
 
 // setLost stores the lost topics of a broker group if they have changed.
 func (d *draft) setLost(broker string, next lostTopics) {
-	now, found := d.lost.get(broker)
+	now, found := d.lost.Get(broker)
 	switch {
 	case slices.Equal(now.topics, next.topics):
 		return
 	case len(next.topics) > 0:
-		d.lost.put(broker, next)
+		d.lost.Put(broker, next)
 	case found:
-		d.lost.delete(broker)
+		d.lost.Delete(broker)
 	}
-	if d.lost.bytes() > maxLostBytes || d.lost.len() > maxLostGroups {
+	if d.lost.Bytes() > maxLostBytes || d.lost.Len() > maxLostGroups {
 		d.limitLost()
 	}
 }
@@ -117,7 +117,7 @@ func (d *draft) limitLost() {
 		size         int // number of topics that the host has lost since it lost this group, including those of this group
 	}
 	var groups []group
-	for broker, l := range d.lost.next.Scan {
+	for broker, l := range d.lost.Pairs() {
 		groups = append(groups, group{broker, l.host, l.index, len(l.topics)})
 	}
 	slices.SortStableFunc(groups, func(a, b group) int { return cmp.Compare(b.index, a.index) })
@@ -129,10 +129,10 @@ func (d *draft) limitLost() {
 	}
 	slices.SortStableFunc(groups, func(a, b group) int { return cmp.Compare(b.size, a.size) })
 	for _, g := range groups {
-		if d.lost.bytes() <= maxLostBytes && d.lost.len() <= maxLostGroups/8*7 {
+		if d.lost.Bytes() <= maxLostBytes && d.lost.Len() <= maxLostGroups/8*7 {
 			return
 		}
-		d.lost.delete(g.broker)
+		d.lost.Delete(g.broker)
 	}
 }
 
@@ -149,7 +149,7 @@ func (g *registering) findLost() {
 	if g.masterRestarted() {
 		g.d.loseTopics(g.before)
 	}
-	lost, found := g.d.lost.get(g.after.Name)
+	lost, found := g.d.lost.Get(g.after.Name)
 	if !found {
 		return
 	}
@@ -169,7 +169,7 @@ func (g *registering) findLost() {
 // forgetLost removes a deleted topic from the lists of lost topics, because no broker needs it any more. If a cluster
 // is given, this concerns only the brokers of that cluster.
 func (d *draft) forgetLost(topic, cluster string) {
-	for broker, l := range d.base.lost.pairs() {
+	for broker, l := range d.base.lost.Pairs() {
 		at, found := slices.BinarySearchFunc(l.topics, topic, func(t LostTopic, name string) int { return strings.Compare(t.Name, name) })
 		if g := d.base.Broker(broker); found && (cluster == "" || g != nil && g.Cluster == cluster) {
 			l.topics = slices.Delete(slices.Clone(l.topics), at, at+1)
@@ -192,7 +192,7 @@ func (c forgetLostCommand) apply(s *State, _ uint64) (*State, Result) {
 }
 
 func (sw *snapshotWriter) lost(s *State) {
-	for broker, l := range s.lost.pairs() {
+	for broker, l := range s.lost.Pairs() {
 		m := &fsmpb.Lost{Broker: broker, Index: l.index, Host: l.host, Queues: new(fsmpb.Queues)}
 		for _, t := range l.topics {
 			m.Topics = append(m.Topics, t.Name)
@@ -219,6 +219,6 @@ func (l *loader) addLost(m *fsmpb.Lost) error {
 			return fmt.Errorf("broker %q: %w", m.Broker, errLost)
 		}
 	}
-	l.d.lost.put(m.Broker, next)
+	l.d.lost.Put(m.Broker, next)
 	return nil
 }

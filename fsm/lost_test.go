@@ -65,7 +65,7 @@ func TestUsualRestartLosesNothing(t *testing.T) {
 	w.register(reg("x", 0, "A"))
 	w.removeAll()
 	w.register(reg("x", 0, "A"))
-	if n := w.state().lost.len(); n > 0 {
+	if n := w.state().lost.Len(); n > 0 {
 		t.Errorf("%d brokers have lost topics", n)
 	}
 }
@@ -78,7 +78,7 @@ func TestLostTopicsAreLimited(t *testing.T) {
 		w.register(reg(fmt.Sprintf("x%d", i), 0, "A"))
 		w.removeAll()
 	}
-	if n := w.state().lost.len(); n > maxLostGroups || n < maxLostGroups/8*7 {
+	if n := w.state().lost.Len(); n > maxLostGroups || n < maxLostGroups/8*7 {
 		t.Errorf("the topics of %d brokers are kept, want up to %d", n, maxLostGroups)
 	}
 	names := make([]string, 60_000)
@@ -89,10 +89,10 @@ func TestLostTopicsAreLimited(t *testing.T) {
 		w.register(reg(fmt.Sprintf("large%d", i), 0, "A", topics(names...)))
 		w.removeAll()
 	}
-	if n := w.state().lost.bytes; n > maxLostBytes {
+	if n := w.state().lost.Bytes(); n > maxLostBytes {
 		t.Errorf("%d bytes are kept", n)
 	}
-	if _, kept := w.state().lost.get("large7"); !kept {
+	if _, kept := w.state().lost.Get("large7"); !kept {
 		t.Error("the newest lost topics are gone")
 	}
 }

@@ -50,7 +50,7 @@ func newModel() *model {
 // modelOf returns a model with the same contents as the tables in a state.
 func modelOf(s *State) *model {
 	m := newModel()
-	for t := range s.topics.all() {
+	for t := range s.topics.All() {
 		for _, e := range t.Queues {
 			put(m.Topics, t.Name, e.Broker, *e)
 		}
@@ -63,9 +63,9 @@ func modelOf(s *State) *model {
 		for _, a := range g.Addrs {
 			mg.Addrs[a.ID] = a.Addr
 		}
-		of, _ := s.index.get(g.Name)
+		of, _ := s.index.Get(g.Name)
 		mg.Requests, mg.Undeclared = of.requests, map[string]bool{}
-		for name := range of.undeclared.all() {
+		for name := range of.undeclared.All() {
 			mg.Undeclared[name] = true
 		}
 		m.Groups[g.Name] = mg
@@ -73,7 +73,7 @@ func modelOf(s *State) *model {
 	for _, l := range s.Lives() {
 		m.Lives[modelKey{l.Cluster, l.Broker, l.Addr}] = *l
 	}
-	for broker, l := range s.lost.pairs() {
+	for broker, l := range s.lost.Pairs() {
 		for _, t := range l.topics {
 			put(m.Lost, broker, t.Name, t.Declared)
 		}

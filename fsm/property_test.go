@@ -304,7 +304,7 @@ func checkInvariants(t *rapid.T, s *State) {
 			}
 		}
 	}
-	want := Counts{Brokers: s.brokers.len(), Addresses: listed, Namespaces: s.kv.len()}
+	want := Counts{Brokers: s.brokers.Len(), Addresses: listed, Namespaces: s.kv.Len()}
 	for topic := range s.Topics() {
 		want.Topics++
 		want.QueueEntries += len(topic.Queues)
@@ -319,7 +319,7 @@ func checkInvariants(t *rapid.T, s *State) {
 // topic table.
 func checkTopicsOf(t *rapid.T, s *State) {
 	want, got := make(map[string][]string), make(map[string][]string)
-	for topic := range s.topics.all() {
+	for topic := range s.topics.All() {
 		brokers := make(map[string]bool)
 		for _, e := range topic.Queues {
 			brokers[e.Broker] = true
@@ -331,9 +331,9 @@ func checkTopicsOf(t *rapid.T, s *State) {
 			want[broker] = append(want[broker], topic.Name)
 		}
 	}
-	for broker, of := range s.index.pairs() {
-		if of.topics.len() > 0 {
-			got[broker] = slices.Collect(of.topics.all())
+	for broker, of := range s.index.Pairs() {
+		if of.topics.Len() > 0 {
+			got[broker] = slices.Collect(of.topics.All())
 		}
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

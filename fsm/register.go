@@ -239,7 +239,7 @@ func (g *registering) accept() (*State, RegisterOutcome) {
 	live := g.enter()
 	g.d.verifyMember(g.r)
 	out := RegisterOutcome{
-		Changed: g.d.topics.dirty() || g.d.brokers.dirty() || g.d.index.dirty() || g.d.lost.dirty() || g.d.replicas.dirty() ||
+		Changed: g.d.topics.Dirty() || g.d.brokers.Dirty() || g.d.index.Dirty() || g.d.lost.Dirty() || g.d.replicas.Dirty() ||
 			g.known == nil || !g.known.same(live),
 	}
 	if g.before != nil && g.r.ID < g.before.MinID() && g.s.options.NotifyMinBrokerIDChanged {
@@ -274,7 +274,7 @@ func (g *registering) followOtherController() {
 		return
 	}
 	if next := set.ElectedElsewhere(g.r.Addr, g.r.DataVersion.StateVersion, g.s.options.EnableElectUncleanMaster); next != set {
-		g.d.replicas.put(set.Name, next)
+		g.d.replicas.Put(set.Name, next)
 	}
 }
 

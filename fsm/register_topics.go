@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
 
@@ -58,7 +59,7 @@ func (g *registering) putTopics(isNew, keepsSettings bool) {
 	if g.before == nil {
 		added = slices.Grow(added, len(g.r.Topics))
 	}
-	for t := range declaredTopics(g.r.Broker, protocol.SortedTopics(g.r.Topics), g.d.topics.cursor()) {
+	for t := range declaredTopics(g.r.Broker, protocol.SortedTopics(g.r.Topics), g.d.topics.Cursor()) {
 		declared := settingsOf(t.config)
 		settings := declared
 		if readOnly {
@@ -79,7 +80,7 @@ func (g *registering) putTopics(isNew, keepsSettings bool) {
 			next = topic.without(g.isThis, queueLists{}) // the topic is new on this broker, so an older static mapping is outdated
 		}
 		if _, isMapped := topic.findMapping(g.after.Name); !found && !isMapped {
-			added = append(added, nameChange{name: topic.Name, add: true})
+			added = append(added, table.NameChange{Name: topic.Name, Add: true})
 		}
 		g.d.store(topic, next.withQueue(t.at, found, entries.get(declared, settings), entries.lists))
 	}
@@ -117,18 +118,18 @@ const maxRequests = 16
 //
 // The names in added are removed at the same time, without being listed in brokerIndex.undeclared. Only commands of
 // version 1 have such names.
-func (g *registering) dropDeleted(isNew bool, added nameSet) {
-	of, _ := g.d.index.get(g.after.Name)
+func (g *registering) dropDeleted(isNew bool, added table.NameSet) {
+	of, _ := g.d.index.Get(g.after.Name)
 	before := of.undeclared
 	if isNew = isNew || of.requests == nil; isNew {
-		before = of.topics.with(removalsOf(added))
+		before = of.topics.With(removalsOf(added))
 	}
 	if !isNew && len(before)+len(added) == 0 {
 		return
 	}
-	of.undeclared = before.with(g.removals())
+	of.undeclared = before.With(g.removals())
 	switch {
-	case isNew || of.undeclared.len() < before.len():
+	case isNew || of.undeclared.Len() < before.Len():
 		of.requests = []uint64{g.r.Request}
 	case !slices.Contains(of.requests, g.r.Request):
 		if g.r.Request == 0 || len(of.requests) == maxRequests {
@@ -139,34 +140,34 @@ func (g *registering) dropDeleted(isNew bool, added nameSet) {
 		return
 	default:
 		lists := make(queueLists)
-		for _, missing := range []nameSet{of.undeclared, added.with(g.removals())} {
-			for name := range missing.all() {
+		for _, missing := range []table.NameSet{of.undeclared, added.With(g.removals())} {
+			for name := range missing.All() {
 				t := g.d.topic(name)
 				g.d.replaceTopic(t, t.without(g.isThis, lists))
 			}
 		}
 		of.undeclared = nil
 	}
-	of.version = newVersion()
-	g.d.index.put(g.after.Name, of)
+	of.version = table.NewVersion()
+	g.d.index.Put(g.after.Name, of)
 }
 
-// removals returns the changes that remove all topics of the registration from a nameSet.
-func (g *registering) removals() []nameChange {
-	changes := make([]nameChange, 0, len(g.r.Topics)+len(g.r.Mappings))
+// removals returns the changes that remove all topics of the registration from a NameSet.
+func (g *registering) removals() []table.NameChange {
+	changes := make([]table.NameChange, 0, len(g.r.Topics)+len(g.r.Mappings))
 	for i := range g.r.Topics {
-		changes = append(changes, nameChange{name: g.r.Topics[i].Name})
+		changes = append(changes, table.NameChange{Name: g.r.Topics[i].Name})
 	}
 	for i := range g.r.Mappings {
-		changes = append(changes, nameChange{name: g.r.Mappings[i].Topic})
+		changes = append(changes, table.NameChange{Name: g.r.Mappings[i].Topic})
 	}
 	return changes
 }
 
-// removalsOf returns the changes that remove all names of a set from another nameSet.
-func removalsOf(names nameSet) (changes []nameChange) {
-	for name := range names.all() {
-		changes = append(changes, nameChange{name: name})
+// removalsOf returns the changes that remove all names of a set from another NameSet.
+func removalsOf(names table.NameSet) (changes []table.NameChange) {
+	for name := range names.All() {
+		changes = append(changes, table.NameChange{Name: name})
 	}
 	return changes
 }

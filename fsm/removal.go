@@ -48,11 +48,11 @@ func (d *draft) remove(lives []*Live) (notices []MinIDNotice) {
 	}
 	var gone, masterless []string
 	for _, name := range slices.Sorted(maps.Keys(lost)) {
-		before, _ := d.brokers.get(name)
+		before, _ := d.brokers.Get(name)
 		g := before.without(func(a protocol.BrokerAddr) bool { return lost[name][a.ID] })
 		if len(g.Addrs) == 0 {
 			d.loseTopics(before)
-			d.brokers.delete(name)
+			d.brokers.Delete(name)
 			gone = append(gone, name)
 			continue
 		}
@@ -129,7 +129,7 @@ func (d *draft) sweep(gone []string) {
 	}
 	for _, broker := range gone { // deleting the whole index entry is faster than removing the topics from it one by one
 		delete(d.moved, broker)
-		d.index.delete(broker)
+		d.index.Delete(broker)
 	}
 }
 

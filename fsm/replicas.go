@@ -40,12 +40,12 @@ func sizeOfReplicas(name string, s *elections.Set) int {
 // Replicas returns the controller's record of a broker group, which contains its members and the elected master. It
 // returns nil if there is no record.
 func (s *State) Replicas(broker string) *elections.Set {
-	set, _ := s.replicas.get(broker)
+	set, _ := s.replicas.Get(broker)
 	return set
 }
 
 // AllReplicas returns the controller's records of all broker groups, sorted by broker name.
-func (s *State) AllReplicas() iter.Seq[*elections.Set] { return s.replicas.all() }
+func (s *State) AllReplicas() iter.Seq[*elections.Set] { return s.replicas.All() }
 
 // ElectionRules returns the values that decide how masters are elected. They apply to all broker groups.
 func (s *State) ElectionRules() elections.Rules {
@@ -95,9 +95,9 @@ func (c replicaCommand) apply(s *State, _ uint64) (*State, Result) {
 	}
 	d := s.edit()
 	d.putReplicas(c.broker, s.withVerified(next))
-	if c.addsText() && !d.makeRoom(max(maxReplicaBytes, s.replicas.bytes), c.broker) {
+	if c.addsText() && !d.makeRoom(max(maxReplicaBytes, s.replicas.Bytes()), c.broker) {
 		return s, Result{Code: protocol.SystemError, Remark: fmt.Sprintf("the controller is full: its broker groups would take %d bytes of memory "+
-			"and may take %d; delete some with: namesrv controller clean", d.replicas.bytes(), maxReplicaBytes)}
+			"and may take %d; delete some with: namesrv controller clean", d.replicas.Bytes(), maxReplicaBytes)}
 	}
 	res := Result{Code: protocol.Success, Changed: true}
 	if _, isElection := c.change.(elections.Elect); isElection {
@@ -108,7 +108,7 @@ func (c replicaCommand) apply(s *State, _ uint64) (*State, Result) {
 
 // verifyMember verifies the member of the controller that is just registering, see [elections.Member].
 func (d *draft) verifyMember(r *Registration) {
-	set, found := d.replicas.get(r.Broker)
+	set, found := d.replicas.Get(r.Broker)
 	if !found {
 		return
 	}
@@ -133,12 +133,12 @@ func (c replicaCommand) addsText() bool {
 // not possible. It deletes only records of groups that never had a master, because this cannot lose messages. It never
 // deletes the record of the group that is given last.
 func (d *draft) makeRoom(limit int64, except string) bool {
-	if d.replicas.bytes() <= limit {
+	if d.replicas.Bytes() <= limit {
 		return true
 	}
 	for set := range d.base.AllReplicas() {
 		if set.Master == 0 && len(set.InSync) == 0 && set.Name != except {
-			if d.putReplicas(set.Name, nil); d.replicas.bytes() <= limit {
+			if d.putReplicas(set.Name, nil); d.replicas.Bytes() <= limit {
 				return true
 			}
 		}
@@ -149,12 +149,12 @@ func (d *draft) makeRoom(limit int64, except string) bool {
 // putReplicas stores the new record of a broker name, or deletes the record if the new one is nil.
 func (d *draft) putReplicas(broker string, next *elections.Set) {
 	if next != nil {
-		d.replicas.put(next.Name, next)
+		d.replicas.Put(next.Name, next)
 		return
 	}
-	old, _ := d.replicas.get(broker)
+	old, _ := d.replicas.Get(broker)
 	d.next.firstEpoch = max(d.next.firstEpoch, old.MasterEpoch, old.SyncEpoch)
-	d.replicas.delete(broker)
+	d.replicas.Delete(broker)
 }
 
 // dropOldMaster removes the previous master of a broker group from the routes after an election. This master may still
@@ -162,7 +162,7 @@ func (d *draft) putReplicas(broker string, next *elections.Set) {
 // only registered broker of the group, because the topics would disappear with it. A master that does not use this
 // controller stays, too.
 func (d *draft) dropOldMaster(set *elections.Set) []MinIDNotice {
-	g, _ := d.brokers.get(set.Name)
+	g, _ := d.brokers.Get(set.Name)
 	if g == nil || len(g.Addrs) < 2 {
 		return nil
 	}
@@ -177,7 +177,7 @@ func (d *draft) dropOldMaster(set *elections.Set) []MinIDNotice {
 // only when it has changed its role, which takes up to a second. Without enterNewMaster, clients that ask for a route
 // in this second would get one without a master, and use it for 30 seconds.
 func (d *draft) enterNewMaster(set *elections.Set) []MinIDNotice {
-	g, _ := d.brokers.get(set.Name)
+	g, _ := d.brokers.Get(set.Name)
 	if g == nil || !g.masterless() {
 		return nil
 	}
@@ -282,7 +282,7 @@ func (l *loader) addReplicas(m *fsmpb.Replicas) error {
 	if err := set.Check(); err != nil {
 		return fmt.Errorf("replicas of %q: %w", set.Name, err)
 	}
-	l.d.replicas.put(set.Name, set)
+	l.d.replicas.Put(set.Name, set)
 	return nil
 }
 

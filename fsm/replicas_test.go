@@ -241,8 +241,8 @@ func TestReplicasAreLimited(t *testing.T) {
 		return w.apply(EncodeReplicaChange(name, elections.Claim{Cluster: text, Member: elections.Member{ID: 1, Addr: text, CheckCode: text}})).Code == protocol.Success
 	}
 	for i := range maxReplicaBytes / 2500 {
-		if !claim(fmt.Sprint("unused", i), long) || w.state().replicas.bytes > maxReplicaBytes {
-			t.Fatalf("claim %d was refused, or the records take %d bytes", i, w.state().replicas.bytes)
+		if !claim(fmt.Sprint("unused", i), long) || w.state().replicas.Bytes() > maxReplicaBytes {
+			t.Fatalf("claim %d was refused, or the records take %d bytes", i, w.state().replicas.Bytes())
 		}
 	}
 	elect := func(name, text string) bool {

@@ -9,6 +9,7 @@ import (
 	"math"
 
 	"namesrv/fsm/fsmpb"
+	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
 
@@ -131,23 +132,23 @@ func (c restoreCommand) apply(s *State, index uint64) (*State, Result) {
 	next = next.withReplicas(s).withPolicy(s.policy) // an old policy could open the port, or lock out brokers
 	d := next.edit()
 	d.next.initialized = s.initialized
-	d.next.restored = newVersion()
-	return d.commit(), Result{Code: protocol.Success, Count: c.saved.lives.len(), Changed: true}
+	d.next.restored = table.NewVersion()
+	return d.commit(), Result{Code: protocol.Success, Count: c.saved.lives.Len(), Changed: true}
 }
 
 // registeredAt returns the state with a new log index in all registrations. A removal that was decided before a restore
 // names an older log index, and therefore does not remove a restored registration.
 func (s *State) registeredAt(index uint64) *State {
 	d := s.edit()
-	for key, l := range s.lives.pairs() {
+	for key, l := range s.lives.Pairs() {
 		next := *l
 		next.Registered = index
-		d.lives.put(key, &next)
+		d.lives.Put(key, &next)
 	}
-	for broker, of := range s.index.pairs() {
+	for broker, of := range s.index.Pairs() {
 		of.undeclared, of.requests = nil, nil // forget the hashes of requests, because the peers that computed them may no longer exist
 		of.changed = index
-		d.index.put(broker, of)
+		d.index.Put(broker, of)
 	}
 	return d.commit()
 }
@@ -182,7 +183,7 @@ func (s *State) withKV(other *State) *State {
 // The broker does not know the change, so its next registration would not bring it back.
 func (s *State) withoutRoutes() *State {
 	changed := make(map[string]bool) // names of the brokers with queue settings that an administrator has changed
-	for t := range s.topics.all() {
+	for t := range s.topics.All() {
 		for _, e := range t.Queues {
 			if e.Settings != e.Declared {
 				changed[e.Broker] = true
@@ -190,16 +191,16 @@ func (s *State) withoutRoutes() *State {
 		}
 	}
 	d, lists := s.edit(), make(queueLists)
-	for t := range s.topics.all() {
+	for t := range s.topics.All() {
 		d.replaceTopic(t, t.without(func(broker string) bool { return !changed[broker] }, lists))
 	}
-	for key, l := range s.lives.pairs() {
+	for key, l := range s.lives.Pairs() {
 		if !changed[l.Broker] {
 			// Remove the DataVersion from the registration, so that the broker sends its topics again. Some brokers
 			// first ask for this version, and send their topics only if it differs from their own.
 			next := *l
 			next.DataVersion = protocol.DataVersion{StateVersion: l.DataVersion.StateVersion}
-			d.lives.put(key, &next)
+			d.lives.Put(key, &next)
 		}
 	}
 	return d.commit()

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
 
@@ -145,7 +146,7 @@ func TestPermissionChangesShareTheBrokerName(t *testing.T) {
 }
 
 func TestShrunkListsFreeTheirRoom(t *testing.T) {
-	if room := cap(nameSet(nil).with(make([]nameChange, 100_000))); room > 1 {
+	if room := cap(table.NameSet(nil).With(make([]table.NameChange, 100_000))); room > 1 {
 		t.Errorf("an empty set has room for %d blocks", room)
 	}
 	w := newWorld(t)

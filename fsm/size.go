@@ -60,7 +60,7 @@ func sizeOfLive(key string, l *Live) int {
 }
 
 func sizeOfNamespace(name string, ns *Namespace) int {
-	return namespaceBytes + len(name) + int(ns.values.bytes)
+	return namespaceBytes + len(name) + int(ns.values.Bytes())
 }
 
 func sizeOfValue(key, value string) int { return valueBytes + len(key) + len(value) }
@@ -68,7 +68,7 @@ func sizeOfValue(key, value string) int { return valueBytes + len(key) + len(val
 // sizeOfIndex counts the topic names that a snapshot repeats for a broker. Each of them has its own memory after a
 // restart. sizeOfTopic already counts the list of all topics of the broker.
 func sizeOfIndex(_ string, of brokerIndex) int {
-	return max(0, of.undeclared.bytes(nameBytes)+of.foreign.bytes(nameBytes)-prepaidNames)
+	return max(0, of.undeclared.Bytes(nameBytes)+of.foreign.Bytes(nameBytes)-prepaidNames)
 }
 
 // prepaidNames is the memory for repeated topic names that the size of each broker group includes, in bytes. A topic that
@@ -78,12 +78,12 @@ const prepaidNames = 1 << 10
 // Bytes estimates the memory that the tables take. All peers that have applied the same
 // commands get the same result, also after a restart from a snapshot.
 func (s *State) Bytes() int64 {
-	return s.topics.bytes + s.brokers.bytes + s.lives.bytes + s.kv.bytes + s.index.bytes
+	return s.topics.Bytes() + s.brokers.Bytes() + s.lives.Bytes() + s.kv.Bytes() + s.index.Bytes()
 }
 
 // bytes estimates the memory of the tables, including the changes that the present command has made so far.
 func (d *draft) bytes() int64 {
-	return d.topics.bytes() + d.brokers.bytes() + d.lives.bytes() + d.kv.bytes() + d.index.bytes()
+	return d.topics.Bytes() + d.brokers.Bytes() + d.lives.Bytes() + d.kv.Bytes() + d.index.Bytes()
 }
 
 // enforceSize refuses the command c if it would make the tables larger than the limit. The other arguments are the
@@ -133,14 +133,14 @@ func (s *State) topicLimit() int64 { return 2 * s.options.MaxTopicsPerRegistrati
 func (d *draft) addsTooManyTopics(broker string, limit int64) bool {
 	added := 0
 	for _, c := range d.moved[broker] {
-		if c.add {
+		if c.Add {
 			added++
 		} else {
 			added--
 		}
 	}
-	of, _ := d.index.get(broker)
-	return added > 0 && int64(of.topics.len()+added) > limit
+	of, _ := d.index.Get(broker)
+	return added > 0 && int64(of.topics.Len()+added) > limit
 }
 
 func remarkTooManyInTotal(limit int64) string {

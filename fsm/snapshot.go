@@ -97,8 +97,8 @@ func (sw *snapshotWriter) checksum(sum hash.Hash32) {
 }
 
 func (sw *snapshotWriter) brokers(s *State) {
-	sw.pos = make(map[string]uint32, s.brokers.len())
-	for g := range s.brokers.all() {
+	sw.pos = make(map[string]uint32, s.brokers.Len())
+	for g := range s.brokers.All() {
 		sw.pos[g.Name] = uint32(len(sw.pos))
 		m := &fsmpb.Broker{
 			Name:    g.Name,
@@ -106,16 +106,16 @@ func (sw *snapshotWriter) brokers(s *State) {
 			Zone:    g.Zone,
 			Acting:  g.Acting,
 		}
-		of, _ := s.index.get(g.Name)
+		of, _ := s.index.Get(g.Name)
 		m.Requests, m.Changed, m.Host = of.requests, of.changed, of.host
-		m.Undeclared, m.Foreign = slices.Collect(of.undeclared.all()), slices.Collect(of.foreign.all())
+		m.Undeclared, m.Foreign = slices.Collect(of.undeclared.All()), slices.Collect(of.foreign.All())
 		for _, a := range g.Addrs {
 			m.Ids = append(m.Ids, a.ID)
 			m.Addrs = append(m.Addrs, a.Addr)
 		}
 		sw.message(&fsmpb.Record{Kind: &fsmpb.Record_Broker{Broker: m}})
 	}
-	for l := range s.lives.all() {
+	for l := range s.lives.All() {
 		sw.message(&fsmpb.Record{Kind: &fsmpb.Record_Live{Live: storeLive(l)}})
 	}
 }
@@ -147,7 +147,7 @@ func (sw *snapshotWriter) topics(s *State) {
 	kind := new(fsmpb.Record_Topic)
 	record := &fsmpb.Record{Kind: kind}
 	encoded := make(map[**QueueEntry][]byte)
-	for t := range s.topics.all() {
+	for t := range s.topics.All() {
 		if len(t.Mappings) > 0 || len(t.Queues) == 0 { // a static topic can have megabytes, and must not be copied once more
 			kind.Topic = sw.storeTopic(whole, t.Name, t)
 			sw.message(record)
@@ -187,7 +187,7 @@ func clearRows(q *fsmpb.Queues) {
 }
 
 func (sw *snapshotWriter) kv(s *State) {
-	for ns := range s.kv.all() {
+	for ns := range s.kv.All() {
 		sw.message(&fsmpb.Record{Kind: &fsmpb.Record_Namespace{Namespace: ns.Name}})
 		for key, value := range ns.All() {
 			pair := &fsmpb.Pair{Key: key, Value: value}

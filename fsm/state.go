@@ -7,24 +7,25 @@ import (
 
 	"namesrv/fsm/elections"
 	"namesrv/fsm/history"
+	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
 
 // State is one version of all tables. It never changes. A command creates a new State, which
 // shares all unchanged data with the old one. Use [New] to create the first State.
 type State struct {
-	topics  table[*Topic]
-	brokers table[*BrokerGroup]
-	lives   table[*Live]
-	kv      table[*Namespace]
-	filters Version            // changes when the filter servers of any broker change
-	index   table[brokerIndex] // the topics of each broker name; derived from the topics
-	moved   string             // name of the broker whose list of topics was the last to change, and is not empty; see nameSet.share
-	lost    table[lostTopics]  // lost topics of each broker name
-	hosts   table[nameSet]     // keys of the registrations of each host; derived from lives
+	topics  table.Table[*Topic]
+	brokers table.Table[*BrokerGroup]
+	lives   table.Table[*Live]
+	kv      table.Table[*Namespace]
+	filters Version                    // changes when the filter servers of any broker change
+	index   table.Table[brokerIndex]   // the topics of each broker name; derived from the topics
+	moved   string                     // name of the broker whose list of topics was the last to change, and is not empty; see table.NameSet.Share
+	lost    table.Table[lostTopics]    // lost topics of each broker name
+	hosts   table.Table[table.NameSet] // keys of the registrations of each host; derived from lives
 
-	replicas   table[*elections.Set] // members and elected master of each broker name, for brokers that use the controller
-	firstEpoch int32                 // highest epoch of all deleted entries of replicas
+	replicas   table.Table[*elections.Set] // members and elected master of each broker name, for brokers that use the controller
+	firstEpoch int32                       // highest epoch of all deleted entries of replicas
 
 	options     Options
 	policy      string // text of the access policy
@@ -41,16 +42,16 @@ type State struct {
 
 func emptyState() *State {
 	return &State{
-		topics:  newTable(sizeOfTopic),
-		brokers: newTable(sizeOfGroup),
-		lives:   newTable(sizeOfLive),
-		kv:      newTable(sizeOfNamespace),
-		filters: newVersion(),
-		index:   newTable(sizeOfIndex),
-		lost:    newTable(sizeOfLost),
-		hosts:   newTable(func(string, nameSet) int { return 0 }), // sizeOfLive already counts the memory
+		topics:  table.New(sizeOfTopic),
+		brokers: table.New(sizeOfGroup),
+		lives:   table.New(sizeOfLive),
+		kv:      table.New(sizeOfNamespace),
+		filters: table.NewVersion(),
+		index:   table.New(sizeOfIndex),
+		lost:    table.New(sizeOfLost),
+		hosts:   table.New(func(string, table.NameSet) int { return 0 }), // sizeOfLive already counts the memory
 
-		replicas: newTable(sizeOfReplicas),
+		replicas: table.New(sizeOfReplicas),
 		options:  DefaultOptions(),
 	}
 }
@@ -58,14 +59,14 @@ func emptyState() *State {
 // Topic returns a topic, or nil if there is none. Some topics have no queues, but only the queue mappings of a RocketMQ
 // static topic. Such a topic has no route, and is not part of any list of topics.
 func (s *State) Topic(name string) *Topic {
-	t, _ := s.topics.get(name)
+	t, _ := s.topics.Get(name)
 	return t
 }
 
 // Topics returns all topics with at least one queue entry, sorted by name.
 func (s *State) Topics() iter.Seq[*Topic] {
 	return func(yield func(*Topic) bool) {
-		for t := range s.topics.all() {
+		for t := range s.topics.All() {
 			if len(t.Queues) > 0 && !yield(t) {
 				return
 			}
@@ -99,8 +100,8 @@ func (s *State) TopicsOf(brokers []string) []string {
 
 // TopicsAt returns how many topics have queues or a static mapping on a broker group. It takes constant time.
 func (s *State) TopicsAt(broker string) int {
-	of, _ := s.index.get(broker)
-	return of.topics.len()
+	of, _ := s.index.Get(broker)
+	return of.topics.Len()
 }
 
 // TopicCount is the number of topics of a broker group, and the number of those that producers may write to. It leaves out
@@ -135,8 +136,8 @@ func (s *State) topicsWith(brokers []string) iter.Seq[string] {
 		for _, broker := range brokers {
 			names += s.TopicsAt(broker)
 		}
-		if names >= s.topics.len() { // returning every topic once is faster than returning so many names
-			for name := range s.topics.pairs() {
+		if names >= s.topics.Len() { // returning every topic once is faster than returning so many names
+			for name := range s.topics.Pairs() {
 				if !yield(name) {
 					return
 				}
@@ -145,8 +146,8 @@ func (s *State) topicsWith(brokers []string) iter.Seq[string] {
 		}
 		seen := make(map[string]bool)
 		for i, broker := range brokers {
-			of, _ := s.index.get(broker)
-			for name := range of.topics.all() {
+			of, _ := s.index.Get(broker)
+			for name := range of.topics.All() {
 				if seen[name] {
 					continue
 				}
@@ -163,18 +164,18 @@ func (s *State) topicsWith(brokers []string) iter.Seq[string] {
 
 // Broker returns the broker group with the given broker name, or nil.
 func (s *State) Broker(name string) *BrokerGroup {
-	g, _ := s.brokers.get(name)
+	g, _ := s.brokers.Get(name)
 	return g
 }
 
 // Brokers returns all broker groups, sorted by broker name.
-func (s *State) Brokers() iter.Seq[*BrokerGroup] { return s.brokers.all() }
+func (s *State) Brokers() iter.Seq[*BrokerGroup] { return s.brokers.All() }
 
 // Clusters returns all clusters with their broker names, both sorted by name.
 func (s *State) Clusters() []protocol.Cluster {
 	at := make(map[string]int)
 	var clusters []protocol.Cluster
-	for g := range s.brokers.all() {
+	for g := range s.brokers.All() {
 		i, ok := at[g.Cluster]
 		if !ok {
 			i = len(clusters)
@@ -190,7 +191,7 @@ func (s *State) Clusters() []protocol.Cluster {
 // ClusterBrokers returns the broker names of one cluster, sorted.
 func (s *State) ClusterBrokers(cluster string) []string {
 	var names []string
-	for g := range s.brokers.all() {
+	for g := range s.brokers.All() {
 		if g.Cluster == cluster {
 			names = append(names, g.Name)
 		}
@@ -205,12 +206,12 @@ func (s *State) Live(cluster, broker, addr string) *Live {
 
 // LiveByKey returns the registration for a key that [Key] made, or nil.
 func (s *State) LiveByKey(key string) *Live {
-	l, _ := s.lives.get(key)
+	l, _ := s.lives.Get(key)
 	return l
 }
 
 // Lives returns the registrations of all addresses, sorted by key.
-func (s *State) Lives() iter.Seq2[string, *Live] { return s.lives.pairs() }
+func (s *State) Lives() iter.Seq2[string, *Live] { return s.lives.Pairs() }
 
 // LiveOf returns the registration of an address in a broker group, or nil.
 func (s *State) LiveOf(g *BrokerGroup, addr string) *Live {
@@ -275,12 +276,12 @@ func (s *State) KV(namespace, key string) (string, bool) {
 // Namespace returns the KV table of a namespace, or nil. A namespace stays when its last key is
 // deleted.
 func (s *State) Namespace(name string) *Namespace {
-	ns, _ := s.kv.get(name)
+	ns, _ := s.kv.Get(name)
 	return ns
 }
 
 // Namespaces returns all KV namespaces, sorted by name.
-func (s *State) Namespaces() iter.Seq[*Namespace] { return s.kv.all() }
+func (s *State) Namespaces() iter.Seq[*Namespace] { return s.kv.All() }
 
 // Options returns the settings that all peers share.
 func (s *State) Options() Options { return s.options }
@@ -302,24 +303,27 @@ func (s *State) Counts() Counts {
 	return Counts{
 		Topics:       s.routed,
 		QueueEntries: s.queues,
-		Brokers:      s.brokers.len(),
-		Addresses:    s.lives.len(),
-		Namespaces:   s.kv.len(),
+		Brokers:      s.brokers.Len(),
+		Addresses:    s.lives.Len(),
+		Namespaces:   s.kv.Len(),
 	}
 }
 
+// Version identifies a version of a table. Two versions are equal (==) if no command wrote to the table in between.
+type Version = table.Version
+
 // TopicsVersion returns the version of the topic table, which changes with every change of a
 // topic.
-func (s *State) TopicsVersion() Version { return s.topics.version }
+func (s *State) TopicsVersion() Version { return s.topics.Version() }
 
 // BrokersVersion returns the version of the table of broker groups, which changes with every
 // change of a group.
-func (s *State) BrokersVersion() Version { return s.brokers.version }
+func (s *State) BrokersVersion() Version { return s.brokers.Version() }
 
 // LivesVersion returns the version of the table of registrations. Every registration in the Raft log changes this
 // version, even if the broker only repeats an earlier registration, because the table contains the log index of the
 // latest one.
-func (s *State) LivesVersion() Version { return s.lives.version }
+func (s *State) LivesVersion() Version { return s.lives.Version() }
 
 // FiltersVersion returns a version that changes when the filter servers of any broker change.
 func (s *State) FiltersVersion() Version { return s.filters }
@@ -329,4 +333,4 @@ func (s *State) FiltersVersion() Version { return s.filters }
 func (s *State) Restored() Version { return s.restored }
 
 // KVVersion returns the version of the KV table, which changes with every change of a KV entry.
-func (s *State) KVVersion() Version { return s.kv.version }
+func (s *State) KVVersion() Version { return s.kv.Version() }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
 
@@ -262,17 +263,17 @@ func (l *Live) key() string { return Key(l.Cluster, l.Broker, l.Addr) }
 // Namespace is the KV table of one namespace.
 type Namespace struct {
 	Name   string
-	values table[string]
+	values table.Table[string]
 }
 
 // Get returns the value of a key in this KV namespace.
-func (n *Namespace) Get(key string) (string, bool) { return n.values.get(key) }
+func (n *Namespace) Get(key string) (string, bool) { return n.values.Get(key) }
 
 // Len returns the number of keys in this KV namespace.
-func (n *Namespace) Len() int { return n.values.len() }
+func (n *Namespace) Len() int { return n.values.Len() }
 
 // All returns all keys and values of this KV namespace, sorted by key.
-func (n *Namespace) All() iter.Seq2[string, string] { return n.values.pairs() }
+func (n *Namespace) All() iter.Seq2[string, string] { return n.values.Pairs() }
 
 // Key returns the key of a broker's registration. Brokers with different clusters, names or addresses always have
 // different keys.

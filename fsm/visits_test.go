@@ -4,18 +4,22 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"namesrv/fsm/table"
 )
 
 // hideOthers sets the value of each key that contains "other" to nil. A command that reads one of these values then
 // panics.
-func hideOthers[T any](t *table[*T]) {
-	tree := t.tree.Copy()
-	for key := range t.pairs() {
+func hideOthers[T any](t *table.Table[*T]) {
+	empty := table.New(func(string, *T) int { return 0 })
+	hidden := empty.Edit()
+	for key, v := range t.Pairs() {
 		if strings.Contains(key, "other") {
-			tree.Set(key, nil)
+			v = nil
 		}
+		hidden.Put(key, v)
 	}
-	t.tree = *tree
+	*t = hidden.Commit()
 }
 
 // TestCommandsIgnoreOtherBrokers promises that a command about one broker does not read the topics and registrations of

@@ -1,4 +1,4 @@
-package fsm
+package table
 
 import (
 	"iter"
@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// maxBlock is the largest number of names in a block of a nameSet.
+// maxBlock is the largest number of names in a block of a NameSet.
 const maxBlock = 128
 
-// nameSet is an immutable sorted set of names. It consists of blocks, so that a change copies
+// NameSet is an immutable sorted set of names. It consists of blocks, so that a change copies
 // only some of the names. A B-tree would need twice the memory, because sorted insertion leaves
 // its nodes half empty.
-type nameSet []nameBlock
+type NameSet []nameBlock
 
-// nameBlock is a part of a nameSet.
+// nameBlock is a part of a NameSet.
 type nameBlock struct {
 	names  []string // sorted; never empty
 	length int      // total length of the names in bytes
@@ -29,21 +29,23 @@ func newBlock(names []string) nameBlock {
 	return block
 }
 
-// nameChange adds a name to a nameSet or removes it.
-type nameChange struct {
-	name string
-	add  bool
+// NameChange adds a name to a NameSet or removes it.
+type NameChange struct {
+	Name string
+	Add  bool
 }
 
-func nameSetOf(names []string) nameSet {
-	changes := make([]nameChange, len(names))
+// NameSetOf returns the set of the given names.
+func NameSetOf(names []string) NameSet {
+	changes := make([]NameChange, len(names))
 	for i, name := range names {
-		changes[i] = nameChange{name: name, add: true}
+		changes[i] = NameChange{Name: name, Add: true}
 	}
-	return nameSet(nil).with(changes)
+	return NameSet(nil).With(changes)
 }
 
-func (s nameSet) len() int {
+// Len returns the number of names.
+func (s NameSet) Len() int {
 	n := 0
 	for _, block := range s {
 		n += len(block.names)
@@ -51,16 +53,17 @@ func (s nameSet) len() int {
 	return n
 }
 
-// bytes returns the total length of all names, plus the given number of bytes for each name. It must not read the
+// Bytes returns the total length of all names, plus the given number of bytes for each name. It must not read the
 // names, because one small command can ask for the size of hundreds of large sets.
-func (s nameSet) bytes(perName int) (n int) {
+func (s NameSet) Bytes(perName int) (n int) {
 	for _, block := range s {
 		n += perName*len(block.names) + block.length
 	}
 	return n
 }
 
-func (s nameSet) all() iter.Seq[string] {
+// All returns the names in sorted order.
+func (s NameSet) All() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, block := range s {
 			for _, name := range block.names {
@@ -72,7 +75,8 @@ func (s nameSet) all() iter.Seq[string] {
 	}
 }
 
-func (s nameSet) has(name string) bool {
+// Has reports whether the set contains a name.
+func (s NameSet) Has(name string) bool {
 	at := s.blocksUpTo(name) - 1
 	if at < 0 {
 		return false
@@ -81,20 +85,20 @@ func (s nameSet) has(name string) bool {
 	return found
 }
 
-// This method returns a changed copy of the set. If the changes both add and remove a name, the last of them counts.
+// With returns a changed copy of the set. If the changes both add and remove a name, the last of them counts.
 // The method sorts the slice of changes in place.
 //
-// The new set shares unchanged blocks with the old one. It has its own list of blocks, because nameSet.share modifies
+// The new set shares unchanged blocks with the old one. It has its own list of blocks, because Share modifies
 // this list.
-func (s nameSet) with(changes []nameChange) nameSet {
-	byName := func(a, b nameChange) int { return strings.Compare(a.name, b.name) }
+func (s NameSet) With(changes []NameChange) NameSet {
+	byName := func(a, b NameChange) int { return strings.Compare(a.Name, b.Name) }
 	if !slices.IsSortedFunc(changes, byName) {
 		slices.SortStableFunc(changes, byName)
 	}
-	next := make(nameSet, 0, len(s)+len(changes)/maxBlock+1)
+	next := make(NameSet, 0, len(s)+len(changes)/maxBlock+1)
 	for len(changes) > 0 {
 		// Find the block that contains the name of the first change, and all other changes in this block.
-		at := max(0, s.blocksUpTo(changes[0].name)-1)
+		at := max(0, s.blocksUpTo(changes[0].Name)-1)
 		next = append(next, s[:at]...)
 		s = s[at:]
 		var block []string
@@ -103,8 +107,8 @@ func (s nameSet) with(changes []nameChange) nameSet {
 			block, s = s[0].names, s[1:]
 		}
 		if len(s) > 0 {
-			here, _ = slices.BinarySearchFunc(changes, s[0].names[0], func(c nameChange, name string) int {
-				return strings.Compare(c.name, name)
+			here, _ = slices.BinarySearchFunc(changes, s[0].names[0], func(c NameChange, name string) int {
+				return strings.Compare(c.Name, name)
 			})
 		}
 		next = next.appendNames(mergeNames(block, changes[:here]))
@@ -116,10 +120,10 @@ func (s nameSet) with(changes []nameChange) nameSet {
 	return next
 }
 
-// This method saves memory: if a block of s and the block at the same position in the other set contain the same names,
+// Share saves memory: if a block of s and the block at the same position in the other set contain the same names,
 // s uses the block of the other set. The brokers of a cluster usually have the same topics. Without shared blocks,
 // their sets of topic names would take half of the memory of the tables.
-func (s nameSet) share(other nameSet) {
+func (s NameSet) Share(other NameSet) {
 	for i := range min(len(s), len(other)) {
 		isShared := &s[i].names[0] == &other[i].names[0] // checked first, because comparing all names in the two blocks takes longer
 		if !isShared && slices.Equal(s[i].names, other[i].names) {
@@ -129,7 +133,7 @@ func (s nameSet) share(other nameSet) {
 }
 
 // blocksUpTo returns the number of blocks that begin with the given name or a smaller one.
-func (s nameSet) blocksUpTo(name string) int {
+func (s NameSet) blocksUpTo(name string) int {
 	at, found := slices.BinarySearchFunc(s, name, func(block nameBlock, name string) int {
 		return strings.Compare(block.names[0], name)
 	})
@@ -141,7 +145,7 @@ func (s nameSet) blocksUpTo(name string) int {
 
 // appendNames appends sorted names in blocks of similar size. If the last block of the set and the new names are small
 // enough together, they become one block.
-func (s nameSet) appendNames(names []string) nameSet {
+func (s NameSet) appendNames(names []string) NameSet {
 	if last := len(s) - 1; last >= 0 && len(s[last].names)+len(names) <= maxBlock/2 {
 		names = slices.Concat(s[last].names, names)
 		s = s[:last]
@@ -157,20 +161,20 @@ func (s nameSet) appendNames(names []string) nameSet {
 }
 
 // mergeNames applies changes to a list of names. Both lists must be sorted.
-func mergeNames(names []string, changes []nameChange) []string {
+func mergeNames(names []string, changes []NameChange) []string {
 	merged := make([]string, 0, len(names)+len(changes))
 	for i, c := range changes {
-		if i+1 < len(changes) && changes[i+1].name == c.name {
+		if i+1 < len(changes) && changes[i+1].Name == c.Name {
 			continue
 		}
-		at, found := slices.BinarySearch(names, c.name)
+		at, found := slices.BinarySearch(names, c.Name)
 		merged = append(merged, names[:at]...)
 		names = names[at:]
 		if found {
 			names = names[1:]
 		}
-		if c.add {
-			merged = append(merged, c.name)
+		if c.Add {
+			merged = append(merged, c.Name)
 		}
 	}
 	return append(merged, names...)

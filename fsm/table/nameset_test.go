@@ -1,4 +1,4 @@
-package fsm
+package table
 
 import (
 	"fmt"
@@ -13,33 +13,33 @@ import (
 // TestNameSet compares a nameSet with a map after random changes.
 func TestNameSet(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var set nameSet
+		var set NameSet
 		want := make(map[string]bool)
 		for range rapid.IntRange(1, 8).Draw(t, "rounds") {
-			var changes []nameChange
+			var changes []NameChange
 			add := rapid.Bool().Draw(t, "add")
 			from, to, step := rapid.IntRange(0, 2000).Draw(t, "from"), rapid.IntRange(0, 2000).Draw(t, "to"), rapid.IntRange(1, 50).Draw(t, "step")
 			for i := from; i < to; i += step {
-				changes = append(changes, nameChange{fmt.Sprint(i), add})
+				changes = append(changes, NameChange{fmt.Sprint(i), add})
 			}
 			for range rapid.IntRange(0, 3).Draw(t, "single") {
-				changes = append(changes, nameChange{fmt.Sprint(rapid.IntRange(0, 2000).Draw(t, "name")), rapid.Bool().Draw(t, "add")})
+				changes = append(changes, NameChange{fmt.Sprint(rapid.IntRange(0, 2000).Draw(t, "name")), rapid.Bool().Draw(t, "add")})
 			}
 			for _, c := range changes {
-				if want[c.name] = c.add; !c.add {
-					delete(want, c.name)
+				if want[c.Name] = c.Add; !c.Add {
+					delete(want, c.Name)
 				}
 			}
-			before, kept := set, slices.Collect(set.all())
-			set = set.with(changes)
-			if !slices.Equal(kept, slices.Collect(before.all())) {
+			before, kept := set, slices.Collect(set.All())
+			set = set.With(changes)
+			if !slices.Equal(kept, slices.Collect(before.All())) {
 				t.Fatal("with changed the old set")
 			}
-			got := slices.Collect(set.all())
-			if !slices.Equal(got, slices.Sorted(maps.Keys(want))) || set.len() != len(got) {
+			got := slices.Collect(set.All())
+			if !slices.Equal(got, slices.Sorted(maps.Keys(want))) || set.Len() != len(got) {
 				t.Fatalf("%d names, want %d", len(got), len(want))
 			}
-			if size, want := set.bytes(3), 3*len(got)+len(strings.Join(got, "")); size != want {
+			if size, want := set.Bytes(3), 3*len(got)+len(strings.Join(got, "")); size != want {
 				t.Fatalf("%d bytes, want %d", size, want)
 			}
 			for _, block := range set {
@@ -51,14 +51,18 @@ func TestNameSet(t *testing.T) {
 	})
 }
 
-// TestSizeOfIndexReadsNoNames promises that a change of one topic does not read all topic names of its brokers.
-func TestSizeOfIndexReadsNoNames(t *testing.T) {
-	of := brokerIndex{foreign: nameSetOf(manyNames(1000))}
-	want := sizeOfIndex("", of)
-	for _, block := range of.foreign {
+// TestSizeOfNameSetReadsNoNames promises that a change of one topic does not read all topic names of its brokers.
+func TestSizeOfNameSetReadsNoNames(t *testing.T) {
+	var names []string
+	for i := range 1000 {
+		names = append(names, fmt.Sprint("topic", i))
+	}
+	set := NameSetOf(names)
+	want := set.Bytes(16)
+	for _, block := range set {
 		clear(block.names)
 	}
-	if got := sizeOfIndex("", of); got != want {
+	if got := set.Bytes(16); got != want {
 		t.Errorf("%d bytes after the names were overwritten, want %d", got, want)
 	}
 }

@@ -1,13 +1,13 @@
-package btree
+package table
 
 import "slices"
 
 // maxKeys is the largest number of entries in a leaf, and of children in an inner node.
 const maxKeys = 32
 
-// Map is a B+ tree with strings as keys. The zero value is empty. Any number of goroutines can read a Map while
+// tree is a B+ tree with strings as keys. The zero value is empty. Any number of goroutines can read a Map while
 // none changes it.
-type Map[T any] struct {
+type tree[T any] struct {
 	root  *node[T]
 	count int
 	owner *byte // identifies the nodes that this Map has created, and may therefore change in place
@@ -28,16 +28,16 @@ type node[T any] struct {
 
 // Copy returns a copy in constant time. It also writes to the original Map, so no other goroutine may use that Map
 // meanwhile.
-func (m *Map[T]) Copy() *Map[T] {
+func (m *tree[T]) Copy() *tree[T] {
 	m.owner = new(byte)
-	return &Map[T]{root: m.root, count: m.count, owner: new(byte)}
+	return &tree[T]{root: m.root, count: m.count, owner: new(byte)}
 }
 
 // Len returns the number of keys.
-func (m *Map[T]) Len() int { return m.count }
+func (m *tree[T]) Len() int { return m.count }
 
 // Get returns the value of a key.
-func (m *Map[T]) Get(key string) (value T, found bool) { return m.Cursor().Get(key) }
+func (m *tree[T]) Get(key string) (value T, found bool) { return m.Cursor().Get(key) }
 
 // Cursor looks up many keys. It works for keys in any order, but is fastest for sorted keys, because it tries the entry
 // after the last result before it searches the tree.
@@ -48,7 +48,7 @@ type Cursor[T any] struct {
 }
 
 // Cursor returns a new Cursor. The Map must not change while the Cursor is in use.
-func (m *Map[T]) Cursor() *Cursor[T] { return &Cursor[T]{root: m.root} }
+func (m *tree[T]) Cursor() *Cursor[T] { return &Cursor[T]{root: m.root} }
 
 // Get returns the value of a key.
 func (c *Cursor[T]) Get(key string) (value T, found bool) {
@@ -87,7 +87,7 @@ func (n *node[T]) floor(key string) int {
 }
 
 // Scan calls yield for each entry in the order of the keys, until yield returns false.
-func (m *Map[T]) Scan(yield func(string, T) bool) {
+func (m *tree[T]) Scan(yield func(string, T) bool) {
 	if m.root != nil {
 		m.root.scan(yield)
 	}
@@ -109,7 +109,7 @@ func (n *node[T]) scan(yield func(string, T) bool) bool {
 
 // Set stores a value, and returns the value that the key had before. It is fastest when it replaces the values of
 // neighbouring keys in their order.
-func (m *Map[T]) Set(key string, value T) (old T, replaced bool) {
+func (m *tree[T]) Set(key string, value T) (old T, replaced bool) {
 	if n := m.leaf; n != nil && n.owner == m.owner && m.at+1 < len(n.keys) && n.keys[m.at+1] == key {
 		m.at++
 		old, n.keys[m.at], n.values[m.at] = n.values[m.at], key, value
@@ -129,7 +129,7 @@ func (m *Map[T]) Set(key string, value T) (old T, replaced bool) {
 	return old, replaced
 }
 
-func (m *Map[T]) set(n *node[T], key string, value T) (old T, replaced bool) {
+func (m *tree[T]) set(n *node[T], key string, value T) (old T, replaced bool) {
 	switch at := n.floor(key); {
 	case len(n.children) > 0:
 		at = max(at, 0)
@@ -146,7 +146,7 @@ func (m *Map[T]) set(n *node[T], key string, value T) (old T, replaced bool) {
 }
 
 // Delete removes a key, and returns its value.
-func (m *Map[T]) Delete(key string) (old T, found bool) {
+func (m *tree[T]) Delete(key string) (old T, found bool) {
 	if old, found = m.Get(key); found {
 		m.leaf = nil
 		m.delete(m.writable(&m.root), key)
@@ -158,7 +158,7 @@ func (m *Map[T]) Delete(key string) (old T, found bool) {
 	return old, found
 }
 
-func (m *Map[T]) delete(n *node[T], key string) {
+func (m *tree[T]) delete(n *node[T], key string) {
 	at := n.floor(key)
 	if len(n.children) == 0 {
 		n.keys, n.values = slices.Delete(n.keys, at, at+1), slices.Delete(n.values, at, at+1)
@@ -170,7 +170,7 @@ func (m *Map[T]) delete(n *node[T], key string) {
 
 // rebalance must be called when a child of n has changed. It merges a small child with a neighbour, and splits a large
 // one.
-func (m *Map[T]) rebalance(n *node[T], at int) {
+func (m *tree[T]) rebalance(n *node[T], at int) {
 	if len(n.children[at].keys) < maxKeys/4 {
 		m.leaf, at = nil, max(at-1, 0)
 		a, b := n.children[at], n.children[at+1]
@@ -186,14 +186,14 @@ func (m *Map[T]) rebalance(n *node[T], at int) {
 }
 
 // writable returns the node *n, after replacing it by a copy if another Map shares it.
-func (m *Map[T]) writable(n **node[T]) *node[T] {
+func (m *tree[T]) writable(n **node[T]) *node[T] {
 	if (*n).owner != m.owner {
 		*n = m.copyRange(*n, 0, len((*n).keys))
 	}
 	return *n
 }
 
-func (m *Map[T]) copyRange(n *node[T], from, to int) *node[T] {
+func (m *tree[T]) copyRange(n *node[T], from, to int) *node[T] {
 	part := &node[T]{keys: slices.Clone(n.keys[from:to]), owner: m.owner}
 	if len(n.children) > 0 {
 		part.children = slices.Clone(n.children[from:to])

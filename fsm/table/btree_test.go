@@ -1,4 +1,4 @@
-package btree
+package table
 
 import (
 	"maps"
@@ -13,7 +13,7 @@ import (
 func TestLikeAMap(t *testing.T) {
 	const keys = 3000 // enough for three levels
 	random := rand.New(rand.NewPCG(1, 2))
-	m, want := new(Map[int]), map[string]int{}
+	m, want := new(tree[int]), map[string]int{}
 	for _, percentSet := range []int{100, 50, 0, 90, 10, 100, 0, 0, 50} {
 		for batch := range slices.Chunk(random.Perm(keys), 100) {
 			original, before := m, maps.Clone(want)
@@ -47,7 +47,7 @@ func TestLikeAMap(t *testing.T) {
 	}
 }
 
-func checkEqual(t *testing.T, m *Map[int], want map[string]int) {
+func checkEqual(t *testing.T, m *tree[int], want map[string]int) {
 	t.Helper()
 	var keys []string
 	cursor := m.Cursor()
