@@ -11,6 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
+	"sync"
+
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
@@ -224,4 +226,67 @@ func (s *soleMember) holds() bool { return s.changing.Load() == 0 && s.is.Load()
 // when it has changed the Raft configuration.
 func (s *soleMember) setMembers(all machine.Members, self string) {
 	s.is.Store(len(all) == 1 && all.Has(self))
+}
+
+// rounds runs the read-index rounds of this peer, one after another. All waiting reads share the next round. A read
+// that arrives during a round cannot use it, because the round may have asked the voters before the read arrived.
+type rounds struct {
+	run func(*round) // runs one read-index round, and calls round.finishRound, possibly after run has returned
+
+	mu      sync.Mutex // this mutex guards the fields below
+	next    *round     // next read-index round, which has not begun; nil if no read waits
+	running bool
+}
+
+// round is a read-index round and the reads that wait for its result.
+type round struct {
+	renew []string // keys of clients whose deadlines the leader extends
+	reads []func(roundResult)
+}
+
+// roundResult is the result of a read-index round. There is no error if this peer has applied everything that was
+// committed before the round began.
+type roundResult struct {
+	notRenewed []string // keys of clients that are not registered, or that the leader is about to remove
+	err        error
+}
+
+// add makes a read wait for the next read-index round, and returns immediately. When the round has ended, it calls the
+// given function, which must not block.
+func (r *rounds) add(renew []string, done func(roundResult)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.next == nil {
+		r.next = new(round)
+	}
+	r.next.renew = append(r.next.renew, renew...)
+	r.next.reads = append(r.next.reads, done)
+	if !r.running {
+		r.running = true
+		go r.runAll()
+	}
+}
+
+// runAll runs read-index rounds, one after another, until no more reads are waiting.
+func (r *rounds) runAll() {
+	for next := r.beginRound(); next != nil; next = r.beginRound() {
+		r.run(next)
+	}
+}
+
+// beginRound returns the next read-index round. Reads that arrive from now on wait for the round after it.
+func (r *rounds) beginRound() *round {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	next := r.next
+	r.next = nil // no read can join this round any more
+	r.running = next != nil
+	return next
+}
+
+// finishRound gives the result of a read-index round to all reads that wait for it.
+func (r *round) finishRound(notRenewed []string, err error) {
+	for _, done := range r.reads {
+		done(roundResult{notRenewed: notRenewed, err: err})
+	}
 }

@@ -296,3 +296,16 @@ func (l *loader) finish() (*State, error) {
 	s.history = history.Restored(l.events, l.dropped)
 	return s, nil
 }
+
+func (l *loader) addEvent(m *fsmpb.Event) error {
+	if l.part == partEvents && m.Index < l.events[len(l.events)-1].Index {
+		return fmt.Errorf("%w: event %d", errOrder, m.Index)
+	}
+	l.part = partEvents
+	l.events = append(l.events, &history.Event{
+		Index: m.Index, Millis: m.Millis, Kind: m.Kind, Title: m.Title, Detail: m.Detail, Why: m.Why,
+		Broker: m.Broker, Address: m.Address, Topics: m.Topics, MoreTopics: int(m.MoreTopics),
+		Namespace: m.Namespace, Key: m.Key, Setting: m.Setting, Member: m.Member, Cause: loadCause(m.Cause),
+	})
+	return nil
+}

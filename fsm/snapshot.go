@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/fsm/fsmpb"
+	"namesrv/fsm/history"
 )
 
 const (
@@ -219,4 +220,22 @@ func (s *State) Checksum() ([]byte, error) {
 	sum := sha256.New()
 	err := s.WithoutHistory().WriteSnapshot(sum, Origin{})
 	return sum.Sum(nil), err
+}
+
+func (sw *snapshotWriter) events(s *State) {
+	for _, e := range s.history.All() {
+		sw.message(&fsmpb.Record{Kind: &fsmpb.Record_Event{Event: &fsmpb.Event{
+			Index: e.Index, Millis: e.Millis, Kind: e.Kind, Title: e.Title, Detail: e.Detail, Why: e.Why,
+			Broker: e.Broker, Address: e.Address, Topics: e.Topics, MoreTopics: uint64(e.MoreTopics),
+			Namespace: e.Namespace, Key: e.Key, Setting: e.Setting, Member: e.Member, Cause: storeCause(e.Cause),
+		}}})
+	}
+}
+
+// WithoutHistory returns the state without the history, which backups do not contain: a restore must not replace the history of
+// the cluster.
+func (s *State) WithoutHistory() *State {
+	next := *s
+	next.history = history.Log{}
+	return &next
 }
