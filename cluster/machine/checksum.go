@@ -54,7 +54,7 @@ func (m *Machine) WantCheckpoint(before time.Time) (taken <-chan Checkpoint, tak
 	}, nil
 }
 
-// takeCheckpoint hands the present state to the caller of wantCheckpoint. It only copies pointers and the list of members.
+// takeCheckpoint hands the present state to the caller of WantCheckpoint. It only copies pointers and the list of members.
 // The caller must hold m.applying.
 func (m *Machine) takeCheckpoint() {
 	c := Checkpoint{own: storedState(m.Now(), m.Applied.Get())}

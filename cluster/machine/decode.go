@@ -73,7 +73,7 @@ func (m *Machine) decode(e *clusterpb.Envelope) (change, error) {
 	return nil, fmt.Errorf("%w (kind %d)", errUnknownEntry, e.Kind)
 }
 
-// stateChange returns the change for a log entry that affects only the data of package cluster, for example the cluster
+// stateChange returns the change for a log entry that affects only the data of this package, for example the cluster
 // UUID. The given function makes this change.
 func stateChange(m *Machine, do func(*State)) change {
 	return func(*raft.Log) Result { m.changeState(do); return Result{} }

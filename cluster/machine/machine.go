@@ -34,7 +34,7 @@ type Machine struct {
 	// Complete adds the data to a large log entry that Raft has read without its data. This function is nil if Raft
 	// reads all entries with their data.
 	Complete func(*raft.Log) (*raft.Log, error)
-	// ApplyTime records how long each log entry took to apply. entryApplied is called after each applied entry. Both
+	// ApplyTime records how long each log entry took to apply. EntryApplied is called after each applied entry. Both
 	// can be nil.
 	ApplyTime    prometheus.Observer
 	EntryApplied func(l *raft.Log, took time.Duration)
@@ -160,7 +160,7 @@ func (m *Machine) StoreConfiguration(index uint64, c raft.Configuration) {
 	m.Applied.setApplied(index)
 }
 
-// changeState modifies the replicated state of this package. It closes the channel that currentState has returned, so
+// changeState modifies the replicated state of this package. It closes the channel that CurrentState has returned, so
 // that callers who wait for a change continue.
 func (m *Machine) changeState(do func(s *State)) {
 	m.mu.Lock()

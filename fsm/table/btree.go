@@ -5,12 +5,12 @@ import "slices"
 // maxKeys is the largest number of entries in a leaf, and of children in an inner node.
 const maxKeys = 32
 
-// tree is a B+ tree with strings as keys. The zero value is empty. Any number of goroutines can read a Map while
+// tree is a B+ tree with strings as keys. The zero value is empty. Any number of goroutines can read a tree while
 // none changes it.
 type tree[T any] struct {
 	root  *node[T]
 	count int
-	owner *byte // identifies the nodes that this Map has created, and may therefore change in place
+	owner *byte // identifies the nodes that this tree has created, and may therefore change in place
 
 	// The last call of Set has replaced the value at this position, and has not changed the shape of the tree. Otherwise,
 	// leaf is nil.
@@ -26,7 +26,7 @@ type node[T any] struct {
 	owner    *byte
 }
 
-// Copy returns a copy in constant time. It also writes to the original Map, so no other goroutine may use that Map
+// Copy returns a copy in constant time. It also writes to the original tree, so no other goroutine may use that tree
 // meanwhile.
 func (m *tree[T]) Copy() *tree[T] {
 	m.owner = new(byte)
@@ -47,7 +47,7 @@ type Cursor[T any] struct {
 	at, leafAt   int      // positions of the last result in the leaf, and of the leaf in its parent
 }
 
-// Cursor returns a new Cursor. The Map must not change while the Cursor is in use.
+// Cursor returns a new Cursor. The tree must not change while the Cursor is in use.
 func (m *tree[T]) Cursor() *Cursor[T] { return &Cursor[T]{root: m.root} }
 
 // Get returns the value of a key.
@@ -185,7 +185,7 @@ func (m *tree[T]) rebalance(n *node[T], at int) {
 	}
 }
 
-// writable returns the node *n, after replacing it by a copy if another Map shares it.
+// writable returns the node *n, after replacing it by a copy if another tree shares it.
 func (m *tree[T]) writable(n **node[T]) *node[T] {
 	if (*n).owner != m.owner {
 		*n = m.copyRange(*n, 0, len((*n).keys))

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestLikeAMap compares a Map with a Go map while both repeatedly grow and become empty. Changes to a copy must not
+// TestLikeAMap compares a tree with a Go map while both repeatedly grow and become empty. Changes to a copy must not
 // affect the original, and vice versa.
 func TestLikeAMap(t *testing.T) {
 	const keys = 3000 // enough for three levels

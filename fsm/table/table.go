@@ -14,7 +14,7 @@ func NewVersion() Version { return Version{mark: new(byte)} }
 // Table is an immutable map that is sorted by key. It is a B-tree whose versions share all
 // unchanged nodes. fsm/DESIGN.md explains why it is no hash map and no radix tree.
 type Table[T any] struct {
-	tree    tree[T] // this tree is never changed; edit writes to a copy
+	tree    tree[T] // this tree is never changed; Edit writes to a copy
 	version Version
 	sizeOf  sizeFunc[T]
 	bytes   int64 // estimated size of all entries
