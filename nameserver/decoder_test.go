@@ -91,7 +91,7 @@ func TestRegistrationsWaitForMemory(t *testing.T) {
 	r.serveWith(t, Pools{Routes: r.pools.Routes, Lists: r.pools.Lists, Default: remoting.NewPool("default", 2*fleet, 1000)})
 	known, c := master("t1", "t2"), r.dial()
 	c.register(known)
-	free := fill(r.service.decoder.memory, maxDecoded)
+	free := fill(r.service.decoder.small, maxSmallDecoded)
 	var brokers sync.WaitGroup
 	for i := range fleet {
 		b, c := master("t1", "t2"), r.dial()
@@ -110,14 +110,42 @@ func TestRegistrationsWaitForMemory(t *testing.T) {
 	free()
 	brokers.Wait()
 	c.want(protocol.SystemError, protocol.RegisterBroker, known.unregister(), []byte("{broken")...)
-	if !r.service.decoder.memory.TryAcquire(maxDecoded) {
+	if !r.service.decoder.small.TryAcquire(maxSmallDecoded) {
 		t.Error("answered registrations still hold memory")
+	}
+}
+
+// TestSmallRegistrationsOvertakeLargeOnes promises that a new master and a new topic do not wait while large registrations
+// use all their memory, even if the broker has many topics in the tables.
+func TestSmallRegistrationsOvertakeLargeOnes(t *testing.T) {
+	r := newRig(t)
+	large := master(manyTopics(maxSmallRegistration/storedTopicBytes + 1)...)
+	r.dial().register(large)
+	var waiting sync.WaitGroup
+	defer waiting.Wait()
+	defer fill(r.service.decoder.large, maxDecoded)()
+	another, c := master(manyTopics(2000)...), r.dial()
+	another.name = "another"
+	waiting.Go(func() {
+		if res, err := c.InvokeSync(t.Context(), r.addr, another.request()); err != nil || res.Code != protocol.Success {
+			t.Errorf("the large registration: %v, %v", res, err)
+		}
+	})
+	r.eventually("the large one has arrived", func() bool { return r.group.locked(func() bool { return len(r.group.heard) == 2 }) })
+
+	update, elected := master("new"), master("t1", "t2")
+	update.counter++
+	elected.name = "elected"
+	r.dial().register(update)
+	r.dial().register(elected)
+	if state := r.tables.State(); state.Topic("new") == nil || state.Broker("elected") == nil || state.Broker("another") != nil {
+		t.Error("the small registrations, and only these, must be in the tables")
 	}
 }
 
 func TestBusyIsNotRefused(t *testing.T) {
 	r := newRig(t)
-	defer fill(r.service.decoder.memory, maxDecoded)()
+	defer fill(r.service.decoder.small, maxSmallDecoded)()
 	ctx, cancel := context.WithCancel(t.Context())
 	r.group.set(func(g *fakeGroup) { g.reading = cancel })
 	_, err := r.service.registerBroker(ctx, &registration{req: master("t1", "t2").request()})

@@ -29,7 +29,7 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 		waitsIn string
 	}{
 		"changed registration":   {changed.request(), func(s *Service) func() { return fill(s.turn, 1) }, "(*store).awaitTurn"},
-		"undecoded registration": {changed.request(), func(s *Service) func() { return fill(s.decoder.memory, maxDecoded) }, "(*registrationDecoder).decode"},
+		"undecoded registration": {changed.request(), func(s *Service) func() { return fill(s.decoder.large, maxDecoded) }, "(*registrationDecoder).decode"},
 		"large route":            {route, func(s *Service) func() { return fill(s.largeAnswers, 1) }, "(*routeHandlers).awaitRoute"},
 		"topics":                 {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(&s.all.mu) }, "(*sharedBody).get"},
 		"brokers":                {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(&s.brokerHandlers.list.mu) }, "(*sharedBody).get"},

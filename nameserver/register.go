@@ -93,15 +93,17 @@ func (h *registrationHandlers) registerBroker(ctx context.Context, r *registrati
 		return fsm.RegisterOutcome{}, nil
 	}
 
-	reg, release, err := h.decoder.decode(ctx, r.req, r.who)
+	reg, memory, err := h.decoder.decode(ctx, r.req, r.who)
 	if err != nil {
 		return fsm.RegisterOutcome{}, err
 	}
-	defer release()
+	defer memory.release()
 	r.reg = reg
 	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), fsm.IsLevel1(h.group.FeatureLevel()) // after the read index, the level is current
 
-	switch outcome := h.preview(r); {
+	outcome := h.preview(r)
+	memory.previewed()
+	switch {
 	case !mustLog && outcome.IsUnchanged():
 		h.unchanged.Add(1)
 		return outcome, nil
@@ -111,7 +113,7 @@ func (h *registrationHandlers) registerBroker(ctx context.Context, r *registrati
 		return outcome, nil
 	}
 
-	outcome, err := h.logRegistration(ctx, r)
+	outcome, err = h.logRegistration(ctx, r)
 	if err == nil && mustLog && outcome.Refused == "" {
 		h.preview(r) // a new broker will repeat this request, and comparing it now is much cheaper than decoding it again
 	}
