@@ -117,6 +117,28 @@ var rules = []rule{
 		why: "it only sends messages and collects answers, so that nameserver and nameserver/controller can both use it",
 	},
 	{
+		dir: "nameserver/answer", rooms: []string{"remoting", "cluster", "fsm/history", "internal/awake"}, modules: []string{"golang.org/x/sync"}, noGo: true,
+		why: "all handlers use it, so it knows none of them, and not the tables",
+	},
+	{
+		dir: "nameserver/store", rooms: []string{"nameserver/answer", "nameserver/peers", "remoting", "fsm", "cluster", "internal/membership"}, modules: []string{"golang.org/x/sync"}, noGo: true,
+		why: "it reads and changes the tables for all handlers, and knows none of them",
+	},
+	{
+		dir: "nameserver/routes", rooms: []string{"nameserver/answer", "nameserver/store", "nameserver/clients", "remoting", "fsm"}, noGo: true,
+		why: "a route depends only on the tables, and not on who is connected",
+	},
+	{
+		dir: "nameserver/presence", rooms: []string{"nameserver/answer", "nameserver/store", "nameserver/peers", "nameserver/peerpb", "remoting", "fsm", "cluster", "internal"},
+		modules: []string{logging, "google.golang.org/protobuf", "golang.org/x/sync"},
+		why:     "it answers no request, so that registrations and the controller can both use it",
+	},
+	{
+		dir: "nameserver/register", rooms: []string{"nameserver/answer", "nameserver/store", "nameserver/presence", "nameserver/controller", "remoting", "fsm", "cluster", "internal/loglimit"},
+		modules: []string{logging, "golang.org/x/sync"}, noGo: true,
+		why: "it handles what brokers say about themselves, and knows nothing of routes, KV or settings",
+	},
+	{
 		dir: "nameserver", rooms: []string{"access", "remoting", "fsm", "cluster", "internal"}, modules: []string{everything},
 		why: "it is the only package that knows both the wire and the tables, and only server connects it to the rest",
 	},

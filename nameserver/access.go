@@ -2,10 +2,11 @@ package nameserver
 
 import (
 	"context"
-	"errors"
 
 	"namesrv/access"
 	"namesrv/fsm"
+	"namesrv/nameserver/answer"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -59,12 +60,12 @@ func visitOf(c *remoting.Conn) *access.Visit { return c.Caller.(*access.Visit) }
 // the tables before it checks a change.
 func (s *Service) guarded(needOf need, p remoting.Processor) remoting.Processor {
 	handle, inline, arrived := p.Handle, p.Inline, p.Arrived
-	isSure := func(n access.Need) bool { return !n.Change || s.group.HasBeenCurrent() }
+	isSure := func(n access.Need) bool { return !n.Change || s.Group.HasBeenCurrent() }
 	p.Handle = func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 		var outdated error
 		n := needOf(req)
 		if !isSure(n) {
-			outdated = s.updatePolicy(ctx)
+			outdated = s.UpdatePolicy(ctx)
 		}
 		if err := s.guard.Check(visitOf(c), n, req); err != nil {
 			return protocol.NewResponse(protocol.NoPermission, err.Error())
@@ -72,9 +73,9 @@ func (s *Service) guarded(needOf need, p remoting.Processor) remoting.Processor 
 		switch {
 		case outdated == nil:
 		case req.Code == protocol.RegisterBroker, req.Code == protocol.GetControllerMetadata: // brokers need these answers even without a leader
-			ctx = context.WithValue(ctx, admitsKey{}, func() bool { return s.guard.Admits(visitOf(c), n, req) })
+			ctx = store.WithRecheck(ctx, func() bool { return s.guard.Admits(visitOf(c), n, req) })
 		default:
-			return refusalFor(req, failureOf(outdated))
+			return answer.RefusalFor(req, answer.FailureOf(outdated))
 		}
 		return handle(ctx, c, req)
 	}
@@ -96,37 +97,9 @@ func (s *Service) guarded(needOf need, p remoting.Processor) remoting.Processor 
 	return p
 }
 
-func (s *store) updatePolicy(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, mostOf(ctx))
-	defer cancel()
-	_, err := s.group.ReadIndex(ctx)
-	return err
-}
-
-// admitsKey is the context key of a function that checks the access of the current request again.
-type admitsKey struct{}
-
-var errNewerPolicy = refusal{errors.New("the access policy has changed, and does not allow this request")}
-
-// confirmAccess must succeed before a request writes to the Raft log. If the request was admitted under a policy that may
-// be outdated, confirmAccess updates the tables and checks it again.
-func (s *store) confirmAccess(ctx context.Context) error {
-	admits, isUnsure := ctx.Value(admitsKey{}).(func() bool)
-	if !isUnsure {
-		return nil
-	}
-	if _, err := s.group.ReadIndex(ctx); err != nil {
-		return err
-	}
-	if !admits() {
-		return errNewerPolicy
-	}
-	return nil
-}
-
 // SetPolicy replaces the access policy of the cluster, or removes it if the text is empty. The caller must have checked
 // the text.
 func (s *Service) SetPolicy(ctx context.Context, text string) error {
-	_, err := s.change(ctx, fsm.EncodeSetPolicy(text), func(state *fsm.State) bool { return state.AccessPolicy() == text })
+	_, err := s.ChangeOrFail(ctx, fsm.EncodeSetPolicy(text), func(state *fsm.State) bool { return state.AccessPolicy() == text })
 	return err
 }

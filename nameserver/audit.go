@@ -2,13 +2,13 @@ package nameserver
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/cluster"
 	"namesrv/fsm/history"
 	"namesrv/internal/loglimit"
+	"namesrv/nameserver/answer"
 	"namesrv/remoting"
 )
 
@@ -43,10 +43,10 @@ const maxResult = 1024
 // repeats a change of the same object causes at most one line a minute. Refused requests are limited more strictly: a
 // client causes at most one line a minute for all refused requests of the same kind, whatever object they name.
 func (a *auditLog) record(what string, c *remoting.Conn, err error, target ...any) {
-	line := append([]any{"who", c.RemoteAddr()}, shortened(target)...)
+	line := append([]any{"who", c.RemoteAddr()}, answer.Shortened(target)...)
 	subject := "refused " + what
 	if err == nil || errors.Is(err, cluster.ErrUnknownOutcome) {
-		subject = subjectOf(what, line[2:]) // each changed object has its own limit of log lines
+		subject = answer.SubjectOf(what, line[2:]) // each changed object has its own limit of log lines
 	}
 	log := a.lines.For(a.log, c.Host()+" "+subject)
 	if err != nil {
@@ -54,23 +54,4 @@ func (a *auditLog) record(what string, c *remoting.Conn, err error, target ...an
 		return
 	}
 	log.Info(what, append(line, "result", "done", "index", a.group.Applied())...)
-}
-
-// shortened cuts the long texts among the fields of a log line, and returns these fields.
-func shortened(fields []any) []any {
-	for i, f := range fields {
-		if text, ok := f.(string); ok && len(text) > maxEcho {
-			fields[i] = history.Cut(text, maxEcho)
-		}
-	}
-	return fields
-}
-
-// subjectOf returns a text that is equal for equal log lines. The fields are names and values in turn.
-func subjectOf(what string, fields []any) string {
-	subject := append(make([]byte, 0, 256), what...)
-	for i := 1; i < len(fields); i += 2 {
-		subject = fmt.Append(append(subject, 0), fields[i])
-	}
-	return string(subject)
 }

@@ -2,7 +2,6 @@ package nameserver
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -11,32 +10,23 @@ import (
 	"namesrv/fsm"
 )
 
-// ErrRefused means that a request is invalid or would do harm. Nothing was changed, and the error text gives the
-// reason.
-var ErrRefused = errors.New("refused")
-
-// refusal marks an error as ErrRefused without changing its text.
-type refusal struct{ error }
-
-func (r refusal) Unwrap() []error { return []error{r.error, ErrRefused} }
-
 // Save writes a backup of all replicated tables and settings. The backup includes all changes that were committed
 // before the call. It also includes every log entry up to the returned index, and possibly later ones.
 func (s *Service) Save(ctx context.Context, from fsm.Origin, to io.Writer) (index uint64, err error) {
-	if _, err := s.group.ReadIndex(ctx); err != nil {
+	if _, err := s.Group.ReadIndex(ctx); err != nil {
 		return 0, err
 	}
-	from.Index = s.group.Applied() // read the index before the tables, so that the tables contain at least all log entries up to the index
-	return from.Index, s.tables.State().WithoutHistory().WriteSnapshot(to, from)
+	from.Index = s.Group.Applied() // read the index before the tables, so that the tables contain at least all log entries up to the index
+	return from.Index, s.Tables.State().WithoutHistory().WriteSnapshot(to, from)
 }
 
 // AllKV returns the keys and values of every KV namespace. The result is linearizable.
 func (s *Service) AllKV(ctx context.Context) (map[string]map[string]string, error) {
-	if _, err := s.group.ReadIndex(ctx); err != nil {
+	if _, err := s.Group.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
 	all := make(map[string]map[string]string)
-	for ns := range s.tables.State().Namespaces() {
+	for ns := range s.Tables.State().Namespaces() {
 		all[ns.Name] = maps.Collect(ns.All())
 	}
 	return all, nil
@@ -54,7 +44,7 @@ type Restored struct {
 // After ErrRefused and cluster.ErrNoLeader, nothing has changed. After cluster.ErrUnknownOutcome, the backup may have
 // been restored as a whole, in part or not at all. The caller can then call Restore again.
 func (s *Service) Restore(ctx context.Context, backup []byte) (Restored, error) {
-	now := s.tables.State()
+	now := s.Tables.State()
 	saved, _, err := fsm.ReadBackup(backup, max(now.Options().MaxTableBytes, now.Bytes()))
 	if err != nil {
 		return Restored{}, fmt.Errorf("%w: %w", ErrRefused, err)
@@ -64,7 +54,7 @@ func (s *Service) Restore(ctx context.Context, backup []byte) (Restored, error) 
 		return Restored{}, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	before := now.Restored()
-	if _, err := s.change(ctx, restore.Command, func(st *fsm.State) bool { return st.Restored() != before }); err != nil {
+	if _, err := s.ChangeOrFail(ctx, restore.Command, func(st *fsm.State) bool { return st.Restored() != before }); err != nil {
 		return Restored{}, err
 	}
 	if restore.KVLeftOut {
@@ -77,10 +67,18 @@ func (s *Service) Restore(ctx context.Context, backup []byte) (Restored, error) 
 
 // restoreKV restores a KV table that is too large for one log entry, key by key.
 func (s *Service) restoreKV(ctx context.Context, saved *fsm.State) error {
-	for command := range s.tables.State().KVCommands(saved) {
-		if _, err := s.change(ctx, command, nil); err != nil {
+	for command := range s.Tables.State().KVCommands(saved) {
+		if _, err := s.ChangeOrFail(ctx, command, nil); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// RecordMember adds an event to the replicated history of changes: a server has joined the Raft cluster, was removed,
+// or was asked to leave. If this fails, the error is only logged.
+func (s *Service) RecordMember(ctx context.Context, node, change string) {
+	if _, err := s.ChangeOrFail(ctx, fsm.EncodeMemberChange(node, change), nil); err != nil {
+		s.log.Warn("the history lacks a change of the members", "node", node, "change", change, "error", err)
+	}
 }

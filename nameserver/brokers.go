@@ -8,28 +8,31 @@ import (
 	"time"
 
 	"namesrv/fsm"
+	"namesrv/nameserver/answer"
 	"namesrv/nameserver/controller"
+	"namesrv/nameserver/presence"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
 // brokerHandlers lists brokers, changes the permissions of their queues, and removes their registrations.
 type brokerHandlers struct {
-	*store
+	*store.Store
 	audit   *auditLog
 	brokers controller.Brokers // sends requests to brokers
-	list    sharedBody         // cached body of the last answer to GET_BROKER_CLUSTER_INFO
+	list    store.SharedBody   // cached body of the last answer to GET_BROKER_CLUSTER_INFO
 }
 
 // clusterInfo answers GET_BROKER_CLUSTER_INFO.
 func (h *brokerHandlers) clusterInfo(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
-	if _, err := h.read(ctx); err != nil {
-		return readErrorAnswer(err)
+	if _, err := h.Read(ctx); err != nil {
+		return store.ReadFailure(err)
 	}
-	basisOf := func(st *fsm.State) bodyBasis {
-		return bodyBasis{brokers: st.BrokersVersion(), lives: st.LivesVersion()}
+	basisOf := func(st *fsm.State) store.BodyBasis {
+		return store.BodyBasis{Brokers: st.BrokersVersion(), Lives: st.LivesVersion()}
 	}
-	return withBody(h.list.get(h.tables, basisOf, brokerList))
+	return answer.WithBody(h.list.Get(h.Tables, basisOf, brokerList))
 }
 
 // brokerList encodes the list of all brokers.
@@ -50,26 +53,26 @@ const remarkMemberGroup = "not set any response code"
 // broker of its group. Therefore the list is empty only if up-to-date tables do not contain the group. While the tables
 // may be outdated, the broker gets no answer, and repeats the request.
 func (h *brokerHandlers) memberGroup(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
-	if err := checkNames(req, "brokerName", "clusterName"); err != nil {
-		return failure(err.Error())
+	if err := answer.CheckNames(req, "brokerName", "clusterName"); err != nil {
+		return answer.Failure(err.Error())
 	}
 	name := req.ExtFields["brokerName"]
-	addrs, _, err := lookUp(ctx, h.store, h.read, func(st *fsm.State) ([]protocol.BrokerAddr, bool) {
+	addrs, _, err := store.LookUp(ctx, h.Store, h.Read, func(st *fsm.State) ([]protocol.BrokerAddr, bool) {
 		if g := st.Broker(name); g != nil {
 			return g.Addrs, true
 		}
 		return nil, false
 	})
 	if err != nil {
-		return refusalFor(req, readErrorAnswer(err))
+		return answer.RefusalFor(req, store.ReadFailure(err))
 	}
-	body := h.buildBody(ctx, sizeOfAddrs(addrs), func() []byte {
+	body := h.BuildBody(ctx, sizeOfAddrs(addrs), func() []byte {
 		return protocol.AppendMemberGroup(nil, req.ExtFields["clusterName"], name, addrs)
 	})
 	if body == nil {
-		return refusalFor(req, failureOf(errBusy))
+		return answer.RefusalFor(req, answer.FailureOf(answer.ErrBusy))
 	}
-	c := withBody(body)
+	c := answer.WithBody(body)
 	c.Remark = remarkMemberGroup
 	return c
 }
@@ -78,8 +81,8 @@ func (h *brokerHandlers) memberGroup(ctx context.Context, _ *remoting.Conn, req 
 // many topics the broker has, in the given header field.
 func (h *brokerHandlers) permissionChange(what, field string, change func(ctx context.Context, broker string) (int, error)) remoting.Handler {
 	return func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
-		if err := checkNames(req, "brokerName"); err != nil {
-			return failure(err.Error())
+		if err := answer.CheckNames(req, "brokerName"); err != nil {
+			return answer.Failure(err.Error())
 		}
 		count, err := change(ctx, req.ExtFields["brokerName"])
 		h.audit.record(what, c, err, "broker", req.ExtFields["brokerName"], "topics", count)
@@ -89,9 +92,9 @@ func (h *brokerHandlers) permissionChange(what, field string, change func(ctx co
 
 func countAnswer(field string, count int, err error) *protocol.Command {
 	if err != nil {
-		return withExtFields(failureOf(err))
+		return answer.WithExtFields(answer.FailureOf(err))
 	}
-	c := withExtFields(protocol.NewResponse(protocol.Success, ""))
+	c := answer.WithExtFields(protocol.NewResponse(protocol.Success, ""))
 	c.ExtFields[field] = strconv.Itoa(count)
 	return c
 }
@@ -110,16 +113,16 @@ func (h *brokerHandlers) AddWrite(ctx context.Context, broker string) (int, erro
 }
 
 func (h *brokerHandlers) changePerm(ctx context.Context, broker string, command []byte, ok func(perm int32) bool) (int, error) {
-	release, err := h.awaitTurn(ctx)
+	release, err := h.AwaitTurn(ctx)
 	if err != nil {
 		return 0, err
 	}
 	defer release()
-	if h.tables.State().Broker(broker) == nil {
+	if h.Tables.State().Broker(broker) == nil {
 		return 0, fmt.Errorf("no broker %q: %w", broker, ErrAbsent)
 	}
 	count := 0
-	res, err := h.change(ctx, command, func(st *fsm.State) bool {
+	res, err := h.ChangeOrFail(ctx, command, func(st *fsm.State) bool {
 		count = 0
 		for t := range st.Topics() {
 			if q := t.Queue(broker); q != nil {
@@ -141,8 +144,8 @@ func (h *brokerHandlers) Drain(ctx context.Context, broker string) (uint64, erro
 	if state, err := h.Current(ctx); err == nil && state.Broker(broker) == nil {
 		return 0, fmt.Errorf("no broker %q: %w", broker, ErrAbsent)
 	}
-	_, err := h.change(ctx, fsm.EncodePutKV(fsm.DrainNamespace, broker, "drained"), func(st *fsm.State) bool { return st.IsDrained(broker) })
-	return h.group.Applied(), err
+	_, err := h.ChangeOrFail(ctx, fsm.EncodePutKV(fsm.DrainNamespace, broker, "drained"), func(st *fsm.State) bool { return st.IsDrained(broker) })
+	return h.Group.Applied(), err
 }
 
 // Undrain ends the effect of Drain. The error is ErrAbsent if the broker is not drained.
@@ -150,7 +153,7 @@ func (h *brokerHandlers) Undrain(ctx context.Context, broker string) error {
 	if state, err := h.Current(ctx); err == nil && !state.IsDrained(broker) {
 		return fmt.Errorf("the broker %q is not drained: %w", broker, ErrAbsent)
 	}
-	_, err := h.change(ctx, fsm.EncodeDeleteKV(fsm.DrainNamespace, broker), func(st *fsm.State) bool { return !st.IsDrained(broker) })
+	_, err := h.ChangeOrFail(ctx, fsm.EncodeDeleteKV(fsm.DrainNamespace, broker), func(st *fsm.State) bool { return !st.IsDrained(broker) })
 	return err
 }
 
@@ -171,10 +174,10 @@ func (h *brokerHandlers) Evict(ctx context.Context, addr, broker string) ([]Brok
 			continue
 		}
 		removal := []fsm.Removal{{Key: key, Registered: l.Registered, Why: "evicted by an operator"}}
-		if _, err := h.change(ctx, fsm.EncodeRemove(removal), func(st *fsm.State) bool { return st.LiveByKey(key) == nil }); err != nil {
+		if _, err := h.ChangeOrFail(ctx, fsm.EncodeRemove(removal), func(st *fsm.State) bool { return st.LiveByKey(key) == nil }); err != nil {
 			return evicted, err
 		}
-		if h.tables.State().LiveByKey(key) != nil {
+		if h.Tables.State().LiveByKey(key) != nil {
 			return evicted, fmt.Errorf("%w: %s registered again at once: stop it or shut it out, then evict it again", ErrRefused, addr)
 		}
 		evicted = append(evicted, brokerOf(state, l))
@@ -195,7 +198,7 @@ type Broker struct {
 }
 
 func brokerOf(st *fsm.State, l *fsm.Live) Broker {
-	b := Broker{Live: l, Timeout: timeoutOf(l.TimeoutMillis)}
+	b := Broker{Live: l, Timeout: presence.TimeoutOf(l.TimeoutMillis)}
 	if g := st.Broker(l.Broker); g != nil {
 		b.Zone, b.Acting = g.Zone, g.Acting
 	}
@@ -207,7 +210,7 @@ const connectionLimit = time.Second
 
 // Brokers returns all registered broker addresses, sorted by cluster and address.
 func (h *brokerHandlers) Brokers(ctx context.Context) ([]Broker, error) {
-	v, err := h.read(ctx)
+	v, err := h.Read(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -217,11 +220,18 @@ func (h *brokerHandlers) Brokers(ctx context.Context) ([]Broker, error) {
 	for key := range v.Lives() {
 		keys = append(keys, key)
 	}
-	connections := AskConnections(ctx, h.group, keys)
+	connections := AskConnections(ctx, h.Group, keys)
 	out := make([]Broker, len(keys))
 	for i, key := range keys {
 		out[i] = brokerOf(v.State, v.LiveByKey(key))
 		out[i].Conns = connections[key]
 	}
 	return out, nil
+}
+
+func sizeOfAddrs(addrs []protocol.BrokerAddr) (n int) {
+	for _, a := range addrs {
+		n += 16 + len(a.Addr)
+	}
+	return n
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/peers"
 	"namesrv/remoting/protocol"
 )
 
@@ -26,18 +28,17 @@ func TestBusyServerHearsBrokers(t *testing.T) {
 		send(r.dial(), &protocol.Command{Code: protocol.PutKVConfig, ExtFields: fields{"namespace": "n", "key": "k", "value": "v"}})
 	}
 	r.eventually("all workers are busy", func() bool { return r.pools.Default.Queued() > 0 })
-	heard := func() time.Duration {
-		r.sessions.mu.Lock()
-		defer r.sessions.mu.Unlock()
-		return r.sessions.byBroker[b.key()].heard
+	silence := func() time.Duration {
+		return peers.FromMillis(r.sessions.brokers.AnswerQuestion(&peerpb.Question{Brokers: []string{b.key()}}).Brokers[0].RequestAgoMillis)
 	}
 	for _, req := range []*protocol.Command{{Code: protocol.BrokerHeartbeat}, {Code: protocol.QueryDataVersion}, b.request()} {
-		before := heard()
+		r.eventually("the broker is silent", func() bool { return silence() > 100*time.Millisecond })
+		sent := time.Now()
 		if req.ExtFields == nil {
 			req.ExtFields = b.unregister()
 		}
 		send(c, req)
-		for end := time.Now().Add(5 * time.Second); heard() == before; time.Sleep(time.Millisecond) {
+		for end := time.Now().Add(5 * time.Second); silence() > time.Since(sent); time.Sleep(time.Millisecond) {
 			if time.Now().After(end) {
 				t.Fatalf("%s is no sign of life", req.Code)
 			}

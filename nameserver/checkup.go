@@ -2,8 +2,6 @@ package nameserver
 
 import (
 	"context"
-	"net"
-	"slices"
 	"time"
 
 	"namesrv/nameserver/peerpb"
@@ -39,42 +37,6 @@ func AskAccess(ctx context.Context, members peers.Members) map[string][]byte {
 	})
 }
 
-// Connection describes how a broker is connected to a peer. A peer remembers only the newest connections of each
-// broker. When all of these have ended, an older one may still be open, so the broker still counts as connected for a
-// while. Source is then "", and Open and Version are 0.
-type Connection struct {
-	Member  string        // member ID of the peer
-	Source  string        // IP address from which the broker connects
-	Open    time.Duration // time since the broker first registered over the connection
-	Heard   time.Duration // time since the peer last received a request from the broker
-	Version int           // protocol version of the broker, such as 513 for 5.5.0
-}
-
-// maxConnections is the maximum number of brokers for which AskConnections asks the members. No real cluster has so
-// many brokers, but any client can register brokers that do not exist.
-const maxConnections = 10_000
-
-// AskConnections asks all peers which of the given brokers are connected to them. The brokers are given by their keys
-// in the tables, see fsm.Key. The result contains the connections of each broker by its key, sorted by the member ID of
-// the peer. If a peer does not answer before ctx ends, its connections are missing.
-func AskConnections(ctx context.Context, members peers.Members, keys []string) map[string][]Connection {
-	keys = keys[:min(len(keys), maxConnections)]
-	found := make(map[string][]Connection, len(keys))
-	answers := askEach(ctx, members, keys)
-	for _, member := range slices.Sorted(slices.Values(members.MemberIDs())) {
-		for i, b := range answers[member] {
-			if b.Connected {
-				host, _, _ := net.SplitHostPort(b.Source)
-				found[keys[i]] = append(found[keys[i]], Connection{
-					Member: member, Source: host, Version: int(b.Version),
-					Open: fromMillis(b.ConnectedAgoMillis), Heard: fromMillis(b.RequestAgoMillis),
-				})
-			}
-		}
-	}
-	return found
-}
-
 // ClientList contains the clients that have asked one peer for routes.
 type ClientList struct {
 	*peerpb.ClientList
@@ -105,7 +67,7 @@ func askClients(ctx context.Context, members peers.Members, question *peerpb.Mes
 	return peers.FromEach(members, func(member string) (ClientList, error) {
 		list := ClientList{ClientList: new(peerpb.ClientList)}
 		err := peers.Ask(ctx, members, member, question, list.ClientList)
-		list.Since = time.Now().Add(-fromMillis(list.WatchedMillis))
+		list.Since = time.Now().Add(-peers.FromMillis(list.WatchedMillis))
 		return list, err
 	})
 }

@@ -64,7 +64,7 @@ func TestRivalForAMastersID(t *testing.T) {
 			}
 		}
 	}
-	if taken, ignored := r.service.conflicts.taken.Load(), r.service.conflicts.ignored.Load(); taken != 1 || ignored != 3 {
+	if taken, ignored := r.service.registrations.Conflicts.Taken.Load(), r.service.registrations.Conflicts.Ignored.Load(); taken != 1 || ignored != 3 {
 		t.Errorf("%d taken and %d ignored, want 1 and 3", taken, ignored)
 	}
 	evicted, err := r.service.Evict(t.Context(), rival.addr, "")

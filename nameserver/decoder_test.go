@@ -1,7 +1,6 @@
 package nameserver
 
 import (
-	"context"
 	"errors"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/internal/settings"
+	"namesrv/nameserver/register"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -91,7 +91,7 @@ func TestRegistrationsWaitForMemory(t *testing.T) {
 	r.serveWith(t, Pools{Routes: r.pools.Routes, Lists: r.pools.Lists, Default: remoting.NewPool("default", 2*fleet, 1000)})
 	known, c := master("t1", "t2"), r.dial()
 	c.register(known)
-	free := fill(r.service.decoder.small, maxSmallDecoded)
+	free := fill(r.service.registrations.Decoder.Small, register.MaxSmallDecoded)
 	var brokers sync.WaitGroup
 	for i := range fleet {
 		b, c := master("t1", "t2"), r.dial()
@@ -110,7 +110,7 @@ func TestRegistrationsWaitForMemory(t *testing.T) {
 	free()
 	brokers.Wait()
 	c.want(protocol.SystemError, protocol.RegisterBroker, known.unregister(), []byte("{broken")...)
-	if !r.service.decoder.small.TryAcquire(maxSmallDecoded) {
+	if !r.service.registrations.Decoder.Small.TryAcquire(register.MaxSmallDecoded) {
 		t.Error("answered registrations still hold memory")
 	}
 }
@@ -119,11 +119,11 @@ func TestRegistrationsWaitForMemory(t *testing.T) {
 // use all their memory, even if the broker has many topics in the tables.
 func TestSmallRegistrationsOvertakeLargeOnes(t *testing.T) {
 	r := newRig(t)
-	large := master(manyTopics(maxSmallRegistration/storedTopicBytes + 1)...)
+	large := master(manyTopics(register.MaxSmallRegistration/register.StoredTopicBytes + 1)...)
 	r.dial().register(large)
 	var waiting sync.WaitGroup
 	defer waiting.Wait()
-	defer fill(r.service.decoder.large, maxDecoded)()
+	defer fill(r.service.registrations.Decoder.Large, register.MaxDecoded)()
 	another, c := master(manyTopics(2000)...), r.dial()
 	another.name = "another"
 	waiting.Go(func() {
@@ -140,16 +140,5 @@ func TestSmallRegistrationsOvertakeLargeOnes(t *testing.T) {
 	r.dial().register(elected)
 	if state := r.tables.State(); state.Topic("new") == nil || state.Broker("elected") == nil || state.Broker("another") != nil {
 		t.Error("the small registrations, and only these, must be in the tables")
-	}
-}
-
-func TestBusyIsNotRefused(t *testing.T) {
-	r := newRig(t)
-	defer fill(r.service.decoder.small, maxSmallDecoded)()
-	ctx, cancel := context.WithCancel(t.Context())
-	r.group.set(func(g *fakeGroup) { g.reading = cancel })
-	_, err := r.service.registerBroker(ctx, &registration{req: master("t1", "t2").request()})
-	if !errors.Is(err, errBusy) || errors.As(err, new(invalidBody)) {
-		t.Errorf("%v, want errBusy, which is no mistake of the broker", err)
 	}
 }

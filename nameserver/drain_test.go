@@ -8,6 +8,7 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/register"
 	"namesrv/remoting/protocol"
 )
 
@@ -101,7 +102,7 @@ func TestSlowChangesWaitForEarlierOnes(t *testing.T) {
 	c := r.dial()
 	b := broker{cluster: "c", name: "b", addr: "b:1", counter: 1, topics: []string{"t", "u"}}
 	c.register(b)
-	large := broker{cluster: "c", name: "large", addr: "l:1", counter: 2, topics: manyTopics(slowTopics + 1)}
+	large := broker{cluster: "c", name: "large", addr: "l:1", counter: 2, topics: manyTopics(register.SlowTopics + 1)}
 	c.register(large)
 	gone := broker{cluster: "c", name: "gone", addr: "g:1", counter: 1, topics: large.topics}
 	c.register(gone)
@@ -113,7 +114,7 @@ func TestSlowChangesWaitForEarlierOnes(t *testing.T) {
 	r.group.set(func(g *fakeGroup) { g.confirm = context.DeadlineExceeded })
 	before := r.group.entries()
 	c.want(protocol.SystemError, protocol.WipeWritePermOfBroker, fields{"brokerName": "b"})
-	b.counter, b.topics = 2, manyTopics(slowTopics+1)
+	b.counter, b.topics = 2, manyTopics(register.SlowTopics+1)
 	if res := c.send(b.request()); res.Code != protocol.SystemError {
 		t.Errorf("code %d for a registration with many topics", res.Code)
 	}

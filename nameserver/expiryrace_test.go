@@ -12,6 +12,7 @@ import (
 	"namesrv/cluster"
 	"namesrv/cluster/liveness"
 	"namesrv/fsm"
+	"namesrv/nameserver/presence"
 	"namesrv/remoting/protocol"
 )
 
@@ -70,7 +71,7 @@ func newLedRig(t *testing.T) *ledRig {
 func (r *ledRig) markWhenDue(key string) []liveness.Marked {
 	r.t.Helper()
 	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
-		if table := r.leading.deadlines.currentTable(); table != nil {
+		if table := r.leading.expirer.Deadlines(); table != nil {
 			table.Due() // MarkDue judges by the time of this call
 			if marked := table.MarkDue([]string{key}); len(marked) > 0 {
 				return marked
@@ -86,7 +87,7 @@ func (r *ledRig) markWhenDue(key string) []liveness.Marked {
 // nothing, because the removal is valid only for the old registration.
 func TestRegistrationBetweenJudgementAndRemoval(t *testing.T) {
 	b := master("t1", "t2")
-	b.extra = fields{"heartbeatTimeoutMillis": strconv.FormatInt(minTimeout.Milliseconds(), 10)}
+	b.extra = fields{"heartbeatTimeoutMillis": strconv.FormatInt(presence.MinTimeout.Milliseconds(), 10)}
 	changed := b
 	changed.counter++
 	for _, tc := range []struct {
@@ -109,7 +110,7 @@ func TestRegistrationBetweenJudgementAndRemoval(t *testing.T) {
 			conn.register(b)
 			marked := r.markWhenDue(b.key())
 			tc.delay(r, conn)
-			r.leading.expirer.remove(t.Context(), r.lead, marked)
+			r.leading.expirer.Remove(t.Context(), r.lead, marked)
 			if stays := r.tables.State().LiveByKey(b.key()) != nil; stays != tc.stays {
 				t.Errorf("stays: %v, want %v", stays, tc.stays)
 			}
@@ -127,10 +128,10 @@ func TestLeaderKeepsTimeBetweenScans(t *testing.T) {
 	t.Parallel() // the test waits in real time
 	r := newLedRig(t)
 	b := master("t1", "t2")
-	b.extra = fields{"heartbeatTimeoutMillis": strconv.FormatInt(minTimeout.Milliseconds(), 10)}
+	b.extra = fields{"heartbeatTimeoutMillis": strconv.FormatInt(presence.MinTimeout.Milliseconds(), 10)}
 	r.dial().register(b)
-	table := r.leading.deadlines.currentTable()
-	<-time.After(minTimeout + time.Second) // no scan reads the clock during this time
+	table := r.leading.expirer.Deadlines()
+	<-time.After(presence.MinTimeout + time.Second) // no scan reads the clock during this time
 	if marked := table.MarkDue(table.Due().Keys); len(marked) != 1 {
 		t.Errorf("%d brokers are silent for too long, want 1", len(marked))
 	}

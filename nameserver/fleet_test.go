@@ -54,6 +54,6 @@ func BenchmarkFleet(b *testing.B) {
 	next := 0
 	run("route", func() {
 		next = (next + 7919) % 300_000
-		r.service.cache.get(r.tables.State(), fmt.Sprintf("topic-%03d-%06d", next/10_000, next%10_000), routeFormat{}, false)
+		_, _, _ = r.service.Route(b.Context(), fmt.Sprintf("topic-%03d-%06d", next/10_000, next%10_000))
 	})
 }

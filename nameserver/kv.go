@@ -8,21 +8,23 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/fsm/history"
+	"namesrv/nameserver/answer"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
 // kvHandlers answers requests that read or change key-value (KV) settings.
 type kvHandlers struct {
-	*store
+	*store.Store
 	audit   *auditLog
 	batches kvBatcher
-	list    sharedBody // cached body of the last answer to GET_KVLIST_BY_NAMESPACE
+	list    store.SharedBody // cached body of the last answer to GET_KVLIST_BY_NAMESPACE
 }
 
-func newKVHandlers(data *store, audit *auditLog) *kvHandlers {
+func newKVHandlers(data *store.Store, audit *auditLog) *kvHandlers {
 	return &kvHandlers{
-		store: data, audit: audit,
+		Store: data, audit: audit,
 		batches: kvBatcher{store: data, running: make(chan struct{}, 1)},
 	}
 }
@@ -42,81 +44,73 @@ func (h *kvHandlers) putKV(ctx context.Context, c *remoting.Conn, req *protocol.
 	value, okValue := req.Field("value")
 	switch {
 	case !okNS || !okKey:
-		return failure("namespace or key is null")
+		return answer.Failure("namespace or key is null")
 	case namespace == fsm.DrainNamespace:
-		return failure(remarkDrain)
+		return answer.Failure(remarkDrain)
 	case !okValue:
-		return failure("value is null") // if the value is missing, the Apache name server stores null and reports success
+		return answer.Failure("value is null") // if the value is missing, the Apache name server stores null and reports success
 	}
 	if err := protocol.CheckKey(key); err != nil {
-		return failure("key: " + err.Error())
+		return answer.Failure("key: " + err.Error())
 	}
 	err := h.batches.put(ctx, namespace, key, value)
 	if errors.Is(err, errNotBatched) {
 		err = h.PutKV(ctx, namespace, key, value)
 	}
 	h.audit.record("put kv", c, err, "namespace", namespace, "key", key)
-	return answerChange(err)
+	return answer.ToChange(err)
 }
 
 // getKVInline answers GET_KV_CONFIG if this peer's tables are up to date.
 func (h *kvHandlers) getKVInline(_ *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
-	namespace, key := textOf(req, "namespace"), textOf(req, "key")
-	value, found := h.tables.State().KV(namespace, key)
+	namespace, key := answer.TextOf(req, "namespace"), answer.TextOf(req, "key")
+	value, found := h.Tables.State().KV(namespace, key)
 	return kvAnswer(namespace, key, value, found), true
 }
 
 // getKV answers those GET_KV_CONFIG requests that getKVInline cannot answer, because the tables may be outdated.
 func (h *kvHandlers) getKV(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
-	namespace, key := textOf(req, "namespace"), textOf(req, "key")
+	namespace, key := answer.TextOf(req, "namespace"), answer.TextOf(req, "key")
 	value, found, err := h.GetKV(ctx, namespace, key)
 	if err != nil {
-		return withExtFields(readErrorAnswer(err))
+		return answer.WithExtFields(store.ReadFailure(err))
 	}
 	return kvAnswer(namespace, key, value, found)
 }
 
 func kvAnswer(namespace, key, value string, found bool) *protocol.Command {
 	if !found {
-		return withExtFields(protocol.NewResponse(protocol.QueryNotFound, "No config item, Namespace: "+history.Cut(namespace, maxEcho)+" Key: "+history.Cut(key, maxEcho)))
+		return answer.WithExtFields(protocol.NewResponse(protocol.QueryNotFound, "No config item, Namespace: "+history.Cut(namespace, answer.MaxEcho)+" Key: "+history.Cut(key, answer.MaxEcho)))
 	}
-	c := withExtFields(protocol.NewResponse(protocol.Success, ""))
+	c := answer.WithExtFields(protocol.NewResponse(protocol.Success, ""))
 	c.ExtFields["value"] = value
 	return c
 }
 
 // deleteKV answers DELETE_KV_CONFIG. It succeeds also when the key does not exist.
 func (h *kvHandlers) deleteKV(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
-	namespace, key := textOf(req, "namespace"), textOf(req, "key")
+	namespace, key := answer.TextOf(req, "namespace"), answer.TextOf(req, "key")
 	if namespace == fsm.DrainNamespace {
-		return failure(remarkDrain)
+		return answer.Failure(remarkDrain)
 	}
 	err := h.DeleteKV(ctx, namespace, key)
 	h.audit.record("delete kv", c, err, "namespace", namespace, "key", key)
-	return answerChange(unlessAbsent(err))
+	return answer.ToChange(unlessAbsent(err))
 }
 
 // listKV answers GET_KVLIST_BY_NAMESPACE.
 func (h *kvHandlers) listKV(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
-	namespace := textOf(req, "namespace")
+	namespace := answer.TextOf(req, "namespace")
 	ns, err := h.namespace(ctx, namespace)
 	if err != nil {
-		return readErrorAnswer(err)
+		return store.ReadFailure(err)
 	}
 	if ns != nil {
-		if body := h.list.namespace(h.tables, ns.Name); body != nil {
-			return withBody(body)
+		if body := h.list.Namespace(h.Tables, ns.Name); body != nil {
+			return answer.WithBody(body)
 		}
 	}
-	return protocol.NewResponse(protocol.QueryNotFound, "No config item, Namespace: "+history.Cut(namespace, maxEcho))
-}
-
-func appendNamespace(dst []byte, ns *fsm.Namespace) []byte {
-	kv := make([]protocol.KV, 0, ns.Len())
-	for k, v := range ns.All() {
-		kv = append(kv, protocol.KV{Key: k, Value: v})
-	}
-	return protocol.AppendKVTable(dst, kv)
+	return protocol.NewResponse(protocol.QueryNotFound, "No config item, Namespace: "+history.Cut(namespace, answer.MaxEcho))
 }
 
 // PutKV stores a value in a KV namespace. It returns when this peer's tables include the value.
@@ -126,7 +120,7 @@ func (h *kvHandlers) PutKV(ctx context.Context, namespace, key, value string) er
 		return err
 	}
 	defer release()
-	_, err = h.change(ctx, fsm.EncodePutKV(namespace, key, value), func(st *fsm.State) bool { return hasKV(st, namespace, key, value) })
+	_, err = h.ChangeOrFail(ctx, fsm.EncodePutKV(namespace, key, value), func(st *fsm.State) bool { return hasKV(st, namespace, key, value) })
 	return err
 }
 
@@ -135,7 +129,7 @@ func (h *kvHandlers) admit(ctx context.Context, size int) (release func(), err e
 	if size <= largeValue {
 		return func() {}, nil
 	}
-	return h.awaitTurn(ctx)
+	return h.AwaitTurn(ctx)
 }
 
 func hasKV(st *fsm.State, namespace, key, value string) bool {
@@ -156,7 +150,7 @@ func (h *kvHandlers) DeleteKV(ctx context.Context, namespace, key string) error 
 			return fmt.Errorf("no key %.1024q in namespace %.1024q: %w", key, namespace, ErrAbsent)
 		}
 	}
-	_, err = h.change(ctx, fsm.EncodeDeleteKV(namespace, key), func(st *fsm.State) bool {
+	_, err = h.ChangeOrFail(ctx, fsm.EncodeDeleteKV(namespace, key), func(st *fsm.State) bool {
 		_, ok := st.KV(namespace, key)
 		return !ok
 	})
@@ -165,7 +159,7 @@ func (h *kvHandlers) DeleteKV(ctx context.Context, namespace, key string) error 
 
 // GetKV reads a value from a KV namespace. If the key does not exist, it returns false.
 func (h *kvHandlers) GetKV(ctx context.Context, namespace, key string) (value string, found bool, err error) {
-	return lookUp(ctx, h.store, h.readKV, func(st *fsm.State) (string, bool) { return st.KV(namespace, key) })
+	return store.LookUp(ctx, h.Store, h.ReadKV, func(st *fsm.State) (string, bool) { return st.KV(namespace, key) })
 }
 
 // ListKV returns all keys and values of a KV namespace. If the namespace does not exist, it returns false.
@@ -179,7 +173,7 @@ func (h *kvHandlers) ListKV(ctx context.Context, namespace string) (values map[s
 
 // namespace returns a KV namespace, or nil if it does not exist.
 func (h *kvHandlers) namespace(ctx context.Context, name string) (*fsm.Namespace, error) {
-	ns, _, err := lookUp(ctx, h.store, h.readKV, func(st *fsm.State) (*fsm.Namespace, bool) {
+	ns, _, err := store.LookUp(ctx, h.Store, h.ReadKV, func(st *fsm.State) (*fsm.Namespace, bool) {
 		ns := st.Namespace(name)
 		return ns, ns != nil
 	})

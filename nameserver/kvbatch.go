@@ -8,6 +8,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/fsm"
+	"namesrv/nameserver/store"
 )
 
 const (
@@ -21,7 +22,7 @@ const (
 // kvBatcher combines the KV writes of many clients into one Raft log entry, because a log entry costs each peer much
 // more time than a small write. Writes wait for each other only while an earlier batch is being replicated.
 type kvBatcher struct {
-	store   *store
+	store   *store.Store
 	running chan struct{} // holds an element while a batch is being replicated
 
 	mu   sync.Mutex // this mutex guards the field below, and the batch to which it points
@@ -45,7 +46,7 @@ var errNotBatched = errors.New("not stored in a batch")
 // put stores a KV entry together with other waiting writes. The first write of a batch replicates the whole batch, with
 // its own context. Therefore all callers must have the same time limit, and must not cancel their contexts earlier.
 func (b *kvBatcher) put(ctx context.Context, namespace, key, value string) error {
-	batch, isFirst := b.join(namespace, fsm.KVWrite{Key: key, Value: value, Cause: causeOf(ctx)})
+	batch, isFirst := b.join(namespace, fsm.KVWrite{Key: key, Value: value, Cause: store.CauseOf(ctx)})
 	if batch == nil {
 		return errNotBatched
 	}
@@ -88,7 +89,7 @@ func (b *kvBatcher) replicate(ctx context.Context, batch *kvBatch) {
 	b.mu.Lock()
 	b.open = nil
 	b.mu.Unlock()
-	_, batch.err = b.store.change(ctx, batch.command(), func(current *fsm.State) bool {
+	_, batch.err = b.store.ChangeOrFail(ctx, batch.command(), func(current *fsm.State) bool {
 		batch.tables = current
 		return false // each write of the batch looks for its own key in these tables
 	})

@@ -10,6 +10,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/fsm"
+	"namesrv/nameserver/store"
 )
 
 // putTogether sends KV writes while earlier batches are still running, and returns their errors. Each write has the form
@@ -17,7 +18,7 @@ import (
 func putTogether(t *testing.T, g *fakeGroup, writes ...string) []error {
 	errs := make([]error, len(writes))
 	synctest.Test(t, func(t *testing.T) {
-		b := &kvBatcher{store: &store{tables: g.tables, group: g}, running: make(chan struct{}, 1)}
+		b := &kvBatcher{store: store.New(store.Config{Tables: g.tables, Group: g}), running: make(chan struct{}, 1)}
 		b.running <- struct{}{}
 		var wg sync.WaitGroup
 		for i, write := range writes {

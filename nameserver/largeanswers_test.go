@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"namesrv/fsm"
+	"namesrv/nameserver/answer"
 	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
@@ -34,13 +36,13 @@ func TestLargeAnswersAreBuiltOneByOne(t *testing.T) {
 		code         protocol.Code
 		large, small fields
 	}{
-		{"members of a broker group", "(*store).buildBody", protocol.GetBrokerMemberGroup,
+		{"members of a broker group", "(*Store).BuildBody", protocol.GetBrokerMemberGroup,
 			fields{"clusterName": "c", "brokerName": "large"}, fields{"clusterName": "c", "brokerName": "small"}},
-		{"route", "(*routeHandlers).awaitRoute", protocol.GetRouteInfoByTopic, fields{"topic": "T"}, fields{"topic": "V"}},
+		{"route", "(*Handlers).awaitRoute", protocol.GetRouteInfoByTopic, fields{"topic": "T"}, fields{"topic": "V"}},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			release := fill(r.service.largeAnswers, 1) // simulates another large answer that is being built
+			release := hold(r.service.AwaitLargeAnswer) // simulates another large answer that is being built
 			answered := make(chan *protocol.Command, 1)
 			waiting := r.dial()
 			go func() {
@@ -53,7 +55,7 @@ func TestLargeAnswersAreBuiltOneByOne(t *testing.T) {
 				t.Error("the large answer did not wait")
 			}
 			release()
-			if res := <-answered; res == nil || res.Code != protocol.Success || len(res.Body) < largeAnswer {
+			if res := <-answered; res == nil || res.Code != protocol.Success || len(res.Body) < store.LargeAnswer {
 				t.Errorf("the large answer: %v", res)
 			}
 		})
@@ -64,16 +66,16 @@ func TestLargeAnswersAreBuiltOneByOne(t *testing.T) {
 // each needs several times its size in memory. Small values do not wait.
 func TestLargeValuesAreWrittenOneByOne(t *testing.T) {
 	r := newRig(t)
-	release := fill(r.service.turn, 1) // simulates another large value that is being written
+	release := hold(r.service.AwaitTurn) // simulates another large value that is being written
 	large := strings.Repeat("v", largeValue+1)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
-	if err := r.service.PutKV(ctx, "N", "large", large); !errors.Is(err, errBusy) {
-		t.Errorf("a large value during another one: %v, want %v", err, errBusy)
+	if err := r.service.PutKV(ctx, "N", "large", large); !errors.Is(err, answer.ErrBusy) {
+		t.Errorf("a large value during another one: %v, want %v", err, answer.ErrBusy)
 	}
 	for i, err := range []error{r.service.PutKV(ctx, "N", large, "v"), r.service.PutKV(ctx, large, "k", "v"), r.service.DeleteKV(ctx, "N", large)} {
-		if !errors.Is(err, errBusy) {
-			t.Errorf("change %d with a large key or namespace: %v, want %v", i, err, errBusy)
+		if !errors.Is(err, answer.ErrBusy) {
+			t.Errorf("change %d with a large key or namespace: %v, want %v", i, err, answer.ErrBusy)
 		}
 	}
 	if err := r.service.PutKV(t.Context(), "N", "small", "v"); err != nil {

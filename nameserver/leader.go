@@ -3,6 +3,7 @@ package nameserver
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -11,6 +12,7 @@ import (
 	"namesrv/cluster"
 	"namesrv/nameserver/controller"
 	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/presence"
 )
 
 // LeaderTasks does what only the Raft leader has to do. It removes brokers that are gone, and elects new masters in
@@ -19,9 +21,8 @@ import (
 type LeaderTasks struct {
 	tables    *Tables
 	sessions  *Sessions
-	deadlines *deadlineTable
-	expirer   *expirer
-	notifier  *notifier
+	expirer   *presence.Expirer
+	notifier  *presence.Notifier
 	elector   *controller.Elector
 	condition func() (*peerpb.Condition, error)
 	access    func() ([]byte, error)
@@ -42,13 +43,11 @@ type LeaderConfig struct {
 
 // NewLeaderTasks returns the leader's tasks for one peer. They do nothing until Lead is called.
 func NewLeaderTasks(cfg LeaderConfig, tables *Tables, sessions *Sessions) *LeaderTasks {
-	d := &deadlineTable{tables: tables}
 	return &LeaderTasks{
 		tables:    tables,
 		sessions:  sessions,
-		deadlines: d,
-		expirer:   &expirer{tables: tables, deadlines: d, interval: cfg.Interval, log: cfg.Logger, clock: sessions.clock, disconnected: make(chan struct{}, 1)},
-		notifier:  &notifier{notices: tables.notices, sender: cfg.Sender, log: cfg.Logger},
+		expirer:   presence.NewExpirer(tables, sessions.clock, cfg.Interval, cfg.Logger),
+		notifier:  presence.NewNotifier(tables, cfg.Sender, cfg.Logger),
 		elector:   controller.NewElector(tables, sessions.replicas, cfg.Sender, cfg.Logger.ResetNamed("namesrv.controller")),
 		condition: cfg.Condition,
 		access:    cfg.Access,
@@ -61,50 +60,32 @@ func (l *LeaderTasks) Lead(ctx context.Context, lead cluster.Leadership) {
 	applied := lead.Node.Applied()
 	var running sync.WaitGroup
 	defer running.Wait()
-	running.Go(func() { l.notifier.run(ctx, applied) })
+	running.Go(func() { l.notifier.Run(ctx, applied) })
 	running.Go(func() { l.elector.Lead(ctx, lead.Node, lead.Term) })
 	running.Go(func() { l.recordElection(ctx, lead) })
-	l.deadlines.createDeadlines(l.sessions.clock)
-	defer l.deadlines.end()
-	l.expirer.run(ctx, lead)
+	l.expirer.Lead(ctx, lead)
 }
 
 // Renew implements cluster.Renewer: it extends the deadlines of brokers that are registering again, and returns the
 // brokers that the leader does not know or is removing.
 func (l *LeaderTasks) Renew(keys []string) (refused []string) {
-	return l.deadlines.renew(keys)
-}
-
-// brokersDisconnected must be called when a peer has reported that the given brokers have closed their last connection
-// to that peer. It starts a scan for brokers that are gone.
-func (l *LeaderTasks) brokersDisconnected(keys []string) {
-	t := l.deadlines.updatedTable(keys)
-	if t == nil {
-		return
-	}
-	t.Disconnected(keys)
-	select {
-	case l.expirer.disconnected <- struct{}{}:
-	default:
-	}
-}
-
-// mark marks a broker's registration for removal. If the broker registers again, its new registration is then written
-// to the Raft log even if it changes nothing, so that the removal does not affect it. The result is false if the broker
-// has already registered again, or is not registered any more.
-func (l *LeaderTasks) mark(key string, registered uint64) (bool, error) {
-	t := l.deadlines.updatedTable([]string{key})
-	if t == nil {
-		return false, cluster.ErrNoLeader
-	}
-	return t.Mark(key, registered), nil
+	return l.expirer.Renew(keys)
 }
 
 // Collectors returns the Prometheus metrics about removed brokers and replaced masters. The caller adds them to a
 // registry.
 func (l *LeaderTasks) Collectors() []prometheus.Collector {
-	return append(l.expirer.collectors(),
+	expired := func(reason string, n *atomic.Uint64) prometheus.Collector {
+		return counterOf("expired_addresses_total", "Broker addresses that this peer, as the leader, removed, by reason: silence, or the end of the last connection.",
+			prometheus.Labels{"reason": reason}, n)
+	}
+	return []prometheus.Collector{
+		expired("silence", &l.expirer.Silent),
+		expired("connection", &l.expirer.Closed),
+		counterOf("expiry_postponed_total", "Broker addresses that were given one timeout more because too many fell silent together.", nil, &l.expirer.Postponed),
+		counterOf("expiry_held_total", "Earlier name of namesrv_expiry_postponed_total.", nil, &l.expirer.Postponed),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "masters_replaced_total", Help: "Masters that this peer, as the leader, replaced because they were gone."},
 			func() float64 { return float64(l.elector.Replaced()) }),
-		gaugeOf("groups_without_master", "Broker groups in which no broker can become master, at the leader.", func() float64 { return float64(l.elector.Masterless()) }))
+		gaugeOf("groups_without_master", "Broker groups in which no broker can become master, at the leader.", func() float64 { return float64(l.elector.Masterless()) }),
+	}
 }

@@ -13,7 +13,7 @@ const metricsNamespace = "namesrv"
 // Collectors returns the Prometheus metrics of the name server. The caller adds them to a registry.
 func (s *Service) Collectors() []prometheus.Collector {
 	table := func(name, help string, value func(fsm.Counts) int) prometheus.Collector {
-		return gaugeOf(name, help, func() float64 { return float64(value(s.tables.State().Counts())) })
+		return gaugeOf(name, help, func() float64 { return float64(value(s.Tables.State().Counts())) })
 	}
 	registrations := func(result string, n *atomic.Uint64) prometheus.Collector {
 		return counterOf("registrations_total", "Broker registrations at this peer: logged, unchanged (no log entry), refused.",
@@ -29,14 +29,14 @@ func (s *Service) Collectors() []prometheus.Collector {
 		table("broker_groups", "Broker names.", func(c fsm.Counts) int { return c.Brokers }),
 		table("broker_addresses", "Registered broker addresses.", func(c fsm.Counts) int { return c.Addresses }),
 		table("kv_namespaces", "KV namespaces.", func(c fsm.Counts) int { return c.Namespaces }),
-		gaugeOf("broker_sessions", "Broker addresses that have a connection to this peer.", func() float64 { return float64(s.sessions.countConnected()) }),
-		registrations("logged", &s.registrationHandlers.logged),
-		registrations("unchanged", &s.registrationHandlers.unchanged),
+		gaugeOf("broker_sessions", "Broker addresses that have a connection to this peer.", func() float64 { return float64(s.sessions.brokers.CountConnected()) }),
+		registrations("logged", &s.registrations.Logged),
+		registrations("unchanged", &s.registrations.Unchanged),
 		registrations("touched", new(atomic.Uint64)), // always 0: a new connection needs no log entry, but queries may name this series
-		registrations("refused", &s.registrationHandlers.refused),
-		conflicts("taken", &s.conflicts.taken),
-		conflicts("ignored", &s.conflicts.ignored),
-		counterOf("unconfirmed_answers_total", "Answers given from the last known state because no leader could be reached.", nil, &s.unconfirmed),
+		registrations("refused", &s.registrations.Refused),
+		conflicts("taken", &s.registrations.Conflicts.Taken),
+		conflicts("ignored", &s.registrations.Conflicts.Ignored),
+		counterOf("unconfirmed_answers_total", "Answers given from the last known state because no leader could be reached.", nil, &s.Unconfirmed),
 	}
 }
 
@@ -50,8 +50,8 @@ type Figures struct {
 
 // Figures returns the current numbers of topics, brokers and connections.
 func (s *Service) Figures() Figures {
-	counts := s.tables.State().Counts()
-	return Figures{Topics: counts.Topics, Addresses: counts.Addresses, Sessions: s.sessions.countConnected(), Unconfirmed: s.unconfirmed.Load()}
+	counts := s.Tables.State().Counts()
+	return Figures{Topics: counts.Topics, Addresses: counts.Addresses, Sessions: s.sessions.brokers.CountConnected(), Unconfirmed: s.Unconfirmed.Load()}
 }
 
 func gaugeOf(name, help string, value func() float64) prometheus.Collector {

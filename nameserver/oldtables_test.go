@@ -13,14 +13,21 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"namesrv/fsm"
+	"namesrv/nameserver/register"
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
 // TestWaitingRequestsHoldNoTables promises that deleted data is freed while requests wait for their turn. Otherwise, a
 // client could fill the memory by replacing its data again and again.
 func TestWaitingRequestsHoldNoTables(t *testing.T) {
-	lock := func(mu *sync.Mutex) func() { mu.Lock(); return mu.Unlock }
-	changed, repeated := master(manyTopics(2*slowTopics)...), master("t1", "t2")
+	lock := func(s *Service, body *store.SharedBody) func() {
+		building, done := make(chan struct{}), make(chan struct{})
+		go body.Get(s.Tables, func(*fsm.State) store.BodyBasis { return store.BodyBasis{} }, func(*fsm.State) []byte { close(building); <-done; return nil })
+		<-building
+		return func() { close(done) }
+	}
+	changed, repeated := master(manyTopics(2*register.SlowTopics)...), master("t1", "t2")
 	changed.counter++
 	route := &protocol.Command{Code: protocol.GetRouteInfoByTopic, ExtFields: fields{"topic": "large"}}
 	tests := map[string]struct {
@@ -28,11 +35,11 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 		block   func(*Service) (unblock func())
 		waitsIn string
 	}{
-		"changed registration":   {changed.request(), func(s *Service) func() { return fill(s.turn, 1) }, "(*store).awaitTurn"},
-		"undecoded registration": {changed.request(), func(s *Service) func() { return fill(s.decoder.large, maxDecoded) }, "(*registrationDecoder).decode"},
-		"large route":            {route, func(s *Service) func() { return fill(s.largeAnswers, 1) }, "(*routeHandlers).awaitRoute"},
-		"topics":                 {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(&s.all.mu) }, "(*sharedBody).get"},
-		"brokers":                {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(&s.brokerHandlers.list.mu) }, "(*sharedBody).get"},
+		"changed registration":   {changed.request(), func(s *Service) func() { return hold(s.AwaitTurn) }, "(*Store).AwaitTurn"},
+		"undecoded registration": {changed.request(), func(s *Service) func() { return fill(s.registrations.Decoder.Large, register.MaxDecoded) }, "(*registrationDecoder).decode"},
+		"large route":            {route, func(s *Service) func() { return hold(s.AwaitLargeAnswer) }, "(*Handlers).awaitRoute"},
+		"topics":                 {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(s, &s.all) }, "(*topicHandlers).allTopics"},
+		"brokers":                {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(s, &s.brokerHandlers.list) }, "(*brokerHandlers).clusterInfo"},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -42,7 +49,7 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 			r.enableOrders()
 			c.want(protocol.Success, protocol.PutKVConfig, fields{"namespace": fsm.OrderNamespace, "key": "large", "value": strings.Repeat("b", 100_000)})
 			queues := []protocol.QueueData{{BrokerName: repeated.request().ExtFields["brokerName"], Read: 8}}
-			if _, err := r.service.change(t.Context(), fsm.EncodeRegisterTopic("large", queues), nil); err != nil {
+			if _, err := r.service.ChangeOrFail(t.Context(), fsm.EncodeRegisterTopic("large", queues), nil); err != nil {
 				t.Fatal(err)
 			}
 			var sending sync.WaitGroup
@@ -68,6 +75,15 @@ func fill(s *semaphore.Weighted, size int64) (free func()) {
 	return func() { s.Release(size) }
 }
 
+// hold takes the turn that a method of the store waits for.
+func hold(await func(context.Context) (release func(), err error)) (free func()) {
+	free, err := await(context.Background())
+	if err != nil {
+		panic(err)
+	}
+	return free
+}
+
 // awaitCall waits until a goroutine runs a method with the given name.
 func awaitCall(t *testing.T, method string) {
 	t.Helper()
@@ -84,7 +100,7 @@ func awaitCall(t *testing.T, method string) {
 // waiting requests share one body.
 func TestSharedBodyIsNeverOutdated(t *testing.T) {
 	group := &fakeGroup{tables: NewTables()}
-	var shared sharedBody
+	var shared store.SharedBody
 	var clients sync.WaitGroup
 	for client := range 8 {
 		clients.Go(func() {
@@ -92,7 +108,7 @@ func TestSharedBodyIsNeverOutdated(t *testing.T) {
 			for i := range 500 {
 				value := key + "-" + strconv.Itoa(i)
 				_, err := group.Propose(t.Context(), fsm.EncodePutKV(namespace, key, value))
-				if body := shared.namespace(group.tables, namespace); err != nil || !strings.Contains(string(body), value) {
+				if body := shared.Namespace(group.tables, namespace); err != nil || !strings.Contains(string(body), value) {
 					t.Errorf("%s lacks %s: %v", body, value, err)
 					return
 				}
@@ -105,13 +121,13 @@ func TestSharedBodyIsNeverOutdated(t *testing.T) {
 // TestLargeUnregistrationWaitsForItsTurn promises that a burst of unregistrations cannot put many slow entries into the
 // log at once.
 func TestLargeUnregistrationWaitsForItsTurn(t *testing.T) {
-	r, b := newRig(t), master(manyTopics(2*slowTopics)...)
+	r, b := newRig(t), master(manyTopics(2*register.SlowTopics)...)
 	c := r.dial()
 	c.register(b)
-	unblock := fill(r.service.turn, 1)
+	unblock := hold(r.service.AwaitTurn)
 	var sending sync.WaitGroup
 	defer sending.Wait()
 	defer unblock()
 	sending.Go(func() { c.call(protocol.UnregisterBroker, b.unregister()) })
-	awaitCall(t, "(*store).awaitTurn")
+	awaitCall(t, "(*Store).AwaitTurn")
 }

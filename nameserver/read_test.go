@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"math"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +12,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/fsm"
-	"namesrv/fsm/history"
+	"namesrv/nameserver/answer"
 	"namesrv/remoting/protocol"
 )
 
@@ -59,7 +58,7 @@ func TestNothingIsServedBeforeTheFirstConfirmation(t *testing.T) {
 	c.register(master("t1", "t2"))
 	r.group.set(func(g *fakeGroup) { g.confirmed = false; noLeader(g) })
 	c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "t1"})
-	if res := c.send(master("t1", "t2").request()); res.Code != protocol.SystemError || res.Remark != remarkNoLeader {
+	if res := c.send(master("t1", "t2").request()); res.Code != protocol.SystemError || res.Remark != answer.RemarkNoLeader {
 		t.Errorf("unchanged registration: %d %q", res.Code, res.Remark)
 	}
 }
@@ -127,72 +126,6 @@ func TestRouteIsBuiltAgainWhenWhatItShowsChanged(t *testing.T) {
 	}
 }
 
-// TestOtherBrokersOfATopic promises that a route has the mappings of a topic that is static on only some brokers, and that
-// no broker has billions of queues in it.
-func TestOtherBrokersOfATopic(t *testing.T) {
-	tables := newRig(t).tables
-	register := func(index uint64, broker string, queues int32, mapped bool) *protocol.TopicRoute {
-		r := &fsm.Registration{Cluster: "c", Broker: broker, Addr: broker + ":1", HasTable: true, Topics: []protocol.TopicConfig{
-			{Name: "t", ReadQueueNums: queues, WriteQueueNums: queues, Perm: 6}, {Name: "u"}}}
-		if mapped {
-			r.Mappings = []protocol.QueueMapping{{BrokerName: broker, Topic: "t", TotalQueues: 1}}
-		}
-		if _, err := applyTo(tables, index, fsm.WithCause(fsm.EncodeRegister(r), history.Cause{Host: broker})); err != nil {
-			t.Fatal(err)
-		}
-		return buildRoute(tables.State(), tables.State().Topic("t"))
-	}
-	if route := register(1, "static", math.MaxInt32, true); len(route.Mappings) != 1 || route.Queues[0].Read != maxQueues || route.Queues[0].Write != maxQueues {
-		t.Errorf("%+v, want a mapping and %d queues", route, maxQueues)
-	}
-	if route := register(2, "static2", 8, true); len(route.Mappings) != 2 || len(route.Queues) != 2 {
-		t.Errorf("%+v, want two mappings", route)
-	}
-	if route := register(3, "new", 8, false); len(route.Mappings) != 2 || len(route.Queues) != 3 {
-		t.Errorf("%+v, want two mappings and three brokers", route)
-	}
-}
-
-func TestRouteCacheIsBounded(t *testing.T) {
-	r := newRig(t)
-	r.dial().register(master(manyTopics(500)...))
-	cache := newRouteCache(routeShards * 4096)
-	for range 2 {
-		for _, topic := range manyTopics(500) {
-			if answer, _ := cache.get(r.tables.State(), topic, routeFormat{zone: topic}, false); answer == nil { // without zones, all topics would share one answer
-				t.Fatalf("no route of %s", topic)
-			}
-		}
-	}
-	for i := range cache.shards {
-		s := &cache.shards[i]
-		sum := 0
-		for _, e := range s.byHash {
-			sum += e.size()
-		}
-		if s.bytes != sum || s.bytes > 4096 {
-			t.Errorf("shard %d counts %d bytes, holds %d, may hold 4096", i, s.bytes, sum)
-		}
-	}
-}
-
-// TestLargeRoutesAreShared promises that all queries for a route share one answer, however large it is.
-func TestLargeRoutesAreShared(t *testing.T) {
-	r := newRig(t)
-	c := r.dial()
-	c.register(master("t1", "t2"))
-	r.enableOrders()
-	c.want(0, protocol.PutKVConfig, fields{"namespace": fsm.OrderNamespace, "key": "t1", "value": strings.Repeat("b", 200_000)})
-	cache := newRouteCache(0) // every route is too large for this cache
-	first := standardRoute(cache, r.tables.fsm, "t1")
-	if second := standardRoute(cache, r.tables.fsm, "t1"); first == nil || first != second {
-		t.Error("the second query got another copy")
-	}
-	if len(first.Body) < 200_000 {
-		t.Errorf("the route has %d bytes", len(first.Body))
-	}
-}
-
 func TestConfig(t *testing.T) {
 	saved := make(map[string]string)
 	r := newRig(t, func(c *Config) {
@@ -239,7 +172,7 @@ func TestWaitForService(t *testing.T) {
 	c := r.dial()
 	c.register(master("t1", "t2"))
 	c.want(0, protocol.UpdateNamesrvConfig, nil, []byte("needWaitForService=true")...)
-	if res := c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "none"}); res.Remark != remarkNotReady {
+	if res := c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "none"}); res.Remark != answer.RemarkNotReady {
 		t.Errorf("remark %q", res.Remark)
 	}
 	c.want(0, protocol.GetRouteInfoByTopic, fields{"topic": "t1"}) // needWaitForService must not hide a known route
@@ -265,8 +198,8 @@ func TestHeartbeatOfAnUnknownBrokerHasNoEffect(t *testing.T) {
 	r := newRig(t)
 	c := r.dial()
 	c.want(0, protocol.BrokerHeartbeat, fields{"clusterName": "c", "brokerName": "b", "brokerAddr": "1.1.1.1:1"})
-	if len(r.sessions.byBroker) != 0 {
-		t.Errorf("remembered: %v", r.sessions.byBroker)
+	if r.sessions.brokers.Len() != 0 {
+		t.Errorf("remembered: %d brokers", r.sessions.brokers.Len())
 	}
 	res := c.want(0, protocol.QueryDataVersion, fields{"clusterName": "c", "brokerName": "b", "brokerAddr": "1.1.1.1:1"})
 	if res.ExtFields["changed"] != "true" || res.Body != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"namesrv/internal/awake"
+	"namesrv/nameserver/answer"
 	"namesrv/remoting/protocol"
 )
 
@@ -27,8 +28,8 @@ func TestBrokersGetNoErrorThatTheyTakeForAFact(t *testing.T) {
 		}},
 		"pause": {[]protocol.Code{version, group}, func(r *rig) {
 			paused := awake.NewClock() // a clock that does not run looks like a pause of the process
-			<-time.After(requestLimit + time.Second)
-			r.group.set(func(*fakeGroup) { r.service.admission.clock = paused })
+			<-time.After(answer.RequestLimit + time.Second)
+			r.group.set(func(*fakeGroup) { r.service.admission.Clock = paused })
 		}},
 		"needWaitForService": {[]protocol.Code{route}, func(r *rig) {
 			r.dial().want(0, protocol.UpdateNamesrvConfig, nil, []byte("needWaitForService=true")...)

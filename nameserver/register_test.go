@@ -2,7 +2,6 @@ package nameserver
 
 import (
 	"bytes"
-	"context"
 	"encoding/binary"
 	"fmt"
 	"os"
@@ -12,6 +11,8 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/fsm"
+	"namesrv/nameserver/answer"
+	"namesrv/nameserver/register"
 	"namesrv/remoting/protocol"
 )
 
@@ -27,8 +28,8 @@ func TestUnchangedRegistrationWritesNothing(t *testing.T) {
 	if got := r.group.entries() - before; got != 0 {
 		t.Errorf("%d log entries for registrations that change nothing", got)
 	}
-	if r.service.unchanged.Load() != 5 {
-		t.Errorf("unchanged: %d, want 5", r.service.unchanged.Load())
+	if r.service.registrations.Unchanged.Load() != 5 {
+		t.Errorf("unchanged: %d, want 5", r.service.registrations.Unchanged.Load())
 	}
 }
 
@@ -104,9 +105,9 @@ func TestRegistrationRefusals(t *testing.T) {
 		"not compressed":      func(c *protocol.Command) { c.ExtFields["compressed"] = "true" },
 		"negative version":    func(c *protocol.Command) { c.Version = -1 },
 		"no header":           func(c *protocol.Command) { c.ExtFields = nil },
-		"long zone":           func(c *protocol.Command) { c.ExtFields["__ZONE_NAME"] = strings.Repeat("\x01", maxName/4+1) },
-		"long filter server":  withFilters(`"` + strings.Repeat("f", maxFilters) + `"`),
-		"many filter servers": withFilters(`""` + strings.Repeat(`,""`, maxFilters/3)),
+		"long zone":           func(c *protocol.Command) { c.ExtFields["__ZONE_NAME"] = strings.Repeat("\x01", answer.MaxName/4+1) },
+		"long filter server":  withFilters(`"` + strings.Repeat("f", register.MaxFilters) + `"`),
+		"many filter servers": withFilters(`""` + strings.Repeat(`,""`, register.MaxFilters/3)),
 	}
 	for name, spoil := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -216,42 +217,8 @@ func TestLargeOrderConfiguration(t *testing.T) {
 	const size = 3 << 20
 	for n := 1; n <= 6; n++ {
 		c.want(0, protocol.PutKVConfig, fields{"namespace": fsm.OrderNamespace, "key": fmt.Sprint("T", n), "value": strings.Repeat("b", size)})
-		if sent := len(c.register(master("t1", "t2")).Body) > 0; sent != (n*size < maxOrderList) {
+		if sent := len(c.register(master("t1", "t2")).Body) > 0; sent != (n*size < register.MaxOrderList) {
 			t.Errorf("%d bytes: sent %v", n*size, sent)
-		}
-	}
-}
-
-// lateGroup is a cluster in which another peer is faster: it logs the same command just before each of the first
-// commands of this peer.
-type lateGroup struct {
-	*fakeGroup
-	overtaken int // number of commands that the other peer still logs first
-}
-
-func (g *lateGroup) Propose(ctx context.Context, command []byte) ([]byte, error) {
-	if g.overtaken--; g.overtaken >= 0 {
-		_, _ = g.fakeGroup.Propose(ctx, command)
-	}
-	return g.fakeGroup.Propose(ctx, command)
-}
-
-// TestRegistrationAtSeveralPeers promises that a registration succeeds if other peers log their copies of it first, and
-// that the complete topic table is logged only after two failed attempts.
-func TestRegistrationAtSeveralPeers(t *testing.T) {
-	for overtaken, wantAll := range []bool{false, false, true} {
-		g := &lateGroup{fakeGroup: &fakeGroup{tables: NewTables()}}
-		h := newRegistrationHandlers(newStore(Config{}, g.tables, g), nil, nil, nil, nil)
-		r := &fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true, Topics: []protocol.TopicConfig{{Name: "unchanged"}}}
-		for _, topic := range []string{"first", "second"} {
-			r.Topics = append(r.Topics, protocol.TopicConfig{Name: topic})
-			if res, err := h.proposeRegistration(t.Context(), r, nil); err != nil || res.Code != protocol.Success {
-				t.Fatalf("overtaken %d times: %+v, %v", overtaken, res, err)
-			}
-			g.overtaken = overtaken
-		}
-		if all := strings.Contains(string(g.logged[len(g.logged)-1]), "unchanged"); all != wantAll {
-			t.Errorf("overtaken %d times: complete table logged: %t, want %t", overtaken, all, wantAll)
 		}
 	}
 }

@@ -24,7 +24,7 @@ const restoreTime = 10 * time.Second
 // RestoreTopics returns how many topics it has created, and how many are left for the next call. The error is ErrAbsent
 // if the group or its master is not registered.
 func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string) (created, left int, err error) {
-	v, err := h.readIndexed(ctx)
+	v, err := h.ReadIndexed(ctx)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -67,7 +67,7 @@ func (h *brokerHandlers) createTopic(ctx context.Context, addr string, t fsm.Los
 // It returns how many topics the list contained. If the name server reports that all brokers of the group have died,
 // this report ends, too. The error is ErrAbsent if the group is not registered, and there is nothing to delete.
 func (h *brokerHandlers) ForgetLostTopics(ctx context.Context, broker string) (int, error) {
-	v, err := h.readIndexed(ctx)
+	v, err := h.ReadIndexed(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -76,7 +76,7 @@ func (h *brokerHandlers) ForgetLostTopics(ctx context.Context, broker string) (i
 	}
 	lost := len(v.Lost(broker))
 	if !isForgotten(v.State) {
-		_, err = h.change(ctx, fsm.EncodeForgetLost(broker), isForgotten)
+		_, err = h.ChangeOrFail(ctx, fsm.EncodeForgetLost(broker), isForgotten)
 	} else if v.Broker(broker) == nil {
 		err = fmt.Errorf("no broker %q: %w", broker, ErrAbsent)
 	}

@@ -29,7 +29,7 @@ func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server) {
 		case <-ctx.Done():
 			return
 		}
-		if _, err := s.group.ReadIndex(ctx); errors.Is(err, cluster.ErrNoLeader) {
+		if _, err := s.Group.ReadIndex(ctx); errors.Is(err, cluster.ErrNoLeader) {
 			failed++
 		} else {
 			failed = 0
@@ -37,7 +37,7 @@ func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server) {
 		if failed == 0 || failed%failedChecks != 0 {
 			continue
 		}
-		closed := server.Disconnect(ctx, func(c *remoting.Conn) bool { return !s.sessions.hasBroker(c) })
+		closed := server.Disconnect(ctx, func(c *remoting.Conn) bool { return !s.sessions.brokers.HasBroker(c) })
 		if closed > 0 && failed == failedChecks {
 			s.log.Info("no leader: closing the connections of clients now and then, so that they try other peers", "closed", closed)
 		}

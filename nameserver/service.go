@@ -2,6 +2,7 @@ package nameserver
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,7 +11,11 @@ import (
 
 	"namesrv/access"
 	"namesrv/internal/settings"
+	"namesrv/nameserver/answer"
 	"namesrv/nameserver/controller"
+	"namesrv/nameserver/register"
+	"namesrv/nameserver/routes"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -41,18 +46,19 @@ type Config struct {
 // Service answers the requests of brokers, clients and tools. Each of its embedded types handles one kind of request.
 // The HTTP API calls their exported methods.
 type Service struct {
-	*store
-	*registrationHandlers
-	*routeHandlers
+	*store.Store
 	*topicHandlers
 	*brokerHandlers
 	*kvHandlers
 	*settingHandlers
 	Controller *controller.Handlers
 
-	admission admission
-	guard     *access.Guard
-	log       hclog.Logger
+	routes        *routes.Handlers
+	registrations *register.Handlers
+	sessions      *Sessions
+	admission     answer.Admission
+	guard         *access.Guard
+	log           hclog.Logger
 }
 
 // NewService returns the name server of one peer.
@@ -60,23 +66,29 @@ func NewService(cfg Config, tables *Tables, group Group, sessions *Sessions) *Se
 	if cfg.Guard == nil {
 		cfg.Guard = access.NewGuard(access.Config{Policy: func() string { return tables.State().AccessPolicy() }})
 	}
-	data := newStore(cfg, tables, group)
+	data := store.New(store.Config{Tables: tables, Group: group, NodeID: cfg.NodeID, LocalReads: cfg.LocalReads, WithoutLeader: cfg.WithoutLeader})
 	audit := &auditLog{log: cfg.Logger.Named("audit"), group: group}
 	s := &Service{
-		store:           data,
-		topicHandlers:   &topicHandlers{store: data, audit: audit},
-		brokerHandlers:  &brokerHandlers{store: data, audit: audit, brokers: cfg.Brokers},
+		Store:           data,
+		topicHandlers:   &topicHandlers{Store: data, audit: audit},
+		brokerHandlers:  &brokerHandlers{Store: data, audit: audit, brokers: cfg.Brokers},
 		kvHandlers:      newKVHandlers(data, audit),
 		settingHandlers: newSettingHandlers(cfg, data, audit),
+		sessions:        sessions,
 		guard:           cfg.Guard,
 		log:             cfg.Logger,
 	}
 	s.Controller = controller.NewHandlers(controller.Config{Store: data, Group: group, Heartbeats: sessions.replicas, Brokers: cfg.Brokers,
-		Failure: failureOf, Audit: audit.record, Logger: cfg.Logger.Named("controller")})
-	s.admission.clock = sessions.clock
-	s.routeHandlers = &routeHandlers{store: data, clients: sessions.clients, cache: newRouteCache(routeCacheBytes), isWarmingUp: s.settingHandlers.isWarmingUp}
-	s.registrationHandlers = newRegistrationHandlers(data, &s.admission, sessions, s.Controller, cfg.Logger)
+		Failure: answer.FailureOf, Audit: audit.record, Logger: cfg.Logger.Named("controller")})
+	s.admission.Clock = sessions.clock
+	s.routes = routes.NewHandlers(data, sessions.clients, s.isWarmingUp)
+	s.registrations = register.NewHandlers(data, &s.admission, sessions.brokers, s.Controller, cfg.Logger)
 	return s
+}
+
+// Route returns the route of a topic as standard JSON, or false if the topic has no route.
+func (s *Service) Route(ctx context.Context, topic string) (body json.RawMessage, found bool, err error) {
+	return s.routes.Route(ctx, topic)
 }
 
 // Pools are the queues in which requests wait for a worker. Route queries have their own queue, as on the Apache name
@@ -90,7 +102,7 @@ type Pools struct {
 
 // Default returns the processor for requests whose code is not supported. It answers them with an error.
 func (s *Service) Default(pools Pools) remoting.Processor {
-	return s.admission.orGoAway(remoting.Processor{Pool: pools.Default, Handle: func(_ context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
+	return s.admission.OrGoAway(remoting.Processor{Pool: pools.Default, Handle: func(_ context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
 		return protocol.NewResponse(protocol.RequestCodeNotSupported, fmt.Sprintf(" request type %d not supported", req.Code))
 	}})
 }
@@ -98,33 +110,33 @@ func (s *Service) Default(pools Pools) remoting.Processor {
 // Processors returns the processor of each supported request code. Its table also says who may send the request.
 func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 	plain := func(h remoting.Handler) remoting.Processor {
-		return s.admission.orGoAway(remoting.Processor{Handle: s.admission.withTimeLimit(requestLimit, withClientName(h)), Pool: pools.Default})
+		return s.admission.OrGoAway(remoting.Processor{Handle: s.admission.WithTimeLimit(answer.RequestLimit, store.WithClientName(h)), Pool: pools.Default})
 	}
 	list := func(h remoting.Handler) remoting.Processor {
-		return s.admission.orGoAway(remoting.Processor{Handle: s.admission.withTimeLimit(requestLimit, h), Pool: pools.Lists})
+		return s.admission.OrGoAway(remoting.Processor{Handle: s.admission.WithTimeLimit(answer.RequestLimit, h), Pool: pools.Lists})
 	}
 	ordered := func(h remoting.Handler) remoting.Processor {
-		return s.admission.orGoAway(remoting.Processor{Handle: withClientName(h), Pool: pools.Default, Ordered: true})
+		return s.admission.OrGoAway(remoting.Processor{Handle: store.WithClientName(h), Pool: pools.Default, Ordered: true})
 	}
 	inline := func(now remoting.Inline, h remoting.Handler) remoting.Processor {
-		return s.admission.orGoAway(remoting.Processor{Inline: now, Handle: h, Pool: pools.Default})
+		return s.admission.OrGoAway(remoting.Processor{Inline: now, Handle: h, Pool: pools.Default})
 	}
 	query := func(now remoting.Inline, h remoting.Handler, pool *remoting.Pool) remoting.Processor {
-		return s.admission.orGoAway(remoting.Processor{Query: true, Inline: now, Handle: h, Pool: pool})
+		return s.admission.OrGoAway(remoting.Processor{Query: true, Inline: now, Handle: h, Pool: pool})
 	}
 	signOfLife := func(p remoting.Processor) remoting.Processor {
-		p.Arrived = s.recordArrival
+		p.Arrived = s.registrations.RecordArrival
 		return p
 	}
-	route := query(s.routeInline, s.route, pools.Routes)
-	route.Query = !s.localReads
+	route := query(s.routes.Inline, s.routes.Query, pools.Routes)
+	route.Query = !s.LocalReads
 	controls := s.Controller.All()
 	table := map[protocol.Code]struct {
 		need
 		remoting.Processor
 	}{
 		protocol.GetRouteInfoByTopic:          {anyReader, route},
-		protocol.GetKVConfig:                  {anyReader, query(s.getKVInline, s.admission.withTimeLimit(requestLimit, s.getKV), pools.Default)},
+		protocol.GetKVConfig:                  {anyReader, query(s.getKVInline, s.admission.WithTimeLimit(answer.RequestLimit, s.getKV), pools.Default)},
 		protocol.GetKVListByNamespace:         {anyReader, list(s.listKV)},
 		protocol.GetBrokerClusterInfo:         {anyReader, list(s.clusterInfo)},
 		protocol.GetBrokerMemberGroup:         {anyReader, plain(s.memberGroup)},
@@ -135,10 +147,10 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 		protocol.GetHasUnitSubTopicList:       {anyReader, list(s.unitTopics("subscribed by units", func(f int32) bool { return f&unitSubFlag != 0 }))},
 		protocol.GetHasUnitSubUnunitTopicList: {anyReader, list(s.unitTopics("only subscribed by units", func(f int32) bool { return f&(unitFlag|unitSubFlag) == unitSubFlag }))},
 
-		protocol.RegisterBroker:         {theBroker, signOfLife(ordered(s.register))},
-		protocol.UnregisterBroker:       {theBroker, ordered(s.admission.withTimeLimit(requestLimit, s.unregister))},
-		protocol.BrokerHeartbeat:        {theBroker, signOfLife(inline(s.heartbeatInline, s.heartbeat))},
-		protocol.QueryDataVersion:       {theBroker, signOfLife(plain(s.queryDataVersion))},
+		protocol.RegisterBroker:         {theBroker, signOfLife(ordered(s.registrations.Register))},
+		protocol.UnregisterBroker:       {theBroker, ordered(s.admission.WithTimeLimit(answer.RequestLimit, s.registrations.Unregister))},
+		protocol.BrokerHeartbeat:        {theBroker, signOfLife(inline(s.registrations.HeartbeatInline, s.registrations.Heartbeat))},
+		protocol.QueryDataVersion:       {theBroker, signOfLife(plain(s.registrations.QueryDataVersion))},
 		protocol.RegisterTopicInNamesrv: {theBrokersOfQueues, plain(s.registerTopic)},
 
 		protocol.PutKVConfig:           {anAdmin, plain(s.putKV)},
@@ -163,7 +175,7 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 	}
 	processors := make(map[protocol.Code]remoting.Processor, len(table))
 	for code, row := range table {
-		row.Refuse = refusalFor
+		row.Refuse = answer.RefusalFor
 		processors[code] = s.guarded(row.need, row.Processor)
 	}
 	return processors
@@ -183,15 +195,15 @@ func (s *Service) Codes() []protocol.Code {
 func (s *Service) OnEvent(kind remoting.EventKind, c *remoting.Conn) {
 	if kind == remoting.Connected {
 		c.Caller = newVisit(c)
-		s.clients.Connected(c)
+		s.sessions.clients.Connected(c)
 		return
 	}
-	s.clients.Disconnected(c)
+	s.sessions.clients.Disconnected(c)
 	s.sessions.replicas.Disconnected(c.ID(), kind)
-	s.logDisconnected(c, s.sessions.connectionEnded(c.ID(), kind == remoting.Closed && !s.admission.leaving.Load()))
+	s.registrations.LogDisconnected(c, s.sessions.brokers.ConnectionEnded(c.ID(), kind == remoting.Closed && !s.admission.Leaving.Load()))
 }
 
 // Leave makes the service answer every request with GO_AWAY, if the client understands it. The client then opens
 // another connection and asks again. Call Leave after the listener is closed. Otherwise, the client could connect to
 // this server again.
-func (s *Service) Leave() { s.admission.leaving.Store(true) }
+func (s *Service) Leave() { s.admission.Leaving.Store(true) }

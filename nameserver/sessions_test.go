@@ -1,35 +1,32 @@
 package nameserver
 
 import (
-	"context"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/presence"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
 // isConnected returns what this peer answers when the leader asks whether a broker is connected.
 func (r *rig) isConnected(b broker) bool {
-	return r.sessions.answerQuestion(&peerpb.Question{Brokers: []string{b.key()}}).Brokers[0].Connected
+	return r.sessions.brokers.AnswerQuestion(&peerpb.Question{Brokers: []string{b.key()}}).Brokers[0].Connected
 }
 
 // awaitConns waits until this peer knows the given number of open connections of a broker.
 func (r *rig) awaitConns(b broker, want int) {
 	r.t.Helper()
-	for end := time.Now().Add(10 * time.Second); len(r.sessions.otherClients(b.key(), 0)) != want; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(10 * time.Second); len(r.sessions.brokers.OtherClients(b.key(), 0)) != want; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
-			r.t.Fatalf("%d connections are known, want %d", len(r.sessions.otherClients(b.key(), 0)), want)
+			r.t.Fatalf("%d connections are known, want %d", len(r.sessions.brokers.OtherClients(b.key(), 0)), want)
 		}
 	}
 }
@@ -56,7 +53,7 @@ func TestOnlyTheBrokerEndsItsConnection(t *testing.T) {
 			r.service.Leave()
 		}
 		r.service.OnEvent(tc.kind, r.newest.Load())
-		if gone := len(r.sessions.recentlyGone()) == 1; gone != tc.gone || r.isConnected(b) {
+		if gone := len(r.sessions.brokers.RecentlyGone()) == 1; gone != tc.gone || r.isConnected(b) {
 			t.Errorf("kind %d, leaving %v: gone %v, connected %v; want %v, false", tc.kind, tc.leaving, gone, r.isConnected(b), tc.gone)
 		}
 	}
@@ -74,12 +71,12 @@ func TestNewestOfSeveralConnectionsEnds(t *testing.T) {
 	for left := 2; left >= 0; left-- {
 		conns[left].Close()
 		r.awaitConns(b, left)
-		if r.isConnected(b) != (left > 0) || len(r.sessions.recentlyGone()) == 1 != (left == 0) {
-			t.Errorf("%d connections left: connected %v, gone %v", left, r.isConnected(b), r.sessions.recentlyGone())
+		if r.isConnected(b) != (left > 0) || len(r.sessions.brokers.RecentlyGone()) == 1 != (left == 0) {
+			t.Errorf("%d connections left: connected %v, gone %v", left, r.isConnected(b), r.sessions.brokers.RecentlyGone())
 		}
 	}
 	r.dial().want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
-	if len(r.sessions.recentlyGone()) > 0 {
+	if len(r.sessions.brokers.RecentlyGone()) > 0 {
 		t.Error("a broker that has sent a heartbeat over a new connection counts as gone")
 	}
 }
@@ -117,25 +114,9 @@ func TestOldConnectionOfAMovedBroker(t *testing.T) {
 		}
 		moved.Close()
 		r.awaitConns(b, left)
-		if gone := len(r.sessions.recentlyGone()) == 1; gone == stillUsed {
+		if gone := len(r.sessions.brokers.RecentlyGone()) == 1; gone == stillUsed {
 			t.Errorf("the old connection is still used: %v; the broker is gone: %v", stillUsed, gone)
 		}
-	}
-}
-
-// TestOldConnectionFromTheSameAddress covers a broker that has connected again through the same NAT address, a round of
-// registrations later.
-func TestOldConnectionFromTheSameAddress(t *testing.T) {
-	r, b := newRig(t), master("t1", "t2")
-	r.dial().register(b)
-	r.sessions.mu.Lock()
-	r.sessions.byBroker[b.key()].conns[0].used -= 30 * time.Second
-	r.sessions.mu.Unlock()
-	again := r.dial()
-	again.register(b)
-	again.Close()
-	if r.awaitConns(b, 0); len(r.sessions.recentlyGone()) != 1 {
-		t.Error("the broker does not count as gone")
 	}
 }
 
@@ -168,8 +149,8 @@ func TestRemovedBrokersAreForgotten(t *testing.T) {
 			}
 		}
 	}
-	if r.sessions.clean(); len(r.sessions.byBroker) > 0 {
-		t.Errorf("%d brokers are remembered, but none is registered", len(r.sessions.byBroker))
+	if r.sessions.brokers.Clean(); r.sessions.brokers.Len() > 0 {
+		t.Errorf("%d brokers are remembered, but none is registered", r.sessions.brokers.Len())
 	}
 }
 
@@ -178,15 +159,15 @@ func TestRemovedBrokersAreForgotten(t *testing.T) {
 func TestManyConnectionsAndNames(t *testing.T) {
 	r := newRig(t)
 	b := master("t1", "t2")
-	for range 3 * maxConns {
+	for range 3 * presence.MaxConns {
 		r.dial().register(b)
 	}
-	if n := len(r.sessions.otherClients(b.key(), 0)); n != maxConns {
-		t.Errorf("%d connections of one broker are remembered, want %d", n, maxConns)
+	if n := len(r.sessions.brokers.OtherClients(b.key(), 0)); n != presence.MaxConns {
+		t.Errorf("%d connections of one broker are remembered, want %d", n, presence.MaxConns)
 	}
 	conn := r.newest.Load()
-	r.sessions.recordRegistration(fsm.Key("c", "refused", "a"), conn, 513)
-	if n := len(r.sessions.byBroker); n != 1 {
+	r.sessions.brokers.RecordRegistration(fsm.Key("c", "refused", "a"), conn, 513)
+	if n := r.sessions.brokers.Len(); n != 1 {
 		t.Errorf("%d brokers are remembered, but only one is registered", n)
 	}
 	if !r.isConnected(b) {
@@ -202,7 +183,7 @@ func TestManyDisconnectedBrokers(t *testing.T) {
 	alone := master("t1", "t2")
 	other.register(alone)
 	want := make(map[string]bool)
-	for i := range maxGone + 100 {
+	for i := range presence.MaxGone + 100 {
 		b := master("t1", "t2")
 		b.name = fmt.Sprint("b", i)
 		c.register(b)
@@ -212,11 +193,11 @@ func TestManyDisconnectedBrokers(t *testing.T) {
 	other.Close()
 	r.awaitConns(alone, 0)
 	for end := time.Now().Add(5 * time.Second); len(want) > 0; {
-		keys := r.sessions.recentlyGone()
+		keys := r.sessions.brokers.RecentlyGone()
 		if !slices.Contains(keys, alone.key()) {
 			t.Fatal("a broker of another host is not in the message")
 		}
-		if len(keys) > maxGone || time.Now().After(end) {
+		if len(keys) > presence.MaxGone || time.Now().After(end) {
 			t.Fatalf("%d brokers in one message, %d are missing", len(keys), len(want))
 		}
 		for _, key := range keys {
@@ -291,67 +272,6 @@ func TestUnregistrationFromAnotherHost(t *testing.T) {
 	}
 }
 
-// TestPeersTogetherKnowABroker promises that a broker counts as connected if it is connected to any peer, and that its
-// newest request to any peer counts as its last sign of life.
-func TestPeersTogetherKnowABroker(t *testing.T) {
-	answers := map[string]*peerpb.Answer_Broker{
-		"n1": {HeardAgoMillis: proto.Uint64(5000)}, "n2": {Connected: true, HeardAgoMillis: proto.Uint64(70)}, "n3": {},
-	}
-	seen := askAll(t.Context(), answeringMembers(answers), []string{"k"})[0]
-	if !seen.Connected || !seen.Heard || seen.Ago != 70*time.Millisecond {
-		t.Errorf("seen %+v, want connected, 70 ms ago", seen)
-	}
-	if seen := askAll(t.Context(), answeringMembers{"n4": nil}, []string{"k"})[0]; seen.Connected || seen.Heard {
-		t.Errorf("a peer without an answer knows %+v", seen)
-	}
-	for missing, want := range map[string]bool{"stopped": false, "busy": true} {
-		if seen := askAll(t.Context(), answeringMembers{"n1": {Registered: true}, missing: nil}, []string{"k"})[0]; seen.PeerBusy != want {
-			t.Errorf("a %s peer has not answered: %+v", missing, seen)
-		}
-	}
-}
-
-// TestMovedBrokerIsNotReported covers a broker that has disconnected from this peer, and is connected to another one.
-// This peer must then stop telling the leader that the broker has disconnected. Otherwise, the leader would remove the
-// live broker when the other peer is restarted.
-func TestMovedBrokerIsNotReported(t *testing.T) {
-	b := master("t1", "t2")
-	for _, moved := range []bool{true, false} {
-		r := newRig(t)
-		others := answeringMembers{"n2": {Connected: moved}, "n3": nil}
-		reported := func(before time.Duration) bool {
-			r.sessions.forgetMoved(t.Context(), others, []string{b.key()}, before)
-			return len(r.sessions.recentlyGone()) == 1
-		}
-		began := r.sessions.clock.Now()
-		c := r.dial()
-		c.register(b)
-		c.Close()
-		r.awaitConns(b, 0)
-		if !reported(began) {
-			t.Errorf("moved %v: a connection that ended after the last report is not reported", moved)
-		}
-		if got := reported(r.sessions.clock.Now()); got == moved {
-			t.Errorf("moved %v: reported %v", moved, got)
-		}
-	}
-}
-
-// answeringMembers simulates the other members of the cluster. Each member gives a fixed answer about one broker. A
-// member whose answer is nil cannot be reached.
-type answeringMembers map[string]*peerpb.Answer_Broker
-
-func (answeringMembers) HasAnsweredSince(member string, _ time.Time) bool { return member != "stopped" }
-
-func (m answeringMembers) MemberIDs() []string { return slices.Collect(maps.Keys(m)) }
-
-func (m answeringMembers) Ask(_ context.Context, member string, _ []byte) ([]byte, error) {
-	if m[member] == nil {
-		return nil, cluster.ErrNoLeader
-	}
-	return proto.Marshal(&peerpb.Answer{Brokers: []*peerpb.Answer_Broker{m[member]}})
-}
-
 // TestHeartbeatsConnect covers a broker that has connected again, and has sent only heartbeats since then. The end of
 // another connection must not make it seem dead.
 func TestHeartbeatsConnect(t *testing.T) {
@@ -359,12 +279,12 @@ func TestHeartbeatsConnect(t *testing.T) {
 	r.dial().register(b)
 	old := r.newest.Load()
 	r.dial().want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
-	if len(r.sessions.otherClients(b.key(), 0)) != 1 {
+	if len(r.sessions.brokers.OtherClients(b.key(), 0)) != 1 {
 		t.Error("a heartbeat counts as a registration")
 	}
 	r.service.OnEvent(remoting.Closed, old)
-	if !r.isConnected(b) || len(r.sessions.recentlyGone()) > 0 {
-		t.Errorf("connected %v, gone %q; the broker is still connected", r.isConnected(b), r.sessions.recentlyGone())
+	if !r.isConnected(b) || len(r.sessions.brokers.RecentlyGone()) > 0 {
+		t.Errorf("connected %v, gone %q; the broker is still connected", r.isConnected(b), r.sessions.brokers.RecentlyGone())
 	}
 }
 
@@ -378,7 +298,7 @@ func TestEndOfHeartbeatsProvesNothing(t *testing.T) {
 		r.dial().want(protocol.Success, protocol.BrokerHeartbeat, b.unregister())
 		r.service.OnEvent(first, registered)
 		r.service.OnEvent(remoting.Closed, r.newest.Load())
-		if gone := len(r.sessions.recentlyGone()) == 1; gone != wantGone {
+		if gone := len(r.sessions.brokers.RecentlyGone()) == 1; gone != wantGone {
 			t.Errorf("the connection with the registration ended as %v: gone %v, want %v", first, gone, wantGone)
 		}
 	}

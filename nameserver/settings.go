@@ -15,6 +15,8 @@ import (
 	"namesrv/internal/loglimit"
 	"namesrv/internal/properties"
 	"namesrv/internal/settings"
+	"namesrv/nameserver/answer"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -27,7 +29,7 @@ const (
 
 // settingHandlers shows and changes the settings of this peer and of the whole cluster.
 type settingHandlers struct {
-	*store
+	*store.Store
 	audit   *auditLog
 	log     hclog.Logger
 	started time.Time
@@ -37,9 +39,9 @@ type settingHandlers struct {
 	warnings loglimit.Limit
 }
 
-func newSettingHandlers(cfg Config, data *store, audit *auditLog) *settingHandlers {
+func newSettingHandlers(cfg Config, data *store.Store, audit *auditLog) *settingHandlers {
 	return &settingHandlers{
-		store: data, audit: audit, log: cfg.Logger, started: time.Now(),
+		Store: data, audit: audit, log: cfg.Logger, started: time.Now(),
 		atStart: cfg.Settings, live: newLiveSettings(cfg.Settings, cfg.SaveSettings),
 	}
 }
@@ -54,11 +56,11 @@ func (h *settingHandlers) SameEverywhere() map[string]string { return h.live.get
 
 // getConfig answers GET_NAMESRV_CONFIG with the settings that this peer uses.
 func (h *settingHandlers) getConfig(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
-	v, err := h.read(ctx)
+	v, err := h.Read(ctx)
 	if err != nil {
-		return readErrorAnswer(err)
+		return store.ReadFailure(err)
 	}
-	return withBody(withOptions(h.live.get(), v.Options()).Render())
+	return answer.WithBody(withOptions(h.live.get(), v.Options()).Render())
 }
 
 // updateConfig answers UPDATE_NAMESRV_CONFIG. It changes cluster-wide settings through the Raft log. All other settings
@@ -66,12 +68,12 @@ func (h *settingHandlers) getConfig(ctx context.Context, _ *remoting.Conn, _ *pr
 // parsed are ignored, as on the Apache name server. Values that would not work are refused.
 func (h *settingHandlers) updateConfig(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	if len(req.Body) == 0 {
-		return success
+		return answer.Success
 	}
 	changes, err := parseChanges(req.Body)
 	if err != nil {
 		h.audit.record("update config", c, err)
-		return failure(remarkBadProperties)
+		return answer.Failure(remarkBadProperties)
 	}
 	names := slices.Sorted(maps.Keys(changes))
 	if fixed := append(h.live.get().Forbidden(names), adminOnly(names)...); len(fixed) > 0 {
@@ -80,7 +82,7 @@ func (h *settingHandlers) updateConfig(ctx context.Context, c *remoting.Conn, re
 	}
 	err = h.UpdateConfig(ctx, changes)
 	h.audit.record("update config", c, err, "settings", listed(names))
-	return answerChange(err)
+	return answer.ToChange(err)
 }
 
 // listed returns the names of settings for a log line. A client can send many long names.
@@ -136,7 +138,7 @@ func (h *settingHandlers) UpdateConfig(ctx context.Context, changes map[string]s
 	shared, _ := settings.Split(settings.Accepted(changes)) // values in the form that Options.Get returns
 	for _, problem := range settings.Unreadable(changes) {
 		if name, _, _ := strings.Cut(problem, ":"); h.warnings.Allow(name) {
-			h.log.Warn("a new value has the wrong type, so a number does not change, and a boolean becomes false", "setting", history.Cut(problem, maxEcho))
+			h.log.Warn("a new value has the wrong type, so a number does not change, and a boolean becomes false", "setting", history.Cut(problem, answer.MaxEcho))
 		}
 	}
 	return h.live.applyChanges(changes, func() error { return h.replicateSettings(ctx, shared) })
@@ -152,7 +154,7 @@ func (h *settingHandlers) replicateSettings(ctx context.Context, shared map[stri
 	if state, err := h.Current(ctx); err == nil && holds(state) {
 		return nil
 	}
-	_, err := h.change(ctx, fsm.EncodeSetOptions(shared), holds)
+	_, err := h.ChangeOrFail(ctx, fsm.EncodeSetOptions(shared), holds)
 	return err
 }
 

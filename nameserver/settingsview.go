@@ -8,11 +8,12 @@ import (
 	"strings"
 
 	"namesrv/internal/settings"
+	"namesrv/nameserver/store"
 )
 
 // Settings returns the settings that this peer uses, sorted by name, without secrets.
 func (h *settingHandlers) Settings(ctx context.Context) ([]settings.Setting, error) {
-	v, err := h.read(ctx)
+	v, err := h.Read(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +54,7 @@ func (h *settingHandlers) SetSettings(ctx context.Context, changes map[string]st
 		return fmt.Errorf("%w: %s", ErrRefused, strings.Join(bad, "; "))
 	}
 	if _, err := current.With(changes); err != nil {
-		return refusal{err}
+		return store.Refused(err)
 	}
 	return h.UpdateConfig(ctx, changes)
 }

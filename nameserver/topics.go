@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"namesrv/fsm"
+	"namesrv/nameserver/answer"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -20,34 +22,34 @@ const remarkDisabled = "disable"
 
 // topicHandlers lists topics, and creates and deletes them.
 type topicHandlers struct {
-	*store
+	*store.Store
 	audit    *auditLog
-	all      sharedBody // cached body of the last answer to GET_ALL_TOPIC_LIST_FROM_NAMESERVER
-	filtered sharedBody // cached list of the topics of one cluster, or of unit topics
+	all      store.SharedBody // cached body of the last answer to GET_ALL_TOPIC_LIST_FROM_NAMESERVER
+	filtered store.SharedBody // cached list of the topics of one cluster, or of unit topics
 }
 
 // listIf answers a request for a list of topics, or refuses it if a setting has disabled such lists.
 func (h *topicHandlers) listIf(ctx context.Context, enabled func(fsm.Options) bool, build func(*fsm.State) []byte) *protocol.Command {
-	v, err := h.read(ctx)
+	v, err := h.Read(ctx)
 	if err != nil {
-		return readErrorAnswer(err)
+		return store.ReadFailure(err)
 	}
 	if !enabled(v.Options()) {
-		return failure(remarkDisabled)
+		return answer.Failure(remarkDisabled)
 	}
-	return withBody(build(v.State))
+	return answer.WithBody(build(v.State))
 }
 
 // allTopics answers GET_ALL_TOPIC_LIST_FROM_NAMESERVER.
 func (h *topicHandlers) allTopics(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
 	return h.listIf(ctx, func(o fsm.Options) bool { return o.EnableAllTopicList }, func(*fsm.State) []byte {
-		return h.all.get(h.tables, topicsBasis("all"), func(st *fsm.State) []byte { return protocol.AppendTopicList(nil, topicNames(st), "") })
+		return h.all.Get(h.Tables, topicsBasis("all"), func(st *fsm.State) []byte { return protocol.AppendTopicList(nil, topicNames(st), "") })
 	})
 }
 
-// topicsBasis is for sharedBody.get. It describes a named list that depends only on the table of topics.
-func topicsBasis(name string) func(*fsm.State) bodyBasis {
-	return func(st *fsm.State) bodyBasis { return bodyBasis{topics: st.TopicsVersion(), name: name} }
+// topicsBasis is for store.SharedBody.get. It describes a named list that depends only on the table of topics.
+func topicsBasis(name string) func(*fsm.State) store.BodyBasis {
+	return func(st *fsm.State) store.BodyBasis { return store.BodyBasis{Topics: st.TopicsVersion(), Name: name} }
 }
 
 func topicNames(st *fsm.State) []string {
@@ -65,10 +67,10 @@ func (h *topicHandlers) topicsByCluster(ctx context.Context, _ *remoting.Conn, r
 		if len(st.ClusterBrokers(cluster)) == 0 {
 			return protocol.AppendTopicList(nil, nil, "")
 		}
-		basisOf := func(st *fsm.State) bodyBasis {
-			return bodyBasis{topics: st.TopicsVersion(), brokers: st.BrokersVersion(), name: "cluster " + cluster}
+		basisOf := func(st *fsm.State) store.BodyBasis {
+			return store.BodyBasis{Topics: st.TopicsVersion(), Brokers: st.BrokersVersion(), Name: "cluster " + cluster}
 		}
-		return h.filtered.get(h.tables, basisOf, func(st *fsm.State) []byte {
+		return h.filtered.Get(h.Tables, basisOf, func(st *fsm.State) []byte {
 			return protocol.AppendTopicList(nil, st.TopicsOf(st.ClusterBrokers(cluster)), "")
 		})
 	})
@@ -82,7 +84,7 @@ func topicListEnabled(o fsm.Options) bool { return o.EnableTopicList }
 func (h *topicHandlers) unitTopics(kind string, match func(flag int32) bool) remoting.Handler {
 	return func(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
 		return h.listIf(ctx, topicListEnabled, func(*fsm.State) []byte {
-			return h.filtered.get(h.tables, topicsBasis(kind), func(st *fsm.State) []byte {
+			return h.filtered.Get(h.Tables, topicsBasis(kind), func(st *fsm.State) []byte {
 				var names []string
 				for t := range st.Topics() {
 					if match(t.Queues[0].Settings.SysFlag) {
@@ -99,11 +101,11 @@ func (h *topicHandlers) unitTopics(kind string, match func(flag int32) bool) rem
 // because each has a system topic with its name. It also contains the address of a broker, which knows the other system
 // topics. The address is that of a master if there is one.
 func (h *topicHandlers) systemTopics(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
-	v, err := h.read(ctx)
+	v, err := h.Read(ctx)
 	if err != nil {
-		return readErrorAnswer(err)
+		return store.ReadFailure(err)
 	}
-	return withBody(h.buildBody(ctx, maxName*v.Counts().Brokers, func() []byte { return systemTopicList(h.State()) }))
+	return answer.WithBody(h.BuildBody(ctx, answer.MaxName*v.Counts().Brokers, func() []byte { return systemTopicList(h.State()) }))
 }
 
 func systemTopicList(st *fsm.State) []byte {
@@ -127,12 +129,12 @@ func systemTopicList(st *fsm.State) []byte {
 func (h *topicHandlers) deleteTopic(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	topic, ok := req.Field("topic")
 	if !ok {
-		return failure("the header has no topic")
+		return answer.Failure("the header has no topic")
 	}
 	cluster := req.ExtFields["clusterName"]
 	err := h.DeleteTopic(ctx, topic, cluster)
 	h.audit.record("delete topic", c, err, "topic", topic, "cluster", cluster)
-	return answerChange(unlessAbsent(err))
+	return answer.ToChange(unlessAbsent(err))
 }
 
 // DeleteTopic removes a topic from one cluster, or from all if no cluster is given. The error is ErrAbsent if the topic
@@ -155,13 +157,13 @@ func (h *topicHandlers) DeleteTopic(ctx context.Context, topic, cluster string) 
 	case absent:
 		return fmt.Errorf("no topic %.1024q: %w", topic, ErrAbsent)
 	}
-	_, err = h.change(ctx, fsm.EncodeDeleteTopic(topic, cluster), gone)
+	_, err = h.ChangeOrFail(ctx, fsm.EncodeDeleteTopic(topic, cluster), gone)
 	return err
 }
 
 // Topics returns the names of all topics that have a route, sorted.
 func (h *topicHandlers) Topics(ctx context.Context) ([]string, error) {
-	v, err := h.read(ctx)
+	v, err := h.Read(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -173,30 +175,30 @@ func (h *topicHandlers) Topics(ctx context.Context) ([]string, error) {
 func (h *topicHandlers) registerTopic(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 	topic, ok := req.Field("topic")
 	if !ok || topic == "" {
-		return failure("the header has no topic")
+		return answer.Failure("the header has no topic")
 	}
-	if err := checkNames(req, "topic"); err != nil {
-		return failure(err.Error())
+	if err := answer.CheckNames(req, "topic"); err != nil {
+		return answer.Failure(err.Error())
 	}
 	queues, err := protocol.DecodeQueueDatas(req.Body)
 	if err != nil {
-		return failure(err.Error())
+		return answer.Failure(err.Error())
 	}
 	if len(queues) == 0 {
-		return success
+		return answer.Success
 	}
 	encode := fsm.EncodeRegisterTopic
-	if fsm.IsLevel1(h.group.FeatureLevel()) {
+	if fsm.IsLevel1(h.Group.FeatureLevel()) {
 		_ = h.Update(ctx) // the level may be outdated; without a leader, the change fails below
 	}
-	if fsm.IsLevel1(h.group.FeatureLevel()) {
+	if fsm.IsLevel1(h.Group.FeatureLevel()) {
 		encode = fsm.EncodeRegisterTopicAtLevel1
 	}
-	res, err := h.change(ctx, encode(topic, queues), func(st *fsm.State) bool { return hasQueues(st, topic, queues) })
+	res, err := h.ChangeOrFail(ctx, encode(topic, queues), func(st *fsm.State) bool { return hasQueues(st, topic, queues) })
 	if err != nil || res.Changed {
 		h.audit.record("register topic", c, err, "topic", topic)
 	}
-	return answerChange(err)
+	return answer.ToChange(err)
 }
 
 func hasQueues(st *fsm.State, topic string, queues []protocol.QueueData) bool {

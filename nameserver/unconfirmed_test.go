@@ -7,6 +7,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/fsm"
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
@@ -71,7 +72,7 @@ func TestOrderConfigurationWithoutALeader(t *testing.T) {
 		t.Errorf("the route without a leader is %s, %v; want %s", after, err, before)
 	}
 	answer := r.dial().send(&protocol.Command{Code: protocol.GetKVConfig, ExtFields: map[string]string{"namespace": fsm.OrderNamespace, "key": "t1"}})
-	if want := "name server not ready: " + errOldKV.Error(); answer.Code != protocol.SystemError || answer.Remark != want {
+	if want := "name server not ready: " + store.ErrOldKV.Error(); answer.Code != protocol.SystemError || answer.Remark != want {
 		t.Errorf("a read of KV is answered with %d %q, want %d %q", answer.Code, answer.Remark, protocol.SystemError, want)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
+	"namesrv/nameserver/presence"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -18,11 +19,8 @@ import (
 // logEndLimit is the time limit for asking all candidates where their logs end.
 const logEndLimit = 300 * time.Millisecond
 
-// Brokers sends requests to brokers. remoting.Client implements it.
-type Brokers interface {
-	InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error)
-	InvokeOneway(ctx context.Context, addr string, cmd *protocol.Command) error
-}
+// Brokers sends requests to brokers.
+type Brokers = presence.Brokers
 
 // candidate is a broker that may become master.
 type candidate struct {

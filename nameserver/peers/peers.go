@@ -83,3 +83,9 @@ func AboutBrokers[T any](members Members, brokers []string, queryMember func(mem
 		return all, nil
 	})
 }
+
+// FromMillis converts a number of milliseconds that another peer has sent. It limits the number, so that the duration cannot
+// overflow.
+func FromMillis(ms uint64) time.Duration {
+	return time.Duration(min(ms, uint64(1<<40))) * time.Millisecond
+}

@@ -1,0 +1,217 @@
+package presence
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/cluster"
+	"namesrv/cluster/liveness"
+	"namesrv/fsm"
+	"namesrv/internal/awake"
+	"namesrv/internal/loglimit"
+	"namesrv/internal/panics"
+	"namesrv/nameserver/store"
+)
+
+const (
+	nextRound     = time.Second // pause before the next scan if the last one could not remove all brokers that are gone
+	settleTime    = 500 * time.Millisecond
+	expireTimeout = 5 * time.Second
+)
+
+// Expirer removes brokers whose deadline has passed, and brokers that have closed their last connection.
+type Expirer struct {
+	tables       *store.Tables
+	deadlines    *deadlineTable
+	clock        *awake.Clock // clock that measures the deadlines of brokers
+	interval     time.Duration
+	log          hclog.Logger
+	lines        loglimit.Limit // limits the log lines about removed brokers
+	disconnected chan struct{}  // holds an element if a peer has reported that brokers have closed their last connection
+
+	// Numbers of broker addresses, in this order: removed after their timeout; removed because they had closed their
+	// last connection; kept for another timeout, because more than half of all brokers were silent.
+	Silent, Closed, Postponed atomic.Uint64
+}
+
+// NewExpirer returns the Expirer of one peer, which scans at the given interval. It does nothing until Lead is called.
+func NewExpirer(tables *store.Tables, clock *awake.Clock, interval time.Duration, log hclog.Logger) *Expirer {
+	return &Expirer{tables: tables, deadlines: &deadlineTable{tables: tables}, clock: clock, interval: interval, log: log, disconnected: make(chan struct{}, 1)}
+}
+
+// Lead gives every broker a new deadline, and then repeatedly removes brokers that are gone. It returns when ctx ends.
+func (e *Expirer) Lead(ctx context.Context, lead cluster.Leadership) {
+	e.deadlines.createDeadlines(e.clock)
+	defer e.deadlines.end()
+	tick := time.NewTimer(e.interval)
+	defer tick.Stop()
+	for scanned := time.Now(); ; scanned = time.Now() {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		case <-e.disconnected:
+			tick.Reset(settleTime) // wait a moment, because the disconnected brokers may connect again
+			select {
+			case <-ctx.Done():
+				return
+			case <-tick.C:
+			}
+		}
+		if pause, ago := e.clock.LastPause(); pause > 0 && ago < time.Since(scanned) {
+			e.log.Warn("this process was paused: the deadlines of all brokers are extended", "by", pause)
+		}
+		next := e.interval
+		_ = panics.Catch(e.log, "remove brokers that are gone", func() {
+			if e.scan(ctx, lead) {
+				next = min(next, nextRound)
+			}
+		})
+		tick.Reset(next)
+	}
+}
+
+// Deadlines returns the deadlines of all registered brokers, or nil while this peer is not the leader.
+func (e *Expirer) Deadlines() *liveness.Table { return e.deadlines.currentTable() }
+
+// Renew extends the deadlines of brokers, and returns those that the leader does not know or is removing.
+func (e *Expirer) Renew(keys []string) (refused []string) { return e.deadlines.renew(keys) }
+
+// Disconnected must be called when a peer has reported that the given brokers have closed their last connection
+// to that peer. It starts a scan for brokers that are gone.
+func (e *Expirer) Disconnected(keys []string) {
+	t := e.deadlines.updatedTable(keys)
+	if t == nil {
+		return
+	}
+	t.Disconnected(keys)
+	select {
+	case e.disconnected <- struct{}{}:
+	default:
+	}
+}
+
+// Mark marks a broker's registration for removal. If the broker registers again, its new registration is then written
+// to the Raft log even if it changes nothing, so that the removal does not affect it. The result is false if the broker
+// has already registered again, or is not registered any more.
+func (e *Expirer) Mark(key string, registered uint64) (bool, error) {
+	t := e.deadlines.updatedTable([]string{key})
+	if t == nil {
+		return false, cluster.ErrNoLeader
+	}
+	return t.Mark(key, registered), nil
+}
+
+// scan removes the brokers that are gone, and returns whether another scan should follow soon.
+func (e *Expirer) scan(ctx context.Context, lead cluster.Leadership) (more bool) {
+	t := e.Deadlines()
+	if t == nil {
+		return false
+	}
+	due := t.Due()
+	if due.Postponed > 0 {
+		e.Postponed.Add(uint64(due.Postponed))
+		e.log.Error("more than half of all brokers are silent at the same time, which looks like a network failure: they are removed only after another timeout",
+			"silent", due.Postponed, "registered", t.Len())
+	}
+	if len(due.Keys) == 0 {
+		return false
+	}
+	for i, seen := range askAll(ctx, lead.Node, due.Keys) {
+		t.Seen(due.Keys[i], seen)
+	}
+	ctx, cancel := context.WithTimeout(ctx, expireTimeout)
+	defer cancel()
+	if _, err := lead.Node.ReadIndex(ctx); err != nil {
+		e.log.Warn("silent brokers are not removed: this peer cannot confirm that it is still the leader", "error", err)
+		return true
+	}
+	if e.Deadlines() != t {
+		return false
+	}
+	marked := t.MarkDue(due.Keys)
+	for _, part := range splitRemovals(e.tables.State(), marked) {
+		e.Remove(ctx, lead, part)
+		if ctx.Err() != nil {
+			return true
+		}
+	}
+	return len(marked) < len(due.Keys)
+}
+
+// maxRemovedTopics limits the size of log entries that remove brokers. Together, the brokers in one entry have at most
+// this many topics. A broker that has more topics gets an entry of its own.
+const maxRemovedTopics = 100_000
+
+// splitRemovals divides a list of brokers into parts. Each part is removed with one log entry. It takes long to apply
+// an entry that removes many topics, which delays all other changes and the answers to route queries.
+//
+// The members of a group stay together, because each entry that removes one of them can look at all topics of the group.
+func splitRemovals(s *fsm.State, marked []liveness.Marked) (parts [][]liveness.Marked) {
+	topics, partOf := 0, make(map[string]int) // partOf contains the index in parts for each broker name
+	for _, k := range marked {
+		broker := ""
+		if live := s.LiveByKey(k.ID); live != nil {
+			broker = live.Broker
+		}
+		if _, found := partOf[broker]; !found {
+			more := s.TopicsAt(broker)
+			if topics += more; len(parts) == 0 || topics > maxRemovedTopics {
+				parts, topics = append(parts, nil), more
+			}
+			partOf[broker] = len(parts) - 1
+		}
+		parts[partOf[broker]] = append(parts[partOf[broker]], k)
+	}
+	return parts
+}
+
+// Remove proposes a log entry that removes brokers that are gone. The entry has no effect if it is committed in a later
+// Raft term. It removes only the registrations that were marked for removal. If a broker has registered again in the
+// meantime, its new registration stays.
+func (e *Expirer) Remove(ctx context.Context, lead cluster.Leadership, marked []liveness.Marked) {
+	list := make([]fsm.Removal, len(marked))
+	before := make([]*fsm.Live, len(marked))
+	for i, k := range marked {
+		list[i] = fsm.Removal{Key: k.ID, Registered: k.Registered, Why: explainRemoval(k)}
+		before[i] = e.tables.State().LiveByKey(k.ID)
+	}
+	if _, err := lead.Node.ProposeInTerm(ctx, lead.Term, fsm.EncodeRemove(list)); err != nil {
+		e.log.Warn("silent brokers could not be removed", "brokers", len(marked), "error", err)
+		return
+	}
+	state := e.tables.State()
+	for i, k := range marked {
+		removed := before[i]
+		if removed == nil || state.LiveByKey(k.ID) != nil {
+			continue // this broker was not removed by the command: it was unregistered before, or has registered again
+		}
+		count := &e.Silent
+		if k.Disconnected {
+			count = &e.Closed
+		}
+		count.Add(1)
+		log := e.lines.For(e.log, fmt.Sprint(k.ID, " ", k.Registered))
+		log.Info("broker removed", append(BrokerFields(removed), "because", whyRemoved(k), "index", lead.Node.Applied())...)
+	}
+}
+
+// explainRemoval returns the text with which the history of changes explains why a broker was removed, including the
+// probable cause.
+func explainRemoval(k liveness.Marked) string {
+	if k.Disconnected {
+		return whyRemoved(k) + ": its process has probably ended"
+	}
+	return whyRemoved(k) + ": the process hangs, or its machine or network has failed"
+}
+
+func whyRemoved(k liveness.Marked) string {
+	if k.Disconnected {
+		return "last connection closed"
+	}
+	return fmt.Sprintf("silent for %.0f s", k.Timeout.Seconds())
+}

@@ -1,0 +1,71 @@
+package presence
+
+import (
+	"fmt"
+	"strconv"
+	"testing"
+
+	"namesrv/cluster/liveness"
+	"namesrv/fsm"
+	"namesrv/remoting/protocol"
+)
+
+// TestLargeBrokersAreRemovedOneByOne promises that a client which disconnects many large brokers at once does not cause
+// a log entry that takes long to apply.
+func TestLargeBrokersAreRemovedOneByOne(t *testing.T) {
+	f := fsm.New()
+	var marked []liveness.Marked
+	for _, broker := range []string{"large1", "large2", "small1", "small2", "small3"} {
+		reg := fsm.Registration{Broker: broker, Addr: broker + ":1", Cluster: "c", HasTable: true}
+		for i := 0; broker[0] == 'l' && i < 60_000; i++ {
+			reg.Topics = append(reg.Topics, protocol.TopicConfig{Name: fmt.Sprint("topic", i)})
+		}
+		f.Apply(1, 0, decoded(t, fsm.EncodeRegister(&reg)))
+		marked = append(marked, liveness.Marked{Key: liveness.Key{ID: fsm.Key("c", broker, reg.Addr)}})
+	}
+	parts := splitRemovals(f.State(), marked)
+	if len(parts) != 2 || len(parts[0]) != 1 || len(parts[1]) != 4 {
+		t.Errorf("brokers are removed in these groups: %v", parts)
+	}
+}
+
+// TestMembersAreRemovedTogether covers a client that leaves many slaves of a group with many topics behind. With one log
+// entry for each of them, the cluster would be busy long after the client has gone.
+func TestMembersAreRemovedTogether(t *testing.T) {
+	f := fsm.New()
+	var marked []liveness.Marked
+	for id := range 5 {
+		r := &fsm.Registration{Broker: "b", Cluster: "c", ID: int64(id), Addr: "a:" + strconv.Itoa(id), HasTable: id == 0}
+		for i := 0; r.HasTable && i < maxRemovedTopics/2; i++ {
+			r.Topics = append(r.Topics, protocol.TopicConfig{Name: strconv.Itoa(i)})
+		}
+		f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
+		marked = append(marked, liveness.Marked{Key: liveness.Key{ID: fsm.Key("c", "b", r.Addr)}})
+	}
+	if parts := splitRemovals(f.State(), marked); len(parts) != 1 {
+		t.Errorf("%d log entries for one group", len(parts))
+	}
+}
+
+func decoded(t testing.TB, command []byte) fsm.Command {
+	t.Helper()
+	c, err := fsm.Decode(command)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func TestLoggedTimeoutThatOverflows(t *testing.T) {
+	for _, millis := range []int64{9223372036854, 9223372036855, 1 << 62, 1<<63 - 1} {
+		reg := fsm.Registration{Broker: "b", Addr: "10.0.0.1:10911", Cluster: "c", TimeoutMillis: millis, HasTable: true,
+			Topics: []protocol.TopicConfig{{Name: "t1"}, {Name: "t2"}}}
+		tables := fsm.New()
+		tables.Apply(1, 0, decoded(t, fsm.EncodeRegister(&reg)))
+		for key := range registeredKeys(tables.State()) {
+			if key.Timeout != MaxTimeout {
+				t.Errorf("%d ms in the log count as %v, want %v", millis, key.Timeout, MaxTimeout)
+			}
+		}
+	}
+}

@@ -1,0 +1,174 @@
+package presence
+
+import (
+	"context"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"google.golang.org/protobuf/proto"
+
+	"namesrv/cluster/liveness"
+	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/peers"
+)
+
+// repeatInterval is the time after which a peer repeats its report to the leader that a broker has disconnected, because
+// the report can be lost when the leader changes.
+const repeatInterval = 500 * time.Millisecond
+
+// Run tells the leader when brokers have closed their last connection to this peer. It
+// returns when ctx ends.
+func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.ended:
+		}
+		for keys := s.RecentlyGone(); len(keys) > 0 && ctx.Err() == nil; keys = s.RecentlyGone() {
+			now := s.clock.Now()
+			report := &peerpb.Message{Kind: &peerpb.Message_Disconnected{Disconnected: &peerpb.Disconnected{Brokers: keys}}}
+			if err := peers.Ask(ctx, members, "", report, nil); err != nil {
+				logger.Debug("the leader was not told about disconnected brokers", "brokers", len(keys), "error", err)
+			}
+			select {
+			case <-ctx.Done():
+			case <-time.After(repeatInterval):
+			}
+			s.forgetMoved(ctx, members, keys, now)
+		}
+	}
+}
+
+// forgetMoved asks the other peers about brokers that have disconnected from this peer. If a broker is connected to
+// another peer, and has disconnected from this one before the given time, this peer no longer reports it to the leader
+// as disconnected. Otherwise, the leader would remove the broker if that other peer stopped a few seconds later.
+func (s *Sessions) forgetMoved(ctx context.Context, members Members, keys []string, before time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, repeatInterval) // a peer that does not answer must not delay the next report for long
+	defer cancel()
+	seen := askAll(ctx, members, keys)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i, key := range keys {
+		if e := s.byBroker[key]; e != nil && seen[i].Connected && e.ended <= before {
+			e.ended = 0
+		}
+	}
+}
+
+// MarkAtLeader makes sure that the next registration of a broker is written to the Raft log, so that a removal of the
+// present registration has no effect on the next one. It returns false if the broker has already registered again.
+func MarkAtLeader(ctx context.Context, members peers.Members, key string, registered uint64) (bool, error) {
+	var m peerpb.Marked
+	err := peers.Ask(ctx, members, "", &peerpb.Message{Kind: &peerpb.Message_Mark{Mark: &peerpb.Mark{Broker: key, Registered: registered}}}, &m)
+	return m.Done, err
+}
+
+// AnswerQuestion answers the question of another peer about some brokers: whether each of them is connected to this
+// peer, and how long it has been silent.
+func (s *Sessions) AnswerQuestion(q *peerpb.Question) *peerpb.Answer {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.clock.Now()
+	a := &peerpb.Answer{Brokers: make([]*peerpb.Answer_Broker, len(q.Brokers))}
+	for i, key := range q.Brokers {
+		a.Brokers[i] = new(peerpb.Answer_Broker)
+		if e := s.byBroker[key]; e != nil {
+			a.Brokers[i].Connected = len(e.conns) > 0
+			a.Brokers[i].Registered = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return c.registered })
+			if len(e.conns) > 0 {
+				newest := e.conns[len(e.conns)-1]
+				a.Brokers[i].Source = newest.RemoteAddr()
+				a.Brokers[i].ConnectedAgoMillis = uint64((now - newest.since) / time.Millisecond)
+				a.Brokers[i].Version = newest.version
+			}
+			a.Brokers[i].RequestAgoMillis = uint64((now - e.heard) / time.Millisecond)
+			a.Brokers[i].HeardAgoMillis = proto.Uint64(a.Brokers[i].RequestAgoMillis)
+		}
+	}
+	return a
+}
+
+// Members sends messages to the members, and knows which of them answer Raft heartbeats. cluster.Node implements it.
+type Members interface {
+	peers.Members
+	HasAnsweredSince(member string, since time.Time) bool
+}
+
+// A member that misses a question counts as busy, not as stopped, if it answers a Raft heartbeat more than lateAnswer later.
+const lateAnswer = time.Second
+
+// askAll asks all members whether the given brokers are connected to them, and when each broker has last sent them a
+// request. It combines the answers: a broker is connected if it is connected to any member, and its newest request to
+// any member counts.
+func askAll(ctx context.Context, members Members, keys []string) []liveness.Sighting {
+	seen, asked := make([]liveness.Sighting, len(keys)), time.Now()
+	answers := askEach(ctx, members, keys)
+	missing := len(answers) < len(members.MemberIDs())
+	isBusy := slices.ContainsFunc(members.MemberIDs(), func(id string) bool {
+		return answers[id] == nil && members.HasAnsweredSince(id, asked.Add(lateAnswer))
+	})
+	for _, brokers := range answers {
+		for i, b := range brokers {
+			seen[i].PeerBusy = isBusy
+			seen[i].Incomplete = seen[i].Incomplete || missing && !b.Registered
+			seen[i].Connected = seen[i].Connected || b.Connected
+			if b.HeardAgoMillis == nil {
+				continue
+			}
+			if ago := peers.FromMillis(*b.HeardAgoMillis); !seen[i].Heard || ago < seen[i].Ago {
+				seen[i].Heard, seen[i].Ago = true, ago
+			}
+		}
+	}
+	return seen
+}
+
+// askEach asks all members whether the given brokers are connected to them, and when each broker has last sent them a
+// request. The result contains, by member ID, one answer for each broker, in the given order. A member that does not
+// answer is missing.
+func askEach(ctx context.Context, members peers.Members, keys []string) map[string][]*peerpb.Answer_Broker {
+	return peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
+		a := new(peerpb.Answer)
+		err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Question{Question: &peerpb.Question{Brokers: part}}}, a)
+		return a.Brokers, err
+	})
+}
+
+// Connection describes how a broker is connected to a peer. A peer remembers only the newest connections of each
+// broker. When all of these have ended, an older one may still be open, so the broker still counts as connected for a
+// while. Source is then "", and Open and Version are 0.
+type Connection struct {
+	Member  string        // member ID of the peer
+	Source  string        // IP address from which the broker connects
+	Open    time.Duration // time since the broker first registered over the connection
+	Heard   time.Duration // time since the peer last received a request from the broker
+	Version int           // protocol version of the broker, such as 513 for 5.5.0
+}
+
+// maxConnections is the maximum number of brokers for which AskConnections asks the members. No real cluster has so
+// many brokers, but any client can register brokers that do not exist.
+const maxConnections = 10_000
+
+// AskConnections asks all peers which of the given brokers are connected to them. The brokers are given by their keys
+// in the tables, see fsm.Key. The result contains the connections of each broker by its key, sorted by the member ID of
+// the peer. If a peer does not answer before ctx ends, its connections are missing.
+func AskConnections(ctx context.Context, members peers.Members, keys []string) map[string][]Connection {
+	keys = keys[:min(len(keys), maxConnections)]
+	found := make(map[string][]Connection, len(keys))
+	answers := askEach(ctx, members, keys)
+	for _, member := range slices.Sorted(slices.Values(members.MemberIDs())) {
+		for i, b := range answers[member] {
+			if b.Connected {
+				host, _, _ := net.SplitHostPort(b.Source)
+				found[keys[i]] = append(found[keys[i]], Connection{
+					Member: member, Source: host, Version: int(b.Version),
+					Open: peers.FromMillis(b.ConnectedAgoMillis), Heard: peers.FromMillis(b.RequestAgoMillis),
+				})
+			}
+		}
+	}
+	return found
+}

@@ -1,0 +1,307 @@
+package presence
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"time"
+
+	"namesrv/fsm"
+	"namesrv/fsm/history"
+	"namesrv/internal/awake"
+	"namesrv/nameserver/answer"
+	"namesrv/nameserver/store"
+	"namesrv/remoting"
+)
+
+const (
+	// MaxConns is how many connections of one broker a peer remembers. Behind a load balancer, a broker can have several.
+	MaxConns = 8
+
+	// oneRound is the time within which a broker sends the same registration over all its connections.
+	oneRound = 5 * time.Second
+
+	// returnTime is how long this peer keeps telling the leader that a broker has closed its last connection to this
+	// peer. If none of these messages reaches the leader, the broker stays registered until its timeout has passed.
+	returnTime = 10 * time.Second
+
+	// MaxGone is the maximum number of disconnected brokers in one message to the leader. A broker can take 3 kB in
+	// this message, and the largest message has 5 MiB.
+	MaxGone = 1000
+)
+
+// Sessions records which brokers are connected to this peer, and when this peer last heard from them. It is kept in memory
+// only. The leader asks all peers before it removes a broker.
+type Sessions struct {
+	tables *store.Tables
+	clock  *awake.Clock
+	ended  chan struct{} // holds an element when a broker has closed its last connection
+
+	mu       sync.Mutex // this mutex guards the fields below
+	byBroker map[string]*session
+	byConn   map[uint64]map[*session]bool // brokers that use each open connection
+}
+
+// session is what this peer knows about one registered broker. All times are measured by the field Sessions.clock.
+type session struct {
+	key    string        // key of the broker in the tables
+	conns  []brokerConn  // open connections of the broker, oldest first
+	heard  time.Duration // time of the last request that this peer has received from the broker
+	ended  time.Duration // when the broker closed its last connection to this peer; 0 if it has not, or has moved to another peer
+	closed bool          // the broker has closed a connection over which it had registered, but has others that are still open
+	last   Comparison    // last registration that did not change the tables
+}
+
+// brokerConn is an open connection over which a broker has registered, or has sent a heartbeat.
+type brokerConn struct {
+	*remoting.Conn
+	since   time.Duration // time of the first request of the broker over the connection
+	used    time.Duration // time of its last request over the connection
+	version uint32        // protocol version of the broker, such as 513 for 5.5.0
+
+	registered bool // false if the broker has sent only heartbeats over the connection
+}
+
+// NewSessions returns an empty record of connected brokers. The caller must run the method clock.Run in a goroutine,
+// because the clock is only correct while this method runs.
+func NewSessions(tables *store.Tables, clock *awake.Clock) *Sessions {
+	return &Sessions{
+		tables: tables, clock: clock, ended: make(chan struct{}, 1),
+		byBroker: make(map[string]*session), byConn: make(map[uint64]map[*session]bool),
+	}
+}
+
+func (s *Sessions) isRegistered(key string) bool { return s.tables.State().LiveByKey(key) != nil }
+
+// getLocked returns the session of a broker, and creates it if necessary.
+func (s *Sessions) getLocked(key string) *session {
+	e := s.byBroker[key]
+	if e == nil {
+		e = &session{key: key}
+		s.byBroker[key] = e
+	}
+	return e
+}
+
+// Clean forgets brokers that the tables no longer contain.
+func (s *Sessions) Clean() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key, e := range s.byBroker {
+		if s.isRegistered(key) {
+			continue
+		}
+		delete(s.byBroker, key)
+		for len(e.conns) > 0 {
+			s.disconnectLocked(e, e.conns[0].ID())
+		}
+	}
+}
+
+// RecordRegistration stores that a broker uses a connection. It must be called when a registration of the broker
+// arrives, and again when the registration is accepted.
+func (s *Sessions) RecordRegistration(key string, c *remoting.Conn, version int32) {
+	s.record(key, c, version, true)
+}
+
+// record stores that a request of a broker has just arrived over a connection, and protects the connection from
+// eviction. It does nothing if the tables do not contain the broker.
+func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistration bool) {
+	if !s.isRegistered(key) {
+		return
+	}
+	c.Keep()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e := s.getLocked(key)
+	e.heard = s.clock.Now()
+	if known := e.find(c.ID()); known != nil {
+		known.used, known.registered = e.heard, known.registered || isRegistration
+		return
+	}
+	if len(e.conns) == MaxConns {
+		s.disconnectLocked(e, slices.MinFunc(e.conns, func(a, b brokerConn) int { return cmp.Compare(a.used, b.used) }).ID())
+	}
+	e.conns = append(e.conns, brokerConn{Conn: c, since: e.heard, used: e.heard, version: uint32(max(version, 0)), registered: isRegistration})
+	if s.byConn[c.ID()] == nil {
+		s.byConn[c.ID()] = make(map[*session]bool)
+	}
+	s.byConn[c.ID()][e] = true
+}
+
+// RecordRequest stores that a broker has sent another request than a registration. A broker that has connected again
+// sends only heartbeats for up to 30 s, and must not seem disconnected in this time.
+func (s *Sessions) RecordRequest(key string, c *remoting.Conn, version int32) {
+	s.record(key, c, version, false)
+}
+
+// Detach must be called when a broker has unregistered over a connection, or could not register over it because another
+// broker uses its broker id. It removes the connection from the session of this broker, but not from those of others.
+func (s *Sessions) Detach(key string, conn uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e := s.byBroker[key]; e != nil {
+		s.disconnectLocked(e, conn)
+	}
+}
+
+// ConnectionEnded must be called when a connection has ended. It returns the keys of the brokers that may be dead,
+// because they have closed their last connection to this peer. The last argument must be false if the end of the
+// connection does not show that a broker is gone, for example because this server has closed it.
+//
+// As with the Apache name server, a broker is gone only if it has closed a connection over which it had registered.
+func (s *Sessions) ConnectionEnded(conn uint64, byBroker bool) (gone []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.clock.Now()
+	for e := range s.byConn[conn] {
+		c := *e.find(conn)
+		s.disconnectLocked(e, conn)
+		if byBroker && c.registered {
+			s.dropAbandonedLocked(e, c)
+		}
+		if e.closed = byBroker && (e.closed || c.registered); e.closed && len(e.conns) == 0 {
+			e.ended, e.closed = now, false
+			gone = append(gone, e.key)
+		}
+	}
+	if len(gone) > 0 {
+		select {
+		case s.ended <- struct{}{}:
+		default:
+		}
+	}
+	return gone
+}
+
+// dropAbandonedLocked forgets the connections that a broker has left for a newer one. After a pod has moved, or NAT has
+// changed, they seem open for minutes, and must not keep a dead broker in the routes.
+//
+// Behind a load balancer, a broker opens several connections at the same moment, and uses all of them. Therefore an older
+// connection counts as left only if it has another source address, or has missed a round of registrations.
+func (s *Sessions) dropAbandonedLocked(e *session, newer brokerConn) {
+	for _, c := range slices.Clone(e.conns) {
+		if c.used < newer.since && (c.IP() != newer.IP() || newer.used-c.used > oneRound) {
+			s.disconnectLocked(e, c.ID())
+		}
+	}
+}
+
+// find returns the open connection of a broker with the given ID, or nil. The session may be nil.
+func (e *session) find(conn uint64) *brokerConn {
+	for i := 0; e != nil && i < len(e.conns); i++ {
+		if e.conns[i].ID() == conn {
+			return &e.conns[i]
+		}
+	}
+	return nil
+}
+
+// disconnectLocked removes a connection from the session of a broker.
+func (s *Sessions) disconnectLocked(e *session, conn uint64) {
+	if delete(s.byConn[conn], e); len(s.byConn[conn]) == 0 {
+		delete(s.byConn, conn)
+	}
+	e.conns = slices.DeleteFunc(e.conns, func(c brokerConn) bool { return c.ID() == conn })
+}
+
+// isGone reports whether the broker has closed its last connection to this peer, and has sent nothing since then.
+func (e *session) isGone() bool { return len(e.conns) == 0 && e.ended > 0 && e.heard <= e.ended }
+
+// RecentlyGone returns registered brokers that have closed their last connection to this peer during the last ten
+// seconds, and have sent nothing since then. If there are more than MaxGone, each call returns a random selection.
+func (s *Sessions) RecentlyGone() (keys []string) {
+	state := s.tables.State()
+	s.mu.Lock()
+	now := s.clock.Now()
+	for key, e := range s.byBroker { // the order is random, so that each call chooses other brokers
+		if e.isGone() && now-e.ended < returnTime {
+			keys = append(keys, key)
+		}
+	}
+	s.mu.Unlock() // the rest can take long if there are many brokers
+	keys = slices.DeleteFunc(keys, func(key string) bool { return state.LiveByKey(key) == nil })
+	return keys[:min(len(keys), MaxGone)]
+}
+
+// OtherClients returns the client addresses of the open connections over which a broker has registered, except the
+// given connection.
+func (s *Sessions) OtherClients(key string, conn uint64) []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var remotes []string
+	if e := s.byBroker[key]; e != nil {
+		for _, c := range e.conns {
+			if c.registered && c.ID() != conn {
+				remotes = append(remotes, c.RemoteAddr())
+			}
+		}
+	}
+	slices.Sort(remotes)
+	return remotes
+}
+
+// HasBroker reports whether a registered broker uses a connection.
+func (s *Sessions) HasBroker(c *remoting.Conn) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.byConn[c.ID()]) > 0
+}
+
+// HasClosed reports whether a broker has closed its last connection to this peer.
+func (s *Sessions) HasClosed(key string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e := s.byBroker[key]
+	return e != nil && e.isGone()
+}
+
+// CountConnected returns how many broker addresses have a connection to this peer.
+func (s *Sessions) CountConnected() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	n := 0
+	for _, e := range s.byBroker {
+		if len(e.conns) > 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// LastComparison returns what was stored with SetComparison.
+func (s *Sessions) LastComparison(key string) Comparison {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e := s.byBroker[key]; e != nil {
+		return e.last
+	}
+	return Comparison{}
+}
+
+// SetComparison stores the last registration of a broker that did not change the tables, for as long as the broker is registered.
+func (s *Sessions) SetComparison(key string, c Comparison) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.getLocked(key).last = c
+}
+
+// Len returns how many brokers this peer remembers.
+func (s *Sessions) Len() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.byBroker)
+}
+
+// Comparison describes a registration that did not change the tables. A broker sends the same registration every 30 s,
+// and it can have several megabytes. As long as neither its bytes nor the tables change, the server need not decode it,
+// and need not compare it with the tables again.
+type Comparison struct {
+	Digest uint64
+	Basis  fsm.Basis // version of the tables with which the registration was compared
+}
+
+// BrokerFields returns the names and values that describe a broker in a log line.
+func BrokerFields(l *fsm.Live) []any {
+	return []any{"broker", history.Cut(l.Broker, answer.MaxEcho), "cluster", history.Cut(l.Cluster, answer.MaxEcho), "id", l.ID, "address", history.Cut(l.Addr, answer.MaxEcho)}
+}

@@ -1,0 +1,132 @@
+package presence
+
+import (
+	"context"
+	"maps"
+	"net"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"google.golang.org/protobuf/proto"
+
+	"namesrv/cluster"
+	"namesrv/fsm"
+	"namesrv/internal/awake"
+	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/store"
+	"namesrv/remoting"
+	"namesrv/remoting/protocol"
+)
+
+// sessionsWithBroker returns sessions whose tables contain one broker, and the key of this broker.
+func sessionsWithBroker(t *testing.T) (*Sessions, string) {
+	tables := store.NewTables()
+	tables.Apply(1, time.Now(), decoded(t, fsm.EncodeRegister(&fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true})))
+	return NewSessions(tables, awake.NewClock()), fsm.Key("c", "b", "a:1")
+}
+
+// connect returns the server's ends of n connections from one address.
+func connect(t *testing.T, n int) (conns []*remoting.Conn) {
+	t.Helper()
+	accepted := make(chan *remoting.Conn, n)
+	server := remoting.NewServer(remoting.ServerConfig{
+		Memory: remoting.DefaultMemory, Logger: hclog.NewNullLogger(), Idle: func() time.Duration { return time.Hour },
+		Default:   remoting.Processor{Pool: remoting.NewPool("default", 1, 1), Inline: func(*remoting.Conn, *protocol.Command) (*protocol.Command, bool) { return nil, true }},
+		OnRequest: func(_, _ protocol.Code, _ time.Duration) {},
+		OnEvent: func(kind remoting.EventKind, c *remoting.Conn) {
+			if kind == remoting.Connected {
+				accepted <- c
+			}
+		},
+	})
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	done := make(chan struct{})
+	go func() { defer close(done); server.Serve(l) }()
+	t.Cleanup(func() { server.Close(); <-done })
+	for range n {
+		client := remoting.NewClient(remoting.ClientConfig{})
+		t.Cleanup(client.Close)
+		if err := client.InvokeOneway(t.Context(), l.Addr().String(), &protocol.Command{Code: protocol.BrokerHeartbeat}); err != nil {
+			t.Fatal(err)
+		}
+		conns = append(conns, <-accepted)
+	}
+	return conns
+}
+
+// TestOldConnectionFromTheSameAddress covers a broker that has connected again through the same NAT address, a round of
+// registrations later.
+func TestOldConnectionFromTheSameAddress(t *testing.T) {
+	s, key := sessionsWithBroker(t)
+	conns := connect(t, 2)
+	s.RecordRegistration(key, conns[0], protocol.Version)
+	s.byBroker[key].conns[0].used -= 30 * time.Second
+	s.RecordRegistration(key, conns[1], protocol.Version)
+	if s.ConnectionEnded(conns[1].ID(), true); len(s.RecentlyGone()) != 1 {
+		t.Error("the broker does not count as gone")
+	}
+}
+
+// TestPeersTogetherKnowABroker promises that a broker counts as connected if it is connected to any peer, and that its
+// newest request to any peer counts as its last sign of life.
+func TestPeersTogetherKnowABroker(t *testing.T) {
+	answers := map[string]*peerpb.Answer_Broker{
+		"n1": {HeardAgoMillis: proto.Uint64(5000)}, "n2": {Connected: true, HeardAgoMillis: proto.Uint64(70)}, "n3": {},
+	}
+	seen := askAll(t.Context(), answeringMembers(answers), []string{"k"})[0]
+	if !seen.Connected || !seen.Heard || seen.Ago != 70*time.Millisecond {
+		t.Errorf("seen %+v, want connected, 70 ms ago", seen)
+	}
+	if seen := askAll(t.Context(), answeringMembers{"n4": nil}, []string{"k"})[0]; seen.Connected || seen.Heard {
+		t.Errorf("a peer without an answer knows %+v", seen)
+	}
+	for missing, want := range map[string]bool{"stopped": false, "busy": true} {
+		if seen := askAll(t.Context(), answeringMembers{"n1": {Registered: true}, missing: nil}, []string{"k"})[0]; seen.PeerBusy != want {
+			t.Errorf("a %s peer has not answered: %+v", missing, seen)
+		}
+	}
+}
+
+// TestMovedBrokerIsNotReported covers a broker that has disconnected from this peer, and is connected to another one.
+// This peer must then stop telling the leader that the broker has disconnected. Otherwise, the leader would remove the
+// live broker when the other peer is restarted.
+func TestMovedBrokerIsNotReported(t *testing.T) {
+	for _, moved := range []bool{true, false} {
+		s, key := sessionsWithBroker(t)
+		others := answeringMembers{"n2": {Connected: moved}, "n3": nil}
+		reported := func(before time.Duration) bool {
+			s.forgetMoved(t.Context(), others, []string{key}, before)
+			return len(s.RecentlyGone()) == 1
+		}
+		began := s.clock.Now()
+		c := connect(t, 1)[0]
+		s.RecordRegistration(key, c, protocol.Version)
+		s.ConnectionEnded(c.ID(), true)
+		if !reported(began) {
+			t.Errorf("moved %v: a connection that ended after the last report is not reported", moved)
+		}
+		if got := reported(s.clock.Now()); got == moved {
+			t.Errorf("moved %v: reported %v", moved, got)
+		}
+	}
+}
+
+// answeringMembers simulates the other members of the cluster. Each member gives a fixed answer about one broker. A
+// member whose answer is nil cannot be reached.
+type answeringMembers map[string]*peerpb.Answer_Broker
+
+func (answeringMembers) HasAnsweredSince(member string, _ time.Time) bool { return member != "stopped" }
+
+func (m answeringMembers) MemberIDs() []string { return slices.Collect(maps.Keys(m)) }
+
+func (m answeringMembers) Ask(_ context.Context, member string, _ []byte) ([]byte, error) {
+	if m[member] == nil {
+		return nil, cluster.ErrNoLeader
+	}
+	return proto.Marshal(&peerpb.Answer{Brokers: []*peerpb.Answer_Broker{m[member]}})
+}

@@ -1,0 +1,96 @@
+package register
+
+import (
+	"sync/atomic"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/fsm"
+	"namesrv/internal/loglimit"
+	"namesrv/nameserver/presence"
+	"namesrv/remoting"
+)
+
+// conflictLog counts and logs registrations that replace the registration of another broker, or claim its id, although
+// that broker seems to be alive. Such registrations are accepted, as on the
+// Apache name server. The log contains the address of the sender.
+type conflictLog struct {
+	// Numbers of registrations, in this order: those that took a broker id from another address that seems to be alive,
+	// and those that claimed a broker id, but did not get it.
+	Taken, Ignored atomic.Uint64
+
+	warnings loglimit.Limit
+}
+
+// rivals are the stored registrations that a new registration can replace. A request keeps only these while it waits,
+// because a whole version of the tables can take hundreds of megabytes.
+type rivals struct {
+	sameID   *fsm.Live // has the same broker id, but another address; can be nil
+	sameAddr *fsm.Live // has the same address, possibly in another cluster; can be nil
+}
+
+func rivalsOf(st *fsm.State, who brokerID) (found rivals) {
+	group := st.Broker(who.broker)
+	if group == nil {
+		return found
+	}
+	if holder, held := group.Addr(who.id); held && holder != who.addr {
+		found.sameID = st.LiveOf(group, holder)
+	}
+	found.sameAddr = st.LiveOf(group, who.addr)
+	return found
+}
+
+// warnOfConflicts logs a warning in two cases: a registration claims the broker id of another live broker, or it
+// changes the registration of a broker that has another open connection.
+func (h *Handlers) warnOfConflicts(before rivals, r *registration, res fsm.Result) {
+	h.warnOfSameID(before.sameID, r, res)
+	old := before.sameAddr
+	if old == nil || !res.Changed {
+		return
+	}
+	others := h.sessions.OtherClients(keyOf(old), r.from.ID())
+	if len(others) > 0 {
+		log := h.Conflicts.warnings.For(h.log, "address "+r.who.addr+" "+r.from.RemoteAddr())
+		log.Warn("a broker's registration was changed while another connection registers the same address", append(presence.BrokerFields(old),
+			"connection", r.from.RemoteAddr(), "others", others)...)
+	}
+}
+
+// warnOfSameID logs a warning if a broker registers with the id of another broker address that seems to be alive.
+func (h *Handlers) warnOfSameID(holder *fsm.Live, r *registration, res fsm.Result) {
+	if holder == nil || h.sessions.HasClosed(keyOf(holder)) {
+		return
+	}
+	outcome, count := "it has taken the id over", &h.Conflicts.Taken
+	if res.Conflict {
+		outcome, count = "it was ignored, since the other has a higher state version", &h.Conflicts.Ignored
+	}
+	count.Add(1)
+	log := h.Conflicts.warnings.For(h.log, "id "+r.who.addr+" "+holder.Addr)
+	log.Warn("two live addresses claim one broker id: remove the wrong one with namesrv broker evict ADDRESS", "broker", r.who.broker,
+		"cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr, "connection", r.from.RemoteAddr(), "other", holder.Addr, "outcome", outcome)
+}
+
+// ignoreOtherMaster logs and counts a registration that has no effect, because the broker claims to be master, but the
+// controller of this cluster does not accept it as master. See Contradicts in package controller.
+func (h *Handlers) ignoreOtherMaster(r *registration) fsm.RegisterOutcome {
+	h.Conflicts.Ignored.Add(1)
+	log := h.Conflicts.warnings.For(h.log, "master "+r.who.broker+" "+r.who.addr)
+	log.Warn("a broker registers as master, but the controller has elected another one, which is alive: the registration is ignored",
+		"broker", r.who.broker, "address", r.who.addr, "epoch", r.reg.DataVersion.StateVersion, "connection", r.from.RemoteAddr())
+	return fsm.RegisterOutcome{Conflict: true}
+}
+
+// LogDisconnected logs that brokers have closed their last connection to this peer. The log line contains the address
+// of the client, because it can be another program that has registered in the name of the broker.
+func (h *Handlers) LogDisconnected(c *remoting.Conn, keys []string) {
+	state := h.Tables.State()
+	for _, key := range keys {
+		if l := state.LiveByKey(key); l != nil {
+			h.logChange(c, hclog.Info, "a broker has closed its last connection to this peer", presence.BrokerFields(l)...)
+		}
+	}
+}
+
+func keyOf(l *fsm.Live) string { return fsm.Key(l.Cluster, l.Broker, l.Addr) }

@@ -1,0 +1,101 @@
+package register
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"namesrv/fsm"
+	"namesrv/nameserver/answer"
+	"namesrv/remoting"
+	"namesrv/remoting/protocol"
+)
+
+// Heartbeat answers BROKER_HEARTBEAT. A heartbeat of an unregistered broker succeeds, too, and has no effect.
+func (h *Handlers) Heartbeat(_ context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
+	if _, err := brokerKeyOf(req); err != nil {
+		return answer.Failure(err.Error())
+	}
+	return answer.Success
+}
+
+// HeartbeatInline answers BROKER_HEARTBEAT on the goroutine that reads the connection, so that heartbeats never wait for
+// other requests.
+func (h *Handlers) HeartbeatInline(c *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
+	if h.admission.IsLate(answer.RequestLimit) {
+		return answer.Failure(answer.RemarkStale), true
+	}
+	return h.Heartbeat(context.Background(), c, req), true
+}
+
+// RecordArrival stores that a broker is alive. It must be called as soon as a request of the broker is read, because a
+// busy server may refuse the request, or handle it only after the broker's timeout.
+func (h *Handlers) RecordArrival(c *remoting.Conn, req *protocol.Command) {
+	if h.admission.IsLate(answer.RequestLimit) {
+		return
+	}
+	if _, given := req.Field("brokerId"); given && req.Code == protocol.BrokerHeartbeat {
+		h.elections.Heartbeats.Heard(c, req)
+	}
+	key, err := brokerKeyOf(req)
+	switch {
+	case err != nil:
+	case req.Code == protocol.RegisterBroker:
+		h.sessions.RecordRegistration(key, c, req.Version)
+	default:
+		h.sessions.RecordRequest(key, c, req.Version)
+	}
+}
+
+var errNoBroker = errors.New("clusterName, brokerName and brokerAddr are needed")
+
+// brokerKeyOf returns the key of the broker that a request header names. The tables contain the broker under this key.
+func brokerKeyOf(req *protocol.Command) (string, error) {
+	cluster, broker, addr := req.ExtFields["clusterName"], req.ExtFields["brokerName"], req.ExtFields["brokerAddr"]
+	if cluster == "" || broker == "" || addr == "" {
+		return "", errNoBroker
+	}
+	if err := answer.CheckNames(req, "clusterName", "brokerName", "brokerAddr"); err != nil {
+		return "", err
+	}
+	return fsm.Key(cluster, broker, addr), nil
+}
+
+// maxDataVersion is the maximum size of the body of QUERY_DATA_VERSION, in bytes. Brokers send less than 100.
+const maxDataVersion = 4 << 10
+
+// QueryDataVersion answers QUERY_DATA_VERSION, with which a broker asks whether it must register its topics again.
+func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, req *protocol.Command) *protocol.Command {
+	key, err := brokerKeyOf(req)
+	if err != nil {
+		return answer.Failure(err.Error())
+	}
+	if len(req.Body) > maxDataVersion {
+		return answer.Failure(fmt.Sprintf("the data version has %d bytes and may have %d", len(req.Body), maxDataVersion))
+	}
+	var asked protocol.DataVersion
+	given := len(req.Body) > 0 && string(req.Body) != "null"
+	if given {
+		if asked, err = protocol.ParseDataVersion(req.Body); err != nil {
+			return answer.Failure(err.Error())
+		}
+	}
+	if req.OneWay() {
+		return nil // the sender expects no answer, and RecordArrival has already recorded the sign of life
+	}
+	mustLog, err := h.RenewAndReadIndex(ctx, key)
+	if err != nil {
+		return answer.RefusalFor(req, answer.FailureOf(err))
+	}
+	h.sessions.RecordRequest(key, conn, req.Version) // this peer may only now have learned that the broker has registered at another one
+	c := answer.VersionChanged()
+	live := h.Tables.State().LiveByKey(key)
+	if live == nil {
+		return c
+	}
+	c.Body = live.DataVersion.AppendJSON(nil)
+	if !mustLog && given && live.DataVersion == asked {
+		c.ExtFields["changed"] = "false"
+	}
+	return c
+}

@@ -1,0 +1,254 @@
+package register
+
+import (
+	"context"
+	"errors"
+	"hash/maphash"
+	"sync/atomic"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/cluster"
+	"namesrv/fsm"
+	"namesrv/fsm/history"
+	"namesrv/internal/loglimit"
+	"namesrv/nameserver/answer"
+	"namesrv/nameserver/controller"
+	"namesrv/nameserver/presence"
+	"namesrv/nameserver/store"
+	"namesrv/remoting"
+	"namesrv/remoting/protocol"
+)
+
+// Handlers handles everything that brokers send about themselves: registrations, heartbeats and
+// unregistrations.
+type Handlers struct {
+	*store.Store
+	Decoder   *registrationDecoder
+	admission *answer.Admission
+	sessions  *presence.Sessions
+	elections *controller.Handlers
+	Conflicts conflictLog
+	refusals  loglimit.Limit // limits the log lines about refused registrations
+	changes   loglimit.Limit // limits the log lines about changed registrations
+	log       hclog.Logger
+	hashSeed  maphash.Seed     // seed for the hashes of requests
+	orderList store.SharedBody // encoded configuration of ordered topics, for the answers to registrations
+
+	Logged, Unchanged, Refused atomic.Uint64 // number of registrations by outcome
+}
+
+// NewHandlers returns the handlers of one peer.
+func NewHandlers(data *store.Store, a *answer.Admission, sessions *presence.Sessions, elections *controller.Handlers, logger hclog.Logger) *Handlers {
+	return &Handlers{
+		Store: data, admission: a, sessions: sessions, elections: elections, Decoder: newRegistrationDecoder(data.Tables), log: logger, hashSeed: maphash.MakeSeed(),
+	}
+}
+
+// Register answers REGISTER_BROKER.
+func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
+	limit := answer.RegistrationLimit
+	if req.Version < protocol.V5_0_0 {
+		limit = answer.OldRegistrationLimit
+	}
+	if h.admission.IsLate(limit) {
+		return answer.Failure(answer.RemarkStale)
+	}
+	ctx, cancel := context.WithDeadline(ctx, c.OrderedArrival().Add(limit))
+	defer cancel()
+	if ctx.Err() != nil {
+		return answer.FailureOf(answer.ErrBusy)
+	}
+	r, err := h.newRegistration(c, req)
+	if err != nil {
+		return h.refuseInvalid(c, req, err)
+	}
+	outcome, err := h.registerBroker(ctx, r)
+	if errors.As(err, new(invalidBody)) {
+		return h.refuseInvalid(c, req, err)
+	}
+	if err != nil {
+		return answer.FailureOf(err)
+	}
+	if outcome.Refused != "" {
+		h.refuse(c, req, outcome.Refused)
+		return answer.WithExtFields(answer.Failure(outcome.Refused))
+	}
+	if outcome.Conflict {
+		h.sessions.Detach(r.who.key(), c.ID())
+	} else {
+		h.sessions.RecordRegistration(r.who.key(), c, req.Version)
+	}
+	return h.registerAnswer(r.who, outcome.Conflict)
+}
+
+// invalidBody is the error for a registration whose body cannot be decoded, or is above a limit.
+type invalidBody struct{ error }
+
+// registerBroker replicates a registration if it changes the tables, or if the leader needs it to keep the broker. Most
+// registrations need no log entry and are not even decoded, because brokers send the same one every 30 s.
+func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.RegisterOutcome, error) {
+	mustLog, noLeader := h.RenewAndReadIndex(ctx, r.who.key())
+	if noLeader != nil && (!errors.Is(noLeader, cluster.ErrNoLeader) || h.WithoutLeader == store.AnswerNothing || !h.Group.HasLastKnownState()) {
+		return fsm.RegisterOutcome{}, noLeader
+	}
+	if !mustLog && h.isKnownUnchanged(r) {
+		h.Unchanged.Add(1)
+		return fsm.RegisterOutcome{}, nil
+	}
+
+	reg, memory, err := h.Decoder.decode(ctx, r.req, r.who)
+	if err != nil {
+		return fsm.RegisterOutcome{}, err
+	}
+	defer memory.release()
+	r.reg = reg
+	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), fsm.IsLevel1(h.Group.FeatureLevel()) // after the read index, the level is current
+
+	outcome := h.preview(r)
+	memory.previewed()
+	switch {
+	case !mustLog && outcome.IsUnchanged():
+		h.Unchanged.Add(1)
+		return outcome, nil
+	case noLeader != nil:
+		return fsm.RegisterOutcome{}, noLeader // the tables may be outdated, so even a refusal could be wrong
+	case outcome.Refused != "":
+		return outcome, nil
+	}
+
+	outcome, err = h.logRegistration(ctx, r)
+	if err == nil && mustLog && outcome.Refused == "" {
+		h.preview(r) // a new broker will repeat this request, and comparing it now is much cheaper than decoding it again
+	}
+	return outcome, err
+}
+
+// refuseInvalid returns the answer to a registration with a mistake in its header or body.
+func (h *Handlers) refuseInvalid(c *remoting.Conn, req *protocol.Command, err error) *protocol.Command {
+	h.refuse(c, req, err.Error())
+	if errors.Is(err, protocol.ErrCRC) {
+		return answer.WithExtFields(answer.Failure(err.Error()))
+	}
+	return answer.Failure(err.Error()) // the Apache name server throws an exception here, so its answer has no extFields object
+}
+
+// refuse counts and logs a refused registration.
+func (h *Handlers) refuse(c *remoting.Conn, req *protocol.Command, remark string) {
+	h.Refused.Add(1)
+	f := req.ExtFields
+	broker, addr := history.Cut(f["brokerName"], answer.MaxEcho), history.Cut(f["brokerAddr"], answer.MaxEcho)
+	h.refusals.For(h.log, broker+" "+addr+" "+remark).Warn("registration refused", "broker", broker, "address", addr, "connection", c.RemoteAddr(), "because", remark)
+}
+
+// logRegistration writes a registration to the Raft log.
+func (h *Handlers) logRegistration(ctx context.Context, r *registration) (fsm.RegisterOutcome, error) {
+	switch wrong, err := h.elections.Contradicts(ctx, r.reg); {
+	case err != nil:
+		return fsm.RegisterOutcome{}, err
+	case wrong:
+		return h.ignoreOtherMaster(r), nil
+	}
+	what, before := "broker registered", rivalsOf(h.Tables.State(), r.who)
+	if before.sameAddr != nil && before.sameAddr.Cluster == r.who.cluster {
+		what = lineChanged
+	}
+	isDone := func(state *fsm.State) bool {
+		again := *r.reg
+		again.Request = 0 // 0 tells State.Register that this is not a repeated request of the broker
+		return state.Preview(&again).IsUnchanged()
+	}
+	res, err := h.proposeRegistration(ctx, r.reg, isDone)
+	logChange := func(level hclog.Level, what string, more ...any) {
+		h.logChange(r.from, level, what, append([]any{"broker", r.who.broker, "cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr}, more...)...)
+	}
+	if res.Unknown {
+		logChange(hclog.Info, "a registration may have changed the routes")
+	}
+	if err != nil {
+		return fsm.RegisterOutcome{}, err
+	}
+	h.Logged.Add(1)
+	if res.Code != protocol.Success {
+		return fsm.RegisterOutcome{Refused: res.Remark}, nil
+	}
+	h.warnOfConflicts(before, r, res)
+	if res.Changed && !res.Conflict {
+		logChange(hclog.Info, what, "topics", len(r.reg.Topics))
+	}
+	if res.Changed && res.Conflict {
+		logChange(hclog.Warn, "broker removed, because it registered with the id of another broker")
+	}
+	return fsm.RegisterOutcome{Conflict: res.Conflict, Changed: res.Changed}, nil
+}
+
+// SlowTopics is how many topics a registration may affect before it counts as slow to apply. These can be changed, static,
+// stored or lost topics. Slow registrations are replicated one after another, see AwaitTurn.
+const SlowTopics = 1000
+
+func hasManyTopics(state *fsm.State, broker string) bool {
+	return state.TopicsAt(broker) > SlowTopics || len(state.Lost(broker)) > SlowTopics
+}
+
+// proposeRegistration writes a registration to the Raft log, without the topics that it does not change.
+func (h *Handlers) proposeRegistration(ctx context.Context, r *fsm.Registration, isDone func(*fsm.State) bool) (fsm.Result, error) {
+	difference := func() *fsm.Registration {
+		applied := h.Group.Applied() // read the index before the tables, so that they include all log entries up to it
+		return h.Tables.State().Difference(r, applied)
+	}
+	changes := difference()
+	slow := len(changes.Topics)+len(changes.Mappings) > SlowTopics
+	if changes.Compared == 0 { // the registration can change all topics of the broker, for example if it shows that the broker has lost its files
+		slow = slow || hasManyTopics(h.State(), r.Broker)
+	}
+	if slow {
+		release, err := h.AwaitTurn(ctx)
+		if err != nil {
+			return fsm.Result{}, err
+		}
+		defer release()
+		changes = difference()
+	}
+	res, err := h.Change(ctx, fsm.EncodeRegister(changes), isDone)
+	if err == nil && res.Remark == fsm.RemarkOutdated {
+		// Usually, another peer has just logged its copy of the same registration, and the new difference is empty.
+		res, err = h.Change(ctx, fsm.EncodeRegister(difference()), isDone)
+	}
+	if err == nil && res.Remark == fsm.RemarkOutdated {
+		res, err = h.Change(ctx, fsm.EncodeRegister(r), isDone)
+	}
+	return res, err
+}
+
+const lineChanged = "a broker's registration changed"
+
+// logChange logs that a request or the end of a connection has changed the state of a broker. The fields begin with those of
+// presence.BrokerFields. A broker can change its topics many times a second, so it gets only one lineChanged a minute.
+func (h *Handlers) logChange(c *remoting.Conn, level hclog.Level, what string, fields ...any) {
+	line := append(answer.Shortened(fields), "index", h.Group.Applied(), "connection", c.RemoteAddr())
+	subject := line
+	if what == lineChanged {
+		subject = line[:8]
+	}
+	h.changes.For(h.log, answer.SubjectOf(what, subject)).Log(level, what, line...)
+}
+
+// MaxOrderList is the maximum size of the configuration of ordered topics in an answer, in bytes. A larger one does not fit
+// into a frame, and the broker would get no answer at all.
+const MaxOrderList = protocol.MaxFrame - 64<<10
+
+// registerAnswer returns the answer to a registration. A slave gets the address of its master, and every broker gets
+// the configuration of ordered topics.
+func (h *Handlers) registerAnswer(who brokerID, conflict bool) *protocol.Command {
+	state := h.Tables.State()
+	c := answer.WithExtFields(protocol.NewResponse(protocol.Success, ""))
+	if addr, ha, ok := state.Master(who.cluster, who.broker, who.addr, who.id); ok && !conflict {
+		c.ExtFields["masterAddr"], c.ExtFields["haServerAddr"] = addr, ha
+	}
+	if state.Options().ReturnOrderTopicConfigToBroker && state.Namespace(fsm.OrderNamespace) != nil {
+		if body := h.orderList.Namespace(h.Tables, fsm.OrderNamespace); len(body) <= MaxOrderList {
+			c.Body = body
+		}
+	}
+	return c
+}

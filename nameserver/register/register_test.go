@@ -1,0 +1,77 @@
+package register
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/fsm"
+	"namesrv/nameserver/answer"
+	"namesrv/nameserver/store"
+	"namesrv/remoting/protocol"
+)
+
+// knownGroup is a cluster whose read index always succeeds.
+type knownGroup struct{ store.Group }
+
+func (knownGroup) ReadIndex(context.Context, ...string) (bool, error) { return true, nil }
+
+func TestBusyIsNotRefused(t *testing.T) {
+	h := NewHandlers(store.New(store.Config{Tables: store.NewTables(), Group: knownGroup{}}), nil, nil, nil, nil)
+	h.Decoder.Small.TryAcquire(MaxSmallDecoded)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, err := h.registerBroker(ctx, &registration{req: &protocol.Command{Body: []byte("{}")}})
+	if !errors.Is(err, answer.ErrBusy) || errors.As(err, new(invalidBody)) {
+		t.Errorf("%v, want errBusy, which is no mistake of the broker", err)
+	}
+}
+
+// lateGroup is a cluster in which another peer is faster: it logs the same command just before each of the first
+// commands of this peer.
+type lateGroup struct {
+	store.Group
+	tables    *store.Tables
+	logged    [][]byte
+	overtaken int // number of commands that the other peer still logs first
+}
+
+func (g *lateGroup) Applied() uint64 { return uint64(len(g.logged)) }
+
+func (g *lateGroup) apply(command []byte) ([]byte, error) {
+	c, err := g.tables.Decode(command)
+	if err != nil {
+		return nil, err
+	}
+	g.logged = append(g.logged, command)
+	return g.tables.Apply(g.Applied(), time.Now(), c), nil
+}
+
+func (g *lateGroup) Propose(_ context.Context, command []byte) ([]byte, error) {
+	if g.overtaken--; g.overtaken >= 0 {
+		_, _ = g.apply(command)
+	}
+	return g.apply(command)
+}
+
+// TestRegistrationAtSeveralPeers promises that a registration succeeds if other peers log their copies of it first, and
+// that the complete topic table is logged only after two failed attempts.
+func TestRegistrationAtSeveralPeers(t *testing.T) {
+	for overtaken, wantAll := range []bool{false, false, true} {
+		g := &lateGroup{tables: store.NewTables()}
+		h := NewHandlers(store.New(store.Config{Tables: g.tables, Group: g}), nil, nil, nil, nil)
+		r := &fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true, Topics: []protocol.TopicConfig{{Name: "unchanged"}}}
+		for _, topic := range []string{"first", "second"} {
+			r.Topics = append(r.Topics, protocol.TopicConfig{Name: topic})
+			if res, err := h.proposeRegistration(t.Context(), r, nil); err != nil || res.Code != protocol.Success {
+				t.Fatalf("overtaken %d times: %+v, %v", overtaken, res, err)
+			}
+			g.overtaken = overtaken
+		}
+		if all := strings.Contains(string(g.logged[len(g.logged)-1]), "unchanged"); all != wantAll {
+			t.Errorf("overtaken %d times: complete table logged: %t, want %t", overtaken, all, wantAll)
+		}
+	}
+}

@@ -1,0 +1,89 @@
+package register
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/fsm"
+	"namesrv/nameserver/answer"
+	"namesrv/nameserver/presence"
+	"namesrv/remoting"
+	"namesrv/remoting/protocol"
+)
+
+// Unregister answers UNREGISTER_BROKER. Before a broker stops, it sends this request to all peers, one after another.
+// If a peer hangs, it may read the request only after the broker has started and registered again. The old request must
+// then have no effect. Therefore a request only counts while the client that has sent it is still connected and waits
+// for the answer.
+func (h *Handlers) Unregister(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
+	id, err := strconv.ParseInt(req.ExtFields["brokerId"], 10, 64)
+	if err != nil {
+		return answer.Failure(fmt.Sprintf("brokerId %.80q is no number", req.ExtFields["brokerId"]))
+	}
+	key, err := brokerKeyOf(req)
+	if err != nil {
+		return answer.Failure(err.Error())
+	}
+	for {
+		state, err := h.Current(ctx)
+		if err != nil {
+			return answer.FailureOf(err)
+		}
+		live := state.LiveByKey(key)
+		if live == nil || live.ID != id {
+			if live == nil && c.ClientIsThere() { // another peer has removed the broker, but this one still gets its heartbeats
+				h.elections.Heartbeats.Unregistered(req.ExtFields["brokerName"], req.ExtFields["brokerAddr"])
+			}
+			h.sessions.Detach(key, c.ID())
+			return answer.Success
+		}
+		done, err := h.removeFor(ctx, c, key, live)
+		if err != nil {
+			return answer.FailureOf(err)
+		}
+		if done {
+			h.sessions.Detach(key, c.ID())
+			return answer.Success
+		}
+	}
+}
+
+// removeFor removes a registration for the client that has unregistered the broker. It returns false if the broker has
+// registered again in the meantime.
+//
+// The order of the steps matters. First, the leader marks the registration for removal. If the broker registers after
+// that, the removal does not affect its new registration. Then this method checks whether the client is still
+// connected. If so, the broker has not restarted before the mark.
+func (h *Handlers) removeFor(ctx context.Context, c *remoting.Conn, key string, live *fsm.Live) (done bool, err error) {
+	if hasManyTopics(h.State(), live.Broker) {
+		release, err := h.AwaitTurn(ctx)
+		if err != nil {
+			return false, err
+		}
+		defer release()
+	}
+	if done, err = presence.MarkAtLeader(ctx, h.Group, key, live.Registered); err != nil || !done {
+		return false, err
+	}
+	if !c.ClientIsThere() {
+		h.log.Debug("late copy of an unregistration ignored", "broker", live.Broker, "address", live.Addr, "connection", c.RemoteAddr())
+		return true, nil
+	}
+	h.elections.Heartbeats.Unregistered(live.Broker, live.Addr)
+	removal := []fsm.Removal{{Key: key, Registered: live.Registered, Why: "unregistered: the broker was stopped"}}
+	isGone := func(st *fsm.State) bool { return st.LiveByKey(key) == nil }
+	res, err := h.ChangeOrFail(ctx, fsm.EncodeRemove(removal), isGone)
+	if res.Unknown {
+		h.logChange(c, hclog.Info, "an unregistration may have removed a broker", presence.BrokerFields(live)...)
+	}
+	if err != nil {
+		return false, err
+	}
+	if res.Changed {
+		h.logChange(c, hclog.Info, "broker unregistered", presence.BrokerFields(live)...)
+	}
+	return isGone(h.Tables.State()), nil
+}

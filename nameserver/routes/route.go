@@ -1,0 +1,113 @@
+package routes
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"namesrv/fsm"
+	"namesrv/fsm/history"
+	"namesrv/nameserver/answer"
+	"namesrv/nameserver/clients"
+	"namesrv/nameserver/store"
+	"namesrv/remoting"
+	"namesrv/remoting/protocol"
+)
+
+// Handlers answers route queries.
+type Handlers struct {
+	*store.Store
+	clients     *clients.Record
+	cache       *routeCache
+	isWarmingUp func() bool // reports whether the server still waits for brokers after its start
+}
+
+// NewHandlers returns the handlers of one peer, with an empty cache.
+func NewHandlers(data *store.Store, record *clients.Record, isWarmingUp func() bool) *Handlers {
+	return &Handlers{Store: data, clients: record, cache: newRouteCache(routeCacheBytes), isWarmingUp: isWarmingUp}
+}
+
+// Inline answers GET_ROUTEINFO_BY_TOPIC from this peer's tables if they are up to date, or if Config.LocalReads
+// allows outdated answers. In the second case, it leaves queries for unknown topics to Query, because
+// only up-to-date tables can show that a topic does not exist.
+func (h *Handlers) Inline(conn *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
+	topic := answer.TextOf(req, "topic")
+	h.clients.Asks(conn, req, topic, h.Group.Applied()) // read the index before the tables, so that they include all log entries up to it
+	route, done := h.cache.get(h.State(), topic, formatOf(req), false)
+	if !done {
+		return nil, false // a large route must wait for its turn, and Inline must not wait
+	}
+	c := h.routeAnswer(route, topic)
+	if c.Code == protocol.SystemError {
+		return nil, false // Query decides whether the client may get an error
+	}
+	return c, !h.LocalReads || c.Code == protocol.Success && h.Group.HasBeenCurrent()
+}
+
+// Query answers those GET_ROUTEINFO_BY_TOPIC requests that Inline cannot answer, because the tables may be
+// outdated, or because the route is large and not cached.
+func (h *Handlers) Query(ctx context.Context, conn *remoting.Conn, req *protocol.Command) *protocol.Command {
+	topic := answer.TextOf(req, "topic")
+	h.clients.Asks(conn, req, topic, h.Group.Applied())
+	res, _, err := store.LookUp(ctx, h.Store, h.Read, func(*fsm.State) (*protocol.Command, bool) {
+		c := h.routeAnswer(h.awaitRoute(ctx, topic, formatOf(req)), topic)
+		return c, c.Code == protocol.Success
+	})
+	if err != nil {
+		res = answer.Failure(answer.RemarkNotReady)
+	}
+	if res.Code == protocol.SystemError {
+		return answer.RefusalFor(req, res)
+	}
+	return res
+}
+
+// awaitRoute returns the answer with the route of a topic, or nil if there is no route. If it has to build a large route, it
+// waits for other large answers first. Meanwhile it holds no tables, because they would keep deleted data in memory.
+func (h *Handlers) awaitRoute(ctx context.Context, topic string, f routeFormat) *protocol.Command {
+	if route, done := h.cache.get(h.State(), topic, f, false); done {
+		return route
+	}
+	ctx, cancel := context.WithTimeout(ctx, answer.RequestLimit)
+	defer cancel()
+	release, err := h.AwaitLargeAnswer(ctx)
+	if err != nil {
+		return answer.FailureOf(err)
+	}
+	defer release()
+	route, _ := h.cache.get(h.State(), topic, f, true)
+	return route
+}
+
+// routeAnswer returns route, or the answer for an unknown topic if route is nil. While the server waits for brokers after its
+// start (setting needWaitForService), this answer is "not ready". Known topics are answered, since the tables survive a restart.
+func (h *Handlers) routeAnswer(route *protocol.Command, topic string) *protocol.Command {
+	switch {
+	case route != nil:
+		return route
+	case h.isWarmingUp():
+		return answer.Failure(answer.RemarkNotReady)
+	}
+	return noRoute(topic)
+}
+
+func noRoute(topic string) *protocol.Command {
+	return protocol.NewResponse(protocol.TopicNotExist,
+		"No topic route info in name server for the topic: "+history.Cut(topic, answer.MaxEcho)+
+			"\nSee https://rocketmq.apache.org/docs/bestPractice/06FAQ for further details.")
+}
+
+// Route returns the route of a topic as standard JSON, or false if the topic has no route.
+func (h *Handlers) Route(ctx context.Context, topic string) (body json.RawMessage, found bool, err error) {
+	res, found, err := store.LookUp(ctx, h.Store, h.Read, func(*fsm.State) (*protocol.Command, bool) {
+		c := h.awaitRoute(ctx, topic, routeFormat{dialect: protocol.Standard})
+		return c, c != nil
+	})
+	if err != nil || !found {
+		return nil, false, err
+	}
+	if res.Code != protocol.Success {
+		return nil, false, errors.New(res.Remark)
+	}
+	return res.Body, true, nil
+}

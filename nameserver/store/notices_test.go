@@ -1,0 +1,36 @@
+package store
+
+import (
+	"strconv"
+	"testing"
+	"time"
+
+	"namesrv/fsm"
+)
+
+// TestEachNoticeCountsTowardsTheLimit promises that the queue limits notices, and not log entries. One entry can cause a
+// thousand notices, which keep the addresses of removed brokers in memory. A follower never empties the queue.
+func TestEachNoticeCountsTowardsTheLimit(t *testing.T) {
+	tables, index := NewTables(), uint64(0)
+	apply := func(command []byte) {
+		index++
+		c, err := tables.Decode(command)
+		if err != nil {
+			t.Fatal(err)
+		}
+		tables.Apply(index, time.Now(), c)
+	}
+	apply(fsm.EncodeSetOptions(map[string]string{"notifyMinBrokerIdChanged": "true"}))
+	var masters []fsm.Removal
+	for i := range 2 * maxNotices {
+		r := fsm.Registration{Cluster: "c", Broker: strconv.Itoa(i), Addr: "master", Acting: fsm.ActingTrue}
+		apply(fsm.EncodeRegister(&r))
+		masters = append(masters, fsm.Removal{Key: fsm.Key(r.Cluster, r.Broker, r.Addr), Registered: index})
+		r.ID, r.Addr = 1, "slave"
+		apply(fsm.EncodeRegister(&r))
+	}
+	apply(fsm.EncodeRemove(masters))
+	if got := len(tables.notices); got != maxNotices {
+		t.Errorf("%d notices take %d places in the queue, want %d", len(masters), got, maxNotices)
+	}
+}

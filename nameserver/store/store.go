@@ -1,0 +1,276 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"namesrv/cluster"
+	"namesrv/fsm"
+	"namesrv/internal/membership"
+	"namesrv/nameserver/answer"
+	"namesrv/nameserver/peers"
+	"namesrv/remoting/protocol"
+)
+
+// Group contains the methods of the Raft cluster that the handlers need. cluster.Node implements it.
+type Group interface {
+	peers.Members
+	// Propose replicates a command and returns its result when this peer has applied it.
+	Propose(ctx context.Context, command []byte) ([]byte, error)
+	// ReadIndex returns when this peer has applied everything that was committed before the call. The caller passes the
+	// keys of brokers that have just sent a request, and ReadIndex tells the leader that they are alive. If the leader
+	// does not know one of them, or is about to remove it, ReadIndex returns true. The broker's registration must then
+	// be written to the Raft log again.
+	ReadIndex(ctx context.Context, alive ...string) (expiring bool, err error)
+	// AfterReadIndex is like ReadIndex, but does not wait. Instead, it calls the given function when the read index has
+	// succeeded or failed. This function must not block.
+	AfterReadIndex(done func(error))
+	// IsSoleMember reports whether this peer is the only member of the cluster. Its tables are then always up to date.
+	IsSoleMember() bool
+	// HasBeenCurrent reports whether a ReadIndex has succeeded since the start.
+	HasBeenCurrent() bool
+	// HasLastKnownState reports whether the tables have been current since the start, or were restored from the disk.
+	HasLastKnownState() bool
+	// FeatureLevel returns the feature level of the cluster, which may be outdated.
+	FeatureLevel() uint32
+	// Applied returns the index of the last applied log entry.
+	Applied() uint64
+	// KnownMembers returns the members of the cluster from the memory of this peer, which may be outdated.
+	KnownMembers() []membership.Member
+	MemberID() string // ID of this peer
+}
+
+// LeaderlessReads says which reads a peer answers from its own, possibly outdated tables while it can reach no leader.
+// Without a leader, changes are always refused. Also, no answer says that something does not exist, because it may have
+// been created in the meantime.
+type LeaderlessReads int
+
+const (
+	// AnswerRoutes means: without a leader, a peer answers requests for routes, and for the lists of topics and
+	// brokers, because clients and brokers cannot work without them. It refuses reads of KV settings.
+	AnswerRoutes LeaderlessReads = iota
+	// AnswerAll is like AnswerRoutes, but also allows reads of KV settings.
+	AnswerAll
+	// AnswerNothing refuses every read while there is no leader.
+	AnswerNothing
+)
+
+// Config configures a Store.
+type Config struct {
+	Tables        *Tables
+	Group         Group
+	NodeID        string          // node ID of this peer
+	LocalReads    bool            // answer reads without a read index
+	WithoutLeader LeaderlessReads // reads that are answered without a leader
+}
+
+// Store reads and changes the replicated tables for all handlers.
+type Store struct {
+	Config
+	Unconfirmed atomic.Uint64 // number of answers from tables that may be outdated, because there was no leader
+
+	largeAnswers *semaphore.Weighted // admits one large answer at a time, see BuildBody
+	turn         *semaphore.Weighted // admits one large change at a time, see AwaitTurn
+}
+
+// New returns the store of one peer.
+func New(cfg Config) *Store {
+	return &Store{Config: cfg, largeAnswers: semaphore.NewWeighted(1), turn: semaphore.NewWeighted(1)}
+}
+
+// LargeAnswer is the estimated size in bytes above which an answer counts as large.
+const LargeAnswer = 64 << 10
+
+// BuildBody builds the body of an answer. Large answers are built one after another, because one can need 40 MB, and
+// the server's memory limit does not count an answer before it is complete. The result is nil if ctx ends
+// first.
+func (s *Store) BuildBody(ctx context.Context, size int, body func() []byte) []byte {
+	if size > LargeAnswer {
+		release, err := s.AwaitLargeAnswer(ctx)
+		if err != nil {
+			return nil
+		}
+		defer release()
+	}
+	return body()
+}
+
+// AwaitLargeAnswer waits until no other large answer is being built. The caller must call release when it has built its own.
+func (s *Store) AwaitLargeAnswer(ctx context.Context) (release func(), err error) {
+	if err := answer.Acquire(ctx, s.largeAnswers, 1); err != nil {
+		return nil, err
+	}
+	return func() { s.largeAnswers.Release(1) }, nil
+}
+
+// View is the version of the replicated tables from which one read is answered.
+type View struct {
+	*fsm.State
+	current bool // the tables include everything that was committed before the request came
+}
+
+// IsCurrent reports whether this peer is the only member of the cluster, so that its tables are always up to date. It
+// implements remoting.ServerConfig.IsCurrent.
+func (s *Store) IsCurrent() bool { return s.Group.IsSoleMember() }
+
+// Refresh brings the tables up to date. It implements remoting.ServerConfig.Refresh.
+func (s *Store) Refresh(done func(current bool)) {
+	s.Group.AfterReadIndex(func(err error) { done(err == nil) })
+}
+
+// Read returns the replicated tables. All requests that read something use it, except those for KV entries. It waits
+// for a read index, unless Config.LocalReads allows outdated answers.
+func (s *Store) Read(ctx context.Context) (View, error) {
+	if s.LocalReads && s.Group.HasBeenCurrent() {
+		return View{State: s.Tables.State()}, nil
+	}
+	return s.ReadIndexed(ctx)
+}
+
+// ReadIndexed returns the tables after a read index. Without a leader, it returns possibly outdated tables. It returns
+// an error instead if the configuration forbids outdated answers, or if this peer has not restored its tables yet.
+func (s *Store) ReadIndexed(ctx context.Context) (View, error) {
+	return s.readIndexOr(ctx, s.WithoutLeader != AnswerNothing)
+}
+
+// ReadKV returns the tables from which a KV request is answered. No program notices that a KV value is outdated, and
+// the value may be a lock or a switch. Therefore these requests always need a read index, unless the configuration
+// allows old values.
+func (s *Store) ReadKV(ctx context.Context) (View, error) {
+	v, err := s.readIndexOr(ctx, s.WithoutLeader == AnswerAll)
+	if errors.Is(err, cluster.ErrNoLeader) && s.WithoutLeader == AnswerRoutes && s.Group.HasLastKnownState() {
+		return View{}, ErrOldKV
+	}
+	return v, err
+}
+
+// readIndexOr returns the tables after a read index. Without a leader, it returns an error, or possibly outdated tables
+// if the caller allows them.
+func (s *Store) readIndexOr(ctx context.Context, outdated bool) (View, error) {
+	_, err := s.Group.ReadIndex(ctx)
+	if err == nil {
+		return View{State: s.Tables.State(), current: true}, nil
+	}
+	if errors.Is(err, cluster.ErrNoLeader) && outdated && s.Group.HasLastKnownState() {
+		s.Unconfirmed.Add(1)
+		if notify, ok := ctx.Value(unconfirmedKey{}).(func()); ok {
+			notify()
+		}
+		return View{State: s.Tables.State()}, nil
+	}
+	return View{}, err
+}
+
+// unconfirmedKey is the context key of the function given to WithUnconfirmed.
+type unconfirmedKey struct{}
+
+// WithUnconfirmed returns a context for reads of a Service. A read calls notify when it is answered from tables that may
+// be outdated, because there is no leader.
+func WithUnconfirmed(ctx context.Context, notify func()) context.Context {
+	return context.WithValue(ctx, unconfirmedKey{}, notify)
+}
+
+// LookUp calls its first function to get the replicated tables, and its second function to search them. If it finds
+// nothing, and the tables may be outdated, it searches again in current tables. This is necessary because clients
+// delete their own data when an answer says that something does not exist. The error is cluster.ErrNoLeader if the
+// tables cannot be brought up to date.
+func LookUp[T any](ctx context.Context, s *Store, read func(context.Context) (View, error), find func(*fsm.State) (T, bool)) (result T, found bool, err error) {
+	v, err := read(ctx)
+	if err == nil {
+		result, found = find(v.State)
+	}
+	if err != nil || found || v.current {
+		return result, found, err
+	}
+	state, err := s.Current(ctx)
+	if err == nil {
+		result, found = find(state)
+	}
+	return result, found, err
+}
+
+// ChangeOrFail replicates a command, and returns its result once this peer has applied the command. The error is ErrRefused
+// if the tables refuse the command, for example because they are full. See Change for the last argument.
+func (s *Store) ChangeOrFail(ctx context.Context, command []byte, done func(*fsm.State) bool) (fsm.Result, error) {
+	res, err := s.Change(ctx, command, done)
+	if err == nil && res.Code != protocol.Success {
+		err = refusal{errors.New(res.Remark)}
+	}
+	return res, err
+}
+
+// Change replicates a command, and returns its result once this peer has applied the command. The result can be a
+// refusal.
+//
+// Change never sends a command twice. If it does not learn the outcome, it passes current tables to the given function,
+// which reports whether the command has taken effect. A fifth of the time limit is reserved for this check. If the
+// function is nil, Change returns cluster.ErrUnknownOutcome instead. In both cases, it sets Result.Unknown.
+func (s *Store) Change(ctx context.Context, command []byte, done func(*fsm.State) bool) (fsm.Result, error) {
+	if err := s.confirmAccess(ctx); err != nil {
+		return fsm.Result{}, err
+	}
+	proposing, cancel := context.WithTimeout(ctx, mostOf(ctx))
+	defer cancel()
+	cause := CauseOf(ctx)
+	cause.Peer = s.NodeID
+	raw, err := s.Group.Propose(proposing, fsm.WithCause(command, cause))
+	if errors.Is(err, cluster.ErrUnknownOutcome) && done != nil {
+		if _, cerr := s.Group.ReadIndex(ctx); cerr == nil && done(s.Tables.State()) {
+			return fsm.Result{Unknown: true}, nil
+		}
+	}
+	if err != nil {
+		return fsm.Result{Unknown: errors.Is(err, cluster.ErrUnknownOutcome)}, err
+	}
+	return fsm.DecodeResult(raw)
+}
+
+// RenewAndReadIndex tells the leader that a broker is alive, and brings the tables up to date, in one round trip. The
+// result is true if only a registration in the log keeps the broker in the routes: the leader does not know the broker,
+// or has marked it for removal.
+func (s *Store) RenewAndReadIndex(ctx context.Context, key string) (mustLog bool, err error) {
+	return s.Group.ReadIndex(ctx, key)
+}
+
+// AwaitTurn waits until this peer may make a large change: one of thousands of topics, or of a large KV value. The caller
+// must call release after the change. Every peer can need half a second or tens of megabytes for such a change. Therefore
+// this peer makes one at a time, and only after it has applied all earlier changes.
+func (s *Store) AwaitTurn(ctx context.Context) (release func(), err error) {
+	if err := answer.Acquire(ctx, s.turn, 1); err != nil {
+		return nil, err
+	}
+	release = func() { s.turn.Release(1) }
+	if _, err := s.Group.ReadIndex(ctx); err != nil {
+		release()
+		return nil, err
+	}
+	return release, nil
+}
+
+// mostOf returns four fifths of the time that ctx has left.
+func mostOf(ctx context.Context) time.Duration {
+	left := answer.RequestLimit
+	if d, ok := ctx.Deadline(); ok {
+		left = time.Until(d)
+	}
+	return left * 4 / 5
+}
+
+// Update brings the tables of this peer up to date. If there is no leader, they may stay outdated.
+func (s *Store) Update(ctx context.Context) error {
+	_, err := s.ReadIndexed(ctx)
+	return err
+}
+
+// State returns the tables of this peer, which may be outdated.
+func (s *Store) State() *fsm.State { return s.Tables.State() }
+
+// Current returns tables that include every change that was committed before the call.
+func (s *Store) Current(ctx context.Context) (*fsm.State, error) {
+	_, err := s.Group.ReadIndex(ctx)
+	return s.Tables.State(), err
+}
