@@ -3,13 +3,13 @@ package controller
 import (
 	"context"
 	"math"
-	"slices"
 	"sync"
 	"time"
 
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/internal/awake"
+	"namesrv/nameserver/presence"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -43,7 +43,7 @@ type Heartbeats struct {
 
 	mu       sync.Mutex // this mutex guards the fields below
 	byMember map[member]*heartbeat
-	byConn   map[uint64][]member // brokers that use each open connection
+	byConn   presence.ByConn[member]
 }
 
 // member identifies a broker by its broker name and the id that the controller gave it.
@@ -83,7 +83,7 @@ var defaultSign = sign{timeout: defaultTimeout, priority: math.MaxInt32}
 // only correct while this method runs.
 func NewHeartbeats(tables Tables, clock *awake.Clock) *Heartbeats {
 	return &Heartbeats{tables: tables, clock: clock, wake: make(chan struct{}, 1), others: make(chan sender, maxOthers),
-		byMember: make(map[member]*heartbeat), byConn: make(map[uint64][]member)}
+		byMember: make(map[member]*heartbeat), byConn: make(presence.ByConn[member])}
 }
 
 // alive records that a request of a broker has arrived over a connection. The parameter content is nil if the request
@@ -140,10 +140,8 @@ func (h *Heartbeats) useLocked(conn uint64, m member, b *heartbeat) {
 	if conn == b.conn {
 		return
 	}
-	h.detachLocked(b.previous, m)
-	if !slices.Contains(h.byConn[conn], m) {
-		h.byConn[conn] = append(h.byConn[conn], m)
-	}
+	h.byConn.Remove(b.previous, m)
+	h.byConn.Add(conn, m)
 	b.conn, b.previous, b.usesBoth = conn, b.conn, conn == b.previous && b.conn != 0
 }
 
@@ -161,17 +159,10 @@ func (h *Heartbeats) cleanLocked() {
 	state := h.tables.State()
 	for m, b := range h.byMember {
 		if !isMember(state, m) {
-			h.detachLocked(b.conn, m)
-			h.detachLocked(b.previous, m)
+			h.byConn.Remove(b.conn, m)
+			h.byConn.Remove(b.previous, m)
 			delete(h.byMember, m)
 		}
-	}
-}
-
-// detachLocked records that a broker no longer uses a connection.
-func (h *Heartbeats) detachLocked(conn uint64, m member) {
-	if h.byConn[conn] = slices.DeleteFunc(h.byConn[conn], func(other member) bool { return other == m }); len(h.byConn[conn]) == 0 {
-		delete(h.byConn, conn)
 	}
 }
 
@@ -190,7 +181,7 @@ func (h *Heartbeats) Disconnected(conn uint64, kind remoting.EventKind) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := max(h.clock.Now(), 1)
-	for _, m := range h.byConn[conn] {
+	for m := range h.byConn[conn] {
 		b := h.byMember[m]
 		switch {
 		case conn != b.conn:

@@ -3,25 +3,24 @@ package controller
 import (
 	"context"
 	"strconv"
-	"time"
 
 	"namesrv/fsm/elections"
+	"namesrv/nameserver/presence"
 	"namesrv/remoting/protocol"
 )
 
-const (
-	noticeTimeout = 3 * time.Second
-	maxNotices    = 256 // maximum number of notices that are being sent at the same time; more are dropped, because each broker also asks for its master every five seconds
-)
+// maxNotices is how many notices are sent at the same time. More are dropped, because each broker also asks for its master
+// every five seconds.
+const maxNotices = 256
 
 // notices tells brokers who has become master.
 type notices struct {
 	brokers Brokers
-	slots   chan struct{}
+	sender  *presence.Sender
 }
 
 func newNotices(brokers Brokers) *notices {
-	return &notices{brokers: brokers, slots: make(chan struct{}, maxNotices)}
+	return &notices{brokers: brokers, sender: presence.NewSender(brokers, maxNotices)}
 }
 
 // send tells brokers of a group who their new master is: all living ones, and the former master. The former master may
@@ -38,19 +37,8 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 		if !known[m.ID].Alive && m.ID != former {
 			continue
 		}
-		select {
-		case n.slots <- struct{}{}:
-		default:
-			return
-		}
-		go func() {
-			defer func() { <-n.slots }()
-			ctx, cancel := context.WithTimeout(context.Background(), noticeTimeout)
-			defer cancel()
-			if !n.isOtherGroup(ctx, m.Addr, set.Name) {
-				_ = n.brokers.InvokeOneway(ctx, m.Addr, cmd) // ignore the error, because the broker will ask who is master
-			}
-		}()
+		isStranger := func(ctx context.Context) bool { return n.isOtherGroup(ctx, m.Addr, set.Name) }
+		n.sender.SendOrDrop(context.Background(), presence.Notice{Addr: m.Addr, Command: cmd, Unless: isStranger})
 	}
 }
 

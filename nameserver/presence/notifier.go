@@ -3,10 +3,8 @@ package presence
 import (
 	"context"
 	"strconv"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"golang.org/x/sync/errgroup"
 
 	"namesrv/fsm"
 	"namesrv/internal/loglimit"
@@ -14,16 +12,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-const (
-	noticeTimeout = 3 * time.Second // time limit for connecting to a broker and sending one notice
-	noticeSenders = 16
-)
-
-// Brokers sends requests to brokers. remoting.Client implements it.
-type Brokers interface {
-	InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error)
-	InvokeOneway(ctx context.Context, addr string, cmd *protocol.Command) error
-}
+// noticeSenders is how many notices a Notifier sends at the same time.
+const noticeSenders = 16
 
 // Notifier tells brokers when the smallest broker id of their group (a master and its slaves) has changed, so that
 // another broker can stand in for a master that is gone. Every peer applies the log entry that causes a notice, but
@@ -47,8 +37,7 @@ func (n *Notifier) Run(ctx context.Context, applied uint64) {
 	if n.sender == nil {
 		return
 	}
-	var sending errgroup.Group // limits how many notices are sent at the same time
-	sending.SetLimit(noticeSenders)
+	sending := NewSender(n.sender, noticeSenders)
 	defer sending.Wait()
 	for {
 		select {
@@ -56,23 +45,19 @@ func (n *Notifier) Run(ctx context.Context, applied uint64) {
 			return
 		case entry := <-n.notices:
 			if entry.Index > applied {
-				n.sendAll(ctx, &sending, entry.Notice)
+				n.sendAll(ctx, sending, entry.Notice)
 			}
 		}
 	}
 }
 
-func (n *Notifier) sendAll(ctx context.Context, sending *errgroup.Group, notice fsm.MinIDNotice) {
+func (n *Notifier) sendAll(ctx context.Context, sending *Sender, notice fsm.MinIDNotice) {
 	for _, addr := range notice.Recipients {
-		sending.Go(func() error { n.send(ctx, addr, notice); return nil })
-	}
-}
-
-func (n *Notifier) send(ctx context.Context, addr string, notice fsm.MinIDNotice) {
-	ctx, cancel := context.WithTimeout(ctx, noticeTimeout)
-	defer cancel()
-	if err := n.sender.InvokeOneway(ctx, addr, noticeCommand(notice)); err != nil && n.warnings.Allow("") {
-		n.log.Warn("could not notify a broker that the smallest id of its group has changed", "broker", notice.Broker, "address", addr, "error", err)
+		sending.Send(ctx, Notice{Addr: addr, Command: noticeCommand(notice), Failed: func(err error) {
+			if n.warnings.Allow("") {
+				n.log.Warn("could not notify a broker that the smallest id of its group has changed", "broker", notice.Broker, "address", addr, "error", err)
+			}
+		}})
 	}
 }
 

@@ -39,7 +39,7 @@ type Sessions struct {
 
 	mu       sync.Mutex // this mutex guards the fields below
 	byBroker map[string]*session
-	byConn   map[uint64]map[*session]bool // brokers that use each open connection
+	byConn   ByConn[*session]
 }
 
 // session is what this peer knows about one registered broker. All times are measured by the field Sessions.clock.
@@ -67,7 +67,7 @@ type brokerConn struct {
 func NewSessions(tables *store.Tables, clock *awake.Clock) *Sessions {
 	return &Sessions{
 		tables: tables, clock: clock, ended: make(chan struct{}, 1),
-		byBroker: make(map[string]*session), byConn: make(map[uint64]map[*session]bool),
+		byBroker: make(map[string]*session), byConn: make(ByConn[*session]),
 	}
 }
 
@@ -123,10 +123,7 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 		s.disconnectLocked(e, slices.MinFunc(e.conns, func(a, b brokerConn) int { return cmp.Compare(a.used, b.used) }).ID())
 	}
 	e.conns = append(e.conns, brokerConn{Conn: c, since: e.heard, used: e.heard, version: uint32(max(version, 0)), registered: isRegistration})
-	if s.byConn[c.ID()] == nil {
-		s.byConn[c.ID()] = make(map[*session]bool)
-	}
-	s.byConn[c.ID()][e] = true
+	s.byConn.Add(c.ID(), e)
 }
 
 // RecordRequest stores that a broker has sent another request than a registration. A broker that has connected again
@@ -199,9 +196,7 @@ func (e *session) find(conn uint64) *brokerConn {
 
 // disconnectLocked removes a connection from the session of a broker.
 func (s *Sessions) disconnectLocked(e *session, conn uint64) {
-	if delete(s.byConn[conn], e); len(s.byConn[conn]) == 0 {
-		delete(s.byConn, conn)
-	}
+	s.byConn.Remove(conn, e)
 	e.conns = slices.DeleteFunc(e.conns, func(c brokerConn) bool { return c.ID() == conn })
 }
 

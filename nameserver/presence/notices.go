@@ -1,0 +1,63 @@
+package presence
+
+import (
+	"context"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"namesrv/remoting/protocol"
+)
+
+// noticeTimeout is the time limit for connecting to a broker and sending one notice.
+const noticeTimeout = 3 * time.Second
+
+// Brokers sends requests to brokers. remoting.Client implements it.
+type Brokers interface {
+	InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error)
+	InvokeOneway(ctx context.Context, addr string, cmd *protocol.Command) error
+}
+
+// Notice is a request to a broker that gets no answer. It may be lost, because brokers also ask regularly.
+type Notice struct {
+	Addr    string
+	Command *protocol.Command
+	Unless  func(context.Context) bool // is asked just before sending, and can prevent it; can be nil
+	Failed  func(error)                // is called if the notice could not be sent; can be nil
+}
+
+// Sender sends notices in the background. Each kind of notice needs its own Sender, so that it does not wait for another kind.
+type Sender struct {
+	brokers Brokers
+	sending errgroup.Group
+}
+
+// NewSender returns a Sender that sends at most limit notices at the same time.
+func NewSender(brokers Brokers, limit int) *Sender {
+	s := &Sender{brokers: brokers}
+	s.sending.SetLimit(limit)
+	return s
+}
+
+// Send starts to send a notice. At the limit, it waits until another notice has been sent.
+func (s *Sender) Send(ctx context.Context, n Notice) { s.sending.Go(s.task(ctx, n)) }
+
+// SendOrDrop is like Send, but drops the notice at the limit.
+func (s *Sender) SendOrDrop(ctx context.Context, n Notice) { s.sending.TryGo(s.task(ctx, n)) }
+
+// Wait returns when no notice is being sent.
+func (s *Sender) Wait() { _ = s.sending.Wait() } // no task returns an error
+
+func (s *Sender) task(ctx context.Context, n Notice) func() error {
+	return func() error {
+		ctx, cancel := context.WithTimeout(ctx, noticeTimeout)
+		defer cancel()
+		if n.Unless != nil && n.Unless(ctx) {
+			return nil
+		}
+		if err := s.brokers.InvokeOneway(ctx, n.Addr, n.Command); err != nil && n.Failed != nil {
+			n.Failed(err)
+		}
+		return nil
+	}
+}
