@@ -31,6 +31,7 @@ var codesOf = map[access.Role][]protocol.Code{
 
 // TestChangesFrom promises that clients outside the networks of --changes-from can read, but change nothing.
 func TestChangesFrom(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, changesFrom("127.0.0.1/32"))
 	r.dial().register(master("t1", "t2"))
 	reads := append([]protocol.Code{protocol.GetNamesrvConfig, protocol.GetControllerConfig}, codesOf[access.Read]...)
@@ -63,6 +64,7 @@ func requestFor(code protocol.Code, b broker) *protocol.Command {
 
 // TestEachCodeWithEachRole sends every request code as every kind of caller.
 func TestEachCodeWithEachRole(t *testing.T) {
+	t.Parallel()
 	b := master("t1", "t2")
 	var keys atomic.Pointer[access.Keys]
 	keys.Store(&access.Keys{"reader": "r", "broker": "b", "other": "o", "admin": "a", "removed": "x"})
@@ -127,6 +129,7 @@ func TestEachCodeWithEachRole(t *testing.T) {
 
 // TestOutdatedPeerLetsNoChangeIn restarts a peer with tables from before the policy.
 func TestOutdatedPeerLetsNoChangeIn(t *testing.T) {
+	t.Parallel()
 	b := master("t1", "t2")
 	for _, code := range []protocol.Code{protocol.PutKVConfig, protocol.RegisterBroker, protocol.UnregisterBroker, protocol.BrokerHeartbeat, protocol.UpdateNamesrvConfig} {
 		r := newRig(t)

@@ -85,6 +85,7 @@ func withoutClient(t *testing.T, line string) string {
 }
 
 func TestEveryChangeOnTheWireLeavesOneAuditLine(t *testing.T) {
+	t.Parallel()
 	for _, tc := range wireChanges {
 		t.Run(tc.name, func(t *testing.T) {
 			_, c, log := newAuditedRig(t)
@@ -128,6 +129,7 @@ var unaudited = []protocol.Code{
 }
 
 func TestEveryCodeIsAuditedOrKnownNotToBe(t *testing.T) {
+	t.Parallel()
 	known := append(slices.Clone(unaudited), controllerChanges...)
 	for _, change := range wireChanges {
 		known = append(known, change.code)
@@ -140,6 +142,7 @@ func TestEveryCodeIsAuditedOrKnownNotToBe(t *testing.T) {
 }
 
 func TestRefusedAndNeedlessChangesAreAudited(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		name string
 		code protocol.Code
@@ -166,6 +169,7 @@ func TestRefusedAndNeedlessChangesAreAudited(t *testing.T) {
 }
 
 func TestSettingOfTheNextStart(t *testing.T) {
+	t.Parallel()
 	first, _, err := settings.Load(settings.Source{})
 	if err != nil {
 		t.Fatal(err)

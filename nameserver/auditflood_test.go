@@ -12,6 +12,7 @@ import (
 // TestFloodOfChangesIsNamedOnce promises that a client cannot fill the disk with log lines by repeating a change. The
 // first line must name the client and the changed object.
 func TestFloodOfChangesIsNamedOnce(t *testing.T) {
+	t.Parallel()
 	for _, tc := range wireChanges {
 		t.Run(tc.name, func(t *testing.T) {
 			r, c, log := newAuditedRig(t)
@@ -50,6 +51,7 @@ func checkFlood(t *testing.T, lines []string, target string) {
 // TestFloodOfDifferentChanges promises that a client cannot fill the disk with log lines by changing a different key
 // each time.
 func TestFloodOfDifferentChanges(t *testing.T) {
+	t.Parallel()
 	_, c, log := newAuditedRig(t)
 	const changes, most = 1200, 1000
 	for i := range changes {
@@ -62,6 +64,7 @@ func TestFloodOfDifferentChanges(t *testing.T) {
 
 // TestFloodOfMasters promises that a client cannot fill the disk with log lines by creating groups of brokers in controller mode.
 func TestFloodOfMasters(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	const groups, most = 1200, 1050
 	for i := range groups {
@@ -75,6 +78,7 @@ func TestFloodOfMasters(t *testing.T) {
 
 // TestFloodOfWrongSettings promises that a client cannot fill the disk with warnings about values of the wrong type.
 func TestFloodOfWrongSettings(t *testing.T) {
+	t.Parallel()
 	log := new(logText)
 	c := newRig(t, logTo(log)).dial()
 	for i := range 50 {

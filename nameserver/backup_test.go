@@ -48,6 +48,7 @@ func saved(t *testing.T, r *rig) []byte {
 }
 
 func TestSaveAndRestore(t *testing.T) {
+	t.Parallel()
 	old := filled(t)
 	if err := old.service.SetSettings(t.Context(), map[string]string{"orderMessageEnable": "true"}); err != nil {
 		t.Fatal(err)
@@ -99,6 +100,7 @@ func TestRestoreOfAKVTableThatIsTooLargeForTheLog(t *testing.T) {
 }
 
 func TestSaveNeedsALeader(t *testing.T) {
+	t.Parallel()
 	r := filled(t)
 	r.group.set(func(g *fakeGroup) { g.confirm = cluster.ErrNoLeader })
 	if _, err := r.service.Save(t.Context(), fsm.Origin{}, io.Discard); !errors.Is(err, cluster.ErrNoLeader) {
@@ -110,6 +112,7 @@ func TestSaveNeedsALeader(t *testing.T) {
 }
 
 func TestRestoreOfGarbageChangesNothing(t *testing.T) {
+	t.Parallel()
 	good := saved(t, filled(t))
 	r := filled(t)
 	before := r.group.entries()
@@ -127,6 +130,7 @@ func TestRestoreOfGarbageChangesNothing(t *testing.T) {
 // the backup. Restore must then compare the tables with the backup. It succeeds if they are equal, and otherwise
 // returns cluster.ErrUnknownOutcome.
 func TestRestoreWithoutAnAnswer(t *testing.T) {
+	t.Parallel()
 	backup := saved(t, filled(t))
 	for applied, want := range map[bool]error{true: nil, false: cluster.ErrUnknownOutcome} {
 		r := newRig(t)
@@ -165,6 +169,7 @@ func TestRefusedChangesFail(t *testing.T) {
 }
 
 func TestSettingsForAPerson(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	list, err := r.service.Settings(t.Context())
 	if err != nil {

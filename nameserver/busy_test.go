@@ -13,6 +13,7 @@ import (
 // TestBusyServerHearsBrokers promises that a request of a broker counts as a sign of life as soon as it arrives, even
 // if all goroutines that handle requests are busy. In this case, the heartbeats of brokers must also be answered.
 func TestBusyServerHearsBrokers(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	b, c := master("t1", "t2"), r.dial()
 	c.register(b)

@@ -38,6 +38,7 @@ func TestClientsAreRemembered(t *testing.T) {
 // TestRestartedClientsShareAnEntry promises that a client program cannot fill the memory of the name server by
 // restarting again and again.
 func TestRestartedClientsShareAnEntry(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	for i := range 10 {
 		c := r.dial()

@@ -36,6 +36,7 @@ func (l *logText) warnings() []string {
 // higher state version. The log must contain both addresses. After an administrator has evicted the unknown broker, the
 // master gets its id back with its next registration.
 func TestRivalForAMastersID(t *testing.T) {
+	t.Parallel()
 	log := new(logText)
 	r := newRig(t, logTo(log))
 	real := master("t1", "t2")
@@ -78,6 +79,7 @@ func TestRivalForAMastersID(t *testing.T) {
 }
 
 func TestEvict(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	a, b := master("t1", "t2"), master("t1", "t2")
 	b.name, b.cluster = "other", "d" // two clusters contain a broker with this address
@@ -100,6 +102,7 @@ func TestEvict(t *testing.T) {
 // TestLogNamesWhoActsOnALiveBroker promises a warning with the address of the client for each request that changes
 // the registration of a connected broker.
 func TestLogNamesWhoActsOnALiveBroker(t *testing.T) {
+	t.Parallel()
 	real := master("t1", "t2")
 	for _, tc := range []struct {
 		name string
@@ -144,6 +147,7 @@ func TestLogNamesWhoActsOnALiveBroker(t *testing.T) {
 // TestFloodDoesNotHideTheClient promises that the log contains the address of a client that registers hundreds of
 // brokers and then unregisters a live one on its own host. The log may leave out some of these changes, but not the last.
 func TestFloodDoesNotHideTheClient(t *testing.T) {
+	t.Parallel()
 	log := new(logText)
 	r := newRig(t, logTo(log))
 	real := master("t1", "t2")
@@ -164,6 +168,7 @@ func TestFloodDoesNotHideTheClient(t *testing.T) {
 // TestRemovalByConflictIsLogged promises that the log names a client that removes a broker by registering it with the
 // id of another broker.
 func TestRemovalByConflictIsLogged(t *testing.T) {
+	t.Parallel()
 	r, c, log := newAuditedRig(t)
 	victim, holder := master("T", "V"), master("T", "V")
 	victim.id, holder.id, holder.addr = 7, 7, "127.0.0.9:1"
@@ -178,6 +183,7 @@ func TestRemovalByConflictIsLogged(t *testing.T) {
 
 // TestUnknownOutcomeIsLogged promises that the log names a client even if the result of its request gets lost.
 func TestUnknownOutcomeIsLogged(t *testing.T) {
+	t.Parallel()
 	for applied, code := range map[bool]protocol.Code{true: protocol.Success, false: protocol.SystemError} {
 		r, c, log := newAuditedRig(t)
 		r.group.set(func(g *fakeGroup) { g.propose, g.apply = cluster.ErrUnknownOutcome, applied })
@@ -195,6 +201,7 @@ func TestUnknownOutcomeIsLogged(t *testing.T) {
 
 // TestAddressWithCommaIsRefused covers an address that the Go client would read as two, the second one for the master.
 func TestAddressWithCommaIsRefused(t *testing.T) {
+	t.Parallel()
 	slave := master("T", "V")
 	slave.id, slave.addr = 1, "a:1,0:"
 	if answer := newRig(t).dial().send(slave.request()); answer.Code == protocol.Success {
@@ -204,6 +211,7 @@ func TestAddressWithCommaIsRefused(t *testing.T) {
 
 // TestRepeatedChangesCannotFillTheLog covers two hosts that change the same broker again and again.
 func TestRepeatedChangesCannotFillTheLog(t *testing.T) {
+	t.Parallel()
 	r, first, log := newAuditedRig(t)
 	second := r.dialFrom("127.0.0.2")
 	const changes, most = 3000, 2000 // changes and conflicts have a limit of 1,000 each

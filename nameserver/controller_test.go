@@ -133,6 +133,7 @@ func (r *controllerRig) lead(t *testing.T) {
 // sync, it must be the one with the longest log. All brokers must be told who the new master is. This includes the
 // former master, because its process may have been paused, and continue later.
 func TestMasterIsReplaced(t *testing.T) {
+	t.Parallel()
 	for name, end := range map[string]func(*controllerRig){
 		"killed": func(r *controllerRig) { r.brokers[0].Close() },
 		"disconnected, but answering for a while": func(r *controllerRig) {
@@ -176,6 +177,7 @@ func TestMasterIsReplaced(t *testing.T) {
 // changed it. Such requests must get an answer that makes the broker register again. The next heartbeat of the broker
 // must create the group again.
 func TestGroupIsDeletedMeanwhile(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.lead(t)
 	r.group.set(func(g *fakeGroup) {
@@ -209,6 +211,7 @@ func (r *controllerRig) shown() string {
 }
 
 func TestControllerAnswers(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	for _, tc := range []struct {
 		code protocol.Code
@@ -247,6 +250,7 @@ func TestControllerAnswers(t *testing.T) {
 // TestControllerRefuses sends requests with every kind of mistake. Each must get the response code of the Apache
 // controller, and must not change anything.
 func TestControllerRefuses(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	before, long := r.shown(), strings.Repeat("x", 2000)
 	for _, tc := range []struct {
@@ -293,6 +297,7 @@ func TestControllerRefuses(t *testing.T) {
 // TestLiveMasterIsElected promises that an administrator who elects the present master gets an error which says that
 // this master is alive.
 func TestLiveMasterIsElected(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	_, err := r.service.Controller.Elect(t.Context(), "g", 1)
 	var refusal *elections.Refusal
@@ -304,6 +309,7 @@ func TestLiveMasterIsElected(t *testing.T) {
 // TestDeadBrokers promises that a broker that has closed its connection can neither be reported as in sync nor be
 // elected.
 func TestDeadBrokers(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.brokers[0].want(protocol.Success, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
 	r.brokers[1].Close()
@@ -325,6 +331,7 @@ func TestDeadBrokers(t *testing.T) {
 // TestLiveMasterStays promises that a live master stays master when another broker registers as master with a higher
 // epoch, as if another controller had elected it.
 func TestLiveMasterStays(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.brokers[0].register(broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}})
 	before := r.shown()
@@ -344,6 +351,7 @@ func TestLiveMasterStays(t *testing.T) {
 // replaced the address while the first counted as dead, the first gets it back with its next heartbeat, because a
 // running broker does not register again.
 func TestAddressOfLiveBroker(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.lead(t)
 	r.brokers[0].want(protocol.Success, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
@@ -376,6 +384,7 @@ func (r *rig) eventually(what string, done func() bool) {
 // TestControllerIsOff promises that a name server does not support the requests of a controller until the controller is
 // turned on.
 func TestControllerIsOff(t *testing.T) {
+	t.Parallel()
 	c := newRig(t).dial()
 	for code := protocol.AlterSyncStateSet; code <= protocol.ApplyBrokerID; code++ {
 		c.want(protocol.RequestCodeNotSupported, code, nil)

@@ -11,6 +11,7 @@ import (
 // TestLaggingReplica promises that a broker that lacks acknowledged messages does not become master by an election, a
 // registration, or the removal of the other broker.
 func TestLaggingReplica(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.brokers[0].want(protocol.Success, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
 	refuse := func(ids string) {
@@ -38,6 +39,7 @@ func TestLaggingReplica(t *testing.T) {
 
 // TestUncleanChoice promises that an admin can choose a broker that lacks messages if enableElectUncleanMaster is set.
 func TestUncleanChoice(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.brokers[0].want(protocol.Success, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
 	if err := r.service.SetSettings(t.Context(), map[string]string{"enableElectUncleanMaster": "true"}); err != nil {
@@ -50,6 +52,7 @@ func TestUncleanChoice(t *testing.T) {
 // TestCleanLivingBrokers promises that isCleanLivingBroker removes a running group, and that its master keeps its role when
 // it joins again.
 func TestCleanLivingBrokers(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.registerGroup()
 	r.dial().want(protocol.Success, protocol.CleanBrokerData, fields{"brokerName": "g", "isCleanLivingBroker": "true", "brokerControllerIdsToClean": "2"})
@@ -64,6 +67,7 @@ func TestCleanLivingBrokers(t *testing.T) {
 // TestPlaceOfSilentMaster promises that a second broker cannot take over the id of a master that still answers requests. Its heartbeats
 // can be missing after a restart of the peers, or because it uses another controller.
 func TestPlaceOfSilentMaster(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.calls.alwaysAnswers.Store(true)
 	r.registerGroup()
@@ -76,6 +80,7 @@ func TestPlaceOfSilentMaster(t *testing.T) {
 // TestNamesInUse promises that a new broker cannot take over the name of brokers that use another controller, or none.
 // The brokers themselves can still change to this controller.
 func TestNamesInUse(t *testing.T) {
+	t.Parallel()
 	for what, epoch := range map[string]int64{"no controller": 0, "another controller": 5} {
 		t.Run(what, func(t *testing.T) {
 			r := newControllerRig(t, 2)
@@ -101,6 +106,7 @@ func TestNamesInUse(t *testing.T) {
 // TestFirstMaster promises that the first master of a group is never a broker with a shorter log than another one. The group can
 // have messages although no master is known, for example from another controller.
 func TestFirstMaster(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	c := r.dial()
 	for _, b := range []struct{ id, offset string }{{"1", "1000"}, {"2", "5"}} {
@@ -115,6 +121,7 @@ func TestFirstMaster(t *testing.T) {
 
 // TestElectionsDoNotWait promises that the election in one group does not wait for that in another one.
 func TestElectionsDoNotWait(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	begun, done := make(chan struct{}), make(chan struct{})
 	r.group.elect = func(command []byte) {
@@ -135,6 +142,7 @@ func TestElectionsDoNotWait(t *testing.T) {
 // TestNameOfAGroupWithoutMaster promises that only a registered broker can add its group to the controller, even while
 // the group has no master.
 func TestNameOfAGroupWithoutMaster(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	own := r.dial()
 	own.register(broker{cluster: "c", name: "b", addr: "slave:1", id: 2, epoch: 5, counter: 1, topics: []string{"t", "u"}})
@@ -145,6 +153,7 @@ func TestNameOfAGroupWithoutMaster(t *testing.T) {
 
 // TestStoppingSlaveIsNotChosen promises that an admin cannot replace a running master by a slave that is stopping.
 func TestStoppingSlaveIsNotChosen(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.registerGroup()
 	r.brokers[1].want(protocol.Success, protocol.UnregisterBroker, broker{cluster: "c", name: "g", addr: "host:2", id: 2}.unregister())
@@ -160,6 +169,7 @@ func (r *controllerRig) registerGroup() {
 // TestReplacedGroupReturns promises that the brokers of this controller get their places in the routes back, even if a client has replaced all
 // registrations of their group and then claims a later election.
 func TestReplacedGroupReturns(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.registerGroup()
 	attacker := r.dialFrom("127.0.0.66")

@@ -48,6 +48,7 @@ func (r *controllerRig) killAll() {
 }
 
 func TestToolsOnAnotherMachine(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.registerGroup()
 	admin := r.dialFrom("127.0.0.9")
@@ -62,6 +63,7 @@ func TestToolsOnAnotherMachine(t *testing.T) {
 // TestGroupReturnsWithNewAddresses promises that the first broker that returns is master at once, and that a new address
 // costs no broker its place in the sync state set.
 func TestGroupReturnsWithNewAddresses(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct{ first, firstAddr, second, secondAddr string }{
 		"master first": {"1", "127.0.0.11:1", "2", "127.0.0.12:2"},
 		"slave first":  {"2", "127.0.0.12:2", "1", "127.0.0.11:1"},
@@ -90,6 +92,7 @@ func TestGroupReturnsWithNewAddresses(t *testing.T) {
 // TestHeartbeatsFromChangingSources covers a Kubernetes Service or NAT that gives each connection another source, and leaves
 // old connections open.
 func TestHeartbeatsFromChangingSources(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.registerGroup()
 	r.lead(t)
@@ -110,6 +113,7 @@ func TestHeartbeatsFromChangingSources(t *testing.T) {
 
 // TestMasterStopsFromAnotherSource covers a master whose heartbeats have another source than its requests to the name server.
 func TestMasterStopsFromAnotherSource(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.lead(t)
 	c, b := r.dialFrom("127.0.0.2"), broker{cluster: "c", name: "g", addr: "host:1", epoch: 1, counter: 1, topics: []string{"t", "u"}}
@@ -121,6 +125,7 @@ func TestMasterStopsFromAnotherSource(t *testing.T) {
 // TestEpochFromAnotherController promises that a master gets a higher epoch than any in the logs of its group, whether a
 // broker asks for the election or the leader begins it.
 func TestEpochFromAnotherController(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	c, beat := r.dial(), heartbeat("1")
 	beat["brokerName"], beat["epoch"] = "b", "40"
@@ -144,6 +149,7 @@ func TestEpochFromAnotherController(t *testing.T) {
 // TestPendingMemberIsVerified covers a member that an earlier release has left pending, because it has seen the broker under
 // two addresses. Elections change the routes only for verified members.
 func TestPendingMemberIsVerified(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	if _, err := r.group.Propose(t.Context(), fsm.EncodeReplicaChange("g", elections.Join{Cluster: "c", ID: 3, Addr: "host:3", Host: "10.0.0.3"})); err != nil {
 		t.Fatal(err)

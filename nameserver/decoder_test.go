@@ -17,6 +17,7 @@ import (
 // TestDefaultsOfLimits promises that the settings in the replicated tables have the default values that package
 // settings defines. The exception is maxTableBytes, which a new cluster stores with its first command.
 func TestDefaultsOfLimits(t *testing.T) {
+	t.Parallel()
 	for _, name := range fsm.OptionKeys() {
 		have, _ := fsm.DefaultOptions().Get(name)
 		if key, known := settings.Lookup(name); !known || key.Default != have && name != settings.MaxTableBytes {
@@ -62,6 +63,7 @@ func TestLimitsAreSettings(t *testing.T) {
 // TestFullServerKeepsItsBrokers promises that registered brokers can renew their registration when the tables have reached
 // their memory limit, even over a new connection. New brokers get an error with the reason.
 func TestFullServerKeepsItsBrokers(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	known := master("t1", "t2")
 	r.dial().register(known)
@@ -86,6 +88,7 @@ func TestFullServerKeepsItsBrokers(t *testing.T) {
 // TestRegistrationsWaitForMemory promises that any number of registrations wait while others use the memory for decoding,
 // and are then all served. A repeated registration needs no memory, not even the first time.
 func TestRegistrationsWaitForMemory(t *testing.T) {
+	t.Parallel()
 	const fleet = 100
 	r := newRig(t)
 	r.serveWith(t, Pools{Routes: r.pools.Routes, Lists: r.pools.Lists, Default: remoting.NewPool("default", 2*fleet, 1000)})

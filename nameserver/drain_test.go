@@ -15,6 +15,7 @@ import (
 // TestDrain promises that no route allows clients to write to a drained broker, even after the broker has registered a
 // new topic. Undrain must restore exactly the former permissions.
 func TestDrain(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.dial()
 	r.enableOrders()
@@ -60,6 +61,7 @@ func TestDrain(t *testing.T) {
 // TestWriters covers clients that may still send messages to a drained broker. A client counts as one of them until it
 // has requested the routes of all topics that it uses again.
 func TestWriters(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c, other := r.dial(), r.dial()
 	c.register(master("T", "U"))

@@ -86,6 +86,7 @@ func (r *ledRig) markWhenDue(key string) []liveness.Marked {
 // remove it, but before the removal is applied. Its new registration must be written to the Raft log even if it changes
 // nothing, because the removal is valid only for the old registration.
 func TestRegistrationBetweenJudgementAndRemoval(t *testing.T) {
+	t.Parallel()
 	b := master("t1", "t2")
 	b.extra = fields{"heartbeatTimeoutMillis": strconv.FormatInt(presence.MinTimeout.Milliseconds(), 10)}
 	changed := b

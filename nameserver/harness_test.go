@@ -25,6 +25,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
+// The tests of this package are parallel, except those that look at the heap or at goroutine stacks, measure time, or send
+// so much data that the requests of other tests could run out of time.
 func TestMain(m *testing.M) {
 	// The tests invent host names, which must not reach a DNS server.
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }}

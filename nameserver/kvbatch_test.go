@@ -35,6 +35,7 @@ func putTogether(t *testing.T, g *fakeGroup, writes ...string) []error {
 // TestWaitingKVWritesShareALogEntry promises that small writes to different keys of a namespace need only one log entry,
 // and that the history still names the client of each write.
 func TestWaitingKVWritesShareALogEntry(t *testing.T) {
+	t.Parallel()
 	g := &fakeGroup{tables: NewTables()}
 	errs := putTogether(t, g, "n a 1", "n b 2", "n a 3", "other c 4", "n d "+strings.Repeat("5", maxBatchedWrite))
 	if want := []error{nil, nil, errNotBatched, errNotBatched, errNotBatched}; !slices.Equal(errs, want) || g.entries() != 1 {
@@ -52,6 +53,7 @@ func TestWaitingKVWritesShareALogEntry(t *testing.T) {
 
 // TestFailedKVBatch promises that the writes of a failed batch are repeated only if they were certainly not stored.
 func TestFailedKVBatch(t *testing.T) {
+	t.Parallel()
 	full := NewTables()
 	if _, err := applyTo(full, 1, fsm.EncodeSetOptions(map[string]string{"maxTableBytes": "1"})); err != nil {
 		t.Fatal(err)

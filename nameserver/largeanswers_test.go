@@ -65,6 +65,7 @@ func TestLargeAnswersAreBuiltOneByOne(t *testing.T) {
 // TestLargeValuesAreWrittenOneByOne promises that a large KV value waits while another large value is written, because
 // each needs several times its size in memory. Small values do not wait.
 func TestLargeValuesAreWrittenOneByOne(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	release := hold(r.service.AwaitTurn) // simulates another large value that is being written
 	large := strings.Repeat("v", largeValue+1)
@@ -90,6 +91,7 @@ func TestLargeValuesAreWrittenOneByOne(t *testing.T) {
 // TestManyControllerGroups promises that this peer answers only one request for the state of many controller groups at a
 // time. Each such request can take tens of megabytes of memory.
 func TestManyControllerGroups(t *testing.T) {
+	t.Parallel()
 	r := newControllerRig(t, 2)
 	asked, leave := make(chan struct{}, 2), make(chan struct{})
 	r.group.replicas = func(q *peerpb.ReplicaQuestion) *peerpb.ReplicaAnswer {

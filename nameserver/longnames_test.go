@@ -9,6 +9,7 @@ import (
 
 // TestReservedNames promises that no client can add a key to an answer that older Java clients cannot read.
 func TestReservedNames(t *testing.T) {
+	t.Parallel()
 	c := newRig(t).dial()
 	for _, name := range []string{"@type", "$ref"} {
 		for _, field := range []string{"clusterName", "brokerName", "brokerAddr"} {

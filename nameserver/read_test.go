@@ -20,6 +20,7 @@ import (
 func noLeader(g *fakeGroup) { g.confirm, g.propose = cluster.ErrNoLeader, cluster.ErrNoLeader }
 
 func TestAbsenceIsOnlyClaimedWhenItIsCertain(t *testing.T) {
+	t.Parallel()
 	for _, local := range []bool{false, true} {
 		r := newRig(t, func(c *Config) { c.LocalReads = local })
 		c := r.dial()
@@ -37,6 +38,7 @@ func TestAbsenceIsOnlyClaimedWhenItIsCertain(t *testing.T) {
 }
 
 func TestBrokerThatAsksForItsGroupIsLeftWaiting(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.group.set(noLeader)
 	for code, ext := range map[protocol.Code]fields{
@@ -53,6 +55,7 @@ func TestBrokerThatAsksForItsGroupIsLeftWaiting(t *testing.T) {
 }
 
 func TestNothingIsServedBeforeTheFirstConfirmation(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.dial()
 	c.register(master("t1", "t2"))
@@ -66,6 +69,7 @@ func TestNothingIsServedBeforeTheFirstConfirmation(t *testing.T) {
 // TestRestoredTablesAreServedOnlyWithoutALeader promises that a restarted peer answers from its disk while there is no
 // leader, but not while it catches up with one, even with local reads.
 func TestRestoredTablesAreServedOnlyWithoutALeader(t *testing.T) {
+	t.Parallel()
 	for _, local := range []bool{false, true} {
 		r := newRig(t, func(c *Config) { c.LocalReads = local })
 		c := r.dial()
@@ -80,6 +84,7 @@ func TestRestoredTablesAreServedOnlyWithoutALeader(t *testing.T) {
 }
 
 func TestAnswerNothingWithoutLeader(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, func(c *Config) { c.WithoutLeader = AnswerNothing })
 	c := r.dial()
 	c.register(master("t1", "t2"))
@@ -89,6 +94,7 @@ func TestAnswerNothingWithoutLeader(t *testing.T) {
 }
 
 func TestRouteIsBuiltAgainWhenWhatItShowsChanged(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.dial()
 	b := master("t1", "t2")
@@ -168,6 +174,7 @@ func TestConfig(t *testing.T) {
 }
 
 func TestWaitForService(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.dial()
 	c.register(master("t1", "t2"))
@@ -182,6 +189,7 @@ func TestWaitForService(t *testing.T) {
 }
 
 func TestGoAway(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.dial()
 	c.register(master("t1", "t2"))
@@ -195,6 +203,7 @@ func TestGoAway(t *testing.T) {
 }
 
 func TestHeartbeatOfAnUnknownBrokerHasNoEffect(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.dial()
 	c.want(0, protocol.BrokerHeartbeat, fields{"clusterName": "c", "brokerName": "b", "brokerAddr": "1.1.1.1:1"})
@@ -211,6 +220,7 @@ func TestHeartbeatOfAnUnknownBrokerHasNoEffect(t *testing.T) {
 // at another peer. This peer may not have applied that registration yet when the broker sends QUERY_DATA_VERSION. It
 // must then bring its tables up to date before it answers.
 func TestVersionOfBrokerThatRegisteredElsewhere(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.group.set(func(g *fakeGroup) {
 		g.reading = func() {
@@ -228,6 +238,7 @@ func TestVersionOfBrokerThatRegisteredElsewhere(t *testing.T) {
 }
 
 func TestIdleTimeIsLiveForNewConnections(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.dial()
 	if got := r.service.IdleTimeout(); got != 120*time.Second {

@@ -14,6 +14,7 @@ import (
 // TestBrokersGetNoErrorThatTheyTakeForAFact checks the three requests for which a broker misreads an error code, in each
 // way in which a peer can refuse them.
 func TestBrokersGetNoErrorThatTheyTakeForAFact(t *testing.T) {
+	t.Parallel()
 	asked := fields{"clusterName": "c", "brokerName": "b", "brokerAddr": "127.0.0.1:1", "topic": protocol.SyncTopicPrefix + "b"}
 	const version, group, route = protocol.QueryDataVersion, protocol.GetBrokerMemberGroup, protocol.GetRouteInfoByTopic
 	tests := map[string]struct {

@@ -17,6 +17,7 @@ import (
 )
 
 func TestUnchangedRegistrationWritesNothing(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.dial()
 	b := master("t1", "t2")
@@ -38,6 +39,7 @@ func TestUnchangedRegistrationWritesNothing(t *testing.T) {
 // sometimes send only a part of their topics. Therefore the name server must not delete the topic before the third
 // registration, which repeats the second.
 func TestTopicDeletedAtBroker(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	if _, err := r.group.Propose(t.Context(), fsm.EncodeSetOptions(map[string]string{"deleteTopicWithBrokerRegistration": "true"})); err != nil {
 		t.Fatal(err)
@@ -63,6 +65,7 @@ func TestTopicDeletedAtBroker(t *testing.T) {
 }
 
 func TestWrongChecksum(t *testing.T) {
+	t.Parallel()
 	c := newRig(t).dial()
 	b := master("t1", "t2")
 	c.register(b)
@@ -73,6 +76,7 @@ func TestWrongChecksum(t *testing.T) {
 }
 
 func TestRenewalRefusedByTheLeaderIsLogged(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.dial()
 	b := master("t1", "t2")
@@ -94,6 +98,7 @@ func withFilters(list string) func(*protocol.Command) {
 }
 
 func TestRegistrationRefusals(t *testing.T) {
+	t.Parallel()
 	tests := map[string]func(*protocol.Command){
 		"no broker name":      func(c *protocol.Command) { delete(c.ExtFields, "brokerName") },
 		"no address":          func(c *protocol.Command) { delete(c.ExtFields, "brokerAddr") },
@@ -126,6 +131,7 @@ func TestRegistrationRefusals(t *testing.T) {
 }
 
 func TestSlaveLearnsItsMaster(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	m := master("t1", "t2")
 	s := m
@@ -138,6 +144,7 @@ func TestSlaveLearnsItsMaster(t *testing.T) {
 }
 
 func TestRegistrationWithoutLeader(t *testing.T) {
+	t.Parallel()
 	known := master("t1", "t2")
 	changed := known
 	changed.counter = 2
@@ -164,6 +171,7 @@ func TestRegistrationWithoutLeader(t *testing.T) {
 }
 
 func TestUnknownOutcomeIsDecidedByTheTables(t *testing.T) {
+	t.Parallel()
 	for _, applied := range []bool{true, false} {
 		t.Run(fmt.Sprint("applied=", applied), func(t *testing.T) {
 			r := newRig(t)

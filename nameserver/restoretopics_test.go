@@ -31,6 +31,7 @@ func (c *topicCreator) InvokeOneway(context.Context, string, *protocol.Command) 
 // TestRestoreTopics promises that RestoreTopics creates lost topics with their old settings. If the broker refuses to
 // create a topic, the error must contain the reason.
 func TestRestoreTopics(t *testing.T) {
+	t.Parallel()
 	broker := &topicCreator{}
 	r := newRig(t, func(cfg *Config) { cfg.Brokers = broker })
 	b := master("t1", "t2", "t3")

@@ -34,6 +34,7 @@ func (r *rig) awaitConns(b broker, want int) {
 // TestOnlyTheBrokerEndsItsConnection promises that the leader learns of a disconnected broker only if the broker has closed its
 // last connection itself. If this server closed the connection, the broker keeps its full timeout.
 func TestOnlyTheBrokerEndsItsConnection(t *testing.T) {
+	t.Parallel()
 	b := master("t1", "t2")
 	for _, tc := range []struct {
 		kind    remoting.EventKind
@@ -62,6 +63,7 @@ func TestOnlyTheBrokerEndsItsConnection(t *testing.T) {
 // TestNewestOfSeveralConnectionsEnds promises that a broker stays connected while one of its connections is open, in whatever
 // order they end. Behind a load balancer, a broker has several connections to one peer.
 func TestNewestOfSeveralConnectionsEnds(t *testing.T) {
+	t.Parallel()
 	b := master("t1", "t2")
 	r := newRig(t)
 	conns := []*client{r.dial(), r.dial(), r.dial()}
@@ -83,6 +85,7 @@ func TestNewestOfSeveralConnectionsEnds(t *testing.T) {
 
 // TestHeartbeatsCountFromAnyAddress covers a broker behind NAT whose new connection comes from another IP address.
 func TestHeartbeatsCountFromAnyAddress(t *testing.T) {
+	t.Parallel()
 	b := master("t1", "t2")
 	for _, code := range []protocol.Code{protocol.BrokerHeartbeat, protocol.QueryDataVersion} {
 		r := newRig(t)
@@ -101,6 +104,7 @@ func TestHeartbeatsCountFromAnyAddress(t *testing.T) {
 // TestOldConnectionOfAMovedBroker promises that a connection which a broker has left open at its old source address does
 // not hide its death, and that one which it still uses keeps it connected.
 func TestOldConnectionOfAMovedBroker(t *testing.T) {
+	t.Parallel()
 	b := master("t1", "t2")
 	for _, stillUsed := range []bool{false, true} {
 		r := newRig(t)
@@ -123,6 +127,7 @@ func TestOldConnectionOfAMovedBroker(t *testing.T) {
 // TestRegistrationsWithoutALeaderConnect promises that a broker counts as connected when it registers while there is no leader.
 // Otherwise, the next leader would remove the broker, because all its old connections have ended.
 func TestRegistrationsWithoutALeaderConnect(t *testing.T) {
+	t.Parallel()
 	b := master("t1", "t2")
 	r := newRig(t)
 	first := r.dial()
@@ -138,6 +143,7 @@ func TestRegistrationsWithoutALeaderConnect(t *testing.T) {
 
 // TestRemovedBrokersAreForgotten promises that the sessions shrink with the tables, even if no further broker registers.
 func TestRemovedBrokersAreForgotten(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c, b := r.dial(), master("t1", "t2")
 	for _, code := range []protocol.Code{protocol.RegisterBroker, protocol.UnregisterBroker} {
@@ -157,6 +163,7 @@ func TestRemovedBrokersAreForgotten(t *testing.T) {
 // TestManyConnectionsAndNames promises that clients cannot exhaust the server's memory by registering brokers under
 // many names or over many connections.
 func TestManyConnectionsAndNames(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	b := master("t1", "t2")
 	for range 3 * presence.MaxConns {
@@ -209,6 +216,7 @@ func TestManyDisconnectedBrokers(t *testing.T) {
 // TestRefusedRegistrationKeepsTheConnection covers a connected broker whose changed registration is refused, because
 // the tables have reached their memory limit. The broker must still count as connected.
 func TestRefusedRegistrationKeepsTheConnection(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	b := master("t1", "t2")
 	c := r.dial()
@@ -229,6 +237,7 @@ func TestRefusedRegistrationKeepsTheConnection(t *testing.T) {
 // TestUnregistrationWhoseSenderIsGone promises that an unregistration has no effect if its sender does not wait for the
 // answer any more. Such a request may have been delayed, and the broker may have started again in the meantime.
 func TestUnregistrationWhoseSenderIsGone(t *testing.T) {
+	t.Parallel()
 	for _, gone := range []bool{true, false} {
 		r := newRig(t)
 		b := master("t1", "t2")
@@ -259,6 +268,7 @@ func TestUnregistrationWhoseSenderIsGone(t *testing.T) {
 
 // TestUnregistrationFromAnotherHost promises that an unregistration counts from any address, and that the log names it.
 func TestUnregistrationFromAnotherHost(t *testing.T) {
+	t.Parallel()
 	log := new(logText)
 	r := newRig(t, logTo(log))
 	b := master("t1", "t2")
@@ -275,6 +285,7 @@ func TestUnregistrationFromAnotherHost(t *testing.T) {
 // TestHeartbeatsConnect covers a broker that has connected again, and has sent only heartbeats since then. The end of
 // another connection must not make it seem dead.
 func TestHeartbeatsConnect(t *testing.T) {
+	t.Parallel()
 	r, b := newRig(t), master("t1", "t2")
 	r.dial().register(b)
 	old := r.newest.Load()
@@ -291,6 +302,7 @@ func TestHeartbeatsConnect(t *testing.T) {
 // TestEndOfHeartbeatsProvesNothing covers a broker whose connection this peer has closed. A client on the same host must
 // not make it seem dead by sending a heartbeat in its name and disconnecting.
 func TestEndOfHeartbeatsProvesNothing(t *testing.T) {
+	t.Parallel()
 	for first, wantGone := range map[remoting.EventKind]bool{remoting.Stopped: false, remoting.Closed: true} {
 		r, b := newRig(t), master("t1", "t2")
 		r.dial().register(b)

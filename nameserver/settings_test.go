@@ -54,6 +54,7 @@ func shownOf(t *testing.T, s *Service, name string) settings.Setting {
 }
 
 func TestSettingsChangeAllOrNone(t *testing.T) {
+	t.Parallel()
 	full := errors.New("disk full")
 	both := map[string]string{"waitSecondsForService": "7", "orderMessageEnable": "true"}
 	tests := []struct {
@@ -109,6 +110,7 @@ func TestSettingsChangeAllOrNone(t *testing.T) {
 // TestSettingsOfUnknownOutcome covers a request that changes both cluster-wide settings and this peer's own settings.
 // If the outcome of the cluster-wide change is unknown, this peer's own settings must not change.
 func TestSettingsOfUnknownOutcome(t *testing.T) {
+	t.Parallel()
 	var file fakeFile
 	r := newRig(t, func(cfg *Config) { cfg.SaveSettings = file.save })
 	r.group.set(func(g *fakeGroup) { g.propose, g.confirm = cluster.ErrUnknownOutcome, cluster.ErrNoLeader })
@@ -119,6 +121,7 @@ func TestSettingsOfUnknownOutcome(t *testing.T) {
 }
 
 func TestOddValuesDoNotHideTheSettings(t *testing.T) {
+	t.Parallel()
 	first, _, err := settings.Load(settings.Source{})
 	if err != nil {
 		t.Fatal(err)
@@ -137,6 +140,7 @@ func TestOddValuesDoNotHideTheSettings(t *testing.T) {
 // TestSlowSaveHoldsNothingElseUp promises that a slow disk delays only the request that changes settings. Reads of
 // settings and new connections must not wait for it, and another request to change settings must fail immediately.
 func TestSlowSaveHoldsNothingElseUp(t *testing.T) {
+	t.Parallel()
 	saving, release := make(chan struct{}), make(chan struct{})
 	r := newRig(t, func(cfg *Config) {
 		cfg.SaveSettings = func(map[string]string) (func() error, error) {

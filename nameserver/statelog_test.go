@@ -22,6 +22,7 @@ func (l *logText) since(skip int) []string {
 }
 
 func TestOneLineForEachChangeOfABroker(t *testing.T) {
+	t.Parallel()
 	first := master("T", "V")
 	changed := first
 	changed.topics, changed.counter = []string{"T", "V", "W"}, 2
@@ -60,6 +61,7 @@ func TestOneLineForEachChangeOfABroker(t *testing.T) {
 }
 
 func TestValuesAreCutBetweenCharacters(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct{ in, want string }{{"abcd", "abcd"}, {"abcde", "abcd…"}, {"abcé", "abc…"}, {"ab中", "ab…"}, {"🚀🚀", "🚀…"}} {
 		if got := history.Cut(tt.in, 4); got != tt.want {
 			t.Errorf("%q: %q, want %q", tt.in, got, tt.want)
@@ -68,6 +70,7 @@ func TestValuesAreCutBetweenCharacters(t *testing.T) {
 }
 
 func TestEveryBrokerOfAFleetIsLogged(t *testing.T) {
+	t.Parallel()
 	const fleet = 400
 	log := new(logText)
 	c := newRig(t, logTo(log)).dial()

@@ -9,6 +9,7 @@ import (
 
 // TestTimeoutsAreBounded promises that a broker cannot register with a timeout that is too short or too long.
 func TestTimeoutsAreBounded(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		sent string
 		want time.Duration

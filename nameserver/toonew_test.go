@@ -12,6 +12,7 @@ import (
 // TestChangeThatNotAllPeersKnow promises that a change is refused if another peer runs an older version that does not
 // support it. The error must say so. Requests that change nothing must still succeed.
 func TestChangeThatNotAllPeersKnow(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.dial()
 	known := master("t1", "t2")

@@ -14,6 +14,7 @@ import (
 // TestReadsWithoutALeader checks which reads are answered without a leader, for each value of --on-no-leader. Every
 // such answer must be marked as possibly outdated.
 func TestReadsWithoutALeader(t *testing.T) {
+	t.Parallel()
 	type read = func(context.Context, *Service) error
 	routes := map[string]read{
 		"topics":   func(ctx context.Context, s *Service) error { _, err := s.Topics(ctx); return err },
@@ -57,6 +58,7 @@ func TestReadsWithoutALeader(t *testing.T) {
 // TestOrderConfigurationWithoutALeader promises that, without a leader, a route still contains the configuration of an
 // ordered topic. This configuration is a KV setting, and requests for KV settings are refused without a leader.
 func TestOrderConfigurationWithoutALeader(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.dial().register(master("t1", "t2"))
 	if err := r.service.PutKV(t.Context(), fsm.OrderNamespace, "t1", "broker-a:4"); err != nil {
