@@ -177,7 +177,11 @@ func TestCloseDoesNotWaitForAPeerThatIsSilent(t *testing.T) {
 	})
 	propose(t, leader, "while one is silent")
 	eventually(t, "something is on its way", func() bool {
-		return rs.countPackets(hold, packet{from: leader.cfg.NodeID, to: silent, raft: true}) > 0
+		// If a request has passed just before the silence, its answer is held, and the leader sends nothing more.
+		request := packet{from: leader.cfg.NodeID, to: silent, raft: true}
+		answer := request
+		answer.answer = true
+		return rs.countPackets(hold, request)+rs.countPackets(hold, answer) > 0
 	})
 	began := time.Now()
 	if err := leader.Close(); err != nil {

@@ -83,8 +83,9 @@ func TestSecretIsChangedWhilePeersRun(t *testing.T) {
 			writeSecrets(t, file, secrets...)
 			for _, from := range nodes {
 				for _, to := range nodes {
-					if _, err := from.introduce(soon(t), to.cfg.Advertise); err != nil {
-						t.Fatalf("step %d at peer %d: %v", step+1, i+1, err)
+					// Node.introduce would allow only one second, which a busy machine can need for the handshake.
+					if r, err := from.network.CallAddress(soon(t), to.cfg.Advertise, peer.KindIntroduce, nil); err != nil || r.Status != peer.StatusOK {
+						t.Fatalf("step %d at peer %d: status %d %q, %v", step+1, i+1, r.Status, r.Payload, err)
 					}
 				}
 			}
