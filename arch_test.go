@@ -25,9 +25,8 @@ const (
 	maxFunctionLines = 80
 )
 
-// maxPackageFiles is the largest number of files in a package, without tests. Programs in cmd may have more, because each
-// command has a file of its own.
-const maxPackageFiles = 40
+// maxPackageFiles is the largest number of files in a package, without tests.
+const maxPackageFiles = 35
 
 // The entry "*" in the lists rule.rooms and rule.modules allows all imports.
 const everything = "*"
