@@ -292,7 +292,7 @@ func (c *checker) file(name string, text []byte) error {
 	}
 	dir := path.Dir(name)
 	c.documented[dir] = c.documented[dir] || path.Base(name) == "doc.go" && file.Doc != nil
-	if c.files[dir]++; c.files[dir] == maxPackageFiles+1 && !isWithin(dir, "cmd") {
+	if c.files[dir]++; c.files[dir] == maxPackageFiles+1 {
 		c.problem(dir, "has more than %d files: move a part of it to a package of its own", maxPackageFiles)
 	}
 	if !generated {
