@@ -10,7 +10,6 @@ import (
 // election timeout is an hour, so that nothing else can start the election. The test does not wait for a new leader,
 // because the first election can fail.
 func TestDeadLeaderIsReplacedAtOnce(t *testing.T) {
-	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	propose(t, leader, "before")

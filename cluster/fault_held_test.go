@@ -117,7 +117,6 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 // TestForwardedCommandWithoutAnAnswer promises that a follower forwards a command to the leader only once, even if the
 // request or the response is lost or delayed. Propose must then report that the outcome is unknown.
 func TestForwardedCommandWithoutAnAnswer(t *testing.T) {
-	t.Parallel()
 	nodes, rs := relayedThree(t, nil)
 	tests := []struct {
 		name    string

@@ -108,7 +108,6 @@ func TestLargestCommandIsForwarded(t *testing.T) {
 // Raft v1.8.0 installs any snapshot of the current term, even if it was delayed. The member must confirm the snapshot,
 // so that the leader continues with its log.
 func TestSnapshotThatCameLate(t *testing.T) {
-	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	propose(t, leader, "old")

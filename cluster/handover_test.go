@@ -14,7 +14,6 @@ import (
 // TestTransferToARestartedMember promises that a leader can hand over its leadership to a member that was restarted,
 // although Raft still has dead connections to the member's former process.
 func TestTransferToARestartedMember(t *testing.T) {
-	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	next := rest[0]
@@ -80,7 +79,6 @@ func TestTimeoutNowIsGivenUp(t *testing.T) {
 
 // TestTransferToADeadMember promises that repeated transfers to a member that is down are refused, and stop no changes.
 func TestTransferToADeadMember(t *testing.T) {
-	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	rest[0].Close()
@@ -101,7 +99,6 @@ func TestTransferToADeadMember(t *testing.T) {
 // logging entries. The test calls Raft directly, because Node.Transfer refuses the dead member. Raft stays in this state
 // in later terms, so the test also makes the stuck member the leader again.
 func TestStuckLeaderGivesUp(t *testing.T) {
-	t.Parallel()
 	nodes := three(t)
 	stuck, rest := leaderOf(t, nodes...)
 	dead, other := rest[0], rest[1]

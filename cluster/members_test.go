@@ -317,7 +317,6 @@ func TestRemoveKeepsTheMajority(t *testing.T) {
 }
 
 func TestTransfer(t *testing.T) {
-	t.Parallel()
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	if res, err := rest[0].Transfer(soon(t), rest[0].cfg.NodeID); err != nil || res.Outcome != membership.OutcomeLeads {

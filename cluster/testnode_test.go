@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
 
+	"namesrv/internal/rocketmq"
 	"namesrv/internal/testmachine"
 )
 
@@ -51,23 +52,19 @@ type testNode struct {
 	cfg     Config
 }
 
-// usedAddresses contains all addresses that listen has returned.
-var usedAddresses sync.Map
-
-// listen listens at an address that no test has used yet. The address of a closed node still belongs to its test: the other
-// nodes keep calling it, and the node may start there again.
+// listen listens at an address that no test has used yet, and that the kernel gives to no other socket. The address of a closed
+// node still belongs to its test: the other nodes keep calling it, and the node may start there again.
 func listen(t *testing.T) net.Listener {
 	t.Helper()
-	for {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, used := usedAddresses.LoadOrStore(l.Addr().String(), true); !used {
-			return l
-		}
-		l.Close()
+	addr, err := rocketmq.FreeAddr()
+	if err != nil {
+		t.Fatal(err)
 	}
+	l, err := net.Listen("tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
 }
 
 func testConfig(t *testing.T, id string, l net.Listener) (Config, *testNode) {

@@ -9,6 +9,7 @@ import (
 	"namesrv/fsm/history"
 	"namesrv/internal/loglimit"
 	"namesrv/nameserver/answer"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 )
 
@@ -28,7 +29,7 @@ func unlessAbsent(err error) error {
 // change has succeeded.
 type auditLog struct {
 	log   hclog.Logger
-	group Group
+	group store.Group
 	lines loglimit.Limit
 }
 

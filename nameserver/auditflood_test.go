@@ -51,7 +51,6 @@ func checkFlood(t *testing.T, lines []string, target string) {
 // TestFloodOfDifferentChanges promises that a client cannot fill the disk with log lines by changing a different key
 // each time.
 func TestFloodOfDifferentChanges(t *testing.T) {
-	t.Parallel()
 	_, c, log := newAuditedRig(t)
 	const changes, most = 1200, 1000
 	for i := range changes {
@@ -64,7 +63,6 @@ func TestFloodOfDifferentChanges(t *testing.T) {
 
 // TestFloodOfMasters promises that a client cannot fill the disk with log lines by creating groups of brokers in controller mode.
 func TestFloodOfMasters(t *testing.T) {
-	t.Parallel()
 	r := newControllerRig(t, 2)
 	const groups, most = 1200, 1050
 	for i := range groups {

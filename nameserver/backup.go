@@ -8,6 +8,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/fsm"
+	"namesrv/nameserver/store"
 )
 
 // Save writes a backup of all replicated tables and settings. The backup includes all changes that were committed
@@ -47,11 +48,11 @@ func (s *Service) Restore(ctx context.Context, backup []byte) (Restored, error) 
 	now := s.Tables.State()
 	saved, _, err := fsm.ReadBackup(backup, max(now.Options().MaxTableBytes, now.Bytes()))
 	if err != nil {
-		return Restored{}, fmt.Errorf("%w: %w", ErrRefused, err)
+		return Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
 	}
 	restore, err := fsm.EncodeRestore(saved)
 	if err != nil {
-		return Restored{}, fmt.Errorf("%w: %w", ErrRefused, err)
+		return Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
 	}
 	before := now.Restored()
 	if _, err := s.ChangeOrFail(ctx, restore.Command, func(st *fsm.State) bool { return st.Restored() != before }); err != nil {

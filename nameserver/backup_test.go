@@ -15,6 +15,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/fsm"
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
@@ -117,8 +118,8 @@ func TestRestoreOfGarbageChangesNothing(t *testing.T) {
 	r := filled(t)
 	before := r.group.entries()
 	for name, raw := range map[string][]byte{"empty": nil, "cut": good[:len(good)/2], "json": []byte("{}")} {
-		if _, err := r.service.Restore(t.Context(), raw); !errors.Is(err, ErrRefused) {
-			t.Errorf("%s: %v, want ErrRefused", name, err)
+		if _, err := r.service.Restore(t.Context(), raw); !errors.Is(err, store.ErrRefused) {
+			t.Errorf("%s: %v, want store.ErrRefused", name, err)
 		}
 	}
 	if r.group.entries() != before {
@@ -149,7 +150,7 @@ func TestRestoreAboveTheLimitIsRefused(t *testing.T) {
 	if err := r.service.SetSettings(t.Context(), map[string]string{"maxTableBytes": "1048576"}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.service.Restore(t.Context(), backup); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "raise maxTableBytes") {
+	if _, err := r.service.Restore(t.Context(), backup); !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), "raise maxTableBytes") {
 		t.Errorf("%v", err)
 	}
 }
@@ -163,7 +164,7 @@ func TestRefusedChangesFail(t *testing.T) {
 	}
 	value := strings.Repeat("v", 1<<20)
 	c.want(protocol.SystemError, protocol.PutKVConfig, fields{"namespace": "large", "key": "k", "value": value})
-	if err := r.service.PutKV(t.Context(), "large", "k", value); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "raise maxTableBytes") {
+	if err := r.service.PutKV(t.Context(), "large", "k", value); !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), "raise maxTableBytes") {
 		t.Errorf("a value that does not fit: %v", err)
 	}
 }
@@ -187,7 +188,7 @@ func TestSettingsForAPerson(t *testing.T) {
 		"clientRequestThreadPoolNums=many": "not a whole number", "clientRequestThreadPoolNums=0": "must be from", "dataDir=/tmp": "cannot be changed while", "kvConfigPath=/x": "cannot be changed while",
 	} {
 		name, value, _ := strings.Cut(change, "=")
-		if err := r.service.SetSettings(t.Context(), map[string]string{name: value}); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), want) || strings.Count(err.Error(), "refused") != 1 {
+		if err := r.service.SetSettings(t.Context(), map[string]string{name: value}); !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), want) || strings.Count(err.Error(), "refused") != 1 {
 			t.Errorf("%s: %v, want a refusal that says %q", change, err, want)
 		}
 	}

@@ -178,7 +178,7 @@ func (h *brokerHandlers) Evict(ctx context.Context, addr, broker string) ([]Brok
 			return evicted, err
 		}
 		if h.Tables.State().LiveByKey(key) != nil {
-			return evicted, fmt.Errorf("%w: %s registered again at once: stop it or shut it out, then evict it again", ErrRefused, addr)
+			return evicted, fmt.Errorf("%w: %s registered again at once: stop it or shut it out, then evict it again", store.ErrRefused, addr)
 		}
 		evicted = append(evicted, brokerOf(state, l))
 	}
@@ -194,7 +194,7 @@ type Broker struct {
 	Timeout time.Duration // maximum time without a sign of life before the broker is removed
 	Zone    string
 	Acting  bool
-	Conns   []Connection // connections to the peers, sorted by member ID; only the method Brokers sets this field
+	Conns   []presence.Connection // connections to the peers, sorted by member ID; only the method Brokers sets this field
 }
 
 func brokerOf(st *fsm.State, l *fsm.Live) Broker {
@@ -220,7 +220,7 @@ func (h *brokerHandlers) Brokers(ctx context.Context) ([]Broker, error) {
 	for key := range v.Lives() {
 		keys = append(keys, key)
 	}
-	connections := AskConnections(ctx, h.Group, keys)
+	connections := presence.AskConnections(ctx, h.Group, keys)
 	out := make([]Broker, len(keys))
 	for i, key := range keys {
 		out[i] = brokerOf(v.State, v.LiveByKey(key))

@@ -23,7 +23,6 @@ const (
 // TestAnswersWhileBrokersComeAndGo promises that every answer comes from one version of all tables, even while
 // brokers register and unregister: a broker that is named in one part of an answer is also in the others.
 func TestAnswersWhileBrokersComeAndGo(t *testing.T) {
-	t.Parallel()
 	r := newRig(t)
 	var changing, looking sync.WaitGroup
 	for w := range 8 {

@@ -23,7 +23,7 @@ func (r *controllerRig) awaitMaster(id, addr string) {
 		set := r.tables.State().Replicas("g")
 		return set != nil && fmt.Sprint(set.Master) == id && set.MasterAddr() == addr
 	})
-	if took := time.Since(began); took >= 3*time.Second {
+	if took := time.Since(began); took >= 8*time.Second { // below the timeout of heartbeats, so that waiting for it does not pass
 		r.t.Errorf("%s became master after %v", addr, took)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/internal/settings"
 	"namesrv/nameserver/register"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -35,7 +36,7 @@ func TestLimitsAreSettings(t *testing.T) {
 			t.Errorf("%s over the client port: %d %q", text, res.Code, res.Remark)
 		}
 	}
-	if err := r.service.SetSettings(t.Context(), map[string]string{"maxTableBytes": "5"}); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "maxTableBytes is 5: it must be from") {
+	if err := r.service.SetSettings(t.Context(), map[string]string{"maxTableBytes": "5"}); !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), "maxTableBytes is 5: it must be from") {
 		t.Errorf("a limit that cannot work: %v", err)
 	}
 	if res := set(strings.Repeat("x", maxChanges+1)); res.Code != protocol.SystemError {

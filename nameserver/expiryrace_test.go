@@ -13,6 +13,7 @@ import (
 	"namesrv/cluster/liveness"
 	"namesrv/fsm"
 	"namesrv/nameserver/presence"
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
@@ -26,7 +27,7 @@ type ledRig struct {
 
 func newLedRig(t *testing.T) *ledRig {
 	t.Helper()
-	tables := NewTables()
+	tables := store.NewTables()
 	sessions := NewSessions(tables, runClock(t))
 	r := &ledRig{rig: &rig{t: t, tables: tables, sessions: sessions}}
 	r.leading = NewLeaderTasks(LeaderConfig{Interval: time.Hour, Logger: hclog.NewNullLogger()}, tables, sessions)

@@ -21,6 +21,7 @@ import (
 	"namesrv/internal/awake"
 	"namesrv/internal/membership"
 	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -35,7 +36,7 @@ func TestMain(m *testing.M) {
 
 // fakeGroup simulates the Raft cluster. It applies commands immediately, or fails as the test demands.
 type fakeGroup struct {
-	tables *Tables
+	tables *store.Tables
 
 	setting sync.Mutex // held by set, in addition to mu
 
@@ -89,7 +90,7 @@ func (g *fakeGroup) ProposeInTerm(ctx context.Context, _ uint64, command []byte)
 }
 
 // applyTo decodes a command and applies it to the replicated tables.
-func applyTo(tables *Tables, index uint64, command []byte) ([]byte, error) {
+func applyTo(tables *store.Tables, index uint64, command []byte) ([]byte, error) {
 	c, err := tables.Decode(command)
 	if err != nil {
 		return nil, err
@@ -191,7 +192,7 @@ func (g *fakeGroup) entries() int {
 type rig struct {
 	t        testing.TB
 	group    *fakeGroup
-	tables   *Tables
+	tables   *store.Tables
 	sessions *Sessions
 	service  *Service
 	addr     string
@@ -203,7 +204,7 @@ type rig struct {
 
 func newRig(t testing.TB, change ...func(*Config)) *rig {
 	t.Helper()
-	tables := NewTables()
+	tables := store.NewTables()
 	r := &rig{t: t, tables: tables, sessions: NewSessions(tables, runClock(t)), group: &fakeGroup{tables: tables, confirmed: true, index: 1}}
 	r.group.replicas = r.sessions.replicas.Answer
 	cfg := Config{Logger: hclog.NewNullLogger()}

@@ -57,7 +57,7 @@ func (b *kvBatcher) put(ctx context.Context, namespace, key, value string) error
 	if batch.tables != nil && hasKV(batch.tables, namespace, key, value) {
 		return nil
 	}
-	if errors.Is(batch.err, ErrRefused) && len(batch.writes) > 1 || errors.Is(batch.err, cluster.ErrNoLeader) && !isFirst {
+	if errors.Is(batch.err, store.ErrRefused) && len(batch.writes) > 1 || errors.Is(batch.err, cluster.ErrNoLeader) && !isFirst {
 		return errNotBatched // a single write can still succeed, because it needs less room than the batch and has a later deadline
 	}
 	return batch.err

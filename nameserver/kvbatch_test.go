@@ -23,7 +23,7 @@ func putTogether(t *testing.T, g *fakeGroup, writes ...string) []error {
 		var wg sync.WaitGroup
 		for i, write := range writes {
 			f := strings.Fields(write)
-			wg.Go(func() { errs[i] = b.put(WithClient(t.Context(), f[2], "test"), f[0], f[1], f[2]) })
+			wg.Go(func() { errs[i] = b.put(store.WithClient(t.Context(), f[2], "test"), f[0], f[1], f[2]) })
 			synctest.Wait()
 		}
 		<-b.running
@@ -36,7 +36,7 @@ func putTogether(t *testing.T, g *fakeGroup, writes ...string) []error {
 // and that the history still names the client of each write.
 func TestWaitingKVWritesShareALogEntry(t *testing.T) {
 	t.Parallel()
-	g := &fakeGroup{tables: NewTables()}
+	g := &fakeGroup{tables: store.NewTables()}
 	errs := putTogether(t, g, "n a 1", "n b 2", "n a 3", "other c 4", "n d "+strings.Repeat("5", maxBatchedWrite))
 	if want := []error{nil, nil, errNotBatched, errNotBatched, errNotBatched}; !slices.Equal(errs, want) || g.entries() != 1 {
 		t.Fatalf("%v with %d log entries, want %v with one", errs, g.entries(), want)
@@ -54,7 +54,7 @@ func TestWaitingKVWritesShareALogEntry(t *testing.T) {
 // TestFailedKVBatch promises that the writes of a failed batch are repeated only if they were certainly not stored.
 func TestFailedKVBatch(t *testing.T) {
 	t.Parallel()
-	full := NewTables()
+	full := store.NewTables()
 	if _, err := applyTo(full, 1, fsm.EncodeSetOptions(map[string]string{"maxTableBytes": "1"})); err != nil {
 		t.Fatal(err)
 	}
@@ -63,9 +63,9 @@ func TestFailedKVBatch(t *testing.T) {
 		want  []error
 	}{
 		"full tables":           {&fakeGroup{tables: full, index: 1}, []error{errNotBatched, errNotBatched}},
-		"no leader":             {&fakeGroup{tables: NewTables(), propose: cluster.ErrNoLeader}, []error{cluster.ErrNoLeader, errNotBatched}},
-		"no answer":             {&fakeGroup{tables: NewTables(), propose: cluster.ErrUnknownOutcome}, []error{cluster.ErrUnknownOutcome, cluster.ErrUnknownOutcome}},
-		"no answer, but stored": {&fakeGroup{tables: NewTables(), propose: cluster.ErrUnknownOutcome, apply: true}, []error{nil, nil}},
+		"no leader":             {&fakeGroup{tables: store.NewTables(), propose: cluster.ErrNoLeader}, []error{cluster.ErrNoLeader, errNotBatched}},
+		"no answer":             {&fakeGroup{tables: store.NewTables(), propose: cluster.ErrUnknownOutcome}, []error{cluster.ErrUnknownOutcome, cluster.ErrUnknownOutcome}},
+		"no answer, but stored": {&fakeGroup{tables: store.NewTables(), propose: cluster.ErrUnknownOutcome, apply: true}, []error{nil, nil}},
 	} {
 		if errs := putTogether(t, tt.group, "n a 1", "n b 2"); !slices.EqualFunc(errs, tt.want, errors.Is) {
 			t.Errorf("%s: %v, want %v", name, errs, tt.want)

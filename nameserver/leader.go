@@ -13,13 +13,14 @@ import (
 	"namesrv/nameserver/controller"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/presence"
+	"namesrv/nameserver/store"
 )
 
 // LeaderTasks does what only the Raft leader has to do. It removes brokers that are gone, and elects new masters in
 // broker groups that use the controller. It also tells brokers when the smallest broker id of their group (a master and
 // its slaves) has changed. Every peer has one LeaderTasks, and calls its method Lead when it becomes the leader.
 type LeaderTasks struct {
-	tables    *Tables
+	tables    *store.Tables
 	sessions  *Sessions
 	expirer   *presence.Expirer
 	notifier  *presence.Notifier
@@ -42,7 +43,7 @@ type LeaderConfig struct {
 }
 
 // NewLeaderTasks returns the leader's tasks for one peer. They do nothing until Lead is called.
-func NewLeaderTasks(cfg LeaderConfig, tables *Tables, sessions *Sessions) *LeaderTasks {
+func NewLeaderTasks(cfg LeaderConfig, tables *store.Tables, sessions *Sessions) *LeaderTasks {
 	return &LeaderTasks{
 		tables:    tables,
 		sessions:  sessions,

@@ -99,8 +99,7 @@ func awaitCall(t *testing.T, method string) {
 // TestSharedBodyIsNeverOutdated promises that a list contains every change that was made before it was requested, although
 // waiting requests share one body.
 func TestSharedBodyIsNeverOutdated(t *testing.T) {
-	t.Parallel()
-	group := &fakeGroup{tables: NewTables()}
+	group := &fakeGroup{tables: store.NewTables()}
 	var shared store.SharedBody
 	var clients sync.WaitGroup
 	for client := range 8 {

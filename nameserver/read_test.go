@@ -13,6 +13,7 @@ import (
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/nameserver/answer"
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
@@ -85,7 +86,7 @@ func TestRestoredTablesAreServedOnlyWithoutALeader(t *testing.T) {
 
 func TestAnswerNothingWithoutLeader(t *testing.T) {
 	t.Parallel()
-	r := newRig(t, func(c *Config) { c.WithoutLeader = AnswerNothing })
+	r := newRig(t, func(c *Config) { c.WithoutLeader = store.AnswerNothing })
 	c := r.dial()
 	c.register(master("t1", "t2"))
 	r.group.set(noLeader)

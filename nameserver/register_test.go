@@ -13,6 +13,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/nameserver/answer"
 	"namesrv/nameserver/register"
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
@@ -150,13 +151,13 @@ func TestRegistrationWithoutLeader(t *testing.T) {
 	changed.counter = 2
 	for _, tt := range []struct {
 		name string
-		mode LeaderlessReads
+		mode store.LeaderlessReads
 		b    broker
 		want protocol.Code
 	}{
-		{"unchanged", AnswerRoutes, known, protocol.Success},
-		{"changed", AnswerRoutes, changed, protocol.SystemError},
-		{"unchanged, to be refused", AnswerNothing, known, protocol.SystemError},
+		{"unchanged", store.AnswerRoutes, known, protocol.Success},
+		{"changed", store.AnswerRoutes, changed, protocol.SystemError},
+		{"unchanged, to be refused", store.AnswerNothing, known, protocol.SystemError},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := newRig(t, func(c *Config) { c.WithoutLeader = tt.mode })

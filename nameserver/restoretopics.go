@@ -11,6 +11,7 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/fsm/history"
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
@@ -58,7 +59,7 @@ func (h *brokerHandlers) createTopic(ctx context.Context, addr string, t fsm.Los
 		return fmt.Errorf("create topic %q at %s: %w", t.Name, addr, cmp.Or(errors.Unwrap(err), err))
 	}
 	if answer.Code != protocol.Success {
-		return fmt.Errorf("%w: the broker at %s does not create topic %q: %s", ErrRefused, addr, t.Name, answer.Remark)
+		return fmt.Errorf("%w: the broker at %s does not create topic %q: %s", store.ErrRefused, addr, t.Name, answer.Remark)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
@@ -53,7 +54,7 @@ func TestRestoreTopics(t *testing.T) {
 	}
 	broker.refused = "t2"
 	created, left, err = r.service.RestoreTopics(t.Context(), b.name)
-	if created != 1 || left != 1 || !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "no permission") {
+	if created != 1 || left != 1 || !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), "no permission") {
 		t.Errorf("with a refusal: %d created, %d left, %v", created, left, err)
 	}
 	if n, err := r.service.ForgetLostTopics(t.Context(), b.name); n != 2 || err != nil || len(r.tables.State().Lost(b.name)) > 0 {

@@ -27,7 +27,7 @@ type Config struct {
 	LocalReads bool
 	// WithoutLeader says which requests this peer answers from its own, possibly outdated tables while it can reach no
 	// leader.
-	WithoutLeader LeaderlessReads
+	WithoutLeader store.LeaderlessReads
 	// Guard decides who may send which request. If it is nil, the service creates one without keys.
 	Guard *access.Guard
 	// Settings are the settings that the service uses when it starts.
@@ -62,7 +62,7 @@ type Service struct {
 }
 
 // NewService returns the name server of one peer.
-func NewService(cfg Config, tables *Tables, group Group, sessions *Sessions) *Service {
+func NewService(cfg Config, tables *store.Tables, group store.Group, sessions *Sessions) *Service {
 	if cfg.Guard == nil {
 		cfg.Guard = access.NewGuard(access.Config{Policy: func() string { return tables.State().AccessPolicy() }})
 	}

@@ -11,6 +11,7 @@ import (
 	"namesrv/nameserver/clients"
 	"namesrv/nameserver/controller"
 	"namesrv/nameserver/presence"
+	"namesrv/nameserver/store"
 )
 
 // cleanInterval is how often a peer forgets the brokers that the tables no longer contain.
@@ -26,7 +27,7 @@ type Sessions struct {
 
 // NewSessions returns an empty record. The caller must run the method clock.Run in a goroutine, because the clock is only
 // correct while this method runs.
-func NewSessions(tables *Tables, clock *awake.Clock) *Sessions {
+func NewSessions(tables *store.Tables, clock *awake.Clock) *Sessions {
 	return &Sessions{brokers: presence.NewSessions(tables, clock), replicas: controller.NewHeartbeats(tables, clock), clients: clients.New(tables.State), clock: clock}
 }
 

@@ -77,7 +77,7 @@ func (h *settingHandlers) updateConfig(ctx context.Context, c *remoting.Conn, re
 	}
 	names := slices.Sorted(maps.Keys(changes))
 	if fixed := append(h.live.get().Forbidden(names), adminOnly(names)...); len(fixed) > 0 {
-		h.audit.record("update config", c, fmt.Errorf("%w: %s", ErrRefused, remarkBlackList), "settings", listed(names), "forbidden", listed(fixed))
+		h.audit.record("update config", c, fmt.Errorf("%w: %s", store.ErrRefused, remarkBlackList), "settings", listed(names), "forbidden", listed(fixed))
 		return protocol.NewResponse(protocol.NoPermission, remarkBlackList)
 	}
 	err = h.UpdateConfig(ctx, changes)

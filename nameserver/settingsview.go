@@ -44,14 +44,14 @@ func (h *settingHandlers) SetSettings(ctx context.Context, changes map[string]st
 	names := slices.Sorted(maps.Keys(changes))
 	for _, name := range names {
 		if _, known := settings.Lookup(name); !known {
-			return fmt.Errorf("%w: there is no setting %s: see namesrv config get", ErrRefused, name)
+			return fmt.Errorf("%w: there is no setting %s: see namesrv config get", store.ErrRefused, name)
 		}
 	}
 	if fixed := current.Forbidden(names); len(fixed) > 0 {
-		return fmt.Errorf("%w: %s cannot be changed while the server runs: change the flag or the file of -c and start it again", ErrRefused, strings.Join(fixed, ", "))
+		return fmt.Errorf("%w: %s cannot be changed while the server runs: change the flag or the file of -c and start it again", store.ErrRefused, strings.Join(fixed, ", "))
 	}
 	if bad := settings.Unreadable(changes); len(bad) > 0 {
-		return fmt.Errorf("%w: %s", ErrRefused, strings.Join(bad, "; "))
+		return fmt.Errorf("%w: %s", store.ErrRefused, strings.Join(bad, "; "))
 	}
 	if _, err := current.With(changes); err != nil {
 		return store.Refused(err)

@@ -27,9 +27,9 @@ func TestReadsWithoutALeader(t *testing.T) {
 		"values": func(ctx context.Context, s *Service) error { _, _, err := s.ListKV(ctx, "NS"); return err },
 	}
 	for _, tc := range []struct {
-		mode       LeaderlessReads
+		mode       store.LeaderlessReads
 		routes, kv bool // whether reads of routes and of KV are answered without a leader
-	}{{AnswerRoutes, true, false}, {AnswerAll, true, true}, {AnswerNothing, false, false}} {
+	}{{store.AnswerRoutes, true, false}, {store.AnswerAll, true, true}, {store.AnswerNothing, false, false}} {
 		r := newRig(t, func(cfg *Config) { cfg.WithoutLeader = tc.mode })
 		r.dial().register(master("t1", "t2"))
 		if err := r.service.PutKV(t.Context(), "NS", "k", "v"); err != nil {
@@ -38,7 +38,7 @@ func TestReadsWithoutALeader(t *testing.T) {
 		check := func(reads map[string]read, leader, answered bool) {
 			for name, read := range reads {
 				marked := false
-				err := read(WithUnconfirmed(t.Context(), func() { marked = true }), r.service)
+				err := read(store.WithUnconfirmed(t.Context(), func() { marked = true }), r.service)
 				if answered && err != nil || !answered && !errors.Is(err, cluster.ErrNoLeader) {
 					t.Errorf("mode %d, leader %v, %s: %v", tc.mode, leader, name, err)
 				}

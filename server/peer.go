@@ -14,6 +14,7 @@ import (
 	"namesrv/internal/awake"
 	"namesrv/internal/settings"
 	"namesrv/nameserver"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/gate"
 	"namesrv/server/config"
@@ -29,7 +30,7 @@ const maxBrokerResponse = 64 << 10
 type runningPeer struct {
 	cfg      *config.Config
 	clock    *awake.Clock
-	tables   *nameserver.Tables
+	tables   *store.Tables
 	sessions *nameserver.Sessions
 	brokers  *remoting.Client // client that sends requests to brokers
 	leading  *nameserver.LeaderTasks
@@ -131,7 +132,7 @@ func (p *runningPeer) openClientTLS() (err error) {
 
 // join starts the Raft node of this peer. The parameters are the listeners of the peer port and of the admin port.
 func (p *runningPeer) join(peers, admins net.Listener) error {
-	p.clock, p.tables = awake.NewClock(), nameserver.NewTables()
+	p.clock, p.tables = awake.NewClock(), store.NewTables()
 	p.sessions = nameserver.NewSessions(p.tables, p.clock)
 	p.leading = nameserver.NewLeaderTasks(nameserver.LeaderConfig{Interval: time.Duration(p.cfg.Settings.Int(settings.ScanInterval)) * time.Millisecond, Sender: p.brokers, Condition: p.doctor.OwnCondition, Access: p.doctor.OwnAccess, Logger: p.cfg.Logger.Named("liveness")}, p.tables, p.sessions)
 	conf, err := p.clusterConfig(peers, admins)

@@ -14,7 +14,6 @@ import (
 	"namesrv/internal/properties"
 )
 
-
 // readSettings reads a property file in the same way as a starting server.
 func readSettings(t rapid.TB, path string) map[string]string {
 	t.Helper()

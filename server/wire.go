@@ -13,6 +13,7 @@ import (
 	"namesrv/internal/hostport"
 	"namesrv/internal/settings"
 	"namesrv/nameserver"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/server/advice"
 	"namesrv/server/backend"
@@ -143,8 +144,8 @@ func (p *runningPeer) newAdminServer(token string) *http.Server {
 	return admin.NewServer(admin.NewHandler(admin.Config{
 		Cluster: views.Cluster, Tables: views.Tables, Access: views.Access, Translate: backend.Translate,
 		Pages:    web.New(web.Config{Source: views.Pages, Token: token, HTTPS: p.cfg.AdminCert != ""}),
-		Reading:  nameserver.WithUnconfirmed,
-		Changing: nameserver.WithClient,
+		Reading:  store.WithUnconfirmed,
+		Changing: store.WithClient,
 		Gatherer: p.metrics.registry, Token: token, Logger: log,
 		Timeout: apiTimeout, Resolve: net.DefaultResolver.LookupNetIP,
 	}), log)

@@ -17,7 +17,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/internal/hostport"
 	"namesrv/internal/visible"
-	"namesrv/nameserver"
+	"namesrv/nameserver/store"
 	"namesrv/server/advice"
 )
 
@@ -71,7 +71,7 @@ func recoverGroup(c *cli.Context) error {
 	if c.Bool(flagYes) {
 		run = format1.Recover
 	}
-	found, err := run(repair.Config{DataDir: dir, Advertise: advertise, Skip: skip, Machine: nameserver.NewTables(), Describe: fsm.Describe,
+	found, err := run(repair.Config{DataDir: dir, Advertise: advertise, Skip: skip, Machine: store.NewTables(), Describe: fsm.Describe,
 		Logger: visible.NewLogger(hclog.LoggerOptions{Output: c.App.ErrWriter, Level: hclog.Error})})
 	if err != nil {
 		return explainRecover(err)

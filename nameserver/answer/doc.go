@@ -1,3 +1,2 @@
-// Package answer builds the answers that all handlers share, and decides whether a request is admitted: error answers, time
-// limits and the checks of names.
+// Package answer tells a client why its request is not executed: it is invalid, it is too late, or the cluster has failed.
 package answer

@@ -1,3 +1,3 @@
-// Package presence knows which brokers are present: it records their connections to this peer, removes those that are gone
-// while this peer leads, and sends notices to the others.
+// Package presence keeps the registered brokers in step with those that are really there. Each peer records the connections of
+// brokers, and the leader removes those that are gone and tells their groups.
 package presence

@@ -37,7 +37,7 @@ const (
 // registrationDecoder limits the memory that all registrations take together while they are handled. A registration
 // reserves as much as its body could need, and gives back the unused part when the body is decoded.
 //
-// Small registrations have memory of their own, so that a new master or a new topic does not wait for a starting fleet.
+// Small registrations have memory of their own, so that a new topic, or a broker with few topics, does not wait for a starting fleet.
 type registrationDecoder struct {
 	tables       *store.Tables
 	Small, Large *semaphore.Weighted // count bytes, up to MaxSmallDecoded and MaxDecoded
@@ -60,7 +60,7 @@ func (r *reservation) shrink(to int64) {
 	r.held = to
 }
 
-// previewed gives back the memory for the preview. The registration may now wait for large changes, and must not keep
+// previewed gives back the memory for the preview of a small registration. It may now wait for large changes, and must not keep
 // other small ones waiting.
 func (r *reservation) previewed() { r.shrink(r.body) }
 
@@ -74,7 +74,7 @@ func (d *registrationDecoder) decode(ctx context.Context, req *protocol.Command,
 	preview := int64(StoredTopicBytes * (state.TopicsAt(who.broker) + len(state.Lost(who.broker))))
 	from, size := d.Large, int64(MaxDecoded)
 	if limits.Bytes <= MaxSmallRegistration {
-		from, size = d.Small, MaxSmallDecoded
+		from, size = d.Small, MaxSmallDecoded/2 // half, so that one registration does not wait for all others
 	}
 	memory = &reservation{from: from, held: min(int64(limits.Bytes)+preview, size)}
 	if err := answer.Acquire(ctx, from, memory.held); err != nil {
@@ -91,6 +91,9 @@ func (d *registrationDecoder) decode(ctx context.Context, req *protocol.Command,
 	}
 	memory.body = int64(registrationCopies * reg.MaxEncoded())
 	needed = memory.body + preview
+	if from == d.Large {
+		memory.body = needed // the registration may be previewed again
+	}
 	return reg, memory, nil
 }
 

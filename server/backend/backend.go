@@ -7,6 +7,7 @@ import (
 	"namesrv/admin"
 	"namesrv/cluster"
 	"namesrv/nameserver"
+	"namesrv/nameserver/store"
 	"namesrv/server/config"
 	"namesrv/server/doctor"
 	"namesrv/web"
@@ -17,7 +18,7 @@ type Peer struct {
 	Config  *config.Config
 	Node    *cluster.Node
 	Service *nameserver.Service
-	Tables  *nameserver.Tables
+	Tables  *store.Tables
 	Doctor  *doctor.Doctor
 
 	Started     time.Time

@@ -9,7 +9,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/format1"
 	"namesrv/fsm"
-	"namesrv/nameserver"
+	"namesrv/nameserver/store"
 )
 
 func (v *tablesView) SaveSnapshot(ctx context.Context, cluster string, to io.Writer) (uint64, error) {
@@ -19,7 +19,7 @@ func (v *tablesView) SaveSnapshot(ctx context.Context, cluster string, to io.Wri
 func (v *tablesView) RestoreSnapshot(ctx context.Context, data []byte) (api.Restored, error) {
 	data, err := format1.UpgradeBackup(data, v.tables.State().Options())
 	if err != nil {
-		return api.Restored{}, fmt.Errorf("%w: %w", nameserver.ErrRefused, err)
+		return api.Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
 	}
 	restored, err := v.Service.Restore(ctx, data)
 	return api.Restored{Addresses: restored.Addresses, RoutesLeftOut: restored.RoutesLeftOut}, err

@@ -7,6 +7,8 @@ import (
 	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/nameserver"
+	"namesrv/nameserver/presence"
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 	"namesrv/server/advice"
 	"namesrv/server/config"
@@ -17,7 +19,7 @@ import (
 type tablesView struct {
 	*nameserver.Service
 	cfg     *config.Config
-	tables  *nameserver.Tables
+	tables  *store.Tables
 	node    *cluster.Node
 	version string // program version for the header of backups
 }
@@ -46,7 +48,7 @@ func (v *tablesView) shownBrokers(brokers []nameserver.Broker) []api.Broker {
 // addConnections adds the connections of a broker to its description b, which the HTTP API returns. The broker can be
 // connected to several peers. The RocketMQ version and the times in b are those of the connection over which the broker
 // has sent its latest request.
-func addConnections(b *api.Broker, conns []nameserver.Connection) {
+func addConnections(b *api.Broker, conns []presence.Connection) {
 	for _, c := range conns {
 		b.Peers = append(b.Peers, cluster.NodeID(c.Member))
 		if heard := c.Heard.Milliseconds(); b.HeartbeatMS < 0 || heard < b.HeartbeatMS {
@@ -77,7 +79,7 @@ func Translate(err error) error {
 		return &api.Error{Kind: api.KindNoLeader, Message: err.Error()}
 	case errors.Is(err, nameserver.ErrAbsent):
 		return &api.Error{Kind: api.KindNotFound, Message: err.Error()}
-	case errors.Is(err, nameserver.ErrRefused), errors.Is(err, cluster.ErrRefused), errors.Is(err, cluster.ErrTooNew):
+	case errors.Is(err, store.ErrRefused), errors.Is(err, cluster.ErrRefused), errors.Is(err, cluster.ErrTooNew):
 		return &api.Error{Kind: api.KindRefused, Message: err.Error()}
 	case errors.Is(err, cluster.ErrUnknownOutcome):
 		return &api.Error{Kind: api.KindTimeout, Message: err.Error()}

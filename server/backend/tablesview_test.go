@@ -9,6 +9,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/cluster"
 	"namesrv/nameserver"
+	"namesrv/nameserver/store"
 )
 
 // TestTranslate promises that the HTTP API returns errors of the server with the right kind, such as
@@ -23,7 +24,7 @@ func TestTranslate(t *testing.T) {
 		{"no leader", fmt.Errorf("%w: %w", cluster.ErrNoLeader, late), api.KindNoLeader},
 		{"absent", nameserver.ErrAbsent, api.KindNotFound},
 		{"refused", fmt.Errorf("%w: it is the last peer", cluster.ErrRefused), api.KindRefused},
-		{"refused by the service", fmt.Errorf("%w: there is no setting x", nameserver.ErrRefused), api.KindRefused},
+		{"refused by the service", fmt.Errorf("%w: there is no setting x", store.ErrRefused), api.KindRefused},
 		{"not known to all", cluster.ErrTooNew, api.KindRefused},
 		{"open", fmt.Errorf("%w: %w", cluster.ErrUnknownOutcome, late), api.KindTimeout},
 	}

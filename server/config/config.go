@@ -8,7 +8,7 @@ import (
 
 	"namesrv/internal/hostport"
 	"namesrv/internal/settings"
-	"namesrv/nameserver"
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
@@ -55,11 +55,11 @@ type Config struct {
 	AccessPolicyFile string // path of the access policy of a new cluster; "" if it starts without one
 	IgnorePolicy     bool   // this peer gives everybody every role, whatever the access policy says
 
-	WAN           bool                       // use longer Raft timeouts, for peers that are far apart
-	LocalReads    bool                       // answer route queries without a read index, so that answers can be outdated
-	WithoutLeader nameserver.LeaderlessReads // how to answer queries while there is no leader
-	ChangesFrom   []netip.Prefix             // networks from which brokers and tools can change something; if empty, they can do so from everywhere
-	Serialize     protocol.SerializeType     // header format of responses to clients: JSON or binary
+	WAN           bool                   // use longer Raft timeouts, for peers that are far apart
+	LocalReads    bool                   // answer route queries without a read index, so that answers can be outdated
+	WithoutLeader store.LeaderlessReads  // how to answer queries while there is no leader
+	ChangesFrom   []netip.Prefix         // networks from which brokers and tools can change something; if empty, they can do so from everywhere
+	Serialize     protocol.SerializeType // header format of responses to clients: JSON or binary
 
 	Version string // program version, which other peers and metrics show
 	Commit  string // Git commit of the program; "" if unknown

@@ -17,6 +17,8 @@ import (
 	"namesrv/internal/panics"
 	"namesrv/nameserver"
 	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/presence"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/server/config"
 	"namesrv/server/tlsconf"
@@ -32,7 +34,7 @@ const (
 type Peer struct {
 	Config  *config.Config
 	Node    *cluster.Node
-	Tables  *nameserver.Tables
+	Tables  *store.Tables
 	Brokers *remoting.Client // sends requests to brokers
 	// Report returns the settings, keys and refused clients of this peer. The doctor adds its disk and certificates.
 	Report func() findings.Peer
@@ -144,12 +146,12 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 		err         error
 		readErr     error
 		conditions  map[string]nameserver.Checkup
-		connections map[string][]nameserver.Connection
+		connections map[string][]presence.Connection
 	)
 	node, tables := d.peer.Node, d.peer.Tables
 	asking.Go(func() { members, err = node.Members(ctx); waiting = node.FindWaiting(ctx, members) })
 	asking.Go(func() { conditions = nameserver.AskConditions(ctx, node) })
-	asking.Go(func() { connections = nameserver.AskConnections(ctx, node, keysOf(tables.State())) })
+	asking.Go(func() { connections = presence.AskConnections(ctx, node, keysOf(tables.State())) })
 	asking.Go(func() { _, readErr = node.ReadIndex(ctx) }) // brings the replicated data up to date; without a leader, the old data is checked
 	asking.Go(func() { d.findNameServers(ctx) })
 	asking.Wait()

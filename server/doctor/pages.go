@@ -6,7 +6,7 @@ import (
 	"namesrv/cluster"
 	"namesrv/findings"
 	"namesrv/internal/membership"
-	"namesrv/nameserver"
+	"namesrv/nameserver/presence"
 	"namesrv/remoting/protocol"
 	"namesrv/web"
 )
@@ -23,7 +23,7 @@ func pagePeers(members []membership.Member, reports []findings.Peer) []web.Peer 
 
 // contactsOf returns what the web pages show about the connections of each broker. The peers have reported these
 // connections at the given time.
-func contactsOf(connections map[string][]nameserver.Connection, reportedAt time.Time) map[string]web.Contact {
+func contactsOf(connections map[string][]presence.Connection, reportedAt time.Time) map[string]web.Contact {
 	contacts := make(map[string]web.Contact, len(connections))
 	for key, all := range connections {
 		var c web.Contact

@@ -10,7 +10,7 @@ import (
 	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
-	"namesrv/nameserver"
+	"namesrv/nameserver/presence"
 	"namesrv/remoting/protocol"
 )
 
@@ -24,7 +24,7 @@ func keysOf(state *fsm.State) (keys []string) {
 }
 
 // addTables adds brokers, topics and order configurations to a snapshot, which package findings checks for problems.
-func addTables(s *findings.Snapshot, state *fsm.State, connections map[string][]nameserver.Connection) {
+func addTables(s *findings.Snapshot, state *fsm.State, connections map[string][]presence.Connection) {
 	stops := state.WriteStops()
 	for g := range state.Brokers() {
 		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Options().EnableControllerInNamesrv && state.Replicas(g.Name) != nil,

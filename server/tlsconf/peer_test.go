@@ -15,7 +15,6 @@ import (
 	"namesrv/server/config"
 )
 
-
 // newCert creates a certificate, and its CA if necessary. It returns the path of the certificate
 // file without the extension.
 func newCert(t *testing.T, dir, name string, clientOnly bool) string {

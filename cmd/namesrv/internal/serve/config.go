@@ -19,7 +19,7 @@ import (
 	"namesrv/internal/properties"
 	"namesrv/internal/settings"
 	"namesrv/internal/visible"
-	"namesrv/nameserver"
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 	"namesrv/server/config"
 )
@@ -160,8 +160,8 @@ func (l *loader) setValues() {
 	cfg.IgnorePolicy = values[settings.AccessIgnore] == "true"
 	cfg.WAN = values[settings.RaftProfile] == "wan"
 	cfg.LocalReads = values[settings.ReadConsistency] == "local"
-	cfg.WithoutLeader = map[string]nameserver.LeaderlessReads{
-		"routes": nameserver.AnswerRoutes, "serve": nameserver.AnswerAll, "refuse": nameserver.AnswerNothing,
+	cfg.WithoutLeader = map[string]store.LeaderlessReads{
+		"routes": store.AnswerRoutes, "serve": store.AnswerAll, "refuse": store.AnswerNothing,
 	}[values[settings.OnNoLeader]]
 	for entry := range strings.FieldsFuncSeq(values[settings.ChangesFrom], func(r rune) bool { return r == ',' || r == ' ' }) {
 		network, err := access.ParseNetwork(entry)
