@@ -30,6 +30,7 @@ type Conn struct {
 	raw    net.Conn // accepted connection, before ServerConfig.Wrap replaces it
 	nc     net.Conn // connection that ServerConfig.Wrap has returned; set before the event Connected
 	remote string
+	host   string
 	idle   time.Duration // idle timeout of this connection
 	ended  chan struct{} // this channel is closed when the connection is closed
 
@@ -63,6 +64,7 @@ type Conn struct {
 
 func newConn(s *Server, nc net.Conn) *Conn {
 	c := &Conn{id: s.lastID.Add(1), srv: s, raw: nc, nc: nc, remote: nc.RemoteAddr().String(), idle: s.cfg.Idle(), ended: make(chan struct{})}
+	c.host = protocol.HostOf(c.remote)
 	c.requests.conn, c.dispatcher.conn, c.answers.conn, c.memory.conn = c, c, c, c
 	c.dispatcher.ordered.limit, c.dispatcher.unordered.limit = 1, maxPooled
 	c.progress.L = &c.mu
@@ -80,7 +82,7 @@ func (c *Conn) RemoteAddr() string { return c.remote }
 
 // Host returns the IP address from which the TCP connection comes, for the history and for lists of clients. For IPv6, it
 // returns only the /64 network. Addresses in PROXY headers are not used, because anyone can send such a header.
-func (c *Conn) Host() string { return protocol.HostOf(c.raw.RemoteAddr().String()) }
+func (c *Conn) Host() string { return c.host }
 
 // IP returns the IP address from which the TCP connection comes. This is the address of the client, or of the last
 // proxy in front of the server. The result is the zero netip.Addr if the connection does not use TCP.

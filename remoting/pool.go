@@ -2,9 +2,9 @@ package remoting
 
 import "sync"
 
-// maxIdle is the maximum number of goroutines that a pool keeps while they have no work. All others end. A pool needs
-// more goroutines only for a short time, for example while many clients are slow.
-const maxIdle = 16
+// maxIdle is the maximum number of goroutines that a pool keeps while they have no work. All others end. Writes come in waves
+// of hundreds, one for each commit, and a new goroutine would have to grow its stack each time.
+const maxIdle = 512
 
 // Pool runs requests on a limited number of goroutines, which start on demand. Further requests wait in a queue of
 // limited length. Several processors of one server can share a pool. The server closes its pools when it stops.
