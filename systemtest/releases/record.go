@@ -66,6 +66,7 @@ func (r recording) record(ctx context.Context, binary, dir, prefix string) error
 	if err := c.Start(ctx); err != nil {
 		return err
 	}
+	s.awaitOwnLevel()
 	s.begin()
 	if r.peers > 1 {
 		s.changeMembers(c, binary, dir)
