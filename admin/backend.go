@@ -25,18 +25,23 @@ type Cluster interface {
 	// nothing if the peer is ready. It must not block.
 	NotReady() []string
 	// ClientAddresses returns the addresses, as HOST:PORT, at which clients and brokers can reach the voters. A new
-	// voter can be missing, because this peer does not know its address yet. The method must not block.
+	// voter can be missing, because this peer does not know its address yet. A replica returns only its own address. The
+	// method must not block.
 	ClientAddresses() []string
 	// ServesLastKnownState reports whether this peer can reach no leader, and has a state from which it can answer
 	// meanwhile. It must not block.
 	ServesLastKnownState() bool
 
 	// Join adds a new peer to the cluster, or changes the address of a member. A new member becomes a voter only when it
-	// has caught up with the leader.
+	// has caught up with the leader, and never if it is a replica.
 	Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error)
 	// Remove removes a member. The id is its node ID or its Raft server ID. Without force, Remove refuses to remove a
 	// voter if fewer than a majority of the remaining voters can be reached.
 	Remove(ctx context.Context, id string, force bool) (membership.Change, error)
+	// Promote gives a replica a vote, and Demote makes a member a replica. The id is as for Remove. Both refuse if fewer
+	// than a majority of the voters could be reached afterwards.
+	Promote(ctx context.Context, id string) (membership.Change, error)
+	Demote(ctx context.Context, id string) (membership.Change, error)
 	// Transfer makes another member the leader. If no ID is given, the voter with the longest log becomes the leader.
 	Transfer(ctx context.Context, id string) (membership.Change, error)
 }

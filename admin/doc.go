@@ -12,8 +12,10 @@
 // the header Namesrv-Unconfirmed: true.
 //
 //	GET    /v1/members                    all members of the name server cluster
-//	POST   /v1/members                    {"id", "address", "replace"}: adds a peer
+//	POST   /v1/members                    {"id", "address", "replace", "replica"}: adds a peer
 //	DELETE /v1/members/{id}?force=        removes a member
+//	POST   /v1/members/{id}/promote       gives a replica a vote
+//	POST   /v1/members/{id}/demote        makes a member a replica
 //	POST   /v1/leader                     {"to": id, or "" for any member}: transfers leadership
 //	GET    /v1/status                     status of this peer
 //	GET    /v1/health                     whether the cluster works and would survive the loss of a member

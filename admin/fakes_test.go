@@ -58,6 +58,14 @@ func (f *fakeCluster) Remove(_ context.Context, id string, force bool) (membersh
 	return membership.Change{ID: id, Outcome: fmt.Sprint(membership.OutcomeRemoved, force), Warnings: []string{id + " still runs"}}, f.err
 }
 
+func (f *fakeCluster) Promote(_ context.Context, id string) (membership.Change, error) {
+	return membership.Change{ID: id, Outcome: membership.OutcomePromoted, VotersBefore: 3, VotersAfter: 4}, f.err
+}
+
+func (f *fakeCluster) Demote(_ context.Context, id string) (membership.Change, error) {
+	return membership.Change{ID: id, Outcome: membership.OutcomeDemoted, VotersBefore: 4, VotersAfter: 3}, f.err
+}
+
 func (f *fakeCluster) Transfer(_ context.Context, id string) (membership.Change, error) {
 	return membership.Change{ID: id, Outcome: membership.OutcomeLeads}, f.err
 }

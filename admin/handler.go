@@ -94,6 +94,8 @@ func (h *handler) api() http.Handler {
 	mux.Handle("GET /v1/members", h.readShared(listCall(h.Cluster.Members)))
 	mux.Handle("POST /v1/members", h.changeWithin(memberTimeout, "join", h.join))
 	mux.Handle("DELETE /v1/members/{id}", h.changeWithin(memberTimeout, "remove member", h.remove))
+	mux.Handle("POST /v1/members/{id}/promote", h.changeWithin(memberTimeout, "promote member", h.promote))
+	mux.Handle("POST /v1/members/{id}/demote", h.changeWithin(memberTimeout, "demote member", h.demote))
 	mux.Handle("POST /v1/leader", h.changeWithin(memberTimeout, "transfer leadership", h.transfer))
 	mux.Handle("GET /v1/health", h.readHandler(h.health))
 	mux.Handle("GET /v1/findings", h.readShared(listCall(h.Cluster.Findings)))

@@ -99,6 +99,11 @@ func (h *healthReport) addMember(from string, m membership.Member) {
 		}
 	}
 	switch {
+	case m.Replica && !m.Reachable: // only a warning, because the cluster works and survives as much without a replica
+		h.warn("replica %s (%s) cannot be reached from %s", m.ID, m.Peer, from)
+	case m.Replica && m.Lag > lagLimit:
+		h.warn("replica %s is %d log entries behind", m.ID, m.Lag)
+	case m.Replica:
 	case !m.Reachable:
 		h.complain("%s (%s) cannot be reached from %s", m.ID, m.Peer, from)
 	case !m.Voter:

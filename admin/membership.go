@@ -17,6 +17,9 @@ func (h *handler) join(r *http.Request) (any, error) {
 		return nil, failure(api.KindBadRequest, `the body needs "id" and "address"`)
 	}
 	addAuditFields(r, "id", body.ID, "address", body.Address, "replace", body.Replace)
+	if body.Replica {
+		addAuditFields(r, "replica", true)
+	}
 	return changed(h.Cluster.Join(r.Context(), body))
 }
 
@@ -26,6 +29,14 @@ func (h *handler) remove(r *http.Request) (any, error) {
 		return nil, err
 	}
 	return changed(h.Cluster.Remove(r.Context(), r.PathValue("id"), force))
+}
+
+func (h *handler) promote(r *http.Request) (any, error) {
+	return changed(h.Cluster.Promote(r.Context(), r.PathValue("id")))
+}
+
+func (h *handler) demote(r *http.Request) (any, error) {
+	return changed(h.Cluster.Demote(r.Context(), r.PathValue("id")))
 }
 
 func (h *handler) transfer(r *http.Request) (any, error) {

@@ -18,7 +18,7 @@ import (
 //
 // Ask sends the message to all members, and the others pass it on to the receiver. The message therefore arrives even
 // if the direct connection is broken. The receiver can get a message several times, and newer messages before older
-// ones.
+// ones. Replicas pass nothing on, so that Ask only waits for one if it is the receiver.
 //
 // If there is no answer, the error wraps [ErrUnreachable], or [ErrNoLeader] if no ID is given. Ask returns this error
 // within milliseconds if the receiver's port refuses connections, and otherwise at the deadline of ctx.
@@ -32,7 +32,8 @@ func (n *Node) Ask(ctx context.Context, receiver string, payload []byte) ([]byte
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // cancel the requests to the other members as soon as one has answered
-	others := n.members().Without(n.MemberID())
+	state := n.machine.Now()
+	others := n.members().Without(n.MemberID()).Only(func(s raft.Server) bool { return string(s.ID) == receiver || !state.IsReplica(s) })
 	responses := make(chan peer.Response, len(others))
 	for _, s := range others {
 		go func() { responses <- n.sendMessage(ctx, s, message) }()

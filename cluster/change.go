@@ -15,18 +15,23 @@ import (
 )
 
 // changeRequest asks the leader to change the members or to hand over the leadership. Peers send it to the leader as
-// JSON. Exactly one of Join, Remove and Transfer is set.
+// JSON. Exactly one of Join, Remove, Promote, Demote and Transfer is set.
 type changeRequest struct {
 	Join     *membership.JoinRequest
 	Remove   string  // node ID or member ID of the member to remove
 	Force    bool    // remove the member even if a majority of the remaining voters cannot be reached
+	Promote  string  // node ID or member ID of the member that is to get a vote
+	Demote   string  // node ID or member ID of the member that is to become a replica
 	Transfer *string // node ID or member ID of the next leader; "" = the voter with the longest log
 }
 
 // Join makes a new peer a member, or gives a member a new address. It returns when the peer is a member.
-// The peer gets its vote later, when it has caught up with the leader. [Node.Members] shows whether it
-// has a vote.
+// Unless it is a replica, the peer gets its vote later, when it has caught up with the leader. [Node.Members] shows
+// whether it has a vote. Join never changes the role of a member.
 func (n *Node) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
+	if req.Replica {
+		return n.requestRole(ctx, changeRequest{Join: &req})
+	}
 	return n.requestChange(ctx, changeRequest{Join: &req})
 }
 
@@ -111,6 +116,10 @@ func (n *Node) changeAsLeader(ctx context.Context, req changeRequest) (membershi
 		return n.join(ctx, *req.Join)
 	case req.Remove != "":
 		return n.remove(ctx, req.Remove, req.Force)
+	case req.Promote != "":
+		return n.promoteReplica(ctx, req.Promote)
+	case req.Demote != "":
+		return n.demote(ctx, req.Demote)
 	case req.Transfer != nil:
 		return n.transferTo(ctx, *req.Transfer)
 	}
@@ -131,6 +140,10 @@ func addNonvoter(member, addr string) memberChange {
 	return func(r *raft.Raft, prev uint64) raft.IndexFuture {
 		return r.AddNonvoter(raft.ServerID(member), raft.ServerAddress(addr), prev, 0)
 	}
+}
+
+func demoteVoter(member raft.ServerID) memberChange {
+	return func(r *raft.Raft, prev uint64) raft.IndexFuture { return r.DemoteVoter(member, prev, 0) }
 }
 
 func removeMember(member raft.ServerID) memberChange {

@@ -27,8 +27,8 @@ var (
 	// ErrRefused is returned if the leader refuses to change the members or to hand over the leadership, for example
 	// because too few voters would remain. Nothing was changed.
 	ErrRefused = errors.New("refused")
-	// ErrTooNew is returned for a command that the binaries of some voters possibly do not know yet. Nothing was logged.
-	// The command succeeds once all voters run a newer binary.
+	// ErrTooNew is returned for a command that the binaries of some members possibly do not know yet. Nothing was logged.
+	// The command succeeds once all members run a newer binary.
 	ErrTooNew = errors.New("not every peer knows this change yet")
 	// ErrUnreachable is returned if a member has not answered a message, neither directly nor through another member.
 	// The member has possibly received the message nevertheless.
@@ -91,6 +91,9 @@ const (
 	MembersChanged  Reason = "members changed"  // somebody else has changed the members at the same time
 	NoMajority      Reason = "no majority"      // too few voters would be reachable after the removal of a member
 	NotVoter        Reason = "not a voter"      // a member without a vote cannot become the leader
+	IsReplica       Reason = "is replica"       // a replica cannot become the leader
+	KeepsRole       Reason = "keeps role"       // too few voters would be reachable after a promotion or a demotion
+	StaysReplica    Reason = "stays replica"    // the member that is to get a vote does not answer, or lacks committed log entries
 	NotCaughtUp     Reason = "not caught up"    // the member does not answer, or lacks committed log entries
 )
 

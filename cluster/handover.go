@@ -118,6 +118,8 @@ func (n *Node) transferTo(ctx context.Context, id string) (membership.Change, er
 	case res.Member == n.MemberID():
 		res.Outcome = membership.OutcomeLedBefore
 		return res, nil
+	case n.machine.Now().IsReplica(target):
+		return res, refusal(IsReplica, "%s is a replica", res.ID).forPeer(res.ID, string(target.Address))
 	case target.Suffrage != raft.Voter:
 		return res, refusal(NotVoter, "%s has no vote yet", res.ID).forPeer(res.ID, string(target.Address))
 	}

@@ -25,14 +25,17 @@ type admission struct {
 }
 
 // join runs at the leader. It makes a peer a member, or gives a member a new address. A new member gets its vote later,
-// when it has caught up with the leader.
+// when it has caught up with the leader, unless it is a replica.
 func (n *Node) join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
 	a := &admission{node: n, req: req, conf: n.machine.Now().Conf}
 	if err := a.introduce(ctx); err != nil {
 		return membership.Change{}, err
 	}
 	if s, isMember := a.conf.Members.Find(a.peer.Member); isMember {
-		res := membership.Change{Member: a.peer.Member, ID: req.ID, Outcome: membership.OutcomeMember}
+		res := membership.Change{Member: a.peer.Member, ID: req.ID, Outcome: membership.OutcomeMember, Replica: n.machine.Now().IsReplica(s)}
+		if req.Replica && !res.Replica {
+			return res, refusal("", "%s is a member already, and no replica: demote it", req.ID)
+		}
 		if string(s.Address) == req.Address {
 			return res, nil
 		}
@@ -109,7 +112,7 @@ func (a *admission) changeAddress(ctx context.Context, s raft.Server) error {
 // the old member is removed first. Usually, the old member has lost its data and will never answer again. As a voter,
 // it would still count for the majority.
 func (a *admission) admit(ctx context.Context) (membership.Change, error) {
-	res := membership.Change{Member: a.peer.Member, ID: a.req.ID, Outcome: membership.OutcomeAdded, VotersBefore: len(a.conf.Members.Voters())}
+	res := membership.Change{Member: a.peer.Member, ID: a.req.ID, Outcome: membership.OutcomeAdded, Replica: a.req.Replica, VotersBefore: len(a.conf.Members.Voters())}
 	old, exists := a.conf.Members.First(func(s raft.Server) bool { return nodeOf(s.ID) == a.req.ID })
 	if exists && !a.req.Replace {
 		return res, refusal(NodeInUse, "node %s is a member with another data directory (%s)", a.req.ID, old.ID).forPeer(a.req.ID, a.req.Address)
@@ -120,17 +123,25 @@ func (a *admission) admit(ctx context.Context) (membership.Change, error) {
 	if err := a.checkLoopback(); err != nil {
 		return res, err
 	}
+	if exists && !a.req.Replica && a.node.machine.Now().IsReplica(old) {
+		return res, refusal("", "%s is a replica: replace it with a replica, and promote that if it is to vote", a.req.ID)
+	}
 	if exists {
 		if _, err := a.node.remove(ctx, string(old.ID), false); err != nil {
 			return res, err
 		}
 		a.conf = a.node.machine.Now().Conf
 	}
-	res.VotersAfter = len(a.conf.Members.Voters()) + 1
+	if res.VotersAfter = len(a.conf.Members.Voters()); !res.Replica {
+		res.VotersAfter++
+	}
+	if err := a.node.logRole(ctx, res.Member, res.Replica); err != nil {
+		return res, err
+	}
 	if err := a.node.sendAdmit(ctx, a.req.Address); err != nil {
 		return res, err
 	}
-	a.node.log.Info("admitting", "member", res.Member, "peer", a.req.Address, "replaces", old.ID)
+	a.node.log.Info("admitting", "member", res.Member, "peer", a.req.Address, "replaces", old.ID, "replica", res.Replica)
 	return res, a.node.changeMembers(ctx, a.conf.Index, addNonvoter(res.Member, a.req.Address))
 }
 

@@ -16,11 +16,11 @@ import (
 )
 
 // The feature level decides which log entries a cluster can contain. In each handshake, a peer names the newest level
-// that its binary knows. Once all voters know a higher level than the cluster has, the leader logs that level, and only
-// then accepts entries that need it. Peers can therefore be upgraded one after another, and no voter ever gets an entry
+// that its binary knows. Once all members know a higher level than the cluster has, the leader logs that level, and only
+// then accepts entries that need it. Peers can therefore be upgraded one after another, and no member ever gets an entry
 // that it cannot apply. The level never goes down, because the log can already contain such entries.
 
-// levelPause is the time between two checks whether all voters support a higher feature level.
+// levelPause is the time between two checks whether all members support a higher feature level.
 const levelPause = 250 * time.Millisecond
 
 // featureLevels stores the highest feature level that the binary of each member supports. A binary can only apply log
@@ -51,23 +51,23 @@ func (f *featureLevels) knownBy(id raft.ServerID) uint32 {
 }
 
 // commonTo returns the highest feature level that the binaries of all the given members support.
-func (f *featureLevels) commonTo(voters machine.Members) uint32 {
+func (f *featureLevels) commonTo(all machine.Members) uint32 {
 	lowest := f.own
-	for _, s := range voters {
+	for _, s := range all {
 		lowest = min(lowest, f.knownBy(s.ID))
 	}
 	return lowest
 }
 
-// check returns [ErrTooNew] if a log entry needs a higher feature level than the cluster has, because some voters may
+// check returns [ErrTooNew] if a log entry needs a higher feature level than the cluster has, because some members may
 // be unable to apply it.
-func (f *featureLevels) check(needs uint32, voters machine.Members) error {
+func (f *featureLevels) check(needs uint32, all machine.Members) error {
 	level := f.clusterLevel()
 	if needs <= level {
 		return nil
 	}
 	var old []string
-	for _, s := range voters {
+	for _, s := range all {
 		if f.knownBy(s.ID) < needs {
 			old = append(old, nodeOf(s.ID))
 		}
@@ -100,11 +100,11 @@ func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
 	return nil
 }
 
-// raiseLevel runs at the leader. When the binaries of all voters support a higher feature level, it raises the level of
+// raiseLevel runs at the leader. When the binaries of all members support a higher feature level, it raises the level of
 // the cluster.
 func (n *Node) raiseLevel(ctx context.Context, term uint64) {
 	for {
-		to := n.levels.commonTo(n.members().Voters())
+		to := n.levels.commonTo(n.members())
 		if to > n.levels.clusterLevel() {
 			e, err := newOwnEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_LEVEL, Term: term}, &clusterpb.Level{Level: to})
 			if err == nil {

@@ -20,14 +20,15 @@ const (
 )
 
 // promoteNewMembers runs at the leader. It gives a vote to each new member that has kept up with the log for two
-// seconds. It also stores new addresses of members in the Raft configuration.
+// seconds, but never to a replica. It also stores new addresses of members in the Raft configuration.
 func (n *Node) promoteNewMembers(ctx context.Context) {
 	caughtUp := make(map[raft.ServerID]int) // number of consecutive checks in which a member had caught up
 	for sleep(ctx, promotionPause) {
-		conf := n.machine.Now().Conf
+		state := n.machine.Now()
+		conf := state.Conf
 		n.storeNewAddresses(ctx, conf)
 		for _, s := range conf.Members {
-			if s.Suffrage == raft.Voter || !n.hasCaughtUp(ctx, s) {
+			if s.Suffrage == raft.Voter || state.IsReplica(s) || !n.hasCaughtUp(ctx, s) {
 				delete(caughtUp, s.ID)
 				continue
 			}

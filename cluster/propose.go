@@ -170,7 +170,7 @@ func newOwnEntry(envelope *clusterpb.Envelope, payload proto.Message) (e machine
 	return machine.NewEntry(envelope)
 }
 
-// checkEntryLevel returns [ErrTooNew] if some voter possibly has a binary that is too old to apply a command. A new
+// checkEntryLevel returns [ErrTooNew] if some member possibly has a binary that is too old to apply a command. A new
 // leader knows this only after it has applied all entries of earlier terms. Until then, checkEntryLevel returns
 // [ErrNoLeader], except for commands that every binary can apply.
 func (n *Node) checkEntryLevel(e *clusterpb.Envelope) error {
@@ -184,7 +184,7 @@ func (n *Node) checkEntryLevel(e *clusterpb.Envelope) error {
 	if !n.IsLeader() {
 		return ErrNoLeader
 	}
-	return n.levels.check(needs, n.members().Voters())
+	return n.levels.check(needs, n.members())
 }
 
 // raftError converts an error of Raft to [ErrNoLeader] if nothing was logged, and otherwise to [ErrUnknownOutcome].

@@ -21,6 +21,9 @@ func (n *Node) remove(ctx context.Context, id string, force bool) (membership.Ch
 	member, node := string(target.ID), nodeOf(string(target.ID))
 	voters := conf.Members.Voters()
 	left := voters.Without(member)
+	if len(left) == 0 && len(conf.Members) > 1 {
+		return membership.Change{}, refusal("", "%s is the last voter", node)
+	}
 	if len(left) == 0 {
 		return membership.Change{}, refusal("", "%s is the last peer: to end the cluster, stop it", node)
 	}
@@ -37,13 +40,13 @@ func (n *Node) remove(ctx context.Context, id string, force bool) (membership.Ch
 		Reachable: reachable}, n.changeMembers(ctx, conf.Index, removeMember(target.ID))
 }
 
-// stepDown hands over the leadership, so that the next leader can remove this node. If the handover succeeds, stepDown
-// returns [ErrNoLeader], so that the caller sends its request to the next leader.
+// stepDown hands over the leadership, so that the next leader can remove or demote this node. If the handover succeeds,
+// stepDown returns [ErrNoLeader], so that the caller sends its request to the next leader.
 func (n *Node) stepDown(ctx context.Context) error {
 	if err := n.HandOver(ctx); err != nil {
 		return refusal("", "the leader could not hand over: %v", err)
 	}
-	return fmt.Errorf("%w: the leader has handed over, and the next one can remove it", ErrNoLeader)
+	return fmt.Errorf("%w: the leader has handed over, and the next one can make the change", ErrNoLeader)
 }
 
 // countReachable returns how many of the given members answer now.

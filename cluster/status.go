@@ -28,6 +28,8 @@ type Status struct {
 	Commit           uint64
 	LastIndex        uint64
 	Members, Voters  int
+	Replicas         int
+	IsReplica        bool          // this peer is a replica
 	LastContact      time.Duration // time since the last message of the leader; 0 at the leader, negative before the first message
 	Snapshot         uint64        // index of the last entry in the newest snapshot; 0 = there is none
 	LogBytes         int64         // size of the Raft log file in bytes
@@ -50,12 +52,12 @@ func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
 	all := n.members()
 	out := make([]membership.Member, len(all))
 	_, leader := r.LeaderWithID()
-	announced := n.machine.Now().Peers
+	state := n.machine.Now()
 	answers := n.askStatuses(ctx, all)
 	for i, s := range all {
 		m := &out[i]
-		*m = membership.Member{ID: nodeOf(string(s.ID)), Member: string(s.ID), Peer: string(s.Address), Voter: s.Suffrage == raft.Voter, Leader: s.ID == leader}
-		if p := announced[m.Member]; p != nil {
+		*m = membership.Member{ID: nodeOf(string(s.ID)), Member: string(s.ID), Peer: string(s.Address), Voter: s.Suffrage == raft.Voter, Replica: state.IsReplica(s), Leader: s.ID == leader}
+		if p := state.Peers[m.Member]; p != nil {
 			m.ID, m.Client, m.Admin, m.Version = p.Node, p.Client, p.Admin, p.Version
 		}
 		if st := answers[i]; st != nil {
@@ -143,6 +145,8 @@ func (n *Node) Status() Status {
 	s.isLeader = n.IsLeader()
 	all := n.members()
 	s.Members, s.Voters = len(all), len(all.Voters())
+	replicas := all.Only(state.IsReplica)
+	s.Replicas, s.IsReplica = len(replicas), replicas.Has(id.MemberID)
 	s.Linearizable = n.current.Load() && !n.leader.isGone()
 	if last := r.LastContact(); s.State == raft.Leader.String() {
 		s.LastContact = 0
@@ -162,7 +166,7 @@ func (n *Node) UUID() string { return n.dir.Identity().UUID }
 func (n *Node) MemberIDs() []string { return n.members().IDs() }
 
 // KnownMembers returns the members in the newest Raft configuration that this peer has applied. It sends no requests to
-// them. Therefore, it sets only the fields ID, Member, Client, Voter and Leader.
+// them. Therefore, it sets only the fields ID, Member, Client, Voter, Replica and Leader.
 func (n *Node) KnownMembers() []membership.Member {
 	r := n.raft()
 	if r == nil {
@@ -172,7 +176,7 @@ func (n *Node) KnownMembers() []membership.Member {
 	s := n.machine.Now()
 	known := make([]membership.Member, len(s.Conf.Members))
 	for i, m := range s.Conf.Members {
-		known[i] = membership.Member{ID: nodeOf(string(m.ID)), Member: string(m.ID), Client: s.Peers[string(m.ID)].GetClient(), Voter: m.Suffrage == raft.Voter, Leader: m.ID == leader}
+		known[i] = membership.Member{ID: nodeOf(string(m.ID)), Member: string(m.ID), Client: s.Peers[string(m.ID)].GetClient(), Voter: m.Suffrage == raft.Voter, Replica: s.IsReplica(m), Leader: m.ID == leader}
 	}
 	return known
 }

@@ -5,7 +5,7 @@ import "google.golang.org/protobuf/encoding/protowire"
 const (
 	// Level is the feature level of this binary: the highest command version that it can
 	// apply. Increase it by one for each change that older binaries cannot apply.
-	Level = 2
+	Level = 3
 
 	// firstVersion is the version of the commands that all versions of namesrv can apply.
 	firstVersion = 1

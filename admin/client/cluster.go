@@ -52,6 +52,16 @@ func (c *Client) Remove(ctx context.Context, id string, force bool) (membership.
 	return fetch[membership.Change](ctx, c, request{method: http.MethodDelete, path: path("members", id) + "?force=" + url.QueryEscape(strconv.FormatBool(force))})
 }
 
+// Promote gives a replica a vote. The id is its node ID or its Raft server ID.
+func (c *Client) Promote(ctx context.Context, id string) (membership.Change, error) {
+	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "promote")})
+}
+
+// Demote makes a member a replica. The id is its node ID or its Raft server ID.
+func (c *Client) Demote(ctx context.Context, id string) (membership.Change, error) {
+	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "demote")})
+}
+
 // Transfer makes another member the leader. If no ID is given, the voter with the longest log becomes the leader.
 func (c *Client) Transfer(ctx context.Context, id string) (membership.Change, error) {
 	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("leader"), body: api.TransferBody{To: id}})

@@ -31,7 +31,8 @@ const (
 	Envelope_KIND_NOOP        Envelope_Kind = 2 // the first entry of a leader's term
 	Envelope_KIND_INIT        Envelope_Kind = 3 // the first command of a cluster
 	Envelope_KIND_PEER        Envelope_Kind = 4 // addresses of a member
-	Envelope_KIND_LEVEL       Envelope_Kind = 5 // all voters know a higher feature level
+	Envelope_KIND_LEVEL       Envelope_Kind = 5 // all members know a higher feature level
+	Envelope_KIND_ROLE        Envelope_Kind = 6 // whether a member is a replica; needs feature level 3
 )
 
 // Enum value maps for Envelope_Kind.
@@ -43,6 +44,7 @@ var (
 		3: "KIND_INIT",
 		4: "KIND_PEER",
 		5: "KIND_LEVEL",
+		6: "KIND_ROLE",
 	}
 	Envelope_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -51,6 +53,7 @@ var (
 		"KIND_INIT":        3,
 		"KIND_PEER":        4,
 		"KIND_LEVEL":       5,
+		"KIND_ROLE":        6,
 	}
 )
 
@@ -1242,6 +1245,60 @@ func (x *Level) GetLevel() uint32 {
 	return 0
 }
 
+// Role says whether a member is a replica whenever it has no vote. It is logged before the change of the Raft
+// configuration that adds the member or takes its vote.
+type Role struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Member        string                 `protobuf:"bytes,1,opt,name=member" json:"member,omitempty"`
+	Replica       bool                   `protobuf:"varint,2,opt,name=replica" json:"replica,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Role) Reset() {
+	*x = Role{}
+	mi := &file_cluster_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Role) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Role) ProtoMessage() {}
+
+func (x *Role) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Role.ProtoReflect.Descriptor instead.
+func (*Role) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *Role) GetMember() string {
+	if x != nil {
+		return x.Member
+	}
+	return ""
+}
+
+func (x *Role) GetReplica() bool {
+	if x != nil {
+		return x.Replica
+	}
+	return false
+}
+
 // State is the part of a snapshot that belongs to package cluster.
 type State struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
@@ -1251,13 +1308,14 @@ type State struct {
 	ConfigurationIndex uint64                 `protobuf:"varint,4,opt,name=configuration_index,json=configurationIndex" json:"configuration_index,omitempty"` // log index of the Raft configuration in servers
 	Servers            []*Server              `protobuf:"bytes,5,rep,name=servers" json:"servers,omitempty"`                                                  // members of the newest committed Raft configuration
 	Level              uint32                 `protobuf:"varint,6,opt,name=level" json:"level,omitempty"`                                                     // feature level of the cluster; 0 = the first
+	Replicas           []string               `protobuf:"bytes,7,rep,name=replicas" json:"replicas,omitempty"`                                                // member IDs with the role of a replica; sorted
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1327,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1340,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{17}
+	return file_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *State) GetCluster() string {
@@ -1327,6 +1385,13 @@ func (x *State) GetLevel() uint32 {
 	return 0
 }
 
+func (x *State) GetReplicas() []string {
+	if x != nil {
+		return x.Replicas
+	}
+	return nil
+}
+
 type Server struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        string                 `protobuf:"bytes,1,opt,name=member" json:"member,omitempty"`
@@ -1338,7 +1403,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1350,7 +1415,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1363,7 +1428,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{18}
+	return file_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Server) GetMember() string {
@@ -1469,13 +1534,13 @@ const file_cluster_proto_rawDesc = "" +
 	"\aMessage\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x18\n" +
 	"\apayload\x18\x02 \x01(\fR\apayload\x12\x0e\n" +
-	"\x02to\x18\x03 \x01(\tR\x02to\"\x8a\x02\n" +
+	"\x02to\x18\x03 \x01(\tR\x02to\"\x99\x02\n" +
 	"\bEnvelope\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x125\n" +
 	"\x04kind\x18\x02 \x01(\x0e2!.namesrv.cluster.v1.Envelope.KindR\x04kind\x12\x18\n" +
 	"\apayload\x18\x03 \x01(\fR\apayload\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x16\n" +
-	"\x06member\x18\x05 \x01(\tR\x06member\"g\n" +
+	"\x06member\x18\x05 \x01(\tR\x06member\"v\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bKIND_APP\x10\x01\x12\r\n" +
@@ -1483,7 +1548,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\tKIND_INIT\x10\x03\x12\r\n" +
 	"\tKIND_PEER\x10\x04\x12\x0e\n" +
 	"\n" +
-	"KIND_LEVEL\x10\x05\":\n" +
+	"KIND_LEVEL\x10\x05\x12\r\n" +
+	"\tKIND_ROLE\x10\x06\":\n" +
 	"\x04Init\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
 	"\apayload\x18\x02 \x01(\fR\apayload\"z\n" +
@@ -1494,14 +1560,18 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05admin\x18\x04 \x01(\tR\x05admin\x12\x18\n" +
 	"\aversion\x18\x05 \x01(\tR\aversion\"\x1d\n" +
 	"\x05Level\x12\x14\n" +
-	"\x05level\x18\x01 \x01(\rR\x05level\"\xe8\x01\n" +
+	"\x05level\x18\x01 \x01(\rR\x05level\"8\n" +
+	"\x04Role\x12\x16\n" +
+	"\x06member\x18\x01 \x01(\tR\x06member\x12\x18\n" +
+	"\areplica\x18\x02 \x01(\bR\areplica\"\x84\x02\n" +
 	"\x05State\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12.\n" +
 	"\x05peers\x18\x02 \x03(\v2\x18.namesrv.cluster.v1.PeerR\x05peers\x12\x18\n" +
 	"\aapplied\x18\x03 \x01(\x04R\aapplied\x12/\n" +
 	"\x13configuration_index\x18\x04 \x01(\x04R\x12configurationIndex\x124\n" +
 	"\aservers\x18\x05 \x03(\v2\x1a.namesrv.cluster.v1.ServerR\aservers\x12\x14\n" +
-	"\x05level\x18\x06 \x01(\rR\x05level\"P\n" +
+	"\x05level\x18\x06 \x01(\rR\x05level\x12\x1a\n" +
+	"\breplicas\x18\a \x03(\tR\breplicas\"P\n" +
 	"\x06Server\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
@@ -1520,7 +1590,7 @@ func file_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_cluster_proto_goTypes = []any{
 	(Envelope_Kind)(0),       // 0: namesrv.cluster.v1.Envelope.Kind
 	(*Hello)(nil),            // 1: namesrv.cluster.v1.Hello
@@ -1540,16 +1610,17 @@ var file_cluster_proto_goTypes = []any{
 	(*Init)(nil),             // 15: namesrv.cluster.v1.Init
 	(*Peer)(nil),             // 16: namesrv.cluster.v1.Peer
 	(*Level)(nil),            // 17: namesrv.cluster.v1.Level
-	(*State)(nil),            // 18: namesrv.cluster.v1.State
-	(*Server)(nil),           // 19: namesrv.cluster.v1.Server
-	nil,                      // 20: namesrv.cluster.v1.Introduction.SettingsEntry
+	(*Role)(nil),             // 18: namesrv.cluster.v1.Role
+	(*State)(nil),            // 19: namesrv.cluster.v1.State
+	(*Server)(nil),           // 20: namesrv.cluster.v1.Server
+	nil,                      // 21: namesrv.cluster.v1.Introduction.SettingsEntry
 }
 var file_cluster_proto_depIdxs = []int32{
-	20, // 0: namesrv.cluster.v1.Introduction.settings:type_name -> namesrv.cluster.v1.Introduction.SettingsEntry
+	21, // 0: namesrv.cluster.v1.Introduction.settings:type_name -> namesrv.cluster.v1.Introduction.SettingsEntry
 	12, // 1: namesrv.cluster.v1.ChecksumReply.last:type_name -> namesrv.cluster.v1.Comparison
 	0,  // 2: namesrv.cluster.v1.Envelope.kind:type_name -> namesrv.cluster.v1.Envelope.Kind
 	16, // 3: namesrv.cluster.v1.State.peers:type_name -> namesrv.cluster.v1.Peer
-	19, // 4: namesrv.cluster.v1.State.servers:type_name -> namesrv.cluster.v1.Server
+	20, // 4: namesrv.cluster.v1.State.servers:type_name -> namesrv.cluster.v1.Server
 	5,  // [5:5] is the sub-list for method output_type
 	5,  // [5:5] is the sub-list for method input_type
 	5,  // [5:5] is the sub-list for extension type_name
@@ -1568,7 +1639,7 @@ func file_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_proto_rawDesc), len(file_cluster_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

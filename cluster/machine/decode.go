@@ -69,6 +69,10 @@ func (m *Machine) decode(e *clusterpb.Envelope) (change, error) {
 		}), err
 	case clusterpb.Envelope_KIND_LEVEL:
 		return m.decodeLevel(e)
+	case clusterpb.Envelope_KIND_ROLE:
+		role := new(clusterpb.Role)
+		err := UnmarshalPayload(e, role)
+		return stateChange(m, func(s *State) { s.setRole(role) }), err
 	}
 	return nil, fmt.Errorf("%w (kind %d)", errUnknownEntry, e.Kind)
 }

@@ -64,6 +64,8 @@ type State struct {
 	Peers   map[string]*clusterpb.Peer
 	Conf    Configuration
 	Level   uint32 // feature level of the cluster
+
+	replicas []string // sorted IDs of the members with the role of a replica, see IsReplica; never modified
 }
 
 // Result is what the leader gets from Raft, as the response of raft.ApplyFuture, when a log entry is applied.
@@ -156,6 +158,7 @@ func (m *Machine) StoreConfiguration(index uint64, c raft.Configuration) {
 		s.Conf = s.Conf.next(index, MembersOf(c), m.member)
 		s.Peers = maps.Clone(s.Peers)
 		maps.DeleteFunc(s.Peers, func(member string, _ *clusterpb.Peer) bool { return !s.Conf.Members.Has(member) })
+		s.dropUnusedRoles()
 	})
 	m.Applied.setApplied(index)
 }
@@ -229,7 +232,7 @@ func (m *Machine) Restore(rc io.ReadCloser) error {
 		return m.restoreFailed(fmt.Errorf("restore snapshot: %w", err))
 	}
 	m.changeState(func(s *State) {
-		s.Cluster, s.Level = st.Cluster, max(st.Level, FirstLevel)
+		s.Cluster, s.Level, s.replicas = st.Cluster, max(st.Level, FirstLevel), st.Replicas
 		s.Peers = make(map[string]*clusterpb.Peer, len(st.Peers))
 		for _, p := range st.Peers {
 			s.Peers[p.Member] = p

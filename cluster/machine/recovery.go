@@ -20,7 +20,7 @@ func (m *Machine) Refound(uuid string, conf raft.Configuration, applied uint64) 
 		if self := s.Peers[m.member]; self != nil {
 			peers[m.member] = self
 		}
-		s.Peers = peers
+		s.Peers, s.replicas = peers, nil
 		s.Conf = Configuration{}.next(index, MembersOf(conf), m.member)
 	})
 	m.Applied.setApplied(applied)

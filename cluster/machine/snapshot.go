@@ -27,7 +27,7 @@ type fsmSnapshot struct {
 
 // storedState returns the state of this package as it is stored in snapshots.
 func storedState(s State, applied uint64) *clusterpb.State {
-	st := &clusterpb.State{Cluster: s.Cluster, Applied: applied, Level: s.Level}
+	st := &clusterpb.State{Cluster: s.Cluster, Applied: applied, Level: s.Level, Replicas: s.replicas}
 	for _, id := range slices.Sorted(maps.Keys(s.Peers)) {
 		st.Peers = append(st.Peers, s.Peers[id])
 	}

@@ -11,7 +11,7 @@ type StateMachine interface {
 	// Knows returns the feature level of this binary: the highest version of commands that Apply supports. It is at
 	// least 1.
 	Knows() uint32
-	// Needs returns the feature level that the binaries of all voters must have before the command may be logged. It is
+	// Needs returns the feature level that the binaries of all members must have before the command may be logged. It is
 	// at least 1. Needs is called for each command, so it must be fast.
 	Needs(command []byte) uint32
 	// Decode returns the command in the form that Apply takes, or an error if this binary cannot apply the command. The

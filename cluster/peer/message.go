@@ -35,7 +35,7 @@ const (
 	StatusForbidden   Status = 5  // the sender is not known to be a member, or the kind of request is unknown
 	StatusRefused     Status = 6  // the requested change was refused, and nothing was changed; the payload is JSON
 	StatusLate        Status = 7  // the request arrived after its deadline; nothing was done
-	StatusTooNew      Status = 8  // some voter does not know this kind of log entry yet; nothing was logged
+	StatusTooNew      Status = 8  // some member does not know this kind of log entry yet; nothing was logged
 	StatusInvalid     Status = 9  // the peers could not apply this log entry, so it was not logged
 	StatusUnreachable Status = 10 // the message could not be passed on to its receiver
 )

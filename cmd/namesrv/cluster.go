@@ -2,21 +2,15 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
-	"namesrv/cluster/secret"
 	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/files"
 	"namesrv/internal/hostport"
 	"namesrv/internal/membership"
 )
@@ -67,6 +61,8 @@ func role(m membership.Member) string {
 		return "leader"
 	case m.Voter:
 		return "voter"
+	case m.Replica:
+		return "replica"
 	}
 	return "non-voter"
 }
@@ -122,17 +118,18 @@ func linearizable(s api.Status) string {
 }
 
 // featureLevel formats the feature level of the cluster, which is the highest version of Raft log commands that all
-// voters support. If the peer that answered the command supports a higher version, the result also contains that
+// members support. If the peer that answered the command supports a higher version, the result also contains that
 // version.
 func featureLevel(s api.Status) string {
 	if s.KnownLevel > s.FeatureLevel {
-		return fmt.Sprintf("%d, %d once all voters run this version", s.FeatureLevel, s.KnownLevel)
+		return fmt.Sprintf("%d, %d once all members run this version", s.FeatureLevel, s.KnownLevel)
 	}
 	return fmt.Sprint(s.FeatureLevel)
 }
 
 const (
 	flagReplace     = "replace"
+	flagReplica     = "replica"
 	flagForce       = "force"
 	flagVoteTimeout = "vote-timeout"
 )
@@ -150,10 +147,12 @@ func membershipCommands() []*cli.Command {
 			Name: "join", Usage: "add a peer to the cluster", ArgsUsage: "ID PEER_ADDR",
 			Description: "Start the peer first, with --bootstrap-expect 0 and an empty --data-dir. ID is its --node-id, and PEER_ADDR is its\n" +
 				"--peer-advertise. The command waits until the peer has caught up and become a voter. If the peer is a member\n" +
-				"already, it only gets a new address. With --replace, it replaces the member of the same ID, whose data is lost.\n\n" +
-				"Examples:\n  namesrv cluster join n4 ns4:9875\n  namesrv cluster join n2 ns2:9875 --replace",
+				"already, it only gets a new address. With --replace, it replaces the member of the same ID, whose data is lost.\n" +
+				"With --replica, the peer never votes, and the command waits until it has caught up.\n\n" +
+				"Examples:\n  namesrv cluster join n4 ns4:9875\n  namesrv cluster join n2 ns2:9875 --replace\n  namesrv cluster join r1 far1:9875 --replica",
 			Flags: kit.ClientFlagsWithin(membershipTimeout,
 				&cli.BoolFlag{Name: flagReplace, Usage: "replace the member with the same ID"},
+				&cli.BoolFlag{Name: flagReplica, Usage: "add a replica: a peer that answers clients, but never votes"},
 				&cli.DurationFlag{Name: flagVoteTimeout, Usage: "`DURATION` to wait until the peer is a voter, as in 30s or 5m; 0 does not wait", Value: defaultWait},
 				&cli.DurationFlag{Name: kit.FlagOldWait, Hidden: true, Usage: "`DURATION` to wait, as in 30s or 5m; the same as --vote-timeout"}),
 			Action: clusterJoin,
@@ -166,6 +165,17 @@ func membershipCommands() []*cli.Command {
 				"Example:\n  namesrv cluster remove n4",
 			Flags:  kit.ClientFlagsWithin(membershipTimeout, &cli.BoolFlag{Name: flagForce, Usage: "remove the peer even if the cluster has no majority afterwards"}),
 			Action: kit.PrintAction(kit.RunChange, clusterRemove, removedText),
+		},
+		{
+			Name: "promote", Usage: "make a replica a voter", ArgsUsage: "ID",
+			Description: "This is refused if the replica does not answer or has not caught up.\n\nExample:\n  namesrv cluster promote r1",
+			Flags:       kit.ClientFlagsWithin(membershipTimeout), Action: kit.PrintAction(kit.RunChange, clusterPromote, roleText),
+		},
+		{
+			Name: "demote", Usage: "make a voter a replica", ArgsUsage: "ID",
+			Description: "This is refused if the remaining voters that can be reached are not a majority, and for the last voter. A leader\n" +
+				"transfers leadership first.\n\nExample:\n  namesrv cluster demote n4",
+			Flags: kit.ClientFlagsWithin(membershipTimeout), Action: kit.PrintAction(kit.RunChange, clusterDemote, roleText),
 		},
 		{
 			Name: "transfer", Usage: "transfer leadership to another peer", ArgsUsage: "[ID]",
@@ -187,7 +197,7 @@ func clusterJoin(c *cli.Context) error {
 	}
 	var joined membership.Change
 	err := kit.RunChange(c, func(ctx context.Context, client *client.Client) (err error) {
-		joined, err = client.Join(ctx, membership.JoinRequest{ID: args[0], Address: args[1], Replace: c.Bool(flagReplace)})
+		joined, err = client.Join(ctx, membership.JoinRequest{ID: args[0], Address: args[1], Replace: c.Bool(flagReplace), Replica: c.Bool(flagReplica)})
 		return err
 	})
 	if err != nil {
@@ -215,6 +225,8 @@ func joinOutcome(w io.Writer, c *cli.Context, joined membership.Change) {
 		fmt.Fprintf(w, "%s is a member already: nothing was changed\n", kit.Cell(joined.ID))
 	case joined.Outcome == membership.OutcomeMoved:
 		fmt.Fprintf(w, "%s has a new address\n", kit.Cell(joined.ID))
+	case joined.Replica:
+		fmt.Fprintf(w, "%s is a replica\n", kit.Cell(joined.ID))
 	case voteTimeout(c) > 0:
 		fmt.Fprintf(w, "%s is a voter\n", kit.Cell(joined.ID))
 	default:
@@ -223,8 +235,8 @@ func joinOutcome(w io.Writer, c *cli.Context, joined membership.Change) {
 	printMajorities(w, joined)
 }
 
-// awaitVote waits until a new member has caught up and become a voter. On a terminal, it shows how
-// many log entries are missing.
+// awaitVote waits until a new member has caught up and, unless it is a replica, become a voter. On a terminal, it
+// shows how many log entries are missing.
 func awaitVote(c *cli.Context, joined membership.Change) error {
 	progress := newProgress(c.App.ErrWriter)
 	defer progress.end()
@@ -248,20 +260,23 @@ func awaitVote(c *cli.Context, joined membership.Change) error {
 		case <-c.Context.Done():
 			return kit.Advise(c.Context.Err(), true)
 		case <-end.C:
+			if joined.Replica {
+				return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("%s is a replica but has not caught up after %s; see: namesrv cluster members", joined.ID, voteTimeout(c))}
+			}
 			return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("%s is a member but not a voter after %s: it becomes one when it has caught up; see: namesrv cluster members", joined.ID, voteTimeout(c))}
 		}
 	}
 }
 
-// hasVote reports whether a new member has become a voter. If the new member replaces an old one, the old one must also
-// have been removed.
+// hasVote reports whether a new member has become a voter, or a new replica has caught up. If the new member replaces an
+// old one, the old one must also have been removed.
 func hasVote(members []membership.Member, joined membership.Change, progress *progress) bool {
 	votes, others := false, false
 	for _, m := range members {
 		switch {
 		case m.Member != joined.Member:
 			others = others || m.ID == joined.ID
-		case m.Voter:
+		case m.Voter, m.Replica && m.Reachable && m.Client != "": // a member announces its client address once it has applied the log
 			votes = true
 		case m.Reachable:
 			progress.say("%s is catching up: %d log entries behind", m.ID, m.Lag)
@@ -323,6 +338,24 @@ func printMajorities(w io.Writer, change membership.Change) {
 	}
 }
 
+func clusterPromote(ctx context.Context, client *client.Client, c *cli.Context) (membership.Change, error) {
+	return client.Promote(ctx, c.Args().First())
+}
+
+func clusterDemote(ctx context.Context, client *client.Client, c *cli.Context) (membership.Change, error) {
+	return client.Demote(ctx, c.Args().First())
+}
+
+func roleText(w io.Writer, done membership.Change) {
+	fmt.Fprintln(w, kit.Cell(done.ID), map[string]string{
+		membership.OutcomePromoted:      "is a voter",
+		membership.OutcomeDemoted:       "is a replica",
+		membership.OutcomeVoterBefore:   "is a voter already: nothing was changed",
+		membership.OutcomeReplicaBefore: "is a replica already: nothing was changed",
+	}[done.Outcome])
+	printMajorities(w, done)
+}
+
 func clusterTransfer(ctx context.Context, client *client.Client, c *cli.Context) (membership.Change, error) {
 	return client.Transfer(ctx, c.Args().First())
 }
@@ -369,62 +402,4 @@ func unhealthyError(c *cli.Context, health api.Health) error {
 		code = kit.ExitNoLeader
 	}
 	return &kit.ExitError{Code: code, Err: fmt.Errorf("unhealthy: %s", kit.JoinLines(health.Reasons))}
-}
-
-const flagIfMissing = "if-missing"
-
-// secretCommand returns the command that creates a secret file for the flag --peer-secret-file.
-func secretCommand() *cli.Command {
-	return &cli.Command{
-		Name: "secret", Usage: "create the secret with which the peers of a cluster authenticate each other", ArgsUsage: "FILE",
-		Description: "Copy FILE to every peer, and start each with --peer-secret-file FILE. Use a different secret for each cluster. Only\n" +
-			"the owner can read FILE, and an existing FILE is never replaced. No server is contacted.\n\n" +
-			"Example:\n  namesrv cluster secret peer.secret",
-		Flags:  []cli.Flag{&cli.BoolFlag{Name: flagIfMissing, Usage: "do nothing if FILE exists"}, kit.OutputFlag()},
-		Action: clusterSecret,
-	}
-}
-
-// createdSecret is the JSON output of "namesrv cluster secret". It never contains the secret
-// itself.
-type createdSecret struct {
-	File    string `json:"file"`
-	Created bool   `json:"created"` // false if the secret file already existed
-}
-
-func clusterSecret(c *cli.Context) error {
-	args := c.Args().Slice()
-	made := createdSecret{File: args[0], Created: true}
-	err := writeSecret(made.File)
-	if errors.Is(err, fs.ErrExist) {
-		if !c.Bool(flagIfMissing) {
-			return fmt.Errorf("%s exists and is not replaced: peers may be using it", made.File)
-		}
-		made.Created, err = false, nil
-	}
-	if err != nil {
-		return err
-	}
-	return kit.Show(c, made, func(w io.Writer) {
-		if !made.Created {
-			fmt.Fprintf(w, "%s exists: nothing was changed\n", made.File)
-			return
-		}
-		fmt.Fprintf(w, "wrote %s. Copy it to every peer of the cluster, and start each with --peer-secret-file %s\n", made.File, made.File)
-	})
-}
-
-// writeSecret creates a secret file atomically, so that a server that starts at the same time never reads an incomplete
-// secret.
-func writeSecret(path string) error {
-	draft, err := os.CreateTemp(filepath.Dir(path), ".secret-") // CreateTemp makes the file readable only for its owner
-	if err != nil {
-		return files.HideTemporary(path, err)
-	}
-	defer os.Remove(draft.Name())
-	_, err = fmt.Fprintln(draft, secret.New())
-	if err = errors.Join(err, draft.Sync(), draft.Close()); err != nil {
-		return files.HideTemporary(path, err)
-	}
-	return files.HideTemporary(path, os.Link(draft.Name(), path)) // unlike os.Rename, os.Link does not replace an existing file
 }

@@ -85,11 +85,19 @@ func (p *fakePeer) ServesLastKnownState() bool { return false }
 
 func (p *fakePeer) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
 	p.joined = req.ID
-	return membership.Change{ID: req.ID, Member: req.ID + "-6c", Outcome: membership.OutcomeAdded, VotersBefore: 3, VotersAfter: 4, MajorityBefore: 2, MajorityAfter: 3}, p.fail(ctx)
+	return membership.Change{ID: req.ID, Member: req.ID + "-6c", Replica: req.Replica, Outcome: membership.OutcomeAdded, VotersBefore: 3, VotersAfter: 4, MajorityBefore: 2, MajorityAfter: 3}, p.fail(ctx)
 }
 
 func (p *fakePeer) Remove(ctx context.Context, id string, force bool) (membership.Change, error) {
 	return membership.Change{ID: id, Member: id + "-3f", Outcome: membership.OutcomeRemoved, VotersBefore: 3, VotersAfter: 2, MajorityBefore: 2, MajorityAfter: 2, Reachable: 2}, p.fail(ctx)
+}
+
+func (p *fakePeer) Promote(ctx context.Context, id string) (membership.Change, error) {
+	return membership.Change{ID: id, Outcome: membership.OutcomePromoted, VotersBefore: 2, VotersAfter: 3}, p.fail(ctx)
+}
+
+func (p *fakePeer) Demote(ctx context.Context, id string) (membership.Change, error) {
+	return membership.Change{ID: id, Outcome: membership.OutcomeDemoted, VotersBefore: 4, VotersAfter: 3}, p.fail(ctx)
 }
 
 func (p *fakePeer) Transfer(ctx context.Context, id string) (membership.Change, error) {

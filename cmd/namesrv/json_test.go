@@ -64,8 +64,10 @@ func fieldsOf(value any, prefix string, into map[string]bool) {
 var outputs = map[string]string{
 	"cluster members":   "",
 	"cluster status":    "",
-	"cluster join":      "n4 ns4:9875",
+	"cluster join":      "n4 ns4:9875 --replica",
 	"cluster remove":    "n2",
+	"cluster promote":   "n2",
+	"cluster demote":    "n2",
 	"cluster transfer":  "n2",
 	"cluster health":    "",
 	"cluster secret":    "new.secret",

@@ -10,6 +10,7 @@ type Member struct {
 	Client    string `json:"client"`     // address of the member for clients and brokers; "" if unknown
 	Admin     string `json:"admin"`      // address of the member's HTTP port; "" if unknown
 	Voter     bool   `json:"voter"`      // whether the member has a vote in Raft elections
+	Replica   bool   `json:"replica"`    // whether the member is a replica: unlike a new member, it does not get a vote by itself
 	Leader    bool   `json:"leader"`     // whether the member is the leader
 	Reachable bool   `json:"reachable"`  // whether the member has answered a status request within a second
 	LastIndex uint64 `json:"last_index"` // index of the member's last log entry; null in JSON if the member is not reachable
@@ -36,16 +37,22 @@ type JoinRequest struct {
 	ID      string `json:"id"`                // node ID of the new peer
 	Address string `json:"address"`           // HOST:PORT at which other peers reach the new peer
 	Replace bool   `json:"replace,omitempty"` // whether to replace the current member with the same node ID
+	Replica bool   `json:"replica,omitempty"` // whether the new peer is to be a replica, which does not vote
 }
 
 // Results of a membership change or a leadership transfer, for Change.Outcome.
 const (
-	OutcomeAdded     = "added"  // the peer is a member now, and becomes a voter when it has caught up
+	OutcomeAdded     = "added"  // the peer is a member now, and becomes a voter when it has caught up, unless it is a replica
 	OutcomeMoved     = "moved"  // the member has a new address
 	OutcomeMember    = "member" // the peer was already a member; nothing was changed
 	OutcomeRemoved   = "removed"
 	OutcomeLeads     = "leads"        // the member is the leader now
 	OutcomeLedBefore = "leads before" // the member was already the leader; nothing was changed
+
+	OutcomePromoted      = "promoted"
+	OutcomeDemoted       = "demoted"
+	OutcomeVoterBefore   = "voter before"   // the member was already a voter; nothing was changed
+	OutcomeReplicaBefore = "replica before" // the member was already a replica; nothing was changed
 )
 
 // Change is the result of a membership change or a leadership transfer.
@@ -53,6 +60,7 @@ type Change struct {
 	ID      string `json:"id"`     // node ID of the affected member; "" if the request did not name one
 	Member  string `json:"member"` // Raft server ID of the affected member
 	Outcome string `json:"outcome"`
+	Replica bool   `json:"replica,omitempty"` // whether the peer of a JoinRequest is a replica
 
 	VotersBefore   int `json:"voters_before"`
 	VotersAfter    int `json:"voters_after"`    // number of voters after the change

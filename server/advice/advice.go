@@ -81,6 +81,9 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.MembersChanged:  "look at namesrv cluster members, then try again",
 	cluster.NoMajority:      "start the others first (--force removes it all the same; the group then decides nothing until a majority is back)",
 	cluster.NotCaughtUp:     "check it with namesrv cluster members, or name no peer to let the leader choose one",
+	cluster.IsReplica:       "name a voter, or first: namesrv cluster promote NODE",
+	cluster.KeepsRole:       "start the other voters first",
+	cluster.StaysReplica:    "check it with namesrv cluster members",
 	cluster.NotVoter:        "wait until namesrv cluster members shows it as a voter",
 }
 

@@ -44,8 +44,13 @@ func (v *clusterView) NotReady() []string {
 	return nil
 }
 
+// ClientAddresses lists only this peer if it is a replica. Clients choose any address of the list, so a voter or another
+// replica in it would send them to another region.
 func (v *clusterView) ClientAddresses() (addresses []string) {
 	for _, m := range v.peer.Node.KnownMembers() {
+		if m.Replica && m.Member == v.peer.Node.MemberID() && m.Client != "" {
+			return []string{m.Client}
+		}
 		if m.Voter && m.Client != "" { // the client address of a new voter can still be unknown
 			addresses = append(addresses, m.Client)
 		}
@@ -60,7 +65,27 @@ func (v *clusterView) ServesLastKnownState() bool {
 func (v *clusterView) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
 	done, err := v.peer.Node.Join(ctx, req)
 	if err == nil && done.Outcome == membership.OutcomeAdded {
-		v.peer.Service.RecordMember(ctx, done.ID, "joined the cluster")
+		change := "joined the cluster"
+		if done.Replica {
+			change += " as a replica"
+		}
+		v.peer.Service.RecordMember(ctx, done.ID, change)
+	}
+	return done, err
+}
+
+func (v *clusterView) Promote(ctx context.Context, id string) (membership.Change, error) {
+	done, err := v.peer.Node.Promote(ctx, id)
+	if err == nil && done.Outcome == membership.OutcomePromoted {
+		v.peer.Service.RecordMember(ctx, done.ID, "became a voter")
+	}
+	return done, err
+}
+
+func (v *clusterView) Demote(ctx context.Context, id string) (membership.Change, error) {
+	done, err := v.peer.Node.Demote(ctx, id)
+	if err == nil && done.Outcome == membership.OutcomeDemoted {
+		v.peer.Service.RecordMember(ctx, done.ID, "became a replica")
 	}
 	return done, err
 }

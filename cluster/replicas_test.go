@@ -1,0 +1,116 @@
+package cluster
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"namesrv/internal/membership"
+)
+
+// upgradeAll restarts the nodes one after another with a binary that knows replicas.
+func upgradeAll(t *testing.T, nodes []*testNode) {
+	t.Helper()
+	for i := range nodes {
+		nodes[i].Close()
+		nodes[i] = reopenKnowing(t, nodes[i], replicaLevel)
+	}
+}
+
+func newReplicaPeer(t *testing.T, id string) (*testNode, membership.JoinRequest) {
+	t.Helper()
+	cfg, tn := testConfig(t, id, listen(t))
+	tn.machine.Level = replicaLevel
+	return open(t, cfg, tn), membership.JoinRequest{ID: id, Address: cfg.Advertise, Replica: true}
+}
+
+func wantReplicas(t *testing.T, at *testNode, want ...*testNode) {
+	t.Helper()
+	var ids []string
+	for _, n := range want {
+		ids = append(ids, n.MemberID())
+	}
+	slices.Sort(ids)
+	if _, err := at.ReadIndex(soon(t)); err != nil {
+		t.Fatal(err)
+	}
+	if got := at.ReplicaIDs(); !slices.Equal(got, ids) {
+		t.Fatalf("replicas at %s: %q, want %q", at.cfg.NodeID, got, ids)
+	}
+}
+
+// TestLifeOfAReplica promises that a replica is refused until all members know replicas, and that it keeps its role through a
+// new leader, a snapshot and a restart. Only Promote and Demote change the role, and not at the cost of the majority.
+func TestLifeOfAReplica(t *testing.T) {
+	t.Parallel()
+	nodes := three(t)
+	upgradeAll(t, nodes[:2])
+	leaderOf(t, nodes...)
+	r1, request := newReplicaPeer(t, "r1")
+	_, joinErr := nodes[0].Join(soon(t), request)
+	_, promoteErr := nodes[0].Promote(soon(t), "n2")
+	_, demoteErr := nodes[1].Demote(soon(t), "n2")
+	for _, err := range []error{joinErr, promoteErr, demoteErr} {
+		if !errors.Is(err, ErrTooNew) || !strings.HasSuffix(err.Error(), "at n3") {
+			t.Fatalf("with an old member: %v, want ErrTooNew that names only n3", err)
+		}
+	}
+	upgradeAll(t, nodes[2:])
+	leader, rest := leaderOf(t, nodes...)
+	if res, err := rest[0].Join(soon(t), request); err != nil || !res.Replica || res.VotersAfter != 3 {
+		t.Fatalf("joined: %+v, %v", res, err)
+	}
+	propose(t, r1, "forwarded")
+	_, err := leader.Transfer(soon(t), "r1")
+	wantRefused(t, err, "is a replica")
+
+	if res, err := leader.Demote(soon(t), leader.cfg.NodeID); err != nil || res.VotersAfter != 2 {
+		t.Fatalf("the leader demotes itself: %+v, %v", res, err)
+	}
+	wantReplicas(t, r1, r1, leader)
+	if err := r1.raft().Snapshot().Error(); err != nil {
+		t.Fatal(err)
+	}
+	r1.Close()
+	_, err = rest[0].Promote(soon(t), "r1")
+	wantRefused(t, err, "does not answer")
+	r1 = reopenKnowing(t, r1, replicaLevel)
+	// When a later member has got its vote, the leader has had the time to give one to the replicas, too.
+	n4, request := newReplicaPeer(t, "n4")
+	join(t, rest[0], n4, false)
+	eventually(t, "n4 votes", func() bool { return rest[0].members().Voters().Has(n4.MemberID()) })
+	wantReplicas(t, r1, r1, leader)
+	_, err = rest[0].Join(soon(t), request)
+	wantRefused(t, err, "no replica")
+
+	if res, err := r1.Promote(soon(t), "r1"); err != nil || res.VotersAfter != 4 {
+		t.Fatalf("promoted: %+v, %v", res, err)
+	}
+	wantReplicas(t, r1, leader)
+	if _, err := r1.Demote(soon(t), "r1"); err != nil {
+		t.Fatal(err)
+	}
+	n4.Close()
+	leaderOf(t, rest...)
+	_, err = rest[0].Demote(soon(t), rest[1].cfg.NodeID)
+	wantRefused(t, err, "only 1 are")
+}
+
+// TestRoleOfAFailedJoin promises that a peer becomes a voter if it joins as one, after an attempt to add it as a replica
+// has logged only the role.
+func TestRoleOfAFailedJoin(t *testing.T) {
+	t.Parallel()
+	nodes := []*testNode{single(t)}
+	upgradeAll(t, nodes)
+	awaitLevel(t, replicaLevel, nodes...)
+	leader, _ := leaderOf(t, nodes...)
+	_, err := leader.Demote(soon(t), leader.cfg.NodeID)
+	wantRefused(t, err, "last voter")
+	n2, _ := newReplicaPeer(t, "n2")
+	if err := leader.logRole(soon(t), n2.MemberID(), true); err != nil {
+		t.Fatal(err)
+	}
+	join(t, leader, n2, false)
+	wantVoters(t, leader, leader, n2)
+}

@@ -1,0 +1,74 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/cluster/secret"
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/internal/files"
+)
+
+const flagIfMissing = "if-missing"
+
+// secretCommand returns the command that creates a secret file for the flag --peer-secret-file.
+func secretCommand() *cli.Command {
+	return &cli.Command{
+		Name: "secret", Usage: "create the secret with which the peers of a cluster authenticate each other", ArgsUsage: "FILE",
+		Description: "Copy FILE to every peer, and start each with --peer-secret-file FILE. Use a different secret for each cluster. Only\n" +
+			"the owner can read FILE, and an existing FILE is never replaced. No server is contacted.\n\n" +
+			"Example:\n  namesrv cluster secret peer.secret",
+		Flags:  []cli.Flag{&cli.BoolFlag{Name: flagIfMissing, Usage: "do nothing if FILE exists"}, kit.OutputFlag()},
+		Action: clusterSecret,
+	}
+}
+
+// createdSecret is the JSON output of "namesrv cluster secret". It never contains the secret
+// itself.
+type createdSecret struct {
+	File    string `json:"file"`
+	Created bool   `json:"created"` // false if the secret file already existed
+}
+
+func clusterSecret(c *cli.Context) error {
+	args := c.Args().Slice()
+	made := createdSecret{File: args[0], Created: true}
+	err := writeSecret(made.File)
+	if errors.Is(err, fs.ErrExist) {
+		if !c.Bool(flagIfMissing) {
+			return fmt.Errorf("%s exists and is not replaced: peers may be using it", made.File)
+		}
+		made.Created, err = false, nil
+	}
+	if err != nil {
+		return err
+	}
+	return kit.Show(c, made, func(w io.Writer) {
+		if !made.Created {
+			fmt.Fprintf(w, "%s exists: nothing was changed\n", made.File)
+			return
+		}
+		fmt.Fprintf(w, "wrote %s. Copy it to every peer of the cluster, and start each with --peer-secret-file %s\n", made.File, made.File)
+	})
+}
+
+// writeSecret creates a secret file atomically, so that a server that starts at the same time never reads an incomplete
+// secret.
+func writeSecret(path string) error {
+	draft, err := os.CreateTemp(filepath.Dir(path), ".secret-") // CreateTemp makes the file readable only for its owner
+	if err != nil {
+		return files.HideTemporary(path, err)
+	}
+	defer os.Remove(draft.Name())
+	_, err = fmt.Fprintln(draft, secret.New())
+	if err = errors.Join(err, draft.Sync(), draft.Close()); err != nil {
+		return files.HideTemporary(path, err)
+	}
+	return files.HideTemporary(path, os.Link(draft.Name(), path)) // unlike os.Rename, os.Link does not replace an existing file
+}
