@@ -56,12 +56,16 @@ var rules = []rule{
 		why: "it holds sorted collections of any values, and knows no topic or broker",
 	},
 	{
+		dir: "fsm/views", forbidden: []string{"time", "os", "math/rand", "crypto/rand", "log", "syscall"}, noGo: true,
+		why: "it maps addresses as texts, and knows no table, file format or connection",
+	},
+	{
 		dir: "fsm", rooms: []string{"remoting/protocol"}, forbidden: impure, noGo: true,
 		modules: []string{"google.golang.org/protobuf"},
 		why:     "it must compute the same tables from the same log on every peer: no clock, no chance, no I/O, no goroutine",
 	},
 	{
-		dir: "access", rooms: []string{"remoting/protocol"}, modules: []string{"go.yaml.in/yaml/v3"}, forbidden: []string{"os", "log", "syscall"}, noGo: true,
+		dir: "access", rooms: []string{"remoting/protocol", "fsm/views"}, modules: []string{"go.yaml.in/yaml/v3"}, forbidden: []string{"os", "log", "syscall"}, noGo: true,
 		why: "it decides who may do what from its arguments alone, and knows no connection, file or table",
 	},
 	{
@@ -148,7 +152,7 @@ var rules = []rule{
 		why: "it turns answers of the HTTP API into sentences, for the commands and the web pages alike",
 	},
 	{
-		dir: "admin", rooms: []string{"access", "findings", "fsm/history", "internal"}, modules: []string{logging, metrics},
+		dir: "admin", rooms: []string{"access", "findings", "fsm/history", "fsm/views", "internal"}, modules: []string{logging, metrics},
 		why: "it declares what it asks for as interfaces of its own, so that it can be served and tested without a cluster",
 	},
 	{

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -19,8 +20,17 @@ const (
 	maxRules       = 1000
 )
 
-// Parse reads a policy in YAML. The error names the line of the first mistake.
+// Parse reads a stored policy in YAML. The error names the line of the first mistake.
 func Parse(text string) (*Policy, error) {
+	f, err := ParseFile(text)
+	if err != nil {
+		return nil, err
+	}
+	return cmp.Or(f.Policy, &Policy{Mode: Enforce}), nil
+}
+
+// ParseFile reads a policy file in YAML. The error names the line of the first mistake.
+func ParseFile(text string) (*File, error) {
 	if len(text) > MaxPolicyBytes {
 		return nil, fmt.Errorf("the policy has %d bytes, and the limit is %d", len(text), MaxPolicyBytes)
 	}
@@ -36,17 +46,30 @@ func Parse(text string) (*Policy, error) {
 		}
 	}
 	if !errors.Is(err, io.EOF) {
-		return nil, errors.New(strings.TrimPrefix(err.Error(), "yaml: "))
+		return nil, syntaxError(err)
 	}
-	p := &Policy{Mode: Enforce}
+	f := &File{Policy: &Policy{Mode: Enforce}, Text: text}
 	err = readFields(doc.Content[0], "a policy", []field{
-		{"mode", func(n *yaml.Node) error { return readChoice(n, &p.Mode, Enforce, Report) }},
-		{"allow", p.readRules},
+		{"mode", func(n *yaml.Node) error { return readChoice(n, &f.Policy.Mode, Enforce, Report) }},
+		{"allow", f.Policy.readRules},
+		{"views", f.readViews},
 	})
+	if err == nil && f.HasViews {
+		err = f.cutViews(doc.Content[0])
+	}
 	if err != nil {
 		return nil, err
 	}
-	return p, nil
+	return f, nil
+}
+
+// syntaxError explains an error of the YAML parser, which takes a pattern that begins with * for a reference to an anchor.
+func syntaxError(err error) error {
+	text := strings.TrimPrefix(err.Error(), "yaml: ")
+	if strings.Contains(text, "expected alphabetic") || strings.Contains(text, "unknown anchor") {
+		text += ": write a pattern that begins with * in quotation marks"
+	}
+	return errors.New(text)
 }
 
 func (p *Policy) readRules(list *yaml.Node) error {

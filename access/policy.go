@@ -5,6 +5,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"namesrv/fsm/views"
 )
 
 // Role is a set of requests. Broker and Admin include Read, but not each other.
@@ -40,7 +42,7 @@ const (
 )
 
 // DefaultListener is the name of the listeners that the operator has not named.
-const DefaultListener = "default"
+const DefaultListener = views.Default
 
 // Caller contains everything that a peer knows about the sender of a request.
 type Caller struct {

@@ -9,6 +9,7 @@ import (
 // Overview is the state of access control in a cluster.
 type Overview struct {
 	Policy  string       `json:"policy"`  // text of the policy; "" if there is none
+	Views   string       `json:"views"`   // the address views as the part of a policy file; "" if there are none
 	Peers   []Peer       `json:"peers"`   // all members, sorted by ID
 	Brokers []Registered `json:"brokers"` // brokers that are registered now
 }

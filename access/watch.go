@@ -210,3 +210,16 @@ func (p proofs) add(s Sighting) {
 func (p proofs) outdate(s Sighting) bool {
 	return s.Key == "" && s.Certificate == "" && p[programOf(s)].After(s.Last)
 }
+
+// Brokers returns how each broker has last registered at this peer, if it did so after a given time.
+func (g *Guard) Brokers(since time.Time) (latest []Sighting) {
+	g.seen.mu.Lock()
+	defer g.seen.mu.Unlock()
+	listed := make(map[Registered]bool)
+	for _, r := range newestFirst(g.seen.passed) {
+		if b := (Registered{r.Broker, r.Address}); r.Address != "" && r.Last.After(since) && !listed[b] {
+			listed[b], latest = true, append(latest, r.Sighting)
+		}
+	}
+	return latest
+}

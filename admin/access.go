@@ -12,7 +12,8 @@ import (
 type Access interface {
 	// Overview returns the policy, and the callers that all peers have seen.
 	Overview(ctx context.Context) (access.Overview, error)
-	// Apply replaces the policy. Without force, it refuses a policy that has obstacles, see access.Review.
+	// Apply replaces the policy and the views, as far as the text of a policy file has them.
+	// Without force, it refuses a policy that has obstacles, see access.Review.
 	Apply(ctx context.Context, policy string, force bool) (warnings []string, err error)
 	// Off removes the policy.
 	Off(ctx context.Context) error

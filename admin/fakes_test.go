@@ -22,6 +22,7 @@ import (
 	"namesrv/admin/client"
 	"namesrv/findings"
 	"namesrv/fsm/history"
+	"namesrv/fsm/views"
 	"namesrv/internal/membership"
 	"namesrv/internal/settings"
 )
@@ -291,8 +292,13 @@ func (l *logText) String() string {
 	return l.text.String()
 }
 
+// noViews is the AddressViews of a cluster without views.
+type noViews struct{ AddressViews }
+
+func (noViews) Known() *views.Set { return nil }
+
 func testConfig(cluster Cluster, tables Tables) Config {
-	return Config{Cluster: cluster, Tables: tables, Gatherer: prometheus.NewRegistry(), Pages: http.NotFoundHandler(), Timeout: 5 * time.Second,
+	return Config{Cluster: cluster, Tables: tables, Views: noViews{}, Gatherer: prometheus.NewRegistry(), Pages: http.NotFoundHandler(), Timeout: 5 * time.Second,
 		Translate: func(err error) error {
 			if errors.Is(err, api.ErrNoLeader) {
 				return failure(api.KindNoLeader, "%v", err)

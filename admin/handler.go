@@ -33,6 +33,7 @@ type Config struct {
 	Cluster  Cluster
 	Tables   Tables
 	Access   Access
+	Views    AddressViews
 	Gatherer prometheus.Gatherer // source of the metrics for /metrics
 	Token    string              // token that requests to /v1 must contain; "" if no token is required
 	Pages    http.Handler        // serves the web pages: all paths that this package does not serve itself
@@ -107,6 +108,11 @@ func (h *handler) api() http.Handler {
 	mux.Handle("GET /v1/access", h.fewAtATime(h.readHandler(h.accessOverview)))
 	mux.Handle("PUT /v1/access", h.changeHandler("apply access policy", h.applyPolicy))
 	mux.Handle("DELETE /v1/access", h.changeHandler("remove access policy", h.removePolicy))
+	mux.Handle("GET /v1/views", h.fewAtATime(h.readShared(h.listViews)))
+	mux.Handle("GET /v1/views/{name}/topics/{topic}/route", h.readShared(h.routeInView))
+	mux.Handle("PUT /v1/views/{name}/{key}", h.changeHandler("set view entry", h.setViewEntry))
+	mux.Handle("DELETE /v1/views/{name}/{key}", h.changeHandler("remove view entry", h.removeFromView))
+	mux.Handle("DELETE /v1/views/{name}", h.changeHandler("remove view", h.removeFromView))
 	mux.HandleFunc("GET /v1/snapshot", h.saveSnapshot)
 	mux.HandleFunc("PUT /v1/snapshot", h.restoreSnapshot)
 	mux.Handle("GET /v1/snapshot/restore", h.readHandler(h.restoreState))

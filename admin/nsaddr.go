@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"namesrv/fsm/views"
 )
 
 // resolveLimit is the time limit for resolving all host names in the list of name server addresses.
@@ -31,7 +33,7 @@ func (h *handler) nsaddr(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), resolveLimit)
 	defer cancel()
-	addresses := h.resolveAll(ctx, h.Cluster.ClientAddresses())
+	addresses := h.resolveAll(ctx, h.Cluster.ClientAddresses(), h.viewOf(r))
 	if len(addresses) == 0 {
 		plain(w, http.StatusServiceUnavailable, "no member's client address is known here and resolves")
 		return
@@ -39,6 +41,16 @@ func (h *handler) nsaddr(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
 	_, _ = w.Write([]byte(strings.Join(addresses, ";")))
+}
+
+// viewOf returns the address view of a request for the list: the one that its path names, or that of its network.
+func (h *handler) viewOf(r *http.Request) string {
+	known := h.Views.Known()
+	if name := r.PathValue("group"); known.Has(name) {
+		return name
+	}
+	from, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address is in no network
+	return known.Select(views.Default, from.Addr().Unmap().WithZone(""))
 }
 
 // wasReady reports whether this peer has been ready at least once since its start.
@@ -50,11 +62,15 @@ func (h *handler) wasReady() bool {
 }
 
 // resolveAll replaces the host names in a list of addresses by IP addresses. It keeps the order and removes duplicates.
-func (h *handler) resolveAll(ctx context.Context, addresses []string) []string {
+// Addresses that a view replaces are not resolved, because their names may mean something else here than for the client.
+func (h *handler) resolveAll(ctx context.Context, addresses []string, view string) []string {
 	found := make([]string, len(addresses))
 	var asking sync.WaitGroup
 	for i, address := range addresses {
-		asking.Go(func() { found[i] = h.resolve(ctx, address) })
+		var source views.Source
+		if found[i], source = h.Views.Known().Address(view, address, ""); source == views.FromRegistration {
+			asking.Go(func() { found[i] = h.resolve(ctx, address) })
+		}
 	}
 	asking.Wait()
 	var out []string

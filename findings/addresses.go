@@ -20,18 +20,32 @@ func unreachableAddresses(s *Snapshot) (found []Finding) {
 				Affects: fmt.Sprintf("The address %s. Clients on other machines get errors and timeouts.", why),
 				About:   about(kindBroker, g.Name),
 				detail:  g.Name + " " + b.Address,
-				Fix:     byHand("set brokerIP1 in the configuration file of %s to an address that clients can reach, and restart the broker", g.Name),
+				Fix:     reachFix(g.Name, b),
 			})
 		}
 	}
 	return found
 }
 
+// reachFix says how clients can reach a broker. For a container, it proposes a view with the address of the container's
+// host, from which the broker connects.
+func reachFix(name string, b Broker) string {
+	const setAddress = "set brokerIP1 in the configuration file of %s to an address that clients can reach, and restart the broker"
+	registered, _ := netip.ParseAddrPort(b.Address)
+	at := slices.IndexFunc(b.Sources, isOutside)
+	if at < 0 || !inContainer(registered.Addr().Unmap()) {
+		return byHand(setAddress, name)
+	}
+	host, _ := netip.ParseAddr(b.Sources[at])
+	return byHand("publish the port of %s, start the peers with --listen outside=0.0.0.0:19876, and give clients that port", name) + "\n" +
+		Command("namesrv view set outside", b.Address, netip.AddrPortFrom(host.Unmap(), registered.Port()).String()) + "\n" + byHand("or "+setAddress, name)
+}
+
 // whyUnreachable returns the reason why clients cannot reach the address of a broker, or "" if there is none.
 func (s *Snapshot) whyUnreachable(b Broker) string {
 	ip, ok := ipOf(b.Address)
 	switch {
-	case !ok:
+	case !ok || len(b.InViews) > 0:
 		return ""
 	case ip.IsUnspecified():
 		return "is no address of a machine"

@@ -24,6 +24,8 @@ type Snapshot struct {
 	// equal queues can share one list, which must not change. If Topics is nil, there are no topics.
 	Topics iter.Seq[Topic]
 
+	Views []string // names of the address views, sorted
+
 	Orders []Order // configurations of ordered topics, sorted by topic
 
 	// Tables identifies the version of the tables that Groups, Died, Topics and Orders come from. It must be comparable. As
@@ -67,6 +69,7 @@ type Peer struct {
 	DiskSize     uint64 // size of the file system of DataDir in bytes; 0 if unknown
 	Refusals     []Refusal
 	Denied       []Denied
+	InViews      []BrokerInView
 	AccessKeys   string // hash of the keys in --access-keys-file; "" from releases without keys. Never show it
 }
 
@@ -113,6 +116,9 @@ type Broker struct {
 	Registered uint64   // log index of the last change of the registration
 	Peers      []string // IDs of the peers to which the broker is connected
 	Sources    []string // IP addresses from which the broker connects to the peers
+
+	InViews  map[string]string // address of the broker in each view that has one
+	Declared map[string]string // what the broker has declared for each view, which may be no valid address
 }
 
 // Died is a broker group whose last broker has died.

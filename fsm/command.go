@@ -12,6 +12,7 @@ import (
 
 	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/history"
+	"namesrv/fsm/views"
 	"namesrv/remoting/protocol"
 )
 
@@ -34,11 +35,15 @@ func EncodeRegister(r *Registration) []byte {
 	sorted := *r
 	sorted.Topics = protocol.SortedTopics(r.Topics)
 	m := storeRegistration(&sorted)
+	version := registrationVersion(r.Level1)
+	if r.Declared != "" {
+		version = ViewsLevel
+	}
 	if proto.Size(m) < deflateFrom {
-		return marshal(&fsmpb.Command{Version: registrationVersion(r.Level1), Kind: &fsmpb.Command_Register{Register: m}})
+		return marshal(&fsmpb.Command{Version: version, Kind: &fsmpb.Command_Register{Register: m}})
 	}
 	plain := marshal(m)
-	return marshal(&fsmpb.Command{Version: registrationVersion(r.Level1), Kind: &fsmpb.Command_RegisterDeflated{
+	return marshal(&fsmpb.Command{Version: version, Kind: &fsmpb.Command_RegisterDeflated{
 		RegisterDeflated: &fsmpb.Deflated{Size: uint32(len(plain)), Data: deflate(plain)},
 	}})
 }
@@ -119,13 +124,13 @@ func EncodeSetOptions(properties map[string]string) []byte {
 // EncodeInit returns the first command of a cluster. It sets the settings, as [EncodeSetOptions] does, and the KV
 // table. The last argument contains the keys and values of each namespace. A second Init command changes nothing.
 func EncodeInit(options map[string]string, kv map[string]map[string]string) []byte {
-	return EncodeInitWithPolicy(options, kv, "")
+	return EncodeInitWithPolicy(options, kv, "", nil)
 }
 
-// EncodeInitWithPolicy is like [EncodeInit], and also sets the access policy. With a policy, all founders must know
-// feature level 2.
-func EncodeInitWithPolicy(options map[string]string, kv map[string]map[string]string, policy string) []byte {
-	m := &fsmpb.Init{Options: storeOptions(options), Policy: policy}
+// EncodeInitWithPolicy is like [EncodeInit], and also sets the access policy and the views. With a policy, all founders
+// must know feature level 2, and with views level 3.
+func EncodeInitWithPolicy(options map[string]string, kv map[string]map[string]string, policy string, first *views.Set) []byte {
+	m := &fsmpb.Init{Options: storeOptions(options), Policy: policy, Views: storeViews(first.Entries())}
 	for _, name := range slices.Sorted(maps.Keys(kv)) {
 		ns := &fsmpb.Namespace{Name: name}
 		for _, key := range slices.Sorted(maps.Keys(kv[name])) {
@@ -136,6 +141,9 @@ func EncodeInitWithPolicy(options map[string]string, kv map[string]map[string]st
 	command := &fsmpb.Command{Version: firstVersion, Kind: &fsmpb.Command_Init{Init: m}}
 	if policy != "" {
 		command.Version = policyVersion
+	}
+	if first != nil {
+		command.Version = ViewsLevel
 	}
 	return marshal(command)
 }

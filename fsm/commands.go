@@ -57,6 +57,7 @@ func (c initCommand) apply(s *State, _ uint64) (*State, Result) {
 	}
 	d := s.edit()
 	d.next.initialized, d.next.policy = true, c.Policy
+	d.next.views = s.views.With(loadViews(c.Views))
 	d.next.options = d.next.options.with(c.Options)
 	for _, ns := range c.Kv {
 		d.namespace(ns.Name)

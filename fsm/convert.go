@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"namesrv/fsm/fsmpb"
+	"namesrv/fsm/views"
 	"namesrv/remoting/protocol"
 )
 
@@ -27,6 +28,7 @@ func storeRegistration(r *Registration) *fsmpb.Register {
 		TimeoutMillis: r.TimeoutMillis,
 		Acting:        fsmpb.Acting(r.Acting),
 		Zone:          r.Zone,
+		Declared:      string(r.Declared),
 		DataVersion:   storeDataVersion(r.DataVersion),
 		HasTable:      r.HasTable,
 		Queues:        newRows(len(r.Topics)),
@@ -56,6 +58,7 @@ func loadRegistration(m *fsmpb.Register) (*Registration, error) {
 		TimeoutMillis: m.TimeoutMillis,
 		Acting:        Acting(m.Acting),
 		Zone:          m.Zone,
+		Declared:      views.Declarations(m.Declared),
 		DataVersion:   loadDataVersion(m.DataVersion),
 		HasTable:      m.HasTable,
 		Filters:       m.Filters,

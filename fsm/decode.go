@@ -81,7 +81,11 @@ func loadKnown(m *fsmpb.Command) (command, error) {
 	if err := checkPolicyVersion(m); err != nil {
 		return nil, err
 	}
-	return loadCommand(m)
+	c, err := loadCommand(m)
+	if err != nil {
+		return nil, err
+	}
+	return c, checkViewsVersion(c, m.Version)
 }
 
 // kindOf returns the name of a command's kind, or its field number if the kind is unknown.
@@ -130,6 +134,8 @@ func loadCommand(m *fsmpb.Command) (command, error) {
 		return memberCommand{kind.MemberChange}, nil
 	case *fsmpb.Command_SetPolicy:
 		return setPolicyCommand{kind.SetPolicy}, nil
+	case *fsmpb.Command_ChangeViews:
+		return changeViewsCommand{kind.ChangeViews}, nil
 	case *fsmpb.Command_LeaderChange:
 		return loadLeaderChange(kind.LeaderChange, m.Version)
 	}

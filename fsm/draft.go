@@ -82,7 +82,7 @@ func (d *draft) commit() *State {
 func (d *draft) dirty() bool {
 	return d.topics.Dirty() || d.brokers.Dirty() || d.lives.Dirty() || d.kv.Dirty() || d.lost.Dirty() || d.replicas.Dirty() ||
 		d.next.options != d.base.options || d.next.initialized != d.base.initialized || d.next.restored != d.base.restored ||
-		d.next.firstEpoch != d.base.firstEpoch || d.next.policy != d.base.policy
+		d.next.firstEpoch != d.base.firstEpoch || d.next.policy != d.base.policy || d.next.views != d.base.views
 }
 
 // putGroup stores a new version of a broker group.
@@ -193,7 +193,7 @@ func (d *draft) putLive(old, next *Live) {
 	if old != nil {
 		before = old.Filters
 	}
-	if !slices.Equal(before, next.Filters) {
+	if !slices.Equal(before, next.Filters) || old != nil && old.Declared != next.Declared {
 		d.next.filters = table.NewVersion()
 	}
 	key := next.key()

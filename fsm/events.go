@@ -66,7 +66,7 @@ func (done effect) settingsOf(before, after *Live) []*history.Event {
 	settings := func(s *State, l *Live) []string {
 		g := s.Broker(l.Broker)
 		return []string{"zone " + short(g.Zone), fmt.Sprintf("acting master %t", g.Acting), fmt.Sprintf("timeout %d s", l.TimeoutMillis/1000),
-			"HA address " + short(l.HAServerAddr), counted(len(l.Filters), "filter server")}
+			"HA address " + short(l.HAServerAddr), counted(len(l.Filters), "filter server"), "declared addresses " + short(cmp.Or(string(l.Declared), "none"))}
 	}
 	var changes []string
 	old, next := settings(done.before, before), settings(done.after, after)

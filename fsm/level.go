@@ -7,6 +7,9 @@ const (
 	// apply. Increase it by one for each change that older binaries cannot apply.
 	Level = 3
 
+	// ViewsLevel is the version of the commands that contain address views, or the declarations of a broker.
+	ViewsLevel = 3
+
 	// firstVersion is the version of the commands that all versions of namesrv can apply.
 	firstVersion = 1
 

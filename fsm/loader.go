@@ -8,6 +8,7 @@ import (
 	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/history"
 	"namesrv/fsm/table"
+	"namesrv/fsm/views"
 	"namesrv/remoting/protocol"
 )
 
@@ -78,6 +79,7 @@ func (l *loader) add(m *fsmpb.Record) error {
 		l.d.next.initialized = kind.Meta.Initialized
 		l.d.next.options = l.d.next.options.with(kind.Meta.Options)
 		l.d.next.policy = kind.Meta.Policy
+		l.d.next.views = l.d.next.views.With(loadViews(kind.Meta.Views))
 		l.dropped = kind.Meta.DroppedEvents
 		l.d.next.firstEpoch = kind.Meta.FirstEpoch
 		return nil
@@ -155,6 +157,7 @@ func (l *loader) addLive(m *fsmpb.Live) error {
 		DataVersion:   loadDataVersion(m.DataVersion),
 		HAServerAddr:  m.HaServerAddr,
 		Filters:       m.Filters,
+		Declared:      views.Declarations(m.Declared),
 		Host:          m.Host,
 	}
 	if err := l.step(partLives, live.key()); err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestPolicyNeedsLevel2(t *testing.T) {
-	if Needs(EncodeSetPolicy("")) != 2 || Needs(EncodeInitWithPolicy(nil, nil, "p")) != 2 || Needs(EncodeInit(nil, nil)) != 1 {
+	if Needs(EncodeSetPolicy("")) != 2 || Needs(EncodeInitWithPolicy(nil, nil, "p", nil)) != 2 || Needs(EncodeInit(nil, nil)) != 1 {
 		t.Error("wrong versions")
 	}
 	for _, m := range []*fsmpb.Command{
@@ -24,7 +24,7 @@ func TestPolicyNeedsLevel2(t *testing.T) {
 
 func TestPolicyIsInSnapshotsButNotRestored(t *testing.T) {
 	f := New()
-	f.Apply(1, 0, mustDecode(EncodeInitWithPolicy(nil, nil, "first")))
+	f.Apply(1, 0, mustDecode(EncodeInitWithPolicy(nil, nil, "first", nil)))
 	var backup bytes.Buffer
 	if err := f.State().WriteSnapshot(&backup, Origin{}); err != nil {
 		t.Fatal(err)

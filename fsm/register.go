@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"namesrv/fsm/views"
 	"namesrv/remoting/protocol"
 )
 
@@ -43,6 +44,7 @@ type Registration struct {
 	TimeoutMillis int64 // timeout without a heartbeat; DefaultTimeoutMillis if 0 or less
 	Acting        Acting
 	Zone          string
+	Declared      views.Declarations // needs ViewsLevel
 
 	DataVersion protocol.DataVersion
 	HasTable    bool // the request contains the broker's topics; if not, Topics and Mappings are ignored
@@ -307,6 +309,7 @@ func (g *registering) enter() *Live {
 		DataVersion:   g.r.DataVersion,
 		HAServerAddr:  g.r.HAServerAddr,
 		Filters:       g.r.Filters,
+		Declared:      g.r.Declared,
 		Host:          g.r.Host,
 	}
 	if live.TimeoutMillis <= 0 {

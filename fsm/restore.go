@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"compress/flate"
 	"errors"
 	"fmt"
@@ -65,6 +66,9 @@ func encodeSnapshot(s *State, keepKV bool) ([]byte, error) {
 	}}
 	if s.hasConverted() {
 		m.Version = convertedVersion
+	}
+	if s.needsViewsLevel() {
+		m.Version = ViewsLevel
 	}
 	return marshal(m), nil
 }
@@ -132,6 +136,7 @@ func (c restoreCommand) apply(s *State, index uint64) (*State, Result) {
 	next = next.withReplicas(s).withPolicy(s.policy) // an old policy could open the port, or lock out brokers
 	d := next.edit()
 	d.next.initialized = s.initialized
+	d.next.views = cmp.Or(c.saved.views, s.views) // a backup without views keeps them, as a policy file does
 	d.next.restored = table.NewVersion()
 	return d.commit(), Result{Code: protocol.Success, Count: c.saved.lives.Len(), Changed: true}
 }

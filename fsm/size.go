@@ -52,7 +52,7 @@ func sizeOfGroup(name string, g *BrokerGroup) int {
 const keyCopies = 5
 
 func sizeOfLive(key string, l *Live) int {
-	n := liveBytes + keyCopies*len(key) + len(l.Cluster) + len(l.Addr) + len(l.HAServerAddr) + len(l.Host)
+	n := liveBytes + keyCopies*len(key) + len(l.Cluster) + len(l.Addr) + len(l.HAServerAddr) + len(l.Host) + len(l.Declared)
 	for _, f := range l.Filters {
 		n += filterBytes + len(f)
 	}
@@ -173,7 +173,7 @@ const (
 
 // MaxEncoded returns an upper bound for the size of the encoded registration, in bytes.
 func (r *Registration) MaxEncoded() int {
-	size := fixedSize + len(r.Broker) + len(r.Addr) + len(r.Cluster) + len(r.HAServerAddr) + len(r.Zone)
+	size := fixedSize + len(r.Broker) + len(r.Addr) + len(r.Cluster) + len(r.HAServerAddr) + len(r.Zone) + len(r.Declared)
 	for i := range r.Topics {
 		size += topicSize + len(r.Topics[i].Name)
 	}

@@ -53,6 +53,7 @@ func (s *State) WriteSnapshot(w io.Writer, from Origin) error {
 		Initialized: s.initialized,
 		Options:     storeAllOptions(s.options),
 		Policy:      s.policy,
+		Views:       storeViews(s.views.Entries()),
 
 		DroppedEvents: s.history.Dropped(),
 		FirstEpoch:    s.firstEpoch,
@@ -132,6 +133,7 @@ func storeLive(l *Live) *fsmpb.Live {
 		DataVersion:   storeDataVersion(l.DataVersion),
 		HaServerAddr:  l.HAServerAddr,
 		Filters:       l.Filters,
+		Declared:      string(l.Declared),
 		Host:          l.Host,
 	}
 }
@@ -202,7 +204,7 @@ func (sw *snapshotWriter) kv(s *State) {
 // tables have the same digest.
 func (s *State) Digest() (string, error) {
 	d := s.withoutLost().WithoutHistory().registeredAt(0).edit()
-	d.next.options, d.next.initialized, d.next.policy = DefaultOptions(), false, ""
+	d.next.options, d.next.initialized, d.next.policy, d.next.views = DefaultOptions(), false, "", nil
 	sum := sha256.New()
 	if err := d.commit().WriteSnapshot(sum, Origin{}); err != nil {
 		return "", err

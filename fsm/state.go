@@ -8,6 +8,7 @@ import (
 	"namesrv/fsm/elections"
 	"namesrv/fsm/history"
 	"namesrv/fsm/table"
+	"namesrv/fsm/views"
 	"namesrv/remoting/protocol"
 )
 
@@ -18,7 +19,7 @@ type State struct {
 	brokers table.Table[*BrokerGroup]
 	lives   table.Table[*Live]
 	kv      table.Table[*Namespace]
-	filters Version                    // changes when the filter servers of any broker change
+	filters Version                    // see FiltersVersion
 	index   table.Table[brokerIndex]   // the topics of each broker name; derived from the topics
 	moved   string                     // name of the broker whose list of topics was the last to change, and is not empty; see table.NameSet.Share
 	lost    table.Table[lostTopics]    // lost topics of each broker name
@@ -29,6 +30,7 @@ type State struct {
 
 	options     Options
 	policy      string // text of the access policy
+	views       *views.Set
 	initialized bool
 	restored    Version        // changes with each Restore command; not part of snapshots
 	applying    uint64         // log index of the command that is being applied to this state, for draft
@@ -325,7 +327,8 @@ func (s *State) BrokersVersion() Version { return s.brokers.Version() }
 // latest one.
 func (s *State) LivesVersion() Version { return s.lives.Version() }
 
-// FiltersVersion returns a version that changes when the filter servers of any broker change.
+// FiltersVersion returns a version that changes when the filter servers of any broker change, or the declarations of a
+// registered one. Routes contain both, but the broker groups do not.
 func (s *State) FiltersVersion() Version { return s.filters }
 
 // Restored returns a version that changes when a Restore command replaces the tables. A caller can compare two results

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"namesrv/fsm/table"
+	"namesrv/fsm/views"
 	"namesrv/remoting/protocol"
 )
 
@@ -245,7 +246,8 @@ type Live struct {
 	TimeoutMillis int64 // time without a heartbeat after which the broker can be removed
 	DataVersion   protocol.DataVersion
 	HAServerAddr  string
-	Filters       []string // addresses of filter servers, as the broker sent them
+	Filters       []string           // addresses of filter servers, as the broker sent them
+	Declared      views.Declarations // the broker's own addresses in views
 
 	// Host is the IP address from which the broker has first registered. The event about the removal of the broker names
 	// this host, because the history has limited space for each host.
@@ -254,7 +256,7 @@ type Live struct {
 
 // The method same reports whether two registrations of one broker are equal, apart from their log indexes.
 func (l *Live) same(o *Live) bool {
-	return l.ID == o.ID && l.TimeoutMillis == o.TimeoutMillis &&
+	return l.ID == o.ID && l.TimeoutMillis == o.TimeoutMillis && l.Declared == o.Declared &&
 		l.DataVersion == o.DataVersion && l.HAServerAddr == o.HAServerAddr && slices.Equal(l.Filters, o.Filters) && l.Host == o.Host
 }
 

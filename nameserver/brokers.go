@@ -21,25 +21,32 @@ type brokerHandlers struct {
 	*store.Store
 	audit   *auditLog
 	brokers controller.Brokers // sends requests to brokers
-	list    store.SharedBody   // cached body of the last answer to GET_BROKER_CLUSTER_INFO
+
+	// These fields cache the last answer to GET_BROKER_CLUSTER_INFO. Views have a body of their own, so that a dashboard
+	// outside does not displace the list for which all brokers ask every five seconds.
+	list, listInView store.SharedBody
 }
 
 // clusterInfo answers GET_BROKER_CLUSTER_INFO.
-func (h *brokerHandlers) clusterInfo(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
+func (h *brokerHandlers) clusterInfo(ctx context.Context, c *remoting.Conn, _ *protocol.Command) *protocol.Command {
 	if _, err := h.Read(ctx); err != nil {
 		return store.ReadFailure(err)
 	}
-	basisOf := func(st *fsm.State) store.BodyBasis {
-		return store.BodyBasis{Brokers: st.BrokersVersion(), Lives: st.LivesVersion()}
+	view, list := store.AddressViewOf(h.State(), c), &h.list
+	if view != "" {
+		list = &h.listInView
 	}
-	return answer.WithBody(h.list.Get(h.Tables, basisOf, brokerList))
+	basisOf := func(st *fsm.State) store.BodyBasis {
+		return store.BodyBasis{Brokers: st.BrokersVersion(), Lives: st.LivesVersion(), Views: st.Views(), Name: view}
+	}
+	return answer.WithBody(list.Get(h.Tables, basisOf, func(st *fsm.State) []byte { return brokerList(st, view) }))
 }
 
-// brokerList encodes the list of all brokers.
-func brokerList(st *fsm.State) []byte {
+// brokerList encodes the list of all brokers, with their addresses in a view.
+func brokerList(st *fsm.State, view string) []byte {
 	var brokers []protocol.BrokerData
 	for g := range st.Brokers() {
-		brokers = append(brokers, protocol.BrokerData{Name: g.Name, Cluster: g.Cluster, Zone: g.Zone, ActingMaster: g.Acting, Addrs: g.Addrs})
+		brokers = append(brokers, protocol.BrokerData{Name: g.Name, Cluster: g.Cluster, Zone: g.Zone, ActingMaster: g.Acting, Addrs: st.AddrsIn(view, g)})
 	}
 	return protocol.AppendClusterInfo(nil, brokers, st.Clusters())
 }

@@ -88,7 +88,7 @@ func NewService(cfg Config, tables *store.Tables, group store.Group, sessions *S
 
 // Route returns the route of a topic as standard JSON, or false if the topic has no route.
 func (s *Service) Route(ctx context.Context, topic string) (body json.RawMessage, found bool, err error) {
-	return s.routes.Route(ctx, topic)
+	return s.routes.Route(ctx, topic, "")
 }
 
 // Pools are the queues in which requests wait for a worker. Route queries have their own queue, as on the Apache name

@@ -100,15 +100,16 @@ func (h *topicHandlers) unitTopics(kind string, match func(flag int32) bool) rem
 // systemTopics answers GET_SYSTEM_TOPIC_LIST_FROM_NS. The answer contains the names of all clusters and brokers,
 // because each has a system topic with its name. It also contains the address of a broker, which knows the other system
 // topics. The address is that of a master if there is one.
-func (h *topicHandlers) systemTopics(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
+func (h *topicHandlers) systemTopics(ctx context.Context, c *remoting.Conn, _ *protocol.Command) *protocol.Command {
 	v, err := h.Read(ctx)
 	if err != nil {
 		return store.ReadFailure(err)
 	}
-	return answer.WithBody(h.BuildBody(ctx, answer.MaxName*v.Counts().Brokers, func() []byte { return systemTopicList(h.State()) }))
+	view := store.AddressViewOf(v.State, c)
+	return answer.WithBody(h.BuildBody(ctx, answer.MaxName*v.Counts().Brokers, func() []byte { return systemTopicList(h.State(), view) }))
 }
 
-func systemTopicList(st *fsm.State) []byte {
+func systemTopicList(st *fsm.State, view string) []byte {
 	var names []string
 	for _, c := range st.Clusters() {
 		names = append(names, c.Name)
@@ -117,9 +118,9 @@ func systemTopicList(st *fsm.State) []byte {
 	for g := range st.Brokers() {
 		names = append(names, g.Name)
 		if a, ok := g.Addr(0); ok && !master {
-			addr, master = a, true
+			addr, master = st.AddressIn(view, st.LiveOf(g, a)), true
 		} else if addr == "" && len(g.Addrs) > 0 {
-			addr = g.Addrs[0].Addr
+			addr = st.AddrsIn(view, g)[0].Addr
 		}
 	}
 	return protocol.AppendTopicList(nil, slices.Compact(names), addr)

@@ -10,6 +10,7 @@ import (
 
 	"namesrv/access"
 	"namesrv/findings"
+	"namesrv/fsm"
 	"namesrv/internal/files"
 	"namesrv/internal/loglimit"
 	"namesrv/server/config"
@@ -76,7 +77,12 @@ func (p *runningPeer) accessState() access.State {
 
 // reportPolicy logs where the access policy is not what the flags of this peer suggest.
 func (p *runningPeer) reportPolicy() {
-	if text, _ := firstPolicy(p.cfg); p.cfg.AccessPolicyFile != "" && text != p.tables.State().AccessPolicy() && p.node.HasLastKnownState() {
+	text, _ := firstPolicy(p.cfg)
+	file, err := access.ParseFile(text)
+	if p.cfg.AccessPolicyFile == "" || !p.node.HasLastKnownState() {
+		return
+	}
+	if state := p.tables.State(); err != nil || file.Policy != nil && file.Text != state.AccessPolicy() || file.HasViews && !file.Views.Equal(state.Views()) {
 		p.cfg.Logger.Warn("--access-policy-file is not in force, because it counts only for a new cluster: use namesrv access apply", "file", p.cfg.AccessPolicyFile)
 	}
 }
@@ -101,6 +107,21 @@ func (p *runningPeer) deniedCallers() (all []findings.Denied) {
 	for _, r := range p.guard.Refusals() {
 		if len(all) < maxDenied && time.Since(r.Last) < refusalMemory {
 			all = append(all, findings.Denied{Caller: r.Caller.String(), Broker: r.Broker, Why: r.Why(), Remedy: r.Remedy(), Enforced: r.Enforced})
+		}
+	}
+	return all
+}
+
+// brokersInViews returns the brokers whose own route queries this peer answers from an address view.
+func (p *runningPeer) brokersInViews() (all []findings.BrokerInView) {
+	state := p.tables.State()
+	names := state.ViewNames()
+	if len(names) == 0 {
+		return nil
+	}
+	for _, s := range p.guard.Brokers(time.Now().Add(-fsm.DefaultTimeoutMillis * time.Millisecond)) {
+		if view := state.Views().Select(s.Listener, s.From); slices.Contains(names, view) {
+			all = append(all, findings.BrokerInView{Broker: s.Broker, Address: s.Address, View: view, ByNetwork: s.Listener == access.DefaultListener})
 		}
 	}
 	return all

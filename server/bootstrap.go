@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"syscall"
 
+	"namesrv/access"
 	"namesrv/cluster/disk"
 	"namesrv/fsm"
 	"namesrv/internal/files"
@@ -83,5 +84,9 @@ func firstCommand(values map[string]string) []byte {
 			kv[namespace][key] = value
 		}
 	}
-	return fsm.EncodeInitWithPolicy(options, kv, values[policySetting])
+	file, err := access.ParseFile(values[policySetting])
+	if err != nil { // there is no file, or another founder has a newer binary; the guard handles a policy that it cannot read
+		file = &access.File{Text: values[policySetting]}
+	}
+	return fsm.EncodeInitWithPolicy(options, kv, file.Text, file.Views)
 }

@@ -130,7 +130,7 @@ func (p *runningPeer) newClientServer() *remoting.Server {
 // ownReport returns what the doctor cannot find out about this peer by itself.
 func (p *runningPeer) ownReport() findings.Peer {
 	return findings.Peer{Settings: p.service.SameEverywhere(), Refusals: p.refusals.recentRefusals(),
-		Denied: p.deniedCallers(), AccessKeys: p.keys.get().Fingerprint(p.node.Status().UUID)}
+		Denied: p.deniedCallers(), InViews: p.brokersInViews(), AccessKeys: p.keys.get().Fingerprint(p.node.Status().UUID)}
 }
 
 func (p *runningPeer) newViews() backend.Views {
@@ -142,7 +142,7 @@ func (p *runningPeer) newAdminServer(token string) *http.Server {
 	log := p.cfg.Logger.Named("admin")
 	views := p.newViews()
 	return admin.NewServer(admin.NewHandler(admin.Config{
-		Cluster: views.Cluster, Tables: views.Tables, Access: views.Access, Translate: backend.Translate,
+		Cluster: views.Cluster, Tables: views.Tables, Access: views.Access, Views: views.Addresses, Translate: backend.Translate,
 		Pages:    web.New(web.Config{Source: views.Pages, Token: token, HTTPS: p.cfg.AdminCert != ""}),
 		Reading:  store.WithUnconfirmed,
 		Changing: store.WithClient,

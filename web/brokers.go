@@ -106,6 +106,7 @@ type brokerData struct {
 	brokerRow
 	Explanation explanation // problem of the broker, with its cause; empty if there is none, or if Findings contains it
 	Findings    []findings.Finding
+	Views       []string // names of all address views
 	Addresses   []addressRow
 	Changes     []api.Event // changes of the broker group, the newest one first
 	List        topicList
@@ -116,6 +117,8 @@ type addressRow struct {
 	*fsm.Live
 	Contact
 	Ago string // time since a peer last received a request from the broker; "" if none has
+
+	InViews map[string]string // address of the broker in each view that has one
 }
 
 func (v *visit) broker() (*content, error) {
@@ -129,9 +132,10 @@ func (v *visit) broker() (*content, error) {
 		d.Explanation = v.explainBroker(g, d.Changes)
 	}
 	d.Changes = d.Changes[:min(len(d.Changes), recentChanges)]
+	d.Views = v.State.ViewNames()
 	for l := range v.State.LivesOf(g) {
 		c := v.contact(l)
-		d.Addresses = append(d.Addresses, addressRow{Live: l, Contact: c, Ago: v.sinceText(c.Heard)})
+		d.Addresses = append(d.Addresses, addressRow{Live: l, Contact: c, Ago: v.sinceText(c.Heard), InViews: v.State.AddressesInViews(l, d.Views)})
 	}
 	d.addMissing()
 	d.List = v.topicsOf(g.Name)

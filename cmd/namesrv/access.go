@@ -44,19 +44,20 @@ func accessCommand() *cli.Command {
 				Name: "apply", Usage: "replace the policy of the cluster", ArgsUsage: "FILE",
 				Description: "The policy takes effect without a restart, also for open connections. The command refuses a policy that would lock out\n" +
 					"a registered broker, or that names a key or listener which a peer lacks. FILE - is the standard input.\n\n" +
+					"A file with views replaces all views. A file without views keeps them, and a file with only views keeps the rules.\n\n" +
 					"Example:\n  namesrv access apply policy.yaml",
 				Flags:  kit.ClientFlags(&cli.BoolFlag{Name: flagForce, Usage: "apply the policy even if it locks out brokers"}),
 				Action: applyPolicy,
 			},
 			{
-				Name: "show", Usage: "print the policy, and the callers that it refuses",
+				Name: "show", Usage: "print the policy, the views, and the callers that the policy refuses",
 				Description: "The refusals are YAML comments, so you can edit the output and apply it.\n\nExample:\n  namesrv access show",
 				Flags:       kit.ClientFlags(), Action: kit.ListAction((*client.Client).Access, accessText),
 			},
 			accessTestCommand(),
 			{
 				Name: "off", Usage: "remove the policy, so that everybody has every role",
-				Description: "The flag --changes-from of each peer still applies.\n\nExample:\n  namesrv access off",
+				Description: "The views stay, and the flag --changes-from of each peer still applies.\n\nExample:\n  namesrv access off",
 				Flags:       kit.ClientFlags(),
 				Action: kit.ChangeAction("", func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
 					return map[string]string{"policy": ""}, "there is no access policy now: everybody has every role", client.RemovePolicy(ctx)
@@ -77,7 +78,7 @@ func suggestPolicy(ctx context.Context, client *client.Client, c *cli.Context) (
 }
 
 // readPolicy reads and checks the file that is the first argument.
-func readPolicy(c *cli.Context) (string, *access.Policy, error) {
+func readPolicy(c *cli.Context) (string, *access.File, error) {
 	var text []byte
 	var err error
 	name := c.Args().First()
@@ -90,15 +91,15 @@ func readPolicy(c *cli.Context) (string, *access.Policy, error) {
 	if err != nil {
 		return "", nil, err
 	}
-	policy, err := access.Parse(string(text))
+	file, err := access.ParseFile(string(text))
 	if err != nil {
 		return "", nil, fmt.Errorf("%s: %w; nothing was changed", name, err)
 	}
-	return string(text), policy, nil
+	return string(text), file, nil
 }
 
 func applyPolicy(c *cli.Context) error {
-	text, policy, err := readPolicy(c)
+	text, file, err := readPolicy(c)
 	if err != nil {
 		return err
 	}
@@ -107,6 +108,14 @@ func applyPolicy(c *cli.Context) error {
 	}
 	return kit.PrintAction(kit.RunChange, apply, func(w io.Writer, applied api.AppliedPolicy) {
 		printLines(w, "warning: ", applied.Warnings...)
+		if file.HasViews {
+			fmt.Fprintf(w, "applied %s\n", kit.Quantity(len(file.Views.Names()), "view", "views"))
+		}
+		policy := file.Policy
+		if policy == nil {
+			fmt.Fprintln(w, "The file has no rules, so access stays as it is.")
+			return
+		}
 		fmt.Fprintf(w, "applied %s in the mode %s\n", kit.Quantity(len(policy.Allow), "rule", "rules"), policy.Mode)
 		if policy.Mode == access.Report {
 			fmt.Fprintln(w, "Nobody is refused yet. When namesrv access show lists no caller that you need, apply the policy with mode: enforce")
@@ -130,6 +139,9 @@ func accessText(w io.Writer, o access.Overview) {
 	} else {
 		policy, _, _ := strings.Cut(o.Policy, refusalHeading) // the operator may have applied an earlier output
 		fmt.Fprintln(w, strings.TrimRight(policy, "\n"))
+	}
+	if o.Views != "" {
+		fmt.Fprint(w, "\n", o.Views)
 	}
 	fmt.Fprintf(w, "\n%s\n", refusalHeading)
 	for _, p := range o.Peers {
@@ -232,9 +244,11 @@ func testPolicy(c *cli.Context) (err error) {
 	isForCaller := slices.ContainsFunc(callerFlags, c.IsSet)
 	var policy *access.Policy
 	if c.Args().Present() {
-		if _, policy, err = readPolicy(c); err != nil {
+		_, file, err := readPolicy(c)
+		if err != nil {
 			return err
 		}
+		policy = file.Policy
 	}
 	var o access.Overview
 	if policy == nil || !isForCaller {

@@ -24,7 +24,7 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 		Commands: []*cli.Command{
 			serve.Command(programVersion(), programCommit()),
 			statusCommand(), doctorCommand(), eventsCommand(), clusterCommand(), kvCommand(), topicCommand(), brokerCommand(), clientCommand(),
-			controllerCommand(), accessCommand(), configCommand(), snapshotCommand(), recoverCommand(), tokenCommand(), tlsCommand(), healthcheckCommand(),
+			controllerCommand(), accessCommand(), viewCommand(), configCommand(), snapshotCommand(), recoverCommand(), tokenCommand(), tlsCommand(), healthcheckCommand(),
 			completionCommand(), versionCommand(), helpCommand(), suggestCommand(), inventoryCommand(),
 		},
 		Flags:          []cli.Flag{cli.HelpFlag}, // the cli library adds --help only together with its own help command

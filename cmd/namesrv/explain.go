@@ -36,7 +36,7 @@ func topicExplainCommand() *cli.Command {
 		Name: "explain", Usage: "say whether a topic works, and if not, why and since when", ArgsUsage: "TOPIC",
 		Description: "The answer is followed by the route of the topic and its last 20 changes. \"namesrv events --topic\" shows older ones.\n\n" +
 			"Example:\n  namesrv topic explain TopicA",
-		Flags: kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, explainTopic, explanationText),
+		Flags: kit.ClientFlags(viewFlag()), Action: kit.PrintAction(kit.RunQuery, explainTopic, explanationText),
 	}
 }
 
@@ -50,13 +50,13 @@ func brokerExplainCommand() *cli.Command {
 }
 
 func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e explanation, err error) {
-	topic := c.Args().First()
+	topic, view := c.Args().First(), c.String(flagView)
 	changes, err := client.Events(ctx, api.EventFilter{Topic: topic, Limit: explainedEvents})
 	if err != nil {
 		return e, err
 	}
 	e.Events = changes.Events
-	if e.Route, err = client.Route(ctx, topic); kit.IsNotFound(err) {
+	if e.Route, err = client.RouteIn(ctx, view, topic); kit.IsNotFound(err) {
 		topics, err := client.Topics(ctx)
 		if err != nil {
 			return e, err
@@ -67,6 +67,11 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 	}
 	answer, err := explain.Topic(topic, e.Route, e.Events)
 	e.Answer = answer.String()
+	if err == nil && view != "" && e.Route != nil {
+		var gaps string
+		gaps, err = gapsOfView(ctx, client, view, e.Route)
+		e.Answer += gaps
+	}
 	return e, err
 }
 

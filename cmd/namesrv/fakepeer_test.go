@@ -273,7 +273,7 @@ func translate(err error) error {
 func servePeer(t *testing.T, token string) *fakePeer {
 	t.Helper()
 	p := &fakePeer{leader: "n1", ended: t.Context().Done(), kv: map[string]map[string]string{"NS": {"k": "v", "a": "1"}}}
-	server := httptest.NewServer(admin.NewHandler(admin.Config{Cluster: p, Tables: p, Access: fakeAccess{p}, Reading: p.reading, Gatherer: prometheus.NewRegistry(), Token: token,
+	server := httptest.NewServer(admin.NewHandler(admin.Config{Cluster: p, Tables: p, Access: fakeAccess{p}, Views: fakeViews{p}, Reading: p.reading, Gatherer: prometheus.NewRegistry(), Token: token,
 		Changing: func(ctx context.Context, _, _ string) context.Context { return ctx }, Translate: translate,
 		Pages: http.NotFoundHandler(), Timeout: 5 * time.Second, Logger: hclog.NewNullLogger()}))
 	t.Cleanup(server.Close)

@@ -92,6 +92,9 @@ var outputs = map[string]string{
 	"access test":       "policy.yaml",
 	"access off":        "",
 	"access key":        "ops",
+	"view list":         "",
+	"view set":          "outside a:1 b:2",
+	"view remove":       "outside a:1",
 	"client list":       "",
 	"controller list":   "",
 	"controller show":   "b",
@@ -179,7 +182,7 @@ func TestEveryOutputInJSONIsDocumented(t *testing.T) {
 				return // a value without fields, such as a number
 			}
 			for _, field := range want {
-				if strings.Contains(got.stdout, `"`+field+`": []`) {
+				if strings.Contains(got.stdout, `"`+field+`": []`) || strings.Contains(got.stdout, `"`+field+`": {}`) {
 					found[field] = true // the field exists, but its list is empty in this test
 				}
 			}

@@ -40,7 +40,7 @@ func topicCommand() *cli.Command {
 			{
 				Name: "route", Usage: "print the brokers and queues of a topic", ArgsUsage: "TOPIC",
 				Description: "With -o json, the output is what clients get.\n\nExample:\n  namesrv topic route TopicA -o json",
-				Flags:       kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, topicRoute, routeTable),
+				Flags:       kit.ClientFlags(viewFlag()), Action: kit.PrintAction(kit.RunQuery, topicRoute, routeTable),
 			},
 			{
 				Name: "delete", Usage: "delete the routes of a topic", ArgsUsage: "TOPIC",
@@ -78,7 +78,7 @@ func topicTable(w io.Writer, topics []string) {
 
 func topicRoute(ctx context.Context, client *client.Client, c *cli.Context) (json.RawMessage, error) {
 	topic := c.Args().First()
-	route, err := client.Route(ctx, topic)
+	route, err := client.RouteIn(ctx, c.String(flagView), topic)
 	return route, kit.SuggestSimilar(err, topic, func() []string {
 		topics, _ := client.Topics(ctx) // ignore this error: without the list of topics, the original error is still right
 		return topics

@@ -105,6 +105,7 @@ type Command struct {
 	//	*Command_PutKvBatch
 	//	*Command_LeaderChange
 	//	*Command_SetPolicy
+	//	*Command_ChangeViews
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -314,6 +315,15 @@ func (x *Command) GetSetPolicy() *SetPolicy {
 	return nil
 }
 
+func (x *Command) GetChangeViews() *ChangeViews {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_ChangeViews); ok {
+			return x.ChangeViews
+		}
+	}
+	return nil
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -386,6 +396,10 @@ type Command_SetPolicy struct {
 	SetPolicy *SetPolicy `protobuf:"bytes,21,opt,name=set_policy,json=setPolicy,oneof"` // needs version 2
 }
 
+type Command_ChangeViews struct {
+	ChangeViews *ChangeViews `protobuf:"bytes,22,opt,name=change_views,json=changeViews,oneof"` // needs version 3
+}
+
 func (*Command_Register) isCommand_Kind() {}
 
 func (*Command_RegisterDeflated) isCommand_Kind() {}
@@ -419,6 +433,8 @@ func (*Command_PutKvBatch) isCommand_Kind() {}
 func (*Command_LeaderChange) isCommand_Kind() {}
 
 func (*Command_SetPolicy) isCommand_Kind() {}
+
+func (*Command_ChangeViews) isCommand_Kind() {}
 
 // Cause says who asked for a change. See package history.
 type Cause struct {
@@ -906,6 +922,7 @@ type Register struct {
 	Compared       uint64                 `protobuf:"varint,18,opt,name=compared" json:"compared,omitempty"`                                  // see fsm.Registration
 	AtAddr         bool                   `protobuf:"varint,19,opt,name=at_addr,json=atAddr" json:"at_addr,omitempty"`                        // see fsm.Registration
 	SharedPrefixes []byte                 `protobuf:"bytes,20,opt,name=shared_prefixes,json=sharedPrefixes" json:"shared_prefixes,omitempty"` // for each topic, how many bytes of its name are taken from the start of the name before it
+	Declared       string                 `protobuf:"bytes,21,opt,name=declared" json:"declared,omitempty"`                                   // see views.Declarations; needs version 3
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1071,6 +1088,13 @@ func (x *Register) GetSharedPrefixes() []byte {
 		return x.SharedPrefixes
 	}
 	return nil
+}
+
+func (x *Register) GetDeclared() string {
+	if x != nil {
+		return x.Declared
+	}
+	return ""
 }
 
 type Remove struct {
@@ -1744,6 +1768,7 @@ type Init struct {
 	Options       *Options               `protobuf:"bytes,1,opt,name=options" json:"options,omitempty"`
 	Kv            []*Namespace           `protobuf:"bytes,2,rep,name=kv" json:"kv,omitempty"`
 	Policy        string                 `protobuf:"bytes,3,opt,name=policy" json:"policy,omitempty"` // access policy; needs version 2
+	Views         []*ViewEntry           `protobuf:"bytes,4,rep,name=views" json:"views,omitempty"`   // needs version 3
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1799,6 +1824,13 @@ func (x *Init) GetPolicy() string {
 	return ""
 }
 
+func (x *Init) GetViews() []*ViewEntry {
+	if x != nil {
+		return x.Views
+	}
+	return nil
+}
+
 // SetPolicy replaces the access policy.
 type SetPolicy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1844,6 +1876,120 @@ func (x *SetPolicy) GetText() string {
 	return ""
 }
 
+// ViewEntry is a views.Entry.
+type ViewEntry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	View          string                 `protobuf:"bytes,1,opt,name=view" json:"view,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key" json:"key,omitempty"`
+	Value         string                 `protobuf:"bytes,3,opt,name=value" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ViewEntry) Reset() {
+	*x = ViewEntry{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ViewEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ViewEntry) ProtoMessage() {}
+
+func (x *ViewEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ViewEntry.ProtoReflect.Descriptor instead.
+func (*ViewEntry) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *ViewEntry) GetView() string {
+	if x != nil {
+		return x.View
+	}
+	return ""
+}
+
+func (x *ViewEntry) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *ViewEntry) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+// ChangeViews changes the address views.
+type ChangeViews struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Entries       []*ViewEntry           `protobuf:"bytes,1,rep,name=entries" json:"entries,omitempty"`
+	Replace       bool                   `protobuf:"varint,2,opt,name=replace" json:"replace,omitempty"` // all present entries are removed first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeViews) Reset() {
+	*x = ChangeViews{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeViews) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeViews) ProtoMessage() {}
+
+func (x *ChangeViews) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeViews.ProtoReflect.Descriptor instead.
+func (*ChangeViews) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ChangeViews) GetEntries() []*ViewEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *ChangeViews) GetReplace() bool {
+	if x != nil {
+		return x.Replace
+	}
+	return false
+}
+
 // Restore replaces all tables and settings by those of a snapshot.
 type Restore struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1855,7 +2001,7 @@ type Restore struct {
 
 func (x *Restore) Reset() {
 	*x = Restore{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsmpb_fsm_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1867,7 +2013,7 @@ func (x *Restore) String() string {
 func (*Restore) ProtoMessage() {}
 
 func (x *Restore) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsmpb_fsm_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1880,7 +2026,7 @@ func (x *Restore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Restore.ProtoReflect.Descriptor instead.
 func (*Restore) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Restore) GetSnapshot() []byte {
@@ -1907,7 +2053,7 @@ type ForgetLost struct {
 
 func (x *ForgetLost) Reset() {
 	*x = ForgetLost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsmpb_fsm_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +2065,7 @@ func (x *ForgetLost) String() string {
 func (*ForgetLost) ProtoMessage() {}
 
 func (x *ForgetLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsmpb_fsm_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +2078,7 @@ func (x *ForgetLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetLost.ProtoReflect.Descriptor instead.
 func (*ForgetLost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ForgetLost) GetBroker() string {
@@ -1961,7 +2107,7 @@ type ReplicaChange struct {
 
 func (x *ReplicaChange) Reset() {
 	*x = ReplicaChange{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1973,7 +2119,7 @@ func (x *ReplicaChange) String() string {
 func (*ReplicaChange) ProtoMessage() {}
 
 func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1986,7 +2132,7 @@ func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaChange.ProtoReflect.Descriptor instead.
 func (*ReplicaChange) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReplicaChange) GetBroker() string {
@@ -2095,7 +2241,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2107,7 +2253,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2120,7 +2266,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Replica) GetId() int64 {
@@ -2168,7 +2314,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2326,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2193,7 +2339,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Claim) GetCluster() string {
@@ -2226,7 +2372,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2238,7 +2384,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2251,7 +2397,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Join) GetCluster() string {
@@ -2323,7 +2469,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2481,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2494,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Sync) GetMaster() int64 {
@@ -2398,7 +2544,7 @@ type Elect struct {
 
 func (x *Elect) Reset() {
 	*x = Elect{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2410,7 +2556,7 @@ func (x *Elect) String() string {
 func (*Elect) ProtoMessage() {}
 
 func (x *Elect) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2423,7 +2569,7 @@ func (x *Elect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Elect.ProtoReflect.Descriptor instead.
 func (*Elect) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Elect) GetWinner() int64 {
@@ -2464,7 +2610,7 @@ type Clean struct {
 
 func (x *Clean) Reset() {
 	*x = Clean{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2476,7 +2622,7 @@ func (x *Clean) String() string {
 func (*Clean) ProtoMessage() {}
 
 func (x *Clean) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2489,7 +2635,7 @@ func (x *Clean) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Clean.ProtoReflect.Descriptor instead.
 func (*Clean) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Clean) GetIds() []int64 {
@@ -2520,7 +2666,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2532,7 +2678,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2545,7 +2691,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Result) GetCode() int32 {
@@ -2599,7 +2745,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2757,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2770,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Header) GetKind() string {
@@ -2695,7 +2841,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2707,7 +2853,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2720,7 +2866,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -2891,13 +3037,14 @@ type Meta struct {
 	DroppedEvents uint64                 `protobuf:"varint,3,opt,name=dropped_events,json=droppedEvents" json:"dropped_events,omitempty"` // highest log index of an event that is no longer in the history
 	FirstEpoch    int32                  `protobuf:"zigzag32,4,opt,name=first_epoch,json=firstEpoch" json:"first_epoch,omitempty"`        // highest epoch of all deleted Replicas
 	Policy        string                 `protobuf:"bytes,5,opt,name=policy" json:"policy,omitempty"`                                     // access policy; needs feature level 2
+	Views         []*ViewEntry           `protobuf:"bytes,6,rep,name=views" json:"views,omitempty"`                                       // sorted; needs feature level 3
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Meta) Reset() {
 	*x = Meta{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2909,7 +3056,7 @@ func (x *Meta) String() string {
 func (*Meta) ProtoMessage() {}
 
 func (x *Meta) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2922,7 +3069,7 @@ func (x *Meta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meta.ProtoReflect.Descriptor instead.
 func (*Meta) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Meta) GetInitialized() bool {
@@ -2960,6 +3107,13 @@ func (x *Meta) GetPolicy() string {
 	return ""
 }
 
+func (x *Meta) GetViews() []*ViewEntry {
+	if x != nil {
+		return x.Views
+	}
+	return nil
+}
+
 type Broker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
@@ -2979,7 +3133,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2991,7 +3145,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3004,7 +3158,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Broker) GetName() string {
@@ -3095,14 +3249,15 @@ type Live struct {
 	DataVersion   *DataVersion           `protobuf:"bytes,8,opt,name=data_version,json=dataVersion" json:"data_version,omitempty"`
 	HaServerAddr  string                 `protobuf:"bytes,9,opt,name=ha_server_addr,json=haServerAddr" json:"ha_server_addr,omitempty"`
 	Filters       []string               `protobuf:"bytes,10,rep,name=filters" json:"filters,omitempty"`
-	Host          string                 `protobuf:"bytes,11,opt,name=host" json:"host,omitempty"` // host that registered the broker first
+	Host          string                 `protobuf:"bytes,11,opt,name=host" json:"host,omitempty"`         // host that registered the broker first
+	Declared      string                 `protobuf:"bytes,12,opt,name=declared" json:"declared,omitempty"` // see views.Declarations; needs feature level 3
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Live) Reset() {
 	*x = Live{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3114,7 +3269,7 @@ func (x *Live) String() string {
 func (*Live) ProtoMessage() {}
 
 func (x *Live) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3127,7 +3282,7 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Live.ProtoReflect.Descriptor instead.
 func (*Live) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Live) GetCluster() string {
@@ -3200,6 +3355,13 @@ func (x *Live) GetHost() string {
 	return ""
 }
 
+func (x *Live) GetDeclared() string {
+	if x != nil {
+		return x.Declared
+	}
+	return ""
+}
+
 type Topic struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
@@ -3213,7 +3375,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3225,7 +3387,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3238,7 +3400,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Topic) GetName() string {
@@ -3290,7 +3452,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3302,7 +3464,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3315,7 +3477,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Lost) GetBroker() string {
@@ -3377,7 +3539,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3389,7 +3551,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3402,7 +3564,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -3528,7 +3690,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3702,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3715,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Replicas) GetBroker() string {
@@ -3623,7 +3785,7 @@ var File_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xa8\b\n" +
+	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xe7\b\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12(\n" +
 	"\x05cause\x18e \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x123\n" +
@@ -3648,7 +3810,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"putKvBatch\x12@\n" +
 	"\rleader_change\x18\x14 \x01(\v2\x19.namesrv.fsm.LeaderChangeH\x00R\fleaderChange\x127\n" +
 	"\n" +
-	"set_policy\x18\x15 \x01(\v2\x16.namesrv.fsm.SetPolicyH\x00R\tsetPolicyB\x06\n" +
+	"set_policy\x18\x15 \x01(\v2\x16.namesrv.fsm.SetPolicyH\x00R\tsetPolicy\x12=\n" +
+	"\fchange_views\x18\x16 \x01(\v2\x18.namesrv.fsm.ChangeViewsH\x00R\vchangeViewsB\x06\n" +
 	"\x04kind\"a\n" +
 	"\x05Cause\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\tR\x06client\x12\x12\n" +
@@ -3682,7 +3845,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05epoch\x18\x05 \x01(\x12R\x05epoch\x12\x14\n" +
 	"\x05dirty\x18\x06 \x01(\bR\x05dirty\x12\x14\n" +
 	"\x05logic\x18\a \x03(\x11R\x05logic\x12\x12\n" +
-	"\x04phys\x18\b \x03(\x11R\x04phys\"\xf2\x04\n" +
+	"\x04phys\x18\b \x03(\x11R\x04phys\"\x8e\x05\n" +
 	"\bRegister\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x12\n" +
 	"\x04addr\x18\x02 \x01(\tR\x04addr\x12\x18\n" +
@@ -3704,7 +3867,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\arequest\x18\x11 \x01(\x06R\arequest\x12\x1a\n" +
 	"\bcompared\x18\x12 \x01(\x04R\bcompared\x12\x17\n" +
 	"\aat_addr\x18\x13 \x01(\bR\x06atAddr\x12'\n" +
-	"\x0fshared_prefixes\x18\x14 \x01(\fR\x0esharedPrefixes\"N\n" +
+	"\x0fshared_prefixes\x18\x14 \x01(\fR\x0esharedPrefixes\x12\x1a\n" +
+	"\bdeclared\x18\x15 \x01(\tR\bdeclared\"N\n" +
 	"\x06Remove\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\tR\x04keys\x12\x1e\n" +
 	"\n" +
@@ -3756,13 +3920,21 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"H\n" +
 	"\tNamespace\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12'\n" +
-	"\x05pairs\x18\x02 \x03(\v2\x11.namesrv.fsm.PairR\x05pairs\"v\n" +
+	"\x05pairs\x18\x02 \x03(\v2\x11.namesrv.fsm.PairR\x05pairs\"\xa4\x01\n" +
 	"\x04Init\x12.\n" +
 	"\aoptions\x18\x01 \x01(\v2\x14.namesrv.fsm.OptionsR\aoptions\x12&\n" +
 	"\x02kv\x18\x02 \x03(\v2\x16.namesrv.fsm.NamespaceR\x02kv\x12\x16\n" +
-	"\x06policy\x18\x03 \x01(\tR\x06policy\"\x1f\n" +
+	"\x06policy\x18\x03 \x01(\tR\x06policy\x12,\n" +
+	"\x05views\x18\x04 \x03(\v2\x16.namesrv.fsm.ViewEntryR\x05views\"\x1f\n" +
 	"\tSetPolicy\x12\x12\n" +
-	"\x04text\x18\x01 \x01(\tR\x04text\">\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\"G\n" +
+	"\tViewEntry\x12\x12\n" +
+	"\x04view\x18\x01 \x01(\tR\x04view\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x03 \x01(\tR\x05value\"Y\n" +
+	"\vChangeViews\x120\n" +
+	"\aentries\x18\x01 \x03(\v2\x16.namesrv.fsm.ViewEntryR\aentries\x12\x18\n" +
+	"\areplace\x18\x02 \x01(\bR\areplace\">\n" +
 	"\aRestore\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\fR\bsnapshot\x12\x17\n" +
 	"\akeep_kv\x18\x02 \x01(\bR\x06keepKv\"$\n" +
@@ -3841,14 +4013,15 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05event\x18\n" +
 	" \x01(\v2\x12.namesrv.fsm.EventH\x00R\x05event\x123\n" +
 	"\breplicas\x18\v \x01(\v2\x15.namesrv.fsm.ReplicasH\x00R\breplicasB\x06\n" +
-	"\x04kind\"\xb8\x01\n" +
+	"\x04kind\"\xe6\x01\n" +
 	"\x04Meta\x12 \n" +
 	"\vinitialized\x18\x01 \x01(\bR\vinitialized\x12.\n" +
 	"\aoptions\x18\x02 \x01(\v2\x14.namesrv.fsm.OptionsR\aoptions\x12%\n" +
 	"\x0edropped_events\x18\x03 \x01(\x04R\rdroppedEvents\x12\x1f\n" +
 	"\vfirst_epoch\x18\x04 \x01(\x11R\n" +
 	"firstEpoch\x12\x16\n" +
-	"\x06policy\x18\x05 \x01(\tR\x06policy\"\x8e\x02\n" +
+	"\x06policy\x18\x05 \x01(\tR\x06policy\x12,\n" +
+	"\x05views\x18\x06 \x03(\v2\x16.namesrv.fsm.ViewEntryR\x05views\"\x8e\x02\n" +
 	"\x06Broker\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x12\n" +
@@ -3863,7 +4036,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\achanged\x18\n" +
 	" \x01(\x04R\achanged\x12\x18\n" +
 	"\aforeign\x18\v \x03(\tR\aforeign\x12\x12\n" +
-	"\x04host\x18\f \x01(\tR\x04host\"\xb4\x02\n" +
+	"\x04host\x18\f \x01(\tR\x04host\"\xd0\x02\n" +
 	"\x04Live\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04addr\x18\x02 \x01(\tR\x04addr\x12\x16\n" +
@@ -3877,7 +4050,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x0eha_server_addr\x18\t \x01(\tR\fhaServerAddr\x12\x18\n" +
 	"\afilters\x18\n" +
 	" \x03(\tR\afilters\x12\x12\n" +
-	"\x04host\x18\v \x01(\tR\x04host\"\xc5\x01\n" +
+	"\x04host\x18\v \x01(\tR\x04host\x12\x1a\n" +
+	"\bdeclared\x18\f \x01(\tR\bdeclared\"\xc5\x01\n" +
 	"\x05Topic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\abrokers\x18\x02 \x03(\rR\abrokers\x12+\n" +
@@ -3937,7 +4111,7 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 }
 
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_fsmpb_fsm_proto_goTypes = []any{
 	(Acting)(0),           // 0: namesrv.fsm.Acting
 	(*Command)(nil),       // 1: namesrv.fsm.Command
@@ -3961,25 +4135,27 @@ var file_fsmpb_fsm_proto_goTypes = []any{
 	(*Namespace)(nil),     // 19: namesrv.fsm.Namespace
 	(*Init)(nil),          // 20: namesrv.fsm.Init
 	(*SetPolicy)(nil),     // 21: namesrv.fsm.SetPolicy
-	(*Restore)(nil),       // 22: namesrv.fsm.Restore
-	(*ForgetLost)(nil),    // 23: namesrv.fsm.ForgetLost
-	(*ReplicaChange)(nil), // 24: namesrv.fsm.ReplicaChange
-	(*Replica)(nil),       // 25: namesrv.fsm.Replica
-	(*Claim)(nil),         // 26: namesrv.fsm.Claim
-	(*Join)(nil),          // 27: namesrv.fsm.Join
-	(*Sync)(nil),          // 28: namesrv.fsm.Sync
-	(*Elect)(nil),         // 29: namesrv.fsm.Elect
-	(*Clean)(nil),         // 30: namesrv.fsm.Clean
-	(*Result)(nil),        // 31: namesrv.fsm.Result
-	(*Header)(nil),        // 32: namesrv.fsm.Header
-	(*Record)(nil),        // 33: namesrv.fsm.Record
-	(*Meta)(nil),          // 34: namesrv.fsm.Meta
-	(*Broker)(nil),        // 35: namesrv.fsm.Broker
-	(*Live)(nil),          // 36: namesrv.fsm.Live
-	(*Topic)(nil),         // 37: namesrv.fsm.Topic
-	(*Lost)(nil),          // 38: namesrv.fsm.Lost
-	(*Event)(nil),         // 39: namesrv.fsm.Event
-	(*Replicas)(nil),      // 40: namesrv.fsm.Replicas
+	(*ViewEntry)(nil),     // 22: namesrv.fsm.ViewEntry
+	(*ChangeViews)(nil),   // 23: namesrv.fsm.ChangeViews
+	(*Restore)(nil),       // 24: namesrv.fsm.Restore
+	(*ForgetLost)(nil),    // 25: namesrv.fsm.ForgetLost
+	(*ReplicaChange)(nil), // 26: namesrv.fsm.ReplicaChange
+	(*Replica)(nil),       // 27: namesrv.fsm.Replica
+	(*Claim)(nil),         // 28: namesrv.fsm.Claim
+	(*Join)(nil),          // 29: namesrv.fsm.Join
+	(*Sync)(nil),          // 30: namesrv.fsm.Sync
+	(*Elect)(nil),         // 31: namesrv.fsm.Elect
+	(*Clean)(nil),         // 32: namesrv.fsm.Clean
+	(*Result)(nil),        // 33: namesrv.fsm.Result
+	(*Header)(nil),        // 34: namesrv.fsm.Header
+	(*Record)(nil),        // 35: namesrv.fsm.Record
+	(*Meta)(nil),          // 36: namesrv.fsm.Meta
+	(*Broker)(nil),        // 37: namesrv.fsm.Broker
+	(*Live)(nil),          // 38: namesrv.fsm.Live
+	(*Topic)(nil),         // 39: namesrv.fsm.Topic
+	(*Lost)(nil),          // 40: namesrv.fsm.Lost
+	(*Event)(nil),         // 41: namesrv.fsm.Event
+	(*Replicas)(nil),      // 42: namesrv.fsm.Replicas
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
 	2,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
@@ -3993,48 +4169,52 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	16, // 8: namesrv.fsm.Command.delete_kv:type_name -> namesrv.fsm.DeleteKV
 	17, // 9: namesrv.fsm.Command.set_options:type_name -> namesrv.fsm.Options
 	20, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
-	22, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
-	23, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
-	24, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
+	24, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
+	25, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
+	26, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
 	3,  // 14: namesrv.fsm.Command.member_change:type_name -> namesrv.fsm.MemberChange
 	15, // 15: namesrv.fsm.Command.put_kv_batch:type_name -> namesrv.fsm.PutKVBatch
 	4,  // 16: namesrv.fsm.Command.leader_change:type_name -> namesrv.fsm.LeaderChange
 	21, // 17: namesrv.fsm.Command.set_policy:type_name -> namesrv.fsm.SetPolicy
-	0,  // 18: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
-	6,  // 19: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
-	7,  // 20: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
-	8,  // 21: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
-	7,  // 22: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
-	18, // 23: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
-	17, // 24: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
-	19, // 25: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
-	26, // 26: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
-	27, // 27: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
-	28, // 28: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
-	29, // 29: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
-	30, // 30: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
-	25, // 31: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
-	34, // 32: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	35, // 33: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	36, // 34: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
-	37, // 35: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
-	18, // 36: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	38, // 37: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	39, // 38: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	40, // 39: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
-	17, // 40: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
-	6,  // 41: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
-	7,  // 42: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	8,  // 43: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	7,  // 44: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	7,  // 45: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	2,  // 46: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	25, // 47: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
-	48, // [48:48] is the sub-list for method output_type
-	48, // [48:48] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	23, // 18: namesrv.fsm.Command.change_views:type_name -> namesrv.fsm.ChangeViews
+	0,  // 19: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
+	6,  // 20: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
+	7,  // 21: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
+	8,  // 22: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
+	7,  // 23: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
+	18, // 24: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
+	17, // 25: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
+	19, // 26: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
+	22, // 27: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
+	22, // 28: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
+	28, // 29: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
+	29, // 30: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
+	30, // 31: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
+	31, // 32: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
+	32, // 33: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
+	27, // 34: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
+	36, // 35: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
+	37, // 36: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	38, // 37: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
+	39, // 38: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	18, // 39: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
+	40, // 40: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	41, // 41: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	42, // 42: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
+	17, // 43: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
+	22, // 44: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
+	6,  // 45: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
+	7,  // 46: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	8,  // 47: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	7,  // 48: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	7,  // 49: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	2,  // 50: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	27, // 51: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
+	52, // [52:52] is the sub-list for method output_type
+	52, // [52:52] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -4060,15 +4240,16 @@ func file_fsmpb_fsm_proto_init() {
 		(*Command_PutKvBatch)(nil),
 		(*Command_LeaderChange)(nil),
 		(*Command_SetPolicy)(nil),
+		(*Command_ChangeViews)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[23].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[25].OneofWrappers = []any{
 		(*ReplicaChange_Claim)(nil),
 		(*ReplicaChange_Join)(nil),
 		(*ReplicaChange_Sync)(nil),
 		(*ReplicaChange_Elect)(nil),
 		(*ReplicaChange_Clean)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[32].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[34].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Broker)(nil),
 		(*Record_Live)(nil),
@@ -4086,7 +4267,7 @@ func file_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   40,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

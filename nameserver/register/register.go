@@ -11,6 +11,7 @@ import (
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
+	"namesrv/fsm/views"
 	"namesrv/internal/loglimit"
 	"namesrv/nameserver/answer"
 	"namesrv/nameserver/controller"
@@ -103,7 +104,11 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	}
 	defer memory.release()
 	r.reg = reg
-	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), fsm.IsLevel1(h.Group.FeatureLevel()) // after the read index, the level is current
+	level := h.Group.FeatureLevel() // after the read index, the level is current
+	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), fsm.IsLevel1(level)
+	if level >= fsm.ViewsLevel {
+		reg.Zone, reg.Declared = views.SplitZone(reg.Zone)
+	}
 
 	outcome := h.preview(r)
 	memory.previewed()

@@ -45,8 +45,7 @@ func (h *Handlers) newRegistration(c *remoting.Conn, req *protocol.Command) (*re
 	if err := protocol.CheckCRC(req.Body, req.ExtFields); err != nil {
 		return nil, err
 	}
-	level1 := fsm.IsLevel1(h.Group.FeatureLevel())
-	return &registration{req: req, who: who, from: c, digest: digestOf(req, level1, h.hashSeed)}, nil
+	return &registration{req: req, who: who, from: c, digest: digestOf(req, h.Group.FeatureLevel(), h.hashSeed)}, nil
 }
 
 func (r *registration) comparisonWith(state *fsm.State) presence.Comparison {
@@ -77,7 +76,7 @@ const versionsEnd = MaxFilters + 1024
 // digestOf hashes everything in a registration that a name server uses, and which rules apply to it. A repeated registration must have the same
 // hash. Therefore digestOf leaves out the field mappingDataVersion, into which a 5.x broker writes the current time,
 // and the checksum of the body, which changes with this field.
-func digestOf(req *protocol.Command, level1 bool, seed maphash.Seed) uint64 {
+func digestOf(req *protocol.Command, featureLevel uint32, seed maphash.Seed) uint64 {
 	var h maphash.Hash
 	h.SetSeed(seed)
 	add := func(text string) {
@@ -85,7 +84,7 @@ func digestOf(req *protocol.Command, level1 bool, seed maphash.Seed) uint64 {
 		h.WriteString(text)
 	}
 	maphash.WriteComparable(&h, req.Version)
-	maphash.WriteComparable(&h, level1)
+	maphash.WriteComparable(&h, featureLevel)
 	for _, name := range slices.Sorted(maps.Keys(req.ExtFields)) {
 		if name != "bodyCrc32" {
 			add(name)

@@ -33,7 +33,8 @@ func NewHandlers(data *store.Store, record *clients.Record, isWarmingUp func() b
 func (h *Handlers) Inline(conn *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
 	topic := answer.TextOf(req, "topic")
 	h.clients.Asks(conn, req, topic, h.Group.Applied()) // read the index before the tables, so that they include all log entries up to it
-	route, done := h.cache.get(h.State(), topic, formatOf(req), false)
+	state := h.State()
+	route, done := h.cache.get(state, topic, formatOf(req, store.AddressViewOf(state, conn)), false)
 	if !done {
 		return nil, false // a large route must wait for its turn, and Inline must not wait
 	}
@@ -49,8 +50,8 @@ func (h *Handlers) Inline(conn *remoting.Conn, req *protocol.Command) (*protocol
 func (h *Handlers) Query(ctx context.Context, conn *remoting.Conn, req *protocol.Command) *protocol.Command {
 	topic := answer.TextOf(req, "topic")
 	h.clients.Asks(conn, req, topic, h.Group.Applied())
-	res, _, err := store.LookUp(ctx, h.Store, h.Read, func(*fsm.State) (*protocol.Command, bool) {
-		c := h.routeAnswer(h.awaitRoute(ctx, topic, formatOf(req)), topic)
+	res, _, err := store.LookUp(ctx, h.Store, h.Read, func(state *fsm.State) (*protocol.Command, bool) {
+		c := h.routeAnswer(h.awaitRoute(ctx, topic, formatOf(req, store.AddressViewOf(state, conn))), topic)
 		return c, c.Code == protocol.Success
 	})
 	if err != nil {
@@ -97,10 +98,10 @@ func noRoute(topic string) *protocol.Command {
 			"\nSee https://rocketmq.apache.org/docs/bestPractice/06FAQ for further details.")
 }
 
-// Route returns the route of a topic as standard JSON, or false if the topic has no route.
-func (h *Handlers) Route(ctx context.Context, topic string) (body json.RawMessage, found bool, err error) {
+// Route returns the route of a topic in an address view as standard JSON, or false if the topic has no route.
+func (h *Handlers) Route(ctx context.Context, topic, view string) (body json.RawMessage, found bool, err error) {
 	res, found, err := store.LookUp(ctx, h.Store, h.Read, func(*fsm.State) (*protocol.Command, bool) {
-		c := h.awaitRoute(ctx, topic, routeFormat{dialect: protocol.Standard})
+		c := h.awaitRoute(ctx, topic, routeFormat{dialect: protocol.Standard, view: view})
 		return c, c != nil
 	})
 	if err != nil || !found {

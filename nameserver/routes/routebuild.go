@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"namesrv/fsm"
+	"namesrv/fsm/views"
 	"namesrv/nameserver/answer"
 	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
@@ -20,7 +21,7 @@ const maxQueues = 1 << 16
 
 // buildRoute returns the route of a topic, or nil if it has none. As in RocketMQ's RouteInfoManager, a topic has no route
 // when none of its brokers is registered.
-func buildRoute(state *fsm.State, t *fsm.Topic) *protocol.TopicRoute {
+func buildRoute(state *fsm.State, t *fsm.Topic, view string) *protocol.TopicRoute {
 	r := &protocol.TopicRoute{Mappings: mappingsOf(t), Queues: make([]protocol.QueueData, 0, len(t.Queues)), Brokers: make([]protocol.BrokerData, 0, len(t.Queues))}
 	for _, q := range t.Queues {
 		queues := protocol.QueueData{BrokerName: q.Broker, Read: min(q.Settings.Read, maxQueues), Write: min(q.Settings.Write, maxQueues), Perm: q.Settings.Perm, SysFlag: q.Settings.SysFlag}
@@ -32,7 +33,7 @@ func buildRoute(state *fsm.State, t *fsm.Topic) *protocol.TopicRoute {
 			r.Queues = append(r.Queues, queues)
 			continue
 		}
-		addrs, filters := membersOf(state, g)
+		addrs, filters := membersOf(state, g, view)
 		r.Queues = append(r.Queues, queues)
 		r.Brokers = append(r.Brokers, protocol.BrokerData{Name: g.Name, Cluster: g.Cluster, Zone: g.Zone, ActingMaster: g.Acting, Addrs: addrs})
 		r.Filters = append(r.Filters, filters...)
@@ -52,7 +53,7 @@ func buildRoute(state *fsm.State, t *fsm.Topic) *protocol.TopicRoute {
 
 // isLargeRoute reports whether the route of a topic can take more than store.LargeAnswer bytes as JSON. It stops counting at
 // this size, so it is quick for every topic.
-func isLargeRoute(state *fsm.State, t *fsm.Topic) bool {
+func isLargeRoute(state *fsm.State, t *fsm.Topic, view string) bool {
 	const escaped = 6 // bytes that a control character needs in JSON
 	order, _ := orderOf(state, t)
 	n := escaped * len(order)
@@ -68,7 +69,7 @@ func isLargeRoute(state *fsm.State, t *fsm.Topic) bool {
 		}
 		n += 160 + 2*len(g.Name) + len(g.Cluster) + len(g.Zone)
 		for l := range state.LivesOf(g) {
-			if n += 16 + len(l.Addr) + escaped*answer.SizeOfList(l.Filters); n > store.LargeAnswer {
+			if n += 16 + len(state.AddressIn(view, l)) + escaped*answer.SizeOfList(l.Filters); n > store.LargeAnswer {
 				return true
 			}
 		}
@@ -111,12 +112,13 @@ func mappingsOf(t *fsm.Topic) []protocol.QueueMapping {
 	return mappings
 }
 
-// membersOf returns the addresses of the brokers in a group, and their filter servers.
-func membersOf(state *fsm.State, g *fsm.BrokerGroup) (addrs []protocol.BrokerAddr, filters []protocol.FilterServers) {
+// membersOf returns the addresses of a group's brokers in a view, and their filter servers.
+func membersOf(state *fsm.State, g *fsm.BrokerGroup, view string) (addrs []protocol.BrokerAddr, filters []protocol.FilterServers) {
 	for l := range state.LivesOf(g) {
-		addrs = append(addrs, protocol.BrokerAddr{ID: l.ID, Addr: l.Addr})
+		addr := state.AddressIn(view, l)
+		addrs = append(addrs, protocol.BrokerAddr{ID: l.ID, Addr: addr})
 		if len(l.Filters) > 0 {
-			filters = append(filters, protocol.FilterServers{Addr: l.Addr, Servers: l.Filters})
+			filters = append(filters, protocol.FilterServers{Addr: addr, Servers: l.Filters})
 		}
 	}
 	return addrs, filters
@@ -160,22 +162,23 @@ func queuesOf(queues []protocol.QueueData, broker string) *protocol.QueueData {
 type routeFormat struct {
 	dialect protocol.Dialect
 	zone    string // if not empty, the client wants only the brokers of this zone
+	view    string // address view of the client; "" for the registered addresses
 }
 
 // formatOf returns the format that a route query asks for. As in RocketMQ's ZoneRouteRPCHook, the answer for a zone always has
 // the JSON for clients before 4.9.4.
-func formatOf(req *protocol.Command) routeFormat {
+func formatOf(req *protocol.Command, view string) routeFormat {
 	if answer.IsTrue(req.ExtFields["__ZONE_MODE"]) {
-		if zone := req.ExtFields["__ZONE_NAME"]; strings.TrimSpace(zone) != "" {
-			return routeFormat{dialect: protocol.Legacy, zone: zone}
+		if zone, _ := views.SplitZone(req.ExtFields["__ZONE_NAME"]); strings.TrimSpace(zone) != "" {
+			return routeFormat{dialect: protocol.Legacy, zone: zone, view: view}
 		}
 	}
-	return routeFormat{dialect: protocol.DialectFor(req.Version, answer.IsTrue(req.ExtFields["acceptStandardJsonOnly"]))}
+	return routeFormat{dialect: protocol.DialectFor(req.Version, answer.IsTrue(req.ExtFields["acceptStandardJsonOnly"])), view: view}
 }
 
 // encodeRoute returns the route of a topic as JSON, or nil if it has none.
 func encodeRoute(state *fsm.State, t *fsm.Topic, f routeFormat) []byte {
-	r := buildRoute(state, t)
+	r := buildRoute(state, t, f.view)
 	if r == nil {
 		return nil
 	}
@@ -193,7 +196,8 @@ func inZone(r *protocol.TopicRoute, zone string) *protocol.TopicRoute {
 	dropped := map[string]bool{}
 	droppedAddrs := map[string]bool{}
 	for _, b := range r.Brokers {
-		if !hasMaster(b.Addrs) || strings.EqualFold(b.Zone, zone) {
+		own, _ := views.SplitZone(b.Zone) // before fsm.ViewsLevel, the stored zone contains the declarations
+		if !hasMaster(b.Addrs) || strings.EqualFold(own, zone) {
 			kept.Brokers = append(kept.Brokers, b)
 			continue
 		}

@@ -24,7 +24,7 @@ func TestFilterServersAreSorted(t *testing.T) {
 		f.Apply(uint64(i+1), 0, decoded(t, fsm.EncodeRegister(r)))
 	}
 	want := []protocol.FilterServers{{Addr: "10.0.0.1:1", Servers: []string{"10.0.0.1:11"}}, {Addr: "10.0.0.2:1", Servers: []string{"10.0.0.2:11"}}}
-	if diff := cmp.Diff(want, buildRoute(f.State(), f.State().Topic("T")).Filters); diff != "" {
+	if diff := cmp.Diff(want, buildRoute(f.State(), f.State().Topic("T"), "").Filters); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -75,7 +75,7 @@ func TestOtherBrokersOfATopic(t *testing.T) {
 			r.Mappings = []protocol.QueueMapping{{BrokerName: broker, Topic: "t", TotalQueues: 1}}
 		}
 		tables.Apply(index, 0, decoded(t, fsm.WithCause(fsm.EncodeRegister(r), history.Cause{Host: broker})))
-		return buildRoute(tables.State(), tables.State().Topic("t"))
+		return buildRoute(tables.State(), tables.State().Topic("t"), "")
 	}
 	if route := register(1, "static", math.MaxInt32, true); len(route.Mappings) != 1 || route.Queues[0].Read != maxQueues || route.Queues[0].Write != maxQueues {
 		t.Errorf("%+v, want a mapping and %d queues", route, maxQueues)

@@ -8,6 +8,7 @@ import (
 	"weak"
 
 	"namesrv/fsm"
+	"namesrv/fsm/views"
 	"namesrv/nameserver/answer"
 	"namesrv/remoting/protocol"
 )
@@ -37,6 +38,7 @@ type routeCache struct {
 type routeBasis struct {
 	topics, brokers, filters, kv fsm.Version
 	opts                         fsm.Options
+	views                        *views.Set
 }
 
 type routeShard struct {
@@ -85,7 +87,7 @@ func newRouteCache(limit int) *routeCache {
 func (c *routeCache) basisOf(state *fsm.State) *routeBasis {
 	now := routeBasis{
 		topics: state.TopicsVersion(), brokers: state.BrokersVersion(), filters: state.FiltersVersion(),
-		kv: state.KVVersion(), opts: state.Options(),
+		kv: state.KVVersion(), opts: state.Options(), views: state.Views(),
 	}
 	if last := c.latest.Load(); last != nil && *last == now {
 		return last
@@ -102,11 +104,14 @@ func (c *routeCache) get(state *fsm.State, topic string, f routeFormat, mayBeLar
 	if t == nil || len(t.Queues) == 0 {
 		return nil, true
 	}
+	if f.view != "" && strings.HasPrefix(topic, protocol.SyncTopicPrefix) {
+		f.view = "" // brokers find the other members of their group with this topic, and compare the addresses with their own
+	}
 	k, now := keyOfRoute(state, t, f), c.basisOf(state)
 	if e := c.find(k); e != nil && (e.validFor.Load() == now || e.isValid(state, now, t)) {
 		return e.answer, true
 	}
-	if !mayBeLarge && isLargeRoute(state, t) {
+	if !mayBeLarge && isLargeRoute(state, t, f.view) {
 		return nil, false
 	}
 	body := encodeRoute(state, t, f)
@@ -145,8 +150,8 @@ func (c *routeCache) put(e *routeEntry) {
 
 func (c *routeCache) shard(k routeKey) (shard *routeShard, hash uint64) {
 	hash = maphash.Comparable(c.seed, k.queues) + uint64(k.dialect)
-	if k.topic != "" || k.zone != "" {
-		hash += maphash.Comparable(c.seed, [...]string{k.topic, k.zone})
+	if k.topic != "" || k.zone != "" || k.view != "" {
+		hash += maphash.Comparable(c.seed, [...]string{k.topic, k.zone, k.view})
 	}
 	return &c.shards[hash%routeShards], hash
 }
@@ -168,7 +173,7 @@ func newRouteEntry(state *fsm.State, t *fsm.Topic, k routeKey, body []byte) *rou
 // the versions of the tables, so that the next check is fast.
 func (e *routeEntry) isValid(state *fsm.State, now *routeBasis, t *fsm.Topic) bool {
 	then := e.validFor.Load()
-	if e.key.topic != "" && e.topic.Value() != t || then.opts != now.opts || then.filters != now.filters {
+	if e.key.topic != "" && e.topic.Value() != t || then.opts != now.opts || then.filters != now.filters || e.key.view != "" && then.views != now.views {
 		return false
 	}
 	if then.kv != now.kv && state.Namespace(fsm.DrainNamespace) != e.drained {

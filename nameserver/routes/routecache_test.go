@@ -122,7 +122,7 @@ func TestEqualTopicsShareARoute(t *testing.T) {
 	f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
 	f.Apply(2, 0, decoded(t, fsm.EncodeSetOptions(map[string]string{"orderMessageEnable": "true"})))
 	f.Apply(3, 0, decoded(t, fsm.EncodePutKV(fsm.OrderNamespace, "ordered", "")))
-	for _, format := range []routeFormat{{dialect: protocol.Standard}, {dialect: protocol.Legacy}, {protocol.Legacy, "z"}, {protocol.Legacy, "other"}} {
+	for _, format := range []routeFormat{{dialect: protocol.Standard}, {dialect: protocol.Legacy}, {dialect: protocol.Legacy, zone: "z"}, {dialect: protocol.Legacy, zone: "other"}} {
 		first, _ := c.get(f.State(), "T", format, false)
 		for topic, shares := range map[string]bool{"T": true, "U": true, "ordered": false, "static": false, sync: false} {
 			got, _ := c.get(f.State(), topic, format, false)
@@ -138,7 +138,7 @@ func TestEscapesMakeARouteLarge(t *testing.T) {
 	for range 20 {
 		topic.Mappings = append(topic.Mappings, &protocol.QueueMapping{Scope: string(make([]byte, 1000))})
 	}
-	if !isLargeRoute(fsm.New().State(), topic) {
+	if !isLargeRoute(fsm.New().State(), topic, "") {
 		t.Error("a route of 120 kB counts as small")
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"weak"
 
 	"namesrv/fsm"
+	"namesrv/fsm/views"
 	"namesrv/remoting/protocol"
 )
 
@@ -23,7 +24,8 @@ type SharedBody struct {
 type BodyBasis struct {
 	Topics, Brokers, Lives fsm.Version
 	namespace              weak.Pointer[fsm.Namespace] // weak pointer, so that a cached body does not keep a deleted namespace in memory
-	Name                   string                      // name of the list; only set if one SharedBody caches different lists in turn
+	Views                  *views.Set
+	Name                   string // name of the list; only set if one SharedBody caches different lists in turn
 }
 
 // tooLarge is cached instead of an answer that does not fit into a frame, so that the useless answer takes no memory.

@@ -21,7 +21,7 @@ func (v accessView) Overview(ctx context.Context) (access.Overview, error) {
 		return access.Overview{}, err
 	}
 	state := v.peer.Tables.State()
-	o := access.Overview{Policy: state.AccessPolicy(), Brokers: []access.Registered{}}
+	o := access.Overview{Policy: state.AccessPolicy(), Views: access.FormatViews(state.Views()), Brokers: []access.Registered{}}
 	for g := range state.Brokers() {
 		for l := range state.LivesOf(g) {
 			o.Brokers = append(o.Brokers, access.Registered{Name: g.Name, Address: l.Addr})
@@ -42,13 +42,31 @@ func (v accessView) Overview(ctx context.Context) (access.Overview, error) {
 }
 
 func (v accessView) Apply(ctx context.Context, text string, force bool) (warnings []string, err error) {
-	policy, err := access.Parse(text)
+	file, err := access.ParseFile(text)
 	if err != nil {
 		return nil, &api.Error{Kind: api.KindBadRequest, Message: err.Error()}
 	}
 	if _, err := v.peer.Service.Current(ctx); err != nil {
 		return nil, err
 	}
+	if file.Policy != nil {
+		if warnings, err = v.review(ctx, file.Policy, force); err != nil {
+			return nil, err
+		}
+	}
+	if file.HasViews { // first, because the views can still be refused
+		if err = v.peer.checkViewsLevel(); err == nil {
+			err = v.peer.Service.ReplaceViews(ctx, file.Views)
+		}
+	}
+	if err == nil && file.Policy != nil {
+		err = v.peer.Service.SetPolicy(ctx, file.Text)
+	}
+	return warnings, err
+}
+
+// review returns an error if a policy must not be applied, and otherwise what the operator should know about it.
+func (v accessView) review(ctx context.Context, policy *access.Policy, force bool) (warnings []string, err error) {
 	o, err := v.Overview(ctx)
 	if err != nil {
 		return nil, err
@@ -60,7 +78,7 @@ func (v accessView) Apply(ctx context.Context, text string, force bool) (warning
 	if len(verdict.Obstacles) > 0 && !force {
 		return nil, &api.Error{Kind: api.KindRefused, Message: obstacleText(verdict.Obstacles)}
 	}
-	return append(verdict.Obstacles, verdict.Warnings...), v.peer.Service.SetPolicy(ctx, text)
+	return append(verdict.Obstacles, verdict.Warnings...), nil
 }
 
 func obstacleText(obstacles []string) string {

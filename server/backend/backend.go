@@ -29,15 +29,16 @@ type Peer struct {
 
 // Views are the sources of data for the HTTP API and the web pages.
 type Views struct {
-	Cluster admin.Cluster
-	Tables  admin.Tables
-	Access  admin.Access
-	Pages   web.Source
+	Cluster   admin.Cluster
+	Tables    admin.Tables
+	Access    admin.Access
+	Addresses admin.AddressViews
+	Pages     web.Source
 }
 
 // New returns the views of a peer.
 func New(p *Peer) Views {
 	members := &clusterView{Node: p.Node, peer: p}
 	tables := &tablesView{Service: p.Service, cfg: p.Config, tables: p.Tables, node: p.Node, version: p.Config.Version}
-	return Views{Cluster: members, Tables: tables, Access: accessView{p}, Pages: &pageView{clusterView: members, tablesView: tables}}
+	return Views{Cluster: members, Tables: tables, Access: accessView{p}, Addresses: addressViews{p}, Pages: &pageView{clusterView: members, tablesView: tables}}
 }

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"iter"
+	"maps"
 	"time"
 	"weak"
 
@@ -26,6 +27,7 @@ func keysOf(state *fsm.State) (keys []string) {
 // addTables adds brokers, topics and order configurations to a snapshot, which package findings checks for problems.
 func addTables(s *findings.Snapshot, state *fsm.State, connections map[string][]presence.Connection) {
 	stops := state.WriteStops()
+	s.Views = state.ViewNames()
 	for g := range state.Brokers() {
 		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Options().EnableControllerInNamesrv && state.Replicas(g.Name) != nil,
 			Drained: state.IsDrained(g.Name)}
@@ -36,6 +38,9 @@ func addTables(s *findings.Snapshot, state *fsm.State, connections map[string][]
 			b := findings.Broker{ID: l.ID, Address: l.Addr, Registered: l.Registered}
 			for _, c := range connections[fsm.Key(l.Cluster, l.Broker, l.Addr)] {
 				b.Peers, b.Sources = append(b.Peers, cluster.NodeID(c.Member)), append(b.Sources, c.Source)
+			}
+			if len(s.Views) > 0 {
+				b.InViews, b.Declared = state.AddressesInViews(l, s.Views), maps.Collect(l.Declared.All())
 			}
 			group.Brokers = append(group.Brokers, b)
 		}

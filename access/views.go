@@ -1,0 +1,158 @@
+package access
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"namesrv/fsm/views"
+)
+
+// File is a policy file. It can contain the policy, the address views, or both. The cluster stores them apart, and keeps
+// the part that a file leaves out.
+type File struct {
+	Policy   *Policy // nil if the file has only views
+	Text     string  // the file without its views; "" if Policy is nil
+	Views    *views.Set
+	HasViews bool // the file replaces the views, even if it lists none
+}
+
+// readViews reads the value of the field views.
+func (f *File) readViews(all *yaml.Node) error {
+	f.HasViews = true
+	var entries []views.Entry
+	err := readPairs(all, "views needs the name of each view, or {} for none", func(name, view *yaml.Node) error {
+		if err := CheckView(name.Value); err != nil {
+			return mistake(name, "%v", err)
+		}
+		var networks []netip.Prefix
+		err := readFields(view, "a view", []field{
+			{views.From, func(n *yaml.Node) error { return readList(n, &networks, ParseNetwork) }},
+			{"addresses", func(n *yaml.Node) error { return readAddresses(n, name.Value, &entries) }},
+		})
+		entries = append(entries, NetworksEntry(name.Value, networks))
+		return err
+	})
+	if f.Views = f.Views.With(entries); err == nil && f.Views.Bytes() > views.MaxBytes {
+		return mistake(all, "the views have %d bytes and may have %d: use patterns", f.Views.Bytes(), views.MaxBytes)
+	}
+	return err
+}
+
+func readAddresses(mapping *yaml.Node, view string, into *[]views.Entry) error {
+	return readPairs(mapping, `addresses needs lines such as "10.0.4.10:10911": "mq.example.com:30911"`, func(key, value *yaml.Node) error {
+		if err := views.CheckMapping(key.Value, value.Value); err != nil {
+			return mistake(key, "%v", err)
+		}
+		*into = append(*into, views.Entry{View: view, Key: key.Value, Value: value.Value})
+		return nil
+	})
+}
+
+// readPairs reads a mapping whose names the author chooses.
+func readPairs(mapping *yaml.Node, expected string, read func(name, value *yaml.Node) error) error {
+	if mapping.Kind != yaml.MappingNode {
+		return mistake(mapping, "%s", expected)
+	}
+	seen := make(map[string]bool)
+	for pair := range slices.Chunk(mapping.Content, 2) {
+		name := resolved(pair[0])
+		if seen[name.Value] {
+			return mistake(pair[0], "%q is given twice", name.Value)
+		}
+		seen[name.Value] = true
+		if err := read(name, resolved(pair[1])); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckView returns an error if a text cannot be the name of a view.
+func CheckView(name string) error {
+	if name == DefaultListener {
+		return errors.New("a view cannot have the name default, because brokers need the registered addresses at the default listener")
+	}
+	if err := CheckName(name); err != nil {
+		return fmt.Errorf("view %q: %w", name, err)
+	}
+	return nil
+}
+
+// NetworksEntry returns the entry that selects a view for the clients of some networks.
+func NetworksEntry(view string, networks []netip.Prefix) views.Entry {
+	texts := make([]string, len(networks))
+	for i, n := range networks {
+		texts[i] = n.String()
+	}
+	return views.Entry{View: view, Key: views.From, Value: strings.Join(texts, ",")}
+}
+
+// ParseViewEntry checks an entry as an operator types it.
+func ParseViewEntry(view, key, value string) (views.Entry, error) {
+	if err := CheckView(view); err != nil {
+		return views.Entry{}, err
+	}
+	if key != views.From {
+		return views.Entry{View: view, Key: key, Value: value}, views.CheckMapping(key, value)
+	}
+	var networks []netip.Prefix
+	for text := range strings.SplitSeq(value, ",") {
+		network, err := ParseNetwork(strings.TrimSpace(text))
+		if err != nil {
+			return views.Entry{}, err
+		}
+		networks = append(networks, network)
+	}
+	return NetworksEntry(view, networks), nil
+}
+
+// cutViews sets Text to the document without its views. Otherwise, the stored policy would go on showing views that
+// were changed since.
+func (f *File) cutViews(root *yaml.Node) error {
+	at := 2 * slices.IndexFunc(slices.Collect(slices.Chunk(root.Content, 2)), func(pair []*yaml.Node) bool { return pair[0].Value == "views" })
+	name := root.Content[at]
+	if root.Content, root.Style = slices.Delete(root.Content, at, at+2), 0; len(root.Content) == 0 {
+		f.Policy, f.Text = nil, ""
+		return nil
+	}
+	var text strings.Builder
+	out := yaml.NewEncoder(&text)
+	out.SetIndent(2)
+	err := errors.Join(out.Encode(root), out.Close())
+	if f.Text = text.String(); err == nil {
+		_, err = Parse(f.Text)
+	}
+	if err != nil {
+		return mistake(name, "the rules must not depend on the views: %v", err)
+	}
+	return nil
+}
+
+// FormatViews returns views as the part of a policy file, or "" if there are none.
+func FormatViews(s *views.Set) string {
+	var text strings.Builder
+	entries := s.Entries()
+	for _, name := range s.Names() {
+		fmt.Fprintf(&text, "  %s:\n", name)
+		if networks := s.Value(name, views.From); networks != "" {
+			fmt.Fprintf(&text, "    from: [\"%s\"]\n", strings.ReplaceAll(networks, ",", `", "`))
+		}
+		heading := "    addresses:\n"
+		for ; len(entries) > 0 && entries[0].View == name; entries = entries[1:] {
+			if e := entries[0]; e.Key != views.From {
+				fmt.Fprintf(&text, "%s      %s: %s\n", heading, strconv.Quote(e.Key), strconv.Quote(e.Value))
+				heading = ""
+			}
+		}
+	}
+	if text.Len() == 0 {
+		return ""
+	}
+	return "views:\n" + text.String()
+}

@@ -1,0 +1,54 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+
+	"namesrv/access"
+	"namesrv/admin/api"
+	"namesrv/fsm/views"
+)
+
+// AddressViews gives the HTTP API access to the address views.
+type AddressViews interface {
+	// List returns the views that have an entry, or in which a broker has declared its address.
+	List(ctx context.Context) ([]api.View, error)
+	// Route is like Routes.Route, with the addresses of a view.
+	Route(ctx context.Context, view, topic string) (route json.RawMessage, found bool, err error)
+	// Change sets or removes an entry, see views.Entry. If there is nothing to remove, the error has KindNotFound.
+	Change(ctx context.Context, e views.Entry) error
+	// Known returns the entries in the tables of this peer. It must not block.
+	Known() *views.Set
+}
+
+func (h *handler) listViews(r *http.Request) (any, error) { return h.Views.List(r.Context()) }
+
+func (h *handler) routeInView(r *http.Request) (any, error) {
+	topic := r.PathValue("topic")
+	route, found, err := h.Views.Route(r.Context(), r.PathValue("name"), topic)
+	if err == nil && !found {
+		err = failure(api.KindNotFound, "no route for topic %q", topic)
+	}
+	return route, err
+}
+
+func (h *handler) setViewEntry(r *http.Request) (any, error) {
+	var body api.PutBody
+	if err := decode(r, &body); err != nil {
+		return nil, err
+	}
+	if body.Value == nil {
+		return nil, failure(api.KindBadRequest, `the body has no "value"`)
+	}
+	entry, err := access.ParseViewEntry(r.PathValue("name"), r.PathValue("key"), *body.Value)
+	if err != nil {
+		return nil, failure(api.KindBadRequest, "%v", err)
+	}
+	return nil, h.Views.Change(r.Context(), entry)
+}
+
+// removeFromView removes one entry, or all if the path has no key.
+func (h *handler) removeFromView(r *http.Request) (any, error) {
+	return nil, h.Views.Change(r.Context(), views.Entry{View: r.PathValue("name"), Key: r.PathValue("key")})
+}

@@ -1,0 +1,148 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/access"
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/fsm/views"
+)
+
+const flagView = "view"
+
+func viewFlag() cli.Flag {
+	return &cli.StringFlag{Name: flagView, Usage: "show the addresses that clients of this `VIEW` get"}
+}
+
+func viewCommand() *cli.Command {
+	return &cli.Command{
+		Name: "view", Usage: "give clients in other networks other broker addresses",
+		Description: "Clients of the listener --listen NAME=HOST:PORT get the broker addresses of the view NAME. See docs/views.md.\n\n" +
+			"Examples:\n  namesrv view set outside 10.0.4.10:10911 mq.example.com:30911\n  namesrv view list",
+		Subcommands: []*cli.Command{
+			{
+				Name: "list", Usage: "print each view with its entries and the addresses of the brokers",
+				Description: "SOURCE says where an address comes from: an entry, a pattern, or the broker, which has declared it. With the source\n" +
+					"registered, the view has no address for the broker.\n\nExample:\n  namesrv view list",
+				Flags: kit.ClientFlags(), Action: kit.ListAction((*client.Client).Views, viewsText),
+			},
+			{
+				Name: "set", Usage: "add or change one entry of a view", ArgsUsage: "VIEW REGISTERED ADDRESS",
+				Description: "Clients of VIEW get ADDRESS for the broker that has registered as REGISTERED. In a pattern, the host has one *, or the\n" +
+					"port is *, or both. With the word from and a list of networks, the clients in these networks get the view at the\n" +
+					"default listener, too.\n\nExamples:\n  namesrv view set outside 10.0.4.10:10911 mq.example.com:30911\n" +
+					"  namesrv view set outside '*.brokers.mq.svc:10911' '*.mq.example.com:10911'\n  namesrv view set outside from 192.168.0.0/16",
+				Flags: kit.ClientFlags(), Action: setViewEntry,
+			},
+			{
+				Name: "remove", Usage: "remove one entry of a view, or all", ArgsUsage: "VIEW [REGISTERED]",
+				Description: "Addresses that brokers have declared stay.\n\nExamples:\n  namesrv view remove outside 10.0.4.10:10911\n" +
+					"  namesrv view remove outside from\n  namesrv view remove outside",
+				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv view list", removeFromView),
+			},
+		},
+	}
+}
+
+// changedView is the JSON output of "namesrv view set" and "namesrv view remove".
+type changedView struct {
+	View  string `json:"view"`
+	Key   string `json:"key"`
+	Value string `json:"value"`
+}
+
+func setViewEntry(c *cli.Context) error {
+	e, err := access.ParseViewEntry(c.Args().Get(0), c.Args().Get(1), c.Args().Get(2))
+	if err != nil {
+		return kit.Usagef(c, "%v", err)
+	}
+	sentence := fmt.Sprintf("clients of the view %s get %s for %s", e.View, e.Value, kit.Cell(e.Key))
+	if e.Key == views.From {
+		sentence = fmt.Sprintf("clients in %s get the view %s", e.Value, e.View)
+	}
+	return kit.ChangeAction("", func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
+		return changedView(e), sentence, client.SetViewEntry(ctx, e.View, e.Key, e.Value)
+	})(c)
+}
+
+func removeFromView(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
+	e := changedView{View: c.Args().Get(0), Key: c.Args().Get(1)}
+	what := "all entries"
+	if e.Key != "" {
+		what = kit.Cell(e.Key)
+	}
+	return e, fmt.Sprintf("removed %s from the view %s", what, kit.Cell(e.View)), client.RemoveFromView(ctx, e.View, e.Key)
+}
+
+func viewsText(w io.Writer, all []api.View) {
+	if len(all) == 0 {
+		fmt.Fprintln(w, "There is no view, so all clients get the registered addresses. To add one, see: namesrv view set --help")
+	}
+	for i, v := range all {
+		if i > 0 {
+			fmt.Fprintln(w)
+		}
+		printLines(w, "", "View "+v.Name+", "+clientsOfView(v))
+		for _, key := range slices.Sorted(maps.Keys(v.Addresses)) {
+			printLines(w, "  ", key+" → "+v.Addresses[key])
+		}
+		var rows [][]string
+		for _, b := range v.Brokers {
+			rows = append(rows, []string{b.Name, kit.Number(b.ID), b.Registered, b.Address, b.Source})
+		}
+		if len(rows) > 0 {
+			kit.PrintColumns(w, []string{"BROKER", "ID", "REGISTERED", "IN THE VIEW", "SOURCE"}, rows)
+		}
+	}
+}
+
+func clientsOfView(v api.View) string {
+	var ways []string
+	if v.Listener {
+		ways = append(ways, "of the listener "+v.Name)
+	}
+	if len(v.From) > 0 {
+		ways = append(ways, "in "+strings.Join(v.From, ", "))
+	}
+	if ways == nil {
+		return "for no client of this peer: start it with --listen " + v.Name + "=HOST:PORT"
+	}
+	return "for clients " + strings.Join(ways, " and ")
+}
+
+// gapsOfView returns a line for each broker in a route that has no address in a view.
+func gapsOfView(ctx context.Context, client *client.Client, view string, route json.RawMessage) (lines string, err error) {
+	var r struct {
+		Brokers []struct {
+			Name string `json:"brokerName"`
+		} `json:"brokerDatas"`
+	}
+	if err := json.Unmarshal(route, &r); err != nil {
+		return "", err
+	}
+	inRoute := make(map[string]bool)
+	for _, b := range r.Brokers {
+		inRoute[b.Name] = true
+	}
+	all, err := client.Views(ctx)
+	at := slices.IndexFunc(all, func(v api.View) bool { return v.Name == view })
+	if at < 0 {
+		return fmt.Sprintf("\nThe view %s has no addresses, so its clients get the registered ones.", view), err
+	}
+	for _, b := range all[at].Brokers {
+		if inRoute[b.Name] && b.Source == string(views.FromRegistration) {
+			lines += fmt.Sprintf("\n%s has no address in the view %s, so its clients get %s, which they may not reach.", kit.Cell(b.Name), view, kit.Cell(b.Registered))
+		}
+	}
+	return lines, nil
+}

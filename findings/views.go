@@ -1,0 +1,109 @@
+package findings
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// BrokerInView is a broker that connects to a peer like the clients of an address view.
+type BrokerInView struct {
+	Broker, Address string
+	View            string
+	ByNetwork       bool // its network selects the view, not its listener
+}
+
+// brokersOutsideViews finds brokers that have no address in a view.
+func brokersOutsideViews(s *Snapshot) (found []Finding) {
+	for _, view := range s.Views {
+		f := Finding{detail: "view " + view, Affects: "Clients of the view get the registered address. If they cannot reach it, they report \"connect to … failed\"."}
+		for _, g := range s.Groups {
+			for _, b := range g.Brokers {
+				if b.InViews[view] == "" {
+					f.add(Object{kindBroker, g.Name}, func() string { return addressFix(view, g.Name, b) })
+				}
+			}
+		}
+		if names := f.names(kindBroker); len(names) > 0 {
+			f.Title = replaceHidden(fmt.Sprintf("The view %s has no address for %s", view, joinNames(names)))
+			found = append(found, f)
+		}
+	}
+	return found
+}
+
+func addressFix(view, name string, b Broker) string {
+	if text, isDeclared := b.Declared[view]; isDeclared {
+		return byHand("%s declares %q: write HOST:PORT after %s= in its variable ROCKETMQ_ZONE, and restart it", name, text, view)
+	}
+	return byHand("with the address at which these clients reach %s, run: %s HOST:PORT", name, Command("namesrv view set", view, b.Address))
+}
+
+// sameAddressesInViews finds brokers with different registered addresses that share their address in a view. Those with
+// the same registered address are left to sameAddresses.
+func sameAddressesInViews(s *Snapshot) (found []Finding) {
+	type member struct{ name, registered string }
+	for _, view := range s.Views {
+		users := make(map[string][]member)
+		for _, g := range s.Groups {
+			for _, b := range g.Brokers {
+				addr := b.InViews[view]
+				if addr != "" && !slices.ContainsFunc(users[addr], func(m member) bool { return m.registered == b.Address }) {
+					users[addr] = append(users[addr], member{g.Name, b.Address})
+				}
+			}
+		}
+		for _, addr := range slices.Sorted(maps.Keys(users)) {
+			if len(users[addr]) == 1 {
+				continue
+			}
+			var names, described []string
+			for _, m := range users[addr] {
+				names, described = append(names, m.name), append(described, m.name+" at "+m.registered)
+			}
+			found = append(found, Finding{
+				Title:   replaceHidden(fmt.Sprintf("%s have the same address %s in the view %s", joinNames(described), addr, view)),
+				Affects: "Clients of the view reach only one of them, and send it the messages for the others, too.",
+				About:   about(kindBroker, slices.Compact(names)...),
+				detail:  view + " " + addr,
+				Fix:     byHand("forward a port of its own to each broker, and run: %s HOST:PORT", Command("namesrv view set", view, users[addr][1].registered)),
+			})
+		}
+	}
+	return found
+}
+
+// brokersUsingViews finds brokers that get the addresses of a view when they ask for routes.
+func brokersUsingViews(s *Snapshot) (found []Finding) {
+	var all []BrokerInView
+	for _, p := range s.answeredPeers() {
+		all = append(all, p.InViews...)
+	}
+	slices.SortStableFunc(all, func(a, b BrokerInView) int { return strings.Compare(a.Broker, b.Broker) })
+	for _, view := range s.Views {
+		f := Finding{detail: "view " + view, Affects: "Brokers ask for routes like clients, and may not reach each other at these addresses. Messages that one broker passes to another can fail."}
+		for _, b := range all {
+			if b.View == view && s.isRegistered(b.Broker, b.Address) && !slices.Contains(f.About, Object{kindBroker, b.Broker}) {
+				f.add(Object{kindBroker, b.Broker}, b.fix)
+			}
+		}
+		if names := f.names(kindBroker); len(names) > 0 {
+			f.Title = replaceHidden(fmt.Sprintf("The view %s, which is meant for clients, is used by %s", view, joinNames(names)))
+			found = append(found, f)
+		}
+	}
+	return found
+}
+
+func (b BrokerInView) fix() string {
+	if b.ByNetwork {
+		return byHand("leave out the network of %s: %s NETWORKS", b.Broker, Command("namesrv view set", b.View, "from"))
+	}
+	return byHand("give %s the port of the default listener in namesrvAddr, and restart it", b.Broker)
+}
+
+func (s *Snapshot) isRegistered(name, address string) bool {
+	g := s.group(name)
+	return g != nil && slices.ContainsFunc(g.Brokers, func(b Broker) bool { return b.Address == address })
+}

@@ -1,0 +1,88 @@
+package backend
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"namesrv/admin/api"
+	"namesrv/fsm"
+	"namesrv/fsm/views"
+	"namesrv/nameserver"
+)
+
+// addressViews implements admin.AddressViews.
+type addressViews struct{ peer *Peer }
+
+func (v addressViews) List(ctx context.Context) ([]api.View, error) {
+	state, err := v.peer.Service.Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := []api.View{}
+	for _, name := range state.ViewNames() {
+		all = append(all, v.describe(state.State, name))
+	}
+	return all, nil
+}
+
+func (v addressViews) describe(state *fsm.State, name string) api.View {
+	view := api.View{Name: name, Listener: v.hasListener(name), From: []string{}, Addresses: map[string]string{}, Brokers: []api.ViewedBroker{}}
+	for _, e := range state.Views().Entries() {
+		switch {
+		case e.View != name:
+		case e.Key == views.From:
+			view.From = strings.Split(e.Value, ",")
+		default:
+			view.Addresses[e.Key] = e.Value
+		}
+	}
+	for g := range state.Brokers() {
+		for l := range state.LivesOf(g) {
+			addr, source := state.Views().Address(name, l.Addr, l.Declared)
+			view.Brokers = append(view.Brokers, api.ViewedBroker{Name: g.Name, ID: l.ID, Registered: l.Addr, Address: addr, Source: string(source)})
+		}
+	}
+	return view
+}
+
+func (v addressViews) hasListener(name string) bool {
+	_, found := v.peer.Config.NamedListeners[name]
+	return found
+}
+
+func (v addressViews) Route(ctx context.Context, view, topic string) (json.RawMessage, bool, error) {
+	route, found, err := v.peer.Service.RouteIn(ctx, view, topic)
+	if err == nil && view != views.Default && !v.hasListener(view) && !slices.Contains(v.peer.Tables.State().ViewNames(), view) {
+		err = &api.Error{Kind: api.KindRefused, Message: fmt.Sprintf("there is no view %q: see namesrv view list", view)}
+	}
+	return route, found, err
+}
+
+func (v addressViews) Change(ctx context.Context, e views.Entry) error {
+	state, err := v.peer.Service.Current(ctx)
+	if err == nil {
+		err = v.peer.checkViewsLevel()
+	}
+	switch {
+	case err != nil:
+		return err
+	case e.Value == "" && !state.Views().Has(e.View):
+		return fmt.Errorf("the view %q has no entries: %w", e.View, nameserver.ErrAbsent)
+	case e.Value == "" && e.Key != "" && state.Views().Value(e.View, e.Key) == "":
+		return fmt.Errorf("the view %q has no entry %q: %w", e.View, e.Key, nameserver.ErrAbsent)
+	}
+	return v.peer.Service.ChangeView(ctx, e)
+}
+
+func (v addressViews) Known() *views.Set { return v.peer.Tables.State().Views() }
+
+// checkViewsLevel returns an error while a member does not know address views. The tables must be current.
+func (p *Peer) checkViewsLevel() error {
+	if p.Node.FeatureLevel() < fsm.ViewsLevel {
+		return &api.Error{Kind: api.KindRefused, Message: "views must wait for the old peers: upgrade all peers first, see namesrv cluster members"}
+	}
+	return nil
+}
