@@ -165,3 +165,11 @@ func TestAddressServer(t *testing.T) {
 		t.Errorf("a name that moved: %q", text)
 	}
 }
+
+func TestLostReplicaIsOnlyAWarning(t *testing.T) {
+	voter := membership.Member{Voter: true, Reachable: true}
+	members := []membership.Member{voter, voter, voter, {ID: "r1", Replica: true}, {ID: "r2", Replica: true, Reachable: true}}
+	if h := healthOf(api.Status{Leader: "n1"}, members); !h.Healthy || h.Voters != 3 || len(h.Warnings) != 1 {
+		t.Errorf("%+v, want a healthy cluster with one warning", h)
+	}
+}

@@ -248,7 +248,7 @@ func (n *Node) introduceAll(ctx context.Context, addrs []string) ([]*clusterpb.I
 
 // introduce asks the peer at an address for its node ID, its member ID, its cluster and its settings for a new cluster.
 func (n *Node) introduce(ctx context.Context, addr string) (*clusterpb.Introduction, error) {
-	ctx, cancel := context.WithTimeout(ctx, n.limits.answer)
+	ctx, cancel := context.WithTimeout(ctx, 2*n.limits.answer) // a new connection takes four round trips until the answer, and a replica can be far away
 	defer cancel()
 	r, err := n.network.CallAddress(ctx, addr, peer.KindIntroduce, nil)
 	var untrusted *peer.UntrustedError

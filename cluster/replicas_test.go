@@ -62,6 +62,7 @@ func TestLifeOfAReplica(t *testing.T) {
 		t.Fatalf("joined: %+v, %v", res, err)
 	}
 	propose(t, r1, "forwarded")
+	eventually(t, "the leader sees no lag", func() bool { s := leader.Status(); return s.Replicas == 1 && s.replicaLag == 0 })
 	_, err := leader.Transfer(soon(t), "r1")
 	wantRefused(t, err, "is a replica")
 
@@ -75,6 +76,11 @@ func TestLifeOfAReplica(t *testing.T) {
 	r1.Close()
 	_, err = rest[0].Promote(soon(t), "r1")
 	wantRefused(t, err, "does not answer")
+	next, _ := leaderOf(t, rest...)
+	propose(t, next, "without r1")
+	if next.Status().replicaLag == 0 {
+		t.Error("a stopped replica has no lag")
+	}
 	r1 = reopenKnowing(t, r1, replicaLevel)
 	// When a later member has got its vote, the leader has had the time to give one to the replicas, too.
 	n4, request := newReplicaPeer(t, "n4")

@@ -38,8 +38,9 @@ type Status struct {
 	Knows            uint32        // newest feature level that this binary knows
 	Linearizable     bool          // whether reads at this peer are linearizable: it must have caught up, and must be able to reach a leader
 
-	isLeader   bool // this peer is the leader and has applied all entries of earlier terms
-	applyQueue int  // batches of committed entries that wait to be applied
+	isLeader   bool   // this peer is the leader and has applied all entries of earlier terms
+	replicaLag uint64 // at the leader: log entries that the slowest replica lacks
+	applyQueue int    // batches of committed entries that wait to be applied
 }
 
 // Members asks all members for their status, and returns them sorted by node ID. The field Reachable is false for
@@ -147,6 +148,11 @@ func (n *Node) Status() Status {
 	s.Members, s.Voters = len(all), len(all.Voters())
 	replicas := all.Only(state.IsReplica)
 	s.Replicas, s.IsReplica = len(replicas), replicas.Has(id.MemberID)
+	for _, replica := range replicas {
+		if logged := n.running.Load().transport.LastLogged(replica.ID); s.isLeader && logged < s.LastIndex {
+			s.replicaLag = max(s.replicaLag, s.LastIndex-logged)
+		}
+	}
 	s.Linearizable = n.current.Load() && !n.leader.isGone()
 	if last := r.LastContact(); s.State == raft.Leader.String() {
 		s.LastContact = 0
@@ -191,7 +197,11 @@ func (n *Node) WasMember() bool { return n.wasMember }
 // NotReady returns the reasons why clients should use other peers; the result is empty if this peer has caught up with
 // a leader.
 func (n *Node) NotReady() []string {
-	ctx, cancel := context.WithTimeout(n.ctx, n.limits.ready)
+	limit := n.limits.ready
+	if n.IsReplica() {
+		limit *= 3 // a replica can be far away, and a read index takes two round trips if another one is under way
+	}
+	ctx, cancel := context.WithTimeout(n.ctx, limit)
 	defer cancel()
 	if n.raft() == nil {
 		return []string{"not in a cluster yet"}

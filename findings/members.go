@@ -45,6 +45,9 @@ func downMembers(s *Snapshot) (found []Finding) {
 			continue
 		}
 		f := Finding{Title: fmt.Sprintf("Peer %s does not answer", p.ID), Affects: survivorSentence(s.countVoters()), About: about(kindPeer, p.ID)}
+		if p.Replica {
+			f.Title, f.Affects = fmt.Sprintf("Replica %s does not answer", p.ID), "Its clients need another peer. The majority does not depend on it."
+		}
 		switch {
 		case p.WaitsAt != "":
 			f.Title = fmt.Sprintf("Peer %s runs with an empty data directory and waits to be added", p.ID)
@@ -53,7 +56,7 @@ func downMembers(s *Snapshot) (found []Finding) {
 			if s.hasLostMajority() {
 				f.Fix += byHand("when the cluster has a majority again") + ": "
 			}
-			f.Fix += replaceCommand(p.ID, p.WaitsAt)
+			f.Fix += replaceCommand(p, p.WaitsAt)
 		case s.hasLostMajority():
 			f.Fix = byHand("start namesrv on %s again", p.ID)
 		default:
@@ -65,11 +68,15 @@ func downMembers(s *Snapshot) (found []Finding) {
 }
 
 // replaceCommand returns the command that replaces a member by a peer with the same ID and an empty data directory.
-func replaceCommand(id, address string) string {
-	if strings.HasPrefix(id, "-") || strings.HasPrefix(address, "-") { // Command writes "--", and no option can follow that
-		return Command("namesrv cluster join --replace", id, address)
+func replaceCommand(p Peer, address string) string {
+	id, options := p.ID, " --replace"
+	if p.Replica {
+		options += " --replica"
 	}
-	return Command("namesrv cluster join", id, address) + " --replace"
+	if strings.HasPrefix(id, "-") || strings.HasPrefix(address, "-") { // Command writes "--", and no option can follow that
+		return Command("namesrv cluster join"+options, id, address)
+	}
+	return Command("namesrv cluster join", id, address) + options
 }
 
 // survivorSentence returns a sentence that says how many more voters can fail before the cluster loses its majority.
@@ -94,9 +101,13 @@ func slowMembers(s *Snapshot) (found []Finding) {
 		if p.Lag <= maxLag {
 			continue
 		}
+		affects := "Its answers take longer, and it cannot replace another peer that fails."
+		if p.Replica {
+			affects = "The answers of this replica take longer, or are outdated."
+		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Peer %s is %d log entries behind", p.ID, p.Lag),
-			Affects: "Its answers take longer, and it cannot replace another peer that fails.",
+			Affects: affects,
 			About:   about(kindPeer, p.ID),
 			Fix:     byHand("check the disk, the processor and the network of %s", p.ID),
 		})

@@ -20,7 +20,11 @@ func differentSettings(s *Snapshot) (found []Finding) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		usual, others := mostFrequent(peers, func(p *Peer) string { return p.Settings[name] })
+		compared := peers
+		if name == settings.ReadConsistency || name == settings.RaftProfile { // a distant replica has good reasons to differ
+			compared = slices.DeleteFunc(slices.Clone(peers), func(p *Peer) bool { return p.Replica })
+		}
+		usual, others := mostFrequent(compared, func(p *Peer) string { return p.Settings[name] })
 		for _, p := range others {
 			found = append(found, Finding{
 				Title:   fmt.Sprintf("Peer %s has %s=%s, and others have %s", p.ID, name, p.Settings[name], cmp.Or(usual, "no value")),

@@ -57,6 +57,7 @@ type Peer struct {
 	Address  string // address for other peers, HOST:PORT
 	Leader   bool
 	Learner  bool   // whether the peer has no vote
+	Replica  bool   // whether the peer is a read replica; Learner is then set, too
 	Outvoted bool   // whether the tables of the peer differ from those of a majority of the voters
 	WaitsAt  string // HOST:PORT at which the peer runs with an empty data directory and waits to be added; "" if it does not
 
@@ -196,7 +197,7 @@ func (s *Snapshot) countVoters() (voters, up int) {
 func (s *Snapshot) ClientAddresses() string {
 	var addrs []string
 	for _, p := range s.Peers {
-		if p.Client != "" {
+		if p.Client != "" && !p.Replica {
 			addrs = append(addrs, p.Client)
 		}
 	}

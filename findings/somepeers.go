@@ -41,10 +41,10 @@ func brokersAtSomePeers(s *Snapshot) (found []Finding) {
 	return found
 }
 
-// missingPeers returns the running peers to which a broker is not connected.
+// missingPeers returns the running peers to which a broker is not connected. Brokers need no connection to replicas.
 func (s *Snapshot) missingPeers(b Broker) (missing []string) {
 	for _, p := range s.answeredPeers() {
-		if !slices.Contains(b.Peers, p.ID) {
+		if !p.Replica && !slices.Contains(b.Peers, p.ID) {
 			missing = append(missing, p.ID)
 		}
 	}

@@ -46,5 +46,5 @@ func replaceSteps(s *Snapshot, p Peer) string {
 	}
 	return strings.Join(append(steps,
 		byHand("stop %s, move its data directory aside for a bug report, and start it with an empty one. Then run at another peer:", p.ID),
-		replaceCommand(p.ID, p.Address)), "\n")
+		replaceCommand(p, p.Address)), "\n")
 }

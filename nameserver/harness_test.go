@@ -134,8 +134,9 @@ func (g *fakeGroup) Ask(_ context.Context, _ string, message []byte) ([]byte, er
 
 func (*fakeGroup) HasAnsweredSince(string, time.Time) bool { return false }
 
-func (g *fakeGroup) MemberIDs() []string { return []string{"n1"} }
-func (g *fakeGroup) MemberID() string    { return "n1" }
+func (g *fakeGroup) ReplicaIDs() []string { return nil }
+func (g *fakeGroup) MemberIDs() []string  { return []string{"n1"} }
+func (g *fakeGroup) MemberID() string     { return "n1" }
 func (g *fakeGroup) KnownMembers() []membership.Member {
 	return []membership.Member{{ID: "n1", Member: "n1", Client: "127.0.0.1:9876", Leader: true}}
 }

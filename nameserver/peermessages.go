@@ -12,14 +12,14 @@ import (
 
 // HandlePeerMessage answers a message that another peer has sent, or that this peer has sent to itself. It is meant for
 // cluster.Config.HandlePeerMessage.
-func (l *LeaderTasks) HandlePeerMessage(_ context.Context, _ string, payload []byte) (answer []byte, err error) {
-	if failed := panics.Catch(l.log, "answer a peer", func() { answer, err = l.answerPeer(payload) }); failed != nil {
+func (l *LeaderTasks) HandlePeerMessage(_ context.Context, from string, payload []byte) (answer []byte, err error) {
+	if failed := panics.Catch(l.log, "answer a peer", func() { answer, err = l.answerPeer(from, payload) }); failed != nil {
 		return nil, failed
 	}
 	return answer, err
 }
 
-func (l *LeaderTasks) answerPeer(payload []byte) ([]byte, error) {
+func (l *LeaderTasks) answerPeer(from string, payload []byte) ([]byte, error) {
 	var m peerpb.Message
 	if err := proto.Unmarshal(payload, &m); err != nil {
 		return nil, err
@@ -47,6 +47,12 @@ func (l *LeaderTasks) answerPeer(payload []byte) ([]byte, error) {
 		return proto.Marshal(l.sessions.clients.Used(m.GetListUsed()))
 	case m.GetDisconnected() != nil:
 		l.expirer.Disconnected(m.GetDisconnected().Brokers)
+		return nil, nil
+	case m.GetHeard() != nil:
+		l.expirer.Heard(m.GetHeard().Brokers)
+		return nil, nil
+	case m.GetHeardMembers() != nil:
+		l.sessions.replicas.Reported(from, m.GetHeardMembers())
 		return nil, nil
 	case m.GetReplicas() != nil:
 		return proto.Marshal(l.sessions.replicas.Answer(m.GetReplicas()))

@@ -37,6 +37,7 @@ func (s *Sessions) Run(ctx context.Context, members presence.Members, logger hcl
 	defer running.Wait()
 	running.Go(func() { s.brokers.Run(ctx, members, logger) })
 	running.Go(func() { s.replicas.Run(ctx, members, logger) })
+	running.Go(func() { s.replicas.Report(ctx, members) })
 	tick := time.NewTicker(cleanInterval)
 	defer tick.Stop()
 	for {

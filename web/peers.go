@@ -33,10 +33,14 @@ func (v *visit) peerRows() []peerRow {
 func (v *visit) peerCondition(p Peer) condition {
 	role := "follower"
 	switch {
+	case !p.Report.Answered && p.Member.Replica:
+		return condition{"bad", "replica, does not answer"}
 	case !p.Report.Answered:
 		return condition{"bad", "does not answer"}
 	case p.Member.Leader:
 		role = "leader"
+	case p.Member.Replica:
+		role = "replica"
 	case !p.Member.Voter:
 		role = "joining"
 	}

@@ -151,6 +151,28 @@ func (t *Table) Disconnected(keys []string) {
 	}
 }
 
+// Heard extends the deadlines of brokers that have sent a request to a read replica. Unlike Renew, it does not undo
+// Disconnected, because the request can be older than the end of the connection.
+func (t *Table) Heard(keys []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := t.clock.Now()
+	for _, k := range keys {
+		if e := t.entries[k]; e != nil {
+			e.heardAt(now)
+		}
+	}
+}
+
+// Connected undoes Disconnected for a broker that is connected to a read replica.
+func (t *Table) Connected(id string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if e := t.entries[id]; e != nil {
+		e.disconnected = 0
+	}
+}
+
 // Sighting combines the answers of all peers to the question whether a broker is still alive.
 type Sighting struct {
 	Connected bool          // the broker has an open connection to some peer

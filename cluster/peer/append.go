@@ -25,8 +25,22 @@ func (t *Transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 		t.cfg.Heartbeat(id, true)
 	} else if err := t.cfg.AwaitWrite(); err != nil {
 		return err
+	} else {
+		t.noteLogged(id, resp)
 	}
 	return t.terms.check(resp.Term, string(id))
+}
+
+// noteLogged stores where the log of a member ends, from its answer to a request that was not a heartbeat.
+func (t *Transport) noteLogged(id raft.ServerID, resp *raft.AppendEntriesResponse) {
+	t.logged.Store(id, resp.LastLog)
+}
+
+// LastLogged returns the last log index that a member has named to this leader; 0 if it has never answered.
+func (t *Transport) LastLogged(id raft.ServerID) uint64 {
+	last, _ := t.logged.Load(id)
+	index, _ := last.(uint64)
+	return index
 }
 
 // HasAnsweredSince reports whether a member has answered a heartbeat of this leader after the given time.
@@ -47,7 +61,7 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddr
 	if err != nil {
 		return nil, err
 	}
-	return newPipeline(inner, &t.cfg), nil
+	return newPipeline(inner, &t.cfg, func(resp *raft.AppendEntriesResponse) { t.noteLogged(id, resp) }), nil
 }
 
 // pipeline sends AppendEntries requests to a follower without waiting for the answers. It uses the pipeline of
@@ -59,13 +73,14 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddr
 type pipeline struct {
 	raft.AppendPipeline
 	cfg      *TransportConfig
+	onAnswer func(*raft.AppendEntriesResponse)
 	answered chan raft.AppendFuture
 	closing  sync.Once
 	closed   chan struct{}
 }
 
-func newPipeline(inner raft.AppendPipeline, cfg *TransportConfig) *pipeline {
-	p := &pipeline{AppendPipeline: inner, cfg: cfg, answered: make(chan raft.AppendFuture), closed: make(chan struct{})}
+func newPipeline(inner raft.AppendPipeline, cfg *TransportConfig, onAnswer func(*raft.AppendEntriesResponse)) *pipeline {
+	p := &pipeline{AppendPipeline: inner, cfg: cfg, onAnswer: onAnswer, answered: make(chan raft.AppendFuture), closed: make(chan struct{})}
 	go p.forward() // this goroutine ends when Raft closes the pipeline
 	return p
 }
@@ -81,6 +96,9 @@ func (p *pipeline) forward() {
 				return
 			}
 			rejected := !f.Response().Success
+			if !rejected {
+				p.onAnswer(f.Response())
+			}
 			select {
 			case p.answered <- f:
 			case <-p.closed:

@@ -49,7 +49,7 @@ func (a answer) Response() *raft.AppendEntriesResponse {
 func TestRejectedRequestEndsThePipeline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		inner := fullPipeline{answers: make(chan raft.AppendFuture), closed: make(chan struct{})}
-		p := newPipeline(inner, &TransportConfig{AwaitWrite: func() error { return nil }})
+		p := newPipeline(inner, &TransportConfig{AwaitWrite: func() error { return nil }}, func(*raft.AppendEntriesResponse) {})
 		sent := make(chan error, 1)
 		go func() {
 			_, err := p.AppendEntries(new(raft.AppendEntriesRequest), nil)
@@ -77,7 +77,7 @@ func TestAnswersWaitForTheLeadersWrite(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			inner := fullPipeline{answers: make(chan raft.AppendFuture), closed: make(chan struct{})}
 			written := make(chan error)
-			p := newPipeline(inner, &TransportConfig{AwaitWrite: func() error { return <-written }})
+			p := newPipeline(inner, &TransportConfig{AwaitWrite: func() error { return <-written }}, func(*raft.AppendEntriesResponse) {})
 			defer p.Close()
 			hasAnswer := func() bool {
 				synctest.Wait()

@@ -21,9 +21,10 @@ func (n *Network) dialMember(ctx context.Context, kind byte, member, configured 
 }
 
 // dial connects to a peer and does the handshake. The host name is resolved each time. The time limit is short, so that
-// a host that drops packets does not delay the next attempt.
+// a host that drops packets does not delay the next attempt. The handshake gets the same time again, because it takes
+// two more round trips, and a replica can be far away.
 func (n *Network) dial(ctx context.Context, addr string, kind byte, to string) (net.Conn, receiver, error) {
-	ctx, cancel := context.WithTimeout(ctx, n.limits.dial)
+	ctx, cancel := context.WithTimeout(ctx, 2*n.limits.dial)
 	defer cancel()
 	c, who, err := n.dialWith(ctx, n.cfg.TLS, addr, kind, to)
 	if err != nil && n.cfg.TLSOptional && !errors.Is(err, errRefused) { // try without TLS, because the other peer may not use it yet
@@ -36,11 +37,13 @@ func (n *Network) dial(ctx context.Context, addr string, kind byte, to string) (
 
 // dialWith connects to a peer with the given TLS configuration; nil = without TLS.
 func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, kind byte, to string) (net.Conn, receiver, error) {
-	var d net.Dialer
+	d := net.Dialer{Timeout: n.limits.dial}
 	c, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, receiver{}, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, n.limits.dial)
+	defer cancel()
 	raw := c
 	for _, done := range []context.Context{n.ctx, ctx} {
 		stop := context.AfterFunc(done, func() { raw.Close() })

@@ -59,6 +59,7 @@ type Transport struct {
 
 	heartbeats chan *raft.AppendEntriesRequest // holds one answered heartbeat that Raft has not seen yet
 	answered   sync.Map                        // when each member last answered a heartbeat; key: raft.ServerID, value: time.Time
+	logged     sync.Map                        // last log index that each member has named in an answer
 
 	lastAppend atomic.Pointer[raft.AppendEntriesRequest] // newest request in which a leader has sent log entries, without these entries
 }

@@ -104,12 +104,12 @@ func problemList(w io.Writer, found []findings.Finding) {
 	}
 }
 
-// clientAddresses returns the addresses of all name servers, separated by semicolons. Brokers and clients need this
-// list in their configuration.
+// clientAddresses returns the addresses of all name servers except replicas, separated by semicolons. Brokers and clients
+// need this list in their configuration.
 func clientAddresses(peers []membership.Member) string {
 	var addresses []string
 	for _, p := range peers {
-		if p.Client != "" {
+		if p.Client != "" && !p.Replica {
 			addresses = append(addresses, p.Client)
 		}
 	}

@@ -23,10 +23,12 @@ groups:
           summary: "no name server answers: clients get no routes"
           do: "start the peers, and read their logs. If they are running, check that Prometheus can reach them"
 
-      # The last two lines keep the alert firing when the last peer stops and nobody reports the number of voters.
+      # Replicas do not count. The last two lines keep the alert firing when the last peer stops and nobody reports the
+      # number of voters.
       - alert: NamesrvNoSpare
         expr: |
-          sum by (job) (up{job="namesrv"}) <= max by (job) (floor(namesrv_raft_voters / 2) + 1) and max by (job) (namesrv_raft_voters) > 2
+          sum by (job) (up{job="namesrv"} unless on (job, instance) namesrv_raft_is_replica == 1)
+            <= max by (job) (floor(namesrv_raft_voters / 2) + 1) and max by (job) (namesrv_raft_voters) > 2
           or sum by (job) (up{job="namesrv"}) == 0
           or 0 * absent(up{job="namesrv"})
         for: 5m
@@ -90,7 +92,7 @@ groups:
           do: "move --data-dir to a disk that no other program writes to. If a write takes 10 s, the process exits"
 
       - alert: NamesrvSlowReadIndex
-        expr: histogram_quantile(0.99, sum by (job, instance, by, le) (rate(namesrv_read_index_round_seconds_bucket[5m]))) > 0.1
+        expr: histogram_quantile(0.99, sum by (job, instance, by, le) (rate(namesrv_read_index_round_seconds_bucket[5m]))) > 0.1 unless on (job, instance) namesrv_raft_is_replica == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -128,7 +130,7 @@ groups:
           do: "check the network between brokers and name servers at once"
 
       - alert: NamesrvBrokersElsewhere
-        expr: namesrv_broker_sessions < on (job) group_left () 0.5 * max by (job) (namesrv_broker_addresses)
+        expr: namesrv_broker_sessions < on (job) group_left () 0.5 * max by (job) (namesrv_broker_addresses) unless on (job, instance) namesrv_raft_is_replica == 1
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -53,6 +53,27 @@ tests:
               summary: "only 2 name servers are running: the cluster refuses all changes, or will if one more fails"
               do: "start those that are down. If one is lost, namesrv doctor shows how to replace it"
 
+  - name: a replica is no spare voter, and needs no brokers
+    interval: 15s
+    input_series:
+      - {series: 'up{job="namesrv", instance="ns1"}', values: "1x80"}
+      - {series: 'up{job="namesrv", instance="ns2"}', values: "1x80"}
+      - {series: 'up{job="namesrv", instance="ns3"}', values: "0x80"}
+      - {series: 'up{job="namesrv", instance="r1"}', values: "1x80"}
+      - {series: 'namesrv_raft_voters{job="namesrv", instance="ns1"}', values: "3x80"}
+      - {series: 'namesrv_raft_is_replica{job="namesrv", instance="r1"}', values: "1x80"}
+      - {series: 'namesrv_broker_addresses{job="namesrv", instance="r1"}', values: "10x80"}
+      - {series: 'namesrv_broker_sessions{job="namesrv", instance="r1"}', values: "0x80"}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: NamesrvBrokersElsewhere}
+      - eval_time: 10m
+        alertname: NamesrvNoSpare
+        exp_alerts:
+          - exp_labels: {severity: critical, job: namesrv}
+            exp_annotations:
+              summary: "only 2 name servers are running: the cluster refuses all changes, or will if one more fails"
+              do: "start those that are down. If one is lost, namesrv doctor shows how to replace it"
+
   - name: the last peer stops after 10 minutes, and its metrics go stale
     interval: 15s
     input_series:

@@ -44,6 +44,7 @@ type Heartbeats struct {
 	mu       sync.Mutex // this mutex guards the fields below
 	byMember map[member]*heartbeat
 	byConn   presence.ByConn[member]
+	reports  map[member]map[string]report // what read replicas have reported, by their member IDs
 }
 
 // member identifies a broker by its broker name and the id that the controller gave it.
@@ -83,7 +84,7 @@ var defaultSign = sign{timeout: defaultTimeout, priority: math.MaxInt32}
 // only correct while this method runs.
 func NewHeartbeats(tables Tables, clock *awake.Clock) *Heartbeats {
 	return &Heartbeats{tables: tables, clock: clock, wake: make(chan struct{}, 1), others: make(chan sender, maxOthers),
-		byMember: make(map[member]*heartbeat), byConn: make(presence.ByConn[member])}
+		byMember: make(map[member]*heartbeat), byConn: make(presence.ByConn[member]), reports: make(map[member]map[string]report)}
 }
 
 // alive records that a request of a broker has arrived over a connection. The parameter content is nil if the request
@@ -145,11 +146,12 @@ func (h *Heartbeats) useLocked(conn uint64, m member, b *heartbeat) {
 	b.conn, b.previous, b.usesBoth = conn, b.conn, conn == b.previous && b.conn != 0
 }
 
-// Clean removes brokers that the tables no longer contain. It does nothing while there are only few brokers.
+// Clean removes expired reports, and brokers that the tables no longer contain. It keeps the brokers while there are only few.
 func (h *Heartbeats) Clean() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.cleanLocked()
+	h.dropExpiredReportsLocked()
 }
 
 func (h *Heartbeats) cleanLocked() {
@@ -258,16 +260,26 @@ type Status struct {
 	Priority int32
 }
 
+func (b *heartbeat) status(now time.Duration) Status {
+	return Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
+}
+
 // of(set) returns what this peer knows about the brokers of a group, by their ids. Brokers that have never sent a
-// heartbeat to this peer are missing.
+// heartbeat to this peer are missing, unless a read replica has reported them.
 func (h *Heartbeats) of(set *elections.Set) map[int64]Status {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := h.clock.Now()
 	known := make(map[int64]Status)
 	for _, m := range set.Members {
-		if b := h.byMember[member{set.Name, m.ID}]; b != nil {
-			known[m.ID] = Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
+		b := h.byMember[member{set.Name, m.ID}]
+		if b != nil {
+			known[m.ID] = b.status(now)
+		}
+		for _, r := range h.reports[member{set.Name, m.ID}] {
+			if r.counts(b, now) {
+				known[m.ID] = known[m.ID].with(r.Status)
+			}
 		}
 	}
 	return known

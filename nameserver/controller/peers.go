@@ -78,22 +78,21 @@ func (h *Heartbeats) Answer(q *peerpb.ReplicaQuestion) *peerpb.ReplicaAnswer {
 			continue
 		}
 		for id, s := range h.of(set) {
-			a.Groups[i].Members = append(a.Groups[i].Members, &peerpb.ReplicaAnswer_Member{Id: id, Alive: s.Alive, Stopping: s.Stopping,
-				Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority})
+			a.Groups[i].Members = append(a.Groups[i].Members, s.message(id))
 		}
 	}
 	return a
 }
 
-// askAll asks all peers which brokers of some groups are alive. The result has one map for each group, in the same
-// order. It contains the status of each broker by its id, except for brokers that no peer knows. If a peer does not
-// answer, the result contains only what the other peers know.
+// askAll asks all peers except the read replicas which brokers of some groups are alive. The result has one map for each
+// group, in the same order. It contains the status of each broker by its id, except for brokers that no peer knows. If a
+// peer does not answer, the result contains only what the other peers know.
 func askAll(ctx context.Context, members peers.Members, groups []string) []map[int64]Status {
 	known := make([]map[int64]Status, len(groups))
 	for i := range known {
 		known[i] = make(map[int64]Status)
 	}
-	answers := peers.AboutBrokers(members, groups, func(member string, part []string) ([]*peerpb.ReplicaAnswer_Group, error) {
+	answers := peers.AboutBrokers(peers.Awaited(members), groups, func(member string, part []string) ([]*peerpb.ReplicaAnswer_Group, error) {
 		ctx, cancel := context.WithTimeout(ctx, answerLimit)
 		defer cancel()
 		a := new(peerpb.ReplicaAnswer)
@@ -113,11 +112,24 @@ func askAll(ctx context.Context, members peers.Members, groups []string) []map[i
 // with the latest log end counts, because the others may not have received a heartbeat yet.
 func combine(known map[int64]Status, g *peerpb.ReplicaAnswer_Group) {
 	for _, m := range g.Members {
-		s, old := Status{Alive: m.Alive, End: protocol.LogEnd{Epoch: m.Epoch, Offset: m.Offset}, Priority: m.Priority}, known[m.Id]
-		if old.Alive && (!s.Alive || s.End.Compare(old.End) < 0) {
-			s = old
-		}
-		s.Stopping = old.Stopping || m.Stopping
-		known[m.Id] = s
+		known[m.Id] = known[m.Id].with(statusOf(m))
 	}
+}
+
+// with combines what two peers know about a broker, see combine.
+func (s Status) with(other Status) Status {
+	stopping := s.Stopping || other.Stopping
+	if !s.Alive || other.Alive && other.End.Compare(s.End) >= 0 {
+		s = other
+	}
+	s.Stopping = stopping
+	return s
+}
+
+func (s Status) message(id int64) *peerpb.ReplicaAnswer_Member {
+	return &peerpb.ReplicaAnswer_Member{Id: id, Alive: s.Alive, Stopping: s.Stopping, Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority}
+}
+
+func statusOf(m *peerpb.ReplicaAnswer_Member) Status {
+	return Status{Alive: m.GetAlive(), Stopping: m.GetStopping(), End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority()}
 }

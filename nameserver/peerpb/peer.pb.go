@@ -39,6 +39,8 @@ type Message struct {
 	//	*Message_ListWriters
 	//	*Message_ListUsed
 	//	*Message_Access
+	//	*Message_Heard
+	//	*Message_HeardMembers
 	Kind          isMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -171,6 +173,24 @@ func (x *Message) GetAccess() *AccessQuestion {
 	return nil
 }
 
+func (x *Message) GetHeard() *Heard {
+	if x != nil {
+		if x, ok := x.Kind.(*Message_Heard); ok {
+			return x.Heard
+		}
+	}
+	return nil
+}
+
+func (x *Message) GetHeardMembers() *HeardMembers {
+	if x != nil {
+		if x, ok := x.Kind.(*Message_HeardMembers); ok {
+			return x.HeardMembers
+		}
+	}
+	return nil
+}
+
 type isMessage_Kind interface {
 	isMessage_Kind()
 }
@@ -215,6 +235,14 @@ type Message_Access struct {
 	Access *AccessQuestion `protobuf:"bytes,10,opt,name=access,oneof"`
 }
 
+type Message_Heard struct {
+	Heard *Heard `protobuf:"bytes,11,opt,name=heard,oneof"`
+}
+
+type Message_HeardMembers struct {
+	HeardMembers *HeardMembers `protobuf:"bytes,12,opt,name=heard_members,json=heardMembers,oneof"`
+}
+
 func (*Message_Disconnected) isMessage_Kind() {}
 
 func (*Message_Question) isMessage_Kind() {}
@@ -234,6 +262,10 @@ func (*Message_ListWriters) isMessage_Kind() {}
 func (*Message_ListUsed) isMessage_Kind() {}
 
 func (*Message_Access) isMessage_Kind() {}
+
+func (*Message_Heard) isMessage_Kind() {}
+
+func (*Message_HeardMembers) isMessage_Kind() {}
 
 // AccessQuestion asks a peer about the callers of its client port. The answer is an AccessReport.
 type AccessQuestion struct {
@@ -361,6 +393,98 @@ func (x *Disconnected) GetBrokers() []string {
 	return nil
 }
 
+// Heard is the report of a read replica to the leader: these brokers have sent it a request since its last report. The
+// answer is empty.
+type Heard struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Brokers       []string               `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Heard) Reset() {
+	*x = Heard{}
+	mi := &file_peer_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Heard) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Heard) ProtoMessage() {}
+
+func (x *Heard) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Heard.ProtoReflect.Descriptor instead.
+func (*Heard) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Heard) GetBrokers() []string {
+	if x != nil {
+		return x.Brokers
+	}
+	return nil
+}
+
+// HeardMembers is the report of a read replica to a voter about the brokers that send it heartbeats for the controller. The
+// answer is empty.
+type HeardMembers struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Brokers       []*HeardMembers_Broker `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HeardMembers) Reset() {
+	*x = HeardMembers{}
+	mi := &file_peer_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeardMembers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeardMembers) ProtoMessage() {}
+
+func (x *HeardMembers) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeardMembers.ProtoReflect.Descriptor instead.
+func (*HeardMembers) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *HeardMembers) GetBrokers() []*HeardMembers_Broker {
+	if x != nil {
+		return x.Brokers
+	}
+	return nil
+}
+
 // Question asks a peer about brokers. The answer is an Answer.
 type Question struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -371,7 +495,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -383,7 +507,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -396,7 +520,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{4}
+	return file_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Question) GetBrokers() []string {
@@ -416,7 +540,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -428,7 +552,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -441,7 +565,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{5}
+	return file_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Answer) GetBrokers() []*Answer_Broker {
@@ -463,7 +587,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -475,7 +599,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -488,7 +612,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{6}
+	return file_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Mark) GetBroker() string {
@@ -514,7 +638,7 @@ type Marked struct {
 
 func (x *Marked) Reset() {
 	*x = Marked{}
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -526,7 +650,7 @@ func (x *Marked) String() string {
 func (*Marked) ProtoMessage() {}
 
 func (x *Marked) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -539,7 +663,7 @@ func (x *Marked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marked.ProtoReflect.Descriptor instead.
 func (*Marked) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{7}
+	return file_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Marked) GetDone() bool {
@@ -559,7 +683,7 @@ type Suspects struct {
 
 func (x *Suspects) Reset() {
 	*x = Suspects{}
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -571,7 +695,7 @@ func (x *Suspects) String() string {
 func (*Suspects) ProtoMessage() {}
 
 func (x *Suspects) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -584,7 +708,7 @@ func (x *Suspects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspects.ProtoReflect.Descriptor instead.
 func (*Suspects) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{8}
+	return file_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Suspects) GetBrokers() []string {
@@ -604,7 +728,7 @@ type ReplicaQuestion struct {
 
 func (x *ReplicaQuestion) Reset() {
 	*x = ReplicaQuestion{}
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -616,7 +740,7 @@ func (x *ReplicaQuestion) String() string {
 func (*ReplicaQuestion) ProtoMessage() {}
 
 func (x *ReplicaQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -629,7 +753,7 @@ func (x *ReplicaQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaQuestion.ProtoReflect.Descriptor instead.
 func (*ReplicaQuestion) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{9}
+	return file_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReplicaQuestion) GetBrokers() []string {
@@ -649,7 +773,7 @@ type ReplicaAnswer struct {
 
 func (x *ReplicaAnswer) Reset() {
 	*x = ReplicaAnswer{}
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -661,7 +785,7 @@ func (x *ReplicaAnswer) String() string {
 func (*ReplicaAnswer) ProtoMessage() {}
 
 func (x *ReplicaAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -674,7 +798,7 @@ func (x *ReplicaAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAnswer.ProtoReflect.Descriptor instead.
 func (*ReplicaAnswer) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{10}
+	return file_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReplicaAnswer) GetGroups() []*ReplicaAnswer_Group {
@@ -693,7 +817,7 @@ type Checkup struct {
 
 func (x *Checkup) Reset() {
 	*x = Checkup{}
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -705,7 +829,7 @@ func (x *Checkup) String() string {
 func (*Checkup) ProtoMessage() {}
 
 func (x *Checkup) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -718,7 +842,7 @@ func (x *Checkup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkup.ProtoReflect.Descriptor instead.
 func (*Checkup) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{11}
+	return file_peer_proto_rawDescGZIP(), []int{13}
 }
 
 type Condition struct {
@@ -732,7 +856,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -744,7 +868,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -757,7 +881,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{12}
+	return file_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Condition) GetClockMillis() int64 {
@@ -792,7 +916,7 @@ type ListClients struct {
 
 func (x *ListClients) Reset() {
 	*x = ListClients{}
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -804,7 +928,7 @@ func (x *ListClients) String() string {
 func (*ListClients) ProtoMessage() {}
 
 func (x *ListClients) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -817,7 +941,7 @@ func (x *ListClients) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClients.ProtoReflect.Descriptor instead.
 func (*ListClients) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{13}
+	return file_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListClients) GetTopic() string {
@@ -846,7 +970,7 @@ type ListWriters struct {
 
 func (x *ListWriters) Reset() {
 	*x = ListWriters{}
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -858,7 +982,7 @@ func (x *ListWriters) String() string {
 func (*ListWriters) ProtoMessage() {}
 
 func (x *ListWriters) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -871,7 +995,7 @@ func (x *ListWriters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWriters.ProtoReflect.Descriptor instead.
 func (*ListWriters) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{14}
+	return file_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListWriters) GetBroker() string {
@@ -900,7 +1024,7 @@ type ClientList struct {
 
 func (x *ClientList) Reset() {
 	*x = ClientList{}
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -912,7 +1036,7 @@ func (x *ClientList) String() string {
 func (*ClientList) ProtoMessage() {}
 
 func (x *ClientList) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -925,7 +1049,7 @@ func (x *ClientList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientList.ProtoReflect.Descriptor instead.
 func (*ClientList) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{15}
+	return file_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ClientList) GetClients() []*Client {
@@ -966,7 +1090,7 @@ type ListUsed struct {
 
 func (x *ListUsed) Reset() {
 	*x = ListUsed{}
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -978,7 +1102,7 @@ func (x *ListUsed) String() string {
 func (*ListUsed) ProtoMessage() {}
 
 func (x *ListUsed) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -991,7 +1115,7 @@ func (x *ListUsed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsed.ProtoReflect.Descriptor instead.
 func (*ListUsed) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{16}
+	return file_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListUsed) GetWithinMillis() uint64 {
@@ -1011,7 +1135,7 @@ type UsedTopics struct {
 
 func (x *UsedTopics) Reset() {
 	*x = UsedTopics{}
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1023,7 +1147,7 @@ func (x *UsedTopics) String() string {
 func (*UsedTopics) ProtoMessage() {}
 
 func (x *UsedTopics) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1160,7 @@ func (x *UsedTopics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedTopics.ProtoReflect.Descriptor instead.
 func (*UsedTopics) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{17}
+	return file_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UsedTopics) GetTopics() []uint64 {
@@ -1068,7 +1192,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1080,7 +1204,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1093,7 +1217,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{18}
+	return file_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Client) GetAddress() string {
@@ -1145,6 +1269,66 @@ func (x *Client) GetMoreTopics() uint64 {
 	return 0
 }
 
+type HeardMembers_Broker struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         string                 `protobuf:"bytes,1,opt,name=group" json:"group,omitempty"`
+	Member        *ReplicaAnswer_Member  `protobuf:"bytes,2,opt,name=member" json:"member,omitempty"`
+	TimeoutMillis uint64                 `protobuf:"varint,3,opt,name=timeout_millis,json=timeoutMillis" json:"timeout_millis,omitempty"` // how long the broker may be silent
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HeardMembers_Broker) Reset() {
+	*x = HeardMembers_Broker{}
+	mi := &file_peer_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeardMembers_Broker) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeardMembers_Broker) ProtoMessage() {}
+
+func (x *HeardMembers_Broker) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeardMembers_Broker.ProtoReflect.Descriptor instead.
+func (*HeardMembers_Broker) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{5, 0}
+}
+
+func (x *HeardMembers_Broker) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *HeardMembers_Broker) GetMember() *ReplicaAnswer_Member {
+	if x != nil {
+		return x.Member
+	}
+	return nil
+}
+
+func (x *HeardMembers_Broker) GetTimeoutMillis() uint64 {
+	if x != nil {
+		return x.TimeoutMillis
+	}
+	return 0
+}
+
 type Answer_Broker struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Connected bool                   `protobuf:"varint,1,opt,name=connected" json:"connected,omitempty"` // the broker has an open connection to the peer that answers
@@ -1161,7 +1345,7 @@ type Answer_Broker struct {
 
 func (x *Answer_Broker) Reset() {
 	*x = Answer_Broker{}
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1173,7 +1357,7 @@ func (x *Answer_Broker) String() string {
 func (*Answer_Broker) ProtoMessage() {}
 
 func (x *Answer_Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1186,7 +1370,7 @@ func (x *Answer_Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer_Broker.ProtoReflect.Descriptor instead.
 func (*Answer_Broker) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{5, 0}
+	return file_peer_proto_rawDescGZIP(), []int{7, 0}
 }
 
 func (x *Answer_Broker) GetConnected() bool {
@@ -1252,7 +1436,7 @@ type ReplicaAnswer_Member struct {
 
 func (x *ReplicaAnswer_Member) Reset() {
 	*x = ReplicaAnswer_Member{}
-	mi := &file_peer_proto_msgTypes[20]
+	mi := &file_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1264,7 +1448,7 @@ func (x *ReplicaAnswer_Member) String() string {
 func (*ReplicaAnswer_Member) ProtoMessage() {}
 
 func (x *ReplicaAnswer_Member) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[20]
+	mi := &file_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1277,7 +1461,7 @@ func (x *ReplicaAnswer_Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAnswer_Member.ProtoReflect.Descriptor instead.
 func (*ReplicaAnswer_Member) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{10, 0}
+	return file_peer_proto_rawDescGZIP(), []int{12, 0}
 }
 
 func (x *ReplicaAnswer_Member) GetId() int64 {
@@ -1331,7 +1515,7 @@ type ReplicaAnswer_Group struct {
 
 func (x *ReplicaAnswer_Group) Reset() {
 	*x = ReplicaAnswer_Group{}
-	mi := &file_peer_proto_msgTypes[21]
+	mi := &file_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1343,7 +1527,7 @@ func (x *ReplicaAnswer_Group) String() string {
 func (*ReplicaAnswer_Group) ProtoMessage() {}
 
 func (x *ReplicaAnswer_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[21]
+	mi := &file_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1356,7 +1540,7 @@ func (x *ReplicaAnswer_Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAnswer_Group.ProtoReflect.Descriptor instead.
 func (*ReplicaAnswer_Group) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{10, 1}
+	return file_peer_proto_rawDescGZIP(), []int{12, 1}
 }
 
 func (x *ReplicaAnswer_Group) GetMembers() []*ReplicaAnswer_Member {
@@ -1371,7 +1555,7 @@ var File_peer_proto protoreflect.FileDescriptor
 const file_peer_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"peer.proto\x12\x0fnamesrv.peer.v1\"\xe6\x04\n" +
+	"peer.proto\x12\x0fnamesrv.peer.v1\"\xdc\x05\n" +
 	"\aMessage\x12C\n" +
 	"\fdisconnected\x18\x01 \x01(\v2\x1d.namesrv.peer.v1.DisconnectedH\x00R\fdisconnected\x127\n" +
 	"\bquestion\x18\x02 \x01(\v2\x19.namesrv.peer.v1.QuestionH\x00R\bquestion\x12+\n" +
@@ -1383,13 +1567,23 @@ const file_peer_proto_rawDesc = "" +
 	"\flist_writers\x18\b \x01(\v2\x1c.namesrv.peer.v1.ListWritersH\x00R\vlistWriters\x128\n" +
 	"\tlist_used\x18\t \x01(\v2\x19.namesrv.peer.v1.ListUsedH\x00R\blistUsed\x129\n" +
 	"\x06access\x18\n" +
-	" \x01(\v2\x1f.namesrv.peer.v1.AccessQuestionH\x00R\x06accessB\x06\n" +
+	" \x01(\v2\x1f.namesrv.peer.v1.AccessQuestionH\x00R\x06access\x12.\n" +
+	"\x05heard\x18\v \x01(\v2\x16.namesrv.peer.v1.HeardH\x00R\x05heard\x12D\n" +
+	"\rheard_members\x18\f \x01(\v2\x1d.namesrv.peer.v1.HeardMembersH\x00R\fheardMembersB\x06\n" +
 	"\x04kind\"\x10\n" +
 	"\x0eAccessQuestion\"&\n" +
 	"\fAccessReport\x12\x16\n" +
 	"\x06report\x18\x01 \x01(\fR\x06report\"(\n" +
 	"\fDisconnected\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"$\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"!\n" +
+	"\x05Heard\x12\x18\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xd5\x01\n" +
+	"\fHeardMembers\x12>\n" +
+	"\abrokers\x18\x01 \x03(\v2$.namesrv.peer.v1.HeardMembers.BrokerR\abrokers\x1a\x84\x01\n" +
+	"\x06Broker\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12=\n" +
+	"\x06member\x18\x02 \x01(\v2%.namesrv.peer.v1.ReplicaAnswer.MemberR\x06member\x12%\n" +
+	"\x0etimeout_millis\x18\x03 \x01(\x04R\rtimeoutMillis\"$\n" +
 	"\bQuestion\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xd4\x02\n" +
 	"\x06Answer\x128\n" +
@@ -1474,53 +1668,60 @@ func file_peer_proto_rawDescGZIP() []byte {
 	return file_peer_proto_rawDescData
 }
 
-var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_peer_proto_goTypes = []any{
 	(*Message)(nil),              // 0: namesrv.peer.v1.Message
 	(*AccessQuestion)(nil),       // 1: namesrv.peer.v1.AccessQuestion
 	(*AccessReport)(nil),         // 2: namesrv.peer.v1.AccessReport
 	(*Disconnected)(nil),         // 3: namesrv.peer.v1.Disconnected
-	(*Question)(nil),             // 4: namesrv.peer.v1.Question
-	(*Answer)(nil),               // 5: namesrv.peer.v1.Answer
-	(*Mark)(nil),                 // 6: namesrv.peer.v1.Mark
-	(*Marked)(nil),               // 7: namesrv.peer.v1.Marked
-	(*Suspects)(nil),             // 8: namesrv.peer.v1.Suspects
-	(*ReplicaQuestion)(nil),      // 9: namesrv.peer.v1.ReplicaQuestion
-	(*ReplicaAnswer)(nil),        // 10: namesrv.peer.v1.ReplicaAnswer
-	(*Checkup)(nil),              // 11: namesrv.peer.v1.Checkup
-	(*Condition)(nil),            // 12: namesrv.peer.v1.Condition
-	(*ListClients)(nil),          // 13: namesrv.peer.v1.ListClients
-	(*ListWriters)(nil),          // 14: namesrv.peer.v1.ListWriters
-	(*ClientList)(nil),           // 15: namesrv.peer.v1.ClientList
-	(*ListUsed)(nil),             // 16: namesrv.peer.v1.ListUsed
-	(*UsedTopics)(nil),           // 17: namesrv.peer.v1.UsedTopics
-	(*Client)(nil),               // 18: namesrv.peer.v1.Client
-	(*Answer_Broker)(nil),        // 19: namesrv.peer.v1.Answer.Broker
-	(*ReplicaAnswer_Member)(nil), // 20: namesrv.peer.v1.ReplicaAnswer.Member
-	(*ReplicaAnswer_Group)(nil),  // 21: namesrv.peer.v1.ReplicaAnswer.Group
-	nil,                          // 22: namesrv.peer.v1.Condition.FindingsEntry
+	(*Heard)(nil),                // 4: namesrv.peer.v1.Heard
+	(*HeardMembers)(nil),         // 5: namesrv.peer.v1.HeardMembers
+	(*Question)(nil),             // 6: namesrv.peer.v1.Question
+	(*Answer)(nil),               // 7: namesrv.peer.v1.Answer
+	(*Mark)(nil),                 // 8: namesrv.peer.v1.Mark
+	(*Marked)(nil),               // 9: namesrv.peer.v1.Marked
+	(*Suspects)(nil),             // 10: namesrv.peer.v1.Suspects
+	(*ReplicaQuestion)(nil),      // 11: namesrv.peer.v1.ReplicaQuestion
+	(*ReplicaAnswer)(nil),        // 12: namesrv.peer.v1.ReplicaAnswer
+	(*Checkup)(nil),              // 13: namesrv.peer.v1.Checkup
+	(*Condition)(nil),            // 14: namesrv.peer.v1.Condition
+	(*ListClients)(nil),          // 15: namesrv.peer.v1.ListClients
+	(*ListWriters)(nil),          // 16: namesrv.peer.v1.ListWriters
+	(*ClientList)(nil),           // 17: namesrv.peer.v1.ClientList
+	(*ListUsed)(nil),             // 18: namesrv.peer.v1.ListUsed
+	(*UsedTopics)(nil),           // 19: namesrv.peer.v1.UsedTopics
+	(*Client)(nil),               // 20: namesrv.peer.v1.Client
+	(*HeardMembers_Broker)(nil),  // 21: namesrv.peer.v1.HeardMembers.Broker
+	(*Answer_Broker)(nil),        // 22: namesrv.peer.v1.Answer.Broker
+	(*ReplicaAnswer_Member)(nil), // 23: namesrv.peer.v1.ReplicaAnswer.Member
+	(*ReplicaAnswer_Group)(nil),  // 24: namesrv.peer.v1.ReplicaAnswer.Group
+	nil,                          // 25: namesrv.peer.v1.Condition.FindingsEntry
 }
 var file_peer_proto_depIdxs = []int32{
 	3,  // 0: namesrv.peer.v1.Message.disconnected:type_name -> namesrv.peer.v1.Disconnected
-	4,  // 1: namesrv.peer.v1.Message.question:type_name -> namesrv.peer.v1.Question
-	6,  // 2: namesrv.peer.v1.Message.mark:type_name -> namesrv.peer.v1.Mark
-	11, // 3: namesrv.peer.v1.Message.checkup:type_name -> namesrv.peer.v1.Checkup
-	13, // 4: namesrv.peer.v1.Message.list_clients:type_name -> namesrv.peer.v1.ListClients
-	8,  // 5: namesrv.peer.v1.Message.suspects:type_name -> namesrv.peer.v1.Suspects
-	9,  // 6: namesrv.peer.v1.Message.replicas:type_name -> namesrv.peer.v1.ReplicaQuestion
-	14, // 7: namesrv.peer.v1.Message.list_writers:type_name -> namesrv.peer.v1.ListWriters
-	16, // 8: namesrv.peer.v1.Message.list_used:type_name -> namesrv.peer.v1.ListUsed
+	6,  // 1: namesrv.peer.v1.Message.question:type_name -> namesrv.peer.v1.Question
+	8,  // 2: namesrv.peer.v1.Message.mark:type_name -> namesrv.peer.v1.Mark
+	13, // 3: namesrv.peer.v1.Message.checkup:type_name -> namesrv.peer.v1.Checkup
+	15, // 4: namesrv.peer.v1.Message.list_clients:type_name -> namesrv.peer.v1.ListClients
+	10, // 5: namesrv.peer.v1.Message.suspects:type_name -> namesrv.peer.v1.Suspects
+	11, // 6: namesrv.peer.v1.Message.replicas:type_name -> namesrv.peer.v1.ReplicaQuestion
+	16, // 7: namesrv.peer.v1.Message.list_writers:type_name -> namesrv.peer.v1.ListWriters
+	18, // 8: namesrv.peer.v1.Message.list_used:type_name -> namesrv.peer.v1.ListUsed
 	1,  // 9: namesrv.peer.v1.Message.access:type_name -> namesrv.peer.v1.AccessQuestion
-	19, // 10: namesrv.peer.v1.Answer.brokers:type_name -> namesrv.peer.v1.Answer.Broker
-	21, // 11: namesrv.peer.v1.ReplicaAnswer.groups:type_name -> namesrv.peer.v1.ReplicaAnswer.Group
-	22, // 12: namesrv.peer.v1.Condition.findings:type_name -> namesrv.peer.v1.Condition.FindingsEntry
-	18, // 13: namesrv.peer.v1.ClientList.clients:type_name -> namesrv.peer.v1.Client
-	20, // 14: namesrv.peer.v1.ReplicaAnswer.Group.members:type_name -> namesrv.peer.v1.ReplicaAnswer.Member
-	15, // [15:15] is the sub-list for method output_type
-	15, // [15:15] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	4,  // 10: namesrv.peer.v1.Message.heard:type_name -> namesrv.peer.v1.Heard
+	5,  // 11: namesrv.peer.v1.Message.heard_members:type_name -> namesrv.peer.v1.HeardMembers
+	21, // 12: namesrv.peer.v1.HeardMembers.brokers:type_name -> namesrv.peer.v1.HeardMembers.Broker
+	22, // 13: namesrv.peer.v1.Answer.brokers:type_name -> namesrv.peer.v1.Answer.Broker
+	24, // 14: namesrv.peer.v1.ReplicaAnswer.groups:type_name -> namesrv.peer.v1.ReplicaAnswer.Group
+	25, // 15: namesrv.peer.v1.Condition.findings:type_name -> namesrv.peer.v1.Condition.FindingsEntry
+	20, // 16: namesrv.peer.v1.ClientList.clients:type_name -> namesrv.peer.v1.Client
+	23, // 17: namesrv.peer.v1.HeardMembers.Broker.member:type_name -> namesrv.peer.v1.ReplicaAnswer.Member
+	23, // 18: namesrv.peer.v1.ReplicaAnswer.Group.members:type_name -> namesrv.peer.v1.ReplicaAnswer.Member
+	19, // [19:19] is the sub-list for method output_type
+	19, // [19:19] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_peer_proto_init() }
@@ -1539,6 +1740,8 @@ func file_peer_proto_init() {
 		(*Message_ListWriters)(nil),
 		(*Message_ListUsed)(nil),
 		(*Message_Access)(nil),
+		(*Message_Heard)(nil),
+		(*Message_HeardMembers)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1546,7 +1749,7 @@ func file_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peer_proto_rawDesc), len(file_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   23,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

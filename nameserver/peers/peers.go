@@ -26,7 +26,32 @@ type Members interface {
 	// Ask sends a message to a member, or to the leader if no member is given, and returns the answer.
 	Ask(ctx context.Context, member string, payload []byte) ([]byte, error)
 	MemberIDs() []string
+	ReplicaIDs() []string // the members that are read replicas
+	MemberID() string     // ID of this peer
 }
+
+// IsReplica reports whether this peer is a read replica.
+func IsReplica(members Members) bool {
+	return slices.Contains(members.ReplicaIDs(), members.MemberID())
+}
+
+// Awaited returns the members for whose answers a decision about a broker waits: all except the read replicas, but always
+// this peer.
+func Awaited(members Members) Members {
+	replicas, self := members.ReplicaIDs(), members.MemberID()
+	return only{members, slices.DeleteFunc(members.MemberIDs(), func(id string) bool { return id != self && slices.Contains(replicas, id) })}
+}
+
+// Replicas returns the members that are read replicas.
+func Replicas(members Members) Members { return only{members, members.ReplicaIDs()} }
+
+// only is a part of the members.
+type only struct {
+	Members
+	ids []string
+}
+
+func (o only) MemberIDs() []string { return slices.Clone(o.ids) }
 
 // Ask sends a message to a member, or to the leader if no member is given. If the last argument is not nil, Ask decodes
 // the answer of the member into it.

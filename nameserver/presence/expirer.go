@@ -3,6 +3,7 @@ package presence
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -32,6 +33,7 @@ type Expirer struct {
 	log          hclog.Logger
 	lines        loglimit.Limit // limits the log lines about removed brokers
 	disconnected chan struct{}  // holds an element if a peer has reported that brokers have closed their last connection
+	toAsk        chan []string  // brokers in these reports, for askReplicas
 
 	// Numbers of broker addresses, in this order: removed after their timeout; removed because they had closed their
 	// last connection; kept for another timeout, because more than half of all brokers were silent.
@@ -40,13 +42,17 @@ type Expirer struct {
 
 // NewExpirer returns the Expirer of one peer, which scans at the given interval. It does nothing until Lead is called.
 func NewExpirer(tables *store.Tables, clock *awake.Clock, interval time.Duration, log hclog.Logger) *Expirer {
-	return &Expirer{tables: tables, deadlines: &deadlineTable{tables: tables}, clock: clock, interval: interval, log: log, disconnected: make(chan struct{}, 1)}
+	return &Expirer{tables: tables, deadlines: &deadlineTable{tables: tables}, clock: clock, interval: interval, log: log,
+		disconnected: make(chan struct{}, 1), toAsk: make(chan []string, maxQueued)}
 }
 
 // Lead gives every broker a new deadline, and then repeatedly removes brokers that are gone. It returns when ctx ends.
 func (e *Expirer) Lead(ctx context.Context, lead cluster.Leadership) {
 	e.deadlines.createDeadlines(e.clock)
 	defer e.deadlines.end()
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	asking.Go(func() { e.askReplicas(ctx, lead.Node) })
 	tick := time.NewTimer(e.interval)
 	defer tick.Stop()
 	for scanned := time.Now(); ; scanned = time.Now() {
@@ -89,6 +95,10 @@ func (e *Expirer) Disconnected(keys []string) {
 		return
 	}
 	t.Disconnected(keys)
+	select {
+	case e.toAsk <- keys:
+	default:
+	}
 	select {
 	case e.disconnected <- struct{}{}:
 	default:

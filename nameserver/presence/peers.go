@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -18,9 +19,12 @@ import (
 // the report can be lost when the leader changes.
 const repeatInterval = 500 * time.Millisecond
 
-// Run tells the leader when brokers have closed their last connection to this peer. It
-// returns when ctx ends.
+// Run tells the leader when brokers have closed their last connection to this peer. While this peer is a read replica, it
+// also reports the brokers that it hears. It returns when ctx ends.
 func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger) {
+	var background sync.WaitGroup
+	defer background.Wait()
+	background.Go(func() { s.reportHeard(ctx, members, logger) })
 	for {
 		select {
 		case <-ctx.Done():
@@ -37,7 +41,8 @@ func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger
 			case <-ctx.Done():
 			case <-time.After(repeatInterval):
 			}
-			s.forgetMoved(ctx, members, keys, now)
+			background.Go(func() { s.forgetMoved(ctx, peers.Replicas(members), keys, now) }) // a replica must not delay the next report
+			s.forgetMoved(ctx, peers.Awaited(members), keys, now)
 		}
 	}
 }
@@ -45,17 +50,30 @@ func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger
 // forgetMoved asks the other peers about brokers that have disconnected from this peer. If a broker is connected to
 // another peer, and has disconnected from this one before the given time, this peer no longer reports it to the leader
 // as disconnected. Otherwise, the leader would remove the broker if that other peer stopped a few seconds later.
-func (s *Sessions) forgetMoved(ctx context.Context, members Members, keys []string, before time.Duration) {
+func (s *Sessions) forgetMoved(ctx context.Context, members peers.Members, keys []string, before time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, repeatInterval) // a peer that does not answer must not delay the next report for long
 	defer cancel()
-	seen := askAll(ctx, members, keys)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for i, key := range keys {
-		if e := s.byBroker[key]; e != nil && seen[i].Connected && e.ended <= before {
+	askConnected(ctx, members, keys, func(key string) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if e := s.byBroker[key]; e != nil && e.ended <= before {
 			e.ended = 0
 		}
-	}
+	})
+}
+
+// askConnected asks members about at most MaxGone brokers, and calls connected for each broker that is connected to one of
+// them. It does so as soon as this member answers, possibly in several goroutines at once.
+func askConnected(ctx context.Context, members peers.Members, keys []string, connected func(key string)) {
+	peers.FromEach(members, func(member string) (any, error) {
+		brokers, err := ask(ctx, members, member, keys)
+		for i, b := range brokers[:min(len(brokers), len(keys))] {
+			if b.Connected {
+				connected(keys[i])
+			}
+		}
+		return nil, err
+	})
 }
 
 // MarkAtLeader makes sure that the next registration of a broker is written to the Raft log, so that a removal of the
@@ -100,14 +118,15 @@ type Members interface {
 // A member that misses a question counts as busy, not as stopped, if it answers a Raft heartbeat more than lateAnswer later.
 const lateAnswer = time.Second
 
-// askAll asks all members whether the given brokers are connected to them, and when each broker has last sent them a
-// request. It combines the answers: a broker is connected if it is connected to any member, and its newest request to
-// any member counts.
+// askAll asks all members except the read replicas whether the given brokers are connected to them, and when each broker
+// has last sent them a request. It combines the answers: a broker is connected if it is connected to any member, and its
+// newest request to any member counts.
 func askAll(ctx context.Context, members Members, keys []string) []liveness.Sighting {
 	seen, asked := make([]liveness.Sighting, len(keys)), time.Now()
-	answers := askEach(ctx, members, keys)
-	missing := len(answers) < len(members.MemberIDs())
-	isBusy := slices.ContainsFunc(members.MemberIDs(), func(id string) bool {
+	awaited := peers.Awaited(members)
+	answers := askEach(ctx, awaited, keys)
+	missing := len(answers) < len(awaited.MemberIDs())
+	isBusy := slices.ContainsFunc(awaited.MemberIDs(), func(id string) bool {
 		return answers[id] == nil && members.HasAnsweredSince(id, asked.Add(lateAnswer))
 	})
 	for _, brokers := range answers {
@@ -131,10 +150,14 @@ func askAll(ctx context.Context, members Members, keys []string) []liveness.Sigh
 // answer is missing.
 func askEach(ctx context.Context, members peers.Members, keys []string) map[string][]*peerpb.Answer_Broker {
 	return peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
-		a := new(peerpb.Answer)
-		err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Question{Question: &peerpb.Question{Brokers: part}}}, a)
-		return a.Brokers, err
+		return ask(ctx, members, member, part)
 	})
+}
+
+func ask(ctx context.Context, members peers.Members, member string, keys []string) ([]*peerpb.Answer_Broker, error) {
+	a := new(peerpb.Answer)
+	err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Question{Question: &peerpb.Question{Brokers: keys}}}, a)
+	return a.Brokers, err
 }
 
 // Connection describes how a broker is connected to a peer. A peer remembers only the newest connections of each

@@ -122,6 +122,12 @@ type answeringMembers map[string]*peerpb.Answer_Broker
 
 func (answeringMembers) HasAnsweredSince(member string, _ time.Time) bool { return member != "stopped" }
 
+func (answeringMembers) MemberID() string { return "n1" }
+
+func (m answeringMembers) ReplicaIDs() []string {
+	return slices.DeleteFunc(m.MemberIDs(), func(id string) bool { return id != "replica" })
+}
+
 func (m answeringMembers) MemberIDs() []string { return slices.Collect(maps.Keys(m)) }
 
 func (m answeringMembers) Ask(_ context.Context, member string, _ []byte) ([]byte, error) {

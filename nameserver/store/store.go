@@ -41,7 +41,6 @@ type Group interface {
 	Applied() uint64
 	// KnownMembers returns the members of the cluster from the memory of this peer, which may be outdated.
 	KnownMembers() []membership.Member
-	MemberID() string // ID of this peer
 }
 
 // LeaderlessReads says which reads a peer answers from its own, possibly outdated tables while it can reach no leader.

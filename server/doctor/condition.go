@@ -54,6 +54,6 @@ func peerOf(m membership.Member, c nameserver.Checkup, answered bool) findings.P
 		answered = json.Unmarshal(c.Report, &p) == nil
 	}
 	p.ID, p.Client, p.Admin, p.Lag, p.Version, p.Answered, p.Clock = m.ID, m.Client, m.Admin, m.Lag, m.Version, answered, c.ClockAhead
-	p.Address, p.Leader, p.Learner = m.Peer, m.Leader, !m.Voter
+	p.Address, p.Leader, p.Learner, p.Replica = m.Peer, m.Leader, !m.Voter, m.Replica
 	return p
 }

@@ -1,0 +1,98 @@
+package controller
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/peers"
+)
+
+// An election does not wait for read replicas. Instead, each replica tells the voters regularly which brokers it hears. It
+// tells all of them, so that a new leader knows these brokers from its first moment.
+
+const (
+	reportInterval = 500 * time.Millisecond
+
+	// reportDelay is how old the content of a report is assumed to be, at most, when it arrives.
+	reportDelay = time.Second
+)
+
+// report is what a read replica has last said about a broker.
+type report struct {
+	Status
+	received, expires time.Duration
+}
+
+// counts reports whether r still says something about a broker. own is what this peer knows itself, or nil. If the broker has
+// closed its connection to this peer, only a later report shows that it runs. A paused replica therefore delays no election.
+func (r report) counts(own *heartbeat, now time.Duration) bool {
+	hasLeft := own != nil && own.gone > 0 && now >= own.gone
+	return now < r.expires && (!hasLeft || r.received > own.gone+reportDelay)
+}
+
+// Report sends the reports of this peer while it is a read replica. It returns when ctx ends.
+func (h *Heartbeats) Report(ctx context.Context, members peers.Members) {
+	var sending sync.WaitGroup
+	defer sending.Wait()
+	tick := time.NewTicker(reportInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if !peers.IsReplica(members) {
+			continue
+		}
+		for part := range slices.Chunk(h.heard(), maxSuspects) {
+			m := &peerpb.Message{Kind: &peerpb.Message_HeardMembers{HeardMembers: &peerpb.HeardMembers{Brokers: part}}}
+			for _, to := range peers.Awaited(members).MemberIDs() {
+				if to != members.MemberID() {
+					sending.Go(func() { _ = peers.Ask(ctx, members, to, m, nil) }) // the next report replaces a lost one
+				}
+			}
+		}
+	}
+}
+
+// heard returns the brokers that this peer hears, and the dead ones for which its earlier reports may still count.
+func (h *Heartbeats) heard() (list []*peerpb.HeardMembers_Broker) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	now := h.clock.Now()
+	for m, b := range h.byMember {
+		if now < b.goneAt()+b.timeout {
+			list = append(list, &peerpb.HeardMembers_Broker{Group: m.broker, Member: b.status(now).message(m.id), TimeoutMillis: uint64(b.timeout.Milliseconds())})
+		}
+	}
+	return list
+}
+
+// Reported stores the report of a read replica. For each broker, it counts until the broker's timeout has passed.
+func (h *Heartbeats) Reported(from string, heard *peerpb.HeardMembers) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	now := h.clock.Now()
+	for _, b := range heard.Brokers {
+		m := member{b.Group, b.Member.GetId()}
+		if h.reports[m] == nil {
+			h.reports[m] = make(map[string]report)
+		}
+		h.reports[m][from] = report{Status: statusOf(b.Member), received: now, expires: now + min(peers.FromMillis(b.TimeoutMillis), maxTimeout)}
+	}
+}
+
+func (h *Heartbeats) dropExpiredReportsLocked() {
+	now := h.clock.Now()
+	for m, byReplica := range h.reports {
+		maps.DeleteFunc(byReplica, func(_ string, r report) bool { return now >= r.expires })
+		if len(byReplica) == 0 {
+			delete(h.reports, m)
+		}
+	}
+}

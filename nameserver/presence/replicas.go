@@ -1,0 +1,97 @@
+package presence
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/peers"
+)
+
+// The leader does not wait for read replicas before it removes a broker. This file has the two ways in which a replica
+// keeps a broker nevertheless. nameserver/DESIGN.md gives the reasons.
+
+// reportInterval is the time between two reports of a read replica. It must be well below MinTimeout.
+const reportInterval = 500 * time.Millisecond
+
+// maxQueued is how many reports about disconnected brokers can wait for Expirer.askReplicas, which only starts a goroutine
+// for each.
+const maxQueued = 64
+
+// reportHeard tells the leader regularly which brokers have sent a request to this peer, while it is a read replica. It
+// returns when ctx ends.
+func (s *Sessions) reportHeard(ctx context.Context, members peers.Members, logger hclog.Logger) {
+	tick := time.NewTicker(reportInterval)
+	defer tick.Stop()
+	var reported time.Duration // the leader knows of all requests before this time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		now := s.clock.Now()
+		if peers.IsReplica(members) {
+			if err := sendHeard(ctx, members, s.heardSince(reported)); err != nil {
+				logger.Debug("the leader was not told which brokers this replica hears", "error", err)
+				continue
+			}
+		}
+		reported = now
+	}
+}
+
+func sendHeard(ctx context.Context, members peers.Members, keys []string) error {
+	for part := range slices.Chunk(keys, MaxGone) {
+		if err := peers.Ask(ctx, members, "", &peerpb.Message{Kind: &peerpb.Message_Heard{Heard: &peerpb.Heard{Brokers: part}}}, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// heardSince returns the brokers that have sent a request to this peer at or after the given time.
+func (s *Sessions) heardSince(since time.Duration) (keys []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key, e := range s.byBroker {
+		if e.heard >= since {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// Heard must be called when a read replica has reported requests of the given brokers. It extends their deadlines.
+func (e *Expirer) Heard(keys []string) {
+	if t := e.deadlines.updatedTable(keys); t != nil {
+		t.Heard(keys)
+	}
+}
+
+// askReplicas asks the read replicas about each broker that a peer reports as disconnected. A broker stays if a replica
+// answers that it is connected before the leader has decided. askReplicas returns when ctx ends.
+func (e *Expirer) askReplicas(ctx context.Context, members peers.Members) {
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case keys := <-e.toAsk:
+			asking.Go(func() {
+				ctx, cancel := context.WithTimeout(ctx, 2*settleTime)
+				defer cancel()
+				askConnected(ctx, peers.Replicas(members), keys, func(key string) {
+					if t := e.deadlines.updatedTable(nil); t != nil {
+						t.Connected(key)
+					}
+				})
+			})
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package presence
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/cluster/liveness"
+	"namesrv/nameserver/peerpb"
+)
+
+func TestDecisionsDoNotAskReplicas(t *testing.T) {
+	for _, answer := range []*peerpb.Answer_Broker{nil, {Connected: true}} {
+		if seen := askAll(t.Context(), answeringMembers{"n1": {}, "replica": answer}, []string{"k"})[0]; seen != (liveness.Sighting{}) {
+			t.Errorf("with the answer %v: %+v", answer, seen)
+		}
+	}
+}
+
+// TestReplicaKeepsABroker promises that reports of a read replica keep a silent broker. Once the broker has closed a connection,
+// only a new answer of the replica keeps it.
+func TestReplicaKeepsABroker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, key := sessionsWithBroker(t)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go s.clock.Run(ctx)
+		e := NewExpirer(s.tables, s.clock, time.Hour, hclog.NewNullLogger())
+		e.deadlines.createDeadlines(s.clock)
+		members := answeringMembers{"n1": {}, "replica": {Connected: true}}
+		go e.askReplicas(ctx, members)
+		wantDue := func(when string, after time.Duration, want bool) {
+			t.Helper()
+			time.Sleep(after) // advances the simulated clock
+			synctest.Wait()
+			if got := slices.Contains(e.Deadlines().Due().Keys, key); got != want {
+				t.Errorf("%s: due is %t", when, got)
+			}
+		}
+		for range 5 {
+			e.Heard([]string{key})
+			wantDue("within the timeout after a report", TimeoutOf(0)-time.Second, false)
+		}
+		wantDue("after the timeout", 2*time.Second, true)
+
+		e.Heard([]string{key})
+		e.Disconnected([]string{key})
+		wantDue("still connected to the replica", settleTime, false)
+
+		members["replica"] = nil
+		e.Disconnected([]string{key})
+		e.Heard([]string{key})
+		wantDue("the replica does not answer", settleTime, true)
+	})
+}
+
+func TestReplicaReportsOnlyNewRequests(t *testing.T) {
+	s, key := sessionsWithBroker(t)
+	before := s.clock.Now()
+	s.RecordRequest(key, connect(t, 1)[0], 0)
+	if got := s.heardSince(before); !slices.Equal(got, []string{key}) {
+		t.Errorf("heard %q", got)
+	}
+	if got := s.heardSince(s.clock.Now() + 1); len(got) > 0 {
+		t.Errorf("heard %q again", got)
+	}
+}
