@@ -44,7 +44,7 @@ func (c *Client) NotReady(ctx context.Context) (reasons []string, err error) {
 
 // Join adds a new peer to the cluster, or changes the address of a member.
 func (c *Client) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
-	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members"), body: req})
+	return explainOldPeer(fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members"), body: req}))
 }
 
 // Remove removes a member from the cluster. The id is its node ID or its Raft server ID.
@@ -54,12 +54,20 @@ func (c *Client) Remove(ctx context.Context, id string, force bool) (membership.
 
 // Promote gives a replica a vote. The id is its node ID or its Raft server ID.
 func (c *Client) Promote(ctx context.Context, id string) (membership.Change, error) {
-	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "promote")})
+	return explainOldPeer(fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "promote")}))
 }
 
 // Demote makes a member a replica. The id is its node ID or its Raft server ID.
 func (c *Client) Demote(ctx context.Context, id string) (membership.Change, error) {
-	return fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "demote")})
+	return explainOldPeer(fetch[membership.Change](ctx, c, request{method: http.MethodPost, path: path("members", id, "demote")}))
+}
+
+// explainOldPeer adds the cause to the errors with which a peer of a release without replicas refuses a request about one.
+func explainOldPeer(c membership.Change, err error) (membership.Change, error) {
+	if err != nil && (strings.Contains(err.Error(), `unknown field "replica"`) || strings.Contains(err.Error(), "no such call: POST /v1/members/")) {
+		err = fmt.Errorf("the peer that was asked does not know replicas: install a newer namesrv at all members (%w)", err)
+	}
+	return c, err
 }
 
 // Transfer makes another member the leader. If no ID is given, the voter with the longest log becomes the leader.
