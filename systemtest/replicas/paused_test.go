@@ -1,0 +1,51 @@
+package replicas
+
+import (
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"namesrv/internal/rocketmq"
+	"namesrv/systemtest/harness"
+)
+
+// TestReplicasPaused promises that the voters accept writes and remove a killed broker without waiting for paused
+// replicas. The replicas catch up when they continue.
+func TestReplicasPaused(t *testing.T) {
+	harness.Parallel(t)
+	d := startDistant(t)
+	for _, n := range d.Replicas {
+		harness.Signal(t, n, syscall.SIGSTOP)
+	}
+	for _, n := range d.Voters.Nodes {
+		harness.Put(t, n.Client, n.ID, "kept")
+	}
+
+	// A leader that asked the replicas about a broker would wait for questionLimit each time. A busy machine delays
+	// only some removals, so one quick removal is the proof.
+	const questionLimit = 3 * time.Second
+	brokers := harness.Registrations("killed", harness.ShortOrLong(3, 10), 2*time.Minute)
+	var took []time.Duration
+	for _, b := range brokers {
+		fleet := harness.StartFleet(t, d.Voters, []rocketmq.Registration{b}, time.Minute, d.Voters.Clients()...)
+		killed := time.Now()
+		fleet.Stop()
+		gone := slices.MaxFunc(harness.AwaitBrokerGone(t, d.Voters, b, 30*time.Second), time.Time.Compare)
+		took = append(took, gone.Sub(killed).Round(time.Millisecond))
+		if len(took) >= harness.ShortOrLong(1, len(brokers)) && slices.Min(took) < questionLimit {
+			break
+		}
+	}
+	if t.Logf("killed brokers were gone at all voters after %v", took); slices.Min(took) >= questionLimit {
+		t.Errorf("no broker was gone within %v", questionLimit)
+	}
+
+	for _, n := range d.Replicas {
+		harness.Signal(t, n, syscall.SIGCONT)
+	}
+	for _, n := range d.Replicas {
+		harness.CheckKept(t, n, "n1", "n2", "n3")
+	}
+	awaitRoles(t, d.Voters.Nodes, d.Replicas)
+}
