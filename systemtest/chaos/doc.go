@@ -1,9 +1,9 @@
-// Command chaos causes random faults in a cluster of three peers while clients write and read. Then it checks all
-// answers that the clients got. The schedule of the faults depends only on a random seed. If a check fails, the command
-// prints the seed and the schedule, so that the same faults can be repeated.
+// Command chaos causes random faults in a cluster of three voters and two read replicas, while clients write and read
+// at all of them. Then it checks all answers that the clients got. The schedule of the faults depends only on a random
+// seed. If a check fails, the command prints the seed and the schedule, so that the same faults can be repeated.
 //
 // The faults are SIGKILL, SIGTERM, pauses (SIGSTOP) and steps of the wall clock. As root on Linux, the command also
-// cuts links between peers, in one or both directions. A fault affects the leader, a follower, two peers or all peers.
+// cuts links between peers, in one or both directions. A fault affects the leader, a follower, a replica, or several.
 // It also transfers the leadership to dead and paused peers, and pauses peers during the transfer of a snapshot. The seed
 // decides which peers have the WAN profile.
 //
@@ -14,5 +14,6 @@
 //   - all peers answer requests for brokers, topics and routes with the same bytes at the end.
 //   - the tables of all peers have the same checksum, during the faults and at the end.
 //   - every list of brokers contains all brokers that renew their registrations.
+//   - the voters are still voters at the end, and the replicas are still replicas.
 //   - no peer exits by itself.
 package main

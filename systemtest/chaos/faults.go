@@ -87,12 +87,13 @@ func (in *injector) causeFault(ctx context.Context, f fault) error {
 func (in *injector) victims(ctx context.Context, role string) ([]*harness.Node, error) {
 	lctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
-	leader, others, err := harness.FindLeader(lctx, in.cluster.Nodes)
+	voting, replicas := in.cluster.Nodes[:voters], in.cluster.Nodes[voters:]
+	leader, others, err := harness.FindLeader(lctx, voting)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	if err != nil {
-		leader, others = in.cluster.Nodes[0], in.cluster.Nodes[1:]
+		leader, others = voting[0], voting[1:]
 	}
 	switch role {
 	case theLeader:
@@ -103,6 +104,12 @@ func (in *injector) victims(ctx context.Context, role string) ([]*harness.Node, 
 		return []*harness.Node{leader, others[0]}, nil
 	case bothOthers:
 		return others, nil
+	case aReplica:
+		return replicas[:1], nil
+	case bothReplicas:
+		return replicas, nil
+	case leaderAndReplica:
+		return []*harness.Node{leader, replicas[1]}, nil
 	}
 	return in.cluster.Nodes, nil
 }
@@ -160,19 +167,32 @@ func (in *injector) stepClock(n *harness.Node) (undo func() error, err error) {
 	return func() error { return harness.StepClock(n.Process().Pid(), -time.Hour) }, err
 }
 
+// leaveWithReplicas cuts a voter and both replicas off from the other voters. These three are a majority of the members,
+// but must accept no write.
+const leaveWithReplicas = "isolate together with the replicas"
+
 // cutLinks drops packets between a peer (the victim) and the others. The name of the fault says in which direction, and
-// whether this affects one link of the victim or both.
+// which links this affects.
 func (in *injector) cutLinks(name string, victim int) error {
-	others := []int{(victim + 1) % 3, (victim + 2) % 3}
-	switch name {
-	case "isolate":
-		return in.network.Isolate(victim)
-	case "deafen":
-		return errors.Join(in.network.Cut(others[0], victim), in.network.Cut(others[1], victim))
-	case "mute":
-		return errors.Join(in.network.Cut(victim, others[0]), in.network.Cut(victim, others[1]))
+	near, far := []int{victim}, []int{}
+	for i := range peers {
+		switch {
+		case i == victim:
+		case i >= voters && name == leaveWithReplicas:
+			near = append(near, i)
+		default:
+			far = append(far, i)
+		}
 	}
-	return errors.Join(in.network.Cut(victim, others[0]), in.network.Cut(others[0], victim))
+	switch name {
+	case "deafen":
+		return in.network.CutAll(far, near)
+	case "mute":
+		return in.network.CutAll(near, far)
+	case "cut one link":
+		far = []int{(victim + 1) % voters}
+	}
+	return errors.Join(in.network.CutAll(near, far), in.network.CutAll(far, near))
 }
 
 func each(nodes []*harness.Node, do func(*harness.Node) error) error {

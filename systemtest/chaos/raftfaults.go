@@ -13,7 +13,7 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// The faults in this file hit a peer at a certain step of Raft. Their victims are the leader and a follower.
+// The faults in this file hit a peer at a certain step of Raft. Their victims are the leader and one other peer.
 const (
 	transferToDead   = "transfer to a dead peer"
 	transferToPaused = "transfer to a paused peer"

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"namesrv/systemtest/harness"
+	"namesrv/systemtest/replicas"
 )
 
 // options are the settings from the command line.
@@ -24,7 +25,8 @@ type options struct {
 }
 
 const (
-	peers       = 3
+	voters      = 3
+	peers       = voters + 2 // the voters come first in the cluster, and the others are read replicas
 	liveBrokers = 12
 	liveTimeout = 10 * time.Second
 	checkLimit  = 2 * time.Minute // time limit for the linearizability check of all histories
@@ -63,7 +65,7 @@ func run(ctx context.Context, o options) (*result, error) {
 		}
 	}()
 	r := &result{seed: o.seed, links: network != nil, wan: mixProfiles(c, o.seed)}
-	if err := c.Start(ctx); err != nil {
+	if err := replicas.Start(ctx, c.Nodes[:voters], c.Nodes[voters:]); err != nil {
 		return nil, err
 	}
 	brokers := harness.Registrations("live", liveBrokers, liveTimeout)
@@ -105,8 +107,8 @@ func (r *result) injectFaults(ctx context.Context, c *harness.Cluster, network *
 	}
 }
 
-// newCluster prepares a cluster of three peers. As root on Linux, the peers run on simulated hosts, so that the links
-// between them can be cut.
+// newCluster prepares the peers. As root on Linux, they run on simulated hosts, so that the links between them can be
+// cut.
 func newCluster(o options) (*harness.Cluster, *harness.Network, error) {
 	file := filepath.Join(o.dir, "namesrv.properties")
 	if err := os.WriteFile(file, []byte("enableControllerInNamesrv=true\n"), 0o644); err != nil {
@@ -158,6 +160,9 @@ func (r *result) check(ctx context.Context, c *harness.Cluster, cs *clients) {
 		if err := hasKeys(ctx, n, cs.kept); err != nil {
 			r.addViolation("%v", err)
 		}
+	}
+	if err := replicas.AwaitRoles(ctx, c.Nodes[:voters], c.Nodes[voters:]); err != nil {
+		r.addViolation("%v", err)
 	}
 	var err error
 	if r.compared, err = sameAnswers(ctx, c); err != nil {

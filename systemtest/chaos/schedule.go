@@ -13,6 +13,10 @@ const (
 	twoPeers   = "the leader and a follower"
 	allPeers   = "all peers"
 	bothOthers = "both followers"
+
+	aReplica         = "a replica"
+	bothReplicas     = "both replicas"
+	leaderAndReplica = "the leader and a replica"
 )
 
 const (
@@ -46,6 +50,11 @@ var kinds = []kind{
 	{transferToPaused, twoPeers, false, 3},
 	{pauseSender, twoPeers, false, 3},
 	{pauseReceiver, twoPeers, false, 2},
+	{"kill", aReplica, false, 2},
+	{"kill", leaderAndReplica, false, 2},
+	{"stop", aReplica, false, 1},
+	{"pause", bothReplicas, false, 3},
+	{pauseReceiver, leaderAndReplica, false, 1},
 	{"isolate", theLeader, true, 6},
 	{"isolate", aFollower, true, 2},
 	{"deafen", theLeader, true, 3},
@@ -53,6 +62,10 @@ var kinds = []kind{
 	{"deafen", aFollower, true, 2},
 	{"mute", aFollower, true, 2},
 	{"cut one link", theLeader, true, 3},
+	{"isolate", aReplica, true, 2},
+	{"deafen", aReplica, true, 1},
+	{"mute", aReplica, true, 1},
+	{leaveWithReplicas, theLeader, true, 3},
 }
 
 // fault is one fault in a schedule, with its duration and the pause after it.
