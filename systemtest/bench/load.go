@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -40,6 +41,7 @@ type workload struct {
 // Names of the kinds of load for which there is a performance goal.
 const (
 	rowDeep    = "route, 16 connections × 16 in flight"
+	rowView    = rowDeep + ", through a view"
 	rowWide    = "route, 64 connections × 1"
 	rowKVWrite = "KV write, 512 connections × 1"
 	rowChanged = "changed registration, 1,000 topics"
@@ -48,6 +50,7 @@ const (
 func workloads() []workload {
 	return []workload{
 		{rowDeep, 16, func() [][][]byte { return queryFrames(16, rocketmq.RouteOf) }, true},
+		{rowView, 16, func() [][][]byte { return queryFrames(16, rocketmq.RouteOf) }, false},
 		{rowWide, 1, func() [][][]byte { return queryFrames(64, rocketmq.RouteOf) }, true},
 		{"KV read, 16 connections × 16 in flight", 16, func() [][][]byte { return queryFrames(16, readKV) }, false},
 		{rowKVWrite, 1, kvWriteFrames, false},
@@ -58,7 +61,15 @@ func workloads() []workload {
 
 // workloads returns the kinds of load that the flag --only selects. Without this flag, it returns all kinds.
 func (o options) workloads() []workload {
-	return slices.DeleteFunc(workloads(), func(w workload) bool { return !o.isSelected(w.name) })
+	return slices.DeleteFunc(workloads(), func(w workload) bool {
+		switch w.name {
+		case rowView:
+			return !o.measuresView()
+		case rowDeep: // the row with a view is compared with this one
+			return !o.isSelected(rowView)
+		}
+		return !o.isSelected(w.name)
+	})
 }
 
 func topicNames(n int) []string {
@@ -139,7 +150,7 @@ func measureLoad(ctx context.Context, o options, dir string, r *results) error {
 				return err
 			}
 			defer release()
-			if err := fillKV(ctx, s); err != nil {
+			if err := errors.Join(fillKV(ctx, s), fillView(ctx, o, s)); err != nil {
 				return err
 			}
 		}
@@ -165,7 +176,11 @@ type target struct {
 
 func (t *target) connect(ctx context.Context, addr string, loads []workload) error {
 	for _, w := range loads {
-		if t.name == echo && !w.echo {
+		addr := addr
+		if w.name == rowView {
+			addr = t.system.outside[addr]
+		}
+		if addr == "" || t.name == echo && !w.echo {
 			continue
 		}
 		g, err := newGenerator(ctx, addr, t.name == echo, w)

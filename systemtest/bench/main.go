@@ -62,6 +62,10 @@ func main() {
 		fail(runFleets(ctx, o))
 		return
 	}
+	if o.only == "replicas" {
+		fail(runReplicas(ctx, o))
+		return
+	}
 	fail(run(ctx, o, parts))
 }
 

@@ -59,8 +59,11 @@ func (r *results) of(row, system string) float64 { return median(r.values[row][s
 
 // ratios divides the first measurement of one server by the first measurement of another server, then the second by the
 // second, and so on.
-func (r *results) ratios(row, system, to string) (ratios []float64) {
-	values, others := r.values[row][system], r.values[row][to]
+func (r *results) ratios(row, system, to string) []float64 {
+	return quotients(r.values[row][system], r.values[row][to])
+}
+
+func quotients(values, others []float64) (ratios []float64) {
 	for i := range min(len(values), len(others)) {
 		ratios = append(ratios, values[i]/others[i])
 	}
@@ -138,6 +141,11 @@ func (r *results) compareWithGoals() (all []string) {
 		if r.values[g.row] != nil {
 			got := r.ratio(g.row, g.system, g.to)
 			verdict(fmt.Sprintf("%s, %s : %s, at least %.2f", g.row, g.system, g.to, g.least), got, got >= g.least)
+		}
+	}
+	for _, system := range []string{ours, leader, follower} {
+		if got := median(quotients(r.values[rowView][system], r.values[rowDeep][system])); got > 0 {
+			verdict(fmt.Sprintf("routes at %s, with : without a view, at least 0.90", system), got, got >= 0.9)
 		}
 	}
 	if r.values[rowMemory] != nil {

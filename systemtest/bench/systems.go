@@ -43,6 +43,9 @@ type system struct {
 	addrs []string // client addresses of all servers, beginning with the measured ones
 	pids  []int
 	stop  func()
+
+	admin   string            // address of an HTTP port; only for builds of this name server
+	outside map[string]string // addresses of the listeners with a view, by the client address of their server
 }
 
 // start starts a server or cluster in a new folder in dir.
@@ -55,13 +58,13 @@ func start(ctx context.Context, o options, dir, name string) (*system, error) {
 	case stock:
 		return startStock(ctx, dir)
 	case ours:
-		return startOurs(ctx, name, o.binary, dir)
+		return o.startOurs(ctx, name, o.binary, dir)
 	case other:
-		return startOurs(ctx, name, o.other, dir)
+		return o.startOurs(ctx, name, o.other, dir)
 	case leader:
-		return startThree(ctx, []string{leader, follower}, o.binary, dir)
+		return o.startThree(ctx, []string{leader, follower}, o.binary, dir)
 	case otherLeader:
-		return startThree(ctx, []string{otherLeader, otherFollower}, o.other, dir)
+		return o.startThree(ctx, []string{otherLeader, otherFollower}, o.other, dir)
 	default:
 		return startEcho(ctx, dir)
 	}
@@ -75,8 +78,12 @@ func startStock(ctx context.Context, dir string) (*system, error) {
 	return &system{names: []string{stock}, addrs: []string{s.Addr}, pids: []int{s.Pid()}, stop: s.Stop}, nil
 }
 
-func startOurs(ctx context.Context, name, binary, dir string) (*system, error) {
+func (o options) startOurs(ctx context.Context, name, binary, dir string) (*system, error) {
 	n, err := harness.NewNode(binary, "n1", dir)
+	if err != nil {
+		return nil, err
+	}
+	outside, err := o.addViewListeners(n)
 	if err != nil {
 		return nil, err
 	}
@@ -84,11 +91,18 @@ func startOurs(ctx context.Context, name, binary, dir string) (*system, error) {
 		n.Kill()
 		return nil, err
 	}
-	return &system{names: []string{name}, addrs: []string{n.Client}, pids: []int{n.Process().Pid()}, stop: func() { n.Stop() }}, nil
+	return &system{
+		names: []string{name}, addrs: []string{n.Client}, pids: []int{n.Process().Pid()}, stop: func() { n.Stop() },
+		admin: n.Admin, outside: outside,
+	}, nil
 }
 
-func startThree(ctx context.Context, names []string, binary, dir string) (*system, error) {
+func (o options) startThree(ctx context.Context, names []string, binary, dir string) (*system, error) {
 	c, err := harness.NewCluster(binary, dir, 3)
+	if err != nil {
+		return nil, err
+	}
+	outside, err := o.addViewListeners(c.Nodes...)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +115,7 @@ func startThree(ctx context.Context, names []string, binary, dir string) (*syste
 		c.Kill()
 		return nil, err
 	}
-	s := &system{names: names, stop: c.Stop}
+	s := &system{names: names, stop: c.Stop, admin: lead.Admin, outside: outside}
 	for _, n := range append([]*harness.Node{lead}, others...) {
 		s.addrs, s.pids = append(s.addrs, n.Client), append(s.pids, n.Process().Pid())
 	}
