@@ -66,7 +66,7 @@ func (s *scenario) play(round string) {
 	for _, part := range []func(){
 		s.keys, s.brokers, s.permissions, s.lostTopics, s.deletedTopics,
 		s.foreignRegistrations, s.replacedHosts, s.singleTopics, s.topicLimits,
-		s.elections, s.verifiedMembers, s.pendingMembers, s.policies, s.fullTables,
+		s.elections, s.verifiedMembers, s.pendingMembers, s.policies, s.views, s.fullTables,
 	} {
 		part()
 	}

@@ -14,7 +14,8 @@ import (
 // electionsLevel is the feature level from which a new leader logs its election.
 const electionsLevel = 2
 
-// changeMembers adds a peer to the cluster, removes it again, and transfers the leadership.
+// changeMembers adds a peer to the cluster, changes its role if the release knows replicas, removes it again, and
+// transfers the leadership.
 func (s *scenario) changeMembers(c *harness.Cluster, binary, dir string) {
 	guest, err := newRecordedNode(binary, "guest", dir)
 	if s.err = cmp.Or(s.err, err); s.err != nil {
@@ -27,8 +28,7 @@ func (s *scenario) changeMembers(c *harness.Cluster, binary, dir string) {
 		_, err := guest.Scrape(s.ctx)
 		return err
 	})
-	s.admin(http.MethodPost, "/v1/members", fmt.Sprintf(`{"id":"guest","address":%q}`, guest.Peer))
-	s.await(func() error { return guest.Ready(s.ctx) })
+	s.admit(guest)
 	s.admin(http.MethodDelete, "/v1/members/guest", "")
 	s.admin(http.MethodPost, "/v1/leader", `{"to":""}`)
 	s.await(func() error { return c.AwaitReady(s.ctx) })
@@ -43,6 +43,22 @@ func (s *scenario) changeMembers(c *harness.Cluster, binary, dir string) {
 		}
 		return err
 	})
+}
+
+// admit joins a running peer to the cluster. If possible, it joins as a replica, and is then promoted and demoted.
+func (s *scenario) admit(guest *harness.Node) {
+	role, verbs := "", []string{}
+	if s.hasLevel(viewsLevel) {
+		role, verbs = `,"replica":true`, []string{"promote", "demote"}
+	}
+	s.admin(http.MethodPost, "/v1/members", fmt.Sprintf(`{"id":%q,"address":%q%s}`, guest.ID, guest.Peer, role))
+	s.await(func() error { return guest.Ready(s.ctx) })
+	for _, verb := range verbs {
+		s.await(func() error {
+			_, err := call(s.ctx, s.node, http.MethodPost, "/v1/members/"+guest.ID+"/"+verb, nil)
+			return err
+		})
+	}
 }
 
 // forceSnapshots writes until all peers have a snapshot of everything that the scenario has done so far.

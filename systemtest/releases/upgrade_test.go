@@ -16,8 +16,8 @@ const metricCompared = "namesrv_tables_compared_index"
 
 // TestRollingUpgrade promises that three peers of each recorded release can be upgraded one by one under writes. A new
 // leader has two old followers, and then an old leader has two new ones. Both clusters play the whole scenario. No
-// acknowledged write is lost, all peers answer the same, and the feature level rises only after the last upgrade. The short
-// form upgrades only the oldest release.
+// acknowledged write is lost, all peers answer the same, and the feature level rises only after the last upgrade. Until
+// then, views and read replicas are refused. The short form upgrades only the oldest release.
 func TestRollingUpgrade(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
 	t.Parallel()
@@ -35,6 +35,7 @@ func TestRollingUpgrade(t *testing.T) {
 			s := newScenario(t.Context(), last)
 			t.Cleanup(s.close)
 			s.begin()
+			features := prepareFeatures(t, c, first)
 			writers := harness.StartWriters(t, 1, c.Clients()...)
 			for _, step := range []struct {
 				round            string
@@ -45,6 +46,9 @@ func TestRollingUpgrade(t *testing.T) {
 				harness.AwaitReady(t, c.Nodes...)
 				if s.play(step.round); s.err != nil {
 					t.Fatalf("%s: %v", step.round, s.err)
+				}
+				if oldLevel < viewsLevel {
+					features.checkRefused(t, last)
 				}
 				writers.AwaitAck(t, time.Now())
 				if _, err := last.Metric(t.Context(), metricCompared); err == nil { // the first releases do not compare tables
@@ -60,6 +64,7 @@ func TestRollingUpgrade(t *testing.T) {
 
 			upgrade(t, last, writers)
 			awaitLevel(t, c, levelsOf(t, last).Known)
+			features.checkWorking(t)
 			writers.AwaitAck(t, time.Now())
 			writers.Check(t, c.Nodes...)
 			awaitComparison(t, first)
