@@ -7,6 +7,7 @@
 //   - clients: real brokers, clients and tools of Apache RocketMQ
 //   - access: real brokers, clients and tools under an access policy
 //   - replicas: read replicas, which are far away from the voters and never vote
+//   - views: clients outside the network of the brokers get addresses that they can reach
 //   - conformance: compares the answers of this name server with those of the Apache name server
 //   - releases: the data of earlier releases still opens, and their clusters can be upgraded peer by peer
 //   - interfaces: the commands, flags, HTTP routes, JSON fields and metrics of earlier releases still exist

@@ -29,6 +29,7 @@ type BrokerConfig struct {
 	Properties  []string // further lines KEY=VALUE for the broker's configuration file
 	Topics      []string // topics that the broker has from the beginning, each with 8 queues
 	Options     []string // further JVM options, such as -Dtls.enable=true
+	Env         []string // further environment variables as NAME=VALUE
 	Host        string   // IPv4 address that the broker registers (brokerIP1); "" means 127.0.0.1
 	Netns       string   // path of the Linux network namespace in which the broker runs; "" means that of the caller
 }
@@ -76,7 +77,7 @@ func startBroker(ctx context.Context, cfg BrokerConfig, port int) (*Broker, erro
 	}
 	p := program{
 		version: cfg.Version, name: "broker", dir: cfg.Dir, class: "org.apache.rocketmq.broker.BrokerStartup",
-		jvm: slices.Concat(brokerJVM, cfg.Options), netns: cfg.Netns,
+		jvm: slices.Concat(brokerJVM, cfg.Options), netns: cfg.Netns, env: cfg.Env,
 	}
 	file, err := p.writeProperties(brokerProperties(cfg, port)...)
 	if err != nil {

@@ -38,6 +38,7 @@ type program struct {
 	class   string   // main class, or path of a source file that java compiles first
 	jvm     []string // JVM options
 	args    []string // arguments of the program
+	env     []string // further environment variables as NAME=VALUE
 	dir     string   // folder for configuration, logs and data
 	further bool     // whether the program is the proxy or the broker container, whose jar files FurtherArtifacts downloads
 	quiet   bool     // whether to log only warnings; the default logging of 5.x makes the start slower
@@ -63,7 +64,7 @@ func (p program) start(ctx context.Context) (*process.Process, error) {
 	return process.Start(process.Config{
 		Path: path,
 		Args: args,
-		Env:  []string{"ROCKETMQ_HOME=" + p.dir},
+		Env:  append([]string{"ROCKETMQ_HOME=" + p.dir}, p.env...),
 		Hide: []string{"NAMESRV_ADDR"}, // a broker ignores its address server if this environment variable exists, even if it is empty
 		Dir:  p.dir,
 		Log:  filepath.Join(p.dir, p.name+".out"),

@@ -25,6 +25,7 @@ type Registration struct {
 	LaterMS    int64    // milliseconds that are added to the timestamp in the DataVersion
 	Epoch      int      // master epoch of a broker in controller mode; if two brokers register with the same ID, the name server keeps the one with the greater epoch
 	Version    int      // MQVersion number of the broker's release; 0 means 5.5.0
+	Zone       string   // value of the broker's environment variable ROCKETMQ_ZONE
 	Compressed bool     // whether to compress the request, like a broker with compressedRegister=true
 	TimeoutMS  int64    // time without a request, in ms, after which a name server removes the broker (heartbeatTimeoutMillis); 0 means the default of 120 s
 
@@ -77,6 +78,9 @@ func (r Registration) Frame() *Frame {
 	}}
 	if f.Version == 0 {
 		f.Version = v550Ordinal
+	}
+	if r.Zone != "" {
+		f.Fields["__ZONE_NAME"] = r.Zone
 	}
 	if r.TimeoutMS > 0 {
 		f.Fields["heartbeatTimeoutMillis"] = strconv.FormatInt(r.TimeoutMS, 10)

@@ -25,19 +25,26 @@ func StartJavaSender(ctx context.Context, dir, topic string, options ...string) 
 
 // StartSender is like [StartJavaSender], with the producer of this release. testdata/Steady.java describes further options.
 func (v Version) StartSender(ctx context.Context, dir, topic string, options ...string) (*JavaSender, error) {
-	s := &JavaSender{orders: filepath.Join(dir, "orders")}
+	return program{version: v, dir: dir, jvm: options}.startSender(ctx, topic)
+}
+
+// StartJavaSenderIn is like [StartJavaSender], but the producer runs in the Linux network namespace with the given path.
+func StartJavaSenderIn(ctx context.Context, netns, dir, topic string, options ...string) (*JavaSender, error) {
+	return program{version: V550, dir: dir, jvm: options, netns: netns}.startSender(ctx, topic)
+}
+
+func (p program) startSender(ctx context.Context, topic string) (*JavaSender, error) {
+	s := &JavaSender{orders: filepath.Join(p.dir, "orders")}
 	if err := os.Mkdir(s.orders, 0o755); err != nil {
 		return nil, err
 	}
-	source, err := writeSource(dir, "Steady.java")
+	source, err := writeSource(p.dir, "Steady.java")
 	if err != nil {
 		return nil, err
 	}
-	s.proc, err = program{
-		version: v, name: "Java producer", dir: dir, class: source, args: []string{topic, "steady", s.orders}, quiet: true,
-		jvm: append(options, shortJVM...), ready: "first message sent",
-	}.startService(ctx)
-	if err != nil {
+	p.name, p.class, p.args = "Java producer", source, []string{topic, "steady", s.orders}
+	p.jvm, p.quiet, p.ready = append(p.jvm, shortJVM...), true, "first message sent"
+	if s.proc, err = p.startService(ctx); err != nil {
 		return nil, err
 	}
 	return s, nil

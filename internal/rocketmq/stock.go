@@ -1,6 +1,7 @@
 package rocketmq
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 type StockConfig struct {
 	Version    Version  // RocketMQ release; "" means 5.5.0
 	Dir        string   // folder for configuration, logs and KV entries
+	Host       string   // IPv4 address on which the name server listens; "" means 127.0.0.1
 	Heap       string   // maximum heap size of the JVM, such as "2g"; "" means 256m
 	Properties []string // further lines KEY=VALUE for the configuration file
 	Controller bool     // whether a controller runs in the same process, on a port of its own
@@ -43,8 +45,9 @@ func StartStock(ctx context.Context, cfg StockConfig) (*Stock, error) {
 		version: cfg.Version, name: "namesrv", dir: cfg.Dir, class: "org.apache.rocketmq.namesrv.NamesrvStartup",
 		jvm: append([]string{"-Xms" + cfg.Heap, "-Xmx" + cfg.Heap}, openOptions...),
 	}
-	s := &Stock{Addr: fmt.Sprintf("127.0.0.1:%d", port)}
-	lines := append([]string{fmt.Sprintf("listenPort=%d", port), "bindAddress=127.0.0.1"}, cfg.Properties...)
+	host := cmp.Or(cfg.Host, "127.0.0.1")
+	s := &Stock{Addr: fmt.Sprintf("%s:%d", host, port)}
+	lines := append([]string{fmt.Sprintf("listenPort=%d", port), "bindAddress=" + host}, cfg.Properties...)
 	if cfg.Controller {
 		if s.Controller, err = FreeAddr(); err != nil {
 			return nil, err

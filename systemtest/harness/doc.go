@@ -25,6 +25,7 @@
 //     [Node] and [Cluster]
 //   - earlier releases: [ReleaseBinary], [Node.SetBinary]
 //   - simulated hosts, on which a test runs the commands of a documentation page: [StartHosts]
+//   - clients that reach brokers only through forwarded ports: [StartSite]
 //   - commands of the program namesrv: [Run], [MustCommand], [FailingCommand], [FailsToStart]
 //   - requests: [Ask], [Try], [MustCall], [Put]
 //   - simulated brokers and clients: [StartFleet], [StartReconnecting], [WatchBrokers], [StartWriters],

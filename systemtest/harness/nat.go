@@ -1,8 +1,10 @@
 package harness
 
 import (
+	"net"
 	"os/exec"
 	"slices"
+	"strconv"
 	"testing"
 )
 
@@ -77,4 +79,73 @@ func (nat *NAT) translate(place ...string) []string {
 
 func (nat *NAT) inside(command ...string) []string {
 	return append([]string{"nsenter", "--net=" + nat.Netns}, command...)
+}
+
+// Addresses on the link between the gateway of a [Site] and its outside host. They are reserved for documentation.
+const (
+	GatewayHost = "192.0.2.1"
+	outsideHost = "192.0.2.2"
+)
+
+// Site is a private network behind a gateway that forwards single ports, like a Docker host. The outside host has a
+// route only to [GatewayHost], and the inner hosts have none to this address.
+type Site struct {
+	Inner   []SiteHost
+	Outside SiteHost
+	Machine string // IP address of the machine that runs the test, in the private network
+
+	gateway SiteHost
+}
+
+// SiteHost is a simulated host of a [Site].
+type SiteHost struct {
+	Netns string // path of the host's Linux network namespace
+	IP    string
+}
+
+func (h SiteHost) command(words ...string) []string {
+	return append([]string{"nsenter", "--net=" + h.Netns}, words...)
+}
+
+// HasRoute reports whether the host has a route to an IP address.
+func (h SiteHost) HasRoute(ip string) bool {
+	return runProgram(h.command("ip", "route", "get", ip)...) == nil
+}
+
+// StartSite creates a site with the given number of inner hosts. This needs Linux and root.
+func StartSite(t *testing.T, inner int) *Site {
+	t.Helper()
+	n := startNetwork(t, inner+1)
+	host := func(i int) SiteHost { return SiteHost{"/run/netns/" + n.hostNamespace(i), n.address(i)} }
+	outside := n.hostNamespace(inner + 1)
+	s := &Site{Outside: SiteHost{"/run/netns/" + outside, outsideHost}, Machine: n.machineAddress(), gateway: host(inner)}
+	for i := range inner {
+		s.Inner = append(s.Inner, host(i))
+	}
+	NeedFault(t, runProgram("ip", "netns", "add", outside))
+	t.Cleanup(func() {
+		if err := runProgram("ip", "netns", "del", outside); err != nil {
+			t.Error(err)
+		}
+	})
+	NeedFault(t, runPrograms([][]string{
+		s.gateway.command("ip", "link", "add", "eth1", "type", "veth", "peer", "name", "eth0", "netns", outside),
+		s.gateway.command("ip", "addr", "add", GatewayHost+"/24", "dev", "eth1"),
+		s.gateway.command("ip", "link", "set", "eth1", "up"),
+		s.gateway.command("sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward"),
+		s.gateway.command("iptables", "-w", "-t", "nat", "-A", "POSTROUTING", "-o", "eth0", "-j", "MASQUERADE"),
+		s.Outside.command("ip", "addr", "add", outsideHost+"/24", "dev", "eth0"),
+		s.Outside.command("ip", "link", "set", "eth0", "up"),
+		s.Outside.command("ip", "link", "set", "lo", "up"),
+	}))
+	return s
+}
+
+// Forward forwards a port of the gateway to an address in the private network. It returns the address that the outside
+// host must use.
+func (s *Site) Forward(t *testing.T, port int, to string) string {
+	t.Helper()
+	NeedFault(t, runProgram(s.gateway.command("iptables", "-w", "-t", "nat", "-A", "PREROUTING", "-i", "eth1", "-p", "tcp",
+		"--dport", strconv.Itoa(port), "-j", "DNAT", "--to-destination", to)...))
+	return net.JoinHostPort(GatewayHost, strconv.Itoa(port))
 }

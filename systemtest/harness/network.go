@@ -68,13 +68,16 @@ func (n *Network) outsideDevice() string { return n.tag + "x" }
 
 func (n *Network) address(i int) string { return n.net + "." + strconv.Itoa(i+1) }
 
+// machineAddress returns the IP address at which the simulated hosts reach this machine.
+func (n *Network) machineAddress() string { return n.net + ".254" }
+
 func (n *Network) build() error {
 	steps := [][]string{
 		{"ip", "-n", n.hubName(), "link", "add", "br0", "type", "bridge"},
 		{"ip", "-n", n.hubName(), "link", "set", "br0", "up"},
 		{"ip", "link", "add", n.outsideDevice(), "type", "veth", "peer", "name", "out", "netns", n.hubName()},
 		{"ip", "-n", n.hubName(), "link", "set", "out", "master", "br0", "up"},
-		{"ip", "addr", "add", n.net + ".254/24", "dev", n.outsideDevice()},
+		{"ip", "addr", "add", n.machineAddress() + "/24", "dev", n.outsideDevice()},
 		{"ip", "link", "set", n.outsideDevice(), "up"},
 	}
 	for i := range n.size {
