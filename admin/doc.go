@@ -25,10 +25,10 @@
 //	PUT    /v1/access                     replace the access policy: {"policy", "force"}
 //	DELETE /v1/access                     remove the access policy
 //	GET    /v1/views                      address views, with the address of each broker
-//	GET    /v1/views/{name}/topics/{topic}/route  route of a topic in a view
-//	PUT    /v1/views/{name}/{key}         {"value": text}: sets an entry; the key is an address, a pattern or "from"
-//	DELETE /v1/views/{name}/{key}         removes an entry
-//	DELETE /v1/views/{name}               removes all entries of a view
+//	GET    /v1/views/{view}/topics/{topic}/route  route of a topic in a view
+//	PUT    /v1/views/{view}/{key}         {"value": text}: sets an entry; the key is an address, a pattern or "from"
+//	DELETE /v1/views/{view}/{key}         removes an entry
+//	DELETE /v1/views/{view}               removes all entries of a view
 //	GET    /v1/config                     settings: [{"name", "value", "after_restart", "shared"}]
 //	PATCH  /v1/config                     {name: value, …}: changes settings
 //	GET    /v1/snapshot                   a backup of tables and settings, in binary form

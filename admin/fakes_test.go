@@ -295,6 +295,7 @@ func (l *logText) String() string {
 // noViews is the AddressViews of a cluster without views.
 type noViews struct{ AddressViews }
 
+func (noViews) Port(string) int   { return 0 }
 func (noViews) Known() *views.Set { return nil }
 
 func testConfig(cluster Cluster, tables Tables) Config {

@@ -136,7 +136,7 @@ func addAuditFields(r *http.Request, fields ...any) {
 func targetFields(r *http.Request) []any {
 	var fields []any
 	for _, part := range []struct{ value, logged string }{
-		{r.PathValue("ns"), "namespace"}, {r.PathValue("key"), "key"}, {r.PathValue("topic"), "topic"},
+		{r.PathValue("ns"), "namespace"}, {r.PathValue("view"), "view"}, {r.PathValue("key"), "key"}, {r.PathValue("topic"), "topic"},
 		{r.PathValue("name"), "broker"}, {r.PathValue("address"), "address"}, {r.URL.Query().Get("broker"), "broker"}, {r.PathValue("id"), "id"}, {strings.Join(r.URL.Query()["id"], ","), "id"}, {r.URL.Query().Get("cluster"), "cluster"}, {r.URL.Query().Get("force"), "force"},
 	} {
 		if part.value != "" {

@@ -109,10 +109,10 @@ func (h *handler) api() http.Handler {
 	mux.Handle("PUT /v1/access", h.changeHandler("apply access policy", h.applyPolicy))
 	mux.Handle("DELETE /v1/access", h.changeHandler("remove access policy", h.removePolicy))
 	mux.Handle("GET /v1/views", h.fewAtATime(h.readShared(h.listViews)))
-	mux.Handle("GET /v1/views/{name}/topics/{topic}/route", h.readShared(h.routeInView))
-	mux.Handle("PUT /v1/views/{name}/{key}", h.changeHandler("set view entry", h.setViewEntry))
-	mux.Handle("DELETE /v1/views/{name}/{key}", h.changeHandler("remove view entry", h.removeFromView))
-	mux.Handle("DELETE /v1/views/{name}", h.changeHandler("remove view", h.removeFromView))
+	mux.Handle("GET /v1/views/{view}/topics/{topic}/route", h.readShared(h.routeInView))
+	mux.Handle("PUT /v1/views/{view}/{key}", h.changeHandler("set view entry", h.setViewEntry))
+	mux.Handle("DELETE /v1/views/{view}/{key}", h.changeHandler("remove view entry", h.removeFromView))
+	mux.Handle("DELETE /v1/views/{view}", h.changeHandler("remove view", h.removeFromView))
 	mux.HandleFunc("GET /v1/snapshot", h.saveSnapshot)
 	mux.HandleFunc("PUT /v1/snapshot", h.restoreSnapshot)
 	mux.Handle("GET /v1/snapshot/restore", h.readHandler(h.restoreState))
@@ -162,7 +162,7 @@ func (h *handler) run(w http.ResponseWriter, r *http.Request, limit time.Duratio
 	defer cancel()
 	r = r.WithContext(ctx)
 	r.Body = http.MaxBytesReader(w, r.Body, api.MaxBody)
-	for _, name := range []string{"ns", "key", "topic", "name", "address", "id"} {
+	for _, name := range []string{"ns", "key", "topic", "name", "address", "id", "view"} {
 		if !utf8.ValidString(r.PathValue(name)) {
 			return nil, failure(api.KindBadRequest, "a name in the path is not valid UTF-8")
 		}

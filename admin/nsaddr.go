@@ -33,7 +33,7 @@ func (h *handler) nsaddr(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), resolveLimit)
 	defer cancel()
-	addresses := h.resolveAll(ctx, h.Cluster.ClientAddresses(), h.viewOf(r))
+	addresses := h.addressesIn(ctx, h.viewOf(r))
 	if len(addresses) == 0 {
 		plain(w, http.StatusServiceUnavailable, "no member's client address is known here and resolves")
 		return
@@ -46,11 +46,31 @@ func (h *handler) nsaddr(w http.ResponseWriter, r *http.Request) {
 // viewOf returns the address view of a request for the list: the one that its path names, or that of its network.
 func (h *handler) viewOf(r *http.Request) string {
 	known := h.Views.Known()
-	if name := r.PathValue("group"); known.Has(name) {
+	if name := r.PathValue("group"); known.Has(name) || h.Views.Port(name) != 0 {
 		return name
 	}
 	from, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address is in no network
 	return known.Select(views.Default, from.Addr().Unmap().WithZone(""))
+}
+
+// addressesIn returns the addresses of the peers for the clients of a view. It assumes that all peers have the listener of
+// the view at the same port. If entries of the view map some of these addresses, clients cannot reach the others. Host
+// names from entries are not resolved, because they may mean something else here than for the client.
+func (h *handler) addressesIn(ctx context.Context, view string) []string {
+	var inner, mapped []string
+	for _, address := range h.Cluster.ClientAddresses() {
+		if host, _, err := net.SplitHostPort(address); err == nil && h.Views.Port(view) != 0 {
+			address = net.JoinHostPort(host, strconv.Itoa(h.Views.Port(view)))
+		}
+		inner = append(inner, address)
+		if outer, source := h.Views.Known().Address(view, address, ""); source != views.FromRegistration && !slices.Contains(mapped, outer) {
+			mapped = append(mapped, outer)
+		}
+	}
+	if mapped != nil {
+		return mapped
+	}
+	return h.resolveAll(ctx, inner)
 }
 
 // wasReady reports whether this peer has been ready at least once since its start.
@@ -62,15 +82,11 @@ func (h *handler) wasReady() bool {
 }
 
 // resolveAll replaces the host names in a list of addresses by IP addresses. It keeps the order and removes duplicates.
-// Addresses that a view replaces are not resolved, because their names may mean something else here than for the client.
-func (h *handler) resolveAll(ctx context.Context, addresses []string, view string) []string {
+func (h *handler) resolveAll(ctx context.Context, addresses []string) []string {
 	found := make([]string, len(addresses))
 	var asking sync.WaitGroup
 	for i, address := range addresses {
-		var source views.Source
-		if found[i], source = h.Views.Known().Address(view, address, ""); source == views.FromRegistration {
-			asking.Go(func() { found[i] = h.resolve(ctx, address) })
-		}
+		asking.Go(func() { found[i] = h.resolve(ctx, address) })
 	}
 	asking.Wait()
 	var out []string

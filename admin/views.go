@@ -18,6 +18,8 @@ type AddressViews interface {
 	Route(ctx context.Context, view, topic string) (route json.RawMessage, found bool, err error)
 	// Change sets or removes an entry, see views.Entry. If there is nothing to remove, the error has KindNotFound.
 	Change(ctx context.Context, e views.Entry) error
+	// Port returns the port of this peer's listener for a view, or 0 if it has none.
+	Port(view string) int
 	// Known returns the entries in the tables of this peer. It must not block.
 	Known() *views.Set
 }
@@ -26,7 +28,7 @@ func (h *handler) listViews(r *http.Request) (any, error) { return h.Views.List(
 
 func (h *handler) routeInView(r *http.Request) (any, error) {
 	topic := r.PathValue("topic")
-	route, found, err := h.Views.Route(r.Context(), r.PathValue("name"), topic)
+	route, found, err := h.Views.Route(r.Context(), r.PathValue("view"), topic)
 	if err == nil && !found {
 		err = failure(api.KindNotFound, "no route for topic %q", topic)
 	}
@@ -41,7 +43,7 @@ func (h *handler) setViewEntry(r *http.Request) (any, error) {
 	if body.Value == nil {
 		return nil, failure(api.KindBadRequest, `the body has no "value"`)
 	}
-	entry, err := access.ParseViewEntry(r.PathValue("name"), r.PathValue("key"), *body.Value)
+	entry, err := access.ParseViewEntry(r.PathValue("view"), r.PathValue("key"), *body.Value)
 	if err != nil {
 		return nil, failure(api.KindBadRequest, "%v", err)
 	}
@@ -50,5 +52,5 @@ func (h *handler) setViewEntry(r *http.Request) (any, error) {
 
 // removeFromView removes one entry, or all if the path has no key.
 func (h *handler) removeFromView(r *http.Request) (any, error) {
-	return nil, h.Views.Change(r.Context(), views.Entry{View: r.PathValue("name"), Key: r.PathValue("key")})
+	return nil, h.Views.Change(r.Context(), views.Entry{View: r.PathValue("view"), Key: r.PathValue("key")})
 }

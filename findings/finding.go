@@ -103,6 +103,7 @@ func Rules() []Rule {
 		{Name: "lost-topics", Broken: true, ReadsTopics: true, Find: lostTopics},
 		{Name: "unreachable-address", Find: unreachableAddresses},
 		{Name: "same-address", Find: sameAddresses},
+		{Name: "view-lacks-listener", Find: viewsWithoutListeners},
 		{Name: "view-lacks-broker", Find: brokersOutsideViews},
 		{Name: "view-same-address", Find: sameAddressesInViews},
 		{Name: "broker-uses-view", Find: brokersUsingViews},

@@ -9,6 +9,9 @@ import (
 	"namesrv/internal/settings"
 )
 
+// replicaSettings contains the settings in which a distant replica has good reasons to differ, with its usual values.
+var replicaSettings = map[string]string{settings.ReadConsistency: "local", settings.RaftProfile: "wan"}
+
 // differentSettings finds settings whose values differ between the peers, although they should be the same everywhere.
 // It checks only settings that each peer reads from its own configuration.
 func differentSettings(s *Snapshot) (found []Finding) {
@@ -21,16 +24,20 @@ func differentSettings(s *Snapshot) (found []Finding) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		compared := peers
-		if name == settings.ReadConsistency || name == settings.RaftProfile { // a distant replica has good reasons to differ
+		if replicaSettings[name] != "" {
 			compared = slices.DeleteFunc(slices.Clone(peers), func(p *Peer) bool { return p.Replica })
 		}
 		usual, others := mostFrequent(compared, func(p *Peer) string { return p.Settings[name] })
 		for _, p := range others {
+			fix := changeSetting(p, name, usual)
+			if replicaSettings[name] == p.Settings[name] && replicaSettings[name] != "" {
+				fix += "\n" + byHand("or, if it is meant to be a distant replica, run: %s", Command("namesrv cluster demote", p.ID))
+			}
 			found = append(found, Finding{
 				Title:   fmt.Sprintf("Peer %s has %s=%s, and others have %s", p.ID, name, p.Settings[name], cmp.Or(usual, "no value")),
 				Affects: "Clients get different answers, depending on the peer that they ask.",
 				About:   append(about(kindPeer, p.ID), about(kindSetting, name)...),
-				Fix:     changeSetting(p, name, usual),
+				Fix:     fix,
 				detail:  p.ID + " " + name,
 			})
 		}

@@ -24,7 +24,7 @@ type Snapshot struct {
 	// equal queues can share one list, which must not change. If Topics is nil, there are no topics.
 	Topics iter.Seq[Topic]
 
-	Views []string // names of the address views, sorted
+	Views []View // address views, sorted by name
 
 	Orders []Order // configurations of ordered topics, sorted by topic
 
@@ -71,7 +71,8 @@ type Peer struct {
 	Refusals     []Refusal
 	Denied       []Denied
 	InViews      []BrokerInView
-	AccessKeys   string // hash of the keys in --access-keys-file; "" from releases without keys. Never show it
+	Listeners    []string // names of the named listeners
+	AccessKeys   string   // hash of the keys in --access-keys-file; "" from releases without keys. Never show it
 }
 
 // Refusal describes a client whose connections a peer has refused in the last minutes, because of TLS or the PROXY

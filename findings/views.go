@@ -7,6 +7,12 @@ import (
 	"strings"
 )
 
+// View is an address view.
+type View struct {
+	Name        string
+	HasNetworks bool // clients can get it without a listener of its name
+}
+
 // BrokerInView is a broker that connects to a peer like the clients of an address view.
 type BrokerInView struct {
 	Broker, Address string
@@ -14,9 +20,66 @@ type BrokerInView struct {
 	ByNetwork       bool // its network selects the view, not its listener
 }
 
+// listenersOf returns the IDs of the peers that have the listener of a view, and those of the voters that lack it.
+func (s *Snapshot) listenersOf(v View) (have, lack []string) {
+	for _, p := range s.answeredPeers() {
+		if slices.Contains(p.Listeners, v.Name) {
+			have = append(have, p.ID)
+		} else if !p.Learner {
+			lack = append(lack, p.ID)
+		}
+	}
+	return have, lack
+}
+
+// servedViews returns the names of the views that a client can get. Nobody should be asked to complete a mistyped view.
+func (s *Snapshot) servedViews() (names []string) {
+	for _, v := range s.Views {
+		if have, _ := s.listenersOf(v); v.HasNetworks || len(have) > 0 {
+			names = append(names, v.Name)
+		}
+	}
+	return names
+}
+
+// viewsWithoutListeners finds views that no client can get, and those whose listener only some of the voters have.
+func viewsWithoutListeners(s *Snapshot) (found []Finding) {
+	_, voters := s.countVoters()
+	for _, v := range s.Views {
+		have, lack := s.listenersOf(v)
+		f := Finding{About: about(kindPeer, lack...), detail: "view " + v.Name, Fix: byHand("start %s with --listen %s=HOST:PORT", joinNames(lack), v.Name)}
+		switch {
+		case len(lack) == 0:
+			continue
+		case len(lack) < voters:
+			f.Title = fmt.Sprintf("The listener %s is missing at %s", v.Name, joinNames(lack))
+			f.Affects = "Clients of the view get its addresses only from the other peers."
+		case len(have) == 0 && !v.HasNetworks && len(s.answeredPeers()) == len(s.Peers):
+			f.Title = fmt.Sprintf("No client gets the view %s, because no peer has a listener with this name", v.Name)
+			f.Affects = "Its addresses have no effect."
+			f.Fix += "\n" + byHand("or, if the name is mistyped, %s", s.viewRemedy(v))
+		default:
+			continue
+		}
+		f.Title = replaceHidden(f.Title)
+		found = append(found, f)
+	}
+	return found
+}
+
+// viewRemedy says how to get rid of a view.
+func (s *Snapshot) viewRemedy(v View) string {
+	for _, g := range s.Groups {
+		if slices.ContainsFunc(g.Brokers, func(b Broker) bool { _, declares := b.Declared[v.Name]; return declares }) {
+			return "correct the variable ROCKETMQ_ZONE of " + g.Name
+		}
+	}
+	return "run: " + Command("namesrv view remove", v.Name)
+}
+
 // brokersOutsideViews finds brokers that have no address in a view.
 func brokersOutsideViews(s *Snapshot) (found []Finding) {
-	for _, view := range s.Views {
+	for _, view := range s.servedViews() {
 		f := Finding{detail: "view " + view, Affects: "Clients of the view get the registered address. If they cannot reach it, they report \"connect to … failed\"."}
 		for _, g := range s.Groups {
 			for _, b := range g.Brokers {
@@ -44,7 +107,7 @@ func addressFix(view, name string, b Broker) string {
 // the same registered address are left to sameAddresses.
 func sameAddressesInViews(s *Snapshot) (found []Finding) {
 	type member struct{ name, registered string }
-	for _, view := range s.Views {
+	for _, view := range s.servedViews() {
 		users := make(map[string][]member)
 		for _, g := range s.Groups {
 			for _, b := range g.Brokers {
@@ -81,7 +144,7 @@ func brokersUsingViews(s *Snapshot) (found []Finding) {
 		all = append(all, p.InViews...)
 	}
 	slices.SortStableFunc(all, func(a, b BrokerInView) int { return strings.Compare(a.Broker, b.Broker) })
-	for _, view := range s.Views {
+	for _, view := range s.servedViews() {
 		f := Finding{detail: "view " + view, Affects: "Brokers ask for routes like clients, and may not reach each other at these addresses. Messages that one broker passes to another can fail."}
 		for _, b := range all {
 			if b.View == view && s.isRegistered(b.Broker, b.Address) && !slices.Contains(f.About, Object{kindBroker, b.Broker}) {

@@ -8,12 +8,30 @@ import (
 // viewed returns a snapshot with the brokers a, b and so on. Each argument is the registered address of a broker, and
 // after a space its address in the view outside.
 func viewed(addresses ...string) Snapshot {
-	s := Snapshot{Views: []string{"outside"}, Peers: peers("n1", "n2")}
+	s := Snapshot{Views: []View{{Name: "outside", HasNetworks: true}}, Peers: peers("n1", "n2")}
 	for i, text := range addresses {
 		registered, outside, _ := strings.Cut(text, " ")
 		s.Groups = append(s.Groups, Group{Name: string(rune('a' + i)), Brokers: []Broker{{Address: registered, InViews: map[string]string{"outside": outside}}}})
 	}
 	return s
+}
+
+func TestViewsWithoutListeners(t *testing.T) {
+	listening := func(at ...int) Snapshot {
+		s := Snapshot{Views: []View{{Name: "outside"}}, Peers: peers("n1", "n2", "r1")}
+		s.Peers[2].Learner = true
+		for _, i := range at {
+			s.Peers[i].Listeners = []string{"outside"}
+		}
+		return s
+	}
+	testRule(t, viewsWithoutListeners, []ruleTest{
+		{"all voters", listening(0, 1), nil},
+		{"only the replica", listening(2), nil},
+		{"by network", viewed(), nil},
+		{"one voter", listening(0), []string{"The listener outside is missing at n2"}},
+		{"nobody", listening(), []string{"No client gets the view outside, because no peer has a listener with this name"}},
+	})
 }
 
 func TestBrokersOutsideViews(t *testing.T) {

@@ -2,8 +2,10 @@ package server
 
 import (
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
+	"slices"
 	"time"
 
 	"namesrv/admin"
@@ -130,7 +132,8 @@ func (p *runningPeer) newClientServer() *remoting.Server {
 // ownReport returns what the doctor cannot find out about this peer by itself.
 func (p *runningPeer) ownReport() findings.Peer {
 	return findings.Peer{Settings: p.service.SameEverywhere(), Refusals: p.refusals.recentRefusals(),
-		Denied: p.deniedCallers(), InViews: p.brokersInViews(), AccessKeys: p.keys.get().Fingerprint(p.node.Status().UUID)}
+		Denied: p.deniedCallers(), InViews: p.brokersInViews(), Listeners: slices.Sorted(maps.Keys(p.cfg.NamedListeners)),
+		AccessKeys: p.keys.get().Fingerprint(p.node.Status().UUID)}
 }
 
 func (p *runningPeer) newViews() backend.Views {

@@ -40,7 +40,7 @@ func viewCommand() *cli.Command {
 				Name: "set", Usage: "add or change one entry of a view", ArgsUsage: "VIEW REGISTERED ADDRESS",
 				Description: "Clients of VIEW get ADDRESS for the broker that has registered as REGISTERED. In a pattern, the host has one *, or the\n" +
 					"port is *, or both. With the word from and a list of networks, the clients in these networks get the view at the\n" +
-					"default listener, too.\n\nExamples:\n  namesrv view set outside 10.0.4.10:10911 mq.example.com:30911\n" +
+					"default listener, too. The list replaces the earlier one.\n\nExamples:\n  namesrv view set outside 10.0.4.10:10911 mq.example.com:30911\n" +
 					"  namesrv view set outside '*.brokers.mq.svc:10911' '*.mq.example.com:10911'\n  namesrv view set outside from 192.168.0.0/16",
 				Flags: kit.ClientFlags(), Action: setViewEntry,
 			},
@@ -68,18 +68,47 @@ func setViewEntry(c *cli.Context) error {
 	}
 	sentence := fmt.Sprintf("clients of the view %s get %s for %s", e.View, e.Value, kit.Cell(e.Key))
 	if e.Key == views.From {
-		sentence = fmt.Sprintf("clients in %s get the view %s", e.Value, e.View)
+		sentence = fmt.Sprintf("the networks of the view %s are now %s", e.View, e.Value)
 	}
 	return kit.ChangeAction("", func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
-		return changedView(e), sentence, client.SetViewEntry(ctx, e.View, e.Key, e.Value)
+		if err := client.SetViewEntry(ctx, e.View, e.Key, e.Value); err != nil {
+			return nil, "", err
+		}
+		all, _ := client.Views(ctx) // the change is made, and the notes are optional
+		return changedView(e), sentence + notesOn(e, all), nil
 	})(c)
+}
+
+// notesOn returns a line for each reason why a new entry has no effect yet.
+func notesOn(e views.Entry, all []api.View) (lines string) {
+	at := slices.IndexFunc(all, func(v api.View) bool { return v.Name == e.View })
+	if at < 0 {
+		return ""
+	}
+	v := all[at]
+	if !v.Listener && len(v.From) == 0 {
+		lines += "\nnote: the view is " + clientsOfView(v)
+	}
+	only := (*views.Set)(nil).With([]views.Entry{e})
+	isMapped := func(b api.ViewedBroker) bool {
+		_, source := only.Address(e.View, b.Registered, "")
+		return source != views.FromRegistration
+	}
+	switch {
+	case e.Key == views.From || slices.ContainsFunc(v.Brokers, isMapped):
+	case slices.ContainsFunc(v.Brokers, func(b api.ViewedBroker) bool { return b.Registered == e.Value }):
+		lines += "\nnote: a broker has registered " + e.Value + ", but the registered address comes first"
+	default:
+		lines += "\nnote: the entry gives no registered broker an address"
+	}
+	return lines
 }
 
 func removeFromView(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	e := changedView{View: c.Args().Get(0), Key: c.Args().Get(1)}
 	what := "all entries"
 	if e.Key != "" {
-		what = kit.Cell(e.Key)
+		what = "the entry " + kit.Cell(e.Key)
 	}
 	return e, fmt.Sprintf("removed %s from the view %s", what, kit.Cell(e.View)), client.RemoveFromView(ctx, e.View, e.Key)
 }

@@ -19,7 +19,7 @@ var hostText = regexp.MustCompile(`^([\w.-]+|\[[\w.:%]+\])$`)
 func CheckAddress(addr string) error {
 	host, port := split(addr)
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || len(addr) > MaxAddress || !hostText.MatchString(host) {
-		return errors.New("is not of the form HOST:PORT")
+		return errors.New("is not of the form HOST:PORT, with a port from 1 to 65535")
 	}
 	if ip, err := netip.ParseAddr(strings.Trim(host, "[]")); err == nil && ip.IsUnspecified() {
 		return errors.New("is no address of a machine")

@@ -10,12 +10,13 @@ import (
 type Declarations string
 
 // SplitZone divides the value of ROCKETMQ_ZONE, such as "z1;outside=mq.example.com:30911", into the zone and the
-// declarations. The variable is the only free text that an unchanged broker sends with its registration.
+// declarations. The variable is the only free text that an unchanged broker sends with its registration. Without a
+// zone, the first semicolon may be missing.
 func SplitZone(text string) (zone string, declared Declarations) {
-	if !strings.Contains(text, "=") {
-		return text, ""
-	}
 	zone, rest, _ := strings.Cut(text, ";")
+	if _, addr, found := strings.Cut(zone, "="); found && CheckAddress(addr) == nil {
+		return "", Declarations(text)
+	}
 	if !strings.Contains(rest, "=") {
 		return text, ""
 	}

@@ -98,7 +98,8 @@ func TestRemovals(t *testing.T) {
 
 func TestSplitZone(t *testing.T) {
 	for _, tt := range [][3]string{
-		{"z1", "z1", ""}, {"a;b", "a;b", ""}, {"a=b", "a=b", ""}, {";outside=h:1", "", "outside=h:1"}, {"z1;outside=h:1;vpn=g:2", "z1", "outside=h:1;vpn=g:2"},
+		{"z1", "z1", ""}, {"a;b", "a;b", ""}, {"a=b", "a=b", ""}, {"outside=h:1", "", "outside=h:1"},
+		{";outside=h:1", "", "outside=h:1"}, {"z1;outside=h:1;vpn=g:2", "z1", "outside=h:1;vpn=g:2"},
 	} {
 		if zone, declared := SplitZone(tt[0]); zone != tt[1] || string(declared) != tt[2] {
 			t.Errorf("%q: got %q and %q", tt, zone, declared)

@@ -9,6 +9,7 @@ import (
 	"namesrv/access"
 	"namesrv/admin/api"
 	"namesrv/fsm"
+	"namesrv/fsm/views"
 	"namesrv/nameserver"
 	"namesrv/server/doctor"
 )
@@ -46,7 +47,8 @@ func (v accessView) Apply(ctx context.Context, text string, force bool) (warning
 	if err != nil {
 		return nil, &api.Error{Kind: api.KindBadRequest, Message: err.Error()}
 	}
-	if _, err := v.peer.Service.Current(ctx); err != nil {
+	state, err := v.peer.Service.Current(ctx)
+	if err != nil {
 		return nil, err
 	}
 	if file.Policy != nil {
@@ -55,6 +57,7 @@ func (v accessView) Apply(ctx context.Context, text string, force bool) (warning
 		}
 	}
 	if file.HasViews { // first, because the views can still be refused
+		warnings = append(warnings, removedEntries(state.Views(), file.Views)...)
 		if err = v.peer.checkViewsLevel(); err == nil {
 			err = v.peer.Service.ReplaceViews(ctx, file.Views)
 		}
@@ -63,6 +66,16 @@ func (v accessView) Apply(ctx context.Context, text string, force bool) (warning
 		err = v.peer.Service.SetPolicy(ctx, file.Text)
 	}
 	return warnings, err
+}
+
+// removedEntries names the entries that a file removes, because they may have been set with "namesrv view set".
+func removedEntries(before, after *views.Set) (lines []string) {
+	for _, e := range before.Entries() {
+		if after.Value(e.View, e.Key) == "" {
+			lines = append(lines, fmt.Sprintf("removed %s → %s from the view %s", e.Key, e.Value, e.View))
+		}
+	}
+	return lines
 }
 
 // review returns an error if a policy must not be applied, and otherwise what the operator should know about it.

@@ -77,6 +77,8 @@ func (v addressViews) Change(ctx context.Context, e views.Entry) error {
 	return v.peer.Service.ChangeView(ctx, e)
 }
 
+func (v addressViews) Port(view string) int { return v.peer.Config.NamedListeners[view].Port }
+
 func (v addressViews) Known() *views.Set { return v.peer.Tables.State().Views() }
 
 // checkViewsLevel returns an error while a member does not know address views. The tables must be current.

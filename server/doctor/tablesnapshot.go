@@ -11,6 +11,7 @@ import (
 	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
+	"namesrv/fsm/views"
 	"namesrv/nameserver/presence"
 	"namesrv/remoting/protocol"
 )
@@ -27,7 +28,10 @@ func keysOf(state *fsm.State) (keys []string) {
 // addTables adds brokers, topics and order configurations to a snapshot, which package findings checks for problems.
 func addTables(s *findings.Snapshot, state *fsm.State, connections map[string][]presence.Connection) {
 	stops := state.WriteStops()
-	s.Views = state.ViewNames()
+	names := state.ViewNames()
+	for _, name := range names {
+		s.Views = append(s.Views, findings.View{Name: name, HasNetworks: state.Views().Value(name, views.From) != ""})
+	}
 	for g := range state.Brokers() {
 		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Options().EnableControllerInNamesrv && state.Replicas(g.Name) != nil,
 			Drained: state.IsDrained(g.Name)}
@@ -39,8 +43,8 @@ func addTables(s *findings.Snapshot, state *fsm.State, connections map[string][]
 			for _, c := range connections[fsm.Key(l.Cluster, l.Broker, l.Addr)] {
 				b.Peers, b.Sources = append(b.Peers, cluster.NodeID(c.Member)), append(b.Sources, c.Source)
 			}
-			if len(s.Views) > 0 {
-				b.InViews, b.Declared = state.AddressesInViews(l, s.Views), maps.Collect(l.Declared.All())
+			if len(names) > 0 {
+				b.InViews, b.Declared = state.AddressesInViews(l, names), maps.Collect(l.Declared.All())
 			}
 			group.Brokers = append(group.Brokers, b)
 		}

@@ -57,8 +57,14 @@ func TestOperatingViews(t *testing.T) {
 	run("view set outside 10.0.0.2:10911 mq.example.com:2")
 	wantFindings()
 	harness.CheckWords(t, getText(t, n, "/brokers/b"), "In view outside", "mq.example.com:2")
+	harness.CheckWords(t, run("view set outsde h:1 10.0.0.2:10911"), "--listen outsde=", "registered address comes first")
+	wantFindings("view-lacks-listener n1")
+	run("view remove outsde")
 
-	run("view set outside " + n.Client + " mq.example.com:19876")
+	if got := getText(t, n, "/rocketmq/outside"); got != outside {
+		t.Errorf("address list without an entry: %q", got)
+	}
+	run("view set outside " + outside + " mq.example.com:19876")
 	if inner, outer := getText(t, n, "/rocketmq/nsaddr"), getText(t, n, "/rocketmq/outside"); inner != n.Client || outer != "mq.example.com:19876" {
 		t.Errorf("address lists: %q and %q", inner, outer)
 	}
@@ -82,6 +88,6 @@ func TestViewsAndRulesChangeApart(t *testing.T) {
 	apply("allow: [{role: broker}]")
 	harness.MustCommand(t, n, "access", "off")
 	harness.CheckWords(t, show(), "There is no policy", "second:1", "third:1")
-	apply("views: {}")
+	harness.CheckWords(t, harness.MustCommand(t, n, "access", "apply", harness.WriteFile(t, "none.yaml", "views: {}")), "removed a:1 → second:1 from the view outside")
 	harness.CheckWords(t, harness.MustCommand(t, n, "view", "list"), "There is no view")
 }

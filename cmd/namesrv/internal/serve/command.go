@@ -117,7 +117,7 @@ func serverFlags() []cli.Flag {
 		&cli.BoolFlag{Name: flagPrintConfig, Aliases: []string{"p"}, Usage: "print the settings in force and exit"},
 		&cli.BoolFlag{Name: flagCheck, Usage: "check all settings and the files that they name, and exit with 1 if there is a mistake"},
 		&cli.StringFlag{Name: flagNamesrvAddr, Aliases: []string{"n"}, Usage: "`ADDRESS` is accepted and ignored, like in the stock server"},
-		&cli.StringSliceFlag{Name: flagListen, Usage: "`HOST:PORT` to listen on for clients and brokers; each NAME=HOST:PORT adds a listener that the access policy can name",
+		&cli.StringSliceFlag{Name: flagListen, Usage: "`HOST:PORT` to listen on for clients and brokers; each NAME=HOST:PORT adds a listener, which serves the address view NAME and which the access policy can name",
 			DefaultText: "bindAddress and listenPort of the file, or 0.0.0.0:9876"},
 	}
 	for _, s := range serverSettings() {
