@@ -19,6 +19,16 @@ accessPolicy: ""
 # Kubernetes secret with the file access.keys, which "namesrv access key" creates. Needed if the policy names keys.
 accessKeysSecret: ""
 
+# A second client port for clients outside Kubernetes, with a service of its own. There, routes contain the outside
+# addresses of the brokers, see README.md. Without an access policy, everybody who reaches this port has every role.
+outside:
+  enabled: false
+  type: LoadBalancer # or NodePort, or ClusterIP behind your own gateway
+  port: 9876 # port of the service
+  nodePort: 0 # with 0, Kubernetes chooses one
+  annotations: {} # of the service, for example to ask for an internal load balancer
+  sourceRanges: [] # networks that a load balancer admits, for example [192.0.2.0/24]; [] admits all
+
 storage:
   size: 5Gi
   class: "" # storage class; "" is the default of the Kubernetes cluster

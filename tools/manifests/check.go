@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -23,6 +25,7 @@ func (m *manifests) check() error {
 	for _, s := range m.services {
 		for _, port := range s.Spec.Ports {
 			problems = append(problems, m.checkSelector("service "+s.Name, metav1.LabelSelector{MatchLabels: s.Spec.Selector}, port.TargetPort))
+			problems = append(problems, m.checkAdmitted(s, port.TargetPort))
 		}
 	}
 	for _, b := range m.budgets {
@@ -58,6 +61,24 @@ func (m *manifests) checkSelector(who string, by metav1.LabelSelector, ports ...
 		return nil
 	}
 	return fmt.Errorf("%s: selects no pod", who)
+}
+
+// checkAdmitted returns an error if the pods of a service have network policies, and none of them opens the port to
+// anybody. It compares ports as they are written, so services and policies must both use names or both use numbers.
+func (m *manifests) checkAdmitted(s *corev1.Service, port intstr.IntOrString) (closed error) {
+	for _, p := range m.policies {
+		selector, err := metav1.LabelSelectorAsSelector(&p.Spec.PodSelector)
+		if err != nil || !selector.Matches(labels.Set(s.Spec.Selector)) {
+			continue
+		}
+		for _, rule := range p.Spec.Ingress {
+			if len(rule.Ports) == 0 || slices.ContainsFunc(rule.Ports, func(open networkingv1.NetworkPolicyPort) bool { return *open.Port == port }) {
+				return nil
+			}
+		}
+		closed = fmt.Errorf("service %s: policy %s does not open port %s", s.Name, p.Name, port.String())
+	}
+	return closed
 }
 
 func hasPort(set *appsv1.StatefulSet, wanted intstr.IntOrString) bool {

@@ -34,6 +34,11 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {name: x}
 spec: {selector: {matchLabels: {app: x}}}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: x}
+spec: {podSelector: {matchLabels: {app: x}}, ingress: [{ports: [{port: p}]}]}
 `
 
 func TestManifests(t *testing.T) {
@@ -50,6 +55,7 @@ func TestManifests(t *testing.T) {
 		{"a service for nobody", "None, selector: {app: x}", "None, selector: {app: y}", "service peers: selects no pod"},
 		{"a service for everybody", "None, selector: {app: x}", "None, selector: {}", "service peers: selects no pod"},
 		{"a port that is not there", "targetPort: p", "targetPort: q", "no port q"},
+		{"a port that the policy closes", "ingress: [{ports: [{port: p}]}]", "ingress: []", "policy x does not open port p"},
 		{"a budget for nobody", "spec: {selector: {matchLabels: {app: x}}}", "spec: {selector: {matchLabels: {app: y}}}", "budget x: selects no pod"},
 		{"a volume that is not there", "name: data, mountPath", "name: date, mountPath", `no volume "date"`},
 		{"a probe of a port that is not there", "livenessProbe: {httpGet: {port: 1}}", "livenessProbe: {httpGet: {port: 2}}", "liveness probe"},

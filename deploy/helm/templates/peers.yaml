@@ -60,7 +60,7 @@ spec:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - {name: NAMESRV_NODE_ID, value: $(POD_NAME)}
-            - {name: NAMESRV_LISTEN, value: "0.0.0.0:9876"}
+            - {name: NAMESRV_LISTEN, value: "0.0.0.0:9876{{ if (.Values.outside).enabled }},outside=0.0.0.0:19876{{ end }}"}
             - {name: NAMESRV_ADVERTISE, value: "$(POD_NAME).{{ .Release.Name }}-peers:9876"}
             - {name: NAMESRV_PEER_LISTEN, value: "0.0.0.0:9875"}
             - {name: NAMESRV_PEER_ADVERTISE, value: "$(POD_NAME).{{ .Release.Name }}-peers:9875"}
@@ -86,6 +86,9 @@ spec:
             - {name: clients, containerPort: 9876}
             - {name: peers, containerPort: 9875}
             - {name: admin, containerPort: 9874}
+            {{- if (.Values.outside).enabled }}
+            - {name: outside, containerPort: 19876}
+            {{- end }}
           # A peer is ready if it knows a leader and has caught up with it. A pod that is not ready gets no requests
           # through the admin service, and delays updates.
           readinessProbe:

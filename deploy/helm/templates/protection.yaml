@@ -29,3 +29,6 @@ spec:
     - ports:
         - {protocol: TCP, port: clients}
         - {protocol: TCP, port: admin}
+        {{- if (.Values.outside).enabled }}
+        - {protocol: TCP, port: outside}
+        {{- end }}
