@@ -18,10 +18,14 @@
 #   docker-compose --profile broker up -d                  starts a broker that registers with all three peers
 #   docker-compose --profile monitoring up -d              starts Prometheus with alerts, on 127.0.0.1:9090
 #
+# Programs in the network of these containers use ns1:9876;ns2:9876;ns3:9876, and get the broker's address in that network.
+# The published ports lead to the listener "outside" on port 19876, where clients get the broker's published address
+# (docs/views.md). If all your brokers use the published ports, as with three hosts, set NS_TARGET_PORT=9876.
+#
 # The data is in volumes. "docker-compose down" keeps it, "docker-compose down -v" deletes it.
 
 x-environment: &environment
-  NAMESRV_LISTEN: 0.0.0.0:9876
+  NAMESRV_LISTEN: 0.0.0.0:9876,outside=0.0.0.0:19876
   NAMESRV_PEER_LISTEN: 0.0.0.0:9875
   # The HTTP port for health checks, metrics, commands and the web page can be reached only from these containers and, for
   # ns1, from this host. Commands need a token. Each peer creates one in its volume, where commands that run in its container find it.
@@ -94,7 +98,7 @@ services:
       NAMESRV_NODE_ID: ns1
       NAMESRV_ADVERTISE: ns1:9876
       NAMESRV_PEER_ADVERTISE: ns1:9875
-    ports: ["${NS1_PORT:-9876}:9876", "${NS1_HTTP_PORT:-127.0.0.1:9874}:9874"]
+    ports: ["${NS1_PORT:-9876}:${NS_TARGET_PORT:-19876}", "${NS1_HTTP_PORT:-127.0.0.1:9874}:9874"]
     volumes: ["ns1:/data", "secret:/secret:ro"]
   ns2:
     <<: *peer
@@ -105,7 +109,7 @@ services:
       NAMESRV_NODE_ID: ns2
       NAMESRV_ADVERTISE: ns2:9876
       NAMESRV_PEER_ADVERTISE: ns2:9875
-    ports: ["${NS2_PORT:-9877}:9876"]
+    ports: ["${NS2_PORT:-9877}:${NS_TARGET_PORT:-19876}"]
     volumes: ["ns2:/data", "secret:/secret:ro"]
   ns3:
     <<: *peer
@@ -116,7 +120,7 @@ services:
       NAMESRV_NODE_ID: ns3
       NAMESRV_ADVERTISE: ns3:9876
       NAMESRV_PEER_ADVERTISE: ns3:9875
-    ports: ["${NS3_PORT:-9878}:9876"]
+    ports: ["${NS3_PORT:-9878}:${NS_TARGET_PORT:-19876}"]
     volumes: ["ns3:/data", "secret:/secret:ro"]
 
   # With NAMESRV_BOOTSTRAP_EXPECT=0, a peer forms no cluster. It waits until you run "namesrv cluster join" on a member.
@@ -131,17 +135,29 @@ services:
       NAMESRV_NODE_ID: ns4
       NAMESRV_ADVERTISE: ns4:9876
       NAMESRV_PEER_ADVERTISE: ns4:9875
-    ports: ["${NS4_PORT:-9879}:9876"]
+    ports: ["${NS4_PORT:-9879}:${NS_TARGET_PORT:-19876}"]
     volumes: ["ns4:/data", "secret:/secret:ro"]
 
-  # Clients get the address that the broker has in this network. For clients on other hosts, set brokerIP1 in
-  # broker.conf. The messages are deleted together with the container.
+  # The broker declares its published address in ROCKETMQ_ZONE, by default 127.0.0.1:10911. For clients on other hosts,
+  # set BROKER_ADDRESS=HOST:PORT. The messages are deleted together with the container.
   broker:
     profiles: ["broker"]
     image: ${ROCKETMQ_IMAGE:-apache/rocketmq:5.5.0}
     hostname: broker
-    command: ["sh", "mqbroker", "-c", "/etc/rocketmq/broker.conf"]
+    # BROKER_PORT can be PORT or HOST:PORT. If broker.conf sets brokerIP1, clients get that address instead.
+    command:
+      - sh
+      - -c
+      - |
+        address=$${BROKER_ADDRESS:-$${BROKER_PORT#0.0.0.0:}}
+        case $$address in *:*) ;; *) address=127.0.0.1:$$address ;; esac
+        if [ -n "$$BROKER_ADDRESS" ] || ! grep -q '^ *brokerIP1' /etc/rocketmq/broker.conf; then
+          export ROCKETMQ_ZONE="$$ROCKETMQ_ZONE;outside=$$address"
+        fi
+        exec sh mqbroker -c /etc/rocketmq/broker.conf
     environment:
+      BROKER_ADDRESS: ${BROKER_ADDRESS:-}
+      BROKER_PORT: ${BROKER_PORT:-10911}
       NAMESRV_ADDR: ns1:9876;ns2:9876;ns3:9876
       JAVA_OPT_EXT: -Xms512m -Xmx512m -Xmn256m
     depends_on:

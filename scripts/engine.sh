@@ -37,6 +37,37 @@ stop_engine() {
   ! grep -q " $dir/data " /proc/self/mountinfo 2>/dev/null || umount "$dir/data"
 }
 
+# need_engine installs and starts what a test needs. If a user other than root has no engine, it ends the script with a
+# message that names what was not tested.
+need_engine() {
+  programs && engine && return
+  [[ $(id -u) != 0 ]] || die "cannot install or start a container engine"
+  say "!!! NOT TESTED: $1. No container engine runs, and only root can start one"
+  exit 0
+}
+
+# test_project sets the variables of docker-compose.yml, so that a test has its own containers and ports.
+test_project() {
+  export COMPOSE_PROJECT_NAME=namesrv-test-$$ COMPOSE_INTERACTIVE_NO_CLI=1
+  export NS1_PORT=127.0.0.1:${NS1_PORT:-19876} NS2_PORT=127.0.0.1:${NS2_PORT:-19877} NS3_PORT=127.0.0.1:${NS3_PORT:-19878}
+  export NS1_HTTP_PORT=127.0.0.1:${NS1_HTTP_PORT:-19874}
+  export NS4_PORT=127.0.0.1:${NS4_PORT:-19879} BROKER_PORT=127.0.0.1:${BROKER_PORT:-20911} PROMETHEUS_PORT=127.0.0.1:${PROMETHEUS_PORT:-19090}
+  NAMESRV_NOFILE=$(ulimit -Hn) # limit of open files; an engine that itself runs in a container cannot raise it
+  if [[ $NAMESRV_NOFILE == unlimited ]] || ((NAMESRV_NOFILE > 65536)); then NAMESRV_NOFILE=65536; fi
+  export NAMESRV_NOFILE
+}
+
+# build_namesrv builds the image of the peers.
+build_namesrv() {
+  build_image
+  export GOPROXY GOSUMDB GOFLAGS
+  GOPROXY=${GOPROXY:-$(go env GOPROXY)} GOSUMDB=${GOSUMDB:-$(go env GOSUMDB)} GOFLAGS=${GOFLAGS:-}
+  retry "${compose[@]}" build ns1 >"$dir/build.log" 2>&1 || {
+    tail -n 20 "$dir/build.log" >&2
+    die "cannot build the image"
+  }
+}
+
 # build_image sets GO_IMAGE, the image that contains Go: the one that the user chose, the public one, or a replacement.
 build_image() {
   [[ -z ${GO_IMAGE:-} ]] || return 0
@@ -103,7 +134,7 @@ stand_in_prometheus() {
 }
 
 # stand_in_broker builds an image that replaces the image of the broker. Instead of running a broker, it checks that the
-# configuration file exists and that it can connect to all name servers.
+# configuration file exists and that it can connect to all name servers. It also prints the address that it would declare.
 stand_in_broker() {
   local root=$dir/broker-root applet
   static_busybox
@@ -112,6 +143,7 @@ stand_in_broker() {
   for applet in sh grep tr nc sleep; do ln -s busybox "$root/bin/$applet"; done
   cat >"$root/mqbroker" <<'SCRIPT'
 [ "$1" = -c ] && grep -q '^brokerClusterName=' "$2" || exit 1
+echo "zone $ROCKETMQ_ZONE"
 for server in $(echo "$NAMESRV_ADDR" | tr ';' ' '); do
   nc -w 2 "${server%:*}" "${server#*:}" </dev/null || exit 1
   echo "reached $server"
@@ -120,4 +152,26 @@ exec sleep 3600
 SCRIPT
   export ROCKETMQ_IMAGE=namesrv-broker:local
   tar -c -C "$root" . | docker import -c 'WORKDIR /' - "$ROCKETMQ_IMAGE" >/dev/null
+}
+
+# java_image builds the image JAVA_IMAGE from the JDK of this machine. Its script mqbroker starts a real broker, once the
+# jar files are added to /rocketmq/lib.
+java_image() {
+  local root=$dir/java-root jdk file
+  jdk=$(dirname "$(dirname "$(readlink -f "$(command -v java)")")")
+  busybox_root "$root"
+  mkdir -p "$root"/{jdk,rocketmq}
+  tar -c -h --exclude src.zip -C "$jdk" bin conf lib | tar -x -C "$root/jdk"
+  for file in $(ldd "$jdk"/bin/java "$jdk"/lib/{,server/}*.so 2>/dev/null | grep -o '[[:space:]]/[^ ]*' | sort -u); do
+    [[ $file == "$jdk"/* ]] || install -D "$file" "$root$file"
+    [[ $file != */libc.so.6 ]] || cp "${file%/*}"/lib{pthread.so.0,dl.so.2,rt.so.1} "$root${file%/*}/" # for RocksDB in the broker
+  done
+  cat >"$root/rocketmq/mqbroker" <<'SCRIPT'
+exec java $JAVA_OPT_EXT -XX:TieredStopAtLevel=1 -cp '/rocketmq/lib/*' \
+  --add-exports java.base/jdk.internal.ref=ALL-UNNAMED --add-exports java.base/sun.nio.ch=ALL-UNNAMED \
+  --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED \
+  org.apache.rocketmq.broker.BrokerStartup "$@"
+SCRIPT
+  export JAVA_IMAGE=namesrv-java:local
+  tar -c -C "$root" . | docker import -c 'ENV PATH=/jdk/bin:/bin ROCKETMQ_HOME=/rocketmq' -c 'WORKDIR /rocketmq' - "$JAVA_IMAGE" >/dev/null
 }
