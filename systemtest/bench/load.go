@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -203,31 +204,51 @@ func (t *target) close() {
 func takeTurns(ctx context.Context, o options, targets []*target, r *results) error {
 	for round := range o.rounds + 1 { // the first measurement of each server is a warm-up and does not count
 		progress("round %d of %d", round, o.rounds)
-		for _, w := range o.workloads() {
+		for _, rows := range o.turns(round) {
 			for i := range targets {
 				t := targets[(i+round)%len(targets)] // each repetition begins with another server
-				g := t.generators[w.name]
-				if g == nil {
-					continue
-				}
-				d := o.each
-				if round == 0 && t.name == stock {
-					d = o.warm / time.Duration(len(o.workloads()))
-				}
-				out, err := g.run(t.system, d)
-				if err == nil {
-					err = ctx.Err()
-				}
-				if err != nil {
-					return fmt.Errorf("%s at %s: %w", w.name, t.name, err)
-				}
-				if round > 0 {
-					r.addRate(w.name, t.name, out)
+				for _, row := range rows {
+					if err := cmp.Or(t.measure(o, row, round, r), ctx.Err()); err != nil {
+						return fmt.Errorf("%s at %s: %w", row, t.name, err)
+					}
 				}
 			}
 		}
 	}
 	return nil
+}
+
+// turns returns the rows that a server measures in each of its turns. The rows with and without a view share a turn,
+// because they are compared with each other. Their order changes with each round.
+func (o options) turns(round int) (turns [][]string) {
+	for _, w := range o.workloads() {
+		switch {
+		case w.name != rowView:
+			turns = append(turns, []string{w.name})
+		case round%2 == 0:
+			turns[len(turns)-1] = []string{rowView, rowDeep}
+		default:
+			turns[len(turns)-1] = []string{rowDeep, rowView}
+		}
+	}
+	return turns
+}
+
+// measure makes one measurement, if the server has this row. The result of round 0 does not count.
+func (t *target) measure(o options, row string, round int, r *results) error {
+	g := t.generators[row]
+	if g == nil {
+		return nil
+	}
+	d := o.each
+	if round == 0 && t.name == stock {
+		d = o.warm / time.Duration(len(o.workloads()))
+	}
+	out, err := g.run(t.system, d)
+	if err == nil && round > 0 {
+		r.addRate(row, t.name, out)
+	}
+	return err
 }
 
 // broker is a simulated broker with its encoded requests.
