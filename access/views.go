@@ -16,7 +16,7 @@ import (
 // File is a policy file. It can contain the policy, the address views, or both. The cluster stores them apart, and keeps
 // the part that a file leaves out.
 type File struct {
-	Policy   *Policy // nil if the file has only views
+	Policy   *Policy // nil if the file has views, but no rules
 	Text     string  // the file without its views; "" if Policy is nil
 	Views    *views.Set
 	HasViews bool // the file replaces the views, even if it lists none
@@ -117,21 +117,39 @@ func ParseViewEntry(view, key, value string) (views.Entry, error) {
 func (f *File) cutViews(root *yaml.Node) error {
 	at := 2 * slices.IndexFunc(slices.Collect(slices.Chunk(root.Content, 2)), func(pair []*yaml.Node) bool { return pair[0].Value == "views" })
 	name := root.Content[at]
-	if root.Content, root.Style = slices.Delete(root.Content, at, at+2), 0; len(root.Content) == 0 {
+	if len(f.Policy.Allow) == 0 { // a mode without rules must not open the port
 		f.Policy, f.Text = nil, ""
 		return nil
 	}
-	var text strings.Builder
-	out := yaml.NewEncoder(&text)
-	out.SetIndent(2)
-	err := errors.Join(out.Encode(root), out.Close())
-	if f.Text = text.String(); err == nil {
-		_, err = Parse(f.Text)
-	}
-	if err != nil {
+	root.Content = slices.Delete(root.Content, at, at+2)
+	f.Text = encodeBlock(root)
+	if _, err := Parse(f.Text); err != nil {
 		return mistake(name, "the rules must not depend on the views: %v", err)
 	}
 	return nil
+}
+
+// encodeBlock encodes a parsed mapping so that further lines can be appended to it.
+func encodeBlock(root *yaml.Node) string {
+	var text strings.Builder
+	out := yaml.NewEncoder(&text)
+	out.SetIndent(2)
+	root.Style = 0
+	_ = errors.Join(out.Encode(root), out.Close()) // what was parsed can be encoded
+	return text.String()
+}
+
+// JoinFile returns a policy file with a stored policy and the result of FormatViews.
+func JoinFile(policy, formatted string) string {
+	policy = strings.TrimRight(policy, "\n") + "\n"
+	if formatted == "" {
+		return policy
+	}
+	var doc yaml.Node
+	if f, err := ParseFile(policy + formatted); (err != nil || !f.HasViews) && yaml.Unmarshal([]byte(policy), &doc) == nil && len(doc.Content) > 0 {
+		policy = encodeBlock(doc.Content[0]) // the policy is indented, or JSON
+	}
+	return policy + "\n" + formatted
 }
 
 // FormatViews returns views as the part of a policy file, or "" if there are none.

@@ -29,7 +29,7 @@ func TestFileWithOnePart(t *testing.T) {
 	tests := []struct {
 		text                string
 		hasPolicy, hasViews bool
-	}{{someViews, false, true}, {"views: {}", false, true}, {"allow: [{role: read}]", true, false}, {"mode: enforce\nviews: {}", true, true}}
+	}{{someViews, false, true}, {"views: {}", false, true}, {"allow: [{role: read}]", true, false}, {"mode: enforce\nviews: {}", false, true}}
 	for _, tt := range tests {
 		if f, err := ParseFile(tt.text); err != nil || (f.Policy != nil) != tt.hasPolicy || f.HasViews != tt.hasViews {
 			t.Errorf("%q: %+v, %v", tt.text, f, err)
@@ -53,6 +53,14 @@ func TestMistakesInViewsNameTheirLine(t *testing.T) {
 	} {
 		if _, err := ParseFile(text); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
+func TestJoinedFileCanBeApplied(t *testing.T) {
+	for _, policy := range []string{"allow:\n- role: read\n", "  allow:\n  - role: read", `{"allow": [{"role": "read"}]}`} {
+		if f, err := ParseFile(JoinFile(policy, someViews)); err != nil || f.Policy == nil || FormatViews(f.Views) != someViews {
+			t.Errorf("%q: %+v, %v", policy, f, err)
 		}
 	}
 }

@@ -45,10 +45,12 @@ func reachFix(name string, b Broker) string {
 func (s *Snapshot) whyUnreachable(b Broker) string {
 	ip, ok := ipOf(b.Address)
 	switch {
-	case !ok || len(b.InViews) > 0:
+	case !ok:
 		return ""
 	case ip.IsUnspecified():
 		return "is no address of a machine"
+	case slices.ContainsFunc(s.servedViews(), func(view string) bool { return b.InViews[view] != "" }):
+		return ""
 	case ip.IsLoopback() && s.isRemote():
 		return "means the machine of the client itself"
 	case inContainer(ip) && slices.ContainsFunc(b.Sources, isOutside):

@@ -69,6 +69,10 @@ func TestContainerAddressGetsAView(t *testing.T) {
 		t.Errorf("%+v", found)
 	}
 	s.Groups[0].Brokers[0].InViews = map[string]string{"outside": "10.0.0.9:10911"}
+	if s.Views = []View{{Name: "outside"}}; unreachableAddresses(&s) == nil {
+		t.Error("a view that no client gets hides the problem")
+	}
+	s.Peers = []Peer{{Answered: true, Listeners: []string{"outside"}}}
 	if found := unreachableAddresses(&s); found != nil {
 		t.Errorf("after the fix: %+v", found)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"sync"
 	"time"
 
 	"namesrv/fsm"
@@ -21,10 +22,7 @@ type brokerHandlers struct {
 	*store.Store
 	audit   *auditLog
 	brokers controller.Brokers // sends requests to brokers
-
-	// These fields cache the last answer to GET_BROKER_CLUSTER_INFO. Views have a body of their own, so that a dashboard
-	// outside does not displace the list for which all brokers ask every five seconds.
-	list, listInView store.SharedBody
+	lists   sync.Map           // last answer to GET_BROKER_CLUSTER_INFO as a *store.SharedBody, by the name of its address view
 }
 
 // clusterInfo answers GET_BROKER_CLUSTER_INFO.
@@ -32,14 +30,16 @@ func (h *brokerHandlers) clusterInfo(ctx context.Context, c *remoting.Conn, _ *p
 	if _, err := h.Read(ctx); err != nil {
 		return store.ReadFailure(err)
 	}
-	view, list := store.AddressViewOf(h.State(), c), &h.list
-	if view != "" {
-		list = &h.listInView
-	}
+	view := store.AddressViewOf(h.State(), c)
 	basisOf := func(st *fsm.State) store.BodyBasis {
-		return store.BodyBasis{Brokers: st.BrokersVersion(), Lives: st.LivesVersion(), Views: st.Views(), Name: view}
+		return store.BodyBasis{Brokers: st.BrokersVersion(), Lives: st.LivesVersion(), Views: st.Views()}
 	}
-	return answer.WithBody(list.Get(h.Tables, basisOf, func(st *fsm.State) []byte { return brokerList(st, view) }))
+	return answer.WithBody(h.listIn(view).Get(h.Tables, basisOf, func(st *fsm.State) []byte { return brokerList(st, view) }))
+}
+
+func (h *brokerHandlers) listIn(view string) *store.SharedBody {
+	list, _ := h.lists.LoadOrStore(view, new(store.SharedBody))
+	return list.(*store.SharedBody)
 }
 
 // brokerList encodes the list of all brokers, with their addresses in a view.

@@ -39,7 +39,7 @@ func TestWaitingRequestsHoldNoTables(t *testing.T) {
 		"undecoded registration": {changed.request(), func(s *Service) func() { return fill(s.registrations.Decoder.Large, register.MaxDecoded) }, "(*registrationDecoder).decode"},
 		"large route":            {route, func(s *Service) func() { return hold(s.AwaitLargeAnswer) }, "(*Handlers).awaitRoute"},
 		"topics":                 {&protocol.Command{Code: protocol.GetAllTopicList}, func(s *Service) func() { return lock(s, &s.all) }, "(*topicHandlers).allTopics"},
-		"brokers":                {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(s, &s.brokerHandlers.list) }, "(*brokerHandlers).clusterInfo"},
+		"brokers":                {&protocol.Command{Code: protocol.GetBrokerClusterInfo}, func(s *Service) func() { return lock(s, s.listIn("")) }, "(*brokerHandlers).clusterInfo"},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {

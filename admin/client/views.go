@@ -4,13 +4,15 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"strings"
 
 	"namesrv/admin/api"
 )
 
 // Views returns all address views.
 func (c *Client) Views(ctx context.Context) ([]api.View, error) {
-	return get[[]api.View](ctx, c, "views")
+	all, err := get[[]api.View](ctx, c, "views")
+	return all, explainNoViews(err)
 }
 
 // RouteIn returns the route of a topic for the clients of a view. The view "" has the registered addresses.
@@ -18,12 +20,13 @@ func (c *Client) RouteIn(ctx context.Context, view, topic string) (json.RawMessa
 	if view == "" {
 		return c.Route(ctx, topic)
 	}
-	return get[json.RawMessage](ctx, c, "views", view, "topics", topic, "route")
+	route, err := get[json.RawMessage](ctx, c, "views", view, "topics", topic, "route")
+	return route, explainNoViews(err)
 }
 
 // SetViewEntry sets an entry of a view. The key is a registered address, a pattern or "from".
 func (c *Client) SetViewEntry(ctx context.Context, view, key, value string) error {
-	return c.call(ctx, request{method: http.MethodPut, path: path("views", view, key), body: api.PutBody{Value: &value}}, nil)
+	return explainNoViews(c.call(ctx, request{method: http.MethodPut, path: path("views", view, key), body: api.PutBody{Value: &value}}, nil))
 }
 
 // RemoveFromView removes an entry of a view, or all entries if the key is "".
@@ -32,5 +35,13 @@ func (c *Client) RemoveFromView(ctx context.Context, view, key string) error {
 	if key != "" {
 		target = path("views", view, key)
 	}
-	return c.call(ctx, request{method: http.MethodDelete, path: target}, nil)
+	return explainNoViews(c.call(ctx, request{method: http.MethodDelete, path: target}, nil))
+}
+
+// explainNoViews replaces the errors with which a peer of a release without views refuses a request about one.
+func explainNoViews(err error) error {
+	if err != nil && (strings.Contains(err.Error(), "no such call: ") || strings.Contains(err.Error(), `unknown field "views"`)) {
+		return &api.Error{Kind: api.KindRefused, Message: "the peer that was asked does not know views: upgrade all peers first, see namesrv cluster members"}
+	}
+	return err
 }

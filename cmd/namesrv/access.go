@@ -134,15 +134,11 @@ func printLines(w io.Writer, prefix string, lines ...string) {
 const refusalHeading = "# ---- seen by the peers; not part of the policy ----"
 
 func accessText(w io.Writer, o access.Overview) {
+	policy, _, _ := strings.Cut(o.Policy, refusalHeading) // the operator may have applied an earlier output
 	if o.Policy == "" {
-		printLines(w, "# ", "There is no policy, so everybody has every role. To write one, begin with: namesrv access suggest")
-	} else {
-		policy, _, _ := strings.Cut(o.Policy, refusalHeading) // the operator may have applied an earlier output
-		fmt.Fprintln(w, strings.TrimRight(policy, "\n"))
+		policy = "# There is no policy, so everybody has every role. To write one, begin with: namesrv access suggest"
 	}
-	if o.Views != "" {
-		fmt.Fprint(w, "\n", o.Views)
-	}
+	fmt.Fprint(w, access.JoinFile(policy, o.Views))
 	fmt.Fprintf(w, "\n%s\n", refusalHeading)
 	for _, p := range o.Peers {
 		if !p.Answered {

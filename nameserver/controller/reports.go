@@ -28,7 +28,8 @@ type report struct {
 }
 
 // counts reports whether r still says something about a broker. own is what this peer knows itself, or nil. If the broker has
-// closed its connection to this peer, only a later report shows that it runs. A paused replica therefore delays no election.
+// closed its connection to this peer, only a later report shows that it runs. A paused replica therefore delays no election
+// for a broker that was connected to all voters.
 func (r report) counts(own *heartbeat, now time.Duration) bool {
 	hasLeft := own != nil && own.gone > 0 && now >= own.gone
 	return now < r.expires && (!hasLeft || r.received > own.gone+reportDelay)

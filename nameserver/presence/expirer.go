@@ -55,6 +55,7 @@ func (e *Expirer) Lead(ctx context.Context, lead cluster.Leadership) {
 	asking.Go(func() { e.askReplicas(ctx, lead.Node) })
 	tick := time.NewTimer(e.interval)
 	defer tick.Stop()
+	replicas := lead.Node.ReplicaIDs()
 	for scanned := time.Now(); ; scanned = time.Now() {
 		select {
 		case <-ctx.Done():
@@ -71,6 +72,7 @@ func (e *Expirer) Lead(ctx context.Context, lead cluster.Leadership) {
 		if pause, ago := e.clock.LastPause(); pause > 0 && ago < time.Since(scanned) {
 			e.log.Warn("this process was paused: the deadlines of all brokers are extended", "by", pause)
 		}
+		replicas = e.awaitNewReplicas(replicas, lead.Node.ReplicaIDs())
 		next := e.interval
 		_ = panics.Catch(e.log, "remove brokers that are gone", func() {
 			if e.scan(ctx, lead) {

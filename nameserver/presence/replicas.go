@@ -73,6 +73,19 @@ func (e *Expirer) Heard(keys []string) {
 	}
 }
 
+// awaitNewReplicas gives all brokers a new timeout if a member has become a replica, and returns the present replicas. The
+// leader no longer asks a demoted voter about the requests that it has received, and the voter has not reported them.
+func (e *Expirer) awaitNewReplicas(before, now []string) []string {
+	if slices.ContainsFunc(now, func(id string) bool { return !slices.Contains(before, id) }) {
+		var keys []string
+		for key := range e.tables.State().Lives() {
+			keys = append(keys, key)
+		}
+		e.Heard(keys)
+	}
+	return now
+}
+
 // askReplicas asks the read replicas about each broker that a peer reports as disconnected. A broker stays if a replica
 // answers that it is connected before the leader has decided. askReplicas returns when ctx ends.
 func (e *Expirer) askReplicas(ctx context.Context, members peers.Members) {

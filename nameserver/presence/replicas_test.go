@@ -46,6 +46,10 @@ func TestReplicaKeepsABroker(t *testing.T) {
 			wantDue("within the timeout after a report", TimeoutOf(0)-time.Second, false)
 		}
 		wantDue("after the timeout", 2*time.Second, true)
+		e.awaitNewReplicas([]string{"replica"}, []string{"replica"})
+		wantDue("with the same replicas", 0, true)
+		e.awaitNewReplicas([]string{"replica"}, []string{"demoted", "replica"})
+		wantDue("after a demotion", 0, false)
 
 		e.Heard([]string{key})
 		e.Disconnected([]string{key})

@@ -11,7 +11,6 @@ import (
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
-	"namesrv/fsm/views"
 	"namesrv/internal/loglimit"
 	"namesrv/nameserver/answer"
 	"namesrv/nameserver/controller"
@@ -106,9 +105,7 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	r.reg = reg
 	level := h.Group.FeatureLevel() // after the read index, the level is current
 	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), fsm.IsLevel1(level)
-	if level >= fsm.ViewsLevel {
-		reg.Zone, reg.Declared = views.SplitZone(reg.Zone)
-	}
+	h.splitZone(reg, level)
 
 	outcome := h.preview(r)
 	memory.previewed()

@@ -12,6 +12,7 @@ import (
 	"unsafe"
 
 	"namesrv/fsm"
+	"namesrv/fsm/views"
 	"namesrv/nameserver/answer"
 	"namesrv/nameserver/presence"
 	"namesrv/remoting"
@@ -156,6 +157,16 @@ func decodeRegistration(req *protocol.Command, who brokerID, limits protocol.Reg
 		return nil, err
 	}
 	return reg, nil
+}
+
+// splitZone takes the addresses that a broker declares for views out of its zone, if the cluster can store them.
+func (h *Handlers) splitZone(reg *fsm.Registration, featureLevel uint32) {
+	zone, declared := views.SplitZone(reg.Zone)
+	if featureLevel >= fsm.ViewsLevel {
+		reg.Zone, reg.Declared = zone, declared
+	} else if declared != "" && h.refusals.Allow("declarations") {
+		h.log.Warn("the addresses that a broker declares have no effect until all peers are upgraded", "broker", reg.Broker)
+	}
 }
 
 // actingOf reads the header field enableActingMaster. Brokers before 5.0 do not send this field. The tables distinguish

@@ -35,7 +35,7 @@ func DidYouMean(name string) string {
 // list". Commands that change something do not suggest a similar name, because users could then change the wrong broker
 // or topic.
 func SuggestList(err error, command string) error {
-	if IsNotFound(err) {
+	if IsNotFound(err) && command != "" {
 		return fmt.Errorf("%w; see: %s", err, command)
 	}
 	return err
