@@ -47,7 +47,7 @@ var rules = []rule{
 		why: "it is data only: frames, headers and bodies, without I/O, so that every other package can use and test it alone",
 	},
 	{
-		dir: "remoting", rooms: []string{"remoting/protocol", "internal/loglimit", "internal/files", "internal/tlslimit"},
+		dir: "remoting", rooms: []string{"remoting/protocol", "internal/loglimit", "internal/files", "internal/input", "internal/tlslimit"},
 		modules: []string{logging, metrics, "github.com/pires/go-proxyproto", "golang.org/x/sync/semaphore", "golang.org/x/sys/unix"},
 		why:     "it is the wire as a library and knows no word of a name server; its dependencies stay few and small",
 	},
@@ -65,7 +65,7 @@ var rules = []rule{
 		why:     "it must compute the same tables from the same log on every peer: no clock, no chance, no I/O, no goroutine",
 	},
 	{
-		dir: "access", rooms: []string{"remoting/protocol", "fsm/views"}, modules: []string{"go.yaml.in/yaml/v3"}, forbidden: []string{"os", "log", "syscall"}, noGo: true,
+		dir: "access", rooms: []string{"remoting/protocol", "fsm/views", "internal/input"}, modules: []string{"go.yaml.in/yaml/v3"}, forbidden: []string{"os", "log", "syscall"}, noGo: true,
 		why: "it decides who may do what from its arguments alone, and knows no connection, file or table",
 	},
 	{

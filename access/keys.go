@@ -11,7 +11,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
+	"namesrv/internal/input"
 	"namesrv/remoting/protocol"
 )
 
@@ -22,10 +24,13 @@ type Keys map[string]string
 // repeats a line, because it could contain a secret.
 func ParseKeys(text string) (Keys, error) {
 	keys := make(Keys)
-	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
-		words := strings.Fields(line)
+	for i, line := range strings.Split(text, "\n") {
+		words := strings.FieldsFunc(line, input.IsSpace)
 		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
 			continue
+		}
+		if !utf8.ValidString(line) {
+			return nil, fmt.Errorf("line %d is not valid UTF-8, in which RocketMQ programs use a secret: convert the file", i+1)
 		}
 		if len(words) != 2 {
 			return nil, fmt.Errorf("line %d: expected a name and a secret, with a blank between them", i+1)

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/internal/input"
+
 	"go.yaml.in/yaml/v3"
 )
 
@@ -34,6 +36,9 @@ func ParseFile(text string) (*File, error) {
 	if len(text) > MaxPolicyBytes {
 		return nil, fmt.Errorf("the policy has %d bytes, and the limit is %d", len(text), MaxPolicyBytes)
 	}
+	if err := input.CheckUTF8(text); err != nil {
+		return nil, err
+	}
 	var doc, second yaml.Node
 	in := yaml.NewDecoder(strings.NewReader(text))
 	err := in.Decode(&doc)
@@ -48,12 +53,15 @@ func ParseFile(text string) (*File, error) {
 	if !errors.Is(err, io.EOF) {
 		return nil, syntaxError(err)
 	}
-	f := &File{Policy: &Policy{Mode: Enforce}, Text: text}
+	f, wasSplit := &File{Policy: &Policy{Mode: Enforce}, Text: text}, splitLists(&doc)
 	err = readFields(doc.Content[0], "a policy", []field{
 		{"mode", func(n *yaml.Node) error { return readChoice(n, &f.Policy.Mode, Enforce, Report) }},
 		{"allow", f.Policy.readRules},
 		{"views", f.readViews},
 	})
+	if err == nil && wasSplit {
+		f.Text = encodeBlock(doc.Content[0]) // older peers must be able to read the stored policy
+	}
 	if err == nil && f.HasViews {
 		err = f.cutViews(doc.Content[0])
 	}
@@ -153,6 +161,40 @@ func readChoice[T ~string](n *yaml.Node, into *T, choices ...T) error {
 		return mistake(n, "%q is not one of %v", n.Value, choices)
 	}
 	return nil
+}
+
+// splitLists turns each list that is written as for a flag, such as "from: A; B", into a list of YAML. It reports whether
+// there was one. Spaces do not separate names of brokers, which can contain them.
+func splitLists(n *yaml.Node) (found bool) {
+	for i, child := range n.Content {
+		if n.Kind == yaml.MappingNode && i%2 == 1 && (n.Content[i-1].Value == "from" || n.Content[i-1].Value == "names") {
+			found = splitList(child, n.Content[i-1].Value == "from") || found
+		}
+		found = splitLists(child) || found
+	}
+	return found
+}
+
+func splitList(list *yaml.Node, atSpaces bool) (found bool) {
+	elements := list.Content
+	if list.Kind == yaml.ScalarNode {
+		elements = []*yaml.Node{list}
+	}
+	var split []*yaml.Node
+	for _, e := range elements {
+		parts := input.List(e.Value)
+		if len(parts) == 0 || parts[0] == e.Value || !atSpaces && !strings.ContainsAny(e.Value, ",;") {
+			split = append(split, e)
+			continue
+		}
+		for _, part := range parts {
+			split, found = append(split, &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: part, Line: e.Line}), true
+		}
+	}
+	if found && list.Kind != yaml.MappingNode {
+		list.Kind, list.Tag, list.Style, list.Value, list.Content = yaml.SequenceNode, "", yaml.FlowStyle, "", split
+	}
+	return found
 }
 
 // readList reads a list that is not empty, or a single value.

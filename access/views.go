@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"namesrv/fsm/views"
+	"namesrv/internal/input"
 )
 
 // File is a policy file. It can contain the policy, the address views, or both. The cluster stores them apart, and keeps
@@ -98,16 +99,19 @@ func ParseViewEntry(view, key, value string) (views.Entry, error) {
 	if err := CheckView(view); err != nil {
 		return views.Entry{}, err
 	}
-	if key != views.From {
+	if key, value = input.Trim(key), input.Trim(value); key != views.From {
 		return views.Entry{View: view, Key: key, Value: value}, views.CheckMapping(key, value)
 	}
 	var networks []netip.Prefix
-	for text := range strings.SplitSeq(value, ",") {
-		network, err := ParseNetwork(strings.TrimSpace(text))
+	for _, text := range input.List(value) {
+		network, err := ParseNetwork(text)
 		if err != nil {
 			return views.Entry{}, err
 		}
 		networks = append(networks, network)
+	}
+	if networks == nil {
+		return views.Entry{}, errors.New("the list of networks is empty")
 	}
 	return NetworksEntry(view, networks), nil
 }

@@ -2,9 +2,9 @@ package admin
 
 import (
 	"net/http"
-	"time"
 
 	"namesrv/admin/api"
+	"namesrv/internal/input"
 )
 
 func (h *handler) clients(r *http.Request) (any, error) {
@@ -18,7 +18,7 @@ func (h *handler) unknownTopics(r *http.Request) (any, error) {
 }
 
 func (h *handler) unusedTopics(r *http.Request) (any, error) {
-	period, err := time.ParseDuration(r.URL.Query().Get("period"))
+	period, err := input.Duration(r.URL.Query().Get("period"))
 	if err != nil || period <= 0 {
 		return nil, failure(api.KindBadRequest, "period must be a duration, such as 168h")
 	}

@@ -170,10 +170,7 @@ func TestRefusedAndNeedlessChangesAreAudited(t *testing.T) {
 
 func TestSettingOfTheNextStart(t *testing.T) {
 	t.Parallel()
-	first, _, err := settings.Load(settings.Source{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	first, _ := settings.Load(settings.Source{})
 	r := newRig(t, func(cfg *Config) { cfg.Settings = first })
 	r.dial().want(protocol.Success, protocol.UpdateNamesrvConfig, nil, []byte("defaultThreadPoolNums=32\nserverChannelMaxIdleTimeSeconds=90")...)
 	list, err := r.service.Settings(t.Context())

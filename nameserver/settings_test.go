@@ -122,10 +122,7 @@ func TestSettingsOfUnknownOutcome(t *testing.T) {
 
 func TestOddValuesDoNotHideTheSettings(t *testing.T) {
 	t.Parallel()
-	first, _, err := settings.Load(settings.Source{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	first, _ := settings.Load(settings.Source{})
 	r := newRig(t, func(cfg *Config) { cfg.Settings = first })
 	for _, odd := range []string{`C:\users\x`, `pa\\ss\`, "a=b:c#d!", "größer", "two\nlines"} {
 		if err := r.service.SetSettings(t.Context(), map[string]string{"productEnvName": odd}); err != nil {

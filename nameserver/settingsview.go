@@ -29,9 +29,9 @@ func (h *settingHandlers) Settings(ctx context.Context) ([]settings.Setting, err
 // the next start.
 func (h *settingHandlers) settingOf(name, saved string) settings.Setting {
 	key, _ := settings.Lookup(name)
-	one := settings.Setting{Name: name, Value: saved, Next: saved, Shared: key.Cluster}
+	one := settings.Setting{Name: name, Value: saved, Next: saved, Shared: key.Cluster, NoEffect: key.NoEffect}
 	first, known := h.atStart.Value(name)
-	if known && !key.Cluster && !key.Live {
+	if known && !key.Cluster && !key.Live && !key.NoEffect {
 		one.Value = first
 	}
 	return one
@@ -41,11 +41,13 @@ func (h *settingHandlers) settingOf(name, saved string) settings.Setting {
 // unknown settings, for values that cannot be parsed, and for settings that are fixed while the server runs.
 func (h *settingHandlers) SetSettings(ctx context.Context, changes map[string]string) error {
 	current := h.live.get()
+	changes = maps.Clone(changes)
 	names := slices.Sorted(maps.Keys(changes))
 	for _, name := range names {
 		if _, known := settings.Lookup(name); !known {
 			return fmt.Errorf("%w: there is no setting %s: see namesrv config get", store.ErrRefused, name)
 		}
+		changes[name] = settings.Typed(name, changes[name])
 	}
 	if fixed := current.Forbidden(names); len(fixed) > 0 {
 		return fmt.Errorf("%w: %s cannot be changed while the server runs: change the flag or the file of -c and start it again", store.ErrRefused, strings.Join(fixed, ", "))

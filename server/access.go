@@ -11,7 +11,7 @@ import (
 	"namesrv/access"
 	"namesrv/findings"
 	"namesrv/fsm"
-	"namesrv/internal/files"
+	"namesrv/internal/input"
 	"namesrv/internal/loglimit"
 	"namesrv/server/config"
 )
@@ -21,14 +21,14 @@ func firstPolicy(cfg *config.Config) (string, error) {
 	if cfg.AccessPolicyFile == "" {
 		return "", nil
 	}
-	text, err := files.Read(cfg.AccessPolicyFile, access.MaxPolicyBytes)
+	text, err := input.ReadText(cfg.AccessPolicyFile, access.MaxPolicyBytes)
 	if err != nil {
 		return "", fmt.Errorf("--access-policy-file: %w", err)
 	}
-	if _, err := access.Parse(string(text)); err != nil {
+	if _, err := access.Parse(text); err != nil {
 		return "", fmt.Errorf("--access-policy-file %s: %w", cfg.AccessPolicyFile, err)
 	}
-	return string(text), nil
+	return text, nil
 }
 
 // newGuard returns the guard of the client port, and the counter of the requests that it refuses.
@@ -82,7 +82,9 @@ func (p *runningPeer) reportPolicy() {
 	if p.cfg.AccessPolicyFile == "" || !p.node.HasLastKnownState() {
 		return
 	}
-	if state := p.tables.State(); err != nil || file.Policy != nil && file.Text != state.AccessPolicy() || file.HasViews && !file.Views.Equal(state.Views()) {
+	state := p.tables.State()
+	stored, _ := input.Text([]byte(state.AccessPolicy())) // an earlier release has stored the file as it was
+	if err != nil || file.Policy != nil && file.Text != stored || file.HasViews && !file.Views.Equal(state.Views()) {
 		p.cfg.Logger.Warn("--access-policy-file is not in force, because it counts only for a new cluster: use namesrv access apply", "file", p.cfg.AccessPolicyFile)
 	}
 }

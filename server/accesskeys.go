@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/access"
-	"namesrv/internal/files"
+	"namesrv/internal/input"
 	"namesrv/internal/loglimit"
 	"namesrv/server/config"
 )
@@ -23,11 +23,11 @@ const (
 
 // ReadKeys reads the file of --access-keys-file.
 func ReadKeys(path string) (access.Keys, error) {
-	text, err := files.Read(path, maxKeysFile)
+	text, err := input.ReadText(path, maxKeysFile)
 	if err != nil {
 		return nil, fmt.Errorf("--access-keys-file: %w", err)
 	}
-	keys, err := access.ParseKeys(string(text))
+	keys, err := access.ParseKeys(text)
 	if err != nil {
 		return nil, fmt.Errorf("--access-keys-file %s: %w", path, err)
 	}

@@ -9,14 +9,9 @@ import (
 	"namesrv/access"
 	"namesrv/cluster/disk"
 	"namesrv/fsm"
-	"namesrv/internal/files"
 	"namesrv/internal/settings"
-	"namesrv/remoting/protocol"
 	"namesrv/server/config"
 )
-
-// MaxKVFile is the size limit for the Apache name server's kvConfig.json, in bytes. Real files are much smaller.
-const MaxKVFile = 64 << 20
 
 // bootstrapSettings returns what this peer contributes to a new cluster: the settings that apply to the whole cluster,
 // the access policy, and the KV entries of the Apache name server's kvConfig.json. Once the peer belongs to a cluster,
@@ -34,16 +29,18 @@ func bootstrapSettings(cfg *config.Config) (map[string]string, error) {
 		values[policySetting] = policy
 	}
 	path := cfg.Settings.Text(settings.KVConfigPath)
-	raw, err := files.Read(path, MaxKVFile)
+	tables, err := ReadKVFile(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) { // ENOTDIR means that a part of the path is a file instead of a directory
 		return values, nil
 	}
-	if err != nil {
+	var unreadable *fs.PathError
+	switch {
+	case errors.Is(err, ErrEmptyKVFile):
+		cfg.Logger.Warn("the server starts without keys; if there is a .bak beside the file, import it with namesrv kv import", "why", err)
+	case errors.As(err, &unreadable):
 		return nil, fmt.Errorf("%s: %w: make the file readable, or move it away to start without its keys", settings.KVConfigPath, err)
-	}
-	tables, err := protocol.ParseKVConfig(raw)
-	if err != nil {
-		return nil, fmt.Errorf("%s cannot be imported, and nothing was changed: %w: repair it (there may be a .bak beside it), or move it away to start without its keys", path, err)
+	case err != nil:
+		return nil, fmt.Errorf("%s cannot be imported, and nothing was changed: %w: repair it (there may be a .bak beside it), or move it away to start without its keys", settings.KVConfigPath, err)
 	}
 	for namespace, table := range tables {
 		values[fmt.Sprintf(kvFormat, namespace, "")] = ""

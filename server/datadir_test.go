@@ -18,10 +18,7 @@ func TestProgramInTheHomeDirectory(t *testing.T) {
 	if err := os.WriteFile(program, nil, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	loaded, _, err := settings.Load(settings.Source{Home: home})
-	if err != nil {
-		t.Fatal(err)
-	}
+	loaded, _ := settings.Load(settings.Source{Home: home})
 	cfg := &config.Config{Settings: loaded, DataDir: filepath.Join(program, "raft")}
 	for name, err := range map[string]error{"start": createDataDir(cfg.DataDir), "check": checkDataDir(cfg)} {
 		if err == nil || !strings.Contains(err.Error(), "because "+program+" is a file: move this file") {

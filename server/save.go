@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 
@@ -39,7 +38,7 @@ func saveSettings(cfg *config.Config) nameserver.SaveSettings {
 	}
 }
 
-// mergeIntoFile writes changed settings into a property file and keeps its other settings, but not its comments. Like
+// mergeIntoFile writes changed settings into a property file and keeps its other lines. Like
 // the Apache name server, it first copies the old content to FILE.bak. Unlike the Apache name server, it does not add
 // defaults or values of flags, which can differ at the next start.
 func mergeIntoFile(path string, changes map[string]string) (undo func() error, err error) {
@@ -55,7 +54,7 @@ func mergeIntoFile(path string, changes map[string]string) (undo func() error, e
 	if err != nil && !missing {
 		return nil, err
 	}
-	merged, err := properties.Parse(old)
+	file, err := properties.ParseFile(old)
 	if err != nil {
 		return nil, fmt.Errorf("%s has changed since the start and is now invalid: %w: correct it first", path, err)
 	}
@@ -64,9 +63,8 @@ func mergeIntoFile(path string, changes map[string]string) (undo func() error, e
 			return nil, err
 		}
 	}
-	maps.Copy(merged, changes)
 	write := func(text []byte) error { return files.Replace(path, text, 0o644, renameio.WithExistingPermissions()) }
-	if err := write(properties.Format(merged)); err != nil {
+	if err := write(file.With(changes)); err != nil {
 		return nil, err
 	}
 	if missing {

@@ -30,7 +30,8 @@ func TestMain(m *testing.M) {
 func newConfig(t *testing.T, stock map[string]string) *config.Config {
 	t.Helper()
 	dir := t.TempDir()
-	loaded, _, err := settings.Load(settings.Source{Home: dir, File: stock})
+	loaded, _ := settings.Load(settings.Source{Home: dir})
+	loaded, err := loaded.With(stock)
 	if err != nil {
 		t.Fatal(err)
 	}

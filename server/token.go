@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"namesrv/internal/files"
+	"namesrv/internal/input"
 	"namesrv/server/config"
 )
 
@@ -17,11 +18,11 @@ const maxTokenFile = 4096 // size limit of the token file in bytes
 // ReadToken reads the token of the admin API from a file. The token travels in an HTTP
 // header, so it must be one word of visible ASCII characters.
 func ReadToken(file string) (string, error) {
-	text, err := files.Read(file, maxTokenFile)
+	text, err := input.ReadText(file, maxTokenFile)
 	if err != nil {
 		return "", err
 	}
-	token := strings.TrimSpace(string(text))
+	token := input.Trim(text)
 	invalid := strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' })
 	if token == "" || invalid {
 		return "", fmt.Errorf("%s must contain one word of at most %d letters, digits and signs", file, maxTokenFile)

@@ -58,13 +58,16 @@ func New(cfg Config) (*Client, error) {
 // answerLimit is how long FirstAnswering waits for one peer.
 const answerLimit = time.Second
 
-// FirstAnswering tries the peers in a comma-separated list of URLs, and returns a client for the first one that answers. The
+// FirstAnswering tries the peers in a list of URLs, and returns a client for the first one that answers. The
 // field URL of cfg is ignored. If the list has a single URL, FirstAnswering returns a client without trying the peer. The
 // client never switches to another peer, because repeating a change there could make the change twice.
-func FirstAnswering(ctx context.Context, urls string, cfg Config) (*Client, error) {
+func FirstAnswering(ctx context.Context, urls []string, cfg Config) (*Client, error) {
+	if len(urls) == 0 {
+		return New(cfg)
+	}
 	var clients []*Client
-	for u := range strings.SplitSeq(urls, ",") {
-		cfg.URL = strings.TrimSpace(u)
+	for _, u := range urls {
+		cfg.URL = u
 		client, err := New(cfg)
 		if err != nil {
 			return nil, err

@@ -8,11 +8,14 @@ import (
 	"io/fs"
 	"os"
 	"strings"
+
+	"namesrv/internal/input"
 )
 
 const (
-	minLength  = 32 // minimum length of a secret in characters; 32 hexadecimal digits have 128 bits
-	maxSecrets = 2  // maximum number of secrets in a file: the old and the new one while the secret is being changed
+	minLength  = 32      // minimum length of a secret in characters; 32 hexadecimal digits have 128 bits
+	maxFile    = 1 << 20 // size limit of the file in bytes
+	maxSecrets = 2       // maximum number of secrets in a file: the old and the new one while the secret is being changed
 )
 
 // New makes a secret of 256 random bits, in hexadecimal.
@@ -38,11 +41,11 @@ func readFile(path string) (string, error) {
 	case !info.Mode().IsRegular():
 		return "", fmt.Errorf("%s is not a regular file: it is read again while the server runs", path)
 	}
-	text, err := os.ReadFile(path)
+	text, err := input.ReadText(path, maxFile)
 	if errors.Is(err, fs.ErrPermission) {
 		err = fmt.Errorf("%w: give the file to the user that runs the server", err)
 	}
-	return string(text), err
+	return text, err
 }
 
 // parse returns the secrets in the text of a secret file, which has one secret on each line. Blank lines and lines that
@@ -52,7 +55,7 @@ func parse(text string) ([]string, error) {
 	number := 0
 	for line := range strings.Lines(text) {
 		number++
-		line = strings.TrimSpace(line)
+		line = input.Trim(line)
 		if line == "" || line[0] == '#' {
 			continue
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/renameio/v2"
 	"github.com/urfave/cli/v2"
 
 	"namesrv/access"
@@ -21,6 +23,7 @@ import (
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/cmd/namesrv/internal/serve"
 	"namesrv/internal/files"
+	"namesrv/internal/input"
 	"namesrv/internal/visible"
 	"namesrv/server"
 )
@@ -78,24 +81,28 @@ func suggestPolicy(ctx context.Context, client *client.Client, c *cli.Context) (
 }
 
 // readPolicy reads and checks the file that is the first argument.
-func readPolicy(c *cli.Context) (string, *access.File, error) {
-	var text []byte
-	var err error
+func readPolicy(c *cli.Context) (text string, file *access.File, err error) {
+	var raw []byte
 	name := c.Args().First()
 	if name == "-" {
 		name = "standard input"
-		text, err = io.ReadAll(io.LimitReader(c.App.Reader, access.MaxPolicyBytes+1))
+		raw, err = io.ReadAll(io.LimitReader(c.App.Reader, access.MaxPolicyBytes+1))
 	} else {
-		text, err = files.Read(name, access.MaxPolicyBytes)
+		raw, err = files.Read(name, access.MaxPolicyBytes)
 	}
 	if err != nil {
 		return "", nil, err
 	}
-	file, err := access.ParseFile(string(text))
+	if len(raw) > access.MaxPolicyBytes {
+		return "", nil, fmt.Errorf("%s has more than the limit of %d bytes", name, access.MaxPolicyBytes)
+	}
+	if text, err = input.Text(raw); err == nil {
+		file, err = access.ParseFile(text)
+	}
 	if err != nil {
 		return "", nil, fmt.Errorf("%s: %w; nothing was changed", name, err)
 	}
-	return string(text), file, nil
+	return text, file, nil
 }
 
 func applyPolicy(c *cli.Context) error {
@@ -197,8 +204,13 @@ func addKey(path string, key createdKey) error {
 		return fmt.Errorf("%s already has a key %s, which programs may be using: choose another name", path, key.Name)
 	}
 	line := key.Name + " " + key.Secret + "\n"
-	if old, _ := os.ReadFile(path); len(old) > 0 && old[len(old)-1] != '\n' {
+	old, _ := os.ReadFile(path) // ReadKeys has checked the file
+	if len(old) > 0 && old[len(old)-1] != '\n' {
 		line = "\n" + line
+	}
+	if bytes.IndexByte(old, 0) >= 0 { // a line of UTF-8 cannot follow UTF-16
+		text, _ := input.Text(old)
+		return files.Replace(path, []byte(text+"\n"+strings.TrimLeft(line, "\n")), 0o600, renameio.WithExistingPermissions())
 	}
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {

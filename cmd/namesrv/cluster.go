@@ -153,8 +153,8 @@ func membershipCommands() []*cli.Command {
 			Flags: kit.ClientFlagsWithin(membershipTimeout,
 				&cli.BoolFlag{Name: flagReplace, Usage: "replace the member with the same ID"},
 				&cli.BoolFlag{Name: flagReplica, Usage: "add a replica: a peer that answers clients, but never votes"},
-				&cli.DurationFlag{Name: flagVoteTimeout, Usage: "`DURATION` to wait until the peer is a voter, as in 30s or 5m; 0 does not wait", Value: defaultWait},
-				&cli.DurationFlag{Name: kit.FlagOldWait, Hidden: true, Usage: "`DURATION` to wait, as in 30s or 5m; the same as --vote-timeout"}),
+				kit.DurationFlag(flagVoteTimeout, "`DURATION` to wait until the peer is a voter, as in 30s or 5m; 0 does not wait", defaultWait),
+				oldWaitFlag()),
 			Action: clusterJoin,
 		},
 		{
@@ -402,4 +402,10 @@ func unhealthyError(c *cli.Context, health api.Health) error {
 		code = kit.ExitNoLeader
 	}
 	return &kit.ExitError{Code: code, Err: fmt.Errorf("unhealthy: %s", kit.JoinLines(health.Reasons))}
+}
+
+func oldWaitFlag() cli.Flag {
+	flag := kit.DurationFlag(kit.FlagOldWait, "`DURATION` to wait, as in 30s or 5m; the same as --vote-timeout", 0)
+	flag.Hidden = true
+	return flag
 }

@@ -152,7 +152,7 @@ func unusedFlags(command *cli.Command, before []string) []string {
 func repeatable(flag cli.Flag) bool {
 	switch flag.(type) {
 	case *cli.StringSliceFlag, *cli.GenericFlag:
-		return true
+		return !kit.IsDuration(flag)
 	}
 	return false
 }

@@ -12,6 +12,7 @@ import (
 
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/internal/input"
 	"namesrv/internal/settings"
 )
 
@@ -20,7 +21,7 @@ func configCommand() *cli.Command {
 		Name:  "config",
 		Usage: "show and change the settings of a running peer",
 		Description: "Settings have their stock names. Those that exist only here limit topics, brokers, KV and the history of changes.\n" +
-			"docs/limits.md and docs/history.md explain them. Settings that are flags of the server, such as addresses, change only\n" +
+			"docs/settings.md lists all of them. Settings that are flags of the server, such as addresses, change only\n" +
 			"with a restart.\n\n" +
 			"Examples:\n  namesrv config get\n  namesrv config set orderMessageEnable=true",
 		Subcommands: []*cli.Command{
@@ -33,7 +34,7 @@ func configCommand() *cli.Command {
 			{
 				Name: "set", Usage: "change all of the given settings, or none", ArgsUsage: "KEY=VALUE...",
 				Description: "A setting of the cluster changes at every peer. Any other setting changes only at the peer of --admin, which also\n" +
-					"saves it to the file of -c. Its comments are lost, and the old file is kept as FILE.bak. After a restart, flags\n" +
+					"saves it to the file of -c. The old file is kept as FILE.bak. After a restart, flags\n" +
 					"and environment variables take precedence over that file.\n\n" +
 					"If the file cannot be written, or the cluster refuses a change, nothing changes. If the cluster does not answer\n" +
 					"in time, its settings may have changed, and the error says so.\n\n" +
@@ -59,15 +60,24 @@ func configGet(c *cli.Context) error {
 		if len(wanted) == 1 && c.String(kit.FlagOutput) != kit.OutputJSON && list[0].Next != list[0].Value {
 			fmt.Fprintf(c.App.ErrWriter, "%s: %s after restart\n", list[0].Name, kit.Cell(list[0].Next))
 		}
+		if len(wanted) == 1 && c.String(kit.FlagOutput) != kit.OutputJSON && list[0].NoEffect {
+			fmt.Fprintf(c.App.ErrWriter, "%s %s\n", list[0].Name, hasNoEffect)
+		}
 		return kit.Show(c, list, func(w io.Writer) { settingsTable(w, list, len(wanted) == 1) })
 	})
 }
+
+const hasNoEffect = "has no effect here: only the Apache name server uses it"
 
 // pick returns the settings with the wanted names, in the order of these names.
 func pick(list []settings.Setting, wanted []string) ([]settings.Setting, error) {
 	var picked []settings.Setting
 	for _, name := range wanted {
 		at := slices.IndexFunc(list, func(s settings.Setting) bool { return s.Name == name })
+		if key, _ := settings.Lookup(name); at < 0 && key.NoEffect {
+			picked = append(picked, settings.Setting{Name: name, NoEffect: true})
+			continue
+		}
 		if at < 0 {
 			names := make([]string, len(list))
 			for i, s := range list {
@@ -99,7 +109,10 @@ func settingsTable(w io.Writer, list []settings.Setting, valueOnly bool) {
 }
 
 func scopeOf(s settings.Setting) string {
-	if s.Shared {
+	switch {
+	case s.NoEffect:
+		return "no effect"
+	case s.Shared:
 		return "cluster"
 	}
 	return "peer"
@@ -112,7 +125,7 @@ func configSet(c *cli.Context) error {
 	changes := make(map[string]string)
 	for _, arg := range c.Args().Slice() {
 		name, value, ok := strings.Cut(arg, "=")
-		if !ok || name == "" {
+		if name = input.Trim(name); !ok || name == "" {
 			return kit.Usagef(c, "%q is not of the form KEY=VALUE", arg)
 		}
 		if _, twice := changes[name]; twice {
@@ -143,13 +156,17 @@ const keepHint = "To keep settings of this peer after a restart, start it with -
 // keepHint. Settings of the whole cluster need no hint, because a restart never resets them.
 func changedTable(w io.Writer, changed []settings.Setting) {
 	for _, s := range changed {
+		if s.NoEffect {
+			fmt.Fprintln(w, s.Name, hasNoEffect)
+			continue
+		}
 		fmt.Fprintf(w, "%s is %s", s.Name, kit.Cell(s.Value))
 		if s.Next != s.Value {
 			fmt.Fprintf(w, ", and %s after restart", kit.Cell(s.Next))
 		}
 		fmt.Fprintln(w)
 	}
-	if slices.ContainsFunc(changed, func(s settings.Setting) bool { return !s.Shared }) {
+	if slices.ContainsFunc(changed, func(s settings.Setting) bool { return !s.Shared && !s.NoEffect }) {
 		fmt.Fprint(w, keepHint)
 	}
 }

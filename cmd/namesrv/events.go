@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -33,7 +32,7 @@ func eventsCommand() *cli.Command {
 			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "wait for new changes"},
 			&cli.StringFlag{Name: "topic", Usage: "only changes of the topic `NAME`"},
 			&cli.StringFlag{Name: "broker", Usage: "only changes of the broker `NAME`"},
-			&cli.DurationFlag{Name: "since", Usage: "only changes in the last `DURATION`, as in 30m or 2h"},
+			kit.DurationFlag("since", "only changes in the last `DURATION`, as in 30m, 2h or 7d", 0),
 		),
 		Action: events,
 	}
@@ -85,9 +84,7 @@ func followEvents(c *cli.Context, filter api.EventFilter) error {
 		case hasAnswered:
 			fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: the peer has stopped answering; connecting again")
 		}
-		if first, rest, ok := strings.Cut(c.String(kit.FlagAdmin), ","); ok { // a peer can answer the health check although its events hang
-			_ = c.Set(kit.FlagAdmin, rest+","+first) // the flag exists and accepts any text
-		}
+		kit.PreferNextPeer(c) // a peer can answer the health check although its events hang
 		select {
 		case <-time.After(reconnectPause):
 		case <-c.Context.Done():

@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
 
@@ -147,18 +146,14 @@ func kvImport(c *cli.Context) error {
 // readKVFile reads a kvConfig.json of the Apache name server. It returns an error if any entry is invalid, because an
 // import that stops halfway would leave a mixture of old and new values. It sorts the entries by namespace and key.
 func readKVFile(file string) (tables map[string]map[string]string, entries []api.KV, err error) {
-	raw, err := files.Read(file, server.MaxKVFile)
-	if err != nil {
-		return nil, nil, err
-	}
-	tables, err = protocol.ParseKVConfig(raw)
+	tables, err = server.ReadKVFile(file)
 	switch {
-	case err != nil:
+	case errors.Is(err, protocol.ErrBody):
 		return nil, nil, fmt.Errorf("it is not a stock kvConfig.json: %w", err)
+	case err != nil:
+		return nil, nil, err
 	case tables == nil:
 		return nil, nil, errors.New(`it is not a stock kvConfig.json: it has no object "configTable"`)
-	case !utf8.Valid(raw):
-		return nil, nil, errors.New("it is not valid UTF-8")
 	}
 	for _, namespace := range slices.Sorted(maps.Keys(tables)) {
 		for _, key := range slices.Sorted(maps.Keys(tables[namespace])) {

@@ -56,6 +56,7 @@ func watchSignals(signals <-chan os.Signal, timeout time.Duration, stop, kill fu
 
 // run executes a command line and returns the exit code. args[0] is the name of the program.
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	kit.TrimEnvironment()
 	app := newApp(stdin, stdout, stderr)
 	return kit.ReportError(stderr, app.RunContext(ctx, kit.Arrange(app.Commands, args)))
 }

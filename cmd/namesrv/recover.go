@@ -63,7 +63,7 @@ func recoverGroup(c *cli.Context) error {
 			return kit.Usagef(c, "--peer-advertise: %v", err)
 		}
 	}
-	skip, err := parseIndexes(c.StringSlice(flagSkip))
+	skip, err := parseIndexes(kit.ListOf(c, flagSkip))
 	if err != nil {
 		return kit.Usagef(c, "--skip: %v", err)
 	}

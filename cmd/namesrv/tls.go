@@ -97,7 +97,7 @@ func tlsCert(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	hosts := c.StringSlice(flagHost)
+	hosts := kit.ListOf(c, flagHost)
 	if len(hosts) == 0 {
 		hosts = []string{name}
 	}

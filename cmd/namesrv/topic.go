@@ -8,13 +8,13 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/internal/input"
 	"namesrv/remoting/protocol"
 )
 
@@ -161,14 +161,9 @@ func userTopics(client *client.Client, ctx context.Context) ([]string, error) {
 
 const flagUnused = "unused"
 
-// parsePeriod parses a duration, such as 12h, or a number of days, such as 7d.
+// parsePeriod parses a duration above 0.
 func parsePeriod(text string) (time.Duration, error) {
-	period, err := time.ParseDuration(text)
-	if number, days := strings.CutSuffix(text, "d"); days {
-		var count uint64
-		count, err = strconv.ParseUint(number, 10, 16)
-		period = time.Duration(count) * 24 * time.Hour
-	}
+	period, err := input.Duration(text)
 	if err != nil || period <= 0 {
 		return 0, fmt.Errorf("%q is not a period; use 12h or 7d, for example", text)
 	}

@@ -1,9 +1,11 @@
 package files
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
+	"syscall"
 )
 
 // Read returns the content of a file, or an error if the file has more than limit bytes. It does not trust the size in
@@ -15,6 +17,9 @@ func Read(path string, limit int64) ([]byte, error) {
 	}
 	defer file.Close()
 	text, err := ReadAll(file, limit)
+	if errors.Is(err, syscall.EISDIR) {
+		return nil, fmt.Errorf("%s is a directory, not a file", path)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}

@@ -18,26 +18,33 @@ const MaxSize = 1 << 20
 // blanks are the white space characters in the format of java.util.Properties.
 const blanks = " \t\f"
 
-// Parse reads properties. If a key occurs several times, its last value wins, like in Java. The
-// only possible error is a malformed \uXXXX. The error names the line.
+// Parse reads properties that a program has sent, exactly as Java does. If a key occurs several times, its last value
+// wins. The only possible error is a malformed \uXXXX. The error names the line.
 func Parse(text []byte) (map[string]string, error) {
-	settings, _, err := ParseLines(text)
-	return settings, err
+	settings := make(map[string]string)
+	for l := range logicalLines(strings.Split(lineEnds.Replace(string(text)), "\n")) {
+		line, err := l.parse()
+		if err != nil {
+			return nil, err
+		}
+		settings[line.Key] = line.Value
+	}
+	return settings, nil
 }
 
-// ParseLines does the same as Parse, and also returns the line number of each key, for error
-// messages.
-func ParseLines(text []byte) (settings map[string]string, numbers map[string]int, err error) {
-	settings, numbers = make(map[string]string), make(map[string]int)
-	for number, line := range logicalLines(decode(text)) {
-		if slices.Contains(escapePattern.FindAllString(line, -1), `\u`) {
-			return nil, nil, fmt.Errorf(`line %d: malformed \uXXXX: four hexadecimal digits must follow \u`, number)
-		}
-		rawKey, value := split(line)
-		key := unescape(rawKey)
-		settings[key], numbers[key] = unescape(value), number
+// logicalLine is a line together with its continuations.
+type logicalLine struct {
+	first, last int // numbers of the lines
+	text        string
+}
+
+func (l logicalLine) parse() (Line, error) {
+	text := decode([]byte(l.text))
+	if slices.Contains(escapePattern.FindAllString(text, -1), `\u`) {
+		return Line{}, fmt.Errorf(`line %d: malformed \uXXXX: four hexadecimal digits must follow \u`, l.first)
 	}
-	return settings, numbers, nil
+	key, value, assigns := split(text)
+	return Line{Number: l.first, last: l.last, Key: unescape(key), Value: unescape(value), Assigns: assigns}, nil
 }
 
 // decode converts text from UTF-8 or ISO-8859-1 to UTF-8.
@@ -55,13 +62,12 @@ func decode(text []byte) string {
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // logicalLines returns the logical lines of a property file. If a line ends with a backslash, the logical line
-// continues on the next line, even if that one looks like a comment. Each logical line is returned with the number of
-// its first line in the file. Comments and empty lines are skipped.
-func logicalLines(text string) iter.Seq2[int, string] {
-	return func(yield func(int, string) bool) {
+// continues on the next line, even if that one looks like a comment. Comments and empty lines are skipped.
+func logicalLines(lines []string) iter.Seq[logicalLine] {
+	return func(yield func(logicalLine) bool) {
 		var logical strings.Builder
 		start := 0 // number of the first line of the current logical line; 0 before the next logical line starts
-		for i, line := range strings.Split(lineEnds.Replace(text)+"\n", "\n") {
+		for i, line := range append(slices.Clip(lines), "") {
 			line = strings.TrimLeft(line, blanks)
 			if start == 0 && (line == "" || line[0] == '#' || line[0] == '!') {
 				continue
@@ -74,7 +80,7 @@ func logicalLines(text string) iter.Seq2[int, string] {
 			if slashes%2 == 1 { // with an odd number, the last backslash continues the line; all others are pairs that stand for one backslash each
 				continue
 			}
-			if logical.Len() > 0 && !yield(start, logical.String()) {
+			if logical.Len() > 0 && !yield(logicalLine{start, i + 1, logical.String()}) {
 				return
 			}
 			logical.Reset()
@@ -84,13 +90,13 @@ func logicalLines(text string) iter.Seq2[int, string] {
 }
 
 // split separates the key and the value of a line at the first unescaped "=", ":" or white space.
-func split(line string) (key, value string) {
+func split(line string) (key, value string, assigns bool) {
 	end := keyEnd(line)
 	key, value = line[:end], strings.TrimLeft(line[end:], blanks)
-	if value != "" && (value[0] == '=' || value[0] == ':') {
+	if assigns = value != "" && (value[0] == '=' || value[0] == ':'); assigns {
 		value = strings.TrimLeft(value[1:], blanks)
 	}
-	return key, value
+	return key, value, assigns
 }
 
 func keyEnd(line string) int {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 )
 
@@ -85,16 +86,25 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-func TestParseLines(t *testing.T) {
-	settings, lines, err := ParseLines([]byte("# c\na=1\n\nb=\\\n  2\n=x\na=3\n"))
+func TestParseFile(t *testing.T) {
+	f, err := ParseFile([]byte("\ufeff# caf\xe9\r\na\u00a0= 1 \n; b=1\nb=\\ \n  //2\nsome words\nc=caf\xe9\nd=café"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(map[string]string{"a": "3", "b": "2", "": "x"}, settings); diff != "" {
-		t.Errorf("settings (-want +got):\n%s", diff)
-	}
-	if diff := cmp.Diff(map[string]int{"a": 7, "b": 4, "": 6}, lines); diff != "" {
+	want := []Line{{Number: 2, Key: "a", Value: "1", Assigns: true, Padded: true}, {Number: 4, Key: "b", Value: "//2", Assigns: true},
+		{Number: 6, Key: "some", Value: "words"}, {Number: 7, Key: "c", Value: "café", Assigns: true, Latin1: true}, {Number: 8, Key: "d", Value: "café", Assigns: true}}
+	if diff := cmp.Diff(want, f.Lines, cmpopts.IgnoreUnexported(Line{})); diff != "" {
 		t.Errorf("lines (-want +got):\n%s", diff)
+	}
+}
+
+func TestChangedFileKeepsItsOtherLines(t *testing.T) {
+	f, err := ParseFile([]byte("# why\na=1\nb=\\\n  2\nb=3\nc=4\\"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := string(f.With(map[string]string{"b": "5"})); got != "# why\na=1\nc=4\\\n\nb=5\n" {
+		t.Errorf("%q", got)
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"namesrv/internal/input"
 )
 
 // convert checks and converts the value of a setting like the Apache name server (MixAll.properties2Object). If the
@@ -47,12 +49,11 @@ func convertNumber(given string, bits int) (value string, ok bool, problem strin
 // check returns what is wrong with the value of a setting, such as "is empty", or "" for a good value.
 func (k Key) check(value string) string {
 	switch {
-	case k.Name == ClusterTest && value == "true":
-		return "is not supported, because this server does not query another cluster for unknown topics: remove it or set it to false"
 	case k.Name == BindAddress && value == "":
 		return "is empty: give an address, or 0.0.0.0 for all"
 	case k.Kind == Text && !k.Own && len(value) > maxText:
 		return fmt.Sprintf("has %d bytes, more than the limit of %d", len(value), maxText)
+	case k.NoEffect:
 	case k.Name == MaxIdleSeconds && k.outside(value):
 		return fmt.Sprintf("is %s: it must be from %d to %d, because brokers may register only every 60 s and need their connection until then", value, k.min, k.max)
 	case (k.Kind == Int || k.Kind == Long) && k.outside(value):
@@ -65,3 +66,19 @@ func (k Key) outside(value string) bool {
 	number, err := strconv.ParseInt(value, 10, 64)
 	return err != nil || number < k.min || number > k.max
 }
+
+// Typed returns a value that a person has written in the form that the Apache name server reads: without spaces, and
+// without a unit, as in 2m for a number of seconds, or 300MiB.
+func Typed(name, value string) string {
+	k, value := byName[name], input.Trim(value)
+	if d, err := input.Duration(value); err == nil && k.unit > 0 && d%k.unit == 0 {
+		return strconv.FormatInt(int64(d/k.unit), 10)
+	}
+	if n, ok := input.Bytes(value); ok && k.isSize {
+		return strconv.FormatInt(n, 10)
+	}
+	return value
+}
+
+// Range returns the smallest and the largest value of a numeric setting.
+func (k Key) Range() (least, most int64) { return k.min, k.max }

@@ -10,7 +10,7 @@
 // number, the setting keeps its old value.
 //
 // The Apache name server silently ignores unknown settings and invalid values in its property file. This name server
-// refuses to start with them, and also with values that cannot work, such as port 70000.
+// starts with such a file, too, but reports each of them as a [Problem].
 //
 // Settings is immutable and safe for concurrent use.
 package settings

@@ -3,6 +3,7 @@ package settings
 import (
 	"math"
 	"slices"
+	"time"
 )
 
 // Kind is the type of a setting's value.
@@ -27,7 +28,13 @@ type Key struct {
 	Secret  bool   // whether the value is never shown
 	Extra   bool   // true for settings that can be changed with "namesrv config set", but not over the client port
 
-	min, max int64 // allowed range of an Int or Long, inclusive
+	NoEffect bool // whether only the Apache name server uses the setting; it then accepts any value
+	Foreign  bool // whether the setting is not even shown, unless somebody has set it
+	Guards   bool // whether the server lets in more callers if the setting is missed
+
+	min, max int64         // allowed range of an Int or Long, inclusive
+	unit     time.Duration // unit of a number that is a duration
+	isSize   bool          // whether a number counts bytes
 }
 
 // Names of settings of the Apache name server.
@@ -101,15 +108,15 @@ const (
 	TLSClientCert       = "tls.client.certPath"
 	TLSClientVerify     = "tls.client.authServer"
 	TLSClientTrust      = "tls.client.trustCertPath"
+	TLSProtocols        = "tls.protocols"
+	TLSCiphers          = "tls.ciphers"
 )
 
 // Ranges for numeric settings, which the Apache name server does not check. Anyone who can connect to the client port
 // can change settings. No value, whether malicious or mistyped, may exhaust the machine, disconnect live brokers, or
 // keep a server from responding or stopping.
 const (
-	maxThreads = 10_000
-	maxQueue   = 1_000_000
-	maxText    = 4096 // maximum length of a text in bytes, as for a path
+	maxText = 4096 // maximum length of a text in bytes, as for a path
 
 	// minIdle is the minimum idle timeout of a connection in seconds. Up to 60 s can pass between two registrations of
 	// a broker, and its connection must stay open during this time. The other 30 s are for slow responses.
@@ -127,61 +134,59 @@ const (
 
 // table contains every known setting, and byName contains the same settings by name. Neither variable is ever modified.
 var (
-	table  = slices.Concat(namesrvKeys(), nettyServerKeys(), controllerKeys(), limitKeys(), ownKeys())
+	table  = slices.Concat(namesrvKeys(), nettyServerKeys(), controllerKeys(), limitKeys(), ownKeys(), foreignKeys())
 	byName = index(table)
 )
 
-// namesrvKeys returns the settings of the Apache name server's class NamesrvConfig, version 5.x. Those for thread pools
-// are checked and shown, but have no effect.
+// namesrvKeys returns the settings of the Apache name server's class NamesrvConfig, version 5.x.
 func namesrvKeys() []Key {
 	return []Key{
-		text(RocketMQHome, ""),
+		unused(Text, RocketMQHome, ""),
 		text(KVConfigPath, ""),
 		text(ConfigStorePath, ""),
-		text("productEnvName", "center"),
-		boolean(ClusterTest, "false"),
+		unused(Text, "productEnvName", "center"),
+		unused(Bool, ClusterTest, "false"),
 		shared(boolean("orderMessageEnable", "false")),
 		shared(boolean("returnOrderTopicConfigToBroker", "true")),
-		number("clientRequestThreadPoolNums", "8", 1, maxThreads),
-		number("clientRequestThreadPoolQueueCapacity", "50000", 1, maxQueue),
-		number("defaultThreadPoolNums", "16", 1, maxThreads),
-		number("defaultThreadPoolQueueCapacity", "10000", 1, maxQueue),
-		long(ScanInterval, "5000", minScan, maxScan),
-		number("unRegisterBrokerQueueCapacity", "3000", 1, maxQueue),
+		unused(Int, "clientRequestThreadPoolNums", "8"),
+		unused(Int, "clientRequestThreadPoolQueueCapacity", "50000"),
+		unused(Int, "defaultThreadPoolNums", "16"),
+		unused(Int, "defaultThreadPoolQueueCapacity", "10000"),
+		counting(time.Millisecond, long(ScanInterval, "5000", minScan, maxScan)),
+		unused(Int, "unRegisterBrokerQueueCapacity", "3000"),
 		shared(boolean("supportActingMaster", "false")),
 		shared(boolean("enableAllTopicList", "true")),
 		shared(boolean("enableTopicList", "true")),
 		shared(boolean("notifyMinBrokerIdChanged", "false")),
 		extra(shared(boolean(EnableController, "false"))),
 		live(boolean(NeedWaitForService, "false")),
-		live(number(WaitSecondsForService, "45", 0, maxWait)),
+		counting(time.Second, live(number(WaitSecondsForService, "45", 0, maxWait))),
 		shared(boolean("deleteTopicWithBrokerRegistration", "false")),
 		text(ConfigBlackList, "configBlackList;configStorePath;kvConfigPath"),
 	}
 }
 
-// nettyServerKeys returns the settings of the Apache name server's class NettyServerConfig, version 5.x. Settings for
-// internals of the Netty library are checked and shown, but have no effect.
+// nettyServerKeys returns the settings of the Apache name server's class NettyServerConfig, version 5.x.
 func nettyServerKeys() []Key {
 	return []Key{
 		text(BindAddress, "0.0.0.0"),
 		number(ListenPort, "9876", 0, math.MaxUint16),
-		number("serverWorkerThreads", "8", 1, maxThreads),
-		number("serverCallbackExecutorThreads", "0", 0, maxThreads),
-		number("serverSelectorThreads", "3", 0, maxThreads),
-		number("serverOnewaySemaphoreValue", "256", 1, maxQueue),
-		number("serverAsyncSemaphoreValue", "64", 1, maxQueue),
-		live(number(MaxIdleSeconds, "120", minIdle, maxIdle)),
-		number("serverSocketSndBufSize", "0", 0, math.MaxInt32),
-		number("serverSocketRcvBufSize", "0", 0, math.MaxInt32),
-		number(HighWaterMark, "0", 0, maxUnsent),
-		number(LowWaterMark, "0", 0, math.MaxInt32),
-		number("serverSocketBacklog", "1024", 1, math.MaxUint16),
-		boolean("serverNettyWorkerGroupEnable", "true"),
-		boolean("serverPooledByteBufAllocatorEnable", "true"),
-		boolean("useEpollNativeSelector", "false"),
+		unused(Int, "serverWorkerThreads", "8"),
+		unused(Int, "serverCallbackExecutorThreads", "0"),
+		unused(Int, "serverSelectorThreads", "3"),
+		unused(Int, "serverOnewaySemaphoreValue", "256"),
+		unused(Int, "serverAsyncSemaphoreValue", "64"),
+		counting(time.Second, live(number(MaxIdleSeconds, "120", minIdle, maxIdle))),
+		unused(Int, "serverSocketSndBufSize", "0"),
+		unused(Int, "serverSocketRcvBufSize", "0"),
+		size(number(HighWaterMark, "0", 0, maxUnsent)),
+		unused(Int, LowWaterMark, "0"),
+		unused(Int, "serverSocketBacklog", "1024"),
+		unused(Bool, "serverNettyWorkerGroupEnable", "true"),
+		unused(Bool, "serverPooledByteBufAllocatorEnable", "true"),
+		unused(Bool, "useEpollNativeSelector", "false"),
 		boolean(ShutdownGracefully, "false"),
-		number(ShutdownWaitSeconds, "30", 0, maxStop),
+		counting(time.Second, number(ShutdownWaitSeconds, "30", 0, maxStop)),
 	}
 }
 
@@ -205,27 +210,42 @@ const (
 // one ordinary broker. The maximum of 500,000 topics keeps a registration within the memory limit of the client port.
 func limitKeys() []Key {
 	return []Key{
-		extra(shared(long(MaxTableBytes, newTableBytes, 1<<20, 1<<40))),
+		size(extra(shared(long(MaxTableBytes, newTableBytes, 1<<20, 1<<40)))),
 		extra(shared(long("maxTopicsPerRegistration", "100000", 1000, 500_000))),
-		extra(shared(long("maxHistoryBytes", "16777216", 1, 1<<30))),
-		extra(shared(long("historyAddressDays", "30", 1, 3650))),
+		size(extra(shared(long("maxHistoryBytes", "16777216", 1, 1<<30)))),
+		counting(24*time.Hour, extra(shared(long("historyAddressDays", "30", 1, 3650)))),
 	}
 }
 
 // ownKeys returns the settings that are also flags of "namesrv server", and the TLS settings. They are shown only if they have a value,
 // and requests cannot change them. All have the type text, because the code that uses them checks the values.
 func ownKeys() []Key {
-	names := []string{NodeID, DataDir, Advertise, PeerListen, PeerAdvertise, AdminListen, ControlListen, BootstrapExpect, Join, PeerCA,
-		PeerCert, PeerKey, AdminCert, AdminKey, AdminTokenFile, LogLevel, LogJSON, RaftProfile, ReadConsistency, OnNoLeader, ChangesFrom,
-		PeerSecretFile, TrustedNetwork, AccessKeys, AccessPolicy, AccessIgnore, MaxConnections,
+	plain := []string{NodeID, DataDir, Advertise, PeerListen, PeerAdvertise, AdminListen, ControlListen, BootstrapExpect, Join,
+		LogLevel, LogJSON, RaftProfile, ReadConsistency, OnNoLeader, MaxConnections}
+	guarding := []string{PeerCA, PeerCert, PeerKey, AdminCert, AdminKey, AdminTokenFile, ChangesFrom, PeerSecretFile, TrustedNetwork,
+		AccessKeys, AccessPolicy, AccessIgnore,
 		TLSServerMode, TLSConfigFile, TLSTestMode, TLSEnable, TLSServerKey, TLSServerPassword, TLSServerCert, TLSServerClientAuth,
-		TLSServerVerify, TLSServerTrust, TLSClientKey, TLSClientPassword, TLSClientCert, TLSClientVerify, TLSClientTrust}
-	keys := make([]Key, 0, len(names))
-	for _, name := range names {
+		TLSServerVerify, TLSServerTrust, TLSClientKey, TLSClientPassword, TLSClientCert, TLSClientVerify, TLSClientTrust, TLSProtocols, TLSCiphers}
+	var keys []Key
+	for i, name := range slices.Concat(plain, guarding) {
 		secret := name == TLSServerPassword || name == TLSClientPassword
-		keys = append(keys, Key{Name: name, Kind: Text, Own: true, Secret: secret})
+		keys = append(keys, Key{Name: name, Kind: Text, Own: true, Secret: secret, Guards: i >= len(plain)})
 	}
 	return keys
+}
+
+func unused(kind Kind, name, def string) Key {
+	return Key{Name: name, Kind: kind, Default: def, NoEffect: true}
+}
+
+func counting(unit time.Duration, k Key) Key {
+	k.unit = unit
+	return k
+}
+
+func size(k Key) Key {
+	k.isSize = true
+	return k
 }
 
 func text(name, def string) Key    { return Key{Name: name, Kind: Text, Default: def} }
@@ -270,3 +290,6 @@ func Lookup(name string) (Key, bool) {
 	k, ok := byName[name]
 	return k, ok
 }
+
+// All returns the descriptions of all settings.
+func All() []Key { return slices.Clone(table) }

@@ -15,7 +15,8 @@ import (
 // newConfig returns a configuration with the given settings of the Apache name server.
 func newConfig(t *testing.T, stock map[string]string) *config.Config {
 	t.Helper()
-	loaded, _, err := settings.Load(settings.Source{Home: t.TempDir(), File: stock})
+	loaded, _ := settings.Load(settings.Source{Home: t.TempDir()})
+	loaded, err := loaded.With(stock)
 	if err != nil {
 		t.Fatal(err)
 	}

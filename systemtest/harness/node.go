@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"namesrv/internal/process"
@@ -66,8 +67,13 @@ func (n *Node) Args() []string {
 }
 
 // AddFlags adds command line flags for the next start of the server. A later flag replaces an earlier one with the same
-// name.
-func (n *Node) AddFlags(flags ...string) { n.flags = append(n.flags, flags...) }
+// name, also --join, of which the server would combine several.
+func (n *Node) AddFlags(flags ...string) {
+	if at := slices.Index(n.flags, "--join"); at >= 0 && slices.Contains(flags, "--join") {
+		n.flags = slices.Concat(n.flags[:at], n.flags[at+2:])
+	}
+	n.flags = append(n.flags, flags...)
+}
 
 // SetBinary changes the program for the next start of the server.
 func (n *Node) SetBinary(path string) { n.binary = path }

@@ -3,7 +3,8 @@ package kit
 import (
 	"slices"
 	"strings"
-	"time"
+
+	"namesrv/internal/input"
 
 	"github.com/urfave/cli/v2"
 )
@@ -82,7 +83,7 @@ func isWaitSwitch(flag cli.Flag, following []string) bool {
 	if flag.Names()[0] != FlagOldWait || len(following) == 0 {
 		return false
 	}
-	_, err := time.ParseDuration(following[0])
+	_, err := input.Duration(following[0])
 	return err != nil
 }
 

@@ -39,11 +39,11 @@ func ClientFlagsWithin(timeout time.Duration, own ...cli.Flag) []cli.Flag {
 // ConnectionFlags returns the flags that select a server and authenticate the user.
 func ConnectionFlags(timeout time.Duration) []cli.Flag {
 	return WithEnvironment([]cli.Flag{
-		&cli.StringFlag{Name: FlagAdmin, Usage: "`URL,...` of the HTTP API of one or more peers; the first that answers is used", Value: server.DefaultAdminURL},
+		&cli.StringSliceFlag{Name: FlagAdmin, Usage: "`URL,...` of the HTTP API of one or more peers; the first that answers is used", Value: cli.NewStringSlice(server.DefaultAdminURL)},
 		&cli.StringFlag{Name: FlagAdminCA, Usage: "`FILE` with the CA certificates for an https URL", DefaultText: "those of the system"},
 		&cli.StringFlag{Name: FlagTokenFile, Usage: "`FILE` with the token of the HTTP API, if it requires one",
-			EnvVars: []string{envVariable("admin-token-file")}}, // the server reads the same environment variable, so commands in its container find the token
-		&cli.DurationFlag{Name: FlagTimeout, Usage: "`DURATION` to wait for a response, as in 500ms, 10s or 2m", Value: timeout},
+			EnvVars: []string{Variable("admin-token-file")}}, // the server reads the same environment variable, so commands in its container find the token
+		DurationFlag(FlagTimeout, "`DURATION` to wait for a response, as in 500ms, 10s or 2m", timeout),
 	})
 }
 
@@ -83,7 +83,7 @@ func connect(c *cli.Context, cfg client.Config, useClient func(ctx context.Conte
 	}
 	ctx, cancel := context.WithTimeout(c.Context, timeout)
 	defer cancel()
-	peer, err := client.FirstAnswering(ctx, c.String(FlagAdmin), cfg)
+	peer, err := client.FirstAnswering(ctx, ListOf(c, FlagAdmin), cfg)
 	switch {
 	case errors.Is(err, client.ErrUnreachable):
 		return err
@@ -91,4 +91,11 @@ func connect(c *cli.Context, cfg client.Config, useClient func(ctx context.Conte
 		return Usagef(c, "--admin: %v", err)
 	}
 	return useClient(ctx, peer)
+}
+
+// PreferNextPeer moves the first URL of --admin to the end of the list.
+func PreferNextPeer(c *cli.Context) {
+	if urls := ListOf(c, FlagAdmin); len(urls) > 1 {
+		_ = c.Set(FlagAdmin, cli.NewStringSlice(append(urls[1:], urls[0])...).Serialize()) // the flag exists, and this form replaces its list
+	}
 }

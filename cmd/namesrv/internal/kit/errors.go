@@ -15,6 +15,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/internal/input"
 	"namesrv/internal/visible"
 )
 
@@ -108,7 +109,7 @@ func OnUsageError(c *cli.Context, err error, _ bool) error {
 
 // badDuration matches the cli library's error messages for an invalid duration on the command line
 // or in an environment variable.
-var badDuration = regexp.MustCompile(`^invalid value ("[^"]*") for flag -(\S+): |^could not parse ("[^"]*") as duration value from (.+) for flag (\S+): `)
+var badDuration = regexp.MustCompile(`^invalid value ("[^"]*") for flag -(\S+): |^could not parse ("[^"]*") from (.+) as value for flag (\S+): `)
 
 // explainDuration replaces the cli library's error for an invalid duration by one with a valid
 // example. It returns other errors unchanged.
@@ -125,13 +126,13 @@ func explainDuration(c *cli.Context, reason string) string {
 	if at < 0 {
 		return reason
 	}
-	if _, duration := c.Command.Flags[at].(*cli.DurationFlag); !duration {
+	if !IsDuration(c.Command.Flags[at]) {
 		return reason
 	}
 	if number := strings.Trim(value, `"`); strings.Trim(number, "0123456789.") == "" && number != "" {
 		return fmt.Sprintf("--%s %s%s: use a unit, as in %ss", name, value, from, number)
 	}
-	return fmt.Sprintf("--%s %s%s: it is not a duration; use 500ms, 10s or 2m, for example", name, value, from)
+	return fmt.Sprintf("--%s %s%s: %v", name, value, from, input.ErrDuration)
 }
 
 func isServer(c *cli.Context) bool { return c.Command.Name == ServerName }

@@ -31,6 +31,7 @@ type serverSetting struct {
 	def     string   // default value; "" if the default depends on the machine or on other flags
 	defText string   // description of the default in the help text, if the default itself is not suitable
 	choices []string // allowed values; nil if any text is allowed
+	isList  bool     // the flag may be repeated
 	usage   string
 }
 
@@ -52,7 +53,7 @@ func serverSettings() []serverSetting {
 			usage: "`HOST:PORT` to listen on for the HTTP API, which serves commands, health checks and metrics"},
 		{flag: "bootstrap-expect", setting: settings.BootstrapExpect, defText: "a cluster of this peer alone",
 			usage: "`N` peers in --join form a new cluster; 0 waits for namesrv cluster join"},
-		{flag: "join", setting: settings.Join,
+		{flag: "join", setting: settings.Join, isList: true,
 			usage: "`HOST:PORT,...` of all peers that form the cluster, the same list at each peer; after a change of addresses, peers also find each other with it"},
 		{flag: "peer-secret-file", setting: settings.PeerSecretFile,
 			usage: "`FILE` with the secret that all peers share, created by namesrv cluster secret; required if other machines can reach --peer-listen, unless --peer-ca is given"},
@@ -79,7 +80,7 @@ func serverSettings() []serverSetting {
 			usage: "`MODE` of reads without a leader: routes returns the last known routes but no KV, serve returns everything last known, refuse returns errors"},
 		{flag: "max-connections", setting: settings.MaxConnections, defText: "one for each 48 KiB of the memory limit",
 			usage: "`NUMBER` of connections to the client ports; above it, each new one replaces an idle one"},
-		{flag: "changes-from", setting: settings.ChangesFrom,
+		{flag: "changes-from", setting: settings.ChangesFrom, isList: true,
 			usage: "`NETWORKS` of brokers and administrators, for example 10.1.0.0/16,10.2.0.7; all other clients can only read, whatever the access policy says"},
 		{flag: FlagKeysFile, setting: settings.AccessKeys,
 			usage: "`FILE` with the keys that the access policy names, created by namesrv access key; read again when it changes"},
@@ -121,11 +122,14 @@ func serverFlags() []cli.Flag {
 			DefaultText: "bindAddress and listenPort of the file, or 0.0.0.0:9876"},
 	}
 	for _, s := range serverSettings() {
-		if s.isSwitch() {
+		switch {
+		case s.isSwitch():
 			flags = append(flags, &cli.BoolFlag{Name: s.flag, Usage: s.usage})
-			continue
+		case s.isList:
+			flags = append(flags, &cli.StringSliceFlag{Name: s.flag, Usage: s.usage})
+		default:
+			flags = append(flags, &cli.StringFlag{Name: s.flag, Usage: s.usage, DefaultText: cmp.Or(s.defText, s.def)})
 		}
-		flags = append(flags, &cli.StringFlag{Name: s.flag, Usage: s.usage, DefaultText: cmp.Or(s.defText, s.def)})
 	}
 	return append(kit.WithEnvironment(flags), propertyFlag())
 }

@@ -14,8 +14,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/access"
-	"namesrv/internal/files"
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/hostport"
+	"namesrv/internal/input"
 	"namesrv/internal/properties"
 	"namesrv/internal/settings"
 	"namesrv/internal/visible"
@@ -28,17 +29,17 @@ import (
 type loader struct {
 	c        *cli.Context
 	cfg      *config.Config
-	host     string            // host name of this machine
-	lines    map[string]int    // line number in the property file, by setting name
-	warnings []string          // warnings about unknown or invalid settings in the property file
-	values   map[string]string // value by setting name, for every flag in serverSettings
-	fromFile map[string]string // position of a value in the property file, as " (line N of FILE)", by flag name
-	errs     []error           // all errors in flags, environment variables and the property file, to report them together
+	host     string             // host name of this machine
+	lines    map[string]int     // line number in the property file, by setting name
+	problems []settings.Problem // what is unknown or invalid in the property file and the environment
+	values   map[string]string  // value by setting name, for every flag in serverSettings
+	origins  map[string]string  // where a value comes from, such as " (line N of FILE)", by flag name; "" for the command line
+	errs     []error            // all errors in flags, environment variables and the property file, to report them together
 }
 
 // loadConfig reads and checks the configuration of "namesrv server".
 func loadConfig(c *cli.Context, version, commit string) (*config.Config, error) {
-	l := &loader{c: c, values: make(map[string]string), fromFile: make(map[string]string)}
+	l := &loader{c: c, lines: make(map[string]int), values: make(map[string]string), origins: make(map[string]string)}
 	l.cfg = &config.Config{ConfigFile: strings.TrimSpace(c.String(flagConfigFile)), Stdout: c.App.Writer,
 		Version: version, Commit: commit}
 	home, _ := os.UserHomeDir() // if there is no home directory, config.Config.Validate asks for --data-dir
@@ -52,7 +53,8 @@ func loadConfig(c *cli.Context, version, commit string) (*config.Config, error) 
 	if l.host, err = os.Hostname(); err != nil {
 		return nil, fmt.Errorf("find this machine's name (give --node-id and the --advertise flags): %w", err)
 	}
-	l.errs = unknownVariables(os.Environ(), c.App.Commands)
+	l.problems = append(l.problems, unknownVariables(os.Environ(), c.App.Commands)...)
+	warnings := l.sortProblems()
 	l.resolve(home)
 	l.setValues()
 	l.setAddresses()
@@ -69,10 +71,22 @@ func loadConfig(c *cli.Context, version, commit string) (*config.Config, error) 
 		Output:     c.App.ErrWriter,
 		JSONFormat: l.values[settings.LogJSON] == "true",
 	})
-	for _, warning := range l.warnings {
+	for _, warning := range warnings {
 		l.cfg.Logger.Warn(warning)
 	}
 	return l.cfg, l.showInSettings()
+}
+
+// sortProblems adds the problems that forbid a start, or fail --check, to the errors. It returns the others.
+func (l *loader) sortProblems() (warnings []string) {
+	for _, p := range l.problems {
+		if p.Severity == settings.Fatal || p.Severity == settings.Mistake && l.c.Bool(flagCheck) {
+			l.errs = append(l.errs, errors.New(p.Text))
+		} else {
+			warnings = append(warnings, p.Text)
+		}
+	}
+	return warnings
 }
 
 // readFile loads the settings from the property file that the flag -c names. Without -c, the
@@ -81,22 +95,19 @@ func (l *loader) readFile(home string) error {
 	path := l.cfg.ConfigFile
 	src := settings.Source{ConfigFile: path, Home: home, RocketMQHome: os.Getenv("ROCKETMQ_HOME")}
 	if path != "" {
-		text, err := files.Read(path, properties.MaxSize)
+		file, err := properties.ReadFile(path)
 		if err != nil {
 			return fmt.Errorf("read the file of -c: %w", err)
 		}
-		if src.File, src.Lines, err = properties.ParseLines(text); err != nil {
-			return fmt.Errorf("-c %s: %w", path, err)
-		}
+		src.Lines = file.Lines
 	}
-	loaded, warnings, err := settings.Load(src)
-	if err != nil {
-		return fmt.Errorf("-c %s: %w", path, err)
+	for _, line := range src.Lines {
+		l.lines[line.Key] = line.Number
 	}
-	for _, warning := range warnings {
-		l.warnings = append(l.warnings, fmt.Sprintf("-c %s: %s", path, warning))
+	l.cfg.Settings, l.problems = settings.Load(src)
+	for i, p := range l.problems {
+		l.problems[i].Text = fmt.Sprintf("-c %s: %s", path, p.Text)
 	}
-	l.cfg.Settings, l.lines = loaded, src.Lines
 	return nil
 }
 
@@ -133,18 +144,25 @@ func (l *loader) givenValue(s serverSetting) (string, bool) {
 	if s.isSwitch() && l.c.IsSet(s.flag) {
 		return strconv.FormatBool(l.c.Bool(s.flag)), true
 	}
-	if value := strings.TrimSpace(l.c.String(s.flag)); value != "" && l.c.IsSet(s.flag) {
+	value := input.Trim(l.c.String(s.flag))
+	if s.isList {
+		value = strings.Join(kit.ListOf(l.c, s.flag), ",")
+	}
+	if value != "" && l.c.IsSet(s.flag) {
+		if variable := kit.Variable(s.flag); os.Getenv(variable) == value {
+			l.origins[s.flag] = " (variable " + variable + ")"
+		}
 		return value, true
 	}
-	value, _ := l.cfg.Settings.Value(s.setting)
+	value, _ = l.cfg.Settings.Value(s.setting)
 	if line, known := l.lines[s.setting]; known && value != "" {
-		l.fromFile[s.flag] = fmt.Sprintf(" (line %d of %s)", line, l.cfg.ConfigFile)
+		l.origins[s.flag] = fmt.Sprintf(" (line %d of %s)", line, l.cfg.ConfigFile)
 	}
 	return value, value != ""
 }
 
 func (l *loader) refuse(flag, value, advice string) {
-	l.errs = append(l.errs, fmt.Errorf("--%s %q%s: %s", flag, value, l.fromFile[flag], advice))
+	l.errs = append(l.errs, fmt.Errorf("--%s %q%s: %s", flag, value, l.origins[flag], advice))
 }
 
 // setValues fills in all fields of the config.Config except addresses.
@@ -163,7 +181,7 @@ func (l *loader) setValues() {
 	cfg.WithoutLeader = map[string]store.LeaderlessReads{
 		"routes": store.AnswerRoutes, "serve": store.AnswerAll, "refuse": store.AnswerNothing,
 	}[values[settings.OnNoLeader]]
-	for entry := range strings.FieldsFuncSeq(values[settings.ChangesFrom], func(r rune) bool { return r == ',' || r == ' ' }) {
+	for _, entry := range input.List(values[settings.ChangesFrom]) {
 		network, err := access.ParseNetwork(entry)
 		if err != nil {
 			l.refuse("changes-from", entry, "use IP addresses and networks such as 10.1.0.0/16, separated by commas")
@@ -217,21 +235,21 @@ func (l *loader) setAddresses() {
 	cfg.Advertise = l.advertisedAddr("advertise", values[settings.Advertise], cfg.Listen)
 	cfg.PeerAdvertise = l.advertisedAddr("peer-advertise", values[settings.PeerAdvertise], cfg.PeerListen)
 	cfg.AdminAdvertise = l.advertisedAddr("", "", cfg.AdminListen)
-	for entry := range strings.SplitSeq(values[settings.Join], ",") {
-		if entry = strings.TrimSpace(entry); entry != "" {
-			cfg.Join = append(cfg.Join, l.address("join", entry))
-		}
+	for _, entry := range input.List(values[settings.Join]) {
+		cfg.Join = append(cfg.Join, l.address("join", entry))
 	}
 }
 
 // listenFlags returns the values of --listen by the name of the listener. Of several with one name, the last counts.
 func listenFlags(c *cli.Context) map[string]string {
 	byName := make(map[string]string)
-	for _, value := range c.StringSlice(flagListen) {
-		if name, addr, isNamed := strings.Cut(strings.TrimSpace(value), "="); isNamed {
-			byName[name] = addr
-		} else if name != "" {
-			byName[access.DefaultListener] = name
+	for _, list := range c.StringSlice(flagListen) {
+		for _, value := range input.List(list) {
+			if name, addr, isNamed := strings.Cut(value, "="); isNamed {
+				byName[name] = addr
+			} else {
+				byName[access.DefaultListener] = value
+			}
 		}
 	}
 	return byName
@@ -258,7 +276,7 @@ func (l *loader) setListeners() {
 func (l *loader) address(flag, value string) hostport.Addr {
 	addr, err := hostport.Parse(value)
 	if err != nil {
-		l.errs = append(l.errs, fmt.Errorf("--%s%s: %w", flag, l.fromFile[flag], err))
+		l.errs = append(l.errs, fmt.Errorf("--%s%s: %w", flag, l.origins[flag], err))
 	}
 	return addr
 }

@@ -9,10 +9,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/settings"
 )
-
-const variablePrefix = "NAMESRV_"
 
 // otherVariables are environment variables that begin with NAMESRV_, but do not configure the server. Brokers and
 // clients read NAMESRV_ADDR, and the script scripts/cluster reads the others.
@@ -21,23 +20,39 @@ var otherVariables = []string{"NAMESRV_ADDR", "NAMESRV_CLUSTER_DIR", "NAMESRV_CL
 // serviceVariable matches the variables that Kubernetes sets in each pod for a service whose name begins with "namesrv".
 var serviceVariable = regexp.MustCompile(`^NAMESRV_(\w+_)?(SERVICE_HOST|SERVICE_PORT(_\w+)?|PORT_\d+_(TCP|UDP|SCTP)(_\w+)?)=|^NAMESRV_(\w+_)?PORT=\w+://`)
 
-// unknownVariables returns an error for each environment variable that looks like a setting of the server but is none.
-// Its name is probably mistyped. Without an error, the server would ignore the variable.
-func unknownVariables(environ []string, commands []*cli.Command) []error {
+// unknownVariables returns a problem for each environment variable that looks like a setting of the server but is none.
+func unknownVariables(environ []string, commands []*cli.Command) (problems []settings.Problem) {
 	known := variablesOf(commands)
-	var errs []error
 	for _, entry := range slices.Sorted(slices.Values(environ)) {
 		name, _, _ := strings.Cut(entry, "=")
-		if !strings.HasPrefix(name, variablePrefix) || known[name] || slices.Contains(otherVariables, name) || serviceVariable.MatchString(entry) {
-			continue
+		if strings.HasPrefix(name, kit.VariablePrefix) && !known[name] && !slices.Contains(otherVariables, name) && !serviceVariable.MatchString(entry) {
+			severity, advice := judgeVariable(strings.TrimPrefix(name, kit.VariablePrefix), known)
+			problems = append(problems, settings.Problem{Severity: severity, Text: fmt.Sprintf("unknown variable %s: %s", name, advice)})
 		}
-		advice := "remove it"
-		if similar := settings.Closest(name, slices.Sorted(maps.Keys(known))); similar != "" {
-			advice = "did you mean " + similar + "?"
-		}
-		errs = append(errs, fmt.Errorf("unknown variable %s: %s", name, advice))
 	}
-	return errs
+	return problems
+}
+
+// judgeVariable says what the author of an unknown variable may have meant. The name has no prefix.
+func judgeVariable(name string, known map[string]bool) (_ settings.Severity, advice string) {
+	setting, severity := settings.Meant(name)
+	for _, s := range serverSettings() {
+		if s.setting == setting {
+			return severity, "did you mean " + kit.Variable(s.flag) + "?"
+		}
+	}
+	for _, variable := range slices.Sorted(maps.Keys(known)) {
+		if settings.IsTypoOf(name, strings.TrimPrefix(variable, kit.VariablePrefix)) {
+			return settings.Mistake, "did you mean " + variable + "?"
+		}
+	}
+	if setting == "" {
+		return settings.Notice, "it is ignored"
+	}
+	if severity != settings.Fatal { // start scripts have variables such as NAMESRV_LISTEN_PORT for their own use
+		severity = settings.Notice
+	}
+	return severity, "write the setting " + setting + " into the file of -c"
 }
 
 // variablesOf returns the environment variables of all flags of the given commands.

@@ -1,0 +1,70 @@
+package settings
+
+import (
+	"strings"
+	"testing"
+
+	"namesrv/internal/properties"
+)
+
+func loadText(t *testing.T, text string) (Settings, []Problem) {
+	t.Helper()
+	file, err := properties.ParseFile([]byte("# first line\n" + text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Load(Source{Lines: file.Lines})
+}
+
+func TestValuesOfAFile(t *testing.T) {
+	tests := []struct {
+		line, value string
+		severity    Severity
+		problem     string // "" for none
+	}{
+		{"waitSecondsForService=2m", "120", Notice, ""},
+		{"maxTableBytes=1GiB", "1073741824", Notice, ""},
+		{"historyAddressDays=7d", "7", Notice, ""},
+		{"enableTopicList=", "true", Notice, ""},
+		{"serverWorkerThreads=many", "8", Notice, ""},
+		{"clientRequestThreadPoolNums=0", "0", Notice, ""},
+		{"clusterTest=true", "true", Notice, ""},
+		{"listenPort=1 ", "1", Notice, "Apache name server ignores it"},
+		{"listenPort=1\nlistenPort=2", "2", Notice, "set again in line 3"},
+		{"serverChannelMaxIdleTimeSeconds=60", "90", Notice, "uses 90"},
+		{"serverChannelMaxIdleTimeSeconds=0", "3600", Notice, "uses 3600"},
+		{"scanNotActiveBrokerInterval=1", "100", Notice, "uses 100"},
+		{"listenPort=1 # why", "9876", Mistake, "stays 9876"},
+		{"enableTopicList=yes", "false", Mistake, "neither true nor false"},
+		{"dataDir=/\xb6\xa9", "/¶©", Mistake, "not valid UTF-8"},
+		{"listenPort=70000", "9876", Fatal, "65535"},
+	}
+	for _, tt := range tests {
+		s, problems := loadText(t, tt.line)
+		name, _, _ := strings.Cut(tt.line, "=")
+		if s.Text(name) != tt.value || len(problems) != min(len(tt.problem), 1) {
+			t.Errorf("%q: value %q, problems %v", tt.line, s.Text(name), problems)
+		} else if problems != nil && (problems[0].Severity != tt.severity || !strings.HasPrefix(problems[0].Text, "line 2: "+name) || !strings.Contains(problems[0].Text, tt.problem)) {
+			t.Errorf("%q: %v", tt.line, problems)
+		}
+	}
+}
+
+func TestUnknownKeys(t *testing.T) {
+	for severity, meanings := range map[Severity]map[string]string{
+		Notice: {"brokerClusterName=c": "", "haListenPort=1": "", "aclEnable=true": "", "peerPort=1": "", "<!--": "", "You may use this file": "", "=x": "",
+			"orderMessage=true": "orderMessageEnable"},
+		Mistake: {"orderMessageEnabel=true": "orderMessageEnable", "listenport=1": ListenPort, "dataDri=d": DataDir, "node-id=n": NodeID},
+		Fatal: {"changeFrom=secret": ChangesFrom, "changesForm=secret": ChangesFrom, "--changes-from=secret": ChangesFrom, "export changesFrom=secret": ChangesFrom,
+			"NAMESRV_CHANGES_FROM=secret": ChangesFrom, "changesFrom＝secret": ChangesFrom, "adminToken=secret": AdminTokenFile, "peerCaFile=secret": PeerCA,
+			"accessPolicyPath=secret": AccessPolicy, "-Dtls.server.mode=secret": TLSServerMode, "tls.server.authclient=secret": TLSServerVerify},
+	} {
+		for line, meant := range meanings {
+			_, problems := loadText(t, line)
+			if len(problems) != 1 || problems[0].Severity != severity || !strings.HasPrefix(problems[0].Text, "line 2: ") ||
+				meant != "" && !strings.HasSuffix(problems[0].Text, `"`+meant+`"?`) || strings.Contains(problems[0].Text, "secret") {
+				t.Errorf("%q: %v", line, problems)
+			}
+		}
+	}
+}

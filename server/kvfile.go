@@ -1,0 +1,33 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+
+	"namesrv/internal/input"
+	"namesrv/remoting/protocol"
+)
+
+// MaxKVFile is the size limit for the Apache name server's kvConfig.json, in bytes. Real files are much smaller.
+const MaxKVFile = 64 << 20
+
+// ErrEmptyKVFile is an error of ReadKVFile. The Apache name server starts with such a file.
+var ErrEmptyKVFile = errors.New("the file is empty")
+
+// ReadKVFile reads a kvConfig.json, see protocol.ParseKVConfig. The error names the file.
+func ReadKVFile(path string) (tables map[string]map[string]string, err error) {
+	text, err := input.ReadText(path, MaxKVFile)
+	if err != nil {
+		return nil, err
+	}
+	if err = input.CheckUTF8(text); input.Trim(text) == "" {
+		err = ErrEmptyKVFile
+	}
+	if err == nil {
+		tables, err = protocol.ParseKVConfig([]byte(text))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return tables, nil
+}
