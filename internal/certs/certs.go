@@ -1,6 +1,7 @@
 package certs
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -16,6 +17,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"namesrv/internal/pemfile"
 )
 
 // CAName is the name of the files with the CA's certificate and key. Other certificates cannot have
@@ -108,7 +111,10 @@ func newTemplate(commonName string, days int) (*x509.Certificate, error) {
 
 func loadCA(dir string) (Pair, error) {
 	ca := newPair(dir, CAName)
-	loaded, err := tls.LoadX509KeyPair(ca.CertFile, ca.KeyFile)
+	cert, certErr := pemfile.Normal(ca.CertFile)
+	key, keyErr := pemfile.Normal(ca.KeyFile)
+	loaded, err := tls.X509KeyPair(cert, key)
+	err = cmp.Or(certErr, keyErr, err)
 	if errors.Is(err, fs.ErrNotExist) {
 		return ca, fmt.Errorf("%w: create a CA first: namesrv tls ca --dir %s", err, dir)
 	}

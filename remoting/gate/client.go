@@ -14,6 +14,7 @@ import (
 // ClientTLS configures outgoing TLS connections. It corresponds to RocketMQ's class TlsHelper. The zero value trusts
 // every server and has no client certificate.
 type ClientTLS struct {
+	Limits   Limits
 	Identity Identity // client certificate for servers that ask for one; may be empty
 	// VerifyServer means that a connection fails unless a trusted authority has issued the server's certificate. The
 	// trusted authorities are those in TrustFile or, if it is empty, those that the operating system trusts.
@@ -53,6 +54,7 @@ func dial(ctx context.Context, addr string, cfg *tls.Config) (net.Conn, error) {
 
 func (t ClientTLS) build() (*tls.Config, error) {
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true} // VerifyConnection below checks the certificate instead
+	t.Limits.apply(cfg)
 	if t.Identity.CertFile != "" || t.Identity.KeyFile != "" {
 		pair, err := t.Identity.Load()
 		if err != nil {

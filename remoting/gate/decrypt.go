@@ -33,27 +33,20 @@ type encryptedKey struct {
 var (
 	oidPBES2    = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 5, 13}
 	oidPBKDF2   = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 5, 12}
-	oidSHA3DES  = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 1, 3} // pbeWithSHAAnd3-KeyTripleDES-CBC
 	oidHMACSHA1 = asn1.ObjectIdentifier{1, 2, 840, 113549, 2, 7}
 )
 
-// decryptKey decrypts a PKCS#8 private key and returns it in PKCS#8 format. It supports the two methods that both Java
-// and OpenSSL support: PBES2 (RFC 8018), and SHA-1 with triple DES (RFC 7292).
+// decryptKey decrypts a PKCS#8 private key and returns it in PKCS#8 format. It supports PBES2 (RFC 8018) and
+// the older methods in oldMethods.
 func decryptKey(der []byte, password string) ([]byte, error) {
 	var encrypted encryptedKey
 	if rest, err := asn1.Unmarshal(der, &encrypted); err != nil || len(rest) > 0 {
 		return nil, fmt.Errorf("%w: not EncryptedPrivateKeyInfo", errEncryption)
 	}
-	var mode cipher.BlockMode
-	var err error
-	switch algorithm := encrypted.Algorithm; {
-	case algorithm.Algorithm.Equal(oidPBES2):
-		mode, err = pbes2(algorithm.Parameters.FullBytes, password)
-	case algorithm.Algorithm.Equal(oidSHA3DES):
-		mode, err = sha3DES(algorithm.Parameters.FullBytes, password)
-	default:
-		return nil, fmt.Errorf("%w: algorithm %s is not supported", errEncryption, algorithm.Algorithm)
+	if !encrypted.Algorithm.Algorithm.Equal(oidPBES2) {
+		return decryptOld(encrypted, password)
 	}
+	mode, err := pbes2(encrypted.Algorithm.Parameters.FullBytes, password)
 	if err != nil {
 		return nil, err
 	}

@@ -39,6 +39,12 @@ func TestKeys(t *testing.T) {
 		{"ec-aes256-sha256.pem", "wrong", ErrKeyPassword},
 		{"ec-sha1-3des.pem", "", ErrKeyPassword},
 		{"ec-sha1-3des.pem", "wrong", ErrKeyPassword},
+		{"ec-pbe-sha1-rc4-128.pem", "secret", nil},
+		{"ec-pbe-sha1-rc4-40.pem", "secret", nil},
+		{"ec-pbe-sha1-2des.pem", "secret", nil},
+		{"ec-pbe-md5-des.pem", "secret", nil},
+		{"ec-pbe-sha1-des.pem", "secret", nil},
+		{"ec-pbe-sha1-rc4-128.pem", "wrong", ErrKeyPassword},
 		{"ec-scrypt.pem", "secret", errEncryption},
 		{"make", "", ErrNoKey},
 	}

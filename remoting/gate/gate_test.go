@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"namesrv/internal/pemfile"
 	"namesrv/remoting/protocol"
 )
 
@@ -269,7 +270,7 @@ func TestNewWithFilesThatCannotBeUsed(t *testing.T) {
 	writeFile(t, text, []byte("no PEM"))
 	long := t.TempDir() + "/long"
 	writeFile(t, long, []byte("no PEM"))
-	if err := os.Truncate(long, maxFile+1); err != nil {
+	if err := os.Truncate(long, pemfile.MaxSize+1); err != nil {
 		t.Fatal(err)
 	}
 	tests := []struct {

@@ -7,13 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
-	"namesrv/internal/files"
+	"namesrv/internal/pemfile"
 )
-
-// maxFile is the maximum size of a certificate or key file in bytes. Without a limit, reading a device or a pipe might
-// never end. The list of all certificates that an operating system trusts has a quarter of a MiB.
-const maxFile = 8 << 20
 
 // Errors of certificate and key files.
 var (
@@ -40,11 +37,11 @@ func (id Identity) Load() (tls.Certificate, error) {
 	if id.CertFile == "" || id.KeyFile == "" {
 		return tls.Certificate{}, ErrNoFile
 	}
-	chain, err := readFile(id.CertFile)
+	chain, err := pemfile.Normal(id.CertFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	text, err := readFile(id.KeyFile)
+	text, err := pemfile.Normal(id.KeyFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
@@ -59,20 +56,28 @@ func (id Identity) Load() (tls.Certificate, error) {
 	return pair, nil
 }
 
-func readFile(name string) ([]byte, error) { return files.Read(name, maxFile) }
-
 // LoadTrusted reads the certificates of trusted authorities from a file. If the name of the file is empty, it returns
 // nil. For the packages crypto/tls and crypto/x509, nil means the authorities that the operating system trusts.
 func LoadTrusted(file string) (*x509.CertPool, error) {
 	if file == "" {
 		return nil, nil
 	}
-	text, err := readFile(file)
+	blocks, err := pemfile.Read(file)
 	if err != nil {
 		return nil, err
 	}
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(text) {
+	for i, block := range blocks {
+		if !strings.HasSuffix(block.Type, "CERTIFICATE") {
+			continue
+		}
+		cert, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			return nil, fmt.Errorf("%s: PEM block %d: %w", file, i+1, err)
+		}
+		pool.AddCert(cert)
+	}
+	if pool.Equal(x509.NewCertPool()) {
 		return nil, fmt.Errorf("%s: no certificate in PEM form", file)
 	}
 	return pool, nil

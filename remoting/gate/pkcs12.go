@@ -2,12 +2,8 @@ package gate
 
 import (
 	"bytes"
-	"crypto/cipher"
-	"crypto/des"
 	"crypto/sha1"
-	"encoding/asn1"
 	"encoding/binary"
-	"fmt"
 	"math/big"
 	"unicode/utf16"
 )
@@ -22,24 +18,6 @@ const (
 	sha1Block    = 64 // block size of SHA-1 in bytes; v in RFC 7292
 	tripleDESKey = 24 // key size of triple DES in bytes
 )
-
-// sha3DES derives the key and the initialisation vector for triple DES from a password (RFC 7292, appendix C).
-func sha3DES(params []byte, password string) (cipher.BlockMode, error) {
-	var p struct {
-		Salt       []byte
-		Iterations int
-	}
-	if _, err := asn1.Unmarshal(params, &p); err != nil {
-		return nil, fmt.Errorf("%w: parameters: %w", errEncryption, err)
-	}
-	if err := checkIterations(p.Iterations); err != nil {
-		return nil, err
-	}
-	secret := pkcs12Secret{password: password, salt: p.Salt, iterations: p.Iterations}
-	key := secret.derive(pkcs12ForKey, tripleDESKey)
-	iv := secret.derive(pkcs12ForIV, des.BlockSize)
-	return cbc(des.NewTripleDESCipher, key, iv)
-}
 
 // pkcs12Secret holds the input of the key derivation for an encrypted private key.
 type pkcs12Secret struct {

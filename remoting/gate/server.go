@@ -14,7 +14,8 @@ import (
 
 // ServerTLS configures TLS for incoming connections.
 type ServerTLS struct {
-	SelfSigned bool // create a certificate at the start and ignore all other fields
+	SelfSigned bool // create a certificate at the start and ignore all other fields except Limits
+	Limits     Limits
 	Identity   Identity
 	ClientAuth tls.ClientAuthType
 	TrustFile  string // trusted certificates in PEM format, to check the certificates of clients; if empty, those that the operating system trusts
@@ -47,6 +48,7 @@ func (t ServerTLS) build() (*tls.Config, error) {
 		return nil, err
 	}
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, ClientAuth: t.ClientAuth}
+	t.Limits.apply(cfg)
 	if t.refusesUntrusted() {
 		cfg.ClientCAs, err = LoadTrusted(t.TrustFile)
 	}

@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"namesrv/internal/files"
+	"namesrv/internal/pemfile"
 )
 
 // lookEvery is the minimum time between two checks whether the certificate files have changed.
@@ -67,7 +70,7 @@ func (s *source) load() error {
 func (s *source) content() string {
 	var all strings.Builder
 	for _, file := range s.files {
-		text, err := readFile(file)
+		text, err := files.Read(file, pemfile.MaxSize)
 		fmt.Fprintf(&all, "%s %v\n", text, err)
 	}
 	return all.String()

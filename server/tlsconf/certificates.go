@@ -2,11 +2,10 @@ package tlsconf
 
 import (
 	"crypto/x509"
-	"encoding/pem"
 	"slices"
 
 	"namesrv/findings"
-	"namesrv/internal/files"
+	"namesrv/internal/pemfile"
 	"namesrv/internal/settings"
 	"namesrv/server/config"
 )
@@ -31,11 +30,11 @@ func certificateOf(file string, restart bool) []findings.Certificate {
 	if file == "" {
 		return nil
 	}
-	text, err := files.Read(file, 1<<20)
+	blocks, err := pemfile.Read(file)
 	if err != nil {
 		return nil
 	}
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+	for _, block := range blocks {
 		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
 			return []findings.Certificate{{File: file, Expires: cert.NotAfter, Restart: restart}}
 		}

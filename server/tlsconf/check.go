@@ -10,7 +10,11 @@ import (
 // Check returns all mistakes in the TLS settings, and in the files that they name.
 func Check(cfg *config.Config) error {
 	mode := ClientMode(cfg)
-	_, dialErr := BrokerDial(cfg, mode)
+	dial, dialErr := BrokerDial(cfg, mode)
+	if values, err := loadTLSSettings(cfg); err == nil && dial != nil && dialErr == nil {
+		_, err = values.limits()
+		dialErr = errors.Join(err, values.auditClient())
+	}
 	if mode == gate.Permissive {
 		mode = gate.Enforcing // report unusable TLS files as a mistake, although a server that also accepts plain text only logs a warning about them
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/internal/files"
+	"namesrv/internal/input"
 	"namesrv/internal/properties"
 	"namesrv/internal/settings"
 	"namesrv/remoting/gate"
@@ -27,6 +27,9 @@ const stockTLSFile = "/etc/rocketmq/tls.properties"
 type tlsSettings struct {
 	cfg  *config.Config
 	file map[string]string // content of the file that tls.config.file names; it takes precedence over cfg.Settings
+
+	mistakes []error  // lines of the file that leave a port less protected than they ask for
+	warnings []string // other lines without effect
 }
 
 // loadTLSSettings reads the TLS property file that tls.config.file names. The file at the default
@@ -39,19 +42,14 @@ func loadTLSSettings(cfg *config.Config) (tlsSettings, error) {
 	if !named {
 		path = stockTLSFile
 	}
-	text, err := files.Read(path, properties.MaxSize)
+	file, err := properties.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) && !named {
 		return s, nil
-	}
-	if err == nil {
-		s.file, err = properties.Parse(text)
 	}
 	if err != nil {
 		return s, fmt.Errorf("%s %s: %w", settings.TLSConfigFile, path, err)
 	}
-	for _, name := range []string{settings.TLSServerMode, settings.TLSEnable, settings.TLSConfigFile} {
-		delete(s.file, name) // the Apache name server ignores these three settings in the TLS property file
-	}
+	s.take(path, file.Lines)
 	return s, nil
 }
 
@@ -60,7 +58,10 @@ func (s tlsSettings) text(name string) string {
 	if value, given := s.file[name]; given {
 		return value
 	}
-	return s.cfg.Settings.Text(name)
+	if name == settings.TLSServerPassword || name == settings.TLSClientPassword {
+		return s.cfg.Settings.Text(name)
+	}
+	return input.Trim(s.cfg.Settings.Text(name))
 }
 
 // isTrue reads a boolean like Java: everything except "true" is false. If the setting has no value, the result is the
@@ -85,6 +86,11 @@ func ClientGate(cfg *config.Config, mode gate.Mode) (*gate.Gate, error) {
 		return gate.New(gate.Config{Mode: mode})
 	}
 	values, err := loadTLSSettings(cfg)
+	server := values.server()
+	if err == nil {
+		server.Limits, err = values.limits()
+		err = errors.Join(err, values.auditServer())
+	}
 	if err != nil && mode == gate.Permissive {
 		log.Warn("TLS on the client port is disabled", "error", err)
 		return gate.New(gate.Config{Mode: gate.Disabled})
@@ -92,7 +98,6 @@ func ClientGate(cfg *config.Config, mode gate.Mode) (*gate.Gate, error) {
 	if err != nil {
 		return nil, err
 	}
-	server := values.server()
 	g, err := gate.New(gate.Config{Mode: mode, TLS: server, Logger: log})
 	if errors.Is(err, gate.ErrNoFile) {
 		err = fmt.Errorf("%s and %s: %w", settings.TLSServerCert, settings.TLSServerKey, err)
@@ -110,9 +115,10 @@ func ClientGate(cfg *config.Config, mode gate.Mode) (*gate.Gate, error) {
 }
 
 // ClientMode returns whether TLS is disabled, optional or required on the client port (setting tls.server.mode).
-// Like the Apache name server, it treats an unknown value as "permissive", which means optional.
+// Like the Apache name server, it treats an unknown value as "permissive", which means optional. ClientGate then
+// lets no TLS client in.
 func ClientMode(cfg *config.Config) gate.Mode {
-	name := cfg.Settings.Text(settings.TLSServerMode)
+	name := input.Trim(cfg.Settings.Text(settings.TLSServerMode))
 	mode, known := gate.ParseMode(name)
 	if !known && name != "" {
 		cfg.Logger.Warn("unknown TLS mode, using permissive", "setting", settings.TLSServerMode, "value", name)
@@ -130,8 +136,7 @@ func (s tlsSettings) server() gate.ServerTLS {
 	}
 }
 
-// clientAuth returns whether clients must show a certificate on the client port, and whether the server verifies it. If
-// the setting has an unknown value, clients need no certificate, as with the Apache name server.
+// clientAuth returns whether clients must show a certificate on the client port, and whether the server verifies it.
 func (s tlsSettings) clientAuth() tls.ClientAuthType {
 	verify := s.isTrue(settings.TLSServerVerify, false)
 	switch value := strings.ToLower(s.text(settings.TLSServerClientAuth)); {
@@ -143,8 +148,6 @@ func (s tlsSettings) clientAuth() tls.ClientAuthType {
 		return tls.RequireAndVerifyClientCert
 	case value == "require":
 		return tls.RequireAnyClientCert
-	case value != "" && value != "none":
-		s.cfg.Logger.Warn("unknown value, so clients need no certificate", "setting", settings.TLSServerClientAuth, "value", value)
 	}
 	return tls.NoClientCert
 }
@@ -152,18 +155,31 @@ func (s tlsSettings) clientAuth() tls.ClientAuthType {
 // BrokerDial returns the function that opens TLS connections to brokers, or nil for plain TCP. The
 // server uses TLS if tls.enable is true, or if the client port accepts only TLS.
 func BrokerDial(cfg *config.Config, mode gate.Mode) (func(context.Context, string) (net.Conn, error), error) {
-	if !strings.EqualFold(cfg.Settings.Text(settings.TLSEnable), "true") && mode != gate.Enforcing {
+	if !strings.EqualFold(input.Trim(cfg.Settings.Text(settings.TLSEnable)), "true") && mode != gate.Enforcing {
 		return nil, nil
 	}
 	values, err := loadTLSSettings(cfg)
 	if err != nil {
 		return nil, err
 	}
-	dial, err := gate.NewDialer(values.client(), cfg.Logger.Named("tls"))
+	if err := values.auditClient(); err != nil {
+		return refuseDial(cfg, err), nil
+	}
+	client := values.client()
+	if client.Limits, err = values.limits(); err != nil {
+		return refuseDial(cfg, err), nil
+	}
+	dial, err := gate.NewDialer(client, cfg.Logger.Named("tls"))
 	if err != nil {
 		return nil, fmt.Errorf("TLS to brokers: %w", err)
 	}
 	return dial, nil
+}
+
+// refuseDial returns a function that connects to no broker, so that the server can still serve its clients.
+func refuseDial(cfg *config.Config, err error) func(context.Context, string) (net.Conn, error) {
+	cfg.Logger.Warn("TLS connections to brokers are refused", "error", err)
+	return func(context.Context, string) (net.Conn, error) { return nil, fmt.Errorf("TLS to brokers: %w", err) }
 }
 
 func (s tlsSettings) client() gate.ClientTLS {

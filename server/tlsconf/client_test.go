@@ -91,7 +91,7 @@ func TestUnknownTLSValues(t *testing.T) {
 	if _, err := ClientGate(cfg, ClientMode(cfg)); err != nil {
 		t.Fatal(err)
 	}
-	for _, part := range []string{"value=Enforcing", "using permissive", "value=always"} {
+	for _, part := range []string{"value=Enforcing", "using permissive", "auth=always"} {
 		if !strings.Contains(log.String(), part) {
 			t.Errorf("log lacks %q:\n%s", part, log)
 		}

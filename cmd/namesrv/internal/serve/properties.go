@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/access"
+	"namesrv/internal/input"
 	"namesrv/internal/settings"
 )
 
@@ -45,6 +46,7 @@ func (l *loader) addProperties() error {
 		if !found {
 			return fmt.Errorf("-D %q: use KEY=VALUE", property)
 		}
+		name = input.Trim(name)
 		if _, known := settings.Lookup(name); !known || !strings.HasPrefix(name, "tls.") {
 			return fmt.Errorf("-D %q is not a TLS setting", name)
 		}
@@ -64,6 +66,7 @@ func overridingFlags(c *cli.Context) map[string]string {
 	if given, ok := c.Generic(flagProperty).(*repeated); ok {
 		for _, property := range *given {
 			name, _, _ := strings.Cut(property, "=")
+			name = input.Trim(name)
 			flags[name] = "-D " + name
 		}
 	}

@@ -1,0 +1,72 @@
+package tlsconf
+
+import (
+	"crypto/tls"
+	"net"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/internal/certs"
+	"namesrv/remoting/gate"
+)
+
+func TestTLSFilesAsPeopleSaveThem(t *testing.T) {
+	dir := t.TempDir()
+	ca, err := certs.NewCA(dir, "ca", 90)
+	if err != nil {
+		t.Fatal(err)
+	}
+	own, err := certs.New(dir, certs.Request{Name: "a", Hosts: []string{"localhost"}, Days: 9})
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair, _ := tls.LoadX509KeyPair(own.CertFile, own.KeyFile)
+	raw, _ := os.ReadFile(ca.CertFile)
+	root := strings.TrimSpace(string(raw))
+	trust := func(text string) string { return "tls.server.trustCertPath=" + writeFile(t, text) }
+	clean := "tls.test.mode.enable=false\ntls.server.need.client.auth=require\ntls.server.authClient=true\ntls.server.certPath=" +
+		own.CertFile + "\ntls.server.keyPath=" + own.KeyFile + "\n" + trust(root) + "\n"
+	for _, tc := range []struct {
+		file         string
+		checks, lets bool // whether Check passes, and whether a client of TLS 1.2 with a certificate gets in
+	}{
+		{"\ufeff" + strings.ReplaceAll(clean, "\n", " \r\n"), true, true},
+		{clean + trust("\ufeff"+root+root), true, true},
+		{clean + trust("text\n  "+strings.ReplaceAll(root, "\n", "\r\n  ")), true, true},
+		{clean + "tls.ciphers=ECDHE-ECDSA-AES128-GCM-SHA256", true, true},
+		{clean + "tls.ciphers=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", true, false},
+		{clean + "tls.protocols=TLSv1.3", true, false},
+		{clean + trust(root[:99]+"\n"+root), false, false},
+		{clean + "tls.server.trustCertPath=/dev/zero", false, false},
+		{clean + "tls.server.keyPath=" + dir, false, false},
+		{clean + "tls.server.authclient=true", false, false},
+		{clean + "-Dtls.server.authClient=true", false, false},
+		{clean + "tls.server.authClient=yes", false, false},
+		{clean + "tls.server.mode=enforcing", false, false},
+		{strings.Replace(clean, "tls.test", "#", 1), false, false},
+		{strings.Replace(clean, "tls.server.need", "#", 1), false, false},
+		{strings.Replace(clean, "tls.server.authClient", "#", 1), false, false},
+	} {
+		cfg := newConfig(t, map[string]string{"tls.config.file": writeFile(t, tc.file)})
+		g, err := ClientGate(cfg, gate.Permissive)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := Check(cfg); (err == nil) != tc.checks || letsIn(g, pair) != tc.lets || letsIn(g) {
+			t.Errorf("%+v: check says %v", tc, err)
+		}
+	}
+}
+
+func letsIn(g *gate.Gate, own ...tls.Certificate) bool {
+	server, client := net.Pipe()
+	_ = server.SetDeadline(time.Now().Add(time.Minute))
+	go func() {
+		defer server.Close()
+		_, _ = g.Wrap(server)
+	}()
+	defer client.Close()
+	return tls.Client(client, &tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12, Certificates: own}).Handshake() == nil
+}
