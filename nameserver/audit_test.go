@@ -172,13 +172,13 @@ func TestSettingOfTheNextStart(t *testing.T) {
 	t.Parallel()
 	first, _ := settings.Load(settings.Source{})
 	r := newRig(t, func(cfg *Config) { cfg.Settings = first })
-	r.dial().want(protocol.Success, protocol.UpdateNamesrvConfig, nil, []byte("defaultThreadPoolNums=32\nserverChannelMaxIdleTimeSeconds=90")...)
+	r.dial().want(protocol.Success, protocol.UpdateNamesrvConfig, nil, []byte("shutdownWaitTimeSeconds=32\nserverChannelMaxIdleTimeSeconds=90")...)
 	list, err := r.service.Settings(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := map[string]settings.Setting{
-		"defaultThreadPoolNums":           {Name: "defaultThreadPoolNums", Value: "16", Next: "32"},
+		"shutdownWaitTimeSeconds":         {Name: "shutdownWaitTimeSeconds", Value: "30", Next: "32"},
 		"serverChannelMaxIdleTimeSeconds": {Name: "serverChannelMaxIdleTimeSeconds", Value: "90", Next: "90"},
 	}
 	for _, s := range list {

@@ -180,12 +180,12 @@ func TestSettingsForAPerson(t *testing.T) {
 	for _, s := range list {
 		shared[s.Name] = s.Shared
 	}
-	if own, ok := shared["clientRequestThreadPoolNums"]; !ok || own || !shared["orderMessageEnable"] {
+	if own, ok := shared["scanNotActiveBrokerInterval"]; !ok || own || !shared["orderMessageEnable"] {
 		t.Errorf("settings: %v", shared)
 	}
 	for change, want := range map[string]string{
 		"orderMessageEnabled=true": "there is no setting", "orderMessageEnable=yes": "neither true nor false",
-		"clientRequestThreadPoolNums=many": "not a whole number", "clientRequestThreadPoolNums=0": "must be from", "dataDir=/tmp": "cannot be changed while", "kvConfigPath=/x": "cannot be changed while",
+		"scanNotActiveBrokerInterval=many": "not a whole number", "scanNotActiveBrokerInterval=0": "must be from", "dataDir=/tmp": "cannot be changed while", "kvConfigPath=/x": "cannot be changed while",
 	} {
 		name, value, _ := strings.Cut(change, "=")
 		if err := r.service.SetSettings(t.Context(), map[string]string{name: value}); !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), want) || strings.Count(err.Error(), "refused") != 1 {

@@ -40,7 +40,7 @@ func bootstrapSettings(cfg *config.Config) (map[string]string, error) {
 	case errors.As(err, &unreadable):
 		return nil, fmt.Errorf("%s: %w: make the file readable, or move it away to start without its keys", settings.KVConfigPath, err)
 	case err != nil:
-		return nil, fmt.Errorf("%s cannot be imported, and nothing was changed: %w: repair it (there may be a .bak beside it), or move it away to start without its keys", settings.KVConfigPath, err)
+		return nil, fmt.Errorf("%w: it cannot be imported, and nothing was changed: repair it (there may be a .bak beside it), or move it away to start without its keys", err)
 	}
 	for namespace, table := range tables {
 		values[fmt.Sprintf(kvFormat, namespace, "")] = ""

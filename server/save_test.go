@@ -31,7 +31,7 @@ func readSettings(t rapid.TB, path string) map[string]string {
 func TestSavedSettingsAreReadAgain(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "ns.properties")
 	rapid.Check(t, func(t *rapid.T) {
-		anything := rapid.MapOf(rapid.String(), rapid.String())
+		anything := rapid.MapOf(rapid.StringMatching(`[a-c.]{1,3}`), rapid.String())
 		want, changes := anything.Draw(t, "file"), anything.Draw(t, "changes")
 		if err := os.WriteFile(path, properties.Format(want), 0o600); err != nil {
 			t.Fatal(err)

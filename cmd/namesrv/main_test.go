@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"runtime"
@@ -61,7 +62,9 @@ type result struct {
 func runProgram(t *testing.T, args ...string) result {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
-	code := run(t.Context(), append([]string{"namesrv"}, args...), strings.NewReader(""), &stdout, &stderr)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // ends a server that should have refused to start
+	defer cancel()
+	code := run(ctx, append([]string{"namesrv"}, args...), strings.NewReader(""), &stdout, &stderr)
 	return result{code, stdout.String(), stderr.String()}
 }
 

@@ -23,7 +23,7 @@ func TestServerRefuses(t *testing.T) {
 	empty, words := writeFile(t, "\n"), writeFile(t, "two words")
 	perhaps := writeFile(t, "logJson=perhaps\n")
 	maybe := writeFile(t, "enableTopicList=maybe\n")
-	broken, ports, test := writeFile(t, "a=1\nb=\\uZZ\n"), writeFile(t, "listenPort=70000\n"), writeFile(t, "clusterTest=true\n")
+	broken, ports := writeFile(t, "a=1\nb=\\uZZ\n"), writeFile(t, "listenPort=70000\n")
 	tests := []struct {
 		name  string
 		args  []string
@@ -31,9 +31,8 @@ func TestServerRefuses(t *testing.T) {
 	}{
 		{"no such file", []string{"-c", "/nonexistent"}, []string{"-c", "/nonexistent"}},
 		{"a file that does not parse", []string{"-c", broken}, []string{broken, "line 2"}},
-		{"a setting of another kind", []string{"-c", maybe}, []string{maybe, `enableTopicList: "maybe" is neither true nor false`}},
+		{"a setting of another kind", []string{"--check", "-c", maybe}, []string{maybe, `enableTopicList: "maybe" is neither true nor false`}},
 		{"a setting out of range", []string{"-c", ports}, []string{ports, "listenPort is 70000"}},
-		{"a setting without support", []string{"-c", test}, []string{"clusterTest is not supported"}},
 		{"a switch that is neither", []string{"-c", perhaps}, []string{"--log-json", "perhaps"}},
 		{"an address without port", []string{"--listen", "9876"}, []string{"--listen", "HOST:PORT"}},
 		{"a port out of range", []string{"--listen", ":70000"}, []string{"--listen", "65535"}},
@@ -100,8 +99,8 @@ func TestPrintConfig(t *testing.T) {
 	}
 }
 
-// TestUnknownVariables promises that a mistyped environment variable causes an error, but variables of other programs
-// do not.
+// TestUnknownVariables promises that variables of other programs do no harm, that a typo fails --check, and that a typo in
+// a security setting stops the start.
 func TestUnknownVariables(t *testing.T) {
 	for name, value := range map[string]string{
 		"NAMESRV_ADDR": "ns1:9876", "NAMESRV_SERVICE_HOST": "10.0.0.1", "NAMESRV_SERVICE_PORT_CLIENTS": "9876", "NAMESRV_PORT": "tcp://10.0.0.1:9876",
@@ -112,9 +111,16 @@ func TestUnknownVariables(t *testing.T) {
 	if got := runProgram(t, "server", "--check"); got.code != kit.ExitDone || got.stdout != "the settings are valid\n" {
 		t.Errorf("%+v", got)
 	}
-	t.Setenv("NAMESRV_DATADIR", "x")
 	t.Setenv("NAMESRV_PORT", "9876")
-	runProgram(t, "server", "--check").oneLine(t, kit.ExitFailed, "unknown variable NAMESRV_DATADIR", "did you mean NAMESRV_DATA_DIR?", "unknown variable NAMESRV_PORT")
+	t.Setenv("NAMESRV_ADMIN_PORT", "9874")
+	if got := runProgram(t, "server", "--check"); got.code != kit.ExitDone || !strings.Contains(got.stderr, "NAMESRV_PORT: it is ignored") {
+		t.Errorf("%+v", got)
+	}
+	t.Setenv("NAMESRV_DATADIR", "x")
+	runProgram(t, "server", "--check").oneLine(t, kit.ExitFailed, "unknown variable NAMESRV_DATADIR", "did you mean NAMESRV_DATA_DIR?")
+	t.Setenv("NAMESRV_CHANGE_FROM", "10.0.0.0/8")
+	t.Setenv("NAMESRV_TLS_SERVER_MODE", "enforcing")
+	runProgram(t, "server", "-p").oneLine(t, kit.ExitFailed, "did you mean NAMESRV_CHANGES_FROM?", "write the setting tls.server.mode into the file")
 }
 
 func TestCheck(t *testing.T) {

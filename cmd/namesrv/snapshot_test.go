@@ -237,7 +237,7 @@ func TestConfigCommands(t *testing.T) {
 	if diff := cmp.Diff(map[string]string{"orderMessageEnable": "false", "productEnvName": "a=b"}, p.set); diff != "" {
 		t.Error(diff)
 	}
-	want := decoded(t, `[{"name":"orderMessageEnable","value":"false","after_restart":"false","shared":true,"note":""}]`)
+	want := decoded(t, `[{"name":"orderMessageEnable","value":"false","after_restart":"false","shared":true,"no_effect":false,"note":""}]`)
 	if got := runProgram(t, "config", "get", "orderMessageEnable", "-o", "json"); fmt.Sprint(want) != fmt.Sprint(decoded(t, got.stdout)) {
 		t.Errorf("json: %+v", got)
 	}

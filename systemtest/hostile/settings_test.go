@@ -22,7 +22,7 @@ func TestHarmfulSettings(t *testing.T) {
 		body string
 		code int
 	}{
-		{"zero threads", "clientRequestThreadPoolNums=0", rocketmq.SystemError},
+		{"a scan without a pause", "scanNotActiveBrokerInterval=0", rocketmq.SystemError},
 		{"a negative interval", "scanNotActiveBrokerInterval=-1", rocketmq.SystemError},
 		{"an idle timeout that disconnects brokers", "serverChannelMaxIdleTimeSeconds=1", rocketmq.SystemError},
 		{"the port of the next start", "listenPort=70000", rocketmq.NoPermission},

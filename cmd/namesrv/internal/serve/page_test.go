@@ -1,0 +1,86 @@
+package serve
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"namesrv/internal/settings"
+)
+
+var update = flag.Bool("update", false, "write the tables of docs/settings.md instead of checking them")
+
+const (
+	settingsPage = "../../../../docs/settings.md"
+	tablesBegin  = "<!-- go generate ./cmd/namesrv writes the rest of this page -->\n"
+)
+
+func TestPagesListEverySetting(t *testing.T) {
+	page, err := os.ReadFile(settingsPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	introduction, tables, _ := strings.Cut(string(page), tablesBegin)
+	want := flagTable() + keyTable(t, "Settings of the cluster", func(k settings.Key) bool { return k.Cluster }) +
+		keyTable(t, "Settings of one peer", func(k settings.Key) bool { return !k.Cluster && !k.Own && !k.NoEffect }) +
+		keyTable(t, "TLS of the client port", func(k settings.Key) bool { return k.Own && !isFlag(k) }) + withoutEffect()
+	if *update {
+		tables, err = want, os.WriteFile(settingsPage, []byte(introduction+tablesBegin+want), 0o644)
+	}
+	if tables != want || err != nil {
+		t.Errorf("docs/settings.md is outdated: run go generate ./cmd/namesrv (%v)", err)
+	}
+}
+
+func isFlag(k settings.Key) bool {
+	return slices.ContainsFunc(serverSettings(), func(s serverSetting) bool { return s.setting == k.Name })
+}
+
+func restartOf(k settings.Key) string {
+	if k.Live {
+		return "no"
+	}
+	return "yes"
+}
+
+func flagTable() string {
+	text := "\n## Settings that are also flags\n\n| setting | flag | meaning | default | restart |\n|---|---|---|---|---|\n"
+	for _, s := range serverSettings() {
+		key, _ := settings.Lookup(s.setting)
+		text += fmt.Sprintf("| `%s` | `--%s` | %s | %s | %s |\n", s.setting, s.flag, strings.ReplaceAll(s.usage, "`", ""), cmp.Or(s.defText, s.def, "none"), restartOf(key))
+	}
+	return text
+}
+
+func keyTable(t *testing.T, heading string, belongs func(settings.Key) bool) string {
+	text := "\n## " + heading + "\n\n| setting | meaning | default | restart |\n|---|---|---|---|\n"
+	for _, k := range settings.All() {
+		if !belongs(k) {
+			continue
+		}
+		meaning := k.Meaning()
+		if meaning == "" {
+			t.Errorf("%s has no meaning", k.Name)
+		}
+		if least, most := k.Range(); most > 0 {
+			meaning += fmt.Sprintf(" (%d to %d)", least, most)
+		}
+		text += fmt.Sprintf("| `%s` | %s | %s | %s |\n", k.Name, meaning, cmp.Or(k.DefaultText(), "none"), restartOf(k))
+	}
+	return text
+}
+
+func withoutEffect() string {
+	text := "\n## Settings without effect\n\nOnly the Apache name server uses these. They accept any value, so that you can keep its file.\n\n" +
+		"| setting | default | effect here |\n|---|---|---|\n"
+	for _, k := range settings.All() {
+		if k.NoEffect {
+			text += fmt.Sprintf("| `%s` | %s | none |\n", k.Name, cmp.Or(k.Default, "–"))
+		}
+	}
+	return text
+}
