@@ -52,7 +52,8 @@ func TestValuesOfAFile(t *testing.T) {
 
 func TestUnknownKeys(t *testing.T) {
 	for severity, meanings := range map[Severity]map[string]string{
-		Notice: {"brokerClusterName=c": "", "haListenPort=1": "", "aclEnable=true": "", "peerPort=1": "", "<!--": "", "You may use this file": "", "=x": "",
+		Notice: {"brokerClusterName=c": "", "haListenPort=1": "", "aclEnable=true": "", "sendThreadPoolQueueCapacity=1": "",
+			"peerPort=1": "", "<!--": "", "You may use this file": "", "=x": "",
 			"orderMessage=true": "orderMessageEnable"},
 		Mistake: {"orderMessageEnabel=true": "orderMessageEnable", "listenport=1": ListenPort, "dataDri=d": DataDir, "node-id=n": NodeID},
 		Fatal: {"changeFrom=secret": ChangesFrom, "changesForm=secret": ChangesFrom, "--changes-from=secret": ChangesFrom, "export changesFrom=secret": ChangesFrom,

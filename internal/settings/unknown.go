@@ -66,10 +66,10 @@ func Meant(name string) (string, Severity) {
 	return nearest.Name, Mistake
 }
 
-// IsTypoOf reports whether a name differs from a known one only by case, punctuation, and one letter in five. That is
-// stricter than [Closest], because the settings of other programs must not count.
+// IsTypoOf reports whether a name differs from a known one only by case, punctuation, and one letter, or two
+// in a long name. That is stricter than [Closest], because the settings of other programs must not count.
 func IsTypoOf(name, known string) bool {
-	return typos(plain(name), known) <= max(1, len(plain(known))/5)
+	return typos(plain(name), known) <= 1+min(1, len(plain(known))/10)
 }
 
 // isVariantOf reports whether a name is a known one with a word before it, or with another word for its file.

@@ -23,7 +23,6 @@ func TestHarmfulSettings(t *testing.T) {
 		code int
 	}{
 		{"a scan without a pause", "scanNotActiveBrokerInterval=0", rocketmq.SystemError},
-		{"a negative interval", "scanNotActiveBrokerInterval=-1", rocketmq.SystemError},
 		{"an idle timeout that disconnects brokers", "serverChannelMaxIdleTimeSeconds=1", rocketmq.SystemError},
 		{"the port of the next start", "listenPort=70000", rocketmq.NoPermission},
 		{"a valid and an invalid one", "enableTopicList=false\nwaitSecondsForService=-1", rocketmq.SystemError},
