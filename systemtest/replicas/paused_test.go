@@ -1,6 +1,7 @@
 package replicas
 
 import (
+	"fmt"
 	"slices"
 	"syscall"
 	"testing"
@@ -15,9 +16,16 @@ import (
 func TestReplicasPaused(t *testing.T) {
 	harness.Parallel(t)
 	d := startDistant(t)
+	everywhere := d.Voters.Clients()
 	for _, n := range d.Replicas {
-		harness.Signal(t, n, syscall.SIGSTOP)
+		everywhere = append(everywhere, n.Client)
 	}
+	signalReplicas := func(signal syscall.Signal) {
+		for _, n := range d.Replicas {
+			harness.Signal(t, n, signal)
+		}
+	}
+	signalReplicas(syscall.SIGSTOP)
 	for _, n := range d.Voters.Nodes {
 		harness.Put(t, n.Client, n.ID, "kept")
 	}
@@ -28,7 +36,16 @@ func TestReplicasPaused(t *testing.T) {
 	brokers := harness.Registrations("killed", harness.ShortOrLong(3, 10), 2*time.Minute)
 	var took []time.Duration
 	for _, b := range brokers {
-		fleet := harness.StartFleet(t, d.Voters, []rocketmq.Registration{b}, time.Minute, d.Voters.Clients()...)
+		signalReplicas(syscall.SIGCONT) // the replicas must know the broker, too
+		harness.AwaitReady(t, d.Replicas...)
+		fleet := harness.StartFleet(t, d.Voters, []rocketmq.Registration{b}, time.Minute, everywhere...)
+		harness.Eventually(t, time.Minute, "the answers of all peers", func() error {
+			if n := fleet.Renewed(); n < len(everywhere) {
+				return fmt.Errorf("%d answers", n)
+			}
+			return nil
+		})
+		signalReplicas(syscall.SIGSTOP)
 		killed := time.Now()
 		fleet.Stop()
 		gone := slices.MaxFunc(harness.AwaitBrokerGone(t, d.Voters, b, 30*time.Second), time.Time.Compare)
@@ -41,9 +58,7 @@ func TestReplicasPaused(t *testing.T) {
 		t.Errorf("no broker was gone within %v", questionLimit)
 	}
 
-	for _, n := range d.Replicas {
-		harness.Signal(t, n, syscall.SIGCONT)
-	}
+	signalReplicas(syscall.SIGCONT)
 	for _, n := range d.Replicas {
 		harness.CheckKept(t, n, "n1", "n2", "n3")
 	}
