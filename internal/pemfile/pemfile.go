@@ -1,6 +1,7 @@
 package pemfile
 
 import (
+	"encoding/asn1"
 	"encoding/pem"
 	"fmt"
 	"regexp"
@@ -15,12 +16,15 @@ const MaxSize = 8 << 20
 
 var marker = regexp.MustCompile(`-{3,5} ?(BEGIN|END) ([A-Z0-9 ]*[A-Z0-9]) ?-{3,5}`)
 
-// Read returns the blocks of a file, and ignores the text between them. A damaged block is an error.
+var comment = regexp.MustCompile(`(?m)^[ \t]*#.*`)
+
+// Read returns the blocks of a file. It ignores the text between them, and lines that begin with #. A damaged block is an error.
 func Read(path string) ([]*pem.Block, error) {
 	text, err := input.ReadText(path, MaxSize)
 	if err != nil {
 		return nil, err
 	}
+	text = comment.ReplaceAllString(text, "")
 	var blocks []*pem.Block
 	for marks := marker.FindAllStringSubmatchIndex(text, -1); len(marks) > 0; marks = marks[2:] {
 		var block *pem.Block
@@ -44,11 +48,27 @@ func decode(kind, body string) *pem.Block {
 	return block
 }
 
+// Certificate returns the certificate in a block, or nil if the block is of another kind. In a TRUSTED CERTIFICATE of
+// OpenSSL, the uses for which it is trusted follow the certificate.
+func Certificate(block *pem.Block) (der, uses []byte) {
+	switch block.Type {
+	case "CERTIFICATE", "X509 CERTIFICATE":
+		return block.Bytes, nil
+	case "TRUSTED CERTIFICATE":
+		uses, _ = asn1.Unmarshal(block.Bytes, new(asn1.RawValue)) // the caller notices damage when it parses der
+		return block.Bytes[:len(block.Bytes)-len(uses)], uses
+	}
+	return nil, nil
+}
+
 // Normal returns the blocks of a file in the strict form that crypto/tls reads.
 func Normal(path string) ([]byte, error) {
 	blocks, err := Read(path)
 	var text []byte
 	for _, block := range blocks {
+		if der, _ := Certificate(block); der != nil {
+			block = &pem.Block{Type: "CERTIFICATE", Bytes: der}
+		}
 		text = append(text, pem.EncodeToMemory(block)...)
 	}
 	return text, err

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"namesrv/internal/pemfile"
 )
@@ -54,33 +53,6 @@ func (id Identity) Load() (tls.Certificate, error) {
 		return tls.Certificate{}, fmt.Errorf("%s with the key in %s: %w", id.CertFile, id.KeyFile, err)
 	}
 	return pair, nil
-}
-
-// LoadTrusted reads the certificates of trusted authorities from a file. If the name of the file is empty, it returns
-// nil. For the packages crypto/tls and crypto/x509, nil means the authorities that the operating system trusts.
-func LoadTrusted(file string) (*x509.CertPool, error) {
-	if file == "" {
-		return nil, nil
-	}
-	blocks, err := pemfile.Read(file)
-	if err != nil {
-		return nil, err
-	}
-	pool := x509.NewCertPool()
-	for i, block := range blocks {
-		if !strings.HasSuffix(block.Type, "CERTIFICATE") {
-			continue
-		}
-		cert, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil, fmt.Errorf("%s: PEM block %d: %w", file, i+1, err)
-		}
-		pool.AddCert(cert)
-	}
-	if pool.Equal(x509.NewCertPool()) {
-		return nil, fmt.Errorf("%s: no certificate in PEM form", file)
-	}
-	return pool, nil
 }
 
 // Verify returns an error if a certificate chain is not valid for the given usage. The chain begins with the certificate of

@@ -50,7 +50,7 @@ func (t ServerTLS) build() (*tls.Config, error) {
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, ClientAuth: t.ClientAuth}
 	t.Limits.apply(cfg)
 	if t.refusesUntrusted() {
-		cfg.ClientCAs, err = LoadTrusted(t.TrustFile)
+		cfg.ClientCAs, _, err = ReadTrusted(t.TrustFile, x509.ExtKeyUsageClientAuth)
 	}
 	return cfg, err
 }

@@ -1,6 +1,7 @@
 package tlsconf
 
 import (
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"namesrv/internal/properties"
 	"namesrv/internal/settings"
 	"namesrv/remoting/gate"
+	"namesrv/server/config"
 )
 
 // take stores the lines of the TLS file, and notes those that cannot be honoured.
@@ -21,21 +23,22 @@ func (s *tlsSettings) take(path string, lines []properties.Line) {
 		switch key := line.Key; {
 		case !known:
 			if problem := settings.UnknownKey(line); problem.Severity == settings.Fatal {
-				s.mistakes = append(s.mistakes, fmt.Errorf("%s: %s", at, problem.Text))
+				err := fmt.Errorf("%s: %s", at, problem.Text)
+				s.mistakes = append(s.mistakes, err)
+				if meant, _ := settings.Meant(key); !strings.HasPrefix(meant, "tls.server.") {
+					s.clientMistakes = append(s.clientMistakes, err)
+				}
 			} else {
 				s.warnings = append(s.warnings, at+": "+problem.Text)
 			}
 		case line.Value == "": // it does not hide the value of -D
+		case key == settings.TLSServerMode && strings.EqualFold(line.Value, "enforcing") && s.text(key) == "":
+			s.file[key] = line.Value // the Apache name server ignores it here, and lets plain text in
 		case key == settings.TLSServerMode, key == settings.TLSEnable, key == settings.TLSConfigFile, !strings.HasPrefix(key, "tls."):
 			if strings.EqualFold(line.Value, s.text(key)) {
 				continue
 			}
-			text := fmt.Sprintf("%s: %s has no effect in this file, as in the Apache name server: set it with -D or in the file of -c", at, key)
-			if key == settings.TLSServerMode && strings.EqualFold(line.Value, "enforcing") {
-				s.mistakes = append(s.mistakes, errors.New(text))
-			} else {
-				s.warnings = append(s.warnings, text)
-			}
+			s.warnings = append(s.warnings, fmt.Sprintf("%s: %s has no effect in this file, as in the Apache name server: set it with -D or in the file of -c", at, key))
 		default:
 			s.file[key] = line.Value
 		}
@@ -45,19 +48,14 @@ func (s *tlsSettings) take(path string, lines []properties.Line) {
 // auditServer returns an error if the client port would be less protected than the operator has asked for.
 func (s tlsSettings) auditServer() error {
 	errs, warnings := slices.Clone(s.mistakes), slices.Clone(s.warnings)
-	oneOf := func(name string, values ...string) {
-		if value := s.text(name); value != "" && !slices.Contains(values, strings.ToLower(value)) {
-			errs = append(errs, fmt.Errorf("%s=%s: use one of %s", name, value, strings.Join(values, ", ")))
-		}
-	}
-	oneOf(settings.TLSTestMode, "true", "false")
-	oneOf(settings.TLSServerVerify, "true", "false")
-	oneOf(settings.TLSServerClientAuth, "none", "optional", "require")
+	errs = append(errs, s.checkWord(settings.TLSTestMode, "true or false", "true"),
+		s.checkWord(settings.TLSServerVerify, "true or false", wordsForOn...),
+		s.checkWord(settings.TLSServerClientAuth, "one of none, optional, require", "none", "optional", "require"))
 	mode := s.text(settings.TLSServerMode)
-	if _, known := gate.ParseMode(mode); !known && mode != "" {
+	if _, known := gate.ParseMode(strings.ToLower(mode)); !known && mode != "" {
 		errs = append(errs, fmt.Errorf("%s=%s: use one of disabled, permissive, enforcing", settings.TLSServerMode, mode))
 	}
-	need, verify := strings.ToLower(s.text(settings.TLSServerClientAuth)), s.isTrue(settings.TLSServerVerify, false)
+	need, verify := strings.ToLower(s.text(settings.TLSServerClientAuth)), s.isOn(settings.TLSServerVerify)
 	hasCert, hasTrust := s.text(settings.TLSServerCert)+s.text(settings.TLSServerKey) != "", s.text(settings.TLSServerTrust) != ""
 	asks := need == "optional" || need == "require"
 	// report makes a warning of a conflict if the operator has set the setting that wins.
@@ -80,21 +78,80 @@ func (s tlsSettings) auditServer() error {
 	case !verify && (hasTrust || asks):
 		warnings = append(warnings, "clients are not checked: that needs tls.server.authClient=true and tls.server.need.client.auth=require")
 	}
-	for _, text := range warnings {
-		s.cfg.Logger.Warn("a TLS setting has no effect", "reason", text)
+	s.warn(warnings...)
+	return errors.Join(errs...)
+}
+
+// auditDisabled warns of settings for the client port while it has no TLS. unread is the error of the TLS file, if any.
+func (s tlsSettings) auditDisabled(unread error) {
+	s.warn(s.warnings...)
+	if err := errors.Join(unread, errors.Join(s.mistakes...)); err != nil {
+		s.warn(err.Error())
+	}
+	if names := s.asked(settings.TLSServerCert, settings.TLSServerKey, settings.TLSServerTrust, settings.TLSServerVerify, settings.TLSServerClientAuth); names != "" {
+		s.warn("tls.server.mode is disabled, so the client port ignores " + names)
+	}
+}
+
+// auditClient returns an error if TLS connections to brokers would be less protected than the operator has asked for.
+func (s tlsSettings) auditClient() error {
+	errs := append(slices.Clone(s.clientMistakes), s.checkWord(settings.TLSClientVerify, "true or false", wordsForOn...))
+	verify, names := s.isOn(settings.TLSClientVerify), s.askedOfClient()
+	switch {
+	case s.testMode() && names != "":
+		text := fmt.Sprintf("the test mode ignores %s: set %s=false", names, settings.TLSTestMode)
+		if verify || s.text(settings.TLSTestMode) == "" {
+			errs = append(errs, errors.New(text))
+		} else {
+			s.warn(text)
+		}
+	case !verify && s.text(settings.TLSClientTrust) != "":
+		s.warn("brokers are not checked against tls.client.trustCertPath: set tls.client.authServer=true")
 	}
 	return errors.Join(errs...)
 }
 
-// auditClient returns an error if the operator has asked to check brokers, and they would not be checked.
-func (s tlsSettings) auditClient() error {
-	switch value := strings.ToLower(s.text(settings.TLSClientVerify)); {
-	case value != "" && value != "true" && value != "false":
-		return fmt.Errorf("%s=%s: use true or false", settings.TLSClientVerify, value)
-	case value == "true" && s.testMode():
-		return fmt.Errorf("%s has no effect in the test mode: set %s=false", settings.TLSClientVerify, settings.TLSTestMode)
+// auditPlainClient is for connections to brokers without TLS. It returns an error if tls.enable may be meant as true.
+func (s tlsSettings) auditPlainClient() error {
+	if names := s.askedOfClient(); names != "" && s.text(settings.TLSEnable) == "" {
+		s.warn("connections to brokers use plain text and ignore " + names + ": set tls.enable=true")
 	}
-	return nil
+	return s.checkWord(settings.TLSEnable, "true or false")
+}
+
+// auditTrust warns of the certificates in a trust file that are not used. The gate reports a file that it cannot read.
+func (s tlsSettings) auditTrust(name string, usage x509.ExtKeyUsage) {
+	_, skipped, _ := gate.ReadTrusted(s.text(name), usage)
+	warnOfSkipped(s.cfg, skipped)
+}
+
+func warnOfSkipped(cfg *config.Config, skipped []error) {
+	if len(skipped) > 0 {
+		cfg.Logger.Warn("certificates in a trust file are left out", "count", len(skipped), "first", skipped[0])
+	}
+}
+
+// checkWord returns an error unless a setting is empty, off, or one of the words.
+func (s tlsSettings) checkWord(name, advice string, words ...string) error {
+	if s.text(name) == "" || s.is(name, wordsForOff...) || s.is(name, words...) {
+		return nil
+	}
+	return fmt.Errorf("%s=%s: use %s", name, s.text(name), advice)
+}
+
+// asked lists those of the settings that ask for something.
+func (s tlsSettings) asked(names ...string) string {
+	return strings.Join(slices.DeleteFunc(names, func(name string) bool { return s.is(name, "", "none") || s.is(name, wordsForOff...) }), ", ")
+}
+
+func (s tlsSettings) askedOfClient() string {
+	return s.asked(settings.TLSClientCert, settings.TLSClientKey, settings.TLSClientTrust, settings.TLSClientVerify)
+}
+
+func (s tlsSettings) warn(reasons ...string) {
+	for _, reason := range reasons {
+		s.cfg.Logger.Warn("a TLS setting has no effect", "reason", reason)
+	}
 }
 
 // limits returns the versions and suites that tls.protocols and tls.ciphers allow.

@@ -35,7 +35,8 @@ func certificateOf(file string, restart bool) []findings.Certificate {
 		return nil
 	}
 	for _, block := range blocks {
-		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
+		der, _ := pemfile.Certificate(block)
+		if cert, err := x509.ParseCertificate(der); err == nil {
 			return []findings.Certificate{{File: file, Expires: cert.NotAfter, Restart: restart}}
 		}
 	}

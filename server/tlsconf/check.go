@@ -10,16 +10,12 @@ import (
 // Check returns all mistakes in the TLS settings, and in the files that they name.
 func Check(cfg *config.Config) error {
 	mode := ClientMode(cfg)
-	dial, dialErr := BrokerDial(cfg, mode)
-	if values, err := loadTLSSettings(cfg); err == nil && dial != nil && dialErr == nil {
-		_, err = values.limits()
-		dialErr = errors.Join(err, values.auditClient())
-	}
+	_, refusal, dialErr := brokerDial(cfg, mode)
 	if mode == gate.Permissive {
 		mode = gate.Enforcing // report unusable TLS files as a mistake, although a server that also accepts plain text only logs a warning about them
 	}
 	_, gateErr := ClientGate(cfg, mode)
 	_, peerErr := Peer(cfg)
 	_, adminErr := loadAdminCert(cfg)
-	return errors.Join(gateErr, dialErr, peerErr, adminErr)
+	return errors.Join(gateErr, refusal, dialErr, peerErr, adminErr)
 }

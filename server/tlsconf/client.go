@@ -3,16 +3,17 @@ package tlsconf
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/internal/input"
-	"namesrv/internal/properties"
 	"namesrv/internal/settings"
 	"namesrv/remoting/gate"
 	"namesrv/server/config"
@@ -28,8 +29,9 @@ type tlsSettings struct {
 	cfg  *config.Config
 	file map[string]string // content of the file that tls.config.file names; it takes precedence over cfg.Settings
 
-	mistakes []error  // lines of the file that leave a port less protected than they ask for
-	warnings []string // other lines without effect
+	mistakes       []error  // lines of the file that leave a port less protected than they ask for
+	clientMistakes []error  // those of them that concern connections to brokers
+	warnings       []string // other lines without effect
 }
 
 // loadTLSSettings reads the TLS property file that tls.config.file names. The file at the default
@@ -42,7 +44,7 @@ func loadTLSSettings(cfg *config.Config) (tlsSettings, error) {
 	if !named {
 		path = stockTLSFile
 	}
-	file, err := properties.ReadFile(path)
+	file, err := readTLSFile(path)
 	if errors.Is(err, fs.ErrNotExist) && !named {
 		return s, nil
 	}
@@ -64,28 +66,32 @@ func (s tlsSettings) text(name string) string {
 	return input.Trim(s.cfg.Settings.Text(name))
 }
 
-// isTrue reads a boolean like Java: everything except "true" is false. If the setting has no value, the result is the
-// given default.
-func (s tlsSettings) isTrue(name string, def bool) bool {
-	value := s.text(name)
-	if value == "" {
-		return def
-	}
-	return strings.EqualFold(value, "true")
+// The words that turn a setting on and off. Java takes every word except "true" for false.
+var (
+	wordsForOn  = []string{"true", "yes", "on", "1"}
+	wordsForOff = []string{"false", "no", "off", "0"}
+)
+
+// is reports whether the value of a setting is one of the words, in upper or lower case.
+func (s tlsSettings) is(name string, words ...string) bool {
+	return slices.Contains(words, strings.ToLower(s.text(name)))
 }
 
+func (s tlsSettings) isOn(name string) bool { return s.is(name, wordsForOn...) }
+
 // testMode reports whether the server uses a self-signed certificate on the client port. This is the default of the
-// Apache name server.
-func (s tlsSettings) testMode() bool { return s.isTrue(settings.TLSTestMode, true) }
+// Apache name server. There, "yes" turns the test mode off, so that word must not replace a real certificate here.
+func (s tlsSettings) testMode() bool { return s.is(settings.TLSTestMode, "", "true") }
 
 // ClientGate returns the gate for the client port, which decides for each new connection whether it
 // uses TLS. If TLS is only optional, unusable TLS files disable TLS instead of stopping the server.
 func ClientGate(cfg *config.Config, mode gate.Mode) (*gate.Gate, error) {
 	log := cfg.Logger.Named("tls")
+	values, err := loadTLSSettings(cfg)
 	if mode == gate.Disabled {
+		values.auditDisabled(err)
 		return gate.New(gate.Config{Mode: mode})
 	}
-	values, err := loadTLSSettings(cfg)
 	server := values.server()
 	if err == nil {
 		server.Limits, err = values.limits()
@@ -105,6 +111,9 @@ func ClientGate(cfg *config.Config, mode gate.Mode) (*gate.Gate, error) {
 	if err != nil {
 		return nil, fmt.Errorf("TLS cannot start on the client port: %w", err)
 	}
+	if !server.SelfSigned && server.ClientAuth >= tls.VerifyClientCertIfGiven {
+		values.auditTrust(settings.TLSServerTrust, x509.ExtKeyUsageClientAuth)
+	}
 	level := hclog.Info
 	if server.SelfSigned { // a self-signed certificate is the default, so the log line is only useful for debugging
 		level = hclog.Debug
@@ -118,8 +127,9 @@ func ClientGate(cfg *config.Config, mode gate.Mode) (*gate.Gate, error) {
 // Like the Apache name server, it treats an unknown value as "permissive", which means optional. ClientGate then
 // lets no TLS client in.
 func ClientMode(cfg *config.Config) gate.Mode {
-	name := input.Trim(cfg.Settings.Text(settings.TLSServerMode))
-	mode, known := gate.ParseMode(name)
+	values, _ := loadTLSSettings(cfg) // ClientGate reports the error
+	name := values.text(settings.TLSServerMode)
+	mode, known := gate.ParseMode(strings.ToLower(name))
 	if !known && name != "" {
 		cfg.Logger.Warn("unknown TLS mode, using permissive", "setting", settings.TLSServerMode, "value", name)
 	}
@@ -138,7 +148,7 @@ func (s tlsSettings) server() gate.ServerTLS {
 
 // clientAuth returns whether clients must show a certificate on the client port, and whether the server verifies it.
 func (s tlsSettings) clientAuth() tls.ClientAuthType {
-	verify := s.isTrue(settings.TLSServerVerify, false)
+	verify := s.isOn(settings.TLSServerVerify)
 	switch value := strings.ToLower(s.text(settings.TLSServerClientAuth)); {
 	case value == "optional" && verify:
 		return tls.VerifyClientCertIfGiven
@@ -152,34 +162,41 @@ func (s tlsSettings) clientAuth() tls.ClientAuthType {
 	return tls.NoClientCert
 }
 
+type dialFunc = func(context.Context, string) (net.Conn, error)
+
 // BrokerDial returns the function that opens TLS connections to brokers, or nil for plain TCP. The
-// server uses TLS if tls.enable is true, or if the client port accepts only TLS.
+// server uses TLS if tls.enable is true, or if the client port accepts only TLS. If the settings cannot be honoured, the
+// function connects to no broker, so that the server can still serve its clients.
 func BrokerDial(cfg *config.Config, mode gate.Mode) (func(context.Context, string) (net.Conn, error), error) {
-	if !strings.EqualFold(input.Trim(cfg.Settings.Text(settings.TLSEnable)), "true") && mode != gate.Enforcing {
-		return nil, nil
+	dial, refusal, err := brokerDial(cfg, mode)
+	if refusal == nil {
+		return dial, err
 	}
-	values, err := loadTLSSettings(cfg)
-	if err != nil {
-		return nil, err
-	}
-	if err := values.auditClient(); err != nil {
-		return refuseDial(cfg, err), nil
-	}
-	client := values.client()
-	if client.Limits, err = values.limits(); err != nil {
-		return refuseDial(cfg, err), nil
-	}
-	dial, err := gate.NewDialer(client, cfg.Logger.Named("tls"))
-	if err != nil {
-		return nil, fmt.Errorf("TLS to brokers: %w", err)
-	}
-	return dial, nil
+	cfg.Logger.Warn("TLS connections to brokers are refused", "error", refusal)
+	return func(context.Context, string) (net.Conn, error) { return nil, fmt.Errorf("TLS to brokers: %w", refusal) }, nil
 }
 
-// refuseDial returns a function that connects to no broker, so that the server can still serve its clients.
-func refuseDial(cfg *config.Config, err error) func(context.Context, string) (net.Conn, error) {
-	cfg.Logger.Warn("TLS connections to brokers are refused", "error", err)
-	return func(context.Context, string) (net.Conn, error) { return nil, fmt.Errorf("TLS to brokers: %w", err) }
+// brokerDial returns a refusal for settings that cannot be honoured, and an error for files that cannot be used.
+func brokerDial(cfg *config.Config, mode gate.Mode) (dial dialFunc, refusal, err error) {
+	values, err := loadTLSSettings(cfg)
+	if mode != gate.Enforcing && !values.isOn(settings.TLSEnable) {
+		return nil, values.auditPlainClient(), nil
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	client := values.client()
+	client.Limits, err = values.limits()
+	if refusal = errors.Join(err, values.auditClient()); refusal != nil {
+		return nil, refusal, nil
+	}
+	if dial, err = gate.NewDialer(client, cfg.Logger.Named("tls")); err != nil {
+		return nil, nil, fmt.Errorf("TLS to brokers: %w", err)
+	}
+	if client.VerifyServer {
+		values.auditTrust(settings.TLSClientTrust, x509.ExtKeyUsageServerAuth)
+	}
+	return dial, nil, nil
 }
 
 func (s tlsSettings) client() gate.ClientTLS {
@@ -189,7 +206,7 @@ func (s tlsSettings) client() gate.ClientTLS {
 	return gate.ClientTLS{
 		Identity: gate.Identity{CertFile: s.text(settings.TLSClientCert), KeyFile: s.text(settings.TLSClientKey),
 			KeyPassword: s.text(settings.TLSClientPassword)},
-		VerifyServer: s.isTrue(settings.TLSClientVerify, false),
+		VerifyServer: s.isOn(settings.TLSClientVerify),
 		TrustFile:    s.text(settings.TLSClientTrust),
 	}
 }

@@ -71,7 +71,7 @@ func TestTLSToBrokers(t *testing.T) {
 		tls                  bool
 	}{
 		{"enabled", settings.TLSEnable, "True", true},
-		{"not enabled", settings.TLSEnable, "yes", false},
+		{"not enabled", settings.TLSEnable, "no", false},
 		{"enforced on the client port", settings.TLSServerMode, "enforcing", true},
 	}
 	for _, tc := range tests {
@@ -86,12 +86,12 @@ func TestTLSToBrokers(t *testing.T) {
 }
 
 func TestUnknownTLSValues(t *testing.T) {
-	cfg := newConfig(t, map[string]string{"tls.server.mode": "Enforcing", "tls.server.need.client.auth": "always"})
+	cfg := newConfig(t, map[string]string{"tls.server.mode": "enforce", "tls.server.need.client.auth": "always"})
 	log := logInto(cfg)
 	if _, err := ClientGate(cfg, ClientMode(cfg)); err != nil {
 		t.Fatal(err)
 	}
-	for _, part := range []string{"value=Enforcing", "using permissive", "auth=always"} {
+	for _, part := range []string{"value=enforce", "using permissive", "auth=always"} {
 		if !strings.Contains(log.String(), part) {
 			t.Errorf("log lacks %q:\n%s", part, log)
 		}

@@ -39,10 +39,11 @@ func secretTLS(cfg *config.Config) (*tls.Config, error) {
 }
 
 func certificateTLS(cfg *config.Config) (*tls.Config, error) {
-	pool, err := gate.LoadTrusted(cfg.PeerCA)
+	pool, skipped, err := gate.ReadTrusted(cfg.PeerCA, x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
 	if err != nil {
 		return nil, fmt.Errorf("--peer-ca: %w", err)
 	}
+	warnOfSkipped(cfg, skipped)
 	pair, err := gate.Identity{CertFile: cfg.PeerCert, KeyFile: cfg.PeerKey}.Load()
 	if err != nil {
 		return nil, fmt.Errorf("--peer-cert and --peer-key: %w", err)
@@ -77,7 +78,7 @@ func warnOfSharedCA(cfg *config.Config, own tls.Certificate) {
 	if err != nil || trust == "" {
 		return // ignore the error, because ClientGate reports it
 	}
-	clientCAs, err := gate.LoadTrusted(trust)
+	clientCAs, _, err := gate.ReadTrusted(trust, x509.ExtKeyUsageClientAuth)
 	if err == nil && gate.Verify([]*x509.Certificate{own.Leaf}, clientCAs, x509.ExtKeyUsageServerAuth) == nil {
 		cfg.Logger.Warn("one CA signs for peers and for clients, so a client's certificate may be accepted on the peer port: create another CA for the peers",
 			"--peer-ca", cfg.PeerCA, settings.TLSServerTrust, trust)
