@@ -77,6 +77,9 @@ func syntaxError(err error) error {
 	if strings.Contains(text, "expected alphabetic") || strings.Contains(text, "unknown anchor") {
 		text += ": write a pattern that begins with * in quotation marks"
 	}
+	if strings.Contains(text, "cannot start any token") {
+		text += ": indent with spaces, not with tabs"
+	}
 	return errors.New(text)
 }
 
@@ -161,40 +164,6 @@ func readChoice[T ~string](n *yaml.Node, into *T, choices ...T) error {
 		return mistake(n, "%q is not one of %v", n.Value, choices)
 	}
 	return nil
-}
-
-// splitLists turns each list that is written as for a flag, such as "from: A; B", into a list of YAML. It reports whether
-// there was one. Spaces do not separate names of brokers, which can contain them.
-func splitLists(n *yaml.Node) (found bool) {
-	for i, child := range n.Content {
-		if n.Kind == yaml.MappingNode && i%2 == 1 && (n.Content[i-1].Value == "from" || n.Content[i-1].Value == "names") {
-			found = splitList(child, n.Content[i-1].Value == "from") || found
-		}
-		found = splitLists(child) || found
-	}
-	return found
-}
-
-func splitList(list *yaml.Node, atSpaces bool) (found bool) {
-	elements := list.Content
-	if list.Kind == yaml.ScalarNode {
-		elements = []*yaml.Node{list}
-	}
-	var split []*yaml.Node
-	for _, e := range elements {
-		parts := input.List(e.Value)
-		if len(parts) == 0 || parts[0] == e.Value || !atSpaces && !strings.ContainsAny(e.Value, ",;") {
-			split = append(split, e)
-			continue
-		}
-		for _, part := range parts {
-			split, found = append(split, &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: part, Line: e.Line}), true
-		}
-	}
-	if found && list.Kind != yaml.MappingNode {
-		list.Kind, list.Tag, list.Style, list.Value, list.Content = yaml.SequenceNode, "", yaml.FlowStyle, "", split
-	}
-	return found
 }
 
 // readList reads a list that is not empty, or a single value.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path/filepath"
 	"syscall"
 
 	"namesrv/access"
@@ -31,6 +32,9 @@ func bootstrapSettings(cfg *config.Config) (map[string]string, error) {
 	path := cfg.Settings.Text(settings.KVConfigPath)
 	tables, err := ReadKVFile(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) { // ENOTDIR means that a part of the path is a file instead of a directory
+		if filepath.Base(filepath.Dir(path)) != "namesrv" || !filepath.IsAbs(path) { // most servers have no file at the default path
+			cfg.Logger.Warn("a new cluster starts without keys, because there is no such file", settings.KVConfigPath, path)
+		}
 		return values, nil
 	}
 	var unreadable *fs.PathError

@@ -3,6 +3,7 @@ package server
 import (
 	"errors"
 	"fmt"
+	"regexp"
 
 	"namesrv/internal/input"
 	"namesrv/remoting/protocol"
@@ -13,6 +14,12 @@ const MaxKVFile = 64 << 20
 
 // ErrEmptyKVFile is an error of ReadKVFile. The Apache name server starts with such a file.
 var ErrEmptyKVFile = errors.New("the file is empty")
+
+// JSON writes characters above U+FFFF as two escapes. One alone would be stored as a replacement character.
+var (
+	wholeEscape = regexp.MustCompile(`\\\\|\\u[dD][89abAB]\w\w\\u[dD][c-fC-F]\w\w`)
+	halfPair    = regexp.MustCompile(`\\u[dD][89a-fA-F]`)
+)
 
 // ReadKVFile reads a kvConfig.json, see protocol.ParseKVConfig. The error names the file.
 func ReadKVFile(path string) (tables map[string]map[string]string, err error) {
@@ -25,6 +32,9 @@ func ReadKVFile(path string) (tables map[string]map[string]string, err error) {
 	}
 	if err == nil {
 		tables, err = protocol.ParseKVConfig([]byte(text))
+	}
+	if err == nil && halfPair.MatchString(wholeEscape.ReplaceAllString(text, "")) {
+		err = errors.New(`an escape from \ud800 to \udfff lacks its other half, and is no character`)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)

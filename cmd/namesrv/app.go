@@ -27,13 +27,14 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 			controllerCommand(), accessCommand(), viewCommand(), configCommand(), snapshotCommand(), recoverCommand(), tokenCommand(), tlsCommand(), healthcheckCommand(),
 			completionCommand(), versionCommand(), helpCommand(), suggestCommand(), inventoryCommand(),
 		},
-		Flags:          []cli.Flag{cli.HelpFlag}, // the cli library adds --help only together with its own help command
-		Reader:         stdin,
-		Writer:         stdout,
-		ErrWriter:      stderr,
-		Action:         helpOrUnknown,
-		OnUsageError:   kit.OnUsageError,
-		ExitErrHandler: func(*cli.Context, error) {}, // an empty handler keeps the cli library from ending the process
+		Flags:                     []cli.Flag{cli.HelpFlag}, // the cli library adds --help only together with its own help command
+		DisableSliceFlagSeparator: true,                     // kit.ListOf splits lists
+		Reader:                    stdin,
+		Writer:                    stdout,
+		ErrWriter:                 stderr,
+		Action:                    helpOrUnknown,
+		OnUsageError:              kit.OnUsageError,
+		ExitErrHandler:            func(*cli.Context, error) {}, // an empty handler keeps the cli library from ending the process
 	}
 	for _, command := range app.Commands {
 		prepare(command)

@@ -46,7 +46,7 @@ func configCommand() *cli.Command {
 }
 
 func configGet(c *cli.Context) error {
-	wanted := c.Args().Slice()
+	wanted := input.List(c.Args().Slice()...)
 	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
 		list, err := client.Settings(ctx)
 		if err != nil {
@@ -77,6 +77,9 @@ func pick(list []settings.Setting, wanted []string) ([]settings.Setting, error) 
 		if key, _ := settings.Lookup(name); at < 0 && key.NoEffect {
 			picked = append(picked, settings.Setting{Name: name, NoEffect: true})
 			continue
+		}
+		if key, known := settings.Lookup(name); at < 0 && known && !key.Secret {
+			return nil, fmt.Errorf("%s is not set at this peer; docs/settings.md has its default", name)
 		}
 		if at < 0 {
 			names := make([]string, len(list))

@@ -93,6 +93,7 @@ func TestKVFilesAsPeopleSaveThem(t *testing.T) {
 	gbk, empty := writeFile(t, strings.Replace(clean, "订单", "\xb6\xa9\xb5\xa5", 1)), writeFile(t, "")
 	runProgram(t, "kv", "import", gbk).oneLine(t, kit.ExitFailed, gbk, "not valid UTF-8")
 	runProgram(t, "server", "--check", "-c", writeFile(t, "kvConfigPath="+gbk)).oneLine(t, kit.ExitFailed, gbk, "not valid UTF-8")
+	runProgram(t, "kv", "import", writeFile(t, strings.Replace(clean, "订单", `\ud83d\ude00\ud83d`, 1))).oneLine(t, kit.ExitFailed, "other half")
 	runProgram(t, "kv", "import", empty).oneLine(t, kit.ExitFailed, "the file is empty")
 	if got := runProgram(t, "server", "--check", "-c", writeFile(t, "kvConfigPath="+empty)); got.code != kit.ExitDone {
 		t.Errorf("an empty file: %+v", got)
@@ -132,6 +133,8 @@ func TestListsDurationsAndVariables(t *testing.T) {
 	if got := runProgram(t, "events", "--since", "7d", "--admin", p.url+";"+p.url+"/;"); got.code != kit.ExitDone {
 		t.Errorf("%+v", got)
 	}
+	runProgram(t, "server", "-p", "--changes-from", ";").oneLine(t, kit.ExitFailed, "names no network")
+	runProgram(t, "server", "--check", "--listen", ":1;:2").oneLine(t, kit.ExitFailed, "only the last address")
 	policy := writeFile(t, "allow:\n- role: broker\n  from: 10.0.0.1; 10.0.0.2,\n  names: a, b\n")
 	if got := runProgram(t, "access", "test", policy, "--role", "broker", "--from", "10.0.0.2", "--name", "b"); got.code != kit.ExitDone {
 		t.Errorf("%+v", got)

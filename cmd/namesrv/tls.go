@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -63,7 +64,7 @@ func dirFlag() cli.Flag {
 }
 
 func daysFlag(days int) cli.Flag {
-	return &cli.IntFlag{Name: flagDays, Usage: "`DAYS` for which the certificate is valid", Value: days}
+	return &cli.StringFlag{Name: flagDays, Usage: "`DAYS` for which the certificate is valid", Value: strconv.Itoa(days), DefaultText: strconv.Itoa(days)}
 }
 
 // createdPair is the JSON output of "namesrv tls ca" and "namesrv tls cert".
@@ -117,9 +118,9 @@ func notAHost(host string) bool {
 
 // daysOf returns the value of --days, which both tls commands have.
 func daysOf(c *cli.Context) (int, error) {
-	days := c.Int(flagDays)
-	if days < 1 || days > maxDays {
-		return 0, kit.Usagef(c, "--days %d: it must be from 1 to %d", days, maxDays)
+	days, err := strconv.Atoi(strings.TrimSuffix(c.String(flagDays), "d"))
+	if err != nil || days < 1 || days > maxDays {
+		return 0, kit.Usagef(c, "--days %s: it must be from 1 to %d", kit.Cell(c.String(flagDays)), maxDays)
 	}
 	return days, nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf16"
@@ -76,7 +77,7 @@ func fromUTF16(raw []byte, order binary.ByteOrder) (string, error) {
 	text := string(utf16.Decode(units))
 	// A line that a Unix tool has appended to such a file turns into valid characters, but its line end does not.
 	isMixed := bytes.HasSuffix(raw, []byte("\n")) && !strings.HasSuffix(text, "\n")
-	if len(raw)%2 != 0 || isMixed || strings.ContainsRune(text, utf8.RuneError) {
+	if len(raw)%2 != 0 || isMixed || !slices.Equal(utf16.Encode([]rune(text)), units) {
 		return "", errUTF16
 	}
 	return text, nil

@@ -10,9 +10,12 @@ import (
 	"time"
 )
 
+// Separators are the commas and semicolons of English and Chinese keyboards.
+const Separators = ",;，；"
+
 // List returns the elements of one or more lists, each element once. Commas, semicolons and spaces separate them.
 func List(lists ...string) (elements []string) {
-	isSeparator := func(r rune) bool { return IsSpace(r) || strings.ContainsRune(",;，；", r) }
+	isSeparator := func(r rune) bool { return IsSpace(r) || strings.ContainsRune(Separators, r) }
 	for e := range strings.FieldsFuncSeq(strings.Join(lists, ","), isSeparator) {
 		if !slices.Contains(elements, e) {
 			elements = append(elements, e)

@@ -1,7 +1,9 @@
 package properties
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -24,6 +26,10 @@ type Line struct {
 	Assigns bool // "=" or ":" follows the key
 	Padded  bool // spaces follow the value, which Java would keep
 	Latin1  bool // the line is not UTF-8, and was read as ISO-8859-1, as Java does
+
+	// Swallowed is the key of an assignment that has become part of the value, because the line before it ends with a
+	// backslash, as Windows paths do. It is "" if there is none.
+	Swallowed string
 
 	last int // number of the last line, if the line is continued
 }
@@ -48,14 +54,7 @@ func ParseFile(raw []byte) (*File, error) {
 		return nil, err
 	}
 	f := &File{text: strings.Split(text, "\n")}
-	trimmed := make([]string, len(f.text))
-	for i, line := range f.text {
-		trimmed[i] = input.Trim(line)
-		isContinued := i > 0 && strings.HasSuffix(trimmed[i-1], `\`)
-		if !isContinued && (strings.HasPrefix(trimmed[i], ";") || strings.HasPrefix(trimmed[i], "//")) {
-			trimmed[i] = "" // a comment in the style of other formats
-		}
-	}
+	trimmed := trimLines(f.text)
 	for l := range logicalLines(trimmed) {
 		line, err := l.parse()
 		if err != nil {
@@ -64,9 +63,39 @@ func ParseFile(raw []byte) (*File, error) {
 		last := f.text[min(line.last, len(f.text))-1]
 		line.Key, line.Value = input.Trim(line.Key), input.Trim(line.Value)
 		line.Padded, line.Latin1 = strings.TrimRightFunc(last, input.IsSpace) != last, !utf8.ValidString(l.text)
+		for _, next := range trimmed[line.Number:min(line.last, len(trimmed))] {
+			line.Swallowed = cmp.Or(line.Swallowed, assignedKey(next))
+		}
 		f.Lines = append(f.Lines, line)
 	}
 	return f, nil
+}
+
+// trimLines removes the spaces around lines, and comments in the style of other formats. Spaces after a backslash stay if
+// an assignment follows: they keep the line from being continued, as in Java.
+func trimLines(lines []string) []string {
+	trimmed, isContinued := make([]string, len(lines)), false
+	for i, line := range lines {
+		text := input.Trim(line)
+		if !isContinued && (strings.HasPrefix(text, "//") || strings.IndexAny(text, ";#!") == 0) {
+			text = ""
+		}
+		if strings.HasSuffix(text, `\`) && !strings.HasSuffix(line, `\`) && i+1 < len(lines) && assignedKey(lines[i+1]) != "" {
+			text += " "
+		}
+		trimmed[i], isContinued = text, (len(text)-len(strings.TrimRight(text, `\`)))%2 == 1
+	}
+	return trimmed
+}
+
+var assignment = regexp.MustCompile(`^\s*([\w.]+)\s*=`)
+
+// assignedKey returns the key of a line that looks like KEY=VALUE, or "".
+func assignedKey(line string) string {
+	if found := assignment.FindStringSubmatch(line); found != nil {
+		return found[1]
+	}
+	return ""
 }
 
 // Values returns the value of each key. If a key occurs several times, its last value counts, as in Java.

@@ -1,9 +1,11 @@
 package settings
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"namesrv/internal/input"
 )
@@ -16,9 +18,9 @@ func (k Key) convert(given string) (value string, ok bool, problem string) {
 	case Bool:
 		return convertBool(given)
 	case Int:
-		return convertNumber(given, 32)
+		return k.convertNumber(given, 32)
 	case Long:
-		return convertNumber(given, 64)
+		return k.convertNumber(given, 64)
 	default:
 		return strings.TrimSpace(given), true, ""
 	}
@@ -38,12 +40,21 @@ func convertBool(given string) (value string, ok bool, problem string) {
 
 // convertNumber converts the text of a numeric setting. It does not trim spaces, because the Apache name server also
 // refuses "5 ".
-func convertNumber(given string, bits int) (value string, ok bool, problem string) {
+func (k Key) convertNumber(given string, bits int) (value string, ok bool, problem string) {
 	number, err := strconv.ParseInt(given, 10, bits)
 	if err != nil {
-		return "", false, fmt.Sprintf("%q is not a whole number of %d bits", given, bits)
+		return "", false, fmt.Sprintf("%q is not a whole number of %s", given, k.counted(bits))
 	}
 	return strconv.FormatInt(number, 10), true, ""
+}
+
+// counted says what a numeric setting counts.
+func (k Key) counted(bits int) string {
+	if k.isSize {
+		return "bytes, or of KiB, MiB or GiB"
+	}
+	units := map[time.Duration]string{time.Millisecond: "milliseconds", time.Second: "seconds", 24 * time.Hour: "days"}
+	return cmp.Or(units[k.unit], fmt.Sprint(bits, " bits"))
 }
 
 // check returns what is wrong with the value of a setting, such as "is empty", or "" for a good value.

@@ -3,6 +3,7 @@ package settings
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -58,6 +59,9 @@ func Load(src Source) (Settings, []Problem) {
 		case last[line.Key].Value != line.Value:
 			p = Problem{Notice, fmt.Sprintf("%s is set again in line %d, and only that value counts", line.Key, last[line.Key].Number)}
 		}
+		if lost, known := byName[line.Swallowed]; known {
+			p = Problem{lost.severity(), fmt.Sprintf("the backslash at its end makes the line of %s a part of its value: remove it", lost.Name)}
+		}
 		if p.Text != "" {
 			problems = append(problems, Problem{p.Severity, fmt.Sprintf("line %d: %s", line.Number, p.Text)})
 		}
@@ -68,9 +72,23 @@ func Load(src Source) (Settings, []Problem) {
 	return s, problems
 }
 
+// severity says how bad it is if a setting is missed.
+func (k Key) severity() Severity {
+	if k.Guards {
+		return Fatal
+	}
+	return Mistake
+}
+
+// ofShells matches values in which a shell would change something, but a property file does not.
+var ofShells = regexp.MustCompile(`^["'~]|\$\{|\s#`)
+
 // load sets the value of one line, or the nearest value that works. An empty value stands for the default, because
 // templates leave one for a variable that is not set.
 func (s Settings) load(k Key, line properties.Line) Problem {
+	if line.Value == "" && !line.Assigns && k.Guards {
+		return Problem{Fatal, k.Name + " has no value"}
+	}
 	if line.Value == "" {
 		return Problem{}
 	}
@@ -81,7 +99,7 @@ func (s Settings) load(k Key, line properties.Line) Problem {
 		return Problem{}
 	case !ok:
 		return Problem{Mistake, fmt.Sprintf("%s: %s, so it stays %s", k.Name, wrong, k.Default)}
-	case impossible != "" && k.Name == ListenPort:
+	case impossible != "" && (k.Name == ListenPort || k.Extra):
 		return Problem{Fatal, k.Name + " " + impossible}
 	case impossible != "" && k.Kind == Text:
 		return Problem{Mistake, fmt.Sprintf("%s %s, so it is ignored", k.Name, impossible)}
@@ -96,6 +114,8 @@ func (s Settings) load(k Key, line properties.Line) Problem {
 		return Problem{Mistake, fmt.Sprintf("%s: %s, so it is false", k.Name, wrong)}
 	case line.Latin1:
 		return Problem{Mistake, k.Name + " is not valid UTF-8, and was read as Latin-1: save the file as UTF-8"}
+	case ofShells.MatchString(value) && !k.Secret:
+		return Problem{Notice, k.Name + " is taken as it is written, with any quotation marks, ~, ${…} or # in it"}
 	case line.Padded && k.Kind != Text && !k.Extra && value != "false":
 		return Problem{Notice, fmt.Sprintf("%s is %s here, but the Apache name server ignores it because of the space after the value", k.Name, value)}
 	}

@@ -37,6 +37,9 @@ func TestValuesOfAFile(t *testing.T) {
 		{"listenPort=1 # why", "9876", Mistake, "stays 9876"},
 		{"enableTopicList=yes", "false", Mistake, "neither true nor false"},
 		{"dataDir=/\xb6\xa9", "/¶©", Mistake, "not valid UTF-8"},
+		{"dataDir=~/data", "~/data", Notice, "as it is written"},
+		{"maxTableBytes=300", newTableBytes, Fatal, "must be from"},
+		{"changesFrom", "", Fatal, "no value"},
 		{"listenPort=70000", "9876", Fatal, "65535"},
 	}
 	for _, tt := range tests {
@@ -53,11 +56,12 @@ func TestValuesOfAFile(t *testing.T) {
 func TestUnknownKeys(t *testing.T) {
 	for severity, meanings := range map[Severity]map[string]string{
 		Notice: {"brokerClusterName=c": "", "haListenPort=1": "", "aclEnable=true": "", "sendThreadPoolQueueCapacity=1": "",
-			"peerPort=1": "", "<!--": "", "You may use this file": "", "=x": "",
+			"peerPort=1": "", "grpcTlsEnable=true": "", "<!--": "", "You may use this file": "", "=x": "",
 			"orderMessage=true": "orderMessageEnable"},
 		Mistake: {"orderMessageEnabel=true": "orderMessageEnable", "listenport=1": ListenPort, "dataDri=d": DataDir, "node-id=n": NodeID},
 		Fatal: {"changeFrom=secret": ChangesFrom, "changesForm=secret": ChangesFrom, "--changes-from=secret": ChangesFrom, "export changesFrom=secret": ChangesFrom,
 			"NAMESRV_CHANGES_FROM=secret": ChangesFrom, "changesFrom＝secret": ChangesFrom, "adminToken=secret": AdminTokenFile, "peerCaFile=secret": PeerCA,
+			"tls.mode=secret": "", "peerCaCert=secret": PeerCA, "accessPolicies=secret": AccessPolicy, "changesFromNetworks=secret": ChangesFrom,
 			"accessPolicyPath=secret": AccessPolicy, "-Dtls.server.mode=secret": TLSServerMode, "tls.server.authclient=secret": TLSServerVerify},
 	} {
 		for line, meant := range meanings {
@@ -66,6 +70,17 @@ func TestUnknownKeys(t *testing.T) {
 				meant != "" && !strings.HasSuffix(problems[0].Text, `"`+meant+`"?`) || strings.Contains(problems[0].Text, "secret") {
 				t.Errorf("%q: %v", line, problems)
 			}
+		}
+	}
+}
+
+func TestBackslashAtTheEndOfAPath(t *testing.T) {
+	if _, problems := loadText(t, "rocketmqHome=D:\\mq\\\nchangesFrom=10.0.0.1"); len(problems) != 1 || problems[0].Severity != Fatal {
+		t.Errorf("a swallowed setting: %v", problems)
+	}
+	for _, first := range []string{"rocketmqHome=D:\\mq\\ ", "# see D:\\\n; changeFrom=x"} {
+		if s, problems := loadText(t, first+"\nchangesFrom=10.0.0.1"); problems != nil || s.Text(ChangesFrom) != "10.0.0.1" {
+			t.Errorf("%q: %v", first, problems)
 		}
 	}
 }

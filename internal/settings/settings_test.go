@@ -83,7 +83,7 @@ func TestWithConverts(t *testing.T) {
 		{"a number", "listenPort", "10876", "10876", ""},
 		{"a number with a sign", "listenPort", "+10876", "10876", ""},
 		{"a number with a blank", "listenPort", "10876 ", "9876", "listenPort"},
-		{"no number", "scanNotActiveBrokerInterval", "5s", "5000", "64 bits"},
+		{"no number", "scanNotActiveBrokerInterval", "5s", "5000", "milliseconds"},
 		{"an empty number", "waitSecondsForService", "", "45", `""`},
 		{"a number above 32 bits", "listenPort", "4294967296", "9876", "32 bits"},
 		{"true", "orderMessageEnable", "TRUE", "true", ""},

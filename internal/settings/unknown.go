@@ -13,9 +13,9 @@ import (
 	"namesrv/internal/properties"
 )
 
-// ofBrokers contains settings of brokers that look like a mistyped one of the name server. Some people give both
+// ofBrokers contains settings of brokers and proxies that look like a mistyped one of the name server. Some people give both
 // programs one file.
-var ofBrokers = []string{"haListenPort"}
+var ofBrokers = []string{"haListenPort", "tlsTestModeEnable"}
 
 // UnknownKey describes a line of a property file whose key is no setting. The text does not name the line, and never
 // contains the value, which may be a password.
@@ -55,15 +55,15 @@ func Meant(name string) (string, Severity) {
 	}
 	if !IsTypoOf(name, nearest.Name) {
 		at := slices.IndexFunc(table, func(k Key) bool { return k.Guards && isVariantOf(given, plain(k.Name)) })
-		if at < 0 {
+		switch {
+		case at < 0 && strings.HasPrefix(strings.ToLower(name), "tls."):
+			return nearest.Name, Fatal
+		case at < 0:
 			return "", Notice
 		}
 		nearest = table[at]
 	}
-	if nearest.Guards {
-		return nearest.Name, Fatal
-	}
-	return nearest.Name, Mistake
+	return nearest.Name, nearest.severity()
 }
 
 // IsTypoOf reports whether a name differs from a known one only by case, punctuation, and one letter, or two
@@ -72,10 +72,12 @@ func IsTypoOf(name, known string) bool {
 	return typos(plain(name), known) <= 1+min(1, len(plain(known))/10)
 }
 
-// isVariantOf reports whether a name is a known one with a word before it, or with another word for its file.
+// isVariantOf reports whether a plain name is a known one with other words around it, or resembles a long one. The names
+// of other programs resemble short ones, and many end in tlsEnable.
 func isVariantOf(given, known string) bool {
 	stem := func(name string) string { return strings.TrimSuffix(strings.TrimSuffix(name, "file"), "path") }
-	return strings.HasSuffix(stem(given), stem(known))
+	return strings.HasPrefix(given, known) || known != plain(TLSEnable) && strings.HasSuffix(stem(given), stem(known)) ||
+		len(known) > 10 && Closest(given, []string{known}) != ""
 }
 
 // typos counts the wrong letters in a plain name. Two swapped letters count once.

@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
+	"namesrv/internal/input"
 	"namesrv/remoting/gate"
 	"namesrv/server"
 )
@@ -83,7 +86,7 @@ func connect(c *cli.Context, cfg client.Config, useClient func(ctx context.Conte
 	}
 	ctx, cancel := context.WithTimeout(c.Context, timeout)
 	defer cancel()
-	peer, err := client.FirstAnswering(ctx, ListOf(c, FlagAdmin), cfg)
+	peer, err := client.FirstAnswering(ctx, adminURLs(c), cfg)
 	switch {
 	case errors.Is(err, client.ErrUnreachable):
 		return err
@@ -95,7 +98,15 @@ func connect(c *cli.Context, cfg client.Config, useClient func(ctx context.Conte
 
 // PreferNextPeer moves the first URL of --admin to the end of the list.
 func PreferNextPeer(c *cli.Context) {
-	if urls := ListOf(c, FlagAdmin); len(urls) > 1 {
-		_ = c.Set(FlagAdmin, cli.NewStringSlice(append(urls[1:], urls[0])...).Serialize()) // the flag exists, and this form replaces its list
+	if urls := adminURLs(c); len(urls) > 1 {
+		_ = c.Set(FlagAdmin, cli.NewStringSlice(strings.Join(append(urls[1:], urls[0]), ",")).Serialize()) // the flag exists, and this form replaces its list
 	}
+}
+
+// adminURLs returns the URLs of --admin in the order in which they are tried. A later flag comes first, because it may
+// be meant to override that of a wrapper script.
+func adminURLs(c *cli.Context) []string {
+	lists := slices.Clone(c.StringSlice(FlagAdmin))
+	slices.Reverse(lists)
+	return input.List(lists...)
 }

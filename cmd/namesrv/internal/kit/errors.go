@@ -99,6 +99,9 @@ func OnUsageError(c *cli.Context, err error, _ bool) error {
 			reason += ` (flags of the server follow the word "server")`
 		}
 	}
+	if start, _, isSwitch := strings.Cut(reason, ": strconv.ParseBool"); isSwitch {
+		return Usagef(c, "%s: use true or false", start)
+	}
 	if isServer(c) {
 		c.App.Writer = c.App.ErrWriter
 		defer fmt.Fprintln(c.App.ErrWriter)

@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -54,11 +55,11 @@ func loadConfig(c *cli.Context, version, commit string) (*config.Config, error) 
 		return nil, fmt.Errorf("find this machine's name (give --node-id and the --advertise flags): %w", err)
 	}
 	l.problems = append(l.problems, unknownVariables(os.Environ(), c.App.Commands)...)
-	warnings := l.sortProblems()
 	l.resolve(home)
 	l.setValues()
 	l.setAddresses()
 	l.cfg.ByFlag = overridingFlags(c)
+	warnings := l.sortProblems()
 	if err := errors.Join(l.errs...); err != nil {
 		return nil, err
 	}
@@ -146,7 +147,7 @@ func (l *loader) givenValue(s serverSetting) (string, bool) {
 	}
 	value := input.Trim(l.c.String(s.flag))
 	if s.isList {
-		value = strings.Join(kit.ListOf(l.c, s.flag), ",")
+		value = cmp.Or(strings.Join(kit.ListOf(l.c, s.flag), ","), input.Trim(strings.Join(l.c.StringSlice(s.flag), ""))) // keeps a list of only separators, for its refusal
 	}
 	if value != "" && l.c.IsSet(s.flag) {
 		if variable := kit.Variable(s.flag); os.Getenv(variable) == value {
@@ -187,6 +188,9 @@ func (l *loader) setValues() {
 			l.refuse("changes-from", entry, "use IP addresses and networks such as 10.1.0.0/16, separated by commas")
 		}
 		cfg.ChangesFrom = append(cfg.ChangesFrom, network)
+	}
+	if text := values[settings.ChangesFrom]; text != "" && cfg.ChangesFrom == nil {
+		l.refuse("changes-from", text, "the list names no network")
 	}
 	if text := values[settings.MaxConnections]; text != "" {
 		n, err := strconv.Atoi(text)
@@ -256,6 +260,12 @@ func listenFlags(c *cli.Context) map[string]string {
 }
 
 func (l *loader) setListeners() {
+	for _, list := range l.c.StringSlice(flagListen) {
+		if unnamed := slices.DeleteFunc(input.List(list), func(value string) bool { return strings.Contains(value, "=") }); len(unnamed) > 1 {
+			l.problems = append(l.problems, settings.Problem{Severity: settings.Mistake,
+				Text: fmt.Sprintf("--listen %q: only the last address counts: give the others a name, as in NAME=HOST:PORT", list)})
+		}
+	}
 	given := listenFlags(l.c)
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		addr := l.address(flagListen, given[name])
