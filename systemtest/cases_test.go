@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// knownFaults is the number of rows that the table in docs/cases.md must have. Each row describes a fault of other
+// knownFaults is the number of rows that the table in CASES.md must have. Each row describes a fault of other
 // RocketMQ name servers, which users have reported or which is visible in their source code.
 const knownFaults = 35
 
@@ -20,10 +20,10 @@ var (
 	namedThing = regexp.MustCompile("`[^`]*(\\.Test|conformance/)[^`]*`")
 )
 
-// TestCasesPage promises that every row of the table in docs/cases.md links to a public bug report and names a test,
+// TestCasesPage promises that every row of the table in CASES.md links to a public bug report and names a test,
 // and that all tests that the page names exist.
 func TestCasesPage(t *testing.T) {
-	text, err := os.ReadFile("../docs/cases.md")
+	text, err := os.ReadFile("CASES.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func TestCasesPage(t *testing.T) {
 	}
 }
 
-// checkNames checks that the tests in a line of docs/cases.md exist. These are Go tests and scenarios of the package
+// checkNames checks that the tests in a line of CASES.md exist. These are Go tests and scenarios of the package
 // conformance.
 func checkNames(t *testing.T, line string) {
 	t.Helper()

@@ -1,4 +1,4 @@
-// Package systemtest checks that all tests named in docs/cases.md exist. The folders below it contain the system tests,
+// Package systemtest checks that all tests named in CASES.md exist. The folders below it contain the system tests,
 // which start the built binary and send requests to it:
 //
 //   - faults: what brokers and clients notice when peers, links, disks or clocks fail
