@@ -1,28 +1,12 @@
-# A cluster of three name servers on one host. To use three hosts, run one of the services on each, with the same
-# variables. docs/deploy.md explains the settings, and how to use systemd or Kubernetes instead.
+# A cluster of three name servers on one host. It cannot span hosts: the peer port is not published, and each host would
+# create its own secret. docs/compose.md explains the profiles and variables.
 #
-#   docker-compose build                                   or set NAMESRV_IMAGE=registry/namesrv:version
+#   docker-compose build
 #   docker-compose up -d
 #   docker-compose exec ns1 namesrv cluster members
 #
-# Clients and brokers on this host use 127.0.0.1:9876;127.0.0.1:9877;127.0.0.1:9878. The web page is at
-# http://127.0.0.1:9874. This command prints the token that it asks for:
-#
-#   docker-compose exec ns1 namesrv token
-#
-# Optional services:
-#
-#   docker-compose --profile four up -d                    starts a fourth peer, which waits for the next command
-#   docker-compose exec ns1 namesrv cluster join ns4 ns4:9875
-#   docker-compose exec ns1 namesrv cluster remove ns4     removes it again
-#   docker-compose --profile broker up -d                  starts a broker that registers with all three peers
-#   docker-compose --profile monitoring up -d              starts Prometheus with alerts, on 127.0.0.1:9090
-#
-# Programs in the network of these containers use ns1:9876;ns2:9876;ns3:9876, and get the broker's address in that network.
-# The published ports lead to the listener "outside" on port 19876, where clients get the broker's published address
-# (docs/views.md). If all your brokers use the published ports, as with three hosts, set NS_TARGET_PORT=9876.
-#
-# The data is in volumes. "docker-compose down" keeps it, "docker-compose down -v" deletes it.
+# Clients and brokers on this host use 127.0.0.1:9876;127.0.0.1:9877;127.0.0.1:9878. These ports lead to the listener
+# "outside", where clients get the published address of the broker. Containers use ns1:9876;ns2:9876;ns3:9876.
 
 x-environment: &environment
   NAMESRV_LISTEN: 0.0.0.0:9876,outside=0.0.0.0:19876
@@ -55,7 +39,7 @@ x-peer: &peer
   depends_on:
     secret: {condition: service_completed_successfully}
   restart: unless-stopped
-  stop_grace_period: 45s # a peer usually stops within 2 s, and needs up to 40 s with enableShutdownGracefully=true
+  stop_grace_period: 45s # longer than the slowest stop of a peer, see docs/upgrade.md
   healthcheck:
     test: ["CMD", "/namesrv", "healthcheck", "--timeout", "2s"]
     interval: 5s

@@ -33,7 +33,7 @@ storage:
   size: 5Gi
   class: "" # storage class; "" is the default of the Kubernetes cluster
 
-# Set goMemoryLimit to about 78 % of the limit of the container. A peer accepts one connection for each 48 KiB of it, see docs/limits.md.
+# Raise goMemoryLimit and the limit of the container together. The limit on connections follows, see docs/limits.md.
 goMemoryLimit: 800MiB
 resources:
   requests: {cpu: 250m, memory: 256Mi}

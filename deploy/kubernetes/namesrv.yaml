@@ -1,29 +1,10 @@
-# A cluster of three name servers. To install it, create the secret of the cluster first:
-#
-#   namesrv cluster secret peer.secret
-#   kubectl create secret generic namesrv-peer -n rocketmq --from-file=peer.secret
-#   kubectl apply -n rocketmq -f namesrv.yaml
-#
-# Everybody who reaches the client port can change routes and settings. To start closed, write policy.yaml and create
-# access.keys as docs/access.md explains. Uncomment the two NAMESRV_ACCESS_ variables below, and create the secret with:
-#
-#   kubectl create secret generic namesrv-peer -n rocketmq --from-file=peer.secret --from-file=policy.yaml --from-file=access.keys
+# A cluster of three name servers. docs/kubernetes.md explains how to install it, close it, and add or remove peers.
+# It needs the secret namesrv-peer. Everybody who reaches the client port can change routes and settings, unless you
+# apply an access policy.
 #
 # Before you apply a change, check that no peer is down. Kubernetes would stop a second one:
 #
 #   kubectl exec -n rocketmq namesrv-0 -- namesrv cluster health && kubectl apply -n rocketmq -f namesrv.yaml
-#
-# To show its members: kubectl exec -n rocketmq namesrv-0 -- namesrv cluster members
-#
-# Addresses for brokers and clients in the same namespace:
-#   namesrv-0.namesrv-peers:9876;namesrv-1.namesrv-peers:9876;namesrv-2.namesrv-peers:9876
-# In other namespaces: namesrv-0.namesrv-peers.rocketmq.svc:9876 and so on.
-#
-# Brokers and clients can also request these addresses from the service namesrv-admin:
-#   broker:       fetchNamesrvAddrByAddressServer=true and rmqAddressServerDomain=namesrv-admin:9874 in its file
-#   Java client:  the system property rocketmq.namesrv.domain=namesrv-admin:9874
-#
-# docs/deploy.md explains how to add and remove peers, and how to replace a lost volume.
 apiVersion: v1
 kind: Service
 metadata:
@@ -72,7 +53,7 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "9874"
     spec:
-      terminationGracePeriodSeconds: 50 # 5 s for preStop, and up to 40 s for the peer
+      terminationGracePeriodSeconds: 50 # covers preStop and the slowest stop of a peer, see docs/upgrade.md
       automountServiceAccountToken: false
       enableServiceLinks: false # otherwise, Kubernetes sets variables such as NAMESRV_ADMIN_PORT for its services
       securityContext:
@@ -165,7 +146,7 @@ spec:
             - {name: data, mountPath: /data}
             - {name: peer-secret, mountPath: /etc/namesrv, readOnly: true}
       volumes:
-        - name: peer-secret # see the top of this file; peers notice changes without a restart
+        - name: peer-secret # see docs/kubernetes.md; peers notice changes without a restart
           secret: {secretName: namesrv-peer, defaultMode: 0440}
   volumeClaimTemplates:
     - metadata:

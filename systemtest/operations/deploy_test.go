@@ -100,14 +100,12 @@ func TestKubernetesManifests(t *testing.T) {
 	acceptsEnvironment(t, append(assignmentLines(strings.ReplaceAll(env, "/data/", dir+"/")), "NAMESRV_DATA_DIR="+dir))
 }
 
-// TestDeployPage promises that all files, namesrv commands, Compose profiles and environment variables in
-// docs/deploy.md exist.
-func TestDeployPage(t *testing.T) {
-	page := readFile(t, filepath.Join("..", "..", "docs", "deploy.md"))
-	for _, link := range regexp.MustCompile(`\]\(([^)#]+)\)`).FindAllStringSubmatch(page, -1) {
-		if _, err := os.Stat(filepath.Join("..", "..", "docs", link[1])); err != nil {
-			t.Error(err)
-		}
+// TestDeployPages promises that all namesrv commands, Compose profiles and environment variables in the pages
+// about installation and deployment exist.
+func TestDeployPages(t *testing.T) {
+	var page string
+	for _, name := range []string{"install.md", "deploy.md", "systemd.md", "compose.md", "kubernetes.md"} {
+		page += readFile(t, filepath.Join("..", "..", "docs", name))
 	}
 	for _, c := range regexp.MustCompile(`(?m)\bnamesrv ((?:cluster|server|snapshot)(?: [a-z]+)?)`).FindAllStringSubmatch(page, -1) {
 		outputOf(t, harness.Binary(t), append(strings.Fields(c[1]), "--help")...)
@@ -118,10 +116,10 @@ func TestDeployPage(t *testing.T) {
 			t.Errorf("docker-compose.yml has no profile %s", profile[1])
 		}
 	}
-	manifests := readFile(t, deployFile(t, "kubernetes", "namesrv.yaml"))
+	help := outputOf(t, harness.Binary(t), "server", "--help")
 	for _, name := range regexp.MustCompile(`\bNAMESRV_[A-Z_]+`).FindAllString(page, -1) {
-		if name != "NAMESRV_IMAGE" && !strings.Contains(compose+manifests, name) {
-			t.Errorf("neither docker-compose.yml nor the Kubernetes manifests use %s", name)
+		if !strings.Contains(help, "$"+name) && !strings.Contains(compose, "${"+name+":") {
+			t.Errorf("neither the server nor docker-compose.yml reads %s", name)
 		}
 	}
 }

@@ -18,7 +18,7 @@ spec:
       labels: {{ include "namesrv.selector" . }}
       annotations: {prometheus.io/scrape: "true", prometheus.io/port: "9874"}
     spec:
-      terminationGracePeriodSeconds: 50 # 5 s for preStop, and up to 40 s for the peer
+      terminationGracePeriodSeconds: 50 # covers preStop and the slowest stop of a peer, see docs/upgrade.md
       automountServiceAccountToken: false
       enableServiceLinks: false # otherwise, Kubernetes sets variables such as NAMESRV_ADMIN_PORT for its services
       {{- with .Values.image.pullSecrets }}
