@@ -152,6 +152,10 @@ var rules = []rule{
 		why: "it turns answers of the HTTP API into sentences, for the commands and the web pages alike",
 	},
 	{
+		dir: "admin/verdict", rooms: []string{"admin/api", "findings", "fsm", "remoting/protocol"}, forbidden: outside, noGo: true,
+		why: "it judges the tables for the commands and the web pages alike",
+	},
+	{
 		dir: "admin", rooms: []string{"access", "findings", "fsm/history", "fsm/views", "internal"}, modules: []string{logging, metrics},
 		why: "it declares what it asks for as interfaces of its own, so that it can be served and tested without a cluster",
 	},
@@ -200,7 +204,7 @@ var rules = []rule{
 		why: "it looks at the built program from outside",
 	},
 	{
-		dir: "cmd/namesrv/internal/kit", rooms: []string{"admin", "internal", "remoting/gate", "server"}, modules: []string{"github.com/urfave/cli/v2"}, noGo: true,
+		dir: "cmd/namesrv/internal/kit", rooms: []string{"admin", "internal", "remoting/gate", "server"}, modules: []string{"github.com/urfave/cli/v2", "golang.org/x/sys/unix"}, noGo: true,
 		why: "it is what all commands share, and depends on none of them",
 	},
 	{

@@ -21,6 +21,8 @@ type Cluster interface {
 	Status(ctx context.Context) (api.Status, error)
 	// Findings returns the problems of the cluster, the most urgent ones first.
 	Findings(ctx context.Context) ([]findings.Finding, error)
+	// Verdict says whether the cluster works, like the first line of the web pages. It uses the latest result of Findings.
+	Verdict(ctx context.Context) (api.Verdict, error)
 	// NotReady returns the reasons why clients should not send requests to this peer, as short lines. It returns
 	// nothing if the peer is ready. It must not block.
 	NotReady() []string
@@ -114,6 +116,8 @@ type Brokers interface {
 	// for the broker from all routes. It returns a Raft log index for the method Writers.
 	Drain(ctx context.Context, broker string) (index uint64, err error)
 	Undrain(ctx context.Context, broker string) error
+	// DrainEffect returns the topics that suffer from Drain. It changes nothing, but needs a leader.
+	DrainEffect(ctx context.Context, broker string) (api.DrainEffect, error)
 	// Writers reports how many clients can still send messages to a broker after Drain, because they have not asked for
 	// new routes since then. The given index is the result of Drain.
 	Writers(ctx context.Context, broker string, index uint64) (api.Writers, error)

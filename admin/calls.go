@@ -16,6 +16,8 @@ func (h *handler) status(r *http.Request) (any, error) {
 	return status, err
 }
 
+func (h *handler) verdict(r *http.Request) (any, error) { return h.Cluster.Verdict(r.Context()) }
+
 func (h *handler) listKV(r *http.Request) (any, error) {
 	namespace := r.PathValue("ns")
 	values, found, err := h.Tables.ListKV(r.Context(), namespace)

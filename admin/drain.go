@@ -12,6 +12,11 @@ func (h *handler) drain(r *http.Request) (any, error) {
 	return api.Drained{Index: index}, err
 }
 
+func (h *handler) drainEffect(r *http.Request) (any, error) {
+	effect, err := h.Tables.DrainEffect(r.Context(), r.PathValue("name"))
+	return api.DrainEffect{Unwritable: orEmpty(effect.Unwritable), Static: orEmpty(effect.Static)}, err
+}
+
 func (h *handler) undrain(r *http.Request) (any, error) {
 	return nil, h.Tables.Undrain(r.Context(), r.PathValue("name"))
 }

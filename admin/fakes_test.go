@@ -343,3 +343,9 @@ func (f *fixture) client(t *testing.T, token string) *client.Client {
 	}
 	return client
 }
+
+func (f *fakeCluster) Verdict(context.Context) (api.Verdict, error) { return api.Verdict{}, f.err }
+
+func (f *fakeTables) DrainEffect(ctx context.Context, _ string) (api.DrainEffect, error) {
+	return api.DrainEffect{}, f.fail(ctx)
+}

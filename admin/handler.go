@@ -100,6 +100,7 @@ func (h *handler) api() http.Handler {
 	mux.Handle("POST /v1/leader", h.changeWithin(memberTimeout, "transfer leadership", h.transfer))
 	mux.Handle("GET /v1/health", h.readHandler(h.health))
 	mux.Handle("GET /v1/findings", h.readShared(listCall(h.Cluster.Findings)))
+	mux.Handle("GET /v1/verdict", h.readHandler(h.verdict))
 	mux.Handle("GET /v1/events", h.readOrStream())
 	mux.Handle("GET /v1/status", h.readHandler(h.status))
 	mux.Handle("GET /v1/kv", h.fewAtATime(h.readHandler(h.allKV)))
@@ -130,6 +131,7 @@ func (h *handler) api() http.Handler {
 	mux.Handle("DELETE /v1/brokers/{address}", h.changeHandler("evict broker", h.evict))
 	mux.Handle("POST /v1/brokers/{name}/wipe-write", h.changeHandler("wipe write permission", countCall(h.Tables.WipeWrite)))
 	mux.Handle("POST /v1/brokers/{name}/add-write", h.changeHandler("add write permission", countCall(h.Tables.AddWrite)))
+	mux.Handle("GET /v1/brokers/{name}/drain", h.fewAtATime(h.readHandler(h.drainEffect)))
 	mux.Handle("POST /v1/brokers/{name}/drain", h.changeHandler("drain broker", h.drain))
 	mux.Handle("POST /v1/brokers/{name}/undrain", h.changeHandler("undrain broker", h.undrain))
 	mux.Handle("GET /v1/brokers/{name}/writers", h.readHandler(h.writers))
@@ -139,7 +141,7 @@ func (h *handler) api() http.Handler {
 	mux.Handle("POST /v1/replicas/{name}/master/{id}", h.changeHandler("elect master", h.electMaster))
 	mux.Handle("DELETE /v1/replicas/{name}", h.changeHandler("clean brokers", h.cleanReplicas))
 	mux.HandleFunc("/v1/", func(w http.ResponseWriter, r *http.Request) {
-		fail(w, failure(api.KindNotFound, "no such call: %s %s", r.Method, r.URL.EscapedPath()))
+		fail(w, failure(api.KindNotFound, api.NoSuchCall+": %s %s", r.Method, r.URL.EscapedPath()))
 	})
 	return mux
 }

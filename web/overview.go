@@ -2,10 +2,10 @@ package web
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"namesrv/admin/api"
+	"namesrv/admin/verdict"
 	"namesrv/findings"
 )
 
@@ -46,42 +46,6 @@ func (v *visit) overview() (*content, error) {
 
 // clusterCondition says in one sentence whether the cluster works.
 func (v *visit) clusterCondition() condition {
-	blocked := v.blockedTopics()
-	switch problems := len(v.Check.Findings); {
-	case !v.Status.Formed:
-		return condition{"warn", "Waiting to become part of a cluster"}
-	case !v.Status.Linearizable:
-		return condition{"bad", "No leader: nothing can be changed, and this page may be outdated"}
-	case blocked > 0:
-		return condition{"bad", "Producers cannot send to " + countOf(blocked, "topic")}
-	case problems == 0 && v.State.Counts().Brokers == 0:
-		return condition{"warn", "Serving, but no broker is registered"}
-	case problems == 0:
-		return condition{"good", "Serving, all is well"}
-	case problems == 1:
-		return condition{colorOf(v.Check.Findings), "Serving, one thing to look at"}
-	default:
-		return condition{colorOf(v.Check.Findings), fmt.Sprintf("Serving, %s things to look at", inWords(problems))}
-	}
-}
-
-// blockedTopics returns the number of topics to which producers cannot send because brokers have died, have no master,
-// or are read only. It does not count topics that are configured as read only at their brokers.
-func (v *visit) blockedTopics() int {
-	blocked := len(v.unroutedTopics())
-	closed := make(map[string]bool) // broker groups that accept no messages
-	for g := range v.State.Brokers() {
-		closed[g.Name] = g.MinID() > 0 || v.State.IsDrained(g.Name)
-	}
-	for t := range v.State.Topics() {
-		isAllowed, isAccepted := false, false
-		for _, q := range t.Queues {
-			isAllowed = isAllowed || (q.Declared.Perm|q.Settings.Perm)&permWrite != 0
-			isAccepted = isAccepted || q.Settings.Perm&permWrite != 0 && !closed[q.Broker]
-		}
-		if isAllowed && !isAccepted && !v.State.IsInternal(t) {
-			blocked++
-		}
-	}
-	return blocked
+	said := verdict.Of(v.Status, v.State, v.Check.Findings)
+	return condition{said.Level, said.Text}
 }

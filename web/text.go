@@ -96,15 +96,6 @@ func countOf(n any, noun string) string {
 	return number(n) + " " + noun
 }
 
-// inWords returns a small number as a word.
-func inWords(n int) string {
-	words := []string{"no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve"}
-	if n < len(words) {
-		return words[n]
-	}
-	return number(n)
-}
-
 // formatDuration returns a duration the way people say it, such as "0.4 s" or "12 days".
 func formatDuration(d time.Duration) string {
 	const day = 24 * time.Hour

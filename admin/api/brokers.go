@@ -50,6 +50,13 @@ type Drained struct {
 	Index uint64 `json:"index"` // log index of the change; clients stop sending to the broker when they get routes from tables that include this index
 }
 
+// DrainEffect contains the topics whose producers fail when a broker is drained and stopped. Both lists are sorted, and
+// contain no system topics.
+type DrainEffect struct {
+	Unwritable []string `json:"unwritable_topics"` // topics for which no other broker accepts messages
+	Static     []string `json:"static_topics"`     // static topics, whose producers ignore the drain
+}
+
 // Writers says how many clients can still send messages to a broker after Drain, because they have not asked for new
 // routes since then.
 type Writers struct {

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"strings"
 )
 
 // Kind is the reason for a failed API call in a form that programs can use.
@@ -46,3 +47,12 @@ func (e *Error) Is(target error) bool {
 // ErrNoLeader means that the peer found no leader and therefore changed nothing. To compare the error of a client
 // method with it, use errors.Is.
 var ErrNoLeader = errors.New("no leader")
+
+// NoSuchCall begins the message of the error for an unknown path. Peers of earlier releases give it for newer calls.
+const NoSuchCall = "no such call"
+
+// IsUnknownCall reports whether a peer has answered that it does not know a call.
+func IsUnknownCall(err error) bool {
+	var failed *Error
+	return errors.As(err, &failed) && failed.Kind == KindNotFound && strings.HasPrefix(failed.Message, NoSuchCall)
+}

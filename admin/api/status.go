@@ -12,6 +12,7 @@ type Status struct {
 	Member       string    `json:"member"`
 	Cluster      string    `json:"cluster"` // UUID of the cluster; "" before the cluster was formed
 	State        string    `json:"state"`   // Raft state: leader, follower, candidate, …
+	Role         string    `json:"role"`    // leader, follower, replica or joining; "" if this peer is not a member
 	Term         uint64    `json:"term"`
 	Leader       string    `json:"leader"` // node ID of the leader; "" if unknown
 	AppliedIndex uint64    `json:"applied_index"`
@@ -49,3 +50,16 @@ type Health struct {
 	Reachable int `json:"reachable"` // number of voters that have answered a status request
 	Majority  int `json:"majority"`  // number of voters that a quorum needs
 }
+
+// Verdict says in one sentence whether the cluster works for producers and consumers.
+type Verdict struct {
+	Level string `json:"level"` // Good, Warn or Bad
+	Text  string `json:"text"`
+}
+
+// Levels of a Verdict.
+const (
+	Good = "good"
+	Warn = "warn" // somebody should have a look
+	Bad  = "bad"  // clients are affected, or the cluster is weaker than it should be
+)

@@ -62,6 +62,12 @@ func (c *Client) Drain(ctx context.Context, broker string) (uint64, error) {
 	return drained.Index, err
 }
 
+// DrainEffect returns the topics that suffer from Drain, and changes nothing. The error has KindNotFound if the broker is
+// unknown.
+func (c *Client) DrainEffect(ctx context.Context, broker string) (api.DrainEffect, error) {
+	return get[api.DrainEffect](ctx, c, "brokers", broker, "drain")
+}
+
 // Undrain allows clients to send messages to a broker again after Drain. The error has KindNotFound if the broker is
 // not drained.
 func (c *Client) Undrain(ctx context.Context, broker string) error {

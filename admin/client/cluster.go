@@ -28,6 +28,11 @@ func (c *Client) Findings(ctx context.Context) ([]findings.Finding, error) {
 	return get[[]findings.Finding](ctx, c, "findings")
 }
 
+// Verdict says in one sentence whether the cluster works. Call Findings first, so that it is based on a new check.
+func (c *Client) Verdict(ctx context.Context) (api.Verdict, error) {
+	return get[api.Verdict](ctx, c, "verdict")
+}
+
 // NotReady returns the reasons why clients should not use the peer. It returns none if the peer is ready.
 func (c *Client) NotReady(ctx context.Context) (reasons []string, err error) {
 	status, text, err := c.do(ctx, request{method: http.MethodGet, path: "/readyz"})

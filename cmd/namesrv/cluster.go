@@ -26,7 +26,8 @@ func clusterCommand() *cli.Command {
 			{
 				Name:  "members",
 				Usage: "list the peers with their roles and how far they are behind",
-				Description: "LAG is the number of log entries that a peer is behind. PEER and CLIENT are its addresses for other peers and for\n" +
+				Description: "ROLE is leader, follower, replica, or joining for a new member that has no vote yet. The leader and the followers vote.\n" +
+					"LAG is the number of log entries that a peer is behind. PEER and CLIENT are its addresses for other peers and for\n" +
 					"clients. The table shows versions only if they differ. -o json prints more.\n\nExample:\n  namesrv cluster members -o json",
 				Flags:  kit.ClientFlags(),
 				Action: kit.ListAction((*client.Client).Members, memberTable),
@@ -49,22 +50,10 @@ func memberTable(w io.Writer, members []membership.Member) {
 		if m.Reachable {
 			lag = kit.Number(m.Lag)
 		}
-		rows = append(rows, []string{m.ID, role(m), kit.YesNo(m.Reachable), lag, m.Peer, m.Client, m.Version})
+		rows = append(rows, []string{m.ID, m.Role(), kit.YesNo(m.Reachable), lag, m.Peer, m.Client, m.Version})
 	}
 	heading, rows := kit.WithoutRepetition([]string{"ID", "ROLE", "REACHABLE", "LAG", "PEER", "CLIENT", "VERSION"}, rows, "VERSION")
 	kit.PrintColumns(w, heading, rows)
-}
-
-func role(m membership.Member) string {
-	switch {
-	case m.Leader:
-		return "leader"
-	case m.Voter:
-		return "voter"
-	case m.Replica:
-		return "replica"
-	}
-	return "non-voter"
 }
 
 func statusTable(w io.Writer, s api.Status) {
@@ -80,7 +69,7 @@ func statusTable(w io.Writer, s api.Status) {
 		{"id", s.ID},
 		{"member", s.Member},
 		{"cluster", s.Cluster},
-		{"state", s.State},
+		{"state", stateOf(s)},
 		{"term", kit.Number(s.Term)},
 		{"leader", leader},
 		{"applied index", kit.Number(s.AppliedIndex)},
@@ -98,6 +87,15 @@ func statusTable(w io.Writer, s api.Status) {
 		{"version", s.Version},
 		{"started", s.Started.Format(time.RFC3339)},
 	})
+}
+
+// stateOf returns the role of a peer. Raft calls every member a follower that does not lead or ask for votes, also if it
+// has no vote.
+func stateOf(s api.Status) string {
+	if s.State == "follower" && (s.Role == "replica" || s.Role == "joining") {
+		return s.Role
+	}
+	return s.State
 }
 
 func lastContact(s api.Status) string {

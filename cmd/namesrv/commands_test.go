@@ -24,10 +24,10 @@ func TestCommandsPrint(t *testing.T) {
 	}{
 		{
 			name: "members", args: []string{"cluster", "members"},
-			want: "ID  ROLE       REACHABLE  LAG  PEER      CLIENT\n" +
-				"n1  leader     yes        0    ns1:9875  ns1:9876\n" +
-				"n2  voter      no         -    ns2:9875  -\n" +
-				"n3  non-voter  no         -    ns3:9875  -\n",
+			want: "ID  ROLE      REACHABLE  LAG  PEER      CLIENT\n" +
+				"n1  leader    yes        0    ns1:9875  ns1:9876\n" +
+				"n2  follower  no         -    ns2:9875  -\n" +
+				"n3  joining   no         -    ns3:9875  -\n",
 		},
 		{name: "kv get", args: []string{"kv", "get", "NS", "k"}, want: "v\n", json: `{"namespace":"NS","key":"k","value":"v"}`},
 		{name: "kv list", args: []string{"kv", "list", "NS"}, want: "KEY  VALUE\na    1\nk    v\n", json: `{"a":"1","k":"v"}`},
@@ -63,7 +63,7 @@ func TestCommandsPrint(t *testing.T) {
 		{
 			name: "drain", args: []string{"broker", "drain", "b"},
 			want: "drained b: clients notice it when they next ask for routes, usually within 30 s\n",
-			json: `{"broker":"b","clients":0,"seconds":0,"unsure_peers":[]}`,
+			json: `{"broker":"b","clients":0,"seconds":0,"unsure_peers":[],"drained":true,"unwritable_topics":[],"static_topics":[]}`,
 		},
 		{name: "undrain", args: []string{"broker", "undrain", "b"}, want: "undrained b: producers write to it again\n", json: `{"broker":"b"}`},
 		{name: "wipe-write", args: []string{"broker", "wipe-write", "b"}, want: "changed 3 topics of b\n", json: `{"broker":"b","count":3}`},

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -43,7 +44,9 @@ type fakePeer struct {
 	leader             string // leader in the result of Status
 	findings           []findings.Finding
 	events             []api.Event
-	lost               int // number of topics that RestoreTopics can still create; each call creates two
+	effect             api.DrainEffect
+	drains             atomic.Int32 // number of calls of Drain
+	lost               int          // number of topics that RestoreTopics can still create; each call creates two
 }
 
 // reading implements admin.Config.Reading, which the HTTP API calls before a command reads replicated data. If
@@ -204,8 +207,20 @@ func (p *fakePeer) UnusedTopics(ctx context.Context, period time.Duration) (api.
 	return api.UnusedTopics{Topics: []string{"TopicA"}}, p.fail(ctx)
 }
 
-func (p *fakePeer) Drain(ctx context.Context, _ string) (uint64, error) { return 7, p.fail(ctx) }
-func (p *fakePeer) Undrain(ctx context.Context, _ string) error         { return p.fail(ctx) }
+func (p *fakePeer) Verdict(context.Context) (api.Verdict, error) {
+	return api.Verdict{Level: api.Good, Text: "Serving, all is well"}, p.err
+}
+
+func (p *fakePeer) DrainEffect(ctx context.Context, _ string) (api.DrainEffect, error) {
+	return p.effect, p.fail(ctx)
+}
+
+func (p *fakePeer) Drain(ctx context.Context, _ string) (uint64, error) {
+	p.drains.Add(1)
+	return 7, p.fail(ctx)
+}
+
+func (p *fakePeer) Undrain(ctx context.Context, _ string) error { return p.fail(ctx) }
 
 func (p *fakePeer) Writers(ctx context.Context, _ string, _ uint64) (api.Writers, error) {
 	return api.Writers{Clients: 2}, p.fail(ctx)

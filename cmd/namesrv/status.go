@@ -28,7 +28,8 @@ func statusCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "status",
 		Usage: "show peers, brokers, topics and problems at a glance",
-		Description: "The exit code is 0 whenever the peer answers. For scripts, use namesrv cluster health.\n\n" +
+		Description: "The first line says whether producers can send, and whether there are problems. The web page begins with the same line.\n" +
+			"The exit code is 0 whenever the peer answers. For scripts, use namesrv cluster health.\n\n" +
 			"Examples:\n  namesrv status --watch\n  namesrv status --admin http://ns1:9874,http://ns2:9874",
 		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWatch, Aliases: []string{"w"}, Usage: "repeat every two seconds until Ctrl+C"}),
 		Action: func(c *cli.Context) error {
@@ -42,6 +43,7 @@ func statusCommand() *cli.Command {
 
 // overview is the JSON output of "namesrv status".
 type overview struct {
+	Verdict  api.Verdict         `json:"verdict"`
 	Health   api.Health          `json:"health"`
 	Peers    []membership.Member `json:"peers"`
 	Brokers  []api.Broker        `json:"brokers"`
@@ -63,17 +65,22 @@ func fetchOverview(client *client.Client, ctx context.Context) (o overview, err 
 	if o.Findings, err = client.Findings(ctx); err != nil {
 		return o, err
 	}
+	if o.Verdict, err = client.Verdict(ctx); api.IsUnknownCall(err) {
+		o.Verdict = api.Verdict{Level: api.Warn, Text: "This peer is too old to give a verdict: see the problems below, if there are any"}
+	} else if err != nil {
+		return o, err
+	}
 	status, err := client.Status(ctx)
 	o.Topics, o.Access = status.Topics, status.Access
 	return o, err
 }
 
 func overviewTable(w io.Writer, o overview) {
-	if o.Health.Healthy {
-		fmt.Fprintf(w, "healthy: %s leads\n\n", kit.Cell(o.Health.Leader))
-	} else {
-		fmt.Fprintf(w, "unhealthy: %s\n\n", kit.Cell(kit.JoinLines(o.Health.Reasons)))
+	fmt.Fprintln(w, visible.Text(o.Verdict.Text))
+	for _, reason := range o.Health.Reasons {
+		fmt.Fprintf(w, "Warning: %s\n", visible.Text(reason))
 	}
+	fmt.Fprintln(w)
 	memberTable(w, o.Peers)
 	fmt.Fprintln(w)
 	if len(o.Brokers) == 0 {

@@ -19,6 +19,7 @@ func TestStatusTable(t *testing.T) {
 	}{
 		{"a leader", api.Status{State: "leader"}, "last contact   this peer leads\n"},
 		{"a follower", api.Status{State: "follower", LastContact: 312}, "last contact   with the leader 312 ms ago\n"},
+		{"a replica", api.Status{State: "follower", Role: "replica"}, "state          replica\n"},
 		{"before any leader", api.Status{State: "candidate", LastContact: -1}, "last contact   never with a leader\n"},
 		{"brokers", api.Status{Brokers: 7, Sessions: 5}, "brokers        7 addresses, 5 of them connected here\n"},
 		{"the disk", api.Status{LogBytes: 4096, Snapshot: 9}, "log            4096 bytes, snapshot at index 9\n"},
@@ -42,7 +43,7 @@ func TestOverview(t *testing.T) {
 	p.findings = make([]findings.Finding, 12)
 	p.findings[0].Title = "Peer n1 refuses a client"
 	got := runProgram(t, "--admin", "127.0.0.1:1,"+p.url, "status")
-	for _, part := range []string{"healthy: n1 leads\n", "n1  leader  yes ", "broker-a  0   h:1 ", "0 topics", "12 problems: see namesrv doctor\n  Peer n1 refuses a client\n", "and 2 more\n"} {
+	for _, part := range []string{"Serving, all is well\n\nID ", "n1  leader  yes ", "broker-a  0   h:1 ", "0 topics", "12 problems: see namesrv doctor\n  Peer n1 refuses a client\n", "and 2 more\n"} {
 		if !strings.Contains(got.stdout, part) {
 			t.Errorf("the status lacks %q: %+v", part, got)
 		}

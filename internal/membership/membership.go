@@ -70,3 +70,17 @@ type Change struct {
 
 	Warnings []string `json:"warnings"` // warnings about the new size of the cluster, in whole sentences
 }
+
+// Role returns the word that commands and web pages use for the role of a member: leader, follower, replica, or joining
+// for a new member that has no vote yet.
+func (m Member) Role() string {
+	switch {
+	case m.Leader:
+		return "leader"
+	case m.Voter:
+		return "follower"
+	case m.Replica:
+		return "replica"
+	}
+	return "joining"
+}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
+	"namesrv/admin/verdict"
 	"namesrv/cluster"
 	"namesrv/findings"
 	"namesrv/internal/membership"
@@ -23,11 +24,30 @@ type clusterView struct {
 
 func (v *clusterView) Status(context.Context) (api.Status, error) {
 	s, figures := v.peer.Node.Status(), v.peer.Service.Figures()
-	return api.Status{ID: s.ID, Member: s.Member, Cluster: s.UUID, State: strings.ToLower(s.State), Term: s.Term, Leader: s.Leader,
+	return api.Status{ID: s.ID, Member: s.Member, Cluster: s.UUID, State: strings.ToLower(s.State), Role: v.role(), Term: s.Term, Leader: s.Leader,
 		AppliedIndex: s.Applied, CommitIndex: s.Commit, LastIndex: s.LastIndex, Voters: s.Voters, FeatureLevel: s.FeatureLevel, KnownLevel: s.Knows, Linearizable: s.Linearizable,
 		Formed: s.Formed, LastContact: s.LastContact.Milliseconds(), Snapshot: s.Snapshot, LogBytes: s.LogBytes,
 		Topics: figures.Topics, Brokers: figures.Addresses, Sessions: figures.Sessions, Unconfirmed: figures.Unconfirmed, Connections: v.peer.Connections(),
 		Access: v.peer.AccessState(), Version: v.peer.Config.Version, Started: v.peer.Started}, nil
+}
+
+// role returns the role of this peer, or "" if it is not a member.
+func (v *clusterView) role() string {
+	for _, m := range v.peer.Node.KnownMembers() {
+		if m.Member == v.peer.Node.MemberID() {
+			return m.Role()
+		}
+	}
+	return ""
+}
+
+func (v *clusterView) Verdict(ctx context.Context) (api.Verdict, error) {
+	var found []findings.Finding
+	if check := v.Check(ctx); check != nil {
+		found = check.Findings
+	}
+	status, err := v.Status(ctx)
+	return verdict.Of(status, v.peer.Tables.State(), found), err
 }
 
 func (v *clusterView) Findings(ctx context.Context) ([]findings.Finding, error) {

@@ -25,7 +25,7 @@ func (v *pageView) KV(ctx context.Context) (*fsm.State, error) {
 // begins another check.
 const maxCheckAge = 2 * time.Second
 
-func (v *pageView) Check(ctx context.Context) *web.Check {
+func (v *clusterView) Check(ctx context.Context) *web.Check {
 	if last := v.peer.Doctor.Latest(maxCheckAge); last != nil {
 		return last
 	}

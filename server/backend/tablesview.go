@@ -3,8 +3,10 @@ package backend
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"namesrv/admin/api"
+	"namesrv/admin/verdict"
 	"namesrv/cluster"
 	"namesrv/nameserver"
 	"namesrv/nameserver/presence"
@@ -55,6 +57,17 @@ func addConnections(b *api.Broker, conns []presence.Connection) {
 			b.HeartbeatMS, b.ConnectedMS, b.Version = heard, c.Open.Milliseconds(), protocol.VersionName(c.Version)
 		}
 	}
+}
+
+func (v *tablesView) DrainEffect(ctx context.Context, broker string) (api.DrainEffect, error) {
+	state, err := v.Service.Current(ctx)
+	if err != nil {
+		return api.DrainEffect{}, err
+	}
+	if state.Broker(broker) == nil {
+		return api.DrainEffect{}, fmt.Errorf("no broker %q: %w", broker, nameserver.ErrAbsent)
+	}
+	return verdict.Drain(state, broker), nil
 }
 
 func (v *tablesView) Evict(ctx context.Context, address, broker string) ([]api.Broker, error) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/urfave/cli/v2"
+	"golang.org/x/sys/unix"
 
 	"namesrv/internal/files"
 	"namesrv/internal/visible"
@@ -177,12 +178,17 @@ func IsTerminal(w io.Writer) bool {
 	if checked, ok := w.(*CheckedWriter); ok {
 		w = checked.W
 	}
-	f, ok := w.(*os.File)
+	return isTerminal(w)
+}
+
+// isTerminal reports whether a reader or writer is a terminal. Other devices, such as /dev/null, have no window size.
+func isTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
 	if !ok {
 		return false
 	}
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
+	_, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ)
+	return err == nil
 }
 
 // PrintValue prints a stored value and a newline. If the output is a terminal, it escapes control

@@ -1,0 +1,109 @@
+package verdict
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"namesrv/admin/api"
+	"namesrv/fsm"
+	"namesrv/remoting/protocol"
+)
+
+const permWrite = 2
+
+// countBlocked returns the number of topics to which producers cannot send because brokers have died, have no master,
+// or are read only. It does not count system topics, and topics that are configured to accept no messages.
+func countBlocked(state *fsm.State) int {
+	unrouted := make(map[string]bool)
+	for _, e := range state.Died() {
+		for _, t := range state.Lost(e.Broker) {
+			if state.Topic(t.Name) == nil {
+				unrouted[t.Name] = true
+			}
+		}
+	}
+	blocked, p := len(unrouted), newProducer(state)
+	for t := range state.Topics() {
+		if !p.canSend(t) && slices.ContainsFunc(t.Queues, isMeantForWriting) && !state.IsInternal(t) {
+			blocked++
+		}
+	}
+	return blocked
+}
+
+// Drain returns what it means for the topics of a broker group that it is drained. The result is the same before and
+// after the drain. It leaves out system topics, and topics that are configured to accept no messages on this group.
+func Drain(state *fsm.State, broker string) api.DrainEffect {
+	effect := api.DrainEffect{Unwritable: []string{}, Static: []string{}}
+	p := newProducer(state)
+	p.drained[broker] = true
+	for _, name := range state.TopicsOf([]string{broker}) {
+		t := state.Topic(name)
+		switch {
+		case state.IsInternal(t):
+		case slices.ContainsFunc(t.Mappings, func(m *protocol.QueueMapping) bool { return m.BrokerName == broker && len(m.CurrIDs) > 0 }):
+			effect.Static = append(effect.Static, name)
+		case !p.canSend(t) && slices.ContainsFunc(t.Queues, func(q *fsm.QueueEntry) bool { return q.Broker == broker && isMeantForWriting(q) }):
+			effect.Unwritable = append(effect.Unwritable, name)
+		}
+	}
+	return effect
+}
+
+func isMeantForWriting(q *fsm.QueueEntry) bool {
+	return isWritable(q.Declared) || isWritable(q.Settings)
+}
+
+func isWritable(s fsm.QueueSettings) bool { return s.Perm&permWrite != 0 && s.Write > 0 }
+
+// producer chooses brokers like RocketMQ's producers do, see MQClientInstance.topicRouteData2TopicPublishInfo.
+type producer struct {
+	state              *fsm.State
+	hasMaster, drained map[string]bool // by the name of the broker group
+}
+
+func newProducer(state *fsm.State) producer {
+	p := producer{state: state, hasMaster: make(map[string]bool), drained: make(map[string]bool)}
+	for g := range state.Brokers() {
+		_, p.hasMaster[g.Name] = g.Addr(0)
+		p.drained[g.Name] = state.IsDrained(g.Name)
+	}
+	return p
+}
+
+// canSend reports whether at least one broker gets and accepts the messages for a topic.
+func (p producer) canSend(t *fsm.Topic) bool {
+	if can, isOrdered := p.canSendInOrder(t); isOrdered {
+		return can
+	}
+	if len(t.Mappings) > 0 { // producers of static topics ignore permissions
+		return slices.ContainsFunc(t.Mappings, func(m *protocol.QueueMapping) bool { return p.hasMaster[m.BrokerName] && len(m.CurrIDs) > 0 })
+	}
+	return slices.ContainsFunc(t.Queues, func(q *fsm.QueueEntry) bool {
+		return isWritable(q.Settings) && p.hasMaster[q.Broker] && !p.drained[q.Broker]
+	})
+}
+
+// canSendInOrder is canSend for a topic with an order configuration, such as "broker-a:4;broker-b:4". Producers use only
+// the brokers in it, and ignore the permissions in the route. Routes leave drained brokers out of the configuration. If
+// nothing remains, producers treat the topic like any other, and isOrdered is false.
+func (p producer) canSendInOrder(t *fsm.Topic) (can, isOrdered bool) {
+	if !p.state.Options().OrderMessageEnable {
+		return false, false
+	}
+	order, _ := p.state.KV(fsm.OrderNamespace, t.Name)
+	for entry := range strings.SplitSeq(order, ";") {
+		broker, count, _ := strings.Cut(entry, ":")
+		if entry == "" || p.drained[broker] || p.state.IsDrained(broker) {
+			continue
+		}
+		queues, _ := strconv.Atoi(count)
+		accepts := func(q *fsm.QueueEntry) bool { return q.Broker == broker && isMeantForWriting(q) }
+		if queues > 0 && p.hasMaster[broker] && slices.ContainsFunc(t.Queues, accepts) {
+			return true, true
+		}
+		isOrdered = true
+	}
+	return false, isOrdered
+}

@@ -1,0 +1,104 @@
+package verdict
+
+import (
+	"slices"
+	"testing"
+
+	"namesrv/admin/api"
+	"namesrv/findings"
+	"namesrv/fsm"
+	"namesrv/remoting/protocol"
+)
+
+func stateOf(t *testing.T, commands ...[]byte) *fsm.State {
+	t.Helper()
+	tables := fsm.New()
+	for i, command := range commands {
+		decoded, err := fsm.Decode(command)
+		if err != nil {
+			t.Fatal(err)
+		}
+		tables.Apply(uint64(i+1), 1, decoded)
+	}
+	return tables.State()
+}
+
+// registration describes a broker with the topic T and two system topics.
+func registration(name string, id int64, queues, perm int32) *fsm.Registration {
+	r := &fsm.Registration{Cluster: "C", Broker: name, Addr: name + ":1", ID: id, HasTable: true, DataVersion: protocol.DataVersion{Counter: 1}}
+	for _, topic := range []string{"%RETRY%g", "T", name} {
+		r.Topics = append(r.Topics, protocol.TopicConfig{Name: topic, ReadQueueNums: 8, WriteQueueNums: queues, Perm: perm})
+	}
+	return r
+}
+
+func master(name string) []byte { return fsm.EncodeRegister(registration(name, 0, 8, 6)) }
+func drain(name string) []byte  { return fsm.EncodePutKV(fsm.DrainNamespace, name, "drained") }
+
+var serving = api.Status{Formed: true, Linearizable: true}
+
+// TestDrain promises that the topics that Drain names are those that the verdict counts after the drain.
+func TestDrain(t *testing.T) {
+	ordered := fsm.EncodeSetOptions(map[string]string{"orderMessageEnable": "true"})
+	order := func(value string) []byte { return fsm.EncodePutKV(fsm.OrderNamespace, "T", value) }
+	tests := []struct {
+		name       string
+		others     [][]byte
+		unwritable bool
+	}{
+		{"the only broker", nil, true},
+		{"drained already", [][]byte{drain("a")}, true},
+		{"another broker", [][]byte{master("b")}, false},
+		{"the other is drained", [][]byte{master("b"), drain("b")}, true},
+		{"the other is read only", [][]byte{fsm.EncodeRegister(registration("b", 0, 8, 4))}, true},
+		{"the other has no queues", [][]byte{fsm.EncodeRegister(registration("b", 0, 0, 6))}, true},
+		{"the other has no master", [][]byte{fsm.EncodeRegister(registration("b", 1, 8, 6))}, true},
+		{"ordered on both", [][]byte{master("b"), ordered, order("a:8;b:8")}, false},
+		{"ordered on the drained one, so producers use the queues", [][]byte{master("b"), ordered, order("a:8")}, false},
+		{"ordered on an unknown broker", [][]byte{master("b"), ordered, order("a:8;c:8")}, true},
+		{"ordered without queues", [][]byte{master("b"), ordered, order("a:8;b:0")}, true},
+		{"an order without effect", [][]byte{master("b"), order("a:8;c:8")}, false},
+	}
+	for _, tc := range tests {
+		t.Run(tc.name, func(t *testing.T) {
+			commands := append([][]byte{master("a")}, tc.others...)
+			topics, text := []string{}, "Serving, all is well"
+			if tc.unwritable {
+				topics, text = []string{"T"}, "Producers cannot send to 1 topic"
+			}
+			if got := Drain(stateOf(t, commands...), "a"); !slices.Equal(got.Unwritable, topics) || len(got.Static) > 0 {
+				t.Errorf("%+v, want %q", got, topics)
+			}
+			if got := Of(serving, stateOf(t, append(commands, drain("a"))...), nil); got.Text != text {
+				t.Errorf("after the drain: %+v, want %q", got, text)
+			}
+		})
+	}
+}
+
+func TestDrainOfSpecialTopics(t *testing.T) {
+	if got := Drain(stateOf(t, fsm.EncodeRegister(registration("a", 0, 8, 4))), "a"); len(got.Unwritable) > 0 {
+		t.Errorf("a topic that is configured as read only: %+v", got)
+	}
+	static := registration("a", 0, 8, 6)
+	static.Mappings = []protocol.QueueMapping{{Topic: "T", BrokerName: "a", TotalQueues: 1, CurrIDs: make([]protocol.IDPair, 1)}}
+	if got := Drain(stateOf(t, fsm.EncodeRegister(static)), "a"); len(got.Unwritable) > 0 || !slices.Equal(got.Static, []string{"T"}) {
+		t.Errorf("a static topic: %+v", got)
+	}
+}
+
+func TestOf(t *testing.T) {
+	working := stateOf(t, master("a"))
+	for want, got := range map[string]api.Verdict{
+		"warn Waiting to become part of a cluster":                                Of(api.Status{}, working, nil),
+		"bad No leader: nothing can be changed, and what you see may be outdated": Of(api.Status{Formed: true}, working, nil),
+		"warn Serving, but no broker is registered":                               Of(serving, stateOf(t), nil),
+		"warn Serving, one thing to look at":                                      Of(serving, working, []findings.Finding{{}}),
+		"bad Serving, two things to look at":                                      Of(serving, working, []findings.Finding{{}, {Broken: true}}),
+		"good Serving, all is well":                                               Of(serving, working, nil),
+	} {
+		if got.Level+" "+got.Text != want {
+			t.Errorf("%+v, want %s", got, want)
+		}
+	}
+}

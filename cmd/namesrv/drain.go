@@ -1,0 +1,226 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/findings"
+	"namesrv/internal/visible"
+)
+
+const flagWait = "wait"
+
+const (
+	// drainTimeout is how long "broker drain --wait" waits at most. Most clients ask for new routes every 30 s, but
+	// some only after five minutes.
+	drainTimeout = 10 * time.Minute
+	// sendTime is how long a client can still be sending a message to the drained broker after it has received a new
+	// route. It is the default timeout of RocketMQ clients.
+	sendTime = 3 * time.Second
+)
+
+func brokerDrainCommand() *cli.Command {
+	return &cli.Command{
+		Name: "drain", Usage: "stop new messages to a broker before maintenance", ArgsUsage: "NAME",
+		Description: "Producers write to other brokers, and consumers continue to read from this one. This lasts until undrain, also when the\n" +
+			"broker restarts or gets new topics.\n\n" +
+			"The command first names the topics for which no other broker accepts messages, and static topics, whose producers\n" +
+			"ignore a drain. If there are any, it asks at a terminal whether to continue. In a script, it warns and continues.\n\n" +
+			"With --wait, the command returns when every client has a new route, so that no message goes to the broker any more.\n" +
+			"Usual clients ask for routes every 30 s. If a client has stopped asking, this takes up to five minutes.\n\n" +
+			"Examples:\n  namesrv broker drain broker-a --dry-run\n  namesrv broker drain broker-a --wait",
+		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWait, Usage: "wait until no client sends messages to the broker"},
+			&cli.BoolFlag{Name: kit.FlagDryRun, Usage: "only name the topics whose producers would fail, and change nothing"},
+			&cli.BoolFlag{Name: flagYes, Usage: "do not ask at a terminal"}),
+		Action: brokerDrain,
+	}
+}
+
+// drainedBroker is the output of "namesrv broker drain" with -o json.
+type drainedBroker struct {
+	Broker  string   `json:"broker"`
+	Clients int      `json:"clients"`
+	Seconds int      `json:"seconds"`
+	Unsure  []string `json:"unsure_peers"`
+	Drained bool     `json:"drained"`
+	api.DrainEffect
+}
+
+func brokerDrain(c *cli.Context) error {
+	result := drainedBroker{Broker: c.Args().First(), Unsure: []string{}, DrainEffect: api.DrainEffect{Unwritable: []string{}, Static: []string{}}}
+	err := result.fetchEffect(c)
+	isChecked := err == nil
+	switch {
+	case api.IsUnknownCall(err) && c.Bool(kit.FlagDryRun):
+		return errors.New("this peer is too old for --dry-run: upgrade it, or name another one with --admin")
+	case !isChecked && !api.IsUnknownCall(err):
+		return kit.SuggestList(err, "namesrv broker list")
+	case c.Bool(kit.FlagDryRun):
+		return kit.Show(c, result, result.printDryRun)
+	}
+	if err := result.confirm(c); err != nil {
+		return err
+	}
+	var index uint64
+	err = kit.RunChange(c, func(ctx context.Context, client *client.Client) (err error) {
+		index, err = client.Drain(ctx, result.Broker)
+		return kit.SuggestList(err, "namesrv broker list")
+	})
+	if err != nil {
+		return err
+	}
+	result.Drained = true
+	if !isChecked {
+		fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: this peer is too old to say whether other brokers accept messages for all topics")
+	}
+	if !c.Bool(flagWait) {
+		return kit.Show(c, result, result.printDrained)
+	}
+	if err := awaitWriters(c, index, &result); err != nil {
+		return err
+	}
+	_ = result.fetchEffect(c) // another broker may have failed in the meantime; after an error, the first answer stays
+	return kit.Show(c, result, func(w io.Writer) { result.printWaited(w, isChecked) })
+}
+
+// fetchEffect asks which topics suffer from the drain. After an error, d stays as it is.
+func (d *drainedBroker) fetchEffect(c *cli.Context) error {
+	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
+		effect, err := client.DrainEffect(ctx, d.Broker)
+		if err == nil {
+			d.DrainEffect = effect
+		}
+		return err
+	})
+}
+
+// maxNamedTopics is how many topics of each kind "broker drain" names without --dry-run.
+const maxNamedTopics = 10
+
+// harms returns a sentence for each kind of topic that suffers from the drain. Each names at most limit topics.
+func (d *drainedBroker) harms(limit int) (lines []string) {
+	names := func(topics []string) string {
+		text := visible.Text(strings.Join(topics[:min(len(topics), limit)], ", "))
+		if more := len(topics) - limit; more > 0 {
+			text += fmt.Sprintf(" and %d more (--dry-run names all)", more)
+		}
+		return text
+	}
+	if n := len(d.Unwritable); n > 0 {
+		lines = append(lines, fmt.Sprintf("without %s, producers cannot send to %s: %s", kit.Cell(d.Broker), kit.Quantity(n, "topic", "topics"), names(d.Unwritable)))
+	}
+	if n := len(d.Static); n > 0 {
+		lines = append(lines, fmt.Sprintf("producers of %s ignore the drain, and fail while %s is stopped: %s",
+			kit.Quantity(n, "static topic", "static topics"), kit.Cell(d.Broker), names(d.Static)))
+	}
+	return lines
+}
+
+// confirm warns about the topics that suffer from the drain. It returns an error if a person then decides against it.
+func (d *drainedBroker) confirm(c *cli.Context) error {
+	harms := d.harms(maxNamedTopics)
+	for _, harm := range harms {
+		fmt.Fprintf(c.App.ErrWriter, "namesrv: warning: %s\n", harm)
+	}
+	if len(harms) == 0 || c.Bool(flagYes) {
+		return nil
+	}
+	return kit.Confirm(c, fmt.Sprintf("Drain %s anyway?", kit.Cell(d.Broker)))
+}
+
+func (d *drainedBroker) printDryRun(w io.Writer) {
+	harms := d.harms(math.MaxInt)
+	if len(harms) == 0 {
+		harms = []string{fmt.Sprintf("without %s, no topic loses its last writable broker", kit.Cell(d.Broker))}
+	}
+	fmt.Fprintf(w, "%s\nnothing was changed\n", strings.Join(harms, "\n"))
+}
+
+func (d *drainedBroker) printDrained(w io.Writer) {
+	fmt.Fprintf(w, "drained %s: clients notice it when they next ask for routes, usually within 30 s\n", kit.Cell(d.Broker))
+}
+
+// printWaited prints the result of --wait. isChecked says whether the peer has looked for topics that suffer.
+func (d *drainedBroker) printWaited(w io.Writer, isChecked bool) {
+	if len(d.Unsure) > 0 {
+		fmt.Fprintf(w, "%s may not know all clients, so the command has waited until these had asked again\n", kit.Cell(strings.Join(d.Unsure, ", ")))
+	}
+	harms := d.harms(maxNamedTopics)
+	if isChecked && len(harms) == 0 {
+		fmt.Fprintf(w, "safe to stop %s: %d of %d clients, %d s\n", kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
+		return
+	}
+	fmt.Fprintf(w, "drained %s: %d of %d clients have a new route, %d s\n", kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
+	for _, harm := range harms {
+		fmt.Fprintf(w, "Warning: %s\n", harm)
+	}
+	fmt.Fprintf(w, "to end the drain, run: %s\n", findings.Command("namesrv broker undrain", d.Broker))
+}
+
+// drainWatch decides when a drained broker can be stopped.
+type drainWatch struct {
+	unsure []string  // peers that possibly do not know all their clients
+	sure   time.Time // time by which most clients of these peers have asked for new routes
+}
+
+// isSafe reports whether a drained broker can be stopped because clients no longer send messages to it. This requires
+// that all known clients have asked for new routes. If a peer possibly does not know all its clients, for example after
+// a restart, api.PollInterval must also have passed. Most clients ask for new routes within this time.
+func (d *drainWatch) isSafe(w api.Writers, now time.Time) bool {
+	if !slices.Equal(w.Unsure, d.unsure) {
+		d.unsure, d.sure = w.Unsure, now.Add(api.PollInterval)
+	}
+	return w.Writers == 0 && (len(d.unsure) == 0 || !now.Before(d.sure))
+}
+
+// awaitWriters waits until a drained broker can be stopped because clients no longer send messages to it. It returns an
+// error if this takes longer than drainTimeout.
+func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
+	progress := newProgress(c.App.ErrWriter)
+	defer progress.end()
+	begin, seen, last := time.Now(), drainWatch{}, api.Writers{}
+	for done := false; !done; {
+		err := kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
+			now, err := client.Writers(ctx, result.Broker, index)
+			if err != nil {
+				return err
+			}
+			last, done = now, seen.isSafe(now, time.Now())
+			progress.say("%d of %d clients have a new route", now.Clients-now.Writers, now.Clients)
+			return nil
+		})
+		if err != nil {
+			progress.say("%v", err) // a temporary error, for example during a change of leadership
+		}
+		if time.Since(begin) > drainTimeout {
+			return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("%s is drained, but %d clients, such as %s, may still write to it", result.Broker, last.Writers, last.Example)}
+		}
+		pause := progressPause
+		if done {
+			pause = sendTime
+		}
+		select {
+		case <-time.After(pause):
+		case <-c.Context.Done():
+			return kit.Advise(c.Context.Err(), true)
+		}
+	}
+	result.Clients, result.Unsure, result.Seconds = last.Clients, last.Unsure, int(time.Since(begin).Seconds())
+	return nil
+}
+
+func brokerUndrain(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
+	broker := c.Args().First()
+	return map[string]string{"broker": broker}, fmt.Sprintf("undrained %s: producers write to it again", kit.Cell(broker)), client.Undrain(ctx, broker)
+}

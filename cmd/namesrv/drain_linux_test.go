@@ -1,0 +1,62 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"namesrv/cmd/namesrv/internal/kit"
+)
+
+// terminalWith returns a terminal at which somebody has typed a line.
+func terminalWith(t *testing.T, line string) *os.File {
+	t.Helper()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	must(err)
+	t.Cleanup(func() { keyboard.Close() })
+	must(unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0))
+	number, err := unix.IoctlGetUint32(int(keyboard.Fd()), unix.TIOCGPTN)
+	must(err)
+	terminal, err := os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
+	must(err)
+	t.Cleanup(func() { terminal.Close() })
+	_, err = keyboard.WriteString(line + "\n")
+	must(err)
+	return terminal
+}
+
+func TestDrainAsksOnlyAtATerminal(t *testing.T) {
+	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer null.Close()
+	for _, tc := range []struct {
+		name, flags, unwritable string
+		streams                 *os.File
+		code                    int
+		drains                  int32
+	}{
+		{"yes", "", "T", terminalWith(t, "y"), kit.ExitDone, 1},
+		{"only Enter", "", "T", terminalWith(t, ""), kit.ExitFailed, 0},
+		{"--yes", "--yes", "T", terminalWith(t, "n"), kit.ExitDone, 1},
+		{"no topic suffers", "", "", terminalWith(t, "n"), kit.ExitDone, 1},
+		{"a script with /dev/null", "", "T", null, kit.ExitDone, 1},
+	} {
+		p := servePeer(t, "")
+		p.effect.Unwritable = strings.Fields(tc.unwritable)
+		code := run(t.Context(), strings.Fields("namesrv broker drain b "+tc.flags), tc.streams, tc.streams, tc.streams)
+		if code != tc.code || p.drains.Load() != tc.drains {
+			t.Errorf("%s: exit code %d and %d drains, want %d and %d", tc.name, code, p.drains.Load(), tc.code, tc.drains)
+		}
+	}
+}

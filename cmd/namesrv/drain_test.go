@@ -1,0 +1,78 @@
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"path"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/kit"
+)
+
+// TestSafeToStop promises that "broker drain --wait" waits until all known clients have asked for new routes. If a peer
+// possibly does not know all its clients, for example after a restart, the command also waits for api.PollInterval.
+func TestSafeToStop(t *testing.T) {
+	restarted, now := []string{"n2"}, time.Now()
+	steps := []struct {
+		after time.Duration
+		w     api.Writers
+		want  bool
+	}{
+		{0, api.Writers{Writers: 1}, false},
+		{0, api.Writers{}, true},
+		{0, api.Writers{Unsure: restarted}, false},
+		{api.PollInterval - 1, api.Writers{Unsure: restarted}, false},
+		{1, api.Writers{Unsure: restarted}, true},
+		{0, api.Writers{Unsure: restarted, Writers: 1}, false},
+		{0, api.Writers{Unsure: []string{"n3"}}, false},
+		{0, api.Writers{}, true},
+	}
+	var watch drainWatch
+	for i, step := range steps {
+		now = now.Add(step.after)
+		if got := watch.isSafe(step.w, now); got != step.want {
+			t.Errorf("step %d: %v, want %v", i, got, step.want)
+		}
+	}
+}
+
+// TestDrainWaitNamesTopics promises that a script gets a warning and exit code 0, but never reads "safe to stop", while
+// producers fail.
+func TestDrainWaitNamesTopics(t *testing.T) {
+	p := servePeer(t, "")
+	p.effect = api.DrainEffect{Unwritable: strings.Split("abcdefghijkl", ""), Static: []string{"s"}}
+	got := runProgram(t, "broker", "drain", "b", "--wait")
+	for _, part := range []string{"cannot send to 12 topics: a, b, c, d, e, f, g, h, i, j and 2 more", "1 static topic ignore the drain"} {
+		if got.code != kit.ExitDone || !strings.Contains(got.stderr, part) || !strings.Contains(got.stdout, part) || strings.Contains(got.stdout, "safe") {
+			t.Errorf("want %q: %+v", part, got)
+		}
+	}
+	if got := runProgram(t, "broker", "drain", "b", "--dry-run"); !strings.Contains(got.stdout, "j, k, l\n") || p.drains.Load() != 1 {
+		t.Errorf("--dry-run: %d drains, %+v", p.drains.Load(), got)
+	}
+}
+
+// TestOlderPeer promises that drain and status work during an upgrade, at a peer that lacks the newer calls.
+func TestOlderPeer(t *testing.T) {
+	p := servePeer(t, "")
+	target, _ := url.Parse(p.url)
+	old := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(target)
+		if base := path.Base(r.In.URL.Path); r.In.Method == http.MethodGet && (base == "drain" || base == "verdict") {
+			r.Out.URL.Path = "/v1/unknown"
+		}
+	}})
+	defer old.Close()
+	t.Setenv("NAMESRV_ADMIN", old.URL)
+	runProgram(t, "broker", "drain", "b", "--dry-run").oneLine(t, kit.ExitFailed, "too old")
+	for _, args := range []string{"broker drain b", "status"} {
+		if got := runProgram(t, strings.Fields(args)...); got.code != kit.ExitDone || !strings.Contains(got.stdout+got.stderr, "too old") || p.drains.Load() != 1 {
+			t.Errorf("%s: %d drains, %+v", args, p.drains.Load(), got)
+		}
+	}
+}

@@ -1,0 +1,27 @@
+package kit
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+)
+
+// FlagDryRun is the flag with which a command only shows what it would change.
+const FlagDryRun = "dry-run"
+
+// Confirm asks a question, and returns an error unless the answer is yes. It asks only if input and all output are a
+// terminal. Otherwise it returns nil, so that scripts never wait for an answer.
+func Confirm(c *cli.Context, question string) error {
+	if !isTerminal(c.App.Reader) || !IsTerminal(c.App.Writer) || !IsTerminal(c.App.ErrWriter) {
+		return nil
+	}
+	fmt.Fprintf(c.App.ErrWriter, "%s [y/N] ", question)
+	answer, _ := bufio.NewReader(c.App.Reader).ReadString('\n') // the end of the input means no
+	if answer = strings.ToLower(strings.TrimSpace(answer)); answer == "y" || answer == "yes" {
+		return nil
+	}
+	return errors.New("nothing was changed")
+}
