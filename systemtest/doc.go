@@ -4,6 +4,7 @@
 //   - faults: what brokers and clients notice when peers, links, disks or clocks fail
 //   - hostile: what attackers, broken clients and huge requests cannot do
 //   - operations: how operators start, configure, grow, upgrade, monitor and restore a cluster
+//   - manual: the commands of the pages in docs work as they are written
 //   - clients: real brokers, clients and tools of Apache RocketMQ
 //   - access: real brokers, clients and tools under an access policy
 //   - replicas: read replicas, which are far away from the voters and never vote

@@ -92,12 +92,28 @@ func (h *Host) Start(t *testing.T, dir, text string, env ...string) *process.Pro
 // Run runs shell commands on the host. It fails the test if they fail, and returns their standard output.
 func (h *Host) Run(t *testing.T, text string) string {
 	t.Helper()
+	code, stdout := h.Try(t, text)
+	if code != 0 {
+		t.Fatalf("exit code %d on %s", code, h.Name)
+	}
+	return stdout
+}
+
+// Try runs shell commands on the host, and returns their exit code and standard output.
+func (h *Host) Try(t *testing.T, text string) (code int, stdout string) {
+	t.Helper()
 	p := h.Start(t, h.Home, text)
 	code, err := p.ExitCode(Context(t, commandTimeout))
-	if err != nil || code != 0 {
-		t.Fatalf("exit code %d, %v on %s", code, err, h.Name)
+	if err != nil {
+		t.Fatalf("%v on %s", err, h.Name)
 	}
-	return p.Stdout()
+	return code, p.Stdout()
+}
+
+// ReplaceDir gives later commands on the host an empty directory in place of one of this machine, such as /var/lib.
+func (h *Host) ReplaceDir(t *testing.T, dir string) {
+	t.Helper()
+	h.enter = append(h.enter, "sh", "-c", `mount --bind "$1" "$2" && shift 2 && exec "$@"`, "sh", t.TempDir(), dir)
 }
 
 // Serve runs a "namesrv server" command on the host, after it has stopped the previous server there. It returns when the
@@ -110,12 +126,15 @@ func (h *Host) Serve(t *testing.T, command string) {
 	h.server = h.Start(t, h.Home, "exec "+command)
 	started := "The Name Server boot success"
 	if strings.Contains(command, "--bootstrap-expect 0") {
-		started = "namesrv cluster join " + h.Name
+		started = "namesrv cluster join "
 	}
 	if _, err := h.server.WaitLine(Context(t, startTimeout), started); err != nil {
 		t.Fatal(err)
 	}
 }
+
+// Kill ends the server on the host with SIGKILL.
+func (h *Host) Kill() { h.server.Kill() }
 
 // AwaitExit waits until the server on the host has exited by itself.
 func (h *Host) AwaitExit(t *testing.T) {

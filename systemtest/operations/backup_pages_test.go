@@ -20,34 +20,6 @@ import (
 // blockTimeout is the time limit for the commands in one code block of a documentation page.
 const blockTimeout = 2 * time.Minute
 
-// pageBlock is a code block of a documentation page.
-type pageBlock struct {
-	hosts []string // names of the hosts on which to run the commands
-	text  string
-}
-
-// fence matches a code block in Markdown. The first line of the block contains its language, sometimes followed by the
-// hosts on which to run the commands.
-var fence = regexp.MustCompile("(?ms)^```(\\w+)([^\\n]*)\\n(.*?)^```$")
-
-// pageBlocks returns the code blocks of a documentation page that are in the given language.
-func pageBlocks(t *testing.T, page, language string) (blocks []pageBlock) {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", page))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, found := range fence.FindAllStringSubmatch(string(text), -1) {
-		if found[1] == language {
-			blocks = append(blocks, pageBlock{hosts: strings.Fields(found[2]), text: found[3]})
-		}
-	}
-	if len(blocks) == 0 {
-		t.Fatalf("docs/%s has no code block in %s", page, language)
-	}
-	return blocks
-}
-
 // hostedPeer is a peer with its own simulated host, on which the test runs the commands of a documentation page.
 // Environment variables contain the addresses and directories of the peer. The command systemctl is replaced by a
 // script that starts and stops the peer.
@@ -169,12 +141,12 @@ func TestRecoverPage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for i, block := range pageBlocks(t, "recover.md", "sh") {
-		if slices.Equal(block.hosts, []string{"entry"}) {
+	for i, block := range harness.PageBlocks(t, "recover.md", "sh") {
+		if slices.Equal(block.Hosts, []string{"entry"}) {
 			continue // skip this code block, because TestRecoverPageSkipsAnEntry runs it
 		}
-		for _, name := range block.hosts {
-			out := hosts[name].runCommands(t, block.text)
+		for _, name := range block.Hosts {
+			out := hosts[name].runCommands(t, block.Text)
 			for _, word := range []string{"last term", "last index", "recover --data-dir", "--yes"} {
 				if i == 0 && !strings.Contains(out, word) {
 					t.Errorf("the first command does not print %q", word)
@@ -193,7 +165,7 @@ func TestRecoverPage(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(peers[0].DataDir()+".before", "raft.db")); err != nil {
 		t.Errorf("the copy of the data directory: %v", err)
 	}
-	line := outputPattern(pageBlocks(t, "recover.md", "text")[0].text)
+	line := outputPattern(harness.PageBlocks(t, "recover.md", "text")[0].Text)
 	for _, name := range []string{"ns2", "ns3"} {
 		checkLostDir(t, hosts[name], line)
 	}
@@ -284,15 +256,15 @@ func TestBackupPage(t *testing.T) {
 	fillWith(t, &harness.Cluster{Nodes: []*harness.Node{ns1}}, 2, 20)
 	want := digest(t, ns1)
 	restored := 0
-	for _, block := range pageBlocks(t, "backup.md", "sh") {
-		for _, name := range block.hosts {
+	for _, block := range harness.PageBlocks(t, "backup.md", "sh") {
+		for _, name := range block.Hosts {
 			n := hosts[name].Node
-			if strings.Contains(block.text, "snapshot restore") {
+			if strings.Contains(block.Text, "snapshot restore") {
 				harness.Put(t, n.Client, "mistake", fmt.Sprint(restored)) // the restore must remove this key
 				restored++
 			}
-			hosts[name].runCommands(t, block.text)
-			if got := digest(t, n); strings.Contains(block.text, "snapshot restore") && got != want {
+			hosts[name].runCommands(t, block.Text)
+			if got := digest(t, n); strings.Contains(block.Text, "snapshot restore") && got != want {
 				t.Errorf("digest of %s after the restore %s, want %s", name, got, want)
 			}
 		}

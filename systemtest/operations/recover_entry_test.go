@@ -48,8 +48,8 @@ func TestRecoverPageSkipsAnEntry(t *testing.T) {
 	index := harness.AppendEntry(t, host.Node, oversizedEntry(t))
 	host.env = append(host.env, fmt.Sprint("INDEX=", index))
 
-	texts := pageBlocks(t, "recover.md", "text")
-	line := strings.TrimSpace(texts[len(texts)-1].text)
+	texts := harness.PageBlocks(t, "recover.md", "text")
+	line := strings.TrimSpace(texts[len(texts)-1].Text)
 	words := placeholder.Split(strings.ReplaceAll(line, "<INDEX>", fmt.Sprint(index)), -1)
 	harness.FailsToStart(t, host.Node, words...)
 	harness.FailsToStart(t, host.Node, words...)
@@ -58,9 +58,9 @@ func TestRecoverPageSkipsAnEntry(t *testing.T) {
 	}
 
 	var shown string // output of the commands in docs/recover.md
-	for _, block := range pageBlocks(t, "recover.md", "sh") {
-		if slices.Equal(block.hosts, []string{"entry"}) {
-			shown += host.runCommands(t, block.text)
+	for _, block := range harness.PageBlocks(t, "recover.md", "sh") {
+		if slices.Equal(block.Hosts, []string{"entry"}) {
+			shown += host.runCommands(t, block.Text)
 		}
 	}
 	harness.CheckWords(t, shown, "register_deflated", "oversized", "10.4.4.6:10911", "above", fmt.Sprintf("--skip %d --yes", index))

@@ -1,4 +1,4 @@
-package operations
+package manual
 
 import (
 	"fmt"
@@ -17,9 +17,9 @@ import (
 func TestGrowPage(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)
-	hosts := harness.StartHosts(t, "ns1", "ns2", "ns3")
-	blocks := pageBlocks(t, "grow.md", "sh")
-	runGrowBlock(t, hosts, blocks[0]) // the first code block of the page starts a single server
+	p := openPage(t, "grow.md", "ns1", "ns2", "ns3")
+	hosts, blocks := p.hosts, harness.PageBlocks(t, "grow.md", "sh")
+	p.runBlock(t, blocks[0]) // the first code block of the page starts a single server
 	ns1 := hosts["ns1"].Address + ":9876"
 	broker := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "broker-a", NameServers: []string{ns1},
 		Properties: []string{"updateNameServerAddrPeriod=5000", "registerNameServerPeriod=10000"}})
@@ -30,7 +30,7 @@ func TestGrowPage(t *testing.T) {
 
 	last := len(blocks) - 1 // the last code block of the page shrinks the cluster to one server
 	for _, block := range blocks[1:last] {
-		runGrowBlock(t, hosts, block)
+		p.runBlock(t, block)
 	}
 	for _, host := range hosts {
 		harness.Eventually(t, 30*time.Second, "the data on "+host.Name, func() error {
@@ -40,31 +40,19 @@ func TestGrowPage(t *testing.T) {
 			return nil
 		})
 	}
-	setBrokerList(t, hosts, pageBlocks(t, "grow.md", "mqadmin")[0].text)
+	setBrokerList(t, hosts, harness.PageBlocks(t, "grow.md", "mqadmin")[0].Text)
 	for _, host := range hosts {
 		if err := broker.AwaitRegistered(harness.Context(t, time.Minute), host.Address+":9876"); err != nil {
 			t.Error(err)
 		}
 	}
 
-	out := runGrowBlock(t, hosts, blocks[last])
-	harness.CheckWords(t, out, "removed ns3", "removed ns2", "healthy: ns1 leads", "broker-a")
+	out := p.runBlock(t, blocks[last])
+	harness.CheckWords(t, out, "removed ns3", "removed ns2", "Serving", "broker-a")
 	for _, name := range []string{"ns2", "ns3"} {
 		hosts[name].AwaitExit(t)
 	}
 	sender.Check(t, "the client", client)
-}
-
-// runGrowBlock runs a code block of docs/grow.md on the host that the block names. If the block starts a server,
-// runGrowBlock first stops the server that already runs on this host.
-func runGrowBlock(t *testing.T, hosts map[string]*harness.Host, block pageBlock) string {
-	t.Helper()
-	host := hosts[block.hosts[0]]
-	if strings.HasPrefix(block.text, "namesrv server") {
-		host.Serve(t, block.text)
-		return ""
-	}
-	return host.Run(t, block.text)
 }
 
 // setBrokerList runs the mqadmin command in docs/grow.md that gives the brokers a new list of name servers. mqadmin

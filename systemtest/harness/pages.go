@@ -1,0 +1,49 @@
+package harness
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// PageBlock is a code block of a documentation page.
+type PageBlock struct {
+	Hosts []string // names of the hosts on which to run the commands
+	Text  string
+}
+
+// fence matches a code block in Markdown, which is indented in a list. Its first line can contain the language, followed
+// by the hosts on which to run the commands.
+var fence = regexp.MustCompile("(?ms)^( *)```(\\w*)([^\\n]*)\\n(.*?)^ *```$")
+
+// PageText returns the text of a page in docs. The test must be in a folder directly below systemtest.
+func PageText(t *testing.T, page string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// PageBlocks returns the code blocks of a page in docs that are in the given language. A block without a language
+// counts as "sh" if it begins with a namesrv command.
+func PageBlocks(t *testing.T, page, language string) (blocks []PageBlock) {
+	t.Helper()
+	for _, found := range fence.FindAllStringSubmatch(PageText(t, page), -1) {
+		indent, is := found[1], found[2]
+		text := strings.ReplaceAll("\n"+found[4], "\n"+indent, "\n")[1:]
+		if is == "" && strings.HasPrefix(text, "namesrv ") {
+			is = "sh"
+		}
+		if is == language {
+			blocks = append(blocks, PageBlock{Hosts: strings.Fields(found[3]), Text: text})
+		}
+	}
+	if len(blocks) == 0 {
+		t.Fatalf("docs/%s has no code block in %s", page, language)
+	}
+	return blocks
+}

@@ -1,0 +1,114 @@
+package manual
+
+import (
+	"net"
+	"strings"
+	"testing"
+
+	"namesrv/internal/rocketmq"
+	"namesrv/systemtest/harness"
+)
+
+// TestNoRoutePage promises that the commands in docs/no-route.md find each cause, and answer in the words that the page
+// quotes.
+func TestNoRoutePage(t *testing.T) {
+	harness.Parallel(t)
+	p := openPage(t, "no-route.md", "ns1")
+	ns1 := p.hosts["ns1"]
+	ns1.Serve(t, "namesrv server")
+	explains := func(quotes ...string) {
+		t.Helper()
+		p.run(t, "topic explain", quotes...)
+		harness.CheckWords(t, harness.PageText(t, p.name), quotes...)
+	}
+	explains("has no route, and the history does not contain the topic")
+
+	a := broker("broker-a", "10.0.4.10:10911", "TopicA")
+	master := p.register(t, a)
+	explains("Producers and consumers can use")
+	client := harness.Dial(t, p.clientPort("ns1"))
+	harness.MustCall(t, client, rocketmq.RouteOf("TopicA"))
+	harness.Ask(t, p.clientPort("ns1"), rocketmq.RouteOf("TopikA"))
+	p.run(t, "client list", "JAVA", "TopikA", a.Addr)
+
+	ns1.Run(t, "namesrv broker wipe-write broker-a")
+	explains("accepts no messages for this topic")
+	ns1.Run(t, "namesrv broker add-write broker-a")
+
+	master.Close()
+	p.await(t, "namesrv broker explain broker-a", "is gone")
+	explains("has no route since", "It was on broker-a")
+	p.run(t, "broker explain", "broker-a is gone since", "Reason:")
+
+	p.register(t, a)
+	ns1.Run(t, "namesrv topic delete TopicA")
+	explains("has no route since", "To create the topic again")
+}
+
+// TestMaintenancePage promises that the commands in docs/maintenance.md take a broker through a restart with an empty
+// disk, remove a wrong broker, and forget a dead one. Most of its time is api.PollInterval, for which "drain --wait"
+// watches the clients of a new peer.
+func TestMaintenancePage(t *testing.T) {
+	harness.Parallel(t)
+	p := openPage(t, "maintenance.md", "ns1")
+	ns1 := p.hosts["ns1"]
+	ns1.Serve(t, "namesrv server")
+	addr, created := acceptTopics(t, p.clientPort("ns1"))
+	a := broker("broker-a", addr, "shared", "payments", "orders")
+	conn := p.register(t, a)
+	p.register(t, broker("broker-b", "10.0.4.11:10911", "shared"))
+
+	p.run(t, "--dry-run", "payments")
+	harness.MustCall(t, conn, a.Unregister())
+	a = broker("broker-a", addr, "shared") // the broker returns without two of its topics
+	conn = p.register(t, a)
+	harness.CheckWords(t, ns1.Run(t, "namesrv broker explain broker-a"), "accepts no messages")
+	p.run(t, "undrain", "broker-a works")
+
+	p.await(t, "namesrv doctor -o json", "lost-topics")
+	p.run(t, "topic restore broker-a\n")
+	if len(created) != 2 {
+		t.Fatalf("the broker was asked to create %d topics, want 2", len(created))
+	}
+	harness.CheckWords(t, <-created+" "+<-created, "orders", "payments")
+
+	p.register(t, broker("broker-a", "10.0.0.9:10911", "shared"))
+	p.run(t, "evict", "10.0.0.9:10911")
+	harness.MustCall(t, conn, a.Frame())
+	harness.CheckWords(t, ns1.Run(t, "namesrv broker explain broker-a"), "its master is "+a.Addr)
+
+	conn.Close()
+	p.await(t, "namesrv doctor -o json", "broker-died")
+	p.run(t, "--forget")
+	if _, out := ns1.Try(t, "namesrv doctor -o json"); strings.Contains(out, "broker-died") {
+		t.Errorf("doctor still reports the forgotten broker: %s", out)
+	}
+}
+
+// acceptTopics plays the port of a broker, at an address that the given name server can reach. It answers every request
+// with success. If a request names a topic, it sends the name to the channel.
+func acceptTopics(t *testing.T, nameServer string) (addr string, topics <-chan string) {
+	t.Helper()
+	here := harness.DialTCP(t, nameServer).LocalAddr().(*net.TCPAddr).IP
+	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: here})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+	asked := make(chan string, 16)
+	serve := func(nc net.Conn) { // ends when the name server stops
+		defer nc.Close()
+		for request, err := rocketmq.ReadFrame(nc); err == nil; request, err = rocketmq.ReadFrame(nc) {
+			if topic := request.Fields["topic"]; topic != "" {
+				asked <- topic
+			}
+			_, _ = nc.Write((&rocketmq.Frame{Opaque: request.Opaque, Flag: 1}).Encode()) // flag 1 marks an answer
+		}
+	}
+	go func() {
+		for nc, err := listener.Accept(); err == nil; nc, err = listener.Accept() {
+			go serve(nc)
+		}
+	}()
+	return listener.Addr().String(), asked
+}

@@ -1,0 +1,52 @@
+package manual
+
+import (
+	"strings"
+	"testing"
+
+	"namesrv/systemtest/harness"
+)
+
+// TestReplacePeerPage promises that the commands in docs/replace-peer.md replace a peer that has lost its disk, and move
+// another one to a new host. Both new peers get all data.
+func TestReplacePeerPage(t *testing.T) {
+	harness.Parallel(t)
+	p := openPage(t, "replace-peer.md", "ns1", "ns2", "ns3", "ns4")
+	p.startCluster(t, "ns2", "ns3")
+	harness.Put(t, p.clientPort("ns1"), "before", "kept")
+	p.hosts["ns2"].Kill()
+	p.hosts["ns2"].Run(t, "mv namesrv lost")
+
+	p.run(t, "--node-id ns2")
+	p.run(t, "--replace", "healthy")
+	p.run(t, "--node-id ns4")
+	p.run(t, "join ns4")
+	p.run(t, "remove ns3", "removed ns3", "ns4:9875", "healthy")
+	p.hosts["ns3"].AwaitExit(t)
+	for _, name := range []string{"ns2", "ns4"} {
+		harness.CheckWords(t, p.hosts[name].Run(t, "namesrv kv get "+harness.Namespace+" before"), "kept")
+	}
+}
+
+// TestReplicasPage promises that the commands in docs/replicas.md add a replica and change the roles of members.
+func TestReplicasPage(t *testing.T) {
+	harness.Parallel(t)
+	p := openPage(t, "replicas.md", "ns1", "n4", "far1")
+	p.startCluster(t, "n4")
+	harness.Put(t, p.clientPort("ns1"), "before", "kept")
+	far1 := p.hosts["far1"]
+	far1.ReplaceDir(t, "/var/lib")
+
+	start := p.block(t, "namesrv server")
+	start.Hosts = []string{"far1"}
+	p.runBlock(t, start)
+	p.run(t, "cluster join", "far1:9875", "replica")
+	harness.CheckWords(t, far1.Run(t, "namesrv kv get "+harness.Namespace+" before"), "kept")
+
+	p.run(t, "cluster promote")
+	for line := range strings.Lines(p.hosts["ns1"].Run(t, "namesrv cluster members")) {
+		if strings.Contains(line, "replica") != strings.Contains(line, "n4:9875") {
+			t.Errorf("want n4 as the only replica: %s", line)
+		}
+	}
+}
