@@ -160,7 +160,7 @@ var rules = []rule{
 		why: "it declares what it asks for as interfaces of its own, so that it can be served and tested without a cluster",
 	},
 	{
-		dir: "web", rooms: []string{"admin", "findings", "fsm", "remoting/protocol", "internal/membership", "internal/visible"}, forbidden: []string{"os", "log", "syscall"},
+		dir: "web", rooms: []string{"access", "admin", "findings", "fsm", "remoting/protocol", "internal/membership", "internal/settings", "internal/trend", "internal/visible"}, forbidden: []string{"os", "log", "syscall"},
 		modules: []string{"golang.org/x/sync"},
 		why:     "it only shows what its Source offers: it changes nothing, and asks no other peer",
 	},

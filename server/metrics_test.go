@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
@@ -88,5 +89,18 @@ func BenchmarkCountRequest(b *testing.B) {
 				}
 			})
 		})
+	}
+}
+
+func TestFiguresForTheCharts(t *testing.T) {
+	m := newMetrics([]protocol.Code{protocol.GetRouteInfoByTopic}, buildInfo(new(config.Config)))
+	for _, result := range []protocol.Code{protocol.Success, protocol.TopicNotExist, protocol.SystemBusy} {
+		m.countRequest(protocol.GetRouteInfoByTopic, result, 0)
+	}
+	m.countRequest(9999, protocol.SystemError, 0)
+	requests := prometheus.NewRegistry()
+	requests.MustRegister(m.requests)
+	if got := countRequests(requests); got.Queries != 3 || got.Failures != 2 {
+		t.Errorf("got %+v, want 3 queries and 2 failures", got)
 	}
 }

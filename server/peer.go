@@ -13,6 +13,7 @@ import (
 	"namesrv/format1"
 	"namesrv/internal/awake"
 	"namesrv/internal/settings"
+	"namesrv/internal/trend"
 	"namesrv/nameserver"
 	"namesrv/nameserver/store"
 	"namesrv/remoting"
@@ -44,6 +45,7 @@ type runningPeer struct {
 	clients  *remoting.Server // server of the client port
 	admin    *http.Server
 	doctor   *doctor.Doctor
+	trend    trend.Recorder // figures of the last hour, for the web page
 
 	listening atomic.Bool // whether the client port is open for new connections
 	adminAddr string      // HOST:PORT of the admin port, for the message at the first start
@@ -94,7 +96,7 @@ func open(cfg *config.Config) (_ *runningPeer, err error) {
 	p.metrics.registry.MustRegister(p.leading.Collectors()...)
 	p.metrics.registry.MustRegister(p.doctor.Collectors()...)
 	p.refusals = newRefusals(cfg.Logger.Named("tls"), p.metrics.registry)
-	p.doctor.Open(doctor.Peer{Config: cfg, Node: p.node, Tables: p.tables, Brokers: p.brokers, Report: p.ownReport, Access: p.ownAccess})
+	p.doctor.Open(doctor.Peer{Config: cfg, Node: p.node, Tables: p.tables, Brokers: p.brokers, Report: p.ownReport, Access: p.ownAccess, Trend: p.trend.Series})
 	p.clients = p.newClientServer()
 	p.admin = p.newAdminServer(token)
 	go func() { p.served <- p.admin.Serve(admins) }()

@@ -56,6 +56,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.service.Controller.Run(ctx) })
 	tasks.Go(func() { p.service.SendClientsOn(ctx, p.clients) })
 	tasks.Go(func() { p.doctor.Run(ctx) })
+	tasks.Go(func() { p.recordTrend(ctx) })
 	tasks.Go(func() { tuneGarbageCollector(ctx) })
 	tasks.Go(func() { p.keys.follow(ctx) })
 	tasks.Go(func() { p.node.CompareRegularly(ctx) })

@@ -11,22 +11,17 @@ import (
 	"namesrv/fsm/elections"
 )
 
-const rowsPerPage = 50
-
 // brokerRow is a broker group in a list.
 type brokerRow struct {
 	*fsm.BrokerGroup
 	Condition condition
-	Topics    int
+	Topics    int // number of the user's topics
+	lastHeard time.Time
 	Heard     string    // time since a peer last received a request from any broker of the group; "" if none has
 	Changed   uint64    // log index of the latest registration that changed the group
 	Gone      time.Time // when the last broker of the group died; zero if one is registered
 
 	elected *elections.Set // all brokers of the group, if the peers elect its master; otherwise nil
-}
-
-func (r *brokerRow) urgency() int {
-	return slices.Index([]string{"bad", "warn", "good"}, r.Condition.Color)
 }
 
 // Role returns the role of a broker in its group, such as "master" or "slave 1, in sync".
@@ -50,7 +45,7 @@ func (r brokerRow) Role(id int64, addr string) string {
 }
 
 func (v *visit) brokerRow(g *fsm.BrokerGroup) brokerRow {
-	row := brokerRow{BrokerGroup: g, Condition: v.brokerCondition(g), Topics: v.counts[g.Name].All}
+	row := brokerRow{BrokerGroup: g, Condition: v.brokerCondition(g), Topics: v.userTopics().byBroker[g.Name]}
 	if v.State.Options().EnableControllerInNamesrv {
 		row.elected = v.State.Replicas(g.Name)
 	}
@@ -61,7 +56,7 @@ func (v *visit) brokerRow(g *fsm.BrokerGroup) brokerRow {
 		}
 		row.Changed = max(row.Changed, l.Registered)
 	}
-	row.Heard = v.sinceText(last)
+	row.Heard, row.lastHeard = v.sinceText(last), last
 	return row
 }
 
@@ -80,26 +75,34 @@ func (v *visit) brokerCondition(g *fsm.BrokerGroup) condition {
 	case topics.All > 0 && topics.Write == 0:
 		return condition{cmp.Or(problem.Color, "warn"), "read only"}
 	case problem.Color != "":
-		return problem
+		return condition{problem.Color, "has problems"}
 	}
 	return condition{"good", "works"}
 }
 
-type brokersData struct {
-	*pager
-	Rows []brokerRow
+var brokerTable = tableSpec[brokerRow]{sort: "state",
+	matches: func(r brokerRow, text string) bool {
+		return containsText(r.Name, text) || containsText(r.Cluster, text)
+	},
+	state: func(r brokerRow) condition { return r.Condition },
+	columns: []column[brokerRow]{
+		textColumn("Name", func(r brokerRow) string { return r.Name }),
+		stateColumn(func(r brokerRow) condition { return r.Condition }), {title: "Addresses"},
+		numberColumn("Topics", func(r brokerRow) int { return r.Topics }),
+		numberColumn("Heard", func(r brokerRow) int64 { return -r.lastHeard.UnixMilli() }),
+	}}
+
+// brokerRows returns all broker groups: first those that have died, then the registered ones.
+func (v *visit) brokerRows() []brokerRow {
+	rows := v.goneRows()
+	for g := range v.State.Brokers() {
+		rows = append(rows, v.brokerRow(g))
+	}
+	return rows
 }
 
 func (v *visit) brokers() (*content, error) {
-	d := brokersData{pager: newPager(v, rowsPerPage)}
-	d.Rows = v.goneRows(d.pager)
-	for g := range v.State.Brokers() {
-		if (d.matchesFilter(g.Name) || d.matchesFilter(g.Cluster)) && d.countRow() {
-			d.Rows = append(d.Rows, v.brokerRow(g))
-		}
-	}
-	d.finish(v)
-	return &content{Title: "Brokers", Section: "/brokers", Data: d}, nil
+	return &content{Title: "Brokers", Section: "/brokers", Data: brokerTable.of(v, slices.Values(v.brokerRows()))}, nil
 }
 
 type brokerData struct {
@@ -107,7 +110,7 @@ type brokerData struct {
 	Explanation explanation // problem of the broker, with its cause; empty if there is none, or if Findings contains it
 	Findings    []findings.Finding
 	Views       []string // names of all address views
-	Addresses   []addressRow
+	Addresses   *table[addressRow]
 	Changes     []api.Event // changes of the broker group, the newest one first
 	List        topicList
 }
@@ -131,26 +134,39 @@ func (v *visit) broker() (*content, error) {
 	if d.Findings, _ = v.problemsOf("broker", g.Name); !slices.ContainsFunc(d.Findings, isExplained) {
 		d.Explanation = v.explainBroker(g, d.Changes)
 	}
-	d.Changes = d.Changes[:min(len(d.Changes), recentChanges)]
+	d.Changes = v.recent(d.Changes)
 	d.Views = v.State.ViewNames()
+	var rows []addressRow
 	for l := range v.State.LivesOf(g) {
 		c := v.contact(l)
-		d.Addresses = append(d.Addresses, addressRow{Live: l, Contact: c, Ago: v.sinceText(c.Heard), InViews: v.State.AddressesInViews(l, d.Views)})
+		rows = append(rows, addressRow{Live: l, Contact: c, Ago: v.sinceText(c.Heard), InViews: v.State.AddressesInViews(l, d.Views)})
 	}
-	d.addMissing()
+	d.Addresses = d.addressTable().of(v, slices.Values(d.withMissing(rows)))
 	d.List = v.topicsOf(g.Name)
 	return &content{Title: g.Name, Section: "/brokers", Data: d}, nil
 }
 
-// addMissing adds the brokers of the group that are not registered. Viewers need to see them, because a broker that is
+func (d *brokerData) addressTable() tableSpec[addressRow] {
+	columns := []column[addressRow]{textColumn("Address", func(r addressRow) string { return r.Addr })}
+	for _, view := range d.Views {
+		columns = append(columns, column[addressRow]{title: "In view " + name(view)})
+	}
+	return tableSpec[addressRow]{prefix: "address-", columns: append(columns,
+		textColumn("Role", func(r addressRow) string { return d.Role(r.ID, r.Addr) }),
+		textColumn("Version", func(r addressRow) string { return r.Contact.Version }), column[addressRow]{title: "Connected to"},
+		numberColumn("Heard", func(r addressRow) int64 { return -r.Contact.Heard.UnixMilli() }))}
+}
+
+// withMissing adds the brokers of the group that are not registered. Viewers need to see them, because a broker that is
 // in sync can become master after its restart.
-func (d *brokerData) addMissing() {
+func (d *brokerData) withMissing(rows []addressRow) []addressRow {
 	if d.elected == nil {
-		return
+		return rows
 	}
 	for _, m := range d.elected.Members {
-		if !slices.ContainsFunc(d.Addresses, func(a addressRow) bool { return a.Addr == m.Addr }) {
-			d.Addresses = append(d.Addresses, addressRow{Live: &fsm.Live{Addr: m.Addr, ID: m.ID}})
+		if !slices.ContainsFunc(rows, func(a addressRow) bool { return a.Addr == m.Addr }) {
+			rows = append(rows, addressRow{Live: &fsm.Live{Addr: m.Addr, ID: m.ID}})
 		}
 	}
+	return rows
 }

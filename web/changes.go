@@ -20,21 +20,28 @@ func (v *visit) changesOf(f api.EventFilter) []api.Event {
 	return changes
 }
 
-type changesData struct {
-	*pager
-	Object string // name of the topic or broker whose changes the page shows; "" if it shows all
-	Rows   []api.Event
+// recent returns the first changes of a list, for a page that also shows other data.
+func (v *visit) recent(changes []api.Event) []api.Event {
+	return v.withUserTopicsFirst(changes[:min(len(changes), recentChanges)])
 }
+
+type changesData struct {
+	*table[api.Event]
+	Object string // name of the topic or broker whose changes the page shows; "" if it shows all
+}
+
+var changeTable = tableSpec[api.Event]{
+	state: func(e api.Event) condition { return condition{Word: e.Kind} },
+	matches: func(e api.Event, text string) bool {
+		contains := func(s string) bool { return containsText(s, text) }
+		return contains(e.Title) || contains(e.Why) || contains(e.Client) || slices.ContainsFunc(e.Topics, contains)
+	}}
 
 func (v *visit) changes() (*content, error) {
 	topic, broker := v.query.Get("topic"), v.query.Get("broker")
-	d := changesData{pager: newPager(v, rowsPerPage), Object: topic + broker}
-	for _, e := range v.changesOf(api.EventFilter{Topic: topic, Broker: broker, Limit: maxChanges}) {
-		if (d.matchesFilter(e.Title) || d.matchesFilter(e.Why) || d.matchesFilter(e.Client) || slices.ContainsFunc(e.Topics, d.matchesFilter)) && d.countRow() {
-			d.Rows = append(d.Rows, e)
-		}
-	}
-	d.finish(v)
+	all := v.changesOf(api.EventFilter{Topic: topic, Broker: broker, Limit: maxChanges})
+	d := changesData{table: changeTable.of(v, slices.Values(all)), Object: topic + broker}
+	d.Rows = v.withUserTopicsFirst(d.Rows)
 	return &content{Title: "Changes", Section: "/changes", Data: d}, nil
 }
 

@@ -2,17 +2,53 @@ package web
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"namesrv/access"
 	"namesrv/admin/api"
 )
 
 type clientsData struct {
-	*pager
-	Topic   string // topic for which the clients have asked; "" for any
-	Rows    []api.RouteClient
-	LeftOut int      // number of clients that the peers do not list
-	Silent  []string // node IDs of the peers that have not answered
+	*table[clientRow]
+	Topic     string   // topic for which the clients have asked; "" for any
+	Listeners bool     // whether some client uses a listener with a name
+	LeftOut   int      // number of clients that the peers do not list
+	Silent    []string // node IDs of the peers that have not answered
+}
+
+// clientRow is a client in a list. A client that asks several peers has a row for each.
+type clientRow struct {
+	api.RouteClient
+	Condition condition
+	Shown     []string // its first topics
+	More      int      // number of its other topics
+}
+
+// maxClientTopics is the maximum number of topics in the row of a client.
+const maxClientTopics = 3
+
+func (d *clientsData) spec(size int) tableSpec[clientRow] {
+	s := tableSpec[clientRow]{size: size, sort: "state", state: func(r clientRow) condition { return r.Condition },
+		columns: []column[clientRow]{
+			textColumn("Client", func(r clientRow) string { return r.Address }),
+			stateColumn(func(r clientRow) condition { return r.Condition }),
+			textColumn("Speaks", func(r clientRow) string { return r.Language + " " + r.Version }),
+		}}
+	if size == rowsPerPage {
+		s.matches = func(r clientRow, text string) bool {
+			return containsText(r.Address, text) || containsText(r.Language+" "+r.Version, text)
+		}
+	}
+	if d.Topic == "" {
+		s.columns = append(s.columns, column[clientRow]{title: "Topics"})
+	}
+	if d.Listeners {
+		s.columns = append(s.columns, textColumn("Listener", func(r clientRow) string { return r.Listener }))
+	}
+	s.columns = append(s.columns, textColumn("At", func(r clientRow) string { return r.Peer }),
+		numberColumn("Asked", func(r clientRow) int64 { return r.LastRequestMS }))
+	return s
 }
 
 func (v *visit) clients() (*content, error) {
@@ -30,17 +66,23 @@ func (v *visit) clientsOf(topic string, rows int) (*clientsData, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &clientsData{pager: newPager(v, rows), Topic: topic, LeftOut: list.LeftOut}
-	for _, c := range list.Clients {
-		if (d.matchesFilter(c.Address) || d.matchesFilter(c.Language+" "+c.Version)) && d.countRow() {
-			d.Rows = append(d.Rows, c)
+	d, all := &clientsData{Topic: topic, LeftOut: list.LeftOut}, make([]clientRow, len(list.Clients))
+	for i, c := range list.Clients {
+		all[i] = clientRow{RouteClient: c, Condition: condition{Word: "disconnected"}}
+		if c.Connected {
+			all[i].Condition = condition{"good", "connected"}
 		}
+		d.Listeners = d.Listeners || c.Listener != "" && c.Listener != access.DefaultListener
+	}
+	d.table = d.spec(rows).of(v, slices.Values(all))
+	for i, r := range d.Rows {
+		shown := v.userTopicsFirst(r.Topics)[:min(len(r.Topics), maxClientTopics)]
+		d.Rows[i].Shown, d.Rows[i].More = shown, len(r.Topics)-len(shown)+r.MoreTopics
 	}
 	for _, p := range list.Peers {
 		if !p.Answered {
 			d.Silent = append(d.Silent, p.Peer)
 		}
 	}
-	d.finish(v)
 	return d, nil
 }

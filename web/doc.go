@@ -1,5 +1,5 @@
 // Package web contains the web pages of a peer: an overview with all problems, and pages for brokers, topics, changes,
-// clients, peers and KV entries. The HTTP port serves them at /.
+// clients, peers, KV entries and settings. The HTTP port serves them at /.
 //
 // The pages only read: a [Source] offers nothing that changes anything. Package html/template renders them on the
 // server, from the tables of this peer. All files are part of the program. The browser loads nothing from other hosts,
@@ -10,6 +10,11 @@
 // A small script keeps one request to /live open. The server answers with an event when something has changed. The
 // script then loads the same page again, and the library idiomorph changes only what is different. Without the script,
 // everything else works, and the browser's reload button shows the changes.
+//
+// # Tables and charts
+//
+// The server sorts and filters tables (table.go), by parameters in the URL. It draws charts as SVG paths (charts.go) from
+// the figures that each peer keeps with package trend, and sends along with its answer to a check for problems.
 //
 // # Access
 //

@@ -21,6 +21,12 @@ const maxExplained = 8
 type explanation struct {
 	Color string // class in style.css: warn or bad
 	explain.Explanation
+	subject string // name of the topic or broker that is explained
+}
+
+// About returns the objects that a sentence about a broker can name.
+func (e explanation) About(broker string) []findings.Object {
+	return []findings.Object{{Kind: "broker", Name: broker}, {Name: e.subject}} // without a kind, the subject is no link on its own page
 }
 
 // explainTopic explains the problems of a topic that has a route. The second argument is the history of this topic, the
@@ -38,7 +44,7 @@ func (v *visit) explainTopic(t *fsm.Topic, changes []api.Event, color string) ex
 	e, _ := explain.Topic(t.Name, route.AppendJSON(nil, protocol.Standard), oldestFirst(changes)) // ignore the error, because the route is valid JSON
 	e.Answer = ""                                                                                 // the page itself says whether producers can send
 	e.Problems = e.Problems[:min(len(e.Problems), maxExplained)]
-	return explanation{color, e}
+	return explanation{color, e, t.Name}
 }
 
 // explainBroker explains the problem of a registered broker group. The result is empty if there is none. The second
@@ -52,7 +58,7 @@ func (v *visit) explainBroker(g *fsm.BrokerGroup, changes []api.Event) explanati
 	for _, a := range g.Addrs {
 		brokers = append(brokers, api.Broker{Name: g.Name, ID: a.ID, Address: a.Addr, Topics: topics.All, WriteTopics: topics.Write})
 	}
-	return explanation{"warn", explain.Explanation{Problems: explain.Broker(g.Name, brokers, oldestFirst(changes)).Problems}}
+	return explanation{"warn", explain.Explanation{Problems: explain.Broker(g.Name, brokers, oldestFirst(changes)).Problems}, g.Name}
 }
 
 func oldestFirst(changes []api.Event) []api.Event {

@@ -17,6 +17,7 @@ import (
 	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/internal/membership"
+	"namesrv/internal/settings"
 	"namesrv/remoting/protocol"
 )
 
@@ -33,6 +34,8 @@ type fixture struct {
 	noLeader bool
 	events   []api.Event // if nil, the pages show the history of the tables
 	asking   api.ClientList
+	settings []settings.Setting
+	views    []api.View
 	changed  chan struct{} // closed by apply
 }
 
@@ -141,6 +144,10 @@ func (f *fixture) NewEvents(filter api.EventFilter) api.Events {
 }
 
 func (f *fixture) Clients(context.Context, string) (api.ClientList, error) { return f.asking, nil }
+
+func (f *fixture) Settings(context.Context) ([]settings.Setting, error) { return f.settings, nil }
+
+func (f *fixture) Views(context.Context) ([]api.View, error) { return f.views, nil }
 
 func (f *fixture) State() *fsm.State { return f.tables.State() }
 

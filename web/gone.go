@@ -15,24 +15,15 @@ import (
 // find both in the history of changes. They leave out brokers that somebody has stopped on purpose, or has given up
 // with the command "namesrv topic restore --forget".
 
-const (
-	maxGoneBrokers = 20 // maximum number of dead brokers in a list
-	maxUnrouted    = 50 // maximum number of topics without a route in a list
-)
-
-// goneRows returns the rows for dead brokers whose names match the viewer's filter. In a long list of brokers, dead
-// ones appear only on the first page.
-func (v *visit) goneRows(p *pager) (rows []brokerRow) {
+// goneRows returns the rows for dead brokers.
+func (v *visit) goneRows() (rows []brokerRow) {
 	for _, e := range v.State.Died() {
-		if p.at > 0 || len(rows) == maxGoneBrokers {
-			break
-		}
-		if since := time.UnixMilli(e.Millis); p.matchesFilter(e.Broker) {
-			rows = append(rows, brokerRow{
-				BrokerGroup: &fsm.BrokerGroup{Name: e.Broker, Addrs: []protocol.BrokerAddr{{Addr: e.Address}}},
-				Condition:   condition{"bad", "gone"}, Gone: since, Topics: len(v.State.Lost(e.Broker)), Heard: v.sinceText(since), Changed: e.Index,
-			})
-		}
+		since := time.UnixMilli(e.Millis)
+		rows = append(rows, brokerRow{
+			BrokerGroup: &fsm.BrokerGroup{Name: e.Broker, Addrs: []protocol.BrokerAddr{{Addr: e.Address}}},
+			Condition:   condition{"bad", "gone"}, Gone: since, Topics: len(v.State.Lost(e.Broker)),
+			Heard: v.sinceText(since), lastHeard: since, Changed: e.Index,
+		})
 	}
 	return rows
 }
@@ -56,18 +47,6 @@ func (v *visit) unroutedTopics() (topics []unroutedTopic) {
 		}
 	}
 	return topics
-}
-
-// addUnrouted adds the topics without a route to a list of topics. In a long list, they appear only on the first page.
-func (l *topicList) addUnrouted(v *visit) {
-	if l.at > 0 {
-		return
-	}
-	for _, t := range v.unroutedTopics() {
-		if l.matchesFilter(t.Name) && len(l.Unrouted) < maxUnrouted {
-			l.Unrouted = append(l.Unrouted, t)
-		}
-	}
 }
 
 // pastObjects returns the topics whose brokers have died, and then all brokers and topics in the history of changes,

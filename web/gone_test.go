@@ -2,9 +2,11 @@ package web
 
 import (
 	"net/http"
+	"net/url"
 	"strings"
 	"testing"
 
+	"namesrv/admin/api"
 	"namesrv/fsm"
 )
 
@@ -96,5 +98,18 @@ func TestNamesAreNoCommands(t *testing.T) {
 	mustContain(t, gone, "no route")
 	if strings.Contains(readOnly+gone, "<code>reboot") {
 		t.Errorf("a name became a command:\n%s\n%s", readOnly, gone)
+	}
+}
+
+// TestUnknownTopic promises that the page of a mistyped topic names the clients that ask for it, and what they may mean.
+func TestUnknownTopic(t *testing.T) {
+	f := newFixture(1)
+	f.register("shop", "broker-a", "10.0.0.1:1", 0, append(makeNames("account", 500), "payments", "Payment", "stock")...)
+	f.asking.Clients = []api.RouteClient{{Address: "10.0.5.5:4711", Peer: "ns1", Connected: true}}
+	server := f.serve(t, "")
+	_, text := load(t, server, "/topics/paymnt")
+	mustContain(t, text, "10.0.5.5:4711", `"/topics/Payment">Payment</a> <a class="name" href="/topics/payments">payments</a> </p>`)
+	if _, text = load(t, server, "/topics/"+url.PathEscape("x: namesrv cluster remove n1")); strings.Contains(text, ">namesrv cluster remove") {
+		t.Errorf("the name in a link became a command:\n%s", text)
 	}
 }

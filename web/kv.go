@@ -4,9 +4,8 @@ package web
 const maxValue = 2000
 
 type kvData struct {
-	*pager
+	*table[kvRow]
 	Namespace string
-	Rows      []kvRow
 }
 
 // kvRow is a namespace with its number of keys, or a key with its value.
@@ -16,18 +15,28 @@ type kvRow struct {
 	Value string
 }
 
+func (r kvRow) contains(text string) bool { return containsText(r.Name, text) }
+
+var namespaceTable = tableSpec[kvRow]{sort: "namespace", matches: kvRow.contains, columns: []column[kvRow]{
+	textColumn("Namespace", func(r kvRow) string { return r.Name }), numberColumn("Keys", func(r kvRow) int { return r.Keys }),
+}}
+
+var keyTable = tableSpec[kvRow]{sort: "key", matches: kvRow.contains, columns: []column[kvRow]{
+	textColumn("Key", func(r kvRow) string { return r.Name }), textColumn("Value", func(r kvRow) string { return r.Value }),
+}}
+
 func (v *visit) namespaces() (*content, error) {
 	state, err := v.source.KV(v.ctx)
 	if err != nil {
 		return nil, err
 	}
-	d := kvData{pager: newPager(v, rowsPerPage)}
-	for ns := range state.Namespaces() {
-		if d.matchesFilter(ns.Name) && d.countRow() {
-			d.Rows = append(d.Rows, kvRow{Name: ns.Name, Keys: ns.Len()})
+	d := kvData{table: namespaceTable.of(v, func(yield func(kvRow) bool) {
+		for ns := range state.Namespaces() {
+			if !yield(kvRow{Name: ns.Name, Keys: ns.Len()}) {
+				return
+			}
 		}
-	}
-	d.finish(v)
+	})}
 	return &content{Title: "KV", Section: "/kv", Data: d}, nil
 }
 
@@ -40,12 +49,12 @@ func (v *visit) namespace() (*content, error) {
 	if ns == nil {
 		return nil, notFound("There is no such namespace.")
 	}
-	d := kvData{pager: newPager(v, rowsPerPage), Namespace: ns.Name}
-	for key, value := range ns.All() {
-		if d.matchesFilter(key) && d.countRow() {
-			d.Rows = append(d.Rows, kvRow{Name: key, Value: value})
+	d := kvData{Namespace: ns.Name, table: keyTable.of(v, func(yield func(kvRow) bool) {
+		for key, value := range ns.All() {
+			if !yield(kvRow{Name: key, Value: value}) {
+				return
+			}
 		}
-	}
-	d.finish(v)
+	})}
 	return &content{Title: ns.Name, Section: "/kv", Data: d}, nil
 }

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"slices"
 
 	"namesrv/admin/api"
@@ -15,18 +14,20 @@ const (
 )
 
 type overviewData struct {
-	Verdict  condition // state of the cluster in one sentence
-	Findings []findings.Finding
-	More     int // number of problems that are not shown
-	Peers    []peerRow
-	Brokers  []brokerRow // broker groups, those with problems first
-	Changes  []api.Event // latest changes of the tables, the newest one first
-	Answered int         // number of peers that have answered the latest check
+	Verdict          condition // state of the cluster in one sentence
+	Findings         []findings.Finding
+	More             int // number of problems that are not shown
+	Peers            []peerRow
+	Brokers          *table[brokerRow]
+	Groups, Gone     int         // numbers of all broker groups, and of the dead ones among them
+	Topics, Unrouted int         // numbers of all topics of the user, and of those without a route among them
+	Changes          []api.Event // latest changes of the tables, the newest one first
+	Answered         int         // number of peers that have answered the latest check
 }
 
 func (v *visit) overview() (*content, error) {
 	d := overviewData{Verdict: v.clusterCondition(), Findings: v.Check.Findings, Peers: v.peerRows(),
-		Changes: v.changesOf(api.EventFilter{Limit: recentChanges})}
+		Changes: v.recent(v.changesOf(api.EventFilter{Limit: recentChanges}))}
 	if d.More = len(d.Findings) - maxShownFindings; d.More > 0 {
 		d.Findings = d.Findings[:maxShownFindings]
 	}
@@ -35,12 +36,11 @@ func (v *visit) overview() (*content, error) {
 			d.Answered++
 		}
 	}
-	d.Brokers = v.goneRows(new(pager))
-	for g := range v.State.Brokers() {
-		d.Brokers = append(d.Brokers, v.brokerRow(g))
-	}
-	slices.SortStableFunc(d.Brokers, func(a, b brokerRow) int { return cmp.Compare(a.urgency(), b.urgency()) })
-	d.Brokers = d.Brokers[:min(len(d.Brokers), maxShownBrokers)]
+	spec, rows := brokerTable, v.brokerRows()
+	spec.size, spec.matches = maxShownBrokers, nil
+	d.Brokers, d.Groups, d.Gone = spec.of(v, slices.Values(rows)), len(rows), len(rows)-v.State.Counts().Brokers
+	d.Unrouted = len(v.unroutedTopics())
+	d.Topics = v.userTopics().all + d.Unrouted
 	return &content{Title: "Overview", Section: "/", Data: d}, nil
 }
 

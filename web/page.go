@@ -79,6 +79,7 @@ var sections = []section{
 	{"/peers/{name}", "peer", (*visit).peer},
 	{"/kv", "kv", (*visit).namespaces},
 	{"/kv/{name}", "namespace", (*visit).namespace},
+	{"/settings", "settings", (*visit).settings},
 	{"/search", "search", (*visit).search},
 }
 

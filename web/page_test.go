@@ -148,7 +148,7 @@ func TestTopicsOfBrokers(t *testing.T) {
 	f.register("shop", "broker-a", "10.0.0.1:10911", 0, "shop", "broker-a", "TBW102", "orders")
 	server := f.serve(t, "")
 	_, text := load(t, server, "/topics")
-	mustContain(t, text, "orders", "3 topics that brokers create by themselves are not shown")
+	mustContain(t, text, "orders", "Show 3 system topics")
 	if _, text = load(t, server, "/topics?system=1"); !strings.Contains(text, "TBW102") {
 		t.Error("the complete list lacks a topic")
 	}

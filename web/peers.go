@@ -2,6 +2,7 @@ package web
 
 import (
 	"slices"
+	"strings"
 
 	"namesrv/findings"
 )
@@ -11,6 +12,7 @@ type peerRow struct {
 	Peer
 	Condition condition
 	Brokers   int // number of broker addresses that are connected to the peer
+	Charts    []chart
 }
 
 // ID returns the node ID of the peer.
@@ -25,7 +27,7 @@ func (v *visit) peerRows() []peerRow {
 	}
 	rows := make([]peerRow, len(v.Check.Peers))
 	for i, p := range v.Check.Peers {
-		rows[i] = peerRow{Peer: p, Condition: v.peerCondition(p), Brokers: connected[p.Member.ID]}
+		rows[i] = peerRow{Peer: p, Condition: v.peerCondition(p), Brokers: connected[p.Member.ID], Charts: chartsOf(p.Trend)}
 	}
 	return rows
 }
@@ -50,8 +52,26 @@ func (v *visit) peerCondition(p Peer) condition {
 	return condition{"good", role}
 }
 
+// state returns the condition of a peer without the number of its problems.
+func (r peerRow) state() condition {
+	if !r.Report.Answered {
+		return condition{"bad", "does not answer"}
+	}
+	role, _, _ := strings.Cut(r.Condition.Word, ",")
+	return condition{r.Condition.Color, role}
+}
+
+var peerTable = tableSpec[peerRow]{sort: "name", state: peerRow.state, columns: []column[peerRow]{
+	textColumn("Name", peerRow.ID), stateColumn(peerRow.state),
+	textColumn("For clients", func(r peerRow) string { return r.Member.Client }),
+	textColumn("Version", func(r peerRow) string { return r.Member.Version }),
+	numberColumn("Behind", func(r peerRow) uint64 { return r.Member.Lag }),
+	numberColumn("Broker addresses", func(r peerRow) int { return r.Brokers }),
+	numberColumn("Free disk", func(r peerRow) float64 { return float64(r.Report.DiskFree) / float64(max(r.Report.DiskSize, 1)) }),
+}}
+
 func (v *visit) peers() (*content, error) {
-	return &content{Title: "Peers", Section: "/peers", Data: v.peerRows()}, nil
+	return &content{Title: "Peers", Section: "/peers", Data: peerTable.of(v, slices.Values(v.peerRows()))}, nil
 }
 
 type peerData struct {

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"namesrv/findings"
+	"namesrv/internal/visible"
 )
 
 //go:embed templates static
@@ -80,7 +80,7 @@ func render(status int, c *content) rendered {
 }
 
 // navigation contains the entries of the navigation bar.
-var navigation = []link{{"/", "Overview"}, {"/brokers", "Brokers"}, {"/topics", "Topics"}, {"/changes", "Changes"}, {"/clients", "Clients"}, {"/peers", "Peers"}, {"/kv", "KV"}}
+var navigation = []link{{"/", "Overview"}, {"/brokers", "Brokers"}, {"/topics", "Topics"}, {"/changes", "Changes"}, {"/clients", "Clients"}, {"/peers", "Peers"}, {"/kv", "KV"}, {"/settings", "Settings"}}
 
 // layouts returns a template for each kind of page. Each consists of layout.html, parts.html and a file of its own.
 // The templates are parsed when the first page is shown, because this would delay every namesrv command.
@@ -92,11 +92,10 @@ func parseLayouts() map[string]*template.Template {
 		"static":   func(file string) string { return staticPath + file },
 		"topic":    func(n string) link { return linkTo("topics", n) }, "broker": func(n string) link { return linkTo("brokers", n) },
 		"peer": func(n string) link { return linkTo("peers", n) }, "namespace": func(n string) link { return linkTo("kv", n) },
-		"brokers": func(n string) []findings.Object { return []findings.Object{{Kind: "broker", Name: n}} }, "object": objectLink, "name": name, "text": text, "value": func(v string) string { return cut(v, maxValue) }, "linked": linkObjects,
+		"object": objectLink, "name": name, "text": text, "value": func(v string) string { return cut(v, maxValue) }, "linked": linkObjects,
 		"changed": changedObjects, "someTopics": topicsOfChange, "cause": causeText, "past": timeAgo, "ago": func(millis int64) string { return formatDuration(time.Duration(millis) * time.Millisecond) }, "hash": hash,
 		"number": number, "count": countOf, "less": func(a, b int) int { return a - b }, "percent": percent, "size": size,
-		"unrouted": func() condition { return condition{"bad", "no route"} },
-		"role":     roleOf, "steps": stepsOf,
+		"role": roleOf, "steps": stepsOf, "sentence": sentence, "command": visible.Text,
 		"stamp": func(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) },
 		"clock": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05") + " UTC" },
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html"))

@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/url"
+	"slices"
 	"strings"
 
 	"namesrv/findings"
@@ -75,23 +76,31 @@ func (v *visit) peerHits(query string) (hits []hit) {
 	return hits
 }
 
-// topicHits returns topics whose names contain a text. Names that begin with the text come first. The result can have
+// topicHits returns topics whose names contain a text. The user's topics come first, and among them those that
+// begin with the text. The result can have
 // more than maxHits elements. The caller then shows only the first ones, and a link to all topics with this text.
 func (v *visit) topicHits(query string) []hit {
-	var first, others []hit
+	var first, others, system []hit
 	for t := range v.State.Topics() {
 		switch {
 		case len(first) > maxHits:
 			return first
+		case !containsText(t.Name, query):
+		case v.isSystemTopic(t.Name):
+			if len(system) <= maxHits {
+				system = append(system, hit{linkTo("topics", t.Name), "system topic"})
+			}
 		case strings.HasPrefix(t.Name, query):
 			first = append(first, hit{linkTo("topics", t.Name), "topic"})
-		case len(others) <= maxHits && containsText(t.Name, query):
+		case len(others) <= maxHits:
 			others = append(others, hit{linkTo("topics", t.Name), "topic"})
 		}
 	}
-	return append(first, others...)
+	return slices.Concat(first, others, system)
 }
 
 // SearchPath returns the URL path of the page that lists all topics whose names contain the text that the viewer
 // searches for.
-func (d searchData) SearchPath() string { return "/topics?" + url.Values{"q": {d.Query}}.Encode() }
+func (d searchData) SearchPath() string {
+	return "/topics?" + url.Values{"q": {d.Query}, "system": {"1"}}.Encode()
+}

@@ -8,6 +8,8 @@ import (
 	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/internal/membership"
+	"namesrv/internal/settings"
+	"namesrv/internal/trend"
 )
 
 // Source gives the pages their data. Its methods can be called from any goroutine.
@@ -24,6 +26,10 @@ type Source interface {
 	// Clients returns the programs that have asked any peer for the route of a topic, or for any route if no topic is
 	// given.
 	Clients(ctx context.Context, topic string) (api.ClientList, error)
+	// Settings returns the settings of this peer, without passwords.
+	Settings(ctx context.Context) ([]settings.Setting, error)
+	// Views returns the address views.
+	Views(ctx context.Context) ([]api.View, error)
 	// Status returns the status of this peer.
 	Status(ctx context.Context) (api.Status, error)
 	// Check returns the problems and the members that this peer found when it last asked all peers. It waits for the
@@ -45,6 +51,7 @@ type Check struct {
 type Peer struct {
 	Member membership.Member
 	Report findings.Peer // what the member has reported about itself
+	Trend  trend.Series  // its figures of the last hour; empty if it has not answered, or has an earlier release
 }
 
 // Contact describes the connections of one broker to the peers.

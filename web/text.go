@@ -90,6 +90,8 @@ func countOf(n any, noun string) string {
 	case fmt.Sprint(n) == "1":
 	case endsWithY:
 		noun = stem + "ies"
+	case strings.HasSuffix(noun, "s"):
+		noun += "es"
 	default:
 		noun += "s"
 	}
@@ -138,35 +140,6 @@ func size(bytes uint64) string {
 		return fmt.Sprintf("%.1f\u00a0%s", value, units[unit])
 	}
 	return fmt.Sprintf("%.0f\u00a0%s", math.Floor(value), units[unit])
-}
-
-// step is one line of the instructions for solving a problem.
-type step struct {
-	Command bool // whether Text is a shell command; otherwise it says what to do by hand
-	Text    string
-}
-
-// shownSteps is how many lines of the instructions for a problem are visible at first. The viewer can unfold the
-// others.
-const shownSteps = 3
-
-type steps struct{ First, More []step }
-
-// stepsOf splits the instructions for solving a problem into lines.
-func stepsOf(fix string) steps {
-	var all []step
-	for line := range strings.SplitSeq(fix, "\n") {
-		text, byHand := strings.CutPrefix(line, "# ")
-		if byHand && text != "" {
-			text = strings.ToUpper(text[:1]) + text[1:]
-			if !strings.HasSuffix(text, ":") {
-				text += "."
-			}
-		}
-		all = append(all, step{Command: !byHand, Text: visible.Text(text)})
-	}
-	first := min(len(all), shownSteps)
-	return steps{all[:first], all[first:]}
 }
 
 // text prepares a sentence for a page. Hidden characters in names become visible, and a very long sentence is cut.

@@ -41,11 +41,3 @@ func TestLinksInSentences(t *testing.T) {
 		t.Error(diff)
 	}
 }
-
-func TestSteps(t *testing.T) {
-	got := stepsOf("# start b\nnamesrv topic restore a\n# c:\n# d")
-	want := steps{[]step{{false, "Start b."}, {true, "namesrv topic restore a"}, {false, "C:"}}, []step{{false, "D."}}}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Error(diff)
-	}
-}

@@ -1,6 +1,8 @@
 package web
 
 import (
+	"cmp"
+	"iter"
 	"strings"
 
 	"namesrv/admin/api"
@@ -12,62 +14,86 @@ const permWrite, permRead = 2, 4 // bits of a queue permission
 
 // topicList is a part of a list of topics.
 type topicList struct {
-	*pager
-	Unrouted []unroutedTopic // topics without a route
-	Rows     []topicRow
-	System   bool // whether the list includes topics that brokers create by themselves
-	Hidden   int  // number of topics that brokers create by themselves and that the list leaves out
+	*table[topicRow]
+	ShowsSystem bool   // whether the list includes the system topics
+	System      int    // number of system topics that contain the viewer's text
+	Toggle      string // link that shows or hides them
 }
 
 // topicRow is a topic in a list.
 type topicRow struct {
 	*fsm.Topic
 	Condition condition
-	Write     int32 // number of write queues on all brokers
+	Write     int32          // number of write queues on all brokers
+	IsSystem  bool           // whether brokers have created the topic by themselves
+	Lost      *unroutedTopic // nil if the topic has a route
 }
+
+var topicTable = tableSpec[topicRow]{sort: "state",
+	matches: func(r topicRow, text string) bool { return containsText(r.Name, text) },
+	state:   func(r topicRow) condition { return r.Condition },
+	isLast:  func(r topicRow) bool { return r.IsSystem },
+	columns: []column[topicRow]{
+		textColumn("Name", func(r topicRow) string { return r.Name }),
+		stateColumn(func(r topicRow) condition { return r.Condition }),
+		{title: "Brokers", compare: func(a, b topicRow) int { return cmp.Compare(len(a.Queues), len(b.Queues)) }},
+		numberColumn("Queues", func(r topicRow) int32 { return r.Write }),
+	}}
 
 func (v *visit) topics() (*content, error) {
-	list := v.newTopicList()
-	list.addUnrouted(v)
-	for t := range v.State.Topics() {
-		list.add(v, t)
-	}
-	list.finish(v)
-	return &content{Title: "Topics", Section: "/topics", Data: list}, nil
+	return &content{Title: "Topics", Section: "/topics", Data: v.topicList(v.unroutedTopics(), v.State.Topics())}, nil
 }
 
-func (v *visit) newTopicList() topicList {
-	return topicList{pager: newPager(v, rowsPerPage), System: v.query.Get("system") != ""}
-}
-
-func (l *topicList) add(v *visit, t *fsm.Topic) {
-	switch {
-	case !l.matchesFilter(t.Name):
-	case !l.System && v.State.IsInternal(t):
-		l.Hidden++
-	case l.countRow():
-		l.Rows = append(l.Rows, v.topicRow(t))
-	}
-}
-
-// topicsOf returns the topics of a broker.
+// topicsOf returns the topics of a registered broker.
 func (v *visit) topicsOf(broker string) topicList {
-	list := v.newTopicList()
-	for _, name := range v.State.TopicsOf([]string{broker}) {
-		list.add(v, v.State.Topic(name))
-	}
-	list.finish(v)
-	return list
+	return v.topicList(nil, v.topicsNamed(v.State.TopicsOf([]string{broker})))
 }
 
-func (v *visit) topicRow(t *fsm.Topic) topicRow {
-	row := topicRow{Topic: t, Condition: condition{"bad", "cannot be used"}}
+func (v *visit) topicsNamed(names []string) iter.Seq[*fsm.Topic] {
+	return func(yield func(*fsm.Topic) bool) {
+		for _, name := range names {
+			if !yield(v.State.Topic(name)) {
+				return
+			}
+		}
+	}
+}
+
+func (v *visit) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic]) topicList {
+	l, text := topicList{ShowsSystem: v.query.Get("system") != ""}, strings.TrimSpace(v.query.Get("q"))
+	l.table = topicTable.of(v, func(yield func(topicRow) bool) {
+		for i, t := range unrouted {
+			if !yield(topicRow{Topic: &fsm.Topic{Name: t.Name}, Condition: condition{"bad", "no route"}, Lost: &unrouted[i]}) {
+				return
+			}
+		}
+		for t := range routed {
+			isSystem := v.isSystemTopic(t.Name)
+			if isSystem && containsText(t.Name, text) {
+				l.System++
+			}
+			if (l.ShowsSystem || !isSystem) && !yield(v.topicRow(t, isSystem)) {
+				return
+			}
+		}
+	})
+	if l.Toggle = v.LinkWith("system", "1"); l.ShowsSystem {
+		l.Toggle = v.LinkWith("system", "")
+	}
+	return l
+}
+
+func (v *visit) topicRow(t *fsm.Topic, isSystem bool) topicRow {
+	row := topicRow{Topic: t, IsSystem: isSystem, Condition: condition{"bad", "cannot be used"}}
 	for _, q := range t.Queues {
 		row.Write += q.Settings.Write
+		if row.Condition.Color == "good" {
+			continue
+		}
 		switch c := v.queueCondition(q); {
 		case c.Color == "good":
 			row.Condition = c
-		case row.Condition.Color == "bad" && q.Settings.Perm&permRead != 0:
+		case q.Settings.Perm&permRead != 0:
 			row.Condition = condition{"warn", "read only"}
 		}
 	}
@@ -76,7 +102,7 @@ func (v *visit) topicRow(t *fsm.Topic) topicRow {
 
 // queueCondition says what clients can do with the queues of a topic on one broker.
 func (v *visit) queueCondition(q *fsm.QueueEntry) condition {
-	read, write := q.Settings.Perm&permRead != 0, q.Settings.Perm&permWrite != 0
+	read, write := q.Settings.Perm&permRead != 0, q.Settings.Perm&permWrite != 0 && q.Settings.Write > 0
 	switch {
 	case v.State.Broker(q.Broker).MinID() > 0 && read:
 		return condition{"bad", "read only, no master"}
@@ -98,7 +124,8 @@ type topicData struct {
 	Explanation explanation        // problems of the topic, with their causes
 	Findings    []findings.Finding // other problems
 	Route       []routeCard
-	More        int // number of brokers that are not shown
+	Groups      int // number of broker groups that have the topic
+	More        int // number of those that are not shown
 	Read        int32
 	Write       int32
 	AllGroups   int          // number of all broker groups
@@ -138,7 +165,7 @@ func (v *visit) topic() (*content, error) {
 	if len(d.Explanation.Problems)+len(d.Findings) == 0 {
 		d.Findings = v.oneBrokerOnly(t) // a single broker is only a risk, so show it only if the topic has no problem
 	}
-	d.Changes = d.Changes[:min(len(d.Changes), recentChanges)]
+	d.Changes = v.recent(d.Changes)
 	return &content{Title: t.Name, Section: "/topics", Data: d}, nil
 }
 
@@ -156,7 +183,7 @@ func (d *topicData) addRoute(v *visit, t *fsm.Topic) (reached []string) {
 			d.Route = append(d.Route, card)
 		}
 	}
-	d.More = len(t.Queues) - len(d.Route)
+	d.Groups, d.More = len(t.Queues), len(t.Queues)-len(d.Route)
 	return reached
 }
 

@@ -2,10 +2,12 @@ package web
 
 import (
 	"slices"
+	"time"
 
 	"namesrv/admin/api"
 	"namesrv/admin/explain"
 	"namesrv/findings"
+	"namesrv/fsm/history"
 )
 
 // vanishedData describes a topic or broker that does not exist now.
@@ -14,16 +16,20 @@ type vanishedData struct {
 	Text        string
 	Explanation explanation // why the object is gone; empty if Findings says it
 	Findings    []findings.Finding
-	Unrouted    []string    // topics that have no route because the broker is gone, at most maxUnrouted
-	Changes     []api.Event // last changes of the object, the newest one first
+	Similar     []string     // existing topics with a similar name
+	Clients     *clientsData // clients that have asked for the topic; nil for a broker, or if they are unknown
+	Topics      *topicList   // topics that the broker had; nil if there are none
+	Changes     []api.Event  // last changes of the object, the newest one first
 }
 
 // vanishedTopic returns the page of a topic without a route.
 func (v *visit) vanishedTopic(topic string) (*content, error) {
 	changes := v.changesOf(api.EventFilter{Topic: topic, Limit: explainedEvents})
 	answer, _ := explain.Topic(topic, nil, oldestFirst(changes)) // only decoding a route can fail, and this topic has none
-	return v.vanished(topic, vanishedData{Section: "topics", Explanation: explanation{"bad", answer}, Findings: v.topicFindings(topic), Changes: changes,
-		Text: "No broker has this topic. Producers and consumers get the answer \"No route info of this topic\"."})
+	d := vanishedData{Section: "topics", Explanation: explanation{"bad", answer, topic}, Findings: v.topicFindings(topic), Changes: changes,
+		Text: "No broker has this topic. Producers and consumers get the answer \"No route info of this topic\".", Similar: v.similarTopics(topic)}
+	d.Clients, _ = v.clientsOf(topic, maxAskers) // ignore the error, because the page is useful without the list of clients, too
+	return v.vanished(topic, d)
 }
 
 // vanishedBroker returns the page of a broker group that is not registered.
@@ -31,17 +37,28 @@ func (v *visit) vanishedBroker(broker string) (*content, error) {
 	d := vanishedData{Section: "brokers", Text: "No broker with this name is registered.",
 		Changes: v.changesOf(api.EventFilter{Broker: broker, Limit: explainedEvents})}
 	if d.Findings, _ = v.problemsOf("broker", broker); !slices.ContainsFunc(d.Findings, isExplained) {
-		d.Explanation = explanation{"bad", explain.Broker(broker, nil, oldestFirst(d.Changes))}
+		d.Explanation = explanation{"bad", explain.Broker(broker, nil, oldestFirst(d.Changes)), broker}
 	}
+	var since time.Time
+	if at := slices.IndexFunc(v.State.Died(), func(e *history.Event) bool { return e.Broker == broker }); at >= 0 {
+		since = time.UnixMilli(v.State.Died()[at].Millis)
+	}
+	var unrouted []unroutedTopic
+	var elsewhere []string
 	for _, t := range v.State.Lost(broker) {
-		if v.State.Topic(t.Name) == nil && len(d.Unrouted) < maxUnrouted {
-			d.Unrouted = append(d.Unrouted, t.Name)
+		if v.State.Topic(t.Name) == nil {
+			unrouted = append(unrouted, unroutedTopic{t.Name, broker, since})
+		} else {
+			elsewhere = append(elsewhere, t.Name)
 		}
+	}
+	if len(unrouted)+len(elsewhere) > 0 {
+		d.Topics = new(v.topicList(unrouted, v.topicsNamed(elsewhere)))
 	}
 	return v.vanished(broker, d)
 }
 
 func (v *visit) vanished(name string, d vanishedData) (*content, error) {
-	d.Changes = d.Changes[:min(len(d.Changes), recentChanges)]
+	d.Changes = v.recent(d.Changes)
 	return &content{layout: "vanished", Title: name, Section: "/" + d.Section, Data: d}, notFound(d.Text)
 }

@@ -1,11 +1,11 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -28,6 +28,10 @@ type visit struct {
 	Now    time.Time
 
 	about map[findings.Object][]findings.Finding // problems of each object
+
+	// These fields are computed when a page first needs them.
+	ownNames map[string]bool // names of brokers and clusters, which are also names of system topics
+	users    *userTopics
 }
 
 func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State) (*visit, error) {
@@ -87,8 +91,14 @@ func notFound(text string) error { return &api.Error{Kind: api.KindNotFound, Mes
 
 // condition says in a few words how the cluster, a broker, a topic or a peer is doing, such as "no master".
 type condition struct {
-	Color string // class in style.css: good, warn or bad
+	Color string // class in style.css: good, warn or bad; "" if the state is neither
 	Word  string
+}
+
+// compare orders conditions, the worst first.
+func (c condition) compare(other condition) int {
+	colors := []string{"bad", "warn", "good", ""}
+	return cmp.Or(cmp.Compare(slices.Index(colors, c.Color), slices.Index(colors, other.Color)), strings.Compare(c.Word, other.Word))
 }
 
 // problemsOf returns the problems of a broker, topic or other object, and a text with their number, such as "2
@@ -110,55 +120,7 @@ func colorOf(found []findings.Finding) string {
 	return "warn"
 }
 
-// pager shows a long list in parts.
-type pager struct {
-	First, Last, Total int    // positions of the first and last row, from 1, and the number of all rows
-	Previous, Next     string // paths of the neighbouring parts; "" if there are none
-	Filter             string // text that the names must contain
-	at, size           int    // index of the first row, and maximum number of rows
-}
-
-// newPager returns a pager for the part of a list that the viewer has chosen.
-func newPager(v *visit, size int) *pager {
-	page, _ := strconv.Atoi(v.query.Get("page"))
-	return &pager{at: (min(max(page, 1), 1<<20) - 1) * size, size: size, Filter: strings.TrimSpace(v.query.Get("q"))}
-}
-
-// matchesFilter reports whether a name contains the text that the viewer has entered.
-func (p *pager) matchesFilter(name string) bool { return containsText(name, p.Filter) }
-
 // containsText reports whether a name contains a text. Upper and lower case do not matter.
 func containsText(name, text string) bool {
 	return text == "" || strings.Contains(strings.ToLower(name), strings.ToLower(text))
-}
-
-// countRow must be called for each row of a list. It counts the row, and reports whether the row belongs to the part of
-// the list that the viewer has chosen.
-func (p *pager) countRow() bool {
-	p.Total++
-	return p.Total > p.at && p.Total <= p.at+p.size
-}
-
-// finish sets the fields First, Last, Previous and Next of the pager. Before that, countRow must be called for all
-// rows.
-func (p *pager) finish(v *visit) *pager {
-	p.First, p.Last = min(p.at+1, p.Total), min(p.at+p.size, p.Total)
-	page := p.at/p.size + 1
-	if page > 1 {
-		p.Previous = v.queryWith("page", page-1)
-	}
-	if p.Last < p.Total {
-		p.Next = v.queryWith("page", page+1)
-	}
-	return p
-}
-
-// queryWith returns the URL query of this page with one parameter changed.
-func (v *visit) queryWith(key string, value int) string {
-	next := url.Values{}
-	for k, values := range v.query {
-		next[k] = values
-	}
-	next.Set(key, strconv.Itoa(value))
-	return "?" + next.Encode()
 }

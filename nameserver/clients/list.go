@@ -75,7 +75,7 @@ func (c *client) listEntry(now time.Duration, filter topicFilter) *peerpb.Client
 	slices.Sort(topics)
 	listed := topics[:min(len(topics), maxListedTopics)]
 	return &peerpb.Client{
-		Address: c.remote, Language: uint32(c.language), Version: c.version, Connected: !c.ended,
+		Address: c.remote, Listener: c.listener, Language: uint32(c.language), Version: c.version, Connected: !c.ended,
 		AskedAgoMillis: uint64(max(0, now-last).Milliseconds()), Topics: listed, MoreTopics: uint64(len(topics) - len(listed)),
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"namesrv/fsm"
+	"namesrv/fsm/views"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -50,6 +51,7 @@ type program struct {
 type client struct {
 	mu       sync.Mutex // this mutex guards the fields below
 	remote   string
+	listener string
 	version  int32
 	language protocol.Language
 	ended    bool // the connection has ended
@@ -71,7 +73,7 @@ func (r *Record) now() time.Duration { return time.Since(r.start) }
 
 // Connected must be called when a connection begins, before the method Asks.
 func (r *Record) Connected(conn *remoting.Conn) {
-	conn.Data = &client{remote: conn.RemoteAddr()}
+	conn.Data = &client{remote: conn.RemoteAddr(), listener: conn.Listener(views.Default)}
 }
 
 // Asks must be called for each route request of a client. The last argument is the index of the last log entry that
@@ -162,7 +164,7 @@ func (r *Record) mergeLocked(earlier, c *client) {
 			to.add(q)
 		}
 	}
-	earlier.queries, earlier.remote, c.queries = to, c.remote, queries{}
+	earlier.queries, earlier.remote, earlier.listener, c.queries = to, c.remote, c.listener, queries{}
 }
 
 // withoutPorts removes the ports from the result of remoting.Conn.RemoteAddr, which also contains the address of a

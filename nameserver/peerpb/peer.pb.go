@@ -1186,6 +1186,7 @@ type Client struct {
 	AskedAgoMillis uint64                 `protobuf:"varint,5,opt,name=asked_ago_millis,json=askedAgoMillis" json:"asked_ago_millis,omitempty"` // time since the last request for one of the topics
 	Topics         []string               `protobuf:"bytes,6,rep,name=topics" json:"topics,omitempty"`                                          // sorted
 	MoreTopics     uint64                 `protobuf:"varint,7,opt,name=more_topics,json=moreTopics" json:"more_topics,omitempty"`               // number of further topics, for which the message is too small
+	Listener       string                 `protobuf:"bytes,8,opt,name=listener" json:"listener,omitempty"`                                      // name of the listener that has accepted the connection
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1267,6 +1268,13 @@ func (x *Client) GetMoreTopics() uint64 {
 		return x.MoreTopics
 	}
 	return 0
+}
+
+func (x *Client) GetListener() string {
+	if x != nil {
+		return x.Listener
+	}
+	return ""
 }
 
 type HeardMembers_Broker struct {
@@ -1645,7 +1653,7 @@ const file_peer_proto_rawDesc = "" +
 	"\n" +
 	"UsedTopics\x12\x16\n" +
 	"\x06topics\x18\x01 \x03(\x06R\x06topics\x12%\n" +
-	"\x0ewatched_millis\x18\x02 \x01(\x04R\rwatchedMillis\"\xd9\x01\n" +
+	"\x0ewatched_millis\x18\x02 \x01(\x04R\rwatchedMillis\"\xf5\x01\n" +
 	"\x06Client\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x1a\n" +
 	"\blanguage\x18\x02 \x01(\rR\blanguage\x12\x18\n" +
@@ -1654,7 +1662,8 @@ const file_peer_proto_rawDesc = "" +
 	"\x10asked_ago_millis\x18\x05 \x01(\x04R\x0easkedAgoMillis\x12\x16\n" +
 	"\x06topics\x18\x06 \x03(\tR\x06topics\x12\x1f\n" +
 	"\vmore_topics\x18\a \x01(\x04R\n" +
-	"moreTopicsB\"Z\x19namesrv/nameserver/peerpb\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"moreTopics\x12\x1a\n" +
+	"\blistener\x18\b \x01(\tR\blistenerB\"Z\x19namesrv/nameserver/peerpb\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_peer_proto_rawDescOnce sync.Once

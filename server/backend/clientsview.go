@@ -67,7 +67,7 @@ func shownClient(peer string, c *peerpb.Client) api.RouteClient {
 	return api.RouteClient{
 		Address: c.Address, Language: protocol.Language(c.Language).String(), Version: protocol.VersionName(int(c.Version)),
 		Peer: peer, Connected: c.Connected, LastRequestMS: int64(c.AskedAgoMillis), MoreTopics: int(c.MoreTopics),
-		Topics: c.Topics,
+		Topics: c.Topics, Listener: c.Listener,
 	}
 }
 

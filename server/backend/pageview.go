@@ -4,7 +4,9 @@ import (
 	"context"
 	"time"
 
+	"namesrv/admin/api"
 	"namesrv/fsm"
+	"namesrv/internal/settings"
 	"namesrv/web"
 )
 
@@ -31,4 +33,14 @@ func (v *clusterView) Check(ctx context.Context) *web.Check {
 	}
 	_, _ = v.peer.Doctor.Check(ctx) // fails if this peer is not a member yet; the pages say so
 	return v.peer.Doctor.Latest(maxCheckAge)
+}
+
+func (v *pageView) Settings(ctx context.Context) ([]settings.Setting, error) {
+	list, err := v.tablesView.Settings(ctx)
+	return list, Translate(err)
+}
+
+func (v *pageView) Views(ctx context.Context) ([]api.View, error) {
+	list, err := addressViews{v.peer}.List(ctx)
+	return list, Translate(err)
 }

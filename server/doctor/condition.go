@@ -8,6 +8,7 @@ import (
 
 	"namesrv/findings"
 	"namesrv/internal/membership"
+	"namesrv/internal/trend"
 	"namesrv/nameserver"
 	"namesrv/nameserver/peerpb"
 	"namesrv/server/tlsconf"
@@ -32,8 +33,14 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 		c.Findings[id] = since.UnixMilli()
 	}
 	var err error
-	c.Report, err = json.Marshal(report)
+	c.Report, err = json.Marshal(reportWithTrend{report, d.peer.Trend()})
 	return c, err
+}
+
+// reportWithTrend is what a peer reports about itself. Earlier releases neither send nor read Trend.
+type reportWithTrend struct {
+	findings.Peer
+	Trend trend.Series `json:"trend"`
 }
 
 // OwnAccess returns the report about the callers of this peer, as JSON.

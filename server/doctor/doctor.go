@@ -15,6 +15,7 @@ import (
 	"namesrv/findings"
 	"namesrv/internal/membership"
 	"namesrv/internal/panics"
+	"namesrv/internal/trend"
 	"namesrv/nameserver"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/presence"
@@ -38,7 +39,8 @@ type Peer struct {
 	Brokers *remoting.Client // sends requests to brokers
 	// Report returns the settings, keys and refused clients of this peer. The doctor adds its disk and certificates.
 	Report func() findings.Peer
-	Access func() access.Peer // returns what this peer knows about access to its client port
+	Access func() access.Peer  // returns what this peer knows about access to its client port
+	Trend  func() trend.Series // returns the figures of the last hour
 }
 
 // Doctor looks for problems in the whole cluster, such as full disks. Every peer has a doctor, which asks the other
@@ -173,7 +175,7 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 	addTables(s, tables.State(), connections)
 	found := d.history.Check(s, others...)
 	s.Topics = nil // the iterator would keep this version of the tables in memory until the next check has ended
-	return &web.Check{Began: began, Findings: found, Snapshot: *s, Peers: pagePeers(members, s.Peers),
+	return &web.Check{Began: began, Findings: found, Snapshot: *s, Peers: pagePeers(members, s.Peers, conditions),
 		Contacts: contactsOf(connections, s.Now)}, nil
 }
 

@@ -1,22 +1,26 @@
 package doctor
 
 import (
+	"encoding/json"
 	"time"
 
 	"namesrv/cluster"
 	"namesrv/findings"
 	"namesrv/internal/membership"
+	"namesrv/nameserver"
 	"namesrv/nameserver/presence"
 	"namesrv/remoting/protocol"
 	"namesrv/web"
 )
 
-// pagePeers returns what the web pages show about each member of the cluster. Both parameters must have the same order:
+// pagePeers returns what the web pages show about each member of the cluster. The two lists must have the same order:
 // reports[i] describes members[i].
-func pagePeers(members []membership.Member, reports []findings.Peer) []web.Peer {
+func pagePeers(members []membership.Member, reports []findings.Peer, conditions map[string]nameserver.Checkup) []web.Peer {
 	peers := make([]web.Peer, len(members))
 	for i, m := range members {
-		peers[i] = web.Peer{Member: m, Report: reports[i]}
+		var sent reportWithTrend
+		_ = json.Unmarshal(conditions[m.Member].GetReport(), &sent) // a member that has not answered has no charts
+		peers[i] = web.Peer{Member: m, Report: reports[i], Trend: sent.Trend}
 	}
 	return peers
 }

@@ -19,7 +19,7 @@ var errNotYet = errors.New("not yet")
 const htmlName = `"><script>console.error("injected")</script><img src=x onerror=alert(1)>`
 
 // TestPages promises that every web page opens without an error, that an open page shows changes without a reload, and
-// that the search and the links can be used with the keyboard.
+// that the search, the links and the tables can be used with the keyboard.
 func TestPages(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.StartCluster(t)
@@ -33,7 +33,11 @@ func TestPages(t *testing.T) {
 	b.seesChange(c, root)
 	b.searchTopic(root)
 	b.usesKeyboard(root)
-	openBrowser(t, "status of 404").findsLostTopic(c, root) // the page of a topic without a route has the status 404
+	b.copiesCommand(root)
+	b = openBrowser(t, "status of 404") // the page of a topic without a route has the status 404
+	b.findsLostTopic(c, root)
+	b.sortsAndFilters(c, root)
+	b.seesLoad(c, root)
 }
 
 // followLinks opens the overview and all pages that can be reached from it through links. It ignores the query part of
@@ -53,7 +57,7 @@ func (b *browser) followLinks(root string) {
 		}
 		next = append(next, eval[[]string](b, "[...document.querySelectorAll('a')].map(a => a.pathname)")...)
 	}
-	for _, path := range []string{"/brokers", "/topics", "/peers", "/kv", "/topics/payments", "/brokers/broker-b", "/peers/n1"} {
+	for _, path := range []string{"/brokers", "/topics", "/peers", "/kv", "/settings", "/topics/payments", "/brokers/broker-b", "/peers/n1"} {
 		if !seen[path] {
 			b.t.Errorf("no link leads to %s, only to %v", path, seen)
 		}

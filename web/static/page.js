@@ -1,4 +1,5 @@
-// Keeps the page up to date, shows times in the time zone of the viewer, and opens the search with the / key.
+// Keeps the page up to date, shows times in the time zone of the viewer, copies commands, and opens the search with
+// the / key.
 'use strict';
 (() => {
   const main = document.getElementById('main');
@@ -34,20 +35,31 @@
   // Commands
 
   function addCopyButtons(root) {
-    if (!navigator.clipboard) return; // browsers offer it only to HTTPS pages and on localhost
-    for (const pre of root.querySelectorAll('pre')) {
+    for (const code of root.querySelectorAll('pre code, code.command')) {
       const button = document.createElement('button');
       button.type = 'button';
       button.className = 'copy';
       button.textContent = 'Copy';
-      pre.append(button);
+      button.title = 'Copy ' + code.textContent;
+      code.after(button);
     }
   }
 
-  document.addEventListener('click', async (event) => {
-    if (!event.target.matches?.('.copy')) return;
-    await navigator.clipboard.writeText(event.target.parentElement.querySelector('code').textContent);
-    event.target.textContent = 'Copied';
+  // copy reports whether it has put the text of an element into the clipboard. If not, the text stays selected.
+  async function copy(code) {
+    try {
+      await navigator.clipboard.writeText(code.textContent);
+      return true;
+    } catch {
+      getSelection().selectAllChildren(code); // browsers offer navigator.clipboard only to HTTPS pages and on localhost
+      return document.execCommand('copy');
+    }
+  }
+
+  document.addEventListener('click', async ({ target }) => {
+    if (!target.matches?.('.copy')) return;
+    target.textContent = (await copy(target.previousElementSibling)) ? 'Copied' : 'Selected';
+    setTimeout(() => (target.textContent = 'Copy'), 2000);
   });
 
   function prepare(root) {
@@ -57,8 +69,10 @@
 
   // Live updates
 
+  let shown = location.search; // the choices with which the tables were last loaded
+
   const flash = (element) => {
-    if (element.dataset?.version === undefined) return;
+    if (element.dataset?.version === undefined || shown !== location.search) return; // after sorting, new rows are no news
     element.classList.add('flash');
     element.addEventListener('animationend', () => element.classList.remove('flash'), { once: true });
   };
@@ -89,11 +103,14 @@
     }
     loading = true;
     try {
+      const wanted = location.search;
       const answer = await fetch(location.href, { cache: 'no-store', signal: AbortSignal.timeout(patience) });
       if (answer.status === 401) return location.reload(); // the token has changed
       const next = new DOMParser().parseFromString(await answer.text(), 'text/html');
+      if (wanted !== location.search) return; // the viewer has chosen something else, and the next refresh is due
       prepare(next);
       Idiomorph.morph(main, next.getElementById('main'), { callbacks });
+      shown = wanted;
       document.title = next.title;
       connected(true);
     } catch {
@@ -140,6 +157,29 @@
     refresh(); // finds out whether the server is gone, or only has too many viewers
     retry = setTimeout(listen, 3000);
   }
+
+  // Tables: links that sort, filter or turn the page change only the URL, so that the focus and the scroll position stay.
+
+  function choose(url) {
+    history.pushState(null, '', url);
+    refresh();
+  }
+
+  main.addEventListener('click', (event) => {
+    const link = event.target.closest('a[data-view]');
+    if (!link || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+    event.preventDefault();
+    choose(link.href);
+    if (link.rel) document.getElementById(link.id.replace(/previous$|next$/, 'controls'))?.scrollIntoView({ block: 'nearest' });
+  });
+
+  main.addEventListener('submit', (event) => {
+    if (!event.target.matches('.controls form')) return;
+    event.preventDefault();
+    choose('?' + new URLSearchParams(new FormData(event.target)));
+  });
+
+  addEventListener('popstate', refresh);
 
   // Search
 
