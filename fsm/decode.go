@@ -33,7 +33,8 @@ var (
 // [FSM.Apply] applies it.
 type Command struct {
 	command
-	cause history.Cause
+	cause   history.Cause
+	version uint32
 }
 
 // command is implemented by each kind of command. Applying a command never fails, because Decode refuses invalid
@@ -66,7 +67,7 @@ func Decode(encoded []byte) (Command, error) {
 		known.host, known.level1 = cause.Host, IsLevel1(m.Version)
 		c = known
 	}
-	return Command{command: c, cause: cause}, err
+	return Command{command: c, cause: cause, version: m.Version}, err
 }
 
 // loadKnown decodes a command. It refuses a command with a version, kind or field that this
@@ -125,7 +126,7 @@ func loadCommand(m *fsmpb.Command) (command, error) {
 	case *fsmpb.Command_Init:
 		return initCommand{kind.Init}, nil
 	case *fsmpb.Command_Restore:
-		return loadRestore(kind.Restore)
+		return loadRestore(kind.Restore, m.Version)
 	case *fsmpb.Command_ForgetLost:
 		return forgetLostCommand{kind.ForgetLost}, nil
 	case *fsmpb.Command_ReplicaChange:

@@ -23,6 +23,7 @@ type topicChange struct{ old, next *Topic }
 type effect struct {
 	before, after *State
 	topics        []topicChange
+	version       uint32 // version of the command
 }
 
 // recordEvents writes the events of a command to the history.
@@ -80,7 +81,7 @@ func (done effect) settingsOf(before, after *Live) []*history.Event {
 	}
 	e := &history.Event{Kind: history.Broker, Broker: after.Broker, Address: after.Addr, Title: "the settings of " + short(after.Broker) + " changed",
 		Detail: strings.Join(changes, ", "), Why: "the broker registered with other settings"}
-	e.Topics, e.MoreTopics = done.after.firstTopics(after.Broker)
+	done.nameTopics(e, done.after)
 	return []*history.Event{e}
 }
 
@@ -88,7 +89,7 @@ func (done effect) settingsOf(before, after *Live) []*history.Event {
 func (done effect) joinedEvent(l *Live) *history.Event {
 	e := &history.Event{Kind: history.Broker, Broker: l.Broker, Address: l.Addr, Why: "the broker registered",
 		Title: fmt.Sprintf("%s registered its %s %s", short(l.Broker), roleOf(l.ID), short(l.Addr))}
-	e.Topics, e.MoreTopics = done.after.firstTopics(l.Broker)
+	done.nameTopics(e, done.after)
 	if l.ID == masterID {
 		e.Detail = counted(len(e.Topics)+e.MoreTopics, "topic")
 	}
@@ -117,7 +118,7 @@ func (c removeCommand) events(done effect) (events []*history.Event) {
 func (done effect) leftEvent(l *Live, why string) *history.Event {
 	e := &history.Event{Kind: history.Broker, Broker: l.Broker, Address: l.Addr, Why: why,
 		Title: fmt.Sprintf("%s lost its %s %s", short(l.Broker), roleOf(l.ID), short(l.Addr)), Cause: history.Cause{Host: l.Host}}
-	e.Topics, e.MoreTopics = done.before.firstTopics(l.Broker)
+	done.nameTopics(e, done.before)
 	if l.ID == masterID {
 		e.Detail = counted(len(e.Topics)+e.MoreTopics, "topic") + " without a master there"
 	}
@@ -125,18 +126,6 @@ func (done effect) leftEvent(l *Live, why string) *history.Event {
 		e.Detail = counted(len(e.Topics)+e.MoreTopics, "topic") + " no longer there"
 	}
 	return e
-}
-
-// firstTopics returns the names of some topics of a broker, and the number of the others.
-func (s *State) firstTopics(broker string) (names []string, more int) {
-	const most = 500
-	of, _ := s.index.Get(broker)
-	for name := range of.topics.All() {
-		if names = append(names, name); len(names) == most {
-			break
-		}
-	}
-	return names, of.topics.Len() - len(names)
 }
 
 func roleOf(id int64) string {
@@ -209,7 +198,7 @@ func (done effect) keyChanged(namespace, key string) []*history.Event {
 		if has {
 			e = &history.Event{Kind: history.Drain, Broker: key, Title: short(key) + " was drained", Detail: "producers avoid it", Why: "a program drained the broker"}
 		}
-		e.Topics, e.MoreTopics = done.after.firstTopics(key)
+		done.nameTopics(e, done.after)
 		return []*history.Event{e}
 	}
 	e := keySetEvent(namespace, key, kvValue{before, had}, kvValue{after, has})
@@ -271,7 +260,11 @@ func (c restoreCommand) events(done effect) []*history.Event {
 	size := func(s *State) string {
 		return counted(s.Counts().Topics, "topic") + " and " + counted(s.Counts().Addresses, "broker")
 	}
-	return []*history.Event{{Kind: history.Table, Title: "a backup replaced all tables", Detail: size(done.before) + " → " + size(done.after), Why: "an operator restored a backup"}}
+	detail := size(done.before) + " → " + size(done.after)
+	if c.summary != "" {
+		detail += "; " + c.summary
+	}
+	return []*history.Event{{Kind: history.Table, Title: "a backup replaced all tables", Detail: detail, Why: "an operator restored a backup"}}
 }
 
 func (c forgetLostCommand) events(done effect) []*history.Event {

@@ -2,12 +2,14 @@ package fsm
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"slices"
 
+	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/history"
 	"namesrv/remoting/protocol"
 )
@@ -159,4 +161,52 @@ func TestDied(t *testing.T) {
 	check("it has died again", "x")
 	w.apply(WithCause(EncodeForgetLost("x"), asked))
 	check("it was forgotten")
+}
+
+// TestEventsNameUserTopicsFirst covers a broker with more retry and dead-letter topics than an event stores. The events
+// of older commands must stay as they were.
+func TestEventsNameUserTopicsFirst(t *testing.T) {
+	names := []string{"BenchmarkTest", "c", "payments", "x", "zebras"}
+	for i := range 1000 {
+		names = append(names, fmt.Sprintf("%%DLQ%%%04d", i), fmt.Sprintf("%%RETRY%%%04d", i))
+	}
+	for level, want := range map[uint32][]string{2: {"%DLQ%0000", "%DLQ%0001", "%DLQ%0002"}, EventsLevel: {"payments", "zebras", "%DLQ%0000"}} {
+		w := newWorld(t)
+		check := func(command []byte) *history.Event {
+			t.Helper()
+			w.apply(AtLevel(command, level))
+			if err := w.f.RestoreSnapshot(bytes.NewReader(w.snapshot())); err != nil {
+				t.Fatal(err)
+			}
+			e := w.state().History().After(w.index - 1)[0]
+			if got, more := e.FirstTopics(3); !slices.Equal(got, want) || more != len(names)-3 || len(e.Topics) != history.MaxNames {
+				t.Errorf("level %d, %s: %v and %d more, %d stored", level, e.Title, got, more, len(e.Topics))
+			}
+			if at := slices.IndexFunc(names, func(name string) bool { return !e.Changes(name) }); at >= 0 {
+				t.Errorf("level %d, %s: not found by %s", level, e.Title, names[at])
+			}
+			if got := e.Changes("unknown"); got != (level < EventsLevel) {
+				t.Errorf("level %d, %s: found by an unknown topic: %t", level, e.Title, got)
+			}
+			return e
+		}
+		check(EncodeRegister(reg("x", 0, "A", topics(names...))))
+		check(EncodePutKV(DrainNamespace, "x", ""))
+		check(EncodeWipeWrite("x"))
+		differently := func(r *Registration) { r.Topics[0].ReadQueueNums = 1 }
+		if e := check(EncodeRegister(reg("x", 0, "A", topics(names...), version(0, 1, 2), perms(2), differently))); !strings.HasPrefix(e.Detail, want[0]+": permission") {
+			t.Errorf("level %d: %s", level, e.Detail)
+		}
+		check(EncodeRemove([]Removal{{Key: Key("c", "x", "A"), Registered: w.state().Live("c", "x", "A").Registered}}))
+	}
+}
+
+func TestSummaryOfRestoreNeedsItsVersion(t *testing.T) {
+	command := must(EncodeRestore(New().State())).WithSummary("ended 1 drain: x")
+	if _, err := Decode(command); err != nil || Needs(command) != EventsLevel {
+		t.Errorf("version %d, %v", Needs(command), err)
+	}
+	if _, err := Decode(slices.Concat(command, encodeCommand(new(fsmpb.Command)))); !errors.Is(err, ErrBadCommand) {
+		t.Errorf("as version 1: %v", err)
+	}
 }

@@ -35,7 +35,7 @@ func (f *FSM) Apply(index uint64, millis int64, c Command) Result {
 	next, res = before.enforceSize(c.command, next, res)
 	if next != before {
 		next.history = before.history
-		next.recordEvents(c, effect{before: before, after: next, topics: base.changes.topics}, index, millis)
+		next.recordEvents(c, effect{before: before, after: next, topics: base.changes.topics, version: c.version}, index, millis)
 	}
 	f.state.Store(next)
 	return res

@@ -10,6 +10,10 @@ const (
 	// ViewsLevel is the version of the commands that contain address views, or the declarations of a broker.
 	ViewsLevel = 3
 
+	// EventsLevel is the version of the commands whose events name the user's topics first, and say what a restore has
+	// changed.
+	EventsLevel = 3
+
 	// firstVersion is the version of the commands that all versions of namesrv can apply.
 	firstVersion = 1
 
@@ -26,6 +30,31 @@ const (
 
 // fieldVersion is the protobuf field number of the version in a command.
 const fieldVersion = 1
+
+// AtLevel returns an encoded command for a cluster at the given feature level. From [EventsLevel] on, it raises the
+// version of the command, which changes only its events. A registration that was made for level 1 keeps its version,
+// which also selects the rules for hosts.
+func AtLevel(command []byte, level uint32) []byte {
+	if needs := Needs(command); level < EventsLevel || needs >= EventsLevel || IsLevel1(needs) && isRegistration(command) {
+		return command
+	}
+	return protowire.AppendVarint(protowire.AppendTag(command, fieldVersion, protowire.VarintType), EventsLevel) // of a repeated field, the last value counts
+}
+
+// isRegistration reports whether a command registers a broker or a topic.
+func isRegistration(command []byte) bool {
+	const register, registerDeflated, registerTopic = 2, 3, 8 // protobuf field numbers
+	for {
+		number, _, size := protowire.ConsumeField(command)
+		if size < 0 {
+			return false
+		}
+		if number == register || number == registerDeflated || number == registerTopic {
+			return true
+		}
+		command = command[size:]
+	}
+}
 
 // Needs returns the version of a command. Before the leader may write the command to the Raft log, the binaries of all
 // voters must know this version. The result for a damaged command has no meaning, because [Decode] refuses damaged

@@ -307,7 +307,7 @@ func (l *loader) addEvent(m *fsmpb.Event) error {
 	l.part = partEvents
 	l.events = append(l.events, &history.Event{
 		Index: m.Index, Millis: m.Millis, Kind: m.Kind, Title: m.Title, Detail: m.Detail, Why: m.Why,
-		Broker: m.Broker, Address: m.Address, Topics: m.Topics, MoreTopics: int(m.MoreTopics),
+		Broker: m.Broker, Address: m.Address, Topics: m.Topics, MoreTopics: int(m.MoreTopics), BrokerCluster: m.BrokerCluster,
 		Namespace: m.Namespace, Key: m.Key, Setting: m.Setting, Member: m.Member, Cause: loadCause(m.Cause),
 	})
 	return nil

@@ -296,6 +296,6 @@ func (c replicaCommand) events(done effect) []*history.Event {
 	if before != nil && before.Master != 0 {
 		e.Detail, e.Why = fmt.Sprintf("%s → %s, epoch %d", short(before.MasterAddr()), short(after.MasterAddr()), after.MasterEpoch), "the old master was gone, or a program chose another one"
 	}
-	e.Topics, e.MoreTopics = done.after.firstTopics(c.broker)
+	done.nameTopics(e, done.after)
 	return []*history.Event{e}
 }

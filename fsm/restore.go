@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
 
 	"namesrv/fsm/fsmpb"
+	"namesrv/fsm/history"
 	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
@@ -37,7 +39,17 @@ const envelopeSize = 1 << 10
 // EncodeRestore returns the command that restores a backup. If the compressed backup exceeds 4 MiB, the command leaves
 // out parts of it, see [Restore]. This is rare, because a million queue entries compress to less than 0.3 MB.
 func EncodeRestore(saved *State) (Restore, error) {
-	return encodeRestore(saved, MaxCommand-envelopeSize)
+	return encodeRestore(saved, MaxCommand-envelopeSize-2*maxSummary)
+}
+
+// maxSummary is the length in bytes at which the summary of a restore is cut.
+const maxSummary = 1 << 10
+
+// WithSummary returns the command with a text for its event, which says what the restore changes. The text is part of
+// the command, so that its wording can change without a new version. The result needs [EventsLevel].
+func (r Restore) WithSummary(text string) []byte {
+	more := &fsmpb.Command{Version: max(Needs(r.Command), EventsLevel), Kind: &fsmpb.Command_Restore{Restore: &fsmpb.Restore{Summary: history.Cut(text, maxSummary)}}}
+	return slices.Concat(r.Command, marshal(more)) // protobuf merges concatenated messages
 }
 
 func encodeRestore(saved *State, limit int) (r Restore, err error) {
@@ -106,8 +118,9 @@ func encodeNamespace(name string) []byte {
 // restoreCommand replaces the tables by those of a backup. It holds the decoded tables, so
 // that applying the command is cheap.
 type restoreCommand struct {
-	saved  *State
-	keepKV bool
+	saved   *State
+	keepKV  bool
+	summary string
 }
 
 // maxDeflateRatio is the highest compression ratio that DEFLATE can reach.
@@ -115,7 +128,10 @@ const maxDeflateRatio = 1032
 
 // loadRestore decodes a Restore command. It accepts tables of any size: every peer must decode a command in the same
 // way, so the result must not depend on the present settings. [FSM.Apply] later refuses tables that are too large.
-func loadRestore(m *fsmpb.Restore) (command, error) {
+func loadRestore(m *fsmpb.Restore, version uint32) (command, error) {
+	if m.Summary != "" && version < EventsLevel {
+		return nil, fmt.Errorf("%w: a restore of version %d has no summary", ErrBadCommand, version)
+	}
 	plain := flate.NewReader(bytes.NewReader(m.Snapshot))
 	limits := snapshotLimits{record: min(math.MaxInt32, maxDeflateRatio*int64(len(m.Snapshot))), tables: math.MaxInt64}
 	saved, _, err := readSnapshot(plain, limits)
@@ -125,7 +141,7 @@ func loadRestore(m *fsmpb.Restore) (command, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%w: restore: %w", ErrBadCommand, err)
 	}
-	return restoreCommand{saved: saved, keepKV: m.KeepKv}, nil
+	return restoreCommand{saved: saved, keepKV: m.KeepKv, summary: m.Summary}, nil
 }
 
 func (c restoreCommand) apply(s *State, index uint64) (*State, Result) {

@@ -228,7 +228,7 @@ func (sw *snapshotWriter) events(s *State) {
 	for _, e := range s.history.All() {
 		sw.message(&fsmpb.Record{Kind: &fsmpb.Record_Event{Event: &fsmpb.Event{
 			Index: e.Index, Millis: e.Millis, Kind: e.Kind, Title: e.Title, Detail: e.Detail, Why: e.Why,
-			Broker: e.Broker, Address: e.Address, Topics: e.Topics, MoreTopics: uint64(e.MoreTopics),
+			Broker: e.Broker, Address: e.Address, Topics: e.Topics, MoreTopics: uint64(e.MoreTopics), BrokerCluster: e.BrokerCluster,
 			Namespace: e.Namespace, Key: e.Key, Setting: e.Setting, Member: e.Member, Cause: storeCause(e.Cause),
 		}}})
 	}

@@ -2,16 +2,64 @@ package fsm
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 
 	"namesrv/fsm/history"
+	"namesrv/fsm/table"
+	"namesrv/remoting/protocol"
 )
+
+// nameTopics stores in an event the names of some topics that its broker has in s, and the number of the others.
+func (done effect) nameTopics(e *history.Event, s *State) {
+	of, _ := s.index.Get(e.Broker)
+	if e.BrokerCluster = done.clusterOf(e.Broker, s); e.BrokerCluster != "" {
+		e.SetTopics(of.topics.Len(), withFewSystemTopics(of.topics))
+		return
+	}
+	for name := range of.topics.All() {
+		if e.Topics = append(e.Topics, name); len(e.Topics) == history.MaxNames {
+			break
+		}
+	}
+	e.MoreTopics = of.topics.Len() - len(e.Topics)
+}
+
+// clusterOf returns the value for [history.Event.BrokerCluster]. It is "" for commands of older versions, whose events
+// must not change.
+func (done effect) clusterOf(broker string, s *State) string {
+	if g := s.Broker(broker); g != nil && done.version >= EventsLevel {
+		return g.Cluster
+	}
+	return ""
+}
+
+// withFewSystemTopics returns the names of a set. Once it has returned more system topics than an event stores, it skips
+// most further ones without reading them, because a broker can have a hundred thousand retry topics.
+func withFewSystemTopics(names table.NameSet) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		system := 0
+		for run := range names.Runs() {
+			if protocol.AreSystemTopics(run[0], run[len(run)-1]) {
+				if system >= history.MaxNames {
+					continue
+				}
+				system += len(run)
+			}
+			for _, name := range run {
+				if !yield(name) {
+					return
+				}
+			}
+		}
+	}
+}
 
 // topicsOf returns an event about the changed topics of one broker. Topics with the same settings as before are left
 // out.
 func (done effect) topicsOf(broker, why string) []*history.Event {
-	e := &history.Event{Kind: history.Permission, Broker: broker, Why: why}
+	e := &history.Event{Kind: history.Permission, Broker: broker, BrokerCluster: done.clusterOf(broker, done.after), Why: why}
 	var first settingsChange
 	alike := true // all topics have changed in the same way
 	for _, t := range done.topics {
@@ -31,17 +79,38 @@ func (done effect) topicsOf(broker, why string) []*history.Event {
 	if len(e.Topics) == 0 {
 		return nil
 	}
-	e.Detail = first.String()
-	if !alike {
-		e.Detail = short(e.Topics[0]) + ": " + e.Detail + "; others changed differently"
-	}
+	example := e.Topics[0]
 	slices.Sort(e.Topics)
 	e.Topics = slices.Compact(e.Topics)
 	e.Title = fmt.Sprintf("%d topics changed on %s", len(e.Topics), short(broker))
 	if len(e.Topics) == 1 {
 		e.Title = fmt.Sprintf("%s changed on %s", short(e.Topics[0]), short(broker))
 	}
+	if e.BrokerCluster != "" {
+		e.SetTopics(len(e.Topics), slices.Values(e.Topics))
+		if !alike {
+			example = e.Topics[0]
+			first = done.changeOf(example, broker)
+		}
+	}
+	e.Detail = first.String()
+	if !alike {
+		e.Detail = short(example) + ": " + e.Detail + "; others changed differently"
+	}
 	return []*history.Event{e}
+}
+
+// changeOf returns the first change of a topic on a broker.
+func (done effect) changeOf(topic, broker string) settingsChange {
+	for _, t := range done.topics {
+		if t.next.Name != topic {
+			continue
+		}
+		if c := t.on(broker); c != (settingsChange{}) {
+			return c
+		}
+	}
+	return settingsChange{}
 }
 
 // settingsChange describes how a topic has changed on one broker. The zero value means that nothing has changed.

@@ -8,6 +8,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/fsm"
+	"namesrv/fsm/preview"
 	"namesrv/nameserver/store"
 )
 
@@ -54,8 +55,15 @@ func (s *Service) Restore(ctx context.Context, backup []byte) (Restored, error) 
 	if err != nil {
 		return Restored{}, fmt.Errorf("%w: %w", store.ErrRefused, err)
 	}
+	if now, err = s.Current(ctx); err != nil {
+		return Restored{}, err
+	}
+	command := restore.Command
+	if s.Group.FeatureLevel() >= fsm.EventsLevel {
+		command = restore.WithSummary(preview.Summary(preview.Restore(now, saved), restore.RoutesLeftOut))
+	}
 	before := now.Restored()
-	if _, err := s.ChangeOrFail(ctx, restore.Command, func(st *fsm.State) bool { return st.Restored() != before }); err != nil {
+	if _, err := s.ChangeOrFail(ctx, command, func(st *fsm.State) bool { return st.Restored() != before }); err != nil {
 		return Restored{}, err
 	}
 	if restore.KVLeftOut {

@@ -196,3 +196,24 @@ func TestSettingsForAPerson(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+func TestHistorySaysWhatARestoreChanged(t *testing.T) {
+	t.Parallel()
+	r := filled(t)
+	backup := saved(t, r)
+	r.put("newer", "k", "v")
+	if _, err := r.service.Drain(t.Context(), "b"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.service.Restore(t.Context(), backup); err != nil {
+		t.Fatal(err)
+	}
+	events := r.service.Tables.State().History().All()
+	if drain := events[len(events)-2]; drain.BrokerCluster != "c" {
+		t.Errorf("the drain was not proposed at the level of the cluster: %+v", drain)
+	}
+	want := "0 topics and 1 broker → 0 topics and 1 broker; ended 1 drain: b; dropped 1 KV namespace: newer; lost 1 KV key: newer/k"
+	if got := events[len(events)-1].Detail; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}

@@ -68,8 +68,8 @@ func topicsOfChange(e api.Event) *changedTopics {
 	if len(e.Topics) == 0 || len(e.Topics) == 1 && strings.Contains(e.Title, e.Topics[0]) {
 		return nil
 	}
-	shown := e.Topics[:min(len(e.Topics), most)]
-	return &changedTopics{shown, len(e.Topics) - len(shown) + e.MoreTopics}
+	shown, more := e.FirstTopics(most)
+	return &changedTopics{shown, more}
 }
 
 // causeText says why something changed, which program asked for it, and at which peer.

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -122,5 +124,26 @@ func eventsText(w io.Writer, events []api.Event) {
 			what += ": " + e.Detail
 		}
 		fmt.Fprintf(w, "%s  %s\n%21s%s\n", e.Time.Local().Format(time.DateTime), visible.Text(what), "", visible.Text(e.Reason()))
+		if topics := topicsOfEvent(e); topics != "" {
+			fmt.Fprintf(w, "%21stopics: %s\n", "", topics)
+		}
 	}
+}
+
+// topicsOfEvent names the first topics of an event. It returns "" if there are none, or if the title names the only one.
+func topicsOfEvent(e api.Event) string {
+	names, more := e.FirstTopics(5)
+	if len(names) == 0 || len(names)+more == 1 && slices.Contains(strings.Fields(e.Title), names[0]) {
+		return ""
+	}
+	return namesAndMore(names, more)
+}
+
+// namesAndMore returns a text such as "a, b and 3 more".
+func namesAndMore(names []string, more int) string {
+	text := visible.Text(strings.Join(names, ", "))
+	if more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
 }

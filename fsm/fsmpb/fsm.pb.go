@@ -1995,6 +1995,7 @@ type Restore struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Snapshot      []byte                 `protobuf:"bytes,1,opt,name=snapshot" json:"snapshot,omitempty"`            // a Header and Records, compressed with DEFLATE
 	KeepKv        bool                   `protobuf:"varint,2,opt,name=keep_kv,json=keepKv" json:"keep_kv,omitempty"` // the KV table stays as it is
+	Summary       string                 `protobuf:"bytes,3,opt,name=summary" json:"summary,omitempty"`              // what the restore changes, for the history; needs version 3
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2041,6 +2042,13 @@ func (x *Restore) GetKeepKv() bool {
 		return x.KeepKv
 	}
 	return false
+}
+
+func (x *Restore) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
 }
 
 // ForgetLost forgets the topics that a broker has lost.
@@ -3533,6 +3541,7 @@ type Event struct {
 	Setting       string                 `protobuf:"bytes,13,opt,name=setting" json:"setting,omitempty"`
 	Member        string                 `protobuf:"bytes,14,opt,name=member" json:"member,omitempty"`
 	Cause         *Cause                 `protobuf:"bytes,15,opt,name=cause" json:"cause,omitempty"`
+	BrokerCluster string                 `protobuf:"bytes,16,opt,name=broker_cluster,json=brokerCluster" json:"broker_cluster,omitempty"` // only in events of commands with version 3 or higher
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3670,6 +3679,13 @@ func (x *Event) GetCause() *Cause {
 		return x.Cause
 	}
 	return nil
+}
+
+func (x *Event) GetBrokerCluster() string {
+	if x != nil {
+		return x.BrokerCluster
+	}
+	return ""
 }
 
 // Replicas are the members of a broker group whose master the controller elects.
@@ -3934,10 +3950,11 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05value\x18\x03 \x01(\tR\x05value\"Y\n" +
 	"\vChangeViews\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.namesrv.fsm.ViewEntryR\aentries\x12\x18\n" +
-	"\areplace\x18\x02 \x01(\bR\areplace\">\n" +
+	"\areplace\x18\x02 \x01(\bR\areplace\"X\n" +
 	"\aRestore\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\fR\bsnapshot\x12\x17\n" +
-	"\akeep_kv\x18\x02 \x01(\bR\x06keepKv\"$\n" +
+	"\akeep_kv\x18\x02 \x01(\bR\x06keepKv\x12\x18\n" +
+	"\asummary\x18\x03 \x01(\tR\asummary\"$\n" +
 	"\n" +
 	"ForgetLost\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\"\x87\x02\n" +
@@ -4063,7 +4080,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06topics\x18\x03 \x03(\tR\x06topics\x12+\n" +
 	"\x06queues\x18\x04 \x01(\v2\x13.namesrv.fsm.QueuesR\x06queues\x12\x12\n" +
-	"\x04host\x18\x05 \x01(\tR\x04host\"\x80\x03\n" +
+	"\x04host\x18\x05 \x01(\tR\x04host\"\xa7\x03\n" +
 	"\x05Event\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06millis\x18\x02 \x01(\x12R\x06millis\x12\x12\n" +
@@ -4081,7 +4098,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x03key\x18\f \x01(\tR\x03key\x12\x18\n" +
 	"\asetting\x18\r \x01(\tR\asetting\x12\x16\n" +
 	"\x06member\x18\x0e \x01(\tR\x06member\x12(\n" +
-	"\x05cause\x18\x0f \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\"\x96\x02\n" +
+	"\x05cause\x18\x0f \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x12%\n" +
+	"\x0ebroker_cluster\x18\x10 \x01(\tR\rbrokerCluster\"\x96\x02\n" +
 	"\bReplicas\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x17\n" +

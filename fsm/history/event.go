@@ -17,12 +17,16 @@ type Event struct {
 
 	Broker     string   `json:"broker,omitempty"`      // name of the broker group
 	Address    string   `json:"address,omitempty"`     // address of the broker
-	Topics     []string `json:"topics,omitempty"`      // names of changed topics, sorted; at most some hundred
-	MoreTopics int      `json:"more_topics,omitempty"` // number of changed topics that Topics leaves out; their names come after those in Topics in sorted order
+	Topics     []string `json:"topics,omitempty"`      // names of changed topics; at most some hundred. See BrokerCluster for their order
+	MoreTopics int      `json:"more_topics,omitempty"` // number of changed topics that Topics leaves out; their names come after those in Topics in that order
 	Namespace  string   `json:"namespace,omitempty"`   // KV namespace
 	Key        string   `json:"key,omitempty"`         // KV key
 	Setting    string   `json:"setting,omitempty"`     // name of the changed setting
 	Member     string   `json:"member,omitempty"`      // node ID of the name server that joined, changed, left or became the leader
+
+	// BrokerCluster is the cluster of Broker. If it is set, Topics contains the user's topics and then the system topics,
+	// each sorted by name. Events from below feature level 3 lack it, and their Topics are sorted by name alone.
+	BrokerCluster string `json:"broker_cluster,omitempty"`
 
 	Cause
 }
@@ -55,9 +59,11 @@ type Cause struct {
 // Limits for the texts of one event, in bytes. All texts together take less than 64 KiB.
 const (
 	maxText   = 1 << 10
-	maxNames  = 500
 	nameBytes = 32 << 10
 )
+
+// MaxNames is the largest number of topics that one event names.
+const MaxNames = 500
 
 // eventBytes is the memory of an event without its texts, in bytes.
 const eventBytes = 400
@@ -75,7 +81,7 @@ func Cut(text string, limit int) string {
 
 func (e *Event) texts() []*string {
 	return []*string{&e.Title, &e.Detail, &e.Why, &e.Broker, &e.Address, &e.Namespace, &e.Key, &e.Setting, &e.Member,
-		&e.Client, &e.Host, &e.Program, &e.Peer}
+		&e.BrokerCluster, &e.Client, &e.Host, &e.Program, &e.Peer}
 }
 
 // shorten limits the size of the event.
@@ -85,7 +91,7 @@ func (e *Event) shorten() {
 	}
 	size := 0
 	for i, name := range e.Topics {
-		if size += len(name); size > nameBytes || i == maxNames {
+		if size += len(name); size > nameBytes || i == MaxNames {
 			e.Topics, e.MoreTopics = e.Topics[:i], e.MoreTopics+len(e.Topics)-i
 			break
 		}
@@ -103,13 +109,4 @@ func (e *Event) size() int64 {
 		n += 16 + len(name)
 	}
 	return int64(n)
-}
-
-// Changes reports whether the event is about a change of the given topic. An event about hundreds of topics contains
-// only some of their names. If the given topic could be one of those that are not named, the result is true.
-func (e *Event) Changes(topic string) bool {
-	if e.Kind == Table || slices.Contains(e.Topics, topic) {
-		return true
-	}
-	return e.MoreTopics > 0 && (len(e.Topics) == 0 || topic > e.Topics[len(e.Topics)-1])
 }

@@ -75,6 +75,17 @@ func (s NameSet) All() iter.Seq[string] {
 	}
 }
 
+// Runs returns the names in sorted order, many at a time. No list is empty, and the caller must not change any.
+func (s NameSet) Runs() iter.Seq[[]string] {
+	return func(yield func([]string) bool) {
+		for _, block := range s {
+			if !yield(block.names) {
+				return
+			}
+		}
+	}
+}
+
 // Has reports whether the set contains a name.
 func (s NameSet) Has(name string) bool {
 	at := s.blocksUpTo(name) - 1

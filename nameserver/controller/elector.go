@@ -72,6 +72,7 @@ type Leadership interface {
 	// ProposeInTerm writes a command to the Raft log. The command has no effect if it is committed in a later term than
 	// the given one.
 	ProposeInTerm(ctx context.Context, term uint64, command []byte) ([]byte, error)
+	FeatureLevel() uint32
 }
 
 // Lead replaces masters that are gone. It returns when ctx ends. The parameter term is the Raft term in which this peer
@@ -189,7 +190,7 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 		return false
 	}
 	raw, err := proposeElection(set, known, winner.ID, func(change elections.Elect) ([]byte, error) {
-		return l.node.ProposeInTerm(ctx, l.term, fsm.EncodeReplicaChange(name, change))
+		return l.node.ProposeInTerm(ctx, l.term, fsm.AtLevel(fsm.EncodeReplicaChange(name, change), l.node.FeatureLevel()))
 	})
 	if err != nil {
 		l.fail("a new master could not be elected", "broker", name, "error", err)

@@ -192,7 +192,7 @@ func (e *Expirer) Remove(ctx context.Context, lead cluster.Leadership, marked []
 		list[i] = fsm.Removal{Key: k.ID, Registered: k.Registered, Why: explainRemoval(k)}
 		before[i] = e.tables.State().LiveByKey(k.ID)
 	}
-	if _, err := lead.Node.ProposeInTerm(ctx, lead.Term, fsm.EncodeRemove(list)); err != nil {
+	if _, err := lead.Node.ProposeInTerm(ctx, lead.Term, fsm.AtLevel(fsm.EncodeRemove(list), lead.Node.FeatureLevel())); err != nil {
 		e.log.Warn("silent brokers could not be removed", "brokers", len(marked), "error", err)
 		return
 	}

@@ -40,6 +40,8 @@ type lateGroup struct {
 
 func (g *lateGroup) Applied() uint64 { return uint64(len(g.logged)) }
 
+func (g *lateGroup) FeatureLevel() uint32 { return fsm.Level }
+
 func (g *lateGroup) apply(command []byte) ([]byte, error) {
 	c, err := g.tables.Decode(command)
 	if err != nil {

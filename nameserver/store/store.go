@@ -216,7 +216,7 @@ func (s *Store) Change(ctx context.Context, command []byte, done func(*fsm.State
 	defer cancel()
 	cause := CauseOf(ctx)
 	cause.Peer = s.NodeID
-	raw, err := s.Group.Propose(proposing, fsm.WithCause(command, cause))
+	raw, err := s.Group.Propose(proposing, fsm.AtLevel(fsm.WithCause(command, cause), s.Group.FeatureLevel()))
 	if errors.Is(err, cluster.ErrUnknownOutcome) && done != nil {
 		if _, cerr := s.Group.ReadIndex(ctx); cerr == nil && done(s.Tables.State()) {
 			return fsm.Result{Unknown: true}, nil

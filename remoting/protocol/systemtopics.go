@@ -17,11 +17,18 @@ var (
 // find the other members of its group. If the answer is empty or an error, the broker assumes that there are no others.
 const SyncTopicPrefix = "rmq_sys_SYNC_BROKER_MEMBER_"
 
-const replyTopicSuffix = "_REPLY_TOPIC"
+// ReplyTopicSuffix follows the name of a cluster in the name of its topic for replies.
+const ReplyTopicSuffix = "_REPLY_TOPIC"
 
 // IsSystemTopic reports whether brokers create the topic with this name by themselves. Each broker also creates two
 // topics with the names of its broker group and its cluster. For these, the result is false.
 func IsSystemTopic(name string) bool {
-	return slices.Contains(systemTopics, name) || strings.HasSuffix(name, replyTopicSuffix) ||
+	return slices.Contains(systemTopics, name) || strings.HasSuffix(name, ReplyTopicSuffix) ||
 		slices.ContainsFunc(systemPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
+
+// AreSystemTopics reports whether two names have the same prefix of system topics. In a sorted list, all names between
+// them are then system topics, too.
+func AreSystemTopics(first, last string) bool {
+	return slices.ContainsFunc(systemPrefixes, func(prefix string) bool { return strings.HasPrefix(first, prefix) && strings.HasPrefix(last, prefix) })
 }
