@@ -15,6 +15,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/findings"
+	"namesrv/fsm"
 	"namesrv/fsm/history"
 )
 
@@ -125,7 +126,7 @@ func prepareOutputs(t *testing.T) *fakePeer {
 	p := servePeer(t, "")
 	p.uuid, p.snapshot, p.leader = "u-1", tablesOf(t), "n1"
 	p.findings = []findings.Finding{{Title: "Broker b has no master", About: []findings.Object{{Kind: "broker", Name: "b"}}}}
-	p.events = []api.Event{{Event: history.Event{Detail: "1 → 2", Broker: "b", Address: "h:1", Topics: []string{"T"}, MoreTopics: 1, Namespace: "NS", Key: "k", Setting: "s",
+	p.events = []api.Event{{Event: history.Event{Detail: "1 → 2", Broker: "b", BrokerCluster: "C", Address: "h:1", Topics: []string{"T"}, MoreTopics: 1, Namespace: "NS", Key: "k", Setting: "s",
 		Member: "n1", Cause: history.Cause{Client: "h:2", Program: "JAVA 5.5.0", Peer: "n1"}}}}
 	member := openMember(t, "member")
 	if err := member.Close(); err != nil {
@@ -146,6 +147,7 @@ func prepareOutputs(t *testing.T) *fakePeer {
 			t.Fatalf("%s: %+v", args, got)
 		}
 	}
+	p.snapshot = tablesOf(t, fsm.EncodePutKV("NS", "newer", "v"))
 	return p
 }
 

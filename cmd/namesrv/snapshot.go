@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/format1"
@@ -46,12 +44,15 @@ func snapshotCommand() *cli.Command {
 			},
 			{
 				Name: "restore", Usage: "replace topics, brokers, KV and shared settings by those of a backup", ArgsUsage: "FILE",
-				Description: "The members of the cluster and the settings of single peers stay. Running brokers register again what has\n" +
-					"changed since the backup. Brokers that are gone expire after their timeout and 30 seconds. Exit code 4 means that\n" +
-					"the outcome is unknown: run the same command again.\n\n" +
-					"Example:\n  namesrv snapshot restore /var/backups/namesrv.save",
+				Description: "First shows what will be lost, changed and added. At a terminal it then asks; in a script it continues.\n\n" +
+					"The members of the cluster, the access policy and the settings of single peers stay. Running brokers register again\n" +
+					"what has changed since the backup. Brokers that are gone expire after their timeout and 30 seconds. Exit code 4\n" +
+					"means that the outcome is unknown: run the same command again.\n\n" +
+					"Examples:\n  namesrv snapshot restore /var/backups/namesrv.save --dry-run\n  namesrv snapshot restore /var/backups/namesrv.save",
 				Flags: kit.ClientFlagsWithin(snapshotTimeout,
-					&cli.BoolFlag{Name: flagForce, Usage: "restore a backup of another cluster too"}),
+					&cli.BoolFlag{Name: flagForce, Usage: "restore a backup of another cluster too"},
+					&cli.BoolFlag{Name: kit.FlagDryRun, Usage: "only show what would be lost, changed and added"},
+					&cli.BoolFlag{Name: flagYes, Usage: "do not ask at a terminal"}),
 				Action: snapshotRestore,
 			},
 			{
@@ -105,47 +106,6 @@ func snapshotInspect(c *cli.Context) error {
 		return err
 	}
 	return kit.Show(c, b, b.table)
-}
-
-func snapshotRestore(c *cli.Context) error {
-	b, err := readBackup(c.Args().First())
-	if err != nil {
-		return fmt.Errorf("%w; nothing was changed", err)
-	}
-	return kit.RunChange(c, func(ctx context.Context, peer *client.Client) error {
-		id := rand.Text()
-		restored, err := peer.Restore(ctx, b.data, client.RestoreOptions{ID: id, Cluster: b.Cluster, Force: c.Bool(flagForce)})
-		if err != nil {
-			return explainRestore(id, err)
-		}
-		return b.showRestored(c, restored)
-	})
-}
-
-func (b *backup) showRestored(c *cli.Context, restored api.Restored) error {
-	shown := map[string]any{"file": b.File, "id": restored.ID, "addresses": restored.Addresses, "topics": b.Topics,
-		"namespaces": b.Namespaces, "keys": b.keys, "restored": true, "routes_left_out": restored.RoutesLeftOut}
-	return kit.Show(c, shown, func(w io.Writer) {
-		fmt.Fprintf(w, "restored %s: %s, %s, %s\n", kit.Cell(b.File), kit.Quantity(b.Topics, "topic", "topics"),
-			kit.Quantity(restored.Addresses, "broker address", "broker addresses"), countedKeys(b.keys, b.Namespaces))
-		if restored.RoutesLeftOut {
-			fmt.Fprintln(w, "The topics are too large to restore. Brokers that are running register them again within 30 seconds.")
-		}
-	})
-}
-
-// explainRestore adds advice to the error of "namesrv snapshot restore".
-func explainRestore(id string, err error) error {
-	if errors.Is(err, client.ErrNotTaken) || errors.Is(err, api.ErrNoLeader) {
-		return fmt.Errorf("%w; nothing was changed", err)
-	}
-	var answered *api.Error
-	if errors.As(err, &answered) && answered.Kind != api.KindTimeout && answered.Kind != api.KindInternal {
-		return err // the server has refused the restore, so nothing was changed
-	}
-	// %v instead of %w hides the type of err. Otherwise, the caller would add its usual advice for this type, which is
-	// wrong for a restore.
-	return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("it is not known whether the restore took effect (%v): run the same command again; this restore has the ID %s", err, id)}
 }
 
 // snapshotStatus shows what became of restores. The command exists for scripts of earlier releases.
@@ -232,11 +192,7 @@ func readBackup(path string) (*backup, error) {
 }
 
 func parseBackup(path string, file []byte) (*backup, error) {
-	data, err := format1.UpgradeBackup(file, fsm.DefaultOptions())
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errNoBackup, err)
-	}
-	tables, from, err := fsm.ReadBackup(data, math.MaxInt64)
+	tables, from, err := readTables(file, fsm.DefaultOptions(), math.MaxInt64)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoBackup, err)
 	}

@@ -24,12 +24,15 @@ import (
 	"namesrv/fsm/fsmpb"
 )
 
-// tablesOf returns a backup of a cluster with the UUID u-1, one broker and one KV entry.
-func tablesOf(t *testing.T) []byte {
+// tablesOf returns a backup of a cluster with the UUID u-1, one broker and one KV entry, after further commands.
+func tablesOf(t *testing.T, further ...[]byte) []byte {
 	t.Helper()
 	m := fsm.New()
 	m.Apply(1, 0, commandOf(t, fsm.EncodePutKV("NS", "k", "v")))
 	m.Apply(2, 0, commandOf(t, fsm.EncodeRegister(&fsm.Registration{Broker: "b", Addr: "h:1", Cluster: "C"})))
+	for i, command := range further {
+		m.Apply(uint64(3+i), 0, commandOf(t, command))
+	}
 	var out bytes.Buffer
 	if err := m.State().WriteSnapshot(&out, fsm.Origin{Cluster: "u-1", Index: 42, Saved: 1_700_000_000, Program: "v1"}); err != nil {
 		t.Fatal(err)
@@ -70,6 +73,39 @@ func TestSnapshotFileAndBack(t *testing.T) {
 	}
 	if got := runProgram(t, "snapshot", "restore", file, "--force"); got.code != kit.ExitDone || p.restored == nil {
 		t.Errorf("forced: %+v", got)
+	}
+}
+
+func TestRestoreShowsWhatItChanges(t *testing.T) {
+	p := servePeer(t, "")
+	p.uuid, p.snapshot = "u-1", tablesOf(t)
+	file := filepath.Join(t.TempDir(), "x.save")
+	runProgram(t, "snapshot", "save", file)
+	p.snapshot = tablesOf(t, fsm.EncodePutKV(fsm.DrainNamespace, "b", "drained"), fsm.EncodePutKV("new\x1b", "k", "v"), fsm.EncodePutKV("NS", "k", "w"))
+	changes := "What a restore of " + file + " does:\n  lost     1 drain: b\n  lost     1 KV namespace: new\\x1b\n  lost     1 KV key: new\\x1b/k\n  changed  1 KV key: NS/k\n"
+	if got := runProgram(t, "snapshot", "restore", file, "--dry-run"); got != (result{stdout: changes + "Nothing was changed, because of --dry-run.\n"}) {
+		t.Errorf("--dry-run: %+v", got)
+	}
+	var report restoreReport
+	got := runProgram(t, "snapshot", "restore", file, "--dry-run", "-o", "json")
+	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil || report.Restored || !report.Compared || len(report.Changes) != 4 {
+		t.Errorf("--dry-run as JSON: %+v, %v", got, err)
+	}
+	if p.restored != nil {
+		t.Fatal("--dry-run restored the backup")
+	}
+	want := result{stdout: "restored " + file + ": 0 topics, 1 broker address, 1 key of 1 namespace\n", stderr: changes}
+	if got := runProgram(t, "snapshot", "restore", file); got != want || p.restored == nil {
+		t.Errorf("in a script: %+v", got)
+	}
+
+	p.snapshot, p.restored = withNewerFormat(t, p.snapshot), nil
+	runProgram(t, "snapshot", "restore", file, "--dry-run").oneLine(t, kit.ExitFailed, "present tables", "nothing was changed")
+	if p.restored != nil {
+		t.Fatal("--dry-run restored the backup to a newer server")
+	}
+	if got := runProgram(t, "snapshot", "restore", file); got.code != kit.ExitDone || p.restored == nil || !strings.Contains(got.stderr, "could not be compared") {
+		t.Errorf("in a script, to a newer server: %+v", got)
 	}
 }
 

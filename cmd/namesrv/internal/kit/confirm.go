@@ -4,24 +4,46 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/urfave/cli/v2"
+	"golang.org/x/sys/unix"
 )
 
 // FlagDryRun is the flag with which a command only shows what it would change.
 const FlagDryRun = "dry-run"
 
+// CanAsk reports whether the input and all output of a command are a terminal.
+func CanAsk(c *cli.Context) bool {
+	return isTerminal(c.App.Reader) && IsTerminal(c.App.Writer) && IsTerminal(c.App.ErrWriter)
+}
+
 // Confirm asks a question, and returns an error unless the answer is yes. It asks only if input and all output are a
 // terminal. Otherwise it returns nil, so that scripts never wait for an answer.
 func Confirm(c *cli.Context, question string) error {
-	if !isTerminal(c.App.Reader) || !IsTerminal(c.App.Writer) || !IsTerminal(c.App.ErrWriter) {
+	if !CanAsk(c) {
 		return nil
 	}
 	fmt.Fprintf(c.App.ErrWriter, "%s [y/N] ", question)
+	if !awaitInput(c) {
+		return errors.New("nothing was changed")
+	}
 	answer, _ := bufio.NewReader(c.App.Reader).ReadString('\n') // the end of the input means no
 	if answer = strings.ToLower(strings.TrimSpace(answer)); answer == "y" || answer == "yes" {
 		return nil
 	}
 	return errors.New("nothing was changed")
+}
+
+// awaitInput waits until the terminal has a line. It returns false after Ctrl+C, which would not interrupt a read.
+func awaitInput(c *cli.Context) bool {
+	const pollMillis = 100
+	input := []unix.PollFd{{Fd: int32(c.App.Reader.(*os.File).Fd()), Events: unix.POLLIN}}
+	for c.Context.Err() == nil {
+		if n, err := unix.Poll(input, pollMillis); n > 0 || err != nil && !errors.Is(err, unix.EINTR) {
+			return true
+		}
+	}
+	return false
 }

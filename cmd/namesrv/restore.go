@@ -1,0 +1,157 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/format1"
+	"namesrv/fsm"
+	"namesrv/fsm/preview"
+	"namesrv/internal/visible"
+)
+
+// restoreReport is what "namesrv snapshot restore" prints as JSON.
+type restoreReport struct {
+	File          string           `json:"file"`
+	ID            string           `json:"id"`
+	Addresses     int              `json:"addresses"`
+	Topics        int              `json:"topics"`
+	Namespaces    int              `json:"namespaces"`
+	Keys          int              `json:"keys"`
+	Restored      bool             `json:"restored"`
+	RoutesLeftOut bool             `json:"routes_left_out"`
+	Compared      bool             `json:"compared"` // whether Changes is known
+	Changes       []preview.Change `json:"changes"`
+}
+
+func snapshotRestore(c *cli.Context) error {
+	b, err := readBackup(c.Args().First())
+	if err != nil {
+		return fmt.Errorf("%w; nothing was changed", err)
+	}
+	r := &restoreReport{File: b.File, Addresses: b.Addresses, Topics: b.Topics, Namespaces: b.Namespaces, Keys: b.keys, Changes: []preview.Change{}}
+	notCompared := kit.RunQuery(c, func(ctx context.Context, peer *client.Client) error {
+		return r.compare(ctx, peer, b, c.Bool(flagForce))
+	})
+	isText := c.String(kit.FlagOutput) != kit.OutputJSON
+	asks := isText && !c.Bool(flagYes) && kit.CanAsk(c)
+	// A script goes on without the comparison, because it may restore to a newer server, whose tables this program cannot read.
+	if notCompared != nil && (asks || c.Bool(kit.FlagDryRun)) {
+		return fmt.Errorf("%w; nothing was changed", notCompared)
+	}
+	if c.Bool(kit.FlagDryRun) {
+		return kit.Show(c, r, func(w io.Writer) {
+			r.printChanges(w)
+			fmt.Fprintln(w, "Nothing was changed, because of --dry-run.")
+		})
+	}
+	if asks || isText && (len(r.Changes) > 0 || r.RoutesLeftOut) {
+		r.printChanges(c.App.ErrWriter) // scripts read the result from standard output
+	}
+	if asks {
+		if err := kit.Confirm(c, "Restore it?"); err != nil {
+			return err
+		}
+	}
+	if err := r.restore(c, b); err != nil {
+		return err
+	}
+	if notCompared != nil {
+		fmt.Fprintf(c.App.ErrWriter, "namesrv: warning: the backup could not be compared with the tables before the restore: %s\n", visible.Text(notCompared.Error()))
+	}
+	return kit.Show(c, r, r.printResult)
+}
+
+// compare finds out what a restore would change. It downloads the present tables instead of asking the server for a trial
+// run, because an older server would ignore such a parameter and restore the backup.
+func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *backup, force bool) error {
+	data, err := peer.SaveSnapshot(ctx)
+	if err != nil {
+		return err
+	}
+	now, from, err := readTables(data, fsm.DefaultOptions(), math.MaxInt64)
+	if err != nil {
+		return fmt.Errorf("read the present tables: %w (--yes restores without comparing)", err)
+	}
+	if from.Cluster != b.Cluster && from.Cluster != "" && !force {
+		return fmt.Errorf("the backup is of cluster %q, this one is %q: add --force to use it all the same", b.Cluster, from.Cluster)
+	}
+	saved, _, err := readTables(b.data, now.Options(), max(now.Options().MaxTableBytes, now.Bytes())) // the server has the same limit
+	if err != nil {
+		return err
+	}
+	command, err := fsm.EncodeRestore(saved)
+	if err != nil {
+		return err
+	}
+	r.Compared, r.Changes, r.RoutesLeftOut = true, preview.Restore(now, saved), command.RoutesLeftOut
+	return nil
+}
+
+// readTables reads a backup of any format. See [format1.UpgradeBackup] and [fsm.ReadBackup] for the parameters.
+func readTables(data []byte, present fsm.Options, maxTables int64) (*fsm.State, fsm.Origin, error) {
+	data, err := format1.UpgradeBackup(data, present)
+	if err != nil {
+		return nil, fsm.Origin{}, err
+	}
+	return fsm.ReadBackup(data, maxTables)
+}
+
+func (r *restoreReport) restore(c *cli.Context, b *backup) error {
+	return kit.RunChange(c, func(ctx context.Context, peer *client.Client) error {
+		id := rand.Text()
+		restored, err := peer.Restore(ctx, b.data, client.RestoreOptions{ID: id, Cluster: b.Cluster, Force: c.Bool(flagForce)})
+		if err != nil {
+			return explainRestore(id, err)
+		}
+		r.Restored, r.ID, r.Addresses, r.RoutesLeftOut = true, restored.ID, restored.Addresses, restored.RoutesLeftOut
+		return nil
+	})
+}
+
+const routesLeftOut = "The topics are too large to restore. Brokers that are running register them again within 30 seconds."
+
+func (r *restoreReport) printChanges(w io.Writer) {
+	if len(r.Changes) == 0 {
+		fmt.Fprintf(w, "%s has the same brokers, topics, KV entries and settings as the cluster.\n", kit.Cell(r.File))
+	} else {
+		fmt.Fprintf(w, "What a restore of %s does:\n", kit.Cell(r.File))
+	}
+	for _, change := range r.Changes {
+		fmt.Fprintf(w, "  %-7s  %s\n", change.Effect, visible.Text(change.Text(5)))
+	}
+	if r.RoutesLeftOut {
+		fmt.Fprintln(w, routesLeftOut)
+	}
+}
+
+func (r *restoreReport) printResult(w io.Writer) {
+	fmt.Fprintf(w, "restored %s: %s, %s, %s\n", kit.Cell(r.File), kit.Quantity(r.Topics, "topic", "topics"),
+		kit.Quantity(r.Addresses, "broker address", "broker addresses"), countedKeys(r.Keys, r.Namespaces))
+	if r.RoutesLeftOut {
+		fmt.Fprintln(w, routesLeftOut)
+	}
+}
+
+// explainRestore adds advice to the error of "namesrv snapshot restore".
+func explainRestore(id string, err error) error {
+	if errors.Is(err, client.ErrNotTaken) || errors.Is(err, api.ErrNoLeader) {
+		return fmt.Errorf("%w; nothing was changed", err)
+	}
+	var answered *api.Error
+	if errors.As(err, &answered) && answered.Kind != api.KindTimeout && answered.Kind != api.KindInternal {
+		return err // the server has refused the restore, so nothing was changed
+	}
+	// %v instead of %w hides the type of err. Otherwise, the caller would add its usual advice for this type, which is
+	// wrong for a restore.
+	return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("it is not known whether the restore took effect (%v): run the same command again; this restore has the ID %s", err, id)}
+}
