@@ -241,8 +241,8 @@ func clusterOf(t *testing.T, n *harness.Node) string {
 	return save(t, n, filepath.Join(t.TempDir(), "x.save")).Cluster
 }
 
-// TestBackupPage promises that the commands in docs/backup.md save and restore all data. The test runs them exactly as
-// the page shows them.
+// TestBackupPage promises that the commands in docs/backup.md and docs/nightly-backup.md save and restore all data. The
+// test runs them exactly as the pages show them.
 func TestBackupPage(t *testing.T) {
 	harness.Parallel(t)
 	hosts, dir := newHosts(t, "ns1"), t.TempDir()
@@ -256,7 +256,7 @@ func TestBackupPage(t *testing.T) {
 	fillWith(t, &harness.Cluster{Nodes: []*harness.Node{ns1}}, 2, 20)
 	want := digest(t, ns1)
 	restored := 0
-	for _, block := range harness.PageBlocks(t, "backup.md", "sh") {
+	for _, block := range slices.Concat(harness.PageBlocks(t, "nightly-backup.md", "sh"), harness.PageBlocks(t, "backup.md", "sh")) {
 		for _, name := range block.Hosts {
 			n := hosts[name].Node
 			if strings.Contains(block.Text, "snapshot restore") {
