@@ -73,8 +73,22 @@ func (g *eventLog) heartbeatDone(id raft.ServerID, answered bool) {
 // warnings even when a peer starts for the first time or stops normally. The events that matter to an operator are
 // logged elsewhere: by eventLog and, for failed snapshots, by the state machine.
 func raftLogger(log hclog.Logger, name string) hclog.Logger {
-	if !log.IsDebug() {
-		return hclog.NewNullLogger()
-	}
-	return log.Named(name)
+	return debugOnly{log.Named(name)}
 }
+
+// debugOnly is a logger that writes only while the log level is debug or trace. The level can change at any time.
+type debugOnly struct{ hclog.Logger }
+
+func (d debugOnly) Log(level hclog.Level, msg string, args ...any) {
+	if d.IsDebug() {
+		d.Logger.Log(level, msg, args...)
+	}
+}
+
+func (d debugOnly) Trace(msg string, args ...any)  { d.Log(hclog.Trace, msg, args...) }
+func (d debugOnly) Debug(msg string, args ...any)  { d.Log(hclog.Debug, msg, args...) }
+func (d debugOnly) Info(msg string, args ...any)   { d.Log(hclog.Info, msg, args...) }
+func (d debugOnly) Warn(msg string, args ...any)   { d.Log(hclog.Warn, msg, args...) }
+func (d debugOnly) Error(msg string, args ...any)  { d.Log(hclog.Error, msg, args...) }
+func (d debugOnly) With(args ...any) hclog.Logger  { return debugOnly{d.Logger.With(args...)} }
+func (d debugOnly) Named(name string) hclog.Logger { return debugOnly{d.Logger.Named(name)} }

@@ -154,6 +154,7 @@ func TestRefusedAndNeedlessChangesAreAudited(t *testing.T) {
 		{"a key that is not there", protocol.DeleteKVConfig, protocol.Success, fields{"namespace": "n", "key": "k"}, "", `no key`},
 		{"a topic that is not there", protocol.DeleteTopicInNamesrv, protocol.Success, fields{"topic": "none"}, "", "nothing was changed"},
 		{"a broker that is not there", protocol.WipeWritePermOfBroker, protocol.Success, fields{"brokerName": "none"}, "", "nothing was changed"},
+		{"the log level", protocol.UpdateNamesrvConfig, protocol.NoPermission, nil, "logLevel=off", `forbidden=["logLevel"]`},
 		{"a setting of the black list", protocol.UpdateNamesrvConfig, protocol.NoPermission, nil, "kvConfigPath=/x", `forbidden=["kvConfigPath"]`},
 		{"settings that cannot be read", protocol.UpdateNamesrvConfig, protocol.SystemError, nil, `a=\u12`, "update config"},
 	}

@@ -141,7 +141,13 @@ func (h *settingHandlers) UpdateConfig(ctx context.Context, changes map[string]s
 			h.log.Warn("a new value has the wrong type, so a number does not change, and a boolean becomes false", "setting", history.Cut(problem, answer.MaxEcho))
 		}
 	}
-	return h.live.applyChanges(changes, func() error { return h.replicateSettings(ctx, shared) })
+	return h.live.applyChanges(changes, func() error {
+		err := h.replicateSettings(ctx, shared)
+		if level, isSet := changes[settings.LogLevel]; isSet && err == nil {
+			h.log.SetLevel(hclog.LevelFromString(level)) // all loggers of the peer share one level
+		}
+		return err
+	})
 }
 
 // replicateSettings replicates settings of the whole cluster. It writes nothing to the Raft log if they have the given

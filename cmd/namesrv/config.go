@@ -22,7 +22,7 @@ func configCommand() *cli.Command {
 		Usage: "show and change the settings of a running peer",
 		Description: "Settings have their stock names. Those that exist only here limit topics, brokers, KV and the history of changes.\n" +
 			"docs/settings.md lists all of them. Settings that are flags of the server, such as addresses, change only\n" +
-			"with a restart.\n\n" +
+			"with a restart. The exception is logLevel.\n\n" +
 			"Examples:\n  namesrv config get\n  namesrv config set orderMessageEnable=true",
 		Subcommands: []*cli.Command{
 			{

@@ -218,7 +218,7 @@ func limitKeys() []Key {
 }
 
 // ownKeys returns the settings that are also flags of "namesrv server", and the TLS settings. They are shown only if they have a value,
-// and requests cannot change them. All have the type text, because the code that uses them checks the values.
+// and the client port cannot change them. All have the type text, because the code that uses them checks the values.
 func ownKeys() []Key {
 	plain := []string{NodeID, DataDir, Advertise, PeerListen, PeerAdvertise, AdminListen, ControlListen, BootstrapExpect, Join,
 		LogLevel, LogJSON, RaftProfile, ReadConsistency, OnNoLeader, MaxConnections}
@@ -229,10 +229,13 @@ func ownKeys() []Key {
 	var keys []Key
 	for i, name := range slices.Concat(plain, guarding) {
 		secret := name == TLSServerPassword || name == TLSClientPassword
-		keys = append(keys, Key{Name: name, Kind: Text, Own: true, Secret: secret, Guards: i >= len(plain)})
+		keys = append(keys, Key{Name: name, Kind: Text, Own: true, Live: name == LogLevel, Secret: secret, Guards: i >= len(plain)})
 	}
 	return keys
 }
+
+// LogLevels returns the values of the setting logLevel.
+func LogLevels() []string { return []string{"trace", "debug", "info", "warn", "error", "off"} }
 
 func unused(kind Kind, name, def string) Key {
 	return Key{Name: name, Kind: kind, Default: def, NoEffect: true}

@@ -127,12 +127,22 @@ func Split(changes map[string]string) (cluster, own map[string]string) {
 // Anyone can connect to this port. The result contains the settings on the black lists of the Apache name server (a
 // built-in one and configBlackList), and most settings that only this name server has.
 func (s Settings) Forbidden(names []string) []string {
+	return s.listedOr(names, func(k Key) bool { return k.Own })
+}
+
+// Fixed is like Forbidden for "namesrv config set", which may also change logLevel.
+func (s Settings) Fixed(names []string) []string {
+	return s.listedOr(names, func(k Key) bool { return k.Own && !k.Live })
+}
+
+// listedOr returns the sorted names of those settings that are on a black list, or for which isForbidden returns true.
+func (s Settings) listedOr(names []string, isForbidden func(Key) bool) []string {
 	listed := []string{ConfigBlackList, ConfigStorePath, KVConfigPath, RocketMQHome}
 	extra, _ := s.Value(ConfigBlackList)
 	listed = append(listed, input.List(extra)...)
 	var forbidden []string
 	for _, name := range names {
-		if byName[name].Own || slices.Contains(listed, name) {
+		if isForbidden(byName[name]) || slices.Contains(listed, name) {
 			forbidden = append(forbidden, name)
 		}
 	}

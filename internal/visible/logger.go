@@ -13,13 +13,14 @@ import (
 const maxValue = 4096
 
 // NewLogger returns a logger that writes each log entry as one line of printable characters. It cuts values that are
-// longer than 4 KiB.
+// longer than 4 KiB. SetLevel changes the level of all loggers that are derived from it, too.
 //
 // The logger of the library hclog alone is not enough: it writes a value with a line break on several lines, and does
 // not escape messages. It does not escape backslashes either. Therefore a malicious value could end its own quotes
 // and add fields to the line.
 func NewLogger(opts hclog.LoggerOptions) hclog.Logger {
 	written := opts
+	written.Level = hclog.Trace // the sink decides
 	if opts.JSONFormat {
 		written.Output = JSON(opts.Output)
 	}
@@ -27,20 +28,20 @@ func NewLogger(opts hclog.LoggerOptions) hclog.Logger {
 	opts.Output = io.Discard
 	opts.Exclude = func(hclog.Level, string, ...any) bool { return true }
 	root := hclog.NewInterceptLogger(&opts)
-	root.RegisterSink(&sink{to: hclog.NewSinkAdapter(&written), level: opts.Level, json: opts.JSONFormat})
+	root.RegisterSink(&sink{to: hclog.NewSinkAdapter(&written), level: root.GetLevel, json: opts.JSONFormat})
 	return root
 }
 
 // sink makes log entries printable and writes them. It implements hclog.SinkAdapter.
 type sink struct {
 	to    hclog.SinkAdapter
-	level hclog.Level
+	level func() hclog.Level
 	json  bool
 }
 
 // Accept writes one log entry. It modifies args, which is a copy made for this call.
 func (s *sink) Accept(name string, level hclog.Level, msg string, args ...any) {
-	if level < s.level {
+	if level < s.level() {
 		return // this log level is disabled, so avoid the cost of formatting
 	}
 	for i, arg := range args {
