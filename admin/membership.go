@@ -55,6 +55,9 @@ func changed(c membership.Change, err error) (any, error) {
 	if c.VotersBefore > 0 {
 		c.MajorityBefore, c.MajorityAfter = c.VotersBefore/2+1, c.VotersAfter/2+1
 	}
+	if c.VotersBefore > 1 && c.VotersAfter == 1 {
+		c.Warnings = append(c.Warnings, "Only one voter is left: the cluster stops as soon as it is lost.")
+	}
 	c.Warnings = orEmpty(append(c.Warnings, sizeWarnings(c.VotersAfter)...))
 	return c, nil
 }

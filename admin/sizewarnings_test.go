@@ -3,6 +3,8 @@ package admin
 import (
 	"strings"
 	"testing"
+
+	"namesrv/internal/membership"
 )
 
 func TestSizeWarnings(t *testing.T) {
@@ -10,5 +12,12 @@ func TestSizeWarnings(t *testing.T) {
 		if got := strings.Join(sizeWarnings(voters), " "); (want == "") != (got == "") || !strings.Contains(got, want) {
 			t.Errorf("%d voters: %q", voters, got)
 		}
+	}
+}
+
+func TestLastVoterGetsAWarning(t *testing.T) {
+	got, _ := changed(membership.Change{Outcome: membership.OutcomeDemoted, VotersBefore: 2, VotersAfter: 1}, nil)
+	if warnings := got.(membership.Change).Warnings; len(warnings) != 1 || !strings.Contains(warnings[0], "Only one voter") {
+		t.Errorf("warnings: %q", warnings)
 	}
 }

@@ -7,8 +7,13 @@ import "fmt"
 func deadBrokers(s *Snapshot) (found []Finding) {
 	for _, d := range s.Died {
 		affects := "Other brokers have all its topics."
-		if len(d.Unrouted) > 0 {
+		switch {
+		case len(d.Unrouted) > 0:
 			affects = sentenceStart(d.Unrouted, len(d.Unrouted), "Clients find no route for topic %s.", "Clients find no route for topics %s.")
+		case len(s.Groups) == 0:
+			affects = "No broker is left, so clients find no routes."
+		case len(d.Topics) == 0:
+			affects = "The name server knows no topics of this broker, apart from system topics."
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s at %s is gone", d.Name, d.Address),

@@ -11,13 +11,20 @@ func TestDeadBrokers(t *testing.T) {
 		{"no broker has died", Snapshot{}, nil},
 		{"a broker has died", Snapshot{Died: []Died{died}}, []string{"Broker b at 10.0.0.1:10911 is gone"}},
 	})
+	others := []Group{{Name: "a"}}
+	for want, groups := range map[string][]Group{"No broker is left": nil, "The name server knows no topics": others} {
+		if got := deadBrokers(&Snapshot{Died: []Died{died}, Groups: groups})[0]; !strings.HasPrefix(got.Affects, want) {
+			t.Errorf("affects %q, want %q", got.Affects, want)
+		}
+	}
+	died.Topics = []string{"t"}
 	for unrouted, want := range map[string]string{
 		"":          "Other brokers have all its topics. Cause: last connection closed.",
 		"t":         "Clients find no route for topic t. Cause: last connection closed.",
 		"t u v w x": "Clients find no route for topics t, u, v and 2 more. Cause: last connection closed.",
 	} {
 		died.Unrouted = strings.Fields(unrouted)
-		if got := deadBrokers(&Snapshot{Died: []Died{died}})[0]; got.Affects != want || !got.Since.Equal(now) {
+		if got := deadBrokers(&Snapshot{Died: []Died{died}, Groups: others})[0]; got.Affects != want || !got.Since.Equal(now) {
 			t.Errorf("affects %q since %s, want %q since %s", got.Affects, got.Since, want, now)
 		}
 	}

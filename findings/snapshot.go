@@ -24,6 +24,8 @@ type Snapshot struct {
 	// equal queues can share one list, which must not change. If Topics is nil, there are no topics.
 	Topics iter.Seq[Topic]
 
+	TableBytes, MaxTableBytes int64 // estimated memory of the tables, and its limit; 0 if unknown
+
 	Views []View // address views, sorted by name
 
 	Orders []Order // configurations of ordered topics, sorted by topic

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -55,6 +56,9 @@ func groupTable(w io.Writer, groups []api.ReplicaGroup) {
 		for _, r := range g.Replicas {
 			if r.ID == g.Master {
 				master = r.Address
+				if !r.Alive {
+					master += " (dead)"
+				}
 			}
 			if r.InSync {
 				inSync = append(inSync, kit.Number(r.ID))
@@ -84,9 +88,12 @@ func controllerShow(ctx context.Context, client *client.Client, c *cli.Context) 
 func replicaTable(w io.Writer, g api.ReplicaGroup) {
 	rows := make([][]string, len(g.Replicas))
 	for i, r := range g.Replicas {
-		rows[i] = []string{kit.Number(r.ID), r.Address, kit.YesNo(r.ID == g.Master), kit.YesNo(r.InSync), kit.YesNo(r.Alive)}
+		rows[i] = []string{kit.Number(r.ID), r.Address, kit.YesNo(r.ID == g.Master && r.Alive), kit.YesNo(r.InSync), kit.YesNo(r.Alive)}
 	}
 	kit.PrintColumns(w, []string{"ID", "ADDRESS", "MASTER", "IN SYNC", "ALIVE"}, rows)
+	if slices.ContainsFunc(g.Replicas, func(r api.Replica) bool { return r.ID == g.Master && !r.Alive }) {
+		fmt.Fprintf(w, "\nBroker %d was the master. It is dead, and no other has been elected yet.\n", g.Master)
+	}
 }
 
 func controllerElect(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {

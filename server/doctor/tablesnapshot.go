@@ -58,6 +58,7 @@ func addTables(s *findings.Snapshot, state *fsm.State, connections map[string][]
 	for _, e := range state.Died() {
 		s.Died = append(s.Died, diedBroker(state, e))
 	}
+	s.TableBytes, s.MaxTableBytes = state.Bytes(), state.Options().MaxTableBytes
 	s.Topics, s.Orders, s.Tables = userTopics(state), ordersOf(state), weak.Make(state)
 }
 
@@ -134,7 +135,7 @@ func userTopics(state *fsm.State) iter.Seq[findings.Topic] {
 
 func queueOf(state *fsm.State, q *fsm.QueueEntry) findings.Queue {
 	const permWrite = 2
-	isWritable := q.Settings.Perm&permWrite != 0 && !state.IsDrained(q.Broker)
+	isWritable := q.Settings.Perm&permWrite != 0 && q.Settings.Write > 0 && !state.IsDrained(q.Broker)
 	return findings.Queue{Group: q.Broker, Read: q.Settings.Read, Write: q.Settings.Write,
-		Writable: isWritable, Stopped: !isWritable && q.Declared.Perm&permWrite != 0}
+		Writable: isWritable, Stopped: !isWritable && q.Settings.Write > 0 && q.Declared.Perm&permWrite != 0}
 }

@@ -1,0 +1,25 @@
+package findings
+
+import (
+	"fmt"
+
+	"namesrv/internal/settings"
+)
+
+// nearlyFull is the percentage of maxTableBytes from which the tables are reported. At 90 %, the tables refuse KV entries,
+// and keep the rest for registrations.
+const nearlyFull = 85
+
+// fullTables finds out whether the tables are close to their limit.
+func fullTables(s *Snapshot) []Finding {
+	if s.MaxTableBytes == 0 || s.TableBytes*100 < s.MaxTableBytes*nearlyFull {
+		return nil
+	}
+	return []Finding{{
+		Title:   fmt.Sprintf("The tables are nearly full: they take %d %% of %s", s.TableBytes*100/s.MaxTableBytes, settings.MaxTableBytes),
+		Affects: "From 90 %, new KV entries are refused. At 100 %, new topics and brokers get no routes.",
+		About:   about(kindSetting, settings.MaxTableBytes),
+		Fix: byHand("delete topics and KV entries that nobody needs. Or, if every peer has the memory (see docs/limits.md), raise the limit:") + "\n" +
+			fmt.Sprintf("namesrv config set %s=%dMiB", settings.MaxTableBytes, max(s.TableBytes, s.MaxTableBytes)*3/2>>20+1),
+	}}
+}
