@@ -288,7 +288,9 @@ func (n *Node) noLeader() error {
 func (n *Node) stopWithError(err error) {
 	n.failing.Do(func() {
 		n.cancel()
-		n.log.Error("this member cannot go on", "error", n.cfg.explain(err))
+		if !errors.Is(err, ErrRemoved) { // an administrator has removed this member on purpose
+			n.log.Error("this member cannot go on", "error", n.cfg.explain(err))
+		}
 		go func() { // use a goroutine, because Raft may be the caller and must not wait
 			n.network.Stop()
 			n.cfg.Fatal(err)

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"namesrv/cluster"
+	"namesrv/server/advice"
 	"namesrv/server/config"
 )
 
@@ -18,7 +20,7 @@ const (
 )
 
 // Run runs one peer until ctx ends, the peer fails, or the cluster removes the peer. It returns nil if ctx has ended
-// and the peer has stopped without a problem. After an error, the process should exit soon, because goroutines may
+// and the peer has stopped without a problem, and ErrRemoved after a removal. After an error, the process should exit soon, because goroutines may
 // still wait for a broken disk.
 func Run(ctx context.Context, cfg *config.Config) error {
 	p, err := open(cfg)
@@ -35,7 +37,11 @@ func Run(ctx context.Context, cfg *config.Config) error {
 	case <-p.failed.Done(): // do not wait for p.run, because a broken disk can block it forever
 	}
 	p.closePorts()
-	return context.Cause(p.failed)
+	if err = context.Cause(p.failed); errors.Is(err, cluster.ErrRemoved) {
+		cfg.Logger.Info("stopped, because this peer was removed", "advice", advice.For(err))
+		return ErrRemoved
+	}
+	return err
 }
 
 // run starts and stops those components of a peer for which the order matters. The admin port and the peer port are
@@ -73,7 +79,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	// itself, and the leader could otherwise consider these brokers dead, although they still run.
 	cancel()
 	tasks.Wait()
-	if errors.Is(err, errRemoved) {
+	if errors.Is(err, ErrRemoved) {
 		p.disconnectClients()
 		<-p.failed.Done()
 		return nil

@@ -10,8 +10,8 @@ import (
 	"namesrv/internal/settings"
 )
 
-// errRemoved is the error of serveClients after the cluster has removed this peer.
-var errRemoved = errors.New("this peer was removed from its cluster")
+// ErrRemoved is the result of Run after the cluster has removed the running peer. Run has logged this already.
+var ErrRemoved = errors.New("this peer was removed from its cluster")
 
 // waitUntilCurrent waits until this peer has applied all committed log entries, or until ctx ends. A new peer first
 // waits until it belongs to a cluster, however long that takes. After that, the peer waits for at most leaderTimeout,
@@ -69,7 +69,7 @@ func (p *runningPeer) serveClients(ctx context.Context) error {
 	case <-ctx.Done():
 		return nil
 	case <-p.removed:
-		return errRemoved
+		return ErrRemoved
 	case err := <-p.served:
 		return err
 	}

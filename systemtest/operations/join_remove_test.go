@@ -78,8 +78,11 @@ func TestRemoveRefused(t *testing.T) {
 	harness.CheckWords(t, harness.MustCommand(t, leader, "events"), followers[0].ID+" was removed from the cluster\n")
 	harness.FailsToStart(t, followers[0], "removed", "namesrv cluster join "+followers[0].ID)
 
-	harness.CheckWords(t, harness.MustCommand(t, followers[1], "cluster", "remove", followers[1].ID), "1 now")
+	harness.CheckWords(t, harness.MustCommand(t, followers[1], "cluster", "remove", followers[1].ID), "1 now", "Warning: Only one voter is left")
 	harness.AwaitRemoved(t, followers[1])
+	if log := followers[1].Process().Stderr(); strings.Contains(log, "[ERROR]") || strings.Contains(log, "\nnamesrv: ") {
+		t.Errorf("a peer that was removed on purpose reports an error:\n%s", log)
+	}
 	harness.CheckWords(t, harness.MustCommand(t, leader, "events"), followers[1].ID+" was asked to leave the cluster\n")
 	harness.FailingCommand(t, leader, 1, []string{leader.ID + " is the last peer", "stop it"}, "cluster", "remove", leader.ID, "--force")
 	harness.CheckWords(t, harness.MustCommand(t, leader, "cluster", "health"), "1 of 1", "its loss stops the group")

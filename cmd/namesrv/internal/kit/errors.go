@@ -47,8 +47,9 @@ func ExitCodes() []ExitCode {
 
 // ExitError is an error that ends the program with a certain exit code.
 type ExitError struct {
-	Code int
-	Err  error
+	Code   int
+	Err    error
+	Silent bool // print no error line, because the log already says what has happened
 }
 
 func (e *ExitError) Error() string { return e.Err.Error() }
@@ -65,12 +66,11 @@ func ReportError(stderr io.Writer, err error) int {
 	if err == nil {
 		return ExitDone
 	}
-	fmt.Fprintf(stderr, "namesrv: %s\n", visible.Text(strings.ReplaceAll(err.Error(), "\n", "; ")))
-	var exit *ExitError
-	if errors.As(err, &exit) {
-		return exit.Code
+	exit := &ExitError{Code: ExitFailed}
+	if !errors.As(err, &exit) || !exit.Silent {
+		fmt.Fprintf(stderr, "namesrv: %s\n", visible.Text(strings.ReplaceAll(err.Error(), "\n", "; ")))
 	}
-	return ExitFailed
+	return exit.Code
 }
 
 // Usagef returns the error for an invalid command line.
@@ -97,6 +97,8 @@ func OnUsageError(c *cli.Context, err error, _ bool) error {
 		reason = "unknown flag " + name
 		if c.Command.HelpName == "namesrv" || c.Command.HelpName == "" {
 			reason += ` (flags of the server follow the word "server")`
+		} else if c.Command.ArgsUsage != "" {
+			reason += ` (write -- before a name that begins with "-")`
 		}
 	}
 	if start, _, isSwitch := strings.Cut(reason, ": strconv.ParseBool"); isSwitch {

@@ -2,6 +2,7 @@ package serve
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
 	"github.com/urfave/cli/v2"
@@ -68,7 +69,7 @@ func serverSettings() []serverSetting {
 		{flag: "admin-key", setting: settings.AdminKey, usage: "`FILE` with the key of --admin-cert"},
 		{flag: "admin-token-file", setting: settings.AdminTokenFile,
 			usage: "`FILE` with the token that the HTTP API requires; needed if other machines can reach --admin-listen; a missing file in --data-dir is created"},
-		{flag: "log-level", setting: settings.LogLevel, def: "info", choices: []string{"trace", "debug", "info", "warn", "error", "off"},
+		{flag: "log-level", setting: settings.LogLevel, def: "info", choices: settings.LogLevels(),
 			usage: "`LEVEL` trace, debug, info, warn, error or off"},
 		{flag: "log-json", setting: settings.LogJSON, def: "false", choices: []string{"true", "false"},
 			usage: "write the log as JSON, one object per line"},
@@ -167,5 +168,8 @@ func serve(c *cli.Context, version, commit string) error {
 		fmt.Fprintf(c.App.Writer, "load config properties file OK, %s\n", cfg.ConfigFile)
 	}
 	limitMemory(cfg.Logger)
-	return advice.Add(server.Run(c.Context, cfg))
+	if err = server.Run(c.Context, cfg); errors.Is(err, server.ErrRemoved) {
+		return &kit.ExitError{Code: kit.ExitFailed, Err: err, Silent: true}
+	}
+	return advice.Add(err)
 }
