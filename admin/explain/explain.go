@@ -94,7 +94,7 @@ func Topic(topic string, route json.RawMessage, events []api.Event) (e Explanati
 		case masters[q.Broker] == "":
 			e.Problems = append(e.Problems, Problem{Title: broker + " has no master", Broker: q.Broker, Advice: "Start it again.",
 				Change: lastOf(events, func(e api.Event) bool { return e.Broker == q.Broker && e.Kind == history.Broker })})
-		case q.Write == 0:
+		case q.Write <= 0:
 			e.Problems = append(e.Problems, Problem{Title: broker + " has no queues for messages to this topic", Broker: q.Broker,
 				Change: lastOf(events, func(e api.Event) bool { return e.Broker == q.Broker && isChange(e) }), Advice: "To create 8 queues, run:",
 				Command: fmt.Sprintf("mqadmin updateTopic %s %s -r 8 -w 8", findings.Option("-b", masters[q.Broker]), findings.Option("-t", topic))})
@@ -134,13 +134,14 @@ func explainOrder(topic, order string, masters map[string]string, events []api.E
 func explainMissingTopic(topic string, events []api.Event) Explanation {
 	last := lastOf(events, func(e api.Event) bool { return e.Kind != history.KV && slices.Contains(e.Topics, topic) })
 	title := findings.Word(topic) + " has no route"
+	create := "mqadmin updateTopic -n NAMESRV_ADDR -c CLUSTER " + findings.Option("-t", topic)
 	switch {
 	case last == nil && slices.ContainsFunc(events, func(e api.Event) bool { return e.MoreTopics > 0 }):
 		return Explanation{Answer: title + ". One of the changes below may be the reason: the history names only some topics of brokers with many."}
 	case last == nil:
-		return Explanation{Answer: title + ", and the history does not contain the topic. Check its name, or create it with: mqadmin updateTopic"}
+		return Explanation{Answer: title + ", and the history does not contain the topic. Check its name, or create it with: " + create}
 	}
-	p := Problem{Title: title, Broker: last.Broker, Change: last, Advice: "To create the topic again, run:", Command: "mqadmin updateTopic"}
+	p := Problem{Title: title, Broker: last.Broker, Change: last, Advice: "To create the topic again, run:", Command: create}
 	if last.Kind != history.Broker {
 		return Explanation{Problems: []Problem{p}}
 	}

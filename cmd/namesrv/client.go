@@ -43,12 +43,16 @@ func clientList(ctx context.Context, client *client.Client, c *cli.Context) (api
 // maxShownTopics is the maximum number of topics that the table shows for a client.
 const maxShownTopics = 3
 
-func clientTable(w io.Writer, list api.ClientList) {
-	rows := make([][]string, 0, len(list.Clients))
-	for _, c := range list.Clients {
+func clientRows(w io.Writer, clients []api.RouteClient) {
+	rows := make([][]string, 0, len(clients))
+	for _, c := range clients {
 		rows = append(rows, []string{c.Address, c.Language, c.Version, shortList(c.Topics, c.MoreTopics), kit.FormatAge(c.LastRequestMS), kit.YesNo(c.Connected), c.Peer})
 	}
 	kit.PrintColumns(w, []string{"ADDRESS", "LANGUAGE", "VERSION", "TOPICS", "LAST REQUEST", "CONNECTED", "PEER"}, rows)
+}
+
+func clientTable(w io.Writer, list api.ClientList) {
+	clientRows(w, list.Clients)
 	if list.LeftOut > 0 {
 		fmt.Fprintf(w, "\n%s left out: use --topic\n", kit.Quantity(list.LeftOut, "more client is", "more clients are"))
 	}

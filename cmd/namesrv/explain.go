@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -15,6 +17,7 @@ import (
 	"namesrv/admin/client"
 	"namesrv/admin/explain"
 	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/findings"
 	"namesrv/internal/settings"
 	"namesrv/internal/visible"
 )
@@ -22,19 +25,25 @@ import (
 // explainedEvents is the maximum number of changes that "topic explain" and "broker explain" print.
 const explainedEvents = 20
 
+// explainedClients is the maximum number of clients that "topic explain" prints.
+const explainedClients = 10
+
 // explanation is the output of the commands "topic explain" and "broker explain".
 type explanation struct {
-	Answer  string          `json:"answer"`
-	Similar string          `json:"similar"` // similar existing name, if the given name does not exist; otherwise ""
-	Events  []api.Event     `json:"events"`
-	Route   json.RawMessage `json:"-"` // left out of the JSON output, because other commands print it
-	Brokers []api.Broker    `json:"-"`
+	Answer  string            `json:"answer"`
+	Similar string            `json:"similar"` // similar existing name, if the given name does not exist; otherwise ""
+	Events  []api.Event       `json:"events"`
+	Clients []api.RouteClient `json:"clients"` // programs that have asked for a topic without a route, the latest first
+	Route   json.RawMessage   `json:"-"`       // left out of the JSON output, because other commands print it
+	Brokers []api.Broker      `json:"-"`
+	topic   string            // name of the topic without a route
 }
 
 func topicExplainCommand() *cli.Command {
 	return &cli.Command{
 		Name: "explain", Usage: "say whether a topic works, and if not, why and since when", ArgsUsage: "TOPIC",
-		Description: "The answer is followed by the route of the topic and its last 20 changes. \"namesrv events --topic\" shows older ones.\n\n" +
+		Description: "The answer is followed by the route of the topic and its last 20 changes. \"namesrv events --topic\" shows older ones.\n" +
+			"For a topic without a route, the command names the clients that have asked for it.\n\n" +
 			"Example:\n  namesrv topic explain TopicA",
 		Flags: kit.ClientFlags(viewFlag()), Action: kit.PrintAction(kit.RunQuery, explainTopic, explanationText),
 	}
@@ -55,13 +64,14 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 	if err != nil {
 		return e, err
 	}
-	e.Events = changes.Events
+	e.Events, e.Clients = changes.Events, []api.RouteClient{}
 	if e.Route, err = client.RouteIn(ctx, view, topic); kit.IsNotFound(err) {
 		topics, err := client.Topics(ctx)
 		if err != nil {
 			return e, err
 		}
-		e.Similar = settings.Closest(topic, topics)
+		e.Similar, e.topic = settings.Closest(topic, topics), topic
+		e.Clients = append(e.Clients, clientsOf(ctx, client, topic)...)
 	} else if err != nil {
 		return e, err
 	}
@@ -73,6 +83,18 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 		e.Answer += gaps
 	}
 	return e, err
+}
+
+// clientsTimeout limits the wait for the list of clients, because a peer that hangs must not hold up the explanation.
+const clientsTimeout = 3 * time.Second
+
+// clientsOf returns the programs that have asked for a topic, the latest first. After an error, it returns none.
+func clientsOf(ctx context.Context, client *client.Client, topic string) []api.RouteClient {
+	ctx, cancel := context.WithTimeout(ctx, clientsTimeout)
+	defer cancel()
+	list, _ := client.Clients(ctx, topic)
+	slices.SortStableFunc(list.Clients, func(a, b api.RouteClient) int { return cmp.Compare(a.LastRequestMS, b.LastRequestMS) })
+	return list.Clients
 }
 
 func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (e explanation, err error) {
@@ -95,7 +117,7 @@ func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (
 	if !names[name] {
 		e.Similar = settings.Closest(name, slices.Sorted(maps.Keys(names)))
 	}
-	e.Events = changes.Events
+	e.Events, e.Clients = changes.Events, []api.RouteClient{}
 	e.Answer = explain.Broker(name, all, e.Events).String()
 	if refusals := refusalsOf(ctx, client, name); refusals != "" && len(e.Brokers) == 0 && len(e.Events) == 0 {
 		e.Answer, e.Similar = strings.TrimSpace(refusals), "" // the name is right, and the broker reaches the name servers
@@ -126,6 +148,13 @@ func explanationText(w io.Writer, e explanation) {
 	}
 	if e.Similar != "" {
 		fmt.Fprintf(w, "A similar name exists: %s\n", kit.Cell(e.Similar))
+	}
+	if len(e.Clients) > 0 {
+		fmt.Fprintln(w, "\nThese clients have asked for it:")
+		clientRows(w, e.Clients[:min(len(e.Clients), explainedClients)])
+	}
+	if more := len(e.Clients) - explainedClients; more > 0 {
+		fmt.Fprintf(w, "and %d more: namesrv client list --topic %s\n", more, findings.Word(e.topic))
 	}
 	if e.Route != nil {
 		fmt.Fprintln(w)

@@ -14,6 +14,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/internal/files"
 	"namesrv/remoting/protocol"
@@ -59,7 +60,7 @@ func kvGet(ctx context.Context, client *client.Client, c *cli.Context) (api.KV, 
 	return kv, kit.SuggestSimilar(err, key, func() []string {
 		values, _ := client.ListKV(ctx, namespace) // ignore this error: without the list of keys, the user still gets the original error, but no similar key
 		return slices.Sorted(maps.Keys(values))
-	}, "namesrv kv list "+namespace)
+	}, findings.Command("namesrv kv list", namespace))
 }
 
 func kvPut(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
@@ -71,7 +72,7 @@ func kvDelete(c *cli.Context) error {
 	args := c.Args().Slice()
 	return kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
 		if err := client.DeleteKV(ctx, args[0], args[1]); err != nil {
-			return kit.SuggestList(err, "namesrv kv list "+args[0])
+			return kit.SuggestList(err, findings.Command("namesrv kv list", args[0]))
 		}
 		deleted := map[string]any{"namespace": args[0], "key": args[1], "deleted": true}
 		return kit.Show(c, deleted, func(w io.Writer) { fmt.Fprintf(w, "deleted %s from %s\n", kit.Cell(args[1]), kit.Cell(args[0])) })

@@ -13,6 +13,7 @@ import (
 	"namesrv/cluster/disk"
 	"namesrv/cluster/repair"
 	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/findings"
 	"namesrv/format1"
 	"namesrv/fsm"
 	"namesrv/internal/hostport"
@@ -112,7 +113,7 @@ func surveyTable(w io.Writer, s repair.Survey) {
 	kit.PrintColumns(w, nil, rows)
 	if s.NewCluster == "" {
 		fmt.Fprintf(w, "\nNothing was changed. Compare the last term and the last index with those of every other remaining peer. To rebuild the cluster from this one:\n"+
-			"  namesrv recover --data-dir %s%s --yes\n", s.DataDir, skipFlags(s.Entries))
+			"  namesrv recover --data-dir %s%s --yes\n", findings.Word(s.DataDir), skipFlags(s.Entries))
 		return
 	}
 	fmt.Fprintf(w, "\n%s is now a cluster by itself. Start it as before. For every other peer, empty its data directory, start it as\n"+

@@ -27,13 +27,14 @@ const scriptLimit = 30 * time.Second
 //	leaderless                       waits until the server of $NAMESRV_ADMIN knows no leader
 //	exits CODE PROGRAM ARG...        runs a program that must fail with this code
 //	broker ADDR NAME TOPIC TOPIC...  registers a broker and keeps its connection until the script ends
+//	ask ADDR TOPIC                   asks for the route of a topic like a client
 //	saysonce WORD...                 checks that standard error is a single line that contains all these words
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
-			"ports": scriptPorts, "ready": scriptReady, "answering": scriptAnswering, "leaderless": scriptLeaderless, "exits": scriptExits, "broker": scriptBroker, "saysonce": scriptSaysOnce,
+			"ports": scriptPorts, "ready": scriptReady, "answering": scriptAnswering, "leaderless": scriptLeaderless, "exits": scriptExits, "broker": scriptBroker, "ask": scriptAsk, "saysonce": scriptSaysOnce,
 		},
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
@@ -105,6 +106,16 @@ func scriptBroker(ts *testscript.TestScript, _ bool, args []string) {
 	if answer.Code != rocketmq.Success {
 		ts.Fatalf("the registration was answered with %d %s", answer.Code, answer.Remark)
 	}
+}
+
+func scriptAsk(ts *testscript.TestScript, _ bool, args []string) {
+	ctx, cancel := context.WithTimeout(context.Background(), scriptLimit)
+	defer cancel()
+	conn, err := rocketmq.Dial(ctx, args[0])
+	ts.Check(err)
+	ts.Defer(conn.Close)
+	_, err = conn.Call(ctx, rocketmq.RouteOf(args[1]))
+	ts.Check(err)
 }
 
 func scriptSaysOnce(ts *testscript.TestScript, _ bool, words []string) {

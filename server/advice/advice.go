@@ -84,7 +84,7 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.IsReplica:       "name a voter, or first: namesrv cluster promote NODE",
 	cluster.KeepsRole:       "start the other voters first",
 	cluster.StaysReplica:    "check it with namesrv cluster members",
-	cluster.NotVoter:        "wait until namesrv cluster members shows it as a voter",
+	cluster.NotVoter:        "wait until namesrv cluster members shows it as a follower",
 }
 
 // adviseOn returns what an operator can do about an error of package cluster, or "" if there is no advice.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"namesrv/cluster/secret"
+	"namesrv/findings"
 	"namesrv/internal/settings"
 	"namesrv/remoting/gate"
 	"namesrv/server/config"
@@ -30,7 +31,7 @@ func Peer(cfg *config.Config) (*tls.Config, error) {
 func secretTLS(cfg *config.Config) (*tls.Config, error) {
 	conf, err := secret.TLS(cfg.PeerSecretFile, cfg.Logger)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("--peer-secret-file: %w: copy it from another peer, or create the first one with namesrv cluster secret %s", err, cfg.PeerSecretFile)
+		return nil, fmt.Errorf("--peer-secret-file: %w: copy it from another peer, or create the first one with %s", err, findings.Command("namesrv cluster secret", cfg.PeerSecretFile))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--peer-secret-file: %w", err)
