@@ -1,0 +1,121 @@
+package namesrv_test
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+var (
+	codeBlock   = regexp.MustCompile("(?ms)^ *```.*?^ *```$")
+	codeSpan    = regexp.MustCompile("`[^`\n]*`")
+	linkTarget  = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	headingLine = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+	namedPage   = regexp.MustCompile(`\bdocs/[a-z/-]+\.md(#[a-z0-9-]+)?`)
+	figure      = regexp.MustCompile(`\| ([\d.,]+ (?:s|ms|MiB)) `)
+)
+
+func textOf(t *testing.T, file string) string {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// found returns what the first group of a pattern matches in a text.
+func found(pattern *regexp.Regexp, text string) (all []string) {
+	for _, match := range pattern.FindAllStringSubmatch(text, -1) {
+		all = append(all, match[1])
+	}
+	return all
+}
+
+func linksOf(page string) []string {
+	return found(linkTarget, codeSpan.ReplaceAllString(codeBlock.ReplaceAllString(page, ""), "code"))
+}
+
+// leadsSomewhere reports whether a file exists, and has the heading that follows a # in the target.
+func leadsSomewhere(t *testing.T, target string) bool {
+	file, anchor, _ := strings.Cut(target, "#")
+	if _, err := os.Stat(file); err != nil || anchor == "" {
+		return err == nil
+	}
+	return slices.ContainsFunc(found(headingLine, codeBlock.ReplaceAllString(textOf(t, file), "")), func(heading string) bool {
+		return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-") == anchor
+	})
+}
+
+// TestNoLinkIsDead checks the links between pages, and the pages that messages, comments and examples name.
+func TestNoLinkIsDead(t *testing.T) {
+	err := fs.WalkDir(os.DirFS("."), ".", func(file string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && file != "." && (entry.Name()[0] == '.' || entry.Name() == "testdata" || file == "dist"):
+			return fs.SkipDir
+		case !entry.Type().IsRegular() || file == "namesrv":
+			return nil
+		}
+		text := textOf(t, file)
+		targets := namedPage.FindAllString(text, -1)
+		if path.Ext(file) == ".md" {
+			for _, link := range linksOf(text) {
+				if link[0] == '#' {
+					link = path.Base(file) + link
+				}
+				if !strings.Contains(link, "://") {
+					targets = append(targets, path.Join(path.Dir(file), link))
+				}
+			}
+		}
+		for _, target := range targets {
+			if !leadsSomewhere(t, target) {
+				t.Errorf("%s: %s does not exist", file, target)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestReadmeLinksEveryPage(t *testing.T) {
+	pages, err := fs.Glob(os.DirFS("."), "docs/*.md")
+	if err != nil || len(pages) == 0 {
+		t.Fatal(pages, err)
+	}
+	links := linksOf(textOf(t, "README.md"))
+	for _, page := range pages {
+		if !slices.Contains(links, page) {
+			t.Errorf("README.md has no link to %s", page)
+		}
+	}
+}
+
+func TestReadmeRepeatsTheMeasuredFigures(t *testing.T) {
+	figures, measured := found(figure, textOf(t, "README.md")), found(figure, textOf(t, "docs/performance.md"))
+	if len(figures) == 0 || slices.ContainsFunc(figures, func(f string) bool { return !slices.Contains(measured, f) }) {
+		t.Errorf("README.md has %q, and docs/performance.md has %q", figures, measured)
+	}
+}
+
+func TestChineseReadmeHasTheSameCommands(t *testing.T) {
+	contentOf := func(file string) map[string][]string {
+		text := textOf(t, file)
+		links := slices.DeleteFunc(linksOf(text), func(link string) bool { return strings.HasPrefix(link, "README") })
+		return map[string][]string{"commands": codeBlock.FindAllString(text, -1), "figures": found(figure, text), "links": slices.Sorted(slices.Values(links))}
+	}
+	if diff := cmp.Diff(contentOf("README.md"), contentOf("README.zh-CN.md")); diff != "" {
+		t.Errorf("(-English +Chinese):\n%s", diff)
+	}
+}
