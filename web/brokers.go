@@ -15,13 +15,13 @@ import (
 type brokerRow struct {
 	*fsm.BrokerGroup
 	Condition condition
-	Topics    int // number of the user's topics
-	lastHeard time.Time
+	Topics    int       // number of the user's topics
 	Heard     string    // time since a peer last received a request from any broker of the group; "" if none has
 	Changed   uint64    // log index of the latest registration that changed the group
 	Gone      time.Time // when the last broker of the group died; zero if one is registered
 
-	elected *elections.Set // all brokers of the group, if the peers elect its master; otherwise nil
+	lastHeard time.Time      // what Heard says, for sorting
+	elected   *elections.Set // all brokers of the group, if the peers elect its master; otherwise nil
 }
 
 // Role returns the role of a broker in its group, such as "master" or "slave 1, in sync".
@@ -111,7 +111,7 @@ type brokerData struct {
 	Findings    []findings.Finding
 	Views       []string // names of all address views
 	Addresses   *table[addressRow]
-	Changes     []api.Event // changes of the broker group, the newest one first
+	Changes     []changeRow // changes of the broker group, the newest one first
 	List        topicList
 }
 
@@ -130,11 +130,11 @@ func (v *visit) broker() (*content, error) {
 	if g == nil {
 		return v.vanishedBroker(object)
 	}
-	d := brokerData{brokerRow: v.brokerRow(g), Changes: v.changesOf(api.EventFilter{Broker: object, Limit: explainedEvents})}
+	changes := v.changesOf(api.EventFilter{Broker: object, Limit: explainedEvents})
+	d := brokerData{brokerRow: v.brokerRow(g), Changes: v.recent(changes)}
 	if d.Findings, _ = v.problemsOf("broker", g.Name); !slices.ContainsFunc(d.Findings, isExplained) {
-		d.Explanation = v.explainBroker(g, d.Changes)
+		d.Explanation = v.explainBroker(g, changes)
 	}
-	d.Changes = v.recent(d.Changes)
 	d.Views = v.State.ViewNames()
 	var rows []addressRow
 	for l := range v.State.LivesOf(g) {

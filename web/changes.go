@@ -21,13 +21,14 @@ func (v *visit) changesOf(f api.EventFilter) []api.Event {
 }
 
 // recent returns the first changes of a list, for a page that also shows other data.
-func (v *visit) recent(changes []api.Event) []api.Event {
-	return v.withUserTopicsFirst(changes[:min(len(changes), recentChanges)])
+func (v *visit) recent(changes []api.Event) []changeRow {
+	return v.changeRows(changes[:min(len(changes), recentChanges)])
 }
 
 type changesData struct {
 	*table[api.Event]
-	Object string // name of the topic or broker whose changes the page shows; "" if it shows all
+	Changes []changeRow // one for each of Rows
+	Object  string      // name of the topic or broker whose changes the page shows; "" if it shows all
 }
 
 var changeTable = tableSpec[api.Event]{
@@ -41,7 +42,7 @@ func (v *visit) changes() (*content, error) {
 	topic, broker := v.query.Get("topic"), v.query.Get("broker")
 	all := v.changesOf(api.EventFilter{Topic: topic, Broker: broker, Limit: maxChanges})
 	d := changesData{table: changeTable.of(v, slices.Values(all)), Object: topic + broker}
-	d.Rows = v.withUserTopicsFirst(d.Rows)
+	d.Changes = v.changeRows(d.Rows)
 	return &content{Title: "Changes", Section: "/changes", Data: d}, nil
 }
 
@@ -55,21 +56,31 @@ func changedObjects(e api.Event) (about []findings.Object) {
 	return about
 }
 
-// changedTopics contains the topics that a page lists below an event.
-type changedTopics struct {
-	Shown []string
-	More  int // number of topics that are not shown
+// changeRow is an event in a list.
+type changeRow struct {
+	api.Event
+	Shown  []string // topics that are named below the title
+	System int      // number of system topics that are only counted
+	More   int      // number of further topics
 }
 
-// topicsOfChange returns the topics that a page lists below an event. It returns nil if there are none, or if the title
-// of the event already names the only one.
-func topicsOfChange(e api.Event) *changedTopics {
+// changeRows returns the rows for some events. A row names no topic if the title already names the only one.
+func (v *visit) changeRows(events []api.Event) []changeRow {
 	const most = 3
-	if len(e.Topics) == 0 || len(e.Topics) == 1 && strings.Contains(e.Title, e.Topics[0]) {
-		return nil
+	rows := make([]changeRow, len(events))
+	for i, e := range events {
+		rows[i].Event = e
+		if len(e.Topics) == 1 && strings.Contains(e.Title, e.Topics[0]) {
+			continue
+		}
+		topics := v.userTopicsFirst(e.Topics) // events that an earlier release has stored are in alphabetical order
+		if at := slices.IndexFunc(topics, v.isSystemTopic); at >= 0 && len(topics) > most && e.MoreTopics == 0 {
+			topics, rows[i].System = topics[:at], len(topics)-at
+		}
+		rows[i].Shown = topics[:min(len(topics), most)]
+		rows[i].More = len(topics) - len(rows[i].Shown) + e.MoreTopics
 	}
-	shown, more := e.FirstTopics(most)
-	return &changedTopics{shown, more}
+	return rows
 }
 
 // causeText says why something changed, which program asked for it, and at which peer.

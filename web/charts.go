@@ -31,20 +31,27 @@ func chartsOf(s trend.Series) []chart {
 	if len(s.Points) == 0 {
 		return nil
 	}
-	var failed uint64
+	var lastMinute trend.Point
+	failures := chart{Title: "Failed requests", Unit: "per minute"}
 	for _, p := range s.Points {
-		failed += p.Failures
+		if p.Failures > 0 {
+			failures.Color = "bad"
+		}
+		if p.To < 60 {
+			lastMinute.From, lastMinute.Failures = max(lastMinute.From, p.From), lastMinute.Failures+p.Failures
+		}
 	}
-	failures := chart{Title: "Failed requests", Value: number(failed), Unit: "in all; drawn per minute"}
-	if failed > 0 {
-		failures.Color = "bad"
-	}
+	failures.Value = rate(failuresPerMinute(lastMinute))
 	return []chart{
 		chart{Title: "Route queries", Value: rate(s.Latest.Queries), Unit: "per second"}.draw(s, func(p trend.Point) float64 { return p.Queries }),
-		failures.draw(s, func(p trend.Point) float64 { return 60 * float64(p.Failures) / float64(max(p.From-p.To, 1)) }),
+		failures.draw(s, failuresPerMinute),
 		chart{Title: "Clients", Value: number(s.Latest.Clients), Unit: "connected"}.draw(s, func(p trend.Point) float64 { return float64(p.Clients) }),
 		chart{Title: "Broker addresses", Value: number(s.Latest.Brokers), Unit: "connected"}.draw(s, func(p trend.Point) float64 { return float64(p.Brokers) }),
 	}
+}
+
+func failuresPerMinute(p trend.Point) float64 {
+	return 60 * float64(p.Failures) / float64(max(p.From-p.To, 1))
 }
 
 // draw returns the chart with its axes, and with one step for each point.
@@ -70,10 +77,10 @@ func (c chart) draw(s trend.Series, value func(trend.Point) float64) chart {
 	return c
 }
 
-// roundUp returns the first of 1, 2, 5, 10, 20, 50 and so on that is above a value.
+// roundUp returns the first of 1, 2, 3, 5, 8, 10, 20 and so on that is above a value.
 func roundUp(value float64) float64 {
 	for power := 1.0; ; power *= 10 {
-		for _, digit := range []float64{1, 2, 5} {
+		for _, digit := range []float64{1, 2, 3, 5, 8} {
 			if digit*power > value {
 				return digit * power
 			}
@@ -83,7 +90,7 @@ func roundUp(value float64) float64 {
 
 // rate returns a number with a decimal place if it is small.
 func rate(value float64) string {
-	if value > 0 && value < 10 {
+	if value < 10 && value != math.Round(value) {
 		return strconv.FormatFloat(value, 'f', 1, 64)
 	}
 	return number(int64(math.Round(value)))

@@ -21,7 +21,7 @@ type clientsData struct {
 type clientRow struct {
 	api.RouteClient
 	Condition condition
-	Shown     []string // its first topics
+	Shown     []string // its first topics, beginning with those that have no route
 	More      int      // number of its other topics
 }
 
@@ -69,14 +69,19 @@ func (v *visit) clientsOf(topic string, rows int) (*clientsData, error) {
 	d, all := &clientsData{Topic: topic, LeftOut: list.LeftOut}, make([]clientRow, len(list.Clients))
 	for i, c := range list.Clients {
 		all[i] = clientRow{RouteClient: c, Condition: condition{Word: "disconnected"}}
-		if c.Connected {
+		switch {
+		case c.Connected && topic == "" && slices.ContainsFunc(c.Topics, v.isUnknownTopic):
+			all[i].Condition = condition{"warn", "misses a topic"}
+		case c.Connected:
 			all[i].Condition = condition{"good", "connected"}
 		}
 		d.Listeners = d.Listeners || c.Listener != "" && c.Listener != access.DefaultListener
 	}
 	d.table = d.spec(rows).of(v, slices.Values(all))
 	for i, r := range d.Rows {
-		shown := v.userTopicsFirst(r.Topics)[:min(len(r.Topics), maxClientTopics)]
+		shown := v.userTopicsFirst(r.Topics)
+		slices.SortStableFunc(shown, func(a, b string) int { return falseFirst(v.isUnknownTopic(b), v.isUnknownTopic(a)) })
+		shown = shown[:min(len(shown), maxClientTopics)]
 		d.Rows[i].Shown, d.Rows[i].More = shown, len(r.Topics)-len(shown)+r.MoreTopics
 	}
 	for _, p := range list.Peers {
@@ -85,4 +90,9 @@ func (v *visit) clientsOf(topic string, rows int) (*clientsData, error) {
 		}
 	}
 	return d, nil
+}
+
+// isUnknownTopic reports whether a topic of the user has no route. Healthy clients ask for missing system topics, too.
+func (v *visit) isUnknownTopic(topic string) bool {
+	return v.State.Topic(topic) == nil && !v.isSystemTopic(topic)
 }

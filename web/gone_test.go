@@ -105,9 +105,11 @@ func TestNamesAreNoCommands(t *testing.T) {
 func TestUnknownTopic(t *testing.T) {
 	f := newFixture(1)
 	f.register("shop", "broker-a", "10.0.0.1:1", 0, append(makeNames("account", 500), "payments", "Payment", "stock")...)
-	f.asking.Clients = []api.RouteClient{{Address: "10.0.5.5:4711", Peer: "ns1", Connected: true}}
+	f.asking.Clients = []api.RouteClient{{Address: "10.0.5.5:4711", Peer: "ns1", Connected: true, Topics: append(makeNames("account", 5), "paymnt")}}
 	server := f.serve(t, "")
-	_, text := load(t, server, "/topics/paymnt")
+	_, text := load(t, server, "/clients?state=misses+a+topic")
+	mustContain(t, text, "/topics/paymnt")
+	_, text = load(t, server, "/topics/paymnt")
 	mustContain(t, text, "10.0.5.5:4711", `"/topics/Payment">Payment</a> <a class="name" href="/topics/payments">payments</a> </p>`)
 	if _, text = load(t, server, "/topics/"+url.PathEscape("x: namesrv cluster remove n1")); strings.Contains(text, ">namesrv cluster remove") {
 		t.Errorf("the name in a link became a command:\n%s", text)

@@ -21,7 +21,7 @@ type overviewData struct {
 	Brokers          *table[brokerRow]
 	Groups, Gone     int         // numbers of all broker groups, and of the dead ones among them
 	Topics, Unrouted int         // numbers of all topics of the user, and of those without a route among them
-	Changes          []api.Event // latest changes of the tables, the newest one first
+	Changes          []changeRow // latest changes of the tables, the newest one first
 	Answered         int         // number of peers that have answered the latest check
 }
 

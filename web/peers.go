@@ -33,18 +33,12 @@ func (v *visit) peerRows() []peerRow {
 }
 
 func (v *visit) peerCondition(p Peer) condition {
-	role := "follower"
+	role := p.Member.Role()
 	switch {
 	case !p.Report.Answered && p.Member.Replica:
 		return condition{"bad", "replica, does not answer"}
 	case !p.Report.Answered:
 		return condition{"bad", "does not answer"}
-	case p.Member.Leader:
-		role = "leader"
-	case p.Member.Replica:
-		role = "replica"
-	case !p.Member.Voter:
-		role = "joining"
 	}
 	if _, problem := v.problemsOf("peer", p.Member.ID); problem.Color != "" {
 		return condition{problem.Color, role + ", " + problem.Word}

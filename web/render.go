@@ -93,7 +93,7 @@ func parseLayouts() map[string]*template.Template {
 		"topic":    func(n string) link { return linkTo("topics", n) }, "broker": func(n string) link { return linkTo("brokers", n) },
 		"peer": func(n string) link { return linkTo("peers", n) }, "namespace": func(n string) link { return linkTo("kv", n) },
 		"object": objectLink, "name": name, "text": text, "value": func(v string) string { return cut(v, maxValue) }, "linked": linkObjects,
-		"changed": changedObjects, "someTopics": topicsOfChange, "cause": causeText, "past": timeAgo, "ago": func(millis int64) string { return formatDuration(time.Duration(millis) * time.Millisecond) }, "hash": hash,
+		"changed": changedObjects, "cause": causeText, "past": timeAgo, "ago": func(millis int64) string { return formatDuration(time.Duration(millis) * time.Millisecond) }, "hash": hash,
 		"number": number, "count": countOf, "less": func(a, b int) int { return a - b }, "percent": percent, "size": size,
 		"role": roleOf, "steps": stepsOf, "sentence": sentence, "command": visible.Text,
 		"stamp": func(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) },

@@ -31,7 +31,8 @@ type settingRow struct {
 	settings.Setting
 	Condition      condition
 	Scope, Meaning string
-	IsHidden       bool // whether the value is left out
+	Default        string // "" unless the value is known to differ from it
+	IsHidden       bool   // whether the value is left out
 }
 
 var accessConditions = map[access.State]condition{
@@ -104,7 +105,7 @@ func (v *visit) settings() (*content, error) {
 var linkToManual = regexp.MustCompile(`[,;:]? see \[.*|\]\([^)]*\)|\[`)
 
 func settingRowOf(s settings.Setting, key settings.Key) settingRow {
-	row := settingRow{Setting: s, Scope: "peer", Condition: condition{"good", "set"},
+	row := settingRow{Setting: s, Scope: "peer", Condition: condition{Word: "in use"},
 		Meaning: strings.ReplaceAll(linkToManual.ReplaceAllString(key.Meaning(), ""), "`", "")}
 	if s.Shared {
 		row.Scope = "cluster"
@@ -112,8 +113,8 @@ func settingRowOf(s settings.Setting, key settings.Key) settingRow {
 	switch {
 	case s.Next != s.Value:
 		row.Condition = condition{"warn", "needs a restart"}
-	case s.Value == key.DefaultText():
-		row.Condition = condition{Word: "default"}
+	case key.Default != "" && s.Value != key.Default: // the defaults of flags are not known here
+		row.Condition, row.Default = condition{"good", "changed"}, key.Default
 	}
 	return row
 }

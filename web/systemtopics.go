@@ -3,7 +3,6 @@ package web
 import (
 	"slices"
 
-	"namesrv/admin/api"
 	"namesrv/remoting/protocol"
 )
 
@@ -27,14 +26,6 @@ func (v *visit) isSystemTopic(topic string) bool {
 // userTopicsFirst returns a copy of a list of topics, with the system topics at its end.
 func (v *visit) userTopicsFirst(topics []string) []string {
 	return slices.SortedStableFunc(slices.Values(topics), func(a, b string) int { return falseFirst(v.isSystemTopic(a), v.isSystemTopic(b)) })
-}
-
-// withUserTopicsFirst orders the topics of each event. Events that an earlier release has stored are in alphabetical order.
-func (v *visit) withUserTopicsFirst(events []api.Event) []api.Event {
-	for i := range events {
-		events[i].Topics = v.userTopicsFirst(events[i].Topics)
-	}
-	return events
 }
 
 // userTopics contains the numbers of the user's topics that have a route.

@@ -72,7 +72,7 @@ func TestUserTopicsComeFirst(t *testing.T) {
 	f.asking.Clients = []api.RouteClient{{Address: "x", Topics: all, MoreTopics: 7, Listener: "outside"}}
 	server, topicLink := f.serve(t, ""), regexp.MustCompile(`href="/topics/([^"]*)`)
 	for path, want := range map[string]string{
-		"/": "and 2 more", "/changes": "and 2 more", "/clients": "and 9 more", "/clients?q=x": `"Listener">outside`,
+		"/": "and 4 system topics", "/changes": "and 4 system topics", "/clients": "and 9 more", "/clients?q=x": `"Listener">outside`,
 		"/topics?system=1": "Hide 4 system topics", "/brokers/broker-a?system=1": "1 topic<", "/search?q=e": "system topic",
 	} {
 		_, text := load(t, server, path)

@@ -16,7 +16,7 @@ const permWrite, permRead = 2, 4 // bits of a queue permission
 type topicList struct {
 	*table[topicRow]
 	ShowsSystem bool   // whether the list includes the system topics
-	System      int    // number of system topics that contain the viewer's text
+	System      int    // number of system topics that pass the viewer's filters
 	Toggle      string // link that shows or hides them
 }
 
@@ -60,7 +60,8 @@ func (v *visit) topicsNamed(names []string) iter.Seq[*fsm.Topic] {
 }
 
 func (v *visit) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic]) topicList {
-	l, text := topicList{ShowsSystem: v.query.Get("system") != ""}, strings.TrimSpace(v.query.Get("q"))
+	l := topicList{ShowsSystem: v.query.Get("system") != ""}
+	text, state := strings.TrimSpace(v.query.Get("q")), v.query.Get("state")
 	l.table = topicTable.of(v, func(yield func(topicRow) bool) {
 		for i, t := range unrouted {
 			if !yield(topicRow{Topic: &fsm.Topic{Name: t.Name}, Condition: condition{"bad", "no route"}, Lost: &unrouted[i]}) {
@@ -68,11 +69,11 @@ func (v *visit) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic])
 			}
 		}
 		for t := range routed {
-			isSystem := v.isSystemTopic(t.Name)
-			if isSystem && containsText(t.Name, text) {
+			row := v.topicRow(t)
+			if row.IsSystem && containsText(t.Name, text) && (state == "" || state == row.Condition.Word) {
 				l.System++
 			}
-			if (l.ShowsSystem || !isSystem) && !yield(v.topicRow(t, isSystem)) {
+			if (l.ShowsSystem || !row.IsSystem) && !yield(row) {
 				return
 			}
 		}
@@ -83,8 +84,8 @@ func (v *visit) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic])
 	return l
 }
 
-func (v *visit) topicRow(t *fsm.Topic, isSystem bool) topicRow {
-	row := topicRow{Topic: t, IsSystem: isSystem, Condition: condition{"bad", "cannot be used"}}
+func (v *visit) topicRow(t *fsm.Topic) topicRow {
+	row := topicRow{Topic: t, IsSystem: v.isSystemTopic(t.Name), Condition: condition{"bad", "cannot be used"}}
 	for _, q := range t.Queues {
 		row.Write += q.Settings.Write
 		if row.Condition.Color == "good" {
@@ -129,7 +130,7 @@ type topicData struct {
 	Read        int32
 	Write       int32
 	AllGroups   int          // number of all broker groups
-	Changes     []api.Event  // changes of the topic, the newest one first
+	Changes     []changeRow  // changes of the topic, the newest one first
 	Clients     *clientsData // clients that have asked for the topic; nil if they are unknown
 }
 
@@ -153,7 +154,8 @@ func (v *visit) topic() (*content, error) {
 	if t == nil || len(t.Queues) == 0 {
 		return v.vanishedTopic(object)
 	}
-	d := topicData{Name: t.Name, AllGroups: v.State.Counts().Brokers, Changes: v.changesOf(api.EventFilter{Topic: object, Limit: explainedEvents})}
+	changes := v.changesOf(api.EventFilter{Topic: object, Limit: explainedEvents})
+	d := topicData{Name: t.Name, AllGroups: v.State.Counts().Brokers, Changes: v.recent(changes)}
 	d.Clients, _ = v.clientsOf(object, maxAskers) // ignore the error, because the page is useful without the list of clients, too
 	reached := d.addRoute(v, t)
 	d.Reach = reachSentence(reached)
@@ -161,11 +163,10 @@ func (v *visit) topic() (*content, error) {
 	if len(reached) == 0 {
 		color = "bad"
 	}
-	d.Explanation, d.Findings = v.explainTopic(t, d.Changes, color), v.topicFindings(t.Name)
+	d.Explanation, d.Findings = v.explainTopic(t, changes, color), v.topicFindings(t.Name)
 	if len(d.Explanation.Problems)+len(d.Findings) == 0 {
 		d.Findings = v.oneBrokerOnly(t) // a single broker is only a risk, so show it only if the topic has no problem
 	}
-	d.Changes = v.recent(d.Changes)
 	return &content{Title: t.Name, Section: "/topics", Data: d}, nil
 }
 

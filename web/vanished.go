@@ -7,7 +7,6 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/explain"
 	"namesrv/findings"
-	"namesrv/fsm/history"
 )
 
 // vanishedData describes a topic or broker that does not exist now.
@@ -19,14 +18,14 @@ type vanishedData struct {
 	Similar     []string     // existing topics with a similar name
 	Clients     *clientsData // clients that have asked for the topic; nil for a broker, or if they are unknown
 	Topics      *topicList   // topics that the broker had; nil if there are none
-	Changes     []api.Event  // last changes of the object, the newest one first
+	Changes     []changeRow  // last changes of the object, the newest one first
 }
 
 // vanishedTopic returns the page of a topic without a route.
 func (v *visit) vanishedTopic(topic string) (*content, error) {
 	changes := v.changesOf(api.EventFilter{Topic: topic, Limit: explainedEvents})
 	answer, _ := explain.Topic(topic, nil, oldestFirst(changes)) // only decoding a route can fail, and this topic has none
-	d := vanishedData{Section: "topics", Explanation: explanation{"bad", answer, topic}, Findings: v.topicFindings(topic), Changes: changes,
+	d := vanishedData{Section: "topics", Explanation: explanation{"bad", answer, topic}, Findings: v.topicFindings(topic), Changes: v.recent(changes),
 		Text: "No broker has this topic. Producers and consumers get the answer \"No route info of this topic\".", Similar: v.similarTopics(topic)}
 	d.Clients, _ = v.clientsOf(topic, maxAskers) // ignore the error, because the page is useful without the list of clients, too
 	return v.vanished(topic, d)
@@ -34,14 +33,22 @@ func (v *visit) vanishedTopic(topic string) (*content, error) {
 
 // vanishedBroker returns the page of a broker group that is not registered.
 func (v *visit) vanishedBroker(broker string) (*content, error) {
-	d := vanishedData{Section: "brokers", Text: "No broker with this name is registered.",
-		Changes: v.changesOf(api.EventFilter{Broker: broker, Limit: explainedEvents})}
+	changes := v.changesOf(api.EventFilter{Broker: broker, Limit: explainedEvents})
+	d := vanishedData{Section: "brokers", Text: "No broker with this name is registered.", Changes: v.recent(changes)}
 	if d.Findings, _ = v.problemsOf("broker", broker); !slices.ContainsFunc(d.Findings, isExplained) {
-		d.Explanation = explanation{"bad", explain.Broker(broker, nil, oldestFirst(d.Changes)), broker}
+		d.Explanation = explanation{"bad", explain.Broker(broker, nil, oldestFirst(changes)), broker}
 	}
-	var since time.Time
-	if at := slices.IndexFunc(v.State.Died(), func(e *history.Event) bool { return e.Broker == broker }); at >= 0 {
-		since = time.UnixMilli(v.State.Died()[at].Millis)
+	d.Topics = v.lostTopicsOf(broker)
+	return v.vanished(broker, d)
+}
+
+// lostTopicsOf returns the topics that a broker had when it was removed, or nil if there were none.
+func (v *visit) lostTopicsOf(broker string) *topicList {
+	var since time.Time // zero if the broker was stopped on purpose
+	for _, e := range v.State.Died() {
+		if e.Broker == broker {
+			since = time.UnixMilli(e.Millis)
+		}
 	}
 	var unrouted []unroutedTopic
 	var elsewhere []string
@@ -52,13 +59,12 @@ func (v *visit) vanishedBroker(broker string) (*content, error) {
 			elsewhere = append(elsewhere, t.Name)
 		}
 	}
-	if len(unrouted)+len(elsewhere) > 0 {
-		d.Topics = new(v.topicList(unrouted, v.topicsNamed(elsewhere)))
+	if len(unrouted)+len(elsewhere) == 0 {
+		return nil
 	}
-	return v.vanished(broker, d)
+	return new(v.topicList(unrouted, v.topicsNamed(elsewhere)))
 }
 
 func (v *visit) vanished(name string, d vanishedData) (*content, error) {
-	d.Changes = v.recent(d.Changes)
 	return &content{layout: "vanished", Title: name, Section: "/" + d.Section, Data: d}, notFound(d.Text)
 }
