@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"namesrv/fsm/history"
-	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
 
@@ -15,7 +14,7 @@ import (
 func (done effect) nameTopics(e *history.Event, s *State) {
 	of, _ := s.index.Get(e.Broker)
 	if e.BrokerCluster = done.clusterOf(e.Broker, s); e.BrokerCluster != "" {
-		e.SetTopics(of.topics.Len(), withFewSystemTopics(of.topics))
+		e.SetTopics(of.topics.Len(), withFewSystemTopics(of.topics.Runs()))
 		return
 	}
 	for name := range of.topics.All() {
@@ -35,12 +34,12 @@ func (done effect) clusterOf(broker string, s *State) string {
 	return ""
 }
 
-// withFewSystemTopics returns the names of a set. Once it has returned more system topics than an event stores, it skips
-// most further ones without reading them, because a broker can have a hundred thousand retry topics.
-func withFewSystemTopics(names table.NameSet) iter.Seq[string] {
+// withFewSystemTopics returns the names of sorted runs. Once it has returned more system topics than an event stores, it
+// skips most further ones without reading them, because a broker can have a hundred thousand retry topics.
+func withFewSystemTopics(runs iter.Seq[[]string]) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		system := 0
-		for run := range names.Runs() {
+		for run := range runs {
 			if protocol.AreSystemTopics(run[0], run[len(run)-1]) {
 				if system >= history.MaxNames {
 					continue
@@ -87,7 +86,7 @@ func (done effect) topicsOf(broker, why string) []*history.Event {
 		e.Title = fmt.Sprintf("%s changed on %s", short(e.Topics[0]), short(broker))
 	}
 	if e.BrokerCluster != "" {
-		e.SetTopics(len(e.Topics), slices.Values(e.Topics))
+		e.SetTopics(len(e.Topics), withFewSystemTopics(slices.Chunk(e.Topics, 128)))
 		if !alike {
 			example = e.Topics[0]
 			first = done.changeOf(example, broker)

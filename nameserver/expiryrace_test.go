@@ -116,6 +116,9 @@ func TestRegistrationBetweenJudgementAndRemoval(t *testing.T) {
 			if stays := r.tables.State().LiveByKey(b.key()) != nil; stays != tc.stays {
 				t.Errorf("stays: %v, want %v", stays, tc.stays)
 			}
+			if events := r.tables.State().History().All(); !tc.stays && events[len(events)-1].BrokerCluster == "" {
+				t.Errorf("the removal was not proposed at the level of the cluster: %+v", events[len(events)-1])
+			}
 			conn.register(b) // the next registration must always bring the broker back
 			if r.tables.State().LiveByKey(b.key()) == nil || r.tables.State().Topic("t2") == nil {
 				t.Error("the next registration did not bring it back")
