@@ -73,7 +73,8 @@ func (v *visit) changeRows(events []api.Event) []changeRow {
 		if len(e.Topics) == 1 && strings.Contains(e.Title, e.Topics[0]) {
 			continue
 		}
-		topics := v.userTopicsFirst(e.Topics) // events that an earlier release has stored are in alphabetical order
+		topics, _ := e.FirstTopics(len(e.Topics)) // the event also knows the topics of a broker and a cluster that are gone
+		topics = v.userTopicsFirst(topics)
 		if at := slices.IndexFunc(topics, v.isSystemTopic); at >= 0 && len(topics) > most && e.MoreTopics == 0 {
 			topics, rows[i].System = topics[:at], len(topics)-at
 		}

@@ -82,3 +82,13 @@ func TestUserTopicsComeFirst(t *testing.T) {
 		mustContain(t, text, want)
 	}
 }
+
+func TestUserTopicsOfAGoneClusterComeFirst(t *testing.T) {
+	f := newFixture(1)
+	f.events = []api.Event{{Event: history.Event{Title: "broker-a lost its master", Broker: "broker-a",
+		Topics: []string{"DefaultCluster", "DefaultCluster_REPLY_TOPIC", "broker-a", "payments"}}}}
+	_, text := load(t, f.serve(t, ""), "/changes")
+	if first := regexp.MustCompile(`href="/topics/([^"]*)`).FindStringSubmatch(text); !slices.Contains(first, "payments") {
+		t.Errorf("the event begins with the topic %v", first)
+	}
+}
