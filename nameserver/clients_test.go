@@ -21,7 +21,7 @@ func TestClientsAreRemembered(t *testing.T) {
 		c.call(protocol.GetRouteInfoByTopic, fields{"topic": topic})
 	}
 	list := r.clientList(&peerpb.ListClients{})
-	if len(list) != 1 || fmt.Sprintf("%s", list[0].Topics) != "[Missing T U]" || !list[0].Connected {
+	if len(list) != 1 || fmt.Sprintf("%s", list[0].Topics) != "[Missing T U]" || !list[0].Connected || list[0].Listener != "default" {
 		t.Fatalf("got %v", list)
 	}
 	if list := r.clientList(&peerpb.ListClients{Unknown: true}); len(list) != 1 || fmt.Sprintf("%s", list[0].Topics) != "[Missing]" {

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	recentChanges = 8    // number of changes on a page that also shows other data
+	recentChanges = 5    // number of changes on a page that also shows other data
 	maxChanges    = 5000 // maximum number of changes that a viewer can look through
 )
 

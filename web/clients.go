@@ -22,6 +22,7 @@ type clientRow struct {
 	api.RouteClient
 	Condition condition
 	Shown     []string // its first topics, beginning with those that have no route
+	Unknown   int      // number of those
 	More      int      // number of its other topics
 }
 
@@ -70,10 +71,13 @@ func (v *visit) clientsOf(topic string, rows int) (*clientsData, error) {
 	for i, c := range list.Clients {
 		all[i] = clientRow{RouteClient: c, Condition: condition{Word: "disconnected"}}
 		switch {
-		case c.Connected && topic == "" && slices.ContainsFunc(c.Topics, v.isUnknownTopic):
-			all[i].Condition = condition{"warn", "misses a topic"}
-		case c.Connected:
+		case !c.Connected:
+		case topic != "":
 			all[i].Condition = condition{"good", "connected"}
+		case slices.ContainsFunc(c.Topics, v.isUnknownTopic):
+			all[i].Condition = condition{"warn", "misses a topic"}
+		default:
+			all[i].Condition = condition{"good", "gets its routes"}
 		}
 		d.Listeners = d.Listeners || c.Listener != "" && c.Listener != access.DefaultListener
 	}
@@ -83,6 +87,7 @@ func (v *visit) clientsOf(topic string, rows int) (*clientsData, error) {
 		slices.SortStableFunc(shown, func(a, b string) int { return falseFirst(v.isUnknownTopic(b), v.isUnknownTopic(a)) })
 		shown = shown[:min(len(shown), maxClientTopics)]
 		d.Rows[i].Shown, d.Rows[i].More = shown, len(r.Topics)-len(shown)+r.MoreTopics
+		d.Rows[i].Unknown = len(slices.DeleteFunc(slices.Clone(shown), func(t string) bool { return !v.isUnknownTopic(t) }))
 	}
 	for _, p := range list.Peers {
 		if !p.Answered {

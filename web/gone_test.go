@@ -108,7 +108,7 @@ func TestUnknownTopic(t *testing.T) {
 	f.asking.Clients = []api.RouteClient{{Address: "10.0.5.5:4711", Peer: "ns1", Connected: true, Topics: append(makeNames("account", 5), "paymnt")}}
 	server := f.serve(t, "")
 	_, text := load(t, server, "/clients?state=misses+a+topic")
-	mustContain(t, text, "/topics/paymnt")
+	mustContain(t, text, `paymnt</a> <span class="missing">(no route)`)
 	_, text = load(t, server, "/topics/paymnt")
 	mustContain(t, text, "10.0.5.5:4711", `"/topics/Payment">Payment</a> <a class="name" href="/topics/payments">payments</a> </p>`)
 	if _, text = load(t, server, "/topics/"+url.PathEscape("x: namesrv cluster remove n1")); strings.Contains(text, ">namesrv cluster remove") {

@@ -41,7 +41,10 @@
       button.className = 'copy';
       button.textContent = 'Copy';
       button.title = 'Copy ' + code.textContent;
-      code.after(button);
+      const both = document.createElement('span');
+      both.className = 'with-copy';
+      code.replaceWith(both);
+      both.append(code, button);
     }
   }
 
