@@ -9,7 +9,7 @@ func TestTopicsAreReadOnlyAfterAChange(t *testing.T) {
 		client string
 		reads  bool
 	}{{1, "a:1", true}, {1, "a:1", false}, {2, "a:1", true}, {2, "b:1", true}, {2, "b:1", false}, {nil, "b:1", true}, {nil, "b:1", true}} {
-		read, alone := false, []Queue{{Group: "x"}}
+		read, alone := false, []Queue{{Group: "x", Write: 8}}
 		s := &Snapshot{Tables: step.tables, Peers: []Peer{{Client: step.client, Answered: true}}, HasLeader: true, Groups: []Group{{Name: "x"}, {Name: "y"}}}
 		s.Topics = func(yield func(Topic) bool) {
 			read = true

@@ -12,7 +12,7 @@ func TestFindingsAboutManyTopicsAreSmall(t *testing.T) {
 		s := &Snapshot{Groups: []Group{{Name: "a", Brokers: []Broker{{Address: "a:1"}}}, {Name: "b", Brokers: []Broker{{Address: "b:1"}}}}}
 		s.Topics = func(yield func(Topic) bool) {
 			for i := range 1000 {
-				if !yield(Topic{Name: strconv.Itoa(i), Queues: []Queue{{Group: "a", Stopped: stopped}}}) {
+				if !yield(Topic{Name: strconv.Itoa(i), Queues: []Queue{{Group: "a", Write: 8, Stopped: stopped}}}) {
 					return
 				}
 			}

@@ -35,7 +35,7 @@ func TopicsOnOneBroker(s *Snapshot) (found []Finding) {
 		}
 		for _, q := range t.Queues {
 			cluster := clusters[q.Group]
-			if hosting[cluster] > 1 || groups[cluster] == 1 {
+			if hosting[cluster] > 1 || groups[cluster] == 1 || q.Write <= 0 { // a topic without queues is not worth spreading
 				continue
 			}
 			delete(spread, &t.Queues[0])

@@ -26,7 +26,8 @@ func TestTopicsOnOneBroker(t *testing.T) {
 		{"with an order configuration", ordered, nil},
 		{"the other broker has lost it", lost, nil},
 		{"the other broker has died", died, nil},
-		{"its broker is read only", with(Topic{Name: "t", Queues: []Queue{{Group: "a", Stopped: true}}}), nil},
+		{"it has no queues", with(Topic{Name: "t", Queues: []Queue{{Group: "a"}}}), nil},
+		{"its broker is read only", with(Topic{Name: "t", Queues: []Queue{{Group: "a", Write: 8, Stopped: true}}}), nil},
 	})
 	s := with(topic("t", "a"))
 	if got, want := TopicsOnOneBroker(&s)[0].Fix, "mqadmin updateTopic -n n1:9876 -c c -t t -r 8 -w 4"; got != want {

@@ -52,6 +52,14 @@ func (s *State) Lost(broker string) []LostTopic {
 	return l.topics
 }
 
+// BrokersWithLost returns the sorted names of the broker groups for which [State.Lost] returns topics.
+func (s *State) BrokersWithLost() (names []string) {
+	for name := range s.lost.Pairs() {
+		names = append(names, name)
+	}
+	return names
+}
+
 // loseTopics marks the topics of a broker group as lost, until the broker registers them again. It leaves out topics
 // that only clients on other hosts have registered in the name of the broker.
 func (d *draft) loseTopics(g *BrokerGroup) {

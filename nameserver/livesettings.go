@@ -50,6 +50,7 @@ func (l *liveSettings) applyChanges(changes map[string]string, share func() erro
 		return err
 	}
 	_, own := settings.Split(settings.Accepted(changes))
+	delete(own, settings.LogLevel) // it is changed for a while, and often at a peer whose file is read-only
 	undo, err := l.saveOwn(own)
 	if err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)

@@ -34,6 +34,9 @@ func (h *settingHandlers) settingOf(name, saved string) settings.Setting {
 	if known && !key.Cluster && !key.Live && !key.NoEffect {
 		one.Value = first
 	}
+	if name == settings.LogLevel { // it is not saved
+		one.Next = first
+	}
 	return one
 }
 

@@ -64,6 +64,8 @@ type Writers struct {
 	Writers int      `json:"writers"` // number of these clients that have not asked for new routes yet
 	Example string   `json:"example"` // address of one client that has not asked for new routes yet; "" if there is none
 	Unsure  []string `json:"unsure"`  // node IDs of peers that do not know all their clients, because they do not answer or have started less than PollInterval ago
+
+	Undrained bool `json:"undrained"` // somebody has ended the drain, so that all clients may write again
 }
 
 // ReplicaGroup is a broker group whose master the controller elects.

@@ -15,21 +15,35 @@ const permWrite = 2
 // countBlocked returns the number of topics to which producers cannot send because brokers have died, have no master,
 // or are read only. It does not count system topics, and topics that are configured to accept no messages.
 func countBlocked(state *fsm.State) int {
-	unrouted := make(map[string]bool)
+	var died []string
 	for _, e := range state.Died() {
-		for _, t := range state.Lost(e.Broker) {
-			if state.Topic(t.Name) == nil {
-				unrouted[t.Name] = true
-			}
-		}
+		died = append(died, e.Broker)
 	}
-	blocked, p := len(unrouted), newProducer(state)
+	blocked, p := countUnrouted(state, died), newProducer(state)
 	for t := range state.Topics() {
 		if !p.canSend(t) && slices.ContainsFunc(t.Queues, isMeantForWriting) && !state.IsInternal(t) {
 			blocked++
 		}
 	}
 	return blocked
+}
+
+// countStopped returns the number of topics that have no route because their brokers have stopped or died.
+func countStopped(state *fsm.State) int {
+	return countUnrouted(state, slices.DeleteFunc(state.BrokersWithLost(), func(name string) bool { return state.Broker(name) != nil }))
+}
+
+// countUnrouted returns how many former topics of some brokers have no route.
+func countUnrouted(state *fsm.State, brokers []string) int {
+	unrouted := make(map[string]bool)
+	for _, broker := range brokers {
+		for _, t := range state.Lost(broker) {
+			if state.Topic(t.Name) == nil {
+				unrouted[t.Name] = true
+			}
+		}
+	}
+	return len(unrouted)
 }
 
 // Drain returns what it means for the topics of a broker group that it is drained. The result is the same before and

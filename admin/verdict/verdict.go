@@ -21,11 +21,15 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 	if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Broken }) {
 		level = api.Bad
 	}
-	switch blocked := countBlocked(state); {
+	switch blocked, stopped := countBlocked(state), countStopped(state); {
 	case blocked == 1:
 		return api.Verdict{Level: api.Bad, Text: "Producers cannot send to 1 topic"}
 	case blocked > 1:
 		return api.Verdict{Level: api.Bad, Text: "Producers cannot send to " + strconv.Itoa(blocked) + " topics"}
+	case stopped == 1: // no finding reports this, because somebody has stopped the broker on purpose
+		return api.Verdict{Level: level, Text: "1 topic has no route, because its broker was stopped"}
+	case stopped > 1:
+		return api.Verdict{Level: level, Text: strconv.Itoa(stopped) + " topics have no route, because their brokers were stopped"}
 	case len(found) == 1:
 		return api.Verdict{Level: level, Text: "Serving, one thing to look at"}
 	case len(found) > 1:

@@ -7,6 +7,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/findings"
 	"namesrv/fsm"
+	"namesrv/fsm/history"
 	"namesrv/remoting/protocol"
 )
 
@@ -99,6 +100,19 @@ func TestOf(t *testing.T) {
 	} {
 		if got.Level+" "+got.Text != want {
 			t.Errorf("%+v, want %s", got, want)
+		}
+	}
+}
+
+func TestTopicOfAStoppedBroker(t *testing.T) {
+	stop := fsm.WithCause(fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), Registered: 1}}), history.Cause{Client: "a:2", Peer: "n1"})
+	for want, commands := range map[string][][]byte{
+		"1 topic has no route, because its broker was stopped": {master("a"), stop},
+		"Serving, all is well":                                 {master("a"), stop, master("b")},
+		"Serving, but no broker is registered":                 {master("a"), stop, fsm.EncodeForgetLost("a")},
+	} {
+		if got := Of(serving, stateOf(t, commands...), nil); got.Text != want {
+			t.Errorf("%+v, want %q", got, want)
 		}
 	}
 }

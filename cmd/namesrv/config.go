@@ -22,7 +22,7 @@ func configCommand() *cli.Command {
 		Usage: "show and change the settings of a running peer",
 		Description: "Settings have their stock names. Those that exist only here limit topics, brokers, KV and the history of changes.\n" +
 			"docs/settings.md lists all of them. Settings that are flags of the server, such as addresses, change only\n" +
-			"with a restart. The exception is logLevel.\n\n" +
+			"with a restart. The exception is logLevel, whose change lasts until the next start.\n\n" +
 			"Examples:\n  namesrv config get\n  namesrv config set orderMessageEnable=true",
 		Subcommands: []*cli.Command{
 			{
@@ -169,7 +169,7 @@ func changedTable(w io.Writer, changed []settings.Setting) {
 		}
 		fmt.Fprintln(w)
 	}
-	if slices.ContainsFunc(changed, func(s settings.Setting) bool { return !s.Shared && !s.NoEffect }) {
+	if slices.ContainsFunc(changed, func(s settings.Setting) bool { return !s.Shared && !s.NoEffect && s.Name != settings.LogLevel }) {
 		fmt.Fprint(w, keepHint)
 	}
 }

@@ -203,6 +203,9 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 		if err != nil {
 			progress.say("%v", err) // a temporary error, for example during a change of leadership
 		}
+		if last.Undrained {
+			return fmt.Errorf("the drain of %s has ended in the meantime, so producers write to it again; see: namesrv events", kit.Cell(result.Broker))
+		}
 		if time.Since(begin) > drainTimeout {
 			return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("%s is drained, but %d clients, such as %s, may still write to it", result.Broker, last.Writers, last.Example)}
 		}

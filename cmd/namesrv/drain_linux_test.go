@@ -1,11 +1,13 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"strings"
 	"testing"
 
+	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 
 	"namesrv/cmd/namesrv/internal/kit"
@@ -58,5 +60,17 @@ func TestDrainAsksOnlyAtATerminal(t *testing.T) {
 		if code != tc.code || p.drains.Load() != tc.drains {
 			t.Errorf("%s: exit code %d and %d drains, want %d and %d", tc.name, code, p.drains.Load(), tc.code, tc.drains)
 		}
+	}
+}
+
+func TestCtrlCEndsAQuestion(t *testing.T) {
+	terminal := terminalWith(t, "")
+	if _, err := terminal.Read(make([]byte, 1)); err != nil { // now nothing is typed
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := kit.Confirm(&cli.Context{Context: ctx, App: &cli.App{Reader: terminal, Writer: terminal, ErrWriter: terminal}}, "Really?"); err == nil {
+		t.Error("Ctrl+C counts as yes")
 	}
 }

@@ -57,6 +57,13 @@ func TestDrainWaitNamesTopics(t *testing.T) {
 	}
 }
 
+func TestDrainEndsDuringTheWait(t *testing.T) {
+	servePeer(t, "")
+	if got := runProgram(t, "broker", "drain", "undrained", "--wait"); got.code != kit.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "has ended") {
+		t.Errorf("%+v", got)
+	}
+}
+
 // TestOlderPeer promises that drain and status work during an upgrade, at a peer that lacks the newer calls.
 func TestOlderPeer(t *testing.T) {
 	p := servePeer(t, "")

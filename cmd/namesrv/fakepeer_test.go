@@ -222,8 +222,8 @@ func (p *fakePeer) Drain(ctx context.Context, _ string) (uint64, error) {
 
 func (p *fakePeer) Undrain(ctx context.Context, _ string) error { return p.fail(ctx) }
 
-func (p *fakePeer) Writers(ctx context.Context, _ string, _ uint64) (api.Writers, error) {
-	return api.Writers{Clients: 2}, p.fail(ctx)
+func (p *fakePeer) Writers(ctx context.Context, broker string, _ uint64) (api.Writers, error) {
+	return api.Writers{Clients: 2, Undrained: broker == "undrained"}, p.fail(ctx)
 }
 
 func (p *fakePeer) WipeWrite(ctx context.Context, _ string) (int, error) { return 3, p.fail(ctx) }

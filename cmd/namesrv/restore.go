@@ -42,10 +42,8 @@ func snapshotRestore(c *cli.Context) error {
 	notCompared := kit.RunQuery(c, func(ctx context.Context, peer *client.Client) error {
 		return r.compare(ctx, peer, b, c.Bool(flagForce))
 	})
-	isText := c.String(kit.FlagOutput) != kit.OutputJSON
-	asks := isText && !c.Bool(flagYes) && kit.CanAsk(c)
-	// A script goes on without the comparison, because it may restore to a newer server, whose tables this program cannot read.
-	if notCompared != nil && (asks || c.Bool(kit.FlagDryRun)) {
+	// A restore goes on without the comparison, because a newer server may have tables that this program cannot read.
+	if notCompared != nil && c.Bool(kit.FlagDryRun) {
 		return fmt.Errorf("%w; nothing was changed", notCompared)
 	}
 	if c.Bool(kit.FlagDryRun) {
@@ -54,13 +52,8 @@ func snapshotRestore(c *cli.Context) error {
 			fmt.Fprintln(w, "Nothing was changed, because of --dry-run.")
 		})
 	}
-	if asks || isText && (len(r.Changes) > 0 || r.RoutesLeftOut) {
+	if c.String(kit.FlagOutput) != kit.OutputJSON && (len(r.Changes) > 0 || r.RoutesLeftOut) {
 		r.printChanges(c.App.ErrWriter) // scripts read the result from standard output
-	}
-	if asks {
-		if err := kit.Confirm(c, "Restore it?"); err != nil {
-			return err
-		}
 	}
 	if err := r.restore(c, b); err != nil {
 		return err
@@ -80,7 +73,7 @@ func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *bac
 	}
 	now, from, err := readTables(data, fsm.DefaultOptions(), math.MaxInt64)
 	if err != nil {
-		return fmt.Errorf("read the present tables: %w (--yes restores without comparing)", err)
+		return fmt.Errorf("read the present tables: %w", err)
 	}
 	if from.Cluster != b.Cluster && from.Cluster != "" && !force {
 		return fmt.Errorf("the backup is of cluster %q, this one is %q: add --force to use it all the same", b.Cluster, from.Cluster)

@@ -44,15 +44,14 @@ func snapshotCommand() *cli.Command {
 			},
 			{
 				Name: "restore", Usage: "replace topics, brokers, KV and shared settings by those of a backup", ArgsUsage: "FILE",
-				Description: "First shows what will be lost, changed and added. At a terminal it then asks; in a script it continues.\n\n" +
+				Description: "Shows what is lost, changed and added, and does not ask. To see that beforehand, use --dry-run.\n\n" +
 					"The members of the cluster, the access policy and the settings of single peers stay. Running brokers register again\n" +
 					"what has changed since the backup. Brokers that are gone expire after their timeout and 30 seconds. Exit code 4\n" +
 					"means that the outcome is unknown: run the same command again.\n\n" +
 					"Examples:\n  namesrv snapshot restore /var/backups/namesrv.save --dry-run\n  namesrv snapshot restore /var/backups/namesrv.save",
 				Flags: kit.ClientFlagsWithin(snapshotTimeout,
 					&cli.BoolFlag{Name: flagForce, Usage: "restore a backup of another cluster too"},
-					&cli.BoolFlag{Name: kit.FlagDryRun, Usage: "only show what would be lost, changed and added"},
-					&cli.BoolFlag{Name: flagYes, Usage: "do not ask at a terminal"}),
+					&cli.BoolFlag{Name: kit.FlagDryRun, Usage: "only show what would be lost, changed and added"}),
 				Action: snapshotRestore,
 			},
 			{

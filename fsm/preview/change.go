@@ -36,13 +36,14 @@ const (
 	Key             = "kv_key"           // ORDER_TOPIC_CONFIG/payments
 	Setting         = "setting"          // enableTopicList (true → false)
 	View            = "view"             // outside
+	FormerTopic     = "former_topic"     // payments on broker-a: a topic that "namesrv topic restore" could create again
 )
 
 // Effects and kinds are reported in this order. It begins with what no broker brings back, because the history cuts
 // long texts.
 var (
 	effects = []string{Lost, Changed, Added}
-	kinds   = []string{Drain, Namespace, Key, Setting, View, WritePermission, Broker, Topic}
+	kinds   = []string{Drain, Namespace, Key, Setting, View, FormerTopic, WritePermission, Broker, Topic}
 )
 
 // Text describes the things without the effect, such as "7 topics: a, b and 5 more". It cuts long names.

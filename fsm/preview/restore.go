@@ -21,6 +21,7 @@ func Restore(now, saved *fsm.State) []Change {
 	c.kv()
 	c.settings()
 	c.views()
+	c.formerTopics()
 	changes := []Change{}
 	for _, effect := range effects {
 		for _, kind := range kinds {
@@ -125,6 +126,17 @@ func (c comparison) queues(old, next *fsm.Topic, isSystem bool) {
 	}
 	if differs {
 		c.noteTopic(Changed, Topic, old.Name, isSystem)
+	}
+}
+
+// formerTopics notes what the tables remember of brokers that are gone or have lost their disk. A restore forgets that.
+func (c comparison) formerTopics() {
+	for _, broker := range c.now.BrokersWithLost() {
+		for _, t := range c.now.Lost(broker) {
+			if saved := c.saved.Topic(t.Name); saved == nil || saved.Queue(broker) == nil {
+				c.note(Lost, FormerTopic, t.Name+" on "+broker)
+			}
+		}
 	}
 }
 

@@ -87,3 +87,10 @@ func TestLargeTablesAreDescribedBriefly(t *testing.T) {
 		t.Errorf("%s, with %d names", got, len(changes[1].Names))
 	}
 }
+
+func TestRestoreForgetsTheTopicsOfADeadBroker(t *testing.T) {
+	s := tablesAfter(t, register("a", "a:1", "payments"), fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), Registered: 1}}))
+	if got := Summary(Restore(s, s), false); got != "lost 1 former topic: payments on a" {
+		t.Error(got)
+	}
+}

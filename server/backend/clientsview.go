@@ -74,7 +74,7 @@ func shownClient(peer string, c *peerpb.Client) api.RouteClient {
 func (v *tablesView) Writers(ctx context.Context, broker string, index uint64) (api.Writers, error) {
 	answers := nameserver.AskWriters(ctx, v.node, broker, index)
 	list := v.clientList(answers)
-	w := api.Writers{Writers: len(list.Clients) + list.LeftOut}
+	w := api.Writers{Writers: len(list.Clients) + list.LeftOut, Undrained: v.node.Applied() >= index && !v.tables.State().IsDrained(broker)}
 	for _, answer := range answers {
 		w.Clients += int(answer.Users)
 	}

@@ -14,15 +14,10 @@ import (
 // FlagDryRun is the flag with which a command only shows what it would change.
 const FlagDryRun = "dry-run"
 
-// CanAsk reports whether the input and all output of a command are a terminal.
-func CanAsk(c *cli.Context) bool {
-	return isTerminal(c.App.Reader) && IsTerminal(c.App.Writer) && IsTerminal(c.App.ErrWriter)
-}
-
 // Confirm asks a question, and returns an error unless the answer is yes. It asks only if input and all output are a
 // terminal. Otherwise it returns nil, so that scripts never wait for an answer.
 func Confirm(c *cli.Context, question string) error {
-	if !CanAsk(c) {
+	if !isTerminal(c.App.Reader) || !IsTerminal(c.App.Writer) || !IsTerminal(c.App.ErrWriter) {
 		return nil
 	}
 	fmt.Fprintf(c.App.ErrWriter, "%s [y/N] ", question)
