@@ -119,3 +119,21 @@ func TestChineseReadmeHasTheSameCommands(t *testing.T) {
 		t.Errorf("(-English +Chinese):\n%s", diff)
 	}
 }
+
+var (
+	destructive = regexp.MustCompile(`(?m)^.*\b(rm|mv|cp|chown|find) .*$`)
+	unguarded   = regexp.MustCompile(`\$[A-Z_]+|\$\{[A-Z_]+\}`)
+)
+
+// TestPastedCommandsNeedTheirVariables promises that no command of a page deletes or overwrites / in a shell that lacks
+// a variable. Write ${NAME:?} instead of $NAME.
+func TestPastedCommandsNeedTheirVariables(t *testing.T) {
+	pages, _ := fs.Glob(os.DirFS("."), "docs/*.md") // the pattern is valid
+	for _, page := range pages {
+		for _, line := range destructive.FindAllString(strings.Join(codeBlock.FindAllString(textOf(t, page), -1), "\n"), -1) {
+			if unguarded.MatchString(line) {
+				t.Errorf("%s: %s", page, line)
+			}
+		}
+	}
+}

@@ -98,6 +98,7 @@ func Rules() []Rule {
 
 		// These rules find problems that cause errors or wrong answers for clients.
 		{Name: "broker-died", Broken: true, Find: deadBrokers},
+		{Name: "same-id", Broken: true, Find: sameIDs},
 		{Name: "broker-read-only", Broken: true, ReadsTopics: true, Find: readOnlyBrokers},
 		{Name: "no-master", Broken: true, ReadsTopics: true, Find: groupsWithoutMaster},
 		{Name: "lost-topics", Broken: true, ReadsTopics: true, Find: lostTopics},

@@ -60,7 +60,7 @@ func downMembers(s *Snapshot) (found []Finding) {
 		case s.hasLostMajority():
 			f.Fix = byHand("start namesrv on %s again", p.ID)
 		default:
-			f.Fix = byHand("start namesrv on %s again. If its machine is lost:", p.ID) + "\n" + Command("namesrv cluster remove", p.ID)
+			f.Fix = byHand("start namesrv on %s again. If its data is lost, replace it as docs/replace-peer.md says. To go on with one peer less:", p.ID) + "\n" + Command("namesrv cluster remove", p.ID)
 		}
 		found = append(found, f)
 	}

@@ -72,6 +72,7 @@ type Peer struct {
 	DiskSize     uint64 // size of the file system of DataDir in bytes; 0 if unknown
 	Refusals     []Refusal
 	Denied       []Denied
+	Disputes     []Dispute
 	InViews      []BrokerInView
 	Listeners    []string // names of the named listeners
 	AccessKeys   string   // hash of the keys in --access-keys-file; "" from releases without keys. Never show it

@@ -91,6 +91,9 @@ func (s *Service) Route(ctx context.Context, topic string) (body json.RawMessage
 	return s.routes.Route(ctx, topic, "")
 }
 
+// Disputes returns the pairs of live brokers that claim one broker ID at this peer.
+func (s *Service) Disputes() []register.Dispute { return s.registrations.Disputes() }
+
 // Pools are the queues in which requests wait for a worker. Route queries have their own queue, as on the Apache name
 // server, so that no other request delays them. Requests for lists also have their own queue, because a long list takes
 // time to build and must not delay brokers.

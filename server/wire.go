@@ -131,7 +131,11 @@ func (p *runningPeer) newClientServer() *remoting.Server {
 
 // ownReport returns what the doctor cannot find out about this peer by itself.
 func (p *runningPeer) ownReport() findings.Peer {
-	return findings.Peer{Settings: p.service.SameEverywhere(), Refusals: p.refusals.recentRefusals(),
+	var disputes []findings.Dispute
+	for _, d := range p.service.Disputes() {
+		disputes = append(disputes, findings.Dispute(d))
+	}
+	return findings.Peer{Disputes: disputes, Settings: p.service.SameEverywhere(), Refusals: p.refusals.recentRefusals(),
 		Denied: p.deniedCallers(), InViews: p.brokersInViews(), Listeners: slices.Sorted(maps.Keys(p.cfg.NamedListeners)),
 		AccessKeys: p.keys.get().Fingerprint(p.node.Status().UUID)}
 }

@@ -69,7 +69,7 @@ func parse(text string) ([]string, error) {
 	}
 	switch {
 	case len(secrets) == 0:
-		return nil, errors.New("there is no secret in it: make one with namesrv cluster secret")
+		return nil, errors.New("there is no secret in it: copy that of the other peers, or for a new cluster make one with namesrv cluster secret")
 	case len(secrets) > maxSecrets:
 		return nil, fmt.Errorf("there are %d secrets in it: give one, or two while the secret is being changed", len(secrets))
 	}

@@ -159,6 +159,7 @@ func (d *drainedBroker) printWaited(w io.Writer, isChecked bool) {
 	harms := d.harms(maxNamedTopics)
 	if isChecked && len(harms) == 0 {
 		fmt.Fprintf(w, "safe to stop %s: %d of %d clients, %d s\n", kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
+		fmt.Fprintln(w, "It is drained, and these clients have routes that no longer let them write to it. Consumers may still have messages to read.")
 		return
 	}
 	fmt.Fprintf(w, "drained %s: %d of %d clients have a new route, %d s\n", kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)

@@ -2,6 +2,7 @@ package register
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -20,6 +21,7 @@ type conflictLog struct {
 	Taken, Ignored atomic.Uint64
 
 	warnings loglimit.Limit
+	disputes disputes
 }
 
 // rivals are the stored registrations that a new registration can replace. A request keeps only these while it waits,
@@ -67,6 +69,9 @@ func (h *Handlers) warnOfSameID(holder *fsm.Live, r *registration, res fsm.Resul
 		outcome, count = "it was ignored, since the other has a higher state version", &h.Conflicts.Ignored
 	}
 	count.Add(1)
+	if !res.Conflict && r.reg.DataVersion.StateVersion == 0 && r.who.id >= 0 { // elected masters take turns on purpose, and DLedger candidates share the ID -1
+		h.Conflicts.disputes.note(r.who, holder.Addr, time.Now())
+	}
 	log := h.Conflicts.warnings.For(h.log, "id "+r.who.addr+" "+holder.Addr)
 	log.Warn("two live addresses claim one broker id: remove the wrong one with namesrv broker evict ADDRESS", "broker", r.who.broker,
 		"cluster", r.who.cluster, "id", r.who.id, "address", r.who.addr, "connection", r.from.RemoteAddr(), "other", holder.Addr, "outcome", outcome)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -32,6 +33,7 @@ func run(ctx context.Context, args []string) error {
 		out, err := rocketmq.MQAdmin(ctx, rocketmq.V550, args[1:]...)
 		fmt.Print(out)
 		return err
+	case len(args) >= 2 && !strings.Contains(args[1], ":"): // such as --help
 	case len(args) == 2 && args[0] == "broker":
 		return runBroker(ctx, input.List(args[1]), "broker-a")
 	case len(args) == 3 && args[0] == "broker":

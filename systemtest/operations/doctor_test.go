@@ -218,3 +218,15 @@ func checkPeersOfBroker(t *testing.T, at *harness.Node, broker string, want ...s
 		}
 	}
 }
+
+func TestDoctorFindsTwoBrokersWithOneID(t *testing.T) {
+	harness.Parallel(t)
+	n := harness.StartNode(t, "n1")
+	conns := map[string]*rocketmq.Conn{"10.0.0.1:10911": harness.Dial(t, n.Client), "10.0.0.2:10911": harness.Dial(t, n.Client)}
+	for i, addr := range []string{"10.0.0.1:10911", "10.0.0.2:10911", "10.0.0.1:10911"} {
+		harness.MustCall(t, conns[addr], rocketmq.Registration{Cluster: "c", Broker: "b", Addr: addr, Topics: []string{"T", "U"}}.Frame())
+		if got := describeFindings(findings(t, n)); slices.Contains(got, "same-id b") != (i == 2) {
+			t.Errorf("after registration %d: %q", i+1, got)
+		}
+	}
+}

@@ -170,7 +170,7 @@ func Advise(err error, isChange bool) error {
 		{api.ErrNoLeader, ExitNoLeader, "a majority of the voters must run and reach each other: check each peer with namesrv cluster status"},
 		{context.DeadlineExceeded, ExitTimeout, "try again or raise --timeout" + uncertain},
 		{context.Canceled, ExitFailed, "interrupted" + uncertain},
-		{client.ErrUnreachable, ExitFailed, "is the server running? --admin names another peer"},
+		{client.ErrUnreachable, ExitFailed, "is the server running? --admin names another peer, which needs --admin-listen if it is on another host"},
 	} {
 		if errors.Is(err, advice.err) {
 			return &ExitError{Code: advice.code, Err: fmt.Errorf("%w; %s", err, advice.next)}
