@@ -41,8 +41,8 @@ func (v *visit) explainTopic(t *fsm.Topic, changes []api.Event, color string) ex
 		route.Queues = append(route.Queues, protocol.QueueData{BrokerName: q.Broker, Write: q.Settings.Write, Perm: perm})
 		route.Brokers = append(route.Brokers, protocol.BrokerData{Name: q.Broker, Addrs: v.State.Broker(q.Broker).Addrs})
 	}
-	e, _ := explain.Topic(t.Name, route.AppendJSON(nil, protocol.Standard), oldestFirst(changes)) // ignore the error, because the route is valid JSON
-	e.Answer = ""                                                                                 // the page itself says whether producers can send
+	e, _ := explain.Topic(t.Name, route.AppendJSON(nil, protocol.Standard), oldestFirst(changes), v.State.IsDrained) // ignore the error, because the route is valid JSON
+	e.Answer = ""                                                                                                    // the page itself says whether producers can send
 	e.Problems = e.Problems[:min(len(e.Problems), maxExplained)]
 	return explanation{color, e, t.Name}
 }
@@ -56,7 +56,7 @@ func (v *visit) explainBroker(g *fsm.BrokerGroup, changes []api.Event) explanati
 	}
 	var brokers []api.Broker
 	for _, a := range g.Addrs {
-		brokers = append(brokers, api.Broker{Name: g.Name, ID: a.ID, Address: a.Addr, Topics: topics.All, WriteTopics: topics.Write})
+		brokers = append(brokers, api.Broker{Name: g.Name, ID: a.ID, Address: a.Addr, Topics: topics.All, WriteTopics: topics.Write, Drained: v.State.IsDrained(g.Name)})
 	}
 	return explanation{"warn", explain.Explanation{Problems: explain.Broker(g.Name, brokers, oldestFirst(changes)).Problems}, g.Name}
 }

@@ -74,7 +74,7 @@ type topicRoute struct {
 
 // Topic says whether programs can use a topic, and if not, why. The given route is the result of admin.Routes.Route,
 // or nil if the topic has no route. The events are the changes of the topic, oldest first.
-func Topic(topic string, route json.RawMessage, events []api.Event) (e Explanation, err error) {
+func Topic(topic string, route json.RawMessage, events []api.Event, isDrained func(broker string) bool) (e Explanation, err error) {
 	if route == nil {
 		return explainMissingTopic(topic, events), nil
 	}
@@ -99,7 +99,7 @@ func Topic(topic string, route json.RawMessage, events []api.Event) (e Explanati
 				Change: lastOf(events, func(e api.Event) bool { return e.Broker == q.Broker && isChange(e) }), Advice: "To create 8 queues, run:",
 				Command: fmt.Sprintf("mqadmin updateTopic %s %s -r 8 -w 8", findings.Option("-b", masters[q.Broker]), findings.Option("-t", topic))})
 		case q.Perm&2 == 0:
-			e.Problems = append(e.Problems, readOnly(broker+" accepts no messages for this topic", q.Broker, events, isChange))
+			e.Problems = append(e.Problems, readOnly(broker+" accepts no messages for this topic", q.Broker, isDrained(q.Broker), events))
 		default:
 			usable = append(usable, broker)
 		}
@@ -181,8 +181,8 @@ func Broker(name string, brokers []api.Broker, events []api.Event) Explanation {
 		return Explanation{Problems: []Problem{{Title: quoted + " has no master", Broker: name, Change: cmp.Or(lost, registered),
 			Advice: "Producers cannot send to it, and consumers read from its slaves. Start the master again."}}}
 	case group[at].WriteTopics == 0 && group[at].Topics > 0:
-		return Explanation{Problems: []Problem{readOnly(quoted+" accepts no messages", name, events,
-			func(e api.Event) bool { return e.Kind == history.Permission || e.Kind == history.Drain })}}
+		stops := slices.DeleteFunc(slices.Clone(events), func(e api.Event) bool { return e.Kind != history.Permission && e.Kind != history.Drain })
+		return Explanation{Problems: []Problem{readOnly(quoted+" accepts no messages", name, group[at].Drained, stops)}}
 	}
 	usable := "all its topics"
 	if group[at].WriteTopics < group[at].Topics {
@@ -191,17 +191,13 @@ func Broker(name string, brokers []api.Broker, events []api.Event) Explanation {
 	return Explanation{Answer: fmt.Sprintf("%s works: its master is %s, and producers can send to %s.", quoted, findings.Word(group[at].Address), usable)}
 }
 
-// readOnly describes the problem of a broker that accepts no messages. The field Change is the broker's last event for
-// which isCause returns true.
-func readOnly(title, broker string, events []api.Event, isCause func(api.Event) bool) Problem {
-	command := "add-write"
-	stop := lastOf(events, func(e api.Event) bool {
-		return e.Broker == broker && (e.Kind == history.Drain || e.Kind == history.Permission)
-	})
-	if stop != nil && stop.Kind == history.Drain {
-		command = "undrain"
+// readOnly describes the problem of a broker that accepts no messages. The drain can be older than the events.
+func readOnly(title, broker string, isDrained bool, events []api.Event) Problem {
+	command, isCause := "add-write", func(kind string) bool { return kind != history.Broker && kind != history.Drain }
+	if isDrained {
+		command, isCause = "undrain", func(kind string) bool { return kind == history.Drain }
 	}
-	return Problem{Title: title, Broker: broker, Change: lastOf(events, func(e api.Event) bool { return e.Broker == broker && isCause(e) }),
+	return Problem{Title: title, Broker: broker, Change: lastOf(events, func(e api.Event) bool { return e.Broker == broker && isCause(e.Kind) }),
 		Advice: "To allow them again, run:", Command: findings.Command("namesrv broker "+command, broker)}
 }
 

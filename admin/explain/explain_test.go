@@ -23,6 +23,13 @@ func checkAnswer(t *testing.T, answer string, texts ...string) {
 	}
 }
 
+func noneDrained(string) bool { return false }
+
+func TestDrainThatIsOlderThanTheEvents(t *testing.T) {
+	answer, _ := Topic("T", json.RawMessage(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), nil, func(string) bool { return true })
+	checkAnswer(t, answer.String(), "namesrv broker undrain a\n")
+}
+
 func TestExplainTopic(t *testing.T) {
 	at := time.Date(2026, 1, 31, 15, 4, 5, 0, time.Local)
 	left := api.Event{Time: at, Event: history.Event{Kind: history.Broker, Broker: "b", Address: "h:2", Topics: []string{"T"}, Title: "b lost its master h:2", Why: "silent for 120 s"}}
@@ -59,7 +66,7 @@ func TestExplainTopic(t *testing.T) {
 			if tc.route != "" {
 				known = json.RawMessage(tc.route)
 			}
-			answer, err := Topic("T", known, tc.events)
+			answer, err := Topic("T", known, tc.events, noneDrained)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -83,7 +90,7 @@ func TestExplainBroker(t *testing.T) {
 		{"works", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 3}}, events, []string{"b works: its master is h:1", "can send to all its topics"}},
 		{"partly read only", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 2}}, events, []string{"can send to 2 of its 3 topics"}},
 		{"read only", []api.Broker{{Name: "b", Address: "h:1", Topics: 3}}, events, []string{"b accepts no messages since", "Reason: a program removed", "namesrv broker add-write b"}},
-		{"drained", []api.Broker{{Name: "b", Address: "h:1", Topics: 3}}, []api.Event{readOnly, drained}, []string{"Change: b was drained\n", "namesrv broker undrain b"}},
+		{"drained", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, Drained: true}}, []api.Event{readOnly, drained}, []string{"Change: b was drained\n", "namesrv broker undrain b"}},
 		{"only a slave", []api.Broker{{Name: "b", ID: 1, Address: "h:2"}}, events, []string{"b has no master since", "Reason: last connection closed\n"}},
 		{"only a slave, which came later", []api.Broker{{Name: "b", ID: 1, Address: "h:2"}}, []api.Event{left, slave}, []string{"Change: b lost its master h:1\n"}},
 		{"gone", []api.Broker{{Name: "c"}}, events, []string{"b is gone since", "Change: b lost its master h:1\n"}},
@@ -108,7 +115,7 @@ func TestForeignNamesAreQuoted(t *testing.T) {
 		"brokerDatas": []any{map[string]any{"brokerName": name, "brokerAddrs": map[string]string{"0": "h:1"}}},
 		"queueDatas":  []any{map[string]any{"brokerName": name, "writeQueueNums": 8, "perm": 4}},
 	})
-	got, err := Topic("T", readOnly, nil)
+	got, err := Topic("T", readOnly, nil, noneDrained)
 	if want := "Producers cannot send to T.\n" + quoted + " accepts no messages for this topic since before the start of the history.\n" +
 		"To allow them again, run: namesrv broker add-write " + quoted; err != nil || got.String() != want {
 		t.Errorf("%v, got:\n%s\nwant:\n%s", err, got, want)

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -75,7 +76,10 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 	} else if err != nil {
 		return e, err
 	}
-	answer, err := explain.Topic(topic, e.Route, e.Events)
+	brokers := sync.OnceValue(func() []api.Broker { all, _ := client.Brokers(ctx); return all }) // needed only for a topic with a problem
+	answer, err := explain.Topic(topic, e.Route, e.Events, func(name string) bool {
+		return slices.ContainsFunc(brokers(), func(b api.Broker) bool { return b.Name == name && b.Drained })
+	})
 	e.Answer = answer.String()
 	if err == nil && view != "" && e.Route != nil {
 		var gaps string
