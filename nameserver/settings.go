@@ -80,6 +80,8 @@ func (h *settingHandlers) updateConfig(ctx context.Context, c *remoting.Conn, re
 		h.audit.record("update config", c, fmt.Errorf("%w: %s", store.ErrRefused, remarkBlackList), "settings", listed(names), "forbidden", listed(fixed))
 		return protocol.NewResponse(protocol.NoPermission, remarkBlackList)
 	}
+	// Tools would take it for a promise if notifyBrokerRoleChanged=false, for example, came back among the settings.
+	maps.DeleteFunc(changes, func(name, _ string) bool { key, _ := settings.Lookup(name); return key.Foreign })
 	err = h.UpdateConfig(ctx, changes)
 	h.audit.record("update config", c, err, "settings", listed(names))
 	return answer.ToChange(err)
