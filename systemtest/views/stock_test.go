@@ -3,6 +3,7 @@
 package views
 
 import (
+	"regexp"
 	"testing"
 
 	"namesrv/internal/rocketmq"
@@ -31,7 +32,7 @@ func TestOutsideFailsWithStock(t *testing.T) {
 			outside := s.startOutside(t, v)
 			checkChat(t, s.startInside(t, v))
 			for _, c := range outside {
-				if code, err := c.ExitCode(harness.Context(t, limit)); code != 1 || c.Stdout() != "" {
+				if code, err := c.ExitCode(harness.Context(t, limit)); code != 1 || logLine.ReplaceAllString(c.Stdout(), "") != "" {
 					t.Errorf("%s: exit code %d, %v, want 1 and no message: %s", c.name, code, err, c.Stdout())
 				}
 				harness.CheckWords(t, c.Stderr(), b.Addr)
@@ -39,3 +40,6 @@ func TestOutsideFailsWithStock(t *testing.T) {
 		})
 	}
 }
+
+// logLine matches what the client of 4.9.7 prints by itself when it closes a connection.
+var logLine = regexp.MustCompile(`.* INFO RocketmqRemoting - .*\n`)
