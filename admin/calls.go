@@ -37,14 +37,11 @@ func (h *handler) getKV(r *http.Request) (any, error) {
 }
 
 func (h *handler) putKV(r *http.Request) (any, error) {
-	var body api.PutBody
-	if err := decode(r, &body); err != nil {
+	value, err := decodeValue(r)
+	if err != nil {
 		return nil, err
 	}
-	if body.Value == nil {
-		return nil, failure(api.KindBadRequest, `the body has no "value"`)
-	}
-	return nil, h.Tables.PutKV(r.Context(), r.PathValue("ns"), r.PathValue("key"), *body.Value)
+	return nil, h.Tables.PutKV(r.Context(), r.PathValue("ns"), r.PathValue("key"), value)
 }
 
 func (h *handler) deleteKV(r *http.Request) (any, error) {

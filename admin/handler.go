@@ -206,6 +206,18 @@ func writeJSON(w http.ResponseWriter, status int, value any) {
 	}
 }
 
+// decodeValue reads the body of a request that sets one value.
+func decodeValue(r *http.Request) (string, error) {
+	var body api.PutBody
+	if err := decode(r, &body); err != nil {
+		return "", err
+	}
+	if body.Value == nil {
+		return "", failure(api.KindBadRequest, `the body has no "value"`)
+	}
+	return *body.Value, nil
+}
+
 // decode reads the body of a request, which must contain exactly one JSON object without unknown fields.
 func decode(r *http.Request, into any) error {
 	body := json.NewDecoder(r.Body)

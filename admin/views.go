@@ -36,14 +36,11 @@ func (h *handler) routeInView(r *http.Request) (any, error) {
 }
 
 func (h *handler) setViewEntry(r *http.Request) (any, error) {
-	var body api.PutBody
-	if err := decode(r, &body); err != nil {
+	value, err := decodeValue(r)
+	if err != nil {
 		return nil, err
 	}
-	if body.Value == nil {
-		return nil, failure(api.KindBadRequest, `the body has no "value"`)
-	}
-	entry, err := access.ParseViewEntry(r.PathValue("view"), r.PathValue("key"), *body.Value)
+	entry, err := access.ParseViewEntry(r.PathValue("view"), r.PathValue("key"), value)
 	if err != nil {
 		return nil, failure(api.KindBadRequest, "%v", err)
 	}

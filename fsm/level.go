@@ -57,7 +57,7 @@ func isRegistration(command []byte) bool {
 }
 
 // Needs returns the version of a command. Before the leader may write the command to the Raft log, the binaries of all
-// voters must know this version. The result for a damaged command has no meaning, because [Decode] refuses damaged
+// members must know this version. The result for a damaged command has no meaning, because [Decode] refuses damaged
 // commands.
 //
 // Needs is called for each command that a peer sends to the leader. Therefore it reads only the outermost fields and

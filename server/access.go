@@ -77,11 +77,11 @@ func (p *runningPeer) accessState() access.State {
 
 // reportPolicy logs where the access policy is not what the flags of this peer suggest.
 func (p *runningPeer) reportPolicy() {
-	text, _ := firstPolicy(p.cfg)
-	file, err := access.ParseFile(text)
 	if p.cfg.AccessPolicyFile == "" || !p.node.HasLastKnownState() {
 		return
 	}
+	text, _ := firstPolicy(p.cfg)
+	file, err := access.ParseFile(text)
 	state := p.tables.State()
 	stored, _ := input.Text([]byte(state.AccessPolicy())) // an earlier release has stored the file as it was
 	if err != nil || file.Policy != nil && file.Text != stored || file.HasViews && !file.Views.Equal(state.Views()) {

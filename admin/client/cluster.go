@@ -69,7 +69,7 @@ func (c *Client) Demote(ctx context.Context, id string) (membership.Change, erro
 
 // explainOldPeer adds the cause to the errors with which a peer of a release without replicas refuses a request about one.
 func explainOldPeer(c membership.Change, err error) (membership.Change, error) {
-	if err != nil && (strings.Contains(err.Error(), `unknown field "replica"`) || strings.Contains(err.Error(), "no such call: POST /v1/members/")) {
+	if err != nil && (strings.Contains(err.Error(), `unknown field "replica"`) || strings.Contains(err.Error(), api.NoSuchCall+": POST /v1/members/")) {
 		err = fmt.Errorf("the peer that was asked does not know replicas: install a newer namesrv at all members (%w)", err)
 	}
 	return c, err

@@ -40,7 +40,7 @@ func (c *Client) RemoveFromView(ctx context.Context, view, key string) error {
 
 // explainNoViews replaces the errors with which a peer of a release without views refuses a request about one.
 func explainNoViews(err error) error {
-	if err != nil && (strings.Contains(err.Error(), "no such call: ") || strings.Contains(err.Error(), `unknown field "views"`)) {
+	if api.IsUnknownCall(err) || err != nil && strings.Contains(err.Error(), `unknown field "views"`) {
 		return &api.Error{Kind: api.KindRefused, Message: "the peer that was asked does not know views: upgrade all peers first, see namesrv cluster members"}
 	}
 	return err

@@ -74,21 +74,20 @@ func pick(list []settings.Setting, wanted []string) ([]settings.Setting, error) 
 	var picked []settings.Setting
 	for _, name := range wanted {
 		at := slices.IndexFunc(list, func(s settings.Setting) bool { return s.Name == name })
-		if key, _ := settings.Lookup(name); at < 0 && key.NoEffect {
+		switch key, known := settings.Lookup(name); {
+		case at >= 0:
+			picked = append(picked, list[at])
+		case key.NoEffect:
 			picked = append(picked, settings.Setting{Name: name, NoEffect: true})
-			continue
-		}
-		if key, known := settings.Lookup(name); at < 0 && known && !key.Secret {
+		case known && !key.Secret:
 			return nil, fmt.Errorf("%s is not set at this peer; docs/settings.md has its default", name)
-		}
-		if at < 0 {
+		default:
 			names := make([]string, len(list))
 			for i, s := range list {
 				names[i] = s.Name
 			}
 			return nil, fmt.Errorf("there is no setting %s, or it is a secret; see: namesrv config get%s", kit.Cell(name), kit.DidYouMean(settings.Closest(name, names)))
 		}
-		picked = append(picked, list[at])
 	}
 	return picked, nil
 }

@@ -98,15 +98,6 @@ func assignedKey(line string) string {
 	return ""
 }
 
-// Values returns the value of each key. If a key occurs several times, its last value counts, as in Java.
-func (f *File) Values() map[string]string {
-	values := make(map[string]string)
-	for _, l := range f.Lines {
-		values[l.Key] = l.Value
-	}
-	return values
-}
-
 // With returns the content of the file with some new values, which come last. Comments and all other lines stay.
 func (f *File) With(changes map[string]string) []byte {
 	replaced := make(map[int]bool)

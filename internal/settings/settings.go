@@ -10,7 +10,7 @@ import (
 	"namesrv/internal/input"
 )
 
-// ErrInvalid is wrapped by every error that Load and Settings.With return.
+// ErrInvalid is wrapped by every error that Settings.With returns.
 var ErrInvalid = errors.New("setting refused")
 
 // Settings contains the values of all settings of a server. The zero value contains all defaults, except for file paths
