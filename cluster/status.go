@@ -38,6 +38,8 @@ type Status struct {
 	Knows            uint32        // newest feature level that this binary knows
 	Linearizable     bool          // whether reads at this peer are linearizable: it must have caught up, and must be able to reach a leader
 
+	Alone *membership.Alone // nil unless this peer is alone
+
 	isLeader   bool   // this peer is the leader and has applied all entries of earlier terms
 	replicaLag uint64 // at the leader: log entries that the slowest replica lacks
 	applyQueue int    // batches of committed entries that wait to be applied

@@ -12,10 +12,13 @@ type Member struct {
 	Voter     bool   `json:"voter"`      // whether the member has a vote in Raft elections
 	Replica   bool   `json:"replica"`    // whether the member is a replica: unlike a new member, it does not get a vote by itself
 	Leader    bool   `json:"leader"`     // whether the member is the leader
-	Reachable bool   `json:"reachable"`  // whether the member has answered a status request within a second
+	Reachable bool   `json:"reachable"`  // whether the member has answered a status request within a second, and takes part in Raft
 	LastIndex uint64 `json:"last_index"` // index of the member's last log entry; null in JSON if the member is not reachable
 	Lag       uint64 `json:"lag"`        // number of log entries that the member lacks, compared with the member with the longest log; null in JSON if the member is not reachable
 	Version   string `json:"version"`    // program version of the member; "" if unknown
+
+	// Suspended is set if the member runs, but has left Raft until its disk works again. Reachable is false then.
+	Suspended bool `json:"suspended"`
 }
 
 // MarshalJSON writes null instead of LastIndex and Lag if the member is not reachable. Decoding null gives 0.
