@@ -87,8 +87,7 @@ func (n *Node) serveMessage(ctx context.Context, req peer.Request) peer.Response
 	if !n.isReceiver(in.To) {
 		to := in.To
 		if to == "" {
-			_, leader := n.raft().LeaderWithID()
-			to = string(leader)
+			to = string(n.knownLeader())
 		}
 		receiver, ok := n.members().Without(n.MemberID()).Find(to)
 		if !ok || in.From != req.From {

@@ -55,7 +55,7 @@ func (n *Node) Transfer(ctx context.Context, id string) (membership.Change, erro
 // request has changed nothing.
 func (n *Node) requestChange(ctx context.Context, req changeRequest) (membership.Change, error) {
 	for {
-		if n.leader.isRemoved() {
+		if n.isRemoved() {
 			return membership.Change{}, ErrRemoved
 		}
 		res, err := n.requestChangeOnce(ctx, req)
@@ -64,7 +64,7 @@ func (n *Node) requestChange(ctx context.Context, req changeRequest) (membership
 		if !membersChanged && !errors.Is(err, ErrNoLeader) {
 			return res, err
 		}
-		if !sleep(ctx, 250*time.Millisecond) || n.leader.isGone() {
+		if !sleep(ctx, 250*time.Millisecond) || n.IsAlone() {
 			return membership.Change{}, err
 		}
 	}

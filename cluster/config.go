@@ -60,7 +60,7 @@ type Config struct {
 	// HandlePeerMessage answers a message that a member has sent to this node with [Node.Ask]. from is the
 	// member ID of the sender. ctx ends at the deadline of the sender.
 	HandlePeerMessage func(ctx context.Context, from string, payload []byte) ([]byte, error)
-	// Fatal is called when this node can no longer work, for example because a write to the disk failed. The program
+	// Fatal is called when this node can no longer work, for example because its data directory is damaged. The program
 	// must then exit. Fatal is called only once, and must not call methods of the Node.
 	Fatal func(error)
 	// Removed is called when the cluster has removed this node. One second later, the node calls Fatal. Until then, the
@@ -109,15 +109,15 @@ var (
 // limits are the longest times that this member waits for others. They are multiples of [Profile].RoundTrip. Limits
 // that do not depend on the network are constants in other files.
 type limits struct {
-	answer   time.Duration // longest time for one request and its response, or for one request to all voters
-	catchUp  time.Duration // a member has caught up if it applies the newest entry in this time
-	ready    time.Duration // how long the check whether this peer is ready for clients may take
-	noLeader time.Duration // requests wait this long for a leader, not counting pauses of this process
+	answer  time.Duration // longest time for one request and its response, or for one request to all voters
+	catchUp time.Duration // a member has caught up if it applies the newest entry in this time
+	ready   time.Duration // how long the check whether this peer is ready for clients may take
+	alone   time.Duration // requests wait this long for current tables, not counting pauses of this process
 }
 
 func (p Profile) limits() limits {
 	trip := p.RoundTrip
-	return limits{answer: 4 * trip, catchUp: 2 * trip, ready: 2 * trip, noLeader: 8 * trip}
+	return limits{answer: 4 * trip, catchUp: 2 * trip, ready: 2 * trip, alone: 8 * trip}
 }
 
 // checkAddress returns an error with the reason [BadAddress] if other peers cannot use the address.

@@ -24,7 +24,7 @@ func (l local) Disconnected(member string) {
 		return
 	}
 	term := r.raft.CurrentTerm()
-	if _, leader := r.raft.LeaderWithID(); string(leader) != member || n.replacing.Swap(term) == term {
+	if string(n.knownLeader()) != member || n.replacing.Swap(term) == term {
 		return
 	}
 	n.wg.Go(func() {

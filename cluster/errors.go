@@ -11,7 +11,8 @@ import (
 )
 
 var (
-	// ErrNoLeader is returned if no leader can be reached. The request has certainly changed nothing.
+	// ErrNoLeader is returned if no leader can be reached, and by a peer that is alone for any other cause. The request
+	// has certainly changed nothing.
 	ErrNoLeader = errors.New("no leader")
 	// ErrUnknownOutcome is returned if a command was sent to the leader, and nobody can say whether
 	// it was or will be applied. This package never retries such a command.
@@ -37,6 +38,9 @@ var (
 	// too large after decoding, or of a newer version. The command was not logged.
 	ErrInvalidEntry = errors.New("refused, because it could not be applied")
 )
+
+// errStoppedWithoutEffect is the error of reads and commands that have not begun when the node stops.
+var errStoppedWithoutEffect = fmt.Errorf("%w: %w", ErrNoLeader, ErrStopped)
 
 // These error types are defined in package peer, and repeated here so that callers of this package need not import it.
 type (
@@ -143,6 +147,7 @@ var statusErrors = []struct {
 	{peer.StatusLate, ErrNoLeader},
 	{peer.StatusUnknown, ErrUnknownOutcome},
 	{peer.StatusUnreachable, ErrUnreachable},
+	{peer.StatusSuspended, errSuspended},
 }
 
 // errorResponse returns the response for a request that failed. The last parameter is the status for errors that

@@ -2,21 +2,23 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"reflect"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 	"unsafe"
 
 	"go.etcd.io/bbolt"
+
+	"namesrv/internal/membership"
 )
 
 // blockWrites makes all writes to the log of a node wait until the returned function is called. To do this, it begins a
 // write transaction in the node's database, and bbolt allows only one at a time. It finds the database by reflection.
 func blockWrites(t *testing.T, n *testNode) (goOn func()) {
 	t.Helper()
-	field := reflect.ValueOf(n.dir).Elem().FieldByName("store").Elem().FieldByName("bolt").Elem().FieldByName("conn")
+	field := reflect.ValueOf(n.dir).Elem().FieldByName("store").Elem().FieldByName("db").Elem().FieldByName("bolt").Elem().FieldByName("conn")
 	db := *(**bbolt.DB)(unsafe.Pointer(field.UnsafeAddr()))
 	tx, err := db.Begin(true)
 	if err != nil {
@@ -48,40 +50,78 @@ func TestLeaderWaitsForItsOwnDisk(t *testing.T) {
 	check("last of three voters", leader)
 }
 
-// TestLeaderWhoseDiskHangs promises that a leader is replaced if its disk hangs. Without a time limit for writes, it
-// would remain the leader, because it can still send heartbeats, and nobody could change anything.
+// TestLeaderWhoseDiskHangs promises that a leader is replaced if its disk hangs, and follows the new one when its disk
+// works again. Without a time limit for writes, it would remain the leader, because it can still send heartbeats.
 func TestLeaderWhoseDiskHangs(t *testing.T) {
 	t.Parallel() // the test takes more than ten seconds
-	nodes, rs := relayedThree(t, nil)
-	leader, rest := leaderOf(t, nodes...)
+	leader, rest := leaderOf(t, three(t)...)
 	propose(t, leader, "before")
 	goOn := blockWrites(t, leader)
 	defer goOn()
-	began := time.Now()
 	if _, err := leader.Propose(soon(t), []byte("hangs")); err == nil {
 		t.Error("acknowledged without a disk")
 	}
-	select {
-	case err := <-leader.fatal:
-		t.Logf("given up after %v: %v", time.Since(began).Round(time.Millisecond), err)
-		if !strings.Contains(err.Error(), "disk") {
-			t.Errorf("reason: %v", err)
+	awaitAlone(t, leader, membership.CauseDiskHangs)
+	next, _ := leaderOf(t, rest...)
+	propose(t, next, "after")
+	members, _ := next.Members(soon(t))
+	for _, m := range members {
+		if suspended := m.ID == leader.cfg.NodeID; m.Suspended != suspended || m.Reachable == suspended {
+			t.Errorf("member %+v", m)
 		}
-	case <-time.After(20 * time.Second):
-		t.Error("the leader goes on without a disk")
 	}
-	rs.set(func(p packet) fate { // cut all connections of the leader, because outside this test its process would end now
-		switch {
-		case p.from != leader.cfg.NodeID && p.to != leader.cfg.NodeID:
-			return pass
-		case p.raft:
-			return hold
-		}
-		return drop
+	goOn()
+	propose(t, leader, "back")
+}
+
+// TestSingleServerWhoseDiskHangs promises that a server stops the work of a leader while its disk hangs, and begins it
+// again only after the entry that has waited is applied.
+func TestSingleServerWhoseDiskHangs(t *testing.T) {
+	t.Parallel() // the test takes more than ten seconds
+	cfg, n := testConfig(t, "n1", listen(t))
+	applied := make(chan uint64, 2) // the applied index at each call of Lead
+	cfg.Single, cfg.Lead = true, func(ctx context.Context, l Leadership) { applied <- l.Node.Applied(); <-ctx.Done() }
+	waitFormed(t, open(t, cfg, n))
+	<-applied
+	propose(t, n, "before")
+	goOn := blockWrites(t, n)
+	defer goOn()
+	hanging := n.Applied() + 1
+	if _, err := n.Propose(soon(t), []byte("hangs")); !errors.Is(err, ErrUnknownOutcome) {
+		t.Errorf("without a disk: %v", err)
+	}
+	awaitAlone(t, n, membership.CauseDiskHangs)
+	goOn()
+	propose(t, n, "back")
+	if index := <-applied; index <= hanging {
+		t.Errorf("leads again at entry %d, but entry %d had waited", index, hanging)
+	}
+}
+
+// TestFollowerThatCannotKeepUpIsAlone promises that a follower with a slow disk is alone, although it reaches the leader.
+func TestFollowerThatCannotKeepUpIsAlone(t *testing.T) {
+	t.Parallel()
+	leader, rest := leaderOf(t, three(t)...)
+	propose(t, rest[0], "before")
+	eventually(t, "the follower is ready", func() bool { return rest[0].NotReady() == nil })
+	goOn := blockWrites(t, rest[0])
+	defer goOn()
+	propose(t, leader, "waits")
+	awaitAlone(t, rest[0], membership.CauseBehind)
+	goOn()
+	eventually(t, "the follower is current", func() bool { return !rest[0].IsAlone() })
+	propose(t, rest[0], "back")
+}
+
+// awaitAlone waits until a node is alone for the given cause, and checks that it then refuses reads.
+func awaitAlone(t *testing.T, n *testNode, cause membership.Cause) {
+	t.Helper()
+	eventuallyWithin(t, time.Minute, "alone: "+string(cause), func() bool {
+		_, err := n.ReadIndex(t.Context())
+		alone := n.Status().Alone
+		return errors.Is(err, ErrNoLeader) && alone != nil && alone.Cause == cause
 	})
-	eventually(t, "another leader takes a command", func() bool {
-		_, err := rest[0].Propose(soon(t), []byte("after"))
-		return err == nil
-	})
-	t.Logf("commands succeed %v after the disk hung", time.Since(began).Round(time.Millisecond))
+	if !n.HasLastKnownState() || n.IsLeader() || len(n.fatal) > 0 {
+		t.Errorf("last known state: %v, leads: %v, fatal errors: %d", n.HasLastKnownState(), n.IsLeader(), len(n.fatal))
+	}
 }

@@ -113,7 +113,7 @@ func TestNonVotersConfirmNothing(t *testing.T) {
 		}
 		return drop
 	})
-	if _, err := old.readIndexOnce(soon(t), new(round)); err == nil {
+	if _, err := old.readIndexOnce(new(round), old.clock.Now()); err == nil {
 		t.Error("a read index from a member without a vote")
 	}
 }

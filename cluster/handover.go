@@ -13,8 +13,7 @@ import (
 // HandOver hands over the leadership to another voter. It does nothing if this node is not the leader or if there is no
 // other voter.
 func (n *Node) HandOver(ctx context.Context) error {
-	r := n.raft()
-	if r == nil || r.State() != raft.Leader || len(n.members().Voters().Without(n.MemberID())) == 0 {
+	if !n.isRaftLeader() || len(n.members().Voters().Without(n.MemberID())) == 0 {
 		return nil
 	}
 	var err error

@@ -20,36 +20,37 @@ func (n *Node) IsLeader() bool { return n.leadsIn(n.machine.NoopTerm.Load()) }
 // leadsIn reports whether this node is the leader in a term and has applied its own first entry of that
 // term. It has then applied everything that was committed in earlier terms.
 func (n *Node) leadsIn(term uint64) bool {
-	r := n.raft()
-	return term != 0 && r != nil && r.State() == raft.Leader && r.CurrentTerm() == term
+	return term != 0 && n.isRaftLeader() && n.raft().CurrentTerm() == term
 }
 
-// watchLeadership calls Node.lead whenever this node becomes the leader. Raft waits until watchLeadership has received
-// a change of the leadership from the channel. Therefore, lead runs in another goroutine.
+// watchLeadership calls Node.lead whenever this node becomes the leader, or is still the leader after a suspension. Raft
+// waits until watchLeadership has received a change of the leadership from the channel. Therefore, lead runs in another
+// goroutine.
 func (n *Node) watchLeadership(changes <-chan bool) {
 	stop := func() {}
 	ended := make(chan struct{})
 	close(ended)
 	defer func() { stop(); <-ended }()
-	for {
+	for isLeader := false; ; {
 		select {
 		case <-n.ctx.Done():
 			return
-		case isLeader := <-changes:
+		case isLeader = <-changes:
 			n.metrics.leadership.Inc()
-			stop()
-			if !isLeader {
-				continue
-			}
-			ctx, cancel := context.WithCancel(n.ctx)
-			stop = cancel
-			previous, now := ended, make(chan struct{})
-			ended = now
-			go func() {
-				defer close(now)
-				n.lead(ctx, previous)
-			}()
+		case <-n.suspensionChanged:
 		}
+		stop()
+		if !isLeader || n.isSuspended() {
+			continue
+		}
+		ctx, cancel := context.WithCancel(n.ctx)
+		stop = cancel
+		previous, now := ended, make(chan struct{})
+		ended = now
+		go func() {
+			defer close(now)
+			n.lead(ctx, previous)
+		}()
 	}
 }
 
@@ -90,7 +91,7 @@ func (n *Node) applyNoop(ctx context.Context) (term uint64, err error) {
 			return term, nil
 		}
 		n.log.Debug("write the first entry of the term", "error", err)
-		if errors.Is(err, raft.ErrLeadershipTransferInProgress) && n.clock.Now()-began > n.limits.noLeader {
+		if errors.Is(err, raft.ErrLeadershipTransferInProgress) && n.clock.Now()-began > n.limits.alone {
 			n.log.Warn("giving up the leadership, because a failed transfer keeps Raft from logging entries: restart this peer if this happens again")
 			if err := n.giveUpLeadership(ctx); err != nil {
 				n.log.Warn("no other voter takes over the leadership", "error", err)
@@ -100,7 +101,7 @@ func (n *Node) applyNoop(ctx context.Context) (term uint64, err error) {
 		if !sleep(ctx, 50*time.Millisecond) {
 			return 0, ctx.Err()
 		}
-		if n.raft().State() != raft.Leader {
+		if !n.isRaftLeader() {
 			return 0, ErrNoLeader
 		}
 	}

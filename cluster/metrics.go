@@ -16,7 +16,7 @@ const metricsPrefix = "namesrv_"
 
 // Buckets of the histograms, in seconds. A read-index round and a write to the log usually take less than a
 // millisecond, and applying a log entry takes microseconds. A round fails after one second with the LAN profile, and a
-// write fails after ten seconds.
+// write counts as hanging after ten seconds.
 var (
 	waitBuckets  = prometheus.ExponentialBuckets(100e-6, 2.5, 13) // buckets for durations from 0.1 ms to 6 s
 	applyBuckets = prometheus.ExponentialBuckets(2e-6, 4, 10)     // buckets for durations from 2 µs to 0.5 s
@@ -185,6 +185,7 @@ func (n *Node) addGauges() {
 	add("raft_is_replica", "1 while this peer is a replica, else 0.", func(s *Status) float64 { return oneIf(s.IsReplica) })
 	add("raft_replica_lag", "Log entries that the slowest replica lacks; 0 unless this peer is the leader.", func(s *Status) float64 { return float64(s.replicaLag) })
 	add("feature_level", "Feature level of the group: log entries that need a higher one are refused.", func(s *Status) float64 { return float64(s.FeatureLevel) })
+	add("alone", "1 while this peer cannot get current tables, and answers from its last known ones; else 0.", func(s *Status) float64 { return oneIf(s.Alone != nil) })
 	add("linearizable", "1 while a leader can be reached, else 0: answers then come from the last known state.", func(s *Status) float64 { return oneIf(s.Linearizable) })
 	n.addComparisonGauges(metrics)
 }

@@ -34,7 +34,9 @@ func TestMetricsBelongToTheirNode(t *testing.T) {
 	nodes := three(t)
 	leader, followers := leaderOf(t, nodes...)
 	follower := followers[0]
-	eventually(t, "all addresses are announced", func() bool { return len(leader.Node.machine.Now().Peers) == 3 })
+	eventually(t, "all addresses are announced", func() bool { // the follower counts its announcement only when it has the answer
+		return len(leader.Node.machine.Now().Peers) == 3 && metricValues(t, follower)["namesrv_forwarded_commands_total"] > 0
+	})
 	before, beforeAtLeader := metricValues(t, follower), metricValues(t, leader)
 	propose(t, follower, "a")
 	if _, err := follower.ReadIndex(soon(t)); err != nil {

@@ -40,7 +40,10 @@ type Node struct {
 	joined  chan struct{}
 	running atomic.Pointer[raftParts] // Raft with its disk and its connections; nil until this peer is a member
 
-	leader    *leaderWatch
+	diskFailure       atomic.Pointer[disk.Failure] // why this member is suspended; nil if it is not
+	suspensionChanged chan struct{}                // tells watchLeadership that diskFailure was set or cleared
+
+	alone     *aloneWatch
 	levels    *featureLevels
 	rounds    rounds      // read-index rounds
 	current   atomic.Bool // set when this process has caught up with all committed log entries for the first time
@@ -90,7 +93,8 @@ func Open(cfg Config) (*Node, error) {
 
 func newNode(cfg Config, dir *disk.Dir) *Node {
 	id := dir.Identity()
-	n := &Node{cfg: cfg, limits: cfg.Profile.limits(), log: cfg.Logger, dir: dir, clock: awake.NewClock(), joined: make(chan struct{}), metrics: newCounters()}
+	n := &Node{cfg: cfg, limits: cfg.Profile.limits(), log: cfg.Logger, dir: dir, clock: awake.NewClock(), metrics: newCounters(),
+		joined: make(chan struct{}), suspensionChanged: make(chan struct{}, 1)}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.wg.Go(func() { n.clock.Run(n.ctx) })
 	n.network = peer.New(peer.Config{
@@ -103,8 +107,8 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 	n.machine.Log, n.machine.ApplyTime = n.log, n.metrics.applied
 	n.unlogged = newInFlight(n.ctx)
 	n.levels = &featureLevels{member: id.MemberID, own: cfg.Machine.Knows(), machine: n.machine, log: n.log}
-	n.leader = newLeaderWatch(n.ctx, n.log, n.limits, n.clock, n.reachLeader)
-	n.wg.Go(n.leader.run)
+	n.alone = newAloneWatch(n.ctx, n.log, n.limits.alone, n.clock, n.becomeCurrent)
+	n.wg.Go(n.alone.run)
 	n.rounds.run = n.runRound
 	return n
 }
@@ -162,7 +166,9 @@ func (n *Node) enterCluster(uuid string, first ...*raft.Log) error {
 // process ends in between, the next start deletes the log.
 func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 	id := n.dir.Identity()
-	store, err := n.dir.OpenStore(disk.StoreConfig{Failed: n.stopWithError, Wrote: n.metrics.countWrite, NeedsFollower: n.needsFollower})
+	store, err := n.dir.OpenStore(disk.StoreConfig{
+		Suspend: n.suspend, Resume: n.resume, Stop: n.ctx.Done(), Failed: n.stopWithError, Wrote: n.metrics.countWrite, NeedsFollower: n.needsFollower,
+	})
 	if err != nil {
 		return err
 	}
@@ -298,30 +304,32 @@ func (n *Node) stopWithError(err error) {
 	})
 }
 
-// shutdownLimit is how long Raft may take to stop. A disk that hangs can delay it for ever.
+// shutdownLimit is how long a member may take to stop. A disk that hangs can delay it for ever.
 const shutdownLimit = 10 * time.Second
 
 // Close stops this member. It neither hands over the leadership nor leaves the cluster.
 func (n *Node) Close() error {
 	var err error
-	n.closing.Do(func() { err = n.close() })
+	n.closing.Do(func() {
+		closed := make(chan error, 1)
+		go func() { closed <- n.close() }()
+		select {
+		case err = <-closed:
+		case <-time.After(shutdownLimit):
+			err = fmt.Errorf("stop Raft: not done within %v: the disk of %s may hang", shutdownLimit, n.cfg.DataDir)
+		}
+	})
 	return err
 }
 
-func (n *Node) close() error {
+func (n *Node) close() (err error) {
 	n.cancel()
 	n.network.Close() // wait for running requests, because one of them may be making this peer a member and starting Raft
 	n.wg.Wait()
 	if rt := n.running.Load(); rt != nil {
-		closeErr := rt.transport.Close()
-		ctx, cancel := context.WithTimeout(context.Background(), shutdownLimit)
-		defer cancel()
-		if err := awaitFuture(ctx, nil, rt.raft.Shutdown(), nil); err != nil {
-			return fmt.Errorf("stop Raft: %w", err) // Raft may still use the disk, so it stays open
-		}
-		return errors.Join(closeErr, n.dir.Close())
+		err = errors.Join(rt.transport.Close(), rt.raft.Shutdown().Error())
 	}
-	return n.dir.Close()
+	return errors.Join(err, n.dir.Close())
 }
 
 // awaitFuture waits for a future of Raft until ctx ends or the stop channel is closed, because Raft does not answer

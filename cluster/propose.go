@@ -48,15 +48,11 @@ func (n *Node) ProposeInTerm(ctx context.Context, term uint64, command []byte) (
 // certainly not logged.
 func (n *Node) propose(ctx context.Context, e machine.Entry) ([]byte, error) {
 	for {
-		if n.leader.isRemoved() {
-			return nil, ErrRemoved
-		}
-		if n.leader.isGone() {
-			return nil, n.noLeader()
+		if err := n.unavailable(); err != nil {
+			return nil, err
 		}
 		index, res, err := n.proposeOnce(ctx, e)
 		if err == nil {
-			n.leader.leaderAnswered()
 			if err := n.machine.Applied.Wait(ctx, index); err != nil {
 				return nil, fmt.Errorf("%w: committed as log entry %d, not applied here in time", ErrUnknownOutcome, index)
 			}
@@ -65,9 +61,7 @@ func (n *Node) propose(ctx context.Context, e machine.Entry) ([]byte, error) {
 		if !errors.Is(err, ErrNoLeader) {
 			return nil, err
 		}
-		if err := n.leader.await(ctx, 0); errors.Is(err, ErrStopped) {
-			return nil, err
-		}
+		n.alone.await(ctx, n.clock.Now(), err)
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("%w: %w", ErrNoLeader, ctx.Err())
 		}
@@ -143,8 +137,7 @@ func (n *Node) awaitTermEnd(ctx context.Context, term uint64) {
 // could not apply, because the entry would stop that peer at each start. This check also covers entries that followers
 // forward.
 func (n *Node) applyAsLeader(ctx context.Context, e machine.Entry) (index uint64, res []byte, err error) {
-	r := n.raft()
-	if r == nil || n.ctx.Err() != nil || r.State() != raft.Leader {
+	if n.ctx.Err() != nil || !n.isRaftLeader() {
 		return 0, nil, ErrNoLeader
 	}
 	if err := n.checkEntryLevel(e.Envelope); err != nil {
@@ -159,7 +152,7 @@ func (n *Node) applyAsLeader(ctx context.Context, e machine.Entry) (index uint64
 		return 0, nil, fmt.Errorf("%w: %w", ErrInvalidEntry, err)
 	}
 	defer n.machine.ForgetChecked(e)
-	return n.unlogged.commit(&proposal{ctx: ctx, raft: r, data: e.Raw, release: release, isAlone: n.IsSoleMember()})
+	return n.unlogged.commit(&proposal{ctx: ctx, raft: n.raft(), data: e.Raw, release: release, isAlone: n.IsSoleMember()})
 }
 
 // newOwnEntry returns a log entry that changes the data of package cluster, such as the addresses of a member.

@@ -1,9 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
-	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -25,8 +25,8 @@ import (
 // deadlines after which it would remove them. The first result is true if one of these clients is not registered, or is
 // about to be removed.
 //
-// ReadIndex returns [ErrNoLeader] if no leader answers within 2 s, or within 8 s with the WAN profile. Later calls then
-// fail immediately, until a leader answers again. Meanwhile, leaderWatch keeps searching for one.
+// ReadIndex returns [ErrNoLeader] if this takes longer than 2 s, or 8 s with the WAN profile. This peer is then alone, and
+// later calls fail immediately, until aloneWatch has got current tables again.
 func (n *Node) ReadIndex(ctx context.Context, renew ...string) (expiring bool, err error) {
 	ended := make(chan roundResult, 1)
 	n.rounds.add(renew, func(res roundResult) { ended <- res })
@@ -48,10 +48,11 @@ func (n *Node) AfterReadIndex(done func(error)) {
 // runRound runs one read-index round. It returns when the read index is known. The next round can then begin while this
 // peer still applies the log up to that index.
 func (n *Node) runRound(r *round) {
-	res, err := n.awaitReadIndex(r)
+	began := n.clock.Now()
+	res, err := n.awaitReadIndex(r, began)
 	go func() {
 		if err == nil {
-			err = n.catchUp(n.ctx, res.index)
+			err = n.finishRead(res.index, began)
 		}
 		r.finishRound(res.notRenewed, err)
 	}()
@@ -63,38 +64,43 @@ type readIndex struct {
 	notRenewed []string // keys of clients that are not registered, or that the leader is about to remove
 }
 
-// awaitReadIndex gets a read index for a round. If no leader answers, it waits for one and tries again.
-func (n *Node) awaitReadIndex(r *round) (readIndex, error) {
-	ctx, cancel := context.WithTimeout(n.ctx, n.limits.noLeader)
-	defer cancel()
-	for ctx.Err() == nil && !n.leader.isRemoved() && !n.leader.isGone() {
-		began := time.Now()
-		if res, err := n.readIndexOnce(ctx, r); err == nil {
-			n.leader.leaderAnswered()
+// awaitReadIndex gets a read index for a round that began at the given time of n.clock. It tries until this peer is alone.
+func (n *Node) awaitReadIndex(r *round, began time.Duration) (readIndex, error) {
+	for {
+		if err := n.unavailable(); err != nil {
+			return readIndex{}, err
+		}
+		res, err := n.readIndexOnce(r, began)
+		if err == nil {
 			return res, nil
 		}
-		_ = n.leader.await(ctx, time.Since(began)) // ignore the error, because the code after the loop returns a more precise one
+		n.alone.await(n.ctx, began, err)
 	}
-	switch {
-	case n.leader.isRemoved():
-		return readIndex{}, ErrRemoved
-	case n.ctx.Err() != nil:
-		return readIndex{}, ErrStopped
-	}
-	return readIndex{}, n.noLeader()
 }
 
-// catchUp waits until this peer has applied the log up to a read index.
-func (n *Node) catchUp(ctx context.Context, index uint64) error {
-	if n.machine.Applied.Get() < index {
-		ctx, cancel := context.WithTimeout(ctx, n.limits.noLeader)
-		defer cancel()
-		began := time.Now()
-		err := n.machine.Applied.Wait(ctx, index)
-		n.metrics.applyWait.Observe(time.Since(began).Seconds())
-		if err != nil {
-			return fmt.Errorf("waiting for log entry %d: %w", index, err)
+// finishRead applies the log up to the read index of a round, and tells aloneWatch the result.
+func (n *Node) finishRead(index uint64, began time.Duration) error {
+	if err := n.catchUp(index, began); err != nil {
+		n.alone.failed(began, err)
+		return cmp.Or(n.unavailable(), ErrNoLeader)
+	}
+	n.alone.succeeded()
+	return nil
+}
+
+// catchUp waits until this peer has applied the log up to a read index. It returns errBehind when the time of an attempt
+// that began at the given time of n.clock is over.
+func (n *Node) catchUp(index uint64, began time.Duration) error {
+	for n.machine.Applied.Get() < index {
+		left := n.timeLeft(began)
+		if left <= 0 || n.ctx.Err() != nil {
+			return errBehind
 		}
+		ctx, cancel := context.WithTimeout(n.ctx, left)
+		waited := time.Now()
+		_ = n.machine.Applied.Wait(ctx, index) // the loop checks the result, because the process may have been paused
+		cancel()
+		n.metrics.applyWait.Observe(time.Since(waited).Seconds())
 	}
 	if !n.current.Load() {
 		n.current.Store(true)
@@ -102,31 +108,40 @@ func (n *Node) catchUp(ctx context.Context, index uint64) error {
 	return nil
 }
 
-// reachLeader gets a read index, and waits until this peer has applied the log up to it.
-func (n *Node) reachLeader(ctx context.Context) error {
-	res, err := n.readIndexOnce(ctx, new(round))
+// timeLeft returns how much longer an attempt to get current tables may take that began at the given time of n.clock.
+func (n *Node) timeLeft(began time.Duration) time.Duration {
+	return began + n.limits.alone - n.clock.Now()
+}
+
+// becomeCurrent makes one attempt to get a read index, and to apply the log up to it.
+func (n *Node) becomeCurrent() error {
+	began := n.clock.Now()
+	res, err := n.readIndexOnce(new(round), began)
 	if err != nil {
 		return err
 	}
-	return n.catchUp(ctx, res.index)
+	return n.catchUp(res.index, began)
 }
 
 // readIndexOnce gets a read index from the voters if this peer is the leader, and otherwise from the leader.
-func (n *Node) readIndexOnce(ctx context.Context, r *round) (res readIndex, err error) {
+func (n *Node) readIndexOnce(r *round, began time.Duration) (res readIndex, err error) {
 	rt := n.raft()
 	if rt == nil {
 		return res, n.noLeader()
 	}
-	ctx, cancel := context.WithTimeout(ctx, n.limits.answer)
+	if failure := n.diskFailure.Load(); failure != nil {
+		return res, failure
+	}
+	ctx, cancel := context.WithTimeout(n.ctx, min(n.limits.answer, n.timeLeft(began)))
 	defer cancel()
-	metrics, began, term := n.metrics.asFollower, time.Now(), rt.CurrentTerm()
+	metrics, asked, term := n.metrics.asFollower, time.Now(), rt.CurrentTerm()
 	if rt.State() == raft.Leader {
 		metrics = n.metrics.asLeader
 		res, err = n.readIndexAsLeader(ctx, n.MemberID(), term, r.renew)
 	} else {
 		res, err = n.readIndexAsFollower(ctx, term, r.renew)
 	}
-	metrics.update(len(r.reads), time.Since(began), err)
+	metrics.update(len(r.reads), time.Since(asked), err)
 	return res, err
 }
 
@@ -201,16 +216,13 @@ func (n *Node) serveReadIndex(ctx context.Context, req peer.Request) peer.Respon
 
 // HasBeenCurrent reports whether this peer has caught up with all committed log entries at least once since its start.
 // Before that, clients could get older data from this peer than before its restart.
-func (n *Node) HasBeenCurrent() bool { return n.current.Load() && !n.leader.isRemoved() }
-
-// IsLeaderless reports whether no leader has answered for so long that reads and commands fail immediately.
-func (n *Node) IsLeaderless() bool { return n.leader.isGone() }
+func (n *Node) HasBeenCurrent() bool { return n.current.Load() && !n.isRemoved() }
 
 // IsSoleMember reports whether this node is the only member of its cluster. If so, local reads are linearizable. With a
 // second member, they are not, even if it has no vote: a client could read a new entry there before this node has
 // applied it.
 func (n *Node) IsSoleMember() bool {
-	return !n.leader.isRemoved() && n.IsLeader() && n.sole.holds()
+	return !n.isRemoved() && n.IsLeader() && n.sole.holds()
 }
 
 // soleMember stores whether this node is the only member of its cluster. The only member is the leader, so no other

@@ -31,9 +31,8 @@ func (n *Node) watchMembership() {
 	var warnings loglimit.Limit
 	for {
 		s, changed := n.machine.CurrentState()
-		if err := n.storeMembership(s.Conf); err != nil {
-			n.stopWithError(err)
-			return
+		if err := n.storeMembership(s.Conf); err != nil && warnings.Allow("identity") {
+			n.log.Warn("the membership of this peer is stored when the disk works again", "error", err)
 		}
 		if s.Conf.HasRemoved(n.MemberID()) {
 			n.endRemoved(s.Conf.Index)
@@ -46,7 +45,7 @@ func (n *Node) watchMembership() {
 			continue
 		case <-t.C:
 		}
-		if _, leader := n.raft().LeaderWithID(); leader != "" && !n.leader.missing.Load() {
+		if n.knownLeader() != "" && !n.alone.failing.Load() {
 			continue
 		}
 		if index := n.confirmRemoval(s.Conf, &warnings); index > 0 {
@@ -70,10 +69,20 @@ func (n *Node) storeMembership(conf machine.Configuration) error {
 	return n.dir.ChangeIdentity(func(id *disk.Identity) { id.Since, id.Address = conf.MemberSince, address })
 }
 
+// isRemoved reports whether the cluster has removed this member.
+func (n *Node) isRemoved() bool {
+	select {
+	case <-n.alone.removed:
+		return true
+	default:
+		return false
+	}
+}
+
 // endRemoved stops this member after the cluster has removed it. The given log index is that of a Raft configuration
 // that no longer contains this member.
 func (n *Node) endRemoved(index uint64) {
-	close(n.leader.removed)
+	close(n.alone.removed)
 	if err := n.dir.ChangeIdentity(func(id *disk.Identity) { id.Removed = true }); err != nil {
 		n.log.Error("write down that this peer was removed", "error", err)
 	}

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -101,7 +100,7 @@ func TestRemovalNeedsAMajority(t *testing.T) {
 		st, err := back.statusOf(soon(t), raft.Server{ID: raft.ServerID(last.MemberID()), Address: raft.ServerAddress(last.cfg.Advertise)}, 0)
 		return err == nil && !slices.Contains(st.Members, back.MemberID())
 	})
-	if index := back.confirmRemoval(back.Node.machine.Now().Conf, new(loglimit.Limit)); index != 0 || back.leader.isRemoved() {
+	if index := back.confirmRemoval(back.Node.machine.Now().Conf, new(loglimit.Limit)); index != 0 || back.isRemoved() {
 		t.Error("it believes one of two members")
 	}
 }
@@ -109,10 +108,11 @@ func TestRemovalNeedsAMajority(t *testing.T) {
 // TestWaitingEndsWithRemoval promises that requests to a removed member stop waiting for a leader.
 func TestWaitingEndsWithRemoval(t *testing.T) {
 	t.Parallel()
-	w := newLeaderWatch(t.Context(), hclog.NewNullLogger(), LAN.limits(), awake.NewClock(), func(context.Context) error { return ErrNoLeader })
+	w := newAloneWatch(t.Context(), hclog.NewNullLogger(), time.Hour, awake.NewClock(), func() error { return ErrNoLeader })
 	close(w.removed)
-	if err := w.await(soon(t), 0); !errors.Is(err, ErrRemoved) {
-		t.Errorf("%v, want ErrRemoved", err)
+	ctx := soon(t)
+	if w.await(ctx, 0, ErrNoLeader); ctx.Err() != nil {
+		t.Error("the request has waited until its deadline")
 	}
 }
 

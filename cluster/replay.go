@@ -48,7 +48,7 @@ func (n *Node) replay(rt *raftParts) {
 // peer has been current since its start, or has applied everything that its data directory shows to be committed. In the
 // second case, the state can be older than the one before the restart.
 func (n *Node) HasLastKnownState() bool {
-	return n.HasBeenCurrent() || n.wasMember && n.replayed.done.Load() && n.machine.Now().Cluster != "" && !n.leader.isRemoved()
+	return n.HasBeenCurrent() || n.wasMember && n.replayed.done.Load() && n.machine.Now().Cluster != "" && !n.isRemoved()
 }
 
 // saveApplied keeps the stored applied index up to date until this member stops. A failed write is only logged, because

@@ -21,7 +21,7 @@ import (
 // Status describes this peer and its view of the cluster.
 type Status struct {
 	ID, Member, UUID string
-	State            string // Leader, Follower or Candidate; Waiting before this peer is a member
+	State            string // Leader, Follower or Candidate; Waiting before this peer is a member, Suspended while its disk fails
 	Term             uint64
 	Leader           string // node ID of the leader; "" = none is known
 	Applied          uint64
@@ -48,21 +48,20 @@ type Status struct {
 // Members asks all members for their status, and returns them sorted by node ID. The field Reachable is false for
 // members that do not answer in time.
 func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
-	r := n.raft()
-	if r == nil {
+	if n.raft() == nil {
 		return nil, n.noLeader()
 	}
 	all := n.members()
 	out := make([]membership.Member, len(all))
-	_, leader := r.LeaderWithID()
-	state := n.machine.Now()
-	answers := n.askStatuses(ctx, all)
+	leader, state := n.knownLeader(), n.machine.Now()
+	answers, errs := n.collectStatuses(ctx, all)
 	for i, s := range all {
 		m := &out[i]
 		*m = membership.Member{ID: nodeOf(string(s.ID)), Member: string(s.ID), Peer: string(s.Address), Voter: s.Suffrage == raft.Voter, Replica: state.IsReplica(s), Leader: s.ID == leader}
 		if p := state.Peers[m.Member]; p != nil {
 			m.ID, m.Client, m.Admin, m.Version = p.Node, p.Client, p.Admin, p.Version
 		}
+		m.Suspended = errors.Is(errs[i], errSuspended)
 		if st := answers[i]; st != nil {
 			m.Reachable, m.LastIndex, m.Version = true, st.LastIndex, st.Version
 		}
@@ -81,21 +80,27 @@ func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
 }
 
 // askStatuses asks several members for their status at the same time. The result is nil for those that do not
-// answer.
+// answer, or are suspended.
 func (n *Node) askStatuses(ctx context.Context, all machine.Members) []*clusterpb.StatusReply {
-	answers := make([]*clusterpb.StatusReply, len(all))
+	answers, _ := n.collectStatuses(ctx, all)
+	return answers
+}
+
+// collectStatuses is like askStatuses, and also returns why an answer is missing.
+func (n *Node) collectStatuses(ctx context.Context, all machine.Members) ([]*clusterpb.StatusReply, []error) {
+	answers, errs := make([]*clusterpb.StatusReply, len(all)), make([]error, len(all))
 	var asking sync.WaitGroup
 	for i, s := range all {
-		asking.Go(func() { answers[i], _ = n.statusOf(ctx, s, 0) })
+		asking.Go(func() { answers[i], errs[i] = n.statusOf(ctx, s, 0) })
 	}
 	asking.Wait()
-	return answers
+	return answers, errs
 }
 
 // statusOf asks a member for its status. The member answers only when it has applied the log up to the given index.
 func (n *Node) statusOf(ctx context.Context, s raft.Server, atLeast uint64) (*clusterpb.StatusReply, error) {
 	if string(s.ID) == n.MemberID() {
-		return n.statusReply(), nil
+		return n.statusReply()
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.limits.answer)
 	defer cancel()
@@ -122,29 +127,40 @@ func (n *Node) serveStatus(ctx context.Context, req peer.Request) peer.Response 
 	if err != nil {
 		return errorResponse(err, peer.StatusError)
 	}
-	return responseOf(n.statusReply())
+	reply, err := n.statusReply()
+	if err != nil {
+		return errorResponse(err, peer.StatusError)
+	}
+	return responseOf(reply)
 }
 
-func (n *Node) statusReply() *clusterpb.StatusReply {
+// statusReply fails while this member is suspended. No change of the members or of the leader then counts on it.
+func (n *Node) statusReply() (*clusterpb.StatusReply, error) {
+	if n.isSuspended() {
+		return nil, errSuspended
+	}
 	conf := n.machine.Now().Conf
 	_, last := n.lastEntry()
 	return &clusterpb.StatusReply{Member: n.MemberID(), Version: n.cfg.Version, Applied: n.machine.Applied.Get(), LastIndex: last,
-		ConfigurationIndex: conf.Index, Members: conf.Members.IDs()}
+		ConfigurationIndex: conf.Index, Members: conf.Members.IDs()}, nil
 }
 
 // Status returns the status of this peer without waiting for other peers.
 func (n *Node) Status() Status {
 	id, state := n.dir.Identity(), n.machine.Now()
 	s := Status{ID: id.NodeID, Member: id.MemberID, UUID: id.UUID, State: "Waiting", LastContact: -time.Millisecond, Applied: n.machine.Applied.Get(),
-		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: n.levels.own, LogBytes: n.dir.LogSize()}
+		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: n.levels.own, LogBytes: n.dir.Usage().Log, Alone: n.alone.describe()}
 	r := n.raft()
 	if r == nil {
 		return s
 	}
-	if _, leader := r.LeaderWithID(); leader != "" {
+	if leader := n.knownLeader(); leader != "" {
 		s.Leader = nodeOf(string(leader))
 	}
 	s.State, s.Term, s.Commit, s.LastIndex = r.State().String(), r.CurrentTerm(), r.CommitIndex(), r.LastIndex()
+	if n.isSuspended() {
+		s.State = "Suspended"
+	}
 	s.isLeader = n.IsLeader()
 	all := n.members()
 	s.Members, s.Voters = len(all), len(all.Voters())
@@ -155,7 +171,7 @@ func (n *Node) Status() Status {
 			s.replicaLag = max(s.replicaLag, s.LastIndex-logged)
 		}
 	}
-	s.Linearizable = n.current.Load() && !n.leader.isGone()
+	s.Linearizable = n.current.Load() && s.Alone == nil
 	if last := r.LastContact(); s.State == raft.Leader.String() {
 		s.LastContact = 0
 	} else if replay := n.replayed.contact.Load(); !last.IsZero() && (replay == nil || last.After(*replay)) {
@@ -167,6 +183,13 @@ func (n *Node) Status() Status {
 	return s
 }
 
+// DiskSpace returns the free bytes and the size of the file system with the data directory; 0 if they are unknown. It does
+// not wait for a disk that hangs.
+func (n *Node) DiskSpace() (free, size uint64) {
+	u := n.dir.Usage()
+	return u.Free, u.Size
+}
+
 // UUID returns the UUID of the cluster, or "" if this peer does not belong to one yet.
 func (n *Node) UUID() string { return n.dir.Identity().UUID }
 
@@ -176,12 +199,10 @@ func (n *Node) MemberIDs() []string { return n.members().IDs() }
 // KnownMembers returns the members in the newest Raft configuration that this peer has applied. It sends no requests to
 // them. Therefore, it sets only the fields ID, Member, Client, Voter, Replica and Leader.
 func (n *Node) KnownMembers() []membership.Member {
-	r := n.raft()
-	if r == nil {
+	if n.raft() == nil {
 		return nil
 	}
-	_, leader := r.LeaderWithID()
-	s := n.machine.Now()
+	leader, s := n.knownLeader(), n.machine.Now()
 	known := make([]membership.Member, len(s.Conf.Members))
 	for i, m := range s.Conf.Members {
 		known[i] = membership.Member{ID: nodeOf(string(m.ID)), Member: string(m.ID), Client: s.Peers[string(m.ID)].GetClient(), Voter: m.Suffrage == raft.Voter, Replica: s.IsReplica(m), Leader: m.ID == leader}

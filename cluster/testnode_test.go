@@ -195,7 +195,7 @@ func soon(t *testing.T) context.Context {
 // moment between an election and its first contact with the winner. Therefore propose waits for this contact.
 func propose(t *testing.T, n *testNode, c string) {
 	t.Helper()
-	eventually(t, n.cfg.NodeID+" has found a leader", func() bool { return !n.leader.missing.Load() })
+	eventually(t, n.cfg.NodeID+" has found a leader", func() bool { return !n.alone.failing.Load() })
 	res, err := n.Propose(soon(t), []byte(c))
 	if err != nil {
 		t.Fatalf("propose %s at %s: %v", c, n.cfg.NodeID, err)

@@ -28,6 +28,8 @@ type LeaderTasks struct {
 	condition func() (*peerpb.Condition, error)
 	access    func() ([]byte, error)
 	log       hclog.Logger
+
+	electedIn uint64 // term of the last call of Lead, which is called again in the same term after a failure of the disk
 }
 
 // LeaderConfig configures LeaderTasks.
@@ -63,7 +65,10 @@ func (l *LeaderTasks) Lead(ctx context.Context, lead cluster.Leadership) {
 	defer running.Wait()
 	running.Go(func() { l.notifier.Run(ctx, applied) })
 	running.Go(func() { l.elector.Lead(ctx, lead.Node, lead.Term) })
-	running.Go(func() { l.recordElection(ctx, lead) })
+	if l.electedIn != lead.Term {
+		l.electedIn = lead.Term
+		running.Go(func() { l.recordElection(ctx, lead) })
+	}
 	l.expirer.Lead(ctx, lead)
 }
 

@@ -9,19 +9,19 @@ import (
 	"namesrv/remoting"
 )
 
-// A peer looks for a leader every leaderCheck, and sends its clients on after every failedChecks failures in a row. That
+// A peer asks for current tables every aloneCheck, and sends its clients on after every failedChecks failures in a row. That
 // is 17 to 22 s after it was cut off: later than an election takes, and early enough for the second of the route queries
 // that clients send every 30 s.
 const (
-	leaderCheck  = 5 * time.Second
+	aloneCheck   = 5 * time.Second
 	failedChecks = 4
 )
 
-// SendClientsOn closes the connections of clients now and then while this peer has no leader, until ctx ends. Java and C++
-// clients keep their name server until the connection ends, so they would never leave a peer that is cut off. If no peer
-// has a leader, they come back, and get their routes as before. Connections of registered brokers stay open.
+// SendClientsOn closes the connections of clients now and then while this peer is alone, until ctx ends. Java and C++
+// clients keep their name server until the connection ends, so they would never leave a peer that is cut off or slow. If
+// all peers are alone, they come back, and get their routes as before. Connections of registered brokers stay open.
 func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server) {
-	tick := time.NewTicker(leaderCheck)
+	tick := time.NewTicker(aloneCheck)
 	defer tick.Stop()
 	for failed := 0; ; {
 		select {
@@ -39,7 +39,7 @@ func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server) {
 		}
 		closed := server.Disconnect(ctx, func(c *remoting.Conn) bool { return !s.sessions.brokers.HasBroker(c) })
 		if closed > 0 && failed == failedChecks {
-			s.log.Info("no leader: closing the connections of clients now and then, so that they try other peers", "closed", closed)
+			s.log.Info("alone: closing the connections of clients now and then, so that they try other peers", "closed", closed)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"namesrv/cluster/disk"
 )
 
 const accessWrite = 2 // mode W_OK of the system call access(2)
@@ -15,6 +17,9 @@ func createDataDir(dir string) error {
 	err := os.MkdirAll(dir, 0o700)
 	if err == nil {
 		err = syscall.Access(dir, accessWrite)
+	}
+	if errors.Is(err, syscall.EROFS) && disk.ReadIdentity(dir).UUID != "" {
+		return nil // a member answers from what is stored, until its disk works again
 	}
 	if err != nil {
 		return unusableDataDir(dir, err)

@@ -16,7 +16,8 @@
 //  4. Answer the requests in progress and close all client connections.
 //  5. Close the admin port, the Raft member and the connections to brokers.
 //
-// The comments in run.go explain this order. A peer whose disk fails skips these steps and only closes its connections.
+// The comments in run.go explain this order. A peer that cannot go on, for example with a damaged data directory, skips
+// these steps and only closes its connections.
 //
 // The package parses no flags and never ends the process. Its errors name the flags of "namesrv server", because users
 // set the values there. Several peers can run in one process.

@@ -27,6 +27,9 @@ func (p *runningPeer) waitUntilCurrent(ctx context.Context) {
 		if _, err := p.node.ReadIndex(limit); err == nil {
 			return
 		}
+		if alone := p.node.Status().Alone; alone != nil && alone.Cause.IsDisk() && p.node.HasLastKnownState() {
+			return // no election can help
+		}
 		select {
 		case <-time.After(pollInterval):
 		case <-limit.Done():

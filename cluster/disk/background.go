@@ -56,8 +56,8 @@ func (b *backgroundLog) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-// afterWrite returns the log when the write in the background has ended. If this write has failed, the guard refuses all
-// further ones.
+// afterWrite returns the log when the write in the background has ended. If the guard has given this write up, it refuses
+// all further ones.
 func (b *backgroundLog) afterWrite() logAndStable {
 	_ = b.await()
 	return b.log

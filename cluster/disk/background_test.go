@@ -11,7 +11,8 @@ import (
 
 // slowWrites returns a log whose writes take a second, and then return the given result.
 func slowWrites(needsFollower bool, result error) *backgroundLog {
-	store := &fakeStore{write: func() error { time.Sleep(time.Second); return result }}
+	slow := func() error { time.Sleep(time.Second); return result }
+	store := &fakeStore{writes: []func() error{slow, slow}}
 	return &backgroundLog{log: store, needsFollower: func() bool { return needsFollower }}
 }
 

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"syscall"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -41,7 +42,7 @@ func readAll(path string) (size int64, err error) {
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return 0, fmt.Errorf("%w: %s", ErrInUse, path)
-	case errors.Is(err, fs.ErrPermission):
+	case errors.As(err, new(syscall.Errno)): // the file cannot be read, which says nothing about its content
 		return 0, fmt.Errorf("open %s: %w", path, err)
 	case err != nil:
 		return 0, fmt.Errorf("%w: %s: %w", ErrDamaged, path, err)
@@ -95,25 +96,19 @@ func (s *Store) ExplainStart(err error) error {
 	return fmt.Errorf("%w: %s: %w", ErrDamaged, filepath.Join(s.dir, snapshotsDir), err)
 }
 
-// watchFile reports a failure when the log file has been removed or replaced. This process could still write to the
-// removed file, but all the data in it would be missing after a restart.
+// watchFile reports a failure when the log file has been removed or replaced.
 func (s *Store) watchFile(ctx context.Context) {
-	path := filepath.Join(s.dir, logFile)
-	opened, err := os.Stat(path)
 	tick := time.NewTicker(fileCheckInterval)
 	defer tick.Stop()
-	for err == nil {
+	for {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
 			return
 		}
-		var now fs.FileInfo
-		if now, err = os.Stat(path); err == nil && !os.SameFile(opened, now) {
-			err = fs.ErrNotExist
+		if err := s.db.checkPath(); errors.Is(err, ErrDamaged) {
+			s.failed(err)
+			return
 		}
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		s.failed(fmt.Errorf("disk: %s was removed or replaced while this peer was running", path))
 	}
 }

@@ -124,11 +124,13 @@ func TestRemovedLogFileIsNoticed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := t.TempDir()
 		file := filepath.Join(path, logFile)
-		if err := os.WriteFile(file, []byte("log"), 0o600); err != nil {
+		db, err := openDatabase(path)
+		if err != nil {
 			t.Fatal(err)
 		}
+		defer db.Close()
 		failed := make(chan error, 1)
-		s := &Store{dir: path, failed: func(err error) { failed <- err }}
+		s := &Store{db: db, failed: func(err error) { failed <- err }}
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		go s.watchFile(ctx)

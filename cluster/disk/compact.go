@@ -28,14 +28,14 @@ func (d *Dir) removeUnfinished() error {
 	if err != nil {
 		return fmt.Errorf("find unfinished snapshots: %w", err)
 	}
-	unfinished = append(unfinished, logFile+compactedSuffix)
-	if d.Identity().UUID == "" {
-		unfinished = append(unfinished, logFile)
+	for _, name := range append(unfinished, logFile+compactedSuffix, probeFile) {
+		_ = os.RemoveAll(filepath.Join(d.path, name)) // these files only take space, and the disk may be read-only
 	}
-	for _, name := range unfinished {
-		if err := os.RemoveAll(filepath.Join(d.path, name)); err != nil {
-			return fmt.Errorf("remove an unfinished file: %w", err)
-		}
+	if d.Identity().UUID != "" {
+		return nil
+	}
+	if err := os.RemoveAll(filepath.Join(d.path, logFile)); err != nil {
+		return fmt.Errorf("remove an unfinished file: %w", err)
 	}
 	return nil
 }
@@ -56,7 +56,8 @@ func compactLog(path string, log hclog.Logger) error {
 	}
 	if err := copyLog(path, path+compactedSuffix); err != nil {
 		log.Warn("The Raft log file is mostly empty but could not be compacted. It is used as it is.", "file", path, "bytes", info.Size(), "error", err)
-		return os.RemoveAll(path + compactedSuffix)
+		_ = os.RemoveAll(path + compactedSuffix) // the next start tries again
+		return nil
 	}
 	// If SyncDir fails, this peer must not start: after a power failure the old log file could
 	// come back, without the votes and entries written since.

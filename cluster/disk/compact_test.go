@@ -99,7 +99,7 @@ func TestRepairDeletesInBatches(t *testing.T) {
 	if last, err := s.LastIndex(); err != nil || last != 0 {
 		t.Errorf("the log still ends at entry %d, %v", last, err)
 	}
-	if err := s.bolt.Close(); err != nil {
+	if err := s.db.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if made := lastTransaction(t, dir) - before; made < 3 {

@@ -19,6 +19,7 @@ type Dir struct {
 	log   hclog.Logger
 	lock  *os.File
 	store *Store // log and snapshots; nil until OpenStore is called
+	usage usageMeter
 
 	changing sync.Mutex // this mutex is held while identity.json is written
 	identity atomic.Pointer[Identity]
@@ -73,6 +74,9 @@ func lockDir(path string, log hclog.Logger) (*Dir, error) {
 		return nil, notWritable(path, err)
 	}
 	f, err := os.OpenFile(filepath.Join(path, "lock"), os.O_CREATE|os.O_RDWR, privateFile)
+	if errors.Is(err, syscall.EROFS) && ReadIdentity(path).UUID != "" { // a member also starts on a read-only disk
+		f, err = os.Open(filepath.Join(path, "lock"))
+	}
 	if err != nil {
 		return nil, notWritable(path, err)
 	}
@@ -86,23 +90,12 @@ func notWritable(path string, err error) error {
 	return fmt.Errorf("data directory %s cannot be written: %w", path, err)
 }
 
-// LogSize returns the size of the Raft log file in bytes; 0 if there is none.
-func (d *Dir) LogSize() int64 { return logSize(d.path) }
-
-func logSize(dir string) int64 {
-	info, err := os.Stat(filepath.Join(dir, logFile))
-	if err != nil {
-		return 0
-	}
-	return info.Size()
-}
-
 // Close closes the store and unlocks the directory. Raft must have stopped before.
 func (d *Dir) Close() error {
 	var err error
 	if d.store != nil {
-		_ = d.store.AwaitWrite() // StoreConfig.Failed has reported the error
-		err = d.store.bolt.Close()
+		_ = d.store.AwaitWrite() // StoreConfig.Suspend has reported the error
+		err = d.store.db.Close()
 	}
 	return errors.Join(err, d.lock.Close())
 }

@@ -24,7 +24,8 @@ func openDir(t *testing.T, path string) *Dir {
 }
 
 func storeConfig(t *testing.T) StoreConfig {
-	return StoreConfig{NeedsFollower: func() bool { return false }, Failed: func(err error) { t.Error(err) }, Wrote: func(string, time.Duration) {}}
+	return StoreConfig{NeedsFollower: func() bool { return false }, Wrote: func(string, time.Duration) {},
+		Failed: func(err error) { t.Error(err) }, Suspend: func(f *Failure) { t.Error(f) }, Resume: func() {}}
 }
 
 func openedStore(t *testing.T, d *Dir) *Store {

@@ -1,12 +1,13 @@
 // Package disk is the data directory of one peer: its identity, the Raft log and the
-// snapshots. It refuses a directory that could harm the cluster, and stops the peer when a
-// write fails.
+// snapshots. It refuses a directory that could harm the cluster, and repeats a write that
+// fails until the disk works again.
 //
 // # Files
 //
 //	applied        the last applied log entry, up to a second old, see [Dir.SaveApplied]
 //	identity.json  names the format, the peer and its cluster, see [Identity]
 //	lock           this file is locked while a process uses the directory
+//	probe          exists for a moment while a failed disk is tried
 //	raft.db        Raft log, term and vote, in a bbolt database
 //	snapshots/     the two newest snapshots, in the format of hashicorp/raft
 //
@@ -23,8 +24,9 @@
 //   - bbolt ends the process when it reads a damaged page. OpenStore reads the whole file
 //     first, and returns an error instead.
 //   - Raft itself continues after a failed write, and a leader whose disk hangs would remain the
-//     leader. [Store] refuses all writes after the first one that fails or takes 10 s, and calls
-//     [StoreConfig.Failed]. While the processors are overloaded, it waits longer.
+//     leader. If a write fails or takes 10 s, [Store] calls [StoreConfig.Suspend], and Raft waits for
+//     that write. Every 2 s, Store tries the disk, reads raft.db from it again, and repeats the write.
+//   - A start needs no write, so a member also starts with a full or read-only disk.
 //   - A growing log would fill the disk. [Store.Run] limits its size in bytes, and OpenStore
 //     compacts a large file that is mostly empty.
 //   - When a member installs a snapshot from the leader, its own log can contradict the snapshot.

@@ -1,6 +1,11 @@
 package disk
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"syscall"
+)
 
 var (
 	// ErrInUse is returned when another process uses the data directory.
@@ -14,4 +19,23 @@ var (
 	// ErrDamaged is returned when a file is damaged or missing, or older than the other files. The directory must not
 	// be used again, because the member could vote twice in the same term.
 	ErrDamaged = errors.New("data directory is damaged")
+	// ErrHangs is the cause of a [Failure] if a write has not returned yet.
+	ErrHangs = fmt.Errorf("takes more than %v", writeLimit)
 )
+
+// Failure says why a member cannot write to its disk.
+type Failure struct {
+	Dir string // the data directory
+	Err error
+}
+
+func (f *Failure) Error() string { return fmt.Sprintf("disk of %s: %v", f.Dir, f.Err) }
+
+// Unwrap returns the error in the field Err, for errors.Is.
+func (f *Failure) Unwrap() error { return f.Err }
+
+// Is also finds an error number of which bbolt has kept only the text.
+func (f *Failure) Is(target error) bool {
+	errno, ok := target.(syscall.Errno)
+	return ok && strings.Contains(f.Err.Error(), errno.Error())
+}

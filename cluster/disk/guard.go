@@ -1,21 +1,25 @@
 package disk
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 )
 
-// writeLimit is how long one write to the disk may take before the process ends. Without this limit, a leader whose
+// writeLimit is how long one write may take before the disk counts as failed. Without this limit, a leader whose
 // disk hangs would remain the leader for ever, because it would still send heartbeats.
 const writeLimit = 10 * time.Second
 
 const (
-	watchDelay = time.Second // a faster write needs no goroutine that watches it
-	watchSteps = 900         // see hangs
+	watchDelay = time.Second     // a faster write needs no goroutine that watches it
+	watchSteps = 900             // see hangs
+	retryPause = 2 * time.Second // time between two attempts to write to a disk that has failed
 )
 
 // Kinds of writes, as they appear in metrics and errors.
@@ -31,36 +35,72 @@ type logAndStable interface {
 	raft.StableStore
 }
 
-// guard refuses all writes after the first one that failed or took too long. Raft itself would continue after a failed
-// write, although nobody knows what the disk contains.
+// guard repeats a write until it succeeds, and reports the disk as failed meanwhile. To Raft, a failed disk is therefore
+// one very slow write, and it never acts on something that is not stored. Raft itself would panic after some failed
+// writes, and continue after others.
 type guard struct {
 	logAndStable
 	cfg    StoreConfig
-	broken atomic.Pointer[error]
+	dir    string       // data directory, for errors
+	reopen func() error // prepares the next attempt after a failed write
+
+	mu      sync.Mutex // this mutex is held during a write and all its attempts, and guards the fields below
+	failing bool       // cfg.Suspend has been called, and cfg.Resume has not
+	gaveUp  error      // why a write was abandoned; no later one may succeed
 }
 
 func (g *guard) write(kind string, do func() error) error {
-	if err := g.broken.Load(); err != nil {
-		return *err
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.gaveUp != nil {
+		return g.gaveUp
 	}
-	var done atomic.Bool
-	timer := time.AfterFunc(watchDelay, func() {
-		if hangs(&done, writeLimit-watchDelay) {
-			g.fail(fmt.Errorf("disk: %s took more than %v", kind, writeLimit))
-		}
-	})
 	began := time.Now()
-	err := do()
-	done.Store(true)
-	timer.Stop()
-	g.cfg.Wrote(kind, time.Since(began))
-	if err != nil {
-		return g.fail(fmt.Errorf("disk: %s failed: %w", kind, err))
+	for err := g.attempt(kind, do); err != nil; err = g.attempt(kind, g.reopen, do) {
+		g.suspend(fmt.Errorf("%s failed: %w", kind, err))
+		if errors.Is(err, ErrDamaged) {
+			g.cfg.Failed(err)
+		}
+		if errors.Is(err, ErrDamaged) || !pause(g.cfg.Stop) {
+			g.gaveUp = err
+			return err
+		}
 	}
-	if err := g.broken.Load(); err != nil {
-		return *err
+	g.cfg.Wrote(kind, time.Since(began))
+	if g.failing {
+		g.failing = false
+		g.cfg.Resume()
 	}
 	return nil
+}
+
+// attempt runs the steps of a write until one of them fails. If they hang, it reports this and keeps waiting.
+func (g *guard) attempt(kind string, steps ...func() error) error {
+	var done atomic.Bool
+	watched := make(chan struct{})
+	timer := time.AfterFunc(watchDelay, func() {
+		defer close(watched)
+		if hangs(&done, writeLimit-watchDelay) {
+			g.suspend(fmt.Errorf("%s %w", kind, ErrHangs))
+		}
+	})
+	defer func() {
+		done.Store(true)
+		if !timer.Stop() {
+			<-watched
+		}
+	}()
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (g *guard) suspend(err error) {
+	g.failing = true
+	g.cfg.Suspend(&Failure{Dir: g.dir, Err: err})
 }
 
 // hangs waits until a write is done, but at most for limit. It returns true if the write is still not done.
@@ -75,11 +115,14 @@ func hangs(done *atomic.Bool, limit time.Duration) bool {
 	return !done.Load()
 }
 
-func (g *guard) fail(err error) error {
-	if g.broken.CompareAndSwap(nil, &err) {
-		g.cfg.Failed(err)
+// pause waits until the next attempt is due. It returns false if the member stops first.
+func pause(stop <-chan struct{}) bool {
+	select {
+	case <-time.After(retryPause):
+		return true
+	case <-stop:
+		return false
 	}
-	return err
 }
 
 func (g *guard) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
@@ -96,6 +139,15 @@ func (g *guard) Set(key, val []byte) error {
 	return g.write(writeState, func() error { return g.logAndStable.Set(key, val) })
 }
 
+// SetUint64 does not write a value that is stored already. Raft stores its term again at each start, and a member must
+// also start with a full disk.
 func (g *guard) SetUint64(key []byte, val uint64) error {
-	return g.write(writeTerm, func() error { return g.logAndStable.SetUint64(key, val) })
+	if stored, err := getUint64(g.logAndStable, key); err == nil && stored == val {
+		return nil
+	}
+	err := g.write(writeTerm, func() error { return g.logAndStable.SetUint64(key, val) })
+	if bytes.Equal(key, currentTerm) {
+		return nil // Raft would panic. After an error, this member stays suspended and stores nothing, so nobody sees the term
+	}
+	return err
 }

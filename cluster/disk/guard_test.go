@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,55 +14,86 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// fakeStore counts writes and calls a function for each of them.
+// fakeStore calls one function of a list for each write. Further writes succeed.
 type fakeStore struct {
 	logAndStable
-	write  func() error
-	writes int
+	writes []func() error
+	term   uint64
+	steps  []string // what the guard has done
 }
 
-func (f *fakeStore) StoreLogs([]*raft.Log) error    { f.writes++; return f.write() }
-func (f *fakeStore) SetUint64([]byte, uint64) error { f.writes++; return f.write() }
+func (f *fakeStore) GetUint64([]byte) (uint64, error) { return f.term, nil }
+func (f *fakeStore) SetUint64([]byte, uint64) error   { return f.StoreLogs(nil) }
 
-// TestFirstFailureEndsAllWrites promises that nothing more is written after a write that
-// failed or took 10 s.
-func TestFirstFailureEndsAllWrites(t *testing.T) {
-	full := errors.New("no space left on device")
-	after := func(d time.Duration) func() error { return func() error { time.Sleep(d); return nil } }
-	tests := []struct {
-		name   string
-		write  func() error
-		reason string // part of the expected error; "" if further writes must succeed
-	}{
-		{name: "failed", write: func() error { return full }, reason: full.Error()},
-		{name: "took 11 s", write: after(11 * time.Second), reason: "took more than 10s"},
-		{name: "took 9 s", write: after(9 * time.Second)},
+func (f *fakeStore) StoreLogs([]*raft.Log) error {
+	f.steps = append(f.steps, "write")
+	if len(f.writes) == 0 {
+		return nil
 	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
+	next := f.writes[0]
+	f.writes = f.writes[1:]
+	return next()
+}
+
+func (f *fakeStore) guard(stop <-chan struct{}) *guard {
+	note := func(step string) { f.steps = append(f.steps, step) }
+	return &guard{logAndStable: f, reopen: func() error { note("reopen"); return nil }, cfg: StoreConfig{
+		Suspend: func(failure *Failure) {
+			note(map[bool]string{true: "hangs", false: "fails"}[errors.Is(failure, ErrHangs)])
+		}, Resume: func() { note("resume") },
+		Failed: func(error) { note("failed") }, Wrote: func(string, time.Duration) {}, Stop: stop,
+	}}
+}
+
+func failWith(err error) func() error { return func() error { return err } }
+
+// TestWriteIsRepeatedUntilTheDiskWorks promises that Raft sees no error of the disk, and that the member is suspended
+// from the first failure until the write has succeeded.
+func TestWriteIsRepeatedUntilTheDiskWorks(t *testing.T) {
+	after := func(d time.Duration) func() error { return func() error { time.Sleep(d); return nil } } // the time is simulated
+	tests := map[string]struct {
+		writes []func() error
+		steps  string
+	}{
+		"took 9 s":  {[]func() error{after(9 * time.Second)}, "write"},
+		"took 11 s": {[]func() error{after(11 * time.Second)}, "write hangs resume"},
+		"full, then read-only": {[]func() error{failWith(syscall.ENOSPC), failWith(syscall.EROFS)},
+			"write fails reopen write fails reopen write resume"},
+		"fails, then hangs": {[]func() error{failWith(syscall.EIO), after(time.Minute)}, "write fails reopen write hangs resume"},
+	}
+	for name, tt := range tests {
+		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var reasons []error
-				cfg := StoreConfig{Failed: func(err error) { reasons = append(reasons, err) }, Wrote: func(string, time.Duration) {}}
-				store := &fakeStore{write: tt.write}
-				g := &guard{logAndStable: store, cfg: cfg}
-				err := g.StoreLog(&raft.Log{})
-				again := g.SetUint64(currentTerm, 2)
-				time.Sleep(writeLimit) // lets the watching goroutine end; the time of this test is simulated
-				synctest.Wait()
-				if tt.reason == "" {
-					if err != nil || again != nil || len(reasons) > 0 {
-						t.Errorf("%v, %v, %v: want no error", err, again, reasons)
-					}
-					return
-				}
-				if err == nil || again == nil || store.writes != 1 {
-					t.Errorf("%v, then %v after %d writes: want two errors after one write", err, again, store.writes)
-				}
-				if len(reasons) != 1 || !strings.Contains(reasons[0].Error(), tt.reason) {
-					t.Errorf("reported %v, want %q", reasons, tt.reason)
+				store := &fakeStore{writes: tt.writes}
+				err := store.guard(nil).StoreLog(&raft.Log{})
+				if got := strings.Join(store.steps, " "); err != nil || got != tt.steps {
+					t.Errorf("%v after %q, want %q", err, got, tt.steps)
 				}
 			})
 		})
+	}
+}
+
+// TestAbandonedWriteIsTheLastOne promises that a member that stops or is damaged stays suspended and writes nothing more.
+// Raft must get no error for its term, because it would panic.
+func TestAbandonedWriteIsTheLastOne(t *testing.T) {
+	stopped := make(chan struct{})
+	close(stopped)
+	for want, cause := range map[string]error{"write fails": syscall.ENOSPC, "write fails failed": ErrDamaged} {
+		store := &fakeStore{writes: []func() error{failWith(cause)}}
+		g := store.guard(stopped)
+		termErr, logErr, voteErr := g.SetUint64(currentTerm, 2), g.StoreLog(&raft.Log{}), g.SetUint64([]byte("LastVoteTerm"), 2)
+		if got := strings.Join(store.steps, " "); termErr != nil || logErr == nil || voteErr == nil || got != want {
+			t.Errorf("term: %v, entry: %v, vote: %v, after %q, want %q", termErr, logErr, voteErr, got, want)
+		}
+	}
+}
+
+// TestStartNeedsNoWrite promises that the term is not written again when Raft starts.
+func TestStartNeedsNoWrite(t *testing.T) {
+	store := &fakeStore{term: 7}
+	if err := store.guard(nil).SetUint64(currentTerm, 7); err != nil || len(store.steps) > 0 {
+		t.Errorf("%v after %q", err, store.steps)
 	}
 }
 

@@ -77,7 +77,7 @@ func (s *Store) Complete(l *raft.Log) (*raft.Log, error) {
 		return l, nil
 	}
 	full := new(raft.Log)
-	if err := s.bolt.GetLog(l.Index, full); err != nil {
+	if err := s.db.GetLog(l.Index, full); err != nil {
 		return nil, fmt.Errorf("read log entry %d: %w", l.Index, err)
 	}
 	if full.Term != l.Term {

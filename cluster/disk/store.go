@@ -8,17 +8,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
-	"go.etcd.io/bbolt"
-)
-
-const (
-	logFile       = "raft.db"
-	snapshotsDir  = "snapshots" // name of the folder for snapshots, chosen by hashicorp/raft
-	snapshotsKept = 2
-
-	// openTimeout limits how long bbolt waits for another process to close the log file.
-	openTimeout = 5 * time.Second
 )
 
 // currentTerm is the database key under which hashicorp/raft stores its term.
@@ -26,8 +15,13 @@ var currentTerm = []byte("CurrentTerm")
 
 // StoreConfig is given to [Dir.OpenStore]. All fields are required.
 type StoreConfig struct {
-	// Failed is called when a write fails or takes too long, or when the log file has disappeared. The process must
-	// then end, because it can no longer store anything.
+	// Suspend is called when a write has failed or hangs, and after each further attempt that fails. Resume is called when
+	// the write has succeeded. In between, the member must not take part in Raft. Calls never overlap, and must not block.
+	Suspend func(*Failure)
+	Resume  func()
+	// Stop is closed when the member stops. A write that has failed is then not repeated any more.
+	Stop <-chan struct{}
+	// Failed is called with [ErrDamaged] when the log file has disappeared or is damaged. The process must then end.
 	Failed func(error)
 	// Wrote is called after each write, for metrics.
 	Wrote func(kind string, took time.Duration)
@@ -43,7 +37,7 @@ type Store struct {
 	Snapshots raft.SnapshotStore
 
 	dir        string
-	bolt       *raftboltdb.BoltStore
+	db         *database
 	background backgroundLog
 	shortener  *shortener
 	failed     func(error)
@@ -68,52 +62,35 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 	}
 	if d.Identity().Format == 0 {
 		if err := d.ChangeIdentity(func(id *Identity) { id.Format = Format }); err != nil {
-			return nil, err
+			d.log.Warn("the number of the format is stored at a later start", "error", err)
 		}
 	}
-	s.background.log, s.background.needsFollower = &guard{logAndStable: s.bolt, cfg: cfg}, cfg.NeedsFollower
+	s.background.log = &guard{logAndStable: s.db, cfg: cfg, dir: d.path, reopen: func() error { return s.db.reopen(cfg.Stop) }}
+	s.background.needsFollower = cfg.NeedsFollower
 	s.LogStore = &logCache{LogStore: &lightLog{LogStore: &s.background, large: make(map[uint64]raft.Log)}}
 	s.StableStore, s.failed = &s.background, cfg.Failed
 	s.shortener = newShortener(s.LogStore, s.Snapshots, minLogBytes)
 	return s, nil
 }
 
-// openStore opens the log and the snapshots. The returned Store does not limit how long a write may take.
-// [Dir.OpenStore] adds this limit for running members.
+// openStore opens the log and the snapshots. The returned Store neither watches nor repeats a write.
+// [Dir.OpenStore] adds this for running members.
 func openStore(dir string, log hclog.Logger) (*Store, error) {
-	path := filepath.Join(dir, logFile)
-	if _, err := readAll(path); err != nil {
+	db, err := openDatabase(dir)
+	if err != nil {
 		return nil, err
 	}
-	bolt, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: boltOptions()})
-	if err != nil {
-		return nil, fmt.Errorf("open the Raft log: %w", err)
-	}
-	snapshots, err := raft.NewFileSnapshotStoreWithLogger(dir, snapshotsKept, log.Named("snapshot"))
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open snapshots: %w", err), bolt.Close())
-	}
-	s := &Store{LogStore: &logCache{LogStore: bolt}, StableStore: bolt, Snapshots: connected{snapshots, bolt}, dir: dir, bolt: bolt}
+	snapshots := snapshotFiles{dir: dir, log: log.Named("snapshot")}
+	s := &Store{LogStore: &logCache{LogStore: db}, StableStore: db, Snapshots: connected{snapshots, db}, dir: dir, db: db}
 	if err := s.matchSnapshot(); err != nil {
-		return nil, errors.Join(fmt.Errorf("compare the Raft log with the newest snapshot: %w", err), bolt.Close())
+		return nil, errors.Join(fmt.Errorf("compare the Raft log with the newest snapshot: %w", err), db.Close())
 	}
 	return s, nil
 }
 
-func boltOptions() *bbolt.Options {
-	return &bbolt.Options{
-		Timeout:        openTimeout,
-		NoFreelistSync: true, // do not write the list of free pages with each commit, because this is slow with a large log
-		FreelistType:   bbolt.FreelistMapType,
-	}
-}
-
 // Term returns the newest Raft term that this member knows; 0 if this member has stored no term yet.
 func (s *Store) Term() (uint64, error) {
-	term, err := s.GetUint64(currentTerm)
-	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
-		return 0, nil
-	}
+	term, err := getUint64(s, currentTerm)
 	if err != nil {
 		return 0, fmt.Errorf("read the Raft term: %w", err)
 	}
@@ -121,15 +98,15 @@ func (s *Store) Term() (uint64, error) {
 }
 
 // Begin writes the first log entries of a new cluster. It must be called before Raft starts. If this peer joins an
-// existing cluster, the list of entries is empty, and Begin does nothing.
+// existing cluster, the list of entries is empty, and Begin does nothing. A write that fails is not repeated.
 func (s *Store) Begin(first []*raft.Log) error {
 	if len(first) == 0 {
 		return nil
 	}
-	if err := s.SetUint64(currentTerm, first[0].Term); err != nil {
+	if err := s.db.SetUint64(currentTerm, first[0].Term); err != nil {
 		return err
 	}
-	return s.StoreLogs(first)
+	return s.db.StoreLogs(first)
 }
 
 // Contents describes what the log and the newest snapshot of a stopped member contain.

@@ -14,8 +14,8 @@ const (
 	minRound   = 10                     // number of registrations that may always be removed together; with more than 40 brokers, a quarter of them may be
 )
 
-// markTime is how long a registration stays marked for removal. By then, the removal is certainly in the log or
-// refused, because a peer stops if a write to the log takes longer than 10 s.
+// markTime is how long a registration stays marked for removal. By then, the removal is applied or refused, or this
+// Table is gone: a write to the log that takes 10 s ends the work of the leader, and the next leader applies its log first.
 const markTime = 30 * time.Second
 
 // incompleteTimeout is the shortest timeout of a broker whose heartbeats may go to a peer that does not answer, see

@@ -86,7 +86,7 @@ func newPipeline(inner raft.AppendPipeline, cfg *TransportConfig, onAnswer func(
 }
 
 // forward passes the answers of a follower to Raft until Raft closes the pipeline. When the follower has rejected a
-// request, or this member's own write has failed, this method closes the pipeline itself.
+// request, or this member has given up its own write, this method closes the pipeline itself.
 func (p *pipeline) forward() {
 	for {
 		select {

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"errors"
 	"net"
 	"slices"
 	"sync"
@@ -13,6 +14,7 @@ type connSet struct {
 	conns     map[*trackedConn]sender
 	untrusted []*trackedConn // connections that are not known to come from a member, the oldest first
 	closed    bool
+	suspended bool // no connection may carry Raft's messages
 }
 
 func (s *connSet) add(c *trackedConn) bool {
@@ -80,19 +82,24 @@ func (s *connSet) ofOtherProcesses(member string, process uint64) (conns []net.C
 	return conns
 }
 
-// markRaft records that a connection carries Raft's messages to or from a member.
+// markRaft records that a connection carries Raft's messages to or from a member. While Raft is suspended, it closes
+// the connection instead.
 func (s *connSet) markRaft(c *trackedConn, member string) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	c.raftWith = member
+	suspended := s.suspended
+	s.mu.Unlock()
+	if suspended {
+		c.Close()
+	}
 }
 
-// closeRaft closes all connections that carry Raft's messages to or from a member.
+// closeRaft closes all connections that carry Raft's messages to or from a member, or any member if none is named.
 func (s *connSet) closeRaft(member string) {
 	s.mu.Lock()
 	var found []*trackedConn
 	for c := range s.conns {
-		if c.raftWith != "" && c.raftWith == member {
+		if c.raftWith != "" && (c.raftWith == member || member == "") {
 			found = append(found, c)
 		}
 	}
@@ -100,6 +107,26 @@ func (s *connSet) closeRaft(member string) {
 	for _, c := range found {
 		c.Close()
 	}
+}
+
+var errSuspended = errors.New("this member has left Raft until its disk works again")
+
+// SuspendRaft closes all connections for Raft's messages, and refuses new ones until it is called with false. Requests
+// are not affected.
+func (n *Network) SuspendRaft(suspended bool) {
+	n.conns.mu.Lock()
+	n.conns.suspended = suspended
+	n.conns.mu.Unlock()
+	if suspended {
+		n.conns.closeRaft("")
+	}
+}
+
+// refuses reports whether connections of a kind must not be opened now.
+func (s *connSet) refuses(kind byte) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.suspended && kind == connRaft
 }
 
 // close closes all connections. Connections that are added later are refused.

@@ -12,6 +12,9 @@ import (
 // dialMember connects to a member, at the address from addressBook.choose. The caller passes the address of the member
 // in the Raft configuration.
 func (n *Network) dialMember(ctx context.Context, kind byte, member, configured string) (net.Conn, receiver, error) {
+	if n.conns.refuses(kind) {
+		return nil, receiver{}, errSuspended
+	}
 	addr := n.choose(member, configured)
 	c, who, err := n.dial(ctx, addr, kind, member)
 	if err != nil {

@@ -176,6 +176,8 @@ func (n *Network) check(kind byte, h *clusterpb.Hello) (sender, error) {
 		return from, fmt.Errorf("this is member %s, not %s", member, h.To)
 	case h.Cluster != "" && cluster != "" && h.Cluster != cluster:
 		return from, fmt.Errorf("this is a member of cluster %s, not of %s", cluster, h.Cluster)
+	case n.conns.refuses(kind):
+		return from, errSuspended
 	}
 	from.trusted = cluster != "" && h.Cluster == cluster && h.To == member
 	// Refuse a sender that expects a member of its own cluster if this peer has not joined that cluster yet. Otherwise,

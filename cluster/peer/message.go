@@ -38,6 +38,7 @@ const (
 	StatusTooNew      Status = 8  // some member does not know this kind of log entry yet; nothing was logged
 	StatusInvalid     Status = 9  // the peers could not apply this log entry, so it was not logged
 	StatusUnreachable Status = 10 // the message could not be passed on to its receiver
+	StatusSuspended   Status = 11 // the member has left Raft until its disk works again
 )
 
 // Request is a request that another peer has sent.

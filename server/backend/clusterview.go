@@ -79,7 +79,7 @@ func (v *clusterView) ClientAddresses() (addresses []string) {
 }
 
 func (v *clusterView) ServesLastKnownState() bool {
-	return v.peer.Node.IsLeaderless() && v.peer.Node.HasLastKnownState()
+	return v.peer.Node.IsAlone() && v.peer.Node.HasLastKnownState()
 }
 
 func (v *clusterView) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,7 +13,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/cluster/disk"
 	"namesrv/internal/awake"
+	"namesrv/internal/membership"
 )
 
 // loseLeader simulates a leader that answers only after the given time. It returns how long a request waited for the
@@ -23,7 +26,7 @@ func loseLeader(t *testing.T, log hclog.Logger, away time.Duration) (took time.D
 	began := time.Now()
 	var tried atomic.Int64
 	clock := awake.NewClock()
-	r := newLeaderWatch(ctx, log, LAN.limits(), clock, func(context.Context) error {
+	r := newAloneWatch(ctx, log, LAN.limits().alone, clock, func() error {
 		tried.Add(1)
 		if time.Since(began) < away {
 			return ErrNoLeader
@@ -33,7 +36,9 @@ func loseLeader(t *testing.T, log hclog.Logger, away time.Duration) (took time.D
 	done := make(chan struct{})
 	go clock.Run(ctx)
 	go func() { defer close(done); r.run() }()
-	err = r.await(ctx, 0)
+	if r.await(ctx, clock.Now(), ErrNoLeader); r.isAlone() {
+		err = ErrNoLeader
+	}
 	took, tries = time.Since(began), tried.Load()
 	time.Sleep(2 * away)
 	cancel()
@@ -54,9 +59,9 @@ func TestLeaderThatIsReplacedAtOnceIsFoundAtOnce(t *testing.T) {
 	}{
 		{"handed over", 20 * time.Millisecond, 40 * time.Millisecond, 3, false, nil},
 		{"killed", 700 * time.Millisecond, 810 * time.Millisecond, 12, false, nil},
-		{"no quorum", time.Hour, LAN.limits().noLeader + 2*longestSearchPause, 25, true, []string{
-			"[WARN]  no leader can be reached: nothing can be changed, and answers may be outdated: waited=2s",
-			"[INFO]  a leader can be reached again: answers are up to date",
+		{"no quorum", time.Hour, LAN.limits().alone + 2*longestSearchPause, 25, true, []string{
+			`[WARN]  this peer is alone: it answers from its last known tables, and can change nothing: because="it reaches no leader" error="no leader"`,
+			"[INFO]  this peer is no longer alone: after=1h0m0s",
 		}},
 	}
 	for _, tt := range tests {
@@ -72,5 +77,21 @@ func TestLeaderThatIsReplacedAtOnceIsFoundAtOnce(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestCauseOf(t *testing.T) {
+	ofDisk := func(err error) error { return &disk.Failure{Dir: "/data", Err: err} }
+	for err, want := range map[error]membership.Cause{
+		context.DeadlineExceeded: membership.CauseNoLeader,
+		errBehind:                membership.CauseBehind,
+		ofDisk(errors.New("file resize error: " + syscall.ENOSPC.Error())): membership.CauseDiskFull, // as bbolt reports it
+		ofDisk(syscall.EROFS): membership.CauseDiskReadOnly,
+		ofDisk(disk.ErrHangs): membership.CauseDiskHangs,
+		ofDisk(syscall.EIO):   membership.CauseDiskFails,
+	} {
+		if got := causeOf(err); got != want {
+			t.Errorf("%v: %s, want %s", err, got, want)
+		}
 	}
 }

@@ -1,0 +1,202 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	"go.etcd.io/bbolt"
+)
+
+const (
+	logFile   = "raft.db"
+	probeFile = "probe"
+
+	// probeBytes is how much a disk that has failed must store before the log is opened again. With less room, the member
+	// would fail again after a few entries.
+	probeBytes = 1 << 20
+	// openTimeout limits how long bbolt waits for another process to close the log file.
+	openTimeout = 5 * time.Second
+)
+
+// database is the file raft.db. It can be opened again while Raft uses it.
+type database struct {
+	path   string
+	opened fs.FileInfo // the file that was at path at the start
+
+	mu         sync.RWMutex // this mutex guards the fields below; it is locked for writing while the file is opened again
+	bolt       *raftboltdb.BoltStore
+	unwritable error // why the file is open only for reading; nil if it can be written
+}
+
+func openDatabase(dir string) (*database, error) {
+	db := &database{path: filepath.Join(dir, logFile)}
+	err := db.openLocked()
+	if err != nil {
+		return nil, err
+	}
+	if db.opened, err = os.Stat(db.path); err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+	return db, nil
+}
+
+// openLocked checks the file and opens it. raft-boltdb writes while it opens a file. If that fails, the file is opened
+// only for reading, so that the member can answer from what is stored.
+func (db *database) openLocked() error {
+	size, err := readAll(db.path)
+	if err != nil {
+		return err
+	}
+	options := boltOptions()
+	bolt, err := raftboltdb.New(raftboltdb.Options{Path: db.path, BoltOptions: options})
+	db.unwritable = err
+	if err != nil && size > 0 && !errors.Is(err, fs.ErrPermission) {
+		options.ReadOnly = true
+		bolt, err = raftboltdb.New(raftboltdb.Options{Path: db.path, BoltOptions: options})
+	}
+	if err != nil {
+		return fmt.Errorf("open the Raft log: %w", err)
+	}
+	db.bolt = bolt
+	return nil
+}
+
+func boltOptions() *bbolt.Options {
+	return &bbolt.Options{
+		Timeout:        openTimeout,
+		NoFreelistSync: true, // do not write the list of free pages with each commit, because this is slow with a large log
+		FreelistType:   bbolt.FreelistMapType,
+	}
+}
+
+// reopen reads the file again from the disk, if the disk takes writes. After a failed sync, bbolt and the kernel can hold
+// pages that the disk has never stored. Readers wait until the file is open again, because Raft panics if a read fails.
+func (db *database) reopen(stop <-chan struct{}) error {
+	if err := probe(filepath.Dir(db.path)); err != nil {
+		return err
+	}
+	db.mu.Lock()
+	defer db.mu.Unlock()
+	_ = db.bolt.Close() // an error would only repeat that of the failed write
+	for {
+		err := db.checkPath()
+		if err == nil {
+			err = dropCachedPages(db.path)
+		}
+		if err == nil {
+			err = db.openLocked()
+		}
+		if err == nil || errors.Is(err, ErrDamaged) || !pause(stop) {
+			return err
+		}
+	}
+}
+
+// probe writes a file into a directory, and deletes it again.
+func probe(dir string) error {
+	path := filepath.Join(dir, probeFile)
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, privateFile)
+	if err != nil {
+		return err
+	}
+	if _, err = f.Write(make([]byte, probeBytes)); err == nil {
+		err = f.Sync()
+	}
+	return errors.Join(err, f.Close(), os.Remove(path))
+}
+
+// checkPath returns [ErrDamaged] if the file has been removed or replaced. This process could still write to the removed
+// file, but all the data in it would be missing after a restart.
+func (db *database) checkPath() error {
+	now, err := os.Stat(db.path)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(db.opened, now) {
+		return fmt.Errorf("%w: %s was removed or replaced while this peer was running", ErrDamaged, db.path)
+	}
+	return err
+}
+
+func (db *database) Close() error {
+	db.mu.Lock()
+	defer db.mu.Unlock()
+	return db.bolt.Close()
+}
+
+// access calls a function with the open file. bbolt maps the file into memory, so a page that the disk cannot read is a
+// memory fault. access returns an error for it, instead of letting it end the process.
+func access[T any](db *database, do func(*raftboltdb.BoltStore) (T, error)) (result T, err error) {
+	db.mu.RLock()
+	defer db.mu.RUnlock()
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("%s cannot be read: %v", db.path, cause)
+		}
+	}()
+	return do(db.bolt)
+}
+
+func (db *database) change(do func(*raftboltdb.BoltStore) error) error {
+	_, err := access(db, func(b *raftboltdb.BoltStore) (any, error) {
+		if db.unwritable != nil {
+			return nil, db.unwritable
+		}
+		return nil, do(b)
+	})
+	return err
+}
+
+func (db *database) FirstIndex() (uint64, error) {
+	return access(db, (*raftboltdb.BoltStore).FirstIndex)
+}
+
+func (db *database) LastIndex() (uint64, error) {
+	return access(db, (*raftboltdb.BoltStore).LastIndex)
+}
+
+func (db *database) GetLog(index uint64, l *raft.Log) error {
+	_, err := access(db, func(b *raftboltdb.BoltStore) (any, error) { return nil, b.GetLog(index, l) })
+	return err
+}
+
+func (db *database) Get(key []byte) ([]byte, error) {
+	return access(db, func(b *raftboltdb.BoltStore) ([]byte, error) { return b.Get(key) })
+}
+
+func (db *database) GetUint64(key []byte) (uint64, error) {
+	return access(db, func(b *raftboltdb.BoltStore) (uint64, error) { return b.GetUint64(key) })
+}
+
+func (db *database) StoreLog(l *raft.Log) error { return db.StoreLogs([]*raft.Log{l}) }
+
+func (db *database) StoreLogs(logs []*raft.Log) error {
+	return db.change(func(b *raftboltdb.BoltStore) error { return b.StoreLogs(logs) })
+}
+
+func (db *database) DeleteRange(first, last uint64) error {
+	return db.change(func(b *raftboltdb.BoltStore) error { return b.DeleteRange(first, last) })
+}
+
+func (db *database) Set(key, val []byte) error {
+	return db.change(func(b *raftboltdb.BoltStore) error { return b.Set(key, val) })
+}
+
+func (db *database) SetUint64(key []byte, val uint64) error {
+	return db.change(func(b *raftboltdb.BoltStore) error { return b.SetUint64(key, val) })
+}
+
+// getUint64 returns a stored number, or 0 if there is none.
+func getUint64(store raft.StableStore, key []byte) (uint64, error) {
+	val, err := store.GetUint64(key)
+	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		return 0, nil
+	}
+	return val, err
+}

@@ -1,0 +1,35 @@
+package disk
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/hashicorp/raft"
+)
+
+// TestReopen promises that the log has its entries after it was read from the disk again, and that a log file that has
+// disappeared meanwhile is not replaced by an empty one.
+func TestReopen(t *testing.T) {
+	dir := t.TempDir()
+	db, err := openDatabase(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	var first raft.Log
+	err = errors.Join(db.StoreLogs(entries(1, 2, 0)), db.reopen(nil), db.StoreLogs(entries(3, 3, 0)), db.GetLog(1, &first))
+	if last, _ := db.LastIndex(); err != nil || first.Index != 1 || last != 3 {
+		t.Errorf("entries %d to %d: %v", first.Index, last, err)
+	}
+	if err := os.Remove(filepath.Join(dir, logFile)); err != nil {
+		t.Fatal(err)
+	}
+	if err := db.reopen(nil); !errors.Is(err, ErrDamaged) {
+		t.Errorf("without the file: %v", err)
+	}
+	if left, _ := os.ReadDir(dir); len(left) > 0 {
+		t.Errorf("files were left: %v", left)
+	}
+}

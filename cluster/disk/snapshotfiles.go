@@ -1,0 +1,107 @@
+package disk
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc64"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+)
+
+const (
+	snapshotsDir  = "snapshots" // name of the folder for snapshots, chosen by hashicorp/raft
+	snapshotsKept = 2
+)
+
+// snapshotFiles are the snapshots of a data directory. raft.FileSnapshotStore writes them. They are read here, because
+// that store creates a file when it is opened, so a member could not start with a full disk.
+type snapshotFiles struct {
+	dir string // the data directory
+	log hclog.Logger
+}
+
+// snapshotMeta is the content of the file meta.json of a snapshot.
+type snapshotMeta struct {
+	raft.SnapshotMeta
+	CRC []byte // CRC-64 of the file state.bin
+}
+
+// Create implements raft.SnapshotStore.
+func (s snapshotFiles) Create(v raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+	store, err := raft.NewFileSnapshotStoreWithLogger(s.dir, snapshotsKept, s.log)
+	if err != nil {
+		return nil, err
+	}
+	return store.Create(v, index, term, conf, confIndex, trans)
+}
+
+// List implements raft.SnapshotStore. The newest snapshot comes first.
+func (s snapshotFiles) List() (list []*raft.SnapshotMeta, err error) {
+	entries, err := os.ReadDir(filepath.Join(s.dir, snapshotsDir))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for _, e := range entries {
+		if !e.IsDir() || filepath.Ext(e.Name()) == ".tmp" {
+			continue
+		}
+		meta, err := s.readMeta(e.Name())
+		if err != nil {
+			s.log.Warn("a snapshot cannot be used", "name", e.Name(), "error", err)
+			continue
+		}
+		list = append(list, &meta.SnapshotMeta)
+	}
+	slices.SortFunc(list, func(a, b *raft.SnapshotMeta) int {
+		return cmp.Or(cmp.Compare(b.Term, a.Term), cmp.Compare(b.Index, a.Index), cmp.Compare(b.ID, a.ID))
+	})
+	return list[:min(len(list), snapshotsKept)], nil
+}
+
+func (s snapshotFiles) readMeta(id string) (*snapshotMeta, error) {
+	raw, err := os.ReadFile(filepath.Join(s.dir, snapshotsDir, id, "meta.json"))
+	if err != nil {
+		return nil, err
+	}
+	meta := new(snapshotMeta)
+	if err := json.Unmarshal(raw, meta); err != nil {
+		return nil, err
+	}
+	if meta.Version != raft.SnapshotVersionMax {
+		return nil, fmt.Errorf("unknown version %d", meta.Version)
+	}
+	return meta, nil
+}
+
+// Open implements raft.SnapshotStore. It compares the checksum first.
+func (s snapshotFiles) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	meta, err := s.readMeta(id)
+	if err != nil {
+		return nil, nil, err
+	}
+	f, err := os.Open(filepath.Join(s.dir, snapshotsDir, id, "state.bin"))
+	if err != nil {
+		return nil, nil, err
+	}
+	sum := crc64.New(crc64.MakeTable(crc64.ECMA))
+	if _, err = io.Copy(sum, f); err == nil && !bytes.Equal(sum.Sum(nil), meta.CRC) {
+		err = fmt.Errorf("%s has a wrong checksum", f.Name())
+	}
+	if err == nil {
+		_, err = f.Seek(0, io.SeekStart)
+	}
+	if err != nil {
+		s.log.Error("a snapshot cannot be used", "name", id, "error", err)
+		return nil, nil, errors.Join(err, f.Close())
+	}
+	return &meta.SnapshotMeta, f, nil
+}
