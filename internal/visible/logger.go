@@ -29,8 +29,23 @@ func NewLogger(opts hclog.LoggerOptions) hclog.Logger {
 	opts.Exclude = func(hclog.Level, string, ...any) bool { return true }
 	root := hclog.NewInterceptLogger(&opts)
 	root.RegisterSink(&sink{to: hclog.NewSinkAdapter(&written), level: root.GetLevel, json: opts.JSONFormat})
-	return root
+	return filter{root}
 }
+
+// filter ends disabled debug and trace calls early. The logger behind it takes one lock for all calls, of any level.
+type filter struct{ hclog.Logger }
+
+func (f filter) Log(level hclog.Level, msg string, args ...any) {
+	if level >= f.GetLevel() {
+		f.Logger.Log(level, msg, args...)
+	}
+}
+
+func (f filter) Trace(msg string, args ...any)       { f.Log(hclog.Trace, msg, args...) }
+func (f filter) Debug(msg string, args ...any)       { f.Log(hclog.Debug, msg, args...) }
+func (f filter) With(args ...any) hclog.Logger       { return filter{f.Logger.With(args...)} }
+func (f filter) Named(name string) hclog.Logger      { return filter{f.Logger.Named(name)} }
+func (f filter) ResetNamed(name string) hclog.Logger { return filter{f.Logger.ResetNamed(name)} }
 
 // sink makes log entries printable and writes them. It implements hclog.SinkAdapter.
 type sink struct {

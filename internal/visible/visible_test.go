@@ -3,8 +3,10 @@ package visible
 import (
 	"encoding/json"
 	"errors"
+	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -90,5 +92,21 @@ func TestText(t *testing.T) {
 	}
 	if got := Text("a\n\x1b[1m\xff ä\\"); got != `a\n\x1b[1m\xff ä\` {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestDisabledCallsDoNotWaitForAnotherLine(t *testing.T) {
+	r, w := io.Pipe()
+	defer r.Close()
+	log := NewLogger(hclog.LoggerOptions{Output: w, Level: hclog.Info}).Named("sub").With("key", 1)
+	go log.Info("this line blocks after its first byte")
+	if _, err := r.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	watchdog := time.AfterFunc(10*time.Second, func() { r.Close() })
+	log.Debug("disabled")
+	log.Trace("disabled")
+	if !watchdog.Stop() {
+		t.Error("a disabled call has waited for the output")
 	}
 }
