@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"namesrv/access"
 	"namesrv/internal/input"
 	"namesrv/internal/loglimit"
+	"namesrv/internal/reread"
 	"namesrv/server/config"
 )
 
@@ -40,7 +40,7 @@ type keysFile struct {
 	log      hclog.Logger
 	warnings loglimit.Limit
 
-	reading sync.Mutex // keeps an older content from replacing a newer one
+	reading reread.Runner
 	keys    atomic.Pointer[access.Keys]
 }
 
@@ -56,13 +56,14 @@ func openKeysFile(cfg *config.Config) (f *keysFile, err error) {
 
 func (f *keysFile) get() access.Keys { return *f.keys.Load() }
 
-// reload reads the file again. If that fails, the old keys stay, so that a slip in an editor locks out no broker.
+// reload reads the file again. If that fails or hangs, the old keys stay, so that a slip in an editor locks out no broker.
 func (f *keysFile) reload() {
-	if f.path == "" {
-		return
+	if f.path != "" {
+		f.reading.Do(f.read)
 	}
-	f.reading.Lock()
-	defer f.reading.Unlock()
+}
+
+func (f *keysFile) read() {
 	keys, err := ReadKeys(f.path)
 	switch {
 	case err != nil && f.warnings.Allow(""):

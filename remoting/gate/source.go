@@ -12,6 +12,7 @@ import (
 
 	"namesrv/internal/files"
 	"namesrv/internal/pemfile"
+	"namesrv/internal/reread"
 )
 
 // lookEvery is the minimum time between two checks whether the certificate files have changed.
@@ -25,9 +26,11 @@ type source struct {
 
 	current atomic.Pointer[tls.Config] // current TLS configuration; nil until the files are usable
 
-	mu     sync.Mutex // this mutex guards the fields below; it is held while a goroutine checks the files
+	reading reread.Runner
+	seen    string // content of the files when the configuration was last built from them; after load, only look uses it
+
+	mu     sync.Mutex // this mutex guards looked; it is held while a goroutine waits for a check of the files
 	looked time.Time
-	seen   string // content of the files when the configuration was last built from them
 }
 
 // config returns the current TLS configuration, or nil if there is none. It does not wait while another goroutine
@@ -35,29 +38,34 @@ type source struct {
 func (s *source) config() *tls.Config {
 	if s.mu.TryLock() {
 		defer s.mu.Unlock()
-		s.lookLocked()
+		if time.Since(s.looked) >= lookEvery {
+			s.looked = time.Now()
+			s.reading.Do(s.look)
+		}
 	}
 	return s.current.Load()
 }
 
-func (s *source) lookLocked() {
-	if time.Since(s.looked) < lookEvery {
-		return
-	}
-	s.looked = time.Now()
+func (s *source) look() {
 	if s.content() == s.seen {
 		return
 	}
-	if err := s.load(); err != nil {
+	if err := s.rebuild(); err != nil {
 		s.log.Warn("the changed TLS files cannot be used: the old ones stay in use", "error", err)
 		return
 	}
 	s.log.Info("the TLS files have changed: new connections use them", "files", s.files)
 }
 
-// load builds the TLS configuration. After an error, the old configuration stays in use.
+// load builds the first TLS configuration.
 func (s *source) load() error {
-	s.looked, s.seen = time.Now(), s.content() // remember the content before build reads the files, so that the next check notices a change in between
+	s.looked = time.Now()
+	return s.rebuild()
+}
+
+// rebuild builds the TLS configuration. After an error, the old configuration stays in use.
+func (s *source) rebuild() error {
+	s.seen = s.content() // remember the content before build reads the files, so that the next check notices a change in between
 	cfg, err := s.build()
 	if err == nil {
 		s.current.Store(cfg)
