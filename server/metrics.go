@@ -47,6 +47,16 @@ func buildInfo(cfg *config.Config) prometheus.Collector {
 	return info
 }
 
+func droppedLogLines(cfg *config.Config) prometheus.Collector {
+	return prometheus.NewCounterFunc(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "log_lines_dropped_total",
+		Help: "Log lines that were lost, because standard error was read too slowly or could not be written."}, func() float64 {
+		if cfg.DroppedLogLines == nil {
+			return 0
+		}
+		return float64(cfg.DroppedLogLines())
+	})
+}
+
 // requestMetrics contains the metrics of one request code. It also contains the counter of successful requests, because a
 // route query takes only a few microseconds and finding a counter by its labels is slow in comparison.
 type requestMetrics struct {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/internal/console"
 )
 
 func main() {
@@ -17,7 +18,9 @@ func main() {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	go watchSignals(signals, stopTimeout(os.Args), stop, func() {
-		fmt.Fprintln(os.Stderr, "namesrv: interrupted")
+		stderr := console.NewQueue(os.Stderr) // the process must also end if nobody reads this line
+		fmt.Fprintln(stderr, "namesrv: interrupted")
+		stderr.Flush(time.Now().Add(time.Second))
 		os.Exit(kit.ExitFailed)
 	})
 	os.Exit(run(ctx, os.Args, os.Stdin, os.Stdout, os.Stderr))

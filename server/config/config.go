@@ -64,6 +64,8 @@ type Config struct {
 	Version string // program version, which other peers and metrics show
 	Commit  string // Git commit of the program; "" if unknown
 
+	DroppedLogLines func() uint64 // number of lines that the output of Logger has lost; nil if it loses none
+
 	Logger hclog.Logger
 	Stdout io.Writer // receives the line "boot success", from which scripts of the Apache name server see that the server is ready
 }

@@ -2,15 +2,18 @@ package serve
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 
 	"github.com/urfave/cli/v2"
 
 	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/internal/console"
 	"namesrv/internal/settings"
 	"namesrv/server"
 	"namesrv/server/advice"
+	"namesrv/server/config"
 )
 
 // FlagKeysFile is a flag of "namesrv server" and of "namesrv access key".
@@ -108,8 +111,13 @@ func Command(version, commit string) *cli.Command {
 			"  namesrv server -c namesrv.properties --data-dir /var/lib/namesrv\n" +
 			"  namesrv server --node-id n1 --peer-advertise ns1:9875 \\\n" +
 			"      --bootstrap-expect 3 --join ns1:9875,ns2:9875,ns3:9875 --peer-secret-file peer.secret",
-		Flags:  serverFlags(),
-		Action: func(c *cli.Context) error { return serve(c, version, commit) },
+		Flags: serverFlags(),
+		Action: func(c *cli.Context) error {
+			if c.Bool(flagPrintConfig) || c.Bool(flagCheck) {
+				return inspect(c, version, commit)
+			}
+			return serve(c, version, commit)
+		},
 	}
 }
 
@@ -148,7 +156,8 @@ func Choices(name string) []string {
 // isSwitch reports whether a flag is boolean and therefore needs no value.
 func (s serverSetting) isSwitch() bool { return s.def == "false" }
 
-func serve(c *cli.Context, version, commit string) error {
+// inspect prints or checks the settings, and starts no server.
+func inspect(c *cli.Context, version, commit string) error {
 	cfg, err := loadConfig(c, version, commit)
 	if err != nil {
 		return err
@@ -157,18 +166,39 @@ func serve(c *cli.Context, version, commit string) error {
 		_, err := c.App.Writer.Write(cfg.Settings.Render())
 		return err
 	}
-	if c.Bool(flagCheck) {
-		if err := server.Check(cfg); err != nil {
-			return err
-		}
-		_, err := fmt.Fprintln(c.App.Writer, "the settings are valid")
+	if err := server.Check(cfg); err != nil {
 		return err
 	}
+	_, err = fmt.Fprintln(c.App.Writer, "the settings are valid")
+	return err
+}
+
+// serve runs a server whose output never blocks. It prints the error itself, so that this line follows the log through
+// the same queue.
+func serve(c *cli.Context, version, commit string) error {
+	out := console.Open(c.App.Writer, c.App.ErrWriter)
+	defer out.Close()
+	c.App.Writer, c.App.ErrWriter = out.Stdout, out.Stderr
+	cfg, err := loadConfig(c, version, commit)
+	if err == nil {
+		json, _ := cfg.Settings.Value(settings.LogJSON)
+		out.ReportTo(cfg.Logger, json == "true")
+		cfg.DroppedLogLines = out.Stderr.Dropped
+		err = run(c.Context, cfg)
+	}
+	if err != nil {
+		return &kit.ExitError{Code: kit.ReportError(out.Stderr, err), Err: err, Silent: true}
+	}
+	return nil
+}
+
+func run(ctx context.Context, cfg *config.Config) error {
 	if cfg.ConfigFile != "" {
-		fmt.Fprintf(c.App.Writer, "load config properties file OK, %s\n", cfg.ConfigFile)
+		fmt.Fprintf(cfg.Stdout, "load config properties file OK, %s\n", cfg.ConfigFile)
 	}
 	limitMemory(cfg.Logger)
-	if err = server.Run(c.Context, cfg); errors.Is(err, server.ErrRemoved) {
+	err := server.Run(ctx, cfg)
+	if errors.Is(err, server.ErrRemoved) {
 		return &kit.ExitError{Code: kit.ExitFailed, Err: err, Silent: true}
 	}
 	return advice.Add(err)
