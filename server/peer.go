@@ -91,7 +91,7 @@ func open(cfg *config.Config) (_ *runningPeer, err error) {
 	p.guard = guard
 	p.service = p.newService()
 	p.metrics = newMetrics(p.service.Codes(), buildInfo(cfg))
-	p.metrics.registry.MustRegister(p.node.Collector(), refused)
+	p.metrics.registry.MustRegister(p.node.Collector(), refused, droppedLogLines(cfg))
 	p.metrics.registry.MustRegister(p.service.Collectors()...)
 	p.metrics.registry.MustRegister(p.leading.Collectors()...)
 	p.metrics.registry.MustRegister(p.doctor.Collectors()...)
