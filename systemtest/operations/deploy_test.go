@@ -82,6 +82,7 @@ func TestSystemdUnit(t *testing.T) {
 	if regexp.MustCompile(`(?m)^ProcSubset=pid`).MatchString(text) {
 		t.Error("ProcSubset=pid hides /proc/sys/net/core/somaxconn, so the accept queue has only 128 places")
 	}
+	harness.CheckWords(t, text, "\nStartLimitIntervalSec=0\n", "\nRestart=always\n", "\nRestartSec=5\n") // never give up, and never in a tight loop
 
 	var env []string
 	for _, pair := range regexp.MustCompile(`(?m)^Environment=(.*)$`).FindAllStringSubmatch(text, -1) {
