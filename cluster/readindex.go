@@ -88,13 +88,13 @@ func (n *Node) finishRead(index uint64, began time.Duration) error {
 	return nil
 }
 
-// catchUp waits until this peer has applied the log up to a read index. It returns errBehind when the time of an attempt
+// catchUp waits until this peer has applied the log up to a read index. It fails when the time of an attempt
 // that began at the given time of n.clock is over.
 func (n *Node) catchUp(index uint64, began time.Duration) error {
 	for n.machine.Applied.Get() < index {
 		left := n.timeLeft(began)
 		if left <= 0 || n.ctx.Err() != nil {
-			return errBehind
+			return n.whyBehind()
 		}
 		ctx, cancel := context.WithTimeout(n.ctx, left)
 		waited := time.Now()
@@ -106,6 +106,14 @@ func (n *Node) catchUp(index uint64, began time.Duration) error {
 		n.current.Store(true)
 	}
 	return nil
+}
+
+// whyBehind returns errBehind, or the failure of the disk that keeps this member from storing the leader's snapshot.
+func (n *Node) whyBehind() error {
+	if failure := n.running.Load().store.SnapshotFailure(); failure != nil {
+		return failure
+	}
+	return errBehind
 }
 
 // timeLeft returns how much longer an attempt to get current tables may take that began at the given time of n.clock.

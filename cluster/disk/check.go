@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -26,6 +27,9 @@ func readAll(path string) (size int64, err error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
 		return 0, nil
+	}
+	if err := readInOrder(path); err != nil {
+		return 0, err
 	}
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -56,6 +60,22 @@ func readAll(path string) (size int64, err error) {
 		})
 	})
 	return size, errors.Join(err, db.Close())
+}
+
+// readInOrder brings a file into the page cache. A disk that cannot be read then gives an error that says so. In the
+// memory that bbolt maps, it would look like a damaged file.
+func readInOrder(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	for buf := make([]byte, 1<<20); err == nil; {
+		_, err = f.Read(buf)
+	}
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return errors.Join(err, f.Close())
 }
 
 // checkAge returns an error if the log was lost or replaced by an older copy. It gets the index of an entry that this

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"sync"
 	"time"
 
@@ -129,28 +128,20 @@ func (db *database) Close() error {
 	return db.bolt.Close()
 }
 
-// access calls a function with the open file. bbolt maps the file into memory, so a page that the disk cannot read is a
-// memory fault. access returns an error for it, instead of letting it end the process.
-func access[T any](db *database, do func(*raftboltdb.BoltStore) (T, error)) (result T, err error) {
+// access calls a function with the open file.
+func access[T any](db *database, do func(*raftboltdb.BoltStore) (T, error)) (T, error) {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	defer func() {
-		if cause := recover(); cause != nil {
-			err = fmt.Errorf("%s cannot be read: %v", db.path, cause)
-		}
-	}()
 	return do(db.bolt)
 }
 
 func (db *database) change(do func(*raftboltdb.BoltStore) error) error {
-	_, err := access(db, func(b *raftboltdb.BoltStore) (any, error) {
-		if db.unwritable != nil {
-			return nil, db.unwritable
-		}
-		return nil, do(b)
-	})
-	return err
+	db.mu.RLock()
+	defer db.mu.RUnlock()
+	if db.unwritable != nil {
+		return db.unwritable
+	}
+	return do(db.bolt)
 }
 
 func (db *database) FirstIndex() (uint64, error) {

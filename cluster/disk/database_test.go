@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
 
@@ -31,5 +32,28 @@ func TestReopen(t *testing.T) {
 	}
 	if left, _ := os.ReadDir(dir); len(left) > 0 {
 		t.Errorf("files were left: %v", left)
+	}
+}
+
+// TestSnapshotFailureIsRemembered promises that a member can say why it does not catch up, until a snapshot succeeds.
+func TestSnapshotFailureIsRemembered(t *testing.T) {
+	dir := t.TempDir()
+	store, folder := &Store{files: &snapshotFiles{dir: dir, log: hclog.NewNullLogger()}}, filepath.Join(dir, snapshotsDir)
+	_, trans := raft.NewInmemTransport("")
+	write := func() error {
+		sink, err := store.files.Create(raft.SnapshotVersionMax, 1, 1, raft.Configuration{}, 1, trans)
+		if err != nil {
+			return err
+		}
+		return sink.Close()
+	}
+	if err := os.WriteFile(folder, nil, privateFile); err != nil {
+		t.Fatal(err)
+	}
+	if err := write(); err == nil || store.SnapshotFailure() == nil {
+		t.Errorf("without a folder: %v, remembered %v", err, store.SnapshotFailure())
+	}
+	if err := errors.Join(os.Remove(folder), write()); err != nil || store.SnapshotFailure() != nil {
+		t.Errorf("with a folder: %v, remembered %v", err, store.SnapshotFailure())
 	}
 }

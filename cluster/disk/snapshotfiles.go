@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -27,6 +28,8 @@ const (
 type snapshotFiles struct {
 	dir string // the data directory
 	log hclog.Logger
+
+	failure atomic.Pointer[Failure] // why the last snapshot could not be written; nil if it could
 }
 
 // snapshotMeta is the content of the file meta.json of a snapshot.
@@ -36,16 +39,48 @@ type snapshotMeta struct {
 }
 
 // Create implements raft.SnapshotStore.
-func (s snapshotFiles) Create(v raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+func (s *snapshotFiles) Create(v raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
 	store, err := raft.NewFileSnapshotStoreWithLogger(s.dir, snapshotsKept, s.log)
 	if err != nil {
-		return nil, err
+		return nil, s.note(err)
 	}
-	return store.Create(v, index, term, conf, confIndex, trans)
+	sink, err := store.Create(v, index, term, conf, confIndex, trans)
+	if err != nil {
+		return nil, s.note(err)
+	}
+	return notingSink{sink, s}, nil
 }
 
+// note remembers the error of a write for [Store.SnapshotFailure], and returns it.
+func (s *snapshotFiles) note(err error) error {
+	if err != nil {
+		s.failure.Store(&Failure{Dir: s.dir, Err: fmt.Errorf("write a snapshot: %w", err)})
+	}
+	return err
+}
+
+// notingSink tells snapshotFiles whether a snapshot could be written.
+type notingSink struct {
+	raft.SnapshotSink
+	files *snapshotFiles
+}
+
+func (s notingSink) Write(b []byte) (int, error) {
+	n, err := s.SnapshotSink.Write(b)
+	return n, s.files.note(err)
+}
+
+func (s notingSink) Close() error {
+	s.files.failure.Store(nil)
+	return s.files.note(s.SnapshotSink.Close())
+}
+
+// SnapshotFailure returns why the last snapshot could not be written, or nil. Such a failure does not suspend the member,
+// because Raft tries again by itself.
+func (s *Store) SnapshotFailure() *Failure { return s.files.failure.Load() }
+
 // List implements raft.SnapshotStore. The newest snapshot comes first.
-func (s snapshotFiles) List() (list []*raft.SnapshotMeta, err error) {
+func (s *snapshotFiles) List() (list []*raft.SnapshotMeta, err error) {
 	entries, err := os.ReadDir(filepath.Join(s.dir, snapshotsDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -67,7 +102,7 @@ func (s snapshotFiles) List() (list []*raft.SnapshotMeta, err error) {
 	return list[:min(len(list), snapshotsKept)], nil
 }
 
-func (s snapshotFiles) readMeta(id string) (*snapshotMeta, error) {
+func (s *snapshotFiles) readMeta(id string) (*snapshotMeta, error) {
 	raw, err := os.ReadFile(filepath.Join(s.dir, snapshotsDir, id, "meta.json"))
 	if err != nil {
 		return nil, err
@@ -83,7 +118,7 @@ func (s snapshotFiles) readMeta(id string) (*snapshotMeta, error) {
 }
 
 // Open implements raft.SnapshotStore. It compares the checksum first.
-func (s snapshotFiles) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+func (s *snapshotFiles) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	meta, err := s.readMeta(id)
 	if err != nil {
 		return nil, nil, err

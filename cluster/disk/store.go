@@ -38,6 +38,7 @@ type Store struct {
 
 	dir        string
 	db         *database
+	files      *snapshotFiles
 	background backgroundLog
 	shortener  *shortener
 	failed     func(error)
@@ -80,8 +81,8 @@ func openStore(dir string, log hclog.Logger) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	snapshots := snapshotFiles{dir: dir, log: log.Named("snapshot")}
-	s := &Store{LogStore: &logCache{LogStore: db}, StableStore: db, Snapshots: connected{snapshots, db}, dir: dir, db: db}
+	snapshots := &snapshotFiles{dir: dir, log: log.Named("snapshot")}
+	s := &Store{LogStore: &logCache{LogStore: db}, StableStore: db, Snapshots: connected{snapshots, db}, dir: dir, db: db, files: snapshots}
 	if err := s.matchSnapshot(); err != nil {
 		return nil, errors.Join(fmt.Errorf("compare the Raft log with the newest snapshot: %w", err), db.Close())
 	}
