@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
+
+	"namesrv/internal/reread"
 )
 
 // source reads the secret file again for every TLS handshake, so that an operator can change the secret without a
@@ -13,6 +15,7 @@ import (
 type source struct {
 	path    string
 	log     hclog.Logger
+	reading reread.Runner
 	inUse   atomic.Pointer[identity]
 	problem atomic.Pointer[string] // last logged reason why the secret file cannot be used; nil = the file can be used
 }
@@ -59,9 +62,14 @@ func (s *source) read() (*identity, error) {
 	return id, nil
 }
 
-// currentIdentity returns the keys for the secrets that are now in the secret file. If the file cannot be used, it
-// returns the same keys as before.
+// currentIdentity returns the keys for the secrets that are now in the secret file. If the file cannot be used, or its
+// disk hangs, it returns the same keys as before.
 func (s *source) currentIdentity() *identity {
+	s.reading.Do(s.reload)
+	return s.inUse.Load()
+}
+
+func (s *source) reload() {
 	before := s.inUse.Load()
 	id, err := s.read()
 	if err != nil {
@@ -69,11 +77,10 @@ func (s *source) currentIdentity() *identity {
 		if last := s.problem.Swap(&problem); last == nil || *last != problem {
 			s.log.Warn("the secret file cannot be used: the secrets read before stay in use", "error", err)
 		}
-		return before
+		return
 	}
 	s.problem.Store(nil)
 	if id != before && s.inUse.CompareAndSwap(before, id) {
 		s.log.Info("the secret file has changed: new connections between peers use it", "file", s.path, "secrets", len(id.accepted))
 	}
-	return id
 }
