@@ -6,15 +6,15 @@ import "fmt"
 // a tenth of the disk. Without minFree, large disks would be reported years before they are full.
 const minFree = 5 << 30
 
-// fullDisks finds data directories that are nearly full.
+// fullDisks finds data directories that are nearly full. A peer that has left Raft gets the finding "alone" instead.
 func fullDisks(s *Snapshot) (found []Finding) {
 	for _, p := range s.answeredPeers() {
-		if p.DiskFree >= minFree || p.DiskFree >= p.DiskSize/10 {
+		if p.IsSuspended() || p.DiskFree >= minFree || p.DiskFree >= p.DiskSize/10 {
 			continue
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("The disk of peer %s is nearly full: %d MiB are free", p.ID, p.DiskFree>>20),
-			Affects: fmt.Sprintf("Peer %s stops when it cannot write to its disk.", p.ID),
+			Affects: fmt.Sprintf("When the disk is full, peer %s can change nothing and does not vote, and its routes may be outdated.", p.ID),
 			About:   about(kindPeer, p.ID),
 			Fix:     byHand("free some space on %s, in the file system of %s", p.ID, p.DataDir),
 		})

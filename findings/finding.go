@@ -6,6 +6,8 @@ import (
 	"hash/fnv"
 	"strings"
 	"time"
+
+	"namesrv/internal/membership"
 )
 
 // Finding is a problem that somebody should look at.
@@ -19,6 +21,8 @@ type Finding struct {
 
 	Broken  bool          `json:"-"` // producers or consumers are already affected, or the cluster is weaker than it should be; same as Rule.Broken
 	lasting time.Duration // how long the problem must exist before it is reported; same as Rule.Lasting
+
+	Cause membership.Cause `json:"-"` // why the peer is alone, for the rule "alone"; otherwise ""
 
 	detail   string // distinguishes this problem from others that the same rule finds; if it is "", the name of the first object in About distinguishes them
 	commands int    // number of calls of add
@@ -94,6 +98,7 @@ func Rules() []Rule {
 	return []Rule{
 		// These rules come first, because their problems can cause others, or keep other fixes from working.
 		{Name: "majority-lost", Broken: true, Find: lostMajority},
+		{Name: "alone", Broken: true, Find: alonePeers},
 		{Name: "tables-differ", Broken: true, Find: differentTables},
 
 		// These rules find problems that cause errors or wrong answers for clients.

@@ -5,35 +5,47 @@ import (
 	"strings"
 )
 
-// hasLostMajority reports whether too few voters have answered to elect a leader.
+// hasLostMajority reports whether too few voters take part in Raft to elect a leader.
 func (s *Snapshot) hasLostMajority() bool {
 	voters, up := s.countVoters()
 	return !s.HasLeader && voters > 0 && up <= voters/2
 }
 
 // lostMajority finds a cluster that cannot elect a leader. The peer that made the snapshot cannot tell this from being cut
-// off, so the fix begins with the steps that lose no data.
+// off, so the fix begins with the steps that lose no data. If all voters answer, only their disks are to blame, and the
+// rule "alone" reports these.
 func lostMajority(s *Snapshot) []Finding {
-	if !s.hasLostMajority() {
-		return nil
-	}
-	var missing []string
+	var missing, suspended []string
 	for _, p := range s.Peers {
-		if !p.Learner && !p.Answered {
+		switch {
+		case p.Learner:
+		case !p.Answered:
 			missing = append(missing, p.ID)
+		case p.IsSuspended():
+			suspended = append(suspended, p.ID)
 		}
 	}
+	if !s.hasLostMajority() || len(missing) == 0 {
+		return nil
+	}
 	voters, up := s.countVoters()
+	title := fmt.Sprintf("The majority is lost: %d of %d voters must answer, and %s", voters/2+1, voters, withNoun(up, "does", "do"))
+	steps := []string{byHand("start the missing voters (%s) with their data directories. If they are running, check the network.", joinNames(missing))}
+	if len(suspended) > 0 {
+		title = fmt.Sprintf("The majority is lost: %d of %d voters must work, but %s cannot write to disk, and %s answer", voters/2+1, voters,
+			joinNames(suspended), sentenceStart(missing, len(missing), "%s does not", "%s do not"))
+		steps = append(steps, byHand("A voter whose disk has failed (%s) counts again as soon as the disk works.", joinNames(suspended)))
+	}
+	if voters-len(missing) <= voters/2 { // otherwise, the peers that answer have the directories of a majority
+		steps = append(steps, byHand("Only if too many directories are lost for good: stop the remaining peers, and follow docs/recover.md. It begins with"),
+			`namesrv recover --data-dir "$NAMESRV_DATA_DIR"`)
+	}
 	return []Finding{{
-		Title:   fmt.Sprintf("The majority is lost: %d of %d voters must answer, and %s", voters/2+1, voters, withNoun(up, "does", "do")),
+		Title:   title,
 		Affects: "Nothing can be changed, not even the members. Brokers cannot register changes, and routes may be outdated.",
 		About:   about(kindPeer, missing...),
-		Fix: strings.Join([]string{
-			byHand("start the missing voters (%s) with their data directories. If they are running, check the network.", joinNames(missing)),
-			byHand("Only if too many directories are lost for good: stop the remaining peers, and follow docs/recover.md. It begins with"),
-			`namesrv recover --data-dir "$NAMESRV_DATA_DIR"`,
-		}, "\n"),
-		detail: "majority",
+		Fix:     strings.Join(steps, "\n"),
+		detail:  "majority",
 	}}
 }
 
@@ -98,7 +110,7 @@ const maxLag = 1000
 // slowMembers finds members whose Raft log is far behind that of the leader.
 func slowMembers(s *Snapshot) (found []Finding) {
 	for _, p := range s.answeredPeers() {
-		if p.Lag <= maxLag {
+		if p.Lag <= maxLag || s.isReportedAlone(p) {
 			continue
 		}
 		affects := "Its answers take longer, and it cannot replace another peer that fails."

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"namesrv/internal/membership"
 )
 
 // Snapshot contains all data about a cluster in which the rules look for problems.
@@ -67,6 +69,7 @@ type Peer struct {
 	Clock        time.Duration     // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
 	Settings     map[string]string // settings that should be the same at all peers
 	Certificates []Certificate
+	Alone        *membership.Alone // nil unless the peer is alone; always nil from releases without this state
 	DataDir      string
 	DiskFree     uint64 // bytes that are free in the file system of DataDir
 	DiskSize     uint64 // size of the file system of DataDir in bytes; 0 if unknown
@@ -183,12 +186,12 @@ func (s *Snapshot) answeredPeers() (peers []*Peer) {
 	return peers
 }
 
-// countVoters returns the number of voters, and how many of them have answered.
+// countVoters returns the number of voters, and how many of them have answered and take part in Raft.
 func (s *Snapshot) countVoters() (voters, up int) {
 	for _, p := range s.Peers {
 		if !p.Learner {
 			voters++
-			if p.Answered {
+			if p.Answered && !p.IsSuspended() {
 				up++
 			}
 		}

@@ -44,7 +44,7 @@ func (s *Snapshot) servedViews() (names []string) {
 
 // viewsWithoutListeners finds views that no client can get, and those whose listener only some of the voters have.
 func viewsWithoutListeners(s *Snapshot) (found []Finding) {
-	_, voters := s.countVoters()
+	voters := len(slices.DeleteFunc(s.answeredPeers(), func(p *Peer) bool { return p.Learner }))
 	for _, v := range s.Views {
 		have, lack := s.listenersOf(v)
 		f := Finding{About: about(kindPeer, lack...), detail: "view " + v.Name, Fix: byHand("start %s with --listen %s=HOST:PORT", joinNames(lack), v.Name)}

@@ -24,6 +24,7 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 	}
 	report := d.peer.Report()
 	report.DataDir, report.Certificates = d.peer.Config.DataDir, slices.Concat(d.atStart, tlsconf.ClientCertificate(d.peer.Config))
+	report.Alone = d.peer.Node.Status().Alone
 	var disk syscall.Statfs_t
 	if syscall.Statfs(d.peer.Config.DataDir, &disk) == nil {
 		report.DiskFree, report.DiskSize = uint64(disk.Bavail)*uint64(disk.Bsize), uint64(disk.Blocks)*uint64(disk.Bsize)

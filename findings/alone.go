@@ -1,0 +1,92 @@
+package findings
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"namesrv/internal/membership"
+)
+
+// aloneLasting is how long a peer with a working disk must be alone before it is reported. A slow election can leave
+// all peers alone for a few seconds.
+const aloneLasting = 10 * time.Second
+
+// IsSuspended reports whether the peer runs, but has left Raft until its disk works again.
+func (p Peer) IsSuspended() bool { return p.Alone != nil && p.Alone.Cause.IsDisk() }
+
+// aloneSince returns when a peer became alone, by the clock of the snapshot. Peer.Alone must not be nil.
+func (p *Peer) aloneSince() time.Time {
+	if p.Clock.Abs() <= MaxClockDifference { // Clock is an estimate, and would give another time in each snapshot
+		return p.Alone.Since
+	}
+	return p.Alone.Since.Add(-p.Clock)
+}
+
+// isReportedAlone reports whether a peer gets the finding "alone". Without a majority, no peer reaches a leader, and
+// other findings name the reason.
+func (s *Snapshot) isReportedAlone(p *Peer) bool {
+	if p.Alone == nil || p.Alone.Cause == membership.CauseNoLeader && s.hasLostMajority() {
+		return false
+	}
+	return p.IsSuspended() || s.Now.Sub(p.aloneSince()) >= aloneLasting
+}
+
+// alonePeers finds peers that run, but cannot get current tables.
+func alonePeers(s *Snapshot) (found []Finding) {
+	for _, p := range s.answeredPeers() {
+		if !s.isReportedAlone(p) {
+			continue
+		}
+		f := Finding{
+			Title:   fmt.Sprintf("Peer %s is alone, because %s", p.ID, p.Alone.Cause.Clause()),
+			Since:   p.aloneSince(),
+			Affects: "It can change nothing, and its routes may be outdated.",
+			About:   about(kindPeer, p.ID),
+			Fix:     s.aloneFix(p),
+			Cause:   p.Alone.Cause,
+		}
+		if p.IsSuspended() {
+			f.Title += ": " + p.DataDir
+			f.Affects += s.suspensionSentence(p)
+		}
+		found = append(found, f)
+	}
+	return found
+}
+
+// suspensionSentence says what the failed disk of a peer means for the other peers. It is empty or begins with a space.
+func (s *Snapshot) suspensionSentence(p *Peer) string {
+	voters, up := s.countVoters()
+	switch {
+	case p.Learner || len(s.Peers) == 1:
+		return ""
+	case up <= voters/2:
+		return " Too few voters are left for a majority, so no other peer can change anything either."
+	}
+	return " " + survivorSentence(voters, up)
+}
+
+// aloneFix returns the steps that end the cause for which a peer is alone.
+func (s *Snapshot) aloneFix(p *Peer) string {
+	var step string
+	switch p.Alone.Cause {
+	case membership.CauseNoLeader:
+		step = byHand("check the network between %s (%s) and the other peers, in both directions", p.ID, p.Address)
+	case membership.CauseBehind:
+		step = byHand("check the disk (%s), the processor and the network of %s", p.DataDir, p.ID)
+	case membership.CauseDiskFull:
+		step = byHand("free some space on %s, in the file system of %s. Delete nothing in that directory", p.ID, p.DataDir)
+	case membership.CauseDiskReadOnly:
+		step = byHand("make the file system of %s on %s writable again. If it needs fsck, stop the peer for that", p.DataDir, p.ID)
+	case membership.CauseDiskHangs:
+		step = byHand("repair the storage of %s on %s, or the connection to it", p.DataDir, p.ID)
+	default:
+		step = byHand("read the logs of %s and of its kernel, and repair the disk of %s. If it needs fsck, stop the peer for that", p.ID, p.DataDir)
+	}
+	steps := []string{step, byHand("the peer then comes back by itself, and needs no restart")}
+	if p.Alone.Detail != "" {
+		steps = append(steps, byHand("its error is: %s", p.Alone.Detail))
+	}
+	return strings.Join(steps, "\n")
+}

@@ -1,0 +1,81 @@
+package findings
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"namesrv/internal/membership"
+)
+
+// alonePeer returns a peer that has been alone for a minute. If its disk is full, it has no free space.
+func alonePeer(id string, cause membership.Cause) Peer {
+	p := peers(id)[0]
+	p.DataDir, p.Alone = "/data", &membership.Alone{Since: now.Add(-time.Minute), Cause: cause, Detail: "the error"}
+	if cause == membership.CauseDiskFull {
+		p.DiskSize = 1 << 30
+	}
+	return p
+}
+
+func TestAlonePeers(t *testing.T) {
+	one := func(cause membership.Cause, age, clock time.Duration) Snapshot {
+		p := alonePeer("n3", cause)
+		p.Alone.Since, p.Clock = now.Add(clock-age), clock
+		return Snapshot{HasLeader: true, Peers: append(peers("n1", "n2"), p)}
+	}
+	const is = "Peer n3 is alone, because "
+	testRule(t, alonePeers, []ruleTest{
+		{"nobody", Snapshot{Peers: peers("n1")}, nil},
+		{"full", one(membership.CauseDiskFull, 0, 0), []string{is + "its disk is full: /data"}},
+		{"read-only", one(membership.CauseDiskReadOnly, 0, 0), []string{is + "its disk is read-only: /data"}},
+		{"hangs", one(membership.CauseDiskHangs, 0, 0), []string{is + "its disk hangs: /data"}},
+		{"fails", one(membership.CauseDiskFails, 0, 0), []string{is + "its disk fails: /data"}},
+		{"behind", one(membership.CauseBehind, time.Minute, 0), []string{is + "it cannot keep up with the leader"}},
+		{"an election", one(membership.CauseNoLeader, 5*time.Second, 0), nil},
+		{"an election, with a late clock", one(membership.CauseNoLeader, 5*time.Second, -time.Hour), nil},
+		{"no leader, with an early clock", one(membership.CauseNoLeader, time.Minute, time.Hour), []string{is + "it reaches no leader"}},
+	})
+}
+
+// TestAloneAmongOtherFindings promises that each cause is reported once, and that no fix gives up data which is intact.
+func TestAloneAmongOtherFindings(t *testing.T) {
+	full := func(id string) Peer { return alonePeer(id, membership.CauseDiskFull) }
+	waits, down := alonePeer("n1", membership.CauseNoLeader), func(id string) Peer { return Peer{ID: id, Version: "1.0.0"} }
+	behind := alonePeer("n3", membership.CauseBehind)
+	behind.Lag = 5000
+	for _, tt := range []struct {
+		name    string
+		peers   []Peer
+		want    string // rule and first object of each finding
+		says    string
+		recover bool
+	}{
+		{"a single server", []Peer{full("n1")}, "alone n1", "free some space on n1, in the file system of /data", false},
+		{"one disk", append(peers("n1", "n2"), full("n3")), "alone n3", "If one more peer fails", false},
+		{"two disks", []Peer{waits, full("n2"), full("n3")}, "alone n2, alone n3", "Too few voters", false},
+		{"all disks", []Peer{full("n1"), full("n2"), full("n3")}, "alone n1, alone n2, alone n3", "Too few voters", false},
+		{"a disk and a process", []Peer{waits, full("n2"), down("n3")}, "majority-lost n3, alone n2, member-down n3", "n2 cannot write", false},
+		{"two processes", []Peer{waits, down("n2"), down("n3")}, "majority-lost n2, member-down n2, member-down n3", "and 1 does", true},
+		{"behind", append(peers("n1", "n2"), behind), "alone n3", "the error", false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			var rules []string
+			var text string
+			for _, f := range find(&Snapshot{Now: now, Peers: tt.peers}) {
+				rules, text = append(rules, f.Rule+" "+f.About[0].Name), text+f.Title+"\n"+f.Affects+"\n"+f.Fix+"\n"
+				if f.Rule == "alone" && !f.Since.Equal(now.Add(-time.Minute)) {
+					t.Errorf("alone since %s", f.Since)
+				}
+			}
+			if diff := cmp.Diff(tt.want, strings.Join(rules, ", ")); diff != "" {
+				t.Errorf("findings (-want +got):\n%s", diff)
+			}
+			if !strings.Contains(text, tt.says) || strings.Contains(text, "recover") != tt.recover || strings.Contains(text, "cluster remove") {
+				t.Errorf("want %q, recover only if %t, and no removal:\n%s", tt.says, tt.recover, text)
+			}
+		})
+	}
+}
