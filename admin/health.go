@@ -50,7 +50,9 @@ func (h *healthReport) warn(format string, args ...any) {
 // healthOf returns the health of the cluster, based on what one peer knows about its members.
 func healthOf(status api.Status, members []membership.Member) healthReport {
 	h := healthReport{Healthy: true, Leader: status.Leader, Reasons: []string{}, Warnings: []string{}}
-	if status.Leader == "" {
+	if status.Alone != nil && status.Alone.Cause != membership.CauseNoLeader {
+		h.complain("%s is alone, because %s", status.ID, status.Alone.Cause.Clause())
+	} else if status.Leader == "" {
 		h.complain("no leader is known to %s", status.ID)
 	}
 	versions := []string{}
@@ -61,11 +63,15 @@ func healthOf(status api.Status, members []membership.Member) healthReport {
 		}
 	}
 	h.Majority = h.Voters/2 + 1
+	count := "%d of %d voters can be reached and %d are needed: "
+	if slices.ContainsFunc(members, func(m membership.Member) bool { return m.Voter && m.Suspended }) {
+		count = "%d of %d voters work and %d are needed: "
+	}
 	switch {
 	case h.Voters > 0 && h.Reachable < h.Majority:
-		h.complain("%d of %d voters can be reached and %d are needed: nothing can be changed", h.Reachable, h.Voters, h.Majority)
+		h.complain(count+"nothing can be changed", h.Reachable, h.Voters, h.Majority)
 	case h.Voters > 1 && h.Reachable == h.Majority:
-		h.complain("%d of %d voters can be reached and %d are needed: the loss of one more stops the group", h.Reachable, h.Voters, h.Majority)
+		h.complain(count+"the loss of one more stops the group", h.Reachable, h.Voters, h.Majority)
 	case h.Voters > 2 && h.Voters%2 == 0:
 		h.Warnings = append(h.Warnings, sizeWarnings(h.Voters)...)
 	case h.Voters == 1:
@@ -99,6 +105,11 @@ func (h *healthReport) addMember(from string, m membership.Member) {
 		}
 	}
 	switch {
+	case m.Suspended && m.ID == from: // healthOf names the cause
+	case m.Suspended && m.Replica:
+		h.warn("replica %s cannot write to its disk: see namesrv doctor", m.ID)
+	case m.Suspended:
+		h.complain("%s cannot write to its disk: see namesrv doctor", m.ID)
 	case m.Replica && !m.Reachable: // only a warning, because the cluster works and survives as much without a replica
 		h.warn("replica %s (%s) cannot be reached from %s", m.ID, m.Peer, from)
 	case m.Replica && m.Lag > lagLimit:

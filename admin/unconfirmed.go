@@ -21,8 +21,8 @@ func (h *handler) readShared(do call) http.Handler {
 	})
 }
 
-// leaderless reports whether this peer has no leader, so that its data may be outdated.
+// leaderless reports whether this peer has no leader or is alone, so that its data may be outdated.
 func (h *handler) leaderless(ctx context.Context) bool {
 	status, err := h.Cluster.Status(ctx)
-	return err != nil || status.Leader == ""
+	return err != nil || status.Leader == "" || status.Alone != nil
 }

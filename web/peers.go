@@ -39,6 +39,8 @@ func (v *visit) peerCondition(p Peer) condition {
 		return condition{"bad", "replica, does not answer"}
 	case !p.Report.Answered:
 		return condition{"bad", "does not answer"}
+	case p.Report.IsSuspended():
+		return condition{"bad", "alone, " + p.Report.Alone.Cause.Clause()}
 	}
 	if _, problem := v.problemsOf("peer", p.Member.ID); problem.Color != "" {
 		return condition{problem.Color, role + ", " + problem.Word}

@@ -3,17 +3,24 @@ package verdict
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"namesrv/admin/api"
 	"namesrv/findings"
 	"namesrv/fsm"
+	"namesrv/internal/membership"
 )
 
 // Of returns the verdict about a cluster, from the status and the tables of one peer, and the problems that it has found.
 func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdict {
-	switch {
+	disks := failedDisks(found, status.ID)
+	switch alone := status.Alone; {
+	case alone != nil && alone.Cause != membership.CauseNoLeader && (status.Formed || alone.Cause.IsDisk()):
+		return api.Verdict{Level: api.Bad, Text: "Peer " + status.ID + " is alone, because " + alone.Cause.Clause() + ": it can change nothing, and what you see may be outdated"}
 	case !status.Formed:
 		return api.Verdict{Level: api.Warn, Text: "Waiting to become part of a cluster"}
+	case !status.Linearizable && disks != "":
+		return api.Verdict{Level: api.Bad, Text: "No leader, and " + disks + ": nothing can be changed, and what you see may be outdated"}
 	case !status.Linearizable:
 		return api.Verdict{Level: api.Bad, Text: "No leader: nothing can be changed, and what you see may be outdated"}
 	}
@@ -26,6 +33,8 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 		return api.Verdict{Level: api.Bad, Text: "Producers cannot send to 1 topic"}
 	case blocked > 1:
 		return api.Verdict{Level: api.Bad, Text: "Producers cannot send to " + strconv.Itoa(blocked) + " topics"}
+	case disks != "":
+		return api.Verdict{Level: api.Bad, Text: "Serving, but " + disks}
 	case stopped == 1: // no finding reports this, because somebody has stopped the broker on purpose
 		return api.Verdict{Level: level, Text: "1 topic has no route, because its broker was stopped"}
 	case stopped > 1:
@@ -38,6 +47,18 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 		return api.Verdict{Level: api.Warn, Text: "Serving, but no broker is registered"}
 	}
 	return api.Verdict{Level: api.Good, Text: "Serving, all is well"}
+}
+
+// failedDisks says what is wrong with the disks of the other peers, as in "the disk of n2 is full". It ignores the peer
+// self, whose status is newer than the findings.
+func failedDisks(found []findings.Finding, self string) string {
+	var clauses []string
+	for _, f := range found {
+		if f.Cause.IsDisk() && f.About[0].Name != self {
+			clauses = append(clauses, strings.Replace(f.Cause.Clause(), "its disk", "the disk of "+f.About[0].Name, 1))
+		}
+	}
+	return strings.Join(clauses, " and ")
 }
 
 // inWords returns a small number as a word.

@@ -8,6 +8,7 @@ import (
 	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
+	"namesrv/internal/membership"
 	"namesrv/remoting/protocol"
 )
 
@@ -100,6 +101,36 @@ func TestOf(t *testing.T) {
 	} {
 		if got.Level+" "+got.Text != want {
 			t.Errorf("%+v, want %s", got, want)
+		}
+	}
+}
+
+func TestOfPeersThatAreAlone(t *testing.T) {
+	own := func(cause membership.Cause, formed bool) api.Status {
+		return api.Status{ID: "n1", Formed: formed, Alone: &membership.Alone{Cause: cause}}
+	}
+	other := func(id string, cause membership.Cause) findings.Finding {
+		return findings.Finding{Broken: true, Cause: cause, About: []findings.Object{{Name: id}}}
+	}
+	const outdated = ", and what you see may be outdated"
+	well := api.Status{ID: "n1", Formed: true, Linearizable: true}
+	disks := []findings.Finding{other("n2", membership.CauseDiskFull), other("n3", membership.CauseDiskHangs)}
+	for _, tt := range []struct {
+		status api.Status
+		found  []findings.Finding
+		want   string
+	}{
+		{own(membership.CauseDiskFull, true), disks, "bad Peer n1 is alone, because its disk is full: it can change nothing" + outdated},
+		{own(membership.CauseDiskReadOnly, false), nil, "bad Peer n1 is alone, because its disk is read-only: it can change nothing" + outdated},
+		{own(membership.CauseBehind, true), nil, "bad Peer n1 is alone, because it cannot keep up with the leader: it can change nothing" + outdated},
+		{own(membership.CauseNoLeader, false), nil, "warn Waiting to become part of a cluster"},
+		{own(membership.CauseNoLeader, true), nil, "bad No leader: nothing can be changed" + outdated},
+		{own(membership.CauseNoLeader, true), disks, "bad No leader, and the disk of n2 is full and the disk of n3 hangs: nothing can be changed" + outdated},
+		{well, disks[:1], "bad Serving, but the disk of n2 is full"},
+		{well, []findings.Finding{other("n2", membership.CauseBehind)}, "bad Serving, one thing to look at"},
+	} {
+		if got := Of(tt.status, stateOf(t, master("a")), tt.found); got.Level+" "+got.Text != tt.want {
+			t.Errorf("%+v, want %s", got, tt.want)
 		}
 	}
 }

@@ -28,9 +28,10 @@ func clusterCommand() *cli.Command {
 				Usage: "list the peers with their roles and how far they are behind",
 				Description: "ROLE is leader, follower, replica, or joining for a new member that has no vote yet. The leader and the followers vote.\n" +
 					"LAG is the number of log entries that a peer is behind. PEER and CLIENT are its addresses for other peers and for\n" +
-					"clients. The table shows versions only if they differ. -o json prints more.\n\nExample:\n  namesrv cluster members -o json",
+					"clients. REACHABLE is yes, no, or suspended for a peer that runs but cannot write to its disk.\n" +
+					"The table shows versions only if they differ. -o json prints more.\n\nExample:\n  namesrv cluster members -o json",
 				Flags:  kit.ClientFlags(),
-				Action: kit.ListAction((*client.Client).Members, memberTable),
+				Action: kit.ListAction((*client.Client).Members, memberList),
 			},
 			{
 				Name:        "status",
@@ -41,88 +42,6 @@ func clusterCommand() *cli.Command {
 			},
 		}, membershipCommands()...),
 	}
-}
-
-func memberTable(w io.Writer, members []membership.Member) {
-	rows := make([][]string, 0, len(members))
-	for _, m := range members {
-		lag := "" // this column stays empty if the member cannot be reached
-		if m.Reachable {
-			lag = kit.Number(m.Lag)
-		}
-		rows = append(rows, []string{m.ID, m.Role(), kit.YesNo(m.Reachable), lag, m.Peer, m.Client, m.Version})
-	}
-	heading, rows := kit.WithoutRepetition([]string{"ID", "ROLE", "REACHABLE", "LAG", "PEER", "CLIENT", "VERSION"}, rows, "VERSION")
-	kit.PrintColumns(w, heading, rows)
-}
-
-func statusTable(w io.Writer, s api.Status) {
-	leader := s.Leader
-	if leader == "" {
-		leader = "none"
-	}
-	ready := kit.YesNo(s.Ready)
-	if len(s.NotReady) > 0 {
-		ready += ": " + kit.JoinLines(s.NotReady)
-	}
-	kit.PrintColumns(w, nil, [][]string{
-		{"id", s.ID},
-		{"member", s.Member},
-		{"cluster", s.Cluster},
-		{"state", stateOf(s)},
-		{"term", kit.Number(s.Term)},
-		{"leader", leader},
-		{"applied index", kit.Number(s.AppliedIndex)},
-		{"commit index", kit.Number(s.CommitIndex)},
-		{"last index", kit.Number(s.LastIndex)},
-		{"voters", kit.Number(s.Voters)},
-		{"last contact", lastContact(s)},
-		{"log", fmt.Sprintf("%d bytes, snapshot at index %d", s.LogBytes, s.Snapshot)},
-		{"topics", kit.Number(s.Topics)},
-		{"brokers", fmt.Sprintf("%d addresses, %d of them connected here", s.Brokers, s.Sessions)},
-		{"connections", kit.Number(s.Connections)},
-		{"ready", ready},
-		{"feature level", featureLevel(s)},
-		{"linearizable", linearizable(s)},
-		{"version", s.Version},
-		{"started", s.Started.Format(time.RFC3339)},
-	})
-}
-
-// stateOf returns the role of a peer. Raft calls every member a follower that does not lead or ask for votes, also if it
-// has no vote.
-func stateOf(s api.Status) string {
-	if s.State == "follower" && (s.Role == "replica" || s.Role == "joining") {
-		return s.Role
-	}
-	return s.State
-}
-
-func lastContact(s api.Status) string {
-	switch {
-	case s.State == "leader":
-		return "this peer leads"
-	case s.LastContact < 0:
-		return "never with a leader"
-	}
-	return fmt.Sprintf("with the leader %d ms ago", s.LastContact)
-}
-
-func linearizable(s api.Status) string {
-	if s.Unconfirmed == 0 {
-		return kit.YesNo(s.Linearizable)
-	}
-	return fmt.Sprintf("%s; %d responses since the start came from the last known state", kit.YesNo(s.Linearizable), s.Unconfirmed)
-}
-
-// featureLevel formats the feature level of the cluster, which is the highest version of Raft log commands that all
-// members support. If the peer that answered the command supports a higher version, the result also contains that
-// version.
-func featureLevel(s api.Status) string {
-	if s.KnownLevel > s.FeatureLevel {
-		return fmt.Sprintf("%d, %d once all members run this version", s.FeatureLevel, s.KnownLevel)
-	}
-	return fmt.Sprint(s.FeatureLevel)
 }
 
 const (

@@ -177,7 +177,7 @@ func TestEveryOutputInJSONIsDocumented(t *testing.T) {
 			want := slices.Sorted(slices.Values(documented[command]))
 			found := make(map[string]bool)
 			fieldsOf(decoded(t, got.stdout), "", found)
-			if strings.Contains(got.stdout, "null") {
+			if strings.Contains(strings.Replace(got.stdout, `"alone": null`, "", 1), "null") {
 				t.Errorf("a null: %s", got.stdout)
 			}
 			if len(want) == 0 || command == "status" { // the output of status consists of the outputs of other commands

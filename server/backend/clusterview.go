@@ -28,7 +28,7 @@ func (v *clusterView) Status(context.Context) (api.Status, error) {
 		AppliedIndex: s.Applied, CommitIndex: s.Commit, LastIndex: s.LastIndex, Voters: s.Voters, FeatureLevel: s.FeatureLevel, KnownLevel: s.Knows, Linearizable: s.Linearizable,
 		Formed: s.Formed, LastContact: s.LastContact.Milliseconds(), Snapshot: s.Snapshot, LogBytes: s.LogBytes,
 		Topics: figures.Topics, Brokers: figures.Addresses, Sessions: figures.Sessions, Unconfirmed: figures.Unconfirmed, Connections: v.peer.Connections(),
-		Access: v.peer.AccessState(), Version: v.peer.Config.Version, Started: v.peer.Started}, nil
+		Alone: s.Alone, Access: v.peer.AccessState(), Version: v.peer.Config.Version, Started: v.peer.Started}, nil
 }
 
 // role returns the role of this peer, or "" if it is not a member.

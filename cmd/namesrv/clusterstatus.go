@@ -1,0 +1,119 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/internal/membership"
+)
+
+// memberList prints the table of the members, and explains which of them are suspended.
+func memberList(w io.Writer, members []membership.Member) {
+	memberTable(w, members)
+	for _, m := range members {
+		if m.Suspended {
+			fmt.Fprintf(w, "Warning: %s cannot write to its disk: see namesrv doctor\n", kit.Cell(m.ID))
+		}
+	}
+}
+
+func memberTable(w io.Writer, members []membership.Member) {
+	rows := make([][]string, 0, len(members))
+	for _, m := range members {
+		lag := "" // this column stays empty if the member cannot be reached
+		if m.Reachable {
+			lag = kit.Number(m.Lag)
+		}
+		reachable := kit.YesNo(m.Reachable)
+		if m.Suspended {
+			reachable = "suspended"
+		}
+		rows = append(rows, []string{m.ID, m.Role(), reachable, lag, m.Peer, m.Client, m.Version})
+	}
+	heading, rows := kit.WithoutRepetition([]string{"ID", "ROLE", "REACHABLE", "LAG", "PEER", "CLIENT", "VERSION"}, rows, "VERSION")
+	kit.PrintColumns(w, heading, rows)
+}
+
+func statusTable(w io.Writer, s api.Status) {
+	leader := s.Leader
+	if leader == "" {
+		leader = "none"
+	}
+	ready := kit.YesNo(s.Ready)
+	if len(s.NotReady) > 0 {
+		ready += ": " + kit.JoinLines(s.NotReady)
+	}
+	kit.PrintColumns(w, nil, [][]string{
+		{"id", s.ID},
+		{"member", s.Member},
+		{"cluster", s.Cluster},
+		{"state", stateOf(s)},
+		{"term", kit.Number(s.Term)},
+		{"leader", leader},
+		{"applied index", kit.Number(s.AppliedIndex)},
+		{"commit index", kit.Number(s.CommitIndex)},
+		{"last index", kit.Number(s.LastIndex)},
+		{"voters", kit.Number(s.Voters)},
+		{"last contact", lastContact(s)},
+		{"log", fmt.Sprintf("%d bytes, snapshot at index %d", s.LogBytes, s.Snapshot)},
+		{"topics", kit.Number(s.Topics)},
+		{"brokers", fmt.Sprintf("%d addresses, %d of them connected here", s.Brokers, s.Sessions)},
+		{"connections", kit.Number(s.Connections)},
+		{"ready", ready},
+		{"alone", aloneText(s.Alone)},
+		{"feature level", featureLevel(s)},
+		{"linearizable", linearizable(s)},
+		{"version", s.Version},
+		{"started", s.Started.Format(time.RFC3339)},
+	})
+}
+
+// stateOf returns the role of a peer. Raft calls every member a follower that does not lead or ask for votes, also if it
+// has no vote.
+func stateOf(s api.Status) string {
+	if s.State == "follower" && (s.Role == "replica" || s.Role == "joining") {
+		return s.Role
+	}
+	return s.State
+}
+
+func aloneText(alone *membership.Alone) string {
+	if alone == nil {
+		return "no"
+	}
+	text := fmt.Sprintf("since %s, because %s", alone.Since.Format(time.RFC3339), alone.Cause.Clause())
+	if alone.Detail != "" {
+		text += ": " + alone.Detail
+	}
+	return text
+}
+
+func lastContact(s api.Status) string {
+	switch {
+	case s.State == "leader":
+		return "this peer leads"
+	case s.LastContact < 0:
+		return "never with a leader"
+	}
+	return fmt.Sprintf("with the leader %d ms ago", s.LastContact)
+}
+
+func linearizable(s api.Status) string {
+	if s.Unconfirmed == 0 {
+		return kit.YesNo(s.Linearizable)
+	}
+	return fmt.Sprintf("%s; %d responses since the start came from the last known state", kit.YesNo(s.Linearizable), s.Unconfirmed)
+}
+
+// featureLevel formats the feature level of the cluster, which is the highest version of Raft log commands that all
+// members support. If the peer that answered the command supports a higher version, the result also contains that
+// version.
+func featureLevel(s api.Status) string {
+	if s.KnownLevel > s.FeatureLevel {
+		return fmt.Sprintf("%d, %d once all members run this version", s.FeatureLevel, s.KnownLevel)
+	}
+	return fmt.Sprint(s.FeatureLevel)
+}
