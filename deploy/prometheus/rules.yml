@@ -37,13 +37,14 @@ groups:
           summary: "only {{ $value }} name servers are running: the cluster refuses all changes, or will if one more fails"
           do: "start those that are down. If one is lost, namesrv doctor shows how to replace it"
 
+      # A peer whose disk has failed keeps running, so only this alert reports it at once. Earlier releases lack namesrv_alone.
       - alert: NamesrvNoLeader
-        expr: namesrv_linearizable == 0
+        expr: namesrv_alone == 1 or namesrv_linearizable == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot reach a leader: brokers cannot register changes, and routes may be outdated"
-          do: "run namesrv cluster health at each peer"
+          summary: "{{ $labels.instance }} is alone, because it gets no current tables from a leader or its disk has failed: brokers cannot register changes there, and its routes may be outdated"
+          do: "run namesrv doctor at this peer: it shows the cause and the fix"
 
       # Peers keep the result in memory. The five minutes bridge a restart of all peers until their next comparison.
       - alert: NamesrvTablesDiffer
@@ -65,8 +66,8 @@ groups:
         expr: increase(namesrv_unconfirmed_answers_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} answered requests from its last known state, because it could not reach a leader"
-          do: "run namesrv cluster members at each peer to find out which peers cannot reach each other"
+          summary: "{{ $labels.instance }} answered requests from its last known state, because it was alone"
+          do: "run namesrv doctor. If it finds nothing, search the log of this peer for: this peer is alone"
 
       - alert: NamesrvBehind
         expr: max by (job) (namesrv_raft_commit_index) - on (job) group_right () namesrv_raft_applied_index > 1000
@@ -89,7 +90,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "1 % of the writes to the log of {{ $labels.instance }} take {{ $value | humanizeDuration }} or more"
-          do: "move --data-dir to a disk that no other program writes to. If a write takes 10 s, the process exits"
+          do: "move --data-dir to a disk that no other program writes to. If a write takes 10 s, the peer leaves Raft until the disk works again"
 
       - alert: NamesrvSlowReadIndex
         expr: histogram_quantile(0.99, sum by (job, instance, by, le) (rate(namesrv_read_index_round_seconds_bucket[5m]))) > 0.1 unless on (job, instance) namesrv_raft_is_replica == 1

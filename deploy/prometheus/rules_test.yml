@@ -100,6 +100,36 @@ tests:
               do: "start the peers, and read their logs. If they are running, check that Prometheus can reach them"
       - {eval_time: 2h, alertname: NamesrvAllDown, exp_alerts: *all_down}
 
+  - name: all disks fail for ten minutes, and the peers go on answering
+    interval: 15s
+    input_series:
+      - {series: 'up{job="namesrv", instance="ns1"}', values: "1x80"}
+      - {series: 'namesrv_alone{job="namesrv", instance="ns1"}', values: "0x3 1x39 0x36"}
+      - {series: 'up{job="namesrv", instance="ns2"}', values: "1x80"}
+      - {series: 'namesrv_alone{job="namesrv", instance="ns2"}', values: "0x3 1x39 0x36"}
+      - {series: 'up{job="namesrv", instance="ns3"}', values: "1x80"}
+      - {series: 'namesrv_alone{job="namesrv", instance="ns3"}', values: "0x3 1x39 0x36"}
+      - {series: 'namesrv_linearizable{job="namesrv", instance="ns1"}', values: "1x3 0x39 1x36"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: NamesrvAllDown}
+      - {eval_time: 1m15s, alertname: NamesrvNoLeader}
+      - eval_time: 1m30s
+        alertname: NamesrvNoLeader
+        exp_alerts:
+          - exp_labels: {severity: critical, job: namesrv, instance: ns1}
+            exp_annotations:
+              summary: "ns1 is alone, because it gets no current tables from a leader or its disk has failed: brokers cannot register changes there, and its routes may be outdated"
+              do: "run namesrv doctor at this peer: it shows the cause and the fix"
+          - exp_labels: {severity: critical, job: namesrv, instance: ns2}
+            exp_annotations:
+              summary: "ns2 is alone, because it gets no current tables from a leader or its disk has failed: brokers cannot register changes there, and its routes may be outdated"
+              do: "run namesrv doctor at this peer: it shows the cause and the fix"
+          - exp_labels: {severity: critical, job: namesrv, instance: ns3}
+            exp_annotations:
+              summary: "ns3 is alone, because it gets no current tables from a leader or its disk has failed: brokers cannot register changes there, and its routes may be outdated"
+              do: "run namesrv doctor at this peer: it shows the cause and the fix"
+      - {eval_time: 12m, alertname: NamesrvNoLeader}
+
   - name: service discovery drops the last peer
     interval: 15s
     input_series:
@@ -164,8 +194,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: namesrv, instance: ns2}
             exp_annotations:
-              summary: "ns2 cannot reach a leader: brokers cannot register changes, and routes may be outdated"
-              do: "run namesrv cluster health at each peer"
+              summary: "ns2 is alone, because it gets no current tables from a leader or its disk has failed: brokers cannot register changes there, and its routes may be outdated"
+              do: "run namesrv doctor at this peer: it shows the cause and the fix"
       - eval_time: 15m
         alertname: NamesrvBehind
         exp_alerts:
@@ -193,7 +223,7 @@ tests:
           - exp_labels: {severity: warning, job: namesrv, instance: ns2}
             exp_annotations:
               summary: "1 % of the writes to the log of ns2 take 991ms or more"
-              do: "move --data-dir to a disk that no other program writes to. If a write takes 10 s, the process exits"
+              do: "move --data-dir to a disk that no other program writes to. If a write takes 10 s, the peer leaves Raft until the disk works again"
 
   - name: many brokers are silent at the same time
     interval: 15s
