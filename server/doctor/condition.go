@@ -3,7 +3,6 @@ package doctor
 import (
 	"encoding/json"
 	"slices"
-	"syscall"
 	"time"
 
 	"namesrv/findings"
@@ -25,10 +24,7 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 	report := d.peer.Report()
 	report.DataDir, report.Certificates = d.peer.Config.DataDir, slices.Concat(d.atStart, tlsconf.ClientCertificate(d.peer.Config))
 	report.Alone = d.peer.Node.Status().Alone
-	var disk syscall.Statfs_t
-	if syscall.Statfs(d.peer.Config.DataDir, &disk) == nil {
-		report.DiskFree, report.DiskSize = uint64(disk.Bavail)*uint64(disk.Bsize), uint64(disk.Blocks)*uint64(disk.Bsize)
-	}
+	report.DiskFree, report.DiskSize = d.peer.Node.DiskSpace()
 	c := &peerpb.Condition{ClockMillis: time.Now().UnixMilli(), Findings: make(map[uint64]int64)}
 	for id, since := range d.history.Since() {
 		c.Findings[id] = since.UnixMilli()
