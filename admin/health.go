@@ -32,10 +32,18 @@ func (h *handler) health(r *http.Request) (any, error) {
 	if err != nil {
 		health.complain("the members are not known here: %v", err)
 	}
+	if hasOwnFault(status) { // healthOf has named the reason why this peer is not ready
+		return health, nil
+	}
 	for _, reason := range h.Cluster.NotReady() {
 		health.complain("%s, the peer that was asked, is not ready: %s", status.ID, reason)
 	}
 	return health, nil
+}
+
+// hasOwnFault reports whether a peer is alone for another cause than a missing leader.
+func hasOwnFault(status api.Status) bool {
+	return status.Alone != nil && status.Alone.Cause != membership.CauseNoLeader
 }
 
 func (h *healthReport) complain(format string, args ...any) {
@@ -50,7 +58,7 @@ func (h *healthReport) warn(format string, args ...any) {
 // healthOf returns the health of the cluster, based on what one peer knows about its members.
 func healthOf(status api.Status, members []membership.Member) healthReport {
 	h := healthReport{Healthy: true, Leader: status.Leader, Reasons: []string{}, Warnings: []string{}}
-	if status.Alone != nil && status.Alone.Cause != membership.CauseNoLeader {
+	if hasOwnFault(status) {
 		h.complain("%s is alone, because %s", status.ID, status.Alone.Cause.Clause())
 	} else if status.Leader == "" {
 		h.complain("no leader is known to %s", status.ID)
