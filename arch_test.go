@@ -69,7 +69,7 @@ var rules = []rule{
 		why: "it decides who may do what from its arguments alone, and knows no connection, file or table",
 	},
 	{
-		dir: "findings", rooms: []string{"internal/settings"}, forbidden: []string{"os", "log", "syscall"}, noGo: true,
+		dir: "findings", rooms: []string{"internal/settings", "internal/membership"}, forbidden: []string{"os", "log", "syscall"}, noGo: true,
 		why: "its rules are pure functions of a snapshot, so that each can be tested with a few lines",
 	},
 	{
@@ -140,7 +140,7 @@ var rules = []rule{
 		why: "it turns data of the first release into format 2 before anything runs; only server and cmd call it",
 	},
 	{
-		dir: "admin/api", rooms: []string{"access", "fsm/history"}, forbidden: outside, noGo: true,
+		dir: "admin/api", rooms: []string{"access", "fsm/history", "internal/membership"}, forbidden: outside, noGo: true,
 		why: "it is data only: what the handlers and the client exchange",
 	},
 	{
@@ -152,7 +152,7 @@ var rules = []rule{
 		why: "it turns answers of the HTTP API into sentences, for the commands and the web pages alike",
 	},
 	{
-		dir: "admin/verdict", rooms: []string{"admin/api", "findings", "fsm", "remoting/protocol"}, forbidden: outside, noGo: true,
+		dir: "admin/verdict", rooms: []string{"admin/api", "findings", "fsm", "remoting/protocol", "internal/membership"}, forbidden: outside, noGo: true,
 		why: "it judges the tables for the commands and the web pages alike",
 	},
 	{

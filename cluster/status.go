@@ -232,6 +232,9 @@ func (n *Node) NotReady() []string {
 	if err := n.levels.tooOld.Load(); err != nil {
 		return []string{(*err).Error()}
 	}
+	if failure := n.diskFailure.Load(); failure != nil {
+		return []string{"alone, because " + causeOf(failure).Clause()}
+	}
 	if _, err := n.ReadIndex(ctx); errors.Is(err, context.DeadlineExceeded) {
 		return []string{"not caught up with a leader: no answer in time"}
 	} else if err != nil {

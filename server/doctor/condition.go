@@ -22,7 +22,7 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 		return nil, errStarting
 	}
 	report := d.peer.Report()
-	report.DataDir, report.Certificates = d.peer.Config.DataDir, slices.Concat(d.atStart, tlsconf.ClientCertificate(d.peer.Config))
+	report.DataDir, report.Certificates = d.peer.Config.DataDir, slices.Concat(d.atStart, d.clientCertificate())
 	report.Alone = d.peer.Node.Status().Alone
 	report.DiskFree, report.DiskSize = d.peer.Node.DiskSpace()
 	c := &peerpb.Condition{ClockMillis: time.Now().UnixMilli(), Findings: make(map[uint64]int64)}
@@ -32,6 +32,13 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 	var err error
 	c.Report, err = json.Marshal(reportWithTrend{report, d.peer.Trend()})
 	return c, err
+}
+
+// clientCertificate returns the certificate of the client port as it was read last, because its disk may hang.
+func (d *Doctor) clientCertificate() []findings.Certificate {
+	d.rereading.Do(func() { d.certificate.Store(tlsconf.ClientCertificate(d.peer.Config)) })
+	last, _ := d.certificate.Load().([]findings.Certificate)
+	return last
 }
 
 // reportWithTrend is what a peer reports about itself. Earlier releases neither send nor read Trend.

@@ -15,6 +15,7 @@ import (
 	"namesrv/findings"
 	"namesrv/internal/membership"
 	"namesrv/internal/panics"
+	"namesrv/internal/reread"
 	"namesrv/internal/trend"
 	"namesrv/nameserver"
 	"namesrv/nameserver/peerpb"
@@ -49,6 +50,9 @@ type Doctor struct {
 	opened  chan struct{} // this channel is closed when the fields peer and atStart are set
 	peer    Peer
 	atStart []findings.Certificate // certificates that are read only when the peer starts
+
+	rereading   reread.Runner
+	certificate atomic.Value // see clientCertificate
 
 	turn    chan struct{} // semaphore that allows only one check for problems at a time
 	wanted  chan struct{} // receives a value when Run should check for problems now
