@@ -1,12 +1,16 @@
 package harness
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // Cluster is a group of servers that form one cluster when they first start.
@@ -92,4 +96,33 @@ func (c *Cluster) Stop() {
 	for _, n := range c.Nodes {
 		n.Stop()
 	}
+}
+
+// SameTables waits until the peers have compared the checksums of their tables, including all entries that are applied
+// now. It returns the log index of this comparison, and an error if any comparison has ever found a difference.
+func (c *Cluster) SameTables(ctx context.Context) (index float64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	applied, err := c.Nodes[0].Metric(ctx, MetricAppliedIndex)
+	if err != nil {
+		return 0, err
+	}
+	for _, n := range c.Nodes {
+		err := Poll(ctx, func() (err error) {
+			if index, err = n.Metric(ctx, "namesrv_tables_compared_index"); err != nil || index < applied {
+				return errors.Join(err, fmt.Errorf("compared up to entry %.0f of %.0f", index, applied))
+			}
+			if missing, err := n.Metric(ctx, "namesrv_tables_not_compared"); err != nil || missing > 0 {
+				return errors.Join(err, fmt.Errorf("%.0f peers were not compared", missing))
+			}
+			return nil
+		})
+		if err != nil {
+			return index, fmt.Errorf("checksums at %s: %w", n.ID, err)
+		}
+		if log, err := os.ReadFile(n.LogFile()); err != nil || bytes.Contains(log, []byte("different tables")) {
+			return index, errors.Join(err, fmt.Errorf("%s has reported different tables", n.ID))
+		}
+	}
+	return index, nil
 }

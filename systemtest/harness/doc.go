@@ -29,10 +29,10 @@
 //   - commands of the program namesrv: [Run], [MustCommand], [FailingCommand], [FailsToStart]
 //   - requests: [Ask], [Try], [MustCall], [Put]
 //   - simulated brokers and clients: [StartFleet], [StartReconnecting], [WatchBrokers], [StartWriters],
-//     [StartRoutePoller]
+//     [StartRoutePoller], [PollEach]
 //   - real brokers and clients: [StartBrokers], [MQAdmin], and the package goclient
 //   - brokers in controller mode: [StartBrokerGroup] for real ones, [StartReplicas] for many simulated ones
-//   - faults: [Network], [NAT], [StepClock], [SmallDisk], [MountReadOnly], [Relay]
+//   - faults: [Network], [NAT], [StepClock], [Disk], [MountReadOnly], [InjectSync], [Relay]
 //
 // # Running tests at the same time
 //

@@ -25,7 +25,7 @@ func (p *Pool) Call(ctx context.Context, addr string, f *rocketmq.Frame) (*rocke
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	conn := p.conns[addr]
-	if conn == nil {
+	if conn == nil || hasEnded(conn) {
 		var err error
 		if conn, err = rocketmq.Dial(ctx, addr); err != nil {
 			return nil, err
@@ -41,6 +41,17 @@ func (p *Pool) Call(ctx context.Context, addr string, f *rocketmq.Frame) (*rocke
 		delete(p.conns, addr)
 	}
 	return answer, err
+}
+
+// hasEnded reports whether a connection is known to be closed, for example by a server that sends its clients on.
+func hasEnded(conn *rocketmq.Conn) bool {
+	select {
+	case <-conn.Done():
+		conn.Close()
+		return true
+	default:
+		return false
+	}
 }
 
 // Close closes all connections. A name server then removes the brokers that registered over these connections.

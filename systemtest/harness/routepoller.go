@@ -28,7 +28,8 @@ type RoutePoller struct {
 	// The goroutine that sends the requests changes the fields below without a mutex. Other goroutines must call
 	// RoutePoller.stop before they read these fields.
 	polls    int
-	failures []error
+	failures []error // queries that failed at every server
+	wrong    []error // answers that denied the topic or lacked the wanted text
 	longest  time.Duration
 	retries  int // number of requests that were repeated at another server because of an error
 }
@@ -37,11 +38,34 @@ type RoutePoller struct {
 // sends each request to the next server. Otherwise, it uses one server until that server fails.
 func StartRoutePoller(t *testing.T, topic, want string, rotate bool, addrs ...string) *RoutePoller {
 	t.Helper()
+	p := &RoutePoller{topic: topic, want: want, addrs: addrs}
+	p.start(t, routePollInterval, rotate)
+	return p
+}
+
+// PollEach starts one client for each server, which knows no other server. It asks for the route of a broker's first
+// topic twice a second, and waits 3 s for the answer, like a Java client. The returned function stops the clients. It
+// fails the test if a server gave a wrong answer, or if more than one query failed at a server.
+func PollEach(t *testing.T, broker rocketmq.Registration, nodes ...*Node) (check func()) {
+	pollers := make([]*RoutePoller, len(nodes))
+	for i, n := range nodes {
+		pollers[i] = &RoutePoller{topic: broker.Topics[0], want: broker.Addr, addrs: []string{n.Client}}
+		pollers[i].start(t, 500*time.Millisecond, false)
+	}
+	return func() {
+		t.Helper()
+		for i, p := range pollers {
+			p.check(t, nodes[i].ID, 1)
+		}
+	}
+}
+
+func (p *RoutePoller) start(t *testing.T, interval time.Duration, rotate bool) {
 	ctx, cancel := context.WithCancel(t.Context())
-	p := &RoutePoller{topic: topic, want: want, addrs: addrs, cancel: cancel}
+	p.cancel = cancel
 	p.wg.Go(func() {
 		defer p.pool.Close()
-		tick := time.NewTicker(routePollInterval)
+		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for {
 			p.poll(context.WithoutCancel(ctx)) // check the answer to the current request even if ctx ends meanwhile
@@ -56,7 +80,6 @@ func StartRoutePoller(t *testing.T, topic, want string, rotate bool, addrs ...st
 		}
 	})
 	t.Cleanup(p.stop)
-	return p
 }
 
 func (p *RoutePoller) stop() {
@@ -96,7 +119,7 @@ func (p *RoutePoller) ask(ctx context.Context, addr string) error {
 	err = fmt.Errorf("%s: code %d %s: %.200s", addr, answer.Code, answer.Remark, answer.Body)
 	// A wrong answer fails the test. Other errors are allowed if another server returns the route.
 	if answer.Code == rocketmq.Success || answer.Code == rocketmq.TopicNotExist {
-		p.failures = append(p.failures, err)
+		p.wrong = append(p.wrong, err)
 	}
 	return err
 }
@@ -105,10 +128,21 @@ func (p *RoutePoller) ask(ctx context.Context, addr string) error {
 // server.
 func (p *RoutePoller) Check(t *testing.T, what string) {
 	t.Helper()
+	p.check(t, what, 0)
+}
+
+func (p *RoutePoller) check(t *testing.T, what string, allowedFailures int) {
+	t.Helper()
 	p.stop()
 	t.Logf("%s: %d polls of the route, %d failures, %d retries at another server, the longest poll took %v",
 		what, p.polls, len(p.failures), p.retries, p.longest.Round(time.Millisecond))
-	for _, err := range p.failures[:min(len(p.failures), 5)] {
+	errs := p.wrong
+	if len(p.failures) > allowedFailures {
+		errs = append(errs, p.failures...)
+	} else if len(p.failures) > 0 {
+		t.Log(errors.Join(p.failures...))
+	}
+	for _, err := range errs[:min(len(errs), 5)] {
 		t.Error(err)
 	}
 	if p.polls == 0 {

@@ -156,7 +156,7 @@ func clusterWithProblems(t *testing.T) *harness.Cluster {
 	}
 	c.Nodes[0].AddFlags("-c", harness.WriteFile(t, "n1.properties",
 		"tls.test.mode.enable=false\ntls.server.certPath="+pair.CertFile+"\ntls.server.keyPath="+pair.KeyFile+"\n"))
-	harness.SmallDisk(t, c.Nodes[1], "300m")
+	harness.MountDisk(t, c.Nodes[1], 300)
 	c.Nodes[2].AddFlags("-c", harness.WriteFile(t, "n3.properties", ""))
 	c.Nodes[2].SetBinary(buildVersion(t, "99.0.0"))
 	harness.StartAll(t, c)

@@ -156,24 +156,16 @@ func TestCopiedDirectory(t *testing.T) {
 	}
 }
 
-// TestReadOnlyDirectory promises that a server explains in one line that it cannot write to its data directory.
+// TestReadOnlyDirectory promises that a new server explains in one line that it cannot write to its empty data
+// directory. For a directory of an earlier run, see TestStartWithReadOnlyDisk in the package faults.
 func TestReadOnlyDirectory(t *testing.T) {
 	harness.Parallel(t)
-	tests := map[string]bool{"empty": false, "of an earlier run": true}
-	for name, ran := range tests {
-		t.Run(name, func(t *testing.T) {
-			n := harness.PrepareNode(t, "n1")
-			if err := os.MkdirAll(n.DataDir(), 0o755); err != nil {
-				t.Fatal(err)
-			}
-			if ran {
-				harness.Start(t, n)
-				n.Stop()
-			}
-			harness.MountReadOnly(t, n.DataDir())
-			harness.FailsToStart(t, n, n.DataDir(), "read-only", "--data-dir")
-		})
+	n := harness.PrepareNode(t, "n1")
+	if err := os.MkdirAll(n.DataDir(), 0o755); err != nil {
+		t.Fatal(err)
 	}
+	harness.MountReadOnly(t, n.DataDir())
+	harness.FailsToStart(t, n, n.DataDir(), "read-only", "--data-dir")
 }
 
 // TestOtherJoinListAtRestart promises that the flag --join has no effect on a server that is already a member: the
