@@ -3,9 +3,9 @@
 // seed. If a check fails, the command prints the seed and the schedule, so that the same faults can be repeated.
 //
 // The faults are SIGKILL, SIGTERM, pauses (SIGSTOP) and steps of the wall clock. As root on Linux, the command also
-// cuts links between peers, in one or both directions. A fault affects the leader, a follower, a replica, or several.
-// It also transfers the leadership to dead and paused peers, and pauses peers during the transfer of a snapshot. The seed
-// decides which peers have the WAN profile.
+// cuts links between peers, in one or both directions, and fills and freezes their disks. A fault affects the leader, a
+// follower, a replica, or several. The command also transfers the leadership to dead and paused peers, and pauses peers
+// during the transfer of a snapshot. The seed decides which peers have the WAN profile.
 //
 // The command checks that
 //   - all reads and writes of each key and of each broker are linearizable (checked with the module porcupine). A write

@@ -18,7 +18,8 @@ const leaderTimeout = 3 * time.Second
 // injector causes the faults of a schedule, one after the other.
 type injector struct {
 	cluster *harness.Cluster
-	network *harness.Network // cuts links between peers; nil if this machine does not support that
+	network *harness.Network                // cuts links between peers; nil if this machine does not support that
+	disks   map[*harness.Node]*harness.Disk // empty if this machine cannot mount disks
 	began   time.Time
 	log     []string       // all faults so far, with their times
 	wrong   []string       // descriptions of wrong behaviour that does not end the run, such as a peer that ignores SIGTERM
@@ -134,6 +135,10 @@ func (in *injector) begin(ctx context.Context, name string, victims []*harness.N
 		return resume, each(victims, func(n *harness.Node) error { return n.Process().Signal(syscall.SIGSTOP) })
 	case "clock":
 		return in.stepClock(victims[0])
+	case fillDisk:
+		return in.breakDisks(victims, (*harness.Disk).Fill)
+	case freezeDisk:
+		return in.breakDisks(victims, (*harness.Disk).Freeze)
 	case transferToDead:
 		return in.transferTo(ctx, "kill", victims[0], victims[1])
 	case transferToPaused:

@@ -1,12 +1,9 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"namesrv/internal/rocketmq"
@@ -92,33 +89,4 @@ func sameAnswers(ctx context.Context, c *harness.Cluster) (compared int, err err
 		compared += len(c.Nodes)
 	}
 	return compared, nil
-}
-
-// sameTables waits until the peers have compared the checksums of their tables, including all entries that are applied
-// now. It returns the log index of this comparison, and an error if any comparison has ever found a difference.
-func sameTables(ctx context.Context, c *harness.Cluster) (index float64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
-	defer cancel()
-	applied, err := c.Nodes[0].Metric(ctx, harness.MetricAppliedIndex)
-	if err != nil {
-		return 0, err
-	}
-	for _, n := range c.Nodes {
-		err := harness.Poll(ctx, func() (err error) {
-			if index, err = n.Metric(ctx, "namesrv_tables_compared_index"); err != nil || index < applied {
-				return errors.Join(err, fmt.Errorf("compared up to entry %.0f of %.0f", index, applied))
-			}
-			if missing, err := n.Metric(ctx, "namesrv_tables_not_compared"); err != nil || missing > 0 {
-				return errors.Join(err, fmt.Errorf("%.0f peers were not compared", missing))
-			}
-			return nil
-		})
-		if err != nil {
-			return index, fmt.Errorf("checksums at %s: %w", n.ID, err)
-		}
-		if log, err := os.ReadFile(n.LogFile()); err != nil || bytes.Contains(log, []byte("different tables")) {
-			return index, errors.Join(err, fmt.Errorf("%s has reported different tables", n.ID))
-		}
-	}
-	return index, nil
 }

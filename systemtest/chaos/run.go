@@ -37,6 +37,7 @@ type result struct {
 	seed       uint64
 	took       time.Duration
 	links      bool     // whether links between peers could be cut
+	disks      bool     // whether disks could be filled and frozen
 	wan        []string // IDs of the peers with the WAN profile
 	schedule   []string
 	faults     map[string]int
@@ -58,13 +59,20 @@ func run(ctx context.Context, o options) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
+	disks, err := mountDisks(c)
 	defer func() {
+		for _, d := range disks {
+			_ = d.Close()
+		}
 		c.Kill()
 		if network != nil {
 			_ = network.Close()
 		}
 	}()
-	r := &result{seed: o.seed, links: network != nil, wan: mixProfiles(c, o.seed)}
+	if err != nil && !errors.Is(err, harness.ErrUnable) {
+		return nil, err
+	}
+	r := &result{seed: o.seed, links: network != nil, disks: len(disks) == peers, wan: mixProfiles(c, o.seed)}
 	if err := replicas.Start(ctx, c.Nodes[:voters], c.Nodes[voters:]); err != nil {
 		return nil, err
 	}
@@ -83,7 +91,7 @@ func run(ctx context.Context, o options) (*result, error) {
 
 	r.elections = startElections(ctx, o.seed, c.Clients())
 	defer r.elections.stop()
-	r.injectFaults(ctx, c, network, o)
+	r.injectFaults(ctx, &injector{cluster: c, network: network, disks: disks}, o)
 	r.elections.endFaults()
 	stopWatch()
 	r.live, r.renewed = watch.Wait(), fleet.Renewed()
@@ -95,14 +103,14 @@ func run(ctx context.Context, o options) (*result, error) {
 }
 
 // injectFaults causes all faults of the schedule. Then it ends all faults and waits until the cluster is ready.
-func (r *result) injectFaults(ctx context.Context, c *harness.Cluster, network *harness.Network, o options) {
-	in := &injector{cluster: c, network: network, began: time.Now(), counts: map[string]int{}}
-	if err := in.run(ctx, newSchedule(o.seed, o.duration, network != nil)); err != nil {
+func (r *result) injectFaults(ctx context.Context, in *injector, o options) {
+	in.began, in.counts = time.Now(), map[string]int{}
+	if err := in.run(ctx, newSchedule(o.seed, o.duration, r.links)); err != nil {
 		r.addViolation("%v", err)
 	}
 	r.violations = append(r.violations, in.wrong...)
 	r.took, r.schedule, r.faults = time.Since(in.began), in.log, in.counts
-	if err := repair(ctx, c, network); err != nil {
+	if err := repair(ctx, in.cluster, in.network); err != nil {
 		r.addViolation("after all faults: %v", err)
 	}
 }
@@ -168,7 +176,7 @@ func (r *result) check(ctx context.Context, c *harness.Cluster, cs *clients) {
 	if r.compared, err = sameAnswers(ctx, c); err != nil {
 		r.addViolation("%v", err)
 	}
-	if r.checksumAt, err = sameTables(ctx, c); err != nil {
+	if r.checksumAt, err = c.SameTables(ctx); err != nil {
 		r.addViolation("%v", err)
 	}
 }
@@ -179,6 +187,9 @@ func (r *result) print(w io.Writer) {
 	where := "including cut links"
 	if !r.links {
 		where = "without cut links, which need root"
+	}
+	if !r.disks {
+		where += ", without disk faults, which need root and loop devices"
 	}
 	fmt.Fprintf(w, "seed %d: %v of faults, %s; peers with the WAN profile: %v\n", r.seed, r.took.Round(time.Second), where, r.wan)
 	fmt.Fprintf(w, "  faults:")

@@ -55,6 +55,14 @@ var kinds = []kind{
 	{"stop", aReplica, false, 1},
 	{"pause", bothReplicas, false, 3},
 	{pauseReceiver, leaderAndReplica, false, 1},
+	{fillDisk, theLeader, false, 3},
+	{fillDisk, aFollower, false, 1},
+	{fillDisk, allPeers, false, 3},
+	{fillDisk, aReplica, false, 1},
+	{freezeDisk, theLeader, false, 3},
+	{freezeDisk, bothOthers, false, 1},
+	{freezeDisk, allPeers, false, 2},
+	{freezeDisk, aReplica, false, 1},
 	{"isolate", theLeader, true, 6},
 	{"isolate", aFollower, true, 2},
 	{"deafen", theLeader, true, 3},
@@ -95,6 +103,9 @@ func newSchedule(seed uint64, d time.Duration, links bool) []fault {
 	for total := time.Duration(0); total < d; {
 		f := fault{kind: choice[rng.IntN(len(choice))]}
 		f.duration = (minDuration + randomDuration(rng, maxDuration-minDuration)).Round(time.Millisecond)
+		if f.name == freezeDisk {
+			f.duration += extraFreeze
+		}
 		f.rest = randomDuration(rng, maxPause).Round(time.Millisecond)
 		total += f.duration + f.rest
 		out = append(out, f)
