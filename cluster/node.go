@@ -199,10 +199,15 @@ func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 	n.wg.Go(n.announceSelf)
 	n.wg.Go(n.watchMembership)
 	n.wg.Go(func() { store.Run(n.ctx, rt.raft) })
-	if voters := n.members().Voters(); len(first) > 0 || len(voters) == 1 && voters.Has(id.MemberID) {
+	if len(first) > 0 || n.isSoleVoter() {
 		n.wg.Go(func() { rt.transport.StartElection(n.ctx) })
 	}
 	return nil
+}
+
+func (n *Node) isSoleVoter() bool {
+	voters := n.members().Voters()
+	return len(voters) == 1 && voters.Has(n.MemberID())
 }
 
 // needsFollower reports whether this member leads a cluster with other voters. Raft calls it while it stores entries, so

@@ -32,6 +32,9 @@ func (n *Node) replay(rt *raftParts) {
 	if err != nil {
 		n.log.Info("until it finds a leader, this peer knows only its snapshot", "because", err)
 	}
+	if n.isSoleVoter() { // nobody else can lead, so its whole log will be committed
+		last = lastToApply(rt)
+	}
 	if last.Index <= n.machine.Applied.Get() {
 		last = disk.Position{}
 	}
@@ -42,6 +45,17 @@ func (n *Node) replay(rt *raftParts) {
 	contact := rt.raft.LastContact()
 	n.replayed.contact.Store(&contact)
 	n.wg.Go(func() { n.replayed.done.Store(n.machine.Applied.Wait(n.ctx, last.Index) == nil) })
+}
+
+// lastToApply returns the position of the newest log entry that Raft passes to the state machine, or the zero Position.
+func lastToApply(rt *raftParts) disk.Position {
+	var entry raft.Log
+	for index := rt.raft.LastIndex(); rt.store.GetLog(index, &entry) == nil; index-- {
+		if entry.Type != raft.LogNoop {
+			return disk.Position{Index: index, Term: entry.Term}
+		}
+	}
+	return disk.Position{}
 }
 
 // HasLastKnownState reports whether the state of this peer is worth reading while there is no leader. That is so if the

@@ -87,7 +87,7 @@ func TestStartWithReadOnlyDisk(t *testing.T) {
 	s := startWithDisks(t, 1)
 	n := s.Nodes[0]
 	harness.Put(t, n.Client, "before", "kept")
-	n.Stop()
+	n.Kill()
 	repair := harness.MountReadOnly(t, n.DataDir())
 	harness.Start(t, n)
 	checkRoutes := harness.PollEach(t, s.brokers[0], n)
