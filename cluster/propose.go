@@ -28,6 +28,9 @@ func (n *Node) Propose(ctx context.Context, command []byte) ([]byte, error) {
 	if err == nil {
 		res, err = n.propose(ctx, e)
 	}
+	if failure := n.diskFailure.Load(); failure != nil && errors.Is(err, ErrUnknownOutcome) {
+		err = fmt.Errorf("%w; this peer is alone, because %s", ErrUnknownOutcome, causeOf(failure).Clause())
+	}
 	n.metrics.countProposal(began, err)
 	return res, err
 }

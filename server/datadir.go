@@ -35,5 +35,12 @@ func unusableDataDir(dir string, err error) error {
 			return fmt.Errorf("data directory %s cannot be created, because %s is a file: move this file to another place, such as /usr/local/bin, or choose another directory with --data-dir", dir, path)
 		}
 	}
-	return fmt.Errorf("data directory %s is not writable: %w: make it writable for this user, or choose another with --data-dir", dir, err)
+	fix := "make it writable for this user"
+	switch {
+	case errors.Is(err, syscall.ENOSPC):
+		fix = "free some space"
+	case errors.Is(err, syscall.EROFS):
+		fix = "mount it for writing"
+	}
+	return fmt.Errorf("data directory %s is not writable: %w: %s, or choose another with --data-dir", dir, err, fix)
 }

@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	leaderTimeout   = 5 * time.Second // how long a restarted peer searches for a leader before it serves clients anyway
-	transferTimeout = 3 * time.Second // time limit for transferring leadership to another peer
-	drainTimeout    = 5 * time.Second // time limit for requests in progress when the server stops
-	closeTimeout    = time.Second     // time limit for closing connections when the peer cannot answer any more
+	leaderTimeout   = 5 * time.Second  // how long a restarted peer searches for a leader before it serves clients anyway
+	transferTimeout = 3 * time.Second  // time limit for transferring leadership to another peer
+	drainTimeout    = 5 * time.Second  // time limit for requests in progress when the server stops
+	closeTimeout    = time.Second      // time limit for closing connections when the peer cannot answer any more
+	slowStart       = 10 * time.Second // a start that takes longer is logged
 	pollInterval    = 50 * time.Millisecond
 )
 
@@ -23,7 +24,11 @@ const (
 // and the peer has stopped without a problem, and ErrRemoved after a removal. After an error, the process should exit soon, because goroutines may
 // still wait for a broken disk.
 func Run(ctx context.Context, cfg *config.Config) error {
+	slow := time.AfterFunc(slowStart, func() {
+		cfg.Logger.Warn("the start takes long: the disk may be slow, or hang", "--data-dir", cfg.DataDir)
+	})
 	p, err := open(cfg)
+	slow.Stop()
 	if err != nil {
 		return err
 	}
@@ -98,6 +103,8 @@ func (p *runningPeer) run(ctx context.Context) error {
 	p.drainClients(drain)
 	err = errors.Join(err, p.admin.Shutdown(drain), p.admin.Close(), p.node.Close())
 	p.brokers.Close()
-	p.cfg.Logger.Info("stopped")
+	if err == nil {
+		p.cfg.Logger.Info("stopped")
+	}
 	return err
 }

@@ -20,7 +20,7 @@ var (
 	// be used again, because the member could vote twice in the same term.
 	ErrDamaged = errors.New("data directory is damaged")
 	// ErrHangs is the cause of a [Failure] if a write has not returned yet.
-	ErrHangs = fmt.Errorf("takes more than %v", writeLimit)
+	ErrHangs = fmt.Errorf("a write takes more than %v", writeLimit)
 )
 
 // Failure says why a member cannot write to its disk.

@@ -3,7 +3,6 @@ package disk
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -22,7 +21,7 @@ const (
 	retryPause = 2 * time.Second // time between two attempts to write to a disk that has failed
 )
 
-// Kinds of writes, as they appear in metrics and errors.
+// Kinds of writes, as they appear in metrics.
 const (
 	writeAppend   = "append"   // write of new log entries
 	writeTruncate = "truncate" // deletion of log entries
@@ -56,8 +55,8 @@ func (g *guard) write(kind string, do func() error) error {
 		return g.gaveUp
 	}
 	began := time.Now()
-	for err := g.attempt(kind, do); err != nil; err = g.attempt(kind, g.reopen, do) {
-		g.suspend(fmt.Errorf("%s failed: %w", kind, err))
+	for err := g.attempt(do); err != nil; err = g.attempt(g.reopen, do) {
+		g.suspend(err)
 		if errors.Is(err, ErrDamaged) {
 			g.cfg.Failed(err)
 		}
@@ -75,13 +74,13 @@ func (g *guard) write(kind string, do func() error) error {
 }
 
 // attempt runs the steps of a write until one of them fails. If they hang, it reports this and keeps waiting.
-func (g *guard) attempt(kind string, steps ...func() error) error {
+func (g *guard) attempt(steps ...func() error) error {
 	var done atomic.Bool
 	watched := make(chan struct{})
 	timer := time.AfterFunc(watchDelay, func() {
 		defer close(watched)
 		if hangs(&done, writeLimit-watchDelay) {
-			g.suspend(fmt.Errorf("%s %w", kind, ErrHangs))
+			g.suspend(ErrHangs)
 		}
 	})
 	defer func() {
