@@ -130,7 +130,7 @@ func loadCommand(m *fsmpb.Command) (command, error) {
 	case *fsmpb.Command_ForgetLost:
 		return forgetLostCommand{kind.ForgetLost}, nil
 	case *fsmpb.Command_ReplicaChange:
-		return loadReplicaChange(kind.ReplicaChange, m.Version)
+		return loadElectionChange(kind.ReplicaChange, m.Version)
 	case *fsmpb.Command_MemberChange:
 		return memberCommand{kind.MemberChange}, nil
 	case *fsmpb.Command_SetPolicy:

@@ -130,7 +130,7 @@ func (s *State) Basis(cluster, broker, addr string) Basis {
 		live:    live,
 		entries: index.version,
 		options: s.options,
-		elected: weak.Make(s.Replicas(broker)),
+		elected: weak.Make(s.ElectionGroup(broker)),
 	}
 }
 

@@ -98,7 +98,7 @@ func (l *loader) add(m *fsmpb.Record) error {
 	case *fsmpb.Record_Event:
 		return l.addEvent(kind.Event)
 	case *fsmpb.Record_Replicas:
-		return l.addReplicas(kind.Replicas)
+		return l.addElectionGroup(kind.Replicas)
 	}
 	return errNoKind
 }

@@ -81,7 +81,7 @@ func modelOf(s *State) *model {
 	for ns := range s.Namespaces() {
 		m.KV[ns.Name] = maps.Collect(ns.All())
 	}
-	for set := range s.AllReplicas() {
+	for set := range s.ElectionGroups() {
 		m.Replicas[set.Name] = set
 	}
 	m.Options, m.Init, m.FirstEpoch = s.Options(), s.initialized, s.firstEpoch

@@ -271,7 +271,7 @@ func (g *registering) dropReplaced() {
 // uses a higher epoch. This is necessary because brokers ignore a new master whose epoch is not higher than that of the
 // last one.
 func (g *registering) followOtherController() {
-	set := g.s.Replicas(g.r.Broker)
+	set := g.s.ElectionGroup(g.r.Broker)
 	if !g.s.IsElectedElsewhere(g.r) || !set.HasVerified(g.r.Addr) {
 		return
 	}

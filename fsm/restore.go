@@ -149,7 +149,7 @@ func (c restoreCommand) apply(s *State, index uint64) (*State, Result) {
 	if c.keepKV {
 		next = next.withKV(s)
 	}
-	next = next.withReplicas(s).withPolicy(s.policy) // an old policy could open the port, or lock out brokers
+	next = next.withElections(s).withPolicy(s.policy) // an old policy could open the port, or lock out brokers
 	d := next.edit()
 	d.next.initialized = s.initialized
 	d.next.views = cmp.Or(c.saved.views, s.views) // a backup without views keeps them, as a policy file does
@@ -176,15 +176,15 @@ func (s *State) registeredAt(index uint64) *State {
 
 // withoutLost returns the state without the lost topics and the elected masters. A restore uses neither of them.
 func (s *State) withoutLost() *State {
-	next := *s.withReplicas(emptyState())
+	next := *s.withElections(emptyState())
 	next.lost = emptyState().lost
 	return &next
 }
 
-// withReplicas returns the state with the elected masters of another state. Restoring a backup must not change the
+// withElections returns the state with the elected masters of another state. Restoring a backup must not change the
 // elected masters. The epochs in the backup can be lower than those that the brokers know, and the brokers would then
 // ignore every later election.
-func (s *State) withReplicas(other *State) *State {
+func (s *State) withElections(other *State) *State {
 	next := *s
 	next.replicas, next.firstEpoch = other.replicas, other.firstEpoch
 	return &next

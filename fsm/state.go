@@ -53,7 +53,7 @@ func emptyState() *State {
 		lost:    table.New(sizeOfLost),
 		hosts:   table.New(func(string, table.NameSet) int { return 0 }), // sizeOfLive already counts the memory
 
-		replicas: table.New(sizeOfReplicas),
+		replicas: table.New(sizeOfElectionGroup),
 		options:  DefaultOptions(),
 	}
 }

@@ -38,7 +38,7 @@ func newControllerRig(t *testing.T, brokers int, change ...func(*Config)) *contr
 	t.Helper()
 	r := &controllerRig{log: new(logText), calls: &brokerCalls{}}
 	r.calls.firstAnswers = func() bool {
-		set := r.tables.State().Replicas("g")
+		set := r.tables.State().ElectionGroup("g")
 		return len(r.calls.sent()) == 0 || set != nil && set.Master != 1
 	}
 	r.rig = newRig(t, append(change, logTo(r.log), func(cfg *Config) { cfg.Brokers = r.calls })...)
@@ -181,7 +181,7 @@ func TestGroupIsDeletedMeanwhile(t *testing.T) {
 	r := newControllerRig(t, 2)
 	r.lead(t)
 	r.group.set(func(g *fakeGroup) {
-		g.applied = func() { g.index++; _, _ = applyTo(g.tables, g.index, fsm.EncodeReplicaChange("g", elections.Clean{})) }
+		g.applied = func() { g.index++; _, _ = applyTo(g.tables, g.index, fsm.EncodeElectionChange("g", elections.Clean{})) }
 	})
 	c := r.dial()
 	c.want(protocol.BrokerNeedsRegistration, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
@@ -343,7 +343,7 @@ func TestLiveMasterStays(t *testing.T) {
 	r.brokers[0].Close()
 	r.eventually("the claim counts after the master has died", func() bool {
 		r.brokers[1].register(claim)
-		return r.tables.State().Replicas("g").MasterEpoch == 9
+		return r.tables.State().ElectionGroup("g").MasterEpoch == 9
 	})
 }
 

@@ -32,7 +32,7 @@ func TestLaggingReplica(t *testing.T) {
 	refuse("1")
 	r.brokers[1].want(protocol.ElectMasterFailed, protocol.ElectMaster, designate)
 	r.brokers[1].register(broker{cluster: "c", name: "g", addr: "host:2", epoch: 9, counter: 1, topics: []string{"t", "u"}})
-	if set := r.tables.State().Replicas("g"); set.Master != 1 {
+	if set := r.tables.State().ElectionGroup("g"); set.Master != 1 {
 		t.Errorf("a registration has made broker %d master", set.Master)
 	}
 }
@@ -56,7 +56,7 @@ func TestCleanLivingBrokers(t *testing.T) {
 	r := newControllerRig(t, 2)
 	r.registerGroup()
 	r.dial().want(protocol.Success, protocol.CleanBrokerData, fields{"brokerName": "g", "isCleanLivingBroker": "true", "brokerControllerIdsToClean": "2"})
-	if set := r.tables.State().Replicas("g"); set != nil {
+	if set := r.tables.State().ElectionGroup("g"); set != nil {
 		t.Fatalf("the group is still there: %+v", set)
 	}
 	r.lead(t)
@@ -96,7 +96,7 @@ func TestNamesInUse(t *testing.T) {
 				own.want(protocol.BrokerIDInvalid, protocol.ApplyBrokerID, claim("host:1"))
 			}
 			r.dialFrom("127.0.0.2").want(protocol.Success, protocol.ControllerRegister, join)
-			if set := r.tables.State().Replicas("b"); int64(set.MasterEpoch) != epoch && epoch > 0 {
+			if set := r.tables.State().ElectionGroup("b"); int64(set.MasterEpoch) != epoch && epoch > 0 {
 				t.Errorf("the master was not taken over: %+v", set)
 			}
 		})
@@ -136,7 +136,7 @@ func TestElectionsDoNotWait(t *testing.T) {
 	slow[0].Close()
 	<-begun
 	r.brokers[0].Close()
-	r.eventually("the other group has another master", func() bool { return r.tables.State().Replicas("g").Master == 2 })
+	r.eventually("the other group has another master", func() bool { return r.tables.State().ElectionGroup("g").Master == 2 })
 }
 
 // TestNameOfAGroupWithoutMaster promises that only a registered broker can add its group to the controller, even while

@@ -20,7 +20,7 @@ func (r *controllerRig) awaitMaster(id, addr string) {
 	r.t.Helper()
 	began := time.Now()
 	r.eventually(addr+" is master", func() bool {
-		set := r.tables.State().Replicas("g")
+		set := r.tables.State().ElectionGroup("g")
 		return set != nil && fmt.Sprint(set.Master) == id && set.MasterAddr() == addr
 	})
 	if took := time.Since(began); took >= 8*time.Second { // below the timeout of heartbeats, so that waiting for it does not pass
@@ -76,7 +76,7 @@ func TestGroupReturnsWithNewAddresses(t *testing.T) {
 			r.killAll()
 			r.calls.alwaysAnswers.Store(name == "swapped") // the slave answers at the old address of the master
 			r.restart(tc.first, tc.firstAddr, "127.0.0.11")
-			if set := r.tables.State().Replicas("g"); !slices.Equal(set.InSync, []int64{1, 2}) {
+			if set := r.tables.State().ElectionGroup("g"); !slices.Equal(set.InSync, []int64{1, 2}) {
 				t.Errorf("in sync: %v", set.InSync)
 			}
 			r.lead(t)
@@ -141,7 +141,7 @@ func TestEpochFromAnotherController(t *testing.T) {
 	r.lead(t)
 	r.brokers[0].Close()
 	r.awaitMaster("2", "host:2")
-	if got := r.tables.State().Replicas("g").MasterEpoch; got != 51 {
+	if got := r.tables.State().ElectionGroup("g").MasterEpoch; got != 51 {
 		t.Errorf("the next master has epoch %d", got)
 	}
 }
@@ -151,10 +151,10 @@ func TestEpochFromAnotherController(t *testing.T) {
 func TestPendingMemberIsVerified(t *testing.T) {
 	t.Parallel()
 	r := newControllerRig(t, 2)
-	if _, err := r.group.Propose(t.Context(), fsm.EncodeReplicaChange("g", elections.Join{Cluster: "c", ID: 3, Addr: "host:3", Host: "10.0.0.3"})); err != nil {
+	if _, err := r.group.Propose(t.Context(), fsm.EncodeElectionChange("g", elections.Join{Cluster: "c", ID: 3, Addr: "host:3", Host: "10.0.0.3"})); err != nil {
 		t.Fatal(err)
 	}
 	r.lead(t)
 	r.dial().want(protocol.Success, protocol.BrokerHeartbeat, heartbeat("3"))
-	r.eventually("broker 3 is verified", func() bool { return r.tables.State().Replicas("g").HasVerified("host:3") })
+	r.eventually("broker 3 is verified", func() bool { return r.tables.State().ElectionGroup("g").HasVerified("host:3") })
 }

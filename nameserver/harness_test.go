@@ -56,7 +56,7 @@ type fakeGroup struct {
 	elect     func(command []byte) // called before the leader proposes a command; can be nil
 	reading   func()               // called before ReadIndex returns, while mu is locked; can be nil
 	marked    func()               // called after a registration was marked for removal; can be nil
-	replicas  func(*peerpb.ReplicaQuestion) *peerpb.ReplicaAnswer
+	replicas  func(*peerpb.GroupQuestion) *peerpb.GroupAnswer
 	suspects  func(*peerpb.Suspects) // called when a peer reports that brokers of the controller may be gone; can be nil
 }
 
@@ -119,8 +119,8 @@ func (g *fakeGroup) Ask(_ context.Context, _ string, message []byte) ([]byte, er
 	if err := proto.Unmarshal(message, &m); err != nil {
 		return nil, err
 	}
-	if m.GetReplicas() != nil {
-		return proto.Marshal(g.replicas(m.GetReplicas()))
+	if m.GetGroups() != nil {
+		return proto.Marshal(g.replicas(m.GetGroups()))
 	}
 	if m.GetSuspects() != nil && g.suspects != nil {
 		g.suspects(m.GetSuspects())
@@ -207,7 +207,7 @@ func newRig(t testing.TB, change ...func(*Config)) *rig {
 	t.Helper()
 	tables := store.NewTables()
 	r := &rig{t: t, tables: tables, sessions: NewSessions(tables, runClock(t)), group: &fakeGroup{tables: tables, confirmed: true, index: 1}}
-	r.group.replicas = r.sessions.replicas.Answer
+	r.group.replicas = r.sessions.heartbeats.Answer
 	cfg := Config{Logger: hclog.NewNullLogger()}
 	for _, f := range change {
 		f(&cfg)

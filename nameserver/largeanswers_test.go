@@ -94,10 +94,10 @@ func TestManyControllerGroups(t *testing.T) {
 	t.Parallel()
 	r := newControllerRig(t, 2)
 	asked, leave := make(chan struct{}, 2), make(chan struct{})
-	r.group.replicas = func(q *peerpb.ReplicaQuestion) *peerpb.ReplicaAnswer {
+	r.group.replicas = func(q *peerpb.GroupQuestion) *peerpb.GroupAnswer {
 		asked <- struct{}{}
 		<-leave
-		return r.sessions.replicas.Answer(q)
+		return r.sessions.heartbeats.Answer(q)
 	}
 	ask := func(ctx context.Context) protocol.Code {
 		return r.service.Controller.All()[protocol.GetSyncStateData](ctx, nil, &protocol.Command{Body: []byte(`["g"]`)}).Code

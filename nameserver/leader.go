@@ -51,7 +51,7 @@ func NewLeaderTasks(cfg LeaderConfig, tables *store.Tables, sessions *Sessions) 
 		sessions:  sessions,
 		expirer:   presence.NewExpirer(tables, sessions.clock, cfg.Interval, cfg.Logger),
 		notifier:  presence.NewNotifier(tables, cfg.Sender, cfg.Logger),
-		elector:   controller.NewElector(tables, sessions.replicas, cfg.Sender, cfg.Logger.ResetNamed("namesrv.controller")),
+		elector:   controller.NewElector(tables, sessions.heartbeats, cfg.Sender, cfg.Logger.ResetNamed("namesrv.controller")),
 		condition: cfg.Condition,
 		access:    cfg.Access,
 		log:       cfg.Logger,

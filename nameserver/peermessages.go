@@ -52,10 +52,10 @@ func (l *LeaderTasks) answerPeer(from string, payload []byte) ([]byte, error) {
 		l.expirer.Heard(m.GetHeard().Brokers)
 		return nil, nil
 	case m.GetHeardMembers() != nil:
-		l.sessions.replicas.Reported(from, m.GetHeardMembers())
+		l.sessions.heartbeats.Reported(from, m.GetHeardMembers())
 		return nil, nil
-	case m.GetReplicas() != nil:
-		return proto.Marshal(l.sessions.replicas.Answer(m.GetReplicas()))
+	case m.GetGroups() != nil:
+		return proto.Marshal(l.sessions.heartbeats.Answer(m.GetGroups()))
 	case m.GetSuspects() != nil:
 		l.elector.Suspect(m.GetSuspects().Brokers)
 		return nil, nil

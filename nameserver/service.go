@@ -78,7 +78,7 @@ func NewService(cfg Config, tables *store.Tables, group store.Group, sessions *S
 		guard:           cfg.Guard,
 		log:             cfg.Logger,
 	}
-	s.Controller = controller.NewHandlers(controller.Config{Store: data, Group: group, Heartbeats: sessions.replicas, Brokers: cfg.Brokers,
+	s.Controller = controller.NewHandlers(controller.Config{Store: data, Group: group, Heartbeats: sessions.heartbeats, Brokers: cfg.Brokers,
 		Failure: answer.FailureOf, Audit: audit.record, Logger: cfg.Logger.Named("controller")})
 	s.admission.Clock = sessions.clock
 	s.routes = routes.NewHandlers(data, sessions.clients, s.isWarmingUp)
@@ -202,7 +202,7 @@ func (s *Service) OnEvent(kind remoting.EventKind, c *remoting.Conn) {
 		return
 	}
 	s.sessions.clients.Disconnected(c)
-	s.sessions.replicas.Disconnected(c.ID(), kind)
+	s.sessions.heartbeats.Disconnected(c.ID(), kind)
 	s.registrations.LogDisconnected(c, s.sessions.brokers.ConnectionEnded(c.ID(), kind == remoting.Closed && !s.admission.Leaving.Load()))
 }
 

@@ -19,16 +19,16 @@ const cleanInterval = 5 * time.Second
 
 // Sessions is what this peer knows about the programs that are connected to it. It is kept in memory only.
 type Sessions struct {
-	brokers  *presence.Sessions     // registered brokers
-	replicas *controller.Heartbeats // brokers that use the controller, registered or not
-	clients  *clients.Record        // clients that have asked for routes
-	clock    *awake.Clock
+	brokers    *presence.Sessions     // registered brokers
+	heartbeats *controller.Heartbeats // brokers that use the controller, registered or not
+	clients    *clients.Record        // clients that have asked for routes
+	clock      *awake.Clock
 }
 
 // NewSessions returns an empty record. The caller must run the method clock.Run in a goroutine, because the clock is only
 // correct while this method runs.
 func NewSessions(tables *store.Tables, clock *awake.Clock) *Sessions {
-	return &Sessions{brokers: presence.NewSessions(tables, clock), replicas: controller.NewHeartbeats(tables, clock), clients: clients.New(tables.State), clock: clock}
+	return &Sessions{brokers: presence.NewSessions(tables, clock), heartbeats: controller.NewHeartbeats(tables, clock), clients: clients.New(tables.State), clock: clock}
 }
 
 // Run tells the leader about brokers that may be gone, and forgets removed brokers. It returns when ctx ends.
@@ -36,8 +36,8 @@ func (s *Sessions) Run(ctx context.Context, members presence.Members, logger hcl
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { s.brokers.Run(ctx, members, logger) })
-	running.Go(func() { s.replicas.Run(ctx, members, logger) })
-	running.Go(func() { s.replicas.Report(ctx, members) })
+	running.Go(func() { s.heartbeats.Run(ctx, members, logger) })
+	running.Go(func() { s.heartbeats.Report(ctx, members) })
 	tick := time.NewTicker(cleanInterval)
 	defer tick.Stop()
 	for {
@@ -46,7 +46,7 @@ func (s *Sessions) Run(ctx context.Context, members presence.Members, logger hcl
 			return
 		case <-tick.C:
 			s.brokers.Clean()
-			s.replicas.Clean()
+			s.heartbeats.Clean()
 		}
 	}
 }

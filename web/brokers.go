@@ -47,7 +47,7 @@ func (r brokerRow) Role(id int64, addr string) string {
 func (v *visit) brokerRow(g *fsm.BrokerGroup) brokerRow {
 	row := brokerRow{BrokerGroup: g, Condition: v.brokerCondition(g), Topics: v.userTopics().byBroker[g.Name]}
 	if v.State.Options().EnableControllerInNamesrv {
-		row.elected = v.State.Replicas(g.Name)
+		row.elected = v.State.ElectionGroup(g.Name)
 	}
 	var last time.Time
 	for l := range v.State.LivesOf(g) {

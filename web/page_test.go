@@ -56,10 +56,10 @@ func TestElectedMaster(t *testing.T) {
 	f := newFixture(1)
 	f.apply(fsm.EncodeSetOptions(map[string]string{"enableControllerInNamesrv": "true"}))
 	for id := range int64(3) {
-		f.apply(fsm.EncodeReplicaChange("a", elections.Claim{Cluster: "c", Member: elections.Member{ID: id + 1, Addr: fmt.Sprintf("10.0.0.%d:1", id+1), CheckCode: "x"}}))
+		f.apply(fsm.EncodeElectionChange("a", elections.Claim{Cluster: "c", Member: elections.Member{ID: id + 1, Addr: fmt.Sprintf("10.0.0.%d:1", id+1), CheckCode: "x"}}))
 	}
-	f.apply(fsm.EncodeReplicaChange("a", elections.Elect{Winner: 2, MasterEpoch: 0, SyncEpoch: 0}))
-	f.apply(fsm.EncodeReplicaChange("a", elections.Sync{Master: 2, MasterEpoch: 1, SyncEpoch: 1, InSync: []int64{2, 3}}))
+	f.apply(fsm.EncodeElectionChange("a", elections.Elect{Winner: 2, MasterEpoch: 0, SyncEpoch: 0}))
+	f.apply(fsm.EncodeElectionChange("a", elections.Sync{Master: 2, MasterEpoch: 1, SyncEpoch: 1, InSync: []int64{2, 3}}))
 	f.register("c", "a", "10.0.0.2:1", 0, "orders", "payments")
 	f.register("c", "a", "10.0.0.1:1", 1)
 	server := f.serve(t, "")

@@ -23,7 +23,7 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 		return
 	}
 	who := sender{req.ExtFields["clusterName"], req.ExtFields["brokerName"], id, req.ExtFields["brokerAddr"], c, signOf(req)}
-	set := state.Replicas(who.broker)
+	set := state.ElectionGroup(who.broker)
 	m, found := set.Member(id)
 	switch {
 	case !found:
@@ -66,7 +66,7 @@ func (h *Handlers) nextID(ctx context.Context, _ *remoting.Conn, req *protocol.C
 		return h.refused(err, nil)
 	}
 	next := int64(1)
-	if set := state.Replicas(req.ExtFields["brokerName"]); set != nil {
+	if set := state.ElectionGroup(req.ExtFields["brokerName"]); set != nil {
 		next = set.NextID
 	}
 	fields := names(req)
@@ -136,7 +136,7 @@ func (h *Handlers) replicaInfo(ctx context.Context, _ *remoting.Conn, req *proto
 	if err != nil {
 		return h.refused(err, map[string]string{})
 	}
-	set := state.Replicas(req.ExtFields["brokerName"])
+	set := state.ElectionGroup(req.ExtFields["brokerName"])
 	if set == nil {
 		return answer(protocol.BrokerMetadataNotExist, "Broker metadata is not existed", map[string]string{})
 	}
@@ -162,7 +162,7 @@ func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req 
 		return h.refused(err, failed)
 	}
 	change := elections.Sync{Master: master, MasterEpoch: epoch, SyncEpoch: reported.Epoch, InSync: reported.IDs}
-	next, err := change.Apply(name, state.Replicas(name), state.ElectionRules())
+	next, err := change.Apply(name, state.ElectionGroup(name), state.ElectionRules())
 	if err != nil {
 		return h.refused(err, failed)
 	}

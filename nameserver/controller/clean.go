@@ -47,7 +47,7 @@ func (h *Handlers) cleanWithoutLoss(ctx context.Context, broker string, ids []in
 	if err != nil {
 		return err
 	}
-	set := state.Replicas(broker)
+	set := state.ElectionGroup(broker)
 	if next, err := (elections.Clean{IDs: ids}).Apply(broker, set, state.ElectionRules()); err == nil && next != nil && next.Inherited && !set.Inherited {
 		return refuseClean("the other brokers of %s lack messages; to delete the last one that has them, use", set.Name)
 	}
@@ -67,7 +67,7 @@ func (h *Handlers) Clean(ctx context.Context, broker string, ids []int64) error 
 func (h *Handlers) removeDead(ctx context.Context, state *fsm.State, broker string, ids []int64) error {
 	change := elections.Clean{IDs: ids, SyncEpoch: new(int32(-1))} // matches no group that is created meanwhile
 	isRemoved := func(m elections.Member) bool { return change.Removes(m.ID) }
-	if set := state.Replicas(broker); set != nil {
+	if set := state.ElectionGroup(broker); set != nil {
 		known := askAll(ctx, h.Group, []string{broker})[0]
 		for _, m := range set.Members {
 			if isRemoved(m) && known[m.ID].Alive {

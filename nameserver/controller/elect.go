@@ -34,7 +34,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 		}
 	}
 	name := req.ExtFields["brokerName"]
-	before := h.Store.State().Replicas(name)
+	before := h.Store.State().ElectionGroup(name)
 	if _, known := before.Member(w.id); known && !w.designated {
 		h.Heartbeats.alive(c.ID(), member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
 		h.Heartbeats.awaitFirst(ctx, member{before.Name, w.id})
@@ -80,7 +80,7 @@ func (h *Handlers) elect(ctx context.Context, broker string, w wish) (*elections
 		if err != nil {
 			return nil, err
 		}
-		set := state.Replicas(broker)
+		set := state.ElectionGroup(broker)
 		if set == nil {
 			return nil, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
 		}

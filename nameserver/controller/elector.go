@@ -55,7 +55,7 @@ func (e *Elector) Suspect(groups []string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, name := range groups {
-		if e.tables.State().Replicas(name) != nil {
+		if e.tables.State().ElectionGroup(name) != nil {
 			e.suspects[name] = struct{}{}
 		}
 	}
@@ -142,7 +142,7 @@ func (l *leader) due(state *fsm.State) (groups []string) {
 	l.suspects = make(map[string]struct{})
 	l.mu.Unlock()
 	unclear := make(map[string]time.Duration)
-	for set := range state.AllReplicas() {
+	for set := range state.ElectionGroups() {
 		_, suspect := suspects[set.Name]
 		switch {
 		case set.Inherited:
@@ -177,7 +177,7 @@ func (l *leader) isSettled(name string, unclear map[string]time.Duration) bool {
 // parameter known combines what all peers know about the brokers of the group.
 func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64]Status) bool {
 	state := l.tables.State()
-	set := state.Replicas(name)
+	set := state.ElectionGroup(name)
 	if set == nil || l.heartbeats.hasMaster(set, known) {
 		return true
 	}
@@ -190,7 +190,7 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 		return false
 	}
 	raw, err := proposeElection(set, known, winner.ID, func(change elections.Elect) ([]byte, error) {
-		return l.node.ProposeInTerm(ctx, l.term, fsm.AtLevel(fsm.EncodeReplicaChange(name, change), l.node.FeatureLevel()))
+		return l.node.ProposeInTerm(ctx, l.term, fsm.AtLevel(fsm.EncodeElectionChange(name, change), l.node.FeatureLevel()))
 	})
 	if err != nil {
 		l.fail("a new master could not be elected", "broker", name, "error", err)
@@ -200,7 +200,7 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 		l.fail("a new master was not elected", "broker", name, "because", r.Remark)
 		return true
 	}
-	if elected := l.tables.State().Replicas(name); elected != nil {
+	if elected := l.tables.State().ElectionGroup(name); elected != nil {
 		log := l.elections.For(l.log, fmt.Sprint(name, elected.MasterEpoch))
 		log.Info("new master elected", "broker", name, "master", winner.Addr, "id", winner.ID, "epoch", elected.MasterEpoch, "before", set.MasterAddr())
 		l.notices.send(elected, known, set.Master)

@@ -136,7 +136,7 @@ func (h *Handlers) update(ctx context.Context, broker string, change elections.C
 	if err := h.propose(ctx, broker, change, done); err != nil {
 		return nil, err
 	}
-	set := h.Store.State().Replicas(broker)
+	set := h.Store.State().ElectionGroup(broker)
 	if set == nil { // another request has deleted the record in the meantime
 		return nil, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: broker + " has just been deleted"}
 	}
@@ -151,12 +151,12 @@ func (h *Handlers) propose(ctx context.Context, broker string, change elections.
 	if err != nil {
 		return err
 	}
-	set := state.Replicas(broker)
+	set := state.ElectionGroup(broker)
 	next, err := change.Apply(broker, set, state.ElectionRules())
 	if err != nil || next == set { // without a change, no log entry is needed
 		return err
 	}
-	res, err := h.Store.Change(ctx, fsm.EncodeReplicaChange(broker, change), func(s *fsm.State) bool { return done(s.Replicas(broker)) })
+	res, err := h.Store.Change(ctx, fsm.EncodeElectionChange(broker, change), func(s *fsm.State) bool { return done(s.ElectionGroup(broker)) })
 	if err == nil && res.Code != protocol.Success {
 		err = &elections.Refusal{Code: res.Code, Remark: res.Remark}
 	}

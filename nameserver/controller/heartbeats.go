@@ -169,7 +169,7 @@ func (h *Heartbeats) cleanLocked() {
 }
 
 func isMember(state *fsm.State, m member) bool {
-	set := state.Replicas(m.broker)
+	set := state.ElectionGroup(m.broker)
 	if set == nil {
 		return false
 	}
@@ -209,7 +209,7 @@ func (h *Heartbeats) Disconnected(conn uint64, kind remoting.EventKind) {
 // Unregistered must be called when a broker has unregistered at the name server, which it does when it stops. For the
 // next ten seconds, only heartbeats over a new connection count.
 func (h *Heartbeats) Unregistered(broker, addr string) {
-	set := h.tables.State().Replicas(broker)
+	set := h.tables.State().ElectionGroup(broker)
 	if set == nil {
 		return
 	}

@@ -53,7 +53,7 @@ func TestConnectionsOfABroker(t *testing.T) {
 
 // newTestHeartbeats returns the heartbeats of a peer that knows broker 1 of the group "g".
 func newTestHeartbeats(t *testing.T) *Heartbeats {
-	claim, err := fsm.Decode(fsm.EncodeReplicaChange("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "host:1"}}))
+	claim, err := fsm.Decode(fsm.EncodeElectionChange("g", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "host:1"}}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func (h *Heartbeats) play(step string) {
 func TestPeerWithoutHeartbeatHidesNoEpoch(t *testing.T) {
 	known := map[int64]Status{}
 	for _, epoch := range []int32{0, 40, 0} {
-		combine(known, &peerpb.ReplicaAnswer_Group{Members: []*peerpb.ReplicaAnswer_Member{{Id: 1, Alive: true, Epoch: epoch}}})
+		combine(known, &peerpb.GroupAnswer_Group{Members: []*peerpb.GroupAnswer_Member{{Id: 1, Alive: true, Epoch: epoch}}})
 	}
 	if known[1].End.Epoch != 40 {
 		t.Errorf("%+v", known[1])
@@ -118,13 +118,13 @@ func TestFirstHeartbeatIsAwaited(t *testing.T) {
 func TestStoppingSlaveIsNoCandidate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, known := newTestHeartbeats(t), map[int64]Status{}
-		question := &peerpb.ReplicaQuestion{Brokers: []string{"g"}}
+		question := &peerpb.GroupQuestion{Brokers: []string{"g"}}
 		h.play("h1")
 		unaware := h.Answer(question).Groups[0] // a peer that has not got the unregistration yet
 		h.play("u")
 		combine(known, h.Answer(question).Groups[0])
 		combine(known, unaware)
-		if list := alive(h.tables.State().Replicas("g").Members, known); !known[1].Alive || len(list) > 0 {
+		if list := alive(h.tables.State().ElectionGroup("g").Members, known); !known[1].Alive || len(list) > 0 {
 			t.Errorf("status %+v, candidates %v; want a live broker that is no candidate", known[1], list)
 		}
 	})

@@ -68,12 +68,12 @@ func (h *Heartbeats) gone() (groups []string, wait time.Duration) {
 
 // Answer tells another peer what this peer knows about the brokers of some groups: which of them are alive, and where
 // their logs end.
-func (h *Heartbeats) Answer(q *peerpb.ReplicaQuestion) *peerpb.ReplicaAnswer {
+func (h *Heartbeats) Answer(q *peerpb.GroupQuestion) *peerpb.GroupAnswer {
 	state := h.tables.State()
-	a := &peerpb.ReplicaAnswer{Groups: make([]*peerpb.ReplicaAnswer_Group, len(q.Brokers))}
+	a := &peerpb.GroupAnswer{Groups: make([]*peerpb.GroupAnswer_Group, len(q.Brokers))}
 	for i, broker := range q.Brokers {
-		a.Groups[i] = new(peerpb.ReplicaAnswer_Group)
-		set := state.Replicas(broker)
+		a.Groups[i] = new(peerpb.GroupAnswer_Group)
+		set := state.ElectionGroup(broker)
 		if set == nil {
 			continue
 		}
@@ -92,11 +92,11 @@ func askAll(ctx context.Context, members peers.Members, groups []string) []map[i
 	for i := range known {
 		known[i] = make(map[int64]Status)
 	}
-	answers := peers.AboutBrokers(peers.Awaited(members), groups, func(member string, part []string) ([]*peerpb.ReplicaAnswer_Group, error) {
+	answers := peers.AboutBrokers(peers.Awaited(members), groups, func(member string, part []string) ([]*peerpb.GroupAnswer_Group, error) {
 		ctx, cancel := context.WithTimeout(ctx, answerLimit)
 		defer cancel()
-		a := new(peerpb.ReplicaAnswer)
-		err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Replicas{Replicas: &peerpb.ReplicaQuestion{Brokers: part}}}, a)
+		a := new(peerpb.GroupAnswer)
+		err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Groups{Groups: &peerpb.GroupQuestion{Brokers: part}}}, a)
 		return a.Groups, err
 	})
 	for _, groups := range answers {
@@ -110,7 +110,7 @@ func askAll(ctx context.Context, members peers.Members, groups []string) []map[i
 // combine adds the answer of one peer about the brokers of a group to the map known, which contains the answers of the
 // other peers. A broker counts as alive, or as stopping, if at least one peer says so. Of the peers that hear it, the one
 // with the latest log end counts, because the others may not have received a heartbeat yet.
-func combine(known map[int64]Status, g *peerpb.ReplicaAnswer_Group) {
+func combine(known map[int64]Status, g *peerpb.GroupAnswer_Group) {
 	for _, m := range g.Members {
 		known[m.Id] = known[m.Id].with(statusOf(m))
 	}
@@ -126,10 +126,10 @@ func (s Status) with(other Status) Status {
 	return s
 }
 
-func (s Status) message(id int64) *peerpb.ReplicaAnswer_Member {
-	return &peerpb.ReplicaAnswer_Member{Id: id, Alive: s.Alive, Stopping: s.Stopping, Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority}
+func (s Status) message(id int64) *peerpb.GroupAnswer_Member {
+	return &peerpb.GroupAnswer_Member{Id: id, Alive: s.Alive, Stopping: s.Stopping, Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority}
 }
 
-func statusOf(m *peerpb.ReplicaAnswer_Member) Status {
+func statusOf(m *peerpb.GroupAnswer_Member) Status {
 	return Status{Alive: m.GetAlive(), Stopping: m.GetStopping(), End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority()}
 }

@@ -37,7 +37,7 @@ func TestReportsOfAReplica(t *testing.T) {
 						voter.play(step)
 					}
 				}
-				if got := voter.of(voter.tables.State().Replicas("g"))[1].Alive; got != tc.alive {
+				if got := voter.of(voter.tables.State().ElectionGroup("g"))[1].Alive; got != tc.alive {
 					t.Errorf("after %s, alive is %t", tc.steps, got)
 				}
 			})

@@ -63,7 +63,7 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error)
 	if err != nil {
 		return nil, err
 	}
-	before := state.Replicas(who.broker)
+	before := state.ElectionGroup(who.broker)
 	change := elections.Join{Cluster: who.cluster, ID: who.id, Addr: who.addr, Same: true}
 	if before == nil {
 		change.FirstEpoch = firstEpoch(time.Now())
@@ -112,7 +112,7 @@ func (h *Handlers) checkMove(ctx context.Context, set *elections.Set, m election
 // registration from the time before it used a controller.
 func checkClaim(state *fsm.State, broker, addr string) error {
 	g := state.Broker(broker)
-	if g == nil || state.Replicas(broker) != nil {
+	if g == nil || state.ElectionGroup(broker) != nil {
 		return nil
 	}
 	for l := range state.LivesOf(g) {
@@ -166,7 +166,7 @@ func (h *Handlers) Contradicts(ctx context.Context, r *fsm.Registration) (bool, 
 	if err != nil || !state.IsElectedElsewhere(r) || !usesThisController(state, r) {
 		return false, err
 	}
-	set := state.Replicas(r.Broker)
+	set := state.ElectionGroup(r.Broker)
 	candidates := set.Candidates(state.Options().EnableElectUncleanMaster)
 	if !slices.ContainsFunc(candidates, func(m elections.Member) bool { return m.Addr == r.Addr }) {
 		return true, nil
@@ -177,7 +177,7 @@ func (h *Handlers) Contradicts(ctx context.Context, r *fsm.Registration) (bool, 
 // usesThisController reports whether the registering broker, or a registered broker of its group, is a member at this
 // controller. If not, the controller's record belongs to earlier brokers with the same name.
 func usesThisController(state *fsm.State, r *fsm.Registration) bool {
-	set := state.Replicas(r.Broker)
+	set := state.ElectionGroup(r.Broker)
 	isVerified := func(a protocol.BrokerAddr) bool { return set.HasVerified(a.Addr) }
 	g := state.Broker(r.Broker)
 	return set.HasVerified(r.Addr) || g != nil && slices.ContainsFunc(g.Addrs, isVerified)

@@ -69,7 +69,7 @@ func (h *Handlers) Groups(ctx context.Context, names []string) ([]protocol.Repli
 	wanted := slices.Sorted(slices.Values(names)) // sorted, so that the search stays fast if a request names many groups
 	var sets []*elections.Set
 	var found []string // names of the broker groups in sets, in the same order
-	for set := range state.AllReplicas() {
+	for set := range state.ElectionGroups() {
 		if _, isWanted := slices.BinarySearch(wanted, set.Name); isWanted || names == nil {
 			sets, found = append(sets, set), append(found, set.Name)
 		}

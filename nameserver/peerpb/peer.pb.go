@@ -35,7 +35,7 @@ type Message struct {
 	//	*Message_Checkup
 	//	*Message_ListClients
 	//	*Message_Suspects
-	//	*Message_Replicas
+	//	*Message_Groups
 	//	*Message_ListWriters
 	//	*Message_ListUsed
 	//	*Message_Access
@@ -137,10 +137,10 @@ func (x *Message) GetSuspects() *Suspects {
 	return nil
 }
 
-func (x *Message) GetReplicas() *ReplicaQuestion {
+func (x *Message) GetGroups() *GroupQuestion {
 	if x != nil {
-		if x, ok := x.Kind.(*Message_Replicas); ok {
-			return x.Replicas
+		if x, ok := x.Kind.(*Message_Groups); ok {
+			return x.Groups
 		}
 	}
 	return nil
@@ -219,8 +219,8 @@ type Message_Suspects struct {
 	Suspects *Suspects `protobuf:"bytes,6,opt,name=suspects,oneof"`
 }
 
-type Message_Replicas struct {
-	Replicas *ReplicaQuestion `protobuf:"bytes,7,opt,name=replicas,oneof"`
+type Message_Groups struct {
+	Groups *GroupQuestion `protobuf:"bytes,7,opt,name=groups,oneof"`
 }
 
 type Message_ListWriters struct {
@@ -255,7 +255,7 @@ func (*Message_ListClients) isMessage_Kind() {}
 
 func (*Message_Suspects) isMessage_Kind() {}
 
-func (*Message_Replicas) isMessage_Kind() {}
+func (*Message_Groups) isMessage_Kind() {}
 
 func (*Message_ListWriters) isMessage_Kind() {}
 
@@ -718,28 +718,28 @@ func (x *Suspects) GetBrokers() []string {
 	return nil
 }
 
-// ReplicaQuestion asks a peer which members of some broker groups are alive. The answer is a ReplicaAnswer.
-type ReplicaQuestion struct {
+// GroupQuestion asks a peer which members of some broker groups are alive. The answer is a GroupAnswer.
+type GroupQuestion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Brokers       []string               `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReplicaQuestion) Reset() {
-	*x = ReplicaQuestion{}
+func (x *GroupQuestion) Reset() {
+	*x = GroupQuestion{}
 	mi := &file_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReplicaQuestion) String() string {
+func (x *GroupQuestion) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReplicaQuestion) ProtoMessage() {}
+func (*GroupQuestion) ProtoMessage() {}
 
-func (x *ReplicaQuestion) ProtoReflect() protoreflect.Message {
+func (x *GroupQuestion) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -751,40 +751,40 @@ func (x *ReplicaQuestion) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReplicaQuestion.ProtoReflect.Descriptor instead.
-func (*ReplicaQuestion) Descriptor() ([]byte, []int) {
+// Deprecated: Use GroupQuestion.ProtoReflect.Descriptor instead.
+func (*GroupQuestion) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *ReplicaQuestion) GetBrokers() []string {
+func (x *GroupQuestion) GetBrokers() []string {
 	if x != nil {
 		return x.Brokers
 	}
 	return nil
 }
 
-// ReplicaAnswer contains the members of each group from which the peer has heard, in the order of the question.
-type ReplicaAnswer struct {
+// GroupAnswer contains the members of each group from which the peer has heard, in the order of the question.
+type GroupAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Groups        []*ReplicaAnswer_Group `protobuf:"bytes,1,rep,name=groups" json:"groups,omitempty"`
+	Groups        []*GroupAnswer_Group   `protobuf:"bytes,1,rep,name=groups" json:"groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReplicaAnswer) Reset() {
-	*x = ReplicaAnswer{}
+func (x *GroupAnswer) Reset() {
+	*x = GroupAnswer{}
 	mi := &file_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReplicaAnswer) String() string {
+func (x *GroupAnswer) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReplicaAnswer) ProtoMessage() {}
+func (*GroupAnswer) ProtoMessage() {}
 
-func (x *ReplicaAnswer) ProtoReflect() protoreflect.Message {
+func (x *GroupAnswer) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -796,12 +796,12 @@ func (x *ReplicaAnswer) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReplicaAnswer.ProtoReflect.Descriptor instead.
-func (*ReplicaAnswer) Descriptor() ([]byte, []int) {
+// Deprecated: Use GroupAnswer.ProtoReflect.Descriptor instead.
+func (*GroupAnswer) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{12}
 }
 
-func (x *ReplicaAnswer) GetGroups() []*ReplicaAnswer_Group {
+func (x *GroupAnswer) GetGroups() []*GroupAnswer_Group {
 	if x != nil {
 		return x.Groups
 	}
@@ -1280,7 +1280,7 @@ func (x *Client) GetListener() string {
 type HeardMembers_Broker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         string                 `protobuf:"bytes,1,opt,name=group" json:"group,omitempty"`
-	Member        *ReplicaAnswer_Member  `protobuf:"bytes,2,opt,name=member" json:"member,omitempty"`
+	Member        *GroupAnswer_Member    `protobuf:"bytes,2,opt,name=member" json:"member,omitempty"`
 	TimeoutMillis uint64                 `protobuf:"varint,3,opt,name=timeout_millis,json=timeoutMillis" json:"timeout_millis,omitempty"` // how long the broker may be silent
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1323,7 +1323,7 @@ func (x *HeardMembers_Broker) GetGroup() string {
 	return ""
 }
 
-func (x *HeardMembers_Broker) GetMember() *ReplicaAnswer_Member {
+func (x *HeardMembers_Broker) GetMember() *GroupAnswer_Member {
 	if x != nil {
 		return x.Member
 	}
@@ -1430,7 +1430,7 @@ func (x *Answer_Broker) GetRequestAgoMillis() uint64 {
 	return 0
 }
 
-type ReplicaAnswer_Member struct {
+type GroupAnswer_Member struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int64                  `protobuf:"zigzag64,1,opt,name=id" json:"id,omitempty"`
 	Alive         bool                   `protobuf:"varint,2,opt,name=alive" json:"alive,omitempty"`
@@ -1442,20 +1442,20 @@ type ReplicaAnswer_Member struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReplicaAnswer_Member) Reset() {
-	*x = ReplicaAnswer_Member{}
+func (x *GroupAnswer_Member) Reset() {
+	*x = GroupAnswer_Member{}
 	mi := &file_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReplicaAnswer_Member) String() string {
+func (x *GroupAnswer_Member) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReplicaAnswer_Member) ProtoMessage() {}
+func (*GroupAnswer_Member) ProtoMessage() {}
 
-func (x *ReplicaAnswer_Member) ProtoReflect() protoreflect.Message {
+func (x *GroupAnswer_Member) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1467,74 +1467,74 @@ func (x *ReplicaAnswer_Member) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReplicaAnswer_Member.ProtoReflect.Descriptor instead.
-func (*ReplicaAnswer_Member) Descriptor() ([]byte, []int) {
+// Deprecated: Use GroupAnswer_Member.ProtoReflect.Descriptor instead.
+func (*GroupAnswer_Member) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{12, 0}
 }
 
-func (x *ReplicaAnswer_Member) GetId() int64 {
+func (x *GroupAnswer_Member) GetId() int64 {
 	if x != nil {
 		return x.Id
 	}
 	return 0
 }
 
-func (x *ReplicaAnswer_Member) GetAlive() bool {
+func (x *GroupAnswer_Member) GetAlive() bool {
 	if x != nil {
 		return x.Alive
 	}
 	return false
 }
 
-func (x *ReplicaAnswer_Member) GetEpoch() int32 {
+func (x *GroupAnswer_Member) GetEpoch() int32 {
 	if x != nil {
 		return x.Epoch
 	}
 	return 0
 }
 
-func (x *ReplicaAnswer_Member) GetOffset() int64 {
+func (x *GroupAnswer_Member) GetOffset() int64 {
 	if x != nil {
 		return x.Offset
 	}
 	return 0
 }
 
-func (x *ReplicaAnswer_Member) GetPriority() int32 {
+func (x *GroupAnswer_Member) GetPriority() int32 {
 	if x != nil {
 		return x.Priority
 	}
 	return 0
 }
 
-func (x *ReplicaAnswer_Member) GetStopping() bool {
+func (x *GroupAnswer_Member) GetStopping() bool {
 	if x != nil {
 		return x.Stopping
 	}
 	return false
 }
 
-type ReplicaAnswer_Group struct {
-	state         protoimpl.MessageState  `protogen:"open.v1"`
-	Members       []*ReplicaAnswer_Member `protobuf:"bytes,1,rep,name=members" json:"members,omitempty"`
+type GroupAnswer_Group struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Members       []*GroupAnswer_Member  `protobuf:"bytes,1,rep,name=members" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReplicaAnswer_Group) Reset() {
-	*x = ReplicaAnswer_Group{}
+func (x *GroupAnswer_Group) Reset() {
+	*x = GroupAnswer_Group{}
 	mi := &file_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReplicaAnswer_Group) String() string {
+func (x *GroupAnswer_Group) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReplicaAnswer_Group) ProtoMessage() {}
+func (*GroupAnswer_Group) ProtoMessage() {}
 
-func (x *ReplicaAnswer_Group) ProtoReflect() protoreflect.Message {
+func (x *GroupAnswer_Group) ProtoReflect() protoreflect.Message {
 	mi := &file_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1546,12 +1546,12 @@ func (x *ReplicaAnswer_Group) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReplicaAnswer_Group.ProtoReflect.Descriptor instead.
-func (*ReplicaAnswer_Group) Descriptor() ([]byte, []int) {
+// Deprecated: Use GroupAnswer_Group.ProtoReflect.Descriptor instead.
+func (*GroupAnswer_Group) Descriptor() ([]byte, []int) {
 	return file_peer_proto_rawDescGZIP(), []int{12, 1}
 }
 
-func (x *ReplicaAnswer_Group) GetMembers() []*ReplicaAnswer_Member {
+func (x *GroupAnswer_Group) GetMembers() []*GroupAnswer_Member {
 	if x != nil {
 		return x.Members
 	}
@@ -1563,15 +1563,15 @@ var File_peer_proto protoreflect.FileDescriptor
 const file_peer_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"peer.proto\x12\x0fnamesrv.peer.v1\"\xdc\x05\n" +
+	"peer.proto\x12\x0fnamesrv.peer.v1\"\xd6\x05\n" +
 	"\aMessage\x12C\n" +
 	"\fdisconnected\x18\x01 \x01(\v2\x1d.namesrv.peer.v1.DisconnectedH\x00R\fdisconnected\x127\n" +
 	"\bquestion\x18\x02 \x01(\v2\x19.namesrv.peer.v1.QuestionH\x00R\bquestion\x12+\n" +
 	"\x04mark\x18\x03 \x01(\v2\x15.namesrv.peer.v1.MarkH\x00R\x04mark\x124\n" +
 	"\acheckup\x18\x04 \x01(\v2\x18.namesrv.peer.v1.CheckupH\x00R\acheckup\x12A\n" +
 	"\flist_clients\x18\x05 \x01(\v2\x1c.namesrv.peer.v1.ListClientsH\x00R\vlistClients\x127\n" +
-	"\bsuspects\x18\x06 \x01(\v2\x19.namesrv.peer.v1.SuspectsH\x00R\bsuspects\x12>\n" +
-	"\breplicas\x18\a \x01(\v2 .namesrv.peer.v1.ReplicaQuestionH\x00R\breplicas\x12A\n" +
+	"\bsuspects\x18\x06 \x01(\v2\x19.namesrv.peer.v1.SuspectsH\x00R\bsuspects\x128\n" +
+	"\x06groups\x18\a \x01(\v2\x1e.namesrv.peer.v1.GroupQuestionH\x00R\x06groups\x12A\n" +
 	"\flist_writers\x18\b \x01(\v2\x1c.namesrv.peer.v1.ListWritersH\x00R\vlistWriters\x128\n" +
 	"\tlist_used\x18\t \x01(\v2\x19.namesrv.peer.v1.ListUsedH\x00R\blistUsed\x129\n" +
 	"\x06access\x18\n" +
@@ -1585,12 +1585,12 @@ const file_peer_proto_rawDesc = "" +
 	"\fDisconnected\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\"!\n" +
 	"\x05Heard\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xd5\x01\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xd3\x01\n" +
 	"\fHeardMembers\x12>\n" +
-	"\abrokers\x18\x01 \x03(\v2$.namesrv.peer.v1.HeardMembers.BrokerR\abrokers\x1a\x84\x01\n" +
+	"\abrokers\x18\x01 \x03(\v2$.namesrv.peer.v1.HeardMembers.BrokerR\abrokers\x1a\x82\x01\n" +
 	"\x06Broker\x12\x14\n" +
-	"\x05group\x18\x01 \x01(\tR\x05group\x12=\n" +
-	"\x06member\x18\x02 \x01(\v2%.namesrv.peer.v1.ReplicaAnswer.MemberR\x06member\x12%\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12;\n" +
+	"\x06member\x18\x02 \x01(\v2#.namesrv.peer.v1.GroupAnswer.MemberR\x06member\x12%\n" +
 	"\x0etimeout_millis\x18\x03 \x01(\x04R\rtimeoutMillis\"$\n" +
 	"\bQuestion\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xd4\x02\n" +
@@ -1614,20 +1614,20 @@ const file_peer_proto_rawDesc = "" +
 	"\x06Marked\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\bR\x04done\"$\n" +
 	"\bSuspects\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"+\n" +
-	"\x0fReplicaQuestion\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xae\x02\n" +
-	"\rReplicaAnswer\x12<\n" +
-	"\x06groups\x18\x01 \x03(\v2$.namesrv.peer.v1.ReplicaAnswer.GroupR\x06groups\x1a\x94\x01\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\")\n" +
+	"\rGroupQuestion\x12\x18\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xa8\x02\n" +
+	"\vGroupAnswer\x12:\n" +
+	"\x06groups\x18\x01 \x03(\v2\".namesrv.peer.v1.GroupAnswer.GroupR\x06groups\x1a\x94\x01\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x14\n" +
 	"\x05alive\x18\x02 \x01(\bR\x05alive\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x11R\x05epoch\x12\x16\n" +
 	"\x06offset\x18\x04 \x01(\x12R\x06offset\x12\x1a\n" +
 	"\bpriority\x18\x05 \x01(\x11R\bpriority\x12\x1a\n" +
-	"\bstopping\x18\x06 \x01(\bR\bstopping\x1aH\n" +
-	"\x05Group\x12?\n" +
-	"\amembers\x18\x01 \x03(\v2%.namesrv.peer.v1.ReplicaAnswer.MemberR\amembers\"\t\n" +
+	"\bstopping\x18\x06 \x01(\bR\bstopping\x1aF\n" +
+	"\x05Group\x12=\n" +
+	"\amembers\x18\x01 \x03(\v2#.namesrv.peer.v1.GroupAnswer.MemberR\amembers\"\t\n" +
 	"\aCheckup\"\xc9\x01\n" +
 	"\tCondition\x12!\n" +
 	"\fclock_millis\x18\x01 \x01(\x03R\vclockMillis\x12\x16\n" +
@@ -1679,32 +1679,32 @@ func file_peer_proto_rawDescGZIP() []byte {
 
 var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_peer_proto_goTypes = []any{
-	(*Message)(nil),              // 0: namesrv.peer.v1.Message
-	(*AccessQuestion)(nil),       // 1: namesrv.peer.v1.AccessQuestion
-	(*AccessReport)(nil),         // 2: namesrv.peer.v1.AccessReport
-	(*Disconnected)(nil),         // 3: namesrv.peer.v1.Disconnected
-	(*Heard)(nil),                // 4: namesrv.peer.v1.Heard
-	(*HeardMembers)(nil),         // 5: namesrv.peer.v1.HeardMembers
-	(*Question)(nil),             // 6: namesrv.peer.v1.Question
-	(*Answer)(nil),               // 7: namesrv.peer.v1.Answer
-	(*Mark)(nil),                 // 8: namesrv.peer.v1.Mark
-	(*Marked)(nil),               // 9: namesrv.peer.v1.Marked
-	(*Suspects)(nil),             // 10: namesrv.peer.v1.Suspects
-	(*ReplicaQuestion)(nil),      // 11: namesrv.peer.v1.ReplicaQuestion
-	(*ReplicaAnswer)(nil),        // 12: namesrv.peer.v1.ReplicaAnswer
-	(*Checkup)(nil),              // 13: namesrv.peer.v1.Checkup
-	(*Condition)(nil),            // 14: namesrv.peer.v1.Condition
-	(*ListClients)(nil),          // 15: namesrv.peer.v1.ListClients
-	(*ListWriters)(nil),          // 16: namesrv.peer.v1.ListWriters
-	(*ClientList)(nil),           // 17: namesrv.peer.v1.ClientList
-	(*ListUsed)(nil),             // 18: namesrv.peer.v1.ListUsed
-	(*UsedTopics)(nil),           // 19: namesrv.peer.v1.UsedTopics
-	(*Client)(nil),               // 20: namesrv.peer.v1.Client
-	(*HeardMembers_Broker)(nil),  // 21: namesrv.peer.v1.HeardMembers.Broker
-	(*Answer_Broker)(nil),        // 22: namesrv.peer.v1.Answer.Broker
-	(*ReplicaAnswer_Member)(nil), // 23: namesrv.peer.v1.ReplicaAnswer.Member
-	(*ReplicaAnswer_Group)(nil),  // 24: namesrv.peer.v1.ReplicaAnswer.Group
-	nil,                          // 25: namesrv.peer.v1.Condition.FindingsEntry
+	(*Message)(nil),             // 0: namesrv.peer.v1.Message
+	(*AccessQuestion)(nil),      // 1: namesrv.peer.v1.AccessQuestion
+	(*AccessReport)(nil),        // 2: namesrv.peer.v1.AccessReport
+	(*Disconnected)(nil),        // 3: namesrv.peer.v1.Disconnected
+	(*Heard)(nil),               // 4: namesrv.peer.v1.Heard
+	(*HeardMembers)(nil),        // 5: namesrv.peer.v1.HeardMembers
+	(*Question)(nil),            // 6: namesrv.peer.v1.Question
+	(*Answer)(nil),              // 7: namesrv.peer.v1.Answer
+	(*Mark)(nil),                // 8: namesrv.peer.v1.Mark
+	(*Marked)(nil),              // 9: namesrv.peer.v1.Marked
+	(*Suspects)(nil),            // 10: namesrv.peer.v1.Suspects
+	(*GroupQuestion)(nil),       // 11: namesrv.peer.v1.GroupQuestion
+	(*GroupAnswer)(nil),         // 12: namesrv.peer.v1.GroupAnswer
+	(*Checkup)(nil),             // 13: namesrv.peer.v1.Checkup
+	(*Condition)(nil),           // 14: namesrv.peer.v1.Condition
+	(*ListClients)(nil),         // 15: namesrv.peer.v1.ListClients
+	(*ListWriters)(nil),         // 16: namesrv.peer.v1.ListWriters
+	(*ClientList)(nil),          // 17: namesrv.peer.v1.ClientList
+	(*ListUsed)(nil),            // 18: namesrv.peer.v1.ListUsed
+	(*UsedTopics)(nil),          // 19: namesrv.peer.v1.UsedTopics
+	(*Client)(nil),              // 20: namesrv.peer.v1.Client
+	(*HeardMembers_Broker)(nil), // 21: namesrv.peer.v1.HeardMembers.Broker
+	(*Answer_Broker)(nil),       // 22: namesrv.peer.v1.Answer.Broker
+	(*GroupAnswer_Member)(nil),  // 23: namesrv.peer.v1.GroupAnswer.Member
+	(*GroupAnswer_Group)(nil),   // 24: namesrv.peer.v1.GroupAnswer.Group
+	nil,                         // 25: namesrv.peer.v1.Condition.FindingsEntry
 }
 var file_peer_proto_depIdxs = []int32{
 	3,  // 0: namesrv.peer.v1.Message.disconnected:type_name -> namesrv.peer.v1.Disconnected
@@ -1713,7 +1713,7 @@ var file_peer_proto_depIdxs = []int32{
 	13, // 3: namesrv.peer.v1.Message.checkup:type_name -> namesrv.peer.v1.Checkup
 	15, // 4: namesrv.peer.v1.Message.list_clients:type_name -> namesrv.peer.v1.ListClients
 	10, // 5: namesrv.peer.v1.Message.suspects:type_name -> namesrv.peer.v1.Suspects
-	11, // 6: namesrv.peer.v1.Message.replicas:type_name -> namesrv.peer.v1.ReplicaQuestion
+	11, // 6: namesrv.peer.v1.Message.groups:type_name -> namesrv.peer.v1.GroupQuestion
 	16, // 7: namesrv.peer.v1.Message.list_writers:type_name -> namesrv.peer.v1.ListWriters
 	18, // 8: namesrv.peer.v1.Message.list_used:type_name -> namesrv.peer.v1.ListUsed
 	1,  // 9: namesrv.peer.v1.Message.access:type_name -> namesrv.peer.v1.AccessQuestion
@@ -1721,11 +1721,11 @@ var file_peer_proto_depIdxs = []int32{
 	5,  // 11: namesrv.peer.v1.Message.heard_members:type_name -> namesrv.peer.v1.HeardMembers
 	21, // 12: namesrv.peer.v1.HeardMembers.brokers:type_name -> namesrv.peer.v1.HeardMembers.Broker
 	22, // 13: namesrv.peer.v1.Answer.brokers:type_name -> namesrv.peer.v1.Answer.Broker
-	24, // 14: namesrv.peer.v1.ReplicaAnswer.groups:type_name -> namesrv.peer.v1.ReplicaAnswer.Group
+	24, // 14: namesrv.peer.v1.GroupAnswer.groups:type_name -> namesrv.peer.v1.GroupAnswer.Group
 	25, // 15: namesrv.peer.v1.Condition.findings:type_name -> namesrv.peer.v1.Condition.FindingsEntry
 	20, // 16: namesrv.peer.v1.ClientList.clients:type_name -> namesrv.peer.v1.Client
-	23, // 17: namesrv.peer.v1.HeardMembers.Broker.member:type_name -> namesrv.peer.v1.ReplicaAnswer.Member
-	23, // 18: namesrv.peer.v1.ReplicaAnswer.Group.members:type_name -> namesrv.peer.v1.ReplicaAnswer.Member
+	23, // 17: namesrv.peer.v1.HeardMembers.Broker.member:type_name -> namesrv.peer.v1.GroupAnswer.Member
+	23, // 18: namesrv.peer.v1.GroupAnswer.Group.members:type_name -> namesrv.peer.v1.GroupAnswer.Member
 	19, // [19:19] is the sub-list for method output_type
 	19, // [19:19] is the sub-list for method input_type
 	19, // [19:19] is the sub-list for extension type_name
@@ -1745,7 +1745,7 @@ func file_peer_proto_init() {
 		(*Message_Checkup)(nil),
 		(*Message_ListClients)(nil),
 		(*Message_Suspects)(nil),
-		(*Message_Replicas)(nil),
+		(*Message_Groups)(nil),
 		(*Message_ListWriters)(nil),
 		(*Message_ListUsed)(nil),
 		(*Message_Access)(nil),

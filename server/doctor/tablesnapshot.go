@@ -33,7 +33,7 @@ func addTables(s *findings.Snapshot, state *fsm.State, connections map[string][]
 		s.Views = append(s.Views, findings.View{Name: name, HasNetworks: state.Views().Value(name, views.From) != ""})
 	}
 	for g := range state.Brokers() {
-		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Options().EnableControllerInNamesrv && state.Replicas(g.Name) != nil,
+		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Options().EnableControllerInNamesrv && state.ElectionGroup(g.Name) != nil,
 			Drained: state.IsDrained(g.Name)}
 		if e := stops[g.Name]; e != nil {
 			group.Stop = findings.Change{Time: time.UnixMilli(e.Millis), Why: api.Event{Event: *e}.Reason()}

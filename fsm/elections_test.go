@@ -21,7 +21,7 @@ import (
 // present epochs of the record.
 func drawReplicaChange(t *rapid.T, s *State) step {
 	name := drawBroker.Draw(t, "broker")
-	set := s.Replicas(name)
+	set := s.ElectionGroup(name)
 	if set == nil {
 		set = &elections.Set{}
 	}
@@ -36,7 +36,7 @@ func drawReplicaChange(t *rapid.T, s *State) step {
 		elections.Clean{},
 		elections.Clean{SyncEpoch: new(int32(id))},
 	}).Draw(t, "change")
-	return step{command: EncodeReplicaChange(name, change), model: func(m *model, _ uint64) protocol.Code { return m.changeReplicas(name, change) }}
+	return step{command: EncodeElectionChange(name, change), model: func(m *model, _ uint64) protocol.Code { return m.changeReplicas(name, change) }}
 }
 
 func (m *model) elected(broker string) *elections.Set {
@@ -121,7 +121,7 @@ func newElectedGroup(t *testing.T) *world {
 
 func (w *world) change(broker string, change elections.Change) {
 	w.t.Helper()
-	if r := w.apply(EncodeReplicaChange(broker, change)); r.Code != protocol.Success || !r.Changed {
+	if r := w.apply(EncodeElectionChange(broker, change)); r.Code != protocol.Success || !r.Changed {
 		w.t.Fatalf("%+v: %+v", change, r)
 	}
 }
@@ -185,7 +185,7 @@ func TestOtherController(t *testing.T) {
 	w := newElectedGroup(t)
 	w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
 	w.register(reg("x", 0, "A", version(9, 1, 1)))
-	if set := w.state().Replicas("x"); set.Master != 1 || set.MasterEpoch != 9 || set.SyncEpoch != 5 || !cmp.Equal(set.InSync, []int64{1}) {
+	if set := w.state().ElectionGroup("x"); set.Master != 1 || set.MasterEpoch != 9 || set.SyncEpoch != 5 || !cmp.Equal(set.InSync, []int64{1}) {
 		t.Errorf("%+v", set)
 	}
 }
@@ -195,7 +195,7 @@ func TestOtherController(t *testing.T) {
 func TestOtherControllerCannotElectALaggingBroker(t *testing.T) {
 	w := newElectedGroup(t)
 	w.register(reg("x", 0, "A", version(9, 1, 1)))
-	if set := w.state().Replicas("x"); set.Master != 2 {
+	if set := w.state().ElectionGroup("x"); set.Master != 2 {
 		t.Errorf("%+v", set)
 	}
 }
@@ -226,7 +226,7 @@ func TestReplicasInSnapshots(t *testing.T) {
 	}
 	w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
 	w.apply(backup.Command)
-	if set := w.state().Replicas("x"); set.SyncEpoch != 4 || w.state().ElectionRules().FirstEpoch != 1 {
+	if set := w.state().ElectionGroup("x"); set.SyncEpoch != 4 || w.state().ElectionRules().FirstEpoch != 1 {
 		t.Errorf("a backup has changed the epochs: %+v", set)
 	}
 }
@@ -238,10 +238,10 @@ func TestReplicasAreLimited(t *testing.T) {
 	w := newElectedGroup(t)
 	long := strings.Repeat("a", 1000)
 	claim := func(name, text string) bool {
-		return w.apply(EncodeReplicaChange(name, elections.Claim{Cluster: text, Member: elections.Member{ID: 1, Addr: text, CheckCode: text}})).Code == protocol.Success
+		return w.apply(EncodeElectionChange(name, elections.Claim{Cluster: text, Member: elections.Member{ID: 1, Addr: text, CheckCode: text}})).Code == protocol.Success
 	}
-	for i := range maxReplicaBytes / 2500 {
-		if !claim(fmt.Sprint("unused", i), long) || w.state().replicas.Bytes() > maxReplicaBytes {
+	for i := range maxElectionBytes / 2500 {
+		if !claim(fmt.Sprint("unused", i), long) || w.state().replicas.Bytes() > maxElectionBytes {
 			t.Fatalf("claim %d was refused, or the records take %d bytes", i, w.state().replicas.Bytes())
 		}
 	}
@@ -249,17 +249,17 @@ func TestReplicasAreLimited(t *testing.T) {
 		if !claim(name, text) {
 			return false
 		}
-		set := w.state().Replicas(name)
+		set := w.state().ElectionGroup(name)
 		w.change(name, elections.Elect{Winner: 1, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch})
 		return true
 	}
 	accepted := 0
 	for elect(fmt.Sprint(accepted), long) {
-		if accepted++; accepted > maxReplicaBytes/1000 {
+		if accepted++; accepted > maxElectionBytes/1000 {
 			t.Fatal("no limit")
 		}
 	}
-	if accepted < maxReplicaBytes/4000 {
+	if accepted < maxElectionBytes/4000 {
 		t.Errorf("full after %d groups", accepted)
 	}
 	w.change("x", elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}})
@@ -276,7 +276,7 @@ func TestEpochSurvivesInEmptyTables(t *testing.T) {
 	f, restored := New(), New()
 	claim := elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A"}}
 	for i, change := range []elections.Change{claim, elections.Elect{Winner: 1}, elections.Clean{}} {
-		f.Apply(uint64(i+1), 0, mustDecode(EncodeReplicaChange("x", change)))
+		f.Apply(uint64(i+1), 0, mustDecode(EncodeElectionChange("x", change)))
 	}
 	var snapshot bytes.Buffer
 	must(0, f.State().WriteSnapshot(&snapshot, Origin{}))
@@ -291,7 +291,7 @@ func TestPendingHostSurvivesASnapshot(t *testing.T) {
 	w, restored := newWorld(t), New()
 	w.change("x", elections.Claim{Cluster: "c", Member: elections.Member{ID: 1, Addr: "A", PendingHost: "10.0.0.1"}})
 	must(0, restored.RestoreSnapshot(bytes.NewReader(w.snapshot())))
-	if restored.State().Replicas("x").HasVerified("A") {
+	if restored.State().ElectionGroup("x").HasVerified("A") {
 		t.Error("the snapshot has lost PendingHost")
 	}
 }
@@ -302,13 +302,13 @@ func TestReportForAnotherAddress(t *testing.T) {
 	w := newElectedGroup(t)
 	w.change("x", elections.Join{Cluster: "c", ID: 1, Addr: "C"})
 	report := elections.Sync{Master: 2, MasterEpoch: 2, SyncEpoch: 3, InSync: []int64{1, 2}, Addrs: []string{"A", "B"}}
-	if r := w.apply(EncodeReplicaChange("x", report)); r.Code != protocol.InvalidReplicas {
+	if r := w.apply(EncodeElectionChange("x", report)); r.Code != protocol.InvalidReplicas {
 		t.Errorf("%+v", r)
 	}
 }
 
 func TestElectionAboveAnEpochNeedsLevel2(t *testing.T) {
-	if Needs(EncodeReplicaChange("x", elections.Elect{Winner: 1, Above: 40})) != 2 || Needs(EncodeReplicaChange("x", elections.Elect{Winner: 1})) != 1 {
+	if Needs(EncodeElectionChange("x", elections.Elect{Winner: 1, Above: 40})) != 2 || Needs(EncodeElectionChange("x", elections.Elect{Winner: 1})) != 1 {
 		t.Error("wrong versions")
 	}
 	change := &fsmpb.ReplicaChange{Broker: "x", Change: &fsmpb.ReplicaChange_Elect{Elect: &fsmpb.Elect{Winner: 1, Above: 40}}}

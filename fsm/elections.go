@@ -12,40 +12,40 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// maxReplicaBytes limits the memory of the records that the controller needs to elect masters. Each broker group has
+// maxElectionBytes limits the memory of the records that the controller needs to elect masters. Each broker group has
 // one record. Any client can create records, and they stay until somebody deletes them. They do not count towards
 // [Options.MaxTableBytes]. Otherwise, a client could use up that limit with records, and brokers could no longer
 // register.
-const maxReplicaBytes = 16 << 20
+const maxElectionBytes = 16 << 20
 
 // Estimated memory for the controller's record of a broker group, in bytes. Texts are counted separately.
 const (
-	replicaSetBytes = 256
-	replicaBytes    = 64
+	electionGroupBytes  = 256
+	electionMemberBytes = 64
 
 	// reservedAddrBytes is the memory that is counted for each address, even for a shorter one. It is enough for the
-	// longest host name with a port. Therefore brokers can change their addresses even when maxReplicaBytes is
+	// longest host name with a port. Therefore brokers can change their addresses even when maxElectionBytes is
 	// reached.
 	reservedAddrBytes = 260
 )
 
-func sizeOfReplicas(name string, s *elections.Set) int {
-	n := replicaSetBytes + len(name) + len(s.Cluster) + idPairBytes*len(s.InSync)
+func sizeOfElectionGroup(name string, s *elections.Set) int {
+	n := electionGroupBytes + len(name) + len(s.Cluster) + idPairBytes*len(s.InSync)
 	for _, m := range s.Members {
-		n += replicaBytes + max(len(m.Addr)+len(m.PendingHost), reservedAddrBytes) + len(m.CheckCode)
+		n += electionMemberBytes + max(len(m.Addr)+len(m.PendingHost), reservedAddrBytes) + len(m.CheckCode)
 	}
 	return n
 }
 
-// Replicas returns the controller's record of a broker group, which contains its members and the elected master. It
+// ElectionGroup returns the controller's record of a broker group, which contains its members and the elected master. It
 // returns nil if there is no record.
-func (s *State) Replicas(broker string) *elections.Set {
+func (s *State) ElectionGroup(broker string) *elections.Set {
 	set, _ := s.replicas.Get(broker)
 	return set
 }
 
-// AllReplicas returns the controller's records of all broker groups, sorted by broker name.
-func (s *State) AllReplicas() iter.Seq[*elections.Set] { return s.replicas.All() }
+// ElectionGroups returns the controller's records of all broker groups, sorted by broker name.
+func (s *State) ElectionGroups() iter.Seq[*elections.Set] { return s.replicas.All() }
 
 // ElectionRules returns the values that decide how masters are elected. They apply to all broker groups.
 func (s *State) ElectionRules() elections.Rules {
@@ -55,7 +55,7 @@ func (s *State) ElectionRules() elections.Rules {
 // This method returns the controller's record of a broker group if the controller has elected a master for the group.
 // It returns nil if there is no such master, or if the option enableControllerInNamesrv is off.
 func (s *State) elected(broker string) *elections.Set {
-	set := s.Replicas(broker)
+	set := s.ElectionGroup(broker)
 	if !s.options.EnableControllerInNamesrv || set == nil || set.Master == 0 {
 		return nil
 	}
@@ -77,14 +77,14 @@ func (s *State) IsElectedElsewhere(r *Registration) bool {
 	return r.ID == masterID && set != nil && r.DataVersion.StateVersion > int64(set.MasterEpoch)
 }
 
-// replicaCommand changes the controller's record of a broker group.
-type replicaCommand struct {
+// electionCommand changes the controller's record of a broker group.
+type electionCommand struct {
 	broker string
 	change elections.Change
 }
 
-func (c replicaCommand) apply(s *State, _ uint64) (*State, Result) {
-	before := s.Replicas(c.broker)
+func (c electionCommand) apply(s *State, _ uint64) (*State, Result) {
+	before := s.ElectionGroup(c.broker)
 	next, err := c.change.Apply(c.broker, before, s.ElectionRules())
 	var refusal *elections.Refusal
 	if errors.As(err, &refusal) {
@@ -94,10 +94,10 @@ func (c replicaCommand) apply(s *State, _ uint64) (*State, Result) {
 		return s, Result{Code: protocol.Success}
 	}
 	d := s.edit()
-	d.putReplicas(c.broker, s.withVerified(next))
-	if c.addsText() && !d.makeRoom(max(maxReplicaBytes, s.replicas.Bytes()), c.broker) {
+	d.putElectionGroup(c.broker, s.withVerified(next))
+	if c.addsText() && !d.makeRoom(max(maxElectionBytes, s.replicas.Bytes()), c.broker) {
 		return s, Result{Code: protocol.SystemError, Remark: fmt.Sprintf("the controller is full: its broker groups would take %d bytes of memory "+
-			"and may take %d; delete some with: namesrv controller clean", d.replicas.Bytes(), maxReplicaBytes)}
+			"and may take %d; delete some with: namesrv controller clean", d.replicas.Bytes(), maxElectionBytes)}
 	}
 	res := Result{Code: protocol.Success, Changed: true}
 	if _, isElection := c.change.(elections.Elect); isElection {
@@ -114,14 +114,14 @@ func (d *draft) verifyMember(r *Registration) {
 	}
 	isSender := func(m elections.Member) bool { return m.Addr == r.Addr && r.comesFrom(m.PendingHost) }
 	if next := set.WithVerified(isSender); next != set {
-		d.putReplicas(set.Name, next)
+		d.putElectionGroup(set.Name, next)
 	}
 }
 
 // addsText reports whether the change can add names or addresses to the records of the controller. Only such changes
 // are refused when the records take too much memory. All other changes need little memory, and elections depend on
 // them.
-func (c replicaCommand) addsText() bool {
+func (c electionCommand) addsText() bool {
 	switch c.change.(type) {
 	case elections.Claim, elections.Join:
 		return true
@@ -136,9 +136,9 @@ func (d *draft) makeRoom(limit int64, except string) bool {
 	if d.replicas.Bytes() <= limit {
 		return true
 	}
-	for set := range d.base.AllReplicas() {
+	for set := range d.base.ElectionGroups() {
 		if set.Master == 0 && len(set.InSync) == 0 && set.Name != except {
-			if d.putReplicas(set.Name, nil); d.replicas.Bytes() <= limit {
+			if d.putElectionGroup(set.Name, nil); d.replicas.Bytes() <= limit {
 				return true
 			}
 		}
@@ -146,8 +146,8 @@ func (d *draft) makeRoom(limit int64, except string) bool {
 	return false
 }
 
-// putReplicas stores the new record of a broker name, or deletes the record if the new one is nil.
-func (d *draft) putReplicas(broker string, next *elections.Set) {
+// putElectionGroup stores the new record of a broker name, or deletes the record if the new one is nil.
+func (d *draft) putElectionGroup(broker string, next *elections.Set) {
 	if next != nil {
 		d.replicas.Put(next.Name, next)
 		return
@@ -202,13 +202,13 @@ func (d *draft) enterNewMaster(set *elections.Set) []MinIDNotice {
 // electAboveVersion is the command version that has introduced [elections.Elect.Above].
 const electAboveVersion = 2
 
-// EncodeReplicaChange returns the command that changes the controller's record of a broker group. If the change is
+// EncodeElectionChange returns the command that changes the controller's record of a broker group. If the change is
 // refused, the result has the response code of the [elections.Refusal].
-func EncodeReplicaChange(broker string, change elections.Change) []byte {
+func EncodeElectionChange(broker string, change elections.Change) []byte {
 	m := &fsmpb.ReplicaChange{Broker: broker}
 	switch c := change.(type) {
 	case elections.Claim:
-		m.Change = &fsmpb.ReplicaChange_Claim{Claim: &fsmpb.Claim{Cluster: c.Cluster, Member: storeReplica(c.Member)}}
+		m.Change = &fsmpb.ReplicaChange_Claim{Claim: &fsmpb.Claim{Cluster: c.Cluster, Member: storeMember(c.Member)}}
 	case elections.Join:
 		m.Change = &fsmpb.ReplicaChange_Join{Join: &fsmpb.Join{Cluster: c.Cluster, Id: c.ID, Addr: c.Addr, MasterEpoch: c.MasterEpoch, FirstEpoch: c.FirstEpoch, Same: c.Same, From: c.From, Host: c.Host}}
 	case elections.Sync:
@@ -226,14 +226,14 @@ func EncodeReplicaChange(broker string, change elections.Change) []byte {
 	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_ReplicaChange{ReplicaChange: m}})
 }
 
-func loadReplicaChange(m *fsmpb.ReplicaChange, version uint32) (command, error) {
+func loadElectionChange(m *fsmpb.ReplicaChange, version uint32) (command, error) {
 	if version < electAboveVersion && m.GetElect().GetAbove() != 0 {
 		return nil, fmt.Errorf("%w: an election of version %d cannot skip epochs", ErrBadCommand, version)
 	}
-	c := replicaCommand{broker: m.Broker}
+	c := electionCommand{broker: m.Broker}
 	switch {
 	case m.GetClaim() != nil:
-		c.change = elections.Claim{Cluster: m.GetClaim().Cluster, Member: loadReplica(m.GetClaim().Member)}
+		c.change = elections.Claim{Cluster: m.GetClaim().Cluster, Member: loadMember(m.GetClaim().Member)}
 	case m.GetJoin() != nil:
 		join := m.GetJoin()
 		c.change = elections.Join{Cluster: join.Cluster, ID: join.Id, Addr: join.Addr, MasterEpoch: join.MasterEpoch, FirstEpoch: join.FirstEpoch, Same: join.Same, From: join.From, Host: join.Host}
@@ -251,30 +251,30 @@ func loadReplicaChange(m *fsmpb.ReplicaChange, version uint32) (command, error) 
 	return c, nil
 }
 
-func storeReplica(m elections.Member) *fsmpb.Replica {
+func storeMember(m elections.Member) *fsmpb.Replica {
 	return &fsmpb.Replica{Id: m.ID, Addr: m.Addr, CheckCode: m.CheckCode, Registered: m.Registered, PendingHost: m.PendingHost}
 }
 
-func loadReplica(m *fsmpb.Replica) elections.Member {
+func loadMember(m *fsmpb.Replica) elections.Member {
 	return elections.Member{ID: m.GetId(), Addr: m.GetAddr(), CheckCode: m.GetCheckCode(), Registered: m.GetRegistered(), PendingHost: m.GetPendingHost()}
 }
 
 func (sw *snapshotWriter) replicas(s *State) {
-	for set := range s.AllReplicas() {
+	for set := range s.ElectionGroups() {
 		m := &fsmpb.Replicas{Broker: set.Name, Cluster: set.Cluster, NextId: set.NextID, Master: set.Master,
 			MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch, InSync: set.InSync, Inherited: set.Inherited}
 		for _, member := range set.Members {
-			m.Members = append(m.Members, storeReplica(member))
+			m.Members = append(m.Members, storeMember(member))
 		}
 		sw.message(&fsmpb.Record{Kind: &fsmpb.Record_Replicas{Replicas: m}})
 	}
 }
 
-func (l *loader) addReplicas(m *fsmpb.Replicas) error {
+func (l *loader) addElectionGroup(m *fsmpb.Replicas) error {
 	set := &elections.Set{Name: m.Broker, Cluster: m.Cluster, NextID: m.NextId, Master: m.Master,
 		MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, InSync: m.InSync, Inherited: m.Inherited}
 	for _, member := range m.Members {
-		set.Members = append(set.Members, loadReplica(member))
+		set.Members = append(set.Members, loadMember(member))
 	}
 	if err := l.step(partReplicas, set.Name); err != nil {
 		return err
@@ -286,8 +286,8 @@ func (l *loader) addReplicas(m *fsmpb.Replicas) error {
 	return nil
 }
 
-func (c replicaCommand) events(done effect) []*history.Event {
-	before, after := done.before.Replicas(c.broker), done.after.Replicas(c.broker)
+func (c electionCommand) events(done effect) []*history.Event {
+	before, after := done.before.ElectionGroup(c.broker), done.after.ElectionGroup(c.broker)
 	if after == nil || after.Master == 0 || before != nil && before.Master == after.Master {
 		return nil
 	}
