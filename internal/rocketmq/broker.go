@@ -32,6 +32,7 @@ type BrokerConfig struct {
 	Env         []string // further environment variables as NAME=VALUE
 	Host        string   // IPv4 address that the broker registers (brokerIP1); "" means 127.0.0.1
 	Netns       string   // path of the Linux network namespace in which the broker runs; "" means that of the caller
+	CheckKeys   bool     // whether the broker refuses requests that are not signed with BrokerKey or NameServerKey; needs 5.5.0
 }
 
 func (cfg BrokerConfig) host() string { return cmp.Or(cfg.Host, "127.0.0.1") }
@@ -102,6 +103,9 @@ func brokerProperties(cfg BrokerConfig, port int) []string {
 	store := filepath.Join(cfg.Dir, "store")
 	if len(cfg.NameServers) > 0 {
 		cfg.Properties = append([]string{"namesrvAddr=" + strings.Join(cfg.NameServers, ";")}, cfg.Properties...)
+	}
+	if cfg.CheckKeys {
+		cfg.Properties = append(checkingProperties(), cfg.Properties...)
 	}
 	return slices.Concat([]string{
 		"brokerClusterName=" + cfg.Cluster,

@@ -21,9 +21,6 @@ func MQAdmin(ctx context.Context, v Version, args ...string) (string, error) {
 	return MQAdminWithKey(ctx, v, Key{}, args...)
 }
 
-// Key is the name and the secret with which a RocketMQ program signs its requests.
-type Key struct{ Name, Secret string }
-
 // MQAdminWithKey is like [MQAdmin], but mqadmin signs its requests unless the key is empty.
 func MQAdminWithKey(ctx context.Context, v Version, key Key, args ...string) (string, error) {
 	dir, err := os.MkdirTemp("", "mqadmin-")

@@ -21,7 +21,7 @@ func TestCloseRunningCluster(t *testing.T) {
 	c := harness.StartCluster(t, "--access-keys-file", keys)
 	n := c.Nodes[0]
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{
-		Name: "broker-a", NameServers: c.Clients(), Topics: []string{"orders"}, Properties: signingProperties(key),
+		Name: "broker-a", NameServers: c.Clients(), Topics: []string{"orders"}, Properties: key.SigningProperties(),
 	})
 	producer, err := rocketmq.StartJavaSender(harness.Context(t, 3*time.Minute), t.TempDir(), "orders",
 		"-Drocketmq.namesrv.addr="+strings.Join(c.Clients(), ";"))
@@ -113,8 +113,8 @@ func keyCountsInItsNetwork(t *testing.T, c *harness.Cluster, key rocketmq.Key) {
 	n := c.Nodes[1]
 	// A first registration needs more than one topic, as with the Apache name server.
 	moved := rocketmq.Registration{Cluster: "DefaultCluster", Broker: "broker-b", Addr: "127.0.0.77:1", Topics: []string{"moved", "other"}}
-	expect(t, rocketmq.NoPermission, "127.0.1.77", n, signed(moved.Frame(), key))
-	expect(t, rocketmq.NoPermission, "127.0.0.77", n, signed(moved.Frame(), rocketmq.Key{Name: key.Name, Secret: "wrong"}))
-	expect(t, rocketmq.Success, "127.0.0.77", n, signed(moved.Frame(), key))
+	expect(t, rocketmq.NoPermission, "127.0.1.77", n, key.Sign(moved.Frame()))
+	expect(t, rocketmq.NoPermission, "127.0.0.77", n, rocketmq.Key{Name: key.Name, Secret: "wrong"}.Sign(moved.Frame()))
+	expect(t, rocketmq.Success, "127.0.0.77", n, key.Sign(moved.Frame()))
 	awaitRoute(t, c, "moved", moved.Addr)
 }

@@ -27,7 +27,7 @@ func TestControllerModeAndProxy(t *testing.T) {
 		"-c", harness.WriteFile(t, "namesrv.properties", "enableControllerInNamesrv=true\n"))
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{
 		Name: "group-a", NameServers: c.Clients(), Topics: []string{"orders"},
-		Properties: append(signingProperties(key), "enableControllerMode=true", "controllerAddr="+strings.Join(c.Clients(), ";")),
+		Properties: append(key.SigningProperties(), "enableControllerMode=true", "controllerAddr="+strings.Join(c.Clients(), ";")),
 	})
 	awaitRoute(t, c, "orders", fmt.Sprintf(`"0":%q`, b.Addr))
 
@@ -45,8 +45,8 @@ func TestControllerModeAndProxy(t *testing.T) {
 
 	n, info := c.Nodes[0], rocketmq.Replica{Group: b.Name}.Info
 	expect(t, rocketmq.NoPermission, localhost, n, info())
-	expect(t, rocketmq.NoPermission, localhost, n, signed(rocketmq.Replica{Group: "other"}.Info(), key))
-	answer, err := harness.Try(t, n.Client, signed(info(), key))
+	expect(t, rocketmq.NoPermission, localhost, n, key.Sign(rocketmq.Replica{Group: "other"}.Info()))
+	answer, err := harness.Try(t, n.Client, key.Sign(info()))
 	if err != nil {
 		t.Fatal(err)
 	}

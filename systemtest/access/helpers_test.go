@@ -1,13 +1,8 @@
 package access
 
 import (
-	"crypto/hmac"
-	"crypto/sha1"
-	"encoding/base64"
 	"fmt"
-	"maps"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,27 +26,6 @@ func newKey(t *testing.T, file, name string) rocketmq.Key {
 		t.Fatalf("namesrv access key: exit code %d\n%s%s", code, stdout, stderr)
 	}
 	return rocketmq.Key{Name: name, Secret: words[1]}
-}
-
-// signingProperties returns the settings with which a 5.5.0 broker signs its requests.
-func signingProperties(key rocketmq.Key) []string {
-	return []string{
-		fmt.Sprintf(`innerClientAuthenticationCredentials={"accessKey":%q,"secretKey":%q}`, key.Name, key.Secret),
-		"authenticationMetadataProvider=org.apache.rocketmq.auth.authentication.provider.LocalAuthenticationMetadataProvider",
-	}
-}
-
-// signed signs a request that has header fields, as RocketMQ programs do. It does not use the code of the name server,
-// so that a mistake in that code cannot stay hidden.
-func signed(f *rocketmq.Frame, key rocketmq.Key) *rocketmq.Frame {
-	f.Fields["AccessKey"] = key.Name
-	sum := hmac.New(sha1.New, []byte(key.Secret))
-	for _, name := range slices.Sorted(maps.Keys(f.Fields)) {
-		sum.Write([]byte(f.Fields[name]))
-	}
-	sum.Write(f.Body)
-	f.Fields["Signature"] = base64.StdEncoding.EncodeToString(sum.Sum(nil))
-	return f
 }
 
 // expect sends a request from an address of this machine, and checks the code of the answer. The connection stays open

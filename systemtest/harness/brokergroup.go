@@ -20,6 +20,7 @@ type BrokerGroup struct {
 
 	name        string // name of the broker group, and also of its topic
 	nameServers []string
+	key         rocketmq.Key                // signs the requests to the brokers; empty if they check no keys
 	brokers     map[string]*rocketmq.Broker // brokers by address
 	cancel      context.CancelFunc          // ends the producers
 	wg          sync.WaitGroup
@@ -41,11 +42,23 @@ type message struct {
 // settings that docs/controller.md recommends for a group of this size.
 func StartBrokerGroup(t *testing.T, size int, nameServers, controllers []string) *BrokerGroup {
 	t.Helper()
-	g := &BrokerGroup{name: fmt.Sprint("group-of-", size), Controllers: controllers, nameServers: nameServers, brokers: map[string]*rocketmq.Broker{}}
+	return (&BrokerGroup{Controllers: controllers, nameServers: nameServers}).start(t, size)
+}
+
+// StartBrokerGroupWithKeys is like [StartBrokerGroup], but the brokers check keys, and the producers sign their messages.
+// The name servers need [BrokerKeyFlags].
+func StartBrokerGroupWithKeys(t *testing.T, size int, nameServers, controllers []string) *BrokerGroup {
+	t.Helper()
+	return (&BrokerGroup{Controllers: controllers, nameServers: nameServers, key: rocketmq.BrokerKey}).start(t, size)
+}
+
+func (g *BrokerGroup) start(t *testing.T, size int) *BrokerGroup {
+	t.Helper()
+	g.name, g.brokers = fmt.Sprint("group-of-", size), map[string]*rocketmq.Broker{}
 	config := rocketmq.BrokerConfig{
-		Name: g.name, NameServers: nameServers, Topics: []string{g.name},
+		Name: g.name, NameServers: g.nameServers, Topics: []string{g.name}, CheckKeys: g.key != rocketmq.Key{},
 		Properties: []string{"enableControllerMode=true", "allAckInSyncStateSet=true", "haSendHeartbeatInterval=1500",
-			"controllerAddr=" + strings.Join(controllers, ";")},
+			"controllerAddr=" + strings.Join(g.Controllers, ";")},
 	}
 	if size > 2 {
 		config.Properties = append(config.Properties, "minInSyncReplicas=2")
@@ -90,7 +103,7 @@ func (g *BrokerGroup) sendMessages(ctx context.Context, producer int, addrs []st
 	for i, turn := 0, 0; ctx.Err() == nil; i++ {
 		body := fmt.Sprintf("<message %d of producer %d>", i, producer)
 		broker := addrs[turn%len(addrs)]
-		answer, err := pool.Call(context.WithoutCancel(ctx), broker, rocketmq.SendMessage(g.name, body))
+		answer, err := pool.Call(context.WithoutCancel(ctx), broker, g.key.Sign(rocketmq.SendMessage(g.name, body)))
 		if err = rocketmq.ErrorOf(answer, err); err != nil {
 			g.record(message{body: body}, err)
 			turn++
@@ -230,7 +243,7 @@ func (g *BrokerGroup) Check(t *testing.T) {
 	master := Dial(t, g.AwaitInSync(t).Addr)
 	missing := 0
 	for _, m := range g.acked {
-		answer, err := master.Call(t.Context(), rocketmq.ViewMessage(g.name, m.id))
+		answer, err := master.Call(t.Context(), g.key.Sign(rocketmq.ViewMessage(g.name, m.id)))
 		if err = rocketmq.ErrorOf(answer, err); err != nil || Contains(answer.Body, m.body) != nil {
 			missing++
 			t.Logf("%s was acknowledged at %v, and is missing (%v)", m.body, m.at.Format(time.TimeOnly), err)

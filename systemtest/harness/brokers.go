@@ -41,6 +41,13 @@ func StartBroker(t *testing.T, config rocketmq.BrokerConfig) *rocketmq.Broker {
 	return StartBrokers(t, config)[0]
 }
 
+// BrokerKeyFlags returns the flags with which a name server signs its requests to brokers that check keys.
+func BrokerKeyFlags(t *testing.T) []string {
+	t.Helper()
+	key := rocketmq.NameServerKey
+	return []string{"--access-keys-file", WriteFile(t, "access.keys", key.Name+" "+key.Secret+"\n"), "--broker-access-key", key.Name}
+}
+
 // TopicOf returns a topic name that contains the name of the broker. It replaces dots, which topic names must not
 // contain.
 func TopicOf(b *rocketmq.Broker) string { return "topic-" + strings.ReplaceAll(b.Name, ".", "_") }
