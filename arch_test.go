@@ -178,6 +178,10 @@ var rules = []rule{
 		why: "it only adds words to errors",
 	},
 	{
+		dir: "server/brokers", rooms: []string{"access", "findings", "fsm", "remoting"}, modules: []string{"golang.org/x/sync"},
+		why: "the packages that send requests to brokers know only an interface, and nothing about keys",
+	},
+	{
 		dir: "server/doctor", modules: []string{metrics},
 		rooms: []string{"server/config", "server/tlsconf", "access", "admin/api", "cluster", "findings", "fsm", "nameserver", "remoting", "web", "internal"},
 		why:   "it collects what package findings checks, and neither starts nor stops a peer",

@@ -129,6 +129,7 @@ func Rules() []Rule {
 		{Name: "certificate-expires", Find: oldCertificates},
 		{Name: "clocks-differ", Find: differentClocks},
 		{Name: "settings-differ", Find: differentSettings},
+		{Name: "broker-refuses-peers", Find: refusingBrokers},
 		{Name: "access-keys-differ", Find: differentKeys},
 		{Name: "versions-differ", Find: differentVersions},
 		{Name: "one-broker-only", ReadsTopics: true, Find: TopicsOnOneBroker},

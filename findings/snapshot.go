@@ -75,6 +75,7 @@ type Peer struct {
 	DiskSize     uint64 // size of the file system of DataDir in bytes; 0 if unknown
 	Refusals     []Refusal
 	Denied       []Denied
+	RefusedBy    []BrokerRefusal
 	Disputes     []Dispute
 	InViews      []BrokerInView
 	Listeners    []string // names of the named listeners

@@ -91,7 +91,10 @@ type brokerCalls struct {
 	notices []string
 }
 
-func (b *brokerCalls) InvokeSync(_ context.Context, addr string, _ *protocol.Command) (*protocol.Command, error) {
+func (b *brokerCalls) InvokeSync(_ context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error) {
+	if cmd.Code == protocol.NotifyBrokerRoleChanged {
+		return b.notify(addr, cmd), nil
+	}
 	isGone := addr == "host:1" && !b.firstAnswers() && !b.alwaysAnswers.Load()
 	if isGone && b.replaced.Load() {
 		return &protocol.Command{Body: []byte(`{"brokerName":"other"}`)}, nil
@@ -104,11 +107,11 @@ func (b *brokerCalls) InvokeSync(_ context.Context, addr string, _ *protocol.Com
 	return answer, nil
 }
 
-func (b *brokerCalls) InvokeOneway(_ context.Context, addr string, cmd *protocol.Command) error {
+func (b *brokerCalls) notify(addr string, cmd *protocol.Command) *protocol.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.notices = append(b.notices, addr+" "+cmd.ExtFields["masterAddress"])
-	return nil
+	return protocol.NewResponse(protocol.Success, "")
 }
 
 func (b *brokerCalls) sent() []string {

@@ -27,8 +27,6 @@ func (c *topicCreator) InvokeSync(_ context.Context, addr string, cmd *protocol.
 	return protocol.NewResponse(protocol.Success, ""), nil
 }
 
-func (c *topicCreator) InvokeOneway(context.Context, string, *protocol.Command) error { return nil }
-
 // TestRestoreTopics promises that RestoreTopics creates lost topics with their old settings. If the broker refuses to
 // create a topic, the error must contain the reason.
 func TestRestoreTopics(t *testing.T) {

@@ -37,6 +37,7 @@ func ReadKeys(path string) (access.Keys, error) {
 // keysFile contains the keys of this peer, and follows changes of their file.
 type keysFile struct {
 	path     string // "" if the peer has no keys
+	needed   string // name of a key that the file must have; "" if there is none
 	log      hclog.Logger
 	warnings loglimit.Limit
 
@@ -46,12 +47,21 @@ type keysFile struct {
 
 func openKeysFile(cfg *config.Config) (f *keysFile, err error) {
 	var keys access.Keys
-	if cfg.AccessKeysFile != "" {
-		keys, err = ReadKeys(cfg.AccessKeysFile)
+	f = &keysFile{path: cfg.AccessKeysFile, needed: cfg.BrokerAccessKey, log: cfg.Logger.Named("access")}
+	if f.path != "" {
+		keys, err = f.load()
 	}
-	f = &keysFile{path: cfg.AccessKeysFile, log: cfg.Logger.Named("access")}
 	f.keys.Store(&keys)
 	return f, err
+}
+
+// load reads the file. Its error does not repeat the value of --broker-access-key, which could be a secret by mistake.
+func (f *keysFile) load() (access.Keys, error) {
+	keys, err := ReadKeys(f.path)
+	if _, found := keys[f.needed]; err == nil && f.needed != "" && !found {
+		return nil, fmt.Errorf("--broker-access-key names no key of --access-keys-file %s, which has %q: give one of these names, or add the key with namesrv access key", f.path, keys.Names())
+	}
+	return keys, err
 }
 
 func (f *keysFile) get() access.Keys { return *f.keys.Load() }
@@ -64,7 +74,7 @@ func (f *keysFile) reload() {
 }
 
 func (f *keysFile) read() {
-	keys, err := ReadKeys(f.path)
+	keys, err := f.load()
 	switch {
 	case err != nil && f.warnings.Allow(""):
 		f.log.Warn("the keys stay as they were", "error", err)

@@ -18,6 +18,7 @@ import (
 	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/gate"
+	"namesrv/server/brokers"
 	"namesrv/server/config"
 	"namesrv/server/doctor"
 	"namesrv/server/tlsconf"
@@ -33,7 +34,8 @@ type runningPeer struct {
 	clock    *awake.Clock
 	tables   *store.Tables
 	sessions *nameserver.Sessions
-	brokers  *remoting.Client // client that sends requests to brokers
+	outgoing *remoting.Client // connections to brokers
+	brokers  *brokers.Client  // signs requests, and sends them over these connections
 	leading  *nameserver.LeaderTasks
 	node     *cluster.Node
 	service  *nameserver.Service
@@ -128,13 +130,14 @@ func (p *runningPeer) openClientTLS() (err error) {
 		return err
 	}
 	dial, err := tlsconf.BrokerDial(p.cfg, mode)
-	p.brokers = remoting.NewClient(remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse})
+	p.outgoing = remoting.NewClient(remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse})
 	return err
 }
 
 // join starts the Raft node of this peer. The parameters are the listeners of the peer port and of the admin port.
 func (p *runningPeer) join(peers, admins net.Listener) error {
 	p.clock, p.tables = awake.NewClock(), store.NewTables()
+	p.brokers = brokers.New(brokers.Config{Remoting: p.outgoing, Key: p.cfg.BrokerAccessKey, Keys: p.keys.get, State: p.tables.State})
 	p.sessions = nameserver.NewSessions(p.tables, p.clock)
 	p.leading = nameserver.NewLeaderTasks(nameserver.LeaderConfig{Interval: time.Duration(p.cfg.Settings.Int(settings.ScanInterval)) * time.Millisecond, Sender: p.brokers, Condition: p.doctor.OwnCondition, Access: p.doctor.OwnAccess, Logger: p.cfg.Logger.Named("liveness")}, p.tables, p.sessions)
 	conf, err := p.clusterConfig(peers, admins)

@@ -70,6 +70,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.recordTrend(ctx) })
 	tasks.Go(func() { tuneGarbageCollector(ctx) })
 	tasks.Go(func() { p.keys.follow(ctx) })
+	tasks.Go(func() { p.brokers.Run(ctx) })
 	tasks.Go(func() { p.node.CompareRegularly(ctx) })
 
 	// Open the client port only when this peer's data is current. Clients that find the port closed
@@ -102,7 +103,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	defer cancelDrain()
 	p.drainClients(drain)
 	err = errors.Join(err, p.admin.Shutdown(drain), p.admin.Close(), p.node.Close())
-	p.brokers.Close()
+	p.outgoing.Close()
 	if err == nil {
 		p.cfg.Logger.Info("stopped")
 	}

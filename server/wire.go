@@ -136,7 +136,7 @@ func (p *runningPeer) ownReport() findings.Peer {
 		disputes = append(disputes, findings.Dispute(d))
 	}
 	return findings.Peer{Disputes: disputes, Settings: p.service.SameEverywhere(), Refusals: p.refusals.recentRefusals(),
-		Denied: p.deniedCallers(), InViews: p.brokersInViews(), Listeners: slices.Sorted(maps.Keys(p.cfg.NamedListeners)),
+		Denied: p.deniedCallers(), RefusedBy: p.brokers.Refusals(), InViews: p.brokersInViews(), Listeners: slices.Sorted(maps.Keys(p.cfg.NamedListeners)),
 		AccessKeys: p.keys.get().Fingerprint(p.node.Status().UUID)}
 }
 

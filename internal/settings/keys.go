@@ -85,6 +85,7 @@ const (
 	MaxConnections  = "maxConnections"
 	ChangesFrom     = "changesFrom"
 	AccessKeys      = "accessKeysFile"
+	BrokerAccessKey = "brokerAccessKey"
 	AccessPolicy    = "accessPolicyFile"
 	AccessIgnore    = "accessIgnorePolicy"
 )
@@ -223,7 +224,7 @@ func ownKeys() []Key {
 	plain := []string{NodeID, DataDir, Advertise, PeerListen, PeerAdvertise, AdminListen, ControlListen, BootstrapExpect, Join,
 		LogLevel, LogJSON, RaftProfile, ReadConsistency, OnNoLeader, MaxConnections}
 	guarding := []string{PeerCA, PeerCert, PeerKey, AdminCert, AdminKey, AdminTokenFile, ChangesFrom, PeerSecretFile, TrustedNetwork,
-		AccessKeys, AccessPolicy, AccessIgnore,
+		AccessKeys, BrokerAccessKey, AccessPolicy, AccessIgnore,
 		TLSServerMode, TLSConfigFile, TLSTestMode, TLSEnable, TLSServerKey, TLSServerPassword, TLSServerCert, TLSServerClientAuth,
 		TLSServerVerify, TLSServerTrust, TLSClientKey, TLSClientPassword, TLSClientCert, TLSClientVerify, TLSClientTrust, TLSProtocols, TLSCiphers}
 	var keys []Key

@@ -2,6 +2,7 @@ package presence
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -9,21 +10,21 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// noticeTimeout is the time limit for connecting to a broker and sending one notice.
+// noticeTimeout is the time limit for connecting to a broker, sending one notice and getting the answer.
 const noticeTimeout = 3 * time.Second
 
 // Brokers sends requests to brokers. remoting.Client implements it.
 type Brokers interface {
 	InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error)
-	InvokeOneway(ctx context.Context, addr string, cmd *protocol.Command) error
 }
 
-// Notice is a request to a broker that gets no answer. It may be lost, because brokers also ask regularly.
+// Notice is a request to a broker for which nobody waits. It may be lost, because brokers also ask regularly. It is not
+// one-way, because only the answer shows that a broker refuses our key.
 type Notice struct {
 	Addr    string
 	Command *protocol.Command
 	Unless  func(context.Context) bool // is asked just before sending, and can prevent it; can be nil
-	Failed  func(error)                // is called if the notice could not be sent; can be nil
+	Failed  func(error)                // is called if the broker has not accepted the notice; can be nil
 }
 
 // Sender sends notices in the background. Each kind of notice needs its own Sender, so that it does not wait for another kind.
@@ -39,7 +40,7 @@ func NewSender(brokers Brokers, limit int) *Sender {
 	return s
 }
 
-// Send starts to send a notice. At the limit, it waits until another notice has been sent.
+// Send starts to send a notice. At the limit, it waits until another notice has ended.
 func (s *Sender) Send(ctx context.Context, n Notice) { s.sending.Go(s.task(ctx, n)) }
 
 // SendOrDrop is like Send, but drops the notice at the limit.
@@ -55,7 +56,11 @@ func (s *Sender) task(ctx context.Context, n Notice) func() error {
 		if n.Unless != nil && n.Unless(ctx) {
 			return nil
 		}
-		if err := s.brokers.InvokeOneway(ctx, n.Addr, n.Command); err != nil && n.Failed != nil {
+		answer, err := s.brokers.InvokeSync(ctx, n.Addr, n.Command)
+		if err == nil && answer.Code != protocol.Success {
+			err = fmt.Errorf("response code %d: %.200s", answer.Code, answer.Remark)
+		}
+		if err != nil && n.Failed != nil {
 			n.Failed(err)
 		}
 		return nil

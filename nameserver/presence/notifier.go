@@ -12,8 +12,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// noticeSenders is how many notices a Notifier sends at the same time.
-const noticeSenders = 16
+// noticeSenders is how many notices a Notifier sends at the same time. A broker that hangs occupies one for noticeTimeout.
+const noticeSenders = 128
 
 // Notifier tells brokers when the smallest broker id of their group (a master and its slaves) has changed, so that
 // another broker can stand in for a master that is gone. Every peer applies the log entry that causes a notice, but
@@ -61,9 +61,9 @@ func (n *Notifier) sendAll(ctx context.Context, sending *Sender, notice fsm.MinI
 	}
 }
 
-// noticeCommand returns NOTIFY_MIN_BROKER_ID_CHANGE as the Apache name server sends it.
+// noticeCommand returns NOTIFY_MIN_BROKER_ID_CHANGE with the fields that the Apache name server sends.
 func noticeCommand(n fsm.MinIDNotice) *protocol.Command {
-	cmd := &protocol.Command{Code: protocol.NotifyMinBrokerIDChange, Flag: protocol.FlagOneWay, Version: protocol.Version,
+	cmd := &protocol.Command{Code: protocol.NotifyMinBrokerIDChange, Version: protocol.Version,
 		ExtFields: map[string]string{"minBrokerId": strconv.FormatInt(n.MinID, 10), "minBrokerAddr": n.MinAddr}}
 	if n.OfflineAddr != "" {
 		cmd.ExtFields["offlineBrokerAddr"] = n.OfflineAddr

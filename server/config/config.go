@@ -52,6 +52,7 @@ type Config struct {
 	AdminTokenFile            string // path of the file with the token for the admin API; "" if no token is required
 
 	AccessKeysFile   string // path of the file with the keys of brokers and tools; "" if there is none
+	BrokerAccessKey  string // name of the key in that file that signs requests to brokers; "" if they are not signed
 	AccessPolicyFile string // path of the access policy of a new cluster; "" if it starts without one
 	IgnorePolicy     bool   // this peer gives everybody every role, whatever the access policy says
 

@@ -105,6 +105,9 @@ func (c *Config) validateSecurity() error {
 	if !c.PeersAuthenticated() && !c.PeerNetworkTrusted {
 		return fmt.Errorf("other machines can connect to --peer-listen %s, and any of them could pose as a peer: add --peer-secret-file FILE, with the same FILE at all peers (namesrv cluster secret FILE creates it), or --peer-network-trusted if only peers can connect", c.PeerListen)
 	}
+	if c.BrokerAccessKey != "" && c.AccessKeysFile == "" {
+		return errors.New("--broker-access-key names a key of --access-keys-file: give that file, too")
+	}
 	if (c.AdminCert == "") != (c.AdminKey == "") {
 		return errors.New("--admin-cert and --admin-key go together: give both, or none for plain HTTP")
 	}

@@ -21,7 +21,6 @@ import (
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/presence"
 	"namesrv/nameserver/store"
-	"namesrv/remoting"
 	"namesrv/server/config"
 	"namesrv/server/tlsconf"
 	"namesrv/web"
@@ -37,7 +36,7 @@ type Peer struct {
 	Config  *config.Config
 	Node    *cluster.Node
 	Tables  *store.Tables
-	Brokers *remoting.Client // sends requests to brokers
+	Brokers presence.Brokers // sends requests to brokers
 	// Report returns the settings, keys and refused clients of this peer. The doctor adds its disk and certificates.
 	Report func() findings.Peer
 	Access func() access.Peer  // returns what this peer knows about access to its client port

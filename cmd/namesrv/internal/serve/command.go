@@ -88,6 +88,8 @@ func serverSettings() []serverSetting {
 			usage: "`NETWORKS` of brokers and administrators, for example 10.1.0.0/16,10.2.0.7; all other clients can only read, whatever the access policy says"},
 		{flag: FlagKeysFile, setting: settings.AccessKeys,
 			usage: "`FILE` with the keys that the access policy names, created by namesrv access key; read again when it changes"},
+		{flag: "broker-access-key", setting: settings.BrokerAccessKey,
+			usage: "`NAME` of the key in --access-keys-file with which this peer signs its requests to brokers that check keys"},
 		{flag: "access-policy-file", setting: settings.AccessPolicy,
 			usage: "`FILE` with the access policy of a new cluster; later, namesrv access apply changes it"},
 		{flag: "access-ignore-policy", setting: settings.AccessIgnore, def: "false", choices: []string{"true", "false"},

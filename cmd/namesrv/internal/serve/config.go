@@ -176,6 +176,7 @@ func (l *loader) setValues() {
 	cfg.AdminCert, cfg.AdminKey = values[settings.AdminCert], values[settings.AdminKey]
 	cfg.AdminTokenFile = values[settings.AdminTokenFile]
 	cfg.AccessKeysFile, cfg.AccessPolicyFile = values[settings.AccessKeys], values[settings.AccessPolicy]
+	cfg.BrokerAccessKey = values[settings.BrokerAccessKey]
 	cfg.IgnorePolicy = values[settings.AccessIgnore] == "true"
 	cfg.WAN = values[settings.RaftProfile] == "wan"
 	cfg.LocalReads = values[settings.ReadConsistency] == "local"

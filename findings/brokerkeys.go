@@ -1,0 +1,67 @@
+package findings
+
+import (
+	"fmt"
+	"slices"
+)
+
+// BrokerRefusal says that a broker with its own access control has refused a request of a peer.
+type BrokerRefusal struct {
+	Address    string
+	Key        string // name of the key that has signed the request; "" if the peer has no --broker-access-key
+	Code       int    // request code
+	Remark     string // reason that the broker has given
+	LacksRight bool   // whether the broker accepts the key, but not this kind of request
+}
+
+// refusingBrokers finds broker groups that refuse requests of the peers. Nobody else sees this, because brokers also ask
+// for the content of each notice, a few seconds later.
+func refusingBrokers(s *Snapshot) (found []Finding) {
+	type refused struct {
+		peer string
+		BrokerRefusal
+	}
+	byAddress := make(map[string][]refused)
+	for _, p := range s.answeredPeers() {
+		for _, r := range p.RefusedBy {
+			byAddress[r.Address] = append(byAddress[r.Address], refused{p.ID, r})
+		}
+	}
+	for _, g := range s.Groups {
+		var all []refused
+		var peers []string
+		for _, b := range g.Brokers {
+			all = append(all, byAddress[b.Address]...)
+		}
+		if len(all) == 0 {
+			continue
+		}
+		first := all[0]
+		for _, r := range all {
+			if r.Key == first.Key && r.LacksRight == first.LacksRight && !slices.Contains(peers, r.peer) { // the others need another fix
+				peers = append(peers, r.peer)
+			}
+		}
+		f := Finding{
+			Title:   replaceHidden(fmt.Sprintf("Broker %s at %s refuses requests of %s: %s", g.Name, first.Address, joinNames(peers), first.Remark)),
+			Affects: "namesrv topic restore can fail, and a slave can learn late that it must act as master.",
+			About:   append(about(kindBroker, g.Name), about(kindPeer, peers...)...),
+			Fix:     first.fix(),
+		}
+		if g.Elected {
+			f.Affects = "A planned change of the master can lose acknowledged messages, a fail-over takes up to 5 s longer, and namesrv topic restore can fail."
+		}
+		found = append(found, f)
+	}
+	return found
+}
+
+func (r BrokerRefusal) fix() string {
+	switch {
+	case r.Key == "":
+		return byHand("create a key for the peers and a user for it at the broker, and start all peers with --broker-access-key NAME: see docs/access.md")
+	case r.LacksRight:
+		return byHand("give the user %s the right for request %d at the broker: see docs/access.md. This finding ends when such a request succeeds, or after an hour", r.Key, r.Code)
+	}
+	return byHand("give the broker a user %s with the secret from --access-keys-file: see docs/access.md. The peers try again each minute", r.Key)
+}

@@ -1,0 +1,98 @@
+package brokers
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"namesrv/access"
+	"namesrv/findings"
+	"namesrv/fsm"
+	"namesrv/remoting"
+	"namesrv/remoting/protocol"
+)
+
+const (
+	// Anyone can register an address as a broker, and refuse requests with a long remark.
+	maxRefusals = 100
+	maxRemark   = 200 // characters
+
+	// rightMemory is how long a missing right is reported. Only the refused kind of request can show that the right has
+	// been granted, and this peer may never send it again.
+	rightMemory = time.Hour
+)
+
+// Config configures a Client.
+type Config struct {
+	Remoting *remoting.Client
+	Key      string             // name of the key that signs all requests; "" if they are not signed
+	Keys     func() access.Keys // returns the present keys, which must contain Key
+	State    func() *fsm.State  // returns the present tables
+}
+
+// Client sends requests to brokers. Its methods may be called concurrently.
+type Client struct {
+	cfg Config
+
+	mu       sync.Mutex         // guards the field below
+	refusals map[string]refusal // by broker address
+}
+
+type refusal struct {
+	code       protocol.Code
+	remark     string
+	lacksRight bool // the broker has accepted the key, but not this kind of request
+	at         time.Time
+}
+
+// New returns a Client that knows no refusal.
+func New(cfg Config) *Client { return &Client{cfg: cfg, refusals: make(map[string]refusal)} }
+
+// InvokeSync is like [remoting.Client.InvokeSync], but signs the request. It does not change cmd.
+func (c *Client) InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error) {
+	request := *cmd
+	if c.cfg.Key != "" {
+		request.ExtFields = maps.Clone(cmd.ExtFields)
+		access.Sign(&request, c.cfg.Key, c.secret())
+	}
+	answer, err := c.cfg.Remoting.InvokeSync(ctx, addr, &request)
+	if err == nil {
+		c.record(addr, cmd.Code, answer)
+	}
+	return answer, err
+}
+
+func (c *Client) secret() string { return c.cfg.Keys()[c.cfg.Key] }
+
+// record remembers a refusal, or forgets one that the answer disproves.
+func (c *Client) record(addr string, code protocol.Code, answer *protocol.Command) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	last, known := c.refusals[addr]
+	switch {
+	case answer.Code != protocol.NoPermission:
+		if !last.lacksRight || last.code == code {
+			delete(c.refusals, addr)
+		}
+	case code == protocol.GetBrokerConfig: // only the doctor asks this, and works without the answer
+	case known || len(c.refusals) < maxRefusals:
+		// A broker uses the same response code for a wrong key and for a missing right.
+		c.refusals[addr] = refusal{code: code, remark: fmt.Sprintf("%.*s", maxRemark, answer.Remark),
+			lacksRight: strings.Contains(answer.Remark, "has no permission"), at: time.Now()}
+	}
+}
+
+// Refusals returns the brokers that refuse the requests of this peer, sorted by address.
+func (c *Client) Refusals() (all []findings.BrokerRefusal) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, addr := range slices.Sorted(maps.Keys(c.refusals)) {
+		r := c.refusals[addr]
+		all = append(all, findings.BrokerRefusal{Address: addr, Key: c.cfg.Key, Code: int(r.code), Remark: r.remark, LacksRight: r.lacksRight})
+	}
+	return all
+}
