@@ -18,6 +18,13 @@ import (
 // resolveLimit is the time limit for resolving all host names in the list of name server addresses.
 const resolveLimit = 2 * time.Second
 
+// ListenerFinder is an [AddressViews] that knows the listeners of the other peers.
+type ListenerFinder interface {
+	// ListenerAddresses is like Cluster.ClientAddresses, but returns the ports of the listener of a view. It leaves out
+	// peers without this listener.
+	ListenerAddresses(view string) []string
+}
+
 // nsaddr answers with the addresses of all voters for clients and brokers, separated by semicolons. Clients and brokers
 // can ask for this list instead of having a fixed list of name servers in their configuration (settings
 // rmqAddressServerDomain and rocketmq.namesrv.domain). The answer has no line break at the end, because some clients
@@ -46,23 +53,31 @@ func (h *handler) nsaddr(w http.ResponseWriter, r *http.Request) {
 // viewOf returns the address view of a request for the list: the one that its path names, or that of its network.
 func (h *handler) viewOf(r *http.Request) string {
 	known := h.Views.Known()
-	if name := r.PathValue("group"); known.Has(name) || h.Views.Port(name) != 0 {
+	if name := r.PathValue("group"); known.Has(name) || h.Views.Port(name) != 0 || h.listenersOf(name) != nil {
 		return name
 	}
 	from, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address is in no network
 	return known.Select(views.Default, from.Addr().Unmap().WithZone(""))
 }
 
-// addressesIn returns the addresses of the peers for the clients of a view. It assumes that all peers have the listener of
-// the view at the same port. If entries of the view map some of these addresses, clients cannot reach the others. Host
-// names from entries are not resolved, because they may mean something else here than for the client.
+// listenersOf returns the addresses of the peers at the listener of a view, or nil if none has it.
+func (h *handler) listenersOf(view string) []string {
+	if finder, ok := h.Views.(ListenerFinder); ok && view != views.Default {
+		return finder.ListenerAddresses(view)
+	}
+	return nil
+}
+
+// addressesIn returns the addresses of the peers for the clients of a view: those of its listener, or the default ones if
+// no peer has it. If entries of the view map some of these addresses, clients cannot reach the others. Host names from
+// entries are not resolved, because they may mean something else here than for the client.
 func (h *handler) addressesIn(ctx context.Context, view string) []string {
-	var inner, mapped []string
-	for _, address := range h.Cluster.ClientAddresses() {
-		if host, _, err := net.SplitHostPort(address); err == nil && h.Views.Port(view) != 0 {
-			address = net.JoinHostPort(host, strconv.Itoa(h.Views.Port(view)))
-		}
-		inner = append(inner, address)
+	inner := h.listenersOf(view)
+	if inner == nil && h.Views.Port(view) == 0 {
+		inner = h.Cluster.ClientAddresses()
+	}
+	var mapped []string
+	for _, address := range inner {
 		if outer, source := h.Views.Known().Address(view, address, ""); source != views.FromRegistration && !slices.Contains(mapped, outer) {
 			mapped = append(mapped, outer)
 		}

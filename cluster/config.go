@@ -15,6 +15,7 @@ import (
 
 	"namesrv/cluster/machine"
 	"namesrv/internal/hostport"
+	"namesrv/internal/membership"
 )
 
 // Config describes a [Node]. It must not be changed after [Open].
@@ -49,6 +50,8 @@ type Config struct {
 	ClientAddr string
 	AdminAddr  string
 	Version    string
+	// Listeners are announced like ClientAddr. Their order must be the same at each start.
+	Listeners []membership.Listener
 
 	Profile Profile // timeouts of Raft, for example those for a LAN
 

@@ -111,6 +111,9 @@ func (n *Node) applyNoop(ctx context.Context) (term uint64, err error) {
 func (n *Node) announceSelf() {
 	id := n.dir.Identity()
 	me := &clusterpb.Peer{Member: id.MemberID, Node: id.NodeID, Client: n.cfg.ClientAddr, Admin: n.cfg.AdminAddr, Version: n.cfg.Version}
+	for _, l := range n.cfg.Listeners {
+		me.Listeners = append(me.Listeners, &clusterpb.Listener{Name: l.Name, Host: l.Host, Port: uint32(l.Port)})
+	}
 	for {
 		s, changed := n.machine.CurrentState()
 		announced := s.Peers[id.MemberID]

@@ -197,7 +197,7 @@ func (n *Node) UUID() string { return n.dir.Identity().UUID }
 func (n *Node) MemberIDs() []string { return n.members().IDs() }
 
 // KnownMembers returns the members in the newest Raft configuration that this peer has applied. It sends no requests to
-// them. Therefore, it sets only the fields ID, Member, Client, Voter, Replica and Leader.
+// them. Therefore, it sets only the fields ID, Member, Client, Listeners, Voter, Replica and Leader.
 func (n *Node) KnownMembers() []membership.Member {
 	if n.raft() == nil {
 		return nil
@@ -206,6 +206,9 @@ func (n *Node) KnownMembers() []membership.Member {
 	known := make([]membership.Member, len(s.Conf.Members))
 	for i, m := range s.Conf.Members {
 		known[i] = membership.Member{ID: nodeOf(string(m.ID)), Member: string(m.ID), Client: s.Peers[string(m.ID)].GetClient(), Voter: m.Suffrage == raft.Voter, Replica: s.IsReplica(m), Leader: m.ID == leader}
+		for _, l := range s.Peers[string(m.ID)].GetListeners() {
+			known[i].Listeners = append(known[i].Listeners, membership.Listener{Name: l.Name, Host: l.Host, Port: int(l.Port)})
+		}
 	}
 	return known
 }

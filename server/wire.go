@@ -8,11 +8,13 @@ import (
 	"slices"
 	"time"
 
+	"namesrv/access"
 	"namesrv/admin"
 	"namesrv/cluster"
 	"namesrv/cluster/disk"
 	"namesrv/findings"
 	"namesrv/internal/hostport"
+	"namesrv/internal/membership"
 	"namesrv/internal/settings"
 	"namesrv/nameserver"
 	"namesrv/nameserver/store"
@@ -53,6 +55,7 @@ func (p *runningPeer) clusterConfig(peers, admins net.Listener) (cluster.Config,
 		ClientAddr:        cfg.Advertise.String(),
 		AdminAddr:         withPort(cfg.AdminAdvertise, admins).String(),
 		Version:           cfg.Version,
+		Listeners:         announcedListeners(cfg),
 		BootstrapSettings: values,
 		Init:              firstCommand,
 		Machine:           p.tables, Renewer: p.leading, Lead: p.leading.Lead, HandlePeerMessage: p.leading.HandlePeerMessage,
@@ -77,6 +80,26 @@ func (p *runningPeer) clusterConfig(peers, admins net.Listener) (cluster.Config,
 		conf.Join = append(conf.Join, addr.String())
 	}
 	return conf, nil
+}
+
+// announcedListeners returns the listeners of this peer with the hosts at which callers reach them. That is the host of
+// --advertise, unless a listener has an interface of its own. If --advertise has another port than --listen, ports are
+// forwarded to this peer, and it cannot know where the named listeners are reached.
+func announcedListeners(cfg *config.Config) []membership.Listener {
+	all := []membership.Listener{{Name: access.DefaultListener, Host: cfg.Advertise.Host, Port: cfg.Advertise.Port}}
+	for _, name := range slices.Sorted(maps.Keys(cfg.NamedListeners)) {
+		addr := cfg.NamedListeners[name]
+		switch {
+		case cfg.Advertise.Port != cfg.Listen.Port:
+			addr.Host = ""
+		case addr.Host == "" || addr.Host == cfg.Listen.Host || net.ParseIP(addr.Host).IsUnspecified():
+			addr.Host = cfg.Advertise.Host
+		}
+		if addr.Port != 0 {
+			all = append(all, membership.Listener{Name: name, Host: addr.Host, Port: addr.Port})
+		}
+	}
+	return all
 }
 
 // withPort returns addr, but replaces port 0 by the port on which l listens.

@@ -1125,12 +1125,15 @@ func (x *Init) GetPayload() []byte {
 
 // Peer contains what a member announces about itself.
 type Peer struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Member        string                 `protobuf:"bytes,1,opt,name=member" json:"member,omitempty"`
-	Node          string                 `protobuf:"bytes,2,opt,name=node" json:"node,omitempty"`
-	Client        string                 `protobuf:"bytes,3,opt,name=client" json:"client,omitempty"` // HOST:PORT for brokers and clients
-	Admin         string                 `protobuf:"bytes,4,opt,name=admin" json:"admin,omitempty"`   // HOST:PORT of the HTTP interface
-	Version       string                 `protobuf:"bytes,5,opt,name=version" json:"version,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Member  string                 `protobuf:"bytes,1,opt,name=member" json:"member,omitempty"`
+	Node    string                 `protobuf:"bytes,2,opt,name=node" json:"node,omitempty"`
+	Client  string                 `protobuf:"bytes,3,opt,name=client" json:"client,omitempty"` // HOST:PORT for brokers and clients
+	Admin   string                 `protobuf:"bytes,4,opt,name=admin" json:"admin,omitempty"`   // HOST:PORT of the HTTP interface
+	Version string                 `protobuf:"bytes,5,opt,name=version" json:"version,omitempty"`
+	// listeners needs no feature level. Older binaries keep it as an unknown field, and write it after the fields that they
+	// know, so their snapshots and checksums have the same bytes. That would not hold for a map, whose order can change.
+	Listeners     []*Listener `protobuf:"bytes,6,rep,name=listeners" json:"listeners,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1200,6 +1203,74 @@ func (x *Peer) GetVersion() string {
 	return ""
 }
 
+func (x *Peer) GetListeners() []*Listener {
+	if x != nil {
+		return x.Listeners
+	}
+	return nil
+}
+
+// Listener is a port of a member for brokers and clients.
+type Listener struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
+	Host          string                 `protobuf:"bytes,2,opt,name=host" json:"host,omitempty"` // empty if the member does not know where callers reach the port
+	Port          uint32                 `protobuf:"varint,3,opt,name=port" json:"port,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Listener) Reset() {
+	*x = Listener{}
+	mi := &file_cluster_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Listener) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Listener) ProtoMessage() {}
+
+func (x *Listener) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Listener.ProtoReflect.Descriptor instead.
+func (*Listener) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Listener) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Listener) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *Listener) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
 // Level is the cluster's feature level from now on. It never goes down.
 type Level struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1210,7 +1281,7 @@ type Level struct {
 
 func (x *Level) Reset() {
 	*x = Level{}
-	mi := &file_cluster_proto_msgTypes[16]
+	mi := &file_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1222,7 +1293,7 @@ func (x *Level) String() string {
 func (*Level) ProtoMessage() {}
 
 func (x *Level) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[16]
+	mi := &file_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1235,7 +1306,7 @@ func (x *Level) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Level.ProtoReflect.Descriptor instead.
 func (*Level) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{16}
+	return file_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Level) GetLevel() uint32 {
@@ -1257,7 +1328,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1340,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1353,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{17}
+	return file_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Role) GetMember() string {
@@ -1315,7 +1386,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1398,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1411,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{18}
+	return file_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *State) GetCluster() string {
@@ -1403,7 +1474,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1415,7 +1486,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1428,7 +1499,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{19}
+	return file_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Server) GetMember() string {
@@ -1552,13 +1623,18 @@ const file_cluster_proto_rawDesc = "" +
 	"\tKIND_ROLE\x10\x06\":\n" +
 	"\x04Init\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
-	"\apayload\x18\x02 \x01(\fR\apayload\"z\n" +
+	"\apayload\x18\x02 \x01(\fR\apayload\"\xb6\x01\n" +
 	"\x04Peer\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06client\x18\x03 \x01(\tR\x06client\x12\x14\n" +
 	"\x05admin\x18\x04 \x01(\tR\x05admin\x12\x18\n" +
-	"\aversion\x18\x05 \x01(\tR\aversion\"\x1d\n" +
+	"\aversion\x18\x05 \x01(\tR\aversion\x12:\n" +
+	"\tlisteners\x18\x06 \x03(\v2\x1c.namesrv.cluster.v1.ListenerR\tlisteners\"F\n" +
+	"\bListener\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04host\x18\x02 \x01(\tR\x04host\x12\x12\n" +
+	"\x04port\x18\x03 \x01(\rR\x04port\"\x1d\n" +
 	"\x05Level\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\rR\x05level\"8\n" +
 	"\x04Role\x12\x16\n" +
@@ -1590,7 +1666,7 @@ func file_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_cluster_proto_goTypes = []any{
 	(Envelope_Kind)(0),       // 0: namesrv.cluster.v1.Envelope.Kind
 	(*Hello)(nil),            // 1: namesrv.cluster.v1.Hello
@@ -1609,23 +1685,25 @@ var file_cluster_proto_goTypes = []any{
 	(*Envelope)(nil),         // 14: namesrv.cluster.v1.Envelope
 	(*Init)(nil),             // 15: namesrv.cluster.v1.Init
 	(*Peer)(nil),             // 16: namesrv.cluster.v1.Peer
-	(*Level)(nil),            // 17: namesrv.cluster.v1.Level
-	(*Role)(nil),             // 18: namesrv.cluster.v1.Role
-	(*State)(nil),            // 19: namesrv.cluster.v1.State
-	(*Server)(nil),           // 20: namesrv.cluster.v1.Server
-	nil,                      // 21: namesrv.cluster.v1.Introduction.SettingsEntry
+	(*Listener)(nil),         // 17: namesrv.cluster.v1.Listener
+	(*Level)(nil),            // 18: namesrv.cluster.v1.Level
+	(*Role)(nil),             // 19: namesrv.cluster.v1.Role
+	(*State)(nil),            // 20: namesrv.cluster.v1.State
+	(*Server)(nil),           // 21: namesrv.cluster.v1.Server
+	nil,                      // 22: namesrv.cluster.v1.Introduction.SettingsEntry
 }
 var file_cluster_proto_depIdxs = []int32{
-	21, // 0: namesrv.cluster.v1.Introduction.settings:type_name -> namesrv.cluster.v1.Introduction.SettingsEntry
+	22, // 0: namesrv.cluster.v1.Introduction.settings:type_name -> namesrv.cluster.v1.Introduction.SettingsEntry
 	12, // 1: namesrv.cluster.v1.ChecksumReply.last:type_name -> namesrv.cluster.v1.Comparison
 	0,  // 2: namesrv.cluster.v1.Envelope.kind:type_name -> namesrv.cluster.v1.Envelope.Kind
-	16, // 3: namesrv.cluster.v1.State.peers:type_name -> namesrv.cluster.v1.Peer
-	20, // 4: namesrv.cluster.v1.State.servers:type_name -> namesrv.cluster.v1.Server
-	5,  // [5:5] is the sub-list for method output_type
-	5,  // [5:5] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	17, // 3: namesrv.cluster.v1.Peer.listeners:type_name -> namesrv.cluster.v1.Listener
+	16, // 4: namesrv.cluster.v1.State.peers:type_name -> namesrv.cluster.v1.Peer
+	21, // 5: namesrv.cluster.v1.State.servers:type_name -> namesrv.cluster.v1.Server
+	6,  // [6:6] is the sub-list for method output_type
+	6,  // [6:6] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_cluster_proto_init() }
@@ -1639,7 +1717,7 @@ func file_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_proto_rawDesc), len(file_cluster_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   21,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

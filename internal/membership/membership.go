@@ -19,6 +19,27 @@ type Member struct {
 
 	// Suspended is set if the member runs, but has left Raft until its disk works again. Reachable is false then.
 	Suspended bool `json:"suspended"`
+
+	// Listeners contains the member's ports for clients and brokers, including the default one. It is empty if they are
+	// unknown, for example because the member runs an older release.
+	Listeners []Listener `json:"-"`
+}
+
+// Listener is a port of a member for clients and brokers.
+type Listener struct {
+	Name string
+	Host string // "" if the member does not know where callers reach the port
+	Port int
+}
+
+// Listener returns the member's listener with a name. Its port is 0 if the member has announced none.
+func (m Member) Listener(name string) Listener {
+	for _, l := range m.Listeners {
+		if l.Name == name {
+			return l
+		}
+	}
+	return Listener{}
 }
 
 // MarshalJSON writes null instead of LastIndex and Lag if the member is not reachable. Decoding null gives 0.

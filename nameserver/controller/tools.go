@@ -1,12 +1,16 @@
 package controller
 
 import (
+	"cmp"
 	"context"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
 
 	"namesrv/fsm/elections"
+	"namesrv/fsm/views"
+	"namesrv/internal/membership"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -17,22 +21,44 @@ const groupName = "namesrv"
 
 // metadata answers CONTROLLER_GET_METADATA_INFO, with which brokers find all controllers and their leader. Brokers send
 // heartbeats to all controllers, and all other requests only to the leader.
-func (h *Handlers) metadata(context.Context, *remoting.Conn, *protocol.Command) *protocol.Command {
+func (h *Handlers) metadata(_ context.Context, c *remoting.Conn, _ *protocol.Command) *protocol.Command {
+	return answer(protocol.Success, "", metadataAt(c.Listener(views.Default), h.Group.KnownMembers(), h.Group.MemberID()))
+}
+
+// metadataAt returns the answer of the member own to a caller at a listener. It names the members at this listener,
+// because the access policy may refuse the caller at any other. If the leader has no known address there, own stands in
+// for it, since every peer answers all requests. The last resort is the default listener.
+func metadataAt(listener string, members []membership.Member, own string) map[string]string {
 	fields := map[string]string{"group": groupName, "isLeader": "false"}
+	var standIn string
+	if i := slices.IndexFunc(members, func(m membership.Member) bool { return m.Member == own }); i >= 0 {
+		standIn = addressAt(listener, members[i])
+	}
 	var peers strings.Builder
-	own := h.Group.MemberID()
-	for _, m := range h.Group.KnownMembers() {
+	for _, m := range members {
 		if m.Client == "" {
 			continue
 		}
-		peers.WriteString(m.ID + ":" + m.Client + ";")
+		address := addressAt(listener, m)
+		peers.WriteString(m.ID + ":" + cmp.Or(address, m.Client) + ";")
 		if m.Leader {
-			fields["controllerLeaderId"], fields["controllerLeaderAddress"] = m.ID, m.Client
+			fields["controllerLeaderId"], fields["controllerLeaderAddress"] = m.ID, cmp.Or(address, standIn, m.Client)
 			fields["isLeader"] = strconv.FormatBool(m.Member == own)
 		}
 	}
 	fields["peers"] = peers.String()
-	return answer(protocol.Success, "", fields)
+	return fields
+}
+
+// addressAt returns the HOST:PORT at which callers reach a listener of a member, or "" if it is unknown.
+func addressAt(listener string, m membership.Member) string {
+	if listener == views.Default {
+		return m.Client
+	}
+	if l := m.Listener(listener); l.Host != "" {
+		return net.JoinHostPort(l.Host, strconv.Itoa(l.Port))
+	}
+	return ""
 }
 
 // syncStateData answers CONTROLLER_GET_SYNC_STATE_DATA, with which mqadmin shows the brokers of some groups. It answers

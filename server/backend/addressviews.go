@@ -4,17 +4,23 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net"
 	"slices"
+	"strconv"
 	"strings"
 
+	"namesrv/admin"
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/fsm/views"
+	"namesrv/internal/membership"
 	"namesrv/nameserver"
 )
 
 // addressViews implements admin.AddressViews.
 type addressViews struct{ peer *Peer }
+
+var _ admin.ListenerFinder = addressViews{}
 
 func (v addressViews) List(ctx context.Context) ([]api.View, error) {
 	state, err := v.peer.Service.Read(ctx)
@@ -78,6 +84,26 @@ func (v addressViews) Change(ctx context.Context, e views.Entry) error {
 }
 
 func (v addressViews) Port(view string) int { return v.peer.Config.NamedListeners[view].Port }
+
+// ListenerAddresses implements admin.ListenerFinder.
+func (v addressViews) ListenerAddresses(view string) []string {
+	return listenerAddresses(view, v.peer.listedMembers(), v.Port(view))
+}
+
+// listenerAddresses returns the advertised host and the listener's port of each member that has a listener. A member with
+// an older release announces no listeners, and is assumed to have the same port as this peer.
+func listenerAddresses(name string, members []membership.Member, ownPort int) (addresses []string) {
+	for _, m := range members {
+		port := m.Listener(name).Port
+		if len(m.Listeners) == 0 {
+			port = ownPort
+		}
+		if host, _, err := net.SplitHostPort(m.Client); err == nil && port != 0 {
+			addresses = append(addresses, net.JoinHostPort(host, strconv.Itoa(port)))
+		}
+	}
+	return addresses
+}
 
 func (v addressViews) Known() *views.Set { return v.peer.Tables.State().Views() }
 

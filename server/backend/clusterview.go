@@ -64,18 +64,25 @@ func (v *clusterView) NotReady() []string {
 	return nil
 }
 
-// ClientAddresses lists only this peer if it is a replica. Clients choose any address of the list, so a voter or another
-// replica in it would send them to another region.
 func (v *clusterView) ClientAddresses() (addresses []string) {
-	for _, m := range v.peer.Node.KnownMembers() {
-		if m.Replica && m.Member == v.peer.Node.MemberID() && m.Client != "" {
-			return []string{m.Client}
-		}
-		if m.Voter && m.Client != "" { // the client address of a new voter can still be unknown
-			addresses = append(addresses, m.Client)
-		}
+	for _, m := range v.peer.listedMembers() {
+		addresses = append(addresses, m.Client)
 	}
 	return addresses
+}
+
+// listedMembers returns the members for the list of name servers: the voters, or only this peer if it is a replica.
+// Clients choose any address of the list, so a voter or another replica in it would send them to another region.
+func (p *Peer) listedMembers() (listed []membership.Member) {
+	for _, m := range p.Node.KnownMembers() {
+		if m.Replica && m.Member == p.Node.MemberID() && m.Client != "" {
+			return []membership.Member{m}
+		}
+		if m.Voter && m.Client != "" { // the client address of a new voter can still be unknown
+			listed = append(listed, m)
+		}
+	}
+	return listed
 }
 
 func (v *clusterView) ServesLastKnownState() bool {

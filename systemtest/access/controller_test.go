@@ -2,6 +2,7 @@ package access
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +16,62 @@ allow:
   - role: read
   - {role: broker, key: brokers, from: [127.0.0.0/24], names: [group-*]}
 `
+
+const listenerPolicy = `mode: enforce
+allow:
+  - role: read
+  - {role: broker, listener: brokers}
+`
+
+// TestControllerModeAtListener promises that 5.5.0 brokers start and fail over under a policy that admits them only at a
+// named listener, which each peer has at another port.
+func TestControllerModeAtListener(t *testing.T) {
+	harness.NeedJava(t, rocketmq.V550)
+	harness.ParallelJVMs(t)
+	c := harness.PrepareCluster(t, "--access-policy-file", harness.WriteFile(t, "policy.yaml", listenerPolicy),
+		"-c", harness.WriteFile(t, "namesrv.properties", "enableControllerInNamesrv=true\n"))
+	var listeners []string
+	for _, n := range c.Nodes {
+		addr, err := rocketmq.FreeAddr()
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.AddFlags("--listen", "brokers="+addr)
+		listeners = append(listeners, addr)
+	}
+	harness.StartAll(t, c)
+	config := rocketmq.BrokerConfig{
+		Name: "group-a", NameServers: listeners, Topics: []string{"orders"},
+		Properties: []string{"enableControllerMode=true", "controllerAddr=" + strings.Join(listeners, ";"), "haSendHeartbeatInterval=1500"},
+	}
+	pair := harness.StartBrokers(t, config, config)
+	master, slave := awaitInSync(t, listeners[0], pair)
+	awaitRoute(t, c, "orders", fmt.Sprintf(`"0":%q`, master.Addr))
+
+	master.Kill()
+	awaitRoute(t, c, "orders", fmt.Sprintf(`"0":%q`, slave.Addr))
+	checkNobodyRefused(t, c)
+	expect(t, rocketmq.NoPermission, localhost, c.Nodes[0], rocketmq.Replica{Group: config.Name}.Info())
+}
+
+// awaitInSync waits until the controller reports that two brokers are in sync.
+func awaitInSync(t *testing.T, controller string, pair []*rocketmq.Broker) (master, slave *rocketmq.Broker) {
+	t.Helper()
+	harness.Eventually(t, 3*time.Minute, "both brokers in sync", func() error {
+		answer, err := harness.Try(t, controller, rocketmq.Replica{Group: pair[0].Name}.Info())
+		if err != nil {
+			return err
+		}
+		e, err := rocketmq.ElectedIn(answer)
+		i := slices.IndexFunc(pair, func(b *rocketmq.Broker) bool { return b.Addr == e.Addr })
+		if err != nil || i < 0 || len(e.InSync) != 2 {
+			return fmt.Errorf("the controller reports %+v, %v", e, err)
+		}
+		master, slave = pair[i], pair[1-i]
+		return nil
+	})
+	return master, slave
+}
 
 // TestControllerModeAndProxy promises that a 5.5.0 broker with a key becomes master under a closed policy that limits
 // the key to some broker names, and that a Java client can use it through a proxy. The proxy and the client have no key.
