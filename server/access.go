@@ -77,6 +77,10 @@ func (p *runningPeer) accessState() access.State {
 
 // reportPolicy logs where the access policy is not what the flags of this peer suggest.
 func (p *runningPeer) reportPolicy() {
+	if s := p.accessState(); p.cfg.BrokerAccessKey != "" && len(p.cfg.ChangesFrom) == 0 && s != access.StateEnforce && s != access.StateLocal {
+		p.cfg.Logger.Warn("whoever reaches the client port can register as a broker, and so get signatures of --broker-access-key",
+			"advice", "enforce an access policy, or keep strangers out with a firewall")
+	}
 	if p.cfg.AccessPolicyFile == "" || !p.node.HasLastKnownState() {
 		return
 	}
