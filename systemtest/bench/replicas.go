@@ -19,7 +19,7 @@ import (
 // Columns of the table of --only replicas.
 const (
 	votersAlone  = "3 voters"
-	withElections = "3 voters, 2 replicas"
+	withReplicas = "3 voters, 2 replicas"
 )
 
 // probeInterval is the time between two requests. Without pauses, the figures would show how five processes share the
@@ -41,7 +41,7 @@ func runReplicas(ctx context.Context, o options) error {
 	}
 	defer os.RemoveAll(dir)
 	var probes []probe
-	for i, column := range []string{votersAlone, withElections} {
+	for i, column := range []string{votersAlone, withReplicas} {
 		d, err := replicas.NewDistant(o.binary, filepath.Join(dir, strconv.Itoa(i)), 2*i)
 		if err != nil {
 			return err
@@ -135,10 +135,10 @@ func (p probe) measure(ctx context.Context, d time.Duration) (took []time.Durati
 func (r *results) printReplicas() {
 	fmt.Printf("\nreplicas: %v away in each direction, with local reads; one request every %v\n", replicas.Delay, probeInterval)
 	t := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintf(t, "median (lowest–highest) of the rounds\t%s\t%s\twith : without\t\n", votersAlone, withElections)
+	fmt.Fprintf(t, "median (lowest–highest) of the rounds\t%s\t%s\twith : without\t\n", votersAlone, withReplicas)
 	for _, row := range r.order {
 		values := r.values[row]
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t\n", row, withRange(values[votersAlone]), withRange(values[withElections]), ratio(r.ratio(row, withElections, votersAlone)))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t\n", row, withRange(values[votersAlone]), withRange(values[withReplicas]), ratio(r.ratio(row, withReplicas, votersAlone)))
 	}
 	t.Flush()
 }
