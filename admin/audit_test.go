@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 
@@ -35,7 +36,13 @@ var changes = []struct {
 		_, err := c.Evict(ctx, "10.0.0.9:10911", "broker-a")
 		return err
 	}, "evict broker", []string{"address=10.0.0.9:10911 broker=broker-a"}},
-	{"elect", func(ctx context.Context, c *client.Client) error { return c.ElectMaster(ctx, "b", "2") }, "elect master", []string{"broker=b id=2"}},
+	{"elect", func(ctx context.Context, c *client.Client) error {
+		warning, err := c.ElectMaster(ctx, "b", "2")
+		if err == nil && warning == "" {
+			return errors.New("the warning is missing")
+		}
+		return err
+	}, "elect master", []string{"broker=b id=2"}},
 	{"clean", func(ctx context.Context, c *client.Client) error {
 		return c.CleanReplicas(ctx, "b", []string{"2", "3"})
 	}, "clean brokers", []string{"broker=b id=\"2,3\""}},

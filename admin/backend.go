@@ -160,7 +160,7 @@ type Elections interface {
 	ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error)
 	// ElectMaster makes a broker the master of its group. It fails if the broker is not alive, or if it is not in sync and
 	// may therefore lack acknowledged messages.
-	ElectMaster(ctx context.Context, broker string, id int64) error
+	ElectMaster(ctx context.Context, broker string, id int64) (api.Warning, error)
 	// CleanReplicas removes brokers from their group. Use it for brokers that will never start again. Without ids, it
 	// removes the whole group.
 	CleanReplicas(ctx context.Context, broker string, ids []int64) error

@@ -12,7 +12,7 @@ func (h *handler) electMaster(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, h.Tables.ElectMaster(r.Context(), r.PathValue("name"), ids[0])
+	return h.Tables.ElectMaster(r.Context(), r.PathValue("name"), ids[0])
 }
 
 func (h *handler) cleanReplicas(r *http.Request) (any, error) {

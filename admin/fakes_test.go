@@ -137,7 +137,9 @@ func (f *fakeTables) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, err
 	return []api.ReplicaGroup{{Name: "b", Master: 1}}, f.fail(ctx)
 }
 
-func (f *fakeTables) ElectMaster(ctx context.Context, _ string, _ int64) error { return f.fail(ctx) }
+func (f *fakeTables) ElectMaster(ctx context.Context, _ string, _ int64) (api.Warning, error) {
+	return "messages may have been lost", f.fail(ctx)
+}
 
 func (f *fakeTables) CleanReplicas(ctx context.Context, _ string, _ []int64) error {
 	return f.fail(ctx)

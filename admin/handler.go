@@ -174,10 +174,14 @@ func (h *handler) run(w http.ResponseWriter, r *http.Request, limit time.Duratio
 }
 
 func respond(w http.ResponseWriter, answer any, err error) {
+	warning, isWarning := answer.(api.Warning)
+	if warning != "" {
+		w.Header().Set(api.HeaderWarning, string(warning))
+	}
 	switch {
 	case err != nil:
 		fail(w, asError(err))
-	case answer == nil:
+	case answer == nil || isWarning:
 		w.WriteHeader(http.StatusNoContent)
 	default:
 		writeJSON(w, http.StatusOK, answer)

@@ -153,7 +153,7 @@ func (d *draft) putElectionGroup(broker string, next *elections.Set) {
 		return
 	}
 	old, _ := d.replicas.Get(broker)
-	d.next.firstEpoch = max(d.next.firstEpoch, old.MasterEpoch, old.SyncEpoch)
+	d.next.firstEpoch = max(d.next.firstEpoch, old.MasterEpoch, old.SyncEpoch, old.Handover.Epoch)
 	d.replicas.Delete(broker)
 }
 
@@ -205,7 +205,7 @@ const electAboveVersion = 2
 // EncodeElectionChange returns the command that changes the controller's record of a broker group. If the change is
 // refused, the result has the response code of the [elections.Refusal].
 func EncodeElectionChange(broker string, change elections.Change) []byte {
-	m := &fsmpb.ReplicaChange{Broker: broker}
+	m, version := &fsmpb.ReplicaChange{Broker: broker}, uint32(firstVersion)
 	switch c := change.(type) {
 	case elections.Claim:
 		m.Change = &fsmpb.ReplicaChange_Claim{Claim: &fsmpb.Claim{Cluster: c.Cluster, Member: storeMember(c.Member)}}
@@ -214,21 +214,40 @@ func EncodeElectionChange(broker string, change elections.Change) []byte {
 	case elections.Sync:
 		m.Change = &fsmpb.ReplicaChange_Sync{Sync: &fsmpb.Sync{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, InSync: c.InSync, Addrs: c.Addrs}}
 	case elections.Elect:
-		m.Change = &fsmpb.ReplicaChange_Elect{Elect: &fsmpb.Elect{Winner: c.Winner, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, Above: c.Above}}
-		if c.Above != 0 {
-			return marshal(&fsmpb.Command{Version: electAboveVersion, Kind: &fsmpb.Command_ReplicaChange{ReplicaChange: m}})
-		}
+		m.Change = &fsmpb.ReplicaChange_Elect{Elect: storeElect(c)}
+		version = versionOfElect(m.GetElect())
+	case elections.Plan:
+		m.Change, version = &fsmpb.ReplicaChange_Plan{Plan: storeElect(elections.Elect(c))}, handoverVersion
 	case elections.Clean:
 		m.Change = &fsmpb.ReplicaChange_Clean{Clean: &fsmpb.Clean{Ids: c.IDs, SyncEpoch: c.SyncEpoch}}
 	default:
 		panic(fmt.Sprintf("no message for the change %T", change))
 	}
-	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_ReplicaChange{ReplicaChange: m}})
+	return marshal(&fsmpb.Command{Version: version, Kind: &fsmpb.Command_ReplicaChange{ReplicaChange: m}})
+}
+
+func storeElect(c elections.Elect) *fsmpb.Elect {
+	return &fsmpb.Elect{Winner: c.Winner, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, Above: c.Above, SteppedDown: c.SteppedDown}
+}
+
+func loadElect(m *fsmpb.Elect) elections.Elect {
+	return elections.Elect{Winner: m.Winner, MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, Above: m.Above, SteppedDown: m.SteppedDown}
+}
+
+// versionOfElect returns the lowest command version that can contain an election. m can be nil.
+func versionOfElect(m *fsmpb.Elect) uint32 {
+	switch {
+	case m.GetSteppedDown():
+		return handoverVersion
+	case m.GetAbove() != 0:
+		return electAboveVersion
+	}
+	return firstVersion
 }
 
 func loadElectionChange(m *fsmpb.ReplicaChange, version uint32) (command, error) {
-	if version < electAboveVersion && m.GetElect().GetAbove() != 0 {
-		return nil, fmt.Errorf("%w: an election of version %d cannot skip epochs", ErrBadCommand, version)
+	if version < versionOfElect(m.GetElect()) || m.GetPlan() != nil && version < handoverVersion {
+		return nil, fmt.Errorf("%w: the election needs a higher version than %d", ErrBadCommand, version)
 	}
 	c := electionCommand{broker: m.Broker}
 	switch {
@@ -241,8 +260,9 @@ func loadElectionChange(m *fsmpb.ReplicaChange, version uint32) (command, error)
 		sync := m.GetSync()
 		c.change = elections.Sync{Master: sync.Master, MasterEpoch: sync.MasterEpoch, SyncEpoch: sync.SyncEpoch, InSync: sync.InSync, Addrs: sync.Addrs}
 	case m.GetElect() != nil:
-		elect := m.GetElect()
-		c.change = elections.Elect{Winner: elect.Winner, MasterEpoch: elect.MasterEpoch, SyncEpoch: elect.SyncEpoch, Above: elect.Above}
+		c.change = loadElect(m.GetElect())
+	case m.GetPlan() != nil:
+		c.change = elections.Plan(loadElect(m.GetPlan()))
 	case m.GetClean() != nil:
 		c.change = elections.Clean{IDs: m.GetClean().Ids, SyncEpoch: m.GetClean().SyncEpoch}
 	default:
@@ -262,7 +282,8 @@ func loadMember(m *fsmpb.Replica) elections.Member {
 func (sw *snapshotWriter) replicas(s *State) {
 	for set := range s.ElectionGroups() {
 		m := &fsmpb.Replicas{Broker: set.Name, Cluster: set.Cluster, NextId: set.NextID, Master: set.Master,
-			MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch, InSync: set.InSync, Inherited: set.Inherited}
+			MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch, InSync: set.InSync, Inherited: set.Inherited,
+			HandoverTo: set.Handover.To, HandoverEpoch: set.Handover.Epoch, Forced: set.Forced}
 		for _, member := range set.Members {
 			m.Members = append(m.Members, storeMember(member))
 		}
@@ -272,7 +293,8 @@ func (sw *snapshotWriter) replicas(s *State) {
 
 func (l *loader) addElectionGroup(m *fsmpb.Replicas) error {
 	set := &elections.Set{Name: m.Broker, Cluster: m.Cluster, NextID: m.NextId, Master: m.Master,
-		MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, InSync: m.InSync, Inherited: m.Inherited}
+		MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, InSync: m.InSync, Inherited: m.Inherited,
+		Handover: elections.Handover{To: m.HandoverTo, Epoch: m.HandoverEpoch}, Forced: m.Forced}
 	for _, member := range m.Members {
 		set.Members = append(set.Members, loadMember(member))
 	}
@@ -288,6 +310,11 @@ func (l *loader) addElectionGroup(m *fsmpb.Replicas) error {
 
 func (c electionCommand) events(done effect) []*history.Event {
 	before, after := done.before.ElectionGroup(c.broker), done.after.ElectionGroup(c.broker)
+	if after != nil && before.IsHandingOver() != after.IsHandingOver() {
+		e := handoverEvent(before, after)
+		done.nameTopics(e, done.after)
+		return []*history.Event{e}
+	}
 	if after == nil || after.Master == 0 || before != nil && before.Master == after.Master {
 		return nil
 	}
@@ -298,4 +325,26 @@ func (c electionCommand) events(done effect) []*history.Event {
 	}
 	done.nameTopics(e, done.after)
 	return []*history.Event{e}
+}
+
+// handoverEvent describes the beginning or the end of a planned change of the master.
+func handoverEvent(before, after *elections.Set) *history.Event {
+	e := &history.Event{Kind: history.Broker, Broker: after.Name}
+	if after.IsHandingOver() {
+		e.Address = after.AfterHandover().MasterAddr()
+		e.Title, e.Why = short(e.Address)+" is to become master of "+short(after.Name), "a program chose it"
+		e.Detail = short(before.MasterAddr()) + " steps down first"
+		return e
+	}
+	e.Address = after.MasterAddr()
+	e.Title = short(e.Address) + " was elected master of " + short(after.Name)
+	e.Detail = fmt.Sprintf("%s → %s, epoch %d", short(before.MasterAddr()), short(e.Address), after.MasterEpoch)
+	e.Why = "the old master has stepped down"
+	if after.Forced {
+		e.Why = "the old master did not confirm that it has stepped down: messages may have been lost"
+	}
+	if after.Master != before.Handover.To {
+		e.Detail += fmt.Sprintf("; the chosen broker %d was gone, or no longer in sync", before.Handover.To)
+	}
+	return e
 }

@@ -5,7 +5,10 @@ import "google.golang.org/protobuf/encoding/protowire"
 const (
 	// Level is the feature level of this binary: the highest command version that it can
 	// apply. Increase it by one for each change that older binaries cannot apply.
-	Level = 3
+	Level = 4
+
+	// handoverVersion is the version of the commands that change a master in two steps, see [elections.Plan].
+	handoverVersion = 4
 
 	// ViewsLevel is the version of the commands that contain address views, or the declarations of a broker.
 	ViewsLevel = 3

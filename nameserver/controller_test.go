@@ -168,8 +168,11 @@ func TestMasterIsReplaced(t *testing.T) {
 			if r.calls.stopping.Load() > 0 {
 				t.Error("the old master could still accept messages")
 			}
-			r.eventually("all brokers have a notice", func() bool { return len(r.calls.sent()) == 4 })
-			if diff := cmp.Diff([]string{"host:1 host:1", "host:1 host:3", "host:2 host:3", "host:3 host:3"}, r.calls.sent()); diff != "" {
+			told := func() []string { // a new leader also repeats the notices about the first master
+				return slices.DeleteFunc(r.calls.sent(), func(notice string) bool { return strings.HasSuffix(notice, " host:1") })
+			}
+			r.eventually("all brokers have a notice", func() bool { return len(told()) >= 3 })
+			if diff := cmp.Diff([]string{"host:1 host:3", "host:2 host:3", "host:3 host:3"}, slices.Compact(told())); diff != "" {
 				t.Errorf("notices (-want +got):\n%s", diff)
 			}
 		})
@@ -216,6 +219,7 @@ func (r *controllerRig) shown() string {
 func TestControllerAnswers(t *testing.T) {
 	t.Parallel()
 	r := newControllerRig(t, 2)
+	r.lead(t)
 	for _, tc := range []struct {
 		code protocol.Code
 		ext  fields

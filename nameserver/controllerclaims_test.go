@@ -45,6 +45,7 @@ func TestUncleanChoice(t *testing.T) {
 	if err := r.service.SetSettings(t.Context(), map[string]string{"enableElectUncleanMaster": "true"}); err != nil {
 		t.Fatal(err)
 	}
+	r.lead(t)
 	r.dial().want(protocol.ElectMasterFailed, protocol.ElectMaster, fields{"brokerName": "g", "brokerId": "7", "designateElect": "true"})
 	r.dial().want(protocol.Success, protocol.ElectMaster, fields{"brokerName": "g", "brokerId": "2", "designateElect": "true"})
 }

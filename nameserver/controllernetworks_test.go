@@ -51,6 +51,7 @@ func TestToolsOnAnotherMachine(t *testing.T) {
 	t.Parallel()
 	r := newControllerRig(t, 2)
 	r.registerGroup()
+	r.lead(t)
 	admin := r.dialFrom("127.0.0.9")
 	admin.want(protocol.Success, protocol.ElectMaster, fields{"brokerName": "g", "brokerId": "2", "designateElect": "true"})
 	if l := r.tables.State().MasterOf("c", "g"); l == nil || l.Addr != "host:2" {

@@ -19,3 +19,9 @@ const EventStream = "text/event-stream"
 
 // HeaderUnconfirmed is the HTTP header of an answer that may be outdated because the peer has no leader.
 const HeaderUnconfirmed = "Namesrv-Unconfirmed"
+
+// HeaderWarning is the HTTP header of an answer without a body that has a [Warning].
+const HeaderWarning = "Namesrv-Warning"
+
+// Warning says in one line what may have gone wrong in a change that was made. It is "" if nothing has.
+type Warning string

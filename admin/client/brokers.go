@@ -87,8 +87,9 @@ func (c *Client) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error) 
 }
 
 // ElectMaster makes a broker the master of its group.
-func (c *Client) ElectMaster(ctx context.Context, broker, id string) error {
-	return c.call(ctx, request{method: http.MethodPost, path: path("replicas", broker, "master", id)}, nil)
+func (c *Client) ElectMaster(ctx context.Context, broker, id string) (warning api.Warning, err error) {
+	err = c.call(ctx, request{method: http.MethodPost, path: path("replicas", broker, "master", id), warning: &warning}, nil)
+	return warning, err
 }
 
 // CleanReplicas removes brokers from their group. Without ids, it removes the whole group.

@@ -24,6 +24,8 @@ type request struct {
 	body   any
 	upload *upload // binary request body, sent if there is no other body
 	accept string  // media type of the answer; "" means JSON
+
+	warning *api.Warning // gets the warning of the answer; can be nil
 }
 
 // get reads one value from the HTTP API. The segments are the parts of the URL path after /v1.
@@ -116,6 +118,9 @@ func (c *Client) send(ctx context.Context, req request) (*http.Response, error) 
 	}
 	if c.unconfirmed != nil && answer.Header.Get(api.HeaderUnconfirmed) != "" {
 		c.unconfirmed()
+	}
+	if req.warning != nil {
+		*req.warning = api.Warning(answer.Header.Get(api.HeaderWarning))
 	}
 	return answer, nil
 }

@@ -12,6 +12,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/internal/visible"
 )
 
 func controllerCommand() *cli.Command {
@@ -35,8 +36,9 @@ func controllerCommand() *cli.Command {
 			},
 			{
 				Name: "elect", Usage: "make a broker the master of its group", ArgsUsage: "NAME ID",
-				Description: "The broker must be alive and in sync. controller show prints the IDs.\n\nExample:\n  namesrv controller elect broker-a 2",
-				Flags:       kit.ClientFlags(), Action: kit.ChangeAction("namesrv controller list", controllerElect),
+				Description: "The broker must be alive and in sync. controller show prints the IDs. The old master steps down first, so that\n" +
+					"no acknowledged message is lost. If it does not confirm this within 2 s, the command goes on, and prints a warning.\n\nExample:\n  namesrv controller elect broker-a 2",
+				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv controller list", controllerElect),
 			},
 			{
 				Name: "clean", Usage: "delete brokers that will not return", ArgsUsage: "NAME [ID...]",
@@ -99,7 +101,11 @@ func replicaTable(w io.Writer, g api.ReplicaGroup) {
 func controllerElect(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker, id := c.Args().Get(0), c.Args().Get(1)
 	sentence := fmt.Sprintf("broker %s is now the master of %s", kit.Cell(id), kit.Cell(broker))
-	return map[string]string{"broker": broker, "id": id}, sentence, client.ElectMaster(ctx, broker, id)
+	warning, err := client.ElectMaster(ctx, broker, id)
+	if warning != "" {
+		fmt.Fprintf(c.App.ErrWriter, "namesrv: warning: %s\n", visible.Text(string(warning)))
+	}
+	return map[string]string{"broker": broker, "id": id, "warning": string(warning)}, sentence, err
 }
 
 func controllerClean(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {

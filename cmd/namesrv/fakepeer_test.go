@@ -76,7 +76,9 @@ func (p *fakePeer) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, error
 		{ID: 1, Address: "h:1"}, {ID: 2, Address: "h:2", Alive: true, InSync: true}}}}, p.fail(ctx)
 }
 
-func (p *fakePeer) ElectMaster(ctx context.Context, _ string, _ int64) error { return p.fail(ctx) }
+func (p *fakePeer) ElectMaster(ctx context.Context, _ string, _ int64) (api.Warning, error) {
+	return "", p.fail(ctx)
+}
 
 func (p *fakePeer) CleanReplicas(ctx context.Context, _ string, _ []int64) error { return p.fail(ctx) }
 

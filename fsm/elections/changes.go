@@ -184,7 +184,7 @@ func (c Sync) Apply(name string, s *Set, _ Rules) (*Set, error) {
 	return &next, nil
 }
 
-// Elect makes another broker of the group the master.
+// Elect makes another broker of the group the master. It ends a [Handover], and can then also choose the old master.
 type Elect struct {
 	Winner                 int64
 	MasterEpoch, SyncEpoch int32 // epochs of the record on which the decision is based
@@ -192,6 +192,9 @@ type Elect struct {
 	// Above is an epoch that the new master epoch must exceed, because a broker of the group has it in its log. It must
 	// not be higher than MaxForeignEpoch. Any other value than 0 needs feature level 2.
 	Above int32
+
+	// SteppedDown says that the old master has confirmed the handover. It needs feature level 4.
+	SteppedDown bool
 }
 
 // Apply implements [Change].
@@ -203,14 +206,36 @@ func (c Elect) Apply(name string, s *Set, rules Rules) (*Set, error) {
 	switch {
 	case c.MasterEpoch != s.MasterEpoch || c.SyncEpoch != s.SyncEpoch:
 		return nil, refuse(protocol.ElectMasterFailed, "%s has changed since the decision", name)
-	case c.Winner == s.Master || !slices.ContainsFunc(s.Candidates(rules.Unclean), isWinner):
+	case c.Winner == s.Master && !s.IsHandingOver() || !slices.ContainsFunc(s.Candidates(rules.Unclean), isWinner):
 		return nil, refuse(protocol.ElectMasterFailed, "broker %d of %s cannot become master", c.Winner, name)
-	case max(s.MasterEpoch, s.SyncEpoch) >= maxEpoch || c.Above > MaxForeignEpoch:
+	case max(s.MasterEpoch, s.SyncEpoch, s.Handover.Epoch) >= maxEpoch || c.Above > MaxForeignEpoch:
 		return nil, refuse(protocol.ElectMasterFailed, "%s has used up its epochs", name)
 	}
+	epoch := max(s.MasterEpoch, c.Above) + 1
+	if c.Winner == s.Handover.To {
+		epoch = max(epoch, s.Handover.Epoch)
+	} else {
+		epoch = max(epoch, s.Handover.Epoch+1) // the old master may have been told another winner of that epoch
+	}
+	next := s.withMaster(c.Winner, epoch)
+	next.Forced = s.IsHandingOver() && !c.SteppedDown
+	return next, nil
+}
+
+// Plan begins a [Handover] to the winner of an election. It needs feature level 4.
+type Plan Elect
+
+// Apply implements [Change].
+func (c Plan) Apply(name string, s *Set, rules Rules) (*Set, error) {
+	if s.IsHandingOver() {
+		return nil, refuse(protocol.ElectMasterFailed, "broker %d is just becoming master of %s", s.Handover.To, name)
+	}
+	elected, err := Elect(c).Apply(name, s, rules)
+	if err != nil {
+		return nil, err
+	}
 	next := *s
-	next.Master, next.InSync, next.Inherited = c.Winner, []int64{c.Winner}, false
-	next.MasterEpoch, next.SyncEpoch = max(s.MasterEpoch, c.Above)+1, s.SyncEpoch+1
+	next.Handover = Handover{To: elected.Master, Epoch: elected.MasterEpoch}
 	return &next, nil
 }
 
@@ -223,10 +248,7 @@ func (s *Set) ElectedElsewhere(addr string, epoch int64, unclean bool) *Set {
 	if at < 0 || epoch > MaxForeignEpoch || s.SyncEpoch >= maxEpoch {
 		return s
 	}
-	next := *s
-	next.Master, next.InSync, next.Inherited = candidates[at].ID, []int64{candidates[at].ID}, false
-	next.MasterEpoch, next.SyncEpoch = int32(epoch), s.SyncEpoch+1
-	return &next
+	return s.withMaster(candidates[at].ID, int32(epoch))
 }
 
 // Clean removes brokers from the record of their group, because they will not return. Without IDs, it removes the whole

@@ -6,11 +6,14 @@
 // so the leader decides this. It proposes an [Elect] with the epochs of the record that it has seen. If the epochs have
 // changed in the meantime, the Elect is refused.
 //
+// A master that is alive is changed in two steps. A [Plan] stores a [Handover], the leader tells the old master to step down,
+// and an Elect ends the handover. Any later leader finds the handover, and finishes it.
+//
 // # Invariants
 //
 //   - The two epochs of a group never decrease, even if its record is deleted and created again. Brokers ignore a
 //     master whose epoch is not greater than the last one.
-//   - The master epoch increases only when another broker becomes master. Otherwise, slaves could not find the epoch in
+//   - The master epoch increases only when a broker becomes master that was none. Otherwise, slaves could not find the epoch in
 //     the log of their master, and would stop copying.
 //   - Only a broker in the sync state set becomes master, unless enableElectUncleanMaster is set.
 package elections

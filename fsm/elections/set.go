@@ -56,6 +56,32 @@ type Set struct {
 	// all of them, for example after the brokers have moved here from another controller. The broker with the longest
 	// log then becomes master. In a new group, which has no messages yet, the first broker that asks becomes master.
 	Inherited bool
+
+	Handover Handover // the planned change of the master that is under way, if any
+	// Forced is set if the last election has ended a handover although the old master had not confirmed that it is a slave.
+	Forced bool
+}
+
+// Handover is a planned change of the master. The old master may already know it, and then follows no lower epoch. All
+// other brokers learn nothing before the election. The zero value means that there is none.
+type Handover struct {
+	To    int64 // id of the member that is to become master
+	Epoch int32 // master epoch that the old master is told
+}
+
+// IsHandingOver reports whether a planned change of the master is under way. s can be nil.
+func (s *Set) IsHandingOver() bool { return s != nil && s.Handover.To != 0 }
+
+// AfterHandover returns the record as the old master is to see it: with the broker that is to become master.
+func (s *Set) AfterHandover() *Set { return s.withMaster(s.Handover.To, s.Handover.Epoch) }
+
+// withMaster returns the record after an election.
+func (s *Set) withMaster(id int64, epoch int32) *Set {
+	next := *s
+	next.Master, next.InSync, next.Inherited = id, []int64{id}, false
+	next.MasterEpoch, next.SyncEpoch = epoch, s.SyncEpoch+1
+	next.Handover, next.Forced = Handover{}, false
+	return &next
 }
 
 // Member returns the member with the given id. s can be nil, which means that the group is unknown.

@@ -2108,6 +2108,7 @@ type ReplicaChange struct {
 	//	*ReplicaChange_Sync
 	//	*ReplicaChange_Elect
 	//	*ReplicaChange_Clean
+	//	*ReplicaChange_Plan
 	Change        isReplicaChange_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2202,6 +2203,15 @@ func (x *ReplicaChange) GetClean() *Clean {
 	return nil
 }
 
+func (x *ReplicaChange) GetPlan() *Elect {
+	if x != nil {
+		if x, ok := x.Change.(*ReplicaChange_Plan); ok {
+			return x.Plan
+		}
+	}
+	return nil
+}
+
 type isReplicaChange_Change interface {
 	isReplicaChange_Change()
 }
@@ -2226,6 +2236,10 @@ type ReplicaChange_Clean struct {
 	Clean *Clean `protobuf:"bytes,6,opt,name=clean,oneof"`
 }
 
+type ReplicaChange_Plan struct {
+	Plan *Elect `protobuf:"bytes,7,opt,name=plan,oneof"` // needs version 4
+}
+
 func (*ReplicaChange_Claim) isReplicaChange_Change() {}
 
 func (*ReplicaChange_Join) isReplicaChange_Change() {}
@@ -2235,6 +2249,8 @@ func (*ReplicaChange_Sync) isReplicaChange_Change() {}
 func (*ReplicaChange_Elect) isReplicaChange_Change() {}
 
 func (*ReplicaChange_Clean) isReplicaChange_Change() {}
+
+func (*ReplicaChange_Plan) isReplicaChange_Change() {}
 
 type Replica struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2545,7 +2561,8 @@ type Elect struct {
 	Winner        int64                  `protobuf:"zigzag64,1,opt,name=winner" json:"winner,omitempty"`
 	MasterEpoch   int32                  `protobuf:"zigzag32,2,opt,name=master_epoch,json=masterEpoch" json:"master_epoch,omitempty"`
 	SyncEpoch     int32                  `protobuf:"zigzag32,3,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
-	Above         int32                  `protobuf:"zigzag32,4,opt,name=above" json:"above,omitempty"` // needs version 2
+	Above         int32                  `protobuf:"zigzag32,4,opt,name=above" json:"above,omitempty"`                              // needs version 2
+	SteppedDown   bool                   `protobuf:"varint,5,opt,name=stepped_down,json=steppedDown" json:"stepped_down,omitempty"` // needs version 4
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2606,6 +2623,13 @@ func (x *Elect) GetAbove() int32 {
 		return x.Above
 	}
 	return 0
+}
+
+func (x *Elect) GetSteppedDown() bool {
+	if x != nil {
+		return x.SteppedDown
+	}
+	return false
 }
 
 type Clean struct {
@@ -3690,16 +3714,20 @@ func (x *Event) GetBrokerCluster() string {
 
 // Replicas are the members of a broker group whose master the controller elects.
 type Replicas struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Broker        string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
-	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster" json:"cluster,omitempty"`
-	NextId        int64                  `protobuf:"zigzag64,3,opt,name=next_id,json=nextId" json:"next_id,omitempty"`
-	Members       []*Replica             `protobuf:"bytes,4,rep,name=members" json:"members,omitempty"` // sorted by id
-	Master        int64                  `protobuf:"zigzag64,5,opt,name=master" json:"master,omitempty"`
-	MasterEpoch   int32                  `protobuf:"zigzag32,6,opt,name=master_epoch,json=masterEpoch" json:"master_epoch,omitempty"`
-	SyncEpoch     int32                  `protobuf:"zigzag32,7,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
-	InSync        []int64                `protobuf:"zigzag64,8,rep,packed,name=in_sync,json=inSync" json:"in_sync,omitempty"` // sorted
-	Inherited     bool                   `protobuf:"varint,9,opt,name=inherited" json:"inherited,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Broker      string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
+	Cluster     string                 `protobuf:"bytes,2,opt,name=cluster" json:"cluster,omitempty"`
+	NextId      int64                  `protobuf:"zigzag64,3,opt,name=next_id,json=nextId" json:"next_id,omitempty"`
+	Members     []*Replica             `protobuf:"bytes,4,rep,name=members" json:"members,omitempty"` // sorted by id
+	Master      int64                  `protobuf:"zigzag64,5,opt,name=master" json:"master,omitempty"`
+	MasterEpoch int32                  `protobuf:"zigzag32,6,opt,name=master_epoch,json=masterEpoch" json:"master_epoch,omitempty"`
+	SyncEpoch   int32                  `protobuf:"zigzag32,7,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
+	InSync      []int64                `protobuf:"zigzag64,8,rep,packed,name=in_sync,json=inSync" json:"in_sync,omitempty"` // sorted
+	Inherited   bool                   `protobuf:"varint,9,opt,name=inherited" json:"inherited,omitempty"`
+	// Only commands of version 4 set these fields. No Restore command contains this record.
+	HandoverTo    int64 `protobuf:"zigzag64,10,opt,name=handover_to,json=handoverTo" json:"handover_to,omitempty"`
+	HandoverEpoch int32 `protobuf:"zigzag32,11,opt,name=handover_epoch,json=handoverEpoch" json:"handover_epoch,omitempty"`
+	Forced        bool  `protobuf:"varint,12,opt,name=forced" json:"forced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3793,6 +3821,27 @@ func (x *Replicas) GetInSync() []int64 {
 func (x *Replicas) GetInherited() bool {
 	if x != nil {
 		return x.Inherited
+	}
+	return false
+}
+
+func (x *Replicas) GetHandoverTo() int64 {
+	if x != nil {
+		return x.HandoverTo
+	}
+	return 0
+}
+
+func (x *Replicas) GetHandoverEpoch() int32 {
+	if x != nil {
+		return x.HandoverEpoch
+	}
+	return 0
+}
+
+func (x *Replicas) GetForced() bool {
+	if x != nil {
+		return x.Forced
 	}
 	return false
 }
@@ -3957,14 +4006,15 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\asummary\x18\x03 \x01(\tR\asummary\"$\n" +
 	"\n" +
 	"ForgetLost\x12\x16\n" +
-	"\x06broker\x18\x01 \x01(\tR\x06broker\"\x87\x02\n" +
+	"\x06broker\x18\x01 \x01(\tR\x06broker\"\xb1\x02\n" +
 	"\rReplicaChange\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12*\n" +
 	"\x05claim\x18\x02 \x01(\v2\x12.namesrv.fsm.ClaimH\x00R\x05claim\x12'\n" +
 	"\x04join\x18\x03 \x01(\v2\x11.namesrv.fsm.JoinH\x00R\x04join\x12'\n" +
 	"\x04sync\x18\x04 \x01(\v2\x11.namesrv.fsm.SyncH\x00R\x04sync\x12*\n" +
 	"\x05elect\x18\x05 \x01(\v2\x12.namesrv.fsm.ElectH\x00R\x05elect\x12*\n" +
-	"\x05clean\x18\x06 \x01(\v2\x12.namesrv.fsm.CleanH\x00R\x05cleanB\b\n" +
+	"\x05clean\x18\x06 \x01(\v2\x12.namesrv.fsm.CleanH\x00R\x05clean\x12(\n" +
+	"\x04plan\x18\a \x01(\v2\x12.namesrv.fsm.ElectH\x00R\x04planB\b\n" +
 	"\x06change\"\x8f\x01\n" +
 	"\aReplica\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x12\n" +
@@ -3994,13 +4044,14 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
 	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\x12\x17\n" +
 	"\ain_sync\x18\x04 \x03(\x12R\x06inSync\x12\x14\n" +
-	"\x05addrs\x18\x05 \x03(\tR\x05addrs\"w\n" +
+	"\x05addrs\x18\x05 \x03(\tR\x05addrs\"\x9a\x01\n" +
 	"\x05Elect\x12\x16\n" +
 	"\x06winner\x18\x01 \x01(\x12R\x06winner\x12!\n" +
 	"\fmaster_epoch\x18\x02 \x01(\x11R\vmasterEpoch\x12\x1d\n" +
 	"\n" +
 	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\x12\x14\n" +
-	"\x05above\x18\x04 \x01(\x11R\x05above\"?\n" +
+	"\x05above\x18\x04 \x01(\x11R\x05above\x12!\n" +
+	"\fstepped_down\x18\x05 \x01(\bR\vsteppedDown\"?\n" +
 	"\x05Clean\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\x12R\x03ids\x12$\n" +
 	"\n" +
@@ -4099,7 +4150,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\asetting\x18\r \x01(\tR\asetting\x12\x16\n" +
 	"\x06member\x18\x0e \x01(\tR\x06member\x12(\n" +
 	"\x05cause\x18\x0f \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x12%\n" +
-	"\x0ebroker_cluster\x18\x10 \x01(\tR\rbrokerCluster\"\x96\x02\n" +
+	"\x0ebroker_cluster\x18\x10 \x01(\tR\rbrokerCluster\"\xf6\x02\n" +
 	"\bReplicas\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x17\n" +
@@ -4110,7 +4161,12 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
 	"sync_epoch\x18\a \x01(\x11R\tsyncEpoch\x12\x17\n" +
 	"\ain_sync\x18\b \x03(\x12R\x06inSync\x12\x1c\n" +
-	"\tinherited\x18\t \x01(\bR\tinherited*>\n" +
+	"\tinherited\x18\t \x01(\bR\tinherited\x12\x1f\n" +
+	"\vhandover_to\x18\n" +
+	" \x01(\x12R\n" +
+	"handoverTo\x12%\n" +
+	"\x0ehandover_epoch\x18\v \x01(\x11R\rhandoverEpoch\x12\x16\n" +
+	"\x06forced\x18\f \x01(\bR\x06forced*>\n" +
 	"\x06Acting\x12\x11\n" +
 	"\rACTING_ABSENT\x10\x00\x12\x10\n" +
 	"\fACTING_FALSE\x10\x01\x12\x0f\n" +
@@ -4210,29 +4266,30 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	30, // 31: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
 	31, // 32: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
 	32, // 33: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
-	27, // 34: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
-	36, // 35: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	37, // 36: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	38, // 37: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
-	39, // 38: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
-	18, // 39: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	40, // 40: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	41, // 41: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	42, // 42: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
-	17, // 43: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
-	22, // 44: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
-	6,  // 45: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
-	7,  // 46: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	8,  // 47: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	7,  // 48: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	7,  // 49: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	2,  // 50: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	27, // 51: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
-	52, // [52:52] is the sub-list for method output_type
-	52, // [52:52] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	31, // 34: namesrv.fsm.ReplicaChange.plan:type_name -> namesrv.fsm.Elect
+	27, // 35: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
+	36, // 36: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
+	37, // 37: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	38, // 38: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
+	39, // 39: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	18, // 40: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
+	40, // 41: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	41, // 42: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	42, // 43: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
+	17, // 44: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
+	22, // 45: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
+	6,  // 46: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
+	7,  // 47: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	8,  // 48: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	7,  // 49: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	7,  // 50: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	2,  // 51: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	27, // 52: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
+	53, // [53:53] is the sub-list for method output_type
+	53, // [53:53] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -4266,6 +4323,7 @@ func file_fsmpb_fsm_proto_init() {
 		(*ReplicaChange_Sync)(nil),
 		(*ReplicaChange_Elect)(nil),
 		(*ReplicaChange_Clean)(nil),
+		(*ReplicaChange_Plan)(nil),
 	}
 	file_fsmpb_fsm_proto_msgTypes[34].OneofWrappers = []any{
 		(*Record_Meta)(nil),

@@ -3,7 +3,8 @@
 //
 // Every peer answers the requests of brokers and tools ([Handlers]), and records which brokers send heartbeats to it
 // ([Heartbeats]). The leader looks for groups whose master is gone, asks all peers which brokers are alive, and elects
-// one of them ([Elector]). The rules of elections and the replicated records are in package fsm/elections.
+// one of them ([Elector]). It also finishes planned changes, in which the old master steps down first. The rules of
+// elections and the replicated records are in package fsm/elections.
 //
 // # Who counts as alive
 //

@@ -39,7 +39,8 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 		h.Heartbeats.alive(c.ID(), member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
 		h.Heartbeats.awaitFirst(ctx, member{before.Name, w.id})
 	}
-	set, err := h.elect(ctx, name, w)
+	elected, err := h.elect(ctx, name, w)
+	set := elected.Set
 	if w.designated {
 		h.Audit("elect master", c, err, "broker", name, "id", w.id)
 	}
@@ -54,7 +55,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	if !w.designated { // if designated is set, Audit has logged the election
 		h.logChange(c, "a broker has asked for a master, and one was elected", "broker", name, "master", set.MasterAddr(), "id", set.Master, "epoch", set.MasterEpoch, "connection", c.RemoteAddr())
 	}
-	res := answer(protocol.Success, "", masterFields(set))
+	res := answer(protocol.Success, elected.Warning, masterFields(set))
 	members := make([]protocol.BrokerAddr, len(set.Members))
 	for i, m := range set.Members {
 		members[i] = protocol.BrokerAddr{ID: m.ID, Addr: m.Addr}
@@ -68,42 +69,49 @@ const maxTries = 3
 
 // Elect makes the broker with the given id master of its group, even if the present master is alive. It is meant for admins.
 // If the election is not possible, the error wraps an [elections.Refusal].
-func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (*elections.Set, error) {
+func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (Elected, error) {
 	return h.elect(ctx, broker, wish{id: id, designated: true})
 }
 
 // elect elects a new master for a broker group. If the present master stays, it returns the unchanged record of the group
 // and errMasterStays.
-func (h *Handlers) elect(ctx context.Context, broker string, w wish) (*elections.Set, error) {
+func (h *Handlers) elect(ctx context.Context, broker string, w wish) (elected Elected, err error) {
 	for try := 1; ; try++ {
 		state, err := h.Store.Current(ctx)
 		if err != nil {
-			return nil, err
+			return elected, err
 		}
 		set := state.ElectionGroup(broker)
 		if set == nil {
-			return nil, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
+			return elected, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: "Broker hasn't been registered"}
 		}
 		known := askAll(ctx, h.Group, []string{broker})[0]
 		winner, err := h.choose(ctx, set, known, w)
 		if err != nil {
-			return set, err
+			return Elected{Set: set}, err
 		}
-		elected, err := proposeElection(set, known, winner, func(change elections.Elect) (*elections.Set, error) {
-			return h.update(ctx, broker, change, func(now *elections.Set) bool {
-				return now != nil && now.Master == winner && now.MasterEpoch > set.MasterEpoch
-			})
-		})
-		var refusal *elections.Refusal
-		if errors.As(err, &refusal) && try < maxTries {
-			continue
+		if w.designated && (set.IsHandingOver() || h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known)) {
+			elected, err = h.handOver(ctx, set, known, winner)
+		} else {
+			elected.Set, err = h.electNow(ctx, set, known, winner)
 		}
-		if err != nil {
-			return nil, err
+		if !errors.As(err, new(*elections.Refusal)) || errors.Is(err, errOtherWinner) || try == maxTries {
+			return elected, err
 		}
-		h.notices.send(elected, known, set.Master)
-		return elected, nil
 	}
+}
+
+// electNow makes a broker master in one step, and tells the group.
+func (h *Handlers) electNow(ctx context.Context, set *elections.Set, known map[int64]Status, winner int64) (*elections.Set, error) {
+	elected, err := proposeElection(electionOf(set, known, winner), func(change elections.Elect) (*elections.Set, error) {
+		return h.update(ctx, set.Name, change, func(now *elections.Set) bool {
+			return now != nil && now.Master == winner && now.MasterEpoch > set.MasterEpoch
+		})
+	})
+	if err == nil {
+		h.notices.send(elected, known, set.Master)
+	}
+	return elected, err
 }
 
 // choose returns the id of the broker that should become master.
@@ -116,8 +124,8 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 	switch {
 	case w.id != noBroker && !isMember && !w.designated:
 		return 0, &elections.Refusal{Code: protocol.BrokerNeedsRegistration, Remark: set.Name + " has no broker with id " + strconv.FormatInt(w.id, 10)}
-	case h.Heartbeats.hasMaster(set, known) && (!w.designated || w.id == set.Master),
-		!w.designated && h.Heartbeats.masterAnswers(ctx, h.Brokers, set, known):
+	case w.designated && w.id == set.Master && !set.IsHandingOver() && h.Heartbeats.hasMaster(set, known),
+		!w.designated && h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known):
 		return 0, errMasterStays
 	case w.designated && h.canBeDesignated(set, known, w.id):
 		return w.id, nil

@@ -72,10 +72,18 @@ func askName(ctx context.Context, brokers Brokers, addr string) (string, error) 
 	return protocol.BrokerNameIn(answer.Body), nil
 }
 
-// choose returns the broker that should become master: the one with the longest log of all living brokers that have
-// every acknowledged message. If there is none and enableElectUncleanMaster is set, it chooses from all living brokers. ok is
-// false if nobody can become master.
+// isMasterAlive reports whether the master of a group sends heartbeats, or answers a request.
+func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers Brokers, set *elections.Set, known map[int64]Status) bool {
+	return h.hasMaster(set, known) || h.masterAnswers(ctx, brokers, set, known)
+}
+
+// choose returns the broker that should become master: the one that a handover has chosen, or else the one with the longest
+// log of all living brokers that have every acknowledged message. If there is none and enableElectUncleanMaster is set, it
+// chooses from all living brokers. ok is false if nobody can become master.
 func choose(ctx context.Context, brokers Brokers, state *fsm.State, set *elections.Set, known map[int64]Status) (winner candidate, ok bool) {
+	if chosen, ok := successor(set, known, state.Options().EnableElectUncleanMaster); ok {
+		return chosen, true
+	}
 	list := alive(set.Candidates(false), known)
 	if len(list) == 0 && state.Options().EnableElectUncleanMaster {
 		list = alive(set.Candidates(true), known)
@@ -92,16 +100,20 @@ func choose(ctx context.Context, brokers Brokers, state *fsm.State, set *electio
 	}), true
 }
 
-// proposeElection calls propose with the change that makes a broker master. A broker does not become master in an epoch
-// below the last one in its log, which another controller may have given it. The new epoch is therefore above all that
-// the brokers have reported. During an upgrade, older peers cannot skip epochs, and the group gets its next one.
-func proposeElection[T any](set *elections.Set, known map[int64]Status, winner int64, propose func(elections.Elect) (T, error)) (T, error) {
+// electionOf returns the change that makes a broker master. A broker does not become master in an epoch below the last one
+// in its log, which another controller may have given it. The new epoch is therefore above all that the brokers have reported.
+func electionOf(set *elections.Set, known map[int64]Status, winner int64) elections.Elect {
 	change := elections.Elect{Winner: winner, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch}
 	for _, s := range known {
 		if s.End.Epoch > set.MasterEpoch && s.End.Epoch <= elections.MaxForeignEpoch {
 			change.Above = max(change.Above, s.End.Epoch)
 		}
 	}
+	return change
+}
+
+// proposeElection calls propose with a change. During an upgrade, older peers cannot skip epochs, and the group gets its next one.
+func proposeElection[T any](change elections.Elect, propose func(elections.Elect) (T, error)) (T, error) {
 	result, err := propose(change)
 	if change.Above != 0 && errors.Is(err, cluster.ErrTooNew) {
 		change.Above = 0

@@ -15,7 +15,7 @@ func TestEpochOfAnElection(t *testing.T) {
 		oldPeers       bool
 	}{{8, 0, false}, {40, 40, false}, {40, 0, true}, {elections.MaxForeignEpoch + 1, 0, false}} {
 		known := map[int64]Status{1: {}, 2: {End: protocol.LogEnd{Epoch: tc.reported}}}
-		got, err := proposeElection(&elections.Set{MasterEpoch: 8}, known, 1, func(change elections.Elect) (int32, error) {
+		got, err := proposeElection(electionOf(&elections.Set{MasterEpoch: 8}, known, 1), func(change elections.Elect) (int32, error) {
 			if tc.oldPeers && change.Above != 0 {
 				return 0, cluster.ErrTooNew
 			}

@@ -26,7 +26,7 @@ const (
 	maxElections = 64 // maximum number of elections that one scan runs at the same time
 )
 
-// Elector replaces masters that are gone. It works while this peer is the Raft leader.
+// Elector replaces masters that are gone, and finishes handovers. It works while this peer is the Raft leader.
 type Elector struct {
 	tables     Tables
 	heartbeats *Heartbeats
@@ -83,6 +83,7 @@ func (e *Elector) Lead(ctx context.Context, node Leadership, term uint64) {
 	defer tick.Stop()
 	defer e.vacancies.clear()
 	defer l.running.Wait()
+	l.running.Go(func() { l.repeatNotices(ctx) })
 	for {
 		_ = panics.Catch(e.log, "find masters that are gone", func() { l.scan(ctx) })
 		select {
@@ -134,8 +135,8 @@ func (l *leader) replaceMasters(ctx context.Context, groups []string) {
 	_ = running.Wait() // ignore the error, because panics.Catch has logged it
 }
 
-// due returns the groups that may need a new master: those whose master sends no heartbeats to this peer, and those
-// that other peers have reported.
+// due returns the groups that may need a new master: those whose master sends no heartbeats to this peer or is to
+// step down, and those that other peers have reported.
 func (l *leader) due(state *fsm.State) (groups []string) {
 	l.mu.Lock()
 	suspects := l.suspects
@@ -145,6 +146,7 @@ func (l *leader) due(state *fsm.State) (groups []string) {
 	for set := range state.ElectionGroups() {
 		_, suspect := suspects[set.Name]
 		switch {
+		case set.IsHandingOver():
 		case set.Inherited:
 			if !l.isSettled(set.Name, unclear) {
 				continue
@@ -173,23 +175,38 @@ func (l *leader) isSettled(name string, unclear map[string]time.Duration) bool {
 	return now-since >= defaultTimeout
 }
 
-// replaceMaster elects a new master if the present one is gone. It returns false if no broker can become master. The
-// parameter known combines what all peers know about the brokers of the group.
+// replaceMaster elects a new master if the present one is gone, or is to step down. It returns false if no broker can become
+// master. The parameter known combines what all peers know about the brokers of the group.
 func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64]Status) bool {
-	state := l.tables.State()
-	set := state.ElectionGroup(name)
-	if set == nil || l.heartbeats.hasMaster(set, known) {
+	set := l.tables.State().ElectionGroup(name)
+	if set == nil {
 		return true
 	}
-	if l.heartbeats.masterAnswers(ctx, l.notices.brokers, set, known) {
-		return true // the next scan tries again
+	if !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, set, known) {
+		return l.elect(ctx, set, known, false)
 	}
+	if !set.IsHandingOver() {
+		return true
+	}
+	steppedDown := l.stepDown(ctx, set)
+	known = askAll(ctx, l.node, []string{name})[0] // the chosen broker may have died meanwhile, or left the sync state set
+	if now := l.tables.State().ElectionGroup(name); now != nil && now.Handover == set.Handover {
+		return l.elect(ctx, now, known, steppedDown)
+	}
+	return true
+}
+
+// elect chooses the next master of a group, and tells the brokers. It returns false if no broker can become master.
+func (l *leader) elect(ctx context.Context, set *elections.Set, known map[int64]Status, steppedDown bool) bool {
+	state, name := l.tables.State(), set.Name
 	winner, ok := choose(ctx, l.notices.brokers, state, set, known)
 	if !ok {
 		l.fail("a broker group has no master: none of the brokers that have all acknowledged messages is alive. Start one of them", "broker", name, "ids", set.InSync)
 		return false
 	}
-	raw, err := proposeElection(set, known, winner.ID, func(change elections.Elect) ([]byte, error) {
+	change := electionOf(set, known, winner.ID)
+	change.SteppedDown = steppedDown
+	raw, err := proposeElection(change, func(change elections.Elect) ([]byte, error) {
 		return l.node.ProposeInTerm(ctx, l.term, fsm.AtLevel(fsm.EncodeElectionChange(name, change), l.node.FeatureLevel()))
 	})
 	if err != nil {
@@ -204,7 +221,9 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 		log := l.elections.For(l.log, fmt.Sprint(name, elected.MasterEpoch))
 		log.Info("new master elected", "broker", name, "master", winner.Addr, "id", winner.ID, "epoch", elected.MasterEpoch, "before", set.MasterAddr())
 		l.notices.send(elected, known, set.Master)
-		l.replaced.Add(1)
+		if !set.IsHandingOver() {
+			l.replaced.Add(1)
+		}
 	}
 	return true
 }

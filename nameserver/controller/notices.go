@@ -31,14 +31,38 @@ func newNotices(brokers Brokers) *notices {
 // send does not wait for the brokers. Its goroutines end within three seconds, or when the client for brokers is
 // closed.
 func (n *notices) send(set *elections.Set, known map[int64]Status, former int64) {
-	cmd := &protocol.Command{Code: protocol.NotifyBrokerRoleChanged, Version: protocol.Version, ExtFields: masterFields(set),
-		Body: syncStateOf(set).AppendJSON(nil)}
+	cmd := roleNotice(set)
 	for _, m := range set.Members {
 		if !known[m.ID].Alive && m.ID != former {
 			continue
 		}
 		isStranger := func(ctx context.Context) bool { return n.isOtherGroup(ctx, m.Addr, set.Name) }
 		n.sender.SendOrDrop(context.Background(), presence.Notice{Addr: m.Addr, Command: cmd, Unless: isStranger})
+	}
+}
+
+// roleNotice returns NOTIFY_BROKER_ROLE_CHANGED, which tells a broker who is master.
+func roleNotice(set *elections.Set) *protocol.Command {
+	return &protocol.Command{Code: protocol.NotifyBrokerRoleChanged, Version: protocol.Version, ExtFields: masterFields(set), Body: syncStateOf(set).AppendJSON(nil)}
+}
+
+// repeatNotices tells the groups whose elected master has not registered in its epoch. The previous leader may have failed
+// between an election and its notices. A broker ignores a notice with an epoch that it knows.
+func (l *leader) repeatNotices(ctx context.Context) {
+	state := l.tables.State()
+	var sets []*elections.Set
+	var names []string
+	for set := range state.ElectionGroups() {
+		routed := state.MasterOf(set.Cluster, set.Name)
+		if set.Master != 0 && (routed == nil || routed.DataVersion.StateVersion < int64(set.MasterEpoch)) {
+			sets, names = append(sets, set), append(names, set.Name)
+		}
+	}
+	if len(sets) == 0 || !state.Options().EnableControllerInNamesrv {
+		return
+	}
+	for i, known := range askAll(ctx, l.node, names) {
+		l.notices.send(sets[i], known, 0)
 	}
 }
 

@@ -30,12 +30,15 @@ func (v *tablesView) ReplicaGroups(ctx context.Context) ([]api.ReplicaGroup, err
 	return list, nil
 }
 
-func (v *tablesView) ElectMaster(ctx context.Context, broker string, id int64) error {
+func (v *tablesView) ElectMaster(ctx context.Context, broker string, id int64) (api.Warning, error) {
 	if err := v.controllerOff(); err != nil {
-		return err
+		return "", err
 	}
-	_, err := v.Controller.Elect(ctx, broker, id)
-	return translateRefusal(err)
+	elected, err := v.Controller.Elect(ctx, broker, id)
+	if err != nil {
+		return "", translateRefusal(err)
+	}
+	return api.Warning(elected.Warning), nil
 }
 
 func (v *tablesView) CleanReplicas(ctx context.Context, broker string, ids []int64) error {

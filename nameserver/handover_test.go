@@ -1,0 +1,162 @@
+package nameserver
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/cluster"
+	"namesrv/fsm"
+	"namesrv/nameserver/controller"
+	"namesrv/nameserver/peerpb"
+	"namesrv/remoting/protocol"
+)
+
+// slowMaster lets a test decide when and how the first broker answers the request to step down.
+type slowMaster struct {
+	*brokerCalls
+	isAsked func() bool // reports whether a notice to the first broker is this request
+	asked   chan *protocol.Command
+	answer  chan protocol.Code
+}
+
+func (m *slowMaster) InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error) {
+	if addr != "host:1" || cmd.Code != protocol.NotifyBrokerRoleChanged || cmd.ExtFields["masterAddress"] != "host:2" || !m.isAsked() {
+		return m.brokerCalls.InvokeSync(ctx, addr, cmd)
+	}
+	m.asked <- cmd
+	select {
+	case code := <-m.answer:
+		return protocol.NewResponse(code, ""), nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// handoverRig is a group of two brokers whose master is being moved to the second one.
+type handoverRig struct {
+	*controllerRig
+	master     *slowMaster
+	stopLeader func()
+	result     chan electResult
+}
+
+type electResult struct {
+	controller.Elected
+	err error
+}
+
+func beginHandover(t *testing.T) *handoverRig {
+	r := &handoverRig{controllerRig: newControllerRig(t, 2), result: make(chan electResult, 1)}
+	r.registerGroup()
+	r.master = &slowMaster{brokerCalls: r.calls, asked: make(chan *protocol.Command, 4), answer: make(chan protocol.Code),
+		isAsked: func() bool { return r.tables.State().ElectionGroup("g").IsHandingOver() }}
+	r.group.suspects = func(*peerpb.Suspects) {} // each leader finds the handover by its scan
+	go func() {
+		elected, err := r.service.Controller.Elect(t.Context(), "g", 2)
+		r.result <- electResult{elected, err}
+	}()
+	r.eventually("the handover is logged", r.master.isAsked)
+	r.startLeader(t)
+	return r
+}
+
+// startLeader runs the elections of a new leader, and waits until it has asked the old master to step down.
+func (r *handoverRig) startLeader(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan struct{})
+	tasks := NewLeaderTasks(LeaderConfig{Sender: r.master, Logger: hclog.NewNullLogger()}, r.tables, r.sessions)
+	go func() { defer close(done); tasks.elector.Lead(ctx, r.group, 1) }()
+	r.stopLeader = func() { cancel(); <-done }
+	t.Cleanup(r.stopLeader)
+	if epoch := (<-r.master.asked).ExtFields["masterEpoch"]; epoch != "2" {
+		t.Errorf("the old master is told epoch %s, want 2", epoch)
+	}
+}
+
+// TestHandover promises that the new master learns nothing before the old one has stepped down, and that the group gets a
+// master whatever fails in between.
+func TestHandover(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		between func(*testing.T, *handoverRig)
+		master  int64
+		epoch   int32
+		warns   bool
+	}{
+		"confirmed": {func(_ *testing.T, r *handoverRig) { r.master.answer <- protocol.Success }, 2, 2, false},
+		"refused":   {func(_ *testing.T, r *handoverRig) { r.master.answer <- protocol.NoPermission }, 2, 2, true},
+		"paused":    {func(*testing.T, *handoverRig) {}, 2, 2, true},
+		"leader lost": {func(t *testing.T, r *handoverRig) {
+			r.group.set(func(g *fakeGroup) { g.propose = cluster.ErrNoLeader })
+			r.stopLeader()
+			r.group.set(func(g *fakeGroup) { g.propose = nil })
+			r.startLeader(t)
+			r.master.answer <- protocol.Success
+		}, 2, 2, false},
+		"new master killed": {func(_ *testing.T, r *handoverRig) {
+			r.brokers[1].Close()
+			r.eventually("the broker is dead", func() bool { return strings.Contains(r.shown(), `"alive":false`) })
+			r.master.answer <- protocol.Success
+		}, 1, 3, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := beginHandover(t)
+			polled := r.brokers[1].want(protocol.Success, protocol.GetReplicaInfo, fields{"brokerName": "g"}).ExtFields
+			if polled["masterBrokerId"] != "1" || slices.Contains(r.calls.sent(), "host:2 host:2") {
+				t.Errorf("the new master has learned its role early: %v, notices %v", polled, r.calls.sent())
+			}
+			if addr, _, _ := r.tables.State().Master("c", "g", "host:1", 1); addr != "host:2" {
+				t.Errorf("the old master would copy from %q", addr)
+			}
+			tc.between(t, r)
+			res, state := <-r.result, r.tables.State()
+			if (res.err == nil) != (tc.master == 2) || (res.Warning != "") != tc.warns {
+				t.Errorf("error %v, warning %q", res.err, res.Warning)
+			}
+			if set := state.ElectionGroup("g"); set.Master != tc.master || set.MasterEpoch != tc.epoch || set.IsHandingOver() {
+				t.Errorf("group %+v", set)
+			}
+			events := state.History().All()
+			if why := events[len(events)-1].Why; strings.Contains(why, "may have been lost") != tc.warns {
+				t.Errorf("the history says %q", why)
+			}
+			r.eventually("the master has its notice", func() bool {
+				return slices.Contains(r.calls.sent(), "host:2 host:2") || tc.master == 1 && len(r.calls.sent()) > 1
+			})
+		})
+	}
+}
+
+// oldCluster refuses the commands that a cluster at feature level 3 does not know.
+type oldCluster struct{ *fakeGroup }
+
+func (c oldCluster) Propose(ctx context.Context, command []byte) ([]byte, error) {
+	if fsm.Needs(command) > 3 {
+		return nil, cluster.ErrTooNew
+	}
+	return c.fakeGroup.Propose(ctx, command)
+}
+
+// TestChosenMasterDuringAnUpgrade promises that an admin can still move a master while older peers run, and is warned.
+func TestChosenMasterDuringAnUpgrade(t *testing.T) {
+	t.Parallel()
+	r := newControllerRig(t, 2)
+	r.service.Store.Group = oldCluster{r.group}
+	elected, err := r.service.Controller.Elect(t.Context(), "g", 2)
+	if err != nil || elected.Master != 2 || !strings.Contains(elected.Warning, "feature level 4") {
+		t.Errorf("%+v, %v", elected, err)
+	}
+}
+
+// TestNewLeaderRepeatsNotices promises that brokers hear of an election whose leader has failed before it could tell them.
+func TestNewLeaderRepeatsNotices(t *testing.T) {
+	t.Parallel()
+	r := newControllerRig(t, 2)
+	r.lead(t)
+	r.eventually("the slave has a notice", func() bool { return slices.Contains(r.calls.sent(), "host:2 host:1") })
+}
