@@ -185,6 +185,10 @@ var deviations = []deviation{
 		reason: "all brokers of a container go with its connection; on the stock server all but one stay until their time-out",
 	},
 	{
+		key: "905-answered", scenario: "notices", stock: "code 905, .*flag 2,", ours: "code 905, .*flag 0,", only: ", flag ",
+		reason: "only the answer shows that a broker refuses our key",
+	},
+	{
 		key: "1002-members", label: "(its )?first master|choose a broker in sync", stock: `body \{"brokerMemberGroup"`, ours: `body \{"brokerAddrs"`,
 		reason: "mqadmin electMaster lists the brokers only if they are at the top of the body, too",
 	},
