@@ -165,6 +165,36 @@ func (g *BrokerGroup) AwaitInSync(t *testing.T) (e rocketmq.Elected) {
 	return e
 }
 
+// Name returns the name of the broker group.
+func (g *BrokerGroup) Name() string { return g.name }
+
+// Pair waits until both brokers of a group of two are in sync, and returns them.
+func (g *BrokerGroup) Pair(t *testing.T) (master, slave *rocketmq.Broker) {
+	t.Helper()
+	addr := g.AwaitInSync(t).Addr
+	return g.brokers[addr], g.brokers[g.addrsExcept(addr)[0]]
+}
+
+// AwaitMessageAt waits until the given broker acknowledges a message after this call. It returns the longest time
+// without any acknowledged message from since until then.
+func (g *BrokerGroup) AwaitMessageAt(t *testing.T, broker *rocketmq.Broker, since time.Time) (longest time.Duration) {
+	t.Helper()
+	began := time.Now()
+	Eventually(t, time.Minute, "a message acknowledged by "+broker.Addr, func() error {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		last := len(g.acked) - 1
+		if m := g.acked[last]; m.broker != broker.Addr || m.at.Before(began) {
+			return fmt.Errorf("the last one was acknowledged by %s at %v", m.broker, m.at.Format(time.TimeOnly))
+		}
+		for i := last; i > 0 && g.acked[i].at.After(since); i-- {
+			longest = max(longest, g.acked[i].at.Sub(g.acked[i-1].at))
+		}
+		return nil
+	})
+	return longest.Round(time.Millisecond)
+}
+
 // Lose sends a signal such as SIGKILL or SIGSTOP to the master, and waits until the routes at all given name servers
 // show another master. Then it starts or resumes the old master.
 func (g *BrokerGroup) Lose(t *testing.T, how string, sig syscall.Signal, nameServers ...string) {
@@ -192,7 +222,11 @@ func (g *BrokerGroup) Lose(t *testing.T, how string, sig syscall.Signal, nameSer
 	replaced := Since(began)
 	g.AwaitMessage(t)
 	returned := time.Now()
-	g.bringBack(t, old, sig, nameServers)
+	if sig != syscall.SIGSTOP {
+		g.Restart(t, old, nameServers...)
+	} else if err := old.Signal(syscall.SIGCONT); err != nil {
+		t.Fatal(err)
+	}
 	registered := time.Now()
 	g.AwaitInSync(t)
 	g.mu.Lock()
@@ -204,16 +238,9 @@ func (g *BrokerGroup) Lose(t *testing.T, how string, sig syscall.Signal, nameSer
 		how, replaced, g.longest.Round(time.Millisecond), Since(registered))
 }
 
-// bringBack resumes the old master if it was paused with SIGSTOP. Otherwise it starts the broker again, and waits
-// until the broker has registered with the name servers.
-func (g *BrokerGroup) bringBack(t *testing.T, b *rocketmq.Broker, sig syscall.Signal, nameServers []string) {
+// Restart starts a broker of the group again, and waits until it has registered with the given name servers.
+func (g *BrokerGroup) Restart(t *testing.T, b *rocketmq.Broker, nameServers ...string) {
 	t.Helper()
-	if sig == syscall.SIGSTOP {
-		if err := b.Signal(syscall.SIGCONT); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
 	b.Kill()                         // waits until the process has exited
 	ctx := Context(t, 6*time.Minute) // a start can take minutes on a busy machine
 	again, err := b.Restart(ctx)
