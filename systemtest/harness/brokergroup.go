@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -268,17 +269,23 @@ func (g *BrokerGroup) Check(t *testing.T) {
 	t.Helper()
 	g.stop()
 	master := Dial(t, g.AwaitInSync(t).Addr)
-	missing := 0
-	for _, m := range g.acked {
-		answer, err := master.Call(t.Context(), g.key.Sign(rocketmq.ViewMessage(g.name, m.id)))
-		if err = rocketmq.ErrorOf(answer, err); err != nil || Contains(answer.Body, m.body) != nil {
-			missing++
-			t.Logf("%s was acknowledged at %v, and is missing (%v)", m.body, m.at.Format(time.TimeOnly), err)
-		}
+	var missing atomic.Int64
+	var readers sync.WaitGroup
+	for part := range slices.Chunk(g.acked, len(g.acked)/16+1) { // one request after the other takes minutes on a busy machine
+		readers.Go(func() {
+			for _, m := range part {
+				answer, err := master.Call(t.Context(), g.key.Sign(rocketmq.ViewMessage(g.name, m.id)))
+				if err = rocketmq.ErrorOf(answer, err); err != nil || Contains(answer.Body, m.body) != nil {
+					missing.Add(1)
+					t.Logf("%s was acknowledged at %v, and is missing (%v)", m.body, m.at.Format(time.TimeOnly), err)
+				}
+			}
+		})
 	}
+	readers.Wait()
 	t.Logf("%d messages acknowledged, %d failed, %d missing; %d others acknowledged by a paused master after its replacement",
-		len(g.acked), len(g.failed), missing, g.late)
-	if missing > 0 {
-		t.Errorf("%d acknowledged messages are missing", missing)
+		len(g.acked), len(g.failed), missing.Load(), g.late)
+	if missing.Load() > 0 {
+		t.Errorf("%d acknowledged messages are missing", missing.Load())
 	}
 }
