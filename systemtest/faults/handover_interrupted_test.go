@@ -1,0 +1,160 @@
+//go:build long
+
+package faults
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"namesrv/internal/process"
+	"namesrv/internal/rocketmq"
+	"namesrv/systemtest/harness"
+)
+
+// TestHandoverInterrupted promises that a broker group gets one master within 15 s, and loses no acknowledged message,
+// if the leader or the chosen broker is killed while the old master is being told to step down. An old master that
+// does not answer delays the election by at most 5 s, and the command and the history warn of lost messages.
+func TestHandoverInterrupted(t *testing.T) {
+	harness.ParallelJVMs(t)
+	harness.NeedJava(t, rocketmq.V550)
+	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.properties", withController))
+	g := harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients())
+	for range 3 {
+		killLeaderInHandover(t, c, g)
+		killChosenInHandover(t, c, g)
+	}
+	g.Check(t) // stops the producers, because a paused master may lose messages when it continues
+	electBesidePausedMaster(t, c, g)
+	g.Check(t)
+}
+
+// handover is a planned change of the master between its two steps.
+type handover struct {
+	old, chosen *rocketmq.Broker
+	command     *process.Process // namesrv controller elect
+	began       time.Time
+}
+
+// beginHandover pauses the master, so that it cannot confirm, and asks a peer to elect the slave. It returns when the
+// first step is in the history, and checks that no peer names the new master yet.
+func beginHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup, at *harness.Node) handover {
+	t.Helper()
+	var h handover
+	h.old, h.chosen = g.Pair(t)
+	args := []string{"controller", "elect", g.Name(), slaveID(t, g), "--admin", "http://" + at.Admin}
+	signalBroker(t, h.old, syscall.SIGSTOP)
+	h.began = time.Now()
+	var err error
+	if h.command, err = process.Start(process.Config{Path: harness.Binary(t), Args: args, Dir: t.TempDir()}); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(h.command.Kill)
+	harness.Eventually(t, 10*time.Second, "the handover in the history", func() error {
+		return harness.Contains([]byte(historySince(t, at, h.began)), "is to become master of "+g.Name())
+	})
+	for _, addr := range c.Clients() {
+		if err := namesMaster(t, addr, g, h.old); err != nil {
+			t.Fatalf("%v after the command began: %v", harness.Since(h.began), err)
+		}
+	}
+	return h
+}
+
+// result waits until the command has ended, and returns its exit code and all that it has printed.
+func (h handover) result(t *testing.T) (code int, output string) {
+	t.Helper()
+	code, err := h.command.ExitCode(harness.Context(t, time.Minute))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return code, strings.TrimSpace(h.command.Stdout() + h.command.Stderr())
+}
+
+func killLeaderInHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
+	t.Helper()
+	leader, followers := harness.Leader(t, c)
+	g.Controllers = c.Clients(leader)
+	h := beginHandover(t, c, g, followers[0])
+	leader.Kill()
+	signalBroker(t, h.old, syscall.SIGCONT)
+	took := h.awaitMaster(t, g, h.chosen)
+	if rocketmq.ErrorOf(harness.Try(t, h.old.Addr, rocketmq.SendMessage(g.Name(), "to the old master"))) == nil {
+		t.Error("the old master accepts messages, too")
+	}
+	code, output := h.result(t)
+	t.Logf("leader killed: the new master accepts messages after %v; exit code %d: %s", took, code, output)
+	harness.Start(t, leader)
+	harness.AwaitReady(t, c.Nodes...)
+	g.Controllers = c.Clients()
+}
+
+func killChosenInHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
+	t.Helper()
+	h := beginHandover(t, c, g, c.Nodes[0])
+	h.chosen.Kill()
+	signalBroker(t, h.old, syscall.SIGCONT)
+	code, output := h.result(t)
+	if code == 0 {
+		t.Errorf("the command has succeeded although the chosen broker is dead: %s", output)
+	}
+	took := h.awaitMaster(t, g, h.old)
+	t.Logf("chosen broker killed: the old master accepts messages after %v; exit code %d: %s", took, code, output)
+	g.Restart(t, h.chosen, c.Clients()...)
+}
+
+func electBesidePausedMaster(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
+	t.Helper()
+	h := beginHandover(t, c, g, c.Nodes[0])
+	code, output := h.result(t)
+	took := harness.Since(h.began)
+	t.Logf("old master paused: exit code %d after %v: %s", code, took, output)
+	if code != 0 || took > 5*time.Second {
+		t.Error("want exit code 0 within 5 s")
+	}
+	if err := namesMaster(t, c.Nodes[0].Client, g, h.chosen); err != nil {
+		t.Error(err)
+	}
+	harness.CheckWords(t, output, lossWarning)
+	harness.CheckWords(t, historySince(t, c.Nodes[0], h.began), lossWarning)
+	signalBroker(t, h.old, syscall.SIGCONT)
+}
+
+// awaitMaster fails the test unless, within 15 s after the command began, all controllers name a broker as the master
+// and it acknowledges a message. It returns how long this took.
+func (h handover) awaitMaster(t *testing.T, g *harness.BrokerGroup, master *rocketmq.Broker) time.Duration {
+	t.Helper()
+	const limit = 15 * time.Second
+	for _, addr := range g.Controllers {
+		harness.Eventually(t, limit, "the master", func() error { return namesMaster(t, addr, g, master) })
+	}
+	g.AwaitMessageAt(t, master, h.began)
+	took := harness.Since(h.began)
+	if took > limit {
+		t.Errorf("a master after %v, want at most %v", took, limit)
+	}
+	return took
+}
+
+// namesMaster returns an error unless a controller answers the poll of a broker with the given master.
+func namesMaster(t *testing.T, controller string, g *harness.BrokerGroup, master *rocketmq.Broker) error {
+	t.Helper()
+	answer, err := harness.Try(t, controller, rocketmq.Replica{Group: g.Name()}.Info())
+	if err = rocketmq.ErrorOf(answer, err); err != nil {
+		return err
+	}
+	e, err := rocketmq.ElectedIn(answer)
+	if err == nil && e.Addr != master.Addr {
+		err = fmt.Errorf("%s answers %+v, want the master %s", controller, e, master.Addr)
+	}
+	return err
+}
+
+func signalBroker(t *testing.T, b *rocketmq.Broker, sig syscall.Signal) {
+	t.Helper()
+	if err := b.Signal(sig); err != nil {
+		t.Fatal(err)
+	}
+}
