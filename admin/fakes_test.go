@@ -297,8 +297,10 @@ func (l *logText) String() string {
 // noViews is the AddressViews of a cluster without views.
 type noViews struct{ AddressViews }
 
-func (noViews) Port(string) int   { return 0 }
-func (noViews) Known() *views.Set { return nil }
+func (noViews) Port(string) int { return 0 }
+
+func (noViews) ListenerAddresses(string) []string { return nil }
+func (noViews) Known() *views.Set                 { return nil }
 
 func testConfig(cluster Cluster, tables Tables) Config {
 	return Config{Cluster: cluster, Tables: tables, Views: noViews{}, Gatherer: prometheus.NewRegistry(), Pages: http.NotFoundHandler(), Timeout: 5 * time.Second,

@@ -18,13 +18,6 @@ import (
 // resolveLimit is the time limit for resolving all host names in the list of name server addresses.
 const resolveLimit = 2 * time.Second
 
-// ListenerFinder is an [AddressViews] that knows the listeners of the other peers.
-type ListenerFinder interface {
-	// ListenerAddresses is like Cluster.ClientAddresses, but returns the ports of the listener of a view. It leaves out
-	// peers without this listener.
-	ListenerAddresses(view string) []string
-}
-
 // nsaddr answers with the addresses of all voters for clients and brokers, separated by semicolons. Clients and brokers
 // can ask for this list instead of having a fixed list of name servers in their configuration (settings
 // rmqAddressServerDomain and rocketmq.namesrv.domain). The answer has no line break at the end, because some clients
@@ -62,10 +55,10 @@ func (h *handler) viewOf(r *http.Request) string {
 
 // listenersOf returns the addresses of the peers at the listener of a view, or nil if none has it.
 func (h *handler) listenersOf(view string) []string {
-	if finder, ok := h.Views.(ListenerFinder); ok && view != views.Default {
-		return finder.ListenerAddresses(view)
+	if view == views.Default {
+		return nil
 	}
-	return nil
+	return h.Views.ListenerAddresses(view)
 }
 
 // addressesIn returns the addresses of the peers for the clients of a view: those of its listener, or the default ones if

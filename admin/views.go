@@ -20,6 +20,9 @@ type AddressViews interface {
 	Change(ctx context.Context, e views.Entry) error
 	// Port returns the port of this peer's listener for a view, or 0 if it has none.
 	Port(view string) int
+	// ListenerAddresses is like Cluster.ClientAddresses, but returns the ports of the listener of a view. It leaves out
+	// peers without this listener.
+	ListenerAddresses(view string) []string
 	// Known returns the entries in the tables of this peer. It must not block.
 	Known() *views.Set
 }

@@ -339,12 +339,13 @@ func handoverEvent(before, after *elections.Set) *history.Event {
 	e.Address = after.MasterAddr()
 	e.Title = short(e.Address) + " was elected master of " + short(after.Name)
 	e.Detail = fmt.Sprintf("%s → %s, epoch %d", short(before.MasterAddr()), short(e.Address), after.MasterEpoch)
-	e.Why = "the old master has stepped down"
-	if after.Forced {
+	switch {
+	case after.Forced:
 		e.Why = "the old master did not confirm that it has stepped down: messages may have been lost"
-	}
-	if after.Master != before.Handover.To {
-		e.Detail += fmt.Sprintf("; the chosen broker %d was gone, or no longer in sync", before.Handover.To)
+	case after.Master != before.Handover.To:
+		e.Why = fmt.Sprintf("the chosen broker %d was gone, or no longer in sync", before.Handover.To)
+	default:
+		e.Why = "the old master has stepped down"
 	}
 	return e
 }

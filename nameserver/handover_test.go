@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
@@ -21,9 +22,15 @@ type slowMaster struct {
 	isAsked func() bool // reports whether a notice to the first broker is this request
 	asked   chan *protocol.Command
 	answer  chan protocol.Code
+
+	secondHangs atomic.Bool
 }
 
 func (m *slowMaster) InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error) {
+	if addr == "host:2" && m.secondHangs.Load() {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
 	if addr != "host:1" || cmd.Code != protocol.NotifyBrokerRoleChanged || cmd.ExtFields["masterAddress"] != "host:2" || !m.isAsked() {
 		return m.brokerCalls.InvokeSync(ctx, addr, cmd)
 	}
@@ -97,6 +104,17 @@ func TestHandover(t *testing.T) {
 			r.startLeader(t)
 			r.master.answer <- protocol.Success
 		}, 2, 2, false},
+		"new master hangs": {func(_ *testing.T, r *handoverRig) {
+			r.master.secondHangs.Store(true)
+			r.master.answer <- protocol.Success
+		}, 1, 3, false},
+		"new master out of sync": {func(t *testing.T, r *handoverRig) {
+			r.brokers[0].want(protocol.Success, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
+			if addr, _, ok := r.tables.State().Master("c", "g", "host:1", 1); ok {
+				t.Errorf("the old master would cut its log to that of %s", addr)
+			}
+			r.master.answer <- protocol.NoPermission
+		}, 1, 3, false},
 		"new master killed": {func(_ *testing.T, r *handoverRig) {
 			r.brokers[1].Close()
 			r.eventually("the broker is dead", func() bool { return strings.Contains(r.shown(), `"alive":false`) })

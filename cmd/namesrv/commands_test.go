@@ -83,7 +83,7 @@ func TestCommandsPrint(t *testing.T) {
 			name: "controller show", args: []string{"controller", "show", "b"},
 			want: "ID  ADDRESS  MASTER  IN SYNC  ALIVE\n1   h:1      no      no       no\n2   h:2      yes     yes      yes\n",
 		},
-		{name: "controller elect", args: []string{"controller", "elect", "b", "1"}, want: "broker 1 is now the master of b\n", json: `{"broker":"b","id":"1"}`},
+		{name: "controller elect", args: []string{"controller", "elect", "b", "1"}, want: "broker 1 is now the master of b\n", json: `{"broker":"b","id":"1","warning":""}`},
 		{name: "controller clean", args: []string{"controller", "clean", "b", "1", "3"}, want: "deleted broker 1, 3 of b\n", json: `{"broker":"b","ids":["1","3"]}`},
 		{name: "controller clean all", args: []string{"controller", "clean", "b"}, want: "deleted all brokers of b\n", json: `{"broker":"b","ids":[]}`},
 		{name: "topic delete", args: []string{"topic", "delete", "T", "--cluster", "C"}, want: "deleted T\n", json: `{"topic":"T","cluster":"C","deleted":true}`},

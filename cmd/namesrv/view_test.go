@@ -24,7 +24,9 @@ func (v fakeViews) Route(ctx context.Context, _, topic string) (json.RawMessage,
 
 func (v fakeViews) Change(context.Context, views.Entry) error { return v.peer.err }
 func (fakeViews) Port(string) int                             { return 0 }
-func (fakeViews) Known() *views.Set                           { return nil }
+
+func (fakeViews) ListenerAddresses(string) []string { return nil }
+func (fakeViews) Known() *views.Set                 { return nil }
 
 func TestViewListKeepsNamesOnOneLine(t *testing.T) {
 	servePeer(t, "")

@@ -218,7 +218,7 @@ func (c Elect) Apply(name string, s *Set, rules Rules) (*Set, error) {
 		epoch = max(epoch, s.Handover.Epoch+1) // the old master may have been told another winner of that epoch
 	}
 	next := s.withMaster(c.Winner, epoch)
-	next.Forced = s.IsHandingOver() && !c.SteppedDown
+	next.Forced = s.IsHandingOver() && !c.SteppedDown && c.Winner != s.Master
 	return next, nil
 }
 

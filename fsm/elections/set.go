@@ -58,7 +58,7 @@ type Set struct {
 	Inherited bool
 
 	Handover Handover // the planned change of the master that is under way, if any
-	// Forced is set if the last election has ended a handover although the old master had not confirmed that it is a slave.
+	// Forced is set if the last election has ended a handover, and replaced a master that had not confirmed that it is a slave.
 	Forced bool
 }
 

@@ -185,15 +185,7 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 	if !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, set, known) {
 		return l.elect(ctx, set, known, false)
 	}
-	if !set.IsHandingOver() {
-		return true
-	}
-	steppedDown := l.stepDown(ctx, set)
-	known = askAll(ctx, l.node, []string{name})[0] // the chosen broker may have died meanwhile, or left the sync state set
-	if now := l.tables.State().ElectionGroup(name); now != nil && now.Handover == set.Handover {
-		return l.elect(ctx, now, known, steppedDown)
-	}
-	return true
+	return !set.IsHandingOver() || l.finishHandover(ctx, set)
 }
 
 // elect chooses the next master of a group, and tells the brokers. It returns false if no broker can become master.

@@ -11,6 +11,7 @@ import (
 	"namesrv/fsm/elections"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
+	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
@@ -75,7 +76,7 @@ func (h *Handlers) awaitHandover(ctx context.Context, planned *elections.Set, to
 	}
 	switch {
 	case now == nil || now.Master != to:
-		remark := fmt.Sprintf("Failed to elect a new master: broker %d of %s was gone or out of sync when the old master had stepped down", to, planned.Name)
+		remark := fmt.Sprintf("Failed to elect a new master: broker %d of %s is gone or out of sync; see namesrv events for the result", to, planned.Name)
 		return Elected{}, fmt.Errorf("%w: %w", errOtherWinner, &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: remark})
 	case now.Forced:
 		return Elected{now, warningUnconfirmed}, nil
@@ -83,11 +84,39 @@ func (h *Handlers) awaitHandover(ctx context.Context, planned *elections.Set, to
 	return Elected{Set: now}, nil
 }
 
+// finishHandover makes the live master of a group step down, and elects the next one. It returns false if no broker can
+// become master.
+func (l *leader) finishHandover(ctx context.Context, set *elections.Set) bool {
+	steppedDown := l.stepDown(ctx, set)
+	known := askAll(ctx, l.node, []string{set.Name})[0] // the chosen broker may have died meanwhile, or left the sync state set
+	if steppedDown && !l.answers(ctx, set.AfterHandover().MasterAddr()) {
+		delete(known, set.Handover.To) // it would be the only broker in sync, so no other could replace it
+	}
+	now := l.tables.State().ElectionGroup(set.Name)
+	if now == nil || now.Handover != set.Handover {
+		return true
+	}
+	return l.elect(ctx, now, known, steppedDown)
+}
+
+// answers reports whether a broker answers within about a second. One that hangs still counts as alive until its timeout.
+func (l *leader) answers(ctx context.Context, addr string) bool {
+	for range 3 {
+		if _, err := askName(ctx, l.notices.brokers, addr); err == nil || errors.Is(err, remoting.ErrClientBusy) {
+			return true
+		}
+	}
+	return false
+}
+
 // stepDown tells the old master of a handover that it is a slave, and reports whether it has confirmed this. A broker answers
 // the request when it accepts no more messages. Repeating the request does no harm.
 func (l *leader) stepDown(ctx context.Context, set *elections.Set) bool {
 	ctx, cancel := context.WithTimeout(ctx, stepDownLimit)
 	defer cancel()
+	if l.notices.isOtherGroup(ctx, set.MasterAddr(), set.Name) {
+		return false
+	}
 	answer, err := l.notices.brokers.InvokeSync(ctx, set.MasterAddr(), roleNotice(set.AfterHandover()))
 	if err == nil && answer.Code != protocol.Success {
 		err = fmt.Errorf("code %d: %s", answer.Code, answer.Remark)
@@ -98,12 +127,16 @@ func (l *leader) stepDown(ctx context.Context, set *elections.Set) bool {
 	return err == nil
 }
 
-// successor returns the broker that a handover has chosen, if it can still become master.
+// successor returns the broker that a handover has chosen. If that cannot become master any more, it returns the old master.
 func successor(set *elections.Set, known map[int64]Status, unclean bool) (candidate, bool) {
-	list := alive(set.Candidates(unclean), known)
-	at := slices.IndexFunc(list, func(c candidate) bool { return c.ID == set.Handover.To })
-	if at < 0 {
+	if !set.IsHandingOver() {
 		return candidate{}, false
 	}
-	return list[at], true
+	list := alive(set.Candidates(unclean), known)
+	for _, id := range []int64{set.Handover.To, set.Master} {
+		if at := slices.IndexFunc(list, func(c candidate) bool { return c.ID == id }); at >= 0 {
+			return list[at], true
+		}
+	}
+	return candidate{}, false
 }

@@ -16,11 +16,12 @@ const maxNotices = 256
 // notices tells brokers who has become master.
 type notices struct {
 	brokers Brokers
-	sender  *presence.Sender
+	masters *presence.Sender // notices to new masters, which must not be dropped for those to other brokers
+	others  *presence.Sender
 }
 
 func newNotices(brokers Brokers) *notices {
-	return &notices{brokers: brokers, sender: presence.NewSender(brokers, maxNotices)}
+	return &notices{brokers: brokers, masters: presence.NewSender(brokers, maxNotices), others: presence.NewSender(brokers, maxNotices)}
 }
 
 // send tells brokers of a group who their new master is: all living ones, and the former master. The former master may
@@ -37,7 +38,11 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 			continue
 		}
 		isStranger := func(ctx context.Context) bool { return n.isOtherGroup(ctx, m.Addr, set.Name) }
-		n.sender.SendOrDrop(context.Background(), presence.Notice{Addr: m.Addr, Command: cmd, Unless: isStranger})
+		sender := n.others
+		if m.ID == set.Master {
+			sender = n.masters
+		}
+		sender.SendOrDrop(context.Background(), presence.Notice{Addr: m.Addr, Command: cmd, Unless: isStranger})
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"namesrv/admin"
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/fsm/views"
@@ -19,8 +18,6 @@ import (
 
 // addressViews implements admin.AddressViews.
 type addressViews struct{ peer *Peer }
-
-var _ admin.ListenerFinder = addressViews{}
 
 func (v addressViews) List(ctx context.Context) ([]api.View, error) {
 	state, err := v.peer.Service.Read(ctx)
@@ -85,7 +82,7 @@ func (v addressViews) Change(ctx context.Context, e views.Entry) error {
 
 func (v addressViews) Port(view string) int { return v.peer.Config.NamedListeners[view].Port }
 
-// ListenerAddresses implements admin.ListenerFinder.
+// ListenerAddresses implements admin.AddressViews.
 func (v addressViews) ListenerAddresses(view string) []string {
 	return listenerAddresses(view, v.peer.listedMembers(), v.Port(view))
 }
