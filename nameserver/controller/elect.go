@@ -21,7 +21,7 @@ type wish struct {
 	designated bool  // the broker must become master, even if the present master is alive
 }
 
-var errMasterStays error = &elections.Refusal{Code: protocol.MasterStillExists, Remark: "the present master is alive, so it stays master"}
+var errMasterStays error = &elections.Refusal{Code: protocol.MasterStillExists, Remark: "the present master is alive, so it stays master. To move the master, choose another broker"}
 
 // electMaster answers CONTROLLER_ELECT_MASTER. A broker sends this request when no master is known, and mqadmin sends it to
 // choose another master.
@@ -130,7 +130,7 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 	case w.designated && h.canBeDesignated(set, known, w.id):
 		return w.id, nil
 	case w.designated:
-		nobody.Remark = fmt.Sprintf("Failed to elect a new master: %s has no live broker with id %d that has all messages", set.Name, w.id)
+		nobody.Remark = fmt.Sprintf("Failed to elect a new master: %s has no live broker with id %d that has all messages: %s", set.Name, w.id, obstacle(set, known, w.id))
 		return 0, nobody
 	case len(set.InSync) == 0 && !set.Inherited && w.id != noBroker && !isBehind(w.id, known):
 		return w.id, nil // the group never had a master, so no acknowledged message can be lost
@@ -150,6 +150,17 @@ func (h *Handlers) canBeDesignated(set *elections.Set, known map[int64]Status, i
 		return false
 	}
 	return set.IsInSync(id) || h.Store.State().Options().EnableElectUncleanMaster || len(set.InSync) == 0 && !isBehind(id, known)
+}
+
+// obstacle says why an admin cannot make a broker master.
+func obstacle(set *elections.Set, known map[int64]Status, id int64) string {
+	if _, isMember := set.Member(id); !isMember {
+		return "there is no such id, see namesrv controller show"
+	}
+	if !known[id].Alive || known[id].Stopping {
+		return "it is dead or stopping"
+	}
+	return "it is not in sync, which takes some seconds after a start or a change of the master"
 }
 
 // isBehind reports whether another live broker of the group has a longer log. Such a broker must not become the first

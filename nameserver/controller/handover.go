@@ -34,7 +34,7 @@ type Elected struct {
 }
 
 const (
-	warningUnconfirmed = "messages may have been lost: the old master did not confirm that it has stepped down. namesrv doctor says if it refuses our requests"
+	warningUnconfirmed = "messages may have been lost: the old master did not confirm that it has stepped down. It did not answer within 2 s, or refuses our requests: the leader's log says which"
 	warningUpgrade     = "messages may have been lost: the old master steps down first only when all peers run a version with feature level 4"
 )
 
