@@ -118,7 +118,8 @@ func EncodeDeleteKV(namespace, key string) []byte {
 // EncodeSetOptions returns the command that changes settings of the whole cluster. Names and values are those of the
 // Apache name server's property file. Names that [OptionKeys] does not list are ignored.
 func EncodeSetOptions(properties map[string]string) []byte {
-	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_SetOptions{SetOptions: storeOptions(properties)}})
+	m := storeOptions(properties)
+	return marshal(&fsmpb.Command{Version: optionsVersion(m), Kind: &fsmpb.Command_SetOptions{SetOptions: m}})
 }
 
 // EncodeInit returns the first command of a cluster. It sets the settings, as [EncodeSetOptions] does, and the KV
@@ -128,9 +129,9 @@ func EncodeInit(options map[string]string, kv map[string]map[string]string) []by
 }
 
 // EncodeInitWithPolicy is like [EncodeInit], and also sets the access policy and the views. With a policy, all founders
-// must know feature level 2, and with views level 3.
+// must know feature level 2, with views level 3, and with a changed askSilentBrokerAfterMillis level 4.
 func EncodeInitWithPolicy(options map[string]string, kv map[string]map[string]string, policy string, first *views.Set) []byte {
-	m := &fsmpb.Init{Options: storeOptions(options), Policy: policy, Views: storeViews(first.Entries())}
+	m := &fsmpb.Init{Options: withoutNewDefaults(storeOptions(options)), Policy: policy, Views: storeViews(first.Entries())}
 	for _, name := range slices.Sorted(maps.Keys(kv)) {
 		ns := &fsmpb.Namespace{Name: name}
 		for _, key := range slices.Sorted(maps.Keys(kv[name])) {
@@ -145,6 +146,7 @@ func EncodeInitWithPolicy(options map[string]string, kv map[string]map[string]st
 	if first != nil {
 		command.Version = ViewsLevel
 	}
+	command.Version = max(command.Version, optionsVersion(m.Options))
 	return marshal(command)
 }
 

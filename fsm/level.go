@@ -10,6 +10,9 @@ const (
 	// handoverVersion is the version of the commands that change a master in two steps, see [elections.Plan].
 	handoverVersion = 4
 
+	// askSilentVersion is the version of the commands that contain the setting askSilentBrokerAfterMillis.
+	askSilentVersion = 4
+
 	// ViewsLevel is the version of the commands that contain address views, or the declarations of a broker.
 	ViewsLevel = 3
 

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"strconv"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -29,7 +30,18 @@ type Options struct {
 
 	MaxHistoryBytes    int64 // limit for the memory of the history of changes
 	HistoryAddressDays int64 // number of days after which the history forgets the addresses of clients
+
+	AskSilentBrokerAfterMillis int64 // see Options.AskSilentAfter
 }
+
+// AskSilentAfter returns the shortest silence after which a peer asks an overdue broker whether it is alive. If it is 0,
+// no broker is asked.
+func (o Options) AskSilentAfter() time.Duration {
+	return time.Duration(o.AskSilentBrokerAfterMillis) * time.Millisecond
+}
+
+// defaultAskSilentMillis must not change, because snapshots leave this value out.
+const defaultAskSilentMillis = 33_000
 
 // Defaults of the limits for the tables. A million topics with different names take about 200 MB. While a peer installs
 // a snapshot from another peer, it needs twice the limit. With the default limits, a peer fits into a container with 1
@@ -49,6 +61,7 @@ func DefaultOptions() Options {
 		ReturnOrderTopicConfigToBroker: true, EnableAllTopicList: true, EnableTopicList: true,
 		MaxTableBytes: defaultMaxTableBytes, MaxTopicsPerRegistration: defaultMaxTopics,
 		MaxHistoryBytes: defaultMaxHistoryBytes, HistoryAddressDays: defaultHistoryAddressDays,
+		AskSilentBrokerAfterMillis: defaultAskSilentMillis,
 	}
 }
 
@@ -80,7 +93,7 @@ func (o Options) Get(key string) (value string, ok bool) {
 }
 
 // storeOptions encodes those properties that are options of the cluster. As in the Apache name server, only "true"
-// means true, in upper or lower case and without blanks. Limits that are not positive numbers are ignored.
+// means true, in upper or lower case and without blanks. Numbers that isUsable refuses are ignored.
 func storeOptions(properties map[string]string) *fsmpb.Options {
 	m := new(fsmpb.Options)
 	stored := m.ProtoReflect()
@@ -91,11 +104,50 @@ func storeOptions(properties map[string]string) *fsmpb.Options {
 		}
 		if field.Kind() == protoreflect.BoolKind {
 			stored.Set(field, protoreflect.ValueOfBool(strings.EqualFold(text, "true")))
-		} else if limit, err := strconv.ParseInt(text, 10, 64); err == nil && limit > 0 {
+		} else if limit, err := strconv.ParseInt(text, 10, 64); err == nil && isUsable(field, limit) {
 			stored.Set(field, protoreflect.ValueOfInt64(limit))
 		}
 	}
 	return m
+}
+
+// isUsable reports whether a numeric option can have the given value. Limits must be positive.
+func isUsable(field protoreflect.FieldDescriptor, number int64) bool {
+	return number > 0 || number == 0 && field.JSONName() == "askSilentBrokerAfterMillis"
+}
+
+// withoutNewDefaults removes from m the options that older binaries do not know, if they have their default values.
+// These binaries can then read m. It is for messages that are applied to [DefaultOptions].
+func withoutNewDefaults(m *fsmpb.Options) *fsmpb.Options {
+	if m.GetAskSilentBrokerAfterMillis() == defaultAskSilentMillis {
+		m.AskSilentBrokerAfterMillis = nil
+	}
+	return m
+}
+
+// optionsVersion returns the lowest version of a command that contains m.
+func optionsVersion(m *fsmpb.Options) uint32 {
+	if m != nil && m.AskSilentBrokerAfterMillis != nil {
+		return askSilentVersion
+	}
+	return firstVersion
+}
+
+// checkOptionsVersion refuses a command with an option that its version does not have, as older binaries do.
+func checkOptionsVersion(c command, version uint32) error {
+	var m *fsmpb.Options
+	switch c := c.(type) {
+	case setOptionsCommand:
+		m = c.Options
+	case initCommand:
+		m = c.Options
+	case restoreCommand:
+		m = c.saved.options.Stored()
+	}
+	if needs := optionsVersion(m); version < needs {
+		return fmt.Errorf("%w: version %d has a setting of version %d", ErrBadCommand, version, needs)
+	}
+	return nil
 }
 
 // storeAllOptions encodes all options, for a snapshot.
@@ -104,7 +156,7 @@ func storeAllOptions(o Options) *fsmpb.Options {
 	for _, key := range OptionKeys() {
 		all[key], _ = o.Get(key)
 	}
-	return storeOptions(all)
+	return withoutNewDefaults(storeOptions(all))
 }
 
 // Stored returns all options as a snapshot contains them.
@@ -113,7 +165,7 @@ func (o Options) Stored() *fsmpb.Options { return storeAllOptions(o) }
 // This method returns the options after the changes in m. Options that are missing in m keep their values.
 func (o Options) with(m *fsmpb.Options) Options {
 	m.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, v protoreflect.Value) bool {
-		if limit, isLimit := v.Interface().(int64); !isLimit || limit > 0 {
+		if limit, isLimit := v.Interface().(int64); !isLimit || isUsable(field, limit) {
 			o.field(field.JSONName()).Set(reflect.ValueOf(v.Interface()))
 		}
 		return true

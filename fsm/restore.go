@@ -82,6 +82,7 @@ func encodeSnapshot(s *State, keepKV bool) ([]byte, error) {
 	if s.needsViewsLevel() {
 		m.Version = ViewsLevel
 	}
+	m.Version = max(m.Version, optionsVersion(s.options.Stored()))
 	return marshal(m), nil
 }
 

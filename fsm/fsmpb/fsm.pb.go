@@ -1534,6 +1534,7 @@ type Options struct {
 	HistoryAddressDays                *int64                 `protobuf:"varint,11,opt,name=history_address_days,json=historyAddressDays" json:"history_address_days,omitempty"`
 	EnableControllerInNamesrv         *bool                  `protobuf:"varint,12,opt,name=enable_controller_in_namesrv,json=enableControllerInNamesrv" json:"enable_controller_in_namesrv,omitempty"`
 	EnableElectUncleanMaster          *bool                  `protobuf:"varint,13,opt,name=enable_elect_unclean_master,json=enableElectUncleanMaster" json:"enable_elect_unclean_master,omitempty"`
+	AskSilentBrokerAfterMillis        *int64                 `protobuf:"varint,14,opt,name=ask_silent_broker_after_millis,json=askSilentBrokerAfterMillis" json:"ask_silent_broker_after_millis,omitempty"` // needs version 4; 0 means off
 	unknownFields                     protoimpl.UnknownFields
 	sizeCache                         protoimpl.SizeCache
 }
@@ -1657,6 +1658,13 @@ func (x *Options) GetEnableElectUncleanMaster() bool {
 		return *x.EnableElectUncleanMaster
 	}
 	return false
+}
+
+func (x *Options) GetAskSilentBrokerAfterMillis() int64 {
+	if x != nil && x.AskSilentBrokerAfterMillis != nil {
+		return *x.AskSilentBrokerAfterMillis
+	}
+	return 0
 }
 
 type Pair struct {
@@ -3964,7 +3972,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\bprograms\x18\x06 \x03(\tR\bprograms\":\n" +
 	"\bDeleteKV\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x10\n" +
-	"\x03key\x18\x02 \x01(\tR\x03key\"\xcd\x06\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\"\x98\a\n" +
 	"\aOptions\x127\n" +
 	"\x14order_message_enable\x18\x01 \x01(\bB\x05\xaa\x01\x02\b\x01R\x12orderMessageEnable\x12R\n" +
 	"#return_order_topic_config_to_broker\x18\x02 \x01(\bB\x05\xaa\x01\x02\b\x01R\x1ereturnOrderTopicConfigToBroker\x129\n" +
@@ -3979,7 +3987,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	" \x01(\x03B\x05\xaa\x01\x02\b\x01R\x0fmaxHistoryBytes\x127\n" +
 	"\x14history_address_days\x18\v \x01(\x03B\x05\xaa\x01\x02\b\x01R\x12historyAddressDays\x12F\n" +
 	"\x1cenable_controller_in_namesrv\x18\f \x01(\bB\x05\xaa\x01\x02\b\x01R\x19enableControllerInNamesrv\x12D\n" +
-	"\x1benable_elect_unclean_master\x18\r \x01(\bB\x05\xaa\x01\x02\b\x01R\x18enableElectUncleanMaster\".\n" +
+	"\x1benable_elect_unclean_master\x18\r \x01(\bB\x05\xaa\x01\x02\b\x01R\x18enableElectUncleanMaster\x12I\n" +
+	"\x1eask_silent_broker_after_millis\x18\x0e \x01(\x03B\x05\xaa\x01\x02\b\x01R\x1aaskSilentBrokerAfterMillis\".\n" +
 	"\x04Pair\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"H\n" +

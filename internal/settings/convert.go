@@ -67,6 +67,8 @@ func (k Key) check(value string) string {
 	case k.NoEffect:
 	case k.Name == MaxIdleSeconds && k.outside(value):
 		return fmt.Sprintf("is %s: it must be from %d to %d, because brokers may register only every 60 s and need their connection until then", value, k.min, k.max)
+	case k.zeroIsOff && k.outside(value):
+		return fmt.Sprintf("is %s: it must be from %d to %d, or 0 to turn it off", value, k.min, k.max)
 	case (k.Kind == Int || k.Kind == Long) && k.outside(value):
 		return fmt.Sprintf("is %s: it must be from %d to %d", value, k.min, k.max)
 	}
@@ -75,7 +77,7 @@ func (k Key) check(value string) string {
 
 func (k Key) outside(value string) bool {
 	number, err := strconv.ParseInt(value, 10, 64)
-	return err != nil || number < k.min || number > k.max
+	return err != nil || (number < k.min || number > k.max) && !(k.zeroIsOff && number == 0)
 }
 
 // Typed returns a value that a person has written in the form that the Apache name server reads: without spaces, and

@@ -32,9 +32,10 @@ type Key struct {
 	Foreign  bool // whether the setting is not even shown, unless somebody has set it
 	Guards   bool // whether the server lets in more callers if the setting is missed
 
-	min, max int64         // allowed range of an Int or Long, inclusive
-	unit     time.Duration // unit of a number that is a duration
-	isSize   bool          // whether a number counts bytes
+	min, max  int64         // allowed range of an Int or Long, inclusive
+	unit      time.Duration // unit of a number that is a duration
+	zeroIsOff bool          // whether 0 is allowed beside the range, and turns the feature off
+	isSize    bool          // whether a number counts bytes
 }
 
 // Names of settings of the Apache name server.
@@ -135,7 +136,7 @@ const (
 
 // table contains every known setting, and byName contains the same settings by name. Neither variable is ever modified.
 var (
-	table  = slices.Concat(namesrvKeys(), nettyServerKeys(), controllerKeys(), limitKeys(), ownKeys(), foreignKeys())
+	table  = slices.Concat(namesrvKeys(), nettyServerKeys(), controllerKeys(), limitKeys(), silenceKeys(), ownKeys(), foreignKeys())
 	byName = index(table)
 )
 
@@ -194,6 +195,16 @@ func nettyServerKeys() []Key {
 // controllerKeys returns the settings of the Apache controller (ControllerConfig) that have an effect here.
 func controllerKeys() []Key {
 	return []Key{extra(shared(boolean(ElectUncleanMaster, "false")))}
+}
+
+// AskSilentAfter is the name of the setting for the shortest silence after which a peer asks a broker whether it is alive.
+const AskSilentAfter = "askSilentBrokerAfterMillis"
+
+// silenceKeys returns the settings that decide how early a dead broker is found.
+func silenceKeys() []Key {
+	ask := counting(time.Millisecond, extra(shared(long(AskSilentAfter, "33000", 1000, 3_600_000))))
+	ask.zeroIsOff = true
+	return []Key{ask}
 }
 
 // MaxTableBytes is the name of the setting that limits the memory of the tables.
