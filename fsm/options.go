@@ -5,7 +5,6 @@ import (
 	"reflect"
 	"strconv"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -31,13 +30,7 @@ type Options struct {
 	MaxHistoryBytes    int64 // limit for the memory of the history of changes
 	HistoryAddressDays int64 // number of days after which the history forgets the addresses of clients
 
-	AskSilentBrokerAfterMillis int64 // see Options.AskSilentAfter
-}
-
-// AskSilentAfter returns the shortest silence after which a peer asks an overdue broker whether it is alive. If it is 0,
-// no broker is asked.
-func (o Options) AskSilentAfter() time.Duration {
-	return time.Duration(o.AskSilentBrokerAfterMillis) * time.Millisecond
+	AskSilentBrokerAfterMillis int64 // shortest silence after which a peer asks an overdue broker whether it is alive; 0 means never
 }
 
 // defaultAskSilentMillis must not change, because snapshots leave this value out.
