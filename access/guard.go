@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
 	"namesrv/remoting/protocol"
 )
 
@@ -35,6 +37,7 @@ type Guard struct {
 type parsedPolicy struct {
 	text string
 	*Policy
+	problem string // why the text cannot be read completely; "" if it can
 }
 
 // NewGuard returns a Guard that has seen nobody yet.
@@ -47,19 +50,45 @@ func NewGuard(cfg Config) *Guard {
 	return g
 }
 
-// Policy returns the policy in force. If its text cannot be read, everybody may read, and nobody may change anything.
-func (g *Guard) Policy() *Policy {
+// Policy returns the policy in force. The result is the same pointer only while the text stays the same. If the text
+// cannot be read, nobody may change anything, see onlyReaders.
+func (g *Guard) Policy() *Policy { return g.inForce().Policy }
+
+func (g *Guard) inForce() *parsedPolicy {
 	text, last := g.cfg.Policy(), g.parsed.Load()
 	if text == last.text {
-		return last.Policy
+		return last
 	}
-	policy, err := Parse(text)
+	next := &parsedPolicy{text: text}
+	var err error
 	if text == "" {
-		policy = new(Policy)
-	} else if err != nil {
-		policy = &Policy{Mode: Enforce, Allow: []Rule{{Role: Read}}}
+		next.Policy = new(Policy)
+	} else if next.Policy, err = Parse(text); err != nil {
+		next.Policy, next.problem = onlyReaders(text), err.Error()
 	}
-	g.parsed.Store(&parsedPolicy{text, policy})
+	g.parsed.Store(next)
+	return next
+}
+
+// onlyReaders returns the substitute for a policy that cannot be read, for example because a newer release has written it.
+// Each rule that can be read still gives the role Read, so that clients keep their routes.
+func onlyReaders(text string) *Policy {
+	var known struct {
+		Mode  Mode
+		Allow []yaml.Node
+	}
+	_ = yaml.Unmarshal([]byte(text), &known) // after an error, known has the parts that could be read
+	if known.Mode == Report {
+		return &Policy{Mode: Enforce, Allow: []Rule{{Role: Read}}}
+	}
+	nobody := Rule{Role: Read, From: make([]netip.Prefix, 1)} // a policy without rules would allow everything
+	policy := &Policy{Mode: Enforce, Allow: []Rule{nobody}}
+	for _, node := range known.Allow {
+		if rule, err := readRule(resolved(&node)); err == nil {
+			rule.Role, rule.Names = Read, nil
+			policy.Allow = append(policy.Allow, rule)
+		}
+	}
 	return policy
 }
 
@@ -99,7 +128,7 @@ func (g *Guard) Check(v *Visit, need Need, req *protocol.Command) error {
 	if need.Role == Read && g.Allows(v, need, req) {
 		return nil
 	}
-	now, policy := time.Now(), g.Policy()
+	now, policy := time.Now(), g.inForce()
 	r := Refusal{Sighting: Sighting{Caller: v.Caller, Role: need.Role}, Code: int(req.Code), Outside: g.isOutside(v.Caller, need)}
 	r.Key, r.KeyProblem = g.cfg.Keys().signer(req)
 	broker, lacks := policy.lacks(r.Caller, need)
@@ -113,7 +142,7 @@ func (g *Guard) Check(v *Visit, need Need, req *protocol.Command) error {
 	if !r.Outside && !lacks {
 		return nil
 	}
-	r.KeyWanted = policy.keyFor(r.Sighting)
+	r.KeyWanted, r.policyProblem = policy.keyFor(r.Sighting), policy.problem
 	g.seen.noteRefused(r, now)
 	if g.cfg.OnRefusal != nil {
 		g.cfg.OnRefusal(r)
@@ -177,6 +206,8 @@ type Refusal struct {
 	Outside    bool   `json:"changes_from"` // the cause is Config.ChangesFrom
 	KeyProblem string `json:"key_problem"`  // why the caller has no key; "" if it has one
 	KeyWanted  string `json:"key_wanted"`   // key with which a present rule would let the caller in; "" if there is none
+
+	policyProblem string // why this peer cannot read the policy, for its log
 }
 
 // Missing names the role that the caller needs.
@@ -192,6 +223,9 @@ func (r Refusal) Why() string {
 	if r.Outside {
 		return "it needs " + r.Missing() + ", but is outside the networks of --changes-from"
 	}
+	if r.policyProblem != "" {
+		return "this peer cannot read the access policy: " + r.policyProblem
+	}
 	return strings.TrimSuffix("it lacks "+r.Missing()+"; "+r.KeyProblem, "; ")
 }
 
@@ -202,6 +236,9 @@ var literal = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`)
 func (r Refusal) Remedy() string {
 	if r.Outside {
 		return "add " + r.From.String() + " to --changes-from"
+	}
+	if r.policyProblem != "" {
+		return "install a newer namesrv at this peer, or replace the policy"
 	}
 	rule, remedy := narrowRule(r.Sighting), "add this rule to the policy: - "
 	if r.Key != "" && r.Broker != "" { // the policy may limit this key to some names

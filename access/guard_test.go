@@ -82,10 +82,26 @@ func TestRefusalEndsWhenTheBrokerGetsItsKey(t *testing.T) {
 	}
 }
 
+// TestUnreadablePolicyOnlyLetsRead promises that only callers whom the readable part of a policy lets in may still read.
 func TestUnreadablePolicyOnlyLetsRead(t *testing.T) {
-	p := newPort("future: true")
-	if p.send(from("::1"), Read, "") != nil || p.send(from("::1"), Admin, "") == nil {
-		t.Error("the port is not read-only")
+	for policy, mayRead := range map[string]bool{
+		"{":                                      false,
+		"future: true":                           false,
+		"{future: true, mode: report}":           true,
+		"{future: true, allow: [{role: admin}]}": true,
+		"allow: [{role: read, future: true}]":    false,
+		"allow: [{role: future}, {role: admin, from: ['::1']}]": true,
+		"allow: [{role: future}, {role: admin, from: ['::2']}]": false,
+	} {
+		var logged Refusal
+		g := NewGuard(Config{Policy: func() string { return policy }, OnRefusal: func(r Refusal) { logged = r }})
+		allows := func(role Role) bool {
+			return g.Check(&Visit{Caller: from("::1")}, Need{Role: role}, new(protocol.Command)) == nil
+		}
+		if read, admin := allows(Read), allows(Admin); read != mayRead || admin {
+			t.Errorf("%s: read %v, admin %v", policy, read, admin)
+		}
+		checkWords(t, logged.Why()+logged.Remedy(), "cannot read the access policy", "newer namesrv")
 	}
 }
 
