@@ -37,7 +37,14 @@ func (h *brokerHandlers) clusterInfo(ctx context.Context, c *remoting.Conn, _ *p
 	return answer.WithBody(h.listIn(view).Get(h.Tables, basisOf, func(st *fsm.State) []byte { return brokerList(st, view) }))
 }
 
+// listIn returns the cached list of an address view. It frees the lists of views that no longer exist.
 func (h *brokerHandlers) listIn(view string) *store.SharedBody {
+	present := h.State().Views()
+	for name := range h.lists.Range {
+		if name != "" && !present.Has(name.(string)) {
+			h.lists.Delete(name)
+		}
+	}
 	list, _ := h.lists.LoadOrStore(view, new(store.SharedBody))
 	return list.(*store.SharedBody)
 }

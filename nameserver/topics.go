@@ -106,7 +106,11 @@ func (h *topicHandlers) systemTopics(ctx context.Context, c *remoting.Conn, _ *p
 		return store.ReadFailure(err)
 	}
 	view := store.AddressViewOf(v.State, c)
-	return answer.WithBody(h.BuildBody(ctx, answer.MaxName*v.Counts().Brokers, func() []byte { return systemTopicList(h.State(), view) }))
+	body := h.BuildBody(ctx, answer.MaxName*v.Counts().Brokers, func() []byte { return systemTopicList(h.State(), view) })
+	if body == nil {
+		return answer.FailureOf(answer.ErrBusy)
+	}
+	return answer.WithBody(body)
 }
 
 func systemTopicList(st *fsm.State, view string) []byte {
