@@ -55,18 +55,43 @@ func newVisit(c *remoting.Conn) *access.Visit {
 func visitOf(c *remoting.Conn) *access.Visit { return c.Caller.(*access.Visit) }
 
 // guarded returns a processor that runs p only for callers with the needed role.
-//
-// A peer whose tables have not been current since its start may have an outdated policy, or none. It therefore updates
-// the tables before it checks a change.
 func (s *Service) guarded(needOf need, p remoting.Processor) remoting.Processor {
-	handle, inline, arrived := p.Handle, p.Inline, p.Arrived
-	isSure := func(n access.Need) bool { return !n.Change || s.Group.HasBeenCurrent() }
-	p.Handle = func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
+	inline, arrived := p.Inline, p.Arrived
+	p.Handle = s.guardedHandler(needOf, p.Handle)
+	if inline != nil {
+		p.Inline = func(c *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
+			policy := s.guard.Policy()
+			if n := needOf(req); !s.canCheck(n) || !s.guard.Allows(visitOf(c), n, req) {
+				return nil, false
+			}
+			res, done := inline(c, req)
+			return res, done && s.guard.Policy() == policy // otherwise, p.Handle checks the request again
+		}
+	}
+	if arrived != nil {
+		p.Arrived = func(c *remoting.Conn, req *protocol.Command) {
+			if n := needOf(req); s.canCheck(n) && s.guard.Admits(visitOf(c), n, req) {
+				arrived(c, req)
+			}
+		}
+	}
+	return p
+}
+
+// canCheck reports whether a request can be checked without updating the tables first. A peer whose tables have not been
+// current since its start may have an outdated policy, or none. Reads do not wait, because they may need no leader.
+func (s *Service) canCheck(n access.Need) bool { return !n.Change || s.Group.HasBeenCurrent() }
+
+// guardedHandler returns a handler that refuses callers without the needed role. It checks a read again if the policy has
+// changed meanwhile, because the read index that brings the data can also bring a policy that forbids reading it.
+func (s *Service) guardedHandler(needOf need, handle remoting.Handler) remoting.Handler {
+	return func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 		var outdated error
 		n := needOf(req)
-		if !isSure(n) {
+		if !s.canCheck(n) {
 			outdated = s.UpdatePolicy(ctx)
 		}
+		policy := s.guard.Policy()
 		if err := s.guard.Check(visitOf(c), n, req); err != nil {
 			return protocol.NewResponse(protocol.NoPermission, err.Error())
 		}
@@ -77,24 +102,14 @@ func (s *Service) guarded(needOf need, p remoting.Processor) remoting.Processor 
 		default:
 			return answer.RefusalFor(req, answer.FailureOf(outdated))
 		}
-		return handle(ctx, c, req)
-	}
-	if inline != nil {
-		p.Inline = func(c *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
-			if n := needOf(req); !isSure(n) || !s.guard.Allows(visitOf(c), n, req) {
-				return nil, false
-			}
-			return inline(c, req)
-		}
-	}
-	if arrived != nil {
-		p.Arrived = func(c *remoting.Conn, req *protocol.Command) {
-			if n := needOf(req); isSure(n) && s.guard.Admits(visitOf(c), n, req) {
-				arrived(c, req)
+		res := handle(ctx, c, req)
+		if !n.Change && s.guard.Policy() != policy {
+			if err := s.guard.Check(visitOf(c), n, req); err != nil {
+				return protocol.NewResponse(protocol.NoPermission, err.Error())
 			}
 		}
+		return res
 	}
-	return p
 }
 
 // SetPolicy replaces the access policy of the cluster, or removes it if the text is empty. The caller must have checked

@@ -34,7 +34,7 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 			return
 		}
 	default:
-		returned := h.alive(c.ID(), member{set.Name, id}, who.sign)
+		returned := h.alive(c, member{set.Name, id}, who.sign)
 		if !returned && m.PendingHost == "" { // a Join verifies a member that an earlier release has left pending
 			return
 		}
@@ -166,7 +166,7 @@ func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req 
 	if err != nil {
 		return h.refused(err, failed)
 	}
-	h.Heartbeats.alive(c.ID(), member{next.Name, master}, nil)
+	h.Heartbeats.alive(c, member{next.Name, master}, nil)
 	if id, alive := h.areAlive(ctx, next, next.InSync...); !alive {
 		return answer(protocol.BrokerNotAlive, "broker "+strconv.FormatInt(id, 10)+" is not alive", failed)
 	}

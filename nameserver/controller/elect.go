@@ -36,7 +36,7 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 	name := req.ExtFields["brokerName"]
 	before := h.Store.State().ElectionGroup(name)
 	if _, known := before.Member(w.id); known && !w.designated {
-		h.Heartbeats.alive(c.ID(), member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
+		h.Heartbeats.alive(c, member{before.Name, w.id}, nil) // this counts as a sign of life, because the broker may not have sent its first heartbeat yet
 		h.Heartbeats.awaitFirst(ctx, member{before.Name, w.id})
 	}
 	elected, err := h.elect(ctx, name, w)

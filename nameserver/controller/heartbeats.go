@@ -87,12 +87,23 @@ func NewHeartbeats(tables Tables, clock *awake.Clock) *Heartbeats {
 		byMember: make(map[member]*heartbeat), byConn: make(presence.ByConn[member]), reports: make(map[member]map[string]report)}
 }
 
+// connection is the part of a remoting.Conn that Heartbeats needs.
+type connection interface {
+	ID() uint64
+	IsOpen() bool
+}
+
 // alive records that a request of a broker has arrived over a connection. The parameter content is nil if the request
 // was not a heartbeat. The result is true if the broker had counted as dead until then.
-func (h *Heartbeats) alive(conn uint64, m member, content *sign) (returned bool) {
+//
+// A closed connection is ignored. The broker can have died while its request waited, and Disconnected is called only once.
+func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	b := h.byMember[m]
+	if !c.IsOpen() {
+		return false
+	}
+	conn, b := c.ID(), h.byMember[m]
 	if b == nil {
 		if n := len(h.byMember); n&(n-1) == 0 { // clean only when the number reaches a power of two, because it takes long
 			h.cleanLocked()

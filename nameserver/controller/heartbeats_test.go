@@ -63,13 +63,19 @@ func newTestHeartbeats(t *testing.T) *Heartbeats {
 	return NewHeartbeats(tables, clock)
 }
 
+// openConn is an open connection with the given id.
+type openConn uint64
+
+func (c openConn) ID() uint64 { return uint64(c) }
+func (openConn) IsOpen() bool { return true }
+
 func (h *Heartbeats) play(step string) {
 	conn, pause := uint64(step[len(step)-1]), time.Millisecond
 	switch step[0] {
 	case 'h':
-		h.alive(conn, member{"g", 1}, &defaultSign)
+		h.alive(openConn(conn), member{"g", 1}, &defaultSign)
 	case 'r':
-		h.alive(conn, member{"g", 1}, nil)
+		h.alive(openConn(conn), member{"g", 1}, nil)
 	case 'c':
 		h.Disconnected(conn, remoting.Closed)
 	case 'a':
@@ -106,7 +112,7 @@ func TestFirstHeartbeatIsAwaited(t *testing.T) {
 		if took := waited(); took != firstHeartbeatTime {
 			t.Errorf("waited %v for a heartbeat that never comes", took)
 		}
-		time.AfterFunc(time.Millisecond, func() { h.alive(1, m, &defaultSign) })
+		time.AfterFunc(time.Millisecond, func() { h.alive(openConn(1), m, &defaultSign) })
 		if first, second := waited(), waited(); first != time.Millisecond || second != 0 {
 			t.Errorf("waited %v for a heartbeat after 1 ms, and then %v", first, second)
 		}

@@ -85,9 +85,7 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error)
 	if err != nil {
 		return nil, err
 	}
-	if who.conn.IsOpen() { // the broker can have died while its heartbeat was in the queue
-		h.Heartbeats.alive(who.conn.ID(), member{set.Name, who.id}, who.sign)
-	}
+	h.Heartbeats.alive(who.conn, member{set.Name, who.id}, who.sign)
 	switch {
 	case !known:
 		h.logChange(who.conn, "a broker keeps its id from another controller", "broker", who.broker, "id", who.id, "address", who.addr, "master", set.Master, "epoch", set.MasterEpoch, "connection", who.conn.RemoteAddr())
