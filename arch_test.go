@@ -73,10 +73,6 @@ var rules = []rule{
 		why: "its rules are pure functions of a snapshot, so that each can be tested with a few lines",
 	},
 	{
-		dir: "cluster/liveness", rooms: []string{"internal/awake"}, modules: []string{logging}, forbidden: []string{"net", "os", "syscall"},
-		why: "it is a clock over opaque keys, in memory only",
-	},
-	{
 		dir:       "cluster/disk",
 		forbidden: []string{"net"},
 		modules:   []string{logging, "github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb", "go.etcd.io/bbolt", "github.com/google/renameio", "golang.org/x/sys"},

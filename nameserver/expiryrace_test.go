@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/cluster"
-	"namesrv/cluster/liveness"
 	"namesrv/fsm"
 	"namesrv/nameserver/presence"
 	"namesrv/nameserver/store"
@@ -69,7 +68,7 @@ func newLedRig(t *testing.T) *ledRig {
 }
 
 // markWhenDue waits until the deadline of a broker has passed, and then marks the broker for removal.
-func (r *ledRig) markWhenDue(key string) []liveness.Marked {
+func (r *ledRig) markWhenDue(key string) []presence.Marked {
 	r.t.Helper()
 	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
 		if table := r.leading.expirer.Deadlines(); table != nil {

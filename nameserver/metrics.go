@@ -30,6 +30,7 @@ func (s *Service) Collectors() []prometheus.Collector {
 		table("broker_addresses", "Registered broker addresses.", func(c fsm.Counts) int { return c.Addresses }),
 		table("kv_namespaces", "KV namespaces.", func(c fsm.Counts) int { return c.Namespaces }),
 		gaugeOf("broker_sessions", "Broker addresses that have a connection to this peer.", func() float64 { return float64(s.sessions.brokers.CountConnected()) }),
+		counterOf("broker_questions_total", "Times this peer asked a broker whether it is alive, because this or another broker was overdue.", nil, &s.sessions.brokers.Questions),
 		registrations("logged", &s.registrations.Logged),
 		registrations("unchanged", &s.registrations.Unchanged),
 		registrations("touched", new(atomic.Uint64)), // always 0: a new connection needs no log entry, but queries may name this series

@@ -43,9 +43,10 @@ type Conn struct {
 	listener    string // name from Server.ServeAs
 	certificate string // see Conn.Certificate
 
-	active  atomic.Int64 // when a byte was last read or written, counted from the start of the server
-	asked   atomic.Bool  // the client has sent at least one complete request
-	keeping atomic.Bool  // close this connection last if room for new ones is needed, see Conn.Keep
+	active  atomic.Int64  // when a byte was last read or written, counted from the start of the server
+	reads   atomic.Uint64 // number of reads that have returned bytes
+	asked   atomic.Bool   // the client has sent at least one complete request
+	keeping atomic.Bool   // close this connection last if room for new ones is needed, see Conn.Keep
 
 	requests requestReader
 
@@ -55,6 +56,7 @@ type Conn struct {
 	draining bool      // the server reads no more requests, and closes the connection when all earlier ones are answered
 	kind     EventKind // why the connection was closed
 	err      error     // the error that has ended the connection, if any
+	question Question  // the last one that Ask has sent
 
 	dispatcher dispatcher
 	answers    answerWriter
@@ -153,7 +155,7 @@ func (c *Conn) rest() {
 // end closes the connection, reports its last event, and waits for its requests.
 func (c *Conn) end(kind EventKind, err error) {
 	defer c.srv.forget(c)
-	if kind == Closed && (c.requests.frames.size > largeRequest || c.owesAnswer()) { // a large request can time out while it is sent
+	if kind == Closed && (c.requests.frames.size > largeRequest || c.owesAnswer() || c.isResetByQuestion()) { // a large request can time out while it is sent
 		kind = Abandoned
 	}
 	if kind != Stopped {

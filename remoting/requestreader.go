@@ -73,6 +73,7 @@ func (r *requestReader) read(err error) (EventKind, error) {
 func (r *requestReader) fill() error {
 	n, err := r.frames.fill()
 	if n > 0 {
+		r.conn.reads.Add(1)
 		r.conn.touch()
 	}
 	return err

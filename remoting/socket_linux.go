@@ -17,9 +17,17 @@ func limitUnsent(nc net.Conn) {
 }
 
 // hasUnsent reports whether the kernel holds data of a connection for which the other end has no room.
-func hasUnsent(nc net.Conn) (found bool) {
+func hasUnsent(nc net.Conn) bool { return holdsBytes(nc, unix.SIOCOUTQNSD) }
+
+// hasUnacknowledged reports whether the other end has not confirmed all data of a connection.
+func hasUnacknowledged(nc net.Conn) bool { return holdsBytes(nc, unix.SIOCOUTQ) }
+
+// hasUnread reports whether the kernel holds data of a connection that the server has not read.
+func hasUnread(nc net.Conn) bool { return holdsBytes(nc, unix.SIOCINQ) }
+
+func holdsBytes(nc net.Conn, queue uint) (found bool) {
 	control(nc, func(fd int) {
-		bytes, _ := unix.IoctlGetUint32(fd, unix.SIOCOUTQNSD)
+		bytes, _ := unix.IoctlGetUint32(fd, queue)
 		found = bytes > 0
 	})
 	return found

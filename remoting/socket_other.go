@@ -7,5 +7,8 @@ import "net"
 // limitUnsent does nothing, because package remoting limits the buffers of the kernel only on Linux.
 func limitUnsent(net.Conn) {}
 
-// hasUnsent returns false, because package remoting asks the kernel for unsent data only on Linux.
-func hasUnsent(net.Conn) bool { return false }
+// These functions return false, because package remoting asks the kernel about its queues only on Linux.
+
+func hasUnsent(net.Conn) bool         { return false }
+func hasUnacknowledged(net.Conn) bool { return false }
+func hasUnread(net.Conn) bool         { return false }

@@ -46,7 +46,7 @@ func snapshotCommand() *cli.Command {
 				Name: "restore", Usage: "replace topics, brokers, KV and shared settings by those of a backup", ArgsUsage: "FILE",
 				Description: "Shows what is lost, changed and added, and does not ask. To see that beforehand, use --dry-run.\n\n" +
 					"The members of the cluster, the access policy and the settings of single peers stay. Running brokers register again\n" +
-					"what has changed since the backup. Brokers that are gone expire after their timeout and 30 seconds. Exit code 4\n" +
+					"what has changed since the backup. Brokers that are gone expire after their timeout and a minute. Exit code 4\n" +
 					"means that the outcome is unknown: run the same command again.\n\n" +
 					"Examples:\n  namesrv snapshot restore /var/backups/namesrv.save --dry-run\n  namesrv snapshot restore /var/backups/namesrv.save",
 				Flags: kit.ClientFlagsWithin(snapshotTimeout,

@@ -348,7 +348,7 @@ func (x *AccessReport) GetReport() []byte {
 	return nil
 }
 
-// Disconnected tells the leader which brokers have closed their last connection to the sender. The answer is empty.
+// Disconnected tells the leader which brokers have closed their last connection to the sender, or are mute. The answer is empty.
 type Disconnected struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Brokers       []string               `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
@@ -1339,7 +1339,7 @@ func (x *HeardMembers_Broker) GetTimeoutMillis() uint64 {
 
 type Answer_Broker struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
-	Connected bool                   `protobuf:"varint,1,opt,name=connected" json:"connected,omitempty"` // the broker has an open connection to the peer that answers
+	Connected bool                   `protobuf:"varint,1,opt,name=connected" json:"connected,omitempty"` // the broker has an open connection to the peer that answers, and is not mute
 	// heard_ago_millis is how long the broker has been silent. It is absent if there was no request.
 	HeardAgoMillis     *uint64 `protobuf:"varint,2,opt,name=heard_ago_millis,json=heardAgoMillis" json:"heard_ago_millis,omitempty"`
 	Source             string  `protobuf:"bytes,3,opt,name=source" json:"source,omitempty"`                                                      // HOST:PORT from which the broker has connected last; empty if there is no open connection
@@ -1347,6 +1347,8 @@ type Answer_Broker struct {
 	Version            uint32  `protobuf:"varint,5,opt,name=version" json:"version,omitempty"`                                                   // protocol version of the broker, such as 513 for 5.5.0
 	Registered         bool    `protobuf:"varint,6,opt,name=registered" json:"registered,omitempty"`                                             // the broker has registered over an open connection
 	RequestAgoMillis   uint64  `protobuf:"varint,8,opt,name=request_ago_millis,json=requestAgoMillis" json:"request_ago_millis,omitempty"`       // time since the peer has read the last request of the broker, for operators
+	Gone               bool    `protobuf:"varint,9,opt,name=gone" json:"gone,omitempty"`                                                         // the broker has closed its last connection or is mute, and has not been found at another peer
+	Mute               bool    `protobuf:"varint,10,opt,name=mute" json:"mute,omitempty"`                                                        // the broker has not answered a question
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1428,6 +1430,20 @@ func (x *Answer_Broker) GetRequestAgoMillis() uint64 {
 		return x.RequestAgoMillis
 	}
 	return 0
+}
+
+func (x *Answer_Broker) GetGone() bool {
+	if x != nil {
+		return x.Gone
+	}
+	return false
+}
+
+func (x *Answer_Broker) GetMute() bool {
+	if x != nil {
+		return x.Mute
+	}
+	return false
 }
 
 type GroupAnswer_Member struct {
@@ -1593,9 +1609,9 @@ const file_peer_proto_rawDesc = "" +
 	"\x06member\x18\x02 \x01(\v2#.namesrv.peer.v1.GroupAnswer.MemberR\x06member\x12%\n" +
 	"\x0etimeout_millis\x18\x03 \x01(\x04R\rtimeoutMillis\"$\n" +
 	"\bQuestion\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xd4\x02\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xfc\x02\n" +
 	"\x06Answer\x128\n" +
-	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\x8f\x02\n" +
+	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xb7\x02\n" +
 	"\x06Broker\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12/\n" +
 	"\x10heard_ago_millis\x18\x02 \x01(\x04B\x05\xaa\x01\x02\b\x01R\x0eheardAgoMillis\x12\x16\n" +
@@ -1605,7 +1621,10 @@ const file_peer_proto_rawDesc = "" +
 	"\n" +
 	"registered\x18\x06 \x01(\bR\n" +
 	"registered\x12,\n" +
-	"\x12request_ago_millis\x18\b \x01(\x04R\x10requestAgoMillisJ\x04\b\a\x10\b\">\n" +
+	"\x12request_ago_millis\x18\b \x01(\x04R\x10requestAgoMillis\x12\x12\n" +
+	"\x04gone\x18\t \x01(\bR\x04gone\x12\x12\n" +
+	"\x04mute\x18\n" +
+	" \x01(\bR\x04muteJ\x04\b\a\x10\b\">\n" +
 	"\x04Mark\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x1e\n" +
 	"\n" +

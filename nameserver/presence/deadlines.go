@@ -1,108 +1,201 @@
 package presence
 
 import (
-	"iter"
 	"sync"
 	"time"
 
-	"namesrv/cluster/liveness"
 	"namesrv/fsm"
 	"namesrv/internal/awake"
-	"namesrv/nameserver/store"
 )
 
-// deadlineTable holds the time by which each registered broker must send the next sign of life. Deadlines exist only
-// while this peer is the Raft leader. Each term begins with new ones, since a new leader does not know when its
-// predecessor last heard from each broker.
-type deadlineTable struct {
-	tables *store.Tables
+const (
+	graceTime  = time.Minute            // extra time for a broker of which nobody knows when it last sent a request
+	settleTime = 500 * time.Millisecond // time that a broker has for a new connection after it has closed its last one
+)
 
-	mu       sync.Mutex      // this mutex guards the fields below
-	table    *liveness.Table // deadline of each broker; nil while this peer is not the leader
-	synced   fsm.Version     // version of the broker registrations when the deadlines were last compared with them
-	restored fsm.Version     // version number that changes when a backup is restored
+// markTime is how long a registration stays marked for removal. By then, the removal is applied or refused, or these
+// Deadlines are gone: a write to the log that takes 10 s ends the work of the leader, and the next leader applies its log first.
+const markTime = 30 * time.Second
+
+// incompleteTimeout is the shortest timeout of a broker whose heartbeats may go to a peer that does not answer, see
+// Sighting.Incomplete. With a timeout of seconds, a follower that is briefly overloaded would cost a live broker its routes.
+const incompleteTimeout = 2 * time.Minute
+
+// Deadlines holds the time by which each registered broker must send its next request. Only the leader has them, and each
+// leader begins with new ones. It calls Due, passes the answers of the peers to Seen, and then calls MarkDue.
+type Deadlines struct {
+	state func() *fsm.State
+	// clock stands still while this process is paused. All deadlines are times of this clock, because a paused process
+	// cannot receive the requests that extend them.
+	clock *awake.Clock
+
+	mu       sync.Mutex // this mutex guards the fields below; the tables are read under it, so that entries never go back
+	entries  map[string]*entry
+	scanned  time.Duration // when Due was last called; the leader has not asked the peers about later disconnections and deadlines yet
+	synced   fsm.Version   // version of the registrations when all entries were last compared with them
+	restored fsm.Version   // changes when a backup is restored
 }
 
-// createDeadlines creates new deadlines when this peer becomes the leader. Every registered broker gets its full
-// timeout and a grace period, measured by the given clock.
-func (d *deadlineTable) createDeadlines(clock *awake.Clock) {
-	state := d.tables.State()
-	table := liveness.New(clock, registeredKeys(state))
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.table, d.synced, d.restored = table, state.LivesVersion(), state.Restored()
+// entry is what the leader knows about one registered broker. All times are those of Deadlines.clock.
+type entry struct {
+	registered   uint64 // log index of the registration; a new one extends the deadline
+	timeout      time.Duration
+	deadline     time.Duration // time at which the registration expires
+	guessed      bool          // the deadline includes graceTime, and the next request of the broker replaces it
+	extended     bool          // the deadline was extended because most brokers were silent; this happens only once until the broker sends a request
+	last         Sighting      // what the peers have answered last
+	disconnected time.Duration // when the leader learned that the broker has closed its last connection to a peer; 0 if the broker is connected, as far as the leader knows
+	marked       time.Duration // the registration is marked for removal until this time; 0 = it is not marked
 }
 
-func (d *deadlineTable) end() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.table = nil
+// newDeadlines gives every registered broker its timeout and a minute, until Inherit says more.
+func newDeadlines(state func() *fsm.State, clock *awake.Clock) *Deadlines {
+	d := &Deadlines{state: state, clock: clock}
+	d.syncLocked(true)
+	return d
 }
 
-// currentTable returns the deadlines of all registered brokers, after updating them from the newest registrations. The
-// result is nil while this peer is not the leader.
-func (d *deadlineTable) currentTable() *liveness.Table {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.table == nil {
-		return nil
+// syncLocked makes the entries match the registrations. All deadlines are guessed if the caller says so, and after a backup
+// has replaced the tables, because no broker can have sent a request for its restored registration yet.
+func (d *Deadlines) syncLocked(guess bool) {
+	state, now, old := d.state(), d.clock.Now(), d.entries
+	if !guess && state.LivesVersion() == d.synced {
+		return
 	}
-	state := d.tables.State()
-	if v := state.LivesVersion(); v != d.synced {
-		d.table.Sync(registeredKeys(state))
-		if v := state.Restored(); v != d.restored {
-			d.table.Grace()
-			d.restored = v
-		}
-		d.synced = v
-	}
-	return d.table
-}
-
-// renew extends the deadlines of brokers that are registering again. It returns the brokers whose registrations must be
-// written to the Raft log, because the leader does not know them or is removing them. A new leader may not have created
-// its deadlines yet. In this case, the result is empty, because every broker will get its full timeout anyway.
-func (d *deadlineTable) renew(keys []string) (refused []string) {
-	t := d.updatedTable(keys)
-	if t == nil {
-		return nil
-	}
-	return t.Renew(keys)
-}
-
-// updatedTable returns all deadlines, after updating those of the given brokers from their newest registrations. It
-// does not compare the registrations of all brokers, because this would slow down each registration if there are many
-// brokers. The next scan for silent brokers compares them all.
-func (d *deadlineTable) updatedTable(keys []string) *liveness.Table {
-	d.mu.Lock()
-	t := d.table
-	d.mu.Unlock()
-	if t == nil {
-		return nil
-	}
-	state := d.tables.State()
-	for _, id := range keys {
-		if l := state.LiveByKey(id); l != nil {
-			t.Update(keyOfLive(id, l))
-		} else {
-			t.Forget(id)
+	guess = guess || state.Restored() != d.restored
+	d.synced, d.restored = state.LivesVersion(), state.Restored()
+	d.entries = make(map[string]*entry, len(old)) // the new map shares its keys with the tables, so the old keys can be freed
+	for key, l := range state.Lives() {
+		e := old[key].follow(l, now)
+		if d.entries[key] = e; guess {
+			e.deadline, e.guessed = now+e.timeout+graceTime, true
 		}
 	}
-	return t
 }
 
-func keyOfLive(id string, l *fsm.Live) liveness.Key {
-	return liveness.Key{ID: id, Registered: l.Registered, Timeout: TimeoutOf(l.TimeoutMillis)}
+// entryLocked returns the entry of a broker, or nil if it is not registered. It looks only at this registration, because
+// comparing all of them would slow down each request.
+func (d *Deadlines) entryLocked(key string, now time.Duration) *entry {
+	l := d.state().LiveByKey(key)
+	if l == nil {
+		delete(d.entries, key)
+		return nil
+	}
+	e := d.entries[key].follow(l, now)
+	d.entries[key] = e
+	return e
 }
 
-func registeredKeys(s *fsm.State) iter.Seq[liveness.Key] {
-	return func(yield func(liveness.Key) bool) {
-		for key, l := range s.Lives() {
-			if !yield(keyOfLive(key, l)) {
-				return
-			}
+// follow updates an entry from the newest registration of its broker. It creates the entry if e is nil.
+func (e *entry) follow(l *fsm.Live, now time.Duration) *entry {
+	isNew := e == nil
+	if isNew {
+		e = new(entry)
+	}
+	e.timeout = TimeoutOf(l.TimeoutMillis)
+	if isNew || e.registered != l.Registered {
+		e.registered, e.marked = l.Registered, 0
+		e.heardLast(now)
+	}
+	return e
+}
+
+// heardAt extends the deadline to the given time plus the broker's timeout. It never makes the deadline earlier.
+func (e *entry) heardAt(at time.Duration) {
+	if d := at + e.timeout; d > e.deadline {
+		e.deadline, e.guessed, e.extended = d, false, false
+	}
+}
+
+// heardLast is like heardAt for the newest request of the broker, which also replaces a guessed deadline.
+func (e *entry) heardLast(at time.Duration) {
+	if e.guessed {
+		e.deadline, e.guessed = at+e.timeout, false
+	}
+	e.heardAt(at)
+}
+
+// update calls change for those of the given brokers that are registered.
+func (d *Deadlines) update(change func(e *entry, now time.Duration), keys ...string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := d.clock.Now()
+	for _, key := range keys {
+		if e := d.entryLocked(key, now); e != nil {
+			change(e, now)
 		}
 	}
+}
+
+// Renew extends the deadlines of brokers that have just sent a request. It returns the keys of brokers that are not
+// registered or that are marked for removal. These brokers need a new registration in the log.
+func (d *Deadlines) Renew(keys []string) (refused []string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := d.clock.Now()
+	for _, key := range keys {
+		e := d.entryLocked(key, now)
+		if e == nil || now < e.marked {
+			refused = append(refused, key)
+			continue
+		}
+		e.disconnected = 0
+		e.heardLast(now)
+	}
+	return refused
+}
+
+// Disconnected must be called when a peer has reported that the given brokers have closed their last connection to it.
+// These brokers can still be connected to other peers.
+func (d *Deadlines) Disconnected(keys []string) { d.update((*entry).disconnect, keys...) }
+
+func (e *entry) disconnect(now time.Duration) {
+	if e.disconnected == 0 {
+		e.disconnected = max(now, 1)
+	}
+}
+
+// Heard extends the deadlines of brokers that have sent a request to a read replica. Unlike Renew, it does not undo
+// Disconnected, because the request can be older than the end of the connection.
+func (d *Deadlines) Heard(keys []string) { d.update((*entry).heardLast, keys...) }
+
+// Connected undoes Disconnected for a broker that is connected to a read replica.
+func (d *Deadlines) Connected(key string) {
+	d.update(func(e *entry, _ time.Duration) { e.disconnected = 0 }, key)
+}
+
+// Seen stores what all peers have answered to the question whether a broker is still alive. MarkDue then takes these
+// answers into account.
+func (d *Deadlines) Seen(key string, s Sighting) {
+	d.update(func(e *entry, now time.Duration) {
+		if e.last = s; s.Connected {
+			e.disconnected = 0
+		}
+		if s.Heard {
+			e.heardAt(now - s.Ago)
+		}
+	}, key)
+}
+
+// Inherit replaces the guessed deadline of a new leader by what the peers know about a broker. It reports whether the broker
+// has left, so that a scan should follow.
+func (d *Deadlines) Inherit(key string, s Sighting) (left bool) {
+	d.update(func(e *entry, now time.Duration) {
+		if left = e.guessed && s.Gone && !s.Connected; left {
+			e.disconnect(now)
+		}
+		if s.Watched && !s.Incomplete && !s.PeerBusy {
+			e.heardLast(now - s.Ago)
+		}
+	}, key)
+	return left
+}
+
+// Len returns the number of broker registrations.
+func (d *Deadlines) Len() int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return len(d.entries)
 }
 
 // Limits for the timeout of a broker, which is how long the broker may be silent before it is removed. Each

@@ -1,3 +1,3 @@
 // Package presence keeps the registered brokers in step with those that are really there. Each peer records the connections of
-// brokers, and the leader removes those that are gone and tells their groups.
+// brokers and asks those that are overdue, and the leader removes those that are gone and tells their groups.
 package presence

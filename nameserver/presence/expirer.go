@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/cluster"
-	"namesrv/cluster/liveness"
 	"namesrv/fsm"
 	"namesrv/internal/awake"
 	"namesrv/internal/loglimit"
@@ -20,39 +19,41 @@ import (
 
 const (
 	nextRound     = time.Second // pause before the next scan if the last one could not remove all brokers that are gone
-	settleTime    = 500 * time.Millisecond
 	expireTimeout = 5 * time.Second
 )
 
 // Expirer removes brokers whose deadline has passed, and brokers that have closed their last connection.
 type Expirer struct {
 	tables       *store.Tables
-	deadlines    *deadlineTable
-	clock        *awake.Clock // clock that measures the deadlines of brokers
+	deadlines    atomic.Pointer[Deadlines] // nil while this peer is not the leader
+	clock        *awake.Clock              // clock that measures the deadlines of brokers
 	interval     time.Duration
 	log          hclog.Logger
 	lines        loglimit.Limit // limits the log lines about removed brokers
 	disconnected chan struct{}  // holds an element if a peer has reported that brokers have closed their last connection
 	toAsk        chan []string  // brokers in these reports, for askReplicas
 
-	// Numbers of broker addresses, in this order: removed after their timeout; removed because they had closed their
+	// Numbers of broker addresses, in this order: removed after their timeout, or a question without an answer; removed because they had closed their
 	// last connection; kept for another timeout, because more than half of all brokers were silent.
 	Silent, Closed, Postponed atomic.Uint64
 }
 
 // NewExpirer returns the Expirer of one peer, which scans at the given interval. It does nothing until Lead is called.
 func NewExpirer(tables *store.Tables, clock *awake.Clock, interval time.Duration, log hclog.Logger) *Expirer {
-	return &Expirer{tables: tables, deadlines: &deadlineTable{tables: tables}, clock: clock, interval: interval, log: log,
+	return &Expirer{tables: tables, clock: clock, interval: interval, log: log,
 		disconnected: make(chan struct{}, 1), toAsk: make(chan []string, maxQueued)}
 }
 
-// Lead gives every broker a new deadline, and then repeatedly removes brokers that are gone. It returns when ctx ends.
+// Lead asks the peers when they last heard each broker, and then repeatedly removes brokers that are gone.
+// It returns when ctx ends.
 func (e *Expirer) Lead(ctx context.Context, lead cluster.Leadership) {
-	e.deadlines.createDeadlines(e.clock)
-	defer e.deadlines.end()
+	deadlines := newDeadlines(e.tables.State, e.clock)
+	e.deadlines.Store(deadlines)
+	defer e.deadlines.Store(nil)
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	asking.Go(func() { e.askReplicas(ctx, lead.Node) })
+	asking.Go(func() { e.inherit(ctx, lead.Node, deadlines) })
 	tick := time.NewTimer(e.interval)
 	defer tick.Stop()
 	replicas := lead.Node.ReplicaIDs()
@@ -75,24 +76,49 @@ func (e *Expirer) Lead(ctx context.Context, lead cluster.Leadership) {
 		replicas = e.awaitNewReplicas(replicas, lead.Node.ReplicaIDs())
 		next := e.interval
 		_ = panics.Catch(e.log, "remove brokers that are gone", func() {
-			if e.scan(ctx, lead) {
+			if e.scan(ctx, lead, deadlines) {
 				next = min(next, nextRound)
 			}
 		})
-		tick.Reset(next)
+		tick.Reset(deadlines.untilNext(next))
 	}
 }
 
-// Deadlines returns the deadlines of all registered brokers, or nil while this peer is not the leader.
-func (e *Expirer) Deadlines() *liveness.Table { return e.deadlines.currentTable() }
+// inherit replaces the guessed deadlines of a new leader by what the peers know.
+func (e *Expirer) inherit(ctx context.Context, members Members, deadlines *Deadlines) {
+	keys := keysOf(e.tables.State())
+	hasLeft := false
+	for i, seen := range askEverybody(ctx, members, keys) {
+		hasLeft = deadlines.Inherit(keys[i], seen) || hasLeft
+	}
+	if hasLeft {
+		e.scanSoon()
+	}
+}
 
-// Renew extends the deadlines of brokers, and returns those that the leader does not know or is removing.
-func (e *Expirer) Renew(keys []string) (refused []string) { return e.deadlines.renew(keys) }
+func keysOf(state *fsm.State) (keys []string) {
+	for key := range state.Lives() {
+		keys = append(keys, key)
+	}
+	return keys
+}
+
+// Deadlines returns the deadlines of all registered brokers, or nil while this peer is not the leader.
+func (e *Expirer) Deadlines() *Deadlines { return e.deadlines.Load() }
+
+// Renew extends the deadlines of brokers, and returns those that the leader does not know or is removing. A new leader may
+// have no deadlines yet. The result is then empty, because it will ask the peers anyway.
+func (e *Expirer) Renew(keys []string) (refused []string) {
+	if t := e.Deadlines(); t != nil {
+		return t.Renew(keys)
+	}
+	return nil
+}
 
 // Disconnected must be called when a peer has reported that the given brokers have closed their last connection
 // to that peer. It starts a scan for brokers that are gone.
 func (e *Expirer) Disconnected(keys []string) {
-	t := e.deadlines.updatedTable(keys)
+	t := e.Deadlines()
 	if t == nil {
 		return
 	}
@@ -101,6 +127,10 @@ func (e *Expirer) Disconnected(keys []string) {
 	case e.toAsk <- keys:
 	default:
 	}
+	e.scanSoon()
+}
+
+func (e *Expirer) scanSoon() {
 	select {
 	case e.disconnected <- struct{}{}:
 	default:
@@ -111,7 +141,7 @@ func (e *Expirer) Disconnected(keys []string) {
 // to the Raft log even if it changes nothing, so that the removal does not affect it. The result is false if the broker
 // has already registered again, or is not registered any more.
 func (e *Expirer) Mark(key string, registered uint64) (bool, error) {
-	t := e.deadlines.updatedTable([]string{key})
+	t := e.Deadlines()
 	if t == nil {
 		return false, cluster.ErrNoLeader
 	}
@@ -119,11 +149,7 @@ func (e *Expirer) Mark(key string, registered uint64) (bool, error) {
 }
 
 // scan removes the brokers that are gone, and returns whether another scan should follow soon.
-func (e *Expirer) scan(ctx context.Context, lead cluster.Leadership) (more bool) {
-	t := e.Deadlines()
-	if t == nil {
-		return false
-	}
+func (e *Expirer) scan(ctx context.Context, lead cluster.Leadership, t *Deadlines) (more bool) {
 	due := t.Due()
 	if due.Postponed > 0 {
 		e.Postponed.Add(uint64(due.Postponed))
@@ -141,9 +167,6 @@ func (e *Expirer) scan(ctx context.Context, lead cluster.Leadership) (more bool)
 	if _, err := lead.Node.ReadIndex(ctx); err != nil {
 		e.log.Warn("silent brokers are not removed: this peer cannot confirm that it is still the leader", "error", err)
 		return true
-	}
-	if e.Deadlines() != t {
-		return false
 	}
 	marked := t.MarkDue(due.Keys)
 	for _, part := range splitRemovals(e.tables.State(), marked) {
@@ -163,7 +186,7 @@ const maxRemovedTopics = 100_000
 // an entry that removes many topics, which delays all other changes and the answers to route queries.
 //
 // The members of a group stay together, because each entry that removes one of them can look at all topics of the group.
-func splitRemovals(s *fsm.State, marked []liveness.Marked) (parts [][]liveness.Marked) {
+func splitRemovals(s *fsm.State, marked []Marked) (parts [][]Marked) {
 	topics, partOf := 0, make(map[string]int) // partOf contains the index in parts for each broker name
 	for _, k := range marked {
 		broker := ""
@@ -185,7 +208,7 @@ func splitRemovals(s *fsm.State, marked []liveness.Marked) (parts [][]liveness.M
 // Remove proposes a log entry that removes brokers that are gone. The entry has no effect if it is committed in a later
 // Raft term. It removes only the registrations that were marked for removal. If a broker has registered again in the
 // meantime, its new registration stays.
-func (e *Expirer) Remove(ctx context.Context, lead cluster.Leadership, marked []liveness.Marked) {
+func (e *Expirer) Remove(ctx context.Context, lead cluster.Leadership, marked []Marked) {
 	list := make([]fsm.Removal, len(marked))
 	before := make([]*fsm.Live, len(marked))
 	for i, k := range marked {
@@ -203,7 +226,7 @@ func (e *Expirer) Remove(ctx context.Context, lead cluster.Leadership, marked []
 			continue // this broker was not removed by the command: it was unregistered before, or has registered again
 		}
 		count := &e.Silent
-		if k.Disconnected {
+		if k.Closed {
 			count = &e.Closed
 		}
 		count.Add(1)
@@ -214,16 +237,19 @@ func (e *Expirer) Remove(ctx context.Context, lead cluster.Leadership, marked []
 
 // explainRemoval returns the text with which the history of changes explains why a broker was removed, including the
 // probable cause.
-func explainRemoval(k liveness.Marked) string {
-	if k.Disconnected {
+func explainRemoval(k Marked) string {
+	if k.Closed {
 		return whyRemoved(k) + ": its process has probably ended"
 	}
 	return whyRemoved(k) + ": the process hangs, or its machine or network has failed"
 }
 
-func whyRemoved(k liveness.Marked) string {
-	if k.Disconnected {
+func whyRemoved(k Marked) string {
+	if k.Closed {
 		return "last connection closed"
+	}
+	if k.Mute {
+		return fmt.Sprintf("overdue, and did not answer within %.0f s", muteAfter.Seconds())
 	}
 	return fmt.Sprintf("silent for %.0f s", k.Timeout.Seconds())
 }

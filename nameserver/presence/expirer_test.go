@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"testing"
 
-	"namesrv/cluster/liveness"
 	"namesrv/fsm"
+	"namesrv/internal/awake"
 	"namesrv/remoting/protocol"
 )
 
@@ -14,14 +14,14 @@ import (
 // a log entry that takes long to apply.
 func TestLargeBrokersAreRemovedOneByOne(t *testing.T) {
 	f := fsm.New()
-	var marked []liveness.Marked
+	var marked []Marked
 	for _, broker := range []string{"large1", "large2", "small1", "small2", "small3"} {
 		reg := fsm.Registration{Broker: broker, Addr: broker + ":1", Cluster: "c", HasTable: true}
 		for i := 0; broker[0] == 'l' && i < 60_000; i++ {
 			reg.Topics = append(reg.Topics, protocol.TopicConfig{Name: fmt.Sprint("topic", i)})
 		}
 		f.Apply(1, 0, decoded(t, fsm.EncodeRegister(&reg)))
-		marked = append(marked, liveness.Marked{Key: liveness.Key{ID: fsm.Key("c", broker, reg.Addr)}})
+		marked = append(marked, Marked{ID: fsm.Key("c", broker, reg.Addr)})
 	}
 	parts := splitRemovals(f.State(), marked)
 	if len(parts) != 2 || len(parts[0]) != 1 || len(parts[1]) != 4 {
@@ -33,14 +33,14 @@ func TestLargeBrokersAreRemovedOneByOne(t *testing.T) {
 // entry for each of them, the cluster would be busy long after the client has gone.
 func TestMembersAreRemovedTogether(t *testing.T) {
 	f := fsm.New()
-	var marked []liveness.Marked
+	var marked []Marked
 	for id := range 5 {
 		r := &fsm.Registration{Broker: "b", Cluster: "c", ID: int64(id), Addr: "a:" + strconv.Itoa(id), HasTable: id == 0}
 		for i := 0; r.HasTable && i < maxRemovedTopics/2; i++ {
 			r.Topics = append(r.Topics, protocol.TopicConfig{Name: strconv.Itoa(i)})
 		}
 		f.Apply(1, 0, decoded(t, fsm.EncodeRegister(r)))
-		marked = append(marked, liveness.Marked{Key: liveness.Key{ID: fsm.Key("c", "b", r.Addr)}})
+		marked = append(marked, Marked{ID: fsm.Key("c", "b", r.Addr)})
 	}
 	if parts := splitRemovals(f.State(), marked); len(parts) != 1 {
 		t.Errorf("%d log entries for one group", len(parts))
@@ -62,9 +62,9 @@ func TestLoggedTimeoutThatOverflows(t *testing.T) {
 			Topics: []protocol.TopicConfig{{Name: "t1"}, {Name: "t2"}}}
 		tables := fsm.New()
 		tables.Apply(1, 0, decoded(t, fsm.EncodeRegister(&reg)))
-		for key := range registeredKeys(tables.State()) {
-			if key.Timeout != MaxTimeout {
-				t.Errorf("%d ms in the log count as %v, want %v", millis, key.Timeout, MaxTimeout)
+		for _, e := range newDeadlines(tables.State, awake.NewClock()).entries {
+			if e.timeout != MaxTimeout {
+				t.Errorf("%d ms in the log count as %v, want %v", millis, e.timeout, MaxTimeout)
 			}
 		}
 	}

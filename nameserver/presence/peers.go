@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/protobuf/proto"
 
-	"namesrv/cluster/liveness"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
 )
@@ -19,12 +18,13 @@ import (
 // the report can be lost when the leader changes.
 const repeatInterval = 500 * time.Millisecond
 
-// Run tells the leader when brokers have closed their last connection to this peer. While this peer is a read replica, it
-// also reports the brokers that it hears. It returns when ctx ends.
+// Run tells the leader when brokers have closed their last connection to this peer. It asks brokers that are overdue. While this
+// peer is a read replica, it also reports the brokers that it hears. It returns when ctx ends.
 func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger) {
 	var background sync.WaitGroup
 	defer background.Wait()
 	background.Go(func() { s.reportHeard(ctx, members, logger) })
+	background.Go(func() { s.watchSilence(ctx) })
 	for {
 		select {
 		case <-ctx.Done():
@@ -94,7 +94,7 @@ func (s *Sessions) AnswerQuestion(q *peerpb.Question) *peerpb.Answer {
 	for i, key := range q.Brokers {
 		a.Brokers[i] = new(peerpb.Answer_Broker)
 		if e := s.byBroker[key]; e != nil {
-			a.Brokers[i].Connected = len(e.conns) > 0
+			a.Brokers[i].Connected, a.Brokers[i].Gone, a.Brokers[i].Mute = e.isConnected(), e.isGone(), e.isAt(mute)
 			a.Brokers[i].Registered = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return c.registered })
 			if len(e.conns) > 0 {
 				newest := e.conns[len(e.conns)-1]
@@ -107,42 +107,6 @@ func (s *Sessions) AnswerQuestion(q *peerpb.Question) *peerpb.Answer {
 		}
 	}
 	return a
-}
-
-// Members sends messages to the members, and knows which of them answer Raft heartbeats. cluster.Node implements it.
-type Members interface {
-	peers.Members
-	HasAnsweredSince(member string, since time.Time) bool
-}
-
-// A member that misses a question counts as busy, not as stopped, if it answers a Raft heartbeat more than lateAnswer later.
-const lateAnswer = time.Second
-
-// askAll asks all members except the read replicas whether the given brokers are connected to them, and when each broker
-// has last sent them a request. It combines the answers: a broker is connected if it is connected to any member, and its
-// newest request to any member counts.
-func askAll(ctx context.Context, members Members, keys []string) []liveness.Sighting {
-	seen, asked := make([]liveness.Sighting, len(keys)), time.Now()
-	awaited := peers.Awaited(members)
-	answers := askEach(ctx, awaited, keys)
-	missing := len(answers) < len(awaited.MemberIDs())
-	isBusy := slices.ContainsFunc(awaited.MemberIDs(), func(id string) bool {
-		return answers[id] == nil && members.HasAnsweredSince(id, asked.Add(lateAnswer))
-	})
-	for _, brokers := range answers {
-		for i, b := range brokers {
-			seen[i].PeerBusy = isBusy
-			seen[i].Incomplete = seen[i].Incomplete || missing && !b.Registered
-			seen[i].Connected = seen[i].Connected || b.Connected
-			if b.HeardAgoMillis == nil {
-				continue
-			}
-			if ago := peers.FromMillis(*b.HeardAgoMillis); !seen[i].Heard || ago < seen[i].Ago {
-				seen[i].Heard, seen[i].Ago = true, ago
-			}
-		}
-	}
-	return seen
 }
 
 // askEach asks all members whether the given brokers are connected to them, and when each broker has last sent them a

@@ -68,7 +68,7 @@ func (s *Sessions) heardSince(since time.Duration) (keys []string) {
 
 // Heard must be called when a read replica has reported requests of the given brokers. It extends their deadlines.
 func (e *Expirer) Heard(keys []string) {
-	if t := e.deadlines.updatedTable(keys); t != nil {
+	if t := e.Deadlines(); t != nil {
 		t.Heard(keys)
 	}
 }
@@ -77,11 +77,7 @@ func (e *Expirer) Heard(keys []string) {
 // leader no longer asks a demoted voter about the requests that it has received, and the voter has not reported them.
 func (e *Expirer) awaitNewReplicas(before, now []string) []string {
 	if slices.ContainsFunc(now, func(id string) bool { return !slices.Contains(before, id) }) {
-		var keys []string
-		for key := range e.tables.State().Lives() {
-			keys = append(keys, key)
-		}
-		e.Heard(keys)
+		e.Heard(keysOf(e.tables.State()))
 	}
 	return now
 }
@@ -100,7 +96,7 @@ func (e *Expirer) askReplicas(ctx context.Context, members peers.Members) {
 				ctx, cancel := context.WithTimeout(ctx, 2*settleTime)
 				defer cancel()
 				askConnected(ctx, peers.Replicas(members), keys, func(key string) {
-					if t := e.deadlines.updatedTable(nil); t != nil {
+					if t := e.Deadlines(); t != nil {
 						t.Connected(key)
 					}
 				})

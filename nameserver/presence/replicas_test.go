@@ -9,13 +9,12 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/cluster/liveness"
 	"namesrv/nameserver/peerpb"
 )
 
 func TestDecisionsDoNotAskReplicas(t *testing.T) {
 	for _, answer := range []*peerpb.Answer_Broker{nil, {Connected: true}} {
-		if seen := askAll(t.Context(), answeringMembers{"n1": {}, "replica": answer}, []string{"k"})[0]; seen != (liveness.Sighting{}) {
+		if seen := askAll(t.Context(), answeringMembers{"n1": {}, "replica": answer}, []string{"k"})[0]; seen != (Sighting{}) {
 			t.Errorf("with the answer %v: %+v", answer, seen)
 		}
 	}
@@ -30,7 +29,7 @@ func TestReplicaKeepsABroker(t *testing.T) {
 		defer cancel()
 		go s.clock.Run(ctx)
 		e := NewExpirer(s.tables, s.clock, time.Hour, hclog.NewNullLogger())
-		e.deadlines.createDeadlines(s.clock)
+		e.deadlines.Store(newDeadlines(s.tables.State, s.clock))
 		members := answeringMembers{"n1": {}, "replica": {Connected: true}}
 		go e.askReplicas(ctx, members)
 		wantDue := func(when string, after time.Duration, want bool) {

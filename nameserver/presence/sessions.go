@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"namesrv/fsm"
@@ -35,7 +36,9 @@ const (
 type Sessions struct {
 	tables *store.Tables
 	clock  *awake.Clock
-	ended  chan struct{} // holds an element when a broker has closed its last connection
+	ended  chan struct{} // holds an element when a broker has closed its last connection, or has become mute
+
+	Questions atomic.Uint64 // number of questions to brokers
 
 	mu       sync.Mutex // this mutex guards the fields below
 	byBroker map[string]*session
@@ -47,9 +50,13 @@ type session struct {
 	key    string        // key of the broker in the tables
 	conns  []brokerConn  // open connections of the broker, oldest first
 	heard  time.Duration // time of the last request that this peer has received from the broker
-	ended  time.Duration // when the broker closed its last connection to this peer; 0 if it has not, or has moved to another peer
+	ended  time.Duration // when the broker closed its last connection to this peer, or became mute; 0 if it has not, or has moved to another peer
 	closed bool          // the broker has closed a connection over which it had registered, but has others that are still open
-	last   Comparison    // last registration that did not change the tables
+
+	hasOwnTimeout bool // the broker has chosen its timeout, and is never asked
+	rhythm        rhythm
+	alive         time.Duration // time of the last request or answer of the broker
+	question      *question     // nil unless the broker owes an answer
 }
 
 // brokerConn is an open connection over which a broker has registered, or has sent a heartbeat.
@@ -107,16 +114,22 @@ func (s *Sessions) RecordRegistration(key string, c *remoting.Conn, version int3
 // record stores that a request of a broker has just arrived over a connection, and protects the connection from
 // eviction. It does nothing if the tables do not contain the broker.
 func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistration bool) {
-	if !s.isRegistered(key) {
+	live := s.tables.State().LiveByKey(key)
+	if live == nil {
 		return
 	}
 	c.Keep()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.getLocked(key)
-	e.heard = s.clock.Now()
+	e.heard, e.hasOwnTimeout = max(s.clock.Now(), 1), TimeoutOf(live.TimeoutMillis) != TimeoutOf(0)
+	e.rhythm.add(e.heard)
+	e.isAlive(e.heard)
 	if known := e.find(c.ID()); known != nil {
 		known.used, known.registered = e.heard, known.registered || isRegistration
+		return
+	}
+	if !c.IsOpen() && !isRegistration { // the last event of a connection waits only for registrations, so nothing would remove it again
 		return
 	}
 	if len(e.conns) == MaxConns {
@@ -158,17 +171,22 @@ func (s *Sessions) ConnectionEnded(conn uint64, byBroker bool) (gone []string) {
 			s.dropAbandonedLocked(e, c)
 		}
 		if e.closed = byBroker && (e.closed || c.registered); e.closed && len(e.conns) == 0 {
-			e.ended, e.closed = now, false
+			e.ended, e.closed, e.question = now, false, nil
 			gone = append(gone, e.key)
 		}
 	}
 	if len(gone) > 0 {
-		select {
-		case s.ended <- struct{}{}:
-		default:
-		}
+		s.announceEnded()
 	}
 	return gone
+}
+
+// announceEnded makes Run tell the leader about the brokers that are gone.
+func (s *Sessions) announceEnded() {
+	select {
+	case s.ended <- struct{}{}:
+	default:
+	}
 }
 
 // dropAbandonedLocked forgets the connections that a broker has left for a newer one. After a pod has moved, or NAT has
@@ -200,8 +218,10 @@ func (s *Sessions) disconnectLocked(e *session, conn uint64) {
 	e.conns = slices.DeleteFunc(e.conns, func(c brokerConn) bool { return c.ID() == conn })
 }
 
-// isGone reports whether the broker has closed its last connection to this peer, and has sent nothing since then.
-func (e *session) isGone() bool { return len(e.conns) == 0 && e.ended > 0 && e.heard <= e.ended }
+func (e *session) isConnected() bool { return len(e.conns) > 0 && !e.isAt(mute) }
+
+// isGone reports whether the broker has closed its last connection to this peer or is mute, and has sent nothing since then.
+func (e *session) isGone() bool { return !e.isConnected() && e.ended > 0 && e.heard <= e.ended }
 
 // RecentlyGone returns registered brokers that have closed their last connection to this peer during the last ten
 // seconds, and have sent nothing since then. If there are more than MaxGone, each call returns a random selection.
@@ -257,28 +277,11 @@ func (s *Sessions) CountConnected() int {
 	defer s.mu.Unlock()
 	n := 0
 	for _, e := range s.byBroker {
-		if len(e.conns) > 0 {
+		if e.isConnected() {
 			n++
 		}
 	}
 	return n
-}
-
-// LastComparison returns what was stored with SetComparison.
-func (s *Sessions) LastComparison(key string) Comparison {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if e := s.byBroker[key]; e != nil {
-		return e.last
-	}
-	return Comparison{}
-}
-
-// SetComparison stores the last registration of a broker that did not change the tables, for as long as the broker is registered.
-func (s *Sessions) SetComparison(key string, c Comparison) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.getLocked(key).last = c
 }
 
 // Len returns how many brokers this peer remembers.
@@ -286,14 +289,6 @@ func (s *Sessions) Len() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.byBroker)
-}
-
-// Comparison describes a registration that did not change the tables. A broker sends the same registration every 30 s,
-// and it can have several megabytes. As long as neither its bytes nor the tables change, the server need not decode it,
-// and need not compare it with the tables again.
-type Comparison struct {
-	Digest uint64
-	Basis  fsm.Basis // version of the tables with which the registration was compared
 }
 
 // BrokerFields returns the names and values that describe a broker in a log line.

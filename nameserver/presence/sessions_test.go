@@ -33,13 +33,12 @@ func connect(t *testing.T, n int) (conns []*remoting.Conn) {
 	accepted := make(chan *remoting.Conn, n)
 	server := remoting.NewServer(remoting.ServerConfig{
 		Memory: remoting.DefaultMemory, Logger: hclog.NewNullLogger(), Idle: func() time.Duration { return time.Hour },
-		Default:   remoting.Processor{Pool: remoting.NewPool("default", 1, 1), Inline: func(*remoting.Conn, *protocol.Command) (*protocol.Command, bool) { return nil, true }},
+		Default: remoting.Processor{Pool: remoting.NewPool("default", 1, 1), Inline: func(c *remoting.Conn, _ *protocol.Command) (*protocol.Command, bool) {
+			accepted <- c
+			return nil, true
+		}},
 		OnRequest: func(_, _ protocol.Code, _ time.Duration) {},
-		OnEvent: func(kind remoting.EventKind, c *remoting.Conn) {
-			if kind == remoting.Connected {
-				accepted <- c
-			}
-		},
+		OnEvent:   func(remoting.EventKind, *remoting.Conn) {},
 	})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

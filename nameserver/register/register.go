@@ -28,6 +28,7 @@ type Handlers struct {
 	admission *answer.Admission
 	sessions  *presence.Sessions
 	elections *controller.Handlers
+	compared  comparisons
 	Conflicts conflictLog
 	refusals  loglimit.Limit // limits the log lines about refused registrations
 	changes   loglimit.Limit // limits the log lines about changed registrations

@@ -49,14 +49,14 @@ func (h *Handlers) newRegistration(c *remoting.Conn, req *protocol.Command) (*re
 	return &registration{req: req, who: who, from: c, digest: digestOf(req, h.Group.FeatureLevel(), h.hashSeed)}, nil
 }
 
-func (r *registration) comparisonWith(state *fsm.State) presence.Comparison {
-	return presence.Comparison{Digest: r.digest, Basis: state.Basis(r.who.cluster, r.who.broker, r.who.addr)}
+func (r *registration) comparisonWith(state *fsm.State) comparison {
+	return comparison{digest: r.digest, basis: state.Basis(r.who.cluster, r.who.broker, r.who.addr)}
 }
 
 // isKnownUnchanged reports whether the same request was compared with the same tables before, and changed nothing.
 func (h *Handlers) isKnownUnchanged(r *registration) bool {
-	last := h.sessions.LastComparison(r.who.key())
-	return last.Digest == r.digest && last == r.comparisonWith(h.State())
+	last := h.compared.get(r.who.key())
+	return last.digest == r.digest && last == r.comparisonWith(h.State())
 }
 
 // preview returns the outcome that a decoded registration would have. If it would change nothing, preview remembers this
@@ -65,7 +65,7 @@ func (h *Handlers) preview(r *registration) fsm.RegisterOutcome {
 	state := h.State()
 	outcome := state.Preview(r.reg)
 	if outcome.IsUnchanged() {
-		h.sessions.SetComparison(r.who.key(), r.comparisonWith(state))
+		h.compared.set(r.who.key(), r.comparisonWith(state), state)
 	}
 	return outcome
 }

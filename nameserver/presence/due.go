@@ -1,10 +1,13 @@
-package liveness
+package presence
 
 import (
 	"cmp"
 	"slices"
 	"time"
 )
+
+// minRound is the number of registrations that may always be removed together. With more than 40 brokers, a quarter of them may be.
+const minRound = 10
 
 // maxDue is the maximum number of registrations that Due returns, so that the leader can ask a peer about all of them
 // in one message.
@@ -21,23 +24,24 @@ type Candidates struct {
 // first ask all peers about the returned brokers, and call Seen with the answers.
 //
 // Due returns at most maxDue brokers. The one that has seemed to be dead for the longest time comes first.
-func (t *Table) Due() Candidates {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	now := t.clock.Now()
-	t.scanned = now
+func (d *Deadlines) Due() Candidates {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.syncLocked(false)
+	now := d.clock.Now()
+	d.scanned = now
 	var due, silent []suspect
-	for id, e := range t.entries {
+	for id, e := range d.entries {
 		switch {
-		case t.isDisconnected(e, now):
+		case d.isDisconnected(e, now):
 			due = append(due, suspect{id, e.disconnected})
 		case now > e.deadline:
 			silent = append(silent, suspect{id, e.deadline})
 		}
 	}
 	postponed := 0
-	if len(silent) >= minRound && 2*len(silent) > len(t.entries) {
-		silent, postponed = t.postponeLocked(silent, now)
+	if len(silent) >= minRound && 2*len(silent) > len(d.entries) {
+		silent, postponed = d.postponeLocked(silent, now)
 	}
 	due = append(due, silent...)
 	slices.SortFunc(due, func(a, b suspect) int { return cmp.Or(cmp.Compare(a.deadSince, b.deadSince), cmp.Compare(a.id, b.id)) })
@@ -49,6 +53,20 @@ func (t *Table) Due() Candidates {
 	return c
 }
 
+// untilNext returns the time until the next deadline of a broker with the default timeout, or limit if that is earlier.
+// Other brokers send heartbeats, of which the leader learns only when it asks, so their deadlines pass all the time.
+func (d *Deadlines) untilNext(limit time.Duration) time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := d.clock.Now()
+	for _, e := range d.entries {
+		if e.timeout == TimeoutOf(0) {
+			limit = min(limit, max(e.deadline-now, nextRound))
+		}
+	}
+	return limit
+}
+
 // suspect is the registration of a broker that seems to be dead. The field deadSince is the time at which it closed its
 // last connection to some peer, or at which its deadline passed.
 type suspect struct {
@@ -56,12 +74,12 @@ type suspect struct {
 	deadSince time.Duration
 }
 
-func (t *Table) isDisconnected(e *entry, now time.Duration) bool {
+func (d *Deadlines) isDisconnected(e *entry, now time.Duration) bool {
 	return e.disconnected != 0 && now-e.disconnected >= settleTime
 }
 
 func (e *entry) hasExpired(now time.Duration) bool {
-	if e.incomplete {
+	if e.last.Incomplete || e.last.PeerBusy {
 		return now > e.deadline+max(0, incompleteTimeout-e.timeout)
 	}
 	return now > e.deadline
@@ -70,9 +88,9 @@ func (e *entry) hasExpired(now time.Duration) bool {
 // postponeLocked gives each silent broker a second timeout in which to send a request. It is called when most brokers
 // are silent, because the cause is then more likely the network than a failure of so many brokers. The first result
 // contains the brokers that had their second timeout before.
-func (t *Table) postponeLocked(silent []suspect, now time.Duration) (rest []suspect, postponed int) {
+func (d *Deadlines) postponeLocked(silent []suspect, now time.Duration) (rest []suspect, postponed int) {
 	for _, s := range silent {
-		e := t.entries[s.id]
+		e := d.entries[s.id]
 		if e.extended {
 			rest = append(rest, s)
 			continue
@@ -85,8 +103,13 @@ func (t *Table) postponeLocked(silent []suspect, now time.Duration) (rest []susp
 
 // Marked is a registration that is about to be removed.
 type Marked struct {
-	Key
-	Disconnected bool // true if the broker has closed its last connection to some peer; false if it has sent no request for too long
+	ID         string
+	Registered uint64 // log index of the registration
+	Timeout    time.Duration
+
+	// Closed is set if the broker has closed its last connection to some peer, and Mute if it has not answered a question.
+	// Otherwise, it has sent no request for its timeout.
+	Closed, Mute bool
 }
 
 // MarkDue checks again which of the given brokers seem to be dead, and marks their registrations for removal. It marks
@@ -95,36 +118,36 @@ type Marked struct {
 //
 // A marked broker can register again before its removal is logged. This registration gets a new log index, because
 // Renew does not extend marked registrations. The removal names the old log index, and therefore has no effect.
-func (t *Table) MarkDue(keys []string) []Marked {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	now := t.clock.Now()
-	most := max(minRound, len(t.entries)/4)
+func (d *Deadlines) MarkDue(keys []string) []Marked {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := d.clock.Now()
+	most := max(minRound, len(d.entries)/4)
 	var marked []Marked
 	for _, id := range keys {
-		e := t.entries[id]
-		disconnected := e != nil && !e.peerBusy && t.isDisconnected(e, t.scanned)
-		if e == nil || !e.hasExpired(t.scanned) && !disconnected {
+		e := d.entryLocked(id, now)
+		disconnected := e != nil && !e.last.PeerBusy && d.isDisconnected(e, d.scanned)
+		if e == nil || !e.hasExpired(d.scanned) && !disconnected {
 			continue
 		}
 		if len(marked) == most {
 			break
 		}
 		e.marked = now + markTime
-		marked = append(marked, Marked{Key: Key{ID: id, Registered: e.registered, Timeout: e.timeout}, Disconnected: disconnected})
+		marked = append(marked, Marked{ID: id, Registered: e.registered, Timeout: e.timeout, Closed: disconnected && !e.last.Mute, Mute: disconnected && e.last.Mute})
 	}
 	return marked
 }
 
 // Mark marks a registration for removal, even if its deadline has not passed. The second argument is the log index of
 // this registration. Mark returns false if the broker has registered again, or is no longer registered.
-func (t *Table) Mark(id string, registered uint64) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	e := t.entries[id]
+func (d *Deadlines) Mark(id string, registered uint64) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	e := d.entryLocked(id, d.clock.Now())
 	if e == nil || e.registered != registered {
 		return false
 	}
-	e.marked = t.clock.Now() + markTime
+	e.marked = d.clock.Now() + markTime
 	return true
 }

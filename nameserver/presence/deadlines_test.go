@@ -1,41 +1,64 @@
-package liveness
+package presence
 
 import (
 	"fmt"
-	"iter"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"namesrv/fsm"
 	"namesrv/internal/awake"
 )
 
 const timeout = 120 * time.Second
 
-func keys(n int) iter.Seq[Key] {
-	return func(yield func(Key) bool) {
-		for i := range n {
-			if !yield(Key{ID: fmt.Sprintf("k%02d", i), Registered: 1, Timeout: timeout}) {
-				return
-			}
-		}
-	}
+// key returns the key of one of the brokers of newTable.
+func key(i int) string { return fsm.Key("c", fmt.Sprintf("k%04d", i), "a:1") }
+
+var k00 = key(0)
+
+// testTable contains the deadlines of a leader, and its tables.
+type testTable struct {
+	*Deadlines
+	tables *fsm.FSM
 }
 
-// newTable returns the Table of a leader with n brokers. The leader was elected 59 seconds ago, so the extra minute
-// that brokers get after an election ends in one second.
-func newTable(n int) *Table { return lateInGrace(keys(n)) }
+func (table testTable) apply(index uint64, command []byte) {
+	decoded, err := fsm.Decode(command)
+	if err != nil {
+		panic(err)
+	}
+	table.tables.Apply(index, 0, decoded)
+}
 
-func lateInGrace(keys iter.Seq[Key]) *Table {
-	table := New(awake.NewClock(), keys)
+func (table testTable) register(i int, index uint64, timeout time.Duration) {
+	table.apply(index, fsm.EncodeRegister(&fsm.Registration{Cluster: "c", Broker: fmt.Sprintf("k%04d", i), Addr: "a:1", TimeoutMillis: timeout.Milliseconds()}))
+}
+
+// newLeader returns the deadlines of a leader with n brokers that has just been elected.
+func newLeader(n int, timeout time.Duration) testTable {
+	table := testTable{tables: fsm.New()}
+	for i := range n {
+		table.register(i, 1, timeout)
+	}
+	table.Deadlines = newDeadlines(table.tables.State, awake.NewClock())
+	return table
+}
+
+// newTable returns the deadlines of a leader with n brokers. The leader was elected 59 seconds ago, so the extra minute
+// that brokers get after an election ends in one second.
+func newTable(n int) testTable { return lateInGrace(n, timeout) }
+
+func lateInGrace(n int, timeout time.Duration) testTable {
+	table := newLeader(n, timeout)
 	elapse(table, graceTime-time.Second)
 	return table
 }
 
 // elapse advances the simulated time in small steps. The clock would ignore a single long step, because it would look
 // like a pause of the process.
-func elapse(table *Table, d time.Duration) {
+func elapse(table testTable, d time.Duration) {
 	for range d / (500 * time.Millisecond) {
 		time.Sleep(500 * time.Millisecond)
 		table.clock.Now()
@@ -48,7 +71,7 @@ func check(t *testing.T, f func(t *testing.T)) {
 	synctest.Test(t, f)
 }
 
-func wantDue(t *testing.T, table *Table, want ...string) {
+func wantDue(t *testing.T, table testTable, want ...string) {
 	t.Helper()
 	if got := table.Due().Keys; !slices.Equal(got, want) {
 		t.Errorf("due: %v, want %v", got, want)
@@ -57,11 +80,11 @@ func wantDue(t *testing.T, table *Table, want ...string) {
 
 func TestNewLeaderGivesFullTimeoutAndGrace(t *testing.T) {
 	check(t, func(t *testing.T) {
-		table := New(awake.NewClock(), keys(1))
+		table := newLeader(1, timeout)
 		elapse(table, timeout+59*time.Second)
 		wantDue(t, table)
 		elapse(table, 2*time.Second)
-		wantDue(t, table, "k00")
+		wantDue(t, table, k00)
 	})
 }
 
@@ -69,19 +92,24 @@ func TestRestoredTablesGetGrace(t *testing.T) {
 	check(t, func(t *testing.T) {
 		table := newTable(1)
 		elapse(table, timeout)
-		table.Grace()
+		restore, err := fsm.EncodeRestore(table.tables.State())
+		if err != nil {
+			t.Fatal(err)
+		}
+		table.apply(2, restore.Command)
+		wantDue(t, table)
 		elapse(table, timeout+graceTime-time.Second)
 		wantDue(t, table)
 		elapse(table, 2*time.Second)
-		wantDue(t, table, "k00")
+		wantDue(t, table, k00)
 	})
 }
 
 func TestRequestsExtendTheDeadline(t *testing.T) {
-	for name, hear := range map[string]func(*Table){
-		"registration":                  func(table *Table) { table.Renew([]string{"k00"}) },
-		"request that a peer remembers": func(table *Table) { table.Seen("k00", Sighting{Heard: true}) },
-		"changed registration":          func(table *Table) { table.Update(Key{ID: "k00", Registered: 2, Timeout: timeout}) },
+	for name, hear := range map[string]func(testTable){
+		"registration":                  func(table testTable) { table.Renew([]string{k00}) },
+		"request that a peer remembers": func(table testTable) { table.Seen(k00, Sighting{Heard: true}) },
+		"changed registration":          func(table testTable) { table.register(0, 2, timeout); table.Due() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			check(t, func(t *testing.T) {
@@ -89,11 +117,11 @@ func TestRequestsExtendTheDeadline(t *testing.T) {
 				elapse(table, timeout-time.Second)
 				hear(table)
 				elapse(table, timeout-time.Second)
-				if slices.Contains(table.Due().Keys, "k00") {
+				if slices.Contains(table.Due().Keys, k00) {
 					t.Error("the broker is due before its timeout has passed")
 				}
 				elapse(table, 3*time.Second)
-				if !slices.Contains(table.Due().Keys, "k00") {
+				if !slices.Contains(table.Due().Keys, k00) {
 					t.Error("the broker is not due after its timeout")
 				}
 			})
@@ -105,9 +133,9 @@ func TestOldRequestDoesNotExtendTheDeadline(t *testing.T) {
 	check(t, func(t *testing.T) {
 		table := newTable(1)
 		elapse(table, timeout+2*time.Second)
-		wantDue(t, table, "k00")
-		table.Seen("k00", Sighting{Heard: true, Ago: timeout + time.Second})
-		if len(table.MarkDue([]string{"k00"})) != 1 {
+		wantDue(t, table, k00)
+		table.Seen(k00, Sighting{Heard: true, Ago: timeout + time.Second})
+		if len(table.MarkDue([]string{k00})) != 1 {
 			t.Error("a broker that no peer has heard in time stays")
 		}
 	})
@@ -116,25 +144,25 @@ func TestOldRequestDoesNotExtendTheDeadline(t *testing.T) {
 func TestDisconnectedBroker(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
-		after func(*Table)
+		after func(testTable)
 		due   bool
 	}{
-		{"stays away", func(*Table) {}, true},
-		{"registers again", func(table *Table) { table.Renew([]string{"k00"}) }, false},
-		{"is connected to another peer", func(table *Table) { table.Seen("k00", Sighting{Connected: true}) }, false},
-		{"is known to another peer, without a connection", func(table *Table) { table.Seen("k00", Sighting{Heard: true, Ago: time.Second}) }, true},
+		{"stays away", func(testTable) {}, true},
+		{"registers again", func(table testTable) { table.Renew([]string{k00}) }, false},
+		{"is connected to another peer", func(table testTable) { table.Seen(k00, Sighting{Connected: true}) }, false},
+		{"is known to another peer, without a connection", func(table testTable) { table.Seen(k00, Sighting{Heard: true, Ago: time.Second}) }, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			check(t, func(t *testing.T) {
 				table := newTable(3)
 				elapse(table, time.Second)
-				table.Disconnected([]string{"k00", "unknown"})
+				table.Disconnected([]string{k00, "unknown"})
 				wantDue(t, table) // not due yet, because the broker has half a second to open a new connection
 				elapse(table, time.Second)
-				wantDue(t, table, "k00")
+				wantDue(t, table, k00)
 				tc.after(table)
-				marked := table.MarkDue([]string{"k00"})
-				if len(marked) == 1 != tc.due || tc.due && !marked[0].Disconnected {
+				marked := table.MarkDue([]string{k00})
+				if len(marked) == 1 != tc.due || tc.due && !marked[0].Closed {
 					t.Errorf("marked %v, want %v", marked, tc.due)
 				}
 			})
@@ -148,35 +176,36 @@ func TestDisconnectedBroker(t *testing.T) {
 func TestReportDuringAScan(t *testing.T) {
 	check(t, func(t *testing.T) {
 		table := newTable(1)
-		table.Disconnected([]string{"k00"})
+		table.Disconnected([]string{k00})
 		elapse(table, time.Second)
-		wantDue(t, table, "k00")
-		table.Renew([]string{"k00"})
-		table.Disconnected([]string{"k00"})
+		wantDue(t, table, k00)
+		table.Renew([]string{k00})
+		table.Disconnected([]string{k00})
 		elapse(table, time.Second) // the answers of the peers take this long
-		if marked := table.MarkDue([]string{"k00"}); len(marked) > 0 {
+		if marked := table.MarkDue([]string{k00}); len(marked) > 0 {
 			t.Errorf("marked %v, which has registered again", marked)
 		}
-		wantDue(t, table, "k00") // the next scan asks the peers again
+		wantDue(t, table, k00) // the next scan asks the peers again
 	})
 }
 
 func TestMarkedRegistration(t *testing.T) {
 	check(t, func(t *testing.T) {
 		table := newTable(1)
-		if table.Mark("k00", 7) || !table.Mark("k00", 1) {
+		if table.Mark(k00, 7) || !table.Mark(k00, 1) {
 			t.Fatal("Mark must accept the newest registration only")
 		}
-		if refused := table.Renew([]string{"k00", "unknown"}); !slices.Equal(refused, []string{"k00", "unknown"}) {
+		if refused := table.Renew([]string{k00, "unknown"}); !slices.Equal(refused, []string{k00, "unknown"}) {
 			t.Errorf("refused: %v, want both", refused)
 		}
-		table.Update(Key{ID: "k00", Registered: 2, Timeout: timeout})
-		if refused := table.Renew([]string{"k00"}); len(refused) != 0 {
+		table.register(0, 2, timeout)
+		table.Due()
+		if refused := table.Renew([]string{k00}); len(refused) != 0 {
 			t.Error("the new registration is still marked")
 		}
-		table.Mark("k00", 2)
+		table.Mark(k00, 2)
 		elapse(table, markTime)
-		if refused := table.Renew([]string{"k00"}); len(refused) != 0 {
+		if refused := table.Renew([]string{k00}); len(refused) != 0 {
 			t.Error("the mark of a removal that failed has no end")
 		}
 	})
@@ -188,11 +217,11 @@ func TestMarkedRegistration(t *testing.T) {
 func TestMarkDelaysNoRemoval(t *testing.T) {
 	check(t, func(t *testing.T) {
 		table := newTable(1)
-		table.Disconnected([]string{"k00"})
-		table.Mark("k00", 1)
+		table.Disconnected([]string{k00})
+		table.Mark(k00, 1)
 		elapse(table, time.Second)
-		wantDue(t, table, "k00")
-		if len(table.MarkDue([]string{"k00"})) != 1 {
+		wantDue(t, table, k00)
+		if len(table.MarkDue([]string{k00})) != 1 {
 			t.Error("the broker is not removed")
 		}
 	})
@@ -203,11 +232,11 @@ func TestLongestDeadFirst(t *testing.T) {
 	check(t, func(t *testing.T) {
 		const many = 2 * maxDue
 		table := newTable(many)
-		dead := fmt.Sprintf("k%02d", many-1)
+		dead := key(many - 1)
 		table.Disconnected([]string{dead})
 		elapse(table, time.Second)
 		for i := range many {
-			table.Disconnected([]string{fmt.Sprintf("k%02d", i)})
+			table.Disconnected([]string{key(i)})
 		}
 		elapse(table, time.Second)
 		if due := table.Due().Keys; len(due) != maxDue || due[0] != dead {
@@ -241,16 +270,16 @@ func TestPausedLeader(t *testing.T) {
 		t.Run(pause.String(), func(t *testing.T) {
 			check(t, func(t *testing.T) {
 				const short = 4 * time.Second
-				table := lateInGrace(slices.Values([]Key{{ID: "k", Registered: 1, Timeout: short}}))
+				table := lateInGrace(1, short)
 				for range 20 {
 					time.Sleep(time.Second)
-					table.Renew([]string{"k"})
+					table.Renew([]string{k00})
 					wantDue(t, table)
 				}
 				time.Sleep(pause)
 				wantDue(t, table)
 				elapse(table, 2*short)
-				wantDue(t, table, "k")
+				wantDue(t, table, k00)
 			})
 		})
 	}
@@ -260,12 +289,12 @@ func TestPausedLeader(t *testing.T) {
 // marking the broker. The broker may have sent further heartbeats in this time.
 func TestAnswersOfPeersGetOld(t *testing.T) {
 	check(t, func(t *testing.T) {
-		table := lateInGrace(slices.Values([]Key{{ID: "k", Registered: 1, Timeout: 3 * time.Second}}))
+		table := lateInGrace(1, 3*time.Second)
 		elapse(table, 5*time.Second)
-		wantDue(t, table, "k")
-		table.Seen("k", Sighting{Connected: true, Heard: true})
+		wantDue(t, table, k00)
+		table.Seen(k00, Sighting{Connected: true, Heard: true})
 		elapse(table, 4*time.Second)
-		if len(table.MarkDue([]string{"k"})) > 0 {
+		if len(table.MarkDue([]string{k00})) > 0 {
 			t.Error("the broker is marked, although it was alive when the leader asked")
 		}
 	})
@@ -275,13 +304,13 @@ func TestAnswersOfPeersGetOld(t *testing.T) {
 // peer does not answer.
 func TestBusyPeerMayHaveTheBroker(t *testing.T) {
 	check(t, func(t *testing.T) {
-		table := lateInGrace(slices.Values([]Key{{ID: "k", Registered: 1, Timeout: 3 * time.Second}}))
+		table := lateInGrace(1, 3*time.Second)
 		for _, want := range []int{0, 0, 1} {
-			table.Disconnected([]string{"k"})
+			table.Disconnected([]string{k00})
 			elapse(table, incompleteTimeout/2)
-			wantDue(t, table, "k")
-			table.Seen("k", Sighting{PeerBusy: true})
-			if n := len(table.MarkDue([]string{"k"})); n != want {
+			wantDue(t, table, k00)
+			table.Seen(k00, Sighting{PeerBusy: true})
+			if n := len(table.MarkDue([]string{k00})); n != want {
 				t.Errorf("%d brokers are marked, want %d", n, want)
 			}
 		}
@@ -290,14 +319,53 @@ func TestBusyPeerMayHaveTheBroker(t *testing.T) {
 
 func TestMissingPeerExtendsShortTimeouts(t *testing.T) {
 	check(t, func(t *testing.T) {
-		table := lateInGrace(slices.Values([]Key{{ID: "k", Registered: 1, Timeout: 3 * time.Second}}))
+		table := lateInGrace(1, 3*time.Second)
 		for _, want := range []int{0, 0, 1} {
 			elapse(table, incompleteTimeout/2)
-			wantDue(t, table, "k")
-			table.Seen("k", Sighting{Incomplete: true})
-			if got := len(table.MarkDue([]string{"k"})); got != want {
+			wantDue(t, table, k00)
+			table.Seen(k00, Sighting{Incomplete: true})
+			if got := len(table.MarkDue([]string{k00})); got != want {
 				t.Errorf("after %v, %d brokers are marked, want %d", table.clock.Now(), got, want)
 			}
 		}
+	})
+}
+
+// TestNewLeaderUsesWhatPeersKnow promises that a new leader gives the extra minute only if no peer knows when the broker
+// last sent a request.
+func TestNewLeaderUsesWhatPeersKnow(t *testing.T) {
+	const ago = 100 * time.Second
+	for name, tc := range map[string]struct {
+		seen Sighting
+		due  time.Duration
+	}{
+		"no peer knows":                {Sighting{}, timeout + graceTime},
+		"heard before it moved":        {Sighting{Heard: true, Ago: ago}, timeout + graceTime},
+		"a missing peer may know more": {Sighting{Heard: true, Ago: ago, Connected: true, Watched: true, Incomplete: true}, timeout + graceTime},
+		"connected":                    {Sighting{Heard: true, Ago: ago, Connected: true, Watched: true}, timeout - ago},
+		"has left meanwhile":           {Sighting{Heard: true, Ago: ago, Gone: true, Watched: true}, settleTime},
+	} {
+		t.Run(name, func(t *testing.T) {
+			check(t, func(t *testing.T) {
+				table := newLeader(1, timeout)
+				table.Inherit(k00, tc.seen)
+				elapse(table, tc.due-settleTime)
+				wantDue(t, table)
+				elapse(table, 2*settleTime)
+				wantDue(t, table, k00)
+			})
+		})
+	}
+}
+
+func TestFirstRequestEndsTheExtraMinute(t *testing.T) {
+	check(t, func(t *testing.T) {
+		table := newLeader(1, timeout)
+		table.Renew([]string{k00})
+		table.Inherit(k00, Sighting{Heard: true, Ago: timeout, Gone: true, Watched: true}) // an older answer
+		elapse(table, timeout)
+		wantDue(t, table)
+		elapse(table, time.Second)
+		wantDue(t, table, k00)
 	})
 }

@@ -1,0 +1,122 @@
+package presence
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"namesrv/fsm"
+	"namesrv/internal/awake"
+	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/store"
+)
+
+func TestRhythm(t *testing.T) {
+	const s, earliest = time.Second, 33 * time.Second
+	for name, tc := range map[string]struct {
+		requests []time.Duration
+		want     time.Duration
+	}{
+		"once":                    {[]time.Duration{0}, 0},
+		"a burst":                 {[]time.Duration{0, s / 100, 2 * s}, 0},
+		"default broker":          {[]time.Duration{0, 10 * s, 40 * s, 70 * s}, 33 * s},
+		"every minute":            {[]time.Duration{0, 60 * s}, 63 * s},
+		"bursts every 100 s":      {[]time.Duration{0, 100 * s, 100*s + 1, 100*s + 2, 100*s + 3, 100*s + 4}, 103 * s},
+		"often":                   {[]time.Duration{0, 10 * s, 20 * s, 30 * s, 40 * s}, 33 * s},
+		"some time after a pause": {[]time.Duration{0, 90 * s, 120 * s, 150 * s, 180 * s, 210 * s}, 33 * s},
+	} {
+		var r rhythm
+		for _, at := range tc.requests {
+			r.add(time.Hour + at)
+		}
+		if got := r.patience(earliest); got != tc.want {
+			t.Errorf("%s: asked after %v, want %v", name, got, tc.want)
+		}
+	}
+}
+
+// silentFleet contains brokers with a period of 30 s that answer no question by themselves.
+type silentFleet struct {
+	*Sessions
+	keys []string
+}
+
+func newSilentFleet(t *testing.T, timeouts ...int64) *silentFleet {
+	f := &silentFleet{Sessions: NewSessions(store.NewTables(), awake.NewClock())}
+	for i, c := range connect(t, len(timeouts)) {
+		r := &fsm.Registration{Cluster: "c", Broker: fmt.Sprint("b", i), Addr: "a:1", TimeoutMillis: timeouts[i]}
+		f.tables.Apply(1, time.Now(), decoded(t, fsm.EncodeRegister(r)))
+		f.keys = append(f.keys, fsm.Key(r.Cluster, r.Broker, r.Addr))
+		f.RecordRegistration(f.keys[i], c, 0)
+		e := f.byBroker[f.keys[i]]
+		e.rhythm.first, e.rhythm.gaps[0] = -time.Hour, 30*time.Second
+	}
+	return f
+}
+
+// pass lets time go by: it moves everything that has happened into the past.
+func (f *silentFleet) pass(seconds int) {
+	for range seconds {
+		for _, e := range f.byBroker {
+			e.alive, e.heard = e.alive-time.Second, e.heard-time.Second
+			if e.question != nil {
+				e.question.asked -= time.Second
+			}
+		}
+		f.checkSilence()
+	}
+}
+
+func (f *silentFleet) answer(brokers ...int) {
+	for _, i := range brokers {
+		f.byBroker[f.keys[i]].isAlive(f.clock.Now())
+	}
+}
+
+func (f *silentFleet) want(t *testing.T, when string, questions uint64, mute ...int) {
+	t.Helper()
+	var got []int
+	for i, b := range f.AnswerQuestion(&peerpb.Question{Brokers: f.keys}).Brokers {
+		if b.Mute && b.Gone && !b.Connected {
+			got = append(got, i)
+		}
+	}
+	if f.Questions.Load() != questions || fmt.Sprint(got) != fmt.Sprint(mute) || len(f.RecentlyGone()) != len(mute) {
+		t.Errorf("%s: %d questions, mute %v; want %d and %v", when, f.Questions.Load(), got, questions, mute)
+	}
+}
+
+// TestOverdueBrokerIsAsked promises that a broker counts as disconnected 38 s after its last request, and as connected again
+// with its next one.
+func TestOverdueBrokerIsAsked(t *testing.T) {
+	f := newSilentFleet(t, 0, 0, 10_000)
+	f.pass(20)
+	f.answer(1)
+	f.pass(12)
+	f.want(t, "within the rhythm", 0)
+	f.pass(1)
+	f.want(t, "overdue", 1)
+	f.pass(2)
+	f.want(t, "with a witness, but not the broker with its own timeout", 2)
+	f.answer(1)
+	f.pass(2)
+	f.want(t, "after 37 s", 2)
+	f.pass(1)
+	f.want(t, "after 38 s", 2, 0)
+	f.answer(0)
+	f.want(t, "back", 2)
+}
+
+// TestMostBrokersDoNotAnswer covers a network failure. Brokers become overdue, and return, one after another.
+func TestMostBrokersDoNotAnswer(t *testing.T) {
+	f := newSilentFleet(t, 0, 0, 0)
+	f.pass(20)
+	f.answer(1, 2)
+	f.pass(70)
+	f.want(t, "during the failure", 3)
+	for range 25 {
+		f.answer(0, 1)
+		f.pass(1)
+	}
+	f.want(t, "while the brokers return", 3)
+}

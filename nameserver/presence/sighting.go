@@ -1,0 +1,94 @@
+package presence
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/peers"
+)
+
+// Sighting combines the answers of all peers to the question whether a broker is still alive.
+type Sighting struct {
+	Connected bool          // the broker has an open connection to some peer, and has not failed to answer there
+	Heard     bool          // the broker has sent a request to some peer
+	Ago       time.Duration // time since the last sign of life of the broker; only set if Heard is true
+
+	Gone    bool // the broker has left some peer, and has not been found at another one since
+	Mute    bool // the broker has not answered the question of some peer
+	Watched bool // some peer gets the registrations of the broker, or did so until it left
+
+	// Incomplete means that one peer has not answered, and that the broker has not registered at
+	// some other peer. The heartbeats may then go only to the missing peer, for example through a load balancer.
+	Incomplete bool
+
+	// PeerBusy means that one peer is running, but has not answered in time. The broker may be
+	// connected to that peer, whatever the others have seen.
+	PeerBusy bool
+}
+
+// add takes the answer of one peer into account.
+func (s *Sighting) add(b *peerpb.Answer_Broker) {
+	s.Connected, s.Gone, s.Mute = s.Connected || b.Connected, s.Gone || b.Gone, s.Mute || b.Mute
+	s.Watched = s.Watched || b.Connected && b.Registered || b.Gone
+	if ago := peers.FromMillis(b.GetHeardAgoMillis()); b.HeardAgoMillis != nil && (!s.Heard || ago < s.Ago) {
+		s.Heard, s.Ago = true, ago
+	}
+}
+
+// Members sends messages to the members, and knows which of them answer Raft heartbeats. cluster.Node implements it.
+type Members interface {
+	peers.Members
+	HasAnsweredSince(member string, since time.Time) bool
+}
+
+const (
+	// A member that misses a question counts as busy, not as stopped, if it answers a Raft heartbeat more than busyAfter later.
+	busyAfter = time.Second
+	// The leader waits only briefWait for a member that has answered no Raft heartbeat for downAfter. Otherwise, a machine
+	// that fails with a peer and a broker would delay the removal of this broker.
+	downAfter = 2 * time.Second
+	briefWait = 500 * time.Millisecond
+)
+
+// askAll asks all members except the read replicas whether the given brokers are connected to them, and when each broker
+// has last sent them a request. It combines the answers: a broker is connected if it is connected to any member, and its
+// newest request to any member counts.
+func askAll(ctx context.Context, members Members, keys []string) []Sighting {
+	seen, asked := make([]Sighting, len(keys)), time.Now()
+	awaited := peers.Awaited(members)
+	brief, cancel := context.WithTimeout(ctx, briefWait)
+	defer cancel()
+	answers := peers.AboutBrokers(awaited, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
+		if member != members.MemberID() && !members.HasAnsweredSince(member, asked.Add(-downAfter)) {
+			return ask(brief, members, member, part)
+		}
+		return ask(ctx, members, member, part)
+	})
+	missing := len(answers) < len(awaited.MemberIDs())
+	isBusy := slices.ContainsFunc(awaited.MemberIDs(), func(id string) bool {
+		return answers[id] == nil && members.HasAnsweredSince(id, asked.Add(busyAfter))
+	})
+	for _, brokers := range answers {
+		for i, b := range brokers {
+			seen[i].add(b)
+			seen[i].PeerBusy = isBusy
+			seen[i].Incomplete = seen[i].Incomplete || missing && !b.Registered && !b.Gone
+		}
+	}
+	return seen
+}
+
+// askEverybody is like askAll, and adds the answers that read replicas give in a moment. A new leader has none of their reports.
+func askEverybody(ctx context.Context, members Members, keys []string) []Sighting {
+	seen := askAll(ctx, members, keys)
+	ctx, cancel := context.WithTimeout(ctx, 2*briefWait)
+	defer cancel()
+	for _, brokers := range askEach(ctx, peers.Replicas(members), keys) {
+		for i, b := range brokers {
+			seen[i].add(b)
+		}
+	}
+	return seen
+}

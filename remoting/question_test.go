@@ -1,0 +1,24 @@
+package remoting
+
+import (
+	"testing"
+
+	"namesrv/remoting/protocol"
+)
+
+// TestQuestion promises that a client gets a question as an ordinary request, and that any frame answers it.
+func TestQuestion(t *testing.T) {
+	accepted := make(chan *Conn, 1)
+	s := newTestServer(ServerConfig{OnEvent: func(kind EventKind, c *Conn) {
+		if kind == Connected {
+			accepted <- c
+		}
+	}})
+	client := dial(t, serve(t, s))
+	q := (<-accepted).Ask(77)
+	if got := client.mustReceive(); got.Code != 77 || got.IsResponse() || got.OneWay() || q.IsAnswered() {
+		t.Errorf("got %+v, answered: %v", got, q.IsAnswered())
+	}
+	client.send(&protocol.Command{Code: protocol.RequestCodeNotSupported, Flag: protocol.FlagResponse})
+	eventually(t, "the question is answered", q.IsAnswered)
+}
