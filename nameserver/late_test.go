@@ -76,6 +76,17 @@ func (c *client) dieDuring(t *testing.T, req *protocol.Command) {
 	r.eventually("the end of the handler", func() bool { return r.server.Conns() < conns })
 }
 
+// TestClosedConnectionStaysClosed covers a broker that dies while its QUERY_DATA_VERSION waits.
+func TestClosedConnectionStaysClosed(t *testing.T) {
+	r, b := newRig(t), master("t1", "t2")
+	c := r.dial()
+	c.register(b)
+	c.dieDuring(t, &protocol.Command{Code: protocol.QueryDataVersion, ExtFields: b.unregister(), Version: protocol.Version})
+	if r.isConnected(b) {
+		t.Error("the broker counts as connected")
+	}
+}
+
 // TestDeadMasterStaysDead promises that a master that dies while its request waits counts as dead after three seconds, and
 // not only after its timeout.
 func TestDeadMasterStaysDead(t *testing.T) {
