@@ -135,6 +135,7 @@ func TestLeaderKeepsTimeBetweenScans(t *testing.T) {
 	b.extra = fields{"heartbeatTimeoutMillis": strconv.FormatInt(presence.MinTimeout.Milliseconds(), 10)}
 	r.dial().register(b)
 	table := r.leading.expirer.Deadlines()
+	table.Due()                                     // the first scan after a registration sets its deadline
 	<-time.After(presence.MinTimeout + time.Second) // no scan reads the clock during this time
 	if marked := table.MarkDue(table.Due().Keys); len(marked) != 1 {
 		t.Errorf("%d brokers are silent for too long, want 1", len(marked))

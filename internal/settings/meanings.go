@@ -29,7 +29,7 @@ var meanings = map[string]string{
 	"maxTopicsPerRegistration":          "topics in one registration of a broker",
 	"maxHistoryBytes":                   "size of the [history of changes](history.md)",
 	"historyAddressDays":                "days for which the history keeps the addresses of those who made a change",
-	AskSilentAfter:                      "shortest silence after which a peer asks an overdue broker whether it is alive, in milliseconds; 0 turns this off",
+	AskSilentAfter:                      "shortest silence after which a peer asks an overdue broker whether it is alive, in milliseconds; 0 turns this off. A pause of a broker can cost a rebalance",
 
 	TLSServerMode:       "TLS on the client port: `disabled`, `permissive` or `enforcing`",
 	TLSConfigFile:       "a further property file with TLS settings, which take precedence",
