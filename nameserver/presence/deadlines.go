@@ -184,7 +184,7 @@ func (d *Deadlines) Inherit(key string, s Sighting) (left bool) {
 		if left = e.guessed && s.Gone && !s.Connected; left {
 			e.disconnect(now)
 		}
-		if s.Watched && !s.Incomplete && !s.PeerBusy {
+		if s.Watched && !s.PeerBusy {
 			e.heardLast(now - s.Ago)
 		}
 	}, key)

@@ -339,11 +339,11 @@ func TestNewLeaderUsesWhatPeersKnow(t *testing.T) {
 		seen Sighting
 		due  time.Duration
 	}{
-		"no peer knows":                {Sighting{}, timeout + graceTime},
-		"heard before it moved":        {Sighting{Heard: true, Ago: ago}, timeout + graceTime},
-		"a missing peer may know more": {Sighting{Heard: true, Ago: ago, Connected: true, Watched: true, Incomplete: true}, timeout + graceTime},
-		"connected":                    {Sighting{Heard: true, Ago: ago, Connected: true, Watched: true}, timeout - ago},
-		"has left meanwhile":           {Sighting{Heard: true, Ago: ago, Gone: true, Watched: true}, settleTime},
+		"no peer knows":             {Sighting{}, timeout + graceTime},
+		"heard before it moved":     {Sighting{Heard: true, Ago: ago}, timeout + graceTime},
+		"a busy peer may know more": {Sighting{Heard: true, Ago: ago, Connected: true, Watched: true, PeerBusy: true}, timeout + graceTime},
+		"connected":                 {Sighting{Heard: true, Ago: ago, Connected: true, Watched: true}, timeout - ago},
+		"has left meanwhile":        {Sighting{Heard: true, Ago: ago, Gone: true, Watched: true}, settleTime},
 	} {
 		t.Run(name, func(t *testing.T) {
 			check(t, func(t *testing.T) {

@@ -94,7 +94,9 @@ func (s *Sessions) AnswerQuestion(q *peerpb.Question) *peerpb.Answer {
 	for i, key := range q.Brokers {
 		a.Brokers[i] = new(peerpb.Answer_Broker)
 		if e := s.byBroker[key]; e != nil {
-			a.Brokers[i].Connected, a.Brokers[i].Gone, a.Brokers[i].Mute = e.isConnected(), e.isGone(), e.isAt(mute)
+			l := s.tables.State().LiveByKey(key)
+			gone := e.isGone() && l != nil && l.Registered == e.left // otherwise, it has registered elsewhere since
+			a.Brokers[i].Connected, a.Brokers[i].Gone, a.Brokers[i].Mute = e.isConnected(), gone, gone && e.isAt(mute)
 			a.Brokers[i].Registered = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return c.registered })
 			if len(e.conns) > 0 {
 				newest := e.conns[len(e.conns)-1]

@@ -20,6 +20,9 @@ const (
 	witnessAfter = 2 * time.Second // time without an answer after which the other brokers are asked, too
 	muteAfter    = 5 * time.Second // time without an answer after which a broker counts as disconnected
 
+	// enoughEvidence is how many brokers must have been heard or asked to judge the network. In a large fleet, that many register anyway.
+	enoughEvidence = 8
+
 	shortestGap   = time.Second // requests that follow each other more closely count as one
 	questionCheck = time.Second // longest time between two looks at the brokers
 )
@@ -121,7 +124,7 @@ func (s *Sessions) nextStepLocked(e *session) (due time.Duration, step func(*ses
 	case e.isAt(witnessed):
 		return e.question.asked + muteAfter, s.judgeLocked
 	case e.question == nil && len(e.conns) > 0, e.isAt(asWitness):
-		if patience := s.patienceOf(e); patience > 0 {
+		if patience := s.patienceOf(e); patience > 0 && e.alive+patience < e.heard+TimeoutOf(0) { // later, the timeout decides
 			return e.alive + patience, s.askOverdueLocked
 		}
 	}
@@ -150,13 +153,34 @@ func (s *Sessions) askOverdueLocked(e *session, now time.Duration) {
 	e.question.asked, e.question.stage = now, overdue
 }
 
-// askWitnessesLocked asks the brokers that have not been heard since an overdue one was asked. If the network has failed, they
-// become overdue only one after another, and the first ones would be removed before this peer notices.
+// evidenceLocked returns the brokers that owe an answer, and counts those that were heard since an overdue one was asked.
+func (s *Sessions) evidenceLocked(suspect *session) (silent []*session, heard int) {
+	for _, e := range s.byBroker {
+		switch {
+		case e.question == nil && e.alive >= suspect.question.asked:
+			heard++
+		case e.question != nil && (!e.isAt(mute) || e.isGone()): // a mute broker that is not gone has moved to another peer
+			silent = append(silent, e)
+		}
+	}
+	return silent, heard
+}
+
+// askWitnessesLocked asks some brokers that have not been heard since an overdue one was asked. If the network has failed, they
+// become overdue only one after another, and the first ones would be removed before this peer notices. A much slower rhythm
+// suggests a program that is no broker.
 func (s *Sessions) askWitnessesLocked(suspect *session, _ time.Duration) {
 	suspect.question.stage = witnessed
-	for _, e := range s.byBroker {
-		if e.question == nil && len(e.conns) > 0 && e.alive < suspect.question.asked && s.patienceOf(e) > 0 {
+	silent, heard := s.evidenceLocked(suspect)
+	missing := enoughEvidence - len(silent) - heard
+	for _, e := range s.byBroker { // the order is random
+		if missing <= 0 {
+			return
+		}
+		patience := s.patienceOf(e)
+		if e.question == nil && len(e.conns) > 0 && e.alive < suspect.question.asked && patience > 0 && patience <= 2*s.patienceOf(suspect) {
 			s.askLocked(e)
+			missing--
 		}
 	}
 }
@@ -164,18 +188,10 @@ func (s *Sessions) askWitnessesLocked(suspect *session, _ time.Duration) {
 // judgeLocked counts a broker that has not answered as disconnected, unless more than half of the brokers do not answer. All
 // of these then keep their timeouts, also while the others return.
 func (s *Sessions) judgeLocked(suspect *session, now time.Duration) {
-	var silent []*session
-	heard := 0
-	for _, e := range s.byBroker {
-		if e.question != nil {
-			silent = append(silent, e)
-		} else if e.alive >= suspect.question.asked {
-			heard++
-		}
-	}
+	silent, heard := s.evidenceLocked(suspect)
 	if len(silent) <= heard {
-		suspect.question.stage, suspect.ended = mute, now
-		s.announceEnded()
+		suspect.question.stage = mute
+		s.endLocked(suspect, now)
 		return
 	}
 	for _, e := range silent {

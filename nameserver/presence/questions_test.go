@@ -120,3 +120,36 @@ func TestMostBrokersDoNotAnswer(t *testing.T) {
 	}
 	f.want(t, "while the brokers return", 3)
 }
+
+// TestFewWitnesses promises that one dead broker does not write to the logs of a whole fleet.
+func TestFewWitnesses(t *testing.T) {
+	f := newSilentFleet(t, make([]int64, 20)...)
+	f.pass(20)
+	for i := 1; i < len(f.keys); i++ {
+		f.answer(i)
+	}
+	f.pass(15)
+	f.want(t, "with witnesses", enoughEvidence)
+}
+
+// TestQuestionEndsWithItsConnection covers a NAT device that has forgotten a connection, and resets it.
+func TestQuestionEndsWithItsConnection(t *testing.T) {
+	f := newSilentFleet(t, 0, 0)
+	f.pass(33)
+	f.ConnectionEnded(f.byBroker[f.keys[0]].conns[0].ID(), false)
+	f.answer(1)
+	f.pass(10)
+	f.want(t, "after the reset", 2)
+}
+
+// TestBrokerThatReturnedElsewhereIsNotGone promises that a new leader does not remove it for an end that is long past.
+func TestBrokerThatReturnedElsewhereIsNotGone(t *testing.T) {
+	f := newSilentFleet(t, 0)
+	isGone := func() bool { return f.AnswerQuestion(&peerpb.Question{Brokers: f.keys}).Brokers[0].Gone }
+	f.ConnectionEnded(f.byBroker[f.keys[0]].conns[0].ID(), true)
+	before := isGone()
+	f.tables.Apply(2, time.Now(), decoded(t, fsm.EncodeRegister(&fsm.Registration{Cluster: "c", Broker: "b0", Addr: "a:1"})))
+	if !before || isGone() {
+		t.Errorf("gone before the registration: %v, after it: %v", before, isGone())
+	}
+}

@@ -51,6 +51,7 @@ type session struct {
 	conns  []brokerConn  // open connections of the broker, oldest first
 	heard  time.Duration // time of the last request that this peer has received from the broker
 	ended  time.Duration // when the broker closed its last connection to this peer, or became mute; 0 if it has not, or has moved to another peer
+	left   uint64        // log index of the registration of the broker at that time
 	closed bool          // the broker has closed a connection over which it had registered, but has others that are still open
 
 	hasOwnTimeout bool // the broker has chosen its timeout, and is never asked
@@ -171,18 +172,20 @@ func (s *Sessions) ConnectionEnded(conn uint64, byBroker bool) (gone []string) {
 			s.dropAbandonedLocked(e, c)
 		}
 		if e.closed = byBroker && (e.closed || c.registered); e.closed && len(e.conns) == 0 {
-			e.ended, e.closed, e.question = now, false, nil
+			e.closed, e.question = false, nil
+			s.endLocked(e, now)
 			gone = append(gone, e.key)
 		}
-	}
-	if len(gone) > 0 {
-		s.announceEnded()
 	}
 	return gone
 }
 
-// announceEnded makes Run tell the leader about the brokers that are gone.
-func (s *Sessions) announceEnded() {
+// endLocked notes that a broker has left this peer, and makes Run tell the leader.
+func (s *Sessions) endLocked(e *session, now time.Duration) {
+	e.ended = now
+	if l := s.tables.State().LiveByKey(e.key); l != nil {
+		e.left = l.Registered
+	}
 	select {
 	case s.ended <- struct{}{}:
 	default:
@@ -216,6 +219,9 @@ func (e *session) find(conn uint64) *brokerConn {
 func (s *Sessions) disconnectLocked(e *session, conn uint64) {
 	s.byConn.Remove(conn, e)
 	e.conns = slices.DeleteFunc(e.conns, func(c brokerConn) bool { return c.ID() == conn })
+	if len(e.conns) == 0 && !e.isAt(mute) {
+		e.question = nil // the broker cannot answer any more, which says nothing about it
+	}
 }
 
 func (e *session) isConnected() bool { return len(e.conns) > 0 && !e.isAt(mute) }

@@ -48,7 +48,7 @@ const (
 	busyAfter = time.Second
 	// The leader waits only briefWait for a member that has answered no Raft heartbeat for downAfter. Otherwise, a machine
 	// that fails with a peer and a broker would delay the removal of this broker.
-	downAfter = 2 * time.Second
+	downAfter = 5 * time.Second
 	briefWait = 500 * time.Millisecond
 )
 
