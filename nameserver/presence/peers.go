@@ -24,7 +24,7 @@ func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger
 	var background sync.WaitGroup
 	defer background.Wait()
 	background.Go(func() { s.reportHeard(ctx, members, logger) })
-	background.Go(func() { s.watchSilence(ctx) })
+	background.Go(func() { s.watchSilence(ctx, logger) })
 	for {
 		select {
 		case <-ctx.Done():

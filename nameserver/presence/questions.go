@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -73,7 +75,7 @@ const (
 func (e *session) isAt(s stage) bool { return e.question != nil && e.question.stage == s }
 
 // watchSilence asks overdue brokers until ctx ends.
-func (s *Sessions) watchSilence(ctx context.Context) {
+func (s *Sessions) watchSilence(ctx context.Context, logger hclog.Logger) {
 	next := time.NewTimer(questionCheck)
 	defer next.Stop()
 	for {
@@ -81,13 +83,18 @@ func (s *Sessions) watchSilence(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-next.C:
-			next.Reset(s.checkSilence())
 		}
+		wait, spared := s.checkSilence()
+		if spared > 0 {
+			logger.Warn("more than half of the brokers at this peer do not answer, which looks like a network failure: they keep their timeouts", "silent", spared)
+		}
+		next.Reset(wait)
 	}
 }
 
-// checkSilence takes the next step for each broker that is overdue, and returns the time until the next step.
-func (s *Sessions) checkSilence() (wait time.Duration) {
+// checkSilence takes the next step for each broker that is overdue, and returns the time until the next step. It also
+// returns how many brokers it has spared.
+func (s *Sessions) checkSilence() (wait time.Duration, spared int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.clock.Now()
@@ -105,7 +112,8 @@ func (s *Sessions) checkSilence() (wait time.Duration) {
 			wait = min(wait, due-now)
 		}
 	}
-	return wait
+	spared, s.spared = s.spared, 0
+	return wait, spared
 }
 
 // isAlive must be called for every sign of life of a broker.
@@ -197,6 +205,7 @@ func (s *Sessions) judgeLocked(suspect *session, now time.Duration) {
 	for _, e := range silent {
 		if !e.isAt(mute) {
 			e.question.stage = spared
+			s.spared++
 		}
 	}
 }

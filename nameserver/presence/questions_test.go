@@ -153,3 +153,14 @@ func TestBrokerThatReturnedElsewhereIsNotGone(t *testing.T) {
 		t.Errorf("gone before the registration: %v, after it: %v", before, isGone())
 	}
 }
+
+func TestPauseIsNoPartOfTheRhythm(t *testing.T) {
+	f := newSilentFleet(t, 0)
+	e := f.byBroker[f.keys[0]]
+	f.pass(90)
+	e.rhythm.last -= 90 * time.Second
+	f.RecordRegistration(e.key, e.conns[0].Conn, 0)
+	if got := f.patienceOf(e); got != 33*time.Second {
+		t.Errorf("asked after %v", got)
+	}
+}

@@ -43,6 +43,7 @@ type Sessions struct {
 	mu       sync.Mutex // this mutex guards the fields below
 	byBroker map[string]*session
 	byConn   ByConn[*session]
+	spared   int // number of brokers that have been spared since watchSilence last logged this
 }
 
 // session is what this peer knows about one registered broker. All times are measured by the field Sessions.clock.
@@ -124,6 +125,9 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 	defer s.mu.Unlock()
 	e := s.getLocked(key)
 	e.heard, e.hasOwnTimeout = max(s.clock.Now(), 1), TimeoutOf(live.TimeoutMillis) != TimeoutOf(0)
+	if e.question != nil && !e.isAt(asWitness) {
+		e.rhythm.last = e.heard // a pause is no part of the rhythm
+	}
 	e.rhythm.add(e.heard)
 	e.isAlive(e.heard)
 	if known := e.find(c.ID()); known != nil {
