@@ -25,14 +25,6 @@ func TestMasterMoved(t *testing.T) {
 	moveMasters(t, c, harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients()))
 }
 
-// TestMasterMovedWithKeys promises the same as [TestMasterMoved] for brokers that check keys.
-func TestMasterMovedWithKeys(t *testing.T) {
-	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550)
-	c := harness.StartCluster(t, append(harness.BrokerKeyFlags(t), "-c", harness.WriteFile(t, "namesrv.properties", withController))...)
-	moveMasters(t, c, harness.StartBrokerGroupWithKeys(t, 2, c.Clients(), c.Clients()))
-}
-
 // moveMasters swaps the roles of two brokers several times. It sends the commands to all peers in turn, and uses
 // mqadmin for every tenth of them.
 func moveMasters(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {

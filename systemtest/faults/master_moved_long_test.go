@@ -14,6 +14,14 @@ import (
 	"namesrv/systemtest/harness"
 )
 
+// TestMasterMovedWithKeys promises the same as [TestMasterMoved] for brokers that check keys.
+func TestMasterMovedWithKeys(t *testing.T) {
+	harness.ParallelJVMs(t)
+	harness.NeedJava(t, rocketmq.V550)
+	c := harness.StartCluster(t, append(harness.BrokerKeyFlags(t), "-c", harness.WriteFile(t, "namesrv.properties", withController))...)
+	moveMasters(t, c, harness.StartBrokerGroupWithKeys(t, 2, c.Clients(), c.Clients()))
+}
+
 // TestHandoverInterrupted promises that a broker group gets one master within 15 s, and loses no acknowledged message,
 // if the leader or the chosen broker is killed while the old master is being told to step down. An old master that
 // does not answer delays the election by at most 5 s, and the command and the history warn of lost messages.
