@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -146,6 +147,37 @@ func TestHandover(t *testing.T) {
 			r.eventually("the master has its notice", func() bool {
 				return slices.Contains(r.calls.sent(), "host:2 host:2") || tc.master == 1 && len(r.calls.sent()) > 1
 			})
+		})
+	}
+}
+
+// TestSlaveWaitsForNewMaster promises that the old master gets the address of the new one only when that has registered as
+// master. A broker can fail to become master if a slave connects earlier. If the registration does not come, the slave still
+// gets the address.
+func TestSlaveWaitsForNewMaster(t *testing.T) {
+	t.Parallel()
+	for name, registers := range map[string]bool{"master registers": true, "master is late": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := beginHandover(t)
+			answers, began := make(chan *protocol.Command, 1), time.Now()
+			go func() {
+				slave := broker{cluster: "c", name: "g", addr: "host:1", id: 1, counter: 2, topics: []string{"t", "u"}}
+				answer, _ := r.brokers[0].InvokeSync(t.Context(), r.addr, slave.elected(2))
+				answers <- answer
+			}()
+			r.eventually("the old master is a slave", func() bool { return r.tables.State().Live("c", "g", "host:1").ID == 1 })
+			r.master.answer <- protocol.Success
+			<-r.result
+			if registers {
+				r.brokers[1].send(broker{cluster: "c", name: "g", addr: "host:2", counter: 2, topics: []string{"t", "u"}}.elected(2))
+			}
+			if answer := <-answers; answer == nil || answer.ExtFields["masterAddr"] != "host:2" {
+				t.Errorf("answer %+v, want the master host:2", answer)
+			}
+			if waited := time.Since(began); (waited < 2*time.Second) != registers {
+				t.Errorf("the answer came after %v", waited)
+			}
 		})
 	}
 }

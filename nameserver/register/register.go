@@ -36,6 +36,8 @@ type Handlers struct {
 	hashSeed  maphash.Seed     // seed for the hashes of requests
 	orderList store.SharedBody // encoded configuration of ordered topics, for the answers to registrations
 
+	waitingSlaves atomic.Int32 // number of registrations in awaitNewMaster
+
 	Logged, Unchanged, Refused atomic.Uint64 // number of registrations by outcome
 }
 
@@ -79,6 +81,7 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 		h.sessions.Detach(r.who.key(), c.ID())
 	} else {
 		h.sessions.RecordRegistration(r.who.key(), c, req.Version)
+		h.awaitNewMaster(ctx, r.who)
 	}
 	return h.registerAnswer(r.who, outcome.Conflict)
 }

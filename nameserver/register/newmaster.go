@@ -1,0 +1,53 @@
+package register
+
+import (
+	"context"
+	"time"
+
+	"namesrv/fsm"
+)
+
+const (
+	newMasterLimit = 2 * time.Second       // how long the answer to a slave waits for its new master
+	newMasterPoll  = 10 * time.Millisecond // time between two looks at the tables
+
+	// maxWaitingSlaves keeps most workers free for other requests. Further slaves get their answers at once.
+	maxWaitingSlaves = 256
+)
+
+// awaitNewMaster delays the answer to a slave until its newly elected master has registered in its role.
+//
+// A slave connects to the master as soon as it has the answer. A broker that is just becoming master closes such a connection,
+// and the slave tries again only after 5 s. The connection can also cause an exception in ReplicasManager.changeToMaster of
+// RocketMQ 5.5.0. That broker has then stored the new epoch, so it stays a slave and ignores all further notices of this election.
+// An answer without the master is no alternative, because the slave asks again only after 30 s.
+func (h *Handlers) awaitNewMaster(ctx context.Context, who brokerID) {
+	if !isAheadOfMaster(h.Tables.State(), who) {
+		return
+	}
+	defer h.waitingSlaves.Add(-1)
+	if h.waitingSlaves.Add(1) > maxWaitingSlaves {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, newMasterLimit)
+	defer cancel()
+	poll := time.NewTicker(newMasterPoll)
+	defer poll.Stop()
+	for isAheadOfMaster(h.Tables.State(), who) {
+		select {
+		case <-poll.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// isAheadOfMaster reports whether a slave of our controller has registered with a higher epoch than its master.
+func isAheadOfMaster(state *fsm.State, who brokerID) bool {
+	if set := state.ElectionGroup(who.broker); set == nil || !set.HasVerified(who.addr) {
+		return false
+	}
+	addr, _, ok := state.Master(who.cluster, who.broker, who.addr, who.id)
+	slave := state.Live(who.cluster, who.broker, who.addr)
+	return ok && slave != nil && slave.DataVersion.StateVersion > state.Live(who.cluster, who.broker, addr).DataVersion.StateVersion
+}
