@@ -128,6 +128,10 @@ var rules = []rule{
 		why: "it handles what brokers say about themselves, and knows nothing of routes, KV or settings",
 	},
 	{
+		dir: "nameserver/alone", rooms: []string{"nameserver/store", "nameserver/presence", "nameserver/register", "nameserver/peerpb", "fsm", "internal"},
+		modules: []string{everything}, why: "it connects the usual handlers with the copy of the tables, and knows no request",
+	},
+	{
 		dir: "nameserver", rooms: []string{"access", "remoting", "fsm", "cluster", "internal"}, modules: []string{everything},
 		why: "it is the only package that knows both the wire and the tables, and only server connects it to the rest",
 	},

@@ -70,11 +70,12 @@ func (f *inFlight) admit(ctx context.Context, size int) (release func(), err err
 
 // proposal is a log entry that the leader has checked and wants to commit.
 type proposal struct {
-	ctx     context.Context // the entry is not given to Raft after this context has ended
-	raft    *raft.Raft
-	data    []byte
-	release func() // called when the entry is applied or has finally failed
-	isAlone bool   // the cluster has no other member, so that small batches cost little
+	ctx       context.Context // the entry is not given to Raft after this context has ended
+	suspended <-chan struct{} // closed when the disk fails; the caller then stops waiting
+	raft      *raft.Raft
+	data      []byte
+	release   func() // called when the entry is applied or has finally failed
+	isAlone   bool   // the cluster has no other member, so that small batches cost little
 
 	// claimed decides a race between the batch that gives the entry to Raft, and a caller that stops waiting. If the
 	// caller sets this flag first, the entry is never logged.
@@ -96,6 +97,8 @@ func (f *inFlight) commit(p *proposal) (index uint64, res []byte, err error) {
 		return p.result()
 	case <-p.ctx.Done():
 		err = p.ctx.Err()
+	case <-p.suspended:
+		err = errSuspended
 	case <-f.stop.Done():
 		return 0, nil, raftError(ErrStopped)
 	}

@@ -41,6 +41,7 @@ type Node struct {
 	running atomic.Pointer[raftParts] // Raft with its disk and its connections; nil until this peer is a member
 
 	diskFailure       atomic.Pointer[disk.Failure] // why this member is suspended; nil if it is not
+	working           atomic.Pointer[period]       // has ended while this member is suspended
 	suspensionChanged chan struct{}                // tells watchLeadership that diskFailure was set or cleared
 
 	alone     *aloneWatch
@@ -96,6 +97,7 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 	n := &Node{cfg: cfg, limits: cfg.Profile.limits(), log: cfg.Logger, dir: dir, clock: awake.NewClock(), metrics: newCounters(),
 		joined: make(chan struct{}), suspensionChanged: make(chan struct{}, 1)}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
+	n.working.Store(newPeriod(n.ctx))
 	n.wg.Go(func() { n.clock.Run(n.ctx) })
 	n.network = peer.New(peer.Config{
 		Listener: cfg.Listener, Advertise: cfg.Advertise, TLS: cfg.TLS, TLSOptional: cfg.TLSOptional,

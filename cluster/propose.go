@@ -56,7 +56,7 @@ func (n *Node) propose(ctx context.Context, e machine.Entry) ([]byte, error) {
 		}
 		index, res, err := n.proposeOnce(ctx, e)
 		if err == nil {
-			if err := n.machine.Applied.Wait(ctx, index); err != nil {
+			if err := n.awaitApplied(ctx, index); err != nil {
 				return nil, fmt.Errorf("%w: committed as log entry %d, not applied here in time", ErrUnknownOutcome, index)
 			}
 			return res, nil
@@ -69,6 +69,17 @@ func (n *Node) propose(ctx context.Context, e machine.Entry) ([]byte, error) {
 			return nil, fmt.Errorf("%w: %w", ErrNoLeader, ctx.Err())
 		}
 	}
+}
+
+// awaitApplied waits until this peer has applied a log entry, or its disk has failed.
+func (n *Node) awaitApplied(ctx context.Context, index uint64) error {
+	if n.machine.Applied.Get() >= index {
+		return nil
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(n.working.Load().Context, cancel)()
+	return n.machine.Applied.Wait(ctx, index)
 }
 
 func (n *Node) proposeOnce(ctx context.Context, e machine.Entry) (index uint64, res []byte, err error) {
@@ -155,7 +166,7 @@ func (n *Node) applyAsLeader(ctx context.Context, e machine.Entry) (index uint64
 		return 0, nil, fmt.Errorf("%w: %w", ErrInvalidEntry, err)
 	}
 	defer n.machine.ForgetChecked(e)
-	return n.unlogged.commit(&proposal{ctx: ctx, raft: n.raft(), data: e.Raw, release: release, isAlone: n.IsSoleMember()})
+	return n.unlogged.commit(&proposal{ctx: ctx, suspended: n.working.Load().Done(), raft: n.raft(), data: e.Raw, release: release, isAlone: n.IsSoleMember()})
 }
 
 // newOwnEntry returns a log entry that changes the data of package cluster, such as the addresses of a member.

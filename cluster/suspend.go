@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 
 	"github.com/hashicorp/raft"
@@ -15,20 +16,34 @@ import (
 // errSuspended is the answer of a suspended member to a question about its status.
 var errSuspended = errors.New("the member has left Raft until its disk works again")
 
+// period is a time in which the disk works. Commands do not wait beyond its end.
+type period struct {
+	context.Context
+	end context.CancelFunc
+}
+
+func newPeriod(parent context.Context) *period {
+	ctx, end := context.WithCancel(parent)
+	return &period{ctx, end}
+}
+
 // suspend takes this member out of Raft. It is called again whenever another attempt to write fails.
 func (n *Node) suspend(failure *disk.Failure) {
-	if earlier := n.diskFailure.Swap(failure); earlier == nil {
+	earlier := n.diskFailure.Swap(failure)
+	n.alone.failed(n.clock.Now(), failure)
+	if earlier == nil {
 		n.log.Error("left Raft until the disk works again", "error", failure)
 		n.machine.NoopTerm.Store(0) // the entry that waits may still be committed, so a leader must begin anew
 		n.network.SuspendRaft(true)
+		n.working.Load().end()
 		n.announceSuspension()
 	}
-	n.alone.failed(n.clock.Now(), failure)
 }
 
 // resume ends the suspension of this member.
 func (n *Node) resume() {
 	n.log.Info("the disk works again: back in Raft")
+	n.working.Store(newPeriod(n.ctx))
 	n.diskFailure.Store(nil)
 	n.network.SuspendRaft(false)
 	n.announceSuspension()

@@ -2,6 +2,7 @@ package nameserver
 
 import (
 	"context"
+	"slices"
 
 	"namesrv/access"
 	"namesrv/fsm"
@@ -70,7 +71,7 @@ func (s *Service) guarded(needOf need, p remoting.Processor) remoting.Processor 
 	}
 	if arrived != nil {
 		p.Arrived = func(c *remoting.Conn, req *protocol.Command) {
-			if n := needOf(req); s.canCheck(n) && s.guard.Admits(visitOf(c), n, req) {
+			if n := needOf(req); (s.canCheck(n) || s.FollowsAlone()) && s.guard.Admits(visitOf(c), n, req) {
 				arrived(c, req)
 			}
 		}
@@ -81,6 +82,9 @@ func (s *Service) guarded(needOf need, p remoting.Processor) remoting.Processor 
 // canCheck reports whether a request can be checked without updating the tables first. A peer whose tables have not been
 // current since its start may have an outdated policy, or none. Reads do not wait, because they may need no leader.
 func (s *Service) canCheck(n access.Need) bool { return !n.Change || s.Group.HasBeenCurrent() }
+
+// answeredAlone are the requests of brokers that a peer checks against its last known policy if it has never had a leader.
+var answeredAlone = []protocol.Code{protocol.RegisterBroker, protocol.UnregisterBroker, protocol.RegisterTopicInNamesrv, protocol.BrokerHeartbeat, protocol.GetControllerMetadata}
 
 // guardedHandler returns a handler that refuses callers without the needed role. It checks a read again if the policy has
 // changed meanwhile, because the read index that brings the data can also bring a policy that forbids reading it.
@@ -97,7 +101,7 @@ func (s *Service) guardedHandler(needOf need, handle remoting.Handler) remoting.
 		}
 		switch {
 		case outdated == nil:
-		case req.Code == protocol.RegisterBroker, req.Code == protocol.GetControllerMetadata: // brokers need these answers even without a leader
+		case slices.Contains(answeredAlone, req.Code):
 			ctx = store.WithRecheck(ctx, func() bool { return s.guard.Admits(visitOf(c), n, req) })
 		default:
 			return answer.RefusalFor(req, answer.FailureOf(outdated))

@@ -27,14 +27,15 @@ type brokerHandlers struct {
 
 // clusterInfo answers GET_BROKER_CLUSTER_INFO.
 func (h *brokerHandlers) clusterInfo(ctx context.Context, c *remoting.Conn, _ *protocol.Command) *protocol.Command {
-	if _, err := h.Read(ctx); err != nil {
+	v, err := h.Read(ctx)
+	if err != nil {
 		return store.ReadFailure(err)
 	}
-	view := store.AddressViewOf(h.State(), c)
+	view := store.AddressViewOf(v.State, c)
 	basisOf := func(st *fsm.State) store.BodyBasis {
 		return store.BodyBasis{Brokers: st.BrokersVersion(), Lives: st.LivesVersion(), Views: st.Views()}
 	}
-	return answer.WithBody(h.listIn(view).Get(h.Tables, basisOf, func(st *fsm.State) []byte { return brokerList(st, view) }))
+	return answer.WithBody(h.listIn(view).Get(v.Source, basisOf, func(st *fsm.State) []byte { return brokerList(st, view) }))
 }
 
 // listIn returns the cached list of an address view. It frees the lists of views that no longer exist.
@@ -65,13 +66,14 @@ const remarkMemberGroup = "not set any response code"
 // memberGroup answers GET_BROKER_MEMBER_GROUP with the addresses of a broker group, which is a master and its slaves.
 // If a starting broker gets an empty list, it begins to serve clients immediately, because it seems to be the only
 // broker of its group. Therefore the list is empty only if up-to-date tables do not contain the group. While the tables
-// may be outdated, the broker gets no answer, and repeats the request.
+// may be outdated, the broker gets no answer, and repeats the request. The copy is never used, because a slave could take a
+// master for dead that only this peer has lost, and act in its place.
 func (h *brokerHandlers) memberGroup(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
 	if err := answer.CheckNames(req, "brokerName", "clusterName"); err != nil {
 		return answer.Failure(err.Error())
 	}
 	name := req.ExtFields["brokerName"]
-	addrs, _, err := store.LookUp(ctx, h.Store, h.Read, func(st *fsm.State) ([]protocol.BrokerAddr, bool) {
+	addrs, _, err := store.LookUp(ctx, h.Store, h.ReadStored, func(st store.View) ([]protocol.BrokerAddr, bool) {
 		if g := st.Broker(name); g != nil {
 			return g.Addrs, true
 		}

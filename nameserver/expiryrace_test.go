@@ -111,7 +111,7 @@ func TestRegistrationBetweenJudgementAndRemoval(t *testing.T) {
 			conn.register(b)
 			marked := r.markWhenDue(b.key())
 			tc.delay(r, conn)
-			r.leading.expirer.Remove(t.Context(), r.lead, marked)
+			r.leading.expirer.Remove(t.Context(), r.lead.Node, r.lead.Term, marked)
 			if stays := r.tables.State().LiveByKey(b.key()) != nil; stays != tc.stays {
 				t.Errorf("stays: %v, want %v", stays, tc.stays)
 			}

@@ -3,6 +3,7 @@ package nameserver
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"net"
@@ -146,6 +147,10 @@ func (g *fakeGroup) AfterReadIndex(done func(error)) {
 		_, err := g.ReadIndex(context.Background())
 		done(err)
 	}()
+}
+
+func (g *fakeGroup) IsAlone() bool {
+	return g.locked(func() bool { return errors.Is(g.confirm, cluster.ErrNoLeader) })
 }
 
 func (g *fakeGroup) IsSoleMember() bool { return g.locked(func() bool { return g.lone }) }

@@ -69,7 +69,7 @@ func (l *LeaderTasks) Lead(ctx context.Context, lead cluster.Leadership) {
 		l.electedIn = lead.Term
 		running.Go(func() { l.recordElection(ctx, lead) })
 	}
-	l.expirer.Lead(ctx, lead)
+	l.expirer.Lead(ctx, lead.Node, lead.Term)
 }
 
 // Renew implements cluster.Renewer: it extends the deadlines of brokers that are registering again, and returns the

@@ -11,6 +11,7 @@ import (
 
 	"namesrv/access"
 	"namesrv/internal/settings"
+	"namesrv/nameserver/alone"
 	"namesrv/nameserver/answer"
 	"namesrv/nameserver/controller"
 	"namesrv/nameserver/register"
@@ -52,6 +53,7 @@ type Service struct {
 	*kvHandlers
 	*settingHandlers
 	Controller *controller.Handlers
+	Alone      *alone.Keeper
 
 	routes        *routes.Handlers
 	registrations *register.Handlers
@@ -83,6 +85,7 @@ func NewService(cfg Config, tables *store.Tables, group store.Group, sessions *S
 	s.admission.Clock = sessions.clock
 	s.routes = routes.NewHandlers(data, sessions.clients, s.isWarmingUp)
 	s.registrations = register.NewHandlers(data, &s.admission, sessions.brokers, s.Controller, cfg.Logger)
+	s.Alone = alone.New(alone.Config{Store: data, Sessions: sessions.brokers, Registrations: s.registrations, Clock: sessions.clock, Logger: cfg.Logger.Named("alone")})
 	return s
 }
 
@@ -116,10 +119,10 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 		return s.admission.OrGoAway(remoting.Processor{Handle: s.admission.WithTimeLimit(answer.RequestLimit, store.WithClientName(h)), Pool: pools.Default})
 	}
 	list := func(h remoting.Handler) remoting.Processor {
-		return s.admission.OrGoAway(remoting.Processor{Handle: s.admission.WithTimeLimit(answer.RequestLimit, h), Pool: pools.Lists})
+		return s.admission.OrGoAway(remoting.Processor{Handle: s.admission.WithTimeLimit(answer.RequestLimit, ifAlone(remarkOutdated, h)), Pool: pools.Lists})
 	}
 	ordered := func(h remoting.Handler) remoting.Processor {
-		return s.admission.OrGoAway(remoting.Processor{Handle: store.WithClientName(h), Pool: pools.Default, Ordered: true})
+		return s.admission.OrGoAway(remoting.Processor{Handle: store.WithClientName(ifAlone(remarkNotStored, h)), Pool: pools.Default, Ordered: true})
 	}
 	inline := func(now remoting.Inline, h remoting.Handler) remoting.Processor {
 		return s.admission.OrGoAway(remoting.Processor{Inline: now, Handle: h, Pool: pools.Default})
@@ -131,7 +134,7 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 		p.Arrived = s.registrations.RecordArrival
 		return p
 	}
-	route := query(s.routes.Inline, s.routes.Query, pools.Routes)
+	route := query(s.routes.Inline, ifAlone(remarkOutdated, s.routes.Query), pools.Routes)
 	route.Query = !s.LocalReads
 	controls := s.Controller.All()
 	table := map[protocol.Code]struct {
@@ -154,7 +157,7 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 		protocol.UnregisterBroker:       {theBroker, ordered(s.admission.WithTimeLimit(answer.RequestLimit, s.registrations.Unregister))},
 		protocol.BrokerHeartbeat:        {theBroker, signOfLife(inline(s.registrations.HeartbeatInline, s.registrations.Heartbeat))},
 		protocol.QueryDataVersion:       {theBroker, signOfLife(plain(s.registrations.QueryDataVersion))},
-		protocol.RegisterTopicInNamesrv: {theBrokersOfQueues, plain(s.registerTopic)},
+		protocol.RegisterTopicInNamesrv: {theBrokersOfQueues, plain(ifAlone(remarkNotStored, s.registerTopic))},
 
 		protocol.PutKVConfig:           {anAdmin, plain(s.putKV)},
 		protocol.DeleteKVConfig:        {anAdmin, plain(s.deleteKV)},

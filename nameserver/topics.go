@@ -29,7 +29,7 @@ type topicHandlers struct {
 }
 
 // listIf answers a request for a list of topics, or refuses it if a setting has disabled such lists.
-func (h *topicHandlers) listIf(ctx context.Context, enabled func(fsm.Options) bool, build func(*fsm.State) []byte) *protocol.Command {
+func (h *topicHandlers) listIf(ctx context.Context, enabled func(fsm.Options) bool, build func(store.View) []byte) *protocol.Command {
 	v, err := h.Read(ctx)
 	if err != nil {
 		return store.ReadFailure(err)
@@ -37,13 +37,13 @@ func (h *topicHandlers) listIf(ctx context.Context, enabled func(fsm.Options) bo
 	if !enabled(v.Options()) {
 		return answer.Failure(remarkDisabled)
 	}
-	return answer.WithBody(build(v.State))
+	return answer.WithBody(build(v))
 }
 
 // allTopics answers GET_ALL_TOPIC_LIST_FROM_NAMESERVER.
 func (h *topicHandlers) allTopics(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
-	return h.listIf(ctx, func(o fsm.Options) bool { return o.EnableAllTopicList }, func(*fsm.State) []byte {
-		return h.all.Get(h.Tables, topicsBasis("all"), func(st *fsm.State) []byte { return protocol.AppendTopicList(nil, topicNames(st), "") })
+	return h.listIf(ctx, func(o fsm.Options) bool { return o.EnableAllTopicList }, func(v store.View) []byte {
+		return h.all.Get(v.Source, topicsBasis("all"), func(st *fsm.State) []byte { return protocol.AppendTopicList(nil, topicNames(st), "") })
 	})
 }
 
@@ -63,14 +63,14 @@ func topicNames(st *fsm.State) []string {
 // topicsByCluster answers GET_TOPICS_BY_CLUSTER. The list of an unknown cluster is empty.
 func (h *topicHandlers) topicsByCluster(ctx context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
 	cluster := req.ExtFields["cluster"]
-	return h.listIf(ctx, topicListEnabled, func(st *fsm.State) []byte {
-		if len(st.ClusterBrokers(cluster)) == 0 {
+	return h.listIf(ctx, topicListEnabled, func(v store.View) []byte {
+		if len(v.ClusterBrokers(cluster)) == 0 {
 			return protocol.AppendTopicList(nil, nil, "")
 		}
 		basisOf := func(st *fsm.State) store.BodyBasis {
 			return store.BodyBasis{Topics: st.TopicsVersion(), Brokers: st.BrokersVersion(), Name: "cluster " + cluster}
 		}
-		return h.filtered.Get(h.Tables, basisOf, func(st *fsm.State) []byte {
+		return h.filtered.Get(v.Source, basisOf, func(st *fsm.State) []byte {
 			return protocol.AppendTopicList(nil, st.TopicsOf(st.ClusterBrokers(cluster)), "")
 		})
 	})
@@ -83,8 +83,8 @@ func topicListEnabled(o fsm.Options) bool { return o.EnableTopicList }
 // first broker by name, so that all peers give the same answer.
 func (h *topicHandlers) unitTopics(kind string, match func(flag int32) bool) remoting.Handler {
 	return func(ctx context.Context, _ *remoting.Conn, _ *protocol.Command) *protocol.Command {
-		return h.listIf(ctx, topicListEnabled, func(*fsm.State) []byte {
-			return h.filtered.Get(h.Tables, topicsBasis(kind), func(st *fsm.State) []byte {
+		return h.listIf(ctx, topicListEnabled, func(v store.View) []byte {
+			return h.filtered.Get(v.Source, topicsBasis(kind), func(st *fsm.State) []byte {
 				var names []string
 				for t := range st.Topics() {
 					if match(t.Queues[0].Settings.SysFlag) {
@@ -106,7 +106,7 @@ func (h *topicHandlers) systemTopics(ctx context.Context, c *remoting.Conn, _ *p
 		return store.ReadFailure(err)
 	}
 	view := store.AddressViewOf(v.State, c)
-	body := h.BuildBody(ctx, answer.MaxName*v.Counts().Brokers, func() []byte { return systemTopicList(h.State(), view) })
+	body := h.BuildBody(ctx, answer.MaxName*v.Counts().Brokers, func() []byte { return systemTopicList(v.Source.State(), view) })
 	if body == nil {
 		return answer.FailureOf(answer.ErrBusy)
 	}
@@ -194,12 +194,14 @@ func (h *topicHandlers) registerTopic(ctx context.Context, c *remoting.Conn, req
 	}
 	encode := fsm.EncodeRegisterTopic
 	if fsm.IsLevel1(h.Group.FeatureLevel()) {
-		_ = h.Update(ctx) // the level may be outdated; without a leader, the change fails below
+		_ = h.Update(ctx) // the level may be outdated; without a leader, the change goes to the copy
 	}
 	if fsm.IsLevel1(h.Group.FeatureLevel()) {
 		encode = fsm.EncodeRegisterTopicAtLevel1
 	}
-	res, err := h.ChangeOrFail(ctx, encode(topic, queues), func(st *fsm.State) bool { return hasQueues(st, topic, queues) })
+	res, err := store.OrAlone(ctx, h.Store, func(s *store.Store) (fsm.Result, error) {
+		return s.ChangeOrFail(ctx, encode(topic, queues), func(st *fsm.State) bool { return hasQueues(st, topic, queues) })
+	})
 	if err != nil || res.Changed {
 		h.audit.record("register topic", c, err, "topic", topic)
 	}

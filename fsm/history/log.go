@@ -44,6 +44,12 @@ func (l *Log) add(e *Event) {
 	l.events, l.summaries, l.bytes = append(l.events, e), append(l.summaries, summary{int32(size), sameSource}), l.bytes+size
 }
 
+// Fork returns a Log with the same events, to which other ones can be added than to l.
+func (l Log) Fork() Log {
+	l.events, l.summaries = slices.Clip(l.events), slices.Clip(l.summaries)
+	return l
+}
+
 // All returns all events, oldest first. The caller must not change the list.
 func (l Log) All() []*Event { return l.events }
 

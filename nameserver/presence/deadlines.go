@@ -28,6 +28,7 @@ type Deadlines struct {
 	// clock stands still while this process is paused. All deadlines are times of this clock, because a paused process
 	// cannot receive the requests that extend them.
 	clock *awake.Clock
+	alone bool // see Expirer.Alone
 
 	mu       sync.Mutex // this mutex guards the fields below; the tables are read under it, so that entries never go back
 	entries  map[string]*entry
@@ -173,6 +174,8 @@ func (d *Deadlines) Seen(key string, s Sighting) {
 		}
 		if s.Heard {
 			e.heardAt(now - s.Ago)
+		} else if d.alone {
+			e.heardAt(now)
 		}
 	}, key)
 }

@@ -40,7 +40,7 @@ func (d *Deadlines) Due() Candidates {
 		}
 	}
 	postponed := 0
-	if len(silent) >= minRound && 2*len(silent) > len(d.entries) {
+	if !d.alone && len(silent) >= minRound && 2*len(silent) > len(d.entries) {
 		silent, postponed = d.postponeLocked(silent, now)
 	}
 	due = append(due, silent...)

@@ -24,7 +24,11 @@ const (
 
 // Expirer removes brokers whose deadline has passed, and brokers that have closed their last connection.
 type Expirer struct {
-	tables       *store.Tables
+	// Alone must be set before Lead if the tables are the copy of a peer that is alone. A broker that this peer has never
+	// heard then stays, because it may register elsewhere. Many silent brokers get no extra time, because a site may be gone.
+	Alone bool
+
+	tables       store.Source
 	deadlines    atomic.Pointer[Deadlines] // nil while this peer is not the leader
 	clock        *awake.Clock              // clock that measures the deadlines of brokers
 	interval     time.Duration
@@ -38,16 +42,33 @@ type Expirer struct {
 	Silent, Closed, Postponed atomic.Uint64
 }
 
+// Leader contains the methods of the Raft cluster that an Expirer needs. cluster.Node implements it.
+type Leader interface {
+	Members
+	ReadIndex(ctx context.Context, alive ...string) (expiring bool, err error)
+	ProposeInTerm(ctx context.Context, term uint64, command []byte) ([]byte, error)
+	FeatureLevel() uint32
+	Applied() uint64
+}
+
+// leadership is one term of a Leader.
+type leadership struct {
+	Node Leader
+	Term uint64
+}
+
 // NewExpirer returns the Expirer of one peer, which scans at the given interval. It does nothing until Lead is called.
-func NewExpirer(tables *store.Tables, clock *awake.Clock, interval time.Duration, log hclog.Logger) *Expirer {
+func NewExpirer(tables store.Source, clock *awake.Clock, interval time.Duration, log hclog.Logger) *Expirer {
 	return &Expirer{tables: tables, clock: clock, interval: interval, log: log,
 		disconnected: make(chan struct{}, 1), toAsk: make(chan []string, maxQueued)}
 }
 
 // Lead asks the peers when they last heard each broker, and then repeatedly removes brokers that are gone.
 // It returns when ctx ends.
-func (e *Expirer) Lead(ctx context.Context, lead cluster.Leadership) {
+func (e *Expirer) Lead(ctx context.Context, node Leader, term uint64) {
+	lead := leadership{node, term}
 	deadlines := newDeadlines(e.tables.State, e.clock)
+	deadlines.alone = e.Alone
 	e.deadlines.Store(deadlines)
 	defer e.deadlines.Store(nil)
 	var asking sync.WaitGroup
@@ -149,7 +170,7 @@ func (e *Expirer) Mark(key string, registered uint64) (bool, error) {
 }
 
 // scan removes the brokers that are gone, and returns whether another scan should follow soon.
-func (e *Expirer) scan(ctx context.Context, lead cluster.Leadership, t *Deadlines) (more bool) {
+func (e *Expirer) scan(ctx context.Context, lead leadership, t *Deadlines) (more bool) {
 	due := t.Due()
 	if due.Postponed > 0 {
 		e.Postponed.Add(uint64(due.Postponed))
@@ -170,7 +191,7 @@ func (e *Expirer) scan(ctx context.Context, lead cluster.Leadership, t *Deadline
 	}
 	marked := t.MarkDue(due.Keys)
 	for _, part := range splitRemovals(e.tables.State(), marked) {
-		e.Remove(ctx, lead, part)
+		e.Remove(ctx, lead.Node, lead.Term, part)
 		if ctx.Err() != nil {
 			return true
 		}
@@ -208,14 +229,14 @@ func splitRemovals(s *fsm.State, marked []Marked) (parts [][]Marked) {
 // Remove proposes a log entry that removes brokers that are gone. The entry has no effect if it is committed in a later
 // Raft term. It removes only the registrations that were marked for removal. If a broker has registered again in the
 // meantime, its new registration stays.
-func (e *Expirer) Remove(ctx context.Context, lead cluster.Leadership, marked []Marked) {
+func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked []Marked) {
 	list := make([]fsm.Removal, len(marked))
 	before := make([]*fsm.Live, len(marked))
 	for i, k := range marked {
 		list[i] = fsm.Removal{Key: k.ID, Registered: k.Registered, Why: explainRemoval(k)}
 		before[i] = e.tables.State().LiveByKey(k.ID)
 	}
-	if _, err := lead.Node.ProposeInTerm(ctx, lead.Term, fsm.AtLevel(fsm.EncodeRemove(list), lead.Node.FeatureLevel())); err != nil {
+	if _, err := node.ProposeInTerm(ctx, term, fsm.AtLevel(fsm.EncodeRemove(list), node.FeatureLevel())); err != nil {
 		e.log.Warn("silent brokers could not be removed", "brokers", len(marked), "error", err)
 		return
 	}
@@ -231,7 +252,7 @@ func (e *Expirer) Remove(ctx context.Context, lead cluster.Leadership, marked []
 		}
 		count.Add(1)
 		log := e.lines.For(e.log, fmt.Sprint(k.ID, " ", k.Registered))
-		log.Info("broker removed", append(BrokerFields(removed), "because", whyRemoved(k), "index", lead.Node.Applied())...)
+		log.Info("broker removed", append(BrokerFields(removed), "because", whyRemoved(k), "index", node.Applied())...)
 	}
 }
 

@@ -33,8 +33,7 @@ func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger
 		}
 		for keys := s.RecentlyGone(); len(keys) > 0 && ctx.Err() == nil; keys = s.RecentlyGone() {
 			now := s.clock.Now()
-			report := &peerpb.Message{Kind: &peerpb.Message_Disconnected{Disconnected: &peerpb.Disconnected{Brokers: keys}}}
-			if err := peers.Ask(ctx, members, "", report, nil); err != nil {
+			if err := ReportGone(ctx, members, keys); err != nil {
 				logger.Debug("the leader was not told about disconnected brokers", "brokers", len(keys), "error", err)
 			}
 			select {
@@ -45,6 +44,11 @@ func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger
 			s.forgetMoved(ctx, peers.Awaited(members), keys, now)
 		}
 	}
+}
+
+// ReportGone tells the leader that at most MaxGone brokers have left this peer.
+func ReportGone(ctx context.Context, members peers.Members, keys []string) error {
+	return peers.Ask(ctx, members, "", &peerpb.Message{Kind: &peerpb.Message_Disconnected{Disconnected: &peerpb.Disconnected{Brokers: keys}}}, nil)
 }
 
 // forgetMoved asks the other peers about brokers that have disconnected from this peer. If a broker is connected to
@@ -94,7 +98,7 @@ func (s *Sessions) AnswerQuestion(q *peerpb.Question) *peerpb.Answer {
 	for i, key := range q.Brokers {
 		a.Brokers[i] = new(peerpb.Answer_Broker)
 		if e := s.byBroker[key]; e != nil {
-			l := s.tables.State().LiveByKey(key)
+			l := s.live(key)
 			gone := e.isGone() && l != nil && l.Registered == e.left // otherwise, it has registered elsewhere since
 			a.Brokers[i].Connected, a.Brokers[i].Gone, a.Brokers[i].Mute = e.isConnected(), gone, gone && e.isAt(mute)
 			a.Brokers[i].Registered = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return c.registered })

@@ -194,10 +194,11 @@ func (s *Sessions) askWitnessesLocked(suspect *session, _ time.Duration) {
 }
 
 // judgeLocked counts a broker that has not answered as disconnected, unless more than half of the brokers do not answer. All
-// of these then keep their timeouts, also while the others return.
+// of these then keep their timeouts, also while the others return. A peer that is alone may have lost a whole site, so one
+// broker that answers is enough for it.
 func (s *Sessions) judgeLocked(suspect *session, now time.Duration) {
 	silent, heard := s.evidenceLocked(suspect)
-	if len(silent) <= heard {
+	if len(silent) <= heard || heard > 0 && s.Alone.Load() {
 		suspect.question.stage = mute
 		s.endLocked(suspect, now)
 		return

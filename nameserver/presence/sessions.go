@@ -39,6 +39,7 @@ type Sessions struct {
 	ended  chan struct{} // holds an element when a broker has closed its last connection, or has become mute
 
 	Questions atomic.Uint64 // number of questions to brokers
+	Alone     atomic.Bool   // set while this peer is alone, see judgeLocked
 
 	mu       sync.Mutex // this mutex guards the fields below
 	byBroker map[string]*session
@@ -80,7 +81,13 @@ func NewSessions(tables *store.Tables, clock *awake.Clock) *Sessions {
 	}
 }
 
-func (s *Sessions) isRegistered(key string) bool { return s.tables.State().LiveByKey(key) != nil }
+// live returns the registration of a broker in the copy, or else in the stored tables, or nil.
+func (s *Sessions) live(key string) *fsm.Live {
+	if l := s.tables.Copy.State().LiveByKey(key); l != nil {
+		return l
+	}
+	return s.tables.State().LiveByKey(key)
+}
 
 // getLocked returns the session of a broker, and creates it if necessary.
 func (s *Sessions) getLocked(key string) *session {
@@ -97,7 +104,7 @@ func (s *Sessions) Clean() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for key, e := range s.byBroker {
-		if s.isRegistered(key) {
+		if s.live(key) != nil {
 			continue
 		}
 		delete(s.byBroker, key)
@@ -116,7 +123,7 @@ func (s *Sessions) RecordRegistration(key string, c *remoting.Conn, version int3
 // record stores that a request of a broker has just arrived over a connection, and protects the connection from
 // eviction. It does nothing if the tables do not contain the broker.
 func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistration bool) {
-	live := s.tables.State().LiveByKey(key)
+	live := s.live(key)
 	if live == nil {
 		return
 	}
@@ -187,7 +194,7 @@ func (s *Sessions) ConnectionEnded(conn uint64, byBroker bool) (gone []string) {
 // endLocked notes that a broker has left this peer, and makes Run tell the leader.
 func (s *Sessions) endLocked(e *session, now time.Duration) {
 	e.ended = now
-	if l := s.tables.State().LiveByKey(e.key); l != nil {
+	if l := s.live(e.key); l != nil {
 		e.left = l.Registered
 	}
 	select {
@@ -236,7 +243,6 @@ func (e *session) isGone() bool { return !e.isConnected() && e.ended > 0 && e.he
 // RecentlyGone returns registered brokers that have closed their last connection to this peer during the last ten
 // seconds, and have sent nothing since then. If there are more than MaxGone, each call returns a random selection.
 func (s *Sessions) RecentlyGone() (keys []string) {
-	state := s.tables.State()
 	s.mu.Lock()
 	now := s.clock.Now()
 	for key, e := range s.byBroker { // the order is random, so that each call chooses other brokers
@@ -245,7 +251,7 @@ func (s *Sessions) RecentlyGone() (keys []string) {
 		}
 	}
 	s.mu.Unlock() // the rest can take long if there are many brokers
-	keys = slices.DeleteFunc(keys, func(key string) bool { return state.LiveByKey(key) == nil })
+	keys = slices.DeleteFunc(keys, func(key string) bool { return s.live(key) == nil })
 	return keys[:min(len(keys), MaxGone)]
 }
 
@@ -264,6 +270,16 @@ func (s *Sessions) OtherClients(key string, conn uint64) []string {
 	}
 	slices.Sort(remotes)
 	return remotes
+}
+
+// ConnOf returns the newest connection of a broker, or nil if it has none or is mute.
+func (s *Sessions) ConnOf(key string) *remoting.Conn {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e := s.byBroker[key]; e != nil && e.isConnected() {
+		return e.conns[len(e.conns)-1].Conn
+	}
+	return nil
 }
 
 // HasBroker reports whether a registered broker uses a connection.

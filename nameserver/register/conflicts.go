@@ -90,7 +90,7 @@ func (h *Handlers) ignoreOtherMaster(r *registration) fsm.RegisterOutcome {
 // LogDisconnected logs that brokers have closed their last connection to this peer. The log line contains the address
 // of the client, because it can be another program that has registered in the name of the broker.
 func (h *Handlers) LogDisconnected(c *remoting.Conn, keys []string) {
-	state := h.Tables.State()
+	state := h.Tables.Copy.State()
 	for _, key := range keys {
 		if l := state.LiveByKey(key); l != nil {
 			h.logChange(c, hclog.Info, "a broker has closed its last connection to this peer", presence.BrokerFields(l)...)

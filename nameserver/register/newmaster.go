@@ -22,7 +22,7 @@ const (
 // RocketMQ 5.5.0. That broker has then stored the new epoch, so it stays a slave and ignores all further notices of this election.
 // An answer without the master is no alternative, because the slave asks again only after 30 s.
 func (h *Handlers) awaitNewMaster(ctx context.Context, who brokerID) {
-	if !isAheadOfMaster(h.Tables.State(), who) {
+	if !isAheadOfMaster(h.State(), who) {
 		return
 	}
 	defer h.waitingSlaves.Add(-1)
@@ -33,7 +33,7 @@ func (h *Handlers) awaitNewMaster(ctx context.Context, who brokerID) {
 	defer cancel()
 	poll := time.NewTicker(newMasterPoll)
 	defer poll.Stop()
-	for isAheadOfMaster(h.Tables.State(), who) {
+	for isAheadOfMaster(h.State(), who) {
 		select {
 		case <-poll.C:
 		case <-ctx.Done():

@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
 	"namesrv/internal/loglimit"
@@ -24,6 +23,11 @@ import (
 // unregistrations.
 type Handlers struct {
 	*store.Store
+	*common
+}
+
+// common is what the handlers for the stored tables and for the copy share.
+type common struct {
 	Decoder   *registrationDecoder
 	admission *answer.Admission
 	sessions  *presence.Sessions
@@ -43,10 +47,13 @@ type Handlers struct {
 
 // NewHandlers returns the handlers of one peer.
 func NewHandlers(data *store.Store, a *answer.Admission, sessions *presence.Sessions, elections *controller.Handlers, logger hclog.Logger) *Handlers {
-	return &Handlers{
-		Store: data, admission: a, sessions: sessions, elections: elections, Decoder: newRegistrationDecoder(data.Tables), log: logger, hashSeed: maphash.MakeSeed(),
-	}
+	return &Handlers{data, &common{
+		admission: a, sessions: sessions, elections: elections, Decoder: newRegistrationDecoder(data.Tables), log: logger, hashSeed: maphash.MakeSeed(),
+	}}
 }
+
+// on returns the handlers for the tables of another store.
+func (h *Handlers) on(s *store.Store) *Handlers { return &Handlers{s, h.common} }
 
 // Register answers REGISTER_BROKER.
 func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
@@ -66,7 +73,10 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 	if err != nil {
 		return h.refuseInvalid(c, req, err)
 	}
-	outcome, err := h.registerBroker(ctx, r)
+	outcome, err := store.OrAlone(ctx, h.Store, func(s *store.Store) (fsm.RegisterOutcome, error) {
+		h = h.on(s) // the answer must come from the same tables
+		return h.registerBroker(ctx, r)
+	})
 	if errors.As(err, new(invalidBody)) {
 		return h.refuseInvalid(c, req, err)
 	}
@@ -92,9 +102,9 @@ type invalidBody struct{ error }
 // registerBroker replicates a registration if it changes the tables, or if the leader needs it to keep the broker. Most
 // registrations need no log entry and are not even decoded, because brokers send the same one every 30 s.
 func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.RegisterOutcome, error) {
-	mustLog, noLeader := h.RenewAndReadIndex(ctx, r.who.key())
-	if noLeader != nil && (!errors.Is(noLeader, cluster.ErrNoLeader) || h.WithoutLeader == store.AnswerNothing || !h.Group.HasLastKnownState()) {
-		return fsm.RegisterOutcome{}, noLeader
+	mustLog, err := h.RenewAndReadIndex(ctx, r.who.key())
+	if err != nil {
+		return fsm.RegisterOutcome{}, err
 	}
 	if !mustLog && h.isKnownUnchanged(r) {
 		h.Unchanged.Add(1)
@@ -117,8 +127,6 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	case !mustLog && outcome.IsUnchanged():
 		h.Unchanged.Add(1)
 		return outcome, nil
-	case noLeader != nil:
-		return fsm.RegisterOutcome{}, noLeader // the tables may be outdated, so even a refusal could be wrong
 	case outcome.Refused != "":
 		return outcome, nil
 	}
@@ -128,6 +136,17 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 		h.preview(r) // a new broker will repeat this request, and comparing it now is much cheaper than decoding it again
 	}
 	return outcome, err
+}
+
+// Repeat writes a registration to the Raft log that only the copy has got, unless it changes nothing. c is a connection of the broker.
+func (h *Handlers) Repeat(ctx context.Context, c *remoting.Conn, reg *fsm.Registration) error {
+	reg.Level1 = fsm.IsLevel1(h.Group.FeatureLevel())
+	if outcome := h.State().Preview(reg); !outcome.Changed {
+		return nil
+	}
+	ctx = store.WithClient(ctx, c.RemoteAddr(), "namesrv, after it was alone")
+	_, err := h.logRegistration(ctx, &registration{who: brokerID{reg.Cluster, reg.Broker, reg.Addr, reg.ID}, from: c, reg: reg})
+	return err
 }
 
 // refuseInvalid returns the answer to a registration with a mistake in its header or body.
@@ -149,13 +168,15 @@ func (h *Handlers) refuse(c *remoting.Conn, req *protocol.Command, remark string
 
 // logRegistration writes a registration to the Raft log.
 func (h *Handlers) logRegistration(ctx context.Context, r *registration) (fsm.RegisterOutcome, error) {
-	switch wrong, err := h.elections.Contradicts(ctx, r.reg); {
-	case err != nil:
-		return fsm.RegisterOutcome{}, err
-	case wrong:
-		return h.ignoreOtherMaster(r), nil
+	if !h.IsCopy() { // the copy knows no elections
+		switch wrong, err := h.elections.Contradicts(ctx, r.reg); {
+		case err != nil:
+			return fsm.RegisterOutcome{}, err
+		case wrong:
+			return h.ignoreOtherMaster(r), nil
+		}
 	}
-	what, before := "broker registered", rivalsOf(h.Tables.State(), r.who)
+	what, before := "broker registered", rivalsOf(h.State(), r.who)
 	if before.sameAddr != nil && before.sameAddr.Cluster == r.who.cluster {
 		what = lineChanged
 	}
@@ -174,7 +195,9 @@ func (h *Handlers) logRegistration(ctx context.Context, r *registration) (fsm.Re
 	if err != nil {
 		return fsm.RegisterOutcome{}, err
 	}
-	h.Logged.Add(1)
+	if !h.IsCopy() {
+		h.Logged.Add(1)
+	}
 	if res.Code != protocol.Success {
 		return fsm.RegisterOutcome{Refused: res.Remark}, nil
 	}
@@ -200,7 +223,7 @@ func hasManyTopics(state *fsm.State, broker string) bool {
 func (h *Handlers) proposeRegistration(ctx context.Context, r *fsm.Registration, isDone func(*fsm.State) bool) (fsm.Result, error) {
 	difference := func() *fsm.Registration {
 		applied := h.Group.Applied() // read the index before the tables, so that they include all log entries up to it
-		return h.Tables.State().Difference(r, applied)
+		return h.State().Difference(r, applied)
 	}
 	changes := difference()
 	slow := len(changes.Topics)+len(changes.Mappings) > SlowTopics
@@ -246,7 +269,7 @@ const MaxOrderList = protocol.MaxFrame - 64<<10
 // registerAnswer returns the answer to a registration. A slave gets the address of its master, and every broker gets
 // the configuration of ordered topics.
 func (h *Handlers) registerAnswer(who brokerID, conflict bool) *protocol.Command {
-	state := h.Tables.State()
+	state := h.State()
 	c := answer.WithExtFields(protocol.NewResponse(protocol.Success, ""))
 	if addr, ha, ok := state.Master(who.cluster, who.broker, who.addr, who.id); ok && !conflict {
 		c.ExtFields["masterAddr"], c.ExtFields["haServerAddr"] = addr, ha

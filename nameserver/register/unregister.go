@@ -10,6 +10,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/nameserver/answer"
 	"namesrv/nameserver/presence"
+	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -27,26 +28,33 @@ func (h *Handlers) Unregister(ctx context.Context, c *remoting.Conn, req *protoc
 	if err != nil {
 		return answer.Failure(err.Error())
 	}
+	res, err := store.OrAlone(ctx, h.Store, func(s *store.Store) (*protocol.Command, error) {
+		return answer.Success, h.on(s).unregister(ctx, c, req, id)
+	})
+	if err != nil {
+		return answer.FailureOf(err)
+	}
+	h.sessions.Detach(key, c.ID())
+	return res
+}
+
+// unregister removes the broker that a valid request names, if it is registered with the given id.
+func (h *Handlers) unregister(ctx context.Context, c *remoting.Conn, req *protocol.Command, id int64) error {
+	key, _ := brokerKeyOf(req)
 	for {
 		state, err := h.Current(ctx)
 		if err != nil {
-			return answer.FailureOf(err)
+			return err
 		}
 		live := state.LiveByKey(key)
 		if live == nil || live.ID != id {
 			if live == nil && c.ClientIsThere() { // another peer has removed the broker, but this one still gets its heartbeats
 				h.elections.Heartbeats.Unregistered(req.ExtFields["brokerName"], req.ExtFields["brokerAddr"])
 			}
-			h.sessions.Detach(key, c.ID())
-			return answer.Success
+			return nil
 		}
-		done, err := h.removeFor(ctx, c, key, live)
-		if err != nil {
-			return answer.FailureOf(err)
-		}
-		if done {
-			h.sessions.Detach(key, c.ID())
-			return answer.Success
+		if done, err := h.removeFor(ctx, c, key, live); err != nil || done {
+			return err
 		}
 	}
 }
@@ -85,5 +93,5 @@ func (h *Handlers) removeFor(ctx context.Context, c *remoting.Conn, key string, 
 	if res.Changed {
 		h.logChange(c, hclog.Info, "broker unregistered", presence.BrokerFields(live)...)
 	}
-	return isGone(h.Tables.State()), nil
+	return isGone(h.State()), nil
 }

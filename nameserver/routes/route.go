@@ -4,8 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"strings"
 
-	"namesrv/fsm"
 	"namesrv/fsm/history"
 	"namesrv/nameserver/answer"
 	"namesrv/nameserver/clients"
@@ -33,6 +33,9 @@ func NewHandlers(data *store.Store, record *clients.Record, isWarmingUp func() b
 func (h *Handlers) Inline(conn *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
 	topic := answer.TextOf(req, "topic")
 	h.clients.Asks(conn, req, topic, h.Group.Applied()) // read the index before the tables, so that they include all log entries up to it
+	if h.Tables.Copy.Fork() != nil {
+		return nil, false // Query marks answers from the copy
+	}
 	state := h.State()
 	route, done := h.cache.get(state, topic, formatOf(req, store.AddressViewOf(state, conn)), false)
 	if !done {
@@ -50,8 +53,12 @@ func (h *Handlers) Inline(conn *remoting.Conn, req *protocol.Command) (*protocol
 func (h *Handlers) Query(ctx context.Context, conn *remoting.Conn, req *protocol.Command) *protocol.Command {
 	topic := answer.TextOf(req, "topic")
 	h.clients.Asks(conn, req, topic, h.Group.Applied())
-	res, _, err := store.LookUp(ctx, h.Store, h.Read, func(state *fsm.State) (*protocol.Command, bool) {
-		c := h.routeAnswer(h.awaitRoute(ctx, topic, formatOf(req, store.AddressViewOf(state, conn))), topic)
+	read := h.Read
+	if strings.HasPrefix(topic, protocol.SyncTopicPrefix) { // brokers look for the members of their group, which never come from the copy
+		read = h.ReadStored
+	}
+	res, _, err := store.LookUp(ctx, h.Store, read, func(v store.View) (*protocol.Command, bool) {
+		c := h.routeAnswer(h.awaitRoute(ctx, v.Source, topic, formatOf(req, store.AddressViewOf(v.State, conn))), topic)
 		return c, c.Code == protocol.Success
 	})
 	if err != nil {
@@ -65,8 +72,8 @@ func (h *Handlers) Query(ctx context.Context, conn *remoting.Conn, req *protocol
 
 // awaitRoute returns the answer with the route of a topic, or nil if there is no route. If it has to build a large route, it
 // waits for other large answers first. Meanwhile it holds no tables, because they would keep deleted data in memory.
-func (h *Handlers) awaitRoute(ctx context.Context, topic string, f routeFormat) *protocol.Command {
-	if route, done := h.cache.get(h.State(), topic, f, false); done {
+func (h *Handlers) awaitRoute(ctx context.Context, tables store.Source, topic string, f routeFormat) *protocol.Command {
+	if route, done := h.cache.get(tables.State(), topic, f, false); done {
 		return route
 	}
 	ctx, cancel := context.WithTimeout(ctx, answer.RequestLimit)
@@ -76,7 +83,7 @@ func (h *Handlers) awaitRoute(ctx context.Context, topic string, f routeFormat) 
 		return answer.FailureOf(err)
 	}
 	defer release()
-	route, _ := h.cache.get(h.State(), topic, f, true)
+	route, _ := h.cache.get(tables.State(), topic, f, true)
 	return route
 }
 
@@ -100,8 +107,8 @@ func noRoute(topic string) *protocol.Command {
 
 // Route returns the route of a topic in an address view as standard JSON, or false if the topic has no route.
 func (h *Handlers) Route(ctx context.Context, topic, view string) (body json.RawMessage, found bool, err error) {
-	res, found, err := store.LookUp(ctx, h.Store, h.Read, func(*fsm.State) (*protocol.Command, bool) {
-		c := h.awaitRoute(ctx, topic, routeFormat{dialect: protocol.Standard, view: view})
+	res, found, err := store.LookUp(ctx, h.Store, h.Read, func(v store.View) (*protocol.Command, bool) {
+		c := h.awaitRoute(ctx, v.Source, topic, routeFormat{dialect: protocol.Standard, view: view})
 		return c, c != nil
 	})
 	if err != nil || !found {

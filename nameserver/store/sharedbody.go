@@ -36,7 +36,7 @@ var tooLarge = []byte{}
 //
 // Get reads the tables itself, after it has waited for other callers. If each waiting caller brought its own version of
 // the tables, all these versions would stay in memory.
-func (s *SharedBody) Get(tables *Tables, basisOf func(*fsm.State) BodyBasis, build func(*fsm.State) []byte) []byte {
+func (s *SharedBody) Get(tables Source, basisOf func(*fsm.State) BodyBasis, build func(*fsm.State) []byte) []byte {
 	before := s.builds.Load()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,7 +56,7 @@ func (s *SharedBody) Get(tables *Tables, basisOf func(*fsm.State) BodyBasis, bui
 }
 
 // Namespace returns a body that lists all entries of a KV namespace, or nil if the namespace does not exist.
-func (s *SharedBody) Namespace(tables *Tables, name string) []byte {
+func (s *SharedBody) Namespace(tables Source, name string) []byte {
 	basisOf := func(st *fsm.State) BodyBasis { return BodyBasis{namespace: weak.Make(st.Namespace(name)), Name: name} }
 	return s.Get(tables, basisOf, func(st *fsm.State) []byte {
 		if ns := st.Namespace(name); ns != nil {

@@ -31,6 +31,8 @@ type Group interface {
 	AfterReadIndex(done func(error))
 	// IsSoleMember reports whether this peer is the only member of the cluster. Its tables are then always up to date.
 	IsSoleMember() bool
+	// IsAlone reports whether this peer cannot get current tables, so that reads and commands fail at once.
+	IsAlone() bool
 	// HasBeenCurrent reports whether a ReadIndex has succeeded since the start.
 	HasBeenCurrent() bool
 	// HasLastKnownState reports whether the tables have been current since the start, or were restored from the disk.
@@ -44,7 +46,7 @@ type Group interface {
 }
 
 // LeaderlessReads says which reads a peer answers from its own, possibly outdated tables while it can reach no leader.
-// Without a leader, changes are always refused. Also, no answer says that something does not exist, because it may have
+// Except with AnswerNothing, brokers then change its copy of the tables. Other changes are refused. Also, no answer says that something does not exist, because it may have
 // been created in the meantime.
 type LeaderlessReads int
 
@@ -72,13 +74,16 @@ type Store struct {
 	Config
 	Unconfirmed atomic.Uint64 // number of answers from tables that may be outdated, because there was no leader
 
+	source Source // the tables that this store reads and changes: Tables, or their copy
+	onCopy *Store // see UseCopy
+
 	largeAnswers *semaphore.Weighted // admits one large answer at a time, see BuildBody
 	turn         *semaphore.Weighted // admits one large change at a time, see AwaitTurn
 }
 
 // New returns the store of one peer.
 func New(cfg Config) *Store {
-	return &Store{Config: cfg, largeAnswers: semaphore.NewWeighted(1), turn: semaphore.NewWeighted(1)}
+	return &Store{Config: cfg, source: cfg.Tables, largeAnswers: semaphore.NewWeighted(1), turn: semaphore.NewWeighted(1)}
 }
 
 // LargeAnswer is the estimated size in bytes above which an answer counts as large.
@@ -109,7 +114,8 @@ func (s *Store) AwaitLargeAnswer(ctx context.Context) (release func(), err error
 // View is the version of the replicated tables from which one read is answered.
 type View struct {
 	*fsm.State
-	current bool // the tables include everything that was committed before the request came
+	Source  Source // has this version or a newer one, for readers that must not hold a version while they wait
+	current bool   // the tables include everything that was committed before the request came
 }
 
 // IsCurrent reports whether this peer is the only member of the cluster, so that its tables are always up to date. It
@@ -121,14 +127,25 @@ func (s *Store) Refresh(done func(current bool)) {
 	s.Group.AfterReadIndex(func(err error) { done(err == nil) })
 }
 
-// Read returns the replicated tables. All requests that read something use it, except those for KV entries. It waits
-// for a read index, unless Config.LocalReads allows outdated answers.
+// Read returns the tables for routes and lists: the copy while there is one, and otherwise the result of ReadStored.
 func (s *Store) Read(ctx context.Context) (View, error) {
+	v, err := s.ReadStored(ctx)
+	if err != nil || s.Tables.Copy.Fork() == nil {
+		return v, err
+	}
+	markUnconfirmed(ctx)
+	return viewOf(s.Tables.Copy, false), nil
+}
+
+// ReadStored returns the replicated tables. It waits for a read index, unless Config.LocalReads allows outdated answers.
+func (s *Store) ReadStored(ctx context.Context) (View, error) {
 	if s.LocalReads && s.Group.HasBeenCurrent() {
-		return View{State: s.Tables.State()}, nil
+		return viewOf(s.source, false), nil
 	}
 	return s.ReadIndexed(ctx)
 }
+
+func viewOf(source Source, current bool) View { return View{source.State(), source, current} }
 
 // ReadIndexed returns the tables after a read index. Without a leader, it returns possibly outdated tables. It returns
 // an error instead if the configuration forbids outdated answers, or if this peer has not restored its tables yet.
@@ -152,14 +169,12 @@ func (s *Store) ReadKV(ctx context.Context) (View, error) {
 func (s *Store) readIndexOr(ctx context.Context, outdated bool) (View, error) {
 	_, err := s.Group.ReadIndex(ctx)
 	if err == nil {
-		return View{State: s.Tables.State(), current: true}, nil
+		return viewOf(s.source, true), nil
 	}
 	if errors.Is(err, cluster.ErrNoLeader) && outdated && s.Group.HasLastKnownState() {
 		s.Unconfirmed.Add(1)
-		if notify, ok := ctx.Value(unconfirmedKey{}).(func()); ok {
-			notify()
-		}
-		return View{State: s.Tables.State()}, nil
+		markUnconfirmed(ctx)
+		return viewOf(s.source, false), nil
 	}
 	return View{}, err
 }
@@ -168,26 +183,35 @@ func (s *Store) readIndexOr(ctx context.Context, outdated bool) (View, error) {
 type unconfirmedKey struct{}
 
 // WithUnconfirmed returns a context for reads of a Service. A read calls notify when it is answered from tables that may
-// be outdated, because there is no leader.
+// be outdated, because this peer is alone. So does a change that only the copy gets.
 func WithUnconfirmed(ctx context.Context, notify func()) context.Context {
 	return context.WithValue(ctx, unconfirmedKey{}, notify)
 }
 
+func markUnconfirmed(ctx context.Context) {
+	if notify, ok := ctx.Value(unconfirmedKey{}).(func()); ok {
+		notify()
+	}
+}
+
 // LookUp calls its first function to get the replicated tables, and its second function to search them. If it finds
 // nothing, and the tables may be outdated, it searches again in current tables. This is necessary because clients
-// delete their own data when an answer says that something does not exist. The error is cluster.ErrNoLeader if the
-// tables cannot be brought up to date.
-func LookUp[T any](ctx context.Context, s *Store, read func(context.Context) (View, error), find func(*fsm.State) (T, bool)) (result T, found bool, err error) {
+// delete their own data when an answer says that something does not exist. If the tables cannot be brought up to
+// date, the last known ones count for what the copy lacks, and otherwise the error is cluster.ErrNoLeader.
+func LookUp[T any](ctx context.Context, s *Store, read func(context.Context) (View, error), find func(View) (T, bool)) (result T, found bool, err error) {
 	v, err := read(ctx)
 	if err == nil {
-		result, found = find(v.State)
+		result, found = find(v)
 	}
 	if err != nil || found || v.current {
 		return result, found, err
 	}
-	state, err := s.Current(ctx)
-	if err == nil {
-		result, found = find(state)
+	_, err = s.Current(ctx)
+	if err == nil || v.Source != s.source {
+		result, found = find(viewOf(s.source, err == nil))
+	}
+	if found {
+		err = nil
 	}
 	return result, found, err
 }
@@ -218,7 +242,7 @@ func (s *Store) Change(ctx context.Context, command []byte, done func(*fsm.State
 	cause.Peer = s.NodeID
 	raw, err := s.Group.Propose(proposing, fsm.AtLevel(fsm.WithCause(command, cause), s.Group.FeatureLevel()))
 	if errors.Is(err, cluster.ErrUnknownOutcome) && done != nil {
-		if _, cerr := s.Group.ReadIndex(ctx); cerr == nil && done(s.Tables.State()) {
+		if _, cerr := s.Group.ReadIndex(ctx); cerr == nil && done(s.source.State()) {
 			return fsm.Result{Unknown: true}, nil
 		}
 	}
@@ -265,11 +289,11 @@ func (s *Store) Update(ctx context.Context) error {
 	return err
 }
 
-// State returns the tables of this peer, which may be outdated.
-func (s *Store) State() *fsm.State { return s.Tables.State() }
+// State returns the tables that this store changes, which may be outdated.
+func (s *Store) State() *fsm.State { return s.source.State() }
 
 // Current returns tables that include every change that was committed before the call.
 func (s *Store) Current(ctx context.Context) (*fsm.State, error) {
 	_, err := s.Group.ReadIndex(ctx)
-	return s.Tables.State(), err
+	return s.source.State(), err
 }

@@ -15,6 +15,8 @@ import (
 
 // Tables is the state machine that the Raft cluster replicates. It adapts package fsm to cluster.StateMachine.
 type Tables struct {
+	Copy *Copy // what clients get; never nil
+
 	fsm     *fsm.FSM
 	notices chan QueuedNotice // notices that the leader has to send to brokers
 
@@ -36,7 +38,9 @@ type QueuedNotice struct {
 
 // NewTables returns empty tables.
 func NewTables() *Tables {
-	return &Tables{fsm: fsm.New(), notices: make(chan QueuedNotice, maxNotices), changed: make(chan struct{})}
+	t := &Tables{fsm: fsm.New(), notices: make(chan QueuedNotice, maxNotices), changed: make(chan struct{})}
+	t.Copy = &Copy{stored: t}
+	return t
 }
 
 // State returns the newest tables. A State never changes: a later command makes a new one.

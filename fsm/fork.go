@@ -1,0 +1,56 @@
+package fsm
+
+import (
+	"cmp"
+
+	"namesrv/remoting/protocol"
+)
+
+// Fork returns a state machine that begins with this state, and whose commands do not affect it. It has no records of
+// elections, so the higher state version decides between two masters, as in the Apache name server. The second result is
+// the highest log index in the state. Commands must be applied with higher ones.
+func (s *State) Fork() (f *FSM, last uint64) {
+	next := s.withElections(emptyState())
+	next.history = s.history.Fork()
+	last = s.history.Last()
+	for _, l := range s.Lives() {
+		last = max(last, l.Registered)
+	}
+	f = new(FSM)
+	f.state.Store(next)
+	return f, last
+}
+
+// RegistrationOf returns a registration with which a broker would get the entries that it has in this state. It leaves out
+// lost topics, and those for which omit returns true.
+func (s *State) RegistrationOf(l *Live, omit func(topic string) bool) *Registration {
+	g := s.Broker(l.Broker)
+	r := &Registration{Broker: l.Broker, Addr: l.Addr, Cluster: l.Cluster, HAServerAddr: l.HAServerAddr, ID: l.ID,
+		TimeoutMillis: l.TimeoutMillis, Acting: ActingFalse, Zone: g.Zone, Declared: l.Declared, DataVersion: l.DataVersion,
+		Filters: l.Filters, HasFilters: true, Host: l.Host, HasTable: l.ID == g.MinID()}
+	if g.Acting {
+		r.Acting = ActingTrue
+	}
+	if !r.HasTable {
+		return r
+	}
+	lost := make(map[string]bool)
+	for _, t := range s.Lost(l.Broker) {
+		lost[t.Name] = true
+	}
+	for name := range s.topicsWith([]string{l.Broker}) {
+		if lost[name] || omit(name) {
+			continue
+		}
+		t := s.Topic(name)
+		if e, _ := t.entryOf(l.Broker, 0); e != nil {
+			q := cmp.Or(e.Declared, e.Settings) // request 217 declares nothing
+			r.Topics = append(r.Topics, protocol.TopicConfig{Name: name, ReadQueueNums: q.Read, WriteQueueNums: q.Write, Perm: q.Perm, SysFlag: q.SysFlag})
+		}
+		if at, found := t.findMapping(l.Broker); found {
+			r.Mappings = append(r.Mappings, *t.Mappings[at])
+		}
+	}
+	r.Topics = protocol.SortedTopics(r.Topics)
+	return r
+}
