@@ -141,7 +141,8 @@ func TestOutdatedPeerLetsNoChangeIn(t *testing.T) {
 		}
 		entries := r.group.entries()
 		r.group.set(func(g *fakeGroup) { g.confirmed, g.restored, g.confirm = false, true, cluster.ErrNoLeader })
-		if res := c.send(req); res.Code == protocol.Success {
+		isForCopy := slices.Contains(codesOf[access.Broker], code) // the last known policy decides about these
+		if res := c.send(req); res.Code == protocol.Success && !isForCopy || r.group.entries() != entries {
 			t.Errorf("request %d succeeded without a leader", code)
 		}
 		r.group.set(func(g *fakeGroup) { // the policy arrives while the request waits

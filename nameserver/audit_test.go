@@ -72,6 +72,11 @@ var wireChanges = []struct {
 	{"add", protocol.AddWritePermOfBroker, fields{"brokerName": "b"}, "", "add write permission: broker=b topics=2"},
 }
 
+// succeedsAlone reports whether one of wireChanges needs no leader.
+func succeedsAlone(name string) bool {
+	return name == "update config of one peer" || name == "register topic"
+}
+
 // withoutClient removes the client address from an audit line. The test fails if the line contains none.
 func withoutClient(t *testing.T, line string) string {
 	t.Helper()
@@ -103,8 +108,8 @@ func TestEveryChangeOnTheWireLeavesOneAuditLine(t *testing.T) {
 				t.Errorf("the line contains the value: %s", lines[0])
 			}
 		})
-		if strings.Contains(tc.name, "of one peer") {
-			continue // this change needs no leader, so it also succeeds without one
+		if succeedsAlone(tc.name) {
+			continue
 		}
 		t.Run(tc.name+", failed", func(t *testing.T) {
 			r, c, log := newAuditedRig(t)

@@ -21,8 +21,8 @@ func TestFloodOfChangesIsNamedOnce(t *testing.T) {
 			}
 			target, _, _ := strings.Cut(tc.line, " topics=")
 			checkFlood(t, log.lines(), target)
-			if strings.Contains(tc.name, "of one peer") {
-				return // this change needs no leader, so it also succeeds without one
+			if succeedsAlone(tc.name) {
+				return
 			}
 			before := len(log.lines())
 			r.group.set(func(g *fakeGroup) { g.propose, g.confirm = cluster.ErrNoLeader, cluster.ErrNoLeader })

@@ -156,7 +156,8 @@ func TestRegistrationWithoutLeader(t *testing.T) {
 		want protocol.Code
 	}{
 		{"unchanged", store.AnswerRoutes, known, protocol.Success},
-		{"changed", store.AnswerRoutes, changed, protocol.SystemError},
+		{"changed", store.AnswerRoutes, changed, protocol.Success},
+		{"changed, to be refused", store.AnswerNothing, changed, protocol.SystemError},
 		{"unchanged, to be refused", store.AnswerNothing, known, protocol.SystemError},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -1,0 +1,196 @@
+package nameserver
+
+import (
+	"bytes"
+	"strings"
+	"sync"
+	"testing"
+
+	"namesrv/access"
+	"namesrv/cluster"
+	"namesrv/remoting/protocol"
+)
+
+// loseMajority leaves the peer alone, and returns the function that gives it a leader again.
+func (r *rig) loseMajority() (regain func()) {
+	r.group.set(func(g *fakeGroup) { g.confirm, g.propose = cluster.ErrNoLeader, cluster.ErrNoLeader })
+	return func() { r.group.set(func(g *fakeGroup) { g.confirm, g.propose = nil, nil }) }
+}
+
+// keepCopy removes dead brokers from the copy, and hands it over, until the test ends.
+func (r *rig) keepCopy() {
+	var running sync.WaitGroup
+	running.Go(func() { r.service.Alone.Run(r.t.Context()) })
+	r.t.Cleanup(running.Wait)
+}
+
+func (r *rig) awaitHandOver() {
+	r.t.Helper()
+	r.eventually("the copy is dropped", func() bool { return r.tables.Copy.Fork() == nil })
+}
+
+// routes reports whether the route of a topic names a broker's address. The topic must have a route.
+func (c *client) routes(topic string, b broker) bool {
+	c.r.t.Helper()
+	return bytes.Contains(c.want(protocol.Success, protocol.GetRouteInfoByTopic, fields{"topic": topic}).Body, []byte(b.addr))
+}
+
+func movedTo(addr string, b broker) broker {
+	b.addr = addr
+	b.counter++
+	return b
+}
+
+func otherMaster(topics ...string) broker {
+	return broker{cluster: "c", name: "other", addr: "10.0.0.2:10911", counter: 1, topics: topics}
+}
+
+// TestAlonePeerFollowsBrokers promises that a peer that is alone routes to moved and new brokers, and stores them later.
+func TestAlonePeerFollowsBrokers(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	c, old, added := r.dial(), master("t1", "t2"), otherMaster("t1", "new")
+	moved := movedTo("10.0.0.9:10911", old)
+	r.dial().register(old)
+	stored, regain := r.tables.State(), r.loseMajority()
+	for _, b := range []broker{moved, added} {
+		if res := r.dial().register(b); res.Remark != remarkNotStored {
+			t.Errorf("remark of the registration: %q", res.Remark)
+		}
+	}
+	areFollowed := func() bool { return c.routes("t1", moved) && !c.routes("t1", old) && c.routes("new", added) }
+	if !areFollowed() {
+		t.Error("the routes do not follow the brokers")
+	}
+	if res := c.call(protocol.GetAllTopicList, nil); !bytes.Contains(res.Body, []byte(`"new"`)) || res.Remark != remarkOutdated {
+		t.Errorf("list of topics: %s, with the remark %q", res.Body, res.Remark)
+	}
+	if got := strings.Join(r.tables.Copy.Differences(), ","); got != "b,other" || r.tables.State() != stored {
+		t.Errorf("the copy differs in %q; stored tables unchanged: %v", got, r.tables.State() == stored)
+	}
+
+	regain()
+	r.keepCopy()
+	r.eventually("the copy is dropped", func() bool {
+		if !areFollowed() {
+			t.Fatal("a route fell back")
+		}
+		return r.tables.Copy.Fork() == nil
+	})
+	if now := r.tables.State(); !areFollowed() || now.LiveByKey(moved.key()) == nil || now.LiveByKey(added.key()) == nil {
+		t.Error("the brokers were not handed over")
+	}
+}
+
+// TestOnlyHeardBrokersLeaveTheCopy promises that a broker stays if it may register at other peers, and that a topic without
+// brokers keeps its last known route.
+func TestOnlyHeardBrokersLeaveTheCopy(t *testing.T) {
+	t.Parallel()
+	elsewhere, unheard := newRig(t), otherMaster("t1", "t3")
+	elsewhere.dial().register(unheard)
+	r := newRig(t)
+	for _, command := range elsewhere.group.logged {
+		if _, err := r.group.Propose(t.Context(), command); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c, conn, heard := r.dial(), r.dial(), master("t1", "t2")
+	conn.register(heard)
+	r.loseMajority()
+	r.keepCopy()
+	conn.Close()
+	r.eventually("the dead broker is gone", func() bool { return !c.routes("t1", heard) })
+	if !c.routes("t1", unheard) || !c.routes("t2", heard) {
+		t.Errorf("unheard broker routed: %v; last known route kept: %v", c.routes("t1", unheard), c.routes("t2", heard))
+	}
+	c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "unknown"})
+}
+
+// TestCopyCreatesNoSecondMaster promises that the higher state version wins in the copy, and that brokers never learn the
+// members of their group from it.
+func TestCopyCreatesNoSecondMaster(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	c, old := r.dial(), master("t1", protocol.SyncTopicPrefix+"b")
+	old.epoch = 1
+	elected := movedTo("10.0.0.9:10911", old)
+	elected.epoch = 2
+	r.dial().register(old)
+	r.loseMajority()
+	r.dial().register(elected)
+	r.dial().register(old)
+	if !c.routes("t1", elected) || c.routes("t1", old) {
+		t.Error("the route does not name the elected master alone")
+	}
+	for code, ext := range map[protocol.Code]fields{
+		protocol.GetBrokerMemberGroup: {"clusterName": "c", "brokerName": "b"},
+		protocol.GetRouteInfoByTopic:  {"topic": protocol.SyncTopicPrefix + "b"},
+	} {
+		if res := c.want(protocol.Success, code, ext); !bytes.Contains(res.Body, []byte(old.addr)) {
+			t.Errorf("request %d was not answered from the stored tables: %s", code, res.Body)
+		}
+	}
+}
+
+// TestHandOverKeepsNewerRegistrations lets a broker move again while the peer that holds its earlier address is cut off.
+func TestHandOverKeepsNewerRegistrations(t *testing.T) {
+	t.Parallel()
+	first := master("t1", "t2")
+	second, elsewhere := movedTo("10.0.0.8:10911", first), newRig(t)
+	third := movedTo("10.0.0.9:10911", second)
+	elsewhere.dial().register(third)
+
+	r := newRig(t)
+	r.dial().register(first)
+	regain := r.loseMajority()
+	r.dial().register(second)
+	regain()
+	for _, command := range elsewhere.group.logged {
+		if _, err := r.group.Propose(t.Context(), command); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r.keepCopy()
+	r.awaitHandOver()
+	if c := r.dial(); !c.routes("t1", third) || c.routes("t1", second) {
+		t.Error("an older registration replaced a newer one")
+	}
+}
+
+// TestCopyObeysThePolicy promises that a caller whom the last known policy refuses changes nothing.
+func TestCopyObeysThePolicy(t *testing.T) {
+	t.Parallel()
+	var r *rig
+	r = newRig(t, func(c *Config) {
+		c.Guard = access.NewGuard(access.Config{Policy: func() string { return r.tables.State().AccessPolicy() }})
+	})
+	b := master("t1", "t2")
+	r.dial().register(b)
+	if err := r.service.SetPolicy(t.Context(), "allow: [{role: read}, {role: broker, from: 127.0.0.1/32}]"); err != nil {
+		t.Fatal(err)
+	}
+	r.loseMajority()
+	stranger := r.dialFrom("127.0.0.2")
+	for _, code := range []protocol.Code{protocol.RegisterBroker, protocol.UnregisterBroker, protocol.RegisterTopicInNamesrv} {
+		if res := stranger.send(requestFor(code, b)); res.Code != protocol.NoPermission || r.tables.Copy.Fork() != nil {
+			t.Errorf("request %d: %d %q, and the copy differs in %q", code, res.Code, res.Remark, r.tables.Copy.Differences())
+		}
+	}
+	r.dial().register(otherMaster("t1", "t3"))
+}
+
+func TestFullCopyRefusesTopics(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	if err := r.service.SetSettings(t.Context(), map[string]string{"maxTableBytes": "1048576"}); err != nil {
+		t.Fatal(err)
+	}
+	r.loseMajority()
+	c := r.dial()
+	c.register(master("t1", "t2"))
+	before := r.tables.Copy.State()
+	res := c.send(otherMaster(manyTopics(20_000)...).request())
+	if res.Code == protocol.Success || !strings.Contains(res.Remark, "maxTableBytes") || r.tables.Copy.State() != before {
+		t.Errorf("answered with %d %q; copy unchanged: %v", res.Code, res.Remark, r.tables.Copy.State() == before)
+	}
+}
