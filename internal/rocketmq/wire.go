@@ -121,6 +121,7 @@ type Conn struct {
 	opaque  int32
 	pending map[int32]chan *Frame // response channels of the calls in progress, by request number; closed when the connection closes
 	ended   bool
+	answers bool // see SetAnswering
 
 	done chan struct{} // this channel is closed when the connection is closed
 }
@@ -162,8 +163,26 @@ func (c *Conn) read() {
 			delete(c.pending, f.Opaque)
 			ch <- f
 		}
+		if c.answers && f.Flag == 0 { // a request that expects a response
+			_ = c.write(&Frame{Code: NotSupported, Language: "JAVA", Opaque: f.Opaque, Flag: 1}) // after an error, the next read fails, too
+		}
 		c.mu.Unlock()
 	}
+}
+
+// SetAnswering chooses whether requests of the server get the response "not supported", as from a real broker. A new
+// connection ignores them.
+func (c *Conn) SetAnswering(on bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.answers = on
+}
+
+// write sends a frame. The caller must hold c.mu.
+func (c *Conn) write(f *Frame) error {
+	_ = c.nc.SetWriteDeadline(time.Now().Add(10 * time.Second))
+	_, err := c.nc.Write(f.Encode())
+	return err
 }
 
 // Call sends a request and waits for the response. It sets the field Opaque, which identifies the
@@ -200,8 +219,7 @@ func (c *Conn) send(f *Frame) (chan *Frame, error) {
 	}
 	ch := make(chan *Frame, 1)
 	c.pending[f.Opaque] = ch
-	_ = c.nc.SetWriteDeadline(time.Now().Add(10 * time.Second))
-	if _, err := c.nc.Write(f.Encode()); err != nil {
+	if err := c.write(f); err != nil {
 		delete(c.pending, f.Opaque)
 		return nil, fmt.Errorf("call %d at %s: %w: %w", f.Code, c.nc.RemoteAddr(), ErrBroken, err)
 	}

@@ -22,11 +22,12 @@ import org.apache.rocketmq.remoting.RemotingClient;
  * succeeds. The file "stop" ends the program.
  *
  * The system property steady.poll is the time between two route queries in ms. The property steady.first names the name
- * server with which the client begins, instead of a random one from its list.
+ * server with which the client begins, instead of a random one from its list. steady.pause is the time between two
+ * messages, and steady.timeout the time limit for a response, both in ms.
  */
 public class Steady {
-    private static final long PAUSE_MILLIS = 20;
-    private static final int ANSWER_MILLIS = 10_000; // time limit for a response; the default of 3 s is too short on a busy machine
+    private static final long PAUSE_MILLIS = Long.getLong("steady.pause", 20);
+    private static final int ANSWER_MILLIS = Integer.getInteger("steady.timeout", 10_000); // the client's default of 3 s is too short on a busy machine
 
     public static void main(String[] arguments) throws Exception {
         String topic = arguments[0];
