@@ -159,7 +159,7 @@ func (r *run) askOn(c *conn, label string, q request, what ...show) answer {
 func (r *run) askUnrecorded(q request) answer { return r.connFor(q.code).call(q) }
 
 // untilLimit is how long a scenario repeats a request until it gets the expected answer. The limit is longer than a
-// minute: if the cluster elects a new leader, silent brokers stay registered for an additional minute.
+// minute: if the cluster elects a new leader, silent brokers can stay registered for an additional minute.
 const (
 	untilLimit = 80 * time.Second
 
