@@ -1,9 +1,9 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -19,21 +19,33 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 func TestChaos(t *testing.T) {
 	seeds, duration := harness.ShortOrLong(2, 20), harness.ShortOrLong(20*time.Second, 30*time.Second)
 	binary := harness.Binary(t)
+	var wg sync.WaitGroup
+	running := make(chan struct{}, seedsAtOnce)
 	for seed := uint64(1); seed <= uint64(seeds); seed++ {
-		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), duration+5*time.Minute)
-			defer cancel()
-			v, err := run(ctx, options{binary: binary, dir: t.TempDir(), seed: seed, duration: duration})
-			if err != nil {
-				t.Fatal(err)
-			}
-			var text strings.Builder
-			v.print(&text)
-			t.Log(text.String())
-			if len(v.violations) > 0 {
-				t.Errorf("%d violations", len(v.violations))
-			}
+		running <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-running }()
+			t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
+				runSeed(t, options{binary: binary, dir: t.TempDir(), seed: seed, duration: duration})
+			})
 		})
+	}
+	wg.Wait()
+}
+
+// seedsAtOnce is how many seeds run at the same time. Each has its own network and disks, and mostly waits.
+const seedsAtOnce = 4
+
+func runSeed(t *testing.T, o options) {
+	v, err := run(harness.Context(t, o.duration+6*time.Minute), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var text strings.Builder
+	v.print(&text)
+	t.Log(text.String())
+	if len(v.violations) > 0 {
+		t.Errorf("%d violations", len(v.violations))
 	}
 }
 
@@ -58,10 +70,10 @@ func TestScheduleDependsOnSeed(t *testing.T) {
 // all of them, TestChaos would pass with a broken server.
 func TestHistoryCheck(t *testing.T) {
 	type op struct {
-		in         input
-		call, end  int64
-		value      string
-		unanswered bool
+		in        input
+		call, end int64
+		value     string
+		how       outcome
 	}
 	put := func(v string, call, end int64) op {
 		return op{in: input{op: "put", value: v}, call: call, end: end}
@@ -72,7 +84,15 @@ func TestHistoryCheck(t *testing.T) {
 	remove := func(uncertain bool, call, end int64) op {
 		return op{in: input{op: "delete", uncertain: uncertain}, call: call, end: end}
 	}
-	lost := op{in: input{op: "put", value: "x"}, call: 5, unanswered: true}
+	lost := op{in: input{op: "put", value: "x"}, call: 5, how: unknown}
+	broker := func(name, v string, call int64, how outcome) op {
+		if name == "route" {
+			return op{in: input{op: name}, call: call, end: call + 1, value: v, how: how}
+		}
+		return op{in: input{op: name, value: v}, call: call, end: call + 1, how: how}
+	}
+	first, second := broker("register", "1", 1, succeeded), broker("register", "2", 3, succeeded)
+	secondAlone := broker("register", "2", 3, alone)
 	tests := []struct {
 		name string
 		ops  []op
@@ -88,18 +108,20 @@ func TestHistoryCheck(t *testing.T) {
 		{"unanswered, seen later", []op{put("a", 1, 2), lost, get("a", 6, 7), get("x", 8, 9)}, true},
 		{"unanswered, never seen", []op{put("a", 1, 2), lost, get("a", 6, 7)}, true},
 		{"unanswered, seen and lost", []op{put("a", 1, 2), lost, get("x", 6, 7), get("a", 8, 9)}, false},
+		{"outdated route", []op{first, second, broker("route", "1", 5, succeeded)}, false},
+		{"outdated route, alone", []op{first, second, broker("route", "1", 5, alone)}, true},
+		{"invented route, alone", []op{first, broker("route", "2", 5, alone)}, false},
+		{"accepted alone, handed over", []op{first, secondAlone, broker("route", "1", 5, succeeded), broker("route", "2", 7, succeeded)}, true},
+		{"handed over and lost", []op{first, secondAlone, broker("route", "2", 5, succeeded), broker("route", "1", 7, succeeded)}, false},
+		{"unregistered alone", []op{first, broker("unregister", "", 3, alone), broker("route", "1", 5, succeeded), broker("route", "", 7, succeeded)}, true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			h := newHistory()
 			for i, o := range tt.ops {
 				o.in.key = "k"
-				how := succeeded
-				if o.unanswered {
-					how = unknown
-				}
-				h.add(i, o.call, o.in, o.value, how)
-				if how == succeeded {
+				h.add(i, o.call, o.in, o.value, o.how)
+				if o.how == succeeded || o.in.isRead() {
 					h.ops["k"][len(h.ops["k"])-1].Return = o.end
 				}
 			}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"namesrv/internal/rocketmq"
+	"namesrv/systemtest/harness"
 )
 
 const (
@@ -32,11 +33,12 @@ const (
 
 // client sends requests to all peers, over one connection to each peer.
 type client struct {
-	id    int
-	addrs []string
-	rng   *rand.Rand
-	hist  *history
-	conns map[string]*rocketmq.Conn
+	id     int
+	addrs  []string
+	strict bool // the peers must refuse while they are alone, so that no remark excuses an answer
+	rng    *rand.Rand
+	hist   *history
+	conns  map[string]*rocketmq.Conn
 }
 
 // clients contains all clients that write and read while faults happen.
@@ -50,11 +52,11 @@ type clients struct {
 }
 
 // startClients starts all clients. They send requests until ctx ends.
-func startClients(ctx context.Context, seed uint64, addrs []string) *clients {
+func startClients(ctx context.Context, o options, addrs []string) *clients {
 	cs := &clients{hist: newHistory()}
 	start := func(count int, work func(*clients, context.Context, *client, int)) {
 		for i := range count {
-			c := &client{id: len(cs.all), addrs: addrs, rng: rand.New(rand.NewPCG(seed, uint64(len(cs.all)+100))), hist: cs.hist, conns: map[string]*rocketmq.Conn{}}
+			c := &client{id: len(cs.all), addrs: addrs, strict: o.refuses(), rng: rand.New(rand.NewPCG(o.seed, uint64(len(cs.all)+100))), hist: cs.hist, conns: map[string]*rocketmq.Conn{}}
 			cs.all = append(cs.all, c)
 			cs.wg.Go(func() { work(cs, ctx, c, i) })
 		}
@@ -105,6 +107,8 @@ func (c *client) call(ctx context.Context, addr string, f *rocketmq.Frame) (*roc
 		return nil, unknown
 	case answer.Code == rocketmq.SystemError && strings.Contains(answer.Remark, unchanged):
 		return answer, refused
+	case answer.Code == rocketmq.Success && !c.strict && harness.FromAlone(answer) && f.Code != rocketmq.CodePutKV && f.Code != rocketmq.CodeDeleteKV:
+		return answer, alone
 	case answer.Code == rocketmq.Success, answer.Code == rocketmq.QueryNotFound, answer.Code == rocketmq.TopicNotExist:
 		return answer, succeeded
 	}
@@ -127,7 +131,7 @@ func (cs *clients) useKV(ctx context.Context, c *client, _ int) {
 		began := c.hist.now()
 		answer, how := c.call(ctx, c.randomPeer(), f)
 		value := ""
-		if how == succeeded && in.op == "get" && answer.Code == rocketmq.Success {
+		if how.answered() && in.op == "get" && answer.Code == rocketmq.Success {
 			value = answer.Fields["value"]
 		}
 		c.hist.add(c.id, began, in, value, how)
@@ -170,7 +174,7 @@ type broker struct {
 	reg  rocketmq.Registration
 	at   string         // address of the peer that got the last registration
 	conn *rocketmq.Conn // connection that sent the last registration; nil if the broker is not registered
-	// This field is set if a registration got no answer. Such a registration can take effect later, even after the
+	// This field is set if a registration got no answer, or was accepted alone. It can take effect later, even after the
 	// broker has unregistered over another connection. Then the broker stays registered.
 	uncertain bool
 }
@@ -185,18 +189,20 @@ func (o *broker) register(ctx context.Context, c *client, turn int) {
 	switch {
 	case how == succeeded && answer.Code == rocketmq.Success:
 		o.at, o.conn = addr, c.conns[addr]
+	case how == alone:
+		o.at, o.conn, o.uncertain = addr, c.conns[addr], true
 	case how == unknown:
 		o.uncertain = true
 	}
 }
 
 func (o *broker) unregister(ctx context.Context, c *client) {
-	in := input{op: "unregister", key: o.reg.Broker, uncertain: o.uncertain}
+	in := input{op: "unregister", key: o.reg.Broker, uncertain: o.uncertain, peer: o.at}
 	began := c.hist.now()
 	_, how := c.call(ctx, o.at, o.reg.Unregister())
 	c.hist.add(c.id, began, in, "", how)
 	o.conn = nil
-	if how == unknown {
+	if how == unknown || how == alone {
 		o.uncertain = true
 	}
 }
@@ -209,7 +215,7 @@ func (cs *clients) readRoutes(ctx context.Context, c *client, _ int) {
 		began := c.hist.now()
 		answer, how := c.call(ctx, c.randomPeer(), rocketmq.RouteOf(in.key))
 		value := ""
-		if how == succeeded && answer.Code == rocketmq.Success {
+		if how.answered() && answer.Code == rocketmq.Success {
 			value = queuesIn(answer.Body)
 		}
 		c.hist.add(c.id, began, in, value, how)

@@ -7,9 +7,14 @@
 // follower, a replica, or several. The command also transfers the leadership to dead and paused peers, and pauses peers
 // during the transfer of a snapshot. The seed decides which peers have the WAN profile.
 //
+// Once per minute, the majority is lost for 9 to 15 s. Brokers start, move and die all the time. With every third seed, the
+// peers run with --on-no-leader refuse.
+//
 // The command checks that
 //   - all reads and writes of each key and of each broker are linearizable (checked with the module porcupine). A write
-//     whose error message says "nothing was changed" must have had no effect.
+//     whose error message says "nothing was changed" must have had no effect. Without --on-no-leader refuse, a remark
+//     can say that the peer was alone. Such a read may be outdated, and such a registration may take effect later or never.
+//   - the routes are those of the live brokers: at the end, and at peers that have been alone for long.
 //   - all peers have all acknowledged writes at the end.
 //   - all peers answer requests for brokers, topics and routes with the same bytes at the end.
 //   - the tables of all peers have the same checksum, during the faults and at the end.

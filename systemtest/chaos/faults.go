@@ -20,6 +20,8 @@ type injector struct {
 	cluster *harness.Cluster
 	network *harness.Network                // cuts links between peers; nil if this machine does not support that
 	disks   map[*harness.Node]*harness.Disk // empty if this machine cannot mount disks
+	churn   *churn
+	refuse  bool // the peers run with --on-no-leader refuse
 	began   time.Time
 	log     []string       // all faults so far, with their times
 	wrong   []string       // descriptions of wrong behaviour that does not end the run, such as a peer that ignores SIGTERM
@@ -133,6 +135,10 @@ func (in *injector) begin(ctx context.Context, name string, victims []*harness.N
 			return each(victims, func(n *harness.Node) error { return n.Process().Signal(syscall.SIGCONT) })
 		}
 		return resume, each(victims, func(n *harness.Node) error { return n.Process().Signal(syscall.SIGSTOP) })
+	case killMajority:
+		return in.loseMajority(ctx, "kill", victims)
+	case pauseMajority:
+		return in.loseMajority(ctx, "pause", victims)
 	case "clock":
 		return in.stepClock(victims[0])
 	case fillDisk:

@@ -18,12 +18,13 @@ type input struct {
 	key       string // key or broker name; the operations of each one are checked separately
 	value     string // value of a put, or number of queues of a registration
 	uncertain bool   // set for an unregistration that may have no effect, see broker.uncertain
+	peer      string // address to which an unregistration was sent
 }
 
 // output describes the answer to one recorded operation. If a read found nothing, the value is empty.
 type output struct {
-	value   string
-	unknown bool // no answer arrived, so the operation may take effect at any later time
+	value string
+	alone bool // the peer was alone: a read may be outdated, and a write may take effect at any later time, or never
 }
 
 // history contains the operations of all clients, grouped by key or broker name.
@@ -36,7 +37,7 @@ type history struct {
 }
 
 // outcomeCounts counts the outcomes of one kind of operation, such as writes.
-type outcomeCounts struct{ succeeded, refused, unknown int }
+type outcomeCounts struct{ succeeded, refused, unknown, alone int }
 
 func newHistory() *history {
 	return &history{began: time.Now(), ops: map[string][]porcupine.Operation{}, counts: map[string]*outcomeCounts{}}
@@ -50,8 +51,14 @@ type outcome int
 const (
 	succeeded outcome = iota
 	refused           // the operation certainly had no effect
-	unknown
+	unknown           // no answer arrived, so the operation may take effect at any later time
+	alone             // the operation succeeded at a peer that was alone
 )
+
+// answered reports whether the answer contains a result.
+func (o outcome) answered() bool { return o == succeeded || o == alone }
+
+func (in input) isRead() bool { return in.op == "get" || in.op == "route" }
 
 // add adds an operation to the history, after its answer has arrived or the request has failed. The given time is when
 // the client sent the request.
@@ -64,21 +71,25 @@ func (h *history) add(client int, sentAt int64, in input, value string, how outc
 		c = &outcomeCounts{}
 		h.counts[in.op] = c
 	}
-	read := in.op == "get" || in.op == "route"
 	switch how {
 	case succeeded:
 		c.succeeded++
 	case refused:
 		c.refused++
 		return
+	case alone:
+		c.alone++
+		if !in.isRead() {
+			end = math.MaxInt64
+		}
 	case unknown:
 		c.unknown++
 		end = math.MaxInt64
-		if read {
+		if in.isRead() {
 			return // ignore this read: without an answer, it says nothing about the server
 		}
 	}
-	h.ops[in.key] = append(h.ops[in.key], porcupine.Operation{ClientId: client, Input: in, Call: sentAt, Output: output{value: value, unknown: how == unknown}, Return: end})
+	h.ops[in.key] = append(h.ops[in.key], porcupine.Operation{ClientId: client, Input: in, Call: sentAt, Output: output{value: value, alone: how == alone}, Return: end})
 }
 
 // model tells the linearizability check how a correct server behaves. A read returns the value that was last written to
@@ -119,7 +130,10 @@ func (h *history) check(limit time.Duration) checkResult {
 	checked := model.ToModel()
 	end := time.Now().Add(limit)
 	for _, key := range slices.Sorted(maps.Keys(h.ops)) {
-		ops := h.ops[key]
+		if invented := inventedReads(h.ops[key]); len(invented) > 0 {
+			j.wrong = append(j.wrong, fmt.Sprintf("a peer that was alone gave a value of %s that nobody had written:\n%s", key, describe(invented)))
+		}
+		ops := relevant(h.ops[key])
 		j.keys++
 		j.ops += len(ops)
 		switch porcupine.CheckOperationsTimeout(checked, ops, max(time.Until(end), time.Millisecond)) {
@@ -132,6 +146,46 @@ func (h *history) check(limit time.Duration) checkResult {
 	return j
 }
 
+// inventedReads returns the reads at peers that were alone whose values no client had sent by then.
+func inventedReads(ops []porcupine.Operation) (invented []porcupine.Operation) {
+	for _, read := range ops {
+		out := read.Output.(output)
+		if !out.alone || !read.Input.(input).isRead() {
+			continue
+		}
+		wrote := func(op porcupine.Operation) bool {
+			return op.Input.(input).value == out.value && op.Call <= read.Return
+		}
+		if out.value == "" || !slices.ContainsFunc(ops, wrote) {
+			invented = append(invented, read)
+		}
+	}
+	return invented
+}
+
+// relevant returns the operations that the linearizability check needs. These are all except some at peers that were
+// alone: their reads may be outdated, and each of their writes doubles the time of the check. A registration matters only
+// if a confirmed read has shown it. Of the unregistrations at one peer, the first stands for all, because the peer hands
+// over only its last state.
+func relevant(ops []porcupine.Operation) (out []porcupine.Operation) {
+	shown, unregisteredAt := map[string]bool{}, map[string]bool{}
+	for _, op := range ops {
+		if answer := op.Output.(output); !answer.alone {
+			shown[answer.value] = true
+		}
+	}
+	for _, op := range ops {
+		switch in := op.Input.(input); {
+		case !op.Output.(output).alone, in.op == "register" && shown[in.value]:
+			out = append(out, op)
+		case in.op == "unregister" && !unregisteredAt[in.peer]:
+			unregisteredAt[in.peer] = true
+			out = append(out, op)
+		}
+	}
+	return out
+}
+
 // describe returns a text with one line for each operation, in the order in which the clients sent them.
 func describe(ops []porcupine.Operation) string {
 	slices.SortFunc(ops, func(a, b porcupine.Operation) int { return int(a.Call - b.Call) })
@@ -139,10 +193,13 @@ func describe(ops []porcupine.Operation) string {
 	for _, op := range ops {
 		in, out := op.Input.(input), op.Output.(output)
 		end := fmt.Sprintf("%.4f", time.Duration(op.Return).Seconds())
-		if out.unknown {
+		if op.Return == math.MaxInt64 {
 			end = "?"
 		}
 		fmt.Fprintf(&text, "  %.4f..%s client %d: %s %q -> %q", time.Duration(op.Call).Seconds(), end, op.ClientId, in.op, in.value, out.value)
+		if out.alone {
+			text.WriteString(" (alone)")
+		}
 		if in.uncertain {
 			text.WriteString(" (may have no effect)")
 		}

@@ -24,6 +24,9 @@ type options struct {
 	duration time.Duration // how long to cause faults
 }
 
+// refuses reports whether the peers run with --on-no-leader refuse, as they do for every third seed.
+func (o options) refuses() bool { return o.seed%3 == 2 }
+
 const (
 	voters      = 3
 	peers       = voters + 2 // the voters come first in the cluster, and the others are read replicas
@@ -35,6 +38,7 @@ const (
 // result describes the faults, the requests of the clients and the violations that were found.
 type result struct {
 	seed       uint64
+	refuse     bool // whether the peers ran with --on-no-leader refuse
 	took       time.Duration
 	links      bool     // whether links between peers could be cut
 	disks      bool     // whether disks could be filled and frozen
@@ -48,6 +52,7 @@ type result struct {
 	checksumAt float64 // log index at which the peers have compared their checksums
 	live       harness.Seen
 	renewed    int
+	churned    int // number of brokers that were started during the faults
 	elections  *electionLoad
 	violations []string
 }
@@ -72,34 +77,47 @@ func run(ctx context.Context, o options) (*result, error) {
 	if err != nil && !errors.Is(err, harness.ErrUnable) {
 		return nil, err
 	}
-	r := &result{seed: o.seed, links: network != nil, disks: len(disks) == peers, wan: mixProfiles(c, o.seed)}
+	r := &result{seed: o.seed, refuse: o.refuses(), links: network != nil, disks: len(disks) == peers, wan: mixProfiles(c, o.seed)}
 	if err := replicas.Start(ctx, c.Nodes[:voters], c.Nodes[voters:]); err != nil {
 		return nil, err
 	}
+	return r, r.exercise(ctx, &injector{cluster: c, network: network, disks: disks, refuse: r.refuse}, o)
+}
+
+// exercise starts brokers and clients at a running cluster, causes the faults, and runs all checks.
+func (r *result) exercise(ctx context.Context, in *injector, o options) error {
+	c := in.cluster
 	brokers := harness.Registrations("live", liveBrokers, liveTimeout)
 	load, end := context.WithCancel(ctx)
 	defer end()
-	fleet := harness.NewFleet(load, brokers, 2*time.Second, c.Clients()...)
+	fleet := harness.NewFleet(ctx, brokers, 2*time.Second, c.Clients()...)
+	defer fleet.Stop()
 	if err := awaitBrokers(ctx, c, brokers); err != nil {
-		return nil, err
+		return err
 	}
 	watching, stopWatch := context.WithCancel(ctx)
 	defer stopWatch()
 	watch := harness.NewWatch(watching, brokers, 50*time.Millisecond, c.Clients()...)
-	cs := startClients(load, o.seed, c.Clients())
+	cs := startClients(load, o, c.Clients())
 	defer cs.close()
 
 	r.elections = startElections(ctx, o.seed, c.Clients())
 	defer r.elections.stop()
-	r.injectFaults(ctx, &injector{cluster: c, network: network, disks: disks}, o)
+	in.churn = startChurn(ctx, o.seed, c.Clients())
+	defer in.churn.stop()
+	r.injectFaults(ctx, in, o)
 	r.elections.endFaults()
 	stopWatch()
-	r.live, r.renewed = watch.Wait(), fleet.Renewed()
+	r.live, r.renewed, r.churned = watch.Wait(), fleet.Renewed(), in.churn.count()
 	end()
 	cs.wg.Wait()
+	settling, cancel := context.WithTimeout(ctx, settleLimit)
+	defer cancel()
+	if err := in.churn.awaitRoutes(settling, c.Nodes, 0); err != nil {
+		r.addViolation("at the end: %v", err)
+	}
 	r.check(ctx, c, cs)
-	fleet.Stop()
-	return r, ctx.Err()
+	return ctx.Err()
 }
 
 // injectFaults causes all faults of the schedule. Then it ends all faults and waits until the cluster is ready.
@@ -108,6 +126,7 @@ func (r *result) injectFaults(ctx context.Context, in *injector, o options) {
 	if err := in.run(ctx, newSchedule(o.seed, o.duration, r.links)); err != nil {
 		r.addViolation("%v", err)
 	}
+	in.churn.endChanges()
 	r.violations = append(r.violations, in.wrong...)
 	r.took, r.schedule, r.faults = time.Since(in.began), in.log, in.counts
 	if err := repair(ctx, in.cluster, in.network); err != nil {
@@ -122,7 +141,10 @@ func newCluster(o options) (*harness.Cluster, *harness.Network, error) {
 	if err := os.WriteFile(file, []byte("enableControllerInNamesrv=true\n"), 0o644); err != nil {
 		return nil, nil, err
 	}
-	flags := []string{"--on-no-leader", "refuse", "-c", file}
+	flags := []string{"-c", file}
+	if o.refuses() {
+		flags = append(flags, "--on-no-leader", "refuse")
+	}
 	network, err := harness.NewNetwork(peers)
 	if errors.Is(err, harness.ErrUnable) {
 		c, err := harness.NewCluster(o.binary, o.dir, peers, flags...)
@@ -191,6 +213,9 @@ func (r *result) print(w io.Writer) {
 	if !r.disks {
 		where += ", without disk faults, which need root and loop devices"
 	}
+	if r.refuse {
+		where += ", with --on-no-leader refuse"
+	}
 	fmt.Fprintf(w, "seed %d: %v of faults, %s; peers with the WAN profile: %v\n", r.seed, r.took.Round(time.Second), where, r.wan)
 	fmt.Fprintf(w, "  faults:")
 	total := 0
@@ -201,11 +226,12 @@ func (r *result) print(w io.Writer) {
 	fmt.Fprintf(w, " %d in total\n", total)
 	for _, op := range slices.Sorted(maps.Keys(r.ops)) {
 		t := r.ops[op]
-		fmt.Fprintf(w, "  %-10s %6d succeeded, %5d refused, %4d with unknown outcome\n", op, t.succeeded, t.refused, t.unknown)
+		fmt.Fprintf(w, "  %-10s %6d succeeded, %5d refused, %4d with unknown outcome, %4d answered alone\n", op, t.succeeded, t.refused, t.unknown, t.alone)
 	}
 	fmt.Fprintf(w, "  histories: %d with %d operations, %d linearizable, %d not, %d undecided\n", r.histories.keys, r.histories.ops,
 		r.histories.keys-len(r.histories.wrong)-len(r.histories.undecided), len(r.histories.wrong), len(r.histories.undecided))
 	fmt.Fprintf(w, "  live brokers: %d renewals; %v\n", r.renewed, r.live)
+	fmt.Fprintf(w, "  brokers that come and go: %d starts\n", r.churned)
 	fmt.Fprintf(w, "  elections: %v\n", r.elections)
 	fmt.Fprintf(w, "  at the end: %d acknowledged keys checked at each peer, %d answers compared between peers, checksums at entry %.0f\n", r.kept, r.compared, r.checksumAt)
 	fmt.Fprintf(w, "  violations: %d\n", len(r.violations))

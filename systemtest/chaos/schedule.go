@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
@@ -76,6 +77,13 @@ var kinds = []kind{
 	{leaveWithReplicas, theLeader, true, 3},
 }
 
+// outages are the faults that take the majority away for a long time.
+var outages = []kind{
+	{name: killMajority, victim: twoPeers},
+	{name: killMajority, victim: bothOthers},
+	{name: pauseMajority, victim: twoPeers},
+}
+
 // fault is one fault in a schedule, with its duration and the pause after it.
 type fault struct {
 	kind
@@ -88,7 +96,7 @@ func (f fault) String() string {
 }
 
 // newSchedule returns a list of random faults. Together with the pauses between them, they take at least the time d.
-// The same arguments always lead to the same faults.
+// One of the outages is added for each minute. The same arguments always lead to the same faults.
 func newSchedule(seed uint64, d time.Duration, links bool) []fault {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	var choice []kind
@@ -109,6 +117,12 @@ func newSchedule(seed uint64, d time.Duration, links bool) []fault {
 		f.rest = randomDuration(rng, maxPause).Round(time.Millisecond)
 		total += f.duration + f.rest
 		out = append(out, f)
+	}
+	for left := d; left > 0; left -= time.Minute {
+		f := fault{kind: outages[rng.IntN(len(outages))]}
+		f.duration = (extraOutage + randomDuration(rng, maxDuration)).Round(time.Millisecond)
+		f.rest = randomDuration(rng, maxPause).Round(time.Millisecond)
+		out = slices.Insert(out, rng.IntN(len(out)+1), f)
 	}
 	return out
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -169,6 +170,11 @@ func Settings(t *testing.T, n *Node) string {
 		t.Fatal(err)
 	}
 	return string(answer.Body)
+}
+
+// FromAlone reports whether the remark of an answer says that the peer was alone, so that no majority has confirmed it.
+func FromAlone(answer *rocketmq.Frame) bool {
+	return strings.HasPrefix(answer.Remark, "this peer is alone")
 }
 
 // Contains returns an error if the body of an answer does not contain the text.
