@@ -43,7 +43,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is alone, because it gets no current tables from a leader or its disk has failed: brokers cannot register changes there, and its routes may be outdated"
+          summary: "{{ $labels.instance }} is alone, because it gets no current tables from a leader or its disk has failed: it stores nothing, and its routes can differ from those of other peers"
           do: "run namesrv doctor at this peer: it shows the cause and the fix"
 
       # Peers keep the result in memory. The five minutes bridge a restart of all peers until their next comparison.
@@ -66,7 +66,7 @@ groups:
         expr: increase(namesrv_unconfirmed_answers_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} answered requests from its last known state, because it was alone"
+          summary: "{{ $labels.instance }} answered requests that no leader had confirmed, because it was alone"
           do: "run namesrv doctor. If it finds nothing, search the log of this peer for: this peer is alone"
 
       - alert: NamesrvBehind

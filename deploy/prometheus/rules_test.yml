@@ -118,15 +118,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: namesrv, instance: ns1}
             exp_annotations:
-              summary: "ns1 is alone, because it gets no current tables from a leader or its disk has failed: brokers cannot register changes there, and its routes may be outdated"
+              summary: "ns1 is alone, because it gets no current tables from a leader or its disk has failed: it stores nothing, and its routes can differ from those of other peers"
               do: "run namesrv doctor at this peer: it shows the cause and the fix"
           - exp_labels: {severity: critical, job: namesrv, instance: ns2}
             exp_annotations:
-              summary: "ns2 is alone, because it gets no current tables from a leader or its disk has failed: brokers cannot register changes there, and its routes may be outdated"
+              summary: "ns2 is alone, because it gets no current tables from a leader or its disk has failed: it stores nothing, and its routes can differ from those of other peers"
               do: "run namesrv doctor at this peer: it shows the cause and the fix"
           - exp_labels: {severity: critical, job: namesrv, instance: ns3}
             exp_annotations:
-              summary: "ns3 is alone, because it gets no current tables from a leader or its disk has failed: brokers cannot register changes there, and its routes may be outdated"
+              summary: "ns3 is alone, because it gets no current tables from a leader or its disk has failed: it stores nothing, and its routes can differ from those of other peers"
               do: "run namesrv doctor at this peer: it shows the cause and the fix"
       - {eval_time: 12m, alertname: NamesrvNoLeader}
 
@@ -194,7 +194,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: namesrv, instance: ns2}
             exp_annotations:
-              summary: "ns2 is alone, because it gets no current tables from a leader or its disk has failed: brokers cannot register changes there, and its routes may be outdated"
+              summary: "ns2 is alone, because it gets no current tables from a leader or its disk has failed: it stores nothing, and its routes can differ from those of other peers"
               do: "run namesrv doctor at this peer: it shows the cause and the fix"
       - eval_time: 15m
         alertname: NamesrvBehind
