@@ -16,6 +16,7 @@ func (h *handler) events(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	filter.Unstored = r.URL.Query().Get("unstored") == "true"
 	found, err := h.Tables.Events(r.Context(), filter)
 	found.Events = orEmpty(found.Events)
 	return found, err

@@ -2,6 +2,7 @@ package findings
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -24,9 +25,9 @@ func (p *Peer) aloneSince() time.Time {
 }
 
 // isReportedAlone reports whether a peer gets the finding "alone". Without a majority, no peer reaches a leader, and
-// other findings name the reason.
+// other findings name the reason. The finding then appears only if it has brokers to name.
 func (s *Snapshot) isReportedAlone(p *Peer) bool {
-	if p.Alone == nil || p.Alone.Cause == membership.CauseNoLeader && s.hasLostMajority() {
+	if p.Alone == nil || p.Alone.Cause == membership.CauseNoLeader && s.hasLostMajority() && len(p.Alone.Differing) == 0 {
 		return false
 	}
 	return p.IsSuspended() || s.Now.Sub(p.aloneSince()) >= aloneLasting
@@ -41,8 +42,8 @@ func alonePeers(s *Snapshot) (found []Finding) {
 		f := Finding{
 			Title:   fmt.Sprintf("Peer %s is alone, because %s", p.ID, p.Alone.Cause.Clause()),
 			Since:   p.aloneSince(),
-			Affects: "It can change nothing, and its routes may be outdated.",
-			About:   about(kindPeer, p.ID),
+			Affects: p.Alone.Effect(),
+			About:   append(about(kindPeer, p.ID), about(kindBroker, p.Alone.Differing...)...),
 			Fix:     s.aloneFix(p),
 			Cause:   p.Alone.Cause,
 		}
@@ -50,6 +51,7 @@ func alonePeers(s *Snapshot) (found []Finding) {
 			f.Title += ": " + p.DataDir
 			f.Affects += s.suspensionSentence(p)
 		}
+		f.Affects = strings.TrimSpace(f.Affects + " " + p.Alone.Differences())
 		found = append(found, f)
 	}
 	return found
@@ -62,7 +64,7 @@ func (s *Snapshot) suspensionSentence(p *Peer) string {
 	case p.Learner || len(s.Peers) == 1:
 		return ""
 	case up <= voters/2:
-		return " Too few voters are left for a majority, so no other peer can change anything either."
+		return " Too few voters are left for a majority, so no other peer can store anything either."
 	}
 	return " " + survivorSentence(voters, up)
 }
@@ -73,6 +75,9 @@ func (s *Snapshot) aloneFix(p *Peer) string {
 	switch p.Alone.Cause {
 	case membership.CauseNoLeader:
 		step = byHand("check the network between %s (%s) and the other peers, in both directions", p.ID, p.Address)
+		if s.hasLostMajority() {
+			step = byHand("bring back a majority of the voters. Do not restart %s: it would forget what it has learned alone", p.ID)
+		}
 	case membership.CauseBehind:
 		step = byHand("check the disk (%s), the processor and the network of %s", p.DataDir, p.ID)
 	case membership.CauseDiskFull:
@@ -90,3 +95,14 @@ func (s *Snapshot) aloneFix(p *Peer) string {
 	}
 	return strings.Join(steps, "\n")
 }
+
+// markWaiting adds a first step to a fix whose commands need a leader, if the snapshot comes from a peer that is alone.
+func (s *Snapshot) markWaiting(f Finding) Finding {
+	if s.IsAlone && needsLeader.MatchString(f.Fix) {
+		f.Fix = byHand("this peer is alone, so the namesrv commands below can change nothing here until that is over") + "\n" + f.Fix
+	}
+	return f
+}
+
+// needsLeader matches the commands in fixes that change brokers, topics, KV entries or views.
+var needsLeader = regexp.MustCompile(`(?m)^namesrv (broker|topic|kv|view) `)

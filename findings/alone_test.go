@@ -46,6 +46,8 @@ func TestAloneAmongOtherFindings(t *testing.T) {
 	waits, down := alonePeer("n1", membership.CauseNoLeader), func(id string) Peer { return Peer{ID: id, Version: "1.0.0"} }
 	behind := alonePeer("n3", membership.CauseBehind)
 	behind.Lag = 5000
+	learned := alonePeer("n1", membership.CauseNoLeader)
+	learned.Alone.SetDiffering([]string{"a", "b"})
 	for _, tt := range []struct {
 		name    string
 		peers   []Peer
@@ -59,6 +61,8 @@ func TestAloneAmongOtherFindings(t *testing.T) {
 		{"all disks", []Peer{full("n1"), full("n2"), full("n3")}, "alone n1, alone n2, alone n3", "Too few voters", false},
 		{"a disk and a process", []Peer{waits, full("n2"), down("n3")}, "majority-lost n3, alone n2, member-down n3", "n2 cannot write", false},
 		{"two processes", []Peer{waits, down("n2"), down("n3")}, "majority-lost n2, member-down n2, member-down n3", "and 1 does", true},
+		{"the survivor answers", []Peer{waits, down("n2")}, "majority-lost n2, member-down n2", "Peer n1 answers alone, and follows", true},
+		{"brokers differ", []Peer{learned, down("n2")}, "majority-lost n2, alone n1, member-down n2", "stored tables: a, b.\n# bring back a majority", true},
 		{"behind", append(peers("n1", "n2"), behind), "alone n3", "the error", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -77,5 +81,29 @@ func TestAloneAmongOtherFindings(t *testing.T) {
 				t.Errorf("want %q, recover only if %t, and no removal:\n%s", tt.says, tt.recover, text)
 			}
 		})
+	}
+}
+
+// TestAdviceAtAPeerThatIsAlone promises that findings about the private copy say what clients get, and what has to wait.
+func TestAdviceAtAPeerThatIsAlone(t *testing.T) {
+	slave, master := []Broker{{ID: 1, Address: "10.0.0.1:1"}}, []Broker{{Address: "10.0.0.1:1"}}
+	for _, tt := range []struct {
+		snapshot Snapshot
+		says     string
+	}{
+		{Snapshot{Died: []Died{{Name: "a", Unrouted: []string{"T"}}}}, "Clients get the stored route, or an error."},
+		{Snapshot{Groups: []Group{{Name: "a", Elected: true, Brokers: slave}}}, "the election of a master needs a leader"},
+		{Snapshot{Groups: []Group{{Name: "a", Lost: []string{"T"}, Brokers: master}}}, "until that is over\nnamesrv topic restore a"},
+	} {
+		for _, isAlone := range []bool{false, true} {
+			s, text := tt.snapshot, ""
+			s.Now, s.IsAlone = now, isAlone
+			for _, f := range new(History).Check(&s) {
+				text += f.Affects + "\n" + f.Fix + "\n"
+			}
+			if strings.Contains(text, tt.says) != isAlone {
+				t.Errorf("alone: %t, and want %q only then:\n%s", isAlone, tt.says, text)
+			}
+		}
 	}
 }

@@ -8,6 +8,8 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 	for _, d := range s.Died {
 		affects := "Other brokers have all its topics."
 		switch {
+		case len(d.Unrouted) > 0 && s.IsAlone:
+			affects = sentenceStart(d.Unrouted, len(d.Unrouted), "No other broker has topic %s.", "No other broker has topics %s.") + " Clients get the stored route, or an error."
 		case len(d.Unrouted) > 0:
 			affects = sentenceStart(d.Unrouted, len(d.Unrouted), "Clients find no route for topic %s.", "Clients find no route for topics %s.")
 		case len(s.Groups) == 0:

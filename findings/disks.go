@@ -14,7 +14,7 @@ func fullDisks(s *Snapshot) (found []Finding) {
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("The disk of peer %s is nearly full: %d MiB are free", p.ID, p.DiskFree>>20),
-			Affects: fmt.Sprintf("When the disk is full, peer %s can change nothing and does not vote, and its routes may be outdated.", p.ID),
+			Affects: fmt.Sprintf("When the disk is full, peer %s stores nothing and does not vote, and its routes can differ from those of other peers.", p.ID),
 			About:   about(kindPeer, p.ID),
 			Fix:     byHand("free some space on %s, in the file system of %s", p.ID, p.DataDir),
 		})

@@ -54,7 +54,7 @@ func (h *History) Check(s *Snapshot, others ...map[uint64]time.Time) []Finding {
 		}
 		next[id] = f.Since
 		if s.Now.Sub(f.Since) >= f.lasting {
-			reported = append(reported, f)
+			reported = append(reported, s.markWaiting(f))
 		}
 	}
 	h.since = next

@@ -9,7 +9,10 @@ func groupsWithoutMaster(s *Snapshot) (found []Finding) {
 			continue
 		}
 		fix := byHand("start the master of %s, with brokerId=0", g.Name)
-		if g.Elected {
+		switch {
+		case g.Elected && s.IsAlone:
+			fix = byHand("end the cause for which this peer is alone: the election of a master needs a leader, and %s may have one elsewhere", g.Name)
+		case g.Elected:
 			fix = byHand("start a broker of %s that namesrv controller list shows as in sync", g.Name)
 		}
 		found = append(found, Finding{

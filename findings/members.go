@@ -42,11 +42,25 @@ func lostMajority(s *Snapshot) []Finding {
 	}
 	return []Finding{{
 		Title:   title,
-		Affects: "Nothing can be changed, not even the members. Brokers cannot register changes, and routes may be outdated.",
+		Affects: "Nothing can be stored, no master is elected, and the members cannot be changed." + s.remainingSentence(),
 		About:   about(kindPeer, missing...),
 		Fix:     strings.Join(steps, "\n"),
 		detail:  "majority",
 	}}
+}
+
+// remainingSentence says what the peers that are alone do for their clients. It is empty or begins with a space.
+func (s *Snapshot) remainingSentence() string {
+	var following []string
+	for _, p := range s.answeredPeers() {
+		if p.Alone != nil && !p.Alone.Refuses {
+			following = append(following, p.ID)
+		}
+	}
+	if len(following) == 0 {
+		return ""
+	}
+	return sentenceStart(following, len(following), " Peer %s answers alone, and follows the brokers that talk to it.", " Peers %s answer alone, and follow the brokers that talk to them.")
 }
 
 // downMembers finds members of the cluster that did not answer when the snapshot was collected. Without a majority, the
@@ -96,7 +110,7 @@ func survivorSentence(voters, up int) string {
 	majority := voters/2 + 1
 	switch spare := up - majority; {
 	case spare < 0:
-		return "Nothing can be changed: too many peers are down."
+		return "Nothing can be stored: too many peers are down."
 	case spare == 0:
 		return "If one more peer fails, nothing can be changed."
 	default:

@@ -19,7 +19,7 @@ func TestSurvivors(t *testing.T) {
 		members, up int
 		want        string
 	}{
-		{3, 1, "Nothing can be changed: too many peers are down."},
+		{3, 1, "Nothing can be stored: too many peers are down."},
 		{3, 2, "If one more peer fails, nothing can be changed."},
 		{5, 4, "The cluster still works if 1 more peer fails."},
 	} {

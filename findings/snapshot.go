@@ -19,6 +19,8 @@ type Snapshot struct {
 	// HasLeader is set if a leader has just confirmed a read. The cluster then has its majority, even if peers were too
 	// busy to answer.
 	HasLeader bool
+	// IsAlone is set if the peer that made the snapshot is alone. Groups, Died and Topics then come from its private copy.
+	IsAlone bool
 	// Disputed is set if peers have different tables, and no majority of the voters has decided which are right.
 	Disputed bool
 

@@ -41,8 +41,8 @@ func (v *visit) explainTopic(t *fsm.Topic, changes []api.Event, color string) ex
 		route.Queues = append(route.Queues, protocol.QueueData{BrokerName: q.Broker, Write: q.Settings.Write, Perm: perm})
 		route.Brokers = append(route.Brokers, protocol.BrokerData{Name: q.Broker, Addrs: v.State.Broker(q.Broker).Addrs})
 	}
-	e, _ := explain.Topic(t.Name, route.AppendJSON(nil, protocol.Standard), oldestFirst(changes), v.State.IsDrained) // ignore the error, because the route is valid JSON
-	e.Answer = ""                                                                                                    // the page itself says whether producers can send
+	e, _ := explain.Topic(t.Name, route.AppendJSON(nil, protocol.Standard), oldestFirst(changes), explain.Groups{IsDrained: v.State.IsDrained}) // ignore the error, because the route is valid JSON
+	e.Answer = ""                                                                                                                               // the page itself says whether producers can send
 	e.Problems = e.Problems[:min(len(e.Problems), maxExplained)]
 	return explanation{color, e, t.Name}
 }

@@ -32,6 +32,7 @@ type fixture struct {
 	found    []findings.Finding
 	snapshot findings.Snapshot
 	noLeader bool
+	alone    *membership.Alone
 	events   []api.Event // if nil, the pages show the history of the tables
 	asking   api.ClientList
 	settings []settings.Setting
@@ -163,7 +164,7 @@ func (f *fixture) KV(context.Context) (*fsm.State, error) {
 func (f *fixture) Status(context.Context) (api.Status, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return api.Status{ID: "ns1", Formed: true, Linearizable: !f.noLeader, Version: "2.0.0"}, nil
+	return api.Status{ID: "ns1", Formed: true, Linearizable: !f.noLeader, Alone: f.alone, Version: "2.0.0"}, nil
 }
 
 func (f *fixture) Check(context.Context) *Check {

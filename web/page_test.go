@@ -7,11 +7,13 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"namesrv/admin/api"
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/fsm/history"
+	"namesrv/internal/membership"
 )
 
 // hostile is a name that would run a script if a page did not escape it.
@@ -125,6 +127,18 @@ func TestWithoutLeader(t *testing.T) {
 	mustContain(t, text, "No leader", "broker-a")
 	if status, _ := load(t, server, "/kv"); status != http.StatusServiceUnavailable {
 		t.Errorf("KV entries that may be outdated: status %d, want 503", status)
+	}
+}
+
+func TestEveryPageSaysThatThePeerIsAlone(t *testing.T) {
+	f := newFixture(3)
+	f.register("c", "broker-a", "10.0.0.1:10911", 0, "orders", "payments")
+	f.kill("c", "broker-a", "10.0.0.1:10911")
+	f.noLeader, f.alone = true, &membership.Alone{Since: time.Now(), Cause: membership.CauseNoLeader, Differing: []string{"broker-a", "<b>"}, MoreDiffering: 3}
+	server := f.serve(t, "")
+	for path, says := range map[string]string{"/": "Producers cannot send to 2 topics", "/topics/orders": "its stored route", "/brokers": "gone", "/kv": "no leader"} {
+		_, text := load(t, server, path)
+		mustContain(t, text, says, "This peer is alone, because it reaches no leader", `href="/brokers/broker-a"`, "&lt;b&gt;</a> and 3 more.")
 	}
 }
 

@@ -24,9 +24,12 @@ type vanishedData struct {
 // vanishedTopic returns the page of a topic without a route.
 func (v *visit) vanishedTopic(topic string) (*content, error) {
 	changes := v.changesOf(api.EventFilter{Topic: topic, Limit: explainedEvents})
-	answer, _ := explain.Topic(topic, nil, oldestFirst(changes), v.State.IsDrained) // only decoding a route can fail, and this topic has none
+	answer, _ := explain.Topic(topic, nil, oldestFirst(changes), explain.Groups{}) // only decoding a route can fail, and this topic has none
 	d := vanishedData{Section: "topics", Explanation: explanation{"bad", answer, topic}, Findings: v.topicFindings(topic), Changes: v.recent(changes),
 		Text: "No broker has this topic. Producers and consumers get the answer \"No route info of this topic\".", Similar: v.similarTopics(topic)}
+	if v.Status.Alone != nil {
+		d.Text = "This peer knows no live broker with this topic. Producers and consumers get its stored route, or an error."
+	}
 	d.Clients, _ = v.clientsOf(topic, maxAskers) // ignore the error, because the page is useful without the list of clients, too
 	return v.vanished(topic, d)
 }

@@ -46,7 +46,9 @@ func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State)
 	}
 	for _, f := range v.Check.Findings {
 		for _, o := range f.About {
-			v.about[o] = append(v.about[o], f)
+			if f.Rule != "alone" || o.Kind == "peer" { // a broker that differs from the stored tables has no problem itself
+				v.about[o] = append(v.about[o], f)
+			}
 		}
 	}
 	return v, nil

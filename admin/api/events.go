@@ -23,6 +23,10 @@ type EventFilter struct {
 	Broker  string    // only events about the broker group with this name
 	Kind    string    // only events of this kind
 	Limit   int       // maximum number of events; 0 means no limit. If there are more, events that name Topic take precedence, then newer ones
+
+	// Unstored adds the changes that a peer has seen while it is alone. Their indexes are not those of the log, so nobody
+	// can continue after them, and subscriptions ignore this field.
+	Unstored bool
 }
 
 // Events is a part of the history of changes.

@@ -107,5 +107,8 @@ func queryOf(f api.EventFilter) string {
 	set("topic", f.Topic)
 	set("broker", f.Broker)
 	set("kind", f.Kind)
+	if f.Unstored {
+		set("unstored", "true")
+	}
 	return "?" + query.Encode()
 }

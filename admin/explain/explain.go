@@ -72,9 +72,18 @@ type topicRoute struct {
 	} `json:"queueDatas"`
 }
 
+// Groups says what the route of a topic does not show about its broker groups.
+type Groups struct {
+	IsDrained func(broker string) bool
+
+	// IsGone reports whether a group is not registered. It is needed only at a peer that is alone, which answers with the
+	// stored route of a topic whose brokers are all gone. Otherwise, it can be nil.
+	IsGone func(broker string) bool
+}
+
 // Topic says whether programs can use a topic, and if not, why. The given route is the result of admin.Routes.Route,
 // or nil if the topic has no route. The events are the changes of the topic, oldest first.
-func Topic(topic string, route json.RawMessage, events []api.Event, isDrained func(broker string) bool) (e Explanation, err error) {
+func Topic(topic string, route json.RawMessage, events []api.Event, groups Groups) (e Explanation, err error) {
 	if route == nil {
 		return explainMissingTopic(topic, events), nil
 	}
@@ -90,16 +99,19 @@ func Topic(topic string, route json.RawMessage, events []api.Event, isDrained fu
 	for _, q := range r.Queues {
 		broker := findings.Word(q.Broker)
 		isChange := func(e api.Event) bool { return e.Kind != history.Broker }
+		isRegistration := func(e api.Event) bool { return e.Broker == q.Broker && e.Kind == history.Broker }
 		switch {
+		case groups.IsGone != nil && groups.IsGone(q.Broker):
+			e.Problems = append(e.Problems, Problem{Title: broker + " is gone", Broker: q.Broker, Change: lastOf(events, isRegistration),
+				Advice: "Start it again. Clients still get the stored route, because this peer knows no other."})
 		case masters[q.Broker] == "":
-			e.Problems = append(e.Problems, Problem{Title: broker + " has no master", Broker: q.Broker, Advice: "Start it again.",
-				Change: lastOf(events, func(e api.Event) bool { return e.Broker == q.Broker && e.Kind == history.Broker })})
+			e.Problems = append(e.Problems, Problem{Title: broker + " has no master", Broker: q.Broker, Change: lastOf(events, isRegistration), Advice: "Start it again."})
 		case q.Write <= 0:
 			e.Problems = append(e.Problems, Problem{Title: broker + " has no queues for messages to this topic", Broker: q.Broker,
 				Change: lastOf(events, func(e api.Event) bool { return e.Broker == q.Broker && isChange(e) }), Advice: "To create 8 queues, run:",
 				Command: fmt.Sprintf("mqadmin updateTopic %s %s -r 8 -w 8", findings.Option("-b", masters[q.Broker]), findings.Option("-t", topic))})
 		case q.Perm&2 == 0:
-			e.Problems = append(e.Problems, readOnly(broker+" accepts no messages for this topic", q.Broker, isDrained(q.Broker), events))
+			e.Problems = append(e.Problems, readOnly(broker+" accepts no messages for this topic", q.Broker, groups.IsDrained(q.Broker), events))
 		default:
 			usable = append(usable, broker)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/fsm/history"
+	"namesrv/internal/membership"
 )
 
 const route = `{"brokerDatas":[{"brokerName":"a","brokerAddrs":{"0":"h:1"}},{"brokerName":"b","brokerAddrs":{"1":"h:2"}}],` +
@@ -23,11 +24,41 @@ func checkAnswer(t *testing.T, answer string, texts ...string) {
 	}
 }
 
-func noneDrained(string) bool { return false }
+var noneDrained = Groups{IsDrained: func(string) bool { return false }}
+
+func every(string) bool { return true }
 
 func TestDrainThatIsOlderThanTheEvents(t *testing.T) {
-	answer, _ := Topic("T", json.RawMessage(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), nil, func(string) bool { return true })
+	answer, _ := Topic("T", json.RawMessage(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), nil, Groups{IsDrained: every})
 	checkAnswer(t, answer.String(), "namesrv broker undrain a\n")
+}
+
+func TestStoredRouteOfDeadBrokers(t *testing.T) {
+	answer, _ := Topic("T", json.RawMessage(route), nil, Groups{IsGone: every})
+	checkAnswer(t, answer.String(), "Producers cannot send to T.\n", "a is gone since", "Clients still get the stored route")
+}
+
+func TestAlone(t *testing.T) {
+	const first = "Peer n1 has been alone since 2026-01-31 15:04:05, because it reaches no leader.\n"
+	for _, tt := range []struct {
+		name, differing string
+		refuses         bool
+		end             string
+	}{
+		{"no difference", "", false, "other peers can give other routes."},
+		{"refuse", "", true, "answers no routes, because of --on-no-leader refuse."},
+		{"two brokers", "a b", false, "\nBrokers that differ from its stored tables: a, b."},
+		{"a site", "a b c d e f g h i j k l", false, ": a, b, c, d, e, f, g, h, i, j and 2 more."},
+	} {
+		alone := &membership.Alone{Since: time.Date(2026, 1, 31, 15, 4, 5, 0, time.Local), Cause: membership.CauseNoLeader, Refuses: tt.refuses}
+		alone.SetDiffering(strings.Fields(tt.differing))
+		if got := Alone(api.Status{ID: "n1", Alone: alone}); !strings.HasPrefix(got, first) || !strings.HasSuffix(got, tt.end) {
+			t.Errorf("%s: %q does not end with %q", tt.name, got, tt.end)
+		}
+	}
+	if got := Alone(api.Status{ID: "n1"}); got != "" {
+		t.Errorf("a peer with a leader: %q", got)
+	}
 }
 
 func TestExplainTopic(t *testing.T) {

@@ -16,13 +16,13 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 	disks := failedDisks(found, status.ID)
 	switch alone := status.Alone; {
 	case alone != nil && alone.Cause != membership.CauseNoLeader && (status.Formed || alone.Cause.IsDisk()):
-		return api.Verdict{Level: api.Bad, Text: "Peer " + status.ID + " is alone, because " + alone.Cause.Clause() + ": it can change nothing, and what you see may be outdated"}
+		return api.Verdict{Level: api.Bad, Text: "Peer " + status.ID + " is alone, because " + alone.Cause.Clause() + aloneClause(alone, state)}
 	case !status.Formed:
 		return api.Verdict{Level: api.Warn, Text: "Waiting to become part of a cluster"}
 	case !status.Linearizable && disks != "":
-		return api.Verdict{Level: api.Bad, Text: "No leader, and " + disks + ": nothing can be changed, and what you see may be outdated"}
+		return api.Verdict{Level: api.Bad, Text: "No leader, and " + disks + aloneClause(alone, state)}
 	case !status.Linearizable:
-		return api.Verdict{Level: api.Bad, Text: "No leader: nothing can be changed, and what you see may be outdated"}
+		return api.Verdict{Level: api.Bad, Text: "No leader" + aloneClause(alone, state)}
 	}
 	level := api.Warn
 	if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Broken }) {
@@ -47,6 +47,21 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 		return api.Verdict{Level: api.Warn, Text: "Serving, but no broker is registered"}
 	}
 	return api.Verdict{Level: api.Good, Text: "Serving, all is well"}
+}
+
+// aloneClause ends the verdict of a peer without current tables. alone is nil during the first moments without a leader.
+func aloneClause(alone *membership.Alone, state *fsm.State) string {
+	if alone != nil && alone.Refuses {
+		return ": this peer stores nothing, and answers no routes"
+	}
+	const clause = ": this peer follows its brokers, but stores nothing"
+	switch blocked := countBlocked(state); {
+	case blocked == 1:
+		return clause + ". Producers cannot send to 1 topic"
+	case blocked > 1:
+		return clause + ". Producers cannot send to " + strconv.Itoa(blocked) + " topics"
+	}
+	return clause
 }
 
 // failedDisks says what is wrong with the disks of the other peers, as in "the disk of n2 is full". It ignores the peer

@@ -18,7 +18,7 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 		Version: programVersion(),
 		Description: "Without any flag, namesrv server serves clients and brokers on port 9876 and stores its state on disk.\n" +
 			"Commands that print data accept -o json. An error is one line on standard error.\n" +
-			"Without a leader, commands cannot read KV. They show the last known state of everything else, with a warning on\n" +
+			"Without a leader, commands cannot read KV. They show what the peer knows about everything else, with a warning on\n" +
 			"standard error.\n\n" +
 			kit.ExitCodeText() + "\n\nExamples:\n  namesrv server\n  namesrv status",
 		Commands: []*cli.Command{

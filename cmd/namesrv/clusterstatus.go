@@ -8,6 +8,7 @@ import (
 	"namesrv/admin/api"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/membership"
+	"namesrv/internal/visible"
 )
 
 // memberList prints the table of the members, and explains which of them are suspended.
@@ -88,6 +89,9 @@ func aloneText(alone *membership.Alone) string {
 	if alone.Detail != "" {
 		text += ": " + alone.Detail
 	}
+	if differences := alone.Differences(); differences != "" {
+		text += ". " + visible.Text(differences)
+	}
 	return text
 }
 
@@ -105,7 +109,7 @@ func linearizable(s api.Status) string {
 	if s.Unconfirmed == 0 {
 		return kit.YesNo(s.Linearizable)
 	}
-	return fmt.Sprintf("%s; %d responses since the start came from the last known state", kit.YesNo(s.Linearizable), s.Unconfirmed)
+	return fmt.Sprintf("%s; %d responses since the start were not confirmed by a leader", kit.YesNo(s.Linearizable), s.Unconfirmed)
 }
 
 // featureLevel formats the feature level of the cluster, which is the highest version of Raft log commands that all

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -38,6 +39,7 @@ type explanation struct {
 	Route   json.RawMessage   `json:"-"`       // left out of the JSON output, because other commands print it
 	Brokers []api.Broker      `json:"-"`
 	topic   string            // name of the topic without a route
+	isAlone bool              // whether the peer answers alone
 }
 
 func topicExplainCommand() *cli.Command {
@@ -59,13 +61,44 @@ func brokerExplainCommand() *cli.Command {
 	}
 }
 
-func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e explanation, err error) {
-	topic, view := c.Args().First(), c.String(flagView)
-	changes, err := client.Events(ctx, api.EventFilter{Topic: topic, Limit: explainedEvents})
+// startExplanation returns an explanation with the last changes of a topic or broker. Its answer is empty, unless the
+// peer is alone.
+func startExplanation(ctx context.Context, client *client.Client, filter api.EventFilter) (e explanation, err error) {
+	filter.Limit, filter.Unstored = explainedEvents, true
+	changes, err := client.Events(ctx, filter)
 	if err != nil {
 		return e, err
 	}
 	e.Events, e.Clients = changes.Events, []api.RouteClient{}
+	status, err := client.Status(ctx)
+	if status.Alone != nil {
+		e.Answer, e.isAlone = explain.Alone(status)+"\n\n", true
+	}
+	return e, err
+}
+
+// groupsOf describes the broker groups for explain.Topic. It fetches the list of brokers only when it is needed, because
+// that call waits for all peers.
+func groupsOf(ctx context.Context, client *client.Client, isAlone bool) explain.Groups {
+	brokers := sync.OnceValues(func() ([]api.Broker, error) { return client.Brokers(ctx) })
+	groups := explain.Groups{IsDrained: func(name string) bool {
+		all, _ := brokers()
+		return slices.ContainsFunc(all, func(b api.Broker) bool { return b.Name == name && b.Drained })
+	}}
+	if isAlone {
+		groups.IsGone = func(name string) bool {
+			all, err := brokers()
+			return err == nil && !slices.ContainsFunc(all, func(b api.Broker) bool { return b.Name == name })
+		}
+	}
+	return groups
+}
+
+func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e explanation, err error) {
+	topic, view := c.Args().First(), c.String(flagView)
+	if e, err = startExplanation(ctx, client, api.EventFilter{Topic: topic}); err != nil {
+		return e, err
+	}
 	if e.Route, err = client.RouteIn(ctx, view, topic); kit.IsNotFound(err) {
 		topics, err := client.Topics(ctx)
 		if err != nil {
@@ -73,14 +106,13 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 		}
 		e.Similar, e.topic = settings.Closest(topic, topics), topic
 		e.Clients = append(e.Clients, clientsOf(ctx, client, topic)...)
+	} else if errors.Is(err, api.ErrNoLeader) && e.isAlone {
+		return e, fmt.Errorf("this peer is alone and knows no route for %s, but other peers may: %w", findings.Word(topic), err)
 	} else if err != nil {
 		return e, err
 	}
-	brokers := sync.OnceValue(func() []api.Broker { all, _ := client.Brokers(ctx); return all }) // needed only for a topic with a problem
-	answer, err := explain.Topic(topic, e.Route, e.Events, func(name string) bool {
-		return slices.ContainsFunc(brokers(), func(b api.Broker) bool { return b.Name == name && b.Drained })
-	})
-	e.Answer = answer.String()
+	answer, err := explain.Topic(topic, e.Route, e.Events, groupsOf(ctx, client, e.isAlone))
+	e.Answer += answer.String()
 	if err == nil && view != "" && e.Route != nil {
 		var gaps string
 		gaps, err = gapsOfView(ctx, client, view, e.Route)
@@ -103,8 +135,7 @@ func clientsOf(ctx context.Context, client *client.Client, topic string) []api.R
 
 func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (e explanation, err error) {
 	name := c.Args().First()
-	changes, err := client.Events(ctx, api.EventFilter{Broker: name, Limit: explainedEvents})
-	if err != nil {
+	if e, err = startExplanation(ctx, client, api.EventFilter{Broker: name}); err != nil {
 		return e, err
 	}
 	all, err := client.Brokers(ctx)
@@ -121,12 +152,10 @@ func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (
 	if !names[name] {
 		e.Similar = settings.Closest(name, slices.Sorted(maps.Keys(names)))
 	}
-	e.Events, e.Clients = changes.Events, []api.RouteClient{}
-	e.Answer = explain.Broker(name, all, e.Events).String()
 	if refusals := refusalsOf(ctx, client, name); refusals != "" && len(e.Brokers) == 0 && len(e.Events) == 0 {
-		e.Answer, e.Similar = strings.TrimSpace(refusals), "" // the name is right, and the broker reaches the name servers
+		e.Answer, e.Similar = e.Answer+strings.TrimSpace(refusals), "" // the name is right, and the broker reaches the name servers
 	} else {
-		e.Answer = refusals + e.Answer
+		e.Answer += refusals + explain.Broker(name, all, e.Events).String()
 	}
 	return e, nil
 }

@@ -13,6 +13,7 @@ import (
 	"namesrv/access"
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/admin/explain"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/findings"
 	"namesrv/internal/membership"
@@ -50,6 +51,9 @@ type overview struct {
 	Topics   int                 `json:"topics"` // number of topics with a route
 	Findings []findings.Finding  `json:"findings"`
 	Access   access.State        `json:"access"`
+	Alone    *membership.Alone   `json:"alone"`
+
+	aloneText string
 }
 
 func fetchOverview(client *client.Client, ctx context.Context) (o overview, err error) {
@@ -71,12 +75,15 @@ func fetchOverview(client *client.Client, ctx context.Context) (o overview, err 
 		return o, err
 	}
 	status, err := client.Status(ctx)
-	o.Topics, o.Access = status.Topics, status.Access
+	o.Topics, o.Access, o.Alone, o.aloneText = status.Topics, status.Access, status.Alone, explain.Alone(status)
 	return o, err
 }
 
 func overviewTable(w io.Writer, o overview) {
 	fmt.Fprintln(w, visible.Text(o.Verdict.Text))
+	if o.Alone != nil {
+		fmt.Fprintln(w, o.aloneText)
+	}
 	for _, reason := range o.Health.Reasons {
 		fmt.Fprintf(w, "Warning: %s\n", visible.Text(reason))
 	}

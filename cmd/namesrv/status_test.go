@@ -24,7 +24,7 @@ func TestStatusTable(t *testing.T) {
 		{"brokers", api.Status{Brokers: 7, Sessions: 5}, "brokers        7 addresses, 5 of them connected here\n"},
 		{"the disk", api.Status{LogBytes: 4096, Snapshot: 9}, "log            4096 bytes, snapshot at index 9\n"},
 		{"newest tables", api.Status{Linearizable: true}, "linearizable   yes\n"},
-		{"old answers", api.Status{Unconfirmed: 3}, "linearizable   no; 3 responses since the start came from the last known state\n"},
+		{"old answers", api.Status{Unconfirmed: 3}, "linearizable   no; 3 responses since the start were not confirmed by a leader\n"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {

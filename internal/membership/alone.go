@@ -1,15 +1,51 @@
 package membership
 
 import (
+	"fmt"
 	"strings"
 	"time"
 )
 
-// Alone describes a peer that cannot get current tables in time. Such a peer answers from its last known tables.
+// Alone describes a peer that cannot get current tables in time. Such a peer follows its brokers in a private copy of
+// its tables, and answers from this copy.
 type Alone struct {
 	Since  time.Time `json:"since"` // when the peer began to fail, by its own clock
 	Cause  Cause     `json:"cause"`
 	Detail string    `json:"detail"` // the error behind the cause; for a disk, it names the data directory
+
+	Refuses       bool     `json:"refuses"`           // the peer runs with --on-no-leader refuse, so it keeps no copy and answers no routes
+	Differing     []string `json:"differing_brokers"` // first broker groups that differ between the copy and the stored tables, sorted
+	MoreDiffering int      `json:"more_differing"`    // number of further broker groups that differ
+}
+
+// maxDiffering limits Alone.Differing, because a whole site with hundreds of brokers can be gone.
+const maxDiffering = 10
+
+// SetDiffering stores the first names of the broker groups that differ, and counts the others.
+func (a *Alone) SetDiffering(names []string) {
+	shown := min(len(names), maxDiffering)
+	a.Differing, a.MoreDiffering = append([]string{}, names[:shown]...), len(names)-shown
+}
+
+// Effect says what clients get from the peer, in a sentence that begins with "It".
+func (a *Alone) Effect() string {
+	if a.Refuses {
+		return "It stores nothing, and answers no routes, because of --on-no-leader refuse."
+	}
+	return "It follows the brokers that talk to it, but stores nothing, and other peers can give other routes."
+}
+
+// Differences names the broker groups that differ from the stored tables, in a sentence. It is "" if none differs.
+// Anyone can register a name, so the caller must escape the result.
+func (a *Alone) Differences() string {
+	if len(a.Differing) == 0 {
+		return ""
+	}
+	names := strings.Join(a.Differing, ", ")
+	if a.MoreDiffering > 0 {
+		names += fmt.Sprintf(" and %d more", a.MoreDiffering)
+	}
+	return "Brokers that differ from its stored tables: " + names + "."
 }
 
 // Cause says why a peer is alone. Peers send it to each other, and scripts read it, so the values must not change.

@@ -36,7 +36,7 @@ func (v *tablesView) UnusedTopics(ctx context.Context, period time.Duration) (ap
 	if len(unused.Unsure) > 0 {
 		return unused, nil
 	}
-	for topic := range v.tables.State().Topics() {
+	for topic := range v.tables.Copy.State().Topics() {
 		if !used[clients.Hash(topic.Name)] {
 			unused.Topics = append(unused.Topics, topic.Name)
 		}

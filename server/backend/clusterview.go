@@ -13,6 +13,7 @@ import (
 	"namesrv/cluster"
 	"namesrv/findings"
 	"namesrv/internal/membership"
+	"namesrv/server/doctor"
 )
 
 // clusterView gives the HTTP API access to the cluster, as an implementation of admin.Cluster. It inherits some methods
@@ -24,11 +25,12 @@ type clusterView struct {
 
 func (v *clusterView) Status(context.Context) (api.Status, error) {
 	s, figures := v.peer.Node.Status(), v.peer.Service.Figures()
+	counts := v.peer.Tables.Copy.State().Counts()
 	return api.Status{ID: s.ID, Member: s.Member, Cluster: s.UUID, State: strings.ToLower(s.State), Role: v.role(), Term: s.Term, Leader: s.Leader,
 		AppliedIndex: s.Applied, CommitIndex: s.Commit, LastIndex: s.LastIndex, Voters: s.Voters, FeatureLevel: s.FeatureLevel, KnownLevel: s.Knows, Linearizable: s.Linearizable,
 		Formed: s.Formed, LastContact: s.LastContact.Milliseconds(), Snapshot: s.Snapshot, LogBytes: s.LogBytes,
-		Topics: figures.Topics, Brokers: figures.Addresses, Sessions: figures.Sessions, Unconfirmed: figures.Unconfirmed, Connections: v.peer.Connections(),
-		Alone: s.Alone, Access: v.peer.AccessState(), Version: v.peer.Config.Version, Started: v.peer.Started}, nil
+		Topics: counts.Topics, Brokers: counts.Addresses, Sessions: figures.Sessions, Unconfirmed: figures.Unconfirmed, Connections: v.peer.Connections(),
+		Alone: doctor.DescribeAlone(s.Alone, v.peer.Config, v.peer.Tables), Access: v.peer.AccessState(), Version: v.peer.Config.Version, Started: v.peer.Started}, nil
 }
 
 // role returns the role of this peer, or "" if it is not a member.
@@ -47,7 +49,7 @@ func (v *clusterView) Verdict(ctx context.Context) (api.Verdict, error) {
 		found = check.Findings
 	}
 	status, err := v.Status(ctx)
-	return verdict.Of(status, v.peer.Tables.State(), found), err
+	return verdict.Of(status, v.peer.Tables.Copy.State(), found), err
 }
 
 func (v *clusterView) Findings(ctx context.Context) ([]findings.Finding, error) {

@@ -20,7 +20,11 @@ func (v *tablesView) Events(ctx context.Context, f api.EventFilter) (api.Events,
 
 // NewEvents returns changes from this peer's copy of the history, which may lack the newest changes in the cluster.
 func (v *tablesView) NewEvents(f api.EventFilter) api.Events {
-	return eventsOf(v.tables.State().History(), v.node.UUID(), f)
+	state := v.tables.State()
+	if f.Unstored {
+		state = v.tables.Copy.State()
+	}
+	return eventsOf(state.History(), v.node.UUID(), f)
 }
 
 // Changed returns a channel that is closed at the next change of the history.

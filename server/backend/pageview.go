@@ -16,11 +16,17 @@ type pageView struct {
 	*tablesView
 }
 
-func (v *pageView) State() *fsm.State { return v.tables.State() }
+func (v *pageView) State() *fsm.State { return v.tables.Copy.State() }
+
+// NewEvents includes the changes that this peer has seen alone, so that the history explains the result of State.
+func (v *pageView) NewEvents(f api.EventFilter) api.Events {
+	f.Unstored = true
+	return v.tablesView.NewEvents(f)
+}
 
 func (v *pageView) KV(ctx context.Context) (*fsm.State, error) {
 	_, _, err := v.GetKV(ctx, "", "") // returns an error if KV entries may be outdated
-	return v.State(), Translate(err)
+	return v.tables.State(), Translate(err)
 }
 
 // maxCheckAge is how old the latest check for problems can be when somebody opens a web page. If it is older, the peer

@@ -33,7 +33,7 @@ func (v *tablesView) Brokers(ctx context.Context) ([]api.Broker, error) {
 
 func (v *tablesView) shownBrokers(brokers []nameserver.Broker) []api.Broker {
 	out := make([]api.Broker, len(brokers))
-	topics := v.tables.State().CountTopics()
+	topics := v.tables.Copy.State().CountTopics()
 	for i, b := range brokers {
 		out[i] = api.Broker{Name: b.Live.Broker, Cluster: b.Cluster, Zone: b.Zone, ActingMaster: b.Acting, ID: b.ID, Address: b.Addr,
 			TimeoutMS: b.Timeout.Milliseconds(), Registered: b.Registered, Peers: []string{},

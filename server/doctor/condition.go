@@ -10,6 +10,8 @@ import (
 	"namesrv/internal/trend"
 	"namesrv/nameserver"
 	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/store"
+	"namesrv/server/config"
 	"namesrv/server/tlsconf"
 )
 
@@ -23,7 +25,7 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 	}
 	report := d.peer.Report()
 	report.DataDir, report.Certificates = d.peer.Config.DataDir, slices.Concat(d.atStart, d.clientCertificate())
-	report.Alone = d.peer.Node.Status().Alone
+	report.Alone = DescribeAlone(d.peer.Node.Status().Alone, d.peer.Config, d.peer.Tables)
 	report.DiskFree, report.DiskSize = d.peer.Node.DiskSpace()
 	c := &peerpb.Condition{ClockMillis: time.Now().UnixMilli(), Findings: make(map[uint64]int64)}
 	for id, since := range d.history.Since() {
@@ -32,6 +34,17 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 	var err error
 	c.Report, err = json.Marshal(reportWithTrend{report, d.peer.Trend()})
 	return c, err
+}
+
+// DescribeAlone adds what clients get from this peer to the state that its Raft node reports. It returns nil for nil.
+func DescribeAlone(alone *membership.Alone, cfg *config.Config, tables *store.Tables) *membership.Alone {
+	if alone == nil {
+		return nil
+	}
+	described := *alone
+	described.Refuses = cfg.WithoutLeader == store.AnswerNothing
+	described.SetDiffering(tables.Copy.Differences())
+	return &described
 }
 
 // clientCertificate returns the certificate of the client port as it was read last, because its disk may hang.

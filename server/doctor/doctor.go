@@ -156,15 +156,15 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 	node, tables := d.peer.Node, d.peer.Tables
 	asking.Go(func() { members, err = node.Members(ctx); waiting = node.FindWaiting(ctx, members) })
 	asking.Go(func() { conditions = nameserver.AskConditions(ctx, node) })
-	asking.Go(func() { connections = presence.AskConnections(ctx, node, keysOf(tables.State())) })
-	asking.Go(func() { _, readErr = node.ReadIndex(ctx) }) // brings the replicated data up to date; without a leader, the old data is checked
+	asking.Go(func() { connections = presence.AskConnections(ctx, node, keysOf(tables.Copy.State())) })
+	asking.Go(func() { _, readErr = node.ReadIndex(ctx) }) // brings the replicated data up to date; without a leader, the private copy is checked
 	asking.Go(func() { d.findNameServers(ctx) })
 	asking.Wait()
 	if err != nil {
 		return nil, err
 	}
 	compared := node.Comparison()
-	s := &findings.Snapshot{Now: time.Now(), NameServers: d.nameServers, HasLeader: readErr == nil, Disputed: compared.Disputed}
+	s := &findings.Snapshot{Now: time.Now(), NameServers: d.nameServers, HasLeader: readErr == nil, Disputed: compared.Disputed, IsAlone: node.IsAlone()}
 	var others []map[uint64]time.Time
 	for _, m := range members {
 		c, answered := conditions[m.Member]
@@ -175,7 +175,7 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 			others = append(others, sinceOf(c.Condition))
 		}
 	}
-	addTables(s, tables.State(), connections)
+	addTables(s, tables.Copy.State(), tables.State(), connections)
 	found := d.history.Check(s, others...)
 	s.Topics = nil // the iterator would keep this version of the tables in memory until the next check has ended
 	return &web.Check{Began: began, Findings: found, Snapshot: *s, Peers: pagePeers(members, s.Peers, conditions),

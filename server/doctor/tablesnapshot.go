@@ -26,14 +26,15 @@ func keysOf(state *fsm.State) (keys []string) {
 }
 
 // addTables adds brokers, topics and order configurations to a snapshot, which package findings checks for problems.
-func addTables(s *findings.Snapshot, state *fsm.State, connections map[string][]presence.Connection) {
+// state is what clients get. Only the stored tables know which groups elect their master.
+func addTables(s *findings.Snapshot, state, stored *fsm.State, connections map[string][]presence.Connection) {
 	stops := state.WriteStops()
 	names := state.ViewNames()
 	for _, name := range names {
 		s.Views = append(s.Views, findings.View{Name: name, HasNetworks: state.Views().Value(name, views.From) != ""})
 	}
 	for g := range state.Brokers() {
-		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Options().EnableControllerInNamesrv && state.ElectionGroup(g.Name) != nil,
+		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Options().EnableControllerInNamesrv && stored.ElectionGroup(g.Name) != nil,
 			Drained: state.IsDrained(g.Name)}
 		if e := stops[g.Name]; e != nil {
 			group.Stop = findings.Change{Time: time.UnixMilli(e.Millis), Why: api.Event{Event: *e}.Reason()}

@@ -64,7 +64,7 @@ func RunQuery(c *cli.Context, useClient func(ctx context.Context, client *client
 }
 
 // StaleWarning is printed if the server could not confirm that its answer is current.
-const StaleWarning = "namesrv: warning: there is no leader, or the disk of the peer fails, so this is the last state that it knew and may be old; see: namesrv doctor\n"
+const StaleWarning = "namesrv: warning: there is no leader, or the disk of the peer fails, so it answers alone, and other peers may know better; see: namesrv doctor\n"
 
 // connect creates a client of the HTTP API for the server that the command line flags select, and calls useClient with
 // it. The flag --timeout limits the time.

@@ -1,0 +1,23 @@
+package explain
+
+import (
+	"fmt"
+	"time"
+
+	"namesrv/admin/api"
+	"namesrv/internal/visible"
+)
+
+// Alone says that a peer answers alone, since when, and which brokers differ from its stored tables. The result has no
+// line break at its end, and is "" if the peer is not alone.
+func Alone(status api.Status) string {
+	a := status.Alone
+	if a == nil {
+		return ""
+	}
+	text := fmt.Sprintf("Peer %s has been alone since %s, because %s.\n%s", status.ID, a.Since.Local().Format(time.DateTime), a.Cause.Clause(), a.Effect())
+	if differences := a.Differences(); differences != "" {
+		text += "\n" + visible.Text(differences)
+	}
+	return text
+}
