@@ -77,7 +77,7 @@ func healthOf(status api.Status, members []membership.Member) healthReport {
 	}
 	switch {
 	case h.Voters > 0 && h.Reachable < h.Majority:
-		h.complain(count+"nothing can be changed", h.Reachable, h.Voters, h.Majority)
+		h.complain(count+"nothing can be stored", h.Reachable, h.Voters, h.Majority)
 	case h.Voters > 1 && h.Reachable == h.Majority:
 		h.complain(count+"the loss of one more stops the group", h.Reachable, h.Voters, h.Majority)
 	case h.Voters > 2 && h.Voters%2 == 0:

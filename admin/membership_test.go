@@ -78,7 +78,7 @@ func TestJudge(t *testing.T) {
 		{"no leader", "", up("n1", "n2", "n3"), []string{"no leader is known to n1"}, nil},
 		{"a failed disk", "n1", append(up("n1", "n2"), membership.Member{ID: "n3", Voter: true, Suspended: true}), []string{"n3 cannot write to its disk", "2 of 3 voters work"}, nil},
 		{"one down", "n1", append(up("n1", "n2"), member("n3", down)), []string{"n3 (n3:9875) cannot be reached from n1", "the loss of one more"}, nil},
-		{"two down", "n1", append(up("n1"), member("n2", down), member("n3", down)), []string{"n2", "n3", "nothing can be changed"}, nil},
+		{"two down", "n1", append(up("n1"), member("n2", down), member("n3", down)), []string{"n2", "n3", "nothing can be stored"}, nil},
 		{"a little behind", "n1", append(up("n1", "n2"), member("n3", func(m *membership.Member) { m.Lag = lagLimit })), nil, nil},
 		{"far behind", "n1", append(up("n1", "n2"), member("n3", func(m *membership.Member) { m.Lag = lagLimit + 1 })), []string{"n3 is 1001 log entries behind"}, nil},
 		{"a newcomer", "n1", append(up("n1", "n2", "n3"), member("n4", func(m *membership.Member) { m.Voter, m.Lag = false, 9 })), nil, []string{"n4 has no vote yet"}},

@@ -90,7 +90,7 @@ func asSentence(words string, about []findings.Object) string {
 	if at := findCommand(words, about); (at == nil || at[0] > 0) && 'a' <= words[0] && words[0] <= 'z' {
 		words = strings.ToUpper(words[:1]) + words[1:]
 	}
-	if !strings.HasSuffix(words, ":") {
+	if !strings.HasSuffix(words, ":") && !strings.HasSuffix(words, ".") {
 		words += "."
 	}
 	return words

@@ -83,7 +83,7 @@ func TestJoinThatTakesTooLong(t *testing.T) {
 func TestClusterHealth(t *testing.T) {
 	p := servePeer(t, "")
 	p.leader = "n1"
-	runProgram(t, "cluster", "health").oneLine(t, kit.ExitFailed, "n2 (ns2:9875) cannot be reached", "nothing can be changed")
+	runProgram(t, "cluster", "health").oneLine(t, kit.ExitFailed, "n2 (ns2:9875) cannot be reached", "nothing can be stored")
 	got := runProgram(t, "cluster", "health", "-o", "json")
 	if health, ok := decoded(t, got.stdout).(map[string]any); !ok || health["healthy"] != false || got.code != kit.ExitFailed {
 		t.Errorf("in json: %+v", got)
