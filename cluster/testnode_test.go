@@ -122,6 +122,7 @@ func single(t *testing.T) *testNode {
 	cfg.Single = true
 	tn = open(t, cfg, tn)
 	waitFormed(t, tn)
+	eventually(t, "the only member leads", tn.IsLeader) // it applies its first command before its election
 	return tn
 }
 
