@@ -70,7 +70,7 @@ func (w *aloneWatch) becomeCurrent() {
 	for pause := shortestSearchPause; w.failing.Load(); pause = min(2*pause, longestSearchPause) {
 		if alone == nil {
 			if alone = w.describe(); alone != nil {
-				w.log.Warn("this peer is alone: it answers from its last known tables, and can change nothing", "because", alone.Cause.Clause(), "error", alone.Detail)
+				w.log.Warn("this peer is alone: its answers may be outdated, and it can store nothing", "because", alone.Cause.Clause(), "error", alone.Detail)
 			}
 		}
 		if !sleep(w.ctx, pause) {

@@ -60,7 +60,7 @@ func TestLeaderThatIsReplacedAtOnceIsFoundAtOnce(t *testing.T) {
 		{"handed over", 20 * time.Millisecond, 40 * time.Millisecond, 3, false, nil},
 		{"killed", 700 * time.Millisecond, 810 * time.Millisecond, 12, false, nil},
 		{"no quorum", time.Hour, LAN.limits().alone + 2*longestSearchPause, 25, true, []string{
-			`[WARN]  this peer is alone: it answers from its last known tables, and can change nothing: because="it reaches no leader" error="no leader"`,
+			`[WARN]  this peer is alone: its answers may be outdated, and it can store nothing: because="it reaches no leader" error="no leader"`,
 			"[INFO]  this peer is no longer alone: after=1h0m0s",
 		}},
 	}

@@ -8,6 +8,7 @@ import (
 
 	"namesrv/access"
 	"namesrv/cluster"
+	"namesrv/fsm"
 	"namesrv/remoting/protocol"
 )
 
@@ -22,6 +23,18 @@ func (r *rig) keepCopy() {
 	var running sync.WaitGroup
 	running.Go(func() { r.service.Alone.Run(r.t.Context()) })
 	r.t.Cleanup(running.Wait)
+}
+
+// applyLog applies commands that other peers have logged.
+func (r *rig) applyLog(commands ...[]byte) {
+	r.group.set(func(g *fakeGroup) {
+		for _, command := range commands {
+			g.index++
+			if _, err := applyTo(g.tables, g.index, command); err != nil {
+				r.t.Error(err)
+			}
+		}
+	})
 }
 
 func (r *rig) awaitHandOver() {
@@ -89,11 +102,7 @@ func TestOnlyHeardBrokersLeaveTheCopy(t *testing.T) {
 	elsewhere, unheard := newRig(t), otherMaster("t1", "t3")
 	elsewhere.dial().register(unheard)
 	r := newRig(t)
-	for _, command := range elsewhere.group.logged {
-		if _, err := r.group.Propose(t.Context(), command); err != nil {
-			t.Fatal(err)
-		}
-	}
+	r.applyLog(elsewhere.group.logged...)
 	c, conn, heard := r.dial(), r.dial(), master("t1", "t2")
 	conn.register(heard)
 	r.loseMajority()
@@ -145,15 +154,104 @@ func TestHandOverKeepsNewerRegistrations(t *testing.T) {
 	regain := r.loseMajority()
 	r.dial().register(second)
 	regain()
-	for _, command := range elsewhere.group.logged {
-		if _, err := r.group.Propose(t.Context(), command); err != nil {
-			t.Fatal(err)
-		}
-	}
+	r.applyLog(elsewhere.group.logged...)
 	r.keepCopy()
 	r.awaitHandOver()
 	if c := r.dial(); !c.routes("t1", third) || c.routes("t1", second) {
 		t.Error("an older registration replaced a newer one")
+	}
+}
+
+// TestHandOverOutlivesALateEntry commits a registration that was on its way into the log before its broker moved.
+func TestHandOverOutlivesALateEntry(t *testing.T) {
+	t.Parallel()
+	late, elsewhere := master("t1", "t2", "t3"), newRig(t)
+	late.counter++
+	elsewhere.dial().register(late)
+
+	r := newRig(t)
+	conn, moved := r.dial(), movedTo("10.0.0.9:10911", late)
+	conn.register(master("t1", "t2"))
+	regain := r.loseMajority()
+	conn.Close()
+	r.awaitConns(late, 0)
+	r.dial().register(moved)
+	r.applyLog(elsewhere.group.logged...)
+	regain()
+	r.keepCopy()
+	r.awaitHandOver()
+	if !r.dial().routes("t1", moved) {
+		t.Error("the route fell back to the old address")
+	}
+}
+
+// TestHandOverAsksRemovedBrokers lets the majority remove two brokers, whose connections to a cut-off peer stay open.
+func TestHandOverAsksRemovedBrokers(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	conn, alive, dead := r.dial(), master("t1", "t2"), otherMaster("t1", "t3")
+	conn.register(alive)
+	r.dial().register(dead)
+	regain := r.loseMajority()
+	conn.register(movedTo(alive.addr, alive))
+	for key, l := range r.tables.State().Lives() {
+		r.applyLog(fsm.EncodeRemove([]fsm.Removal{{Key: key, Registered: l.Registered}}))
+	}
+	regain()
+	r.keepCopy()
+	r.eventually("the copy is dropped", func() bool { return conn.routes("t1", alive) && r.tables.Copy.Fork() == nil })
+	if conn.routes("t1", dead) {
+		t.Error("a dead broker is back in the routes")
+	}
+}
+
+func TestHandOverKeepsChangedQueues(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	c := r.dial()
+	c.register(master("t1", "t2"))
+	regain := r.loseMajority()
+	c.want(protocol.Success, protocol.RegisterTopicInNamesrv, fields{"topic": "t1"},
+		[]byte(`{"queueDatas":[{"brokerName":"b","readQueueNums":16,"writeQueueNums":16,"perm":6}]}`)...)
+	regain()
+	r.keepCopy()
+	r.awaitHandOver()
+	if q := r.tables.State().Topic("t1").Queue("b"); q.Write != 16 {
+		t.Errorf("stored queues: %+v", q)
+	}
+}
+
+// TestCopyHasTheStoredDrains promises that the copy does not hide a drain that this peer has stored since the copy began.
+func TestCopyHasTheStoredDrains(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	c := r.dial()
+	c.register(master("t1", "t2"))
+	regain := r.loseMajority()
+	c.register(otherMaster("t1", "t3"))
+	regain()
+	if _, err := r.service.Drain(t.Context(), "b"); err != nil {
+		t.Fatal(err)
+	}
+	route := c.want(protocol.Success, protocol.GetRouteInfoByTopic, fields{"topic": "t2"}).Body
+	if differences := r.tables.Copy.Differences(); !bytes.Contains(route, []byte(`"perm":4`)) || len(differences) != 1 {
+		t.Errorf("route %s; the copy differs in %q", route, differences)
+	}
+}
+
+// TestCopyRefusesADeposedMaster lets a peer lose its majority after an election, before the new master has registered.
+func TestCopyRefusesADeposedMaster(t *testing.T) {
+	t.Parallel()
+	r := newControllerRig(t, 2)
+	r.registerGroup()
+	r.lead(t)
+	r.brokers[0].Close()
+	r.awaitMaster("2", "host:2")
+	r.loseMajority()
+	c, deposed := r.dial(), broker{cluster: "c", name: "g", addr: "host:1", counter: 2, topics: []string{"t", "u"}}
+	c.send(deposed.elected(1))
+	if route := c.want(protocol.Success, protocol.GetRouteInfoByTopic, fields{"topic": "t"}).Body; !bytes.Contains(route, []byte(`:"host:2"`)) {
+		t.Errorf("route: %s", route)
 	}
 }
 

@@ -9,14 +9,17 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"namesrv/fsm"
+	"namesrv/internal/panics"
 	"namesrv/nameserver/presence"
 	"namesrv/nameserver/store"
+	"namesrv/remoting"
 )
 
 const (
 	// handOverLimit is how long clients still get the copy when the peer has a leader again. Brokers repeat what is left.
 	handOverLimit = 5 * time.Second
 	reportPause   = 250 * time.Millisecond // time between two reports about dead brokers
+	answerLimit   = time.Second            // wait for a broker that the majority has removed
 	maxGroups     = 16                     // number of broker groups that are registered at the same time
 )
 
@@ -28,7 +31,10 @@ func (k *Keeper) handOver(ctx context.Context) {
 	f, groups := k.group.tables.Fork(), len(k.group.tables.Differences())
 	for {
 		version := f.State()
-		if _, err := k.Store.Current(ctx); err == nil {
+		if ctx.Err() == nil {
+			if _, err := k.Store.Current(ctx); err != nil {
+				return // the leader is gone again
+			}
 			k.registerLiving(ctx, f, version)
 			k.reportDead(ctx, f, version)
 		}
@@ -36,7 +42,7 @@ func (k *Keeper) handOver(ctx context.Context) {
 			return
 		}
 		if k.group.tables.Drop(version) {
-			k.Logger.Info("dropped the copy of the tables", "changed_brokers", groups, "all_handed_over", ctx.Err() == nil)
+			k.Logger.Info("dropped the copy of the tables", "changed_brokers", groups)
 			return
 		}
 	}
@@ -51,20 +57,25 @@ func (k *Keeper) registerLiving(ctx context.Context, f *store.Fork, version *fsm
 	running.SetLimit(maxGroups)
 	for g := range version.Brokers() {
 		running.Go(func() error {
-			for l := range version.LivesOf(g) { // the master comes first
-				k.register(ctx, f, version, l)
-			}
-			return nil
+			return panics.Catch(k.Logger, "hand over a broker group", func() {
+				for l := range version.LivesOf(g) { // the master comes first
+					k.register(ctx, f, version, l)
+				}
+			})
 		})
 	}
-	_ = running.Wait() // no task returns an error
+	_ = running.Wait() // Catch has logged the error
 }
 
 func (k *Keeper) register(ctx context.Context, f *store.Fork, version *fsm.State, l *fsm.Live) {
 	key := fsm.Key(l.Cluster, l.Broker, l.Addr)
 	conn, stored := k.Sessions.ConnOf(key), k.Store.State()
-	if ctx.Err() != nil || conn == nil || !f.HasChanged(version, l) && stored.LiveByKey(key) != nil || hasNewer(stored, l, f.Began) {
+	isStored := stored.LiveByKey(key) != nil
+	if ctx.Err() != nil || conn == nil || isStored && version.HasSameEntries(f.Base, l) || k.hasNewer(stored, l, f.Began) {
 		return
+	}
+	if !isStored && f.Base.LiveByKey(key) != nil && !k.answers(ctx, conn) {
+		return // the majority was right to remove it
 	}
 	wasDeleted := func(topic string) bool {
 		return stored.Broker(l.Broker) != nil && hasTopic(f.Base, l.Broker, topic) && !hasTopic(stored, l.Broker, topic)
@@ -74,14 +85,22 @@ func (k *Keeper) register(ctx context.Context, f *store.Fork, version *fsm.State
 	}
 }
 
+// answers tells a broker at this peer's site from one whose end this peer has missed while it was cut off.
+func (k *Keeper) answers(ctx context.Context, conn *remoting.Conn) bool {
+	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	defer cancel()
+	return k.Sessions.Answers(ctx, conn)
+}
+
 // hasNewer reports whether the log has a registration for the address or the id of a broker that is newer than the copy.
-// One with an earlier data version of the same broker is not: it has waited for the disk or the majority.
-func hasNewer(stored *fsm.State, l *fsm.Live, began uint64) bool {
+// One with an earlier data version, or from a broker that has left, is not: it has waited for the disk or the majority.
+func (k *Keeper) hasNewer(stored *fsm.State, l *fsm.Live, began uint64) bool {
 	g := stored.Broker(l.Broker)
 	return g != nil && slices.ContainsFunc(slices.Collect(stored.LivesOf(g)), func(other *fsm.Live) bool {
 		theirs, ours := other.DataVersion, l.DataVersion
 		isEarlier := other.Addr == l.Addr && cmp.Or(cmp.Compare(theirs.Timestamp, ours.Timestamp), cmp.Compare(theirs.Counter, ours.Counter)) < 0
-		return other.Registered > began && (other.Addr == l.Addr || other.ID == l.ID) && !isEarlier
+		hasLeft := k.Sessions.HasClosed(fsm.Key(other.Cluster, other.Broker, other.Addr))
+		return other.Registered > began && (other.Addr == l.Addr || other.ID == l.ID) && !isEarlier && !hasLeft
 	})
 }
 
@@ -96,7 +115,7 @@ func (k *Keeper) reportDead(ctx context.Context, f *store.Fork, version *fsm.Sta
 	for {
 		var dead []string
 		for key, l := range k.Store.State().Lives() {
-			if version.LiveByKey(key) == nil && (l.Registered <= f.Began || k.Sessions.HasClosed(key)) {
+			if version.LiveByKey(key) == nil && k.Sessions.ConnOf(key) == nil && (l.Registered <= f.Began || k.Sessions.HasClosed(key)) {
 				dead = append(dead, key)
 			}
 		}

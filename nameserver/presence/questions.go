@@ -210,3 +210,18 @@ func (s *Sessions) judgeLocked(suspect *session, now time.Duration) {
 		}
 	}
 }
+
+// Answers asks a broker over one connection whether it is alive, and waits until it has answered or ctx ends.
+func (s *Sessions) Answers(ctx context.Context, conn *remoting.Conn) bool {
+	s.Questions.Add(1)
+	tick := time.NewTicker(10 * time.Millisecond)
+	defer tick.Stop()
+	for question := conn.Ask(questionCode); !question.IsAnswered(); {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return conn.IsOpen()
+}

@@ -33,12 +33,19 @@ type Fork struct {
 	index uint64
 }
 
-// State returns the tables that clients get: the copy if there is one, and otherwise the stored tables.
+// State returns the tables that clients get: the copy if there is one, and otherwise the stored tables. The copy has the
+// drains, views and options of the stored tables, which still change if this peer is only slow, or has a leader again.
 func (c *Copy) State() *fsm.State {
-	if f := c.Fork(); f != nil {
-		return f.State()
+	f := c.Fork()
+	if f == nil {
+		return c.stored.State()
 	}
-	return c.stored.State()
+	if !f.State().HasSettingsOf(c.stored.State()) {
+		c.changing.Lock()
+		defer c.changing.Unlock()
+		f.TakeSettingsOf(c.stored.State())
+	}
+	return f.State()
 }
 
 // Fork returns the present copy, or nil if there is none.
@@ -85,17 +92,12 @@ func (c *Copy) Differences() []string {
 	now, names := f.State(), make(map[string]bool)
 	for _, state := range []*fsm.State{f.Base, now} {
 		for _, l := range state.Lives() {
-			if f.HasChanged(now, l) {
+			if !now.HasSameEntries(f.Base, l) {
 				names[l.Broker] = true
 			}
 		}
 	}
 	return slices.Sorted(maps.Keys(names))
-}
-
-// HasChanged reports whether a version of the copy has other entries for a broker or its group than Base.
-func (f *Fork) HasChanged(version *fsm.State, l *fsm.Live) bool {
-	return f.Base.Basis(l.Cluster, l.Broker, l.Addr) != version.Basis(l.Cluster, l.Broker, l.Addr)
 }
 
 // UseCopy gives the store a second one for the copy. Its group must apply commands to the copy, and wait for nobody. UseCopy

@@ -81,7 +81,7 @@ func serverSettings() []serverSetting {
 		{flag: "read-consistency", setting: settings.ReadConsistency, def: "linearizable", choices: []string{"linearizable", "local"},
 			usage: "`MODE` linearizable, or local for faster route queries that may return slightly old routes"},
 		{flag: "on-no-leader", setting: settings.OnNoLeader, def: "routes", choices: []string{"routes", "serve", "refuse"},
-			usage: "`MODE` of reads without a leader: routes returns the last known routes but no KV, serve returns everything last known, refuse returns errors"},
+			usage: "`MODE` without a leader: routes follows the brokers but returns no KV, serve also returns the last known KV, refuse returns errors"},
 		{flag: "max-connections", setting: settings.MaxConnections, defText: "one for each 48 KiB of the memory limit",
 			usage: "`NUMBER` of connections to the client ports; above it, each new one replaces an idle one"},
 		{flag: "changes-from", setting: settings.ChangesFrom, isList: true,
