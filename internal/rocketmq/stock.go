@@ -15,6 +15,7 @@ type StockConfig struct {
 	Version    Version  // RocketMQ release; "" means 5.5.0
 	Dir        string   // folder for configuration, logs and KV entries
 	Host       string   // IPv4 address on which the name server listens; "" means 127.0.0.1
+	Netns      string   // path of the Linux network namespace in which the name server runs; "" means that of the caller
 	Heap       string   // maximum heap size of the JVM, such as "2g"; "" means 256m
 	Properties []string // further lines KEY=VALUE for the configuration file
 	Controller bool     // whether a controller runs in the same process, on a port of its own
@@ -43,7 +44,7 @@ func StartStock(ctx context.Context, cfg StockConfig) (*Stock, error) {
 	}
 	p := program{
 		version: cfg.Version, name: "namesrv", dir: cfg.Dir, class: "org.apache.rocketmq.namesrv.NamesrvStartup",
-		jvm: append([]string{"-Xms" + cfg.Heap, "-Xmx" + cfg.Heap}, openOptions...),
+		jvm: append([]string{"-Xms" + cfg.Heap, "-Xmx" + cfg.Heap}, openOptions...), netns: cfg.Netns,
 	}
 	host := cmp.Or(cfg.Host, "127.0.0.1")
 	s := &Stock{Addr: fmt.Sprintf("%s:%d", host, port)}

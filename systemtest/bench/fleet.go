@@ -28,6 +28,8 @@ type fleet struct {
 	interval                 time.Duration
 }
 
+var fleetA = fleet{400, 1000, 12000, 15 * time.Second}
+
 func (f fleet) String() string {
 	return fmt.Sprintf("%d brokers × %d topics, %d clients, every %v", f.brokers, f.topics, f.clients, f.interval)
 }

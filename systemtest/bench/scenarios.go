@@ -33,7 +33,7 @@ type scenario struct {
 }
 
 func (o options) scenarios() []scenario {
-	a, b := o.sized(fleet{400, 1000, 12000, 15 * time.Second}), o.sized(fleet{300, 10000, 3000, 30 * time.Second})
+	a, b := o.sized(fleetA), o.sized(fleet{300, 10000, 3000, 30 * time.Second})
 	single := []string{stock, ours, other}
 	// Like the Java client by default, the clients accept the certificate that a server creates for itself.
 	javaTLS := &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}}

@@ -36,6 +36,8 @@ public class Steady {
         producer.setSendMsgTimeout(ANSWER_MILLIS);
         producer.setMqClientApiTimeout(ANSWER_MILLIS);
         producer.setPollNameServerInterval(Integer.getInteger("steady.poll", producer.getPollNameServerInterval()));
+        // steady.retries is how often a failed message is repeated at another broker
+        producer.setRetryTimesWhenSendFailed(Integer.getInteger("steady.retries", producer.getRetryTimesWhenSendFailed()));
         if (System.getProperty("steady.first") != null) {
             beginWith(producer, System.getProperty("steady.first"));
         }

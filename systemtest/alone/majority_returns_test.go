@@ -1,0 +1,91 @@
+package alone
+
+import (
+	"syscall"
+	"testing"
+	"time"
+
+	"namesrv/internal/rocketmq"
+	"namesrv/systemtest/harness"
+)
+
+// TestMajorityReturns promises that no route of the surviving peer falls back when the other peers return, and that all
+// peers agree within 10 s. The changed brokers register only once, so the others can learn of them only from the survivor.
+func TestMajorityReturns(t *testing.T) {
+	t.Parallel()
+	for _, role := range []string{"leader", "follower"} {
+		t.Run("survivor was "+role, func(t *testing.T) {
+			harness.Parallel(t)
+			c := harness.StartCluster(t)
+			brokers := harness.Registrations("returns", 6, longTimeout)
+			steady, dying, moving, growing, leaving, newcomer := brokers[0], brokers[1], brokers[2], brokers[3], brokers[4], brokers[5]
+			running := startAll(t, c, steady, dying, moving)
+			n, others := harness.Leader(t, c)
+			if role == "follower" {
+				n, others[0] = others[0], n
+			}
+			growingConn, leavingConn := harness.Dial(t, n.Client), harness.Dial(t, n.Client)
+			harness.MustCall(t, growingConn, growing.Frame())
+			harness.MustCall(t, leavingConn, leaving.Frame())
+			lost := &harness.Cluster{Nodes: others}
+			lost.Kill()
+			awaitAlone(t, n)
+
+			running[dying.Addr].Stop()
+			running[moving.Addr].Stop()
+			harness.MustCall(t, harness.Dial(t, n.Client), moved(moving).Frame())
+			harness.MustCall(t, harness.Dial(t, n.Client), newcomer.Frame())
+			harness.MustCall(t, growingConn, withTopic(growing, "created").Frame())
+			harness.MustCall(t, leavingConn, leaving.Unregister())
+			want := []expectation{routed(steady.Topics[0], steady), gone(dying), gone(leaving), routed("created", growing),
+				routed(moving.Topics[0], moved(moving)).without(moving), routed(newcomer.Topics[0], newcomer)}
+			await(t, n, followLimit, "all changes", want...)
+
+			defer keepChecking(t, n, want...)()
+			harness.StartAll(t, lost)
+			checkAgreement(t, c, 10*time.Second, steady.Topics[0], moving.Topics[0], newcomer.Topics[0], "created")
+			awaitConfirmed(t, n, "created")
+			for _, peer := range c.Nodes {
+				await(t, peer, followLimit, "all changes are stored", want...)
+			}
+		})
+	}
+}
+
+// TestOlderRegistrationIsNotHandedOver promises that a registration which a peer has accepted alone does not replace a newer
+// one, which the majority has stored while that peer was paused.
+func TestOlderRegistrationIsNotHandedOver(t *testing.T) {
+	harness.Parallel(t)
+	c := harness.StartCluster(t)
+	n, majority := c.Nodes[0], &harness.Cluster{Nodes: c.Nodes[1:]}
+	brokers := harness.Registrations("paused", 3, longTimeout)
+	resized, moving, witness := brokers[0], brokers[1], brokers[2]
+	conn, movingConn := harness.Dial(t, n.Client), harness.Dial(t, n.Client)
+	harness.MustCall(t, conn, resized.Frame())
+	harness.MustCall(t, movingConn, moving.Frame())
+	majority.Kill()
+	awaitAlone(t, n)
+	resized.Queues, resized.Counter = 2, 2
+	harness.MustCall(t, conn, resized.Frame())
+	harness.MustCall(t, movingConn, withTopic(moving, "older").Frame())
+	harness.MustCall(t, harness.Dial(t, n.Client), witness.Frame())
+
+	harness.Signal(t, n, syscall.SIGSTOP)
+	harness.StartAll(t, majority)
+	other := majority.Nodes[0]
+	resized.Queues, resized.Counter = 3, 3
+	harness.MustCall(t, harness.Dial(t, other.Client), resized.Frame())
+	harness.MustCall(t, harness.Dial(t, other.Client), moved(moving).Frame())
+	newer := []expectation{routed(moving.Topics[0], moved(moving)).without(moving),
+		{request: routed(resized.Topics[0], resized).request, has: `"readQueueNums":3`}}
+	defer keepChecking(t, other, newer...)()
+	harness.Signal(t, n, syscall.SIGCONT)
+
+	await(t, other, 30*time.Second, "the registration without a newer one is handed over", routed(witness.Topics[0], witness))
+	awaitConfirmed(t, n, witness.Topics[0])
+	await(t, n, followLimit, "the newer registrations", newer...)
+	if answer := harness.Ask(t, n.Client, rocketmq.RouteOf("older")); answer.Code != rocketmq.TopicNotExist {
+		t.Errorf("the topic of the replaced registration: %+v", answer)
+	}
+	checkAgreement(t, c, 10*time.Second, resized.Topics[0], moving.Topics[0], witness.Topics[0])
+}
