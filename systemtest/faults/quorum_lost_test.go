@@ -15,7 +15,7 @@ import (
 const processStart = 2 * time.Second
 
 // TestWithoutQuorum promises what a peer still does after the other two were killed. It returns the routes of existing
-// topics, and acknowledges registrations that change nothing. It refuses all writes immediately. If it does not find a
+// topics, and accepts registrations. It refuses all other writes immediately. If it does not find a
 // topic or a key, it answers with an error, and does not claim that the topic or key does not exist. Soon after a
 // second peer has started, writes succeed again.
 func TestWithoutQuorum(t *testing.T) {
@@ -71,15 +71,15 @@ func answersWithoutQuorum(t *testing.T, conn *rocketmq.Conn, brokers []rocketmq.
 		{"unknown key", rocketmq.GetKV(harness.Namespace, "no-such-key"), rocketmq.SystemError},
 		{"known key", rocketmq.GetKV(harness.Namespace, "before"), rocketmq.SystemError},
 		{"unchanged registration", brokers[3].Frame(), rocketmq.Success},
-		{"changed registration", changed.Frame(), rocketmq.SystemError},
-		{"new registration", newcomer.Frame(), rocketmq.SystemError},
-		{"unregistration", brokers[3].Unregister(), rocketmq.SystemError},
+		{"changed registration", changed.Frame(), rocketmq.Success},
+		{"new registration", newcomer.Frame(), rocketmq.Success},
+		{"unregistration", newcomer.Unregister(), rocketmq.Success},
 		{"put", rocketmq.PutKV(harness.Namespace, "refused", "1"), rocketmq.SystemError},
 		{"delete", rocketmq.DeleteKV(harness.Namespace, "before"), rocketmq.SystemError},
 		{"remove a write permission", request(rocketmq.CodeWipeWrite, "brokerName", permissions.Broker), rocketmq.SystemError},
 		{"add a write permission", request(rocketmq.CodeAddWrite, "brokerName", permissions.Broker), rocketmq.SystemError},
 		{"delete a topic", request(rocketmq.CodeDeleteTopic, "topic", permissions.Topics[1]), rocketmq.SystemError},
-		{"register a topic", registerTopic("refused", permissions.Broker), rocketmq.SystemError},
+		{"register a topic", registerTopic("accepted", permissions.Broker), rocketmq.Success},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -88,6 +88,9 @@ func answersWithoutQuorum(t *testing.T, conn *rocketmq.Conn, brokers []rocketmq.
 			took := time.Since(began)
 			if err != nil || answer.Code != tt.code {
 				t.Errorf("%+v, %v; want code %d", answer, err, tt.code)
+			}
+			if err == nil && answer.Code == rocketmq.Success && !harness.FromAlone(answer) {
+				t.Errorf("the remark is %q", answer.Remark)
 			}
 			if took > 500*time.Millisecond {
 				t.Errorf("answered after %v, want at most 500 ms", took)
@@ -106,7 +109,7 @@ func registerTopic(topic, broker string) *rocketmq.Frame {
 	return f
 }
 
-// checkRefusedWrites checks that the writes of the function answersWithoutQuorum had no effect at any peer.
+// checkRefusedWrites checks that the refused writes of the function answersWithoutQuorum had no effect at any peer.
 func checkRefusedWrites(t *testing.T, c *harness.Cluster, b rocketmq.Registration) {
 	t.Helper()
 	for _, n := range c.Nodes {
@@ -114,9 +117,6 @@ func checkRefusedWrites(t *testing.T, c *harness.Cluster, b rocketmq.Registratio
 			if err := harness.Contains(harness.Ask(t, n.Client, rocketmq.RouteOf(topic)).Body, `"perm":6`); err != nil {
 				t.Errorf("%s: route of %s: %v", n.ID, topic, err)
 			}
-		}
-		if answer := harness.Ask(t, n.Client, rocketmq.RouteOf("refused")); answer.Code != rocketmq.TopicNotExist {
-			t.Errorf("%s: the topic whose registration was refused: %+v", n.ID, answer)
 		}
 		if answer := harness.Ask(t, n.Client, rocketmq.GetKV(harness.Namespace, "refused")); answer.Code != rocketmq.QueryNotFound {
 			t.Errorf("%s: the key whose put was refused: %+v", n.ID, answer)

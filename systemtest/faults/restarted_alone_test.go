@@ -64,8 +64,8 @@ func addressList(t *testing.T, n *harness.Node) string {
 	return string(list)
 }
 
-// TestUncommittedChangeAfterARestart promises that a change which only a leader has logged is never answered, not even
-// after that peer has restarted alone. When the peer has rejoined the others, all give the same answers.
+// TestUncommittedChangeAfterARestart promises that a change which only a leader has logged is never confirmed. It is lost
+// with the copy when that peer restarts alone. When the peer has rejoined the others, all give the same answers.
 func TestUncommittedChangeAfterARestart(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.PrepareCluster(t)
@@ -88,13 +88,15 @@ func TestUncommittedChangeAfterARestart(t *testing.T) {
 	}
 
 	(&harness.Cluster{Nodes: followers}).Kill()
-	if rocketmq.ErrorOf(conn.Call(harness.Context(t, 30*time.Second), change)) == nil {
-		t.Fatal("a change was acknowledged without a majority")
+	if answer, err := conn.Call(harness.Context(t, 30*time.Second), change); rocketmq.ErrorOf(answer, err) == nil && !harness.FromAlone(answer) {
+		t.Fatal("a change was confirmed without a majority")
 	}
 	if harness.Metric(t, leader, harness.MetricLogIndex) <= harness.Metric(t, leader, harness.MetricAppliedIndex) {
 		t.Fatal("the leader has not logged the change")
 	}
-	check(leader, rocketmq.SystemError)
+	if answer, err := harness.Try(t, leader.Client, rocketmq.RouteOf("never-committed")); err == nil && !harness.FromAlone(answer) {
+		t.Errorf("the route was confirmed without a majority: %+v", answer)
+	}
 	c.Kill()
 	leader.AddFlags("--raft-profile", "lan")
 	harness.Start(t, leader)
