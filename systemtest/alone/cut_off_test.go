@@ -95,10 +95,11 @@ func TestCutOffKnowsItsLimits(t *testing.T) {
 	const timeout = 5 * time.Second
 	brokers := harness.Registrations("limits", 5, timeout)
 	steady, dying, silent, unheard, unknown := brokers[0], brokers[1], brokers[2], brokers[3], brokers[4]
-	running := startAll(t, c, steady, dying)
+	startAll(t, c, steady)
+	running := start(t, dying, n)
 	start(t, unheard, others...)
 	fallSilent := registerUntilSilent(t, n, silent)
-	harness.AwaitBrokers(t, n, 20*time.Second, unheard, silent)
+	harness.AwaitBrokers(t, n, 20*time.Second, unheard, silent, dying)
 
 	if err := network.Isolate(0); err != nil {
 		t.Fatal(err)
@@ -107,7 +108,7 @@ func TestCutOffKnowsItsLimits(t *testing.T) {
 	defer keepChecking(t, n, routed(unheard.Topics[0], unheard), routed(steady.Topics[0], steady))()
 	start(t, unknown, others...)
 	harness.AwaitBrokers(t, others[0], 20*time.Second, unknown)
-	running[dying.Addr].Stop()
+	kill(t, running)
 	fallSilent()
 	await(t, n, followLimit, "a dead broker is gone", gone(dying))
 	await(t, n, timeout+10*time.Second, "a broker whose timeout has passed is gone", gone(silent))

@@ -20,7 +20,7 @@ const (
 	longTimeout = 2 * time.Minute        // timeout of a broker that no test waits for
 )
 
-// start starts a simulated broker that registers at the given peers. Stopping the result is like killing the broker.
+// start starts a simulated broker that registers at the given peers.
 func start(t *testing.T, b rocketmq.Registration, at ...*harness.Node) *harness.Fleet {
 	f := harness.NewFleet(t.Context(), []rocketmq.Registration{b}, period, (&harness.Cluster{Nodes: at}).Clients()...)
 	t.Cleanup(f.Stop)
@@ -38,15 +38,29 @@ func startAll(t *testing.T, c *harness.Cluster, brokers ...rocketmq.Registration
 		harness.AwaitBrokers(t, n, 20*time.Second, brokers...)
 	}
 	for _, f := range running {
-		before := f.Renewed()
-		harness.Eventually(t, 20*time.Second, "each peer has heard the broker", func() error {
-			if f.Renewed() < before+len(c.Nodes) {
-				return errors.New("too few registrations")
-			}
-			return nil
-		})
+		awaitRenewals(t, f, len(c.Nodes)) // a peer can list a broker before it has heard it
 	}
 	return running
+}
+
+// awaitRenewals waits until the given number of further registrations have been answered.
+func awaitRenewals(t *testing.T, f *harness.Fleet, count int) {
+	t.Helper()
+	want := f.Renewed() + count
+	harness.Eventually(t, 20*time.Second, "further registrations", func() error {
+		if f.Renewed() < want {
+			return errors.New("too few were answered")
+		}
+		return nil
+	})
+}
+
+// kill ends a broker that reaches only one peer, between two of its registrations. A broker that closes its connection
+// while it waits for an answer keeps its timeout, and registrations wait while a peer becomes alone.
+func kill(t *testing.T, f *harness.Fleet) {
+	t.Helper()
+	awaitRenewals(t, f, 3) // the one that has waited, the one that was due meanwhile, and one on time
+	f.Stop()
 }
 
 // moved returns a broker after a restart with another address.

@@ -31,8 +31,8 @@ func TestMajorityReturns(t *testing.T) {
 			lost.Kill()
 			awaitAlone(t, n)
 
-			running[dying.Addr].Stop()
-			running[moving.Addr].Stop()
+			kill(t, running[dying.Addr])
+			kill(t, running[moving.Addr])
 			harness.MustCall(t, harness.Dial(t, n.Client), moved(moving).Frame())
 			harness.MustCall(t, harness.Dial(t, n.Client), newcomer.Frame())
 			harness.MustCall(t, growingConn, withTopic(growing, "created").Frame())

@@ -14,8 +14,8 @@ import (
 const (
 	churnGroups = 6
 	churnPause  = 2 * time.Second // longest time between two changes
-	// settleLimit is how long the routes may take to become right after the faults. A new leader gives each broker that it
-	// has not heard a further minute.
+	// settleLimit is how long the routes may take to become right after the faults. A broker that no running peer has
+	// heard gets a further minute.
 	settleLimit = 2 * time.Minute
 )
 

@@ -19,8 +19,9 @@ const (
 const (
 	// extraOutage is added to the duration of these faults. It is more than a peer with the WAN profile needs to be alone.
 	extraOutage = 9 * time.Second
-	// followLimit is how long a peer that is alone may take to show the brokers as they are.
-	followLimit = 15 * time.Second
+	// followLimit is how long a peer that is alone may take to show the brokers as they are. A broker that has died while
+	// it waited for an answer keeps its timeout.
+	followLimit = liveTimeout + 15*time.Second
 )
 
 // loseMajority kills or pauses two voters. Before the fault ends, it checks that all other peers have followed the
