@@ -30,17 +30,24 @@ const (
 // later than with Apache name servers. The consumer reads the rest from the slave, and a new topic can be used.
 func TestSiteIsKilled(t *testing.T) {
 	harness.ParallelJVMs(t)
-	s := startSites(t)
+	s := startSites(t, serverInB)
 	if failing := s.lose(t, s.kill); failing > 45*time.Second {
 		t.Errorf("sends failed for %v, want at most 45 s", failing)
 	}
 }
 
-// TestSiteVanishes promises the same if no packet tells of the loss, except for the 45 s: the peer needs up to 40 s to find
-// a silent broker, and the clients need their next route query.
+// TestSiteOfTheNameServerIsKilled promises the same for a producer that has asked a name server of the lost site, except for
+// the 45 s: with either kind of server, it needs one route query more.
+func TestSiteOfTheNameServerIsKilled(t *testing.T) {
+	harness.ParallelJVMs(t)
+	s := startSites(t, serverInA)
+	s.lose(t, s.kill)
+}
+
+// TestSiteVanishes promises the same if no packet tells of the loss. The peer then needs up to 40 s to find the silent broker.
 func TestSiteVanishes(t *testing.T) {
 	harness.ParallelJVMs(t)
-	s := startSites(t)
+	s := startSites(t, serverInA)
 	harness.Sleep(t, time.Until(s.registered.Add(75*time.Second))) // the peers learn the rhythm of the brokers
 	s.lose(t, func() {
 		for _, chain := range []string{"INPUT", "OUTPUT"} {
@@ -74,7 +81,14 @@ type clients struct {
 	started  time.Time // when the producer began to ask for routes
 }
 
-func startSites(t *testing.T) *sites {
+// Positions in clients.servers.
+const (
+	serverInA = 0
+	serverInB = 2
+)
+
+// startSites starts all programs. The producers begin with the name server at the given position.
+func startSites(t *testing.T, first int) *sites {
 	harness.NeedJava(t, rocketmq.V550)
 	site := harness.StartSite(t, 1)
 	s := &sites{a: site.Inner[0], b: site.Machine, ours: clients{name: "ours"}, stock: clients{name: "Apache"}}
@@ -82,7 +96,7 @@ func startSites(t *testing.T) *sites {
 	s.startStock(t)
 	s.startBrokers(t)
 	s.each(t, func(c *clients) error { return c.startConsumer(t) })
-	s.each(t, func(c *clients) error { return c.startSender(t) })
+	s.each(t, func(c *clients) error { return c.startSender(t, c.servers[first]) })
 	return s
 }
 
@@ -172,11 +186,11 @@ func (c *clients) startConsumer(t *testing.T) (err error) {
 	return err
 }
 
-// startSender starts a producer that begins with a name server of site A. It does not repeat a message at another broker,
+// startSender starts a producer that begins with the given name server. It does not repeat a message at another broker,
 // so that it fails for as long as its route contains the lost master.
-func (c *clients) startSender(t *testing.T) (err error) {
+func (c *clients) startSender(t *testing.T, first string) (err error) {
 	if c.sender, err = rocketmq.StartJavaSender(t.Context(), t.TempDir(), sentTopic, "-Dsteady.retries=0", "-Dsteady.timeout=3000",
-		"-Dsteady.first="+c.servers[0], "-Drocketmq.namesrv.addr="+strings.Join(c.servers, ";")); err == nil {
+		"-Dsteady.first="+first, "-Drocketmq.namesrv.addr="+strings.Join(c.servers, ";")); err == nil {
 		c.started = time.Now()
 		t.Cleanup(c.sender.Kill)
 	}
