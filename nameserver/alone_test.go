@@ -2,6 +2,7 @@ package nameserver
 
 import (
 	"bytes"
+	"errors"
 	"strings"
 	"sync"
 	"testing"
@@ -77,6 +78,9 @@ func TestAlonePeerFollowsBrokers(t *testing.T) {
 	}
 	if res := c.call(protocol.GetAllTopicList, nil); !bytes.Contains(res.Body, []byte(`"new"`)) || res.Remark != remarkOutdated {
 		t.Errorf("list of topics: %s, with the remark %q", res.Body, res.Remark)
+	}
+	if _, err := r.service.ForgetLostTopics(t.Context(), old.name); !errors.Is(err, cluster.ErrNoLeader) {
+		t.Errorf("forgetting lost topics: %v", err)
 	}
 	if got := strings.Join(r.tables.Copy.Differences(), ","); got != "b,other" || r.tables.State() != stored {
 		t.Errorf("the copy differs in %q; stored tables unchanged: %v", got, r.tables.State() == stored)

@@ -68,17 +68,17 @@ func (h *brokerHandlers) createTopic(ctx context.Context, addr string, t fsm.Los
 // It returns how many topics the list contained. If the name server reports that all brokers of the group have died,
 // this report ends, too. The error is ErrAbsent if the group is not registered, and there is nothing to delete.
 func (h *brokerHandlers) ForgetLostTopics(ctx context.Context, broker string) (int, error) {
-	v, err := h.ReadIndexed(ctx)
+	state, err := h.Current(ctx)
 	if err != nil {
 		return 0, err
 	}
 	isForgotten := func(st *fsm.State) bool {
 		return len(st.Lost(broker)) == 0 && !slices.ContainsFunc(st.Died(), func(e *history.Event) bool { return e.Broker == broker })
 	}
-	lost := len(v.Lost(broker))
-	if !isForgotten(v.State) {
+	lost := len(state.Lost(broker))
+	if !isForgotten(state) {
 		_, err = h.ChangeOrFail(ctx, fsm.EncodeForgetLost(broker), isForgotten)
-	} else if v.Broker(broker) == nil {
+	} else if state.Broker(broker) == nil {
 		err = fmt.Errorf("no broker %q: %w", broker, ErrAbsent)
 	}
 	return lost, err

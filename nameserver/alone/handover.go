@@ -12,7 +12,6 @@ import (
 	"namesrv/internal/panics"
 	"namesrv/nameserver/presence"
 	"namesrv/nameserver/store"
-	"namesrv/remoting"
 )
 
 const (
@@ -74,8 +73,8 @@ func (k *Keeper) register(ctx context.Context, f *store.Fork, version *fsm.State
 	if ctx.Err() != nil || conn == nil || isStored && version.HasSameEntries(f.Base, l) || k.hasNewer(stored, l, f.Began) {
 		return
 	}
-	if !isStored && f.Base.LiveByKey(key) != nil && !k.answers(ctx, conn) {
-		return // the majority was right to remove it
+	if !isStored && f.Base.LiveByKey(key) != nil && !k.Sessions.Answers(ctx, conn, answerLimit) {
+		return // the majority has removed it, and this peer has missed its end
 	}
 	wasDeleted := func(topic string) bool {
 		return stored.Broker(l.Broker) != nil && hasTopic(f.Base, l.Broker, topic) && !hasTopic(stored, l.Broker, topic)
@@ -83,13 +82,6 @@ func (k *Keeper) register(ctx context.Context, f *store.Fork, version *fsm.State
 	if err := k.Registrations.Repeat(ctx, conn, version.RegistrationOf(l, wasDeleted)); err != nil {
 		k.Logger.Debug("a registration was not handed over", append(presence.BrokerFields(l), "error", err)...)
 	}
-}
-
-// answers tells a broker at this peer's site from one whose end this peer has missed while it was cut off.
-func (k *Keeper) answers(ctx context.Context, conn *remoting.Conn) bool {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
-	defer cancel()
-	return k.Sessions.Answers(ctx, conn)
 }
 
 // hasNewer reports whether the log has a registration for the address or the id of a broker that is newer than the copy.

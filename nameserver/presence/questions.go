@@ -211,8 +211,10 @@ func (s *Sessions) judgeLocked(suspect *session, now time.Duration) {
 	}
 }
 
-// Answers asks a broker over one connection whether it is alive, and waits until it has answered or ctx ends.
-func (s *Sessions) Answers(ctx context.Context, conn *remoting.Conn) bool {
+// Answers asks a broker over one connection whether it is alive, and waits until it has answered, at most for limit.
+func (s *Sessions) Answers(ctx context.Context, conn *remoting.Conn, limit time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
 	s.Questions.Add(1)
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
