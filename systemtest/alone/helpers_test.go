@@ -56,10 +56,10 @@ func awaitRenewals(t *testing.T, f *harness.Fleet, count int) {
 }
 
 // kill ends a broker that reaches only one peer, between two of its registrations. A broker that closes its connection
-// while it waits for an answer keeps its timeout, and registrations wait while a peer becomes alone.
+// while it waits for an answer, or soon after a late one, keeps its timeout. Answers are late while a peer becomes alone.
 func kill(t *testing.T, f *harness.Fleet) {
 	t.Helper()
-	awaitRenewals(t, f, 3) // the one that has waited, the one that was due meanwhile, and one on time
+	awaitRenewals(t, f, 8) // the one that has waited, the one that was due meanwhile, and six on time
 	f.Stop()
 }
 
