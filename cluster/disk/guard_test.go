@@ -19,14 +19,22 @@ type fakeStore struct {
 	logAndStable
 	writes []func() error
 	term   uint64
-	steps  []string // what the guard has done
+
+	mu    sync.Mutex // the guard suspends a member while its write still runs
+	steps []string   // what the guard has done
+}
+
+func (f *fakeStore) note(step string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.steps = append(f.steps, step)
 }
 
 func (f *fakeStore) GetUint64([]byte) (uint64, error) { return f.term, nil }
 func (f *fakeStore) SetUint64([]byte, uint64) error   { return f.StoreLogs(nil) }
 
 func (f *fakeStore) StoreLogs([]*raft.Log) error {
-	f.steps = append(f.steps, "write")
+	f.note("write")
 	if len(f.writes) == 0 {
 		return nil
 	}
@@ -36,7 +44,7 @@ func (f *fakeStore) StoreLogs([]*raft.Log) error {
 }
 
 func (f *fakeStore) guard(stop <-chan struct{}) *guard {
-	note := func(step string) { f.steps = append(f.steps, step) }
+	note := f.note
 	return &guard{logAndStable: f, reopen: func() error { note("reopen"); return nil }, cfg: StoreConfig{
 		Suspend: func(failure *Failure) {
 			note(map[bool]string{true: "hangs", false: "fails"}[errors.Is(failure, ErrHangs)])
