@@ -31,21 +31,20 @@ func ifAlone(remark string, h remoting.Handler) remoting.Handler {
 	}
 }
 
-// A peer asks for current tables every aloneCheck, and sends its clients on after every failedChecks failures in a row. That
-// is 17 to 22 s after it was cut off: later than an election takes, and early enough for the second of the route queries
-// that clients send every 30 s.
+// A peer asks for current tables every aloneCheck, and sends its clients on after failedChecks failures in a row. That is
+// 7 to 12 s after it was cut off: later than an election takes, and early enough to reach a client after its first refresh.
 const (
 	aloneCheck   = 5 * time.Second
-	failedChecks = 4
+	failedChecks = 2
 )
 
-// SendClientsOn closes the connections of clients now and then while this peer is alone, until ctx ends. Java and C++
+// SendClientsOn closes the connections of clients after their queries while this peer is alone, until ctx ends. Java and C++
 // clients keep their name server until the connection ends, so they would never leave a peer that is cut off or slow. If
 // all peers are alone, they come back, and get their routes as before. Connections of registered brokers stay open.
 func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server) {
 	tick := time.NewTicker(aloneCheck)
 	defer tick.Stop()
-	for failed := 0; ; {
+	for failed, logged := 0, false; ; {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -54,14 +53,15 @@ func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server) {
 		if _, err := s.Group.ReadIndex(ctx); errors.Is(err, cluster.ErrNoLeader) {
 			failed++
 		} else {
-			failed = 0
+			failed, logged = 0, false
 		}
-		if failed == 0 || failed%failedChecks != 0 {
+		if failed < failedChecks {
 			continue
 		}
-		closed := server.Disconnect(ctx, func(c *remoting.Conn) bool { return !s.sessions.brokers.HasBroker(c) })
-		if closed > 0 && failed == failedChecks {
-			s.log.Info("alone: closing the connections of clients now and then, so that they try other peers", "closed", closed)
+		closed := server.Disconnect(func(c *remoting.Conn) bool { return !s.sessions.brokers.HasBroker(c) })
+		if closed > 0 && !logged {
+			logged = true
+			s.log.Info("alone: closing the connections of clients after their queries, so that they try other peers", "closed", closed)
 		}
 	}
 }

@@ -1,53 +1,33 @@
 package remoting
 
-import (
-	"context"
-	"slices"
-	"time"
-)
+import "time"
 
+// Disconnect closes a connection if its last request lies between these two times in the past. Clients ask for all their
+// routes in a row, every 30 s. Such a client has finished, and will not ask again soon.
 const (
-	// quietTime is how long a connection must have been unused for Disconnect to close it. Clients ask for all their
-	// routes in a row, so a client that has paused for this long has most likely finished.
-	quietTime = 250 * time.Millisecond
-	// quietLimit is how long Disconnect waits for such a pause.
-	quietLimit = 5 * time.Second
+	quietMin = 500 * time.Millisecond
+	quietMax = 10 * time.Second
 )
 
-// Disconnect closes the connections that have sent a request and for which choose returns true. It returns their number.
-// Their last event is Stopped.
+// Disconnect closes the connections for which choose returns true, and whose clients have just finished asking. It
+// returns their number. Their last event is Stopped.
 //
-// A request that is on its way when its connection ends is lost. Therefore Disconnect waits until a client pauses, but
-// for at most five seconds. Requests that the server has read are always answered. If ctx ends, the remaining
-// connections stay open.
-func (s *Server) Disconnect(ctx context.Context, choose func(*Conn) bool) (closed int) {
-	conns := slices.DeleteFunc(s.openConns(), func(c *Conn) bool { return !c.asked.Load() })
-	for end := s.now() + quietLimit; ; {
-		conns = slices.DeleteFunc(conns, func(c *Conn) bool {
-			if !c.IsOpen() || !choose(c) {
-				return true
-			}
-			if s.now() < end && !c.isQuiet() {
-				return false
-			}
+// A request that is on its way when its connection ends is lost. Therefore Disconnect leaves out clients that are asking, and
+// those whose next request may be due. Callers must repeat it every few seconds to reach all clients.
+func (s *Server) Disconnect(choose func(*Conn) bool) (closed int) {
+	for _, c := range s.openConns() {
+		if c.IsOpen() && c.hasJustAsked() && choose(c) {
 			c.drain()
 			closed++
-			return true
-		})
-		if len(conns) == 0 {
-			return closed
-		}
-		select {
-		case <-time.After(quietTime / 2):
-		case <-ctx.Done():
-			return closed
 		}
 	}
+	return closed
 }
 
-// isQuiet reports whether the client has all its answers, and has sent nothing for quietTime.
-func (c *Conn) isQuiet() bool {
+// hasJustAsked reports whether the client has got all its answers a short time ago.
+func (c *Conn) hasJustAsked() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.dispatcher.running == 0 && time.Since(c.Active()) >= quietTime
+	quiet := time.Since(c.Active())
+	return c.asked.Load() && c.dispatcher.running == 0 && quietMin <= quiet && quiet <= quietMax
 }

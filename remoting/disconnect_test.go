@@ -2,38 +2,36 @@ package remoting
 
 import (
 	"testing"
+	"time"
 
 	"namesrv/remoting/protocol"
 )
 
-// TestDisconnect promises that Disconnect closes only chosen connections that have sent a request, and answers a running
-// request first.
+// TestDisconnect promises that Disconnect closes only chosen connections whose clients have just finished asking. Any
+// other client may have a request on its way.
 func TestDisconnect(t *testing.T) {
 	g := newGate()
 	s := newTestServer(ServerConfig{Default: Processor{Handle: g.handle}, Processors: map[protocol.Code]Processor{1: {Handle: echo}}})
 	addr := serve(t, s)
-	idle, waiting, spared, silent := dial(t, addr), dial(t, addr), dial(t, addr), dial(t, addr)
-	for _, p := range []*peer{idle, spared} {
+	finished, asking, due, spared, waiting, silent := dial(t, addr), dial(t, addr), dial(t, addr), dial(t, addr), dial(t, addr), dial(t, addr)
+	for _, p := range []*peer{finished, asking, due, spared} {
 		p.send(&protocol.Command{Code: 1})
 		p.mustReceive()
 	}
 	waiting.send(&protocol.Command{Code: 2})
 	<-g.entered
+	quiet := map[string]time.Duration{asking.nc.LocalAddr().String(): -time.Minute, due.nc.LocalAddr().String(): 29 * time.Second}
+	for _, c := range s.openConns() {
+		c.active.Store(int64(s.now() - time.Second - quiet[c.RemoteAddr()]))
+	}
 
-	closed := make(chan int)
-	go func() {
-		closed <- s.Disconnect(t.Context(), func(c *Conn) bool { return c.RemoteAddr() != spared.nc.LocalAddr().String() })
-	}()
-	idle.mustEnd()
+	if n := s.Disconnect(func(c *Conn) bool { return c.RemoteAddr() != spared.nc.LocalAddr().String() }); n != 1 {
+		t.Errorf("%d connections were closed, want 1", n)
+	}
+	finished.mustEnd()
 	close(g.open)
-	if got := waiting.mustReceive(); got.Remark != "done" {
-		t.Errorf("got %+v", got)
-	}
-	waiting.mustEnd()
-	if n := <-closed; n != 2 {
-		t.Errorf("%d connections were closed, want 2", n)
-	}
-	for _, p := range []*peer{spared, silent} {
+	waiting.mustReceive()
+	for _, p := range []*peer{asking, due, spared, waiting, silent} {
 		p.send(&protocol.Command{Code: 1})
 		p.mustReceive()
 	}

@@ -49,9 +49,10 @@ type entry struct {
 	marked       time.Duration // the registration is marked for removal until this time; 0 = it is not marked
 }
 
-// newDeadlines gives every registered broker its timeout and a minute, until Inherit says more.
-func newDeadlines(state func() *fsm.State, clock *awake.Clock) *Deadlines {
-	d := &Deadlines{state: state, clock: clock}
+// newDeadlines gives every registered broker its timeout and a minute, until Inherit says more. A peer that is alone needs
+// no such minute: it has either heard a broker itself, or keeps it anyway.
+func newDeadlines(state func() *fsm.State, clock *awake.Clock, alone bool) *Deadlines {
+	d := &Deadlines{state: state, clock: clock, alone: alone}
 	d.syncLocked(true)
 	return d
 }
@@ -69,9 +70,16 @@ func (d *Deadlines) syncLocked(guess bool) {
 	for key, l := range state.Lives() {
 		e := old[key].follow(l, now)
 		if d.entries[key] = e; guess {
-			e.deadline, e.guessed = now+e.timeout+graceTime, true
+			e.deadline, e.guessed = now+e.timeout+d.grace(), true
 		}
 	}
+}
+
+func (d *Deadlines) grace() time.Duration {
+	if d.alone {
+		return 0
+	}
+	return graceTime
 }
 
 // entryLocked returns the entry of a broker, or nil if it is not registered. It looks only at this registration, because

@@ -42,7 +42,7 @@ func newLeader(n int, timeout time.Duration) testTable {
 	for i := range n {
 		table.register(i, 1, timeout)
 	}
-	table.Deadlines = newDeadlines(table.tables.State, awake.NewClock())
+	table.Deadlines = newDeadlines(table.tables.State, awake.NewClock(), false)
 	return table
 }
 
@@ -82,6 +82,20 @@ func TestNewLeaderGivesFullTimeoutAndGrace(t *testing.T) {
 	check(t, func(t *testing.T) {
 		table := newLeader(1, timeout)
 		elapse(table, timeout+59*time.Second)
+		wantDue(t, table)
+		elapse(table, 2*time.Second)
+		wantDue(t, table, k00)
+	})
+}
+
+// TestAlonePeerGivesNoGrace covers a broker that gives up its connection while its registration waits for the lost majority.
+// The peer has heard it, but has not seen it leave.
+func TestAlonePeerGivesNoGrace(t *testing.T) {
+	check(t, func(t *testing.T) {
+		table := newLeader(1, timeout)
+		table.Deadlines = newDeadlines(table.tables.State, awake.NewClock(), true)
+		table.Inherit(k00, Sighting{Heard: true})
+		elapse(table, timeout-time.Second)
 		wantDue(t, table)
 		elapse(table, 2*time.Second)
 		wantDue(t, table, k00)

@@ -67,8 +67,7 @@ func NewExpirer(tables store.Source, clock *awake.Clock, interval time.Duration,
 // It returns when ctx ends.
 func (e *Expirer) Lead(ctx context.Context, node Leader, term uint64) {
 	lead := leadership{node, term}
-	deadlines := newDeadlines(e.tables.State, e.clock)
-	deadlines.alone = e.Alone
+	deadlines := newDeadlines(e.tables.State, e.clock, e.Alone)
 	e.deadlines.Store(deadlines)
 	defer e.deadlines.Store(nil)
 	var asking sync.WaitGroup

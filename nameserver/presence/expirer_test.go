@@ -62,7 +62,7 @@ func TestLoggedTimeoutThatOverflows(t *testing.T) {
 			Topics: []protocol.TopicConfig{{Name: "t1"}, {Name: "t2"}}}
 		tables := fsm.New()
 		tables.Apply(1, 0, decoded(t, fsm.EncodeRegister(&reg)))
-		for _, e := range newDeadlines(tables.State, awake.NewClock()).entries {
+		for _, e := range newDeadlines(tables.State, awake.NewClock(), false).entries {
 			if e.timeout != MaxTimeout {
 				t.Errorf("%d ms in the log count as %v, want %v", millis, e.timeout, MaxTimeout)
 			}

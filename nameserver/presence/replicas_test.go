@@ -29,7 +29,7 @@ func TestReplicaKeepsABroker(t *testing.T) {
 		defer cancel()
 		go s.clock.Run(ctx)
 		e := NewExpirer(s.tables, s.clock, time.Hour, hclog.NewNullLogger())
-		e.deadlines.Store(newDeadlines(s.tables.State, s.clock))
+		e.deadlines.Store(newDeadlines(s.tables.State, s.clock, false))
 		members := answeringMembers{"n1": {}, "replica": {Connected: true}}
 		go e.askReplicas(ctx, members)
 		wantDue := func(when string, after time.Duration, want bool) {
