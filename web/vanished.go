@@ -29,6 +29,9 @@ func (v *visit) vanishedTopic(topic string) (*content, error) {
 		Text: "No broker has this topic. Producers and consumers get the answer \"No route info of this topic\".", Similar: v.similarTopics(topic)}
 	if v.Status.Alone != nil {
 		d.Text = "This peer knows no live broker with this topic. Producers and consumers get its stored route, or an error."
+		if len(changes) == 0 {
+			d.Explanation.Answer = "Other peers may know this topic. Ask them, or wait until this peer has a leader."
+		}
 	}
 	d.Clients, _ = v.clientsOf(topic, maxAskers) // ignore the error, because the page is useful without the list of clients, too
 	return v.vanished(topic, d)

@@ -196,6 +196,9 @@ func Broker(name string, brokers []api.Broker, events []api.Event) Explanation {
 		stops := slices.DeleteFunc(slices.Clone(events), func(e api.Event) bool { return e.Kind != history.Permission && e.Kind != history.Drain })
 		return Explanation{Problems: []Problem{readOnly(quoted+" accepts no messages", name, group[at].Drained, stops)}}
 	}
+	if group[at].HeartbeatMS < 0 {
+		return Explanation{Answer: fmt.Sprintf("%s is in the routes, but its master %s is connected to no peer that answers. Check whether it runs.", quoted, findings.Word(group[at].Address))}
+	}
 	usable := "all its topics"
 	if group[at].WriteTopics < group[at].Topics {
 		usable = fmt.Sprintf("%d of its %d topics", group[at].WriteTopics, group[at].Topics)

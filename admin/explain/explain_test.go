@@ -119,6 +119,7 @@ func TestExplainBroker(t *testing.T) {
 		want    []string
 	}{
 		{"works", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 3}}, events, []string{"b works: its master is h:1", "can send to all its topics"}},
+		{"not connected", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 3, HeartbeatMS: -1}}, events, []string{"its master h:1 is connected to no peer"}},
 		{"partly read only", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 2}}, events, []string{"can send to 2 of its 3 topics"}},
 		{"read only", []api.Broker{{Name: "b", Address: "h:1", Topics: 3}}, events, []string{"b accepts no messages since", "Reason: a program removed", "namesrv broker add-write b"}},
 		{"drained", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, Drained: true}}, []api.Event{readOnly, drained}, []string{"Change: b was drained\n", "namesrv broker undrain b"}},

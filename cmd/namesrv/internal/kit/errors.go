@@ -167,7 +167,7 @@ func Advise(err error, isChange bool) error {
 		code int   // exit code of the program after such an error
 		next string
 	}{
-		{api.ErrNoLeader, ExitNoLeader, "changes need a working disk, and a majority of the voters: run namesrv doctor, or namesrv cluster status at each peer"},
+		{api.ErrNoLeader, ExitNoLeader, "changes and current answers need a working disk, and a majority of the voters: run namesrv doctor, or namesrv cluster status at each peer"},
 		{context.DeadlineExceeded, ExitTimeout, "try again or raise --timeout" + uncertain},
 		{context.Canceled, ExitFailed, "interrupted" + uncertain},
 		{client.ErrUnreachable, ExitFailed, "is the server running? --admin names another peer, which needs --admin-listen if it is on another host"},
