@@ -50,13 +50,14 @@ type Conn struct {
 
 	requests requestReader
 
-	mu       sync.Mutex // this mutex guards the fields below
-	progress sync.Cond  // signals that an answer was sent, a request has finished, or the state of the connection has changed
-	closed   bool
-	draining bool      // the server reads no more requests, and closes the connection when all earlier ones are answered
-	kind     EventKind // why the connection was closed
-	err      error     // the error that has ended the connection, if any
-	question Question  // the last one that Ask has sent
+	mu          sync.Mutex // this mutex guards the fields below
+	progress    sync.Cond  // signals that an answer was sent, a request has finished, or the state of the connection has changed
+	closed      bool
+	draining    bool      // the server reads no more requests, and closes the connection when all earlier ones are answered
+	foundAsking int       // in how many calls of Server.Disconnect in a row the client was asking
+	kind        EventKind // why the connection was closed
+	err         error     // the error that has ended the connection, if any
+	question    Question  // the last one that Ask has sent
 
 	dispatcher dispatcher
 	answers    answerWriter

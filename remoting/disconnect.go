@@ -9,6 +9,9 @@ const (
 	quietMax = 10 * time.Second
 )
 
+// busyRounds is how many calls of Disconnect in a row a client may be found asking. It then counts as one that never pauses.
+const busyRounds = 3
+
 // Disconnect closes the connections for which choose returns true, and whose clients have just finished asking. It
 // returns their number. Their last event is Stopped.
 //
@@ -16,7 +19,7 @@ const (
 // those whose next request may be due. Callers must repeat it every few seconds to reach all clients.
 func (s *Server) Disconnect(choose func(*Conn) bool) (closed int) {
 	for _, c := range s.openConns() {
-		if c.IsOpen() && c.hasJustAsked() && choose(c) {
+		if c.IsOpen() && c.asked.Load() && c.mayBeSentOn() && choose(c) {
 			c.drain()
 			closed++
 		}
@@ -24,10 +27,15 @@ func (s *Server) Disconnect(choose func(*Conn) bool) (closed int) {
 	return closed
 }
 
-// hasJustAsked reports whether the client has got all its answers a short time ago.
-func (c *Conn) hasJustAsked() bool {
+// mayBeSentOn reports whether the client has got all its answers a short time ago, or never pauses.
+func (c *Conn) mayBeSentOn() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	quiet := time.Since(c.Active())
-	return c.asked.Load() && c.dispatcher.running == 0 && quietMin <= quiet && quiet <= quietMax
+	if c.dispatcher.running > 0 || quiet < quietMin {
+		c.foundAsking++
+		return c.foundAsking >= busyRounds
+	}
+	c.foundAsking = 0
+	return quiet <= quietMax
 }

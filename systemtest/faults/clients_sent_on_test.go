@@ -20,9 +20,8 @@ func TestClientsAreSentOn(t *testing.T) {
 			last := c.Nodes[0]
 			registration := harness.Registrations("sent-on", 1, 2*time.Minute)[0]
 			route := func() *rocketmq.Frame { return rocketmq.RouteOf(registration.Topics[0]) }
-			broker, idle, busy := harness.Dial(t, last.Client), harness.Dial(t, last.Client), harness.Dial(t, last.Client)
+			broker, pausing, busy := harness.Dial(t, last.Client), harness.Dial(t, last.Client), harness.Dial(t, last.Client)
 			harness.MustCall(t, broker, registration.Frame())
-			harness.MustCall(t, idle, route())
 			(&harness.Cluster{Nodes: c.Nodes[1:]}).Kill()
 
 			harness.Eventually(t, time.Minute, "the busy client is sent on", func() error {
@@ -31,10 +30,11 @@ func TestClientsAreSentOn(t *testing.T) {
 				}
 				return nil
 			})
+			harness.MustCall(t, pausing, route())
 			select {
-			case <-idle.Done():
-			case <-harness.Context(t, 10*time.Second).Done():
-				t.Error("the connection of the idle client is open")
+			case <-pausing.Done():
+			case <-harness.Context(t, 20*time.Second).Done():
+				t.Error("the connection of the client that pauses is open")
 			}
 			harness.MustCall(t, harness.Dial(t, last.Client), route())
 			harness.MustCall(t, broker, route())
