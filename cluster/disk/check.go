@@ -8,11 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
-	"runtime/debug"
 	"syscall"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 )
@@ -28,20 +27,14 @@ func readAll(path string) (size int64, err error) {
 	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
 		return 0, nil
 	}
-	if err := readInOrder(path); err != nil {
+	f, err := os.Open(path)
+	if err != nil {
 		return 0, err
 	}
-	defer func() {
-		if cause := recover(); cause != nil {
-			if _, ok := cause.(runtime.Error); ok { // bbolt has followed an invalid pointer in a damaged page
-				cause = "its pages do not fit together"
-			}
-			err = fmt.Errorf("%w: %s: %v", ErrDamaged, path, cause)
-		}
-	}()
-	// bbolt maps the file into memory. Without SetPanicOnFault, reading a page beyond the end of a truncated file would
-	// end the process.
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer f.Close()
+	if err := readInOrder(f); err != nil {
+		return 0, err
+	}
 	db, err := bbolt.Open(path, privateFile, &bbolt.Options{ReadOnly: true, Timeout: openTimeout})
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
@@ -51,31 +44,54 @@ func readAll(path string) (size int64, err error) {
 	case err != nil:
 		return 0, fmt.Errorf("%w: %s: %w", ErrDamaged, path, err)
 	}
-	err = db.View(func(tx *bbolt.Tx) error {
-		return tx.ForEach(func(_ []byte, b *bbolt.Bucket) error {
-			return b.ForEach(func(k, v []byte) error {
-				size += int64(len(k) + len(v))
-				return nil
-			})
-		})
-	})
-	return size, errors.Join(err, db.Close())
+	defer db.Close() // until then, no other process can write
+	size, err = checkPages(f, info.Size(), db.Info().PageSize)
+	if err != nil && !errors.As(err, new(syscall.Errno)) {
+		err = fmt.Errorf("%w: %s: %w", ErrDamaged, path, err)
+	}
+	return size, err
 }
 
-// readInOrder brings a file into the page cache. A disk that cannot be read then gives an error that says so. In the
-// memory that bbolt maps, it would look like a damaged file.
-func readInOrder(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
+// readInOrder brings a file into the page cache. After a reboot, a slow disk would otherwise need minutes for its single pages.
+func readInOrder(f *os.File) (err error) {
 	for buf := make([]byte, 1<<20); err == nil; {
 		_, err = f.Read(buf)
 	}
 	if errors.Is(err, io.EOF) {
-		err = nil
+		return nil
 	}
-	return errors.Join(err, f.Close())
+	return err
+}
+
+// checkLog reads the vote and all entries, so that a member with a damaged one does not start. It also returns an error
+// if entries are missing between the snapshots and the log.
+func (s *Store) checkLog() error {
+	first, firstErr := s.db.FirstIndex()
+	last, lastErr := s.db.LastIndex()
+	_, voteErr := getUint64(s.db, lastVoteTerm)
+	snapshots, listErr := s.Snapshots.List()
+	if err := errors.Join(firstErr, lastErr, voteErr, listErr); err != nil {
+		return err
+	}
+	if len(snapshots) == 0 && first > 1 {
+		return fmt.Errorf("%w: %s: no snapshot can be used, and the log begins at entry %d", ErrDamaged, s.dir, first)
+	}
+	if first > last || first == 0 && last > 0 {
+		return s.db.damaged("its log entries are out of order")
+	}
+	for index := max(first, 1); index <= last; index++ {
+		err := s.db.GetLog(index, new(raft.Log))
+		if errors.Is(err, raft.ErrLogNotFound) {
+			if len(snapshots) > 0 && index <= snapshots[0].Index {
+				continue // an earlier release may have left a gap when it installed the snapshot
+			}
+			err = s.db.damaged(fmt.Sprintf("log entry %d is missing", index))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkAge returns an error if the log was lost or replaced by an older copy. It gets the index of an entry that this

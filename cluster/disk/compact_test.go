@@ -16,7 +16,7 @@ func largeLog(t *testing.T, dir string) string {
 	t.Helper()
 	d := openDir(t, dir)
 	s := openedStore(t, d)
-	if err := s.StoreLogs(entries(5, 30, 100<<10)); err != nil {
+	if err := s.StoreLogs(entries(1, 30, 100<<10)); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.SetUint64(currentTerm, 7); err != nil {
@@ -66,7 +66,7 @@ func TestEmptyLogFileIsCompacted(t *testing.T) {
 			t.Errorf("%s is still there: %v", left, err)
 		}
 	}
-	for i := uint64(5); i <= 30; i++ {
+	for i := uint64(1); i <= 30; i++ {
 		var l raft.Log
 		if err := s.GetLog(i, &l); err != nil {
 			t.Fatal(err)

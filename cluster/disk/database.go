@@ -27,8 +27,9 @@ const (
 
 // database is the file raft.db. It can be opened again while Raft uses it.
 type database struct {
-	path   string
-	opened fs.FileInfo // the file that was at path at the start
+	path     string
+	opened   fs.FileInfo // the file that was at path at the start
+	onDamage func(error) // is told about damage that a read finds; nil until the member runs
 
 	mu         sync.RWMutex // this mutex guards the fields below; it is locked for writing while the file is opened again
 	bolt       *raftboltdb.BoltStore
@@ -152,24 +153,11 @@ func (db *database) LastIndex() (uint64, error) {
 	return access(db, (*raftboltdb.BoltStore).LastIndex)
 }
 
-func (db *database) GetLog(index uint64, l *raft.Log) error {
-	_, err := access(db, func(b *raftboltdb.BoltStore) (any, error) { return nil, b.GetLog(index, l) })
-	return err
-}
-
 func (db *database) Get(key []byte) ([]byte, error) {
 	return access(db, func(b *raftboltdb.BoltStore) ([]byte, error) { return b.Get(key) })
 }
 
-func (db *database) GetUint64(key []byte) (uint64, error) {
-	return access(db, func(b *raftboltdb.BoltStore) (uint64, error) { return b.GetUint64(key) })
-}
-
 func (db *database) StoreLog(l *raft.Log) error { return db.StoreLogs([]*raft.Log{l}) }
-
-func (db *database) StoreLogs(logs []*raft.Log) error {
-	return db.change(func(b *raftboltdb.BoltStore) error { return b.StoreLogs(logs) })
-}
 
 func (db *database) DeleteRange(first, last uint64) error {
 	return db.change(func(b *raftboltdb.BoltStore) error { return b.DeleteRange(first, last) })
@@ -177,10 +165,6 @@ func (db *database) DeleteRange(first, last uint64) error {
 
 func (db *database) Set(key, val []byte) error {
 	return db.change(func(b *raftboltdb.BoltStore) error { return b.Set(key, val) })
-}
-
-func (db *database) SetUint64(key []byte, val uint64) error {
-	return db.change(func(b *raftboltdb.BoltStore) error { return b.SetUint64(key, val) })
 }
 
 // getUint64 returns a stored number, or 0 if there is none.

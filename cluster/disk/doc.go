@@ -9,7 +9,7 @@
 //	lock           this file is locked while a process uses the directory
 //	probe          exists for a moment while a failed disk is tried
 //	raft.db        Raft log, term and vote, in a bbolt database
-//	snapshots/     the two newest snapshots, in the format of hashicorp/raft
+//	snapshots/     the two newest snapshots, in the format of hashicorp/raft, each with a file meta.crc
 //
 // raft.db is created when the peer forms or joins a cluster.
 //
@@ -20,9 +20,10 @@
 //     This package cannot notice a process that uses a copy of the directory. Package peer does.
 //   - A member that has lost its log could vote for a leader that lacks acknowledged entries.
 //     A peer with an emptied directory therefore gets a new member ID, which has no vote yet.
-//     If only raft.db is lost, or older than identity.json, [Dir.OpenStore] returns [ErrDamaged].
-//   - bbolt ends the process when it reads a damaged page. OpenStore reads the whole file
-//     first, and returns an error instead.
+//     If only raft.db is lost, or older than the other files, [Dir.OpenStore] returns [ErrDamaged].
+//   - A flipped bit could spread to other members, or make bbolt end the process. Entries, terms
+//     and snapshots therefore have checksums. OpenStore checks all pages and entries, and each
+//     later read checks its entry again. Damage gives [ErrDamaged].
 //   - Raft itself continues after a failed write, and a leader whose disk hangs would remain the
 //     leader. If a write fails or takes 10 s, [Store] calls [StoreConfig.Suspend], and Raft waits for
 //     that write. Every 2 s, Store tries the disk, reads raft.db from it again, and repeats the write.

@@ -21,6 +21,10 @@ import (
 const (
 	snapshotsDir  = "snapshots" // name of the folder for snapshots, chosen by hashicorp/raft
 	snapshotsKept = 2
+
+	// metaChecksum is a file of our own in each snapshot, because hashicorp/raft protects only state.bin. With a wrong index in
+	// meta.json, a member would skip log entries. Snapshots of earlier releases lack the file.
+	metaChecksum = "meta.crc"
 )
 
 // snapshotFiles are the snapshots of a data directory. raft.FileSnapshotStore writes them. They are read here, because
@@ -48,7 +52,20 @@ func (s *snapshotFiles) Create(v raft.SnapshotVersion, index, term uint64, conf 
 	if err != nil {
 		return nil, s.note(err)
 	}
+	sum := checksum(raft.EncodeConfiguration(conf), index, term, confIndex)
+	if err := writeSynced(filepath.Join(s.dir, snapshotsDir, sink.ID()+".tmp", metaChecksum), sum); err != nil {
+		return nil, s.note(errors.Join(err, sink.Cancel()))
+	}
 	return notingSink{sink, s}, nil
+}
+
+func writeSynced(path string, content []byte) error {
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, privateFile)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(content)
+	return errors.Join(err, f.Sync(), f.Close())
 }
 
 // note remembers the error of a write for [Store.SnapshotFailure], and returns it.
@@ -114,6 +131,13 @@ func (s *snapshotFiles) readMeta(id string) (*snapshotMeta, error) {
 	if meta.Version != raft.SnapshotVersionMax {
 		return nil, fmt.Errorf("unknown version %d", meta.Version)
 	}
+	sum, err := os.ReadFile(filepath.Join(s.dir, snapshotsDir, id, metaChecksum))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if meta.ID != id || err == nil && !bytes.Equal(sum, checksum(raft.EncodeConfiguration(meta.Configuration), meta.Index, meta.Term, meta.ConfigurationIndex)) {
+		return nil, errors.New("meta.json does not match its checksum")
+	}
 	return meta, nil
 }
 
@@ -128,7 +152,8 @@ func (s *snapshotFiles) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 		return nil, nil, err
 	}
 	sum := crc64.New(crc64.MakeTable(crc64.ECMA))
-	if _, err = io.Copy(sum, f); err == nil && !bytes.Equal(sum.Sum(nil), meta.CRC) {
+	size, err := io.Copy(sum, f)
+	if err == nil && (size != meta.Size || !bytes.Equal(sum.Sum(nil), meta.CRC)) {
 		err = fmt.Errorf("%s has a wrong checksum", f.Name())
 	}
 	if err == nil {

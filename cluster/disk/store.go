@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// currentTerm is the database key under which hashicorp/raft stores its term.
-var currentTerm = []byte("CurrentTerm")
+// The database keys under which hashicorp/raft stores its term, and the term of its last vote.
+var currentTerm, lastVoteTerm = []byte("CurrentTerm"), []byte("LastVoteTerm")
 
 // StoreConfig is given to [Dir.OpenStore]. All fields are required.
 type StoreConfig struct {
@@ -58,9 +58,14 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 		return nil, err
 	}
 	d.store = s
-	if err := s.checkAge(d.Identity().Since); err != nil {
+	if err := s.checkLog(); err != nil {
 		return nil, err
 	}
+	applied, _ := d.Applied() // a damaged file proves nothing
+	if err := s.checkAge(max(d.Identity().Since, applied.Index)); err != nil {
+		return nil, err
+	}
+	s.db.onDamage = cfg.Failed
 	if d.Identity().Format == 0 {
 		if err := d.ChangeIdentity(func(id *Identity) { id.Format = Format }); err != nil {
 			d.log.Warn("the number of the format is stored at a later start", "error", err)
@@ -74,15 +79,16 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 	return s, nil
 }
 
-// openStore opens the log and the snapshots. The returned Store neither watches nor repeats a write.
-// [Dir.OpenStore] adds this for running members.
+// openStore opens the log and the snapshots. The returned Store neither watches nor repeats a write, and it
+// accepts damaged entries. [Dir.OpenStore] changes this for running members.
 func openStore(dir string, log hclog.Logger) (*Store, error) {
 	db, err := openDatabase(dir)
 	if err != nil {
 		return nil, err
 	}
 	snapshots := &snapshotFiles{dir: dir, log: log.Named("snapshot")}
-	s := &Store{LogStore: &logCache{LogStore: db}, StableStore: db, Snapshots: connected{snapshots, db}, dir: dir, db: db, files: snapshots}
+	entries := salvagedLog{db, snapshots}
+	s := &Store{LogStore: &logCache{LogStore: entries}, StableStore: db, Snapshots: connected{snapshots, entries}, dir: dir, db: db, files: snapshots}
 	if err := s.matchSnapshot(); err != nil {
 		return nil, errors.Join(fmt.Errorf("compare the Raft log with the newest snapshot: %w", err), db.Close())
 	}

@@ -75,7 +75,9 @@ func survey(cfg *Config, id disk.Identity, store *disk.Store) (Survey, error) {
 // addEntry adds a log entry to the Survey if this binary cannot apply it, or if the recovery is to skip it.
 func (s *Survey) addEntry(cfg *Config, l *raft.Log) {
 	e := Entry{Index: l.Index, Term: l.Term, Bytes: len(l.Data), What: l.Type.String(), Skip: slices.Contains(cfg.Skip, l.Index)}
-	if l.Type == raft.LogCommand {
+	if disk.IsDamaged(l) {
+		e.Bytes, e.What, e.Problem = 0, "unknown", "it does not match its checksum"
+	} else if l.Type == raft.LogCommand {
 		e.decode(cfg, l)
 	}
 	if e.Skip || e.Problem != "" {

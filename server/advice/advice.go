@@ -40,7 +40,7 @@ func For(err error) string {
 	case errors.Is(err, disk.ErrOtherNode):
 		return "give the --node-id that the directory belongs to, or choose another directory with --data-dir"
 	case errors.Is(err, disk.ErrDamaged):
-		return "restore the directory from a copy made while this peer was stopped. If there is none, empty it, start this peer, and run on another peer: namesrv cluster join ID HOST:PORT --replace"
+		return "if no other peer has the data, see docs/recover.md. Otherwise move the directory aside, start this peer, and run on another peer: namesrv cluster join ID HOST:PORT --replace"
 	case errors.As(err, &problem):
 		return adviseOn(problem)
 	case errors.As(err, &badEntry):

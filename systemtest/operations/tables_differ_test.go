@@ -96,7 +96,8 @@ func awaitMetric(t *testing.T, c *harness.Cluster, name string, wanted func(floa
 	})
 }
 
-// changeLog replaces a text in the Raft log of a stopped peer by one of the same length, like a damaged disk could.
+// changeLog replaces a text in the Raft log of a stopped peer by one of the same length, like a damaged disk could. It
+// removes the checksum, which the entries of earlier releases lack, too.
 func changeLog(t *testing.T, n *harness.Node, from, to string) {
 	t.Helper()
 	log := harness.OpenLog(t, n)
@@ -107,7 +108,7 @@ func changeLog(t *testing.T, n *harness.Node, from, to string) {
 			t.Fatalf("no log entry contains %q: %v", from, err)
 		}
 		if bytes.Contains(entry.Data, []byte(from)) {
-			entry.Data = bytes.ReplaceAll(entry.Data, []byte(from), []byte(to))
+			entry.Data, entry.Extensions = bytes.ReplaceAll(entry.Data, []byte(from), []byte(to)), nil
 			if err := log.StoreLog(&entry); err != nil {
 				t.Fatal(err)
 			}
