@@ -8,13 +8,14 @@ import (
 	"syscall"
 
 	"namesrv/cluster/disk"
+	"namesrv/internal/files"
 )
 
 const accessWrite = 2 // mode W_OK of the system call access(2)
 
 // createDataDir creates the data directory if it is missing, and checks that this process can write to it.
 func createDataDir(dir string) error {
-	err := os.MkdirAll(dir, 0o700)
+	err := files.MkdirAll(dir, 0o700)
 	if err == nil {
 		err = syscall.Access(dir, accessWrite)
 	}

@@ -42,7 +42,7 @@ func saveSettings(cfg *config.Config) nameserver.SaveSettings {
 // the Apache name server, it first copies the old content to FILE.bak. Unlike the Apache name server, it does not add
 // defaults or values of flags, which can differ at the next start.
 func mergeIntoFile(path string, changes map[string]string) (undo func() error, err error) {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+	if err := files.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return nil, err
 	}
 	target, err := files.Target(path) // check the file type before reading, because a pipe may never end
@@ -68,7 +68,7 @@ func mergeIntoFile(path string, changes map[string]string) (undo func() error, e
 		return nil, err
 	}
 	if missing {
-		return func() error { return os.Remove(target) }, nil
+		return func() error { return errors.Join(os.Remove(target), files.SyncDir(filepath.Dir(target))) }, nil
 	}
 	return func() error { return write(old) }, nil
 }

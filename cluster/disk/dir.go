@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"github.com/hashicorp/go-hclog"
+
+	"namesrv/internal/files"
 )
 
 // Dir is the open data directory of one peer. No other process can open it before [Dir.Close].
@@ -70,7 +72,7 @@ func Lock(path string) (io.Closer, error) { return lockDir(path, hclog.NewNullLo
 // lockDir locks a data directory, and creates it if it is missing. The kernel unlocks the directory when the process
 // ends, even if it is killed.
 func lockDir(path string, log hclog.Logger) (*Dir, error) {
-	if err := os.MkdirAll(path, privateDir); err != nil {
+	if err := files.MkdirAll(path, privateDir); err != nil {
 		return nil, notWritable(path, err)
 	}
 	f, err := os.OpenFile(filepath.Join(path, "lock"), os.O_CREATE|os.O_RDWR, privateFile)

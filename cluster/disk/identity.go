@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 
 	"github.com/google/renameio/v2"
+
+	"namesrv/internal/files"
 )
 
 const identityFile = "identity.json"
@@ -122,17 +124,11 @@ func (id Identity) save(dir string) error {
 	if err := renameio.WriteFile(filepath.Join(dir, identityFile), append(raw, '\n'), privateFile); err != nil {
 		return fmt.Errorf("write identity: %w", err)
 	}
-	return SyncDir(dir)
+	return files.SyncDir(dir)
 }
 
 // SyncDir makes sure that a file that was renamed in dir keeps its new name after a power failure.
-func SyncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
-}
+func SyncDir(dir string) error { return files.SyncDir(dir) }
 
 // NewUUID returns a random (version 4) UUID for a new cluster, see RFC 9562.
 func NewUUID() string {

@@ -217,7 +217,10 @@ func addKey(path string, key createdKey) error {
 		return err
 	}
 	_, err = file.WriteString(line)
-	return errors.Join(err, file.Sync(), file.Close())
+	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	return files.Sync(path)
 }
 
 // callerFlags describe the caller for "namesrv access test".

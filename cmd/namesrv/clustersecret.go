@@ -70,5 +70,9 @@ func writeSecret(path string) error {
 	if err = errors.Join(err, draft.Sync(), draft.Close()); err != nil {
 		return files.HideTemporary(path, err)
 	}
-	return files.HideTemporary(path, os.Link(draft.Name(), path)) // unlike os.Rename, os.Link does not replace an existing file
+	if err := os.Link(draft.Name(), path); err != nil { // unlike os.Rename, os.Link does not replace an existing file
+		return files.HideTemporary(path, err)
+	}
+	_ = os.Remove(draft.Name()) // before the sync, so that a power failure leaves no second copy of the secret
+	return files.Sync(path)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/certs"
+	"namesrv/internal/files"
 	"namesrv/server/config"
 )
 
@@ -81,11 +83,14 @@ func tlsCA(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := files.MkdirAll(c.String(flagDir), 0o700); err != nil {
+		return err
+	}
 	ca, err := certs.NewCA(c.String(flagDir), c.String(flagName), days)
 	if err != nil {
 		return err
 	}
-	return showPair(c, ca)
+	return keepPair(c, ca)
 }
 
 func tlsCert(c *cli.Context) error {
@@ -109,7 +114,7 @@ func tlsCert(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return showPair(c, pair)
+	return keepPair(c, pair)
 }
 
 func notAHost(host string) bool {
@@ -125,7 +130,11 @@ func daysOf(c *cli.Context) (int, error) {
 	return days, nil
 }
 
-func showPair(c *cli.Context, p certs.Pair) error {
+// keepPair makes a new certificate and its key survive a power failure, and then prints their paths.
+func keepPair(c *cli.Context, p certs.Pair) error {
+	if err := errors.Join(files.Sync(p.KeyFile), files.Sync(p.CertFile)); err != nil {
+		return err
+	}
 	made := createdPair{Name: p.Cert.Subject.CommonName, Certificate: p.CertFile, Key: p.KeyFile, Hosts: slices.Clone(p.Cert.DNSNames), Expires: p.Cert.NotAfter}
 	for _, ip := range p.Cert.IPAddresses {
 		made.Hosts = append(made.Hosts, ip.String())

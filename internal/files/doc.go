@@ -1,2 +1,2 @@
-// Package files reads files with a size limit and replaces them atomically.
+// Package files reads files with a size limit, replaces them atomically, and makes them survive a power failure.
 package files

@@ -10,7 +10,8 @@ import (
 	"github.com/google/renameio/v2"
 )
 
-// Replace writes a file atomically: after a crash, the file has either the old or the new content.
+// Replace writes a file atomically: after a crash, the file has either the old or the new content. After a
+// success, the new content survives a power failure.
 // If path is a symbolic link, Replace keeps the link and replaces the file that the link points to.
 // It returns an error for anything that is not a regular file, such as a device or a directory.
 func Replace(path string, text []byte, mode fs.FileMode, options ...renameio.Option) error {
@@ -18,7 +19,10 @@ func Replace(path string, text []byte, mode fs.FileMode, options ...renameio.Opt
 	if err != nil {
 		return err
 	}
-	return HideTemporary(path, renameio.WriteFile(target, text, mode, options...))
+	if err := renameio.WriteFile(target, text, mode, options...); err != nil {
+		return HideTemporary(path, err)
+	}
+	return Sync(target)
 }
 
 // HideTemporary replaces the path in an error by the path that the user gave. The original error
