@@ -97,6 +97,7 @@ type Rule struct {
 func Rules() []Rule {
 	return []Rule{
 		// These rules come first, because their problems can cause others, or keep other fixes from working.
+		{Name: "loopback-port", Find: loopbackPorts},
 		{Name: "majority-lost", Broken: true, Find: lostMajority},
 		{Name: "alone", Broken: true, Find: alonePeers},
 		{Name: "tables-differ", Broken: true, Find: differentTables},

@@ -82,6 +82,8 @@ type Peer struct {
 	InViews      []BrokerInView
 	Listeners    []string // names of the named listeners
 	AccessKeys   string   // hash of the keys in --access-keys-file; "" from releases without keys. Never show it
+
+	LoopbackPorts []LoopbackPort
 }
 
 // Refusal describes a client whose connections a peer has refused in the last minutes, because of TLS or the PROXY

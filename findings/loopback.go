@@ -1,0 +1,52 @@
+package findings
+
+import (
+	"fmt"
+	"slices"
+)
+
+// LoopbackPort is a port whose address has a host name that resolves to a loopback address.
+type LoopbackPort struct {
+	Flag   string // flag of "namesrv server" that sets the address
+	Notice string // sentence with the flag, the address and the result of resolving it
+}
+
+// loopbackPorts finds ports that are open only to their own machine, although their addresses do not say so. Such a port
+// works if everything runs on one machine. Therefore, the rule reports it only while peers or brokers are missing.
+func loopbackPorts(s *Snapshot) (found []Finding) {
+	for _, p := range s.answeredPeers() {
+		for _, port := range p.LoopbackPorts {
+			who := s.missingAt(p, port.Flag)
+			if who == "" {
+				continue
+			}
+			found = append(found, Finding{
+				Title:   fmt.Sprintf("%s on other machines cannot reach peer %s", who, p.ID),
+				Affects: port.Notice + ".",
+				About:   about(kindPeer, p.ID),
+				detail:  p.ID + " " + port.Flag,
+				Fix:     byHand("on %s, correct /etc/hosts, or give 0.0.0.0 or an IP address of the machine with %s. Then restart the peer", p.ID, port.Flag),
+			})
+		}
+	}
+	return found
+}
+
+// missingAt returns who should use a port of a peer, but seems unable to. It returns "" if nobody is missing.
+func (s *Snapshot) missingAt(p *Peer, flag string) string {
+	switch flag {
+	case "--admin-listen":
+		return ""
+	case "--peer-listen":
+		if len(s.Peers) > 1 && slices.ContainsFunc(s.Peers, func(other Peer) bool { return !other.Answered || other.Alone != nil }) {
+			return "Peers"
+		}
+		return ""
+	}
+	for _, g := range s.Groups {
+		if slices.ContainsFunc(g.Brokers, func(b Broker) bool { return slices.Contains(b.Peers, p.ID) }) {
+			return ""
+		}
+	}
+	return "Brokers and clients"
+}
