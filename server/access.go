@@ -69,7 +69,7 @@ func (p *runningPeer) accessState() access.State {
 		return access.StateReport
 	case len(p.cfg.ChangesFrom) > 0:
 		return access.StateChangesFrom
-	case slices.ContainsFunc(p.cfg.ClientListeners(), func(l config.Listener) bool { return !l.Addr.Loopback() }):
+	case slices.ContainsFunc(p.cfg.ClientListeners(), func(l config.Listener) bool { return !p.cfg.Resolved(l.Addr).Loopback() }):
 		return access.StateOpen
 	}
 	return access.StateLocal

@@ -11,9 +11,10 @@ import (
 	"namesrv/server/tlsconf"
 )
 
-// Check returns all mistakes in the configuration and in the files that it names. It opens no port and writes nothing, so it
-// can run beside a server with the same configuration.
+// Check returns all mistakes in the configuration and in the files that it names, and logs warnings about its ports. It
+// opens no port and changes no file, so it can run beside a server with the same configuration.
 func Check(cfg *config.Config) error {
+	warnAboutLoopback(cfg)
 	tlsErr := tlsconf.Check(cfg)
 	_, kvErr := bootstrapSettings(cfg)
 	_, tokenErr := adminToken(cfg, func(*config.Config) (string, error) { return "", nil })

@@ -30,7 +30,7 @@ func listenWith(tcp net.ListenConfig, flag string, addr hostport.Addr) (net.List
 // listenForClients opens the ports of Config.ClientListeners, or none of them.
 func listenForClients(cfg *config.Config) (all []net.Listener, err error) {
 	for _, wanted := range cfg.ClientListeners() {
-		l, err := listenWith(net.ListenConfig{KeepAlive: -1}, wanted.Flag, wanted.Addr) // only brokers get keep-alive probes, see remoting.Conn.Keep
+		l, err := listenWith(net.ListenConfig{KeepAlive: -1}, wanted.Flag, cfg.Resolved(wanted.Addr)) // only brokers get keep-alive probes, see remoting.Conn.Keep
 		if err != nil {
 			return nil, errors.Join(err, closeAll(all))
 		}
@@ -66,13 +66,13 @@ func listenAdvice(err error) string {
 // Clients authenticate with the admin token and need no certificate.
 func listenAdmin(cfg *config.Config) (net.Listener, error) {
 	if cfg.AdminCert == "" {
-		return listen("--admin-listen", cfg.AdminListen)
+		return listen(config.FlagAdminListen, cfg.Resolved(cfg.AdminListen))
 	}
 	conf, err := tlsconf.Admin(cfg)
 	if err != nil {
 		return nil, err
 	}
-	l, err := listen("--admin-listen", cfg.AdminListen)
+	l, err := listen(config.FlagAdminListen, cfg.Resolved(cfg.AdminListen))
 	if err != nil {
 		return nil, err
 	}

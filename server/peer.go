@@ -81,7 +81,7 @@ func open(cfg *config.Config) (_ *runningPeer, err error) {
 		return nil, err
 	}
 	p.adminAddr = withPort(cfg.AdminAdvertise, admins).String()
-	peers, err := listen("--peer-listen", cfg.PeerListen)
+	peers, err := listen(config.FlagPeerListen, cfg.Resolved(cfg.PeerListen))
 	if err != nil {
 		return nil, errors.Join(err, admins.Close())
 	}
@@ -110,6 +110,7 @@ func checkStart(cfg *config.Config) (token string, err error) {
 	if err := cfg.Validate(); err != nil {
 		return "", err
 	}
+	warnAboutLoopback(cfg)
 	if !cfg.PeersAuthenticated() {
 		cfg.Logger.Warn("--peer-network-trusted: any machine that can connect to the peer port can pose as a peer", "--peer-listen", cfg.PeerListen)
 	}

@@ -72,6 +72,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { tuneGarbageCollector(ctx) })
 	tasks.Go(func() { p.keys.follow(ctx) })
 	tasks.Go(func() { p.brokers.Run(ctx) })
+	tasks.Go(func() { p.remindOfLoopback(ctx) })
 	tasks.Go(func() { p.node.CompareRegularly(ctx) })
 
 	// Open the client port only when this peer's data is current. Clients that find the port closed

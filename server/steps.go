@@ -67,7 +67,7 @@ func (p *runningPeer) serveClients(ctx context.Context) error {
 		message += notice + "\n"
 	}
 	fmt.Fprint(p.cfg.Stdout, message)
-	p.cfg.Logger.Info("serving", "clients", stockAddress(l), "peers", p.cfg.PeerListen, "admin", p.cfg.AdminListen, "member", p.node.MemberID())
+	p.cfg.Logger.Info("serving", "clients", stockAddress(l), "peers", p.cfg.Resolved(p.cfg.PeerListen), "admin", p.cfg.Resolved(p.cfg.AdminListen), "member", p.node.MemberID())
 	select {
 	case <-ctx.Done():
 		return nil

@@ -89,10 +89,11 @@ func announcedListeners(cfg *config.Config) []membership.Listener {
 	all := []membership.Listener{{Name: access.DefaultListener, Host: cfg.Advertise.Host, Port: cfg.Advertise.Port}}
 	for _, name := range slices.Sorted(maps.Keys(cfg.NamedListeners)) {
 		addr := cfg.NamedListeners[name]
+		resolved := cfg.Resolved(addr)
 		switch {
 		case cfg.Advertise.Port != cfg.Listen.Port:
 			addr.Host = ""
-		case addr.Host == "" || addr.Host == cfg.Listen.Host || net.ParseIP(addr.Host).IsUnspecified():
+		case addr.Host == cfg.Listen.Host || resolved.Unspecified():
 			addr.Host = cfg.Advertise.Host
 		}
 		if addr.Port != 0 {
@@ -160,7 +161,7 @@ func (p *runningPeer) ownReport() findings.Peer {
 	}
 	return findings.Peer{Disputes: disputes, Settings: p.service.SameEverywhere(), Refusals: p.refusals.recentRefusals(),
 		Denied: p.deniedCallers(), RefusedBy: p.brokers.Refusals(), InViews: p.brokersInViews(), Listeners: slices.Sorted(maps.Keys(p.cfg.NamedListeners)),
-		AccessKeys: p.keys.get().Fingerprint(p.node.Status().UUID)}
+		AccessKeys: p.keys.get().Fingerprint(p.node.Status().UUID), LoopbackPorts: loopbackPorts(p.cfg)}
 }
 
 func (p *runningPeer) newViews() backend.Views {
@@ -172,7 +173,7 @@ func (p *runningPeer) newAdminServer(token string) *http.Server {
 	log := p.cfg.Logger.Named("admin")
 	views := p.newViews()
 	return admin.NewServer(admin.NewHandler(admin.Config{
-		Cluster: views.Cluster, Tables: views.Tables, Access: views.Access, Views: views.Addresses, Translate: backend.Translate,
+		Cluster: views.Cluster, Tables: views.Tables, Access: views.Access, Views: views.Addresses, Translate: p.translate,
 		Pages:    web.New(web.Config{Source: views.Pages, Token: token, HTTPS: p.cfg.AdminCert != ""}),
 		Reading:  store.WithUnconfirmed,
 		Changing: store.WithClient,

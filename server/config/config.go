@@ -38,6 +38,10 @@ type Config struct {
 	AdminListen      hostport.Addr
 	AdminAdvertise   hostport.Addr // address that other peers use to reach AdminListen; port 0 if AdminListen has port 0
 
+	// ListenIPs contains the IP address for each host name in a listening address. The names are resolved only once, so
+	// that the checks and the listeners see the same address.
+	ListenIPs map[string]string
+
 	MaxConnections int // limit for the connections to the client ports; 0 derives it from the memory limit
 
 	// BootstrapExpect is the number of peers that form a new cluster together. The field Join contains their addresses.

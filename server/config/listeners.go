@@ -8,9 +8,9 @@ import (
 	"namesrv/internal/hostport"
 )
 
-// Listener is a port for clients and brokers.
+// Listener is a port of the peer.
 type Listener struct {
-	Name string // name for the access policy
+	Name string // name for the access policy; "" unless the port is for clients and brokers
 	Flag string
 	Addr hostport.Addr
 }

@@ -54,10 +54,11 @@ func (c *Config) validateAddresses() error {
 
 // validatePorts returns an error if two listeners have the same port.
 func (c *Config) validatePorts() error {
-	listeners := slices.Insert(c.ClientListeners(), 1, Listener{Flag: "--peer-listen", Addr: c.PeerListen}, Listener{Flag: "--admin-listen", Addr: c.AdminListen})
+	listeners := c.Listeners()
 	for i, a := range listeners {
 		for _, b := range listeners[i+1:] {
-			overlap := a.Addr.Unspecified() || b.Addr.Unspecified() || a.Addr == b.Addr
+			x, y := c.Resolved(a.Addr), c.Resolved(b.Addr)
+			overlap := x.Unspecified() || y.Unspecified() || x == y
 			if a.Addr.Port == b.Addr.Port && a.Addr.Port != 0 && overlap {
 				return fmt.Errorf("%s %s and %s %s use the same port: give each its own", a.Flag, a.Addr, b.Flag, b.Addr)
 			}
@@ -103,7 +104,7 @@ func (c *Config) validateSecurity() error {
 		return errors.New("--peer-secret-file and --peer-ca are two ways to authenticate peers: give one of them, the same at all peers")
 	}
 	if !c.PeersAuthenticated() && !c.PeerNetworkTrusted {
-		return fmt.Errorf("other machines can connect to --peer-listen %s, and any of them could pose as a peer: add --peer-secret-file FILE, with the same FILE at all peers (namesrv cluster secret FILE creates it), or --peer-network-trusted if only peers can connect", c.PeerListen)
+		return fmt.Errorf("other machines can connect to --peer-listen %s, and any of them could pose as a peer: add --peer-secret-file FILE, with the same FILE at all peers (namesrv cluster secret FILE creates it), or --peer-network-trusted if only peers can connect", c.describe(c.PeerListen))
 	}
 	if c.BrokerAccessKey != "" && c.AccessKeysFile == "" {
 		return errors.New("--broker-access-key names a key of --access-keys-file: give that file, too")
@@ -111,8 +112,8 @@ func (c *Config) validateSecurity() error {
 	if (c.AdminCert == "") != (c.AdminKey == "") {
 		return errors.New("--admin-cert and --admin-key go together: give both, or none for plain HTTP")
 	}
-	if !c.AdminListen.Loopback() && c.AdminTokenFile == "" {
-		return fmt.Errorf("other machines can connect to --admin-listen %s: give --admin-token-file, or listen on 127.0.0.1", c.AdminListen)
+	if !c.Resolved(c.AdminListen).Loopback() && c.AdminTokenFile == "" {
+		return fmt.Errorf("other machines can connect to --admin-listen %s: give --admin-token-file, or listen on 127.0.0.1", c.describe(c.AdminListen))
 	}
 	return nil
 }
@@ -120,7 +121,7 @@ func (c *Config) validateSecurity() error {
 // PeersAuthenticated reports whether the configuration protects the peer port from programs that are not members of the
 // cluster. The port must require a secret or a certificate, or accept connections only from this machine.
 func (c *Config) PeersAuthenticated() bool {
-	return c.PeerListen.Loopback() || !c.PeerNetworkTrusted && (c.PeerSecretFile != "" || c.PeerCA != "")
+	return c.Resolved(c.PeerListen).Loopback() || !c.PeerNetworkTrusted && (c.PeerSecretFile != "" || c.PeerCA != "")
 }
 
 // joinAddrs formats addresses like the value of the flag --join.

@@ -237,9 +237,13 @@ func (l *loader) setAddresses() {
 		cfg.ControllerListen = l.address("controller-listen", second)
 	}
 	cfg.AdminListen = l.address("admin-listen", values[settings.AdminListen])
+	resolveListeners(cfg)
 	cfg.Advertise = l.advertisedAddr("advertise", values[settings.Advertise], cfg.Listen)
 	cfg.PeerAdvertise = l.advertisedAddr("peer-advertise", values[settings.PeerAdvertise], cfg.PeerListen)
 	cfg.AdminAdvertise = l.advertisedAddr("", "", cfg.AdminListen)
+	if cfg.AdminTokenFile == "" && !cfg.AdminListen.Loopback() { // without a token, the HTTP port refuses requests to other host names
+		cfg.AdminAdvertise = cfg.Resolved(cfg.AdminListen)
+	}
 	for _, entry := range input.List(values[settings.Join]) {
 		cfg.Join = append(cfg.Join, l.address("join", entry))
 	}
