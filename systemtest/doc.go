@@ -2,6 +2,7 @@
 // which start the built binary and send requests to it:
 //
 //   - faults: what brokers and clients notice when peers, links, disks or clocks fail
+//   - power: what survives a power failure; only with the build tag "long"
 //   - hostile: what attackers, broken clients and huge requests cannot do
 //   - operations: how operators start, configure, grow, upgrade, monitor and restore a cluster
 //   - manual: the commands of the pages in docs work as they are written
