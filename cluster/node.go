@@ -225,7 +225,7 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	p := n.cfg.Profile
 	transport := n.network.NewTransport(peer.TransportConfig{
 		Term:      func() uint64 { return n.currentTerm(store) },
-		Heartbeat: events.heartbeatDone, HeartbeatLimit: p.Lease,
+		Heartbeat: events.heartbeatDone, HeartbeatLimit: p.Lease, VoterFor: n.voterFor,
 		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitWrite: store.AwaitWrite, Applied: n.machine.Applied.Get,
 		TransferLimit: p.Election / 2, MaxAppendBytes: MaxCommand, Complete: store.Complete, SnapshotEnd: disk.SnapshotEnd, Logger: raftLogger(n.log, "raft-net"),
 	})

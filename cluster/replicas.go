@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/hashicorp/raft"
 
@@ -13,7 +14,8 @@ import (
 const replicaLevel = 3
 
 // Promote gives a replica a vote. The given ID is its node ID or its member ID. Promote refuses a member that does not
-// answer or has not caught up, because the majority may need it from then on.
+// answer or has not caught up, because the majority may need it from then on. The result has a warning for each
+// voter that cannot be reached.
 func (n *Node) Promote(ctx context.Context, id string) (membership.Change, error) {
 	return n.requestRole(ctx, changeRequest{Promote: id})
 }
@@ -65,7 +67,13 @@ func (n *Node) promoteReplica(ctx context.Context, id string) (membership.Change
 	}
 	voters := conf.Members.Voters()
 	after := append(conf.Members.Voters(), target)
-	res.Outcome, res.VotersBefore, res.VotersAfter, res.Reachable = membership.OutcomePromoted, len(voters), len(after), n.countReachable(ctx, voters)+1
+	res.Outcome, res.VotersBefore, res.VotersAfter, res.Reachable = membership.OutcomePromoted, len(voters), len(after), len(after)
+	for i, st := range n.askStatuses(ctx, voters) {
+		if st == nil {
+			res.Reachable--
+			res.Warnings = append(res.Warnings, fmt.Sprintf("Voter %s cannot be reached, and misses this change. It still counts for the majority: start it, or remove it.", nodeOf(voters[i].ID)))
+		}
+	}
 	if res.Reachable < after.Majority() {
 		return res, refusal(KeepsRole, "with %s there are %d voters, of which %d must be reachable and only %d are",
 			res.ID, len(after), after.Majority(), res.Reachable).forPeer(res.ID, string(target.Address))

@@ -41,6 +41,8 @@ type TransportConfig struct {
 	// AwaitWrite returns when the log entries of this member are on its disk. A leader sends entries before that, and Raft
 	// must not commit them earlier. The transport therefore holds back the answers of followers until then.
 	AwaitWrite func() error
+	// VoterFor returns the ID under which Raft gets a candidate's request for a vote. See admitCandidate.
+	VoterFor func(Candidate) raft.ServerID
 
 	Logger hclog.Logger // logger for the Raft library
 }
@@ -98,6 +100,7 @@ func (t *Transport) receive(ctx context.Context) {
 				t.commitFirst(ctx, *req)
 				pace.admit(ctx, req.Entries)
 			}
+			t.admitCandidate(rpc)
 			t.deliver(ctx, rpc)
 		case <-ctx.Done():
 			return

@@ -36,13 +36,16 @@ func TestRolesLast(t *testing.T) {
 	harness.Put(t, first.Client, "demoted", "kept")
 }
 
-// changeRole repeats "cluster promote" or "cluster demote" until it succeeds. It can fail while a peer is behind.
-func changeRole(t *testing.T, at *harness.Node, verb string, n *harness.Node) {
+// changeRole repeats "cluster promote" or "cluster demote" until it succeeds, and returns its output. It can fail while a
+// peer is behind.
+func changeRole(t *testing.T, at *harness.Node, verb string, n *harness.Node) (output string) {
 	t.Helper()
 	harness.Eventually(t, time.Minute, verb+" "+n.ID, func() error {
-		if code, _, stderr := harness.Command(t, at, "cluster", verb, n.ID); code != 0 {
+		code, stdout, stderr := harness.Command(t, at, "cluster", verb, n.ID)
+		if output = stdout; code != 0 {
 			return errors.New(stderr)
 		}
 		return nil
 	})
+	return output
 }
