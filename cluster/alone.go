@@ -180,6 +180,15 @@ func causeOf(err error) membership.Cause {
 // immediately with [ErrNoLeader]. [Status].Alone names the cause.
 func (n *Node) IsAlone() bool { return n.alone.isAlone() }
 
+// noticeLostLeader must be called regularly while no leader answers. It begins a read, because a peer without requests
+// would otherwise never become alone, and it checks whether a link is to blame.
+func (n *Node) noticeLostLeader() {
+	if n.HasBeenCurrent() && !n.alone.failing.Load() {
+		n.AfterReadIndex(func(error) {})
+	}
+	n.probeLinks()
+}
+
 // unavailable returns why a read or a command must fail now, or nil if it can be tried.
 func (n *Node) unavailable() error {
 	switch {

@@ -45,6 +45,7 @@ type Node struct {
 	suspensionChanged chan struct{}                // tells watchLeadership that diskFailure was set or cleared
 
 	alone     *aloneWatch
+	links     linkWatch
 	levels    *featureLevels
 	rounds    rounds      // read-index rounds
 	current   atomic.Bool // set when this process has caught up with all committed log entries for the first time

@@ -48,6 +48,7 @@ func (n *Node) watchMembership() {
 		if n.knownLeader() != "" && !n.alone.failing.Load() {
 			continue
 		}
+		n.noticeLostLeader()
 		if index := n.confirmRemoval(s.Conf, &warnings); index > 0 {
 			n.endRemoved(index)
 			return

@@ -9,10 +9,6 @@ import (
 	"namesrv/internal/membership"
 )
 
-// aloneLasting is how long a peer with a working disk must be alone before it is reported. A slow election can leave
-// all peers alone for a few seconds.
-const aloneLasting = 10 * time.Second
-
 // IsSuspended reports whether the peer runs, but has left Raft until its disk works again.
 func (p Peer) IsSuspended() bool { return p.Alone != nil && p.Alone.Cause.IsDisk() }
 
@@ -24,13 +20,10 @@ func (p *Peer) aloneSince() time.Time {
 	return p.Alone.Since.Add(-p.Clock)
 }
 
-// isReportedAlone reports whether a peer gets the finding "alone". Without a majority, no peer reaches a leader, and
-// other findings name the reason. The finding then appears only if it has brokers to name.
+// isReportedAlone reports whether a peer gets the finding "alone". An ordinary election is over before a peer is alone.
+// If the whole cluster has no leader, other findings say so. The finding then appears only if it has brokers to name.
 func (s *Snapshot) isReportedAlone(p *Peer) bool {
-	if p.Alone == nil || p.Alone.Cause == membership.CauseNoLeader && s.hasLostMajority() && len(p.Alone.Differing) == 0 {
-		return false
-	}
-	return p.IsSuspended() || s.Now.Sub(p.aloneSince()) >= aloneLasting
+	return p.Alone != nil && !(p.reachesNoLeader() && s.hasNoLeader() && len(p.Alone.Differing) == 0)
 }
 
 // alonePeers finds peers that run, but cannot get current tables.
@@ -104,5 +97,5 @@ func (s *Snapshot) markWaiting(f Finding) Finding {
 	return f
 }
 
-// needsLeader matches the commands in fixes that change brokers, topics, KV entries or views.
-var needsLeader = regexp.MustCompile(`(?m)^namesrv (broker|topic|kv|view) `)
+// needsLeader matches the commands in fixes that change brokers, topics, KV entries or views, or remove a member.
+var needsLeader = regexp.MustCompile(`(?m)^namesrv (broker|topic|kv|view|cluster remove) `)

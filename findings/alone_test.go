@@ -34,8 +34,7 @@ func TestAlonePeers(t *testing.T) {
 		{"hangs", one(membership.CauseDiskHangs, 0, 0), []string{is + "its disk hangs: /data"}},
 		{"fails", one(membership.CauseDiskFails, 0, 0), []string{is + "its disk fails: /data"}},
 		{"behind", one(membership.CauseBehind, time.Minute, 0), []string{is + "it cannot keep up with the leader"}},
-		{"an election", one(membership.CauseNoLeader, 5*time.Second, 0), nil},
-		{"an election, with a late clock", one(membership.CauseNoLeader, 5*time.Second, -time.Hour), nil},
+		{"no leader", one(membership.CauseNoLeader, 2*time.Second, 0), []string{is + "it reaches no leader"}},
 		{"no leader, with an early clock", one(membership.CauseNoLeader, time.Minute, time.Hour), []string{is + "it reaches no leader"}},
 	})
 }
@@ -63,6 +62,7 @@ func TestAloneAmongOtherFindings(t *testing.T) {
 		{"two processes", []Peer{waits, down("n2"), down("n3")}, "majority-lost n2, member-down n2, member-down n3", "and 1 does", true},
 		{"the survivor answers", []Peer{waits, down("n2")}, "majority-lost n2, member-down n2", "Peer n1 answers alone, and follows", true},
 		{"brokers differ", []Peer{learned, down("n2")}, "majority-lost n2, alone n1, member-down n2", "stored tables: a, b.\n# bring back a majority", true},
+		{"no election", []Peer{waits, alonePeer("n2", membership.CauseNoLeader), down("n3")}, "no-leader n1, member-down n3", "start the missing voters (n3)", true},
 		{"behind", append(peers("n1", "n2"), behind), "alone n3", "the error", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

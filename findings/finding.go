@@ -99,6 +99,8 @@ func Rules() []Rule {
 		// These rules come first, because their problems can cause others, or keep other fixes from working.
 		{Name: "loopback-port", Find: loopbackPorts},
 		{Name: "majority-lost", Broken: true, Find: lostMajority},
+		{Name: "link-broken", Broken: true, Find: brokenLinks},
+		{Name: "no-leader", Broken: true, Find: failedElections},
 		{Name: "alone", Broken: true, Find: alonePeers},
 		{Name: "tables-differ", Broken: true, Find: differentTables},
 

@@ -63,7 +63,7 @@ func (s *Snapshot) remainingSentence() string {
 	return sentenceStart(following, len(following), " Peer %s answers alone, and follows the brokers that talk to it.", " Peers %s answer alone, and follow the brokers that talk to them.")
 }
 
-// downMembers finds members of the cluster that did not answer when the snapshot was collected. Without a majority, the
+// downMembers finds members of the cluster that did not answer when the snapshot was collected. Without a leader, the
 // members cannot be changed, so the fix then contains no command that could be run at once.
 func downMembers(s *Snapshot) (found []Finding) {
 	for _, p := range s.Peers {
@@ -71,6 +71,9 @@ func downMembers(s *Snapshot) (found []Finding) {
 			continue
 		}
 		f := Finding{Title: fmt.Sprintf("Peer %s does not answer", p.ID), Affects: survivorSentence(s.countVoters()), About: about(kindPeer, p.ID)}
+		if s.hasNoLeader() && !s.hasLostMajority() {
+			f.Affects = "The other voters have not elected a leader without it."
+		}
 		if p.Replica {
 			f.Title, f.Affects = fmt.Sprintf("Replica %s does not answer", p.ID), "Its clients need another peer. The majority does not depend on it."
 		}
@@ -79,11 +82,11 @@ func downMembers(s *Snapshot) (found []Finding) {
 			f.Title = fmt.Sprintf("Peer %s runs with an empty data directory and waits to be added", p.ID)
 			f.Affects = "It answers no clients and does not vote."
 			f.Fix = byHand("if its old directory still exists, start %s with that. Otherwise, run at another peer:", p.ID) + "\n"
-			if s.hasLostMajority() {
+			if s.hasNoLeader() {
 				f.Fix += byHand("when the cluster has a majority again") + ": "
 			}
 			f.Fix += replaceCommand(p, p.WaitsAt)
-		case s.hasLostMajority():
+		case s.hasNoLeader():
 			f.Fix = byHand("start namesrv on %s again", p.ID)
 		default:
 			f.Fix = byHand("start namesrv on %s again. If its data is lost, replace it as docs/replace-peer.md says. To go on with one peer less:", p.ID) + "\n" + Command("namesrv cluster remove", p.ID)

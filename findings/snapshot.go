@@ -72,6 +72,7 @@ type Peer struct {
 	Settings     map[string]string // settings that should be the same at all peers
 	Certificates []Certificate
 	Alone        *membership.Alone // nil unless the peer is alone; always nil from releases without this state
+	BrokenLinks  map[string]string // for each peer that answers this one only through a third peer: the error of direct requests
 	DataDir      string
 	DiskFree     uint64 // bytes that are free in the file system of DataDir
 	DiskSize     uint64 // size of the file system of DataDir in bytes; 0 if unknown

@@ -26,6 +26,7 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 	report := d.peer.Report()
 	report.DataDir, report.Certificates = d.peer.Config.DataDir, slices.Concat(d.atStart, d.clientCertificate())
 	report.Alone = DescribeAlone(d.peer.Node.Status().Alone, d.peer.Config, d.peer.Tables)
+	report.BrokenLinks = d.peer.Node.BrokenLinks()
 	report.DiskFree, report.DiskSize = d.peer.Node.DiskSpace()
 	c := &peerpb.Condition{ClockMillis: time.Now().UnixMilli(), Findings: make(map[uint64]int64)}
 	for id, since := range d.history.Since() {

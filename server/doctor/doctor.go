@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -29,6 +30,10 @@ import (
 const (
 	checkInterval = 15 * time.Second // time between two checks for problems
 	CheckTimeout  = 2 * time.Second  // how long a check waits for the answers of the peers
+
+	// readTimeout is how long a check waits for a leader. It is a little longer than the time after which a peer with the
+	// default profile is alone, so that a check that gets no leader can report this.
+	readTimeout = CheckTimeout + 250*time.Millisecond
 )
 
 // Peer contains the parts of a running peer that a Doctor uses.
@@ -141,6 +146,8 @@ func (d *Doctor) checkNonMember(ctx context.Context, notMember error) ([]finding
 }
 
 func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
+	reading, stop := context.WithTimeout(ctx, readTimeout)
+	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
 	defer cancel()
 	var (
@@ -157,29 +164,42 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 	asking.Go(func() { members, err = node.Members(ctx); waiting = node.FindWaiting(ctx, members) })
 	asking.Go(func() { conditions = nameserver.AskConditions(ctx, node) })
 	asking.Go(func() { connections = presence.AskConnections(ctx, node, keysOf(tables.Copy.State())) })
-	asking.Go(func() { _, readErr = node.ReadIndex(ctx) }) // brings the replicated data up to date; without a leader, the private copy is checked
+	asking.Go(func() { _, readErr = node.ReadIndex(reading) }) // brings the replicated data up to date; without a leader, the private copy is checked
 	asking.Go(func() { d.findNameServers(ctx) })
 	asking.Wait()
+	if len(members) == 0 { // a new member knows no members until a leader has reached it
+		err = cmp.Or(err, readErr)
+	}
 	if err != nil {
 		return nil, err
 	}
-	compared := node.Comparison()
-	s := &findings.Snapshot{Now: time.Now(), NameServers: d.nameServers, HasLeader: readErr == nil, Disputed: compared.Disputed, IsAlone: node.IsAlone()}
-	var others []map[uint64]time.Time
-	for _, m := range members {
-		c, answered := conditions[m.Member]
-		p := peerOf(m, c, answered)
-		p.WaitsAt, p.Outvoted = waiting[m.Member], slices.Contains(compared.Outvoted, m.Member)
-		s.Peers = append(s.Peers, p)
-		if answered && c.ClockAhead.Abs() <= findings.MaxClockDifference {
-			others = append(others, sinceOf(c.Condition))
-		}
-	}
+	s := &findings.Snapshot{Now: time.Now(), NameServers: d.nameServers, HasLeader: readErr == nil, IsAlone: node.IsAlone()}
+	others := d.addPeers(s, members, conditions, waiting)
 	addTables(s, tables.Copy.State(), tables.State(), connections)
 	found := d.history.Check(s, others...)
 	s.Topics = nil // the iterator would keep this version of the tables in memory until the next check has ended
 	return &web.Check{Began: began, Findings: found, Snapshot: *s, Peers: pagePeers(members, s.Peers, conditions),
 		Contacts: contactsOf(connections, s.Now)}, nil
+}
+
+// addPeers adds the members to a snapshot. It returns when each of them first noticed its problems.
+func (d *Doctor) addPeers(s *findings.Snapshot, members []membership.Member, conditions map[string]nameserver.Checkup, waiting map[string]string) (since []map[uint64]time.Time) {
+	node := d.peer.Node
+	compared := node.Comparison()
+	s.Disputed = compared.Disputed
+	for _, m := range members {
+		c, answered := conditions[m.Member]
+		p := peerOf(m, c, answered)
+		p.WaitsAt, p.Outvoted = waiting[m.Member], slices.Contains(compared.Outvoted, m.Member)
+		if m.Member == node.MemberID() && p.Answered { // this peer may have become alone while the check waited
+			p.Alone = DescribeAlone(node.Status().Alone, d.peer.Config, d.peer.Tables)
+		}
+		s.Peers = append(s.Peers, p)
+		if answered && c.ClockAhead.Abs() <= findings.MaxClockDifference {
+			since = append(since, sinceOf(c.Condition))
+		}
+	}
+	return since
 }
 
 func sinceOf(c *peerpb.Condition) map[uint64]time.Time {

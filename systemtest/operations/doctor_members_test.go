@@ -12,10 +12,16 @@ import (
 )
 
 // awaitFindings waits until "namesrv doctor" at a peer shows exactly the given problems, as describeFindings writes them.
-func awaitFindings(t *testing.T, at *harness.Node, want ...string) (found []finding) {
+func awaitFindings(t *testing.T, at *harness.Node, want ...string) []finding {
+	t.Helper()
+	return awaitFindingsWith(t, at, nil, want...)
+}
+
+// awaitFindingsWith is like awaitFindings, and passes flags to the command.
+func awaitFindingsWith(t *testing.T, at *harness.Node, flags []string, want ...string) (found []finding) {
 	t.Helper()
 	harness.Eventually(t, time.Minute, "problems at "+at.ID, func() error {
-		if found = findings(t, at); !slices.Equal(describeFindings(found), want) {
+		if found = findings(t, at, flags...); !slices.Equal(describeFindings(found), want) {
 			return fmt.Errorf("%q, want %q", describeFindings(found), want)
 		}
 		return nil

@@ -31,9 +31,9 @@ type finding struct {
 	Fix   string
 }
 
-func findings(t *testing.T, at *harness.Node) (found []finding) {
+func findings(t *testing.T, at *harness.Node, flags ...string) (found []finding) {
 	t.Helper()
-	code, stdout, stderr := harness.Command(t, at, "doctor", "-o", "json")
+	code, stdout, stderr := harness.Command(t, at, append([]string{"doctor", "-o", "json"}, flags...)...)
 	if err := json.Unmarshal([]byte(stdout), &found); err != nil {
 		t.Fatalf("doctor at %s: exit code %d, %v: %s", at.ID, code, err, stderr)
 	}

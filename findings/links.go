@@ -1,0 +1,67 @@
+package findings
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"namesrv/internal/membership"
+)
+
+// brokenLinks finds pairs of peers that run, and of which at least one cannot reach the other. A connection needs packets
+// in both directions, so the peers cannot tell which direction loses them.
+func brokenLinks(s *Snapshot) (found []Finding) {
+	answered := s.answeredPeers()
+	for i, a := range answered {
+		for _, b := range answered[i+1:] {
+			if a.cannotReach(b) {
+				found = append(found, s.linkFinding(a, b))
+			} else if b.cannotReach(a) {
+				found = append(found, s.linkFinding(b, a))
+			}
+		}
+	}
+	return found
+}
+
+func (p *Peer) cannotReach(other *Peer) bool { return p.BrokenLinks[other.ID] != "" }
+
+// reachesNoLeader reports whether the peer is alone because no leader answers it.
+func (p *Peer) reachesNoLeader() bool {
+	return p.Alone != nil && p.Alone.Cause == membership.CauseNoLeader
+}
+
+// linkFinding describes a link on which the requests of the first peer fail.
+func (s *Snapshot) linkFinding(from, to *Peer) Finding {
+	ids := []string{min(from.ID, to.ID), max(from.ID, to.ID)}
+	f := Finding{
+		Title:   fmt.Sprintf("The link between %s and %s is broken, although both run", ids[0], ids[1]),
+		Affects: "While one of them leads, the other can store nothing.",
+		About:   about(kindPeer, ids...),
+		detail:  strings.Join(ids, " "),
+	}
+	if !from.Learner && !to.Learner {
+		f.Affects += " They cannot vote for each other."
+	}
+	steps := []string{
+		byHand("let packets pass between %s (%s) and %s (%s), in both directions: check firewalls and routes", from.ID, from.Address, to.ID, to.Address),
+		byHand("the error at %s is: %s", from.ID, from.BrokenLinks[to.ID]),
+	}
+	if hub := s.voterWithAllLinks(); hub != nil && (from.reachesNoLeader() || to.reachesNoLeader()) && !s.hasNoLeader() {
+		steps = append(steps, byHand("until then, let %s lead, which reaches all peers. Run at %s:", hub.ID, hub.ID), Command("namesrv cluster transfer", hub.ID))
+	}
+	f.Fix = strings.Join(steps, "\n")
+	return f
+}
+
+// voterWithAllLinks returns a voter that is not alone and has no broken link, or nil if there is none.
+func (s *Snapshot) voterWithAllLinks() *Peer {
+	answered := s.answeredPeers()
+	for _, p := range answered {
+		isCutOff := func(other *Peer) bool { return p.cannotReach(other) || other.cannotReach(p) }
+		if !p.Learner && p.Alone == nil && !slices.ContainsFunc(answered, isCutOff) {
+			return p
+		}
+	}
+	return nil
+}

@@ -1,0 +1,76 @@
+package findings
+
+import (
+	"strings"
+	"testing"
+
+	"namesrv/internal/membership"
+)
+
+// withBrokenLinks returns a peer that reaches the others only through a third one.
+func withBrokenLinks(p Peer, others ...string) Peer {
+	p.BrokenLinks = make(map[string]string)
+	for _, id := range others {
+		p.BrokenLinks[id] = "no answer in time"
+	}
+	return p
+}
+
+func TestBrokenLinks(t *testing.T) {
+	p := peers("n1", "n2", "n3")
+	want := []string{"The link between n1 and n2 is broken, although both run"}
+	testRule(t, brokenLinks, []ruleTest{
+		{"none", Snapshot{Peers: p}, nil},
+		{"both ends notice it", Snapshot{Peers: []Peer{withBrokenLinks(p[0], "n2"), withBrokenLinks(p[1], "n1"), p[2]}}, want},
+		{"one end notices it", Snapshot{Peers: []Peer{p[0], withBrokenLinks(p[1], "n1"), p[2]}}, want},
+		{"the other end is down", Snapshot{Peers: []Peer{withBrokenLinks(p[0], "n2"), {ID: "n2"}, p[2]}}, nil},
+	})
+}
+
+// TestTransferAroundABrokenLink promises that the fix contains a transfer only if it helps a peer that is alone.
+func TestTransferAroundABrokenLink(t *testing.T) {
+	p := peers("n1", "n2", "n3")
+	cutOff, replica := withBrokenLinks(alonePeer("n2", membership.CauseNoLeader), "n1"), p[2]
+	replica.Learner = true
+	for _, tt := range []struct {
+		name     string
+		peers    []Peer
+		transfer bool
+	}{
+		{"a follower is cut off", []Peer{p[0], cutOff, p[2]}, true},
+		{"both reach the leader", []Peer{p[0], withBrokenLinks(p[1], "n1"), p[2]}, false},
+		{"the third has a broken link, too", []Peer{p[0], cutOff, withBrokenLinks(p[2], "n2")}, false},
+		{"the third has no vote", []Peer{p[0], cutOff, replica}, false},
+	} {
+		fix := brokenLinks(&Snapshot{Peers: tt.peers})[0].Fix
+		if strings.Contains(fix, "transfer") != tt.transfer || tt.transfer && !strings.HasSuffix(fix, "\nnamesrv cluster transfer n3") {
+			t.Errorf("%s: want a transfer only if %t:\n%s", tt.name, tt.transfer, fix)
+		}
+	}
+}
+
+// TestNeverSilentAboutAPeerThatIsAlone tries all states of three voters and a replica. If one is alone, there must be a
+// finding about the whole cluster or about this peer.
+func TestNeverSilentAboutAPeerThatIsAlone(t *testing.T) {
+	causes := []membership.Cause{membership.CauseNoLeader, membership.CauseBehind, membership.CauseDiskHangs}
+	for states := range 5 * 5 * 5 * 5 * 2 {
+		s := &Snapshot{Now: now, HasLeader: states%2 == 0, Peers: peers("n1", "n2", "n3", "r1")}
+		for i, rest := 0, states/2; i < len(s.Peers); i, rest = i+1, rest/5 {
+			if state := rest % 5; state < len(causes) {
+				s.Peers[i].Alone = &membership.Alone{Since: now, Cause: causes[state]}
+			} else {
+				s.Peers[i].Answered = state == 3
+			}
+		}
+		s.Peers[3].Learner = true
+		reported := make(map[string]bool)
+		for _, f := range new(History).Check(s) {
+			reported[f.Rule], reported[f.Rule+" "+f.About[0].Name] = true, true
+		}
+		for _, p := range s.Peers {
+			if p.Alone != nil && !reported["alone "+p.ID] && !reported["no-leader"] && !reported["majority-lost"] && !(s.hasLostMajority() && reported["alone"]) {
+				t.Fatalf("states %d: nothing explains why %s is alone: %v", states, p.ID, reported)
+			}
+		}
+	}
+}

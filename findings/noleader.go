@@ -1,0 +1,50 @@
+package findings
+
+import (
+	"fmt"
+	"strings"
+)
+
+// hasNoLeader reports whether too few voters reach a leader for a majority, whatever the cause.
+func (s *Snapshot) hasNoLeader() bool {
+	voters, up := s.countVoters()
+	return !s.HasLeader && voters > 0 && up-len(s.votersWithoutLeader()) <= voters/2
+}
+
+// votersWithoutLeader returns the IDs of the voters that answer, but reach no leader.
+func (s *Snapshot) votersWithoutLeader() (ids []string) {
+	for _, p := range s.answeredPeers() {
+		if !p.Learner && p.reachesNoLeader() {
+			ids = append(ids, p.ID)
+		}
+	}
+	return ids
+}
+
+// failedElections finds a cluster in which a majority of the voters runs, but elects nobody. The fix begins with the
+// steps that lose no data.
+func failedElections(s *Snapshot) []Finding {
+	if !s.hasNoLeader() || s.hasLostMajority() {
+		return nil
+	}
+	var missing, steps []string
+	for _, p := range s.Peers {
+		if !p.Learner && !p.Answered {
+			missing = append(missing, p.ID)
+		}
+	}
+	if len(missing) > 0 {
+		steps = append(steps, byHand("start the missing voters (%s) with their data directories", joinNames(missing)),
+			byHand("if a voter runs an older version, restart it with the newest: older versions do not vote for a peer whose promotion they have missed"))
+	}
+	steps = append(steps, byHand("check the network between the voters in both directions, and whether their disks or processors are overloaded"),
+		byHand("Only if nothing else helps: stop all peers, and follow docs/recover.md"))
+	voters, up := s.countVoters()
+	return []Finding{{
+		Title:   fmt.Sprintf("No leader is elected, although %d of %d voters run", up, voters),
+		Affects: "Nothing can be stored, no master is elected, and the members cannot be changed." + s.remainingSentence(),
+		About:   about(kindPeer, s.votersWithoutLeader()...),
+		Fix:     strings.Join(steps, "\n"),
+		detail:  "election",
+	}}
+}
