@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/peer"
+	"namesrv/internal/membership"
 )
 
 // Disconnected implements peer.Local. It is called when a Raft connection from another member has ended. If that member
@@ -33,9 +34,15 @@ func (l local) Disconnected(member string) {
 			return
 		}
 		// The voters wait different times before they start an election. If all of them became candidates at the same
-		// time, each would vote for itself, and nobody would win.
+		// time, each would vote for itself, and nobody would win. With slow disks, a voter sees the term of a candidate only
+		// after four writes. One more write lets a voter with a fast disk go before one with a slow disk.
 		place := slices.IndexFunc(n.members().Voters().Without(member), func(s raft.Server) bool { return string(s.ID) == n.MemberID() })
-		if place < 0 || !sleep(n.ctx, time.Duration(place)*n.cfg.Profile.RoundTrip) || r.raft.CurrentTerm() != term {
+		write := n.WriteTime()
+		wait := time.Duration(place) * (n.cfg.Profile.RoundTrip + 4*write)
+		if write >= membership.SlowWrite {
+			wait += write
+		}
+		if place < 0 || !sleep(n.ctx, wait) || r.raft.CurrentTerm() != term {
 			return
 		}
 		n.log.Info("the process of the leader has ended: starting an election", "leader", member)

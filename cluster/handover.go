@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
 
 	"github.com/hashicorp/raft"
@@ -77,30 +79,46 @@ func (n *Node) giveUpLeadership(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return n.askToTakeOver(next)
+}
+
+// askToTakeOver makes another voter start an election, without the help of this member's Raft.
+func (n *Node) askToTakeOver(next raft.Server) error {
 	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
 	return n.running.Load().transport.TimeoutNow(next.ID, next.Address, req, new(raft.TimeoutNowResponse))
 }
 
-// chooseSuccessor returns the voter with the longest log among those that answer. Raft itself could choose a member
-// that hangs.
-func (n *Node) chooseSuccessor(ctx context.Context) (next raft.Server, err error) {
+// chooseSuccessor returns the other voter that should lead next. Raft itself could choose a member that hangs.
+func (n *Node) chooseSuccessor(ctx context.Context) (raft.Server, error) {
+	return n.chooseAmong(ctx, n.members().Voters().Without(n.MemberID()))
+}
+
+// chooseAmong returns the voter with the longest log among those that answer. It prefers voters whose disk is not slow.
+func (n *Node) chooseAmong(ctx context.Context, voters machine.Members) (next raft.Server, err error) {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Profile.Election/2)
 	defer cancel()
-	others := n.members().Voters().Without(n.MemberID())
-	var longest uint64
-	for i, st := range n.askStatuses(ctx, others) {
-		if st.GetLastIndex() > longest {
-			next, longest = others[i], st.LastIndex
+	var best *clusterpb.StatusReply
+	for i, st := range n.askStatuses(ctx, voters) {
+		if st.GetLastIndex() > 0 && (best == nil || leadsBetter(st, best)) {
+			next, best = voters[i], st
 		}
 	}
-	if longest == 0 {
+	if best == nil {
 		return next, refusal("", "no other voter answers")
 	}
 	return next, nil
 }
 
+func leadsBetter(a, b *clusterpb.StatusReply) bool {
+	const slow = int64(membership.SlowWrite)
+	if aIsSlow, bIsSlow := a.UsualWriteNanos >= slow, b.UsualWriteNanos >= slow; aIsSlow != bIsSlow {
+		return bIsSlow
+	}
+	return a.LastIndex > b.LastIndex
+}
+
 // transferTo runs at the leader, and hands over the leadership to a voter. The given ID is the node ID or the member ID
-// of the voter. If it is empty, transferTo chooses the voter with the longest log among those that answer.
+// of the voter. If it is empty, transferTo chooses one.
 func (n *Node) transferTo(ctx context.Context, id string) (membership.Change, error) {
 	var target raft.Server
 	var err error

@@ -37,6 +37,7 @@ func (n *Node) watchLeadership(changes <-chan bool) {
 			return
 		case isLeader = <-changes:
 			n.metrics.leadership.Inc()
+			n.adjustTimeouts()
 		case <-n.suspensionChanged:
 		}
 		stop()
@@ -75,6 +76,7 @@ func (n *Node) lead(ctx context.Context, previous <-chan struct{}) {
 	defer cancel()
 	background.Go(func() { n.promoteNewMembers(ctx) })
 	background.Go(func() { n.raiseLevel(ctx, term) })
+	background.Go(func() { n.leaveIfSlow(ctx, term) })
 	n.cfg.Lead(ctx, Leadership{Node: n, Term: term})
 }
 

@@ -44,6 +44,9 @@ type Node struct {
 	working           atomic.Pointer[period]       // has ended while this member is suspended
 	suspensionChanged chan struct{}                // tells watchLeadership that diskFailure was set or cleared
 
+	writes   writeTimes
+	timeouts timeouts
+
 	alone     *aloneWatch
 	links     linkWatch
 	levels    *featureLevels
@@ -170,7 +173,7 @@ func (n *Node) enterCluster(uuid string, first ...*raft.Log) error {
 func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 	id := n.dir.Identity()
 	store, err := n.dir.OpenStore(disk.StoreConfig{
-		Suspend: n.suspend, Resume: n.resume, Stop: n.ctx.Done(), Failed: n.stopWithError, Wrote: n.metrics.countWrite, NeedsFollower: n.needsFollower,
+		Suspend: n.suspend, Resume: n.resume, Stop: n.ctx.Done(), Failed: n.stopWithError, Wrote: n.wrote, NeedsFollower: n.needsFollower,
 	})
 	if err != nil {
 		return err
@@ -199,6 +202,8 @@ func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 	n.wg.Go(func() { n.replay(rt) })
 	n.wg.Go(func() { n.saveApplied(rt) })
 	n.wg.Go(func() { n.watchLeadership(leaderships) })
+	n.wg.Go(func() { n.probeDisk(rt) })
+	n.wg.Go(func() { n.watchVoterDisks(rt.raft) })
 	n.wg.Go(n.announceSelf)
 	n.wg.Go(n.watchMembership)
 	n.wg.Go(func() { store.Run(n.ctx, rt.raft) })

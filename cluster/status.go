@@ -141,8 +141,9 @@ func (n *Node) statusReply() (*clusterpb.StatusReply, error) {
 	}
 	conf := n.machine.Now().Conf
 	_, last := n.lastEntry()
+	usual, newest := n.writes.get()
 	return &clusterpb.StatusReply{Member: n.MemberID(), Version: n.cfg.Version, Applied: n.machine.Applied.Get(), LastIndex: last,
-		ConfigurationIndex: conf.Index, Members: conf.Members.IDs()}, nil
+		ConfigurationIndex: conf.Index, Members: conf.Members.IDs(), UsualWriteNanos: int64(usual), NewestWriteNanos: int64(newest)}, nil
 }
 
 // Status returns the status of this peer without waiting for other peers.

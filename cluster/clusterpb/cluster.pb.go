@@ -651,6 +651,8 @@ type StatusReply struct {
 	Version            string                 `protobuf:"bytes,4,opt,name=version" json:"version,omitempty"`
 	ConfigurationIndex uint64                 `protobuf:"varint,5,opt,name=configuration_index,json=configurationIndex" json:"configuration_index,omitempty"` // log index of the newest committed Raft configuration; 0 = none
 	Members            []string               `protobuf:"bytes,6,rep,name=members" json:"members,omitempty"`                                                  // member IDs in the newest committed Raft configuration
+	UsualWriteNanos    int64                  `protobuf:"varint,7,opt,name=usual_write_nanos,json=usualWriteNanos" json:"usual_write_nanos,omitempty"`        // time of the fastest of the last three writes to the Raft log; 0 = unknown
+	NewestWriteNanos   int64                  `protobuf:"varint,8,opt,name=newest_write_nanos,json=newestWriteNanos" json:"newest_write_nanos,omitempty"`     // time of the newest write to the Raft log; 0 = unknown
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -725,6 +727,20 @@ func (x *StatusReply) GetMembers() []string {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *StatusReply) GetUsualWriteNanos() int64 {
+	if x != nil {
+		return x.UsualWriteNanos
+	}
+	return 0
+}
+
+func (x *StatusReply) GetNewestWriteNanos() int64 {
+	if x != nil {
+		return x.NewestWriteNanos
+	}
+	return 0
 }
 
 // ChecksumRequest asks a member for a checksum of its state before the first log entry that was logged at or after a time.
@@ -1576,7 +1592,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\fR\x06result\"*\n" +
 	"\rStatusRequest\x12\x19\n" +
-	"\bat_least\x18\x01 \x01(\x04R\aatLeast\"\xc3\x01\n" +
+	"\bat_least\x18\x01 \x01(\x04R\aatLeast\"\x9d\x02\n" +
 	"\vStatusReply\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x1d\n" +
 	"\n" +
@@ -1584,7 +1600,9 @@ const file_cluster_proto_rawDesc = "" +
 	"\aapplied\x18\x03 \x01(\x04R\aapplied\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\tR\aversion\x12/\n" +
 	"\x13configuration_index\x18\x05 \x01(\x04R\x12configurationIndex\x12\x18\n" +
-	"\amembers\x18\x06 \x03(\tR\amembers\"W\n" +
+	"\amembers\x18\x06 \x03(\tR\amembers\x12*\n" +
+	"\x11usual_write_nanos\x18\a \x01(\x03R\x0fusualWriteNanos\x12,\n" +
+	"\x12newest_write_nanos\x18\b \x01(\x03R\x10newestWriteNanos\"W\n" +
 	"\x0fChecksumRequest\x12#\n" +
 	"\rbefore_millis\x18\x01 \x01(\x03R\fbeforeMillis\x12\x1f\n" +
 	"\vwait_millis\x18\x02 \x01(\rR\n" +

@@ -164,6 +164,20 @@ func InjectSync(t *testing.T, n *Node, fault string) (undo func()) {
 	return undo
 }
 
+// SlowSyncFromStart makes each fsync and fdatasync of a server wait, from its next start on.
+func SlowSyncFromStart(t *testing.T, n *Node, delay time.Duration) {
+	t.Helper()
+	needRoot(t, "strace")
+	NeedProgram(t, "strace", "strace")
+	// With -D, the server keeps the process ID of the script, and strace ends together with it.
+	script := fmt.Sprintf("#!/bin/sh\nexec strace -D -f --seccomp-bpf -o /dev/null -e trace=fsync,fdatasync -e inject=fsync,fdatasync:delay_enter=%d '%s' \"$@\"\n",
+		delay.Microseconds(), n.binary)
+	n.binary = filepath.Join(n.Dir, "slow-namesrv")
+	if err := os.WriteFile(n.binary, []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func runTool(program string, args ...string) error {
 	if out, err := exec.Command(program, args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s %s: %w: %s", program, strings.Join(args, " "), err, out)

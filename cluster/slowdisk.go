@@ -1,0 +1,134 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/machine"
+)
+
+const (
+	// electionWrites is the election timeout, counted in writes. A candidate stores its term and its vote with three
+	// writes, and then each voter does the same. One more is for a write that was already under way.
+	electionWrites = 7
+	// A leader hands over if its writes take at least slowLeaderWrite, and those of a majority are fasterBy times as fast.
+	slowLeaderWrite = 500 * time.Millisecond
+	fasterBy        = 4
+)
+
+// timeouts holds what adjustTimeouts needs besides the write time of this member.
+type timeouts struct {
+	mu       sync.Mutex    // this mutex guards the field below, and puts the changes of Raft's timeouts in order
+	majority time.Duration // write time of the slowest voter that a candidate needs; 0 while there is a leader
+}
+
+// adjustTimeouts gives an election the time that the disks need. With fast disks, Raft has the timeouts of the profile.
+func (n *Node) adjustTimeouts() {
+	r := n.raft()
+	if r == nil {
+		return
+	}
+	n.timeouts.mu.Lock()
+	defer n.timeouts.mu.Unlock()
+	old := r.ReloadableConfig()
+	next := n.cfg.Profile.stretch(old, max(n.WriteTime(), n.timeouts.majority), r.State() == raft.Leader)
+	if next == old {
+		return
+	}
+	if err := r.ReloadConfig(next); err != nil {
+		n.log.Warn("adjust the timeouts of Raft to the disks", "error", err)
+	}
+}
+
+// stretch returns Raft's settings with the timeouts for the given write time.
+//
+// A follower waits half of the election timeout for a leader, so that it does not compete with a candidate that is still
+// storing its own vote. A leader keeps the heartbeat timeout of the profile, because Raft derives from it how often to
+// send heartbeats.
+func (p Profile) stretch(rc raft.ReloadableConfig, write time.Duration, isLeader bool) raft.ReloadableConfig {
+	// Raft restarts a candidate's timer when the timeouts get shorter, so they must not follow each small change.
+	if want := max(p.Election, electionWrites*write); want > rc.ElectionTimeout || want < rc.ElectionTimeout/2 || want == p.Election {
+		rc.ElectionTimeout = want
+	}
+	rc.HeartbeatTimeout = p.Heartbeat
+	if !isLeader {
+		rc.HeartbeatTimeout = max(p.Heartbeat, rc.ElectionTimeout/2)
+	}
+	return rc
+}
+
+// watchVoterDisks asks the voters for their write times while this member is a candidate. A candidate with a fast disk
+// would otherwise give up each election before a slow voter has stored its vote.
+func (n *Node) watchVoterDisks(r *raft.Raft) {
+	for sleep(n.ctx, n.cfg.Profile.Election/2) {
+		var majority time.Duration
+		switch {
+		case n.knownLeader() != "":
+		case r.State() == raft.Candidate:
+			majority = n.majorityWriteTime()
+		default:
+			continue
+		}
+		n.timeouts.mu.Lock()
+		n.timeouts.majority = majority
+		n.timeouts.mu.Unlock()
+		n.adjustTimeouts()
+	}
+}
+
+// majorityWriteTime returns the time in which a majority of the voters can write; 0 if no majority answers.
+func (n *Node) majorityWriteTime() time.Duration {
+	voters := n.members().Voters()
+	var times []time.Duration
+	for _, st := range n.askStatuses(n.ctx, voters) {
+		if st != nil {
+			times = append(times, time.Duration(st.UsualWriteNanos))
+		}
+	}
+	if len(times) < voters.Majority() {
+		return 0
+	}
+	slices.Sort(times)
+	return times[voters.Majority()-1]
+}
+
+// leaveIfSlow runs at the leader, and hands over the leadership if its disk is much slower than those of a majority.
+// Each commit waits for the leader's disk, but only for the fastest of the others.
+//
+// It does not use Raft's transfer, whose steps would each wait for the slow disk.
+func (n *Node) leaveIfSlow(ctx context.Context, term uint64) {
+	for sleep(ctx, n.cfg.Profile.Election) {
+		own := n.WriteTime()
+		if own < slowLeaderWrite {
+			continue
+		}
+		faster := n.votersFasterThan(ctx, own/fasterBy)
+		if len(faster) < n.members().Voters().Majority() {
+			continue
+		}
+		next, err := n.chooseAmong(ctx, faster)
+		if err != nil || n.termOf(ctx, next) != term { // a slow leader notices late that it has been replaced
+			continue
+		}
+		n.log.Warn("handing over the leadership, because the disk of this peer is slow", "write", own.Round(time.Millisecond), "to", nodeOf(string(next.ID)))
+		if err := n.askToTakeOver(next); err != nil {
+			n.log.Warn("no other voter takes over the leadership", "error", err)
+		}
+	}
+}
+
+// votersFasterThan returns the other voters whose newest write took less than the limit. The usual time would not do:
+// when all disks become slow at once, that of the leader can rise first. Earlier releases report no time, and are left out.
+func (n *Node) votersFasterThan(ctx context.Context, limit time.Duration) (faster machine.Members) {
+	others := n.members().Voters().Without(n.MemberID())
+	for i, st := range n.askStatuses(ctx, others) {
+		if took := time.Duration(st.GetNewestWriteNanos()); took > 0 && took < limit {
+			faster = append(faster, others[i])
+		}
+	}
+	return faster
+}
