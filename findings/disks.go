@@ -1,6 +1,11 @@
 package findings
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+
+	"namesrv/internal/membership"
+)
 
 // minFree is one of two limits. A disk is nearly full if its free space is less than minFree bytes, and also less than
 // a tenth of the disk. Without minFree, large disks would be reported years before they are full.
@@ -18,6 +23,27 @@ func fullDisks(s *Snapshot) (found []Finding) {
 			About:   about(kindPeer, p.ID),
 			Fix:     byHand("free some space on %s, in the file system of %s", p.ID, p.DataDir),
 		})
+	}
+	return found
+}
+
+// slowDisks finds peers whose writes to the Raft log are slow. A peer that has left Raft gets the finding "alone" instead.
+func slowDisks(s *Snapshot) (found []Finding) {
+	for _, p := range s.answeredPeers() {
+		if p.IsSuspended() || p.WriteTime < membership.SlowWrite {
+			continue
+		}
+		f := Finding{
+			Title:   fmt.Sprintf("The disk of peer %s is slow: a write takes %v", p.ID, p.WriteTime.Round(10*time.Millisecond)),
+			Affects: fmt.Sprintf("Changes and elections that need %s are slow or fail, and so are its answers after a change.", p.ID),
+			About:   about(kindPeer, p.ID),
+			Fix: byHand("take other load off the storage of %s on %s, or raise its limit of operations per second", p.DataDir, p.ID) + "\n" +
+				byHand("or stop %s, move that directory to a faster disk, and start the peer with the new --data-dir", p.ID),
+		}
+		if p.Leader {
+			f.Affects = fmt.Sprintf("%s leads, so all changes wait for this disk, and can fail.", p.ID)
+		}
+		found = append(found, f)
 	}
 	return found
 }

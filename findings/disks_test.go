@@ -1,6 +1,11 @@
 package findings
 
-import "testing"
+import (
+	"testing"
+	"time"
+
+	"namesrv/internal/membership"
+)
 
 func TestFullDisks(t *testing.T) {
 	disk := func(free, size uint64) Snapshot {
@@ -14,5 +19,20 @@ func TestFullDisks(t *testing.T) {
 		{"less than a tenth", disk(99<<20, 1000<<20), []string{"The disk of peer n1 is nearly full: 99 MiB are free"}},
 		{"little of a large disk", disk(6<<30, 1000<<30), nil},
 		{"very little of a large disk", disk(4<<30, 1000<<30), []string{"The disk of peer n1 is nearly full: 4096 MiB are free"}},
+	})
+}
+
+func TestSlowDisks(t *testing.T) {
+	disk := func(write time.Duration, alone *membership.Alone) Snapshot {
+		p := peers("n1", "n2")
+		p[1].WriteTime, p[1].Alone = write, alone
+		return Snapshot{Peers: p}
+	}
+	testRule(t, slowDisks, []ruleTest{
+		{"unknown", disk(0, nil), nil},
+		{"busy", disk(200*time.Millisecond, nil), nil},
+		{"slow", disk(403*time.Millisecond, nil), []string{"The disk of peer n2 is slow: a write takes 400ms"}},
+		{"slow and behind", disk(4*time.Second, &membership.Alone{Cause: membership.CauseBehind}), []string{"The disk of peer n2 is slow: a write takes 4s"}},
+		{"suspended", disk(4*time.Second, &membership.Alone{Cause: membership.CauseDiskHangs}), nil},
 	})
 }

@@ -124,6 +124,7 @@ func Rules() []Rule {
 		// These rules find problems of the peers.
 		{Name: "member-down", Broken: true, Find: downMembers},
 		{Name: "disk-full", Find: fullDisks},
+		{Name: "disk-slow", Lasting: 10 * time.Second, Find: slowDisks},
 		{Name: "member-behind", Lasting: 10 * time.Second, Find: slowMembers},
 
 		// These rules find risks.

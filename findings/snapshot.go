@@ -74,8 +74,9 @@ type Peer struct {
 	Alone        *membership.Alone // nil unless the peer is alone; always nil from releases without this state
 	BrokenLinks  map[string]string // for each peer that answers this one only through a third peer: the error of direct requests
 	DataDir      string
-	DiskFree     uint64 // bytes that are free in the file system of DataDir
-	DiskSize     uint64 // size of the file system of DataDir in bytes; 0 if unknown
+	DiskFree     uint64        // bytes that are free in the file system of DataDir
+	DiskSize     uint64        // size of the file system of DataDir in bytes; 0 if unknown
+	WriteTime    time.Duration // how long a write to the Raft log takes; 0 if unknown
 	Refusals     []Refusal
 	Denied       []Denied
 	RefusedBy    []BrokerRefusal

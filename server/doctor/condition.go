@@ -28,6 +28,7 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 	report.Alone = DescribeAlone(d.peer.Node.Status().Alone, d.peer.Config, d.peer.Tables)
 	report.BrokenLinks = d.peer.Node.BrokenLinks()
 	report.DiskFree, report.DiskSize = d.peer.Node.DiskSpace()
+	report.WriteTime = d.peer.Node.WriteTime()
 	c := &peerpb.Condition{ClockMillis: time.Now().UnixMilli(), Findings: make(map[uint64]int64)}
 	for id, since := range d.history.Since() {
 		c.Findings[id] = since.UnixMilli()
