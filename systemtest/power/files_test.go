@@ -74,8 +74,8 @@ func TestSettingsFile(t *testing.T) {
 	must(t, os.WriteFile(file, []byte("# settings\n"), 0o644))
 	d.remount()
 	n := harness.StartNode(t, "n1", "-c", file)
-	harness.MustCommand(t, n, "config", "set", "serverChannelMaxIdleTimeSeconds=77")
-	harness.CheckWords(t, d.contents()["/namesrv.properties"], "serverChannelMaxIdleTimeSeconds=77")
+	harness.MustCommand(t, n, "config", "set", "serverChannelMaxIdleTimeSeconds=177")
+	harness.CheckWords(t, d.contents()["/namesrv.properties"], "serverChannelMaxIdleTimeSeconds=177")
 	checkSurvival(t, d, n)
 }
 
