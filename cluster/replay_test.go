@@ -94,7 +94,6 @@ func TestUnusableAppliedIndex(t *testing.T) {
 	for name, spoil := range map[string]func() error{
 		"missing":                 func() error { return os.Remove(file) },
 		"torn":                    func() error { return os.Truncate(file, 17) },
-		"beyond the log":          save(good.Index+100, good.Term),
 		"of another term":         save(good.Index, good.Term+1),
 		"older than the snapshot": save(1, 1),
 	} {

@@ -83,6 +83,19 @@ func TestLostLogIsNotReplaced(t *testing.T) {
 	}
 }
 
+// TestLogWithoutAnAppliedEntryIsRefused promises that a member notices if the end of its log is lost.
+func TestLogWithoutAnAppliedEntryIsRefused(t *testing.T) {
+	path := memberDir(t)
+	d := openDir(t, path)
+	if err := d.SaveApplied(Position{Index: 101, Term: 1}); err != nil {
+		t.Fatal(err)
+	}
+	closeDir(t, d)
+	if err := reopen(t, path); !errors.Is(err, ErrDamaged) {
+		t.Errorf("%v, want ErrDamaged", err)
+	}
+}
+
 func TestDamagedLogIsRefused(t *testing.T) {
 	overwrite := func(from, to int64) func(path string) error {
 		return func(path string) error {
