@@ -137,7 +137,7 @@ var rules = []rule{
 		why: "it is the only package that knows both the wire and the tables, and only server connects it to the rest",
 	},
 	{
-		dir: "format1", rooms: []string{"fsm", "cluster"}, modules: []string{logging, "github.com/hashicorp/raft", "google.golang.org/protobuf"}, noGo: true,
+		dir: "format1", rooms: []string{"fsm", "cluster", "internal/files"}, modules: []string{logging, "github.com/hashicorp/raft", "google.golang.org/protobuf"}, noGo: true,
 		why: "it turns data of the first release into format 2 before anything runs; only server and cmd call it",
 	},
 	{

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"namesrv/cluster/disk"
+	"namesrv/internal/files"
 )
 
 // Folders inside a data directory. A conversion can be killed at any moment: it begins again unless readyDir exists, and
@@ -72,7 +73,7 @@ func move(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return fmt.Errorf("finish the conversion from format 1: %w", err)
 	}
-	return errors.Join(disk.SyncDir(filepath.Dir(to)), disk.SyncDir(filepath.Dir(from)))
+	return errors.Join(files.SyncDir(filepath.Dir(to)), files.SyncDir(filepath.Dir(from)))
 }
 
 func exists(path string) bool {

@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"namesrv/internal/files"
 )
 
 // appliedFile contains a [Position]: index and term with eight bytes each, and a CRC-32 of both and of the cluster's
@@ -35,7 +37,7 @@ func (d *Dir) SaveApplied(p Position) error {
 	}
 	_, err = f.Write(p.encode(d.Identity().UUID))
 	if err = errors.Join(err, f.Sync(), f.Close()); err == nil && isNew {
-		err = SyncDir(d.path)
+		err = files.SyncDir(d.path)
 	}
 	if err != nil {
 		return fmt.Errorf("store the applied index: %w", err)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"go.etcd.io/bbolt"
+
+	"namesrv/internal/files"
 )
 
 const (
@@ -61,7 +63,7 @@ func compactLog(path string, log hclog.Logger) error {
 	}
 	// If SyncDir fails, this peer must not start: after a power failure the old log file could
 	// come back, without the votes and entries written since.
-	if err := errors.Join(os.Rename(path+compactedSuffix, path), SyncDir(filepath.Dir(path))); err != nil {
+	if err := errors.Join(os.Rename(path+compactedSuffix, path), files.SyncDir(filepath.Dir(path))); err != nil {
 		return fmt.Errorf("replace the log file by the compacted one: %w", err)
 	}
 	log.Info("compacted the Raft log file", "file", path, "bytes_before", info.Size(), "content_bytes", used)

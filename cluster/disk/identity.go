@@ -127,9 +127,6 @@ func (id Identity) save(dir string) error {
 	return files.SyncDir(dir)
 }
 
-// SyncDir makes sure that a file that was renamed in dir keeps its new name after a power failure.
-func SyncDir(dir string) error { return files.SyncDir(dir) }
-
 // NewUUID returns a random (version 4) UUID for a new cluster, see RFC 9562.
 func NewUUID() string {
 	b := make([]byte, 16)

@@ -16,6 +16,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"namesrv/internal/files"
 )
 
 const (
@@ -52,20 +54,14 @@ func (s *snapshotFiles) Create(v raft.SnapshotVersion, index, term uint64, conf 
 	if err != nil {
 		return nil, s.note(err)
 	}
-	sum := checksum(raft.EncodeConfiguration(conf), index, term, confIndex)
-	if err := writeSynced(filepath.Join(s.dir, snapshotsDir, sink.ID()+".tmp", metaChecksum), sum); err != nil {
+	path := filepath.Join(s.dir, snapshotsDir, sink.ID()+".tmp", metaChecksum)
+	if err = os.WriteFile(path, checksum(raft.EncodeConfiguration(conf), index, term, confIndex), privateFile); err == nil {
+		err = files.Sync(path) // also stores the names of the other two files, which Raft does not do
+	}
+	if err != nil {
 		return nil, s.note(errors.Join(err, sink.Cancel()))
 	}
 	return notingSink{sink, s}, nil
-}
-
-func writeSynced(path string, content []byte) error {
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, privateFile)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	return errors.Join(err, f.Sync(), f.Close())
 }
 
 // note remembers the error of a write for [Store.SnapshotFailure], and returns it.
