@@ -202,7 +202,7 @@ func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 	n.wg.Go(func() { n.replay(rt) })
 	n.wg.Go(func() { n.saveApplied(rt) })
 	n.wg.Go(func() { n.watchLeadership(leaderships) })
-	n.wg.Go(func() { n.probeDisk(rt) })
+	n.wg.Go(n.watchDisk)
 	n.wg.Go(func() { n.watchVoterDisks(rt.raft) })
 	n.wg.Go(n.announceSelf)
 	n.wg.Go(n.watchMembership)

@@ -110,6 +110,9 @@ func (n *Node) leaveIfSlow(ctx context.Context, term uint64) {
 		if len(faster) < n.members().Voters().Majority() {
 			continue
 		}
+		if n.probeDisk(); n.WriteTime() < slowLeaderWrite { // all disks may have recovered since the last write here
+			continue
+		}
 		next, err := n.chooseAmong(ctx, faster)
 		if err != nil || n.termOf(ctx, next) != term { // a slow leader notices late that it has been replaced
 			continue

@@ -58,11 +58,15 @@ func (n *Node) wrote(kind string, took time.Duration) {
 	n.adjustTimeouts()
 }
 
-// probeDisk keeps [Node.WriteTime] current while nothing else is written.
-func (n *Node) probeDisk(rt *raftParts) {
+// watchDisk keeps [Node.WriteTime] current while nothing else is written.
+func (n *Node) watchDisk() {
 	for sleep(n.ctx, probePause/6) {
 		if n.writes.needsProbe() && !n.isSuspended() {
-			_ = rt.store.Set(probeKey, []byte{1}) // the store reports its failures itself
+			n.probeDisk()
 		}
 	}
+}
+
+func (n *Node) probeDisk() {
+	_ = n.running.Load().store.Set(probeKey, []byte{1}) // the store reports its failures itself
 }

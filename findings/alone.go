@@ -82,6 +82,9 @@ func (s *Snapshot) aloneFix(p *Peer) string {
 	default:
 		step = byHand("read the logs of %s and of its kernel, and repair the disk of %s. If it needs fsck, stop the peer for that", p.ID, p.DataDir)
 	}
+	if !p.IsSuspended() && !s.hasLostMajority() && p.WriteTime >= membership.SlowWrite { // it also learns late of a new leader
+		step = byHand("a write to the disk of %s takes %v: take load off the storage of %s", p.ID, p.WriteTime.Round(10*time.Millisecond), p.DataDir)
+	}
 	steps := []string{step, byHand("the peer then comes back by itself, and needs no restart")}
 	if p.Alone.Detail != "" {
 		steps = append(steps, byHand("its error is: %s", p.Alone.Detail))

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,12 +70,9 @@ func (s *Store) checkLog() error {
 	first, firstErr := s.db.FirstIndex()
 	last, lastErr := s.db.LastIndex()
 	_, voteErr := getUint64(s.db, lastVoteTerm)
-	snapshots, listErr := s.Snapshots.List()
-	if err := errors.Join(firstErr, lastErr, voteErr, listErr); err != nil {
+	snapshot, snapshotErr := s.usableSnapshot()
+	if err := errors.Join(firstErr, lastErr, voteErr, snapshotErr); err != nil {
 		return err
-	}
-	if len(snapshots) == 0 && first > 1 {
-		return fmt.Errorf("%w: %s: no snapshot can be used, and the log begins at entry %d", ErrDamaged, s.dir, first)
 	}
 	if first > last || first == 0 && last > 0 {
 		return s.db.damaged("its log entries are out of order")
@@ -82,7 +80,7 @@ func (s *Store) checkLog() error {
 	for index := max(first, 1); index <= last; index++ {
 		err := s.db.GetLog(index, new(raft.Log))
 		if errors.Is(err, raft.ErrLogNotFound) {
-			if len(snapshots) > 0 && index <= snapshots[0].Index {
+			if snapshot != nil && index <= snapshot.Index {
 				continue // an earlier release may have left a gap when it installed the snapshot
 			}
 			err = s.db.damaged(fmt.Sprintf("log entry %d is missing", index))
@@ -92,6 +90,28 @@ func (s *Store) checkLog() error {
 		}
 	}
 	return nil
+}
+
+// usableSnapshot returns the snapshot with which Raft would begin, or nil if the log needs none.
+func (s *Store) usableSnapshot() (*raft.SnapshotMeta, error) {
+	snapshots, err := s.Snapshots.List()
+	if err != nil {
+		return nil, fmt.Errorf("list snapshots: %w", err)
+	}
+	var problem error
+	for _, meta := range snapshots {
+		_, content, err := s.Snapshots.Open(meta.ID)
+		if err == nil {
+			return meta, content.Close()
+		}
+		problem = cmp.Or(problem, err)
+	}
+	first, err := s.db.FirstIndex()
+	if err != nil || len(snapshots) == 0 && first <= 1 {
+		return nil, err
+	}
+	problem = cmp.Or(problem, fmt.Errorf("the log begins at entry %d", first))
+	return nil, fmt.Errorf("%w: %s: no snapshot can be used: %w", ErrDamaged, filepath.Join(s.dir, snapshotsDir), problem)
 }
 
 // checkAge returns an error if the log was lost or replaced by an older copy. It gets the index of an entry that this

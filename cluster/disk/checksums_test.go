@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
 
@@ -147,6 +148,26 @@ func TestDamageStopsARunningMember(t *testing.T) {
 	flipIn(t, path, "value 77")
 	if err := s.GetLog(77, new(raft.Log)); !errors.Is(err, ErrDamaged) || !errors.Is(failure, ErrDamaged) {
 		t.Errorf("read: %v; reported: %v", err, failure)
+	}
+}
+
+// TestStoppedMemberShowsItsDamage promises that a recovery learns of a damaged snapshot, and can repair a damaged vote.
+func TestStoppedMemberShowsItsDamage(t *testing.T) {
+	path := usedDir(t)
+	d, s, err := OpenExisting(path, hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closeDir(t, d)
+	if err := errors.Join(s.db.Set(lastVoteTerm, []byte("twelve bytes")), s.RepairTerms(1), s.checkLog()); err != nil {
+		t.Errorf("after the repair of the vote: %v", err)
+	}
+	for _, file := range []string{"state.bin", "meta.json"} {
+		names, _ := filepath.Glob(filepath.Join(path, snapshotsDir, "*", file))
+		overwrite(t, names[0], []byte("damaged"))
+		if _, err := s.Read(func(*raft.Log) {}); !errors.Is(err, ErrDamaged) {
+			t.Errorf("with a damaged %s: %v", file, err)
+		}
 	}
 }
 

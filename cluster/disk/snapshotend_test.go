@@ -128,17 +128,15 @@ func TestDamagedSnapshotFromTheLeader(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(newer, "state.bin"), []byte("damage"), 0o600); err != nil {
 			t.Fatal(err)
 		}
+		if replaced {
+			if err := reopen(t, path); !errors.Is(err, ErrDamaged) {
+				t.Errorf("without the old log: %v, want ErrDamaged", err)
+			}
+			continue
+		}
 		d := openDir(t, path)
-		s := openedStore(t, d)
-		if _, _, err := s.Snapshots.Open(filepath.Base(newer)); err == nil {
-			t.Error("a damaged snapshot was opened")
-		}
-		_, content, err := s.Snapshots.Open(older)
-		if err == nil {
-			content.Close()
-		}
-		if refused := err != nil; refused != replaced {
-			t.Errorf("log replaced %v: the older snapshot: %v", replaced, err)
+		if meta, err := openedStore(t, d).usableSnapshot(); err != nil || meta.ID != older {
+			t.Errorf("with the old log: %v, %v, want the older snapshot", meta, err)
 		}
 		closeDir(t, d)
 	}

@@ -116,6 +116,18 @@ func (s *Store) Begin(first []*raft.Log) error {
 	return s.db.StoreLogs(first)
 }
 
+// RepairTerms replaces a damaged term or vote. It may be called only after a recovery, when the old elections mean nothing.
+func (s *Store) RepairTerms(lastTerm uint64) error {
+	for _, key := range [][]byte{currentTerm, lastVoteTerm} {
+		if _, err := getUint64(s.db, key); errors.Is(err, ErrDamaged) {
+			if err := s.db.SetUint64(key, lastTerm); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // Contents describes what the log and the newest snapshot of a stopped member contain.
 type Contents struct {
 	LastTerm, LastIndex uint64             // term and index of the newest log entry; 0 if there is none
@@ -123,15 +135,14 @@ type Contents struct {
 }
 
 // Read returns what the store contains, and calls visit for each log entry after the newest
-// snapshot.
+// snapshot that is intact.
 func (s *Store) Read(visit func(*raft.Log)) (Contents, error) {
 	var c Contents
-	snapshots, err := s.Snapshots.List()
+	newest, err := s.usableSnapshot()
 	if err != nil {
-		return c, fmt.Errorf("list snapshots: %w", err)
+		return c, err
 	}
-	if len(snapshots) > 0 {
-		newest := snapshots[0]
+	if newest != nil {
 		c = Contents{LastTerm: newest.Term, LastIndex: newest.Index, Members: newest.Configuration}
 	}
 	last, err := s.LastIndex()

@@ -39,6 +39,11 @@ func Recover(cfg Config) (found Survey, err error) {
 	if found, err = survey(&cfg, dir.Identity(), store); err != nil {
 		return found, err
 	}
+	for _, e := range found.Entries {
+		if e.IsDamaged() && !e.Skip {
+			return found, fmt.Errorf("log entry %d does not match its checksum: use the directory of another peer, or leave the entry out with --skip %[1]d", e.Index)
+		}
+	}
 	if cfg.Advertise == "" {
 		cfg.Advertise = found.Advertise
 	}
@@ -72,13 +77,13 @@ func rewrite(cfg Config, store *disk.Store, found Survey) error {
 	if cfg.Logger.IsDebug() {
 		rc.Logger = cfg.Logger.Named("raft")
 	}
-	if err := raft.RecoverCluster(rc, r, store, store, store.Snapshots, trans, conf); err != nil {
+	if err := raft.RecoverCluster(rc, r, store, raft.NewInmemStore(), store.Snapshots, trans, conf); err != nil {
 		if broken := m.Broken(); broken != nil {
 			err = broken // the error of Raft only says that no snapshot can be used, but not why
 		}
 		return fmt.Errorf("recover: %w", err)
 	}
-	return nil
+	return store.RepairTerms(found.LastTerm)
 }
 
 // recovery is the raft.FSM to which Raft applies the old log during [Recover].

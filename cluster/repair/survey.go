@@ -40,6 +40,11 @@ type Entry struct {
 	Skip    bool   `json:"skip"`    // the index of this entry is in Config.Skip
 }
 
+const wrongChecksum = "it does not match its checksum"
+
+// IsDamaged reports whether the entry was damaged on this disk. Other members may have an intact copy.
+func (e Entry) IsDamaged() bool { return e.Problem == wrongChecksum }
+
 // replacedBySnapshot is the value of Entry.What for log entries that a snapshot has replaced.
 const replacedBySnapshot = "part of the snapshot: it is not replayed"
 
@@ -76,7 +81,7 @@ func survey(cfg *Config, id disk.Identity, store *disk.Store) (Survey, error) {
 func (s *Survey) addEntry(cfg *Config, l *raft.Log) {
 	e := Entry{Index: l.Index, Term: l.Term, Bytes: len(l.Data), What: l.Type.String(), Skip: slices.Contains(cfg.Skip, l.Index)}
 	if disk.IsDamaged(l) {
-		e.Bytes, e.What, e.Problem = 0, "unknown", "it does not match its checksum"
+		e.Bytes, e.What, e.Problem = 0, "unknown", wrongChecksum
 	} else if l.Type == raft.LogCommand {
 		e.decode(cfg, l)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -111,6 +112,10 @@ func surveyTable(w io.Writer, s repair.Survey) {
 	}
 	rows = append(rows, entryRows(s.Entries)...)
 	kit.PrintColumns(w, nil, rows)
+	if s.NewCluster == "" && slices.ContainsFunc(s.Entries, repair.Entry.IsDamaged) {
+		fmt.Fprint(w, "\nThis directory is damaged. Use it only if no other peer has an intact one: the change in a damaged entry is lost,\n"+
+			"so an older value can come back. If the other peers work, replace this one as docs/replace-peer.md says.\n")
+	}
 	if s.NewCluster == "" {
 		fmt.Fprintf(w, "\nNothing was changed. Compare the last term and the last index with those of every other remaining peer. To rebuild the cluster from this one:\n"+
 			"  namesrv recover --data-dir %s%s --yes\n", findings.Word(s.DataDir), skipFlags(s.Entries))
@@ -122,12 +127,16 @@ func surveyTable(w io.Writer, s repair.Survey) {
 
 func entryRows(entries []repair.Entry) (rows [][]string) {
 	for _, e := range entries {
-		rows = append(rows, []string{"log entry " + kit.Number(e.Index), fmt.Sprintf("%s, %d bytes, term %d", e.What, e.Bytes, e.Term)})
+		what := fmt.Sprintf("%s, %d bytes, term %d", e.What, e.Bytes, e.Term)
+		if e.IsDamaged() {
+			what = "damaged: its change is unknown"
+		}
+		rows = append(rows, []string{"log entry " + kit.Number(e.Index), what})
 		if e.Problem != "" {
-			rows = append(rows, []string{"  cannot be applied", e.Problem})
+			rows = append(rows, []string{"- cannot be applied", e.Problem})
 		}
 		if e.Skip {
-			rows = append(rows, []string{"  removed", "yes"})
+			rows = append(rows, []string{"- left out by --skip", "yes"})
 		}
 	}
 	return rows

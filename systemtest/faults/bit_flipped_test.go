@@ -74,8 +74,8 @@ func TestSingleServerLeavesOutADamagedEntry(t *testing.T) {
 
 	_, survey, _ := harness.Run(t, "recover", "--data-dir", n.DataDir())
 	harness.CheckWords(t, survey, index, "does not match its checksum")
-	if code, _, _ := harness.Run(t, "recover", "--data-dir", n.DataDir(), "--yes"); code == 0 {
-		t.Fatal("the entry was left out without --skip")
+	if code, _, stderr := harness.Run(t, "recover", "--data-dir", n.DataDir(), "--yes"); code == 0 || !strings.Contains(stderr, "checksum") {
+		t.Fatalf("without --skip: exit code %d: %s", code, stderr)
 	}
 	if code, _, stderr := harness.Run(t, "recover", "--data-dir", n.DataDir(), "--skip", index, "--yes"); code != 0 {
 		t.Fatal(stderr)
