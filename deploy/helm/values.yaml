@@ -19,6 +19,22 @@ accessPolicy: ""
 # Kubernetes secret with the file access.keys, which "namesrv access key" creates. Needed if the policy names keys.
 accessKeysSecret: ""
 
+# Kubernetes secret with the file admin.token, which all peers then require. Without it, each peer creates a token of its own,
+# and commands work only through "kubectl exec".
+adminTokenSecret: ""
+
+# Peers always encrypt their own traffic with peerSecret. These values are for the other two ports, see README.md.
+tls:
+  secret: "" # Kubernetes secret with the files tls.crt, tls.key and ca.crt, as cert-manager writes it
+  admin: false # the HTTP port accepts only HTTPS. Brokers and clients then cannot use it as their address server
+  clients: "" # the client port uses the certificate: "permissive" also accepts plain text, "enforcing" does not
+
+# Regular backups. They need adminTokenSecret.
+backup:
+  claim: "" # name of a PersistentVolumeClaim of yours for the files; without it, no backups are made
+  schedule: "17 3 * * *" # as for cron
+  keep: 14 # number of files
+
 # A second client port for clients outside Kubernetes, with a service of its own. There, routes contain the outside
 # addresses of the brokers, see README.md. Without an access policy, everybody who reaches this port has every role.
 outside:
@@ -29,6 +45,7 @@ outside:
   annotations: {} # of the service, for example to ask for an internal load balancer
   sourceRanges: [] # networks that a load balancer admits, for example [192.0.2.0/24]; [] admits all
 
+# Read "Larger volumes" in README.md before you change this for a cluster that exists.
 storage:
   size: 5Gi
   class: "" # storage class; "" is the default of the Kubernetes cluster
@@ -39,7 +56,8 @@ resources:
   requests: {cpu: 250m, memory: 256Mi}
   limits: {memory: 1Gi}
 
-# More settings, as environment variables. "namesrv server --help" lists them. Example: {NAMESRV_LOG_LEVEL: debug}
+# More settings, as environment variables. "namesrv server --help" lists them. They replace those of the chart.
+# Example: {NAMESRV_LOG_LEVEL: debug}
 env: {}
 
 nodeSelector: {}
@@ -47,6 +65,6 @@ tolerations: []
 # Peers run on different nodes, so that the cluster survives the loss of a node. Set this to false for a test on one node.
 separateNodes: true
 
-# "helm upgrade" refuses to stop a ready pod while another one is down. The upgrade to this revision of the release skips
-# the check. Later upgrades are checked again, also with --reuse-values.
+# "helm upgrade" refuses to stop a ready pod while another one is down, or for good. The upgrade to this revision of the
+# release skips the check. Later upgrades are checked again, also with --reuse-values.
 uncheckedRevision: 0

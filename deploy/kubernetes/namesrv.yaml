@@ -31,6 +31,58 @@ spec:
   ports:
     - {name: admin, port: 9874, targetPort: admin}
 ---
+# Each peer has a service, which gives it an IP address that outlives its pod. Go clients know only IP addresses, and ask for new
+# ones every two minutes. The last two are for the day when you add peers.
+apiVersion: v1
+kind: Service
+metadata: {name: namesrv-0, labels: {app.kubernetes.io/name: namesrv}}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: namesrv-0}
+  ports: [{name: clients, port: 9876, targetPort: clients}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: namesrv-1, labels: {app.kubernetes.io/name: namesrv}}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: namesrv-1}
+  ports: [{name: clients, port: 9876, targetPort: clients}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: namesrv-2, labels: {app.kubernetes.io/name: namesrv}}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: namesrv-2}
+  ports: [{name: clients, port: 9876, targetPort: clients}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: namesrv-3, labels: {app.kubernetes.io/name: namesrv}}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: namesrv-3}
+  ports: [{name: clients, port: 9876, targetPort: clients}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: namesrv-4, labels: {app.kubernetes.io/name: namesrv}}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: namesrv-4}
+  ports: [{name: clients, port: 9876, targetPort: clients}]
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: namesrv-founders
+  labels: {app.kubernetes.io/name: namesrv}
+# The first pods form a cluster with these settings. They are not part of the pods, so that a change restarts none of them.
+data:
+  NAMESRV_BOOTSTRAP_EXPECT: "3"
+  NAMESRV_JOIN: namesrv-0.namesrv-peers:9875,namesrv-1.namesrv-peers:9875,namesrv-2.namesrv-peers:9875
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -81,15 +133,19 @@ spec:
           image: namesrv:latest # replace by your own image, with a version
           imagePullPolicy: IfNotPresent
           args: ["server"]
+          envFrom:
+            - configMapRef: {name: namesrv-founders}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: NAMESRV_NODE_ID
               value: $(POD_NAME)
             - name: NAMESRV_LISTEN
               value: 0.0.0.0:9876
             - name: NAMESRV_ADVERTISE
-              value: $(POD_NAME).namesrv-peers:9876
+              value: $(POD_NAME).$(POD_NAMESPACE).svc:9876
             - name: NAMESRV_PEER_LISTEN
               value: 0.0.0.0:9875
             - name: NAMESRV_PEER_ADVERTISE
@@ -98,16 +154,12 @@ spec:
               value: 0.0.0.0:9874
             - name: NAMESRV_ADMIN_TOKEN_FILE # each peer creates it; to use your own token, mount a secret
               value: /data/admin-token
-            - name: NAMESRV_BOOTSTRAP_EXPECT
-              value: "3"
             - name: NAMESRV_PEER_SECRET_FILE
               value: /etc/namesrv/peer.secret
             # - name: NAMESRV_ACCESS_POLICY_FILE # counts only for a new cluster; later, use "namesrv access apply"
             #   value: /etc/namesrv/policy.yaml
             # - name: NAMESRV_ACCESS_KEYS_FILE
             #   value: /etc/namesrv/access.keys
-            - name: NAMESRV_JOIN
-              value: namesrv-0.namesrv-peers:9875,namesrv-1.namesrv-peers:9875,namesrv-2.namesrv-peers:9875
             - name: NAMESRV_LOG_JSON
               value: "true"
             - name: GOMEMLIMIT # leaves room for the buffers in the kernel
@@ -116,10 +168,10 @@ spec:
             - {name: clients, containerPort: 9876}
             - {name: peers, containerPort: 9875}
             - {name: admin, containerPort: 9874}
-          # A peer is ready if its client port is open and it has caught up with a leader. A pod that is not ready gets
-          # no requests through namesrv-admin, and delays updates.
+          # A peer becomes ready when it has caught up with a leader. It stays ready while no peer has one, so that
+          # namesrv-admin keeps its endpoints. A pod that is not ready delays updates.
           readinessProbe:
-            httpGet: {path: /readyz, port: admin}
+            httpGet: {path: "/readyz?alone=ok", port: admin}
             periodSeconds: 5
             timeoutSeconds: 2
             failureThreshold: 3

@@ -32,7 +32,8 @@ func TestHelmUpgradeKeepsTheMajority(t *testing.T) {
 		{"repair of a failed upgrade", "ready ready down", "replicas=3", ""},
 		{"cluster never formed", "down down down", "replicas=3", ""},
 		{"more peers", "ready ready ready", "replicas=5", ""},
-		{"fewer peers", "ready ready ready down ready", "replicas=3", ""},
+		{"fewer peers", "ready ready ready down down", "replicas=3", ""},
+		{"fewer peers, but one is a member", "ready ready ready down ready", "replicas=3", "namesrv-4 is still a member"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			out, err := exec.CommandContext(harness.Context(t, time.Minute), helm, "template", "namesrv", deployFile(t, "helm"), "--namespace", "rocketmq",
@@ -55,6 +56,7 @@ func servePods(t *testing.T, states []string) string {
 		})
 	}
 	serve("/api/v1", `{"kind":"APIResourceList","groupVersion":"v1","resources":[{"name":"pods","namespaced":true,"kind":"Pod"}]}`)
+	serve("/apis/apps/v1", `{"kind":"APIResourceList","groupVersion":"apps/v1","resources":[{"name":"statefulsets","namespaced":true,"kind":"StatefulSet"}]}`)
 	for i, state := range states {
 		if pod, exists := map[string]string{
 			"ready":    `"status":{"conditions":[{"type":"Ready","status":"True"}]}`,

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,8 +31,9 @@ func TestHelmChart(t *testing.T) {
 		}
 		return outputOf(t, "go", "run", "-C", tools, ".", file)
 	}
+	sorted := func(text string) []string { return slices.Sorted(slices.Values(assignmentLines(text))) }
 	manifests := outputOf(t, "go", "run", "-C", tools, ".", deployFile(t, "kubernetes", "namesrv.yaml"))
-	if diff := cmp.Diff(assignmentLines(manifests), assignmentLines(settings("3"))); diff != "" {
+	if diff := cmp.Diff(sorted(manifests), sorted(settings("3"))); diff != "" {
 		t.Errorf("settings of the manifests (-) and the chart (+):\n%s", diff)
 	}
 	five := settings("5")

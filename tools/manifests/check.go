@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -23,6 +24,11 @@ func (m *manifests) check() error {
 		problems = append(problems, m.checkSet(set)...)
 	}
 	for _, s := range m.services {
+		for _, set := range m.sets { // the service of one pod is checked like one of all pods
+			if strings.HasPrefix(s.Spec.Selector[appsv1.StatefulSetPodNameLabel], set.Name+"-") {
+				s.Spec.Selector = set.Spec.Template.Labels
+			}
+		}
 		for _, port := range s.Spec.Ports {
 			problems = append(problems, m.checkSelector("service "+s.Name, metav1.LabelSelector{MatchLabels: s.Spec.Selector}, port.TargetPort))
 			problems = append(problems, m.checkAdmitted(s, port.TargetPort))
@@ -140,7 +146,16 @@ func hasVolume(set *appsv1.StatefulSet, name string) bool {
 
 // printEnvironment prints the environment variables that Kubernetes would set for the first container in pod 0 of a
 // StatefulSet. A value can refer to another variable as $(NAME).
-func printEnvironment(w io.Writer, set *appsv1.StatefulSet) {
+func (m *manifests) printEnvironment(w io.Writer, set *appsv1.StatefulSet) {
+	for _, source := range set.Spec.Template.Spec.Containers[0].EnvFrom {
+		for _, c := range m.maps {
+			if source.ConfigMapRef != nil && source.ConfigMapRef.Name == c.Name {
+				for _, name := range slices.Sorted(maps.Keys(c.Data)) {
+					fmt.Fprintf(w, "%s=%s\n", name, c.Data[name])
+				}
+			}
+		}
+	}
 	fields := map[string]string{"metadata.name": set.Name + "-0", "metadata.namespace": "default"}
 	var known []string // pairs of a reference $(NAME) and its value, for strings.NewReplacer
 	for _, v := range set.Spec.Template.Spec.Containers[0].Env {

@@ -44,7 +44,7 @@ func run(file string, environment io.Writer) error {
 		return err
 	}
 	for _, set := range m.sets {
-		printEnvironment(environment, set)
+		m.printEnvironment(environment, set)
 	}
 	return nil
 }
@@ -52,6 +52,7 @@ func run(file string, environment io.Writer) error {
 // manifests contains the Kubernetes objects of one file.
 type manifests struct {
 	services []*corev1.Service
+	maps     []*corev1.ConfigMap
 	sets     []*appsv1.StatefulSet
 	budgets  []*policyv1.PodDisruptionBudget
 	policies []*networkingv1.NetworkPolicy
@@ -69,6 +70,8 @@ func decode(text []byte) (*manifests, error) {
 		switch kind.APIVersion + " " + kind.Kind {
 		case "v1 Service":
 			m.services, err = strictly(m.services, document)
+		case "v1 ConfigMap":
+			m.maps, err = strictly(m.maps, document)
 		case "apps/v1 StatefulSet":
 			m.sets, err = strictly(m.sets, document)
 		case "policy/v1 PodDisruptionBudget":

@@ -83,7 +83,7 @@ func TestEnvironmentIsFilledIn(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	printEnvironment(&out, m.sets[0])
+	m.printEnvironment(&out, m.sets[0])
 	if want := "POD=x-0\nADDRESS=x-0.peers\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}

@@ -8,11 +8,75 @@
 {app.kubernetes.io/name: namesrv, app.kubernetes.io/instance: {{ .Release.Name | quote }}, app.kubernetes.io/managed-by: {{ .Release.Service }}, helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}}
 {{- end }}
 
-{{/* Addresses of all peers. The argument is a list of the root object, the port and the separator. */}}
+{{/* Addresses of all peers. The argument is a list of the root object, what follows the name of a pod, and the separator. */}}
 {{- define "namesrv.addresses" -}}
-{{- $root := index . 0 }}{{- $port := index . 1 }}{{- $addresses := list }}
+{{- $root := index . 0 }}{{- $rest := index . 1 }}{{- $addresses := list }}
 {{- range $i := until (int $root.Values.replicas) }}
-{{- $addresses = append $addresses (printf "%s-%d.%s-peers:%v" $root.Release.Name $i $root.Release.Name $port) }}
+{{- $addresses = append $addresses (printf "%s-%d%s" $root.Release.Name $i $rest) }}
 {{- end }}
 {{- join (index . 2) $addresses }}
+{{- end }}
+
+{{/* The values that Kubernetes cannot change later. */}}
+{{- define "namesrv.storage" -}}
+storage.size={{ .Values.storage.size }} and storage.class={{ .Values.storage.class }}
+{{- end }}
+
+{{/* What the pods of peers and backups have in common. */}}
+{{- define "namesrv.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false # otherwise, Kubernetes sets variables such as NAMESRV_ADMIN_PORT for its services
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{ toJson . }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{ toJson . }}
+{{- end }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{/* What their containers have in common. */}}
+{{- define "namesrv.container" -}}
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+resources: {{ toJson .Values.resources }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/* The settings of a peer, as a YAML map. The value "env" replaces single ones. */}}
+{{- define "namesrv.settings" -}}
+NAMESRV_NODE_ID: $(POD_NAME)
+NAMESRV_LISTEN: "0.0.0.0:9876{{ if (.Values.outside).enabled }},outside=0.0.0.0:19876{{ end }}"
+NAMESRV_ADVERTISE: $(POD_NAME).$(POD_NAMESPACE).svc:9876
+NAMESRV_PEER_LISTEN: 0.0.0.0:9875
+NAMESRV_PEER_ADVERTISE: $(POD_NAME).{{ .Release.Name }}-peers:9875
+NAMESRV_PEER_SECRET_FILE: /etc/namesrv/peer.secret
+NAMESRV_ADMIN_LISTEN: 0.0.0.0:9874
+NAMESRV_ADMIN_TOKEN_FILE: {{ if .Values.adminTokenSecret }}/etc/namesrv-token/admin.token{{ else }}/data/admin-token{{ end }}
+NAMESRV_LOG_JSON: "true"
+GOMEMLIMIT: {{ quote .Values.goMemoryLimit }}
+{{- if .Values.accessPolicy }}
+NAMESRV_ACCESS_POLICY_FILE: /etc/namesrv-policy/policy.yaml
+{{- end }}
+{{- if .Values.accessKeysSecret }}
+NAMESRV_ACCESS_KEYS_FILE: /etc/namesrv-keys/access.keys
+{{- end }}
+{{- if (.Values.tls).admin }}
+NAMESRV_ADMIN_CERT: /etc/namesrv-tls/tls.crt
+NAMESRV_ADMIN_KEY: /etc/namesrv-tls/tls.key
+NAMESRV_ADMIN: https://$(POD_NAME).{{ .Release.Name }}-peers:9874 # this and the next one are for "kubectl exec"
+NAMESRV_ADMIN_CA: /etc/namesrv-tls/ca.crt
+{{- end }}
 {{- end }}

@@ -1,8 +1,13 @@
+{{- /* After "helm upgrade --reuse-values" from an older chart, the defaults of newer values are missing. */}}
+{{- $tls := .Values.tls | default dict }}
+{{- if and (or $tls.admin $tls.clients) (not $tls.secret) }}{{ fail "tls.admin and tls.clients need tls.secret" }}{{ end }}
+{{- $scheme := ternary "HTTP" "HTTPS" (empty $tls.admin) }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ .Release.Name }}
   labels: {{ include "namesrv.labels" . }}
+  annotations: {namesrv/storage: {{ include "namesrv.storage" . | quote }}} # for upgrade-check.yaml
 spec:
   serviceName: {{ .Release.Name }}-peers
   replicas: {{ .Values.replicas }}
@@ -16,27 +21,10 @@ spec:
   template:
     metadata:
       labels: {{ include "namesrv.selector" . }}
-      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "9874"}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "9874"{{ if $tls.admin }}, prometheus.io/scheme: https{{ end }}}
     spec:
       terminationGracePeriodSeconds: 50 # covers preStop and the slowest stop of a peer, see docs/upgrade.md
-      automountServiceAccountToken: false
-      enableServiceLinks: false # otherwise, Kubernetes sets variables such as NAMESRV_ADMIN_PORT for its services
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets: {{ toJson . }}
-      {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{ toJson . }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{ toJson . }}
-      {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+      {{- include "namesrv.pod" . | nindent 6 }}
       {{- if .Values.separateNodes }}
       affinity:
         podAntiAffinity:
@@ -53,31 +41,26 @@ spec:
             matchLabels: {{ include "namesrv.selector" . }}
       containers:
         - name: namesrv
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          args: ["server"]
+          {{- include "namesrv.container" . | nindent 10 }}
+          args:
+            - server
+            {{- with $tls.clients }}
+            - -Dtls.server.mode={{ . }}
+            - -Dtls.test.mode.enable=false
+            - -Dtls.server.certPath=/etc/namesrv-tls/tls.crt
+            - -Dtls.server.keyPath=/etc/namesrv-tls/tls.key
+            {{- end }}
+          envFrom:
+            - configMapRef: {name: {{ .Release.Name }}-founders}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            - {name: NAMESRV_NODE_ID, value: $(POD_NAME)}
-            - {name: NAMESRV_LISTEN, value: "0.0.0.0:9876{{ if (.Values.outside).enabled }},outside=0.0.0.0:19876{{ end }}"}
-            - {name: NAMESRV_ADVERTISE, value: "$(POD_NAME).{{ .Release.Name }}-peers:9876"}
-            - {name: NAMESRV_PEER_LISTEN, value: "0.0.0.0:9875"}
-            - {name: NAMESRV_PEER_ADVERTISE, value: "$(POD_NAME).{{ .Release.Name }}-peers:9875"}
-            - {name: NAMESRV_ADMIN_LISTEN, value: "0.0.0.0:9874"}
-            - {name: NAMESRV_ADMIN_TOKEN_FILE, value: /data/admin-token} # each peer creates its own
-            # The first pods form a cluster with this number and NAMESRV_JOIN. Pods that are added later wait for the
-            # command "namesrv cluster join".
-            - {name: NAMESRV_BOOTSTRAP_EXPECT, value: "{{ .Values.replicas }}"}
-            - {name: NAMESRV_PEER_SECRET_FILE, value: /etc/namesrv/peer.secret}
-            - {name: NAMESRV_JOIN, value: "{{ include "namesrv.addresses" (list . 9875 ",") }}"}
-            - {name: NAMESRV_LOG_JSON, value: "true"}
-            - {name: GOMEMLIMIT, value: {{ .Values.goMemoryLimit }}}
-            {{- if .Values.accessPolicy }}
-            - {name: NAMESRV_ACCESS_POLICY_FILE, value: /etc/namesrv-policy/policy.yaml}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            {{- range $name, $value := include "namesrv.settings" . | fromYaml }}
+            {{- if not (hasKey ($.Values.env | default dict) $name) }}
+            - {name: {{ $name }}, value: {{ $value | quote }}}
             {{- end }}
-            {{- if .Values.accessKeysSecret }}
-            - {name: NAMESRV_ACCESS_KEYS_FILE, value: /etc/namesrv-keys/access.keys}
             {{- end }}
             {{- range $name, $value := .Values.env }}
             - {name: {{ $name }}, value: {{ $value | quote }}}
@@ -89,16 +72,16 @@ spec:
             {{- if (.Values.outside).enabled }}
             - {name: outside, containerPort: 19876}
             {{- end }}
-          # A peer is ready if it knows a leader and has caught up with it. A pod that is not ready gets no requests
-          # through the admin service, and delays updates.
+          # A peer becomes ready when it has caught up with a leader. It stays ready while no peer has one, so that the
+          # services keep their endpoints. A pod that is not ready delays updates.
           readinessProbe:
-            httpGet: {path: /readyz, port: admin}
+            httpGet: {path: "/readyz?alone=ok", port: admin, scheme: {{ $scheme }}}
             periodSeconds: 5
             timeoutSeconds: 2
             failureThreshold: 3
           # The process responds. A peer without a leader is live, too, because a restart would not help.
           livenessProbe:
-            httpGet: {path: /livez, port: admin}
+            httpGet: {path: /livez, port: admin, scheme: {{ $scheme }}}
             initialDelaySeconds: 10
             periodSeconds: 10
             timeoutSeconds: 5
@@ -108,11 +91,6 @@ spec:
           lifecycle:
             preStop:
               sleep: {seconds: 5}
-          resources: {{ toJson .Values.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: peer-secret, mountPath: /etc/namesrv, readOnly: true}
@@ -121,6 +99,12 @@ spec:
             {{- end }}
             {{- if .Values.accessKeysSecret }}
             - {name: access-keys, mountPath: /etc/namesrv-keys, readOnly: true}
+            {{- end }}
+            {{- if .Values.adminTokenSecret }}
+            - {name: admin-token, mountPath: /etc/namesrv-token, readOnly: true}
+            {{- end }}
+            {{- if $tls.secret }}
+            - {name: tls, mountPath: /etc/namesrv-tls, readOnly: true}
             {{- end }}
       volumes:
         - name: peer-secret # peers notice changes without a restart
@@ -131,6 +115,14 @@ spec:
         {{- end }}
         {{- with .Values.accessKeysSecret }}
         - name: access-keys # peers notice changes without a restart
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
+        {{- with .Values.adminTokenSecret }}
+        - name: admin-token
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
+        {{- with $tls.secret }}
+        - name: tls
           secret: {secretName: {{ quote . }}, defaultMode: 0440}
         {{- end }}
   volumeClaimTemplates:

@@ -23,3 +23,17 @@ spec:
   selector: {{ include "namesrv.selector" . }}
   ports:
     - {name: admin, port: 9874, targetPort: admin}
+{{- range $i := until (int .Values.replicas) }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $.Release.Name }}-{{ $i }}
+  labels: {{ include "namesrv.labels" $ }}
+spec:
+  # Gives one peer an IP address that outlives its pod. Go clients know only IP addresses, and ask for new ones every two minutes.
+  publishNotReadyAddresses: true # a peer that is alone answers, too
+  selector: {statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-{{ $i }}}
+  ports:
+    - {name: clients, port: 9876, targetPort: clients}
+{{- end }}
