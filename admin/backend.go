@@ -26,6 +26,9 @@ type Cluster interface {
 	// NotReady returns the reasons why clients should not send requests to this peer, as short lines. It returns
 	// nothing if the peer is ready. It must not block.
 	NotReady() []string
+	// IsReadyAlone reports whether this peer is alone and answers routes, and knows of no peer that could answer better.
+	// It is false until the peer has caught up once since its start. It can wait a second for the other members.
+	IsReadyAlone(ctx context.Context) bool
 	// ClientAddresses returns the addresses, as HOST:PORT, at which clients and brokers can reach the voters. A new
 	// voter can be missing, because this peer does not know its address yet. A replica returns only its own address. The
 	// method must not block.

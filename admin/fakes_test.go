@@ -47,6 +47,8 @@ func (f *fakeCluster) Findings(context.Context) ([]findings.Finding, error) {
 }
 func (f *fakeCluster) NotReady() []string { return f.notReady }
 
+func (f *fakeCluster) IsReadyAlone(context.Context) bool { return false }
+
 func (f *fakeCluster) ClientAddresses() []string { return f.addresses }
 
 func (f *fakeCluster) ServesLastKnownState() bool { return f.lastKnown }

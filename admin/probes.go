@@ -12,9 +12,13 @@ func livez(w http.ResponseWriter, _ *http.Request) {
 }
 
 // readyz answers a readiness probe with 200 if clients should use this peer. Otherwise it answers with 503 and the
-// reasons, one on each line.
-func (h *handler) readyz(w http.ResponseWriter, _ *http.Request) {
-	if reasons := h.Cluster.NotReady(); len(reasons) > 0 {
+// reasons, one on each line. With ?alone=ok, a peer that is alone is ready too, unless clients are better off at another one.
+func (h *handler) readyz(w http.ResponseWriter, r *http.Request) {
+	reasons := h.Cluster.NotReady()
+	if len(reasons) > 0 && r.URL.Query().Get("alone") == "ok" && h.Cluster.IsReadyAlone(r.Context()) {
+		reasons = nil
+	}
+	if len(reasons) > 0 {
 		plain(w, http.StatusServiceUnavailable, strings.Join(reasons, "\n"))
 		return
 	}

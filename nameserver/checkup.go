@@ -27,6 +27,11 @@ func AskConditions(ctx context.Context, members peers.Members) map[string]Checku
 	})
 }
 
+// LeaderAnswers reports whether a leader answers before ctx ends, directly or through another member.
+func LeaderAnswers(ctx context.Context, members peers.Members) bool {
+	return peers.Ask(ctx, members, "", &peerpb.Message{Kind: &peerpb.Message_Checkup{Checkup: &peerpb.Checkup{}}}, nil) == nil
+}
+
 // AskAccess asks all members about the callers of their client ports. The result contains the reports by member ID. A
 // member that does not answer before ctx ends is missing.
 func AskAccess(ctx context.Context, members peers.Members) map[string][]byte {

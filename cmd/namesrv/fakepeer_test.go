@@ -84,6 +84,8 @@ func (p *fakePeer) CleanReplicas(ctx context.Context, _ string, _ []int64) error
 
 func (p *fakePeer) NotReady() []string { return p.notReady }
 
+func (p *fakePeer) IsReadyAlone(context.Context) bool { return false }
+
 func (p *fakePeer) ClientAddresses() []string { return nil }
 
 func (p *fakePeer) ServesLastKnownState() bool { return false }

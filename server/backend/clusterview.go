@@ -13,6 +13,8 @@ import (
 	"namesrv/cluster"
 	"namesrv/findings"
 	"namesrv/internal/membership"
+	"namesrv/nameserver"
+	"namesrv/nameserver/store"
 	"namesrv/server/doctor"
 )
 
@@ -64,6 +66,21 @@ func (v *clusterView) NotReady() []string {
 		return []string{"the client port is closed"}
 	}
 	return nil
+}
+
+// leaderSearchLimit is how long IsReadyAlone waits for other members. Readiness probes usually give up after two seconds.
+const leaderSearchLimit = time.Second
+
+// IsReadyAlone requires that this peer has been current, so that a rolling update stops at a peer that a wrong setting
+// keeps from reaching the others.
+func (v *clusterView) IsReadyAlone(ctx context.Context) bool {
+	node := v.peer.Node
+	if !node.IsAlone() || !node.HasBeenCurrent() || v.peer.Config.WithoutLeader == store.AnswerNothing {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, leaderSearchLimit)
+	defer cancel()
+	return !nameserver.LeaderAnswers(ctx, node) && v.peer.Listening()
 }
 
 func (v *clusterView) ClientAddresses() (addresses []string) {
