@@ -80,7 +80,8 @@ const (
 	FormedAlone     Reason = "formed alone"     // this peer has formed a cluster alone, but now other peers are expected
 	BadAddress      Reason = "bad address"      // an address does not have the form HOST:PORT
 	UnknownHost     Reason = "unknown host"     // the host name in an address does not resolve
-	Unreachable     Reason = "unreachable"      // no peer answers at an address
+	Unreachable     Reason = "unreachable"      // nothing answers at an address
+	NotAPeer        Reason = "not a peer"       // something else than a peer with the same TLS settings answers at an address
 	OtherSecret     Reason = "other secret"     // the peer at the given address has another secret or certificate
 	OldRelease      Reason = "old release"      // the peer at the given address runs a release that cannot be in one cluster with this one
 	OtherCluster    Reason = "other cluster"    // the peer at the given address belongs to another cluster

@@ -54,11 +54,13 @@ func (a *admission) introduce(ctx context.Context) error {
 	}
 	p, err := a.node.introduce(ctx, addr)
 	if err != nil {
-		reason := Unreachable
+		reason := NotAPeer
 		if problem := new(Error); errors.As(err, &problem) {
 			reason = problem.Reason
 		} else if untrusted := new(UntrustedError); errors.As(err, &untrusted) {
 			reason = OtherSecret
+		} else if peer.IsSilent(err) {
+			reason = Unreachable
 		}
 		return refusal(reason, "%v, asked by the leader, %s", err, nodeOf(a.node.MemberID())).forPeer(a.req.ID, addr)
 	}

@@ -28,6 +28,8 @@ const (
 type Error struct {
 	Kind    Kind   `json:"kind"`
 	Message string `json:"error"`
+	// Unreachable is set if a join was refused only because the name of the new peer does not resolve, or its port is silent.
+	Unreachable bool `json:"unreachable,omitempty"`
 }
 
 // Error implements error.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"syscall"
 )
 
@@ -76,4 +77,12 @@ func isUntrusted(err error) bool {
 func IsUnresolved(err error) bool {
 	var dns *net.DNSError
 	return errors.As(err, &dns)
+}
+
+// IsSilent reports whether nothing has answered at an address, as before the start of a peer or of its host.
+func IsSilent(err error) bool {
+	return slices.ContainsFunc([]error{
+		syscall.ECONNREFUSED, syscall.EHOSTUNREACH, syscall.EHOSTDOWN, syscall.ENETUNREACH, syscall.ETIMEDOUT,
+		os.ErrDeadlineExceeded, context.DeadlineExceeded,
+	}, func(silence error) bool { return errors.Is(err, silence) })
 }

@@ -66,6 +66,7 @@ func membershipCommands() []*cli.Command {
 				"--peer-advertise. The command waits until the peer has caught up and become a voter. If the peer is a member\n" +
 				"already, it only gets a new address. With --replace, it replaces the member of the same ID, whose data is lost.\n" +
 				"With --replica, the peer never votes, and the command waits until it has caught up.\n\n" +
+				"While the name in PEER_ADDR does not resolve or its port does not answer, the command tries again within --timeout.\n\n" +
 				"Examples:\n  namesrv cluster join n4 ns4:9875\n  namesrv cluster join n2 ns2:9875 --replace\n  namesrv cluster join r1 far1:9875 --replica",
 			Flags: kit.ClientFlagsWithin(membershipTimeout,
 				&cli.BoolFlag{Name: flagReplace, Usage: "replace the member with the same ID"},
@@ -114,7 +115,7 @@ func clusterJoin(c *cli.Context) error {
 	}
 	var joined membership.Change
 	err := kit.RunChange(c, func(ctx context.Context, client *client.Client) (err error) {
-		joined, err = client.Join(ctx, membership.JoinRequest{ID: args[0], Address: args[1], Replace: c.Bool(flagReplace), Replica: c.Bool(flagReplica)})
+		joined, err = joinWhenReachable(ctx, c, client, membership.JoinRequest{ID: args[0], Address: args[1], Replace: c.Bool(flagReplace), Replica: c.Bool(flagReplica)})
 		return err
 	})
 	if err != nil {

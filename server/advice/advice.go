@@ -13,6 +13,7 @@ import (
 
 const (
 	sameSecretAdvice = "start all peers with the same --peer-secret-file, or with --peer-ca"
+	startAdvice      = "is it running? A new peer needs an empty --data-dir, --bootstrap-expect 0, this address as its --peer-advertise, and the same --peer-secret-file as the others"
 	newPeerAdvice    = "if its data is not needed, start it with an empty --data-dir and --bootstrap-expect 0, then join it again"
 )
 
@@ -66,7 +67,8 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.FormedAlone:     "start it without --bootstrap-expect and --join and let the others join it, or empty the directory",
 	cluster.BadAddress:      "give the HOST:PORT of its --peer-advertise",
 	cluster.UnknownHost:     "check that name, and the DNS of this host",
-	cluster.Unreachable:     "is it running? A new peer needs an empty --data-dir, --bootstrap-expect 0, this address as its --peer-advertise, and the same --peer-secret-file as the others",
+	cluster.Unreachable:     startAdvice,
+	cluster.NotAPeer:        startAdvice,
 	cluster.OtherSecret:     sameSecretAdvice,
 	cluster.OldRelease:      "stop all peers of the old release before you start the new one",
 	cluster.OtherCluster:    "give the right --data-dir, or empty this one and let the peer join anew",

@@ -84,6 +84,7 @@ func (v *tablesView) RestoreTopics(ctx context.Context, broker string) (created,
 func Translate(err error) error {
 	var problem *cluster.Error
 	waiting := errors.As(err, &problem) && problem.Reason == cluster.NotAdmitted
+	unreachable := problem != nil && (problem.Reason == cluster.UnknownHost || problem.Reason == cluster.Unreachable)
 	err = advice.Add(err)
 	switch {
 	case waiting:
@@ -93,7 +94,7 @@ func Translate(err error) error {
 	case errors.Is(err, nameserver.ErrAbsent):
 		return &api.Error{Kind: api.KindNotFound, Message: err.Error()}
 	case errors.Is(err, store.ErrRefused), errors.Is(err, cluster.ErrRefused), errors.Is(err, cluster.ErrTooNew):
-		return &api.Error{Kind: api.KindRefused, Message: err.Error()}
+		return &api.Error{Kind: api.KindRefused, Message: err.Error(), Unreachable: unreachable}
 	case errors.Is(err, cluster.ErrUnknownOutcome):
 		return &api.Error{Kind: api.KindTimeout, Message: err.Error()}
 	}

@@ -27,8 +27,8 @@ func TestJoinRefused(t *testing.T) {
 		words []string
 	}{
 		{"a peer of another cluster", []string{"s1", foreign.Peer}, 1, []string{"another cluster", "empty --data-dir"}},
-		{"no server at the address", []string{"n9", "127.0.0.1:1"}, 1, []string{"127.0.0.1:1", "is it running", "--peer-advertise"}},
-		{"an unknown host name", []string{"n9", "no-such-host.invalid:9875"}, 1, []string{"does not resolve"}},
+		{"no server at the address", []string{"n9", "127.0.0.1:1", "--timeout", "3s"}, 1, []string{"127.0.0.1:1", "is it running", "--peer-advertise"}},
+		{"an unknown host name", []string{"n9", "no-such-host.invalid:9875", "--timeout", "3s"}, 1, []string{"does not resolve"}},
 		{"the HTTP port", []string{"n4", newcomer.Admin}, 1, []string{newcomer.Admin, "--peer-advertise"}},
 		{"an address without a port", []string{"n4", "n4"}, 2, []string{"PEER_ADDR", "HOST:PORT"}},
 		{"no address", []string{"n4"}, 2, []string{"PEER_ADDR"}},
@@ -179,4 +179,30 @@ func TestOtherJoinListAtRestart(t *testing.T) {
 	n.AddFlags("--bootstrap-expect", "3", "--join", strings.Join([]string{c.Nodes[0].Peer, n.Peer, fourth}, ","))
 	harness.Start(t, n)
 	harness.AwaitVoters(t, n, c.Nodes...)
+}
+
+// TestJoinWaitsForThePeer promises that "cluster join" waits for a peer that starts later, and that it ends with the
+// reason and exit code 1 if the peer never appears.
+func TestJoinWaitsForThePeer(t *testing.T) {
+	harness.Parallel(t)
+	c := harness.StartCluster(t)
+	_, followers := harness.Leader(t, c)
+	at, late := followers[0], harness.PrepareNode(t, "n4", "--bootstrap-expect", "0")
+	code, _, stderr := harness.Command(t, at, "cluster", "join", "n4", "no-such-host.invalid:9875", "--timeout", "6s")
+	if code != 1 || strings.Count(stderr, "waiting up to") != 1 || !strings.Contains(harness.LastLine(stderr), "does not resolve") {
+		t.Errorf("a wrong name: exit code %d\n%s", code, stderr)
+	}
+
+	var joining sync.WaitGroup
+	defer joining.Wait()
+	joining.Go(func() {
+		code, stdout, stderr := harness.Command(t, at, "cluster", "join", "n4", late.Peer)
+		if code != 0 || !strings.Contains(stdout, "n4 is a voter") || !strings.Contains(stderr, "waiting up to") {
+			t.Errorf("a late peer: exit code %d\n%s%s", code, stdout, stderr)
+		}
+	})
+	harness.Eventually(t, 20*time.Second, "the first attempt is in the audit log", func() error {
+		return harness.Contains([]byte(harness.Log(t, at)), late.Peer)
+	})
+	harness.Launch(t, late)
 }
