@@ -74,3 +74,12 @@ func TestCtrlCEndsAQuestion(t *testing.T) {
 		t.Error("Ctrl+C counts as yes")
 	}
 }
+
+func TestBackupsAvoidTerminals(t *testing.T) {
+	terminal := terminalWith(t, "")
+	for _, command := range []string{"save", "inspect", "restore"} {
+		var stderr strings.Builder
+		code := run(t.Context(), []string{"namesrv", "snapshot", command, "-"}, terminal, terminal, &stderr)
+		result{code: code, stderr: stderr.String()}.oneLine(t, kit.ExitUsage, "is a terminal")
+	}
+}

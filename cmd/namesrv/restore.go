@@ -34,7 +34,7 @@ type restoreReport struct {
 }
 
 func snapshotRestore(c *cli.Context) error {
-	b, err := readBackup(c.Args().First())
+	b, err := readBackup(c)
 	if err != nil {
 		return fmt.Errorf("%w; nothing was changed", err)
 	}

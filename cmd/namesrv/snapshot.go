@@ -21,7 +21,10 @@ import (
 	"namesrv/internal/files"
 )
 
-const snapshotTimeout = 5 * time.Minute
+const (
+	snapshotTimeout = 5 * time.Minute
+	standardStream  = "-" // as FILE, it means standard input or standard output
+)
 
 func snapshotCommand() *cli.Command {
 	return &cli.Command{
@@ -33,18 +36,24 @@ func snapshotCommand() *cli.Command {
 			{
 				Name: "save", Usage: "save topics, brokers, KV and shared settings to a file", ArgsUsage: "FILE",
 				Description: "Any peer can be asked. The backup includes everything that was committed before. An existing file of\n" +
-					"that name is replaced. Anything else than a regular file is refused.\n\n" +
-					"Example:\n  namesrv snapshot save /var/backups/namesrv.save",
-				Flags: kit.ClientFlagsWithin(snapshotTimeout), Action: snapshotSave,
+					"that name is replaced. Anything else than a regular file is refused. If FILE is -, the backup goes to standard\n" +
+					"output, and its description to standard error.\n\n" +
+					"With --keep, FILE is an existing directory. The backup gets a name such as namesrv-2026-01-31T020000Z.save, with the\n" +
+					"time in UTC. When it is complete, the oldest files with such names are deleted.\n\n" +
+					"Examples:\n  namesrv snapshot save /var/backups/namesrv.save\n  namesrv snapshot save - > namesrv.save\n  namesrv snapshot save /var/backups/namesrv --keep 14",
+				Flags: kit.ClientFlagsWithin(snapshotTimeout,
+					&cli.IntFlag{Name: flagKeep, Usage: "save into a directory, and keep the newest `N` backups there", DefaultText: "none"}),
+				Action: snapshotSave,
 			},
 			{
 				Name: "inspect", Usage: "check a backup and print what is in it; needs no server", ArgsUsage: "FILE",
-				Description: "Example:\n  namesrv snapshot inspect /var/backups/namesrv.save",
+				Description: "If FILE is -, the backup comes from standard input.\n\nExample:\n  namesrv snapshot inspect /var/backups/namesrv.save",
 				Flags:       []cli.Flag{kit.OutputFlag()}, Action: snapshotInspect,
 			},
 			{
 				Name: "restore", Usage: "replace topics, brokers, KV and shared settings by those of a backup", ArgsUsage: "FILE",
-				Description: "Shows what is lost, changed and added, and does not ask. To see that beforehand, use --dry-run.\n\n" +
+				Description: "Shows what is lost, changed and added, and does not ask. To see that beforehand, use --dry-run.\n" +
+					"If FILE is -, the backup comes from standard input.\n\n" +
 					"The members of the cluster, the access policy and the settings of single peers stay. Running brokers register again\n" +
 					"what has changed since the backup. Brokers that are gone expire after their timeout and a minute. Exit code 4\n" +
 					"means that the outcome is unknown: run the same command again.\n\n" +
@@ -81,26 +90,8 @@ func (b *backup) table(w io.Writer) {
 	})
 }
 
-func snapshotSave(c *cli.Context) error {
-	file, err := kit.OutputArgument(c)
-	if err != nil {
-		return err
-	}
-	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
-		data, err := client.SaveSnapshot(ctx)
-		if err != nil {
-			return err
-		}
-		saved, err := writeBackup(file, data)
-		if err != nil {
-			return err
-		}
-		return kit.Show(c, saved, saved.table)
-	})
-}
-
 func snapshotInspect(c *cli.Context) error {
-	b, err := readBackup(c.Args().First())
+	b, err := readBackup(c)
 	if err != nil {
 		return err
 	}
@@ -150,25 +141,24 @@ type backup struct {
 	keys int    // number of KV entries
 }
 
-// writeBackup checks a backup and writes it to a file atomically.
-func writeBackup(path string, data []byte) (*backup, error) {
-	b, err := parseBackup(path, data)
-	if err != nil {
-		return nil, err
+// readBackup reads the backup that the argument of a command names, and checks all of its content.
+func readBackup(c *cli.Context) (*backup, error) {
+	path := c.Args().First()
+	if path == standardStream {
+		if kit.ReadsTerminal(c) {
+			return nil, kit.Usagef(c, "FILE is -, but standard input is a terminal: redirect it from a backup")
+		}
+		return readBackupFrom(path, c.App.Reader)
 	}
-	if err := files.Replace(path, data, 0o600); err != nil {
-		return nil, fmt.Errorf("write the backup: %w", err)
-	}
-	return b, nil
-}
-
-// readBackup reads a backup file and checks all of its content.
-func readBackup(path string) (*backup, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
+	return readBackupFrom(path, file)
+}
+
+func readBackupFrom(path string, file io.Reader) (*backup, error) {
 	r := bufio.NewReaderSize(file, fsm.MaxHeader)
 	begin, err := r.Peek(fsm.MaxHeader)
 	if err != nil && !errors.Is(err, io.EOF) {

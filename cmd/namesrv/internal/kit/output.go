@@ -181,6 +181,9 @@ func IsTerminal(w io.Writer) bool {
 	return isTerminal(w)
 }
 
+// ReadsTerminal reports whether the standard input of a command is a terminal.
+func ReadsTerminal(c *cli.Context) bool { return isTerminal(c.App.Reader) }
+
 // isTerminal reports whether a reader or writer is a terminal. Other devices, such as /dev/null, have no window size.
 func isTerminal(stream any) bool {
 	f, ok := stream.(*os.File)

@@ -1,0 +1,80 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/kit"
+)
+
+func TestBackupThroughStandardStreams(t *testing.T) {
+	p := servePeer(t, "")
+	p.uuid, p.snapshot = "u-1", tablesOf(t)
+	for _, format := range []string{"table", "json"} {
+		if got := runProgram(t, "snapshot", "save", "-", "-o", format); got.code != kit.ExitDone || got.stdout != string(p.snapshot) || !strings.Contains(got.stderr, "digest") {
+			t.Errorf("save with -o %s: %+v", format, got)
+		}
+	}
+	runProgram(t, "snapshot", "restore", "-").oneLine(t, kit.ExitFailed, "not a snapshot", "nothing was changed")
+	var out bytes.Buffer
+	for _, command := range []string{"inspect", "restore"} {
+		if code := run(t.Context(), []string{"namesrv", "snapshot", command, "-"}, bytes.NewReader(p.snapshot), &out, &out); code != kit.ExitDone {
+			t.Errorf("%s: exit code %d: %s", command, code, &out)
+		}
+	}
+	if !bytes.Equal(p.restored, p.snapshot) {
+		t.Error("the backup was not restored")
+	}
+	closed, err := os.Create(filepath.Join(t.TempDir(), "closed"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	closed.Close()
+	if code := run(t.Context(), []string{"namesrv", "snapshot", "save", "-"}, nil, closed, &out); code != kit.ExitFailed {
+		t.Errorf("a failed write: exit code %d", code)
+	}
+	p.snapshot = p.snapshot[:len(p.snapshot)-1]
+	runProgram(t, "snapshot", "save", "-").oneLine(t, kit.ExitFailed, "cut short")
+}
+
+func TestSaveKeepsTheNewestBackups(t *testing.T) {
+	p := servePeer(t, "")
+	p.uuid, p.snapshot = "u-1", tablesOf(t)
+	dir := t.TempDir()
+	foreign := []string{"2001-01-01T000000Z.save", "namesrv-2001-01-01T000000.5Z.save", "namesrv-2001-01-01T000000Z.save.gz", "namesrv-old.save"}
+	dated := []string{"namesrv-2001-01-01T000000Z.save", "namesrv-2998-01-01T000000Z.save", "namesrv-2999-01-01T000000Z.save"}
+	for _, name := range slices.Concat(foreign, dated) {
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	left := func() []string {
+		paths, _ := filepath.Glob(filepath.Join(dir, "*"))
+		return paths
+	}
+	before := left()
+	runProgram(t, "snapshot", "save", dir, "--keep", "0").oneLine(t, kit.ExitUsage, "at least 1")
+	runProgram(t, "snapshot", "save", filepath.Join(dir, "none"), "--keep", "2").oneLine(t, kit.ExitUsage, "existing directory")
+	p.err = api.ErrNoLeader
+	runProgram(t, "snapshot", "save", dir, "--keep", "1").oneLine(t, kit.ExitNoLeader, "no leader")
+	if !slices.Equal(left(), before) {
+		t.Fatalf("after failures: %q", left())
+	}
+	p.err = nil
+	got := runProgram(t, "snapshot", "save", dir, "--keep", "2")
+	if got.code != kit.ExitDone {
+		t.Fatalf("%+v", got)
+	}
+	want := []string{strings.Fields(got.stdout)[1]} // the new backup
+	for _, name := range append(foreign, dated[2]) {
+		want = append(want, filepath.Join(dir, name))
+	}
+	if slices.Sort(want); !slices.Equal(left(), want) {
+		t.Errorf("left %q, want %q", left(), want)
+	}
+}
