@@ -47,6 +47,28 @@ func deniedCallers(s *Snapshot) (found []Finding) {
 	return found
 }
 
+// ignoredPolicies finds a policy file that was added after the cluster was founded. Its operator believes that the client
+// port is closed. One finding names all peers, because one command fixes it for the cluster.
+func ignoredPolicies(s *Snapshot) []Finding {
+	var ids []string
+	var file string
+	for _, p := range s.answeredPeers() {
+		if p.IgnoredPolicy != "" {
+			ids, file = append(ids, p.ID), p.IgnoredPolicy
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return []Finding{{
+		Title:   "The client port is open, because --access-policy-file counts only for a new cluster",
+		Affects: "Callers that the file would refuse can register brokers and change data.",
+		About:   about(kindPeer, ids...),
+		Fix: byHand("run this at peer %s. If the port is to stay open, restart the peers without --access-policy-file instead", ids[len(ids)-1]) +
+			"\n" + Command("namesrv access apply", file),
+	}}
+}
+
 // differentKeys finds peers whose --access-keys-file has other keys than those of the other peers.
 func differentKeys(s *Snapshot) (found []Finding) {
 	peers := slices.DeleteFunc(s.answeredPeers(), func(p *Peer) bool { return p.AccessKeys == "" })

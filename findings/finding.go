@@ -128,6 +128,7 @@ func Rules() []Rule {
 		{Name: "member-behind", Lasting: 10 * time.Second, Find: slowMembers},
 
 		// These rules find risks.
+		{Name: "policy-ignored", Find: ignoredPolicies},
 		{Name: "tables-full", Find: fullTables},
 		{Name: "some-peers-only", Lasting: 75 * time.Second, Find: brokersAtSomePeers}, // brokers connect to a restarted peer within 60 s
 		{Name: "certificate-expires", Find: oldCertificates},

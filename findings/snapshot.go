@@ -86,6 +86,7 @@ type Peer struct {
 	AccessKeys   string   // hash of the keys in --access-keys-file; "" from releases without keys. Never show it
 
 	LoopbackPorts []LoopbackPort
+	IgnoredPolicy string // path of --access-policy-file if the client port is open although this file would close it
 }
 
 // Refusal describes a client whose connections a peer has refused in the last minutes, because of TLS or the PROXY

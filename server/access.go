@@ -81,16 +81,35 @@ func (p *runningPeer) reportPolicy() {
 		p.cfg.Logger.Warn("whoever reaches the client port can register as a broker, and so get signatures of --broker-access-key",
 			"advice", "enforce an access policy, or keep strangers out with a firewall")
 	}
-	if p.cfg.AccessPolicyFile == "" || !p.node.HasLastKnownState() {
+	if p.cfg.AccessPolicyFile == "" {
 		return
 	}
 	text, _ := firstPolicy(p.cfg)
 	file, err := access.ParseFile(text)
+	if err == nil {
+		p.filePolicy.Store(file.Policy)
+	}
+	if !p.node.HasLastKnownState() {
+		return
+	}
 	state := p.tables.State()
 	stored, _ := input.Text([]byte(state.AccessPolicy())) // an earlier release has stored the file as it was
 	if err != nil || file.Policy != nil && file.Text != stored || file.HasViews && !file.Views.Equal(state.Views()) {
 		p.cfg.Logger.Warn("--access-policy-file is not in force, because it counts only for a new cluster: use namesrv access apply", "file", p.cfg.AccessPolicyFile)
 	}
+}
+
+// ignoredPolicy returns the path of --access-policy-file if the cluster has no policy although the file has one, or if it
+// only reports callers although the file refuses them. Otherwise it returns "".
+func (p *runningPeer) ignoredPolicy() string {
+	file, stored := p.filePolicy.Load(), p.guard.Policy()
+	if file == nil || file.IsOpen() || p.cfg.IgnorePolicy || !p.node.HasLastKnownState() {
+		return ""
+	}
+	if stored.IsOpen() || stored.Mode != access.Enforce && file.Mode == access.Enforce {
+		return p.cfg.AccessPolicyFile
+	}
+	return ""
 }
 
 // ownAccess returns what this peer knows about access to its client port.

@@ -49,6 +49,8 @@ type runningPeer struct {
 	doctor   *doctor.Doctor
 	trend    trend.Recorder // figures of the last hour, for the web page
 
+	filePolicy atomic.Pointer[access.Policy] // policy in --access-policy-file at the start; nil if there is none
+
 	listening atomic.Bool // whether the client port is open for new connections
 	adminAddr string      // HOST:PORT of the admin port, for the message at the first start
 

@@ -164,3 +164,33 @@ func TestNamedListenerGrantsARole(t *testing.T) {
 	harness.Put(t, n.Client, "k", "w")
 	harness.CheckWords(t, harness.MustCommand(t, n, "status"), "ignores the access policy")
 }
+
+// TestDoctorReportsAnIgnoredPolicyFile promises that an operator learns of a policy file that came too late, and that
+// both ways to end the finding work.
+func TestDoctorReportsAnIgnoredPolicyFile(t *testing.T) {
+	harness.Parallel(t)
+	n := harness.StartNode(t, "n1")
+	file := harness.WriteFile(t, "policy.yaml", closedPolicy)
+	check := func(when string, want bool) {
+		t.Helper()
+		_, out, _ := harness.Command(t, n, "doctor", "-o", "json")
+		if strings.Contains(out, "policy-ignored") != want || strings.Contains(out, "namesrv access apply "+file) != want {
+			t.Errorf("%s, doctor prints:\n%s", when, out)
+		}
+	}
+	restartWith := func(policyFile string) {
+		n.Stop()
+		n.AddFlags("--access-policy-file", policyFile)
+		harness.Start(t, n)
+	}
+	restartWith(file)
+	check("with a late file", true)
+	harness.MustCommand(t, n, "access", "apply", file)
+	check("after access apply", false)
+	harness.MustCommand(t, n, "access", "apply", harness.WriteFile(t, "report.yaml", "mode: report\n"+closedPolicy))
+	check("in the mode report", true)
+	harness.MustCommand(t, n, "access", "off")
+	check("after access off", true)
+	restartWith("")
+	check("without the file", false)
+}
