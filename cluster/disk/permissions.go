@@ -15,8 +15,7 @@ const (
 )
 
 // protect makes the data directory private, because it contains all KV values and often the token of the HTTP API. If
-// the directory belongs to another user, as in some Kubernetes volumes, its mode cannot be changed. In this case, only
-// a warning is logged, because the files in the directory are private anyway.
+// the directory belongs to another user, its mode cannot be changed. This deserves a warning only if it exposes the data.
 func protect(dir string, log hclog.Logger) error {
 	for _, path := range []string{dir, filepath.Join(dir, snapshotsDir)} { // the snapshots folder must be private, because Raft creates snapshot files that everybody can read
 		if err := os.MkdirAll(path, privateDir); err != nil {
@@ -31,6 +30,9 @@ func protect(dir string, log hclog.Logger) error {
 			continue
 		}
 		if err := os.Chmod(path, privateDir); err != nil {
+			if path == dir && isSafeToShare(dir, mode) {
+				continue
+			}
 			log.Warn("other users may look into the data directory, and this user cannot change that: give the directory to this user, with mode 0700",
 				"path", path, "mode", octal(mode), "error", err)
 			continue
@@ -38,6 +40,14 @@ func protect(dir string, log hclog.Logger) error {
 		log.Info("the data directory was open to other users: now it is private", "path", path, "mode_before", octal(mode))
 	}
 	return nil
+}
+
+// isSafeToShare reports whether a data directory can keep a mode that is not private. Its files are private, so other
+// users see only their names, unless they may replace them. The mode of a mounted volume says nothing about that: volumes
+// for containers are often writable for all, and are protected by who can mount them.
+func isSafeToShare(dir string, mode os.FileMode) bool {
+	const othersWrite = 0o002
+	return mode&othersWrite == 0 || isMountPoint(dir)
 }
 
 func octal(mode os.FileMode) string { return fmt.Sprintf("%04o", mode) }

@@ -44,12 +44,28 @@ func checkModes(t *testing.T, dir string) {
 }
 
 // TestDataDirOfAnotherUser promises that a server can use a data directory that belongs to another user, if the group
-// of the directory may write to it. The server then logs a warning. Kubernetes creates such a directory for a pod with
-// an fsGroup.
+// of the directory may write to it. Kubernetes mounts such a directory for a pod with an fsGroup. The server warns
+// only if everybody may replace its files, and the directory is no mounted volume.
 func TestDataDirOfAnotherUser(t *testing.T) {
 	if os.Geteuid() != 0 {
 		harness.NeedFault(t, fmt.Errorf("%w: starting a server as another user needs root", harness.ErrUnable))
 	}
+	for _, tc := range []struct {
+		mode     string
+		mounted  bool
+		warnings int
+	}{{"2775", false, 0}, {"2777", true, 0}, {"2777", false, 1}} {
+		t.Run(fmt.Sprintf("%s mounted=%t", tc.mode, tc.mounted), func(t *testing.T) {
+			lines := linesWith(logInDirOfRoot(t, tc.mode, tc.mounted), "other users may look into the data directory")
+			if len(lines) != tc.warnings || len(lines) > 0 && !strings.Contains(lines[0], "[WARN]") {
+				t.Errorf("want %d warnings, got %q", tc.warnings, lines)
+			}
+		})
+	}
+}
+
+// logInDirOfRoot runs a server as an ordinary user in a data directory that belongs to root, and returns its log.
+func logInDirOfRoot(t *testing.T, mode string, mounted bool) string {
 	const group = "10001"
 	volume, err := os.MkdirTemp("", "namesrv-volume-") // not t.TempDir, because other users cannot access that folder
 	if err != nil {
@@ -57,12 +73,16 @@ func TestDataDirOfAnotherUser(t *testing.T) {
 	}
 	t.Cleanup(func() { os.RemoveAll(volume) })
 	binary, data := filepath.Join(volume, "namesrv"), filepath.Join(volume, "data")
-	script := "chmod 755 " + volume + " && cp " + harness.Binary(t) + " " + binary + " && install -d -o root -g " + group + " -m 2775 " + data
+	script := "chmod 755 " + volume + " && cp " + harness.Binary(t) + " " + binary + " && install -d -o root -g " + group + " -m " + mode + " " + data
 	if out, err := exec.Command("sh", "-c", script).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	enter := filepath.Join(t.TempDir(), "enter")
-	script = "#!/bin/sh\nHOME=" + data + " exec setpriv --reuid " + group + " --regid " + group + " --clear-groups " + binary + " \"$@\"\n"
+	mount := ""
+	if mounted { // in a mount namespace that ends with the server
+		mount = `unshare --mount sh -c 'mount --bind "$HOME" "$HOME" && exec "$@"' sh `
+	}
+	script = "#!/bin/sh\nHOME=" + data + " exec " + mount + "setpriv --reuid " + group + " --regid " + group + " --clear-groups " + binary + " \"$@\"\n"
 	if err := os.WriteFile(enter, []byte(script), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +93,5 @@ func TestDataDirOfAnotherUser(t *testing.T) {
 	harness.CleanUp(t, n)
 	harness.Start(t, n)
 	harness.Put(t, n.Client, "key", "value")
-	if lines := linesWith(harness.Log(t, n), "other users may look into the data directory"); len(lines) != 1 || !strings.Contains(lines[0], "[WARN]") {
-		t.Errorf("want one warning, got %q", lines)
-	}
+	return harness.Log(t, n)
 }
