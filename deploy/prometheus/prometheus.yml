@@ -1,5 +1,5 @@
 # Configuration of Prometheus for the peers in docker-compose.yml. For other peers, copy the job to your own
-# configuration and change the targets to their HTTP ports. Keep the name of the job, because rules.yml uses it.
+# configuration and change the targets to their HTTP ports.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -1,36 +1,44 @@
-# Alerts for one cluster of name servers. The scrape job must be called "namesrv". Severities: critical needs a reaction
-# at once, warning within a day, info needs none.
+# Alerts for one cluster of name servers. The scrape job can have any name, and can contain other programs.
+# Severities: critical needs a reaction at once, warning within a day, info needs none.
 #
 # docs/metrics.md explains the metrics. To test this file: promtool test rules rules_test.yml
 groups:
   - name: namesrv
     rules:
+      # The metric "up" of the peers. A target is a peer if its job is called "namesrv", or once it has answered like one.
+      # The rule reads its own last result, because a peer that is down has no other metrics.
+      - record: namesrv:up
+        expr: up{job="namesrv"} or up and on (job, instance) (namesrv_build_info or last_over_time(namesrv:up[1h]))
+
+      # The number of peers that answer. With service discovery, even "up" disappears with the last peer. The result is
+      # then 0, and keeps its job, so that alerts go on firing.
+      - record: namesrv:up:sum
+        expr: sum by (job) (namesrv:up) or on () 0 * namesrv:up:sum or on () 0 * absent(namesrv:up{job="namesrv"})
+
       - alert: NamesrvDown
-        expr: up{job="namesrv"} == 0
+        expr: namesrv:up == 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "name server {{ $labels.instance }} does not answer"
           do: "run namesrv cluster health at another peer, then read the log of this one"
 
-      # A peer that is down has no metrics, and with service discovery even "up" disappears. All alerts that rest on the
-      # metrics of the peers then end.
+      # All alerts that rest on the metrics of the peers end when no peer answers.
       - alert: NamesrvAllDown
-        expr: sum by (job) (up{job="namesrv"}) == 0 or absent(up{job="namesrv"})
+        expr: namesrv:up:sum == 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "no name server answers: clients get no routes"
           do: "start the peers, and read their logs. If they are running, check that Prometheus can reach them"
 
-      # Replicas do not count. The last two lines keep the alert firing when the last peer stops and nobody reports the
+      # Replicas do not count. The last line keeps the alert firing when the last peer stops and nobody reports the
       # number of voters.
       - alert: NamesrvNoSpare
         expr: |
-          sum by (job) (up{job="namesrv"} unless on (job, instance) namesrv_raft_is_replica == 1)
+          sum by (job) (namesrv:up unless on (job, instance) namesrv_raft_is_replica == 1)
             <= max by (job) (floor(namesrv_raft_voters / 2) + 1) and max by (job) (namesrv_raft_voters) > 2
-          or sum by (job) (up{job="namesrv"}) == 0
-          or 0 * absent(up{job="namesrv"})
+          or namesrv:up:sum == 0
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -139,7 +147,7 @@ groups:
           do: "check that the brokers have it in namesrvAddr and can reach it"
 
       - alert: NamesrvManyFiles
-        expr: process_open_fds{job="namesrv"} / process_max_fds{job="namesrv"} > 0.8
+        expr: process_open_fds / process_max_fds > 0.8 and on (job, instance) namesrv:up
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -155,7 +163,7 @@ groups:
           do: "finish the upgrade"
 
       - alert: NamesrvFinding
-        expr: max by (job, rule) (namesrv_findings{job="namesrv"}) > 0
+        expr: max by (job, rule) (namesrv_findings) > 0
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -139,6 +139,50 @@ tests:
       - {eval_time: 10m, alertname: NamesrvNoSpare, exp_alerts: *none_running}
       - {eval_time: 11m, alertname: NamesrvAllDown, exp_alerts: *all_down}
 
+  - name: in a job with other programs, one peer stops after 20 minutes, and all are gone after 3 hours
+    interval: 15s
+    input_series:
+      - {series: 'up{job="pods", instance="ns1"}', values: "1x719 stale"}
+      - {series: 'up{job="pods", instance="ns2"}', values: "1x719 stale"}
+      - {series: 'up{job="pods", instance="ns3"}', values: "1x79 0x639 stale"}
+      - {series: 'namesrv_build_info{job="pods", instance="ns1", version="1"}', values: "1x719 stale"}
+      - {series: 'namesrv_build_info{job="pods", instance="ns2", version="1"}', values: "1x719 stale"}
+      - {series: 'namesrv_build_info{job="pods", instance="ns3", version="1"}', values: "1x79 stale"}
+      - {series: 'namesrv_raft_voters{job="pods", instance="ns1"}', values: "3x719 stale"}
+      - {series: 'namesrv_findings{job="pods", instance="ns1", rule="no-master"}', values: "1x80"}
+      - {series: 'process_open_fds{job="pods", instance="ns1"}', values: "90x80"}
+      - {series: 'process_max_fds{job="pods", instance="ns1"}', values: "100x80"}
+      - {series: 'up{job="pods", instance="shop"}', values: "1x1200"}
+      - {series: 'process_open_fds{job="pods", instance="shop"}', values: "90x80"}
+      - {series: 'process_max_fds{job="pods", instance="shop"}', values: "100x80"}
+      - {series: 'up{job="pods", instance="broken-shop"}', values: "0x1200"}
+    promql_expr_test:
+      - expr: count by (alertname, job, instance) (ALERTS)
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="NamesrvFinding", job="pods"}', value: 1}
+          - {labels: '{alertname="NamesrvManyFiles", job="pods", instance="ns1"}', value: 1}
+      - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"})
+        eval_time: 2h50m
+        exp_samples:
+          - {labels: '{alertname="NamesrvDown", job="pods", instance="ns3"}', value: 1}
+          - {labels: '{alertname="NamesrvNoSpare", job="pods"}', value: 1}
+      - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3h1m
+        exp_samples: &all_gone
+          - {labels: '{alertname="NamesrvAllDown", job="pods"}', value: 1}
+          - {labels: '{alertname="NamesrvNoSpare", job="pods"}', value: 1}
+      - {expr: 'count by (alertname, job, instance) (ALERTS{alertstate="firing"})', eval_time: 5h, exp_samples: *all_gone}
+
+  - name: no peer answers for the first five minutes
+    interval: 15s
+    input_series:
+      - {series: 'up{job="pods", instance="ns1"}', values: "0x19 1x20"}
+      - {series: 'namesrv_build_info{job="pods", instance="ns1", version="1"}', values: "_x20 1x20"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: NamesrvAllDown, exp_alerts: *all_down}
+      - {eval_time: 6m, alertname: NamesrvAllDown}
+
   - name: tables differ, all peers restart, and then the peer is replaced
     interval: 15s
     input_series:
