@@ -42,14 +42,12 @@ spec:
       containers:
         - name: namesrv
           {{- include "namesrv.container" . | nindent 10 }}
-          args:
-            - server
-            {{- with $tls.clients }}
-            - -Dtls.server.mode={{ . }}
-            - -Dtls.test.mode.enable=false
-            - -Dtls.server.certPath=/etc/namesrv-tls/tls.crt
-            - -Dtls.server.keyPath=/etc/namesrv-tls/tls.key
-            {{- end }}
+          {{- if $tls.clients }}
+          args: [server, -D, tls.server.mode={{ $tls.clients }}, -D, tls.test.mode.enable=false,
+            -D, tls.server.certPath=/etc/namesrv-tls/tls.crt, -D, tls.server.keyPath=/etc/namesrv-tls/tls.key]
+          {{- else }}
+          args: [server]
+          {{- end }}
           envFrom:
             - configMapRef: {name: {{ .Release.Name }}-founders}
           env:
