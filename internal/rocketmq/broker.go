@@ -32,6 +32,7 @@ type BrokerConfig struct {
 	Env         []string // further environment variables as NAME=VALUE
 	Host        string   // IPv4 address that the broker registers (brokerIP1); "" means 127.0.0.1
 	Netns       string   // path of the Linux network namespace in which the broker runs; "" means that of the caller
+	Through     []string // command that runs the broker elsewhere, such as "kubectl exec POD --"; Stop and Kill then end only this command
 	CheckKeys   bool     // whether the broker refuses requests that are not signed with BrokerKey or NameServerKey; needs 5.5.0
 }
 
@@ -78,7 +79,7 @@ func startBroker(ctx context.Context, cfg BrokerConfig, port int) (*Broker, erro
 	}
 	p := program{
 		version: cfg.Version, name: "broker", dir: cfg.Dir, class: "org.apache.rocketmq.broker.BrokerStartup",
-		jvm: slices.Concat(brokerJVM, cfg.Options), netns: cfg.Netns, env: cfg.Env,
+		jvm: slices.Concat(brokerJVM, cfg.Options), netns: cfg.Netns, through: cfg.Through, env: cfg.Env,
 	}
 	file, err := p.writeProperties(brokerProperties(cfg, port)...)
 	if err != nil {

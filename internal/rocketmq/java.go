@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,6 +45,7 @@ type program struct {
 	quiet   bool     // whether to log only warnings; the default logging of 5.x makes the start slower
 	ready   string   // text that a server prints when it is ready; "" means "boot success", which brokers and name servers print
 	netns   string   // path of the Linux network namespace in which the program runs; "" means that of the caller
+	through []string // command that runs its further arguments elsewhere, such as "kubectl exec POD --"; nil means none
 }
 
 // start writes the logging configuration of a Java program and starts the program.
@@ -61,10 +63,14 @@ func (p program) start(ctx context.Context) (*process.Process, error) {
 	if p.netns != "" {
 		path, args = "nsenter", append([]string{"--net=" + p.netns, path}, args...)
 	}
+	env := append([]string{"ROCKETMQ_HOME=" + p.dir}, p.env...)
+	if p.through != nil {
+		path, args = p.through[0], slices.Concat(p.through[1:], []string{"env"}, env, []string{path}, args)
+	}
 	return process.Start(process.Config{
 		Path: path,
 		Args: args,
-		Env:  append([]string{"ROCKETMQ_HOME=" + p.dir}, p.env...),
+		Env:  env,
 		Hide: []string{"NAMESRV_ADDR"}, // a broker ignores its address server if this environment variable exists, even if it is empty
 		Dir:  p.dir,
 		Log:  filepath.Join(p.dir, p.name+".out"),
