@@ -215,6 +215,7 @@ metadata:
   labels: {app.kubernetes.io/name: namesrv}
 spec:
   # If you drain nodes, only one peer stops at a time. The next one stops when that peer is ready on another node.
+  # A peer that is alone can be ready, too, so run "namesrv cluster health" first.
   maxUnavailable: 1
   selector:
     matchLabels: {app.kubernetes.io/name: namesrv}

@@ -5,6 +5,7 @@ metadata:
   labels: {{ include "namesrv.labels" . }}
 spec:
   # If you drain nodes, only one peer stops at a time. The next one stops when that peer is ready on another node.
+  # A peer that is alone can be ready, too, so run "namesrv cluster health" first.
   maxUnavailable: 1
   selector:
     matchLabels: {{ include "namesrv.selector" . }}

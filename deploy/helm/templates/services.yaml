@@ -36,4 +36,7 @@ spec:
   selector: {statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-{{ $i }}}
   ports:
     - {name: clients, port: 9876, targetPort: clients}
+    {{- if ($.Values.outside).enabled }}
+    - {name: outside, port: 19876, targetPort: outside} # the address server lists it at /rocketmq/outside
+    {{- end }}
 {{- end }}
