@@ -57,7 +57,7 @@ resources:
   limits: {memory: 1Gi}
 
 # More settings, as environment variables. "namesrv server --help" lists them. They replace those of the chart.
-# Example: {NAMESRV_LOG_LEVEL: debug}
+# Keep the ports, because the services and probes use them. Example: {NAMESRV_LOG_LEVEL: debug}
 env: {}
 
 nodeSelector: {}

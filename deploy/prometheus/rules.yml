@@ -11,9 +11,12 @@ groups:
         expr: up{job="namesrv"} or up and on (job, instance) (namesrv_build_info or last_over_time(namesrv:up[1h]))
 
       # The number of peers that answer. With service discovery, even "up" disappears with the last peer. The result is
-      # then 0, and keeps its job, so that alerts go on firing. A job with another name counts as gone only if no other job has peers.
+      # then 0, and keeps its job, so that alerts go on firing.
+      # While another job has peers, only the job "namesrv" is remembered, for a day.
       - record: namesrv:up:sum
-        expr: sum by (job) (namesrv:up) or 0 * namesrv:up:sum{job="namesrv"} or on () 0 * namesrv:up:sum or on () 0 * absent(namesrv:up{job="namesrv"})
+        expr: |
+          sum by (job) (namesrv:up) or 0 * max by (job) (last_over_time(namesrv:up{job="namesrv"}[1d]))
+          or on () 0 * namesrv:up:sum or on () 0 * absent(namesrv:up{job="namesrv"})
 
       - alert: NamesrvDown
         expr: namesrv:up == 0

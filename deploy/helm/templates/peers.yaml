@@ -61,7 +61,7 @@ spec:
             {{- end }}
             {{- end }}
             {{- range $name, $value := .Values.env }}
-            - {name: {{ $name }}, value: {{ $value | quote }}}
+            - {name: {{ $name }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}}
             {{- end }}
           ports:
             - {name: clients, containerPort: 9876}
