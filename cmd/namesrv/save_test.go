@@ -20,7 +20,7 @@ func TestBackupThroughStandardStreams(t *testing.T) {
 			t.Errorf("save with -o %s: %+v", format, got)
 		}
 	}
-	runProgram(t, "snapshot", "restore", "-").oneLine(t, kit.ExitFailed, "not a snapshot", "nothing was changed")
+	runProgram(t, "snapshot", "restore", "-").oneLine(t, kit.ExitFailed, "standard input is empty", "nothing was changed")
 	var out bytes.Buffer
 	for _, command := range []string{"inspect", "restore"} {
 		if code := run(t.Context(), []string{"namesrv", "snapshot", command, "-"}, bytes.NewReader(p.snapshot), &out, &out); code != kit.ExitDone {

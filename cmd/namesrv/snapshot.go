@@ -164,6 +164,9 @@ func readBackupFrom(path string, file io.Reader) (*backup, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
+	if len(begin) == 0 && path == standardStream {
+		return nil, fmt.Errorf("%w: standard input is empty (kubectl exec and docker exec need -i)", errNoBackup)
+	}
 	// Check the header before reading the rest of the file. Otherwise, the program would read much useless data if the
 	// user names an endless device such as /dev/zero.
 	if _, err := fsm.ReadOrigin(bytes.NewReader(begin)); err != nil && !format1.IsBackup(begin) {
