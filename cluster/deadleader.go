@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"net"
 	"slices"
 	"syscall"
 	"time"
@@ -86,4 +87,19 @@ func (n *Node) serveRefused(ctx context.Context, req peer.Request) peer.Response
 		return errorResponse(errors.New("the port does not refuse connections"), peer.StatusError)
 	}
 	return peer.Response{}
+}
+
+// OthersAreDown reports whether all other members refuse connections, or have host names that do not exist. A member that is
+// only silent may run behind a broken link.
+func (n *Node) OthersAreDown(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, n.limits.answer)
+	defer cancel()
+	others := n.members().Without(n.MemberID())
+	for _, s := range others {
+		_, err := n.call(ctx, s, peer.KindTerm, nil)
+		if dns, ok := errors.AsType[*net.DNSError](err); !errors.Is(err, syscall.ECONNREFUSED) && !(ok && dns.IsNotFound) {
+			return false
+		}
+	}
+	return len(others) > 0
 }

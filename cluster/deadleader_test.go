@@ -52,3 +52,16 @@ func neverTimeOut(t *testing.T, nodes ...*testNode) {
 		}
 	}
 }
+
+// TestOthersAreDown promises that a peer keeps its clients only if no other peer could take them.
+func TestOthersAreDown(t *testing.T) {
+	t.Parallel()
+	nodes := three(t)
+	leaderOf(t, nodes...)
+	closeAll(t, nodes[1])
+	if nodes[0].OthersAreDown(t.Context()) {
+		t.Error("one other peer runs")
+	}
+	closeAll(t, nodes[2])
+	eventually(t, "the others are down", func() bool { return nodes[0].OthersAreDown(t.Context()) })
+}

@@ -41,7 +41,8 @@ const (
 // SendClientsOn closes the connections of clients after their queries while this peer is alone, until ctx ends. Java and C++
 // clients keep their name server until the connection ends, so they would never leave a peer that is cut off or slow. If
 // all peers are alone, they come back, and get their routes as before. Connections of registered brokers stay open.
-func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server) {
+// So do all connections while the other peers are down, because clients would lose a query at each of them.
+func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server, othersAreDown func(context.Context) bool) {
 	tick := time.NewTicker(aloneCheck)
 	defer tick.Stop()
 	for failed, logged := 0, false; ; {
@@ -55,7 +56,7 @@ func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server) {
 		} else {
 			failed, logged = 0, false
 		}
-		if failed < failedChecks {
+		if failed < failedChecks || othersAreDown(ctx) {
 			continue
 		}
 		closed := server.Disconnect(func(c *remoting.Conn) bool { return !s.sessions.brokers.HasBroker(c) })

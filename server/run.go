@@ -65,7 +65,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { p.sessions.Run(ctx, p.node, p.cfg.Logger.Named("liveness")) })
 	tasks.Go(func() { p.service.Controller.Run(ctx) })
-	tasks.Go(func() { p.service.SendClientsOn(ctx, p.clients) })
+	tasks.Go(func() { p.service.SendClientsOn(ctx, p.clients, p.node.OthersAreDown) })
 	tasks.Go(func() { p.service.Alone.Run(ctx) })
 	tasks.Go(func() { p.doctor.Run(ctx) })
 	tasks.Go(func() { p.recordTrend(ctx) })

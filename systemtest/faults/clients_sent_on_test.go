@@ -2,6 +2,7 @@ package faults
 
 import (
 	"errors"
+	"syscall"
 	"testing"
 	"time"
 
@@ -22,7 +23,9 @@ func TestClientsAreSentOn(t *testing.T) {
 			route := func() *rocketmq.Frame { return rocketmq.RouteOf(registration.Topics[0]) }
 			broker, pausing, busy := harness.Dial(t, last.Client), harness.Dial(t, last.Client), harness.Dial(t, last.Client)
 			harness.MustCall(t, broker, registration.Frame())
-			(&harness.Cluster{Nodes: c.Nodes[1:]}).Kill()
+			for _, other := range c.Nodes[1:] {
+				harness.Signal(t, other, syscall.SIGSTOP) // they look like peers behind a broken link
+			}
 
 			harness.Eventually(t, time.Minute, "the busy client is sent on", func() error {
 				if _, err := busy.Call(harness.Context(t, 5*time.Second), route()); !errors.Is(err, rocketmq.ErrBroken) {
