@@ -49,8 +49,9 @@ func TestReplayWithoutALeader(t *testing.T) {
 	want := rest[0].machine.All()
 	closeAll(t, nodes...)
 
+	const replayLimit = 2 * time.Minute // with the race detector, reading so many entries is slow
 	alone := reopen(t, rest[0])
-	eventually(t, "the log is applied", alone.HasLastKnownState)
+	eventuallyWithin(t, replayLimit, "the log is applied", alone.HasLastKnownState)
 	if got := alone.machine.All(); !slices.Equal(got, want) {
 		t.Fatalf("%d commands after the restart, want %d", len(got), len(want))
 	}
@@ -62,6 +63,7 @@ func TestReplayWithoutALeader(t *testing.T) {
 	}
 	closeAll(t, alone)
 	alone, other := reopen(t, alone), reopen(t, rest[1])
+	eventuallyWithin(t, replayLimit, "both logs are applied", func() bool { return len(other.machine.All()) >= len(want) })
 	leaderOf(t, alone, other)
 	propose(t, alone, "after")
 	propose(t, other, "last")
