@@ -103,14 +103,11 @@ func (n *Node) majorityWriteTime() time.Duration {
 func (n *Node) leaveIfSlow(ctx context.Context, term uint64) {
 	for sleep(ctx, n.cfg.Profile.Election) {
 		own := n.WriteTime()
-		if own < slowLeaderWrite {
+		if own < slowLeaderWrite || n.writes.age() > 2*n.cfg.Profile.Election { // all disks may have recovered since an older write
 			continue
 		}
 		faster := n.votersFasterThan(ctx, own/fasterBy)
 		if len(faster) < n.members().Voters().Majority() {
-			continue
-		}
-		if n.probeDisk(); n.WriteTime() < slowLeaderWrite { // all disks may have recovered since the last write here
 			continue
 		}
 		next, err := n.chooseAmong(ctx, faster)

@@ -39,6 +39,13 @@ func (w *writeTimes) get() (usual, newest time.Duration) {
 	return slices.Min(w.took[:]), w.took[0]
 }
 
+// age returns how long ago the newest write has ended.
+func (w *writeTimes) age() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return time.Since(w.ended)
+}
+
 func (w *writeTimes) needsProbe() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -62,11 +69,7 @@ func (n *Node) wrote(kind string, took time.Duration) {
 func (n *Node) watchDisk() {
 	for sleep(n.ctx, probePause/6) {
 		if n.writes.needsProbe() && !n.isSuspended() {
-			n.probeDisk()
+			_ = n.running.Load().store.Set(probeKey, []byte{1}) // the store reports its failures itself
 		}
 	}
-}
-
-func (n *Node) probeDisk() {
-	_ = n.running.Load().store.Set(probeKey, []byte{1}) // the store reports its failures itself
 }
