@@ -4,11 +4,16 @@
 # say prints a message on standard error.
 say() { printf '%s\n' "$*" >&2; }
 
-# die prints an error and exits.
+# die prints an error and exits. The variable cause holds the error, for a trap on EXIT that prints much more.
 die() {
-  say "${0##*/}: $*"
+  cause="${0##*/}: $*"
+  say "$cause"
   exit 1
 }
+
+# contains is "grep -q" for the end of a pipe: it reads all input. Otherwise the writer could get SIGPIPE after a match,
+# and pipefail would make the pipe fail.
+contains() { grep -c "$@" >/dev/null; }
 
 # have succeeds if a program is installed.
 have() { command -v "$1" >/dev/null 2>&1; }

@@ -1,0 +1,23 @@
+package namesrv_test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+)
+
+// With pipefail, a pipe into "grep -q" fails now and then although it has found the text.
+func TestScriptsReadTheirPipesToTheEnd(t *testing.T) {
+	stopsEarly := regexp.MustCompile(`.*[^|]\| *grep +-[a-zA-Z]*[qm].*`)
+	paths, _ := filepath.Glob("scripts/*")
+	if len(paths) == 0 {
+		t.Fatal("found no scripts")
+	}
+	for _, path := range paths {
+		text, _ := os.ReadFile(path) // a folder has no text
+		for _, line := range stopsEarly.FindAll(text, -1) {
+			t.Errorf("%s: use the function contains of scripts/lib.sh in: %s", path, line)
+		}
+	}
+}
