@@ -34,7 +34,7 @@ func TestFleetAtAPeerThatIsAlone(t *testing.T) {
 		}
 	}
 	for i := range p.clients {
-		p.startClient(ctx, i, n.Client)
+		p.running.Go(func() { p.runClient(ctx, i, p.newClient(i, n.Client), 1) })
 	}
 
 	sleepUntil(ctx, p.at(2))

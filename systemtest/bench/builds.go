@@ -37,10 +37,10 @@ func printPair(t io.Writer, title string, this, other []float64) {
 	if len(this) == 0 {
 		return // this kind of server has no measurements for this row
 	}
-	fmt.Fprintf(t, "%s\t%s\t%s\t%s\t\n", title, spread(this), spread(other), ratio(median(this)/median(other)))
+	fmt.Fprintf(t, "%s\t%s\t%s\t%s\t\n", title, withSpread(this), withSpread(other), ratio(median(this)/median(other)))
 }
 
-func spread(values []float64) string {
+func withSpread(values []float64) string {
 	format := number
 	if median(values) < 1 {
 		format = ratio

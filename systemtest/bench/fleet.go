@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -21,8 +22,8 @@ const (
 )
 
 // fleet describes simulated brokers and clients. In each interval, every broker registers all its topics at every
-// server, and every client asks one server for its routes. Both are spread evenly over the interval. The clients begin
-// one interval after the brokers. Each broker and each client has its own IP address.
+// server, and every client asks one server for its routes. Both are spread evenly over the interval. Each broker and
+// each client has its own IP address.
 type fleet struct {
 	brokers, topics, clients int // topics is the number of topics of each broker
 	interval                 time.Duration
@@ -31,6 +32,9 @@ type fleet struct {
 var fleetA = fleet{400, 1000, 12000, 15 * time.Second}
 
 func (f fleet) String() string {
+	if f.interval == 0 {
+		return fmt.Sprintf("%d clients that have asked once", f.clients)
+	}
 	return fmt.Sprintf("%d brokers × %d topics, %d clients, every %v", f.brokers, f.topics, f.clients, f.interval)
 }
 
@@ -100,6 +104,13 @@ func (t *tally) request(begin time.Time, err error) {
 	}
 }
 
+// timesSoFar returns the durations of the requests that have ended, in that order.
+func (t *tally) timesSoFar() []time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Clip(t.times)
+}
+
 // finish counts the connections of a link that is no longer used.
 func (t *tally) finish(l *link) {
 	t.mu.Lock()
@@ -119,7 +130,7 @@ func (t *tally) check(requests string) error {
 type play struct {
 	fleet
 	tables    [][]byte
-	intervals int // length of the run
+	intervals float64 // length of the run
 	begin     time.Time
 
 	running                sync.WaitGroup // brokers, clients and probes; they leave their connections open until the context ends
@@ -131,26 +142,29 @@ func (p *play) at(intervals float64) time.Time {
 	return p.begin.Add(time.Duration(intervals * float64(p.interval)))
 }
 
-func (p *play) end() time.Time { return p.at(float64(p.intervals)) }
+func (p *play) end() time.Time { return p.at(p.intervals) }
 
 // startBroker starts broker i, which registers at the given servers. Ending ctx has the effect of killing the broker.
 func (p *play) startBroker(ctx context.Context, i int, addrs []string) {
 	for _, addr := range addrs {
-		p.running.Go(func() {
-			l := &link{from: hostOf(brokerNet, i), to: addr, timeout: registerTimeout}
-			defer p.registrations.finish(l)
-			for n := range p.intervals {
-				if !l.idle(ctx, p.at(float64(n)+float64(i)/float64(p.brokers))) {
-					return
-				}
-				begin := time.Now()
-				if err := register(ctx, l, i, p.tables[i/clusterSize]); ctx.Err() == nil {
-					p.registrations.request(begin, err)
-				}
-			}
-			l.idle(ctx, p.end())
-		})
+		p.running.Go(func() { p.runBroker(ctx, i, brokerLink(i, addr)) })
 	}
+}
+
+func brokerLink(i int, addr string) *link {
+	return &link{from: hostOf(brokerNet, i), to: addr, timeout: registerTimeout}
+}
+
+// runBroker registers broker i at one server in each interval.
+func (p *play) runBroker(ctx context.Context, i int, l *link) {
+	defer p.registrations.finish(l)
+	for n := float64(i) / float64(p.brokers); n < p.intervals && l.idle(ctx, p.at(n)); n++ {
+		begin := time.Now()
+		if err := register(ctx, l, i, p.tables[i/clusterSize]); ctx.Err() == nil {
+			p.registrations.request(begin, err)
+		}
+	}
+	l.idle(ctx, p.end())
 }
 
 // client is a simulated client with topics from all over the fleet, which are the same in each run.
@@ -180,13 +194,11 @@ func (p *play) ask(ctx context.Context, c *client, topics []string) {
 	}
 }
 
-func (p *play) startClient(ctx context.Context, i int, addr string) {
-	p.running.Go(func() {
-		c := p.newClient(i, addr)
-		defer p.queries.finish(&c.link)
-		for n := 1; n < p.intervals && c.idle(ctx, p.turn(i, n)); n++ {
-			p.ask(ctx, c, c.topics[:])
-		}
-		c.idle(ctx, p.end())
-	})
+// runClient lets client i ask for its routes in each interval, beginning with the given one.
+func (p *play) runClient(ctx context.Context, i int, c *client, first int) {
+	defer p.queries.finish(&c.link)
+	for n := first; p.turn(i, n).Before(p.end()) && c.idle(ctx, p.turn(i, n)); n++ {
+		p.ask(ctx, c, c.topics[:])
+	}
+	c.idle(ctx, p.end())
 }

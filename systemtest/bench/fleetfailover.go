@@ -31,7 +31,7 @@ type failover struct {
 }
 
 // playFailover runs a fleet for four intervals, and kills the leader early in the third, when all clients are connected.
-func playFailover(ctx context.Context, f fleet, tables [][]byte, s *system, add addFunc) error {
+func playFailover(ctx context.Context, f fleet, tables [][]byte, s site, add addFunc) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	leader, err := os.FindProcess(s.pids[0])
@@ -47,7 +47,7 @@ func playFailover(ctx context.Context, f fleet, tables [][]byte, s *system, add 
 		p.startBroker(ctx, i, s.addrs)
 	}
 	for i := range f.clients {
-		p.running.Go(func() { p.runClient(ctx, i) })
+		p.running.Go(func() { p.runMovingClient(ctx, i) })
 	}
 	for i, addr := range p.others {
 		p.running.Go(func() { p.watch(ctx, &link{from: hostOf(probeNet, i), to: addr, timeout: queryTimeout}) })
@@ -81,10 +81,10 @@ func playFailover(ctx context.Context, f fleet, tables [][]byte, s *system, add 
 	return nil
 }
 
-// runClient is a client that moves to another peer as soon as it loses the killed leader.
-func (p *failover) runClient(ctx context.Context, i int) {
+// runMovingClient is a client that moves to another peer as soon as it loses the killed leader.
+func (p *failover) runMovingClient(ctx context.Context, i int) {
 	c := p.newClient(i, p.leader)
-	for n := 1; n < p.intervals && ctx.Err() == nil; {
+	for n := 1; float64(n) < p.intervals && ctx.Err() == nil; {
 		until := p.turn(i, n)
 		if c.to == p.leader && c.nc == nil {
 			select {

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"namesrv/internal/rocketmq"
 	"namesrv/systemtest/harness"
 )
@@ -17,70 +19,152 @@ import (
 const (
 	routedLimit = 15 * time.Second // how long to wait for a killed broker to leave the routes
 	routedPoll  = 10 * time.Millisecond
-	idleDialers = 16 // number of idle clients that connect at the same time
+	dialers     = 16 // number of clients that connect at the same time
+	registrants = 2  // number of brokers that register for the first time at the same time
+)
+
+// The parts of one run of a fleet.
+const (
+	leadIn   = 3 * time.Second  // does not count, because the servers still clean up after the arrival of the fleet
+	measured = 30 * time.Second // a multiple of the intervals; at most two intervals, if they are shorter for a trial
+	toolTime = 3 * time.Second  // a tool asks for routes beside the fleet
 )
 
 // Rows that several tables of the fleets have.
 const (
 	rowClientsClosed = "connections of clients closed by the server"
 	rowFailedQueries = "failed queries"
-	rowFleetCPU      = "processor time (s)"
-	rowFleetPeak     = "peak memory (MiB)"
+	rowFleetCPU      = "processor time of all servers (s a minute)"
+	rowFleetP99      = "99th percentile of queries (ms)"
+	rowFleetPeak     = "peak memory of a server since its start (MiB)"
 )
 
-// playFleet runs a fleet for three intervals. All clients ask the first server of s. In the last interval, a broker
-// is killed and a KV entry is written.
-func playFleet(ctx context.Context, f fleet, tables [][]byte, s *system, add addFunc) error {
+// playFleet connects a fleet, and measures it while it does the same in each interval. Meanwhile a broker is killed and a
+// KV entry is written. In the end, a tool asks for routes one after another.
+func playFleet(ctx context.Context, f fleet, tables [][]byte, s site, add addFunc) error {
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	before, _, err := s.usage()
+	p := &play{fleet: f, tables: tables}
+	defer func() { cancel(); p.running.Wait() }()
+	window := min(measured, 2*f.interval)
+	kill, err := p.start(ctx, s, leadIn+window+toolTime)
 	if err != nil {
 		return err
-	}
-	p := &play{fleet: f, tables: tables, intervals: 3, begin: time.Now()}
-	victim, kill := context.WithCancel(ctx)
-	defer kill()
-	p.startBroker(victim, 0, s.addrs)
-	for i := 1; i < f.brokers; i++ {
-		p.startBroker(ctx, i, s.addrs)
-	}
-	for i := range f.clients {
-		p.startClient(ctx, i, s.addrs[0])
 	}
 	var routed time.Duration
 	var routedErr, kvErr error
 	p.running.Go(func() {
-		sleepUntil(ctx, p.at(2.25))
+		sleepUntil(ctx, p.begin.Add(leadIn+window/3))
+		l := &link{from: hostOf(probeNet, len(s.addrs)), to: s.serverOf(0), timeout: queryTimeout}
+		_, kvErr = l.call(ctx, rocketmq.CodePutKV, fmt.Appendf(nil, `{"namespace":"fleet","key":"key","value":"%d"}`, p.begin.Unix()))
 		routed, routedErr = timeRemoval(ctx, s.addrs, kill)
 	})
-	p.running.Go(func() {
-		sleepUntil(ctx, p.at(2.2)) // before the killed broker frees space in the tables
-		l := &link{from: hostOf(probeNet, len(s.addrs)), to: s.addrs[0], timeout: queryTimeout}
-		_, kvErr = l.call(ctx, rocketmq.CodePutKV, []byte(`{"namespace":"fleet","key":"key","value":"value"}`))
-	})
-	p.running.Wait()
-	after, peak, err := s.usage()
-	if err := cmp.Or(ctx.Err(), err, p.queries.check("queries"), p.registrations.check("registrations")); err != nil {
+	sleepUntil(ctx, p.begin.Add(leadIn))
+	if err := p.measureCost(ctx, s, window, add); err != nil {
 		return err
 	}
-
+	add("routes a second for one connection beside the fleet", p.askLikeATool(ctx, s.serverOf(0)))
+	p.running.Wait()
+	if err := cmp.Or(ctx.Err(), p.queries.check("queries"), p.registrations.check("registrations")); err != nil {
+		return err
+	}
 	add(rowClientsClosed, float64(p.queries.closed))
 	add("connections of brokers closed by the server", float64(p.registrations.closed))
 	add(rowFailedQueries, float64(p.queries.failed))
 	add("failed registrations", float64(p.registrations.failed))
 	add("failed KV writes, of one", countFailure("the KV write", kvErr))
-	slices.Sort(p.queries.times)
-	add("99th percentile of queries (ms)", quantile(p.queries.times, 0.99).Seconds()*1000)
-	for i := range after {
-		after[i] -= before[i]
-	}
-	add(rowFleetCPU, slices.Max(after).Seconds())
-	add(rowFleetPeak, float64(peak)/(1<<20))
 	add("broker not routed before it was killed", countFailure("the route before the kill", routedErr))
 	if routedErr == nil {
 		add(fmt.Sprintf("killed broker stays routed (ms, up to %d)", routedLimit.Milliseconds()), routed.Seconds()*1000)
 	}
 	return nil
+}
+
+// start registers all brokers and connects all clients as fast as possible, and then lets them run for the given time. It
+// returns a function that kills broker 0.
+func (p *play) start(ctx context.Context, s site, length time.Duration) (kill func(), err error) {
+	victim, kill := context.WithCancel(ctx)
+	lifeOf := func(broker int) context.Context {
+		if broker == 0 {
+			return victim
+		}
+		return ctx
+	}
+	links := make([]*link, p.brokers*len(s.addrs))
+	var first errgroup.Group
+	first.SetLimit(registrants)
+	for k := range links {
+		i := k / len(s.addrs)
+		links[k] = brokerLink(i, s.addrs[k%len(s.addrs)])
+		first.Go(func() error { return register(lifeOf(i), links[k], i, p.tables[i/clusterSize]) })
+	}
+	if err := first.Wait(); err != nil {
+		return kill, fmt.Errorf("register a broker: %w", err)
+	}
+	clients := p.connectClients(ctx, s, nil)
+	p.begin, p.intervals = time.Now(), float64(length)/float64(p.interval)
+	for k, l := range links {
+		p.running.Go(func() { p.runBroker(lifeOf(k/len(s.addrs)), k/len(s.addrs), l) })
+	}
+	for i, c := range clients {
+		p.running.Go(func() { p.runClient(ctx, i, c, 0) })
+	}
+	return kill, nil
+}
+
+// connectClients returns the clients of the fleet. Each has asked for one route.
+func (p *play) connectClients(ctx context.Context, s site, config *tls.Config) []*client {
+	clients := make([]*client, p.clients)
+	var wg sync.WaitGroup
+	for first := range dialers {
+		wg.Go(func() {
+			for i := first; i < len(clients); i += dialers {
+				c := p.newClient(i, s.serverOf(i))
+				c.tls, clients[i] = config, c
+				p.ask(ctx, c, c.topics[:1])
+			}
+		})
+	}
+	wg.Wait()
+	return clients
+}
+
+// measureCost waits for the given time, and adds what the servers have needed meanwhile.
+func (p *play) measureCost(ctx context.Context, s site, window time.Duration, add addFunc) error {
+	begin, earlier := time.Now(), len(p.queries.timesSoFar())
+	before, _, err := s.usage()
+	if err != nil {
+		return err
+	}
+	sleepUntil(ctx, begin.Add(window))
+	after, peak, err := s.usage()
+	if err != nil {
+		return err
+	}
+	minutes, all, busiest := time.Since(begin).Minutes(), 0.0, 0.0
+	for i := range after {
+		used := (after[i] - before[i]).Seconds() / minutes
+		all, busiest = all+used, max(busiest, used)
+	}
+	times := slices.Sorted(slices.Values(p.queries.timesSoFar()[earlier:]))
+	add(rowFleetCPU, all)
+	add("of the busiest server", busiest)
+	add("median of queries (ms)", quantile(times, 0.5).Seconds()*1000)
+	add(rowFleetP99, quantile(times, 0.99).Seconds()*1000)
+	add(rowFleetPeak, float64(peak)/(1<<20))
+	return nil
+}
+
+// askLikeATool asks for one route after another on a new connection until the fleet ends, as a dashboard does. It returns the
+// answers per second.
+func (p *play) askLikeATool(ctx context.Context, addr string) float64 {
+	l := &link{from: hostOf(probeNet, 100), to: addr, timeout: queryTimeout}
+	begin, answers := time.Now(), 0
+	for i := 0; time.Now().Before(p.end()) && ctx.Err() == nil; i++ {
+		if _, err := l.route(ctx, fleetTopic(i%p.clusters(), i/p.clusters()%p.topics)); err == nil {
+			answers++
+		}
+	}
+	return float64(answers) / time.Since(begin).Seconds()
 }
 
 func countFailure(what string, err error) float64 {
@@ -120,14 +204,19 @@ func timeRemoval(ctx context.Context, addrs []string, kill func()) (time.Duratio
 	return min(time.Since(begin), routedLimit), nil
 }
 
-// holdIdle measures how much the resident memory of the first server of s grows for each client that has asked once
-// and stays connected.
-func holdIdle(ctx context.Context, f fleet, tables [][]byte, config *tls.Config, s *system, add addFunc) error {
+// holdIdle returns a measurement with or without TLS: how much the resident memory of a server grows for each client that
+// has asked once and stays connected.
+func holdIdle(config *tls.Config) measureFunc {
+	return func(ctx context.Context, f fleet, tables [][]byte, s site, add addFunc) error {
+		return (&play{fleet: f, tables: tables}).holdIdle(ctx, config, s, add)
+	}
+}
+
+func (p *play) holdIdle(ctx context.Context, config *tls.Config, s site, add addFunc) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	for i := range f.brokers {
-		l := &link{from: hostOf(brokerNet, i), to: s.addrs[0], timeout: registerTimeout}
-		if err := register(ctx, l, i, tables[i/clusterSize]); err != nil {
+	for i := range p.brokers {
+		if err := register(ctx, brokerLink(i, s.addrs[0]), i, p.tables[i/clusterSize]); err != nil {
 			return fmt.Errorf("register a broker: %w", err)
 		}
 	}
@@ -135,18 +224,8 @@ func holdIdle(ctx context.Context, f fleet, tables [][]byte, config *tls.Config,
 	if err != nil {
 		return err
 	}
-	p, clients := &play{fleet: f}, make([]*client, f.clients)
+	clients := p.connectClients(ctx, s, config)
 	var wg sync.WaitGroup
-	for first := range idleDialers {
-		wg.Go(func() {
-			for i := first; i < len(clients); i += idleDialers {
-				c := f.newClient(i, s.addrs[0])
-				c.tls, clients[i] = config, c
-				p.ask(ctx, c, c.topics[:1])
-			}
-		})
-	}
-	wg.Wait()
 	until := time.Now().Add(settle)
 	for _, c := range clients {
 		wg.Go(func() { c.idle(ctx, until) })

@@ -39,6 +39,7 @@ type line struct {
 type generator struct {
 	depth int // requests in flight on each connection
 	lines []*line
+	warm  warmUp
 }
 
 // outcome is the result of one measurement of a server.

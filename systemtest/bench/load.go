@@ -53,6 +53,7 @@ func workloads() []workload {
 		{rowDeep, 16, func() [][][]byte { return queryFrames(16, rocketmq.RouteOf) }, true},
 		{rowView, 16, func() [][][]byte { return queryFrames(16, rocketmq.RouteOf) }, false},
 		{rowWide, 1, func() [][][]byte { return queryFrames(64, rocketmq.RouteOf) }, true},
+		{"route, 1 connection × 1", 1, func() [][][]byte { return queryFrames(1, rocketmq.RouteOf) }, true},
 		{"KV read, 16 connections × 16 in flight", 16, func() [][][]byte { return queryFrames(16, readKV) }, false},
 		{rowKVWrite, 1, kvWriteFrames, false},
 		{"unchanged registration, 1,000 topics", 1, func() [][][]byte { return registerFrames("same", 1) }, false},
@@ -202,13 +203,16 @@ func (t *target) close() {
 // takeTurns measures every kind of load on every server, and repeats this several times. The servers take turns,
 // because the speed of the machine can change.
 func takeTurns(ctx context.Context, o options, targets []*target, r *results) error {
-	for round := range o.rounds + 1 { // the first measurement of each server is a warm-up and does not count
-		progress("round %d of %d", round, o.rounds)
+	if err := warmAll(ctx, o, targets); err != nil {
+		return err
+	}
+	for round := range o.rounds {
+		progress("round %d of %d", round+1, o.rounds)
 		for _, rows := range o.turns(round) {
 			for i := range targets {
 				t := targets[(i+round)%len(targets)] // each repetition begins with another server
 				for _, row := range rows {
-					if err := cmp.Or(t.measure(o, row, round, r), ctx.Err()); err != nil {
+					if err := cmp.Or(t.measure(o, row, r), ctx.Err()); err != nil {
 						return fmt.Errorf("%s at %s: %w", row, t.name, err)
 					}
 				}
@@ -234,18 +238,14 @@ func (o options) turns(round int) (turns [][]string) {
 	return turns
 }
 
-// measure makes one measurement, if the server has this row. The result of round 0 does not count.
-func (t *target) measure(o options, row string, round int, r *results) error {
+// measure makes one measurement, if the server has this row.
+func (t *target) measure(o options, row string, r *results) error {
 	g := t.generators[row]
 	if g == nil {
 		return nil
 	}
-	d := o.each
-	if round == 0 && t.name == stock {
-		d = o.warm / time.Duration(len(o.workloads()))
-	}
-	out, err := g.run(t.system, d)
-	if err == nil && round > 0 {
+	out, err := g.run(t.system, o.each)
+	if err == nil {
 		r.addRate(row, t.name, out)
 	}
 	return err

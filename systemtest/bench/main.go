@@ -19,10 +19,8 @@ type options struct {
 	other  string        // path of another build to compare with; empty to compare with the Apache name server
 	rounds int           // how often to measure each server
 	each   time.Duration // duration of one measurement
-	// Duration of the load on the Apache name server before the first measurement, so that the JVM compiles its code.
-	warm  time.Duration
-	large tableSize // number of brokers and topics when memory is measured
-	only  string    // only measure the rows of the table whose name contains this text
+	large  tableSize     // number of brokers and topics when memory is measured
+	only   string        // only measure the rows of the table whose name contains this text
 
 	quick    bool          // make the fleets smaller
 	interval time.Duration // replaces the interval of each fleet, unless it is 0
@@ -40,7 +38,7 @@ func main() {
 	flag.StringVar(&o.binary, "binary", "", "path of the name server; required")
 	flag.StringVar(&o.other, "against", "", "compare with another build of the name server instead of the stock server")
 	flag.StringVar(&o.only, "only", "", "only measure the rows of the table whose name contains `TEXT`, such as route or memory")
-	flag.StringVar(&o.chosen, "systems", "", "run the fleets only against the servers in `LIST`, such as stock,ours,leader,follower")
+	flag.StringVar(&o.chosen, "systems", "", "run the fleets only against the servers in `LIST`, such as stock3,leader")
 	flag.DurationVar(&o.interval, "interval", 0, "let the fleets register and ask every `DURATION`, for short trials")
 	rounds := flag.Int("rounds", 5, "measure each server `N` times")
 	flag.Parse()
@@ -48,9 +46,9 @@ func main() {
 		fail(serveEcho(*echo))
 		return
 	}
-	o.rounds, o.each, o.warm, o.large = max(*rounds, 1), time.Second, 12*time.Second, tableSize{100, 10000}
+	o.rounds, o.each, o.large = max(*rounds, 1), time.Second, tableSize{100, 10000}
 	if o.quick {
-		o.rounds, o.each, o.warm, o.large = 1, time.Second, 2*time.Second, tableSize{20, 1000}
+		o.rounds, o.large = 1, tableSize{20, 1000}
 	}
 	parts := []part{measureStart, measureLoad, measureMemory, measureFailover}
 	if o.other != "" {

@@ -20,6 +20,8 @@ const (
 	follower = "follower of 3"
 	echo     = "bare echo"
 
+	threeStock = "three stock"
+
 	other         = "other"
 	otherLeader   = "other, leader"
 	otherFollower = "other, follower"
@@ -43,6 +45,7 @@ type system struct {
 	addrs []string // client addresses of all servers, beginning with the measured ones
 	pids  []int
 	stop  func()
+	peers []*harness.Node // nil unless this is a cluster
 
 	admin   string            // address of an HTTP port; only for builds of this name server
 	outside map[string]string // addresses of the listeners with a view, by the client address of their server
@@ -56,7 +59,9 @@ func start(ctx context.Context, o options, dir, name string) (*system, error) {
 	}
 	switch name {
 	case stock:
-		return startStock(ctx, dir)
+		return startStock(ctx, dir, 1)
+	case threeStock:
+		return startStock(ctx, dir, 3)
 	case ours:
 		return o.startOurs(ctx, name, o.binary, dir)
 	case other:
@@ -70,12 +75,27 @@ func start(ctx context.Context, o options, dir, name string) (*system, error) {
 	}
 }
 
-func startStock(ctx context.Context, dir string) (*system, error) {
-	s, err := rocketmq.StartStock(ctx, rocketmq.StockConfig{Dir: dir, Heap: stockHeap})
-	if err != nil {
-		return nil, err
+func startStock(ctx context.Context, dir string, count int) (*system, error) {
+	var stops []func()
+	s := &system{names: []string{stock}, stop: func() {
+		for _, stop := range stops {
+			stop()
+		}
+	}}
+	for range count {
+		own, err := os.MkdirTemp(dir, "stock-")
+		if err != nil {
+			s.stop()
+			return nil, err
+		}
+		server, err := rocketmq.StartStock(ctx, rocketmq.StockConfig{Dir: own, Heap: stockHeap})
+		if err != nil {
+			s.stop()
+			return nil, err
+		}
+		s.addrs, s.pids, stops = append(s.addrs, server.Addr), append(s.pids, server.Pid()), append(stops, server.Stop)
 	}
-	return &system{names: []string{stock}, addrs: []string{s.Addr}, pids: []int{s.Pid()}, stop: s.Stop}, nil
+	return s, nil
 }
 
 func (o options) startOurs(ctx context.Context, name, binary, dir string) (*system, error) {
@@ -110,16 +130,28 @@ func (o options) startThree(ctx context.Context, names []string, binary, dir str
 		c.Kill()
 		return nil, err
 	}
-	lead, others, err := harness.FindLeader(ctx, c.Nodes)
-	if err != nil {
+	s := &system{names: names, stop: c.Stop, peers: c.Nodes, outside: outside}
+	if err := s.putLeaderFirst(ctx); err != nil {
 		c.Kill()
 		return nil, err
 	}
-	s := &system{names: names, stop: c.Stop, admin: lead.Admin, outside: outside}
+	return s, nil
+}
+
+// putLeaderFirst lists the addresses and processes of a cluster, beginning with its present leader.
+func (s *system) putLeaderFirst(ctx context.Context) error {
+	if s.peers == nil {
+		return nil
+	}
+	lead, others, err := harness.FindLeader(ctx, s.peers)
+	if err != nil {
+		return err
+	}
+	s.addrs, s.pids, s.admin = nil, nil, lead.Admin
 	for _, n := range append([]*harness.Node{lead}, others...) {
 		s.addrs, s.pids = append(s.addrs, n.Client), append(s.pids, n.Process().Pid())
 	}
-	return s, nil
+	return nil
 }
 
 func startEcho(ctx context.Context, dir string) (*system, error) {
