@@ -47,15 +47,16 @@ type Node struct {
 	writes   writeTimes
 	timeouts timeouts
 
-	alone     *aloneWatch
-	links     linkWatch
-	levels    *featureLevels
-	rounds    rounds      // read-index rounds
-	current   atomic.Bool // set when this process has caught up with all committed log entries for the first time
-	replayed  replayResult
-	sole      soleMember
-	replacing atomic.Uint64 // Raft term in which this node last checked whether the leader's process has ended; 0 if the process was still running
-	unlogged  *inFlight
+	alone      *aloneWatch
+	links      linkWatch
+	levels     *featureLevels
+	rounds     *rounds     // read-index rounds
+	confirmers quickest    // voters that the leader asks first in a round
+	current    atomic.Bool // set when this process has caught up with all committed log entries for the first time
+	replayed   replayResult
+	sole       soleMember
+	replacing  atomic.Uint64 // Raft term in which this node last checked whether the leader's process has ended; 0 if the process was still running
+	unlogged   *inFlight
 
 	// comparison is the newest result of comparing the state of this member with that of the others.
 	comparison lastComparison
@@ -115,7 +116,7 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 	n.levels = &featureLevels{member: id.MemberID, own: cfg.Machine.Knows(), machine: n.machine, log: n.log}
 	n.alone = newAloneWatch(n.ctx, n.log, n.limits.alone, n.clock, n.becomeCurrent)
 	n.wg.Go(n.alone.run)
-	n.rounds.run = n.runRound
+	n.rounds = newRounds(n.runRound)
 	return n
 }
 
@@ -232,7 +233,7 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	transport := n.network.NewTransport(peer.TransportConfig{
 		Term:      func() uint64 { return n.currentTerm(store) },
 		Heartbeat: events.heartbeatDone, HeartbeatLimit: p.Lease, VoterFor: n.voterFor,
-		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitWrite: store.AwaitWrite, Applied: n.machine.Applied.Get,
+		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitWrite: store.AwaitWrite, AwaitEntry: store.AwaitEntry, Applied: n.machine.Applied.Get,
 		TransferLimit: p.Election / 2, MaxAppendBytes: MaxCommand, Complete: store.Complete, SnapshotEnd: disk.SnapshotEnd, Logger: raftLogger(n.log, "raft-net"),
 	})
 	rc := raftConfig(p, n.MemberID(), n.log)

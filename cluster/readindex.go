@@ -11,8 +11,6 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
-	"sync"
-
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
@@ -29,7 +27,7 @@ import (
 // later calls fail immediately, until aloneWatch has got current tables again.
 func (n *Node) ReadIndex(ctx context.Context, renew ...string) (expiring bool, err error) {
 	ended := make(chan roundResult, 1)
-	n.rounds.add(renew, func(res roundResult) { ended <- res })
+	n.rounds.add(renew, true, func(res roundResult) { ended <- res })
 	select {
 	case res := <-ended:
 		isRefused := func(key string) bool { return slices.Contains(res.notRenewed, key) }
@@ -42,7 +40,12 @@ func (n *Node) ReadIndex(ctx context.Context, renew ...string) (expiring bool, e
 // AfterReadIndex does the same as ReadIndex, for callers that must not wait. It returns immediately, and calls the
 // given function when ReadIndex would return. This function must not block.
 func (n *Node) AfterReadIndex(done func(error)) {
-	n.rounds.add(nil, func(res roundResult) { done(res.err) })
+	n.rounds.add(nil, true, func(res roundResult) { done(res.err) })
+}
+
+// AfterSharedReadIndex is like AfterReadIndex. At a busy peer, it takes some milliseconds longer, and much less processor time.
+func (n *Node) AfterSharedReadIndex(done func(error)) {
+	n.rounds.add(nil, false, func(res roundResult) { done(res.err) })
 }
 
 // runRound runs one read-index round. It returns when the read index is known. The next round can then begin while this
@@ -154,7 +157,7 @@ func (n *Node) readIndexOnce(r *round, began time.Duration) (res readIndex, err 
 }
 
 // readIndexAsLeader answers a member that asks for a read index. The result covers everything that was committed on any
-// peer before the member asked. To make sure of this, this leader asks the other voters for their terms. If a majority
+// peer before the member asked. To make sure of this, this leader asks other voters for their terms. If a majority
 // is still in the term of this leader, no newer leader had committed anything when the member asked. The given Raft
 // term is that of the member when it asked.
 //
@@ -185,7 +188,7 @@ func (n *Node) majorityIn(ctx context.Context, term uint64, member string, membe
 	}
 	alreadyAgree := len(voters) - len(others) // this leader, and usually the member that asks
 	missing := voters.Majority() - alreadyAgree
-	return enoughAgree(ctx, others, missing, func(ctx context.Context, s raft.Server) bool { return n.termOf(ctx, s) == term })
+	return n.confirmers.enoughAgree(ctx, others, missing, func(ctx context.Context, s raft.Server) bool { return n.termOf(ctx, s) == term })
 }
 
 // termOf returns the current term of another voter; 0 if it does not answer.
@@ -246,67 +249,4 @@ func (s *soleMember) holds() bool { return s.changing.Load() == 0 && s.is.Load()
 // when it has changed the Raft configuration.
 func (s *soleMember) setMembers(all machine.Members, self string) {
 	s.is.Store(len(all) == 1 && all.Has(self))
-}
-
-// rounds runs the read-index rounds of this peer, one after another. All waiting reads share the next round. A read
-// that arrives during a round cannot use it, because the round may have asked the voters before the read arrived.
-type rounds struct {
-	run func(*round) // runs one read-index round, and calls round.finishRound, possibly after run has returned
-
-	mu      sync.Mutex // this mutex guards the fields below
-	next    *round     // next read-index round, which has not begun; nil if no read waits
-	running bool
-}
-
-// round is a read-index round and the reads that wait for its result.
-type round struct {
-	renew []string // keys of clients whose deadlines the leader extends
-	reads []func(roundResult)
-}
-
-// roundResult is the result of a read-index round. There is no error if this peer has applied everything that was
-// committed before the round began.
-type roundResult struct {
-	notRenewed []string // keys of clients that are not registered, or that the leader is about to remove
-	err        error
-}
-
-// add makes a read wait for the next read-index round, and returns immediately. When the round has ended, it calls the
-// given function, which must not block.
-func (r *rounds) add(renew []string, done func(roundResult)) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.next == nil {
-		r.next = new(round)
-	}
-	r.next.renew = append(r.next.renew, renew...)
-	r.next.reads = append(r.next.reads, done)
-	if !r.running {
-		r.running = true
-		go r.runAll()
-	}
-}
-
-// runAll runs read-index rounds, one after another, until no more reads are waiting.
-func (r *rounds) runAll() {
-	for next := r.beginRound(); next != nil; next = r.beginRound() {
-		r.run(next)
-	}
-}
-
-// beginRound returns the next read-index round. Reads that arrive from now on wait for the round after it.
-func (r *rounds) beginRound() *round {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	next := r.next
-	r.next = nil // no read can join this round any more
-	r.running = next != nil
-	return next
-}
-
-// finishRound gives the result of a read-index round to all reads that wait for it.
-func (r *round) finishRound(notRenewed []string, err error) {
-	for _, done := range r.reads {
-		done(roundResult{notRenewed: notRenewed, err: err})
-	}
 }

@@ -142,6 +142,8 @@ func (g *fakeGroup) KnownMembers() []membership.Member {
 	return []membership.Member{{ID: "n1", Member: "n1", Client: "127.0.0.1:9876", Leader: true}}
 }
 
+func (g *fakeGroup) AfterSharedReadIndex(done func(error)) { g.AfterReadIndex(done) }
+
 func (g *fakeGroup) AfterReadIndex(done func(error)) {
 	go func() {
 		_, err := g.ReadIndex(context.Background())

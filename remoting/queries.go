@@ -25,14 +25,14 @@ func (q *queries) add(j job) {
 }
 
 // refresh begins to update the data for the queries, and does not wait for the end of the update.
-func (q *queries) refresh() {
+func (q *queries) refresh(isUrgent bool) {
 	if !q.conn.dispatcher.admit(len(q.jobs), q.size) {
 		for _, j := range q.jobs {
 			q.conn.dispatcher.refuse(j)
 		}
 		return
 	}
-	q.conn.srv.cfg.Refresh(q.refreshed)
+	q.conn.srv.cfg.Refresh(isUrgent, q.refreshed)
 }
 
 // refreshed is called when the update for the queries has ended; current says whether it has succeeded. The queries are then

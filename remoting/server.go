@@ -125,8 +125,10 @@ type ServerConfig struct {
 	// It must call done exactly once, on any goroutine: done(true) when the data is up to date, or done(false) if it
 	// could not be updated. After done(false), the Handlers of these requests run in their pools. IsCurrent and Refresh
 	// are required if any processor has Query set.
+	//
+	// isUrgent is true if the client has sent many queries without a break, so that small delays would add up for it.
 	IsCurrent func() bool
-	Refresh   func(done func(current bool))
+	Refresh   func(isUrgent bool, done func(current bool))
 
 	// OnEvent is called at the beginning and at the end of each connection, on the connection's own goroutine.
 	OnEvent func(EventKind, *Conn)

@@ -17,6 +17,7 @@ type backgroundLog struct {
 	log           logAndStable
 	needsFollower func() bool // see StoreConfig.NeedsFollower
 	lastResult    atomic.Pointer[writeResult]
+	growth        growth
 }
 
 // writeResult is the result of a write in the background. err is set before the channel is closed.
@@ -43,6 +44,9 @@ func (b *backgroundLog) await() error {
 func (b *backgroundLog) StoreLogs(logs []*raft.Log) error {
 	if err := b.await(); err != nil {
 		return err
+	}
+	if len(logs) > 0 {
+		b.growth.reach(logs[len(logs)-1].Index)
 	}
 	if !b.needsFollower() || slices.ContainsFunc(logs, func(l *raft.Log) bool { return l.Type != raft.LogCommand }) {
 		return b.log.StoreLogs(logs)

@@ -77,6 +77,7 @@ type pipeline struct {
 	answered chan raft.AppendFuture
 	closing  sync.Once
 	closed   chan struct{}
+	told     uint64 // commit index in the last request
 }
 
 func newPipeline(inner raft.AppendPipeline, cfg *TransportConfig, onAnswer func(*raft.AppendEntriesResponse)) *pipeline {
@@ -128,7 +129,20 @@ func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.Appe
 		return nil, err
 	}
 	limitCommit(req)
+	p.holdRepetition(req)
 	return p.AppendPipeline.AppendEntries(req, resp)
+}
+
+// repeatAfter is how long the leader holds back a request that tells a follower nothing new.
+const repeatAfter = 200 * time.Millisecond
+
+// holdRepetition waits for the next log entry if the follower has been told that all entries are committed. Raft would repeat
+// that after each CommitTimeout, which is short so that followers apply entries soon.
+func (p *pipeline) holdRepetition(req *raft.AppendEntriesRequest) {
+	if len(req.Entries) == 0 && req.PrevLogEntry == p.told && p.told > 0 {
+		p.cfg.AwaitEntry(p.told, repeatAfter)
+	}
+	p.told = req.LeaderCommitIndex
 }
 
 // complete adds the data of large log entries to an AppendEntries request. To save memory, the log store gives such

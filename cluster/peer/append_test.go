@@ -165,3 +165,34 @@ func TestSingleRequestWaitsForTheLeadersWrite(t *testing.T) {
 		}
 	}
 }
+
+// openPipeline is a pipeline of Raft that sends each request at once.
+type openPipeline struct{ raft.AppendPipeline }
+
+func (openPipeline) AppendEntries(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	return nil, nil
+}
+
+// TestOnlyRepetitionsAreHeldBack promises that a follower gets entries and new commit indexes at once, and that an idle leader
+// leaves it in peace.
+func TestOnlyRepetitionsAreHeldBack(t *testing.T) {
+	var held bool
+	p := &pipeline{AppendPipeline: openPipeline{}, cfg: &TransportConfig{
+		AwaitEntry: func(uint64, time.Duration) { held = true },
+		Complete:   func(l *raft.Log) (*raft.Log, error) { return l, nil },
+	}}
+	for i, step := range []struct {
+		previous, committed uint64
+		entries             []*raft.Log
+		held                bool
+	}{
+		{5, 5, nil, false}, {5, 5, nil, true}, {5, 5, []*raft.Log{{Index: 6}}, false},
+		{6, 5, nil, false}, {6, 5, nil, false}, {6, 6, nil, false}, {6, 6, nil, true},
+	} {
+		held = false
+		_, err := p.AppendEntries(&raft.AppendEntriesRequest{PrevLogEntry: step.previous, LeaderCommitIndex: step.committed, Entries: step.entries}, nil)
+		if err != nil || held != step.held {
+			t.Errorf("step %d: held back: %v, error: %v; want %+v", i, held, err, step)
+		}
+	}
+}

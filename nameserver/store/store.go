@@ -29,6 +29,8 @@ type Group interface {
 	// AfterReadIndex is like ReadIndex, but does not wait. Instead, it calls the given function when the read index has
 	// succeeded or failed. This function must not block.
 	AfterReadIndex(done func(error))
+	// AfterSharedReadIndex is like AfterReadIndex, but may wait some milliseconds for other reads.
+	AfterSharedReadIndex(done func(error))
 	// IsSoleMember reports whether this peer is the only member of the cluster. Its tables are then always up to date.
 	IsSoleMember() bool
 	// IsAlone reports whether this peer cannot get current tables, so that reads and commands fail at once.
@@ -123,8 +125,12 @@ type View struct {
 func (s *Store) IsCurrent() bool { return s.Group.IsSoleMember() }
 
 // Refresh brings the tables up to date. It implements remoting.ServerConfig.Refresh.
-func (s *Store) Refresh(done func(current bool)) {
-	s.Group.AfterReadIndex(func(err error) { done(err == nil) })
+func (s *Store) Refresh(isUrgent bool, done func(current bool)) {
+	if ended := func(err error) { done(err == nil) }; isUrgent {
+		s.Group.AfterReadIndex(ended)
+	} else {
+		s.Group.AfterSharedReadIndex(ended)
+	}
 }
 
 // Read returns the tables for routes and lists: the copy while there is one, and otherwise the result of ReadStored.

@@ -19,8 +19,8 @@ import (
 const (
 	routedLimit = 15 * time.Second // how long to wait for a killed broker to leave the routes
 	routedPoll  = 10 * time.Millisecond
-	dialers     = 16 // number of clients that connect at the same time
-	registrants = 2  // number of brokers that register for the first time at the same time
+	dialers     = 128 // number of clients that connect at the same time
+	registrants = 2   // number of brokers that register for the first time at the same time
 )
 
 // The parts of one run of a fleet.

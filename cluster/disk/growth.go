@@ -1,0 +1,35 @@
+package disk
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+// growth tells waiting goroutines that Raft has begun to store further entries.
+type growth struct{ end atomic.Pointer[logEnd] }
+
+type logEnd struct {
+	index  uint64
+	passed chan struct{} // closed when the log has another end
+}
+
+func (g *growth) reach(index uint64) {
+	if former := g.end.Swap(&logEnd{index, make(chan struct{})}); former != nil {
+		close(former.passed)
+	}
+}
+
+// AwaitEntry returns when Raft begins to store an entry after the given index, or after the given time. It returns at once
+// unless this index is the last one that Raft has stored since the start.
+func (s *Store) AwaitEntry(after uint64, limit time.Duration) {
+	s.background.growth.await(after, limit)
+}
+
+func (g *growth) await(after uint64, limit time.Duration) {
+	if end := g.end.Load(); end != nil && end.index == after {
+		select {
+		case <-end.passed:
+		case <-time.After(limit):
+		}
+	}
+}
