@@ -3,7 +3,7 @@
 // to the first answer. It also measures the leader and a follower of a cluster of three peers. For comparison, it measures
 // a server that only returns its input, because no name server can be faster on the same machine.
 //
-// The command measures one server after the other, and repeats this several times. The output shows medians. To compare two
+// The command warms each server until its cost has stopped falling (warm.go). It then measures one after the other, and repeats this several times. The output shows medians. To compare two
 // servers, it divides measurements that were made shortly after each other, and shows the median of these ratios. The
 // speed of a machine changes, so only compare figures of the same execution of the command. The command never fails because
 // of a slow server.

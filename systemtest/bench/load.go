@@ -56,8 +56,9 @@ func workloads() []workload {
 		{"route, 1 connection × 1", 1, func() [][][]byte { return queryFrames(1, rocketmq.RouteOf) }, true},
 		{"KV read, 16 connections × 16 in flight", 16, func() [][][]byte { return queryFrames(16, readKV) }, false},
 		{rowKVWrite, 1, kvWriteFrames, false},
-		{"unchanged registration, 1,000 topics", 1, func() [][][]byte { return registerFrames("same", 1) }, false},
+		{"unchanged registration, 1,000 topics", 1, func() [][][]byte { return registerFrames("same", 1, 1) }, false},
 		{rowChanged, 1, changedFrames, false},
+		{"changed registration, other topics at each broker", 1, unlikeFrames, false},
 	}
 }
 
@@ -111,9 +112,13 @@ func kvWriteFrames() [][][]byte {
 
 // changedFrames returns the registrations that each connection sends. Each registration changes a different topic. All
 // registrations together take 130 MB of memory, so they are created only once and then used for all servers.
-var changedFrames = sync.OnceValue(func() [][][]byte { return registerFrames("changed", variants) })
+var changedFrames = sync.OnceValue(func() [][][]byte { return registerFrames("changed", variants, 1) })
 
-func registerFrames(kind string, variants int) [][][]byte {
+// unlikeFrames is like changedFrames, but no two brokers have a topic in common. One table then does not help to decode the next.
+var unlikeFrames = sync.OnceValue(func() [][][]byte { return registerFrames("unlike", variants, registerConns) })
+
+// registerFrames returns the registrations of each broker. The brokers have the given number of different tables.
+func registerFrames(kind string, variants, tables int) [][][]byte {
 	names := topicNames(loadTopics)
 	all := make([][][]byte, registerConns)
 	for c := range all {
@@ -122,7 +127,7 @@ func registerFrames(kind string, variants int) [][][]byte {
 			Topics: make([]string, len(names)), TimeoutMS: longTimeoutMS,
 		}
 		for i, name := range names {
-			r.Topics[i] = kind + "-" + name // do not use the topics of the route queries, because their routes must not change
+			r.Topics[i] = fmt.Sprintf("%s%x-%s", kind, c%tables, name) // do not use the topics of the route queries, because their routes must not change
 		}
 		for v := range variants {
 			// The registrations are sent in a loop, so their DataVersion differs only in the timestamp. A counter that
