@@ -18,12 +18,15 @@ func enoughAgree(ctx context.Context, m machine.Members, needed int, ask func(co
 	return new(quickest).enoughAgree(ctx, m, needed, ask)
 }
 
-// othersAfter is how long the quickest members have for their answers before the others are asked, too.
-const othersAfter = 2 * time.Millisecond
+const (
+	othersAfter = 2 * time.Millisecond // how long the quickest members have for their answers before the others are asked, too
+	askAllEvery = 64                   // one of so many questions goes to all members, because another may have become the quickest
+)
 
 // quickest remembers which members were the first to agree to a question that is asked very often.
 type quickest struct {
-	last atomic.Pointer[[]raft.ServerID]
+	questions atomic.Uint64
+	last      atomic.Pointer[[]raft.ServerID]
 }
 
 // enoughAgree is like the function of that name, but first asks only the members that were enough the last time. It asks the
@@ -79,7 +82,7 @@ func (q *quickest) split(m machine.Members, needed int) (first, others machine.M
 			others = append(others, s)
 		}
 	}
-	if len(first) < needed {
+	if q.questions.Add(1)%askAllEvery == 0 || len(first) < needed {
 		return m, nil
 	}
 	return first, others

@@ -17,7 +17,7 @@ const (
 // that arrives during a round cannot use it, because the round may have asked the voters before the read arrived.
 //
 // After a round that several reads have shared, the next one waits for roundPause, unless it is full or has an urgent read.
-// A client that has the peer to itself therefore never waits.
+// Reads that come one after another therefore cause no pause.
 type rounds struct {
 	run   func(*round)  // runs one read-index round, and calls round.finishRound, possibly after run has returned
 	hurry chan struct{} // holds a value while the next round must not wait

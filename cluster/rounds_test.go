@@ -88,3 +88,21 @@ func TestOnlyNeededVotersAreAsked(t *testing.T) {
 		}
 	})
 }
+
+// TestVoterThatHasRecoveredIsAskedAgain promises that one late answer does not leave the leader with a distant voter for good.
+func TestVoterThatHasRecoveredIsAskedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var q quickest
+		q.last.Store(&[]raft.ServerID{"distant"})
+		needs := map[raft.ServerID]time.Duration{"near": othersAfter / 10, "distant": othersAfter / 2}
+		var took time.Duration
+		for range askAllEvery + 1 {
+			began := time.Now()
+			q.enoughAgree(t.Context(), machine.Members{{ID: "near"}, {ID: "distant"}}, 1, func(ctx context.Context, s raft.Server) bool { return sleep(ctx, needs[s.ID]) })
+			took = time.Since(began)
+		}
+		if took != needs["near"] {
+			t.Errorf("the last round took %v, want %v", took, needs["near"])
+		}
+	})
+}

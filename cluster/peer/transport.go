@@ -41,7 +41,7 @@ type TransportConfig struct {
 	// AwaitWrite returns when the log entries of this member are on its disk. A leader sends entries before that, and Raft
 	// must not commit them earlier. The transport therefore holds back the answers of followers until then.
 	AwaitWrite func() error
-	// AwaitEntry returns when the log of this member goes beyond the given index, or after the given time.
+	// AwaitEntry returns when the log of this member no longer ends at the given index, or after the given time.
 	AwaitEntry func(after uint64, limit time.Duration)
 	// VoterFor returns the ID under which Raft gets a candidate's request for a vote. See admitCandidate.
 	VoterFor func(Candidate) raft.ServerID

@@ -8,8 +8,8 @@
 // speed of a machine changes, so only compare figures of the same execution of the command. The command never fails because
 // of a slow server.
 //
-// With --only fleet, the command instead simulates large fleets of brokers and clients, see scenarios.go. Closed
-// connections and failed requests are figures in its tables. It fails only if it cannot make a measurement.
+// With --only fleet, the command instead simulates large fleets of brokers and clients, see scenarios.go, and divides
+// medians. Closed connections and failed requests are figures in its tables. It fails only if it cannot make a measurement.
 //
 // With --only replicas, it measures the response times in a cluster with distant read replicas, see replicas.go.
 package main

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -45,6 +46,9 @@ func playFleet(ctx context.Context, f fleet, tables [][]byte, s site, add addFun
 	ctx, cancel := context.WithCancel(ctx)
 	p := &play{fleet: f, tables: tables}
 	defer func() { cancel(); p.running.Wait() }()
+	if err := awaitNoBrokers(ctx, s.addrs); err != nil {
+		return err
+	}
 	window := min(measured, 2*f.interval)
 	kill, err := p.start(ctx, s, leadIn+window+toolTime)
 	if err != nil {
@@ -75,6 +79,26 @@ func playFleet(ctx context.Context, f fleet, tables [][]byte, s site, add addFun
 	add("broker not routed before it was killed", countFailure("the route before the kill", routedErr))
 	if routedErr == nil {
 		add(fmt.Sprintf("killed broker stays routed (ms, up to %d)", routedLimit.Milliseconds()), routed.Seconds()*1000)
+	}
+	return nil
+}
+
+// awaitNoBrokers waits until the servers have removed the brokers of the run before. A late removal would make a broker's next
+// registration expensive.
+func awaitNoBrokers(ctx context.Context, addrs []string) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
+	defer cancel()
+	for _, addr := range addrs {
+		l := &link{from: hostOf(probeNet, 0), to: addr, timeout: queryTimeout}
+		for {
+			list, err := l.call(ctx, rocketmq.ClusterInfo().Code, []byte("{}"))
+			if err == nil && !bytes.Contains(list, []byte(":10911")) {
+				break
+			}
+			if !sleepUntil(ctx, time.Now().Add(10*routedPoll)) {
+				return fmt.Errorf("%s keeps the brokers of the run before: %w", addr, cmp.Or(err, ctx.Err()))
+			}
+		}
 	}
 	return nil
 }
@@ -160,7 +184,9 @@ func (p *play) askLikeATool(ctx context.Context, addr string) float64 {
 	l := &link{from: hostOf(probeNet, 100), to: addr, timeout: queryTimeout}
 	begin, answers := time.Now(), 0
 	for i := 0; time.Now().Before(p.end()) && ctx.Err() == nil; i++ {
-		if _, err := l.route(ctx, fleetTopic(i%p.clusters(), i/p.clusters()%p.topics)); err == nil {
+		asked := time.Now()
+		_, err := l.route(ctx, fleetTopic(i%p.clusters(), i/p.clusters()%p.topics))
+		if p.queries.request(asked, err); err == nil {
 			answers++
 		}
 	}
