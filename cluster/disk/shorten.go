@@ -19,6 +19,8 @@ const (
 	// again. When applying them has taken this long, the next snapshot is taken. If writing a snapshot takes long, the
 	// next one is taken later.
 	minReplay = 5 * time.Second
+	// lookEvery is the number of log entries after which the shortener looks for snapshots that Raft has taken by itself.
+	lookEvery = 4096
 	// deleteBatch is how many log entries are deleted in one transaction.
 	deleteBatch = 8192
 	// snapshotRetry is the time between a failed snapshot and the next attempt.
@@ -55,7 +57,7 @@ type shortener struct {
 
 	bytes  meter         // size of the log entries applied since the last snapshot
 	replay meter         // time spent on applying log entries since the last snapshot, in nanoseconds
-	due    chan struct{} // receives a value when a snapshot should be taken
+	due    chan struct{} // receives a value when a snapshot should be taken, and after lookEvery entries
 }
 
 // meter adds up one number for each applied log entry: its size, or how long applying it took. When the sum exceeds the
@@ -76,7 +78,7 @@ func newShortener(log raft.LogStore, snapshots raft.SnapshotStore, minimum int64
 func (s *shortener) entryApplied(l *raft.Log, took time.Duration) {
 	s.bytes.count.Add(int64(entrySize(l)))
 	s.replay.count.Add(int64(took))
-	if !s.isDue() {
+	if !s.isDue() && l.Index%lookEvery != 0 {
 		return
 	}
 	select {
@@ -104,6 +106,15 @@ func (s *shortener) run(ctx context.Context, r *raft.Raft) {
 				return
 			}
 		}
+		s.followRaft()
+	}
+}
+
+// followRaft shortens the log after the snapshots that Raft takes by itself. Otherwise a slow stream of small entries
+// would make the log grow for hours. With large snapshots the log stays, because a follower may need it after a long transfer.
+func (s *shortener) followRaft() {
+	if kept, err := s.snapshots.List(); err == nil && len(kept) > 1 && kept[0].Size < s.minimum {
+		_ = s.deleteBefore(kept[len(kept)-1].Index) // the next call tries again
 	}
 }
 

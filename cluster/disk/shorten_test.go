@@ -161,6 +161,29 @@ func TestLogIsShortenedBySize(t *testing.T) {
 	}
 }
 
+// TestLogIsShortenedAfterSnapshotsOfRaft promises that the log does not grow to its limit in bytes if Raft takes snapshots
+// earlier, because of the number of entries.
+func TestLogIsShortenedAfterSnapshotsOfRaft(t *testing.T) {
+	s := newShortLog(t, minLogBytes, 0)
+	var ends []uint64
+	for range 2 {
+		s.write(t, 10, 1)
+		if err := s.raft.Snapshot().Error(); err != nil {
+			t.Fatal(err)
+		}
+		ends = append(ends, s.raft.LastIndex())
+	}
+	newShortener(s.store, s.snapshots, 1).followRaft() // for this one, the snapshots are large
+	if first := s.first(t); first != 1 {
+		t.Errorf("the log begins at %d after large snapshots, want 1", first)
+	}
+	s.write(t, lookEvery, 1)
+	eventually(t, "the log begins at the end of the older snapshot", func() bool { return s.first(t) == ends[0] })
+	if n := s.snapshots.created.Load(); n != 2 {
+		t.Errorf("%d snapshots, want only the two of Raft", n)
+	}
+}
+
 // TestLargeTablesAreNotWrittenAllTheTime promises that a member with much data does not take a snapshot after every few
 // log entries. Otherwise, it would write far more bytes for snapshots than for the log.
 func TestLargeTablesAreNotWrittenAllTheTime(t *testing.T) {
