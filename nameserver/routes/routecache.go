@@ -66,7 +66,7 @@ func keyOfRoute(state *fsm.State, t *fsm.Topic, f routeFormat) routeKey {
 type routeEntry struct {
 	key      routeKey
 	answer   *protocol.Command               // encoded answer, shared by all queries for the route
-	topic    weak.Pointer[fsm.Topic]         // only set if the key names the topic
+	topic    weak.Pointer[fsm.Topic]         // the topic for which the answer was built
 	groups   []weak.Pointer[fsm.BrokerGroup] // broker groups of topic.Queues, in the same order; nil for an unknown group
 	order    string
 	ordered  bool
@@ -162,8 +162,8 @@ func newRouteEntry(state *fsm.State, t *fsm.Topic, k routeKey, body []byte) *rou
 	for i, q := range t.Queues {
 		e.groups[i] = weak.Make(state.Broker(q.Broker))
 	}
+	e.topic = weak.Make(t)
 	if k.topic != "" {
-		e.topic = weak.Make(t)
 		e.order, e.ordered = orderOf(state, t)
 	}
 	return e
@@ -200,6 +200,9 @@ func (e *routeEntry) hasGroups(state *fsm.State, t *fsm.Topic) bool {
 
 // put adds an answer to one shard of the cache. If the shard then exceeds its limit, put removes other answers at random.
 // They are built again when needed.
+//
+// put also looks at a few answers, and removes those whose topic has left the memory. Usually no query can reach them any
+// more, and they would fill the cache while brokers and topics come and go.
 func (s *routeShard) put(hash uint64, e *routeEntry, limit int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -208,12 +211,14 @@ func (s *routeShard) put(hash uint64, e *routeEntry, limit int) {
 	}
 	s.byHash[hash] = e
 	s.bytes += e.size()
+	toKeep := 4
 	for other, oe := range s.byHash {
-		if s.bytes <= limit {
+		if s.bytes > limit || oe.topic.Value() == nil {
+			delete(s.byHash, other)
+			s.bytes -= oe.size()
+		} else if toKeep--; toKeep == 0 {
 			break
 		}
-		delete(s.byHash, other)
-		s.bytes -= oe.size()
 	}
 }
 

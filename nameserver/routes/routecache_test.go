@@ -106,6 +106,36 @@ func TestRouteCacheFreesOldTables(t *testing.T) {
 	runtime.KeepAlive(c)
 }
 
+// TestRouteCacheDropsRoutesThatAreGone promises that brokers with ever new names neither fill the cache nor displace the
+// route of a broker that stays.
+func TestRouteCacheDropsRoutesThatAreGone(t *testing.T) {
+	f, c := fsm.New(), newRouteCache(routeCacheBytes)
+	register := func(index uint64, name string) *protocol.Command {
+		r := &fsm.Registration{Broker: name, Addr: name + ":1", Cluster: "c", HasTable: true, Topics: []protocol.TopicConfig{{Name: "of-" + name}, {Name: "shared"}}}
+		f.Apply(index, 0, decoded(t, fsm.EncodeRegister(r)))
+		return standardRoute(c, f, "of-"+name)
+	}
+	staying := register(1, "staying")
+	for index := uint64(2); index <= 4000; index += 2 {
+		name := fmt.Sprint("b", index)
+		register(index, name)
+		f.Apply(index+1, 0, decoded(t, fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("c", name, name+":1"), Registered: index}})))
+		if index%200 == 0 {
+			runtime.GC()
+		}
+	}
+	cached := 0
+	for i := range c.shards {
+		cached += len(c.shards[i].byHash)
+	}
+	if cached > 500 {
+		t.Errorf("the cache holds %d routes of 2000 brokers that are gone", cached)
+	}
+	if staying == nil || standardRoute(c, f, "of-staying") != staying {
+		t.Error("the route of the broker that stays is missing, or was built again")
+	}
+}
+
 func standardRoute(c *routeCache, f *fsm.FSM, topic string) *protocol.Command {
 	answer, _ := c.get(f.State(), topic, routeFormat{dialect: protocol.Standard}, true)
 	return answer
