@@ -64,6 +64,10 @@ func main() {
 		fail(runReplicas(ctx, o))
 		return
 	}
+	if o.only == "churn" {
+		fail(runChurn(ctx, o))
+		return
+	}
 	fail(run(ctx, o, parts))
 }
 
