@@ -56,7 +56,7 @@ func workloads() []workload {
 		{"route, 1 connection × 1", 1, func() [][][]byte { return queryFrames(1, rocketmq.RouteOf) }, true},
 		{"KV read, 16 connections × 16 in flight", 16, func() [][][]byte { return queryFrames(16, readKV) }, false},
 		{rowKVWrite, 1, kvWriteFrames, false},
-		{"unchanged registration, 1,000 topics", 1, func() [][][]byte { return registerFrames("same", 1, 1) }, false},
+		{"repeated registration, 1,000 topics", 1, func() [][][]byte { return registerFrames("same", 1, 1) }, false},
 		{rowChanged, 1, changedFrames, false},
 		{"changed registration, other topics at each broker", 1, unlikeFrames, false},
 	}
