@@ -12,4 +12,5 @@
 // medians. Closed connections and failed requests are figures in its tables. It fails only if it cannot make a measurement.
 //
 // With --only replicas, it measures the response times in a cluster with distant read replicas, see replicas.go.
+// With --only churn, it shows memory and disk space while brokers, topics and clients come and go, see churn.go.
 package main
