@@ -12,6 +12,9 @@ import (
 	"namesrv/cmd/namesrv/internal/kit"
 )
 
+// release is the number of the newest release in CHANGELOG.md.
+const release = "1.0.0"
+
 // These variables describe the build. Release builds set them with -ldflags "-X main.version=...", see the script
 // scripts/release.
 var (
@@ -20,16 +23,16 @@ var (
 	date    string // time of the commit, as in RFC 3339
 )
 
-// programVersion returns the release version. Other builds return "devel" and the Git commit, if it
-// is known.
+// programVersion returns the version of a release build. Other builds add the Git commit to the number of the
+// release, as in 1.0.0+4ee8b8fb0c1d, or "devel" if it is not known. Peers compare this text to notice different programs.
 func programVersion() string {
 	if version != "" {
 		return version
 	}
 	if commit := programCommit(); len(commit) >= 12 {
-		return "devel-" + commit[:12]
+		return release + "+" + commit[:12]
 	}
-	return "devel"
+	return release + "+devel"
 }
 
 // programCommit returns the full hash of the Git commit, or "" if it is not known.
