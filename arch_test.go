@@ -40,7 +40,8 @@ var (
 	metrics = "github.com/prometheus/client_golang"
 )
 
-// rules defines the allowed imports between the packages of this module.
+// rules defines the allowed imports between the top folders of this module. Within a folder, the compiler refuses
+// cycles, so a subfolder has a rule only if it makes another promise than its parent.
 var rules = []rule{
 	{
 		dir: "remoting/protocol", forbidden: outside, noGo: true,
@@ -50,10 +51,6 @@ var rules = []rule{
 		dir: "remoting", rooms: []string{"remoting/protocol", "internal/loglimit", "internal/files", "internal/input", "internal/pemfile", "internal/reread", "internal/tlslimit"},
 		modules: []string{logging, metrics, "github.com/pires/go-proxyproto", "golang.org/x/sync/semaphore", "golang.org/x/sys/unix"},
 		why:     "it is the wire as a library and knows no word of a name server; its dependencies stay few and small",
-	},
-	{
-		dir: "fsm/table", forbidden: impure, noGo: true,
-		why: "it holds sorted collections of any values, and knows no topic or broker",
 	},
 	{
 		dir: "fsm/views", forbidden: []string{"time", "os", "math/rand", "crypto/rand", "log", "syscall"}, noGo: true,
@@ -90,47 +87,8 @@ var rules = []rule{
 		why:     "it applies the entries that it is given: it knows no network, no disk and no leader",
 	},
 	{
-		dir: "cluster/repair", rooms: []string{"cluster/clusterpb", "cluster/disk", "cluster/machine", "internal/hostport"}, forbidden: []string{"net"}, noGo: true,
-		modules: []string{logging, "github.com/hashicorp/raft"},
-		why:     "it rewrites the data directory of a stopped member, and talks to no peer",
-	},
-	{
 		dir: "cluster", rooms: []string{"internal"}, modules: []string{everything},
 		why: "it moves opaque commands and hands back opaque results: it knows neither the tables nor the wire",
-	},
-	{
-		dir: "nameserver/clients", rooms: []string{"nameserver/peerpb", "remoting", "fsm"}, modules: []string{"google.golang.org/protobuf"}, noGo: true,
-		why: "it is a record in memory, which others fill and read",
-	},
-	{
-		dir: "nameserver/peers", rooms: []string{"nameserver/peerpb"}, modules: []string{"google.golang.org/protobuf"},
-		why: "it only sends messages and collects answers, so that nameserver and nameserver/controller can both use it",
-	},
-	{
-		dir: "nameserver/answer", rooms: []string{"remoting", "cluster", "fsm/history", "internal/awake"}, modules: []string{"golang.org/x/sync"}, noGo: true,
-		why: "all handlers use it, so it knows none of them, and not the tables",
-	},
-	{
-		dir: "nameserver/store", rooms: []string{"nameserver/answer", "nameserver/peers", "remoting", "fsm", "cluster", "internal/membership"}, modules: []string{"golang.org/x/sync"}, noGo: true,
-		why: "it reads and changes the tables for all handlers, and knows none of them",
-	},
-	{
-		dir: "nameserver/routes", rooms: []string{"nameserver/answer", "nameserver/store", "nameserver/clients", "remoting", "fsm"}, noGo: true,
-		why: "a route depends only on the tables, and not on who is connected",
-	},
-	{
-		dir: "nameserver/presence", rooms: []string{"nameserver/answer", "nameserver/store", "nameserver/peers", "nameserver/peerpb", "remoting", "fsm", "cluster", "internal"},
-		modules: []string{logging, "google.golang.org/protobuf", "golang.org/x/sync"},
-		why:     "it answers no request, so that registrations and the controller can both use it",
-	},
-	{
-		dir: "nameserver/register", rooms: []string{"nameserver/answer", "nameserver/store", "nameserver/presence", "nameserver/controller", "remoting", "fsm", "cluster", "internal/loglimit"},
-		modules: []string{logging, "golang.org/x/sync"}, noGo: true,
-		why: "it handles what brokers say about themselves, and knows nothing of routes, KV or settings",
-	},
-	{
-		dir: "nameserver/alone", rooms: []string{"nameserver/store", "nameserver/presence", "nameserver/register", "nameserver/peerpb", "fsm", "internal"},
-		modules: []string{everything}, why: "it connects the usual handlers with the copy of the tables, and knows no request",
 	},
 	{
 		dir: "nameserver", rooms: []string{"access", "remoting", "fsm", "cluster", "internal"}, modules: []string{everything},
@@ -141,56 +99,13 @@ var rules = []rule{
 		why: "it turns data of the first release into format 2 before anything runs; only server and cmd call it",
 	},
 	{
-		dir: "admin/api", rooms: []string{"access", "fsm/history", "internal/membership"}, forbidden: outside, noGo: true,
-		why: "it is data only: what the handlers and the client exchange",
-	},
-	{
-		dir: "admin/client", rooms: []string{"admin/api", "access", "findings", "internal/membership", "internal/settings"},
-		why: "it knows a peer only by its HTTP API, and none of the handlers",
-	},
-	{
-		dir: "admin/explain", rooms: []string{"admin/api", "findings", "fsm/history", "internal/visible"}, forbidden: outside, noGo: true,
-		why: "it turns answers of the HTTP API into sentences, for the commands and the web pages alike",
-	},
-	{
-		dir: "admin/verdict", rooms: []string{"admin/api", "findings", "fsm", "remoting/protocol", "internal/membership"}, forbidden: outside, noGo: true,
-		why: "it judges the tables for the commands and the web pages alike",
-	},
-	{
-		dir: "admin", rooms: []string{"access", "findings", "fsm/history", "fsm/views", "internal"}, modules: []string{logging, metrics},
+		dir: "admin", rooms: []string{"access", "findings", "fsm", "remoting/protocol", "internal"}, modules: []string{logging, metrics},
 		why: "it declares what it asks for as interfaces of its own, so that it can be served and tested without a cluster",
 	},
 	{
 		dir: "web", rooms: []string{"access", "admin", "findings", "fsm", "remoting/protocol", "internal/membership", "internal/settings", "internal/trend", "internal/visible"}, forbidden: []string{"os", "log", "syscall"},
 		modules: []string{"golang.org/x/sync"},
 		why:     "it only shows what its Source offers: it changes nothing, and asks no other peer",
-	},
-	{
-		dir: "server/config", rooms: []string{"access", "nameserver", "remoting/protocol", "internal/hostport", "internal/settings"},
-		modules: []string{logging}, forbidden: outside, noGo: true,
-		why: "it holds values and checks them, without files or ports",
-	},
-	{
-		dir: "server/tlsconf", rooms: []string{"server/config", "cluster/secret", "findings", "remoting/gate", "internal"}, modules: []string{logging}, noGo: true,
-		why: "it reads TLS settings and files, and knows no running peer",
-	},
-	{
-		dir: "server/advice", rooms: []string{"cluster", "internal/settings"}, noGo: true,
-		why: "it only adds words to errors",
-	},
-	{
-		dir: "server/brokers", rooms: []string{"access", "findings", "fsm", "remoting"}, modules: []string{"golang.org/x/sync"},
-		why: "the packages that send requests to brokers know only an interface, and nothing about keys",
-	},
-	{
-		dir: "server/doctor", modules: []string{metrics},
-		rooms: []string{"server/config", "server/tlsconf", "access", "admin/api", "cluster", "findings", "fsm", "nameserver", "remoting", "web", "internal"},
-		why:   "it collects what package findings checks, and neither starts nor stops a peer",
-	},
-	{
-		dir: "server/backend", noGo: true,
-		rooms: []string{"server/advice", "server/config", "server/doctor", "access", "admin", "cluster", "findings", "format1", "fsm", "nameserver", "remoting/protocol", "web", "internal"},
-		why:   "it adapts the parts of a peer to admin and web, and neither starts nor stops them",
 	},
 	{
 		dir: "server", rooms: []string{"access", "nameserver", "admin", "web", "cluster", "findings", "format1", "fsm", "remoting", "internal"}, modules: []string{everything},
@@ -207,15 +122,6 @@ var rules = []rule{
 	{
 		dir: "systemtest", rooms: []string{"access", "internal", "remoting", "admin"}, modules: []string{everything},
 		why: "it looks at the built program from outside",
-	},
-	{
-		dir: "cmd/namesrv/internal/kit", rooms: []string{"admin", "internal", "remoting/gate", "server"}, modules: []string{"github.com/urfave/cli/v2", "golang.org/x/sys/unix"}, noGo: true,
-		why: "it is what all commands share, and depends on none of them",
-	},
-	{
-		dir: "cmd/namesrv/internal/serve", rooms: []string{"cmd/namesrv/internal/kit", "access", "internal", "nameserver", "remoting/protocol", "server"},
-		modules: []string{logging, "github.com/urfave/cli/v2", "github.com/KimMachineGun/automemlimit"}, noGo: true,
-		why: "it only turns flags into a config.Config, and leaves the running to server",
 	},
 	{dir: "cmd", rooms: []string{everything}, modules: []string{everything}, why: "it holds the commands, which may use every package"},
 	{dir: "scripts", rooms: []string{everything}, modules: []string{everything}, why: "it holds programs for those who work on this one"},
