@@ -4,13 +4,13 @@
 // The main types:
 //
 //   - [Service] handles all requests.
-//   - [Tables] is the state machine that package cluster replicates.
 //   - [LeaderTasks] removes brokers that are gone, while this peer leads.
 //   - [Sessions] records which brokers and clients are connected to this peer, and tells the leader when a broker has
 //     disconnected.
 //
 // This package has the table of request codes, and the requests for KV entries, topics, brokers and settings. Its
-// subpackages routes and register handle route queries and registrations.
+// subpackages routes and register handle route queries and registrations, and store has the state machine that package
+// cluster replicates.
 //
 // # Concurrency
 //
