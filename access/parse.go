@@ -39,6 +39,14 @@ func ParseFile(text string) (*File, error) {
 	if err := input.CheckUTF8(text); err != nil {
 		return nil, err
 	}
+	f, err := parseFile(text)
+	if err != nil {
+		return nil, cmp.Or(oddSpace(text, err), wrongIndent(text), err)
+	}
+	return f, nil
+}
+
+func parseFile(text string) (*File, error) {
 	var doc, second yaml.Node
 	in := yaml.NewDecoder(strings.NewReader(text))
 	err := in.Decode(&doc)
@@ -53,13 +61,14 @@ func ParseFile(text string) (*File, error) {
 	if !errors.Is(err, io.EOF) {
 		return nil, syntaxError(err)
 	}
-	f, wasSplit := &File{Policy: &Policy{Mode: Enforce}, Text: text}, splitLists(&doc)
+	f := &File{Policy: &Policy{Mode: Enforce}, Text: text}
+	wasSplit, wasLowered := splitLists(&doc), lowerChoices(&doc)
 	err = readFields(doc.Content[0], "a policy", []field{
 		{"mode", func(n *yaml.Node) error { return readChoice(n, &f.Policy.Mode, Enforce, Report) }},
 		{"allow", f.Policy.readRules},
 		{"views", f.readViews},
 	})
-	if err == nil && wasSplit {
+	if err == nil && (wasSplit || wasLowered) {
 		f.Text = encodeBlock(doc.Content[0]) // older peers must be able to read the stored policy
 	}
 	if err == nil && f.HasViews {
@@ -69,6 +78,20 @@ func ParseFile(text string) (*File, error) {
 		return nil, err
 	}
 	return f, nil
+}
+
+// lowerChoices writes each mode and role, such as Admin, in lower case. It reports whether this has changed one.
+func lowerChoices(n *yaml.Node) (changed bool) {
+	for i, child := range n.Content {
+		if n.Kind == yaml.MappingNode && i%2 == 1 && (n.Content[i-1].Value == "mode" || n.Content[i-1].Value == "role") {
+			lower := strings.ToLower(child.Value)
+			if child.Kind == yaml.ScalarNode && lower != child.Value {
+				child.Value, changed = lower, true
+			}
+		}
+		changed = lowerChoices(child) || changed
+	}
+	return changed
 }
 
 // syntaxError explains an error of the YAML parser, which takes a pattern that begins with * for a reference to an anchor.
@@ -111,7 +134,7 @@ func readRule(n *yaml.Node) (Rule, error) {
 	case err != nil:
 		return r, err
 	case r.Role == "":
-		return r, mistake(n, "the rule has no role")
+		return r, mistake(n, `the rule has no role: add one, or remove the "-" if the line belongs to the rule above`)
 	case r.Role != Broker && len(r.Names) > 0:
 		return r, mistake(n, "names limits only the role broker")
 	}

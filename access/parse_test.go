@@ -110,3 +110,13 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// TestChoicesIgnoreCase also promises that the stored text has them in lower case, which older peers need.
+func TestChoicesIgnoreCase(t *testing.T) {
+	for _, views := range []string{"", "views: {}\n"} {
+		f, err := ParseFile("mode: Report\nallow:\n  - role: ADMIN # Ops\n    key: Ops\n" + views)
+		if want := "mode: report\nallow:\n  - role: admin # Ops\n    key: Ops\n"; err != nil || f.Text != want || f.Policy.Mode != Report || f.Policy.Allow[0].Role != Admin {
+			t.Errorf("%+v, %v", f, err)
+		}
+	}
+}

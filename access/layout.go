@@ -1,0 +1,88 @@
+package access
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"namesrv/internal/input"
+)
+
+// For a wrong space, the YAML parser often names another line and a misleading cause. The functions in this file look for
+// the real cause. They run only after the parser has failed, so they never refuse a policy that a cluster has stored.
+
+func isOddSpace(r rune) bool { return r > unicode.MaxASCII && input.IsSpace(r) }
+
+func plainSpace(r rune) rune {
+	if isOddSpace(r) {
+		return ' '
+	}
+	return r
+}
+
+// oddSpace returns an error if a character that only looks like a space has caused a failure of parseFile.
+func oddSpace(text string, failure error) error {
+	lines := strings.Split(text, "\n")
+	var first error
+	for i, line := range lines {
+		code, _, _ := strings.Cut(line, "#")
+		at := strings.IndexFunc(code, isOddSpace)
+		if at < 0 {
+			continue
+		}
+		if first == nil {
+			first = fmt.Errorf("line %d: column %d has a no-break or other special space (%U), which YAML does not take for a space: "+
+				"type the spaces of this line again", i+1, 1+len([]rune(code[:at])), []rune(code[at:])[0])
+		}
+		lines[i] = strings.Map(plainSpace, line)
+	}
+	if first == nil {
+		return nil
+	}
+	if _, err := parseFile(strings.Join(lines, "\n")); err != nil && err.Error() == failure.Error() {
+		return nil
+	}
+	return first
+}
+
+// layoutLine matches the indentation of a line, the "-" of a list, and the name of a field.
+var layoutLine = regexp.MustCompile(`^( *)(-(?: +|$))?(?:([\w.@-]+):(?: |$))?`)
+
+// isValue matches a line with an element of from or names, as opposed to the first line of a rule.
+var isValue = regexp.MustCompile(`^ *- +[^ {&#]`)
+
+// fieldAt is the name of a field with its position. The zero value means that there is none.
+type fieldAt struct {
+	name         string
+	line, column int
+}
+
+// wrongIndent returns an error for the first field of a rule or view that is not in line with the first field there.
+func wrongIndent(text string) error {
+	var section string
+	var view, first fieldAt // the present view, and the first field of the present rule or view
+	for i, line := range strings.Split(text, "\n") {
+		parts := layoutLine.FindStringSubmatch(line)
+		f, hasDash := fieldAt{parts[3], i + 1, 1 + len(parts[1]) + len(parts[2])}, parts[2] != ""
+		inRule := section == "allow" && slices.Contains([]string{"role", "key", "certificate", "listener", "from", "names"}, f.name)
+		inView := section == "views" && view.name != "" && (f.name == "from" || f.name == "addresses")
+		switch {
+		case hasDash && section == "allow" && (f.name != "" || !isValue.MatchString(line)):
+			first = f // has no name after "- {", where the indentation is free
+		case hasDash || f.name == "":
+		case (f.name == "mode" || f.name == "allow" || f.name == "views") && f.column != view.column:
+			section, view, first = f.name, fieldAt{}, fieldAt{}
+		case first.name != "" && (inRule || inView) && f.column != first.column:
+			return fmt.Errorf("line %d: %s is wrongly indented: it must begin in column %d, like %s in line %d", f.line, f.name, first.column, first.name, first.line)
+		case inView && f.column <= view.column:
+			return fmt.Errorf("line %d: %s is wrongly indented: it must begin further right than the view %s in line %d", f.line, f.name, view.name, view.line)
+		case inView && first.name == "":
+			first = f
+		case section == "views" && (view.name == "" || f.column == view.column):
+			view, first = f, fieldAt{}
+		}
+	}
+	return nil
+}
