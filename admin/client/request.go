@@ -53,7 +53,7 @@ func (c *Client) call(ctx context.Context, req request, dest any) error {
 		return nil
 	}
 	if err := json.Unmarshal(text, dest); err != nil {
-		return fmt.Errorf("%s%s answered what cannot be read (%w): is this the HTTP port of a namesrv?", c.base, req.path, err)
+		return c.withPortHint(fmt.Errorf("%s%s answered what cannot be read (%w): is this the HTTP port of a namesrv?", c.base, req.path, err))
 	}
 	return nil
 }
@@ -68,7 +68,7 @@ func (c *Client) answeredError(status int, text []byte) error {
 	if strings.Contains(string(text), "HTTP request to an HTTPS server") { // how a Go server answers a plain HTTP request to its HTTPS port
 		return notTaken{errors.New("the port speaks HTTPS: begin the URL with https://")}
 	}
-	err := fmt.Errorf("%s answered %d %s: is this the HTTP port of a namesrv?", c.base, status, http.StatusText(status))
+	err := c.withPortHint(fmt.Errorf("%s answered %d %s: is this the HTTP port of a namesrv?", c.base, status, http.StatusText(status)))
 	if status < http.StatusInternalServerError {
 		return notTaken{err}
 	}
@@ -114,7 +114,7 @@ func (c *Client) send(ctx context.Context, req request) (*http.Response, error) 
 	}
 	answer, err := c.http.Do(r)
 	if err != nil {
-		return nil, c.unreachableError(ctx, err)
+		return nil, c.withPortHint(c.unreachableError(ctx, err))
 	}
 	if c.unconfirmed != nil && answer.Header.Get(api.HeaderUnconfirmed) != "" {
 		c.unconfirmed()

@@ -1,0 +1,38 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"syscall"
+)
+
+// The default ports of a peer.
+const (
+	httpPort   = "9874"
+	clientPort = "9876"
+)
+
+// withPortHint says which port is meant, if a call has got no answer from namesrv and the port is the likely cause. No
+// port is refused in advance, because a proxy can serve the HTTP API at any of them.
+func (c *Client) withPortHint(err error) error {
+	u, _ := url.Parse(c.base) // New has checked the URL
+	var hint string
+	switch {
+	case errors.Is(err, context.Canceled):
+		return err
+	case u.Port() == "" && u.Scheme == "https":
+		hint = "the URL has no port, so 443 was used"
+	case u.Port() == "":
+		hint = "the URL has no port, so 80 was used"
+	case u.Port() == clientPort:
+		hint = clientPort + " is usually the client port"
+	case u.Port() != httpPort && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)):
+		hint = "this may be the client port, which closes HTTP connections"
+	default:
+		return err
+	}
+	return fmt.Errorf("%w (%s: use the HTTP port of the peer, which is %s unless its --admin-listen names another)", err, hint, httpPort)
+}
