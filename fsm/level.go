@@ -13,6 +13,9 @@ const (
 	// askSilentVersion is the version of the commands that contain the setting askSilentBrokerAfterMillis.
 	askSilentVersion = 4
 
+	// PolicySummaryLevel is the version of the commands that say what an access policy allows.
+	PolicySummaryLevel = 4
+
 	// ViewsLevel is the version of the commands that contain address views, or the declarations of a broker.
 	ViewsLevel = 3
 

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 
@@ -25,11 +26,21 @@ func EncodeSetPolicy(text string) []byte {
 	return marshal(&fsmpb.Command{Version: policyVersion, Kind: &fsmpb.Command_SetPolicy{SetPolicy: &fsmpb.SetPolicy{Text: text}}})
 }
 
+// EncodeSetPolicyWithSummary is like [EncodeSetPolicy], but the history shows the summary instead of two hashes. The
+// command needs [PolicySummaryLevel].
+func EncodeSetPolicyWithSummary(text, summary string) []byte {
+	m := &fsmpb.SetPolicy{Text: text, Summary: summary}
+	return marshal(&fsmpb.Command{Version: PolicySummaryLevel, Kind: &fsmpb.Command_SetPolicy{SetPolicy: m}})
+}
+
 // checkPolicyVersion refuses a command with a policy that claims an older version. The leader would log it while older
 // binaries are members, and these would stop.
 func checkPolicyVersion(m *fsmpb.Command) error {
 	if m.Version < policyVersion && (m.GetSetPolicy() != nil || m.GetInit().GetPolicy() != "") {
 		return fmt.Errorf("%w: version %d has no access policy", ErrBadCommand, m.Version)
+	}
+	if m.Version < PolicySummaryLevel && m.GetSetPolicy().GetSummary() != "" {
+		return fmt.Errorf("%w: version %d has no summary of a policy", ErrBadCommand, m.Version)
 	}
 	return nil
 }
@@ -46,14 +57,14 @@ func (c setPolicyCommand) events(done effect) []*history.Event {
 	if done.before.policy == c.Text {
 		return nil
 	}
-	summary := func(text string) string {
+	hash := func(text string) string {
 		if text == "" {
 			return "none"
 		}
 		return fmt.Sprintf("SHA-256 %.6x", sha256.Sum256([]byte(text)))
 	}
 	e := &history.Event{Kind: history.Setting, Title: "an access policy was applied",
-		Detail: summary(done.before.policy) + " → " + summary(c.Text), Why: "an operator changed it"}
+		Detail: cmp.Or(c.Summary, hash(done.before.policy)+" → "+hash(c.Text)), Why: "an operator changed it"}
 	if c.Text == "" {
 		e.Title = "the access policy was removed"
 	}

@@ -42,3 +42,18 @@ func TestPolicyIsInSnapshotsButNotRestored(t *testing.T) {
 		t.Errorf("%+v", events[1])
 	}
 }
+
+func TestPolicySummaryNeedsLevel4(t *testing.T) {
+	f := New()
+	f.Apply(1, 0, mustDecode(AtLevel(EncodeSetPolicy("secret"), 3)))
+	summarized := AtLevel(EncodeSetPolicyWithSummary("second", "read for everybody"), 4)
+	f.Apply(2, 0, mustDecode(summarized))
+	events := f.State().History().All()
+	if Needs(summarized) != 4 || events[0].Detail != "none → SHA-256 2bb80d537b1d" || events[1].Detail != "read for everybody" {
+		t.Errorf("version %d, events %+v and %+v", Needs(summarized), events[0], events[1])
+	}
+	early := &fsmpb.Command{Version: 3, Kind: &fsmpb.Command_SetPolicy{SetPolicy: &fsmpb.SetPolicy{Summary: "s"}}}
+	if _, err := Decode(marshal(early)); !errors.Is(err, ErrBadCommand) {
+		t.Errorf("a summary at version 3: %v", err)
+	}
+}

@@ -1842,7 +1842,8 @@ func (x *Init) GetViews() []*ViewEntry {
 // SetPolicy replaces the access policy.
 type SetPolicy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Text          string                 `protobuf:"bytes,1,opt,name=text" json:"text,omitempty"` // empty for none
+	Text          string                 `protobuf:"bytes,1,opt,name=text" json:"text,omitempty"`       // empty for none
+	Summary       string                 `protobuf:"bytes,2,opt,name=summary" json:"summary,omitempty"` // what the policy allows, for the history; needs version 4
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1880,6 +1881,13 @@ func (*SetPolicy) Descriptor() ([]byte, []int) {
 func (x *SetPolicy) GetText() string {
 	if x != nil {
 		return x.Text
+	}
+	return ""
+}
+
+func (x *SetPolicy) GetSummary() string {
+	if x != nil {
+		return x.Summary
 	}
 	return ""
 }
@@ -3999,9 +4007,10 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\aoptions\x18\x01 \x01(\v2\x14.namesrv.fsm.OptionsR\aoptions\x12&\n" +
 	"\x02kv\x18\x02 \x03(\v2\x16.namesrv.fsm.NamespaceR\x02kv\x12\x16\n" +
 	"\x06policy\x18\x03 \x01(\tR\x06policy\x12,\n" +
-	"\x05views\x18\x04 \x03(\v2\x16.namesrv.fsm.ViewEntryR\x05views\"\x1f\n" +
+	"\x05views\x18\x04 \x03(\v2\x16.namesrv.fsm.ViewEntryR\x05views\"9\n" +
 	"\tSetPolicy\x12\x12\n" +
-	"\x04text\x18\x01 \x01(\tR\x04text\"G\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x18\n" +
+	"\asummary\x18\x02 \x01(\tR\asummary\"G\n" +
 	"\tViewEntry\x12\x12\n" +
 	"\x04view\x18\x01 \x01(\tR\x04view\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +

@@ -62,10 +62,33 @@ func (v accessView) Apply(ctx context.Context, text string, force bool) (warning
 			err = v.peer.Service.ReplaceViews(ctx, file.Views)
 		}
 	}
-	if err == nil && file.Policy != nil {
-		err = v.peer.Service.SetPolicy(ctx, file.Text)
+	if err != nil || file.Policy == nil {
+		return warnings, err
+	}
+	err = v.setPolicy(ctx, file.Text, file.Policy)
+	if file.HasViews && !file.Views.Equal(state.Views()) {
+		err = afterViews(err)
 	}
 	return warnings, err
+}
+
+// afterViews converts the error of a change of the rules that follows a change of the views. Kinds such as no_leader
+// promise that nothing was changed. Only the kind timeout tells callers to check the state and try again.
+func afterViews(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &api.Error{Kind: api.KindTimeout, Message: fmt.Sprintf("the views were replaced, but the change of the rules was not confirmed: %v", err)}
+}
+
+// setPolicy stores the text of a policy. Once all members can apply it, the command has a summary for the history.
+func (v accessView) setPolicy(ctx context.Context, text string, policy *access.Policy) error {
+	if v.peer.Node.FeatureLevel() < fsm.PolicySummaryLevel {
+		return v.peer.Service.SetPolicy(ctx, text)
+	}
+	command := fsm.EncodeSetPolicyWithSummary(text, policy.Summary())
+	_, err := v.peer.Service.ChangeOrFail(ctx, command, func(state *fsm.State) bool { return state.AccessPolicy() == text })
+	return err
 }
 
 // removedEntries names the entries that a file removes, because they may have been set with "namesrv view set".
@@ -108,5 +131,5 @@ func (v accessView) Off(ctx context.Context) error {
 	if err != nil || state.AccessPolicy() == "" {
 		return err
 	}
-	return v.peer.Service.SetPolicy(ctx, "")
+	return v.setPolicy(ctx, "", new(access.Policy))
 }
