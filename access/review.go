@@ -27,10 +27,13 @@ type Verdict struct {
 }
 
 // Review says what would happen if a policy were applied to a cluster. A policy in the mode Report harms nobody, so all
-// its obstacles are warnings.
+// its obstacles are warnings, unless it has no rules and would remove the present ones.
 func Review(p *Policy, o Overview) Verdict {
 	v := Verdict{Obstacles: []string{}, Warnings: orEmpty(weaknesses(p))}
 	if p.IsOpen() {
+		if hasRules(o.Policy) {
+			v.Obstacles = append(v.Obstacles, "the file has no rules, so it removes the present ones and leaves the port open: add an allow list, or use namesrv access off")
+		}
 		return v
 	}
 	obstacles := slices.Concat(unmetConditions(p, o.Peers), lockedOut(p, o))
@@ -46,6 +49,17 @@ func Review(p *Policy, o Overview) Verdict {
 		}
 	}
 	return v
+}
+
+// hasRules reports whether a stored policy has rules. One that cannot be read closes the port, see onlyReaders.
+func hasRules(stored string) bool {
+	p, err := Parse(stored)
+	return stored != "" && (err != nil || !p.IsOpen())
+}
+
+// ForgetsClients reports whether a policy has rules, but none that is meant for producers and consumers.
+func (p *Policy) ForgetsClients() bool {
+	return !p.IsOpen() && !slices.ContainsFunc(p.Allow, func(r Rule) bool { return r.Role == Read || r.isForEverybody() })
 }
 
 // weaknesses returns what a policy allows or refuses, although its author may not expect it.
@@ -64,7 +78,7 @@ func weaknesses(p *Policy) (found []string) {
 			found = append(found, fmt.Sprintf("line %d asks for a key alone, but whoever listens on the network can reuse a signature: add from, listener or certificate", r.Line))
 		}
 	}
-	if !slices.ContainsFunc(p.Allow, func(r Rule) bool { return r.Role == Read || r.isForEverybody() }) {
+	if p.ForgetsClients() {
 		found = append(found, "no rule has the role read, so producers and consumers get no routes: add \"- role: read\"")
 	}
 	return found

@@ -46,10 +46,13 @@ func accessCommand() *cli.Command {
 			{
 				Name: "apply", Usage: "replace the policy of the cluster", ArgsUsage: "FILE",
 				Description: "The policy takes effect without a restart, also for open connections. The command refuses a policy that would lock out\n" +
-					"a registered broker, or that names a key or listener which a peer lacks. FILE - is the standard input.\n\n" +
+					"a registered broker, or that names a key or listener which a peer lacks. It also refuses a file without rules that\n" +
+					"would remove the present ones: use namesrv access off for that. At a terminal, it asks before it enforces a policy\n" +
+					"without the role read. FILE - is the standard input.\n\n" +
 					"A file with views replaces all views. A file without views keeps them, and a file with only views keeps the rules.\n\n" +
 					"Example:\n  namesrv access apply policy.yaml",
-				Flags:  kit.ClientFlags(&cli.BoolFlag{Name: flagForce, Usage: "apply the policy even if it locks out brokers"}),
+				Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagForce, Usage: "apply the policy even if it locks out brokers, or removes all rules"},
+					&cli.BoolFlag{Name: flagYes, Usage: "do not ask at a terminal"}),
 				Action: applyPolicy,
 			},
 			{
@@ -72,7 +75,7 @@ func accessCommand() *cli.Command {
 }
 
 func suggestPolicy(ctx context.Context, client *client.Client, c *cli.Context) (access.Suggestion, error) {
-	mode := access.Mode(c.String(flagMode))
+	mode := access.Mode(strings.ToLower(c.String(flagMode)))
 	if mode != access.Report && mode != access.Enforce {
 		return access.Suggestion{}, kit.Usagef(c, "--mode %q: use report or enforce", mode)
 	}
@@ -110,6 +113,11 @@ func applyPolicy(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if p := file.Policy; p != nil && p.Mode == access.Enforce && p.ForgetsClients() && !c.Bool(flagYes) {
+		if err := kit.Confirm(c, "No rule has the role read, so producers and consumers will get no routes. Apply the policy anyway?"); err != nil {
+			return err
+		}
+	}
 	apply := func(ctx context.Context, client *client.Client, c *cli.Context) (api.AppliedPolicy, error) {
 		return client.ApplyPolicy(ctx, text, c.Bool(flagForce))
 	}
@@ -121,6 +129,10 @@ func applyPolicy(c *cli.Context) error {
 		policy := file.Policy
 		if policy == nil {
 			fmt.Fprintln(w, "The file has no rules, so access stays as it is.")
+			return
+		}
+		if policy.IsOpen() {
+			fmt.Fprintln(w, "applied a policy without rules, which refuses nobody")
 			return
 		}
 		fmt.Fprintf(w, "applied %s in the mode %s\n", kit.Quantity(len(policy.Allow), "rule", "rules"), policy.Mode)
@@ -297,7 +309,7 @@ func testPolicy(c *cli.Context) (err error) {
 // testCaller checks the caller that the flags describe. The second result is the sentence for a caller with the role.
 func testCaller(c *cli.Context, policy *access.Policy) (testedPolicy, string, error) {
 	result := testedPolicy{Verdict: access.Verdict{Obstacles: []string{}, Warnings: []string{}}}
-	s := access.Sighting{Role: access.Role(c.String("role")), Caller: access.Caller{Listener: c.String("listener"), Key: c.String("key"), Certificate: c.String("certificate")}}
+	s := access.Sighting{Role: access.Role(strings.ToLower(c.String("role"))), Caller: access.Caller{Listener: c.String("listener"), Key: c.String("key"), Certificate: c.String("certificate")}}
 	if !slices.Contains([]access.Role{access.Read, access.Broker, access.Admin}, s.Role) {
 		return result, "", kit.Usagef(c, "--role %q: use read, broker or admin", s.Role)
 	}
