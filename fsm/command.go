@@ -69,6 +69,14 @@ func EncodeDeleteTopic(topic, cluster string) []byte {
 	}})
 }
 
+// EncodeDeleteLostTopic is like [EncodeDeleteTopic], but the command also forgets a lost topic that has no route. It needs
+// [DeleteLostLevel].
+func EncodeDeleteLostTopic(topic, cluster string) []byte {
+	return marshal(&fsmpb.Command{Version: DeleteLostLevel, Kind: &fsmpb.Command_DeleteTopic{
+		DeleteTopic: &fsmpb.DeleteTopic{Topic: topic, Cluster: cluster},
+	}})
+}
+
 // EncodeRegisterTopic returns the command for request code 217, which sets the queues of
 // a topic on some brokers. It needs feature level 2.
 func EncodeRegisterTopic(topic string, queues []protocol.QueueData) []byte {

@@ -24,7 +24,10 @@ func (c registerCommand) apply(s *State, index uint64) (*State, Result) {
 
 type removeCommand []Removal
 
-type deleteTopicCommand struct{ *fsmpb.DeleteTopic }
+type deleteTopicCommand struct {
+	*fsmpb.DeleteTopic
+	version uint32
+}
 
 type registerTopicCommand struct {
 	topic  string

@@ -113,7 +113,7 @@ func loadCommand(m *fsmpb.Command) (command, error) {
 	case *fsmpb.Command_Remove:
 		return loadRemove(kind.Remove)
 	case *fsmpb.Command_DeleteTopic:
-		return deleteTopicCommand{kind.DeleteTopic}, nil
+		return deleteTopicCommand{kind.DeleteTopic, m.Version}, nil
 	case *fsmpb.Command_RegisterTopic:
 		return loadRegisterTopic(kind.RegisterTopic)
 	case *fsmpb.Command_SetPerm:

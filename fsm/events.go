@@ -136,11 +136,15 @@ func roleOf(id int64) string {
 }
 
 func (c deleteTopicCommand) events(done effect) []*history.Event {
-	if len(done.topics) == 0 {
+	e := &history.Event{Kind: history.Topic, Title: short(c.Topic) + " was deleted", Why: "a program deleted the topic", Topics: []string{c.Topic}}
+	switch {
+	case len(done.topics) > 0:
+		e.Detail = "it was on " + brokersOf(done.topics[0].old)
+	case c.version >= DeleteLostLevel && len(done.before.LostBy(c.Topic, c.Cluster)) > 0:
+		e.Detail = "its brokers were gone or had lost it"
+	default:
 		return nil
 	}
-	e := &history.Event{Kind: history.Topic, Title: short(c.Topic) + " was deleted", Why: "a program deleted the topic", Topics: []string{c.Topic},
-		Detail: "it was on " + brokersOf(done.topics[0].old)}
 	if c.Cluster != "" {
 		e.Title += " in cluster " + short(c.Cluster)
 	}

@@ -16,6 +16,9 @@ const (
 	// PolicySummaryLevel is the version of the commands that say what an access policy allows.
 	PolicySummaryLevel = 4
 
+	// DeleteLostLevel is the version of the command that [EncodeDeleteLostTopic] returns.
+	DeleteLostLevel = 4
+
 	// ViewsLevel is the version of the commands that contain address views, or the declarations of a broker.
 	ViewsLevel = 3
 

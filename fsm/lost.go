@@ -60,6 +60,32 @@ func (s *State) BrokersWithLost() (names []string) {
 	return names
 }
 
+// LostBy returns the sorted names of the broker groups for which [State.Lost] returns a topic. If a cluster is given, it
+// returns only registered groups of that cluster.
+func (s *State) LostBy(topic, cluster string) (brokers []string) {
+	for broker, l := range s.lost.Pairs() {
+		if g := s.Broker(broker); l.has(topic) && (cluster == "" || g != nil && g.Cluster == cluster) {
+			brokers = append(brokers, broker)
+		}
+	}
+	return brokers
+}
+
+// IsServed reports whether the route of a topic contains a broker group that has not lost the topic. A broker that
+// restarts before it is removed stays in the routes of its lost topics.
+func (s *State) IsServed(topic string) bool {
+	t := s.Topic(topic)
+	return t != nil && slices.ContainsFunc(t.Queues, func(q *QueueEntry) bool {
+		l, _ := s.lost.Get(q.Broker)
+		return !l.has(topic)
+	})
+}
+
+func (l lostTopics) has(topic string) bool {
+	_, found := slices.BinarySearchFunc(l.topics, topic, func(t LostTopic, name string) int { return strings.Compare(t.Name, name) })
+	return found
+}
+
 // loseTopics marks the topics of a broker group as lost, until the broker registers them again. It leaves out topics
 // that only clients on other hosts have registered in the name of the broker.
 func (d *draft) loseTopics(g *BrokerGroup) {
@@ -177,12 +203,10 @@ func (g *registering) findLost() {
 // forgetLost removes a deleted topic from the lists of lost topics, because no broker needs it any more. If a cluster
 // is given, this concerns only the brokers of that cluster.
 func (d *draft) forgetLost(topic, cluster string) {
-	for broker, l := range d.base.lost.Pairs() {
-		at, found := slices.BinarySearchFunc(l.topics, topic, func(t LostTopic, name string) int { return strings.Compare(t.Name, name) })
-		if g := d.base.Broker(broker); found && (cluster == "" || g != nil && g.Cluster == cluster) {
-			l.topics = slices.Delete(slices.Clone(l.topics), at, at+1)
-			d.setLost(broker, l)
-		}
+	for _, broker := range d.base.LostBy(topic, cluster) {
+		l, _ := d.base.lost.Get(broker)
+		l.topics = slices.DeleteFunc(slices.Clone(l.topics), func(t LostTopic) bool { return t.Name == topic })
+		d.setLost(broker, l)
 	}
 }
 

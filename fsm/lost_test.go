@@ -58,6 +58,28 @@ func TestBrokerReturnsWithoutTopics(t *testing.T) {
 	}
 }
 
+// TestDeletedTopicIsNotLost promises that nobody can restore a lost topic that was deleted on purpose. Commands of earlier
+// releases keep their effect.
+func TestDeletedTopicIsNotLost(t *testing.T) {
+	w := newWorld(t)
+	w.register(reg("x", 0, "A", topics("a", "b", "c")))
+	w.removeAll()
+	w.register(reg("x", 0, "A", topics("c", "TBW102")))
+	for _, step := range []struct {
+		command []byte
+		want    []string
+	}{
+		{AtLevel(EncodeDeleteTopic("a", ""), 3), []string{"a", "b"}},
+		{EncodeDeleteLostTopic("a", "another cluster"), []string{"a", "b"}},
+		{EncodeDeleteLostTopic("a", ""), []string{"b"}},
+		{EncodeDeleteLostTopic("b", w.state().Broker("x").Cluster), nil},
+	} {
+		if w.apply(step.command); !slices.Equal(w.lost("x"), step.want) {
+			t.Errorf("lost: %v, want %v", w.lost("x"), step.want)
+		}
+	}
+}
+
 // TestUsualRestartLosesNothing promises that no topic counts as lost after a broker has restarted with
 // all its topics.
 func TestUsualRestartLosesNothing(t *testing.T) {

@@ -11,15 +11,18 @@ import (
 // apply handles request code 216, which deletes a topic. It removes the queue entries and static
 // mappings of one cluster, or of all clusters if cluster is "".
 func (c deleteTopicCommand) apply(s *State, _ uint64) (*State, Result) {
-	t := s.Topic(c.Topic)
+	t, d := s.Topic(c.Topic), s.edit()
 	if t == nil {
-		return s, Result{Code: protocol.Success}
+		if c.version < DeleteLostLevel {
+			return s, Result{Code: protocol.Success}
+		}
+		d.forgetLost(c.Topic, c.Cluster)
+		return d.commit(), Result{Code: protocol.Success, Changed: d.dirty()}
 	}
 	next := t.without(func(broker string) bool {
 		g := s.Broker(broker)
 		return c.Cluster == "" || g != nil && g.Cluster == c.Cluster
 	}, queueLists{})
-	d := s.edit()
 	d.replaceTopic(t, next)
 	d.forgetLost(c.Topic, c.Cluster)
 	return d.commit(), Result{

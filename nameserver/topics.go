@@ -142,10 +142,17 @@ func (h *topicHandlers) deleteTopic(ctx context.Context, c *remoting.Conn, req *
 	return answer.ToChange(unlessAbsent(err))
 }
 
-// DeleteTopic removes a topic from one cluster, or from all if no cluster is given. The error is ErrAbsent if the topic
-// does not exist there.
+// DeleteTopic removes a topic from one cluster, or from all if no cluster is given. It also forgets that brokers have lost
+// the topic. The error is ErrAbsent if the topic does not exist there.
 func (h *topicHandlers) DeleteTopic(ctx context.Context, topic, cluster string) error {
+	encode, forgets := fsm.EncodeDeleteTopic, h.Group.FeatureLevel() >= fsm.DeleteLostLevel
+	if forgets {
+		encode = fsm.EncodeDeleteLostTopic
+	}
 	gone := func(st *fsm.State) bool {
+		if forgets && len(st.LostBy(topic, cluster)) > 0 {
+			return false
+		}
 		t := st.Topic(topic)
 		if t == nil || cluster == "" {
 			return t == nil
@@ -162,7 +169,7 @@ func (h *topicHandlers) DeleteTopic(ctx context.Context, topic, cluster string) 
 	case absent:
 		return fmt.Errorf("no topic %.1024q: %w", topic, ErrAbsent)
 	}
-	_, err = h.ChangeOrFail(ctx, fsm.EncodeDeleteTopic(topic, cluster), gone)
+	_, err = h.ChangeOrFail(ctx, encode(topic, cluster), gone)
 	return err
 }
 
