@@ -19,8 +19,9 @@ type Cluster interface {
 	// Status returns the status of this peer, even if the cluster has no leader. The fields Ready and NotReady stay empty,
 	// because the HTTP handler fills them with the result of the method NotReady.
 	Status(ctx context.Context) (api.Status, error)
-	// Findings returns the problems of the cluster, the most urgent ones first.
-	Findings(ctx context.Context) ([]findings.Finding, error)
+	// Findings returns the problems of the cluster, the most urgent ones first. If the subject has a name, it returns only
+	// the problems that concern this topic or broker.
+	Findings(ctx context.Context, subject findings.Object) ([]findings.Finding, error)
 	// Verdict says whether the cluster works, like the first line of the web pages. It uses the latest result of Findings.
 	Verdict(ctx context.Context) (api.Verdict, error)
 	// NotReady returns the reasons why clients should not send requests to this peer, as short lines. It returns

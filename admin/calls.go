@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"namesrv/admin/api"
+	"namesrv/findings"
 )
 
 func (h *handler) status(r *http.Request) (any, error) {
@@ -14,6 +15,14 @@ func (h *handler) status(r *http.Request) (any, error) {
 	status.NotReady = orEmpty(h.Cluster.NotReady())
 	status.Ready = len(status.NotReady) == 0
 	return status, err
+}
+
+func (h *handler) findings(r *http.Request) (any, error) {
+	query := r.URL.Query()
+	if broker := query.Get("broker"); broker != "" {
+		return h.Cluster.Findings(r.Context(), findings.Object{Kind: "broker", Name: broker})
+	}
+	return h.Cluster.Findings(r.Context(), findings.Object{Kind: "topic", Name: query.Get("topic")})
 }
 
 func (h *handler) verdict(r *http.Request) (any, error) { return h.Cluster.Verdict(r.Context()) }

@@ -42,7 +42,7 @@ type fakeCluster struct {
 
 func (f *fakeCluster) Members(context.Context) ([]membership.Member, error) { return f.members, f.err }
 func (f *fakeCluster) Status(context.Context) (api.Status, error)           { return f.status, f.err }
-func (f *fakeCluster) Findings(context.Context) ([]findings.Finding, error) {
+func (f *fakeCluster) Findings(context.Context, findings.Object) ([]findings.Finding, error) {
 	return []findings.Finding{{Rule: "no-master", Title: "Broker b has no master"}}, f.err
 }
 func (f *fakeCluster) NotReady() []string { return f.notReady }

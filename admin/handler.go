@@ -99,7 +99,7 @@ func (h *handler) api() http.Handler {
 	mux.Handle("POST /v1/members/{id}/demote", h.changeWithin(memberTimeout, "demote member", h.demote))
 	mux.Handle("POST /v1/leader", h.changeWithin(memberTimeout, "transfer leadership", h.transfer))
 	mux.Handle("GET /v1/health", h.readHandler(h.health))
-	mux.Handle("GET /v1/findings", h.readShared(listCall(h.Cluster.Findings)))
+	mux.Handle("GET /v1/findings", h.readShared(h.findings))
 	mux.Handle("GET /v1/verdict", h.readHandler(h.verdict))
 	mux.Handle("GET /v1/events", h.readOrStream())
 	mux.Handle("GET /v1/status", h.readHandler(h.status))

@@ -13,6 +13,39 @@ type Denied struct {
 	Why      string
 	Remedy   string
 	Enforced bool // false if the policy only reports the caller
+	IsClient bool // whether the caller only wanted to read, as producers and consumers do
+}
+
+// denialOf returns why a peer refuses a broker, or nil if none does.
+func (s *Snapshot) denialOf(broker string) *Denied {
+	for _, p := range s.answeredPeers() {
+		if at := slices.IndexFunc(p.Denied, func(d Denied) bool { return d.Enforced && d.Broker == broker }); at >= 0 {
+			return &p.Denied[at]
+		}
+	}
+	return nil
+}
+
+// policiesWithoutReaders finds an access policy that has forgotten producers and consumers. It does not wait for a refused
+// one, because the peers report callers for only a few minutes.
+func policiesWithoutReaders(s *Snapshot) []Finding {
+	var ids []string
+	for _, p := range s.answeredPeers() {
+		if p.NoReaders {
+			ids = append(ids, p.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return []Finding{{
+		Title:   "The access policy refuses all producers and consumers",
+		Affects: "No rule has the role read. New clients get no routes, and running ones keep outdated routes.",
+		About:   about(kindPeer, ids...),
+		Fix: byHand("add the rule \"- role: read\" to the policy that namesrv access show prints, and apply it with namesrv access apply") + "\n" +
+			byHand("the rule can be as narrow as you like, such as {role: read, from: 10.0.0.0/8}"),
+		Blocks: true, reach: allTopics, detail: "policy",
+	}}
 }
 
 // deniedCallers finds callers that lack a role. Their own programs hide the refusal: a broker prints "boot success", and
@@ -38,8 +71,13 @@ func deniedCallers(s *Snapshot) (found []Finding) {
 			f.About = append(about(kindBroker, d.Broker), f.About...)
 			f.Affects = "The broker runs, but clients get no route to it."
 		}
-		if !d.Enforced {
+		switch {
+		case !d.Enforced:
 			verb, f.Affects = "would be refused", "Nothing yet, because the policy has the mode report."
+		case d.Broker != "":
+			f.Blocks = s.group(d.Broker) == nil // a stranger can use the name of a broker that works
+		case d.IsClient:
+			f.Blocks, f.reach = true, allTopics
 		}
 		f.Title = replaceHidden(fmt.Sprintf("%s %s by %s: %s", d.Caller, verb, strings.Join(peers[d], ", "), d.Why))
 		found = append(found, f)

@@ -17,12 +17,17 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 		case len(d.Topics) == 0:
 			affects = "The name server knows no topics of this broker, apart from system topics."
 		}
+		first := byHand("start %s again; if it runs, check whether it reaches the name servers", d.Name)
+		if denied := s.denialOf(d.Name); denied != nil {
+			first = byHand("%s has been refused by the name servers. To let it in, %s", d.Name, denied.Remedy)
+		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s at %s is gone", d.Name, d.Address),
 			Since:   d.Time,
 			Affects: fmt.Sprintf("%s Cause: %s.", affects, d.Why),
 			About:   append(about(kindBroker, d.Name), about(kindTopic, d.Unrouted...)...),
-			Fix: byHand("start %s again; if it runs, check whether it reaches the name servers", d.Name) + "\n" +
+			Blocks:  true, topics: d.Topics,
+			Fix: first + "\n" +
 				// This command makes the name server forget the topics of the broker, which is wrong if the broker can
 				// return. It is in a shell comment, so that nobody runs it by copying all lines into a shell.
 				byHand("only if it never returns, end this message and forget which topics the broker had: %s", Command("namesrv topic restore --forget", d.Name)),

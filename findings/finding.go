@@ -18,11 +18,16 @@ type Finding struct {
 	Affects string    `json:"affects"` // what does not work, or may soon fail
 	About   []Object  `json:"about"`   // the objects with the problem, the most important one first; at most 20
 	Fix     string    `json:"fix"`     // shell commands that fix the problem; text after # tells what to do by hand
+	Blocks  bool      `json:"blocks"`  // clients cannot use the first object in About: a broker for the named topics, or a peer that refuses them
 
 	Broken  bool          `json:"-"` // producers or consumers are already affected, or the cluster is weaker than it should be; same as Rule.Broken
 	lasting time.Duration // how long the problem must exist before it is reported; same as Rule.Lasting
 
 	Cause membership.Cause `json:"-"` // why the peer is alone, for the rule "alone"; otherwise ""
+
+	reach   reach
+	objects []Object // About before it was cut
+	topics  []string // all topics that the problem concerns, sorted; nil if objects contains them
 
 	detail   string // distinguishes this problem from others that the same rule finds; if it is "", the name of the first object in About distinguishes them
 	commands int    // number of calls of add
@@ -105,6 +110,7 @@ func Rules() []Rule {
 		{Name: "tables-differ", Broken: true, Find: differentTables},
 
 		// These rules find problems that cause errors or wrong answers for clients.
+		{Name: "no-readers", Broken: true, Find: policiesWithoutReaders},
 		{Name: "broker-died", Broken: true, Find: deadBrokers},
 		{Name: "same-id", Broken: true, Find: sameIDs},
 		{Name: "broker-read-only", Broken: true, ReadsTopics: true, Find: readOnlyBrokers},
@@ -137,7 +143,8 @@ func Rules() []Rule {
 		{Name: "broker-refuses-peers", Find: refusingBrokers},
 		{Name: "access-keys-differ", Find: differentKeys},
 		{Name: "versions-differ", Find: differentVersions},
-		{Name: "one-broker-only", ReadsTopics: true, Find: TopicsOnOneBroker},
+		{Name: "broker-without-topics", ReadsTopics: true, Find: emptyBrokers},
+		{Name: oneBrokerOnly, ReadsTopics: true, Find: topicsOnOneBroker},
 	}
 }
 
@@ -153,7 +160,7 @@ func (rule Rule) apply(s *Snapshot) (all []Finding) {
 	found := rule.Find(s)
 	for _, f := range found[:min(len(found), maxPerRule)] {
 		f.Rule, f.Broken, f.lasting = rule.Name, rule.Broken, rule.Lasting
-		f.About = f.About[:min(len(f.About), maxAbout)]
+		f.objects, f.About = f.About, f.About[:min(len(f.About), maxAbout)]
 		if more := f.commands - maxCommands; more > 0 {
 			f.Fix += "\n" + byHand("%s when these are done", withNoun(more, "more command follows", "more commands follow"))
 		}

@@ -2,7 +2,7 @@ package findings
 
 import "fmt"
 
-// lostTopics finds brokers that have restarted with less than half of their topics, for example with an empty disk.
+// lostTopics finds brokers that have restarted without their topics, for example with an empty disk.
 func lostTopics(s *Snapshot) (found []Finding) {
 	for _, g := range s.Groups {
 		if !s.hasLostTopics(&g) {
@@ -12,14 +12,16 @@ func lostTopics(s *Snapshot) (found []Finding) {
 			Title:   fmt.Sprintf("Broker %s came back without %s", g.Name, withNoun(len(g.Lost), "topic", "topics")),
 			Affects: fmt.Sprintf("Clients cannot use %s on this broker.", joinNames(g.Lost)),
 			About:   append(about(kindBroker, g.Name), about(kindTopic, g.Lost...)...),
-			Fix:     Command("namesrv topic restore", g.Name),
+			Fix: Command("namesrv topic restore", g.Name) + "\n" +
+				byHand("only if they were deleted on purpose, forget them instead: %s", Command("namesrv topic restore --forget", g.Name)),
+			Blocks: true, topics: g.Lost,
 		})
 	}
 	return found
 }
 
-// hasLostTopics reports whether a broker group has lost more than half of its topics. If it has lost fewer, somebody
-// has probably deleted them.
+// hasLostTopics reports whether a broker group has lost a topic that no other group has, or more than half of its topics. Otherwise,
+// somebody has probably moved the topics to other brokers.
 func (s *Snapshot) hasLostTopics(g *Group) bool {
-	return len(g.Lost) > 0 && len(g.Lost) > s.countTopics(g.Name)
+	return g.LostSole || len(g.Lost) > 0 && len(g.Lost) > s.countTopics(g.Name)
 }

@@ -20,6 +20,7 @@ func groupsWithoutMaster(s *Snapshot) (found []Finding) {
 			Affects: fmt.Sprintf("Producers cannot send to its %s.", withNoun(s.countTopics(g.Name), "topic", "topics")),
 			About:   about(kindBroker, g.Name),
 			Fix:     fix,
+			Blocks:  true,
 		})
 	}
 	return found

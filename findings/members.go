@@ -37,8 +37,7 @@ func lostMajority(s *Snapshot) []Finding {
 		steps = append(steps, byHand("A voter whose disk has failed (%s) counts again as soon as the disk works.", joinNames(suspended)))
 	}
 	if voters-len(missing) <= voters/2 { // otherwise, the peers that answer have the directories of a majority
-		steps = append(steps, byHand("Only if too many directories are lost for good: stop the remaining peers, and follow docs/recover.md. It begins with"),
-			`namesrv recover --data-dir "$NAMESRV_DATA_DIR"`)
+		steps = append(steps, byHand("Only if too many directories are lost for good: stop the remaining peers, and follow docs/recover.md."))
 	}
 	return []Finding{{
 		Title:   title,
@@ -46,6 +45,7 @@ func lostMajority(s *Snapshot) []Finding {
 		About:   about(kindPeer, missing...),
 		Fix:     strings.Join(steps, "\n"),
 		detail:  "majority",
+		reach:   everything,
 	}}
 }
 

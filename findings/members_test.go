@@ -53,7 +53,7 @@ func TestLostMajority(t *testing.T) {
 		{"learners are down", Snapshot{Peers: learners}, nil},
 	})
 	found := find(&Snapshot{Peers: lost, Died: []Died{{Name: "b"}}})
-	if found[0].Rule != "majority-lost" || !strings.Contains(found[0].Fix, "\nnamesrv recover ") {
+	if found[0].Rule != "majority-lost" || !strings.HasSuffix(found[0].Fix, "follow docs/recover.md.") || strings.Contains(found[0].Fix, "\nnamesrv") { // the last resort gets no copy button
 		t.Errorf("the first finding is %+v", found[0])
 	}
 	for _, f := range found {

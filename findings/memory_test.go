@@ -9,7 +9,7 @@ import (
 // TestFindingsAboutManyTopicsAreSmall promises that a finding counts all its topics, but takes memory only for a few.
 func TestFindingsAboutManyTopicsAreSmall(t *testing.T) {
 	for _, stopped := range []bool{false, true} {
-		s := &Snapshot{Groups: []Group{{Name: "a", Brokers: []Broker{{Address: "a:1"}}}, {Name: "b", Brokers: []Broker{{Address: "b:1"}}}}}
+		s := &Snapshot{Groups: []Group{{Name: "a", Brokers: []Broker{{Address: "a:1"}}}, {Name: "b", Drained: true, Brokers: []Broker{{Address: "b:1"}}}}}
 		s.Topics = func(yield func(Topic) bool) {
 			for i := range 1000 {
 				if !yield(Topic{Name: strconv.Itoa(i), Queues: []Queue{{Group: "a", Write: 8, Stopped: stopped}}}) {

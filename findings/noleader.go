@@ -46,5 +46,6 @@ func failedElections(s *Snapshot) []Finding {
 		About:   about(kindPeer, s.votersWithoutLeader()...),
 		Fix:     strings.Join(steps, "\n"),
 		detail:  "election",
+		reach:   everything,
 	}}
 }

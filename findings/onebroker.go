@@ -6,12 +6,14 @@ import (
 	"slices"
 )
 
-// maxSpread is how many lists of queues TopicsOnOneBroker remembers.
+const oneBrokerOnly = "one-broker-only"
+
+// maxSpread is how many lists of queues topicsOnOneBroker remembers.
 const maxSpread = 1024
 
-// TopicsOnOneBroker finds topics that exist on only one broker group, although their cluster has several. It leaves out
+// topicsOnOneBroker finds topics that exist on only one broker group, although their cluster has several. It leaves out
 // topics for which this is intended, and topics with a more urgent problem, which another rule reports.
-func TopicsOnOneBroker(s *Snapshot) (found []Finding) {
+func topicsOnOneBroker(s *Snapshot) (found []Finding) {
 	clusters, groups := make(map[string]string), make(map[string]int) // cluster of each group, and number of groups of each cluster
 	for _, g := range s.Groups {
 		clusters[g.Name] = g.Cluster
@@ -59,7 +61,7 @@ func TopicsOnOneBroker(s *Snapshot) (found []Finding) {
 	return found
 }
 
-// exemptTopics returns the topics that TopicsOnOneBroker must not report. For ordered topics, somebody has chosen the
+// exemptTopics returns the topics that topicsOnOneBroker must not report. For ordered topics, somebody has chosen the
 // brokers on purpose. For the other topics in the result, another rule reports a more urgent problem, such as a dead
 // broker.
 func (s *Snapshot) exemptTopics() map[string]bool {

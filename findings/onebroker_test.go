@@ -18,7 +18,7 @@ func TestTopicsOnOneBroker(t *testing.T) {
 	lost.Groups[1].Lost = []string{"t"}
 	died := with(topic("t", "a"))
 	died.Died = []Died{{Name: "d", Topics: []string{"t"}}}
-	testRule(t, TopicsOnOneBroker, []ruleTest{
+	testRule(t, topicsOnOneBroker, []ruleTest{
 		{"on both", with(topic("t", "a", "b")), nil},
 		{"on one", with(topic("t", "a"), topic("u", "a")), []string{"Topics t and u are on only one broker of cluster c"}},
 		{"also in another cluster", with(topic("t", "a", "x")), []string{"Topic t is on only one broker of cluster c"}},
@@ -30,7 +30,7 @@ func TestTopicsOnOneBroker(t *testing.T) {
 		{"its broker is read only", with(Topic{Name: "t", Queues: []Queue{{Group: "a", Write: 8, Stopped: true}}}), nil},
 	})
 	s := with(topic("t", "a"))
-	if got, want := TopicsOnOneBroker(&s)[0].Fix, "mqadmin updateTopic -n n1:9876 -c c -t t -r 8 -w 4"; got != want {
+	if got, want := topicsOnOneBroker(&s)[0].Fix, "mqadmin updateTopic -n n1:9876 -c c -t t -r 8 -w 4"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 	s = with(topic("t", "a"), topic("u", "a"), topic("v", "a"), topic("w", "a"))

@@ -24,6 +24,7 @@ func readOnlyBrokers(s *Snapshot) (found []Finding) {
 			Affects: fmt.Sprintf("Producers get errors: no other broker accepts messages for %s.%s", withNoun(len(topics), "topic", "topics"), g.Stop.causeSentence()),
 			About:   append(about(kindBroker, g.Name), about(kindTopic, topics...)...),
 			Fix:     fix,
+			Blocks:  true, topics: topics,
 		})
 	}
 	return found

@@ -12,7 +12,8 @@ func refusedClients(s *Snapshot) (found []Finding) {
 				Affects: "This client finds no topics. If it is a broker, others cannot find its topics either.",
 				About:   about(kindPeer, p.ID),
 				Fix:     byHand("%s", r.Advice),
-				detail:  p.ID + " " + r.Advice,
+				Blocks:  true, reach: allTopics,
+				detail: p.ID + " " + r.Advice,
 			})
 		}
 	}

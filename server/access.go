@@ -131,7 +131,8 @@ const maxDenied = 20
 func (p *runningPeer) deniedCallers() (all []findings.Denied) {
 	for _, r := range p.guard.Refusals() {
 		if len(all) < maxDenied && time.Since(r.Last) < refusalMemory {
-			all = append(all, findings.Denied{Caller: r.Caller.String(), Broker: r.Broker, Why: r.Why(), Remedy: r.Remedy(), Enforced: r.Enforced})
+			all = append(all, findings.Denied{Caller: r.Caller.String(), Broker: r.Broker, Why: r.Why(), Remedy: r.Remedy(), Enforced: r.Enforced,
+				IsClient: r.Role == access.Read})
 		}
 	}
 	return all

@@ -161,7 +161,8 @@ func (p *runningPeer) ownReport() findings.Peer {
 	}
 	return findings.Peer{Disputes: disputes, Settings: p.service.SameEverywhere(), Refusals: p.refusals.recentRefusals(),
 		Denied: p.deniedCallers(), RefusedBy: p.brokers.Refusals(), InViews: p.brokersInViews(), Listeners: slices.Sorted(maps.Keys(p.cfg.NamedListeners)),
-		AccessKeys: p.keys.get().Fingerprint(p.node.Status().UUID), LoopbackPorts: loopbackPorts(p.cfg), IgnoredPolicy: p.ignoredPolicy()}
+		AccessKeys: p.keys.get().Fingerprint(p.node.Status().UUID), LoopbackPorts: loopbackPorts(p.cfg), IgnoredPolicy: p.ignoredPolicy(),
+		NoReaders: p.accessState() == access.StateEnforce && p.guard.Policy().ForgetsClients()}
 }
 
 func (p *runningPeer) newViews() backend.Views {

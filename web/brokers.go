@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 )
@@ -107,8 +106,7 @@ func (v *visit) brokers() (*content, error) {
 
 type brokerData struct {
 	brokerRow
-	Explanation explanation // problem of the broker, with its cause; empty if there is none, or if Findings contains it
-	Findings    []findings.Finding
+	Explanation explanation
 	Views       []string // names of all address views
 	Addresses   *table[addressRow]
 	Changes     []changeRow // changes of the broker group, the newest one first
@@ -131,10 +129,7 @@ func (v *visit) broker() (*content, error) {
 		return v.vanishedBroker(object)
 	}
 	changes := v.changesOf(api.EventFilter{Broker: object, Limit: explainedEvents})
-	d := brokerData{brokerRow: v.brokerRow(g), Changes: v.recent(changes)}
-	if d.Findings, _ = v.problemsOf("broker", g.Name); !slices.ContainsFunc(d.Findings, isExplained) {
-		d.Explanation = v.explainBroker(g, changes)
-	}
+	d := brokerData{brokerRow: v.brokerRow(g), Changes: v.recent(changes), Explanation: v.explainBroker(g.Name, changes)}
 	d.Views = v.State.ViewNames()
 	var rows []addressRow
 	for l := range v.State.LivesOf(g) {

@@ -2,9 +2,11 @@ package web
 
 import (
 	"slices"
+	"strings"
 
 	"namesrv/admin/api"
 	"namesrv/admin/explain"
+	"namesrv/admin/verdict"
 	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/remoting/protocol"
@@ -13,13 +15,9 @@ import (
 // explainedEvents is how many of the latest changes a page searches for the reason why a topic or broker does not work.
 const explainedEvents = 20
 
-// maxExplained is the maximum number of problems in an explanation. A topic that is on many brokers can have more.
-const maxExplained = 8
-
 // explanation says why a topic or broker does not work, and what to do. The commands "topic explain" and "broker
 // explain" print the same.
 type explanation struct {
-	Color string // class in style.css: warn or bad
 	explain.Explanation
 	subject string // name of the topic or broker that is explained
 }
@@ -29,9 +27,19 @@ func (e explanation) About(broker string) []findings.Object {
 	return []findings.Object{{Kind: "broker", Name: broker}, {Name: e.subject}} // without a kind, the subject is no link on its own page
 }
 
-// explainTopic explains the problems of a topic that has a route. The second argument is the history of this topic, the
-// newest change first.
-func (v *visit) explainTopic(t *fsm.Topic, changes []api.Event, color string) explanation {
+// explainTopic explains a topic, which need not have a route. changes is its history, the newest change first.
+func (v *visit) explainTopic(topic string, changes []api.Event) explanation {
+	var route []byte
+	if t := v.State.Topic(topic); t != nil && len(t.Queues) > 0 {
+		route = v.routeOf(t).AppendJSON(nil, protocol.Standard)
+	}
+	found := verdict.FindingsOfTopic(v.State, &v.Check.Snapshot, v.Check.Findings, topic)
+	e, _ := explain.Topic(topic, route, v.facts(found, changes)) // the route is valid JSON
+	return explanation{e, topic}
+}
+
+// routeOf returns the parts of a topic's route that package explain reads.
+func (v *visit) routeOf(t *fsm.Topic) *protocol.TopicRoute {
 	var route protocol.TopicRoute
 	for _, q := range t.Queues {
 		perm := q.Settings.Perm
@@ -41,70 +49,31 @@ func (v *visit) explainTopic(t *fsm.Topic, changes []api.Event, color string) ex
 		route.Queues = append(route.Queues, protocol.QueueData{BrokerName: q.Broker, Write: q.Settings.Write, Perm: perm})
 		route.Brokers = append(route.Brokers, protocol.BrokerData{Name: q.Broker, Addrs: v.State.Broker(q.Broker).Addrs})
 	}
-	e, _ := explain.Topic(t.Name, route.AppendJSON(nil, protocol.Standard), oldestFirst(changes), explain.Groups{IsDrained: v.State.IsDrained}) // ignore the error, because the route is valid JSON
-	e.Answer = ""                                                                                                                               // the page itself says whether producers can send
-	e.Problems = e.Problems[:min(len(e.Problems), maxExplained)]
-	return explanation{color, e, t.Name}
+	if v.State.Options().OrderMessageEnable {
+		order, _ := v.State.KV(fsm.OrderNamespace, t.Name)
+		entries := slices.DeleteFunc(strings.Split(order, ";"), func(entry string) bool { return v.State.IsDrained(strings.Split(entry, ":")[0]) })
+		route.OrderConf, route.HasOrderConf = strings.Join(entries, ";"), true
+	}
+	return &route
 }
 
-// explainBroker explains the problem of a registered broker group. The result is empty if there is none. The second
-// argument is the history of this group, the newest change first.
-func (v *visit) explainBroker(g *fsm.BrokerGroup, changes []api.Event) explanation {
-	topics := v.counts[g.Name]
-	if v.State.IsDrained(g.Name) {
-		topics.Write = 0
+// explainBroker explains a broker group, which need not be registered. changes is its history, the newest change first.
+func (v *visit) explainBroker(name string, changes []api.Event) explanation {
+	var group []api.Broker
+	if g := v.State.Broker(name); g != nil {
+		topics := v.counts[name]
+		if v.State.IsDrained(name) {
+			topics.Write = 0
+		}
+		for _, a := range g.Addrs {
+			group = append(group, api.Broker{ID: a.ID, Address: a.Addr, Topics: topics.All, WriteTopics: topics.Write})
+		}
 	}
-	var brokers []api.Broker
-	for _, a := range g.Addrs {
-		brokers = append(brokers, api.Broker{Name: g.Name, ID: a.ID, Address: a.Addr, Topics: topics.All, WriteTopics: topics.Write, Drained: v.State.IsDrained(g.Name)})
-	}
-	return explanation{"warn", explain.Explanation{Problems: explain.Broker(g.Name, brokers, oldestFirst(changes)).Problems}, g.Name}
+	return explanation{explain.Broker(name, group, v.facts(findings.OfBroker(v.Check.Findings, name), changes)), name}
 }
 
-func oldestFirst(changes []api.Event) []api.Event {
+func (v *visit) facts(found []findings.Finding, changes []api.Event) explain.Facts {
 	changes = slices.Clone(changes)
 	slices.Reverse(changes)
-	return changes
-}
-
-// isExplained reports whether the explanation of a topic or broker already contains a problem. The page must not show
-// it a second time.
-func isExplained(f findings.Finding) bool {
-	return slices.Contains([]string{"broker-died", "broker-read-only", "no-master"}, f.Rule)
-}
-
-// topicFindings returns the problems that the page of a topic lists. It leaves out those that another part of the page
-// shows.
-func (v *visit) topicFindings(topic string) (found []findings.Finding) {
-	for _, f := range v.about[findings.Object{Kind: "topic", Name: topic}] {
-		if !isExplained(f) && f.Rule != oneBrokerOnly {
-			found = append(found, f)
-		}
-	}
-	return found
-}
-
-// oneBrokerOnly is the name of the rule that finds topics with a single broker.
-const oneBrokerOnly = "one-broker-only"
-
-// oneBrokerOnly applies the rule one-broker-only to a single topic, for the page of this topic. The finding about all
-// topics also contains shell commands for other topics.
-func (v *visit) oneBrokerOnly(t *fsm.Topic) []findings.Finding {
-	at := slices.IndexFunc(v.Check.Findings, func(f findings.Finding) bool { return f.Rule == oneBrokerOnly })
-	if at < 0 || v.State.IsInternal(t) {
-		return nil
-	}
-	s := v.Check.Snapshot
-	s.Topics = func(yield func(findings.Topic) bool) {
-		only := findings.Topic{Name: t.Name}
-		for _, q := range t.Queues {
-			only.Queues = append(only.Queues, findings.Queue{Group: q.Broker, Read: q.Settings.Read, Write: q.Settings.Write})
-		}
-		yield(only)
-	}
-	found := findings.TopicsOnOneBroker(&s)
-	for i := range found {
-		found[i].Rule, found[i].Since = oneBrokerOnly, v.Check.Findings[at].Since
-	}
-	return found
+	return explain.Facts{Findings: found, Events: changes, IsDrained: v.State.IsDrained, IsGone: func(name string) bool { return v.State.Broker(name) == nil }}
 }

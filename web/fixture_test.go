@@ -98,6 +98,9 @@ func (f *fixture) check() {
 	}
 	for g := range state.Brokers() {
 		group := findings.Group{Name: g.Name, Cluster: g.Cluster}
+		if e := state.WriteStops()[g.Name]; e != nil {
+			group.Stop = findings.Change{Time: time.UnixMilli(e.Millis), Why: e.Why}
+		}
 		for l := range state.LivesOf(g) {
 			group.Brokers = append(group.Brokers, findings.Broker{ID: l.ID, Address: l.Addr, Sources: []string{"10.0.9.9"}, Peers: []string{"ns1", "ns2", "ns3"}})
 		}
@@ -110,7 +113,8 @@ func (f *fixture) check() {
 		for t := range state.Topics() {
 			topic := findings.Topic{Name: t.Name}
 			for _, q := range t.Queues {
-				topic.Queues = append(topic.Queues, findings.Queue{Group: q.Broker, Read: q.Settings.Read, Write: q.Settings.Write})
+				topic.Queues = append(topic.Queues, findings.Queue{Group: q.Broker, Read: q.Settings.Read, Write: q.Settings.Write,
+					Writable: q.Settings.Perm&permWrite != 0, Stopped: q.Settings.Perm&permWrite == 0})
 			}
 			if !yield(topic) {
 				return

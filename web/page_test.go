@@ -34,7 +34,7 @@ func TestEveryPageEscapesNames(t *testing.T) {
 		"/brokers":               "no master",
 		"/brokers/" + escaped:    "slave 1",
 		"/topics":                "orders",
-		"/topics/t" + escaped:    "Producers reach",
+		"/topics/t" + escaped:    "can use",
 		"/changes":               "was deleted",
 		"/clients":               "Speaks",
 		"/peers":                 "ns2",
@@ -81,7 +81,7 @@ func TestDrainedBroker(t *testing.T) {
 	f.apply(fsm.EncodePutKV(fsm.DrainNamespace, "a", "drained"))
 	server := f.serve(t, "")
 	for path, want := range map[string]string{
-		"/": ">drained<", "/brokers": ">drained<", "/brokers/a": "namesrv broker undrain a", "/topics/orders": "Producers cannot send to this topic.",
+		"/": ">drained<", "/brokers": ">drained<", "/brokers/a": "namesrv broker undrain a", "/topics/orders": "Producers cannot send to ",
 	} {
 		_, text := load(t, server, path)
 		mustContain(t, text, want)

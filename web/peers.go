@@ -13,6 +13,7 @@ type peerRow struct {
 	Condition condition
 	Brokers   int // number of broker addresses that are connected to the peer
 	Charts    []chart
+	HasLeader bool // without a leader, nobody knows how far the peer is behind
 }
 
 // ID returns the node ID of the peer.
@@ -27,7 +28,7 @@ func (v *visit) peerRows() []peerRow {
 	}
 	rows := make([]peerRow, len(v.Check.Peers))
 	for i, p := range v.Check.Peers {
-		rows[i] = peerRow{Peer: p, Condition: v.peerCondition(p), Brokers: connected[p.Member.ID], Charts: chartsOf(p.Trend)}
+		rows[i] = peerRow{Peer: p, Condition: v.peerCondition(p), Brokers: connected[p.Member.ID], Charts: chartsOf(p.Trend), HasLeader: v.Check.Snapshot.HasLeader}
 	}
 	return rows
 }

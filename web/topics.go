@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"namesrv/admin/api"
-	"namesrv/findings"
 	"namesrv/fsm"
 )
 
@@ -121,9 +120,7 @@ func (v *visit) queueCondition(q *fsm.QueueEntry) condition {
 
 type topicData struct {
 	Name        string
-	Reach       string             // what producers can do, in a sentence
-	Explanation explanation        // problems of the topic, with their causes
-	Findings    []findings.Finding // other problems
+	Explanation explanation
 	Route       []routeCard
 	Groups      int // number of broker groups that have the topic
 	More        int // number of those that are not shown
@@ -157,47 +154,20 @@ func (v *visit) topic() (*content, error) {
 	changes := v.changesOf(api.EventFilter{Topic: object, Limit: explainedEvents})
 	d := topicData{Name: t.Name, AllGroups: v.State.Counts().Brokers, Changes: v.recent(changes)}
 	d.Clients, _ = v.clientsOf(object, maxAskers) // ignore the error, because the page is useful without the list of clients, too
-	reached := d.addRoute(v, t)
-	d.Reach = reachSentence(reached)
-	color := "warn"
-	if len(reached) == 0 {
-		color = "bad"
-	}
-	d.Explanation, d.Findings = v.explainTopic(t, changes, color), v.topicFindings(t.Name)
-	if len(d.Explanation.Problems)+len(d.Findings) == 0 {
-		d.Findings = v.oneBrokerOnly(t) // a single broker is only a risk, so show it only if the topic has no problem
-	}
+	d.addRoute(v, t)
+	d.Explanation = v.explainTopic(t.Name, changes)
 	return &content{Title: t.Name, Section: "/topics", Data: d}, nil
 }
 
-// addRoute adds the brokers that have queues of a topic to the page of this topic. It returns the names of the brokers
-// to which producers can send.
-func (d *topicData) addRoute(v *visit, t *fsm.Topic) (reached []string) {
+// addRoute adds the brokers that have queues of a topic to the page of this topic.
+func (d *topicData) addRoute(v *visit, t *fsm.Topic) {
 	for _, q := range t.Queues {
 		card := routeCard{QueueEntry: q, Group: v.State.Broker(q.Broker), Condition: v.queueCondition(q)}
 		card.Blocks = make([]struct{}, min(max(q.Settings.Read, q.Settings.Write, 0), maxBlocks))
 		d.Read, d.Write = d.Read+q.Settings.Read, d.Write+q.Settings.Write
-		if card.Condition.Color == "good" {
-			reached = append(reached, name(q.Broker))
-		}
 		if len(d.Route) < maxCards {
 			d.Route = append(d.Route, card)
 		}
 	}
 	d.Groups, d.More = len(t.Queues), len(t.Queues)-len(d.Route)
-	return reached
-}
-
-// reachSentence returns a sentence that says to which brokers producers can send.
-func reachSentence(brokers []string) string {
-	switch n := len(brokers); {
-	case n == 0:
-		return "Producers cannot send to this topic."
-	case n == 1:
-		return "Producers reach " + brokers[0] + "."
-	case n <= 4:
-		return "Producers reach " + strings.Join(brokers[:n-1], ", ") + " and " + brokers[n-1] + "."
-	default:
-		return "Producers reach " + countOf(n, "broker") + "."
-	}
 }

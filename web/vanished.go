@@ -1,20 +1,16 @@
 package web
 
 import (
-	"slices"
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/admin/explain"
-	"namesrv/findings"
 )
 
 // vanishedData describes a topic or broker that does not exist now.
 type vanishedData struct {
 	Section     string // "topics" or "brokers"
 	Text        string
-	Explanation explanation // why the object is gone; empty if Findings says it
-	Findings    []findings.Finding
+	Explanation explanation
 	Similar     []string     // existing topics with a similar name
 	Clients     *clientsData // clients that have asked for the topic; nil for a broker, or if they are unknown
 	Topics      *topicList   // topics that the broker had; nil if there are none
@@ -24,8 +20,7 @@ type vanishedData struct {
 // vanishedTopic returns the page of a topic without a route.
 func (v *visit) vanishedTopic(topic string) (*content, error) {
 	changes := v.changesOf(api.EventFilter{Topic: topic, Limit: explainedEvents})
-	answer, _ := explain.Topic(topic, nil, oldestFirst(changes), explain.Groups{}) // only decoding a route can fail, and this topic has none
-	d := vanishedData{Section: "topics", Explanation: explanation{"bad", answer, topic}, Findings: v.topicFindings(topic), Changes: v.recent(changes),
+	d := vanishedData{Section: "topics", Explanation: v.explainTopic(topic, changes), Changes: v.recent(changes),
 		Text: "No broker has this topic. Producers and consumers get the answer \"No route info of this topic\".", Similar: v.similarTopics(topic)}
 	if v.Status.Alone != nil {
 		d.Text = "This peer knows no live broker with this topic. Producers and consumers get its stored route, or an error."
@@ -40,11 +35,8 @@ func (v *visit) vanishedTopic(topic string) (*content, error) {
 // vanishedBroker returns the page of a broker group that is not registered.
 func (v *visit) vanishedBroker(broker string) (*content, error) {
 	changes := v.changesOf(api.EventFilter{Broker: broker, Limit: explainedEvents})
-	d := vanishedData{Section: "brokers", Text: "No broker with this name is registered.", Changes: v.recent(changes)}
-	if d.Findings, _ = v.problemsOf("broker", broker); !slices.ContainsFunc(d.Findings, isExplained) {
-		d.Explanation = explanation{"bad", explain.Broker(broker, nil, oldestFirst(changes)), broker}
-	}
-	d.Topics = v.lostTopicsOf(broker)
+	d := vanishedData{Section: "brokers", Text: "No broker with this name is registered.", Changes: v.recent(changes),
+		Explanation: v.explainBroker(broker, changes), Topics: v.lostTopicsOf(broker)}
 	return v.vanished(broker, d)
 }
 

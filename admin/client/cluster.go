@@ -28,6 +28,11 @@ func (c *Client) Findings(ctx context.Context) ([]findings.Finding, error) {
 	return get[[]findings.Finding](ctx, c, "findings")
 }
 
+// FindingsOf returns the problems that concern a topic or broker. Peers of earlier releases return all problems.
+func (c *Client) FindingsOf(ctx context.Context, subject findings.Object) ([]findings.Finding, error) {
+	return fetch[[]findings.Finding](ctx, c, request{method: http.MethodGet, path: path("findings") + "?" + url.Values{subject.Kind: {subject.Name}}.Encode()})
+}
+
 // Verdict says in one sentence whether the cluster works. Call Findings first, so that it is based on a new check.
 func (c *Client) Verdict(ctx context.Context) (api.Verdict, error) {
 	return get[api.Verdict](ctx, c, "verdict")

@@ -1,4 +1,6 @@
 // Package explain says whether programs can use a topic or a broker group, and if not, since when and why.
 //
-// It works on answers of the HTTP API and does no I/O, so that the commands and the web pages give the same explanation.
+// Causes and fixes come from the findings, so that they agree with "namesrv doctor". This package adds only the states that
+// are no findings, such as a deleted topic or a stopped broker. It works on answers of the HTTP API and does no I/O, so that
+// the commands and the web pages give the same explanation.
 package explain

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
+	"namesrv/findings"
 	"namesrv/fsm/history"
 	"namesrv/internal/membership"
 )
@@ -24,18 +25,37 @@ func checkAnswer(t *testing.T, answer string, texts ...string) {
 	}
 }
 
-var noneDrained = Groups{IsDrained: func(string) bool { return false }}
-
 func every(string) bool { return true }
+func none(string) bool  { return false }
+
+func factsOf(events ...api.Event) Facts { return Facts{Events: events, IsDrained: none, IsGone: none} }
 
 func TestDrainThatIsOlderThanTheEvents(t *testing.T) {
-	answer, _ := Topic("T", json.RawMessage(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), nil, Groups{IsDrained: every})
-	checkAnswer(t, answer.String(), "namesrv broker undrain a\n")
+	answer, _ := Topic("T", json.RawMessage(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), Facts{IsDrained: every, IsGone: none})
+	checkAnswer(t, answer.String(), "since before the start of the history.", "namesrv broker undrain a")
 }
 
-func TestStoredRouteOfDeadBrokers(t *testing.T) {
-	answer, _ := Topic("T", json.RawMessage(route), nil, Groups{IsGone: every})
-	checkAnswer(t, answer.String(), "Producers cannot send to T.\n", "a is gone since", "Clients still get the stored route")
+func TestStoredRouteOfStoppedBrokers(t *testing.T) {
+	answer, _ := Topic("T", json.RawMessage(route), Facts{IsGone: every})
+	checkAnswer(t, answer.String(), "Producers cannot send to T.\n", "a is gone since")
+}
+
+// TestNoAdviceBesideAFinding promises that an explanation adds no advice of its own to a finding that names the cause.
+func TestNoAdviceBesideAFinding(t *testing.T) {
+	f := factsOf(api.Event{Event: history.Event{Kind: history.Broker, Broker: "a", Topics: []string{"T"}}})
+	f.IsGone, f.Findings = every, []findings.Finding{{Title: "the cause", Blocks: true, About: []findings.Object{{Kind: "broker", Name: "a"}}}}
+	topic, _ := Topic("T", nil, f)
+	for _, e := range []Explanation{topic, Broker("a", nil, f)} {
+		if checkAnswer(t, e.String(), "the cause"); len(e.Notes) > 0 {
+			t.Errorf("notes: %+v", e.Notes)
+		}
+	}
+}
+
+// TestReturnedBrokerIsNotStarted covers a broker whose lost topics were forgotten, so that no finding is left.
+func TestReturnedBrokerIsNotStarted(t *testing.T) {
+	answer, _ := Topic("T", nil, factsOf(api.Event{Event: history.Event{Kind: history.Broker, Broker: "a", Topics: []string{"T"}}}))
+	checkAnswer(t, answer.String(), "To create the topic again")
 }
 
 func TestAlone(t *testing.T) {
@@ -75,17 +95,14 @@ func TestExplainTopic(t *testing.T) {
 		events []api.Event
 		want   []string
 	}{
-		{"one broker without a master", route, []api.Event{left, deleted}, []string{
-			"Producers and consumers can use T on a.\n", "b has no master since 2026-01-31 15:04:05.\nChange: b lost its master h:2\nReason: silent for 120 s\n"}},
+		{"one broker without a master", route, []api.Event{left, deleted}, []string{"Producers and consumers can use T on a."}},
 		{"write permission removed", strings.ReplaceAll(route, `"perm":6`, `"perm":4`), []api.Event{readOnly, left}, []string{
-			"Producers cannot send to T.\n", "Change: T changed on a\n", "namesrv broker add-write a\n"}},
+			"Producers cannot send to T.\n", "Change: T changed on a\n", "namesrv broker add-write a"}},
 		{"no queues", strings.Replace(route, `"writeQueueNums":8`, `"writeQueueNums":0`, 1), []api.Event{readOnly}, []string{
-			"Producers cannot send to T.\n", "a has no queues for messages to this topic since 2026", "mqadmin updateTopic -b h:1 -t T -r 8 -w 8\n"}},
-		{"ordered on a dead broker", `{"orderTopicConf":"nobody:1",` + route[1:], []api.Event{ordered, left}, []string{
-			"Producers cannot send to T.\n", "The order configuration of T names no live broker since 2026", "namesrv kv delete ORDER_TOPIC_CONFIG T"}},
-		{"ordered on a live broker", `{"orderTopicConf":"b:1;a:1",` + route[1:], nil, []string{"Producers and consumers can use T on a.\n"}},
-		{"no history", route, nil, []string{"b has no master since before the start of the history."}},
-		{"broker gone", "", []api.Event{left, other}, []string{"T has no route since 2026-01-31 15:04:05.\n", "Reason: silent for 120 s\n", "It was on b (h:2). Start b: "}},
+			"Producers cannot send to T.\n", "a has no queues for messages to this topic since 2026", "mqadmin updateTopic -b h:1 -t T -r 8 -w 8"}},
+		{"ordered on a dead broker", `{"orderTopicConf":"nobody:1",` + route[1:], []api.Event{ordered, left}, []string{"cannot send to T, because its order configuration"}},
+		{"ordered on a live broker", `{"orderTopicConf":"b:1;a:1",` + route[1:], nil, []string{"Producers and consumers can use T on a."}},
+		{"broker gone", "", []api.Event{left, other}, []string{"T has no route since 2026-01-31 15:04:05.\n", "Reason: silent for 120 s\n", "It was on b. Start b: "}},
 		{"two brokers gone", "", []api.Event{left, gone}, []string{"It was on b and d. Start them: "}},
 		{"topic deleted", "", []api.Event{left, deleted}, []string{"Reason: a program deleted the topic (from h:9, JAVA 5.5.0, at peer n1)\n", "mqadmin updateTopic"}},
 		{"not named", "", []api.Event{other}, []string{"One of the changes below may be the reason"}},
@@ -93,11 +110,11 @@ func TestExplainTopic(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			var known json.RawMessage
-			if tc.route != "" {
-				known = json.RawMessage(tc.route)
+			known, facts := json.RawMessage(tc.route), factsOf(tc.events...)
+			if tc.route == "" {
+				known, facts.IsGone = nil, every
 			}
-			answer, err := Topic("T", known, tc.events, noneDrained)
+			answer, err := Topic("T", known, facts)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -110,7 +127,6 @@ func TestExplainBroker(t *testing.T) {
 	left := api.Event{Event: history.Event{Kind: history.Broker, Broker: "b", Title: "b lost its master h:1", Why: "last connection closed"}}
 	readOnly := api.Event{Event: history.Event{Kind: history.Permission, Broker: "b", Title: "3 topics changed on b", Why: "a program removed the write permission"}}
 	drained := api.Event{Event: history.Event{Kind: history.Drain, Broker: "b", Title: "b was drained"}}
-	slave := api.Event{Event: history.Event{Kind: history.Broker, Broker: "b", Title: "b has a new slave h:2"}}
 	events := []api.Event{left, readOnly}
 	tests := []struct {
 		name    string
@@ -123,13 +139,16 @@ func TestExplainBroker(t *testing.T) {
 		{"partly read only", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 2}}, events, []string{"can send to 2 of its 3 topics"}},
 		{"read only", []api.Broker{{Name: "b", Address: "h:1", Topics: 3}}, events, []string{"b accepts no messages since", "Reason: a program removed", "namesrv broker add-write b"}},
 		{"drained", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, Drained: true}}, []api.Event{readOnly, drained}, []string{"Change: b was drained\n", "namesrv broker undrain b"}},
-		{"only a slave", []api.Broker{{Name: "b", ID: 1, Address: "h:2"}}, events, []string{"b has no master since", "Reason: last connection closed\n"}},
-		{"only a slave, which came later", []api.Broker{{Name: "b", ID: 1, Address: "h:2"}}, []api.Event{left, slave}, []string{"Change: b lost its master h:1\n"}},
-		{"gone", []api.Broker{{Name: "c"}}, events, []string{"b is gone since", "Change: b lost its master h:1\n"}},
+		{"only a slave", []api.Broker{{Name: "b", ID: 1, Address: "h:2"}}, events, []string{"b has no master."}},
+		{"gone", nil, events, []string{"b is gone since", "Change: b lost its master h:1\n"}},
 		{"never seen", nil, nil, []string{"the history does not contain it"}},
 	}
 	for _, tc := range tests {
-		t.Run(tc.name, func(t *testing.T) { checkAnswer(t, Broker("b", tc.brokers, tc.events).String(), tc.want...) })
+		t.Run(tc.name, func(t *testing.T) {
+			facts := factsOf(tc.events...)
+			facts.IsDrained = func(string) bool { return tc.brokers[0].Drained }
+			checkAnswer(t, Broker("b", tc.brokers, facts).String(), tc.want...)
+		})
 	}
 }
 
@@ -140,15 +159,15 @@ func TestForeignNamesAreQuoted(t *testing.T) {
 	event := api.Event{Event: history.Event{Kind: history.Permission, Broker: name, Title: name + " changed", Why: name}}
 	want := quoted + " accepts no messages since " + time.Time{}.Local().Format(time.DateTime) +
 		".\nChange: x;reboot\\nb works. changed\nReason: x;reboot\\nb works.\nTo allow them again, run: namesrv broker add-write " + quoted
-	if got := Broker(name, []api.Broker{{Name: name, Address: "h:1", Topics: 1}}, []api.Event{event}).String(); got != want {
+	if got := Broker(name, []api.Broker{{Name: name, Address: "h:1", Topics: 1}}, factsOf(event)).String(); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
 	readOnly, _ := json.Marshal(map[string]any{
 		"brokerDatas": []any{map[string]any{"brokerName": name, "brokerAddrs": map[string]string{"0": "h:1"}}},
 		"queueDatas":  []any{map[string]any{"brokerName": name, "writeQueueNums": 8, "perm": 4}},
 	})
-	got, err := Topic("T", readOnly, nil, noneDrained)
-	if want := "Producers cannot send to T.\n" + quoted + " accepts no messages for this topic since before the start of the history.\n" +
+	got, err := Topic("T", readOnly, factsOf())
+	if want := "Producers cannot send to T.\n\n" + quoted + " accepts no messages for this topic since before the start of the history.\n" +
 		"To allow them again, run: namesrv broker add-write " + quoted; err != nil || got.String() != want {
 		t.Errorf("%v, got:\n%s\nwant:\n%s", err, got, want)
 	}

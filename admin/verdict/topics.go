@@ -12,16 +12,16 @@ import (
 
 const permWrite = 2
 
-// countBlocked returns the number of topics to which producers cannot send because brokers have died, have no master,
-// or are read only. It does not count system topics, and topics that are configured to accept no messages.
+// countBlocked returns the number of topics to which producers cannot send because brokers have died, have lost them, have
+// no master, or are read only. It does not count system topics, and topics that are configured to accept no messages.
 func countBlocked(state *fsm.State) int {
-	var died []string
+	failed := slices.DeleteFunc(state.BrokersWithLost(), func(name string) bool { return state.Broker(name) == nil })
 	for _, e := range state.Died() {
-		died = append(died, e.Broker)
+		failed = append(failed, e.Broker)
 	}
-	blocked, p := countUnrouted(state, died), newProducer(state)
+	blocked, p := countUnrouted(state, failed), newProducer(state)
 	for t := range state.Topics() {
-		if !p.canSend(t) && slices.ContainsFunc(t.Queues, isMeantForWriting) && !state.IsInternal(t) {
+		if !p.canSend(t) && slices.ContainsFunc(t.Queues, isMeantForWriting) && !state.IsInternal(t) && state.IsServed(t.Name) {
 			blocked++
 		}
 	}
@@ -33,12 +33,12 @@ func countStopped(state *fsm.State) int {
 	return countUnrouted(state, slices.DeleteFunc(state.BrokersWithLost(), func(name string) bool { return state.Broker(name) != nil }))
 }
 
-// countUnrouted returns how many former topics of some brokers have no route.
+// countUnrouted returns how many former topics of some brokers no broker has now.
 func countUnrouted(state *fsm.State, brokers []string) int {
 	unrouted := make(map[string]bool)
 	for _, broker := range brokers {
 		for _, t := range state.Lost(broker) {
-			if state.Topic(t.Name) == nil {
+			if !state.IsServed(t.Name) {
 				unrouted[t.Name] = true
 			}
 		}

@@ -43,7 +43,6 @@ func TestAccessCommands(t *testing.T) {
 		{[]string{"access", "test", "--role", "broker", "--from", "10.0.4.9"}, kit.ExitDone, "line 3 gives the role broker to 10.0.4.9"},
 		{[]string{"access", "test", "--role", "admin", "--from", "10.0.4.9"}, kit.ExitFailed, "{role: admin, from: [10.0.4.9/32]}"},
 		{[]string{"access", "show"}, kit.ExitDone, "10.0.5.1 at listener default was refused"},
-		{[]string{"broker", "explain", "new\nbroker"}, kit.ExitDone, "{role: broker, from: [10.0.5.1/32]}"},
 	} {
 		if got := runProgram(t, tc.args...); got.code != tc.code || !strings.Contains(got.stdout, tc.want) {
 			t.Errorf("%q: %+v", tc.args, got)

@@ -4,15 +4,13 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
+	"namesrv/admin/explain"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/findings"
-	"namesrv/internal/visible"
 )
 
 func doctorCommand() *cli.Command {
@@ -48,13 +46,6 @@ func findingsText(w io.Writer, found []findings.Finding) {
 		fmt.Fprintln(w, "no problems found")
 	}
 	for _, f := range found {
-		fmt.Fprintln(w, visible.Text(f.Title))
-		fmt.Fprintf(w, "  since:    %s\n", f.Since.Local().Format(time.DateTime))
-		fmt.Fprintf(w, "  affects:  %s\n", visible.Text(f.Affects))
-		fmt.Fprintln(w, "  fix:")
-		for line := range strings.SplitSeq(f.Fix, "\n") {
-			fmt.Fprintf(w, "    %s\n", visible.Text(line))
-		}
-		fmt.Fprintln(w)
+		fmt.Fprintf(w, "%s\n\n", explain.Finding(f))
 	}
 }

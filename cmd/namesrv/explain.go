@@ -32,14 +32,15 @@ const explainedClients = 10
 
 // explanation is the output of the commands "topic explain" and "broker explain".
 type explanation struct {
-	Answer  string            `json:"answer"`
-	Similar string            `json:"similar"` // similar existing name, if the given name does not exist; otherwise ""
-	Events  []api.Event       `json:"events"`
-	Clients []api.RouteClient `json:"clients"` // programs that have asked for a topic without a route, the latest first
-	Route   json.RawMessage   `json:"-"`       // left out of the JSON output, because other commands print it
-	Brokers []api.Broker      `json:"-"`
-	topic   string            // name of the topic without a route
-	isAlone bool              // whether the peer answers alone
+	Answer   string             `json:"answer"`
+	Similar  string             `json:"similar"` // similar existing name, if the given name does not exist; otherwise ""
+	Findings []findings.Finding `json:"findings"`
+	Events   []api.Event        `json:"events"`
+	Clients  []api.RouteClient  `json:"clients"` // programs that have asked for a topic without a route, the latest first
+	Route    json.RawMessage    `json:"-"`       // left out of the JSON output, because other commands print it
+	Brokers  []api.Broker       `json:"-"`
+	topic    string             // name of the topic without a route
+	isAlone  bool               // whether the peer answers alone
 }
 
 func topicExplainCommand() *cli.Command {
@@ -61,15 +62,18 @@ func brokerExplainCommand() *cli.Command {
 	}
 }
 
-// startExplanation returns an explanation with the last changes of a topic or broker. Its answer is empty, unless the
-// peer is alone.
-func startExplanation(ctx context.Context, client *client.Client, filter api.EventFilter) (e explanation, err error) {
+// startExplanation returns an explanation with the findings and the last changes of a topic or broker. Its answer is empty,
+// unless the peer is alone.
+func startExplanation(ctx context.Context, client *client.Client, subject findings.Object, filter api.EventFilter) (e explanation, err error) {
+	if e.Findings, err = client.FindingsOf(ctx, subject); err != nil && !api.IsUnknownCall(err) {
+		return e, err
+	}
 	filter.Limit, filter.Unstored = explainedEvents, true
 	changes, err := client.Events(ctx, filter)
 	if err != nil {
 		return e, err
 	}
-	e.Events, e.Clients = changes.Events, []api.RouteClient{}
+	e.Events, e.Clients, e.Findings = changes.Events, []api.RouteClient{}, append([]findings.Finding{}, e.Findings...)
 	status, err := client.Status(ctx)
 	if status.Alone != nil {
 		e.Answer, e.isAlone = explain.Alone(status)+"\n\n", true
@@ -77,26 +81,25 @@ func startExplanation(ctx context.Context, client *client.Client, filter api.Eve
 	return e, err
 }
 
-// groupsOf describes the broker groups for explain.Topic. It fetches the list of brokers only when it is needed, because
-// that call waits for all peers.
-func groupsOf(ctx context.Context, client *client.Client, isAlone bool) explain.Groups {
-	brokers := sync.OnceValues(func() ([]api.Broker, error) { return client.Brokers(ctx) })
-	groups := explain.Groups{IsDrained: func(name string) bool {
-		all, _ := brokers()
-		return slices.ContainsFunc(all, func(b api.Broker) bool { return b.Name == name && b.Drained })
-	}}
-	if isAlone {
-		groups.IsGone = func(name string) bool {
+// facts returns what package explain needs. It calls brokers only if it must, because that call waits for all peers.
+func (e *explanation) facts(brokers func() ([]api.Broker, error)) explain.Facts {
+	return explain.Facts{Findings: e.Findings, Events: e.Events,
+		IsDrained: func(name string) bool {
+			all, _ := brokers()
+			return slices.ContainsFunc(all, func(b api.Broker) bool { return b.Name == name && b.Drained })
+		},
+		IsGone: func(name string) bool {
+			if e.Route != nil && !e.isAlone {
+				return false
+			}
 			all, err := brokers()
 			return err == nil && !slices.ContainsFunc(all, func(b api.Broker) bool { return b.Name == name })
-		}
-	}
-	return groups
+		}}
 }
 
 func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e explanation, err error) {
 	topic, view := c.Args().First(), c.String(flagView)
-	if e, err = startExplanation(ctx, client, api.EventFilter{Topic: topic}); err != nil {
+	if e, err = startExplanation(ctx, client, findings.Object{Kind: "topic", Name: topic}, api.EventFilter{Topic: topic}); err != nil {
 		return e, err
 	}
 	if e.Route, err = client.RouteIn(ctx, view, topic); kit.IsNotFound(err) {
@@ -111,7 +114,7 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 	} else if err != nil {
 		return e, err
 	}
-	answer, err := explain.Topic(topic, e.Route, e.Events, groupsOf(ctx, client, e.isAlone))
+	answer, err := explain.Topic(topic, e.Route, e.facts(sync.OnceValues(func() ([]api.Broker, error) { return client.Brokers(ctx) })))
 	e.Answer += answer.String()
 	if err == nil && view != "" && e.Route != nil {
 		var gaps string
@@ -135,7 +138,7 @@ func clientsOf(ctx context.Context, client *client.Client, topic string) []api.R
 
 func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (e explanation, err error) {
 	name := c.Args().First()
-	if e, err = startExplanation(ctx, client, api.EventFilter{Broker: name}); err != nil {
+	if e, err = startExplanation(ctx, client, findings.Object{Kind: "broker", Name: name}, api.EventFilter{Broker: name}); err != nil {
 		return e, err
 	}
 	all, err := client.Brokers(ctx)
@@ -149,30 +152,11 @@ func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (
 			e.Brokers = append(e.Brokers, b)
 		}
 	}
-	if !names[name] {
+	if !names[name] && !slices.ContainsFunc(e.Findings, func(f findings.Finding) bool { return f.Blocks }) { // otherwise the name is right
 		e.Similar = settings.Closest(name, slices.Sorted(maps.Keys(names)))
 	}
-	if refusals := refusalsOf(ctx, client, name); refusals != "" && len(e.Brokers) == 0 && len(e.Events) == 0 {
-		e.Answer, e.Similar = e.Answer+strings.TrimSpace(refusals), "" // the name is right, and the broker reaches the name servers
-	} else {
-		e.Answer += refusals + explain.Broker(name, all, e.Events).String()
-	}
+	e.Answer += explain.Broker(name, e.Brokers, e.facts(func() ([]api.Broker, error) { return all, nil })).String()
 	return e, nil
-}
-
-// refusalsOf returns a line for each caller that is refused when it speaks for a broker.
-func refusalsOf(ctx context.Context, client *client.Client, broker string) string {
-	o, _ := client.Access(ctx) // peers of older releases do not know this call
-	var lines []string
-	for _, p := range o.Peers {
-		for _, r := range p.Refused {
-			if r.Broker == broker && r.Enforced {
-				lines = append(lines, visible.Text(fmt.Sprintf("Requests from %s are refused: %s. To let it in, %s", r.Caller, r.Why(), r.Remedy()))+"\n")
-			}
-		}
-	}
-	slices.Sort(lines)
-	return strings.Join(slices.Compact(lines), "")
 }
 
 func explanationText(w io.Writer, e explanation) {

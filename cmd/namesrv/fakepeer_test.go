@@ -129,7 +129,9 @@ func (p *fakePeer) Status(context.Context) (api.Status, error) {
 	return api.Status{ID: "n1", State: "follower", Term: 3, Leader: p.leader, Cluster: p.uuid, Started: time.Unix(1700000000, 0).UTC()}, nil
 }
 
-func (p *fakePeer) Findings(context.Context) ([]findings.Finding, error) { return p.findings, p.err }
+func (p *fakePeer) Findings(context.Context, findings.Object) ([]findings.Finding, error) {
+	return p.findings, p.err
+}
 
 func (p *fakePeer) GetKV(ctx context.Context, ns, key string) (string, bool, error) {
 	value, ok := p.kv[ns][key]

@@ -54,8 +54,16 @@ func (v *clusterView) Verdict(ctx context.Context) (api.Verdict, error) {
 	return verdict.Of(status, v.peer.Tables.Copy.State(), found), err
 }
 
-func (v *clusterView) Findings(ctx context.Context) ([]findings.Finding, error) {
-	return v.peer.Doctor.Check(ctx)
+func (v *clusterView) Findings(ctx context.Context, subject findings.Object) ([]findings.Finding, error) {
+	found, err := v.peer.Doctor.Check(ctx)
+	switch check := v.peer.Doctor.Latest(time.Hour); {
+	case err != nil || subject.Name == "" || check == nil:
+		return found, err
+	case subject.Kind == "broker":
+		return findings.OfBroker(found, subject.Name), nil
+	default:
+		return verdict.FindingsOfTopic(v.peer.Tables.Copy.State(), &check.Snapshot, found, subject.Name), nil
+	}
 }
 
 func (v *clusterView) NotReady() []string {

@@ -52,6 +52,7 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, connections map[s
 		for _, t := range state.Lost(g.Name) {
 			if len(t.Name) <= maxTopicName {
 				group.Lost = append(group.Lost, t.Name)
+				group.LostSole = group.LostSole || !state.IsServed(t.Name)
 			}
 		}
 		s.Groups = append(s.Groups, group)

@@ -50,14 +50,14 @@ func TestExplainNamesEveryCause(t *testing.T) {
 
 	byTool := "(from 127.0.0.1:"
 	causes := []explained{
-		{"broker", "read-only", []string{"read-only accepts no messages since ", "permission 6 (read and write) → 4 (read only)",
-			"Reason: a program removed the write permission", byTool, "JAVA 5.5.0, at peer " + asked.ID}},
+		{"broker", "read-only", []string{"Broker read-only is read only", "permission 6 (read and write) → 4 (read only)",
+			"Cause: a program removed the write permission", byTool, "JAVA 5.5.0, at peer " + asked.ID}},
 		{"topic", "deleted", []string{"deleted has no route since ", byTool, "JAVA 5.5.0"}},
 		{"topic", "lost", []string{"lost has no route since ", "the broker registered a new topic table", byTool}},
-		{"broker", "killed", []string{"killed is gone since ", killed.Addr, "Reason: last connection closed"}},
+		{"broker", "killed", []string{"Broker killed at " + killed.Addr + " is gone", "Cause: last connection closed"}},
 		{"broker", "stopped", []string{"stopped is gone since ", stopped.Addr, "Reason: unregistered", byTool}},
-		{"broker", "silent", []string{"silent is gone since ", silent.Addr, "Reason: silent for 3 s"}},
-		{"topic", "of-silent", []string{"of-silent has no route since ", silent.Addr, "Reason: silent for 3 s"}},
+		{"broker", "silent", []string{"Broker silent at " + silent.Addr + " is gone", "Cause: silent for 3 s"}},
+		{"topic", "of-silent", []string{"of-silent has no route", silent.Addr, "Cause: silent for 3 s"}},
 	}
 	checkExplained(t, other, causes...)
 	restartFromSnapshot(t, c, other)

@@ -32,13 +32,13 @@ func TestNoRoutePage(t *testing.T) {
 	p.run(t, "client list", "JAVA", "TopikA", a.Addr)
 
 	ns1.Run(t, "namesrv broker wipe-write broker-a")
-	explains("accepts no messages for this topic")
+	explains("is read only")
 	ns1.Run(t, "namesrv broker add-write broker-a")
 
 	master.Close()
 	p.await(t, "namesrv broker explain broker-a", "is gone")
-	explains("has no route since", "It was on broker-a")
-	p.run(t, "broker explain", "broker-a is gone since", "Reason:")
+	explains("has no route", "is gone")
+	p.run(t, "broker explain", "is gone", "Cause:")
 
 	p.register(t, a)
 	ns1.Run(t, "namesrv topic delete TopicA")
@@ -63,7 +63,7 @@ func TestMaintenancePage(t *testing.T) {
 	a = broker("broker-a", addr, "shared") // the broker returns without two of its topics
 	conn = p.register(t, a)
 	harness.CheckWords(t, ns1.Run(t, "namesrv broker explain broker-a"), "accepts no messages")
-	p.run(t, "undrain", "broker-a works")
+	p.run(t, "undrain", "broker-a is in the routes", "came back without 2 topics")
 
 	p.await(t, "namesrv doctor -o json", "lost-topics")
 	p.run(t, "topic restore broker-a\n")

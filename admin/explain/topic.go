@@ -1,0 +1,123 @@
+package explain
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"namesrv/admin/api"
+	"namesrv/findings"
+	"namesrv/fsm/history"
+)
+
+// topicRoute contains the fields of a topic's route that show whether programs can use the topic.
+type topicRoute struct {
+	Order   string `json:"orderTopicConf"` // such as "broker-a:4;broker-b:4"; producers then use only these brokers
+	Brokers []struct {
+		Name  string            `json:"brokerName"`
+		Addrs map[string]string `json:"brokerAddrs"`
+	} `json:"brokerDatas"`
+	Queues []struct {
+		Broker string `json:"brokerName"`
+		Write  int    `json:"writeQueueNums"`
+		Perm   int    `json:"perm"`
+	} `json:"queueDatas"`
+}
+
+// Topic says whether programs can use a topic, and if not, why. The route is the result of admin.Routes.Route, or nil if
+// the topic has none.
+func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
+	if route == nil {
+		return f.missingTopic(topic), nil
+	}
+	var r topicRoute
+	if err := json.Unmarshal(route, &r); err != nil {
+		return Explanation{}, fmt.Errorf("read the route: %w", err)
+	}
+	usable, notes := f.usableBrokers(topic, &r)
+	name, answer := findings.Word(topic), ""
+	switch {
+	case len(usable) == 0:
+		answer = fmt.Sprintf("Producers cannot send to %s.", name)
+	case r.Order != "" && !slices.ContainsFunc(usable, func(broker string) bool { return strings.Contains(";"+r.Order, ";"+broker+":") }):
+		answer = fmt.Sprintf("Producers cannot send to %s, because its order configuration names no broker that accepts its messages.", name)
+	case f.blocksAny("peer"):
+		answer = fmt.Sprintf("%s has a route on %s, but the name servers refuse clients.", name, joinNames(usable))
+	default:
+		answer = fmt.Sprintf("Producers and consumers can use %s on %s.", name, joinNames(usable))
+	}
+	return f.explanation(answer, notes...), nil
+}
+
+// usableBrokers returns the brokers of a route that accept messages, and notes about the others.
+func (f Facts) usableBrokers(topic string, r *topicRoute) (usable []string, notes []Note) {
+	masters := make(map[string]string) // addresses, by the name of the broker group
+	for _, b := range r.Brokers {
+		masters[b.Name] = b.Addrs["0"]
+	}
+	for _, q := range r.Queues {
+		switch {
+		case f.isBlocked(q.Broker):
+		case f.IsGone(q.Broker): // a peer that is alone answers with the stored route if it knows no other
+			notes = append(notes, f.gone(q.Broker))
+		case masters[q.Broker] == "":
+		case q.Write <= 0:
+			notes = append(notes, Note{Title: findings.Word(q.Broker) + " has no queues for messages to this topic", Broker: q.Broker,
+				Change: f.last(func(e api.Event) bool { return e.Broker == q.Broker && e.Kind != history.Broker }), Advice: "To create 8 queues, run:",
+				Command: fmt.Sprintf("mqadmin updateTopic %s %s -r 8 -w 8", findings.Option("-b", masters[q.Broker]), findings.Option("-t", topic))})
+		case q.Perm&2 == 0:
+			notes = append(notes, f.readOnly(q.Broker, " for this topic", history.Permission, history.Topic))
+		default:
+			usable = append(usable, q.Broker)
+		}
+	}
+	return usable, notes
+}
+
+func (f Facts) missingTopic(topic string) Explanation {
+	last := f.last(func(e api.Event) bool { return e.Kind != history.KV && slices.Contains(e.Topics, topic) })
+	title := findings.Word(topic) + " has no route"
+	create := "mqadmin updateTopic -n NAMESRV_ADDR -c CLUSTER " + findings.Option("-t", topic)
+	switch {
+	case f.blocksAny("broker"):
+		return f.explanation(title + ".")
+	case last == nil && slices.ContainsFunc(f.Events, func(e api.Event) bool { return e.MoreTopics > 0 }):
+		return f.explanation(title + ". One of the changes below may be the reason: the history names only some topics of brokers with many.")
+	case last == nil:
+		return f.explanation(title + ", and the history does not contain the topic. Check its name, or create it with: " + create)
+	}
+	var gone []string // brokers that had the topic, in the order of their first events
+	for _, e := range f.Events {
+		if last.Kind == history.Broker && e.Kind == history.Broker && slices.Contains(e.Topics, topic) && !slices.Contains(gone, e.Broker) && f.IsGone(e.Broker) {
+			gone = append(gone, e.Broker)
+		}
+	}
+	n := Note{Title: title, Broker: last.Broker, Change: last}
+	switch names := joinNames(gone); len(gone) {
+	case 0:
+		n.Advice, n.Command = "To create the topic again, run:", create
+	case 1:
+		n.Advice = fmt.Sprintf("It was on %s. Start %s: the topic returns as soon as this broker registers.", names, names)
+	default:
+		n.Advice = fmt.Sprintf("It was on %s. Start them: the topic returns as soon as one of them registers.", names)
+	}
+	return f.explanation("", n)
+}
+
+// joinNames quotes the names of brokers, and joins them for a sentence, such as "a, b and c". Of a long list, it returns
+// only the first names and the number of the others.
+func joinNames(names []string) string {
+	const most = 5
+	var words []string
+	for _, name := range names[:min(len(names), most)] {
+		words = append(words, findings.Word(name))
+	}
+	if more := len(names) - most; more > 0 {
+		words = append(words, fmt.Sprintf("%d other brokers", more))
+	}
+	if n := len(words) - 1; n > 0 {
+		return strings.Join(words[:n], ", ") + " and " + words[n]
+	}
+	return strings.Join(words, "")
+}

@@ -1,0 +1,73 @@
+package findings
+
+import "slices"
+
+// OfBroker returns the findings that concern a broker group. The findings must come from History.Check.
+func OfBroker(found []Finding, name string) []Finding {
+	return choose(found, func(f *Finding) bool { return f.reach == everything || f.isAbout(kindBroker, name) })
+}
+
+// OfTopic returns the findings that concern a topic: those that name it, those about its broker groups as a whole, and those
+// about all clients. former names the groups that have had the topic, but are gone or have lost it. The findings must come
+// from History.Check of this snapshot.
+func (s *Snapshot) OfTopic(found []Finding, t Topic, former []string) []Finding {
+	groups := make(map[string]bool)
+	for _, name := range former {
+		groups[name] = true
+	}
+	for _, q := range t.Queues {
+		groups[q.Group] = true
+	}
+	chosen := choose(found, func(f *Finding) bool {
+		if f.topics != nil {
+			_, has := slices.BinarySearch(f.topics, t.Name)
+			return has
+		}
+		return f.reach != named || f.Rule != oneBrokerOnly && f.isAbout(kindTopic, t.Name) ||
+			f.hasOnlyWholeBrokers() && slices.ContainsFunc(f.objects, func(o Object) bool { return o.Kind == kindBroker && groups[o.Name] })
+	})
+	at := slices.IndexFunc(found, func(f Finding) bool { return f.Rule == oneBrokerOnly })
+	if len(chosen) > 0 || at < 0 || len(former) > 0 { // a single broker is only a risk, and would distract from a problem
+		return chosen
+	}
+	only := *s // the finding about all topics has commands for other topics
+	only.Topics = slices.Values([]Topic{t})
+	for _, f := range topicsOnOneBroker(&only) {
+		f.Rule, f.Since = oneBrokerOnly, found[at].Since
+		chosen = append(chosen, f)
+	}
+	return chosen
+}
+
+// reach says whom a problem concerns.
+type reach int
+
+const (
+	named      reach = iota // the objects that the finding names
+	allTopics               // also every topic, because clients get no routes
+	everything              // also every topic and broker
+)
+
+// choose returns the findings for which isWanted returns true, those that block clients first. It leaves out peers that are
+// alone: a broker that differs from their stored tables has no problem itself.
+func choose(found []Finding, isWanted func(*Finding) bool) []Finding {
+	blocking, others := []Finding{}, []Finding(nil)
+	for _, f := range found {
+		switch {
+		case f.Cause != "" || !isWanted(&f):
+		case f.Blocks:
+			blocking = append(blocking, f)
+		default:
+			others = append(others, f)
+		}
+	}
+	return append(blocking, others...)
+}
+
+func (f *Finding) isAbout(kind, name string) bool {
+	return slices.Contains(f.objects, Object{Kind: kind, Name: name})
+}
+
+func (f *Finding) hasOnlyWholeBrokers() bool {
+	return !slices.ContainsFunc(f.objects, func(o Object) bool { return o.Kind == kindTopic })
+}
