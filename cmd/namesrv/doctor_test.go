@@ -56,7 +56,7 @@ func TestFixesForNamesLikeOptions(t *testing.T) {
 			}
 		}
 	}
-	if len(commands) != 9 {
+	if len(commands) != 10 {
 		t.Errorf("commands: %q", commands)
 	}
 	for _, command := range commands {
