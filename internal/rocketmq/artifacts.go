@@ -14,8 +14,10 @@ import (
 // Version is a release of Apache RocketMQ whose programs are on Maven Central.
 type Version string
 
-// Releases of RocketMQ that the tests use: the newest one, and the last 4.x release whose broker is on Maven Central.
+// Releases of RocketMQ that the tests use. Most tests use 5.5.0. 4.9.7 is the last 4.x release whose broker is on Maven
+// Central.
 const (
+	V551 Version = "5.5.1"
 	V550 Version = "5.5.0"
 	V497 Version = "4.9.7"
 )

@@ -13,11 +13,11 @@ import (
 // subtests share a cluster and three brokers. The last subtest kills the leader.
 func TestBrokersAndClients(t *testing.T) {
 	harness.ParallelJVMs(t)
-	harness.NeedJava(t, rocketmq.V550, rocketmq.V497)
+	harness.NeedJava(t, rocketmq.V551, rocketmq.V550, rocketmq.V497)
 	c := harness.StartCluster(t)
 	addrs := c.Clients()
 	brokers := harness.StartBrokers(t,
-		rocketmq.BrokerConfig{Name: "only-peer-2", NameServers: addrs[1:2]},
+		rocketmq.BrokerConfig{Name: "only-peer-2", NameServers: addrs[1:2], Version: rocketmq.V551},
 		rocketmq.BrokerConfig{Name: "all-peers", NameServers: addrs},
 		rocketmq.BrokerConfig{Name: "old", NameServers: addrs[1:2], Version: rocketmq.V497},
 	)
@@ -26,7 +26,7 @@ func TestBrokersAndClients(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	versions := []rocketmq.Version{rocketmq.V550, rocketmq.V550, rocketmq.V497}
+	versions := []rocketmq.Version{rocketmq.V551, rocketmq.V550, rocketmq.V497}
 	for i, b := range brokers {
 		t.Run(b.Name, func(t *testing.T) { useBroker(t, c, b, versions[i]) })
 	}
