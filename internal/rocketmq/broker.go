@@ -31,6 +31,7 @@ type BrokerConfig struct {
 	Options     []string // further JVM options, such as -Dtls.enable=true
 	Env         []string // further environment variables as NAME=VALUE
 	Host        string   // IPv4 address that the broker registers (brokerIP1); "" means 127.0.0.1
+	Port        int      // port for clients; 0 means a free one
 	Netns       string   // path of the Linux network namespace in which the broker runs; "" means that of the caller
 	Through     []string // command that runs the broker elsewhere, such as "kubectl exec POD --"; Stop and Kill then end only this command
 	CheckKeys   bool     // whether the broker refuses requests that are not signed with BrokerKey or NameServerKey; needs 5.5.0
@@ -58,6 +59,9 @@ var brokerJVM = append([]string{"-Xms256m", "-Xmx512m", "-XX:MaxDirectMemorySize
 // StartBroker starts a broker and waits until it prints that it is ready. A 5.x broker registers at some of its name
 // servers only ten seconds later, see [Broker.AwaitRegistered].
 func StartBroker(ctx context.Context, cfg BrokerConfig) (*Broker, error) {
+	if cfg.Port != 0 {
+		return startBroker(ctx, cfg, cfg.Port)
+	}
 	port, err := brokerPort()
 	if err != nil {
 		return nil, err

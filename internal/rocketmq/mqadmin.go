@@ -23,6 +23,15 @@ func MQAdmin(ctx context.Context, v Version, args ...string) (string, error) {
 
 // MQAdminWithKey is like [MQAdmin], but mqadmin signs its requests unless the key is empty.
 func MQAdminWithKey(ctx context.Context, v Version, key Key, args ...string) (string, error) {
+	var tools string
+	if key != (Key{}) {
+		tools = fmt.Sprintf("accessKey: %q\nsecretKey: %q\n", key.Name, key.Secret)
+	}
+	return MQAdminWithTools(ctx, v, tools, args...)
+}
+
+// MQAdminWithTools is like [MQAdmin], but gives mqadmin a file conf/tools.yml with the given text, unless it is empty.
+func MQAdminWithTools(ctx context.Context, v Version, tools string, args ...string) (string, error) {
 	dir, err := os.MkdirTemp("", "mqadmin-")
 	if err != nil {
 		return "", err
@@ -32,12 +41,11 @@ func MQAdminWithKey(ctx context.Context, v Version, key Key, args ...string) (st
 		version: v, name: "mqadmin " + args[0], dir: dir, class: "org.apache.rocketmq.tools.command.MQAdminStartup",
 		jvm: shortJVM, args: args, quiet: true,
 	}
-	if key != (Key{}) {
+	if tools != "" {
 		if err := os.Mkdir(p.conf(), 0o755); err != nil {
 			return "", err
 		}
-		text := fmt.Sprintf("accessKey: %q\nsecretKey: %q\n", key.Name, key.Secret)
-		if err := os.WriteFile(filepath.Join(p.conf(), "tools.yml"), []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(p.conf(), "tools.yml"), []byte(tools), 0o600); err != nil {
 			return "", err
 		}
 	}

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/signal"
-	"strings"
+	"path/filepath"
 	"syscall"
 	"time"
 
-	"namesrv/internal/input"
 	"namesrv/internal/rocketmq"
 )
 
@@ -27,37 +27,61 @@ func main() {
 	}
 }
 
+var errUsage = errors.New("usage: scripts/mqbroker NAMESERVERS [NAME] [-c FILE] [KEY=VALUE...], or scripts/mqadmin COMMAND [OPTION...]")
+
 func run(ctx context.Context, args []string) error {
-	switch {
-	case len(args) >= 2 && args[0] == "admin":
-		out, err := rocketmq.MQAdmin(ctx, rocketmq.V550, args[1:]...)
-		fmt.Print(out)
-		return err
-	case len(args) >= 2 && !strings.Contains(args[1], ":"): // such as --help
-	case len(args) == 2 && args[0] == "broker":
-		return runBroker(ctx, input.List(args[1]), "broker-a")
-	case len(args) == 3 && args[0] == "broker":
-		return runBroker(ctx, input.List(args[1]), args[2])
+	if len(args) < 3 {
+		return errUsage
 	}
-	return errors.New("usage: scripts/mqbroker NAMESERVERS [NAME], or scripts/mqadmin COMMAND [OPTION...]")
+	if err := os.Chdir(args[0]); err != nil {
+		return err
+	}
+	switch args[1] {
+	case "admin":
+		return runAdmin(ctx, args[2:])
+	case "broker":
+		return runBroker(ctx, args[2:])
+	}
+	return errUsage
 }
 
-// runBroker runs a broker on a free port of 127.0.0.1 until ctx ends, and then deletes its messages.
-func runBroker(ctx context.Context, nameServers []string, name string) error {
-	dir, err := os.MkdirTemp("", "mqbroker-")
+// runAdmin runs a command of mqadmin with the user's tools.yml.
+func runAdmin(ctx context.Context, args []string) error {
+	var tools []byte
+	if home := os.Getenv("ROCKETMQ_HOME"); home != "" {
+		var err error
+		tools, err = os.ReadFile(filepath.Join(home, "conf", "tools.yml"))
+		if errors.Is(err, fs.ErrNotExist) {
+			fmt.Fprintf(os.Stderr, "mqadmin does not sign its requests: %v\n", err)
+		} else if err != nil {
+			return err
+		}
+	}
+	out, err := rocketmq.MQAdminWithTools(ctx, rocketmq.V550, string(tools), args...)
+	fmt.Print(out)
+	return err
+}
+
+// runBroker runs a broker until ctx ends, and then deletes its messages.
+func runBroker(ctx context.Context, args []string) error {
+	config, err := brokerConfig(args)
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	if config.Dir, err = os.MkdirTemp("", "mqbroker-"); err != nil {
+		return err
+	}
+	defer os.RemoveAll(config.Dir)
+	name := config.Name
 	fmt.Printf("starting %s; the first start downloads RocketMQ %s\n", name, rocketmq.V550)
-	broker, err := rocketmq.StartBroker(ctx, rocketmq.BrokerConfig{Name: name, Dir: dir, NameServers: nameServers})
+	broker, err := rocketmq.StartBroker(ctx, config)
 	if err != nil {
 		return err
 	}
 	defer broker.Stop()
 	waiting, cancel := context.WithTimeout(ctx, registerLimit)
 	defer cancel()
-	if err := broker.AwaitRegistered(waiting, nameServers...); err != nil {
+	if err := broker.AwaitRegistered(waiting, config.NameServers...); err != nil {
 		return fmt.Errorf("%w; does the name server run, and does namesrv doctor name a refusal?", err)
 	}
 	fmt.Printf("%s is ready at %s; Ctrl+C stops it and deletes its messages\n", name, broker.Addr)

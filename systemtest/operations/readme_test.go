@@ -38,6 +38,7 @@ trap 'press_ctrl_c; scripts/cluster down' EXIT
 const compileTime = 10 * time.Minute
 
 // TestReadme promises that a user can run all commands in README.md, one after the other, and receives the message.
+// The trial broker can also delete the topic.
 func TestReadme(t *testing.T) {
 	harness.ParallelJVMs(t)
 	root, err := filepath.Abs(filepath.Join("..", ".."))
@@ -57,6 +58,7 @@ func TestReadme(t *testing.T) {
 		case strings.HasPrefix(block, "scripts/mqbroker"):
 			script += "in_terminal '" + block + "' 'broker-a is ready'\n"
 		case strings.HasPrefix(block, "scripts/cluster up"):
+			script += "scripts/mqadmin deleteTopic -n 127.0.0.1:9876 -c DefaultCluster -t orders\n"
 			script += "! scripts/cluster up\npress_ctrl_c\n" + block // the cluster needs the ports of the single server
 		default:
 			script += block
@@ -70,6 +72,7 @@ func TestReadme(t *testing.T) {
 		t.Fatal(errors.Join(err, errors.New("a command of README.md failed")))
 	}
 	harness.CheckWords(t, commands.Stdout(), "SEND_OK", "BODY: hello", "can use orders", "at 127.0.0.1:", "127.0.0.1:9876;127.0.0.1:9886;127.0.0.1:9896", "leader")
+	harness.CheckWords(t, commands.Stdout(), "delete topic [orders] from NameServer success")
 	harness.CheckWords(t, commands.Stderr(), "port 9876 is in use, so nothing was started")
 }
 
