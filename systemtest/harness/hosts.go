@@ -17,6 +17,7 @@ type Host struct {
 	Name    string
 	Address string // IP address, which this machine can reach
 	Home    string // home directory, in which commands run
+	Netns   string // path of the network namespace, for programs that the test starts itself
 
 	enter  []string // command line that runs a program on the host
 	env    []string
@@ -51,7 +52,8 @@ func StartHosts(t *testing.T, names ...string) map[string]*Host {
 	hosts := make(map[string]*Host)
 	for i, name := range names {
 		h := &Host{Name: name, Address: network.address(i), Home: filepath.Join(dir, name)}
-		h.enter = []string{"--net=/run/netns/" + network.hostNamespace(i), "unshare", "--mount", "--uts", "sh", "-c", enterHost, "sh", name, filepath.Join(dir, "hosts")}
+		h.Netns = "/run/netns/" + network.hostNamespace(i)
+		h.enter = []string{"--net=" + h.Netns, "unshare", "--mount", "--uts", "sh", "-c", enterHost, "sh", name, filepath.Join(dir, "hosts")}
 		h.env = []string{"HOME=" + h.Home, "HOSTS=" + dir, "PATH=" + filepath.Join(dir, "bin") + ":" + filepath.Dir(binary) + ":" + os.Getenv("PATH")}
 		if err := os.Mkdir(h.Home, 0o755); err != nil {
 			t.Fatal(err)

@@ -51,6 +51,7 @@ func TestNoRoutePage(t *testing.T) {
 func TestMaintenancePage(t *testing.T) {
 	harness.Parallel(t)
 	p := openPage(t, "maintenance.md", "ns1")
+	p.leaveOut(addsOrRetires)
 	ns1 := p.hosts["ns1"]
 	ns1.Serve(t, "namesrv server")
 	addr, created := acceptTopics(t, p.clientPort("ns1"))
@@ -83,6 +84,11 @@ func TestMaintenancePage(t *testing.T) {
 	if _, out := ns1.Try(t, "namesrv doctor -o json"); strings.Contains(out, "broker-died") {
 		t.Errorf("doctor still reports the forgotten broker: %s", out)
 	}
+}
+
+// addsOrRetires reports whether a block of docs/maintenance.md needs real brokers. TestAddAndRetireABroker runs these.
+func addsOrRetires(b harness.PageBlock) bool {
+	return b.Section == "Add a broker" || b.Section == "Retire a broker"
 }
 
 // acceptTopics plays the port of a broker, at an address that the given name server can reach. It answers every request

@@ -19,13 +19,15 @@ type page struct {
 	name   string
 	hosts  map[string]*harness.Host
 	first  string              // host for blocks that name none
+	blocks []harness.PageBlock // blocks of commands that the test must run
 	unused []harness.PageBlock // blocks of commands that have not run yet
 }
 
 // openPage reads a page and creates its hosts. The test fails at its end unless it has run all commands of the page.
 func openPage(t *testing.T, name string, hosts ...string) *page {
 	t.Helper()
-	p := &page{name: name, hosts: harness.StartHosts(t, hosts...), first: hosts[0], unused: harness.PageBlocks(t, name, "sh")}
+	p := &page{name: name, hosts: harness.StartHosts(t, hosts...), first: hosts[0], blocks: harness.PageBlocks(t, name, "sh")}
+	p.unused = slices.Clone(p.blocks)
 	t.Cleanup(func() {
 		if len(p.unused) > 0 && !t.Failed() && !t.Skipped() {
 			t.Errorf("the test has not run these commands of docs/%s: %q", name, p.unused)
@@ -34,10 +36,16 @@ func openPage(t *testing.T, name string, hosts ...string) *page {
 	return p
 }
 
+// leaveOut removes the blocks that another test runs. Call it before the first command.
+func (p *page) leaveOut(other func(harness.PageBlock) bool) {
+	p.blocks = slices.DeleteFunc(p.blocks, other)
+	p.unused = slices.Clone(p.blocks)
+}
+
 // block returns the first block of commands that contains the given text.
 func (p *page) block(t *testing.T, containing string) harness.PageBlock {
 	t.Helper()
-	for _, b := range harness.PageBlocks(t, p.name, "sh") {
+	for _, b := range p.blocks {
 		if strings.Contains(b.Text, containing) {
 			return b
 		}
