@@ -26,7 +26,8 @@ func TestBrokersAndClients(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	versions := []rocketmq.Version{rocketmq.V551, rocketmq.V550, rocketmq.V497}
+	// These are the releases of mqadmin. The harness runs 5.5.0 much faster than the others.
+	versions := []rocketmq.Version{harness.ShortOrLong(rocketmq.V550, rocketmq.V551), rocketmq.V550, rocketmq.V497}
 	for i, b := range brokers {
 		t.Run(b.Name, func(t *testing.T) { useBroker(t, c, b, versions[i]) })
 	}
