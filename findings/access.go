@@ -26,25 +26,27 @@ func (s *Snapshot) denialOf(broker string) *Denied {
 	return nil
 }
 
-// policiesWithoutReaders finds an access policy that has forgotten producers and consumers. It does not wait for a refused
-// one, because the peers report callers for only a few minutes.
+// policiesWithoutReaders finds an access policy that has forgotten producers and consumers. Rules for brokers and
+// administrators may let them in, so it is only a risk until a peer refuses one.
 func policiesWithoutReaders(s *Snapshot) []Finding {
 	var ids []string
+	isBroken := false
 	for _, p := range s.answeredPeers() {
 		if p.NoReaders {
 			ids = append(ids, p.ID)
+			isBroken = isBroken || slices.ContainsFunc(p.Denied, func(d Denied) bool { return d.Enforced && d.IsClient })
 		}
 	}
 	if len(ids) == 0 {
 		return nil
 	}
 	return []Finding{{
-		Title:   "The access policy refuses all producers and consumers",
-		Affects: "No rule has the role read. New clients get no routes, and running ones keep outdated routes.",
+		Title:   "The access policy has no rule for producers and consumers",
+		Affects: "Clients get no routes, unless they happen to fit a rule for brokers or administrators.",
 		About:   about(kindPeer, ids...),
 		Fix: byHand("add the rule \"- role: read\" to the policy that namesrv access show prints, and apply it with namesrv access apply") + "\n" +
 			byHand("the rule can be as narrow as you like, such as {role: read, from: 10.0.0.0/8}"),
-		Blocks: true, reach: allTopics, detail: "policy",
+		Blocks: true, Broken: isBroken, reach: everything, detail: "policy",
 	}}
 }
 
@@ -69,7 +71,10 @@ func deniedCallers(s *Snapshot) (found []Finding) {
 		verb := "is refused"
 		if d.Broker != "" {
 			f.About = append(about(kindBroker, d.Broker), f.About...)
-			f.Affects = "The broker runs, but clients get no route to it."
+			f.Affects = "While this caller is refused, it cannot register, and clients get no route to it."
+			if s.group(d.Broker) != nil {
+				f.Affects = "If this caller is the registered broker, that broker leaves the routes after its timeout."
+			}
 		}
 		switch {
 		case !d.Enforced:
@@ -77,7 +82,7 @@ func deniedCallers(s *Snapshot) (found []Finding) {
 		case d.Broker != "":
 			f.Blocks = s.group(d.Broker) == nil // a stranger can use the name of a broker that works
 		case d.IsClient:
-			f.Blocks, f.reach = true, allTopics
+			f.Blocks, f.reach = true, oneClient
 		}
 		f.Title = replaceHidden(fmt.Sprintf("%s %s by %s: %s", d.Caller, verb, strings.Join(peers[d], ", "), d.Why))
 		found = append(found, f)

@@ -19,7 +19,7 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 		}
 		first := byHand("start %s again; if it runs, check whether it reaches the name servers", d.Name)
 		if denied := s.denialOf(d.Name); denied != nil {
-			first = byHand("%s has been refused by the name servers. To let it in, %s", d.Name, denied.Remedy)
+			first += "\n" + byHand("%s was refused under this name. If you know this caller, %s", denied.Caller, denied.Remedy)
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s at %s is gone", d.Name, d.Address),

@@ -2,58 +2,51 @@ package findings
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 )
 
 // emptyBrokers finds broker groups without any of the users' topics, in a cluster that has some. RocketMQ copies no topics
-// to a new broker. A group that is drained, or has lost its topics, is not new.
+// to a new broker. A group that is drained, has lost its topics, or is reserved for traces, is not new.
 func emptyBrokers(s *Snapshot) (found []Finding) {
-	empty := make(map[string][]*Group) // by cluster
-	for i := range s.Groups {
-		if g := &s.Groups[i]; len(g.Brokers) > 0 && g.Brokers[0].ID == 0 && !g.Drained && len(g.Lost) == 0 && s.countTopics(g.Name) == 0 {
-			empty[g.Cluster] = append(empty[g.Cluster], g)
+	isTracedElsewhere := slices.ContainsFunc(s.Groups, func(g Group) bool { return g.HasTraces && s.countTopics(g.Name) > 0 })
+	var examples map[string]Topic
+	for _, g := range s.Groups {
+		if len(g.Brokers) == 0 || g.Brokers[0].ID != 0 || g.Drained || len(g.Lost) > 0 || g.HasTraces && !isTracedElsewhere || s.countTopics(g.Name) > 0 {
+			continue
 		}
-	}
-	examples := s.exampleTopics(empty)
-	for _, cluster := range slices.Sorted(maps.Keys(examples)) {
-		var names []string
-		for _, g := range empty[cluster] {
-			names = append(names, g.Name)
+		if examples == nil {
+			examples = s.exampleTopics()
 		}
-		t, q := examples[cluster].Name, examples[cluster].Queues[0]
+		t, hasTopics := examples[g.Cluster]
+		if !hasTopics {
+			continue
+		}
 		found = append(found, Finding{
-			Title:   sentenceStart(names, len(names), "Broker %s has", "Brokers %s have") + " none of the topics of cluster " + cluster,
-			Affects: "Producers send no messages there. RocketMQ does not copy topics to a new broker.",
-			About:   about(kindBroker, names...),
+			Title:   fmt.Sprintf("Broker %s has none of the topics of cluster %s", g.Name, g.Cluster),
+			Affects: "Producers send no messages to it. RocketMQ does not copy topics to a new broker.",
+			About:   about(kindBroker, g.Name),
 			Fix: byHand("create each topic that should get more room, as docs/maintenance.md#add-a-broker says. For example:") + "\n" +
-				fmt.Sprintf("mqadmin updateTopic -n %s %s %s -r %d -w %d\n", Word(s.ClientAddresses()), Option("-b", empty[cluster][0].Brokers[0].Address), Option("-t", t), q.Read, q.Write) +
-				byHand("if it is a spare that must get no messages: %s", Command("namesrv broker drain", names[0])),
-			detail: cluster,
+				fmt.Sprintf("mqadmin updateTopic -n %s %s %s -r %d -w %d\n", Word(s.ClientAddresses()), Option("-b", g.Brokers[0].Address), Option("-t", t.Name), t.Queues[0].Read, t.Queues[0].Write) +
+				byHand("if it is a spare that must get no messages: %s", Command("namesrv broker drain", g.Name)),
+			Blocks: true,
 		})
 	}
 	return found
 }
 
-// exampleTopics returns one topic with write queues for each of the given clusters that has any. Its Queues are those of one
+// exampleTopics returns a topic of each cluster that could be spread over more brokers. Its Queues are those of one
 // broker group of this cluster.
-func (s *Snapshot) exampleTopics(clusters map[string][]*Group) map[string]Topic {
-	examples := make(map[string]Topic)
-	wanted := make(map[string]string) // cluster of each group whose topics can be examples
-	left := make(map[string]bool)     // clusters that have topics, but no example yet
-	for _, g := range s.Groups {
-		if len(clusters[g.Cluster]) > 0 && s.countTopics(g.Name) > 0 {
-			wanted[g.Name], left[g.Cluster] = g.Cluster, true
-		}
-	}
+func (s *Snapshot) exampleTopics() map[string]Topic {
+	examples, skip := make(map[string]Topic), s.exemptTopics()
+	var last *Queue // many topics share one list of queues
 	for t := range s.topics() {
-		if len(left) == 0 {
-			break
+		if len(t.Queues) == 0 || &t.Queues[0] == last || skip[t.Name] {
+			continue
 		}
+		last = &t.Queues[0]
 		for _, q := range t.Queues {
-			if cluster, isWanted := wanted[q.Group]; isWanted && left[cluster] && q.Write > 0 {
-				examples[cluster] = Topic{Name: t.Name, Queues: []Queue{q}}
-				delete(left, cluster)
+			if g := s.group(q.Group); g != nil && q.Write > 0 && examples[g.Cluster].Queues == nil {
+				examples[g.Cluster] = Topic{Name: t.Name, Queues: []Queue{q}}
 			}
 		}
 	}

@@ -20,7 +20,7 @@ type Finding struct {
 	Fix     string    `json:"fix"`     // shell commands that fix the problem; text after # tells what to do by hand
 	Blocks  bool      `json:"blocks"`  // clients cannot use the first object in About: a broker for the named topics, or a peer that refuses them
 
-	Broken  bool          `json:"-"` // producers or consumers are already affected, or the cluster is weaker than it should be; same as Rule.Broken
+	Broken  bool          `json:"-"` // producers or consumers are already affected, or the cluster is weaker than it should be; always set if Rule.Broken is
 	lasting time.Duration // how long the problem must exist before it is reported; same as Rule.Lasting
 
 	Cause membership.Cause `json:"-"` // why the peer is alone, for the rule "alone"; otherwise ""
@@ -110,7 +110,7 @@ func Rules() []Rule {
 		{Name: "tables-differ", Broken: true, Find: differentTables},
 
 		// These rules find problems that cause errors or wrong answers for clients.
-		{Name: "no-readers", Broken: true, Find: policiesWithoutReaders},
+		{Name: "no-readers", Find: policiesWithoutReaders},
 		{Name: "broker-died", Broken: true, Find: deadBrokers},
 		{Name: "same-id", Broken: true, Find: sameIDs},
 		{Name: "broker-read-only", Broken: true, ReadsTopics: true, Find: readOnlyBrokers},
@@ -144,7 +144,7 @@ func Rules() []Rule {
 		{Name: "access-keys-differ", Find: differentKeys},
 		{Name: "versions-differ", Find: differentVersions},
 		{Name: "broker-without-topics", ReadsTopics: true, Find: emptyBrokers},
-		{Name: oneBrokerOnly, ReadsTopics: true, Find: topicsOnOneBroker},
+		{Name: "one-broker-only", ReadsTopics: true, Find: topicsOnOneBroker},
 	}
 }
 
@@ -159,7 +159,7 @@ const maxPerRule = 100
 func (rule Rule) apply(s *Snapshot) (all []Finding) {
 	found := rule.Find(s)
 	for _, f := range found[:min(len(found), maxPerRule)] {
-		f.Rule, f.Broken, f.lasting = rule.Name, rule.Broken, rule.Lasting
+		f.Rule, f.Broken, f.lasting = rule.Name, f.Broken || rule.Broken, rule.Lasting
 		f.objects, f.About = f.About, f.About[:min(len(f.About), maxAbout)]
 		if more := f.commands - maxCommands; more > 0 {
 			f.Fix += "\n" + byHand("%s when these are done", withNoun(more, "more command follows", "more commands follow"))

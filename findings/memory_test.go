@@ -9,13 +9,14 @@ import (
 // TestFindingsAboutManyTopicsAreSmall promises that a finding counts all its topics, but takes memory only for a few.
 func TestFindingsAboutManyTopicsAreSmall(t *testing.T) {
 	for _, stopped := range []bool{false, true} {
-		s := &Snapshot{Groups: []Group{{Name: "a", Brokers: []Broker{{Address: "a:1"}}}, {Name: "b", Drained: true, Brokers: []Broker{{Address: "b:1"}}}}}
+		s := &Snapshot{Groups: []Group{{Name: "a", Brokers: []Broker{{Address: "a:1"}}}, {Name: "b", Brokers: []Broker{{Address: "b:1"}}}}}
 		s.Topics = func(yield func(Topic) bool) {
 			for i := range 1000 {
 				if !yield(Topic{Name: strconv.Itoa(i), Queues: []Queue{{Group: "a", Write: 8, Stopped: stopped}}}) {
 					return
 				}
 			}
+			yield(topic("shared", "a", "b"))
 		}
 		found := find(s)
 		if len(found) != 1 {

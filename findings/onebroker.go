@@ -17,7 +17,9 @@ func topicsOnOneBroker(s *Snapshot) (found []Finding) {
 	clusters, groups := make(map[string]string), make(map[string]int) // cluster of each group, and number of groups of each cluster
 	for _, g := range s.Groups {
 		clusters[g.Name] = g.Cluster
-		groups[g.Cluster]++
+		if s.countTopics(g.Name) > 0 { // the rule emptyBrokers reports the others
+			groups[g.Cluster]++
+		}
 	}
 	skip := s.exemptTopics()
 	alone := make(map[string]*Finding)  // one finding per cluster, about its topics with a single broker group
@@ -37,7 +39,7 @@ func topicsOnOneBroker(s *Snapshot) (found []Finding) {
 		}
 		for _, q := range t.Queues {
 			cluster := clusters[q.Group]
-			if hosting[cluster] > 1 || groups[cluster] == 1 || q.Write <= 0 { // a topic without queues is not worth spreading
+			if hosting[cluster] > 1 || groups[cluster] <= 1 || q.Write <= 0 { // a topic without queues is not worth spreading
 				continue
 			}
 			delete(spread, &t.Queues[0])

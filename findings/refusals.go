@@ -12,7 +12,7 @@ func refusedClients(s *Snapshot) (found []Finding) {
 				Affects: "This client finds no topics. If it is a broker, others cannot find its topics either.",
 				About:   about(kindPeer, p.ID),
 				Fix:     byHand("%s", r.Advice),
-				Blocks:  true, reach: allTopics,
+				Blocks:  true, reach: oneClient,
 				detail: p.ID + " " + r.Advice,
 			})
 		}

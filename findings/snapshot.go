@@ -107,14 +107,15 @@ type Certificate struct {
 
 // Group is a broker group: a master and its slaves, which share one name.
 type Group struct {
-	Name     string
-	Cluster  string
-	Brokers  []Broker // brokers of the group, sorted by ID
-	Elected  bool     // whether the name servers elect the master
-	Lost     []string // topics that the master no longer had after a restart, sorted by name
-	LostSole bool     // whether Lost contains a topic that no other group has
-	Drained  bool     // whether an administrator has drained the group, so that it gets no messages
-	Stop     Change   // latest change that stopped all writes to the group
+	Name      string
+	Cluster   string
+	Brokers   []Broker // brokers of the group, sorted by ID
+	Elected   bool     // whether the name servers elect the master
+	Lost      []string // topics that the master no longer had after a restart, sorted by name
+	LostSole  bool     // whether Lost contains a topic that no other group has, or had when it left
+	HasTraces bool     // whether the group has the system topic for message traces
+	Drained   bool     // whether an administrator has drained the group, so that it gets no messages
+	Stop      Change   // latest change that stopped all writes to the group
 }
 
 // Change says when and why something was changed. The zero value means that this is unknown.

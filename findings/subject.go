@@ -23,11 +23,23 @@ func (s *Snapshot) OfTopic(found []Finding, t Topic, former []string) []Finding 
 			_, has := slices.BinarySearch(f.topics, t.Name)
 			return has
 		}
-		return f.reach != named || f.Rule != oneBrokerOnly && f.isAbout(kindTopic, t.Name) ||
+		return f.reach == everything || f.Rule != oneBrokerOnly && f.isAbout(kindTopic, t.Name) ||
 			f.hasOnlyWholeBrokers() && slices.ContainsFunc(f.objects, func(o Object) bool { return o.Kind == kindBroker && groups[o.Name] })
 	})
-	at := slices.IndexFunc(found, func(f Finding) bool { return f.Rule == oneBrokerOnly })
-	if len(chosen) > 0 || at < 0 || len(former) > 0 { // a single broker is only a risk, and would distract from a problem
+	if len(chosen) == 0 && len(former) == 0 { // a single broker is only a risk, and would distract from a problem
+		chosen = s.oneBrokerOnly(found, t)
+	}
+	refused := choose(found, func(f *Finding) bool { return f.reach == oneClient })
+	return append(chosen, refused[:min(len(refused), maxRefused)]...)
+}
+
+// maxRefused is how many refused clients OfTopic returns. They may be strangers, and must not displace other findings.
+const maxRefused = 2
+
+// oneBrokerOnly narrows the finding of this name to one topic.
+func (s *Snapshot) oneBrokerOnly(found []Finding, t Topic) []Finding {
+	chosen, at := []Finding{}, slices.IndexFunc(found, func(f Finding) bool { return f.Rule == oneBrokerOnly })
+	if at < 0 {
 		return chosen
 	}
 	only := *s // the finding about all topics has commands for other topics
@@ -44,24 +56,20 @@ type reach int
 
 const (
 	named      reach = iota // the objects that the finding names
-	allTopics               // also every topic, because clients get no routes
+	oneClient               // a client that may want any topic
 	everything              // also every topic and broker
 )
 
-// choose returns the findings for which isWanted returns true, those that block clients first. It leaves out peers that are
-// alone: a broker that differs from their stored tables has no problem itself.
+// choose returns the findings for which isWanted returns true. It leaves out peers that are alone: a broker that differs
+// from their stored tables has no problem itself.
 func choose(found []Finding, isWanted func(*Finding) bool) []Finding {
-	blocking, others := []Finding{}, []Finding(nil)
+	chosen := []Finding{}
 	for _, f := range found {
-		switch {
-		case f.Cause != "" || !isWanted(&f):
-		case f.Blocks:
-			blocking = append(blocking, f)
-		default:
-			others = append(others, f)
+		if f.Cause == "" && isWanted(&f) {
+			chosen = append(chosen, f)
 		}
 	}
-	return append(blocking, others...)
+	return chosen
 }
 
 func (f *Finding) isAbout(kind, name string) bool {

@@ -46,6 +46,10 @@ func TestFindingsOfOneSubject(t *testing.T) {
 			t.Errorf("topic %s: %q, want %q", tt.topic.Name, got, tt.want)
 		}
 	}
+	s.Peers[0].Refusals = []Refusal{{Client: "x", Advice: "1"}, {Client: "y", Advice: "2"}, {Client: "z", Advice: "3"}}
+	if got := rulesOf(s.OfTopic(new(History).Check(s), topic("single", "a"), nil)); got != "one-broker-only refused-clients refused-clients" {
+		t.Errorf("with three refused strangers: %q", got)
+	}
 	if got := OfBroker(found, "b"); len(got) != 1 || got[0].Blocks {
 		t.Errorf("a stranger who uses the name of a live broker: %+v", got)
 	}
@@ -65,6 +69,7 @@ func TestEmptyBrokers(t *testing.T) {
 		{"a spare", with(func(g *Group) { g.Drained = true }), nil},
 		{"has lost its topics", with(func(g *Group) { g.Lost = []string{"t"} }), nil},
 		{"in a cluster without topics", with(func(g *Group) { g.Cluster = "other" }), nil},
+		{"reserved for traces", with(func(g *Group) { g.HasTraces = true }), nil},
 		{"only a slave", with(func(g *Group) { g.Brokers[0].ID = 1 }), nil},
 	})
 }

@@ -81,6 +81,25 @@ func (s *State) IsServed(topic string) bool {
 	})
 }
 
+// BrokersWithSoleLoss returns the registered broker groups that have lost a topic which no other group has. It ignores the
+// topics of groups that are not registered: such a topic was probably moved there, and returns with that group.
+func (s *State) BrokersWithSoleLoss() []string {
+	var registered []string
+	awaited := make(map[string]bool)
+	for broker, l := range s.lost.Pairs() {
+		if s.Broker(broker) != nil {
+			registered = append(registered, broker)
+			continue
+		}
+		for _, t := range l.topics {
+			awaited[t.Name] = true
+		}
+	}
+	return slices.DeleteFunc(registered, func(broker string) bool {
+		return !slices.ContainsFunc(s.Lost(broker), func(t LostTopic) bool { return !awaited[t.Name] && !s.IsServed(t.Name) })
+	})
+}
+
 func (l lostTopics) has(topic string) bool {
 	_, found := slices.BinarySearchFunc(l.topics, topic, func(t LostTopic, name string) int { return strings.Compare(t.Name, name) })
 	return found

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -21,7 +22,7 @@ func (c *Client) withPortHint(err error) error {
 	u, _ := url.Parse(c.base) // New has checked the URL
 	var hint string
 	switch {
-	case errors.Is(err, context.Canceled):
+	case errors.Is(err, context.Canceled), errors.As(err, new(*tls.CertificateVerificationError)):
 		return err
 	case u.Port() == "" && u.Scheme == "https":
 		hint = "the URL has no port, so 443 was used"

@@ -14,7 +14,7 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 	quoted := findings.Word(name)
 	at := slices.IndexFunc(group, func(b api.Broker) bool { return b.ID == 0 })
 	switch {
-	case at < 0 && f.isBlocked(name), slices.ContainsFunc(f.Findings, isReadOnly):
+	case at < 0 && f.isBlocked(name), f.has("broker-read-only"):
 		return f.explanation("")
 	case len(group) == 0 && f.gone(name).Change == nil:
 		return f.explanation(quoted + " is not registered, and the history does not contain it. Check its name, the setting namesrvAddr of the broker, and the refused callers in namesrv access show.")
@@ -29,12 +29,10 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 		return f.explanation("", f.readOnly(name, "", history.Permission))
 	case master.HeartbeatMS < 0:
 		return f.explanation(fmt.Sprintf("%s is in the routes, but its master %s is connected to no peer that answers. Check whether it runs.", quoted, findings.Word(master.Address)))
-	case f.isBlocked(name):
+	case f.isBlocked(name) || f.has("access-refused") || f.has("no-readers"):
 		return f.explanation(fmt.Sprintf("%s is in the routes, and its master is %s.", quoted, findings.Word(master.Address)))
 	case master.WriteTopics < master.Topics:
 		usable = fmt.Sprintf("%d of its %d topics", master.WriteTopics, master.Topics)
 	}
 	return f.explanation(fmt.Sprintf("%s works: its master is %s, and producers can send to %s.", quoted, findings.Word(master.Address), usable))
 }
-
-func isReadOnly(f findings.Finding) bool { return f.Rule == "broker-read-only" }

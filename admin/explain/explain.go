@@ -55,6 +55,11 @@ func (f Facts) isBlocked(broker string) bool {
 	})
 }
 
+// has reports whether one of the findings comes from a rule.
+func (f Facts) has(rule string) bool {
+	return slices.ContainsFunc(f.Findings, func(f findings.Finding) bool { return f.Rule == rule })
+}
+
 // blocksAny reports whether a finding about any object of a kind, such as "broker", blocks clients.
 func (f Facts) blocksAny(kind string) bool {
 	return slices.ContainsFunc(f.Findings, func(f findings.Finding) bool { return f.Blocks && f.About[0].Kind == kind })

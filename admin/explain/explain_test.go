@@ -95,7 +95,7 @@ func TestExplainTopic(t *testing.T) {
 		events []api.Event
 		want   []string
 	}{
-		{"one broker without a master", route, []api.Event{left, deleted}, []string{"Producers and consumers can use T on a."}},
+		{"one broker without a master", route, []api.Event{left, deleted}, []string{"Producers and consumers can use T on a.", "b has no master since 2026"}},
 		{"write permission removed", strings.ReplaceAll(route, `"perm":6`, `"perm":4`), []api.Event{readOnly, left}, []string{
 			"Producers cannot send to T.\n", "Change: T changed on a\n", "namesrv broker add-write a"}},
 		{"no queues", strings.Replace(route, `"writeQueueNums":8`, `"writeQueueNums":0`, 1), []api.Event{readOnly}, []string{

@@ -42,8 +42,10 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 		answer = fmt.Sprintf("Producers cannot send to %s.", name)
 	case r.Order != "" && !slices.ContainsFunc(usable, func(broker string) bool { return strings.Contains(";"+r.Order, ";"+broker+":") }):
 		answer = fmt.Sprintf("Producers cannot send to %s, because its order configuration names no broker that accepts its messages.", name)
+	case f.has("no-readers"):
+		answer = fmt.Sprintf("%s has a route on %s, but the access policy has no rule for its clients.", name, joinNames(usable))
 	case f.blocksAny("peer"):
-		answer = fmt.Sprintf("%s has a route on %s, but the name servers refuse clients.", name, joinNames(usable))
+		answer = fmt.Sprintf("Producers and consumers can use %s on %s, except those that the name servers refuse.", name, joinNames(usable))
 	default:
 		answer = fmt.Sprintf("Producers and consumers can use %s on %s.", name, joinNames(usable))
 	}
@@ -61,7 +63,8 @@ func (f Facts) usableBrokers(topic string, r *topicRoute) (usable []string, note
 		case f.isBlocked(q.Broker):
 		case f.IsGone(q.Broker): // a peer that is alone answers with the stored route if it knows no other
 			notes = append(notes, f.gone(q.Broker))
-		case masters[q.Broker] == "":
+		case masters[q.Broker] == "": // the findings can be a moment older than the route
+			notes = append(notes, Note{Title: findings.Word(q.Broker) + " has no master", Broker: q.Broker, Change: f.gone(q.Broker).Change, Advice: "For the fix, run:", Command: "namesrv doctor"})
 		case q.Write <= 0:
 			notes = append(notes, Note{Title: findings.Word(q.Broker) + " has no queues for messages to this topic", Broker: q.Broker,
 				Change: f.last(func(e api.Event) bool { return e.Broker == q.Broker && e.Kind != history.Broker }), Advice: "To create 8 queues, run:",

@@ -15,7 +15,7 @@ const permWrite = 2
 // countBlocked returns the number of topics to which producers cannot send because brokers have died, have lost them, have
 // no master, or are read only. It does not count system topics, and topics that are configured to accept no messages.
 func countBlocked(state *fsm.State) int {
-	failed := slices.DeleteFunc(state.BrokersWithLost(), func(name string) bool { return state.Broker(name) == nil })
+	failed := state.BrokersWithSoleLoss()
 	for _, e := range state.Died() {
 		failed = append(failed, e.Broker)
 	}

@@ -29,8 +29,8 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 		level = api.Bad
 	}
 	switch blocked, stopped := countBlocked(state), countStopped(state); {
-	case slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == "no-readers" }):
-		return api.Verdict{Level: api.Bad, Text: "Producers and consumers get no routes, because of the access policy"}
+	case slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == "no-readers" && f.Broken }):
+		return api.Verdict{Level: api.Bad, Text: "Clients get no routes, because of the access policy"}
 	case blocked == 1:
 		return api.Verdict{Level: api.Bad, Text: "Producers cannot send to 1 topic"}
 	case blocked > 1:

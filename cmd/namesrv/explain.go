@@ -30,6 +30,9 @@ const explainedEvents = 20
 // explainedClients is the maximum number of clients that "topic explain" prints.
 const explainedClients = 10
 
+// selectsFindings is the feature level of the first release whose peers select the findings of a topic or broker.
+const selectsFindings = 4
+
 // explanation is the output of the commands "topic explain" and "broker explain".
 type explanation struct {
 	Answer   string             `json:"answer"`
@@ -65,16 +68,17 @@ func brokerExplainCommand() *cli.Command {
 // startExplanation returns an explanation with the findings and the last changes of a topic or broker. Its answer is empty,
 // unless the peer is alone.
 func startExplanation(ctx context.Context, client *client.Client, subject findings.Object, filter api.EventFilter) (e explanation, err error) {
-	if e.Findings, err = client.FindingsOf(ctx, subject); err != nil && !api.IsUnknownCall(err) {
-		return e, err
-	}
+	found, _ := client.FindingsOf(ctx, subject) // a peer that cannot check the cluster still has its routes and history
 	filter.Limit, filter.Unstored = explainedEvents, true
 	changes, err := client.Events(ctx, filter)
 	if err != nil {
 		return e, err
 	}
-	e.Events, e.Clients, e.Findings = changes.Events, []api.RouteClient{}, append([]findings.Finding{}, e.Findings...)
+	e.Events, e.Clients, e.Findings = changes.Events, []api.RouteClient{}, append([]findings.Finding{}, found...)
 	status, err := client.Status(ctx)
+	if status.KnownLevel < selectsFindings {
+		e.Findings = slices.DeleteFunc(e.Findings, func(f findings.Finding) bool { return !slices.Contains(f.About, subject) })
+	}
 	if status.Alone != nil {
 		e.Answer, e.isAlone = explain.Alone(status)+"\n\n", true
 	}

@@ -3,6 +3,7 @@ package doctor
 import (
 	"iter"
 	"maps"
+	"slices"
 	"time"
 	"weak"
 
@@ -25,17 +26,21 @@ func keysOf(state *fsm.State) (keys []string) {
 	return keys
 }
 
+// traceTopic is the topic that brokers with traceTopicEnable=true create.
+const traceTopic = "RMQ_SYS_TRACE_TOPIC"
+
 // addTables adds brokers, topics and order configurations to a snapshot, which package findings checks for problems.
 // state is what clients get. Only the stored tables know which groups elect their master.
 func addTables(s *findings.Snapshot, state, stored *fsm.State, connections map[string][]presence.Connection) {
 	stops := state.WriteStops()
-	names := state.ViewNames()
+	names, sole, traces := state.ViewNames(), state.BrokersWithSoleLoss(), state.Topic(traceTopic)
 	for _, name := range names {
 		s.Views = append(s.Views, findings.View{Name: name, HasNetworks: state.Views().Value(name, views.From) != ""})
 	}
 	for g := range state.Brokers() {
 		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Options().EnableControllerInNamesrv && stored.ElectionGroup(g.Name) != nil,
-			Drained: state.IsDrained(g.Name)}
+			Drained: state.IsDrained(g.Name), LostSole: slices.Contains(sole, g.Name),
+			HasTraces: traces != nil && slices.ContainsFunc(traces.Queues, func(q *fsm.QueueEntry) bool { return q.Broker == g.Name })}
 		if e := stops[g.Name]; e != nil {
 			group.Stop = findings.Change{Time: time.UnixMilli(e.Millis), Why: api.Event{Event: *e}.Reason()}
 		}
@@ -52,7 +57,6 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, connections map[s
 		for _, t := range state.Lost(g.Name) {
 			if len(t.Name) <= maxTopicName {
 				group.Lost = append(group.Lost, t.Name)
-				group.LostSole = group.LostSole || !state.IsServed(t.Name)
 			}
 		}
 		s.Groups = append(s.Groups, group)

@@ -78,8 +78,10 @@ var incidents = []incident{
 		s.run("kv put ORDER_TOPIC_CONFIG orders former:4")
 	}, rule: "order-config", title: "names former", verdict: "cannot send to 1 topic", topic: "orders", broker: "former", answer: "cannot send to orders",
 		command: "namesrv kv delete ORDER_TOPIC_CONFIG orders"},
-	{name: "the policy forgets the clients", cause: func(s *scene) { s.apply("{role: broker, from: 127.0.0.1}") },
-		rule: "no-readers", title: "refuses all producers and consumers", verdict: "because of the access policy", topic: "orders", answer: "refuse clients", never: "can use",
+	{name: "the policy forgets the clients", cause: func(s *scene) {
+		s.apply("{role: broker, from: 10.0.4.0/24}", "--force")
+		harness.Ask(s.T, s.peers[0].Client, rocketmq.RouteOf("orders"))
+	}, rule: "no-readers", title: "no rule for producers and consumers", verdict: "because of the access policy", topic: "orders", answer: "no rule for its clients", never: "can use",
 		then: func(s *scene) { s.apply("{role: broker, from: 127.0.0.1}, {role: read}") }},
 	{name: "the policy refuses a new broker", cause: func(s *scene) {
 		s.apply("{role: broker, from: 127.0.0.1, names: [broker-a, broker-b]}, {role: read}")
@@ -166,8 +168,9 @@ func (s *scene) run(command string) string {
 	return harness.MustCommand(s.T, s.peers[0], strings.Fields(command)...)
 }
 
-func (s *scene) apply(rules string) {
-	harness.MustCommand(s.T, s.peers[0], "access", "apply", harness.WriteFile(s.T, "policy.yml", "mode: enforce\nallow: ["+rules+"]"))
+func (s *scene) apply(rules string, flags ...string) {
+	file := harness.WriteFile(s.T, "policy.yml", "mode: enforce\nallow: ["+rules+"]")
+	harness.MustCommand(s.T, s.peers[0], append([]string{"access", "apply", file}, flags...)...)
 }
 
 // runFix runs the namesrv commands of a fix, which must be the expected ones.

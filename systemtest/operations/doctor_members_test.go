@@ -49,14 +49,14 @@ func runFixLine(t *testing.T, at *harness.Node, line string) {
 }
 
 // TestDoctorWithoutMajority promises that a lost majority is the first problem that "namesrv doctor" shows, and that it
-// points to "namesrv recover" instead of "namesrv cluster remove", which needs a majority.
+// points to docs/recover.md instead of "namesrv cluster remove", which needs a majority.
 func TestDoctorWithoutMajority(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.StartCluster(t)
 	c.Nodes[1].Kill()
 	c.Nodes[2].Kill()
 	found := awaitFindings(t, c.Nodes[0], "majority-lost n2", "member-down n2", "member-down n3")
-	harness.CheckWords(t, found[0].Fix, "namesrv recover", "docs/recover.md")
+	harness.CheckWords(t, found[0].Fix, "docs/recover.md")
 	_, text, _ := harness.Command(t, c.Nodes[0], "doctor")
 	if t.Log(text); strings.Contains(text, "cluster remove") {
 		t.Error("doctor advises to remove a member")
