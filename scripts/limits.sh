@@ -35,14 +35,11 @@ survived() {
   step "$1: all peers stayed alive, and accept data after a restart"
 }
 
+# check_limits takes several minutes, and leaves the tables full.
 check_limits() {
   attack registrations ns1 ns2 ns3
-  attack readers-short ns1
-  survived "huge registrations, and 3,000 clients that do not read"
-}
+  survived "huge registrations"
 
-# check_limits_in_full takes several minutes, and leaves the tables full.
-check_limits_in_full() {
   attack readers ns1 ns2 ns3
   survived "3,000 clients that never read"
 
