@@ -13,7 +13,7 @@ func TestTopicsAreReadOnlyAfterAChange(t *testing.T) {
 		s := &Snapshot{Tables: step.tables, Peers: []Peer{{Client: step.client, Answered: true}}, HasLeader: true, Groups: []Group{{Name: "x"}, {Name: "y"}}}
 		s.Topics = func(yield func(Topic) bool) {
 			read = true
-			_ = yield(Topic{Name: "T", Queues: alone}) && yield(Topic{Name: "U", Queues: alone})
+			_ = yield(Topic{Name: "T", Queues: alone}) && yield(Topic{Name: "U", Queues: alone}) && yield(topic("V", "x", "y"))
 		}
 		found := h.Check(s)
 		if read != step.reads || len(found) != 1 || len(found[0].About) != 2 {

@@ -15,7 +15,7 @@ func TestTopicsOnOneBroker(t *testing.T) {
 	ordered.Orders = []Order{{Topic: "t", Value: "a:4"}}
 	lost := with(topic("t", "a"))
 	lost.Groups = slices.Clone(groups)
-	lost.Groups[1].Lost = []string{"t"}
+	lost.Groups[1].Lost, lost.Groups[1].LostSole = []string{"t", "u"}, true
 	died := with(topic("t", "a"))
 	died.Died = []Died{{Name: "d", Topics: []string{"t"}}}
 	testRule(t, topicsOnOneBroker, []ruleTest{

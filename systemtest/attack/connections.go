@@ -11,8 +11,9 @@ import (
 )
 
 // neverRead opens 3,000 connections that ask for 750 MB in small answers, and for some large ones, and read nothing.
-// For the given time, the server must answer other clients.
-func neverRead(server string, hold time.Duration) error {
+// Meanwhile, the server must answer other clients.
+func neverRead(server string) error {
+	const hold = 40 * time.Second // longer than the time for one write
 	for key, size := range map[string]int{"small": 8_000, "large": 3_000_000} {
 		if _, err := insist(server, rocketmq.PutKV("attack", key, strings.Repeat("v", size)), ""); err != nil {
 			return err

@@ -18,7 +18,7 @@ const answerTimeout = 30 * time.Second
 // attacks contains the attacks by name. Each is run against one server after the other.
 var attacks = map[string]func(server string) error{
 	"registrations": sendHostile,
-	"readers":       func(server string) error { return neverRead(server, 40*time.Second) }, // longer than the time for one write
+	"readers":       neverRead,
 	"connections":   openConnections,
 	"overwrite":     overwriteKey,
 	"fill":          fillTables,

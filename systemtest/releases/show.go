@@ -52,19 +52,14 @@ func (v *view) tables() {
 			v.add("setting", s["name"], s["value"])
 		}
 	}
-	kept := make(map[any]float64) // number of topics of each broker
 	for _, b := range v.list("/v1/brokers") {
-		kept[b["name"]], _ = b["topics"].(float64)
 		v.add("broker", b.fields("name id address cluster zone acting_master timeout_ms data_version topics write_topics drained"))
 	}
 	v.routes()
 	v.kv()
 	for _, f := range v.list("/v1/findings") {
-		if f["rule"] != "lost-topics" {
-			continue
-		}
-		// Releases before 1.0.0 report only brokers that have lost most of their topics.
-		if about := f["about"].([]any); float64(len(about)-1) >= kept[about[0].(map[string]any)["name"]] {
+		// Releases before 1.0.0 do not report the brokers of the scenario that have lost a single topic. The backups contain them.
+		if about, _ := f["about"].([]any); f["rule"] == "lost-topics" && len(about) > 2 {
 			v.add("lost", f.fields("about"))
 		}
 	}
