@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -59,17 +60,27 @@ type fieldAt struct {
 	line, column int
 }
 
-// wrongIndent returns an error for the first field of a rule or view that is not in line with the first field there.
+// tabbed matches a line that is indented with a tab, and is no comment.
+var tabbed = regexp.MustCompile(`^ *\t\s*[^\s#]`)
+
+// wrongIndent returns an error for the first rule that is not in line with the others, or the first field of a rule or view
+// that is not in line with the first field there.
 func wrongIndent(text string) error {
 	var section string
-	var view, first fieldAt // the present view, and the first field of the present rule or view
+	var view, first, dash fieldAt // the present view, the first field of the present rule or view, and the "-" of the first rule
 	for i, line := range strings.Split(text, "\n") {
 		parts := layoutLine.FindStringSubmatch(line)
 		f, hasDash := fieldAt{parts[3], i + 1, 1 + len(parts[1]) + len(parts[2])}, parts[2] != ""
 		inRule := section == "allow" && slices.Contains([]string{"role", "key", "certificate", "listener", "from", "names"}, f.name)
 		inView := section == "views" && view.name != "" && (f.name == "from" || f.name == "addresses")
+		beginsRule := hasDash && section == "allow" && (f.name != "" || !isValue.MatchString(line))
 		switch {
-		case hasDash && section == "allow" && (f.name != "" || !isValue.MatchString(line)):
+		case tabbed.MatchString(line):
+			return fmt.Errorf("line %d is indented with a tab: YAML allows only spaces", f.line)
+		case beginsRule && dash.line > 0 && 1+len(parts[1]) != dash.column:
+			return fmt.Errorf(`line %d: the rule is wrongly indented: its "-" must be in column %d, like that in line %d`, f.line, dash.column, dash.line)
+		case beginsRule:
+			dash = cmp.Or(dash, fieldAt{"-", f.line, 1 + len(parts[1])})
 			first = f // has no name after "- {", where the indentation is free
 		case hasDash || f.name == "":
 		case (f.name == "mode" || f.name == "allow" || f.name == "views") && f.column != view.column:

@@ -14,6 +14,8 @@ func TestWrongSpacesNameLineAndCause(t *testing.T) {
 		rules + "  -\u00a0role: broker":                          "line 4: column 4 has a no-break",
 		rules + "    from:\u3000::1":                             "line 4: column 10 has a no-break or other special space (U+3000)",
 		"# a\u00a0b\n" + rules + "    from:\u00a0::1":            "line 5: column 10 has a no-break",
+		rules + "\tfrom: ::1":                                    "line 4 is indented with a tab",
+		rules + "# note\n- {role: broker}":                       `line 5: the rule is wrongly indented: its "-" must be in column 3`,
 		rules + "from: ::1":                                      indented,
 		rules + "  from: ::1":                                    indented,
 		rules + "   from: ::1":                                   indented,
