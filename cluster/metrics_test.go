@@ -57,9 +57,8 @@ func TestMetricsBelongToTheirNode(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"namesrv_read_index_calls_total follower", "namesrv_read_index_round_seconds follower", "namesrv_log_write_seconds append", "namesrv_apply_seconds"} {
-		if here, _ := moved(name); here < 1 {
-			t.Errorf("%s did not move at the follower", name)
-		}
+		// A duration is recorded after the work, when the caller may already have its answer.
+		eventually(t, name+" has moved at the follower", func() bool { return metricValues(t, follower)[name] > before[name] })
 	}
 	for name, want := range map[string]float64{
 		"namesrv_raft_is_leader": 0, "namesrv_raft_has_leader": 1, "namesrv_raft_voters": 3, "namesrv_raft_members": 3, "namesrv_raft_apply_lag": 0, "namesrv_linearizable": 1,
