@@ -65,7 +65,7 @@ func TestCommandsPrint(t *testing.T) {
 			want: "drained b: clients notice it when they next ask for routes, usually within 30 s\n",
 			json: `{"broker":"b","clients":0,"seconds":0,"unsure_peers":[],"drained":true,"unwritable_topics":[],"static_topics":[]}`,
 		},
-		{name: "undrain", args: []string{"broker", "undrain", "b"}, want: "undrained b: producers write to it again\n", json: `{"broker":"b"}`},
+		{name: "undrain", args: []string{"broker", "undrain", "b"}, want: "undrained b: producers may write to it again\n", json: `{"broker":"b"}`},
 		{name: "wipe-write", args: []string{"broker", "wipe-write", "b"}, want: "changed 3 topics of b\n", json: `{"broker":"b","count":3}`},
 		{name: "add-write", args: []string{"broker", "add-write", "b"}, want: "changed 4 topics of b\n", json: `{"broker":"b","count":4}`},
 		{

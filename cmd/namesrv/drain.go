@@ -226,5 +226,5 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 
 func brokerUndrain(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
 	broker := c.Args().First()
-	return map[string]string{"broker": broker}, fmt.Sprintf("undrained %s: producers write to it again", kit.Cell(broker)), client.Undrain(ctx, broker)
+	return map[string]string{"broker": broker}, fmt.Sprintf("undrained %s: producers may write to it again", kit.Cell(broker)), client.Undrain(ctx, broker)
 }
