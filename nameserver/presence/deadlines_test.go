@@ -383,3 +383,26 @@ func TestFirstRequestEndsTheExtraMinute(t *testing.T) {
 		wantDue(t, table, k00)
 	})
 }
+
+// TestBrokerSettlesDuringAScan promises that a broker which is reported during a slow scan does not wait a second time.
+func TestBrokerSettlesDuringAScan(t *testing.T) {
+	check(t, func(t *testing.T) {
+		table := newLeader(2, timeout)
+		wantWait := func(when string, want time.Duration) {
+			t.Helper()
+			if got := table.untilSettled(); got != want {
+				t.Errorf("%s: the next scan follows after %v, want %v", when, got, want)
+			}
+		}
+		elapse(table, time.Second)
+		table.Disconnected([]string{k00})
+		wantWait("after the first report", settleTime)
+		elapse(table, settleTime)
+		wantDue(t, table, k00)
+		wantWait("with a broker that the scan could not remove", settleTime)
+		table.Disconnected([]string{key(1)})
+		elapse(table, settleTime)
+		wantWait("after the scan", 0)
+		wantDue(t, table, k00, key(1))
+	})
+}

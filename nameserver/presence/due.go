@@ -67,6 +67,20 @@ func (d *Deadlines) untilNext(limit time.Duration) time.Duration {
 	return limit
 }
 
+// untilSettled returns the time until the next disconnected broker becomes due, which is at most settleTime. A broker that
+// was reported during the last scan has already waited for a part of it.
+func (d *Deadlines) untilSettled() time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	wait, now := settleTime, d.clock.Now()
+	for _, e := range d.entries {
+		if e.disconnected != 0 && !d.isDisconnected(e, d.scanned) {
+			wait = min(wait, e.disconnected+settleTime-now)
+		}
+	}
+	return wait
+}
+
 // suspect is the registration of a broker that seems to be dead. The field deadSince is the time at which it closed its
 // last connection to some peer, or at which its deadline passed.
 type suspect struct {

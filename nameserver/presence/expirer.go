@@ -83,7 +83,7 @@ func (e *Expirer) Lead(ctx context.Context, node Leader, term uint64) {
 			return
 		case <-tick.C:
 		case <-e.disconnected:
-			tick.Reset(settleTime) // wait a moment, because the disconnected brokers may connect again
+			tick.Reset(deadlines.untilSettled()) // wait a moment, because the disconnected brokers may connect again
 			select {
 			case <-ctx.Done():
 				return

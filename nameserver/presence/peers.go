@@ -18,6 +18,10 @@ import (
 // the report can be lost when the leader changes.
 const repeatInterval = 500 * time.Millisecond
 
+// movedWait is how long the next report waits for the peers to say which brokers have moved to them. It is short, because that
+// report can name further brokers, and a peer may be down.
+const movedWait = 100 * time.Millisecond
+
 // Run tells the leader when brokers have closed their last connection to this peer. It asks brokers that are overdue. While this
 // peer is a read replica, it also reports the brokers that it hears. It returns when ctx ends.
 func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger) {
@@ -40,8 +44,9 @@ func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger
 			case <-ctx.Done():
 			case <-time.After(repeatInterval):
 			}
-			background.Go(func() { s.forgetMoved(ctx, peers.Replicas(members), keys, now) }) // a replica must not delay the next report
-			s.forgetMoved(ctx, peers.Awaited(members), keys, now)
+			asking, asked := context.WithTimeout(ctx, movedWait)
+			background.Go(func() { s.forgetMoved(ctx, members, keys, now); asked() })
+			<-asking.Done()
 		}
 	}
 }
@@ -55,7 +60,7 @@ func ReportGone(ctx context.Context, members peers.Members, keys []string) error
 // another peer, and has disconnected from this one before the given time, this peer no longer reports it to the leader
 // as disconnected. Otherwise, the leader would remove the broker if that other peer stopped a few seconds later.
 func (s *Sessions) forgetMoved(ctx context.Context, members peers.Members, keys []string, before time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, repeatInterval) // a peer that does not answer must not delay the next report for long
+	ctx, cancel := context.WithTimeout(ctx, repeatInterval)
 	defer cancel()
 	askConnected(ctx, members, keys, func(key string) {
 		s.mu.Lock()
