@@ -28,6 +28,9 @@ const (
 func TestMastersArePaused(t *testing.T) {
 	s := startScene(t, rocketmq.V550)
 	s.play(t, func() { signal(t, s.masters, syscall.SIGSTOP) })
+	for _, n := range slices.Concat(s.headless.Nodes, s.off.Nodes) { // a broker would first wait for the paused name servers
+		harness.Signal(t, n, syscall.SIGCONT)
+	}
 	signal(t, s.masters, syscall.SIGCONT)
 	checkBack(t, s.plain, time.Now(), listed(s.masters...)...)
 }
