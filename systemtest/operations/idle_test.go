@@ -13,8 +13,8 @@ const (
 	idleTopics  = 50 // number of topics of each broker
 
 	// maxIdleTraffic is the largest allowed traffic in bytes per second on all connections that followers open to the
-	// leader. Some traffic is normal, because each peer searches the cluster for problems every 15 s.
-	maxIdleTraffic = 2000
+	// leader. Most of it is the search for problems, for which each peer fetches the reports of the others every 15 s.
+	maxIdleTraffic = 4000
 
 	// entriesPerElection is how many log entries an election adds: the empty entry of the Raft library, a no-op
 	// entry of the name server, and the event for the history.
