@@ -129,6 +129,8 @@ func brokerProperties(cfg BrokerConfig, port int) []string {
 		"diskMaxUsedSpaceRatio=98",
 		"waitTimeMillsInSendQueue=10000", // with the default of 200 ms, a broker on a busy machine refuses messages
 		"osPageCacheBusyTimeOutMills=10000",
+		// After its start, a 5.5.0 broker keeps one processor busy until this interval has passed. The default is 10 s.
+		"transactionMetricFlushInterval=1000",
 	}, cfg.Properties)
 }
 
