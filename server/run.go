@@ -33,7 +33,7 @@ func Run(ctx context.Context, cfg *config.Config) error {
 		return err
 	}
 	stopped := make(chan error, 1)
-	go func() { stopped <- p.run(ctx) }()
+	go func() { stopped <- p.run(ctx); close(stopped) }()
 	select {
 	case err := <-stopped:
 		if p.failed.Err() == nil {
@@ -43,6 +43,10 @@ func Run(ctx context.Context, cfg *config.Config) error {
 	}
 	p.closePorts()
 	if err = context.Cause(p.failed); errors.Is(err, cluster.ErrRemoved) {
+		select { // the advice must be the last line of the log, and p.run may still warn of unanswered requests
+		case <-stopped:
+		case <-time.After(closeTimeout):
+		}
 		cfg.Logger.Info("stopped, because this peer was removed", "advice", advice.For(err))
 		return ErrRemoved
 	}
