@@ -22,11 +22,12 @@ const (
 var ErrNoPort = errors.New("no free port on 127.0.0.1")
 
 var (
-	takenMu sync.Mutex
-	taken   = map[int]bool{} // ports that this process has already chosen; guarded by takenMu
+	reservationsMu sync.Mutex
+	reservations   []net.PacketConn // keeps the garbage collector from closing the sockets of reserve; guarded by reservationsMu
 )
 
-// FreePort returns a free TCP port of 127.0.0.1. Within a process, each call returns a different port.
+// FreePort returns a free TCP port of 127.0.0.1. While this process runs, no other call returns the same port, not even
+// in another process.
 func FreePort() (int, error) { return freePorts(0) }
 
 // FreeAddr returns the address of a free TCP port, as 127.0.0.1:PORT.
@@ -37,22 +38,30 @@ func FreeAddr() (string, error) {
 
 // freePorts returns a port P such that the port P+d is free for each of the given distances d.
 func freePorts(distances ...int) (int, error) {
-	takenMu.Lock()
-	defer takenMu.Unlock()
 next:
 	for range portTries {
 		port := firstPort + rand.IntN(lastPort-firstPort)
 		for _, d := range distances {
-			if taken[port+d] || !isFree(port+d) {
+			if !isFree(port+d) || !reserve(port+d) {
 				continue next
 			}
-		}
-		for _, d := range distances {
-			taken[port+d] = true
 		}
 		return port, nil
 	}
 	return 0, ErrNoPort
+}
+
+// reserve reports whether no process has reserved a TCP port yet, and reserves it until this process ends. A test needs
+// this because its server does not listen all the time. The reservation is a UDP socket with the same port number.
+func reserve(port int) bool {
+	socket, err := net.ListenPacket("udp", fmt.Sprintf("127.0.0.1:%d", port))
+	if err != nil {
+		return false
+	}
+	reservationsMu.Lock()
+	defer reservationsMu.Unlock()
+	reservations = append(reservations, socket)
+	return true
 }
 
 // isFree reports whether a port refuses connections. It must not try to listen on the port: a child process that starts
