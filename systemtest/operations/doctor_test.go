@@ -89,7 +89,7 @@ func titlesOnPage(t *testing.T, at *harness.Node) (list []string) {
 // leader, because this is hard to cause. The other is a broker that uses servers of different clusters, see
 // TestSeparateServers in package clients.
 func TestDoctor(t *testing.T) {
-	harness.Parallel(t)
+	t.Parallel() // do not queue behind other tests, because one problem must last 75 s before it is shown
 	c := clusterWithProblems(t)
 	brokersWithProblems(t, c)
 	harness.NeedFault(t, harness.StepClock(c.Nodes[1].Process().Pid(), time.Minute))
