@@ -21,7 +21,7 @@ func ShortOrLong[T any](short, long T) T {
 // so that other tests do not wait for them. The -parallel flag of "go test" must be larger than the sum of both limits.
 var (
 	waitingTests = make(chan struct{}, 6)
-	jvmTests     = make(chan struct{}, 2) // only two tests at the same time, because a JVM needs much memory, and two processors while it starts
+	jvmTests     = make(chan struct{}, 2) // only two tests of a package at the same time, because a JVM needs much memory, and two processors while it starts
 )
 
 // Parallel lets a test that mostly waits run at the same time as others. Call it at the beginning of the test.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -40,11 +41,11 @@ func NewNetwork(size int) (*Network, error) {
 			return nil, fmt.Errorf("%w: %w", ErrUnable, err)
 		}
 	}
-	pid := os.Getpid()
-	for try := range 16 {
-		n := &Network{tag: fmt.Sprintf("ns%d%c", pid%1000000, 'a'+try), net: fmt.Sprintf("10.%d.%d", 200+(pid+try)%50, (pid/50+try)%250), size: size}
+	for range 16 {
+		second, third := 200+rand.IntN(50), rand.IntN(250)
+		n := &Network{tag: fmt.Sprintf("ns%d-%d-", second, third), net: fmt.Sprintf("10.%d.%d", second, third), size: size}
 		if runProgram("ip", "netns", "add", n.hubName()) != nil {
-			continue // another test already uses this name for its network
+			continue // another test already uses this name, and so these addresses
 		}
 		if err := n.build(); err != nil {
 			return nil, errors.Join(fmt.Errorf("%w: %w", ErrUnable, err), n.Close())
