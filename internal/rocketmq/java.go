@@ -105,7 +105,8 @@ func (p program) startService(ctx context.Context) (*process.Process, error) {
 	defer cancel()
 	if _, err := proc.WaitLine(ctx, cmp.Or(p.ready, "boot success")); err != nil {
 		proc.Kill()
-		return nil, fmt.Errorf("start %s %s: %w", p.name, p.version, err)
+		// Java names the cause above a long stack trace, and err contains only the last line.
+		return nil, fmt.Errorf("start %s %s: %w\n%s", p.name, p.version, err, tail(proc.Stderr(), 60))
 	}
 	return proc, nil
 }
