@@ -24,6 +24,7 @@ import (
 
 const (
 	memberTimeout  = 30 * time.Second // time limit for changes of the cluster membership, which may need a new leader first
+	electTimeout   = 28 * time.Second // time limit for all attempts to move a master; the command waits 30 s
 	restoreTimeout = 20 * time.Second // time limit for creating topics at a broker
 	maxScrapes     = 4                // maximum number of concurrent requests for /metrics
 )
@@ -138,7 +139,7 @@ func (h *handler) api() http.Handler {
 	mux.Handle("POST /v1/brokers/{name}/restore-topics", h.changeWithin(restoreTimeout, "restore topics", h.restoreTopics))
 	mux.Handle("POST /v1/brokers/{name}/forget-topics", h.changeHandler("forget lost topics", countCall(h.Tables.ForgetLostTopics)))
 	mux.Handle("GET /v1/replicas", h.fewAtATime(h.readHandler(listCall(h.Tables.ReplicaGroups))))
-	mux.Handle("POST /v1/replicas/{name}/master/{id}", h.changeHandler("elect master", h.electMaster))
+	mux.Handle("POST /v1/replicas/{name}/master/{id}", h.changeWithin(electTimeout, "elect master", h.electMaster))
 	mux.Handle("DELETE /v1/replicas/{name}", h.changeHandler("clean brokers", h.cleanReplicas))
 	mux.HandleFunc("/v1/", func(w http.ResponseWriter, r *http.Request) {
 		fail(w, failure(api.KindNotFound, api.NoSuchCall+": %s %s", r.Method, r.URL.EscapedPath()))

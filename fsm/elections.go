@@ -227,16 +227,18 @@ func EncodeElectionChange(broker string, change elections.Change) []byte {
 }
 
 func storeElect(c elections.Elect) *fsmpb.Elect {
-	return &fsmpb.Elect{Winner: c.Winner, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, Above: c.Above, SteppedDown: c.SteppedDown}
+	return &fsmpb.Elect{Winner: c.Winner, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, Above: c.Above, SteppedDown: c.SteppedDown, Obstacle: c.Obstacle}
 }
 
 func loadElect(m *fsmpb.Elect) elections.Elect {
-	return elections.Elect{Winner: m.Winner, MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, Above: m.Above, SteppedDown: m.SteppedDown}
+	return elections.Elect{Winner: m.Winner, MasterEpoch: m.MasterEpoch, SyncEpoch: m.SyncEpoch, Above: m.Above, SteppedDown: m.SteppedDown, Obstacle: m.Obstacle}
 }
 
 // versionOfElect returns the lowest command version that can contain an election. m can be nil.
 func versionOfElect(m *fsmpb.Elect) uint32 {
 	switch {
+	case m.GetObstacle() != "":
+		return CheckedHandoverLevel
 	case m.GetSteppedDown():
 		return handoverVersion
 	case m.GetAbove() != 0:
@@ -312,6 +314,9 @@ func (c electionCommand) events(done effect) []*history.Event {
 	before, after := done.before.ElectionGroup(c.broker), done.after.ElectionGroup(c.broker)
 	if after != nil && before.IsHandingOver() != after.IsHandingOver() {
 		e := handoverEvent(before, after)
+		if elect, _ := c.change.(elections.Elect); elect.Obstacle != "" {
+			e.Title, e.Detail, e.Why = keptTitle(after), fmt.Sprintf("epoch %d", after.MasterEpoch), elect.Obstacle
+		}
 		done.nameTopics(e, done.after)
 		return []*history.Event{e}
 	}
@@ -348,4 +353,19 @@ func handoverEvent(before, after *elections.Set) *history.Event {
 		e.Why = "the old master has stepped down"
 	}
 	return e
+}
+
+func keptTitle(set *elections.Set) string {
+	return short(set.MasterAddr()) + " stays master of " + short(set.Name)
+}
+
+// Obstacle returns why the latest handover that has kept the master of a group did so, or "" if the history does not say.
+func (s *State) Obstacle(set *elections.Set) string {
+	title := keptTitle(set)
+	for _, e := range slices.Backward(s.history.All()) {
+		if e.Title == title {
+			return e.Why
+		}
+	}
+	return ""
 }

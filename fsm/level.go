@@ -5,7 +5,11 @@ import "google.golang.org/protobuf/encoding/protowire"
 const (
 	// Level is the feature level of this binary: the highest command version that it can
 	// apply. Increase it by one for each change that older binaries cannot apply.
-	Level = 4
+	Level = 5
+
+	// CheckedHandoverLevel is the version of the elections that say why a handover has kept the old master. From this level
+	// on, every leader compares the logs of both brokers.
+	CheckedHandoverLevel = 5
 
 	// handoverVersion is the version of the commands that change a master in two steps, see [elections.Plan].
 	handoverVersion = 4

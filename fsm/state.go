@@ -257,10 +257,7 @@ func (s *State) Master(cluster, broker, slave string, id int64) (addr, haAddr st
 	if set := s.elected(broker); set != nil && !s.hasOwnMaster(g) {
 		// Return the elected master even if it has not registered as master yet. A slave asks for its master right
 		// after an election, and then only 30 s later. Without an answer, it would copy no messages until then.
-		// The old master of a handover asks when it has stepped down. It would cut its log to that of a broker that is out of sync.
-		if set.MasterAddr() == slave && set.IsInSync(set.Handover.To) {
-			set = set.AfterHandover()
-		}
+		// The old master of a handover gets no address before the election, because it would cut its log to that of the other.
 		addr, ok = set.MasterAddr(), set.MasterAddr() != slave
 	}
 	l := s.Live(cluster, broker, addr)

@@ -39,7 +39,7 @@ func newControllerRig(t *testing.T, brokers int, change ...func(*Config)) *contr
 	r := &controllerRig{log: new(logText), calls: &brokerCalls{}}
 	r.calls.firstAnswers = func() bool {
 		set := r.tables.State().ElectionGroup("g")
-		return len(r.calls.sent()) == 0 || set != nil && set.Master != 1
+		return len(r.calls.sent()) == 0 || set != nil && set.Master != 1 || set.IsHandingOver()
 	}
 	r.rig = newRig(t, append(change, logTo(r.log), func(cfg *Config) { cfg.Brokers = r.calls })...)
 	if _, err := applyTo(r.tables, 1, fsm.EncodeSetOptions(map[string]string{"enableControllerInNamesrv": "true"})); err != nil {
@@ -80,7 +80,7 @@ func (r *controllerRig) start(group string, brokers int) (list []*client) {
 // brokerCalls simulates brokers that the controller calls. It records the notices that they receive. When the
 // controller asks for the length of their logs, the broker at port N reports N messages.
 type brokerCalls struct {
-	firstAnswers func() bool // the first broker answers until it has its first notice, and again when it is no longer master
+	firstAnswers func() bool // the first broker answers until it has its first notice, and again when it is to step down or no longer master
 
 	alwaysAnswers atomic.Bool // the first broker answers whatever firstAnswers says
 

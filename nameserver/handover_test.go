@@ -2,7 +2,9 @@ package nameserver
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -24,13 +26,21 @@ type slowMaster struct {
 	asked   chan *protocol.Command
 	answer  chan protocol.Code
 
-	secondHangs atomic.Bool
+	secondHangs, secondIsBehind, firstIsSlave, firstIsDead atomic.Bool
 }
 
 func (m *slowMaster) InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error) {
 	if addr == "host:2" && m.secondHangs.Load() {
 		<-ctx.Done()
 		return nil, ctx.Err()
+	}
+	switch {
+	case addr == "host:1" && m.firstIsDead.Load():
+		return nil, errors.New("connection refused")
+	case addr == "host:2" && cmd.Code == protocol.GetBrokerEpochCache && m.secondIsBehind.Load():
+		return &protocol.Command{Body: []byte(`{"brokerName":"g","maxOffset":0}`)}, nil
+	case cmd.Code == protocol.GetBrokerConfig && m.firstIsSlave.Load():
+		return &protocol.Command{Body: []byte("brokerName=g\nbrokerRole=SLAVE\n")}, nil
 	}
 	if addr != "host:1" || cmd.Code != protocol.NotifyBrokerRoleChanged || cmd.ExtFields["masterAddress"] != "host:2" || !m.isAsked() {
 		return m.brokerCalls.InvokeSync(ctx, addr, cmd)
@@ -64,7 +74,9 @@ func beginHandover(t *testing.T) *handoverRig {
 		isAsked: func() bool { return r.tables.State().ElectionGroup("g").IsHandingOver() }}
 	r.group.suspects = func(*peerpb.Suspects) {} // each leader finds the handover by its scan
 	go func() {
-		elected, err := r.service.Controller.Elect(t.Context(), "g", 2)
+		ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second)
+		defer cancel()
+		elected, err := r.service.Controller.Elect(ctx, "g", 2)
 		r.result <- electResult{elected, err}
 	}()
 	r.eventually("the handover is logged", r.master.isAsked)
@@ -85,6 +97,16 @@ func (r *handoverRig) startLeader(t *testing.T) {
 	}
 }
 
+// beat sends the heartbeats of some brokers until the handover has ended.
+func (r *handoverRig) beat(ids ...int) {
+	r.eventually("the handover has ended", func() bool {
+		for _, id := range ids {
+			r.brokers[id-1].want(protocol.Success, protocol.BrokerHeartbeat, heartbeat(strconv.Itoa(id)))
+		}
+		return !r.master.isAsked()
+	})
+}
+
 // TestHandover promises that the new master learns nothing before the old one has stepped down, and that the group gets a
 // master whatever fails in between.
 func TestHandover(t *testing.T) {
@@ -95,9 +117,25 @@ func TestHandover(t *testing.T) {
 		epoch   int32
 		warns   bool
 	}{
-		"confirmed": {func(_ *testing.T, r *handoverRig) { r.master.answer <- protocol.Success }, 2, 2, false},
-		"refused":   {func(_ *testing.T, r *handoverRig) { r.master.answer <- protocol.NoPermission }, 2, 2, true},
-		"paused":    {func(*testing.T, *handoverRig) {}, 2, 2, true},
+		"confirmed":                      {func(_ *testing.T, r *handoverRig) { r.master.answer <- protocol.Success }, 2, 2, false},
+		"refused":                        {func(_ *testing.T, r *handoverRig) { r.master.answer <- protocol.NoPermission }, 1, 3, false},
+		"paused":                         {func(_ *testing.T, r *handoverRig) { r.beat(2) }, 2, 2, true},
+		"silent, but sends heartbeats":   {func(_ *testing.T, r *handoverRig) { r.beat(1, 2) }, 1, 3, false},
+		"a slave that cannot confirm it": {func(_ *testing.T, r *handoverRig) { r.master.firstIsSlave.Store(true) }, 2, 2, false},
+		"refused, and the new master hangs": {func(_ *testing.T, r *handoverRig) {
+			r.master.secondHangs.Store(true)
+			r.master.answer <- protocol.NoPermission
+		}, 1, 3, false},
+		"new master is behind": {func(_ *testing.T, r *handoverRig) {
+			r.master.secondIsBehind.Store(true)
+			r.master.answer <- protocol.Success
+		}, 1, 3, false},
+		"old master killed after it has stepped down": {func(_ *testing.T, r *handoverRig) {
+			r.master.firstIsDead.Store(true)
+			r.brokers[0].Close()
+			r.master.answer <- protocol.Success
+			r.beat(2)
+		}, 2, 2, true},
 		"leader lost": {func(t *testing.T, r *handoverRig) {
 			r.group.set(func(g *fakeGroup) { g.propose = cluster.ErrNoLeader })
 			r.stopLeader()
@@ -111,10 +149,7 @@ func TestHandover(t *testing.T) {
 		}, 1, 3, false},
 		"new master out of sync": {func(t *testing.T, r *handoverRig) {
 			r.brokers[0].want(protocol.Success, protocol.AlterSyncStateSet, report("1", "1"), []byte(`{"syncStateSet":[1],"syncStateSetEpoch":2}`)...)
-			if addr, _, ok := r.tables.State().Master("c", "g", "host:1", 1); ok {
-				t.Errorf("the old master would cut its log to that of %s", addr)
-			}
-			r.master.answer <- protocol.NoPermission
+			r.master.answer <- protocol.Success
 		}, 1, 3, false},
 		"new master killed": {func(_ *testing.T, r *handoverRig) {
 			r.brokers[1].Close()
@@ -129,8 +164,8 @@ func TestHandover(t *testing.T) {
 			if polled["masterBrokerId"] != "1" || slices.Contains(r.calls.sent(), "host:2 host:2") {
 				t.Errorf("the new master has learned its role early: %v, notices %v", polled, r.calls.sent())
 			}
-			if addr, _, _ := r.tables.State().Master("c", "g", "host:1", 1); addr != "host:2" {
-				t.Errorf("the old master would copy from %q", addr)
+			if addr, _, _ := r.tables.State().Master("c", "g", "host:1", 1); addr != "" {
+				t.Errorf("the old master would cut its log to that of %s", addr)
 			}
 			tc.between(t, r)
 			res, state := <-r.result, r.tables.State()
@@ -141,7 +176,7 @@ func TestHandover(t *testing.T) {
 				t.Errorf("group %+v", set)
 			}
 			events := state.History().All()
-			if why := events[len(events)-1].Why; strings.Contains(why, "may have been lost") != tc.warns {
+			if why := events[len(events)-1].Why; strings.Contains(why, "may have been lost") != tc.warns || res.err != nil && !strings.Contains(res.err.Error(), why) {
 				t.Errorf("the history says %q", why)
 			}
 			r.eventually("the master has its notice", func() bool {
@@ -198,7 +233,7 @@ func TestChosenMasterDuringAnUpgrade(t *testing.T) {
 	r := newControllerRig(t, 2)
 	r.service.Store.Group = oldCluster{r.group}
 	elected, err := r.service.Controller.Elect(t.Context(), "g", 2)
-	if err != nil || elected.Master != 2 || !strings.Contains(elected.Warning, "feature level 4") {
+	if err != nil || elected.Master != 2 || !strings.Contains(elected.Warning, "feature level 5") {
 		t.Errorf("%+v, %v", elected, err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -36,9 +37,11 @@ func controllerCommand() *cli.Command {
 			},
 			{
 				Name: "elect", Usage: "make a broker the master of its group", ArgsUsage: "NAME ID",
-				Description: "The broker must be alive and in sync. controller show prints the IDs. The old master steps down first, so that\n" +
-					"no acknowledged message is lost. If it does not confirm this within 2 s, the command goes on, and prints a warning.\n\nExample:\n  namesrv controller elect broker-a 2",
-				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv controller list", controllerElect),
+				Description: "The broker must be alive and in sync. controller show prints the IDs. The old master steps down, and the broker is\n" +
+					"elected only if it has the old master's whole log. Otherwise the old master stays: the command tries up to four\n" +
+					"times, and then fails. If the old master hangs or dies meanwhile, the command goes on, and warns that messages\n" +
+					"may have been lost.\n\nExample:\n  namesrv controller elect broker-a 2",
+				Flags: kit.ClientFlagsWithin(30 * time.Second), Action: kit.ChangeAction("namesrv controller list", controllerElect),
 			},
 			{
 				Name: "clean", Usage: "delete brokers that will not return", ArgsUsage: "NAME [ID...]",

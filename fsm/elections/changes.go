@@ -195,6 +195,9 @@ type Elect struct {
 
 	// SteppedDown says that the old master has confirmed the handover. It needs feature level 4.
 	SteppedDown bool
+
+	// Obstacle tells the history why a handover keeps the old master. It needs feature level 5.
+	Obstacle string
 }
 
 // Apply implements [Change].

@@ -7,7 +7,8 @@
 // changed in the meantime, the Elect is refused.
 //
 // A master that is alive is changed in two steps. A [Plan] stores a [Handover], the leader tells the old master to step down,
-// and an Elect ends the handover. Any later leader finds the handover, and finishes it.
+// and an Elect ends the handover, with the old master if the other lacks messages. Any later leader finds the handover, and
+// finishes it.
 //
 // # Invariants
 //

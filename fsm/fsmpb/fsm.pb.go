@@ -2579,6 +2579,7 @@ type Elect struct {
 	SyncEpoch     int32                  `protobuf:"zigzag32,3,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
 	Above         int32                  `protobuf:"zigzag32,4,opt,name=above" json:"above,omitempty"`                              // needs version 2
 	SteppedDown   bool                   `protobuf:"varint,5,opt,name=stepped_down,json=steppedDown" json:"stepped_down,omitempty"` // needs version 4
+	Obstacle      string                 `protobuf:"bytes,6,opt,name=obstacle" json:"obstacle,omitempty"`                           // needs version 5
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2646,6 +2647,13 @@ func (x *Elect) GetSteppedDown() bool {
 		return x.SteppedDown
 	}
 	return false
+}
+
+func (x *Elect) GetObstacle() string {
+	if x != nil {
+		return x.Obstacle
+	}
+	return ""
 }
 
 type Clean struct {
@@ -4062,14 +4070,15 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
 	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\x12\x17\n" +
 	"\ain_sync\x18\x04 \x03(\x12R\x06inSync\x12\x14\n" +
-	"\x05addrs\x18\x05 \x03(\tR\x05addrs\"\x9a\x01\n" +
+	"\x05addrs\x18\x05 \x03(\tR\x05addrs\"\xb6\x01\n" +
 	"\x05Elect\x12\x16\n" +
 	"\x06winner\x18\x01 \x01(\x12R\x06winner\x12!\n" +
 	"\fmaster_epoch\x18\x02 \x01(\x11R\vmasterEpoch\x12\x1d\n" +
 	"\n" +
 	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\x12\x14\n" +
 	"\x05above\x18\x04 \x01(\x11R\x05above\x12!\n" +
-	"\fstepped_down\x18\x05 \x01(\bR\vsteppedDown\"?\n" +
+	"\fstepped_down\x18\x05 \x01(\bR\vsteppedDown\x12\x1a\n" +
+	"\bobstacle\x18\x06 \x01(\tR\bobstacle\"?\n" +
 	"\x05Clean\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\x12R\x03ids\x12$\n" +
 	"\n" +

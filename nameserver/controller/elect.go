@@ -68,9 +68,15 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 const maxTries = 3
 
 // Elect makes the broker with the given id master of its group, even if the present master is alive. It is meant for admins.
-// If the election is not possible, the error wraps an [elections.Refusal].
+// It tries again while the old master stays and ctx leaves time. If the election is not possible,
+// the error wraps an [elections.Refusal].
 func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (Elected, error) {
-	return h.elect(ctx, broker, wish{id: id, designated: true})
+	for try := 1; ; try++ {
+		elected, err := h.elect(ctx, broker, wish{id: id, designated: true})
+		if !errors.As(err, new(notMoved)) || errors.Is(err, errRefuses) || try == maxMoves || !h.awaitSync(ctx, broker, id) {
+			return elected, err
+		}
+	}
 }
 
 // elect elects a new master for a broker group. If the present master stays, it returns the unchanged record of the group
@@ -95,7 +101,7 @@ func (h *Handlers) elect(ctx context.Context, broker string, w wish) (elected El
 		} else {
 			elected.Set, err = h.electNow(ctx, set, known, winner)
 		}
-		if !errors.As(err, new(*elections.Refusal)) || errors.Is(err, errOtherWinner) || try == maxTries {
+		if !errors.As(err, new(*elections.Refusal)) || errors.As(err, new(notMoved)) || try == maxTries {
 			return elected, err
 		}
 	}

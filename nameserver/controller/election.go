@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -126,19 +127,43 @@ func proposeElection[T any](change elections.Elect, propose func(elections.Elect
 // old. Masters with allAckInSyncStateSet=false acknowledge messages that some candidates do not have yet. The longest
 // log then contains most of these messages. A candidate that does not answer keeps the values of its last heartbeat.
 func askLogEnds(ctx context.Context, brokers Brokers, list []candidate) {
-	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
-	defer cancel()
 	var asking sync.WaitGroup
 	for i := range list {
 		asking.Go(func() {
-			answer, err := brokers.InvokeSync(ctx, list[i].Addr, &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
-			if err != nil || answer.Code != protocol.Success {
-				return
-			}
-			if end, err := protocol.ParseLogEnd(answer.Body); err == nil {
+			if end, err := askLogEnd(ctx, brokers, list[i].Addr, logEndLimit); err == nil {
 				list[i].End = end
 			}
 		})
 	}
 	asking.Wait()
+}
+
+// askLogEnd asks a broker where its log ends.
+func askLogEnd(ctx context.Context, brokers Brokers, addr string, limit time.Duration) (protocol.LogEnd, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	body, err := call(ctx, brokers, addr, &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
+	if err != nil {
+		return protocol.LogEnd{}, err
+	}
+	return protocol.ParseLogEnd(body)
+}
+
+var (
+	errNoAnswer = errors.New("does not answer")
+	errRefuses  = errors.New("refuses the requests of the name servers")
+)
+
+// call sends a request to a broker, and returns the body of a successful answer. Its errors begin with the address.
+func call(ctx context.Context, brokers Brokers, addr string, cmd *protocol.Command) ([]byte, error) {
+	answer, err := brokers.InvokeSync(ctx, addr, cmd)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("%s %w", addr, errNoAnswer)
+	case answer.Code == protocol.NoPermission:
+		return nil, fmt.Errorf("%s %w, see namesrv doctor", addr, errRefuses)
+	case answer.Code != protocol.Success:
+		return nil, fmt.Errorf("%s answers with code %d: %.100s", addr, answer.Code, answer.Remark)
+	}
+	return answer.Body, nil
 }

@@ -22,8 +22,8 @@ const (
 	// scanInterval is the time between two checks of all masters. A master that has closed its connection is replaced earlier.
 	scanInterval = time.Second
 
-	electTimeout = 5 * time.Second
-	maxElections = 64 // maximum number of elections that one scan runs at the same time
+	electTimeout = 10 * time.Second // enough for a handover in which each answer comes late
+	maxElections = 64               // maximum number of elections that one scan runs at the same time
 )
 
 // Elector replaces masters that are gone, and finishes handovers. It works while this peer is the Raft leader.
@@ -183,41 +183,45 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 		return true
 	}
 	if !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, set, known) {
-		return l.elect(ctx, set, known, false)
+		return l.elect(ctx, set, known)
 	}
 	return !set.IsHandingOver() || l.finishHandover(ctx, set)
 }
 
 // elect chooses the next master of a group, and tells the brokers. It returns false if no broker can become master.
-func (l *leader) elect(ctx context.Context, set *elections.Set, known map[int64]Status, steppedDown bool) bool {
+func (l *leader) elect(ctx context.Context, set *elections.Set, known map[int64]Status) bool {
 	state, name := l.tables.State(), set.Name
 	winner, ok := choose(ctx, l.notices.brokers, state, set, known)
 	if !ok {
 		l.fail("a broker group has no master: none of the brokers that have all acknowledged messages is alive. Start one of them", "broker", name, "ids", set.InSync)
 		return false
 	}
-	change := electionOf(set, known, winner.ID)
-	change.SteppedDown = steppedDown
+	l.install(ctx, set, known, electionOf(set, known, winner.ID))
+	return true
+}
+
+// install logs an election, and tells the brokers. If that fails, the next scan finds the group again.
+func (l *leader) install(ctx context.Context, set *elections.Set, known map[int64]Status, change elections.Elect) {
+	name := set.Name
 	raw, err := proposeElection(change, func(change elections.Elect) ([]byte, error) {
 		return l.node.ProposeInTerm(ctx, l.term, fsm.AtLevel(fsm.EncodeElectionChange(name, change), l.node.FeatureLevel()))
 	})
 	if err != nil {
 		l.fail("a new master could not be elected", "broker", name, "error", err)
-		return true
+		return
 	}
 	if r, err := fsm.DecodeResult(raw); err != nil || r.Code != protocol.Success {
 		l.fail("a new master was not elected", "broker", name, "because", r.Remark)
-		return true
+		return
 	}
 	if elected := l.tables.State().ElectionGroup(name); elected != nil {
 		log := l.elections.For(l.log, fmt.Sprint(name, elected.MasterEpoch))
-		log.Info("new master elected", "broker", name, "master", winner.Addr, "id", winner.ID, "epoch", elected.MasterEpoch, "before", set.MasterAddr())
+		log.Info("new master elected", "broker", name, "master", elected.MasterAddr(), "id", elected.Master, "epoch", elected.MasterEpoch, "before", set.MasterAddr())
 		l.notices.send(elected, known, set.Master)
 		if !set.IsHandingOver() {
 			l.replaced.Add(1)
 		}
 	}
-	return true
 }
 
 func (l *leader) fail(what string, fields ...any) {

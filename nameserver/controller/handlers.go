@@ -33,6 +33,7 @@ type Group interface {
 	// KnownMembers returns the members of the cluster from the memory of this peer, which may be outdated.
 	KnownMembers() []membership.Member
 	MemberID() string // ID of this peer
+	FeatureLevel() uint32
 }
 
 // Config configures Handlers.

@@ -1,130 +1,143 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
-	"namesrv/cluster"
+	"namesrv/fsm"
 	"namesrv/fsm/elections"
-	"namesrv/nameserver/peerpb"
-	"namesrv/nameserver/peers"
-	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
-// A broker that becomes master stops copying, and the old master then acknowledges messages alone. Therefore a master that is
-// alive steps down first. The peer that gets the request only logs the plan. The leader does the rest, so that a leader
-// that takes over in between runs the same code.
+// A broker that becomes master stops copying, and the old master then acknowledges messages alone. Therefore a live master steps
+// down first. That proves nothing yet: stepping down closes the replication, and the broker acknowledges all messages that were
+// waiting for their copy (GroupTransferService in RocketMQ 5.5). Only the ends of both logs show that the successor has them.
 
 const (
 	// stepDownLimit is how long the leader waits for the old master, which usually answers in 0.1 s. mqadmin waits 3 s.
-	stepDownLimit = 2 * time.Second
+	stepDownLimit  = 2 * time.Second
+	successorLimit = time.Second // how long a peer waits for the chosen broker
 
-	handoverPoll = 10 * time.Millisecond // time between two checks whether the leader has ended a handover
+	comparisons     = 5
+	comparisonPause = 50 * time.Millisecond
 )
 
-// Elected is the result of an election.
-type Elected struct {
-	*elections.Set
-	// Warning is "", or says why acknowledged messages may have been lost.
-	Warning string
-}
+// silentMaster is the error of a handover whose old master has left a request unanswered for stepDownLimit.
+type silentMaster struct{ error }
 
-const (
-	warningUnconfirmed = "messages may have been lost: the old master did not confirm that it has stepped down. It did not answer within 2 s, or refuses our requests: the leader's log says which"
-	warningUpgrade     = "messages may have been lost: the old master steps down first only when all peers run a version with feature level 4"
-)
-
-// handOver moves the role of a live master to another broker, and waits until that is done.
-func (h *Handlers) handOver(ctx context.Context, set *elections.Set, known map[int64]Status, to int64) (Elected, error) {
-	planned := set
-	if set.Handover.To != to {
-		var err error
-		planned, err = h.update(ctx, set.Name, elections.Plan(electionOf(set, known, to)), func(now *elections.Set) bool {
-			return now != nil && (now.Handover.To == to || now.MasterEpoch > set.MasterEpoch)
-		})
-		if errors.Is(err, cluster.ErrTooNew) {
-			elected, err := h.electNow(ctx, set, known, to)
-			return Elected{elected, warningUpgrade}, err
-		}
-		if err != nil {
-			return Elected{}, err
-		}
-	}
-	wake := &peerpb.Message{Kind: &peerpb.Message_Suspects{Suspects: &peerpb.Suspects{Brokers: []string{set.Name}}}}
-	_ = peers.Ask(ctx, h.Group, "", wake, nil) // otherwise the leader finds the handover with its next scan
-	return h.awaitHandover(ctx, planned, to)
-}
-
-// errOtherWinner ends a handover in which another broker has become master.
-var errOtherWinner = errors.New("another broker was elected")
-
-// awaitHandover waits until the leader has ended the handover in a record.
-func (h *Handlers) awaitHandover(ctx context.Context, planned *elections.Set, to int64) (Elected, error) {
-	poll := time.NewTicker(handoverPoll)
-	defer poll.Stop()
-	now := planned
-	for ; now.IsHandingOver() && now.Handover == planned.Handover; now = h.Store.State().ElectionGroup(planned.Name) {
-		select {
-		case <-poll.C:
-		case <-ctx.Done():
-			return Elected{}, fmt.Errorf("%w: the leader goes on with the change of the master", cluster.ErrUnknownOutcome)
-		}
-	}
-	switch {
-	case now == nil || now.Master != to:
-		remark := fmt.Sprintf("Failed to elect a new master: broker %d of %s is gone or out of sync; see namesrv events for the result", to, planned.Name)
-		return Elected{}, fmt.Errorf("%w: %w", errOtherWinner, &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: remark})
-	case now.Forced:
-		return Elected{now, warningUnconfirmed}, nil
-	}
-	return Elected{Set: now}, nil
-}
-
-// finishHandover makes the live master of a group step down, and elects the next one. It returns false if no broker can
-// become master.
+// finishHandover makes the live master of a group step down. It elects the chosen broker if that has all messages or the old
+// master hangs, and otherwise the old master again. It returns false if no broker can become master.
+//
+// The winner is the only broker in sync afterwards, so no other could replace it. It must therefore have just shown that it runs.
 func (l *leader) finishHandover(ctx context.Context, set *elections.Set) bool {
-	steppedDown := l.stepDown(ctx, set)
-	known := askAll(ctx, l.node, []string{set.Name})[0] // the chosen broker may have died meanwhile, or left the sync state set
-	if steppedDown && !l.answers(ctx, set.AfterHandover().MasterAddr()) {
-		delete(known, set.Handover.To) // it would be the only broker in sync, so no other could replace it
+	obstacle := l.stepDown(ctx, set)
+	if obstacle == nil {
+		obstacle = l.compareLogs(ctx, set)
 	}
-	now := l.tables.State().ElectionGroup(set.Name)
+	known := askAll(ctx, l.node, []string{set.Name})[0] // a broker may have died meanwhile, or left the sync state set
+	state := l.tables.State()
+	now := state.ElectionGroup(set.Name)
 	if now == nil || now.Handover != set.Handover {
 		return true
 	}
-	return l.elect(ctx, now, known, steppedDown)
+	chosen, _ := successor(now, known, state.Options().EnableElectUncleanMaster)
+	if obstacle == nil && chosen.ID == now.Handover.To {
+		change := electionOf(now, known, chosen.ID)
+		change.SteppedDown = true
+		l.install(ctx, now, known, change)
+		return true
+	}
+	if errors.As(obstacle, new(silentMaster)) && !known[now.Master].Beating || !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, now, known) {
+		return l.force(ctx, now, known)
+	}
+	if obstacle == nil {
+		obstacle = fmt.Errorf("broker %d is gone, or no longer in sync", now.Handover.To)
+	}
+	l.fail("a master was not moved, because messages could have been lost", "broker", now.Name, "because", obstacle)
+	change := electionOf(now, known, now.Master)
+	if l.node.FeatureLevel() >= fsm.CheckedHandoverLevel {
+		change.Obstacle = obstacle.Error()
+	}
+	l.install(ctx, now, known, change)
+	return true
 }
 
-// answers reports whether a broker answers within about a second. One that hangs still counts as alive until its timeout.
-func (l *leader) answers(ctx context.Context, addr string) bool {
-	for range 3 {
-		if _, err := askName(ctx, l.notices.brokers, addr); err == nil || errors.Is(err, remoting.ErrClientBusy) {
-			return true
+// force ends a handover whose old master hangs or is gone. If no other broker runs either, the handover stays for the next scan.
+func (l *leader) force(ctx context.Context, set *elections.Set, known map[int64]Status) bool {
+	for id, s := range known {
+		s.Alive = s.Beating && id != set.Master
+		known[id] = s
+	}
+	l.fail("the old master has not confirmed that it steps down: messages may be lost", "broker", set.Name, "master", set.MasterAddr())
+	return l.elect(ctx, set, known)
+}
+
+// stepDown tells the old master of a handover that it is a slave, and returns nil if it accepts no more messages. Repeating the
+// request does no harm.
+func (l *leader) stepDown(ctx context.Context, set *elections.Set) error {
+	err := askMaster(ctx, func(ctx context.Context) error {
+		if l.notices.isOtherGroup(ctx, set.MasterAddr(), set.Name) {
+			return fmt.Errorf("%s %w", set.MasterAddr(), errNoAnswer)
+		}
+		_, err := call(ctx, l.notices.brokers, set.MasterAddr(), roleNotice(set.AfterHandover()))
+		return err
+	})
+	if errors.As(err, new(silentMaster)) && l.isSlave(ctx, set) {
+		return nil
+	}
+	return err
+}
+
+// isSlave asks the old master for its role. A broker changes its role at once, but confirms this only after a registration that
+// is under way. While one name server hangs, that takes up to 24 s, in which the broker cannot become master again either.
+func (l *leader) isSlave(ctx context.Context, set *elections.Set) bool {
+	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
+	defer cancel()
+	config, _ := call(ctx, l.notices.brokers, set.MasterAddr(), &protocol.Command{Code: protocol.GetBrokerConfig, Version: protocol.Version})
+	settings := strings.Split(string(config), "\n")
+	return slices.Contains(settings, "brokerRole=SLAVE") && slices.Contains(settings, "brokerName="+set.Name)
+}
+
+// compareLogs returns nil if the chosen broker has the whole log of the old master, which has stepped down. Both logs can still
+// grow by messages that were on their way, so the old one must have the same end twice.
+func (l *leader) compareLogs(ctx context.Context, set *elections.Set) error {
+	addr, last := set.AfterHandover().MasterAddr(), protocol.LogEnd{Offset: -1}
+	for i := 1; ; i++ {
+		copied, why := askLogEnd(ctx, l.notices.brokers, addr, successorLimit)
+		var end protocol.LogEnd
+		err := askMaster(ctx, func(ctx context.Context) (err error) {
+			end, err = askLogEnd(ctx, l.notices.brokers, set.MasterAddr(), stepDownLimit)
+			return err
+		})
+		if err := cmp.Or(err, why); err != nil {
+			return err
+		}
+		isCopy := set.IsInSync(set.Handover.To) || copied.Epoch == end.Epoch // a slave files an epoch only with its first message
+		if end == last && isCopy && copied.Offset >= end.Offset {
+			return nil
+		}
+		if last = end; i == comparisons || !pause(ctx, comparisonPause) {
+			return fmt.Errorf("%s had not copied the last messages", addr)
 		}
 	}
-	return false
 }
 
-// stepDown tells the old master of a handover that it is a slave, and reports whether it has confirmed this. A broker answers
-// the request when it accepts no more messages. Repeating the request does no harm.
-func (l *leader) stepDown(ctx context.Context, set *elections.Set) bool {
+// askMaster gives a request to the old master stepDownLimit. Without an answer, it returns a silentMaster when that time is over,
+// even if the request failed at once. A master that hangs has then missed a heartbeat.
+func askMaster(ctx context.Context, request func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, stepDownLimit)
 	defer cancel()
-	if l.notices.isOtherGroup(ctx, set.MasterAddr(), set.Name) {
-		return false
+	err := request(ctx)
+	if errors.Is(err, errNoAnswer) {
+		<-ctx.Done()
+		return silentMaster{err}
 	}
-	answer, err := l.notices.brokers.InvokeSync(ctx, set.MasterAddr(), roleNotice(set.AfterHandover()))
-	if err == nil && answer.Code != protocol.Success {
-		err = fmt.Errorf("code %d: %s", answer.Code, answer.Remark)
-	}
-	if err != nil {
-		l.fail("the old master has not confirmed that it steps down: messages may be lost", "broker", set.Name, "master", set.MasterAddr(), "error", err)
-	}
-	return err == nil
+	return err
 }
 
 // successor returns the broker that a handover has chosen. If that cannot become master any more, it returns the old master.

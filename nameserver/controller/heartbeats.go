@@ -19,6 +19,9 @@ const (
 	minTimeout     = time.Second // brokers send a heartbeat every second, or more often
 	maxTimeout     = 10 * time.Minute
 
+	// beatTime is longer than the time between two heartbeats, and shorter than stepDownLimit.
+	beatTime = 1800 * time.Millisecond
+
 	// stopTime is how long a broker accepts messages after it has unregistered. If another master was elected earlier, these
 	// messages would be lost.
 	stopTime = 500 * time.Millisecond
@@ -266,13 +269,14 @@ func (b *heartbeat) isAlive(now time.Duration) bool { return now < b.goneAt() }
 // Status is what is known about one member of a broker group.
 type Status struct {
 	Alive    bool
+	Beating  bool // the broker has sent a heartbeat within beatTime. One that hangs is Alive until its timeout
 	Stopping bool // the broker has just unregistered, so it must not become master
 	End      protocol.LogEnd
 	Priority int32
 }
 
 func (b *heartbeat) status(now time.Duration) Status {
-	return Status{Alive: b.isAlive(now), Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
+	return Status{Alive: b.isAlive(now), Beating: b.isAlive(now) && now-b.heard < beatTime, Stopping: b.isStopping(now), End: b.end, Priority: b.priority}
 }
 
 // of(set) returns what this peer knows about the brokers of a group, by their ids. Brokers that have never sent a
@@ -289,6 +293,7 @@ func (h *Heartbeats) of(set *elections.Set) map[int64]Status {
 		}
 		for _, r := range h.reports[member{set.Name, m.ID}] {
 			if r.counts(b, now) {
+				r.Beating = r.Beating && now-r.received < reportDelay
 				known[m.ID] = known[m.ID].with(r.Status)
 			}
 		}

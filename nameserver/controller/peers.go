@@ -118,18 +118,18 @@ func combine(known map[int64]Status, g *peerpb.GroupAnswer_Group) {
 
 // with combines what two peers know about a broker, see combine.
 func (s Status) with(other Status) Status {
-	stopping := s.Stopping || other.Stopping
+	stopping, beating := s.Stopping || other.Stopping, s.Beating || other.Beating
 	if !s.Alive || other.Alive && other.End.Compare(s.End) >= 0 {
 		s = other
 	}
-	s.Stopping = stopping
+	s.Stopping, s.Beating = stopping, beating
 	return s
 }
 
 func (s Status) message(id int64) *peerpb.GroupAnswer_Member {
-	return &peerpb.GroupAnswer_Member{Id: id, Alive: s.Alive, Stopping: s.Stopping, Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority}
+	return &peerpb.GroupAnswer_Member{Id: id, Alive: s.Alive, Beating: s.Beating, Stopping: s.Stopping, Epoch: s.End.Epoch, Offset: s.End.Offset, Priority: s.Priority}
 }
 
 func statusOf(m *peerpb.GroupAnswer_Member) Status {
-	return Status{Alive: m.GetAlive(), Stopping: m.GetStopping(), End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority()}
+	return Status{Alive: m.GetAlive(), Beating: m.GetBeating(), Stopping: m.GetStopping(), End: protocol.LogEnd{Epoch: m.GetEpoch(), Offset: m.GetOffset()}, Priority: m.GetPriority()}
 }

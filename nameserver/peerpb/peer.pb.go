@@ -1454,6 +1454,7 @@ type GroupAnswer_Member struct {
 	Offset        int64                  `protobuf:"zigzag64,4,opt,name=offset" json:"offset,omitempty"`
 	Priority      int32                  `protobuf:"zigzag32,5,opt,name=priority" json:"priority,omitempty"`
 	Stopping      bool                   `protobuf:"varint,6,opt,name=stopping" json:"stopping,omitempty"` // the broker has just unregistered
+	Beating       bool                   `protobuf:"varint,7,opt,name=beating" json:"beating,omitempty"`   // the broker has not missed its latest heartbeat
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1526,6 +1527,13 @@ func (x *GroupAnswer_Member) GetPriority() int32 {
 func (x *GroupAnswer_Member) GetStopping() bool {
 	if x != nil {
 		return x.Stopping
+	}
+	return false
+}
+
+func (x *GroupAnswer_Member) GetBeating() bool {
+	if x != nil {
+		return x.Beating
 	}
 	return false
 }
@@ -1635,16 +1643,17 @@ const file_peer_proto_rawDesc = "" +
 	"\bSuspects\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\")\n" +
 	"\rGroupQuestion\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xa8\x02\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xc2\x02\n" +
 	"\vGroupAnswer\x12:\n" +
-	"\x06groups\x18\x01 \x03(\v2\".namesrv.peer.v1.GroupAnswer.GroupR\x06groups\x1a\x94\x01\n" +
+	"\x06groups\x18\x01 \x03(\v2\".namesrv.peer.v1.GroupAnswer.GroupR\x06groups\x1a\xae\x01\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x14\n" +
 	"\x05alive\x18\x02 \x01(\bR\x05alive\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x11R\x05epoch\x12\x16\n" +
 	"\x06offset\x18\x04 \x01(\x12R\x06offset\x12\x1a\n" +
 	"\bpriority\x18\x05 \x01(\x11R\bpriority\x12\x1a\n" +
-	"\bstopping\x18\x06 \x01(\bR\bstopping\x1aF\n" +
+	"\bstopping\x18\x06 \x01(\bR\bstopping\x12\x18\n" +
+	"\abeating\x18\a \x01(\bR\abeating\x1aF\n" +
 	"\x05Group\x12=\n" +
 	"\amembers\x18\x01 \x03(\v2#.namesrv.peer.v1.GroupAnswer.MemberR\amembers\"\t\n" +
 	"\aCheckup\"\xc9\x01\n" +

@@ -8,6 +8,7 @@ import (
 )
 
 const (
+	handoverLimit  = 10 * time.Second      // how long the answer to a master that has stepped down waits for the election
 	newMasterLimit = 2 * time.Second       // how long the answer to a slave waits for its new master
 	newMasterPoll  = 10 * time.Millisecond // time between two looks at the tables
 
@@ -15,31 +16,43 @@ const (
 	maxWaitingSlaves = 256
 )
 
-// awaitNewMaster delays the answer to a slave until its newly elected master has registered in its role.
+// awaitNewMaster delays the answer to a slave until its new master is elected, and has registered in its role.
 //
 // A slave connects to the master as soon as it has the answer. A broker that is just becoming master closes such a connection,
 // and the slave tries again only after 5 s. The connection can also cause an exception in ReplicasManager.changeToMaster of
 // RocketMQ 5.5.0. That broker has then stored the new epoch, so it stays a slave and ignores all further notices of this election.
 // An answer without the master is no alternative, because the slave asks again only after 30 s.
 func (h *Handlers) awaitNewMaster(ctx context.Context, who brokerID) {
-	if !isAheadOfMaster(h.State(), who) {
+	h.holdAnswer(ctx, handoverLimit, func() bool { return hasSteppedDown(h.State(), who) })
+	h.holdAnswer(ctx, newMasterLimit, func() bool { return isAheadOfMaster(h.State(), who) })
+}
+
+// holdAnswer waits while isEarly returns true, for at most the given time.
+func (h *Handlers) holdAnswer(ctx context.Context, limit time.Duration, isEarly func() bool) {
+	if !isEarly() {
 		return
 	}
 	defer h.waitingSlaves.Add(-1)
 	if h.waitingSlaves.Add(1) > maxWaitingSlaves {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, newMasterLimit)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	poll := time.NewTicker(newMasterPoll)
 	defer poll.Stop()
-	for isAheadOfMaster(h.State(), who) {
+	for isEarly() {
 		select {
 		case <-poll.C:
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// hasSteppedDown reports whether the old master of a handover that is under way registers as a slave.
+func hasSteppedDown(state *fsm.State, who brokerID) bool {
+	set := state.ElectionGroup(who.broker)
+	return who.id != 0 && set.IsHandingOver() && set.MasterAddr() == who.addr
 }
 
 // isAheadOfMaster reports whether a slave of our controller has registered with a higher epoch than its master.

@@ -78,7 +78,7 @@ func (c *Client) record(addr string, code protocol.Code, answer *protocol.Comman
 		if !last.lacksRight || last.code == code {
 			delete(c.refusals, addr)
 		}
-	case code == protocol.GetBrokerConfig: // only the doctor asks this, and works without the answer
+	case code == protocol.GetBrokerConfig: // those who ask this work without the answer
 	case known || len(c.refusals) < maxRefusals:
 		// A broker uses the same response code for a wrong key and for a missing right.
 		c.refusals[addr] = refusal{code: code, remark: fmt.Sprintf("%.*s", maxRemark, answer.Remark),

@@ -23,19 +23,21 @@ func TestMasterMovedWithKeys(t *testing.T) {
 }
 
 // TestHandoverInterrupted promises that a broker group gets one master within 15 s, and loses no acknowledged message,
-// if the leader or the chosen broker is killed while the old master is being told to step down. An old master that
-// does not answer delays the election by at most 5 s, and the command and the history warn of lost messages.
+// if the leader or the chosen broker is killed before or after the old master has stepped down. An old master that
+// hangs or is killed delays the election by at most 5 s, and the command and the history warn of lost messages.
 func TestHandoverInterrupted(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)
 	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.properties", withController))
 	g := harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients())
-	for range 3 {
+	for range 2 {
 		killLeaderInHandover(t, c, g)
 		killChosenInHandover(t, c, g)
 	}
+	killAfterStepDown(t, c, g)
 	g.Check(t) // stops the producers, because a paused master may lose messages when it continues
 	electBesidePausedMaster(t, c, g)
+	killOldInHandover(t, c, g)
 	g.Check(t)
 }
 
@@ -104,13 +106,71 @@ func killChosenInHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGro
 	h := beginHandover(t, c, g, c.Nodes[0])
 	h.chosen.Kill()
 	signalBroker(t, h.old, syscall.SIGCONT)
+	took := h.awaitMaster(t, g, h.old)
 	code, output := h.result(t)
 	if code == 0 {
 		t.Errorf("the command has succeeded although the chosen broker is dead: %s", output)
 	}
-	took := h.awaitMaster(t, g, h.old)
 	t.Logf("chosen broker killed: the old master accepts messages after %v; exit code %d: %s", took, code, output)
 	g.Restart(t, h.chosen, c.Clients()...)
+}
+
+// stepDown lets the old master step down while the chosen broker is paused, so that the leader waits for the end of its log.
+func (h handover) stepDown(t *testing.T, g *harness.BrokerGroup) {
+	t.Helper()
+	signalBroker(t, h.chosen, syscall.SIGSTOP)
+	signalBroker(t, h.old, syscall.SIGCONT)
+	harness.Eventually(t, 10*time.Second, "the old master of "+g.Name()+" is a slave", func() error {
+		answer, err := harness.Try(t, h.old.Addr, &rocketmq.Frame{Code: 26}) // GET_BROKER_CONFIG
+		if err != nil {
+			return err
+		}
+		return harness.Contains(answer.Body, "brokerRole=SLAVE")
+	})
+}
+
+func killAfterStepDown(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
+	t.Helper()
+	leader, followers := harness.Leader(t, c)
+	g.Controllers = c.Clients(leader)
+	h := beginHandover(t, c, g, followers[0])
+	h.stepDown(t, g)
+	leader.Kill()
+	signalBroker(t, h.chosen, syscall.SIGCONT)
+	code, output := h.result(t)
+	gap := g.AwaitMessageAt(t, h.chosen, h.began)
+	if t.Logf("leader killed after the step-down: no message for %v; exit code %d: %s", gap, code, output); gap > 15*time.Second {
+		t.Error("want a master within 15 s")
+	}
+	harness.Start(t, leader)
+	harness.AwaitReady(t, c.Nodes...)
+	g.Controllers = c.Clients()
+
+	h = beginHandover(t, c, g, leader)
+	h.stepDown(t, g)
+	h.chosen.Kill()
+	t.Logf("chosen broker killed after the step-down: the old master accepts messages after %v", h.awaitMaster(t, g, h.old))
+	h.result(t)
+	g.Restart(t, h.chosen, c.Clients()...)
+}
+
+func killOldInHandover(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
+	t.Helper()
+	for _, hasSteppedDown := range []bool{false, true} {
+		h := beginHandover(t, c, g, c.Nodes[0])
+		if hasSteppedDown {
+			h.stepDown(t, g)
+		}
+		h.old.Kill()
+		signalBroker(t, h.chosen, syscall.SIGCONT)
+		harness.Eventually(t, 15*time.Second-harness.Since(h.began), "a writable master", func() error {
+			return rocketmq.ErrorOf(harness.Try(t, h.chosen.Addr, rocketmq.SendMessage(g.Name(), "to the new master")))
+		})
+		t.Logf("old master killed (stepped down: %t): a writable master after %v", hasSteppedDown, harness.Since(h.began))
+		_, output := h.result(t)
+		harness.CheckWords(t, output, lossWarning)
+		g.Restart(t, h.old, c.Clients()...)
+	}
 }
 
 func electBesidePausedMaster(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
@@ -158,11 +218,4 @@ func namesMaster(t *testing.T, controller string, g *harness.BrokerGroup, master
 		err = fmt.Errorf("%s answers %+v, want the master %s", controller, e, master.Addr)
 	}
 	return err
-}
-
-func signalBroker(t *testing.T, b *rocketmq.Broker, sig syscall.Signal) {
-	t.Helper()
-	if err := b.Signal(sig); err != nil {
-		t.Fatal(err)
-	}
 }

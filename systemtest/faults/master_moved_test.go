@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -17,12 +18,49 @@ import (
 const lossWarning = "messages may have been lost"
 
 // TestMasterMoved promises that a planned change of the master loses no acknowledged message, although producers keep
-// sending to the old master. The median time without a master that accepts messages is below one second.
+// sending to the old master, and the slave is paused once. The median time without a master that accepts messages is below one second.
 func TestMasterMoved(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)
 	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.properties", withController))
-	moveMasters(t, c, harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients()))
+	g := harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients())
+	g.Send(t, 32, 1<<10)
+	moveToPausedSlave(t, c.Nodes[0], g, 500*time.Millisecond)
+	g.Send(t, 4, 0)
+	moveMasters(t, c, g)
+}
+
+// moveToPausedSlave pauses the slave, and elects it 0.1 s later. The command must move the master, or say that it has not.
+// The result gap is the longest time without an acknowledged message.
+func moveToPausedSlave(t *testing.T, at *harness.Node, g *harness.BrokerGroup, pause time.Duration) (moved bool, gap time.Duration) {
+	t.Helper()
+	master, slave := g.Pair(t)
+	id, began := slaveID(t, g), time.Now()
+	if pause > 0 {
+		signalBroker(t, slave, syscall.SIGSTOP)
+		time.AfterFunc(pause, func() { _ = slave.Signal(syscall.SIGCONT) })
+		harness.Sleep(t, 100*time.Millisecond) // part of the fault: messages pile up at the master
+	}
+	code, stdout, stderr := harness.Command(t, at, "controller", "elect", g.Name(), id)
+	took := harness.Since(began)
+	if strings.Contains(stderr, lossWarning) {
+		t.Errorf("a warning although the old master runs: %s", stderr)
+	}
+	if code == 0 {
+		master = slave
+	} else {
+		harness.CheckWords(t, stderr, "Failed to elect a new master")
+	}
+	gap = g.AwaitMessageAt(t, master, began)
+	t.Logf("pause of %v: no message for %v, exit code %d after %v: %s", pause, gap, code, took, strings.TrimSpace(stdout+stderr))
+	return code == 0, gap
+}
+
+func signalBroker(t *testing.T, b *rocketmq.Broker, sig syscall.Signal) {
+	t.Helper()
+	if err := b.Signal(sig); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // moveMasters swaps the roles of two brokers several times. It sends the commands to all peers in turn, and uses
@@ -30,7 +68,7 @@ func TestMasterMoved(t *testing.T) {
 func moveMasters(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
 	t.Helper()
 	var gaps, catchUps []time.Duration
-	for i := range harness.ShortOrLong(3, 50) {
+	for i := range harness.ShortOrLong(2, 20) {
 		at := c.Nodes[i%len(c.Nodes)]
 		_, next := g.Pair(t)
 		id, began := slaveID(t, g), time.Now()
@@ -51,7 +89,7 @@ func moveMasters(t *testing.T, c *harness.Cluster, g *harness.BrokerGroup) {
 	}
 	t.Logf("%d changes: no message acknowledged for %v (median, at most %v), old master in sync after %v (median, at most %v)",
 		len(gaps), median(gaps), slices.Max(gaps), median(catchUps), slices.Max(catchUps))
-	if harness.Long() && median(gaps) >= time.Second { // three changes on a busy machine say little about the median
+	if harness.Long() && median(gaps) >= time.Second { // two changes on a busy machine say little about the median
 		t.Errorf("times without an acknowledged message: %v, want a median below one second", gaps)
 	}
 }

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -21,10 +22,12 @@ type BrokerGroup struct {
 
 	name        string // name of the broker group, and also of its topic
 	nameServers []string
+	properties  []string                    // further settings of the brokers
 	key         rocketmq.Key                // signs the requests to the brokers; empty if they check no keys
 	brokers     map[string]*rocketmq.Broker // brokers by address
 	cancel      context.CancelFunc          // ends the producers
 	wg          sync.WaitGroup
+	sent        atomic.Int64 // number of messages so far
 
 	mu      sync.Mutex // guards the fields below
 	acked   []message
@@ -33,6 +36,9 @@ type BrokerGroup struct {
 	failed  []error
 }
 
+// bytesPerSecond limits what one producer sends on average, because the brokers keep all messages on the disk.
+const bytesPerSecond = 1 << 20
+
 type message struct {
 	id, body string
 	broker   string // address of the broker that acknowledged it
@@ -40,10 +46,10 @@ type message struct {
 }
 
 // StartBrokerGroup starts the given number of brokers, and producers that send messages to them. The brokers have the
-// settings that docs/controller.md recommends for a group of this size.
-func StartBrokerGroup(t *testing.T, size int, nameServers, controllers []string) *BrokerGroup {
+// settings that docs/controller.md recommends for a group of this size, and the given ones.
+func StartBrokerGroup(t *testing.T, size int, nameServers, controllers []string, properties ...string) *BrokerGroup {
 	t.Helper()
-	return (&BrokerGroup{Controllers: controllers, nameServers: nameServers}).start(t, size)
+	return (&BrokerGroup{Controllers: controllers, nameServers: nameServers, properties: properties}).start(t, size)
 }
 
 // StartBrokerGroupWithKeys is like [StartBrokerGroup], but the brokers check keys, and the producers sign their messages.
@@ -61,21 +67,30 @@ func (g *BrokerGroup) start(t *testing.T, size int) *BrokerGroup {
 		Properties: []string{"enableControllerMode=true", "allAckInSyncStateSet=true", "haSendHeartbeatInterval=1500",
 			"controllerAddr=" + strings.Join(g.Controllers, ";")},
 	}
+	config.Properties = append(config.Properties, g.properties...)
 	if size > 2 {
 		config.Properties = append(config.Properties, "minInSyncReplicas=2")
 	}
 	for _, b := range StartBrokers(t, slices.Repeat([]rocketmq.BrokerConfig{config}, size)...) {
 		g.brokers[b.Addr] = b
 	}
-	master := g.AwaitInSync(t).Addr
+	g.cancel = func() {}
+	t.Cleanup(g.stop)
+	g.Send(t, 4, 0)
+	return g
+}
+
+// Send replaces the producers by the given number, whose messages have at least size bytes. It waits for the first message.
+func (g *BrokerGroup) Send(t *testing.T, producers, size int) {
+	t.Helper()
+	g.stop()
+	master, padding := g.AwaitInSync(t).Addr, strings.Repeat(" ", size)
 	ctx, cancel := context.WithCancel(t.Context())
 	g.cancel = cancel
-	for producer := range 4 {
-		g.wg.Go(func() { g.sendMessages(ctx, producer, append([]string{master}, g.addrsExcept(master)...)) })
+	for producer := range producers {
+		g.wg.Go(func() { g.sendMessages(ctx, producer, padding, append([]string{master}, g.addrsExcept(master)...)) })
 	}
-	t.Cleanup(g.stop)
 	g.AwaitMessage(t)
-	return g
 }
 
 func (g *BrokerGroup) stop() {
@@ -98,20 +113,20 @@ func (g *BrokerGroup) addrsExcept(addr string) (all []string) {
 //
 // Each producer waits a different time for an answer. Therefore, when a paused master is resumed, some producers still
 // get its late answers.
-func (g *BrokerGroup) sendMessages(ctx context.Context, producer int, addrs []string) {
+func (g *BrokerGroup) sendMessages(ctx context.Context, producer int, padding string, addrs []string) {
 	pool := &Pool{Timeout: tryTimeout + time.Duration(producer)*300*time.Millisecond}
 	defer pool.Close()
-	for i, turn := 0, 0; ctx.Err() == nil; i++ {
-		body := fmt.Sprintf("<message %d of producer %d>", i, producer)
+	for turn := 0; ctx.Err() == nil; {
+		body := fmt.Sprintf("<message %d of producer %d>", g.sent.Add(1), producer)
 		broker := addrs[turn%len(addrs)]
-		answer, err := pool.Call(context.WithoutCancel(ctx), broker, g.key.Sign(rocketmq.SendMessage(g.name, body)))
+		answer, err := pool.Call(context.WithoutCancel(ctx), broker, g.key.Sign(rocketmq.SendMessage(g.name, body+padding)))
 		if err = rocketmq.ErrorOf(answer, err); err != nil {
 			g.record(message{body: body}, err)
 			turn++
 		} else {
 			g.record(message{answer.Fields["msgId"], body, broker, time.Now()}, nil)
 		}
-		sleep(ctx, 5*time.Millisecond)
+		sleep(ctx, 5*time.Millisecond+rand.N(1+2*time.Duration(len(padding))*time.Second/bytesPerSecond))
 	}
 }
 

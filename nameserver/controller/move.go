@@ -1,0 +1,141 @@
+package controller
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"namesrv/cluster"
+	"namesrv/fsm"
+	"namesrv/fsm/elections"
+	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/peers"
+	"namesrv/remoting/protocol"
+)
+
+// The peer that gets the request to move a live master only logs the plan, and waits. The leader does the rest (handover.go),
+// so that a leader that takes over in between runs the same code.
+
+const (
+	maxMoves = 4 // attempts of one command. Under a load of large messages, the old master is often ahead
+
+	// resyncLimit is how long the next attempt waits for the chosen broker, which connects to its master again after 5 s.
+	resyncLimit = 12 * time.Second
+	moveTime    = 3 * time.Second // time that must be left for another attempt
+
+	movePoll = 10 * time.Millisecond // time between two looks at the tables
+)
+
+// Elected is the result of an election.
+type Elected struct {
+	*elections.Set
+	// Warning is "", or says why acknowledged messages may have been lost.
+	Warning string
+}
+
+const (
+	warningUnconfirmed = "messages may have been lost: the old master hangs or is gone, so its log could not be compared with that of the new one"
+	warningUpgrade     = "messages may have been lost: a move is safe only when all peers run a version with feature level 5"
+)
+
+// notMoved is the error of a move after which the chosen broker is not master.
+type notMoved struct {
+	set *elections.Set
+	why error
+}
+
+func (e notMoved) Error() string {
+	return fmt.Sprintf("Failed to elect a new master: %v. The master of %s is broker %d at %s", e.why, e.set.Name, e.set.Master, e.set.MasterAddr())
+}
+
+func (e notMoved) Unwrap() []error {
+	return []error{e.why, &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: e.Error()}}
+}
+
+// handOver moves the role of a live master to another broker, and waits until that is done.
+func (h *Handlers) handOver(ctx context.Context, set *elections.Set, known map[int64]Status, to int64) (Elected, error) {
+	planned, isChecked := set, h.Group.FeatureLevel() >= fsm.CheckedHandoverLevel
+	if set.Handover.To != to {
+		err := h.checkSuccessor(ctx, set, to)
+		if err != nil {
+			return Elected{}, err
+		}
+		planned, err = h.update(ctx, set.Name, elections.Plan(electionOf(set, known, to)), func(now *elections.Set) bool {
+			return now != nil && (now.Handover.To == to || now.MasterEpoch > set.MasterEpoch)
+		})
+		if errors.Is(err, cluster.ErrTooNew) {
+			elected, err := h.electNow(ctx, set, known, to)
+			return Elected{elected, warningUpgrade}, err
+		}
+		if err != nil {
+			return Elected{}, err
+		}
+	}
+	wake := &peerpb.Message{Kind: &peerpb.Message_Suspects{Suspects: &peerpb.Suspects{Brokers: []string{set.Name}}}}
+	_ = peers.Ask(ctx, h.Group, "", wake, nil) // otherwise the leader finds the handover with its next scan
+	now, hasEnded := h.await(ctx, set.Name, func(now *elections.Set) bool { return !now.IsHandingOver() || now.Handover != planned.Handover })
+	switch {
+	case !hasEnded:
+		return Elected{}, fmt.Errorf("%w: the leader goes on with the change of the master", cluster.ErrUnknownOutcome)
+	case now == nil:
+		return Elected{}, &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: set.Name + " has just been deleted"}
+	case now.Master != to:
+		why := cmp.Or(h.Store.State().Obstacle(now), fmt.Sprintf("broker %d is gone or lacks messages, see namesrv events", to))
+		return Elected{}, notMoved{now, errors.New(why)}
+	case now.Forced:
+		return Elected{now, warningUnconfirmed}, nil
+	case !isChecked:
+		return Elected{now, warningUpgrade}, nil
+	}
+	return Elected{Set: now}, nil
+}
+
+// checkSuccessor spares the producers a handover that cannot succeed, because the chosen broker hangs or refuses our key. If the
+// master does not answer either, the leader decides: this peer may have no way to the brokers.
+func (h *Handlers) checkSuccessor(ctx context.Context, set *elections.Set, to int64) error {
+	chosen, _ := set.Member(to)
+	_, why := askLogEnd(ctx, h.Brokers, chosen.Addr, successorLimit)
+	if why == nil {
+		return nil
+	}
+	if _, err := askName(ctx, h.Brokers, set.MasterAddr()); err != nil {
+		return nil
+	}
+	return notMoved{set, why}
+}
+
+// awaitSync waits until a broker is in sync again after a failed move, and reports whether there is time for another one.
+func (h *Handlers) awaitSync(ctx context.Context, broker string, id int64) bool {
+	limit := resyncLimit
+	if end, ok := ctx.Deadline(); ok {
+		limit = min(limit, time.Until(end)-moveTime)
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	_, isInSync := h.await(ctx, broker, func(now *elections.Set) bool { return now != nil && now.IsInSync(id) })
+	return isInSync && ctx.Err() == nil
+}
+
+// await waits until the record of a group, which can be nil, satisfies done. The result is false if ctx ends first.
+func (h *Handlers) await(ctx context.Context, broker string, done func(*elections.Set) bool) (*elections.Set, bool) {
+	for {
+		if now := h.Store.State().ElectionGroup(broker); done(now) {
+			return now, true
+		}
+		if !pause(ctx, movePoll) {
+			return nil, false
+		}
+	}
+}
+
+// pause waits for the given time. The result is false if ctx ends first.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
