@@ -39,8 +39,8 @@ func controllerCommand() *cli.Command {
 				Name: "elect", Usage: "make a broker the master of its group", ArgsUsage: "NAME ID",
 				Description: "The broker must be alive and in sync. controller show prints the IDs. The old master steps down, and the broker is\n" +
 					"elected only if it has the old master's whole log. Otherwise the old master stays: the command tries up to four\n" +
-					"times, and then fails. If the old master hangs or dies meanwhile, the command goes on, and warns that messages\n" +
-					"may have been lost.\n\nExample:\n  namesrv controller elect broker-a 2",
+					"times, and then fails. If the old master hangs or dies meanwhile, or a peer runs a release before 1.1.0, the\n" +
+					"command goes on, and warns that messages may have been lost.\n\nExample:\n  namesrv controller elect broker-a 2",
 				Flags: kit.ClientFlagsWithin(30 * time.Second), Action: kit.ChangeAction("namesrv controller list", controllerElect),
 			},
 			{

@@ -73,7 +73,11 @@ const maxTries = 3
 func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (Elected, error) {
 	for try := 1; ; try++ {
 		elected, err := h.elect(ctx, broker, wish{id: id, designated: true})
-		if !errors.As(err, new(notMoved)) || errors.Is(err, errRefuses) || try == maxMoves || !h.awaitSync(ctx, broker, id) {
+		if try > 1 && (errors.Is(err, errMasterStays) || err == nil && !elected.isPlanned) { // the old master has died since the last attempt
+			return Elected{Set: elected.Set, Warning: warningUnconfirmed}, nil
+		}
+		isFinal := !errors.As(err, new(notMoved)) || errors.Is(err, errRefuses) || errors.Is(err, errForced)
+		if isFinal || try == maxMoves || !h.awaitSync(ctx, broker, id) {
 			return elected, err
 		}
 	}
@@ -98,6 +102,7 @@ func (h *Handlers) elect(ctx context.Context, broker string, w wish) (elected El
 		}
 		if w.designated && (set.IsHandingOver() || h.Heartbeats.isMasterAlive(ctx, h.Brokers, set, known)) {
 			elected, err = h.handOver(ctx, set, known, winner)
+			elected.isPlanned = true
 		} else {
 			elected.Set, err = h.electNow(ctx, set, known, winner)
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -82,6 +83,10 @@ func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers Brokers, set *el
 // log of all living brokers that have every acknowledged message. If there is none and enableElectUncleanMaster is set, it
 // chooses from all living brokers. ok is false if nobody can become master.
 func choose(ctx context.Context, brokers Brokers, state *fsm.State, set *elections.Set, known map[int64]Status) (winner candidate, ok bool) {
+	if set.IsHandingOver() { // the old master may still return, so a broker that has just begun to hang must not lock it out
+		known = maps.Clone(known)
+		maps.DeleteFunc(known, func(_ int64, s Status) bool { return !s.Beating })
+	}
 	if chosen, ok := successor(set, known, state.Options().EnableElectUncleanMaster); ok {
 		return chosen, true
 	}

@@ -53,7 +53,8 @@ func (l *leader) finishHandover(ctx context.Context, set *elections.Set) bool {
 		return true
 	}
 	if errors.As(obstacle, new(silentMaster)) && !known[now.Master].Beating || !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, now, known) {
-		return l.force(ctx, now, known)
+		l.fail("the old master has not confirmed that it steps down: messages may be lost", "broker", now.Name, "master", now.MasterAddr())
+		return l.elect(ctx, now, known) // if no other broker runs either, the handover stays for the next scan
 	}
 	if obstacle == nil {
 		obstacle = fmt.Errorf("broker %d is gone, or no longer in sync", now.Handover.To)
@@ -65,16 +66,6 @@ func (l *leader) finishHandover(ctx context.Context, set *elections.Set) bool {
 	}
 	l.install(ctx, now, known, change)
 	return true
-}
-
-// force ends a handover whose old master hangs or is gone. If no other broker runs either, the handover stays for the next scan.
-func (l *leader) force(ctx context.Context, set *elections.Set, known map[int64]Status) bool {
-	for id, s := range known {
-		s.Alive = s.Beating && id != set.Master
-		known[id] = s
-	}
-	l.fail("the old master has not confirmed that it steps down: messages may be lost", "broker", set.Name, "master", set.MasterAddr())
-	return l.elect(ctx, set, known)
 }
 
 // stepDown tells the old master of a handover that it is a slave, and returns nil if it accepts no more messages. Repeating the

@@ -33,12 +33,17 @@ type Elected struct {
 	*elections.Set
 	// Warning is "", or says why acknowledged messages may have been lost.
 	Warning string
+
+	isPlanned bool // the old master was alive
 }
 
 const (
 	warningUnconfirmed = "messages may have been lost: the old master hangs or is gone, so its log could not be compared with that of the new one"
 	warningUpgrade     = "messages may have been lost: a move is safe only when all peers run a version with feature level 5"
 )
+
+// errForced ends a move in which a third broker has replaced the old master.
+var errForced = errors.New(warningUnconfirmed)
 
 // notMoved is the error of a move after which the chosen broker is not master.
 type notMoved struct {
@@ -67,7 +72,7 @@ func (h *Handlers) handOver(ctx context.Context, set *elections.Set, known map[i
 		})
 		if errors.Is(err, cluster.ErrTooNew) {
 			elected, err := h.electNow(ctx, set, known, to)
-			return Elected{elected, warningUpgrade}, err
+			return Elected{Set: elected, Warning: warningUpgrade}, err
 		}
 		if err != nil {
 			return Elected{}, err
@@ -81,13 +86,15 @@ func (h *Handlers) handOver(ctx context.Context, set *elections.Set, known map[i
 		return Elected{}, fmt.Errorf("%w: the leader goes on with the change of the master", cluster.ErrUnknownOutcome)
 	case now == nil:
 		return Elected{}, &elections.Refusal{Code: protocol.ElectMasterFailed, Remark: set.Name + " has just been deleted"}
+	case now.Master != to && now.Forced:
+		return Elected{}, notMoved{now, errForced}
 	case now.Master != to:
 		why := cmp.Or(h.Store.State().Obstacle(now), fmt.Sprintf("broker %d is gone or lacks messages, see namesrv events", to))
 		return Elected{}, notMoved{now, errors.New(why)}
 	case now.Forced:
-		return Elected{now, warningUnconfirmed}, nil
+		return Elected{Set: now, Warning: warningUnconfirmed}, nil
 	case !isChecked:
-		return Elected{now, warningUpgrade}, nil
+		return Elected{Set: now, Warning: warningUpgrade}, nil
 	}
 	return Elected{Set: now}, nil
 }
