@@ -20,7 +20,7 @@ func TestMovesUnderLoad(t *testing.T) {
 		size   int
 		allAck bool
 	}{{1 << 10, true}, {64 << 10, true}, {1 << 20, true}, {16 << 10, false}} {
-		t.Run(fmt.Sprintf("%d bytes, allAck %t", tc.size, tc.allAck), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%d bytes allAck %t", tc.size, tc.allAck), func(t *testing.T) { // brokers would split their path at a comma
 			c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.properties", withController))
 			g := harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients(), fmt.Sprint("allAckInSyncStateSet=", tc.allAck))
 			var gaps, catchUps []time.Duration
