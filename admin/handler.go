@@ -24,7 +24,7 @@ import (
 
 const (
 	memberTimeout  = 30 * time.Second // time limit for changes of the cluster membership, which may need a new leader first
-	electTimeout   = 28 * time.Second // time limit for all attempts to move a master; the command waits 30 s
+	electTimeout   = 55 * time.Second // time limit for all attempts to move a master; the command waits a minute
 	restoreTimeout = 20 * time.Second // time limit for creating topics at a broker
 	maxScrapes     = 4                // maximum number of concurrent requests for /metrics
 )

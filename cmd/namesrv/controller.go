@@ -41,7 +41,7 @@ func controllerCommand() *cli.Command {
 					"elected only if it has the old master's whole log. Otherwise the old master stays: the command tries up to four\n" +
 					"times, and then fails. If the old master hangs or dies meanwhile, or a peer runs a release before 1.1.0, the\n" +
 					"command goes on, and warns that messages may have been lost.\n\nExample:\n  namesrv controller elect broker-a 2",
-				Flags: kit.ClientFlagsWithin(30 * time.Second), Action: kit.ChangeAction("namesrv controller list", controllerElect),
+				Flags: kit.ClientFlagsWithin(time.Minute), Action: kit.ChangeAction("namesrv controller list", controllerElect),
 			},
 			{
 				Name: "clean", Usage: "delete brokers that will not return", ArgsUsage: "NAME [ID...]",

@@ -21,8 +21,9 @@ import (
 const (
 	maxMoves = 4 // attempts of one command. Under a load of large messages, the old master is often ahead
 
-	// resyncLimit is how long the next attempt waits for the chosen broker, which connects to its master again after 5 s.
-	resyncLimit = 12 * time.Second
+	// resyncLimit is how long the next attempt waits for the chosen broker, which connects to its master again after 5 s,
+	// and must then catch up.
+	resyncLimit = 40 * time.Second
 	moveTime    = 3 * time.Second // time that must be left for another attempt
 
 	movePoll = 10 * time.Millisecond // time between two looks at the tables
@@ -115,6 +116,9 @@ func (h *Handlers) checkSuccessor(ctx context.Context, set *elections.Set, to in
 
 // awaitSync waits until a broker is in sync again after a failed move, and reports whether there is time for another one.
 func (h *Handlers) awaitSync(ctx context.Context, broker string, id int64) bool {
+	if !askAll(ctx, h.Group, []string{broker})[0][id].Alive {
+		return false
+	}
 	limit := resyncLimit
 	if end, ok := ctx.Deadline(); ok {
 		limit = min(limit, time.Until(end)-moveTime)
