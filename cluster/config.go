@@ -16,16 +16,19 @@ import (
 	"namesrv/cluster/machine"
 	"namesrv/internal/hostport"
 	"namesrv/internal/membership"
+	"namesrv/internal/system"
 )
 
 // Config describes a [Node]. It must not be changed after [Open].
 type Config struct {
 	NodeID  string // name of this peer, given by the operator; stored in the data directory
 	DataDir string
+	Disk    system.Disk // can be nil
 
-	Listener  net.Listener // listener of the peer port; the Node closes it
-	Advertise string       // HOST:PORT at which other peers reach Listener; names are resolved for each connection
-	TLS       *tls.Config  // TLS for incoming and outgoing connections between peers; nil = no TLS
+	Network   system.Network // nil is that of the operating system
+	Listener  net.Listener   // listener of the peer port; the Node closes it
+	Advertise string         // HOST:PORT at which other peers reach Listener; names are resolved for each connection
+	TLS       *tls.Config    // TLS for incoming and outgoing connections between peers; nil = no TLS
 	// TLSOptional makes this peer also use connections without TLS, if the other peer does not use TLS yet. With it, an
 	// operator can switch the peers of a running cluster to TLS one after another.
 	TLSOptional bool

@@ -105,7 +105,7 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 	n.working.Store(newPeriod(n.ctx))
 	n.wg.Go(func() { n.clock.Run(n.ctx) })
 	n.network = peer.New(peer.Config{
-		Listener: cfg.Listener, Advertise: cfg.Advertise, TLS: cfg.TLS, TLSOptional: cfg.TLSOptional,
+		Network: cfg.Network, Listener: cfg.Listener, Advertise: cfg.Advertise, TLS: cfg.TLS, TLSOptional: cfg.TLSOptional,
 		RoundTrip: cfg.Profile.RoundTrip, Local: local{n}, Logger: n.log, Advise: cfg.Advise,
 	})
 	n.machine = machine.New(cfg.Machine, id.MemberID, id.Since, n.stopWithError)
@@ -174,7 +174,7 @@ func (n *Node) enterCluster(uuid string, first ...*raft.Log) error {
 func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 	id := n.dir.Identity()
 	store, err := n.dir.OpenStore(disk.StoreConfig{
-		Suspend: n.suspend, Resume: n.resume, Stop: n.ctx.Done(), Failed: n.stopWithError, Wrote: n.wrote, NeedsFollower: n.needsFollower,
+		Disk: n.cfg.Disk, Suspend: n.suspend, Resume: n.resume, Stop: n.ctx.Done(), Failed: n.stopWithError, Wrote: n.wrote, NeedsFollower: n.needsFollower,
 	})
 	if err != nil {
 		return err

@@ -76,7 +76,7 @@ func (n *Node) saveApplied(rt *raftParts) {
 		if !found || now == saved {
 			continue
 		}
-		err := n.dir.SaveApplied(now)
+		err := n.cfg.Disk.Write(func() error { return n.dir.SaveApplied(now) })
 		if err == nil {
 			saved = now
 		} else if !warned {

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"namesrv/internal/system"
 	"namesrv/remoting/protocol"
 )
 
@@ -52,9 +53,7 @@ func NewClient(cfg ClientConfig) *Client {
 	cfg.IdleTimeout = cmp.Or(cfg.IdleTimeout, 120*time.Second)
 	cfg.MaxFrame = cmp.Or(cfg.MaxFrame, protocol.MaxFrame)
 	if cfg.Dial == nil {
-		cfg.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", addr)
-		}
+		cfg.Dial = system.OrKernel(nil).Dial
 	}
 	c := &Client{cfg: cfg, links: map[string]*link{}}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())

@@ -115,6 +115,9 @@ func (c *Conn) OrderedArrival() time.Time { return c.srv.start.Add(c.dispatcher.
 // up, even if requests of the client are still unread, provided that they fit into the receive buffer. On systems other
 // than Linux and macOS, it is true until this server closes the connection.
 func (c *Conn) ClientIsThere() bool {
+	if s, ok := c.raw.(userSocket); ok {
+		return s.IsEstablished()
+	}
 	if _, isSocket := c.raw.(syscall.Conn); !isSocket {
 		return true
 	}

@@ -39,7 +39,10 @@ const victimsLife = time.Second
 // ones last. Use Keep for important clients, such as brokers. The connection also gets TCP keep-alive probes, which end
 // it soon if the other machine has restarted.
 func (c *Conn) Keep() {
-	if tcp, ok := c.raw.(*net.TCPConn); !c.keeping.Swap(true) && ok {
+	type prober interface {
+		SetKeepAliveConfig(net.KeepAliveConfig) error
+	}
+	if tcp, ok := c.raw.(prober); !c.keeping.Swap(true) && ok {
 		_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true}) // the server also works without probes
 	}
 }

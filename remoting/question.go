@@ -38,5 +38,6 @@ func (c *Conn) isResetByQuestion() bool {
 	c.mu.Lock()
 	q := c.question
 	c.mu.Unlock()
-	return q.conn != nil && !q.IsAnswered() && hasUnacknowledged(c.raw)
+	s, ok := c.raw.(userSocket)
+	return q.conn != nil && !q.IsAnswered() && (ok && s.HasUnacknowledged() || hasUnacknowledged(c.raw))
 }

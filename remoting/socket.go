@@ -23,3 +23,9 @@ func dropUnsent(nc net.Conn) {
 		_ = tcp.SetLinger(0)
 	}
 }
+
+// userSocket is a connection whose TCP does not run in the kernel, so that it has no file descriptor to ask.
+type userSocket interface {
+	IsEstablished() bool
+	HasUnacknowledged() bool
+}

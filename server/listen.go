@@ -1,26 +1,27 @@
 package server
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
 	"syscall"
 
 	"namesrv/internal/hostport"
+	"namesrv/internal/system"
 	"namesrv/internal/tlslimit"
 	"namesrv/server/config"
 	"namesrv/server/tlsconf"
 )
 
 // listen opens a TCP port. If this fails, the error names the flag of "namesrv server" that sets the address.
-func listen(flag string, addr hostport.Addr) (net.Listener, error) {
-	return listenWith(net.ListenConfig{}, flag, addr)
+func listen(cfg *config.Config, flag string, addr hostport.Addr) (net.Listener, error) {
+	return listenWith(cfg, net.ListenConfig{}, flag, addr)
 }
 
-func listenWith(tcp net.ListenConfig, flag string, addr hostport.Addr) (net.Listener, error) {
+func listenWith(cfg *config.Config, tcp net.ListenConfig, flag string, addr hostport.Addr) (net.Listener, error) {
 	tcp.SetMultipathTCP(false) // older kernels lack TCP_NOTSENT_LOWAT for such connections, with which package remoting limits unsent answers
-	l, err := tcp.Listen(context.Background(), "tcp", addr.String())
+	addr = cfg.Resolved(addr)
+	l, err := system.OrKernel(cfg.Network).Listen(tcp, addr.String())
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on %s: %w: %s with %s", addr, err, listenAdvice(err), flag)
 	}
@@ -30,7 +31,7 @@ func listenWith(tcp net.ListenConfig, flag string, addr hostport.Addr) (net.List
 // listenForClients opens the ports of Config.ClientListeners, or none of them.
 func listenForClients(cfg *config.Config) (all []net.Listener, err error) {
 	for _, wanted := range cfg.ClientListeners() {
-		l, err := listenWith(net.ListenConfig{KeepAlive: -1}, wanted.Flag, cfg.Resolved(wanted.Addr)) // only brokers get keep-alive probes, see remoting.Conn.Keep
+		l, err := listenWith(cfg, net.ListenConfig{KeepAlive: -1}, wanted.Flag, wanted.Addr) // only brokers get keep-alive probes, see remoting.Conn.Keep
 		if err != nil {
 			return nil, errors.Join(err, closeAll(all))
 		}
@@ -66,13 +67,13 @@ func listenAdvice(err error) string {
 // Clients authenticate with the admin token and need no certificate.
 func listenAdmin(cfg *config.Config) (net.Listener, error) {
 	if cfg.AdminCert == "" {
-		return listen(config.FlagAdminListen, cfg.Resolved(cfg.AdminListen))
+		return listen(cfg, config.FlagAdminListen, cfg.AdminListen)
 	}
 	conf, err := tlsconf.Admin(cfg)
 	if err != nil {
 		return nil, err
 	}
-	l, err := listen(config.FlagAdminListen, cfg.Resolved(cfg.AdminListen))
+	l, err := listen(cfg, config.FlagAdminListen, cfg.AdminListen)
 	if err != nil {
 		return nil, err
 	}

@@ -5,11 +5,12 @@ import (
 	"testing"
 
 	"namesrv/internal/hostport"
+	"namesrv/server/config"
 )
 
 // TestNoMultipathTCP promises that clients get a plain TCP connection, whose unsent answers in the kernel the server can limit.
 func TestNoMultipathTCP(t *testing.T) {
-	l, err := listen("--listen", hostport.Addr{Host: "127.0.0.1"})
+	l, err := listen(new(config.Config), "--listen", hostport.Addr{Host: "127.0.0.1"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"namesrv/format1"
 	"namesrv/internal/awake"
 	"namesrv/internal/settings"
+	"namesrv/internal/system"
 	"namesrv/internal/trend"
 	"namesrv/nameserver"
 	"namesrv/nameserver/store"
@@ -83,7 +84,7 @@ func open(cfg *config.Config) (_ *runningPeer, err error) {
 		return nil, err
 	}
 	p.adminAddr = withPort(cfg.AdminAdvertise, admins).String()
-	peers, err := listen(config.FlagPeerListen, cfg.Resolved(cfg.PeerListen))
+	peers, err := listen(cfg, config.FlagPeerListen, cfg.PeerListen)
 	if err != nil {
 		return nil, errors.Join(err, admins.Close())
 	}
@@ -133,6 +134,9 @@ func (p *runningPeer) openClientTLS() (err error) {
 		return err
 	}
 	dial, err := tlsconf.BrokerDial(p.cfg, mode)
+	if dial == nil { // without TLS
+		dial = system.OrKernel(p.cfg.Network).Dial
+	}
 	p.outgoing = remoting.NewClient(remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse})
 	return err
 }

@@ -16,6 +16,7 @@ import (
 	"namesrv/internal/hostport"
 	"namesrv/internal/membership"
 	"namesrv/internal/settings"
+	"namesrv/internal/system"
 	"namesrv/nameserver"
 	"namesrv/nameserver/store"
 	"namesrv/remoting"
@@ -49,7 +50,7 @@ func (p *runningPeer) clusterConfig(peers, admins net.Listener) (cluster.Config,
 		return cluster.Config{}, err
 	}
 	conf := cluster.Config{
-		NodeID: cfg.NodeID, DataDir: cfg.DataDir, Listener: peers,
+		NodeID: cfg.NodeID, DataDir: cfg.DataDir, Listener: peers, Network: cfg.Network, Disk: cfg.Disk,
 		TLS: tlsConfig, TLSOptional: tlsConfig != nil && cfg.PeerNetworkTrusted,
 		Advertise:         withPort(cfg.PeerAdvertise, peers).String(),
 		ClientAddr:        cfg.Advertise.String(),
@@ -179,6 +180,6 @@ func (p *runningPeer) newAdminServer(token string) *http.Server {
 		Reading:  store.WithUnconfirmed,
 		Changing: store.WithClient,
 		Gatherer: p.metrics.registry, Token: token, Logger: log,
-		Timeout: apiTimeout, Resolve: net.DefaultResolver.LookupNetIP,
+		Timeout: apiTimeout, Resolve: system.OrKernel(p.cfg.Network).LookupNetIP,
 	}), log)
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"runtime"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -43,14 +42,16 @@ type guard struct {
 	dir    string       // data directory, for errors
 	reopen func() error // prepares the next attempt after a failed write
 
-	mu      sync.Mutex // this mutex is held during a write and all its attempts, and guards the fields below
-	failing bool       // cfg.Suspend has been called, and cfg.Resume has not
-	gaveUp  error      // why a write was abandoned; no later one may succeed
+	// turn holds a value during a write and all its attempts, and guards the fields below. Waiting for a mutex instead would
+	// stop the clock of testing/synctest.
+	turn    chan struct{}
+	failing bool  // cfg.Suspend has been called, and cfg.Resume has not
+	gaveUp  error // why a write was abandoned; no later one may succeed
 }
 
 func (g *guard) write(kind string, do func() error) error {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+	g.turn <- struct{}{}
+	defer func() { <-g.turn }()
 	if g.gaveUp != nil {
 		return g.gaveUp
 	}
@@ -90,7 +91,7 @@ func (g *guard) attempt(steps ...func() error) error {
 		}
 	}()
 	for _, step := range steps {
-		if err := step(); err != nil {
+		if err := g.cfg.Disk.Write(step); err != nil {
 			return err
 		}
 	}

@@ -45,7 +45,7 @@ func (f *fakeStore) StoreLogs([]*raft.Log) error {
 
 func (f *fakeStore) guard(stop <-chan struct{}) *guard {
 	note := f.note
-	return &guard{logAndStable: f, reopen: func() error { note("reopen"); return nil }, cfg: StoreConfig{
+	return &guard{turn: make(chan struct{}, 1), logAndStable: f, reopen: func() error { note("reopen"); return nil }, cfg: StoreConfig{
 		Suspend: func(failure *Failure) {
 			note(map[bool]string{true: "hangs", false: "fails"}[errors.Is(failure, ErrHangs)])
 		}, Resume: func() { note("resume") },

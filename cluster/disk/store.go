@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"namesrv/internal/system"
+
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
@@ -13,8 +15,9 @@ import (
 // The database keys under which hashicorp/raft stores its term, and the term of its last vote.
 var currentTerm, lastVoteTerm = []byte("CurrentTerm"), []byte("LastVoteTerm")
 
-// StoreConfig is given to [Dir.OpenStore]. All fields are required.
+// StoreConfig is given to [Dir.OpenStore]. All fields except Disk are required.
 type StoreConfig struct {
+	Disk system.Disk
 	// Suspend is called when a write has failed or hangs, and after each further attempt that fails. Resume is called when
 	// the write has succeeded. In between, the member must not take part in Raft. Calls never overlap, and must not block.
 	Suspend func(*Failure)
@@ -71,7 +74,7 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 			d.log.Warn("the number of the format is stored at a later start", "error", err)
 		}
 	}
-	s.background.log = &guard{logAndStable: s.db, cfg: cfg, dir: d.path, reopen: func() error { return s.db.reopen(cfg.Stop) }}
+	s.background.log = &guard{turn: make(chan struct{}, 1), logAndStable: s.db, cfg: cfg, dir: d.path, reopen: func() error { return s.db.reopen(cfg.Stop) }}
 	s.background.needsFollower = cfg.NeedsFollower
 	s.LogStore = &logCache{LogStore: &lightLog{LogStore: &s.background, large: make(map[uint64]raft.Log)}}
 	s.StableStore, s.failed = &s.background, cfg.Failed

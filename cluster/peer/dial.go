@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 
+	"namesrv/internal/system"
 	"namesrv/internal/tlslimit"
 )
 
@@ -40,8 +41,7 @@ func (n *Network) dial(ctx context.Context, addr string, kind byte, to string) (
 
 // dialWith connects to a peer with the given TLS configuration; nil = without TLS.
 func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, kind byte, to string) (net.Conn, receiver, error) {
-	d := net.Dialer{Timeout: n.limits.dial}
-	c, err := d.DialContext(ctx, "tcp", addr)
+	c, err := n.connect(ctx, addr)
 	if err != nil {
 		return nil, receiver{}, err
 	}
@@ -70,6 +70,13 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 		return nil, receiver{}, n.explainHangUp(ctx, conf, addr, err)
 	}
 	return c, who, nil
+}
+
+// connect opens a TCP connection.
+func (n *Network) connect(ctx context.Context, addr string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, n.limits.dial)
+	defer cancel()
+	return system.OrKernel(n.cfg.Network).Dial(ctx, addr)
 }
 
 // forHost returns a TLS configuration that checks the certificate of the host in addr.

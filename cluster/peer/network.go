@@ -11,12 +11,14 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/internal/loglimit"
+	"namesrv/internal/system"
 )
 
 // Config describes a [Network]. All fields are required unless noted otherwise.
 type Config struct {
-	Listener  net.Listener // listener of the peer port; the Network closes it
-	Advertise string       // HOST:PORT at which other peers reach Listener; names are resolved for each connection
+	Network   system.Network // nil is that of the operating system
+	Listener  net.Listener   // listener of the peer port; the Network closes it
+	Advertise string         // HOST:PORT at which other peers reach Listener; names are resolved for each connection
 
 	TLS *tls.Config // TLS for incoming and outgoing connections; nil = no TLS
 	// TLSOptional also allows connections to peers without TLS. With it, the peers of a running

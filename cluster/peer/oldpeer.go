@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"syscall"
 
 	"google.golang.org/protobuf/proto"
@@ -59,7 +58,7 @@ func (n *Network) explainHangUp(ctx context.Context, conf *tls.Config, addr stri
 // speaksOldHandshake sends an empty Hello in the old form. An old peer refuses it and names its member ID. The Hello is
 // empty so that it reveals nothing without TLS, and so that a newer peer does not take its sender for an old peer.
 func (n *Network) speaksOldHandshake(ctx context.Context, conf *tls.Config, addr string) bool {
-	raw, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+	raw, err := n.connect(ctx, addr)
 	if err != nil {
 		return false
 	}

@@ -8,12 +8,14 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/internal/system"
 	"namesrv/internal/tlslimit"
 )
 
 // ClientTLS configures outgoing TLS connections. It corresponds to RocketMQ's class TlsHelper. The zero value trusts
 // every server and has no client certificate.
 type ClientTLS struct {
+	Network  system.Network // nil is that of the operating system
 	Limits   Limits
 	Identity Identity // client certificate for servers that ask for one; may be empty
 	// VerifyServer means that a connection fails unless a trusted authority has issued the server's certificate. The
@@ -32,13 +34,12 @@ func NewDialer(cfg ClientTLS, logger hclog.Logger) (func(ctx context.Context, ad
 	}
 	s := &source{files: cfg.Identity.files(trust), build: cfg.build, log: logger}
 	return func(ctx context.Context, addr string) (net.Conn, error) {
-		return dial(ctx, addr, s.config())
+		return cfg.dial(ctx, addr, s.config())
 	}, s.load()
 }
 
-func dial(ctx context.Context, addr string, cfg *tls.Config) (net.Conn, error) {
-	var d net.Dialer
-	nc, err := d.DialContext(ctx, "tcp", addr)
+func (t ClientTLS) dial(ctx context.Context, addr string, cfg *tls.Config) (net.Conn, error) {
+	nc, err := system.OrKernel(t.Network).Dial(ctx, addr)
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package backend
 import (
 	"context"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"namesrv/cluster"
 	"namesrv/findings"
 	"namesrv/internal/membership"
+	"namesrv/internal/system"
 	"namesrv/nameserver"
 	"namesrv/nameserver/store"
 	"namesrv/server/doctor"
@@ -159,7 +159,7 @@ func (v *clusterView) Remove(ctx context.Context, id string, force bool) (member
 		v.peer.Service.RecordMember(ctx, done.ID, "was removed from the cluster")
 	}
 	at := slices.IndexFunc(members, func(m membership.Member) bool { return m.Member == done.Member })
-	if at >= 0 && !awaitStop(ctx, members[at].Peer) {
+	if at >= 0 && !awaitStop(ctx, system.OrKernel(v.peer.Config.Network), members[at].Peer) {
 		done.Warnings = append(done.Warnings, fmt.Sprintf("%s is removed but still runs: stop it.", done.ID))
 	}
 	return done, nil
@@ -170,12 +170,13 @@ const stopLimit = 10 * time.Second
 
 // awaitStop waits until a removed peer accepts no more connections at its peer address. It returns false if this takes
 // too long.
-func awaitStop(ctx context.Context, address string) bool {
+func awaitStop(ctx context.Context, network system.Network, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, stopLimit)
 	defer cancel()
-	dialer := net.Dialer{Timeout: time.Second}
 	for {
-		conn, err := dialer.DialContext(ctx, "tcp", address)
+		dialing, cancel := context.WithTimeout(ctx, time.Second)
+		conn, err := network.Dial(dialing, address)
+		cancel()
 		if err != nil {
 			return ctx.Err() == nil
 		}

@@ -8,6 +8,7 @@ import (
 
 	"namesrv/internal/hostport"
 	"namesrv/internal/settings"
+	"namesrv/internal/system"
 	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
@@ -68,6 +69,9 @@ type Config struct {
 
 	Version string // program version, which other peers and metrics show
 	Commit  string // Git commit of the program; "" if unknown
+
+	Network system.Network // nil is that of the operating system
+	Disk    system.Disk    // can be nil
 
 	DroppedLogLines func() uint64 // number of lines that the output of Logger has lost; nil if it loses none
 

@@ -186,6 +186,7 @@ func brokerDial(cfg *config.Config, mode gate.Mode) (dial dialFunc, refusal, err
 		return nil, nil, err
 	}
 	client := values.client()
+	client.Network = cfg.Network
 	client.Limits, err = values.limits()
 	if refusal = errors.Join(err, values.auditClient()); refusal != nil {
 		return nil, refusal, nil

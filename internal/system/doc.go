@@ -1,0 +1,3 @@
+// Package system names what a peer needs from its machine: a network with a resolver, and a disk. A peer gets both through
+// its configuration, so that the simulator can run it unchanged.
+package system
