@@ -48,7 +48,7 @@ var rules = []rule{
 		why: "it is data only: frames, headers and bodies, without I/O, so that every other package can use and test it alone",
 	},
 	{
-		dir: "remoting", rooms: []string{"remoting/protocol", "internal/loglimit", "internal/files", "internal/input", "internal/pemfile", "internal/reread", "internal/tlslimit"},
+		dir: "remoting", rooms: []string{"remoting/protocol", "internal/loglimit", "internal/files", "internal/input", "internal/pemfile", "internal/reread", "internal/system", "internal/tlslimit"},
 		modules: []string{logging, metrics, "github.com/pires/go-proxyproto", "golang.org/x/sync/semaphore", "golang.org/x/sys/unix"},
 		why:     "it is the wire as a library and knows no word of a name server; its dependencies stay few and small",
 	},
@@ -71,13 +71,13 @@ var rules = []rule{
 	},
 	{
 		dir:       "cluster/disk",
-		rooms:     []string{"internal/files"},
+		rooms:     []string{"internal/files", "internal/system"},
 		forbidden: []string{"net"},
 		modules:   []string{logging, "github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb", "go.etcd.io/bbolt", "github.com/google/renameio", "golang.org/x/sys"},
 		why:       "it is the data directory of one peer: it knows files, and no network, membership or command line",
 	},
 	{
-		dir: "cluster/peer", rooms: []string{"cluster/clusterpb", "internal/loglimit", "internal/tlslimit"},
+		dir: "cluster/peer", rooms: []string{"cluster/clusterpb", "internal/loglimit", "internal/system", "internal/tlslimit"},
 		modules: []string{logging, "github.com/hashicorp/raft", "google.golang.org/protobuf"},
 		why:     "it is the connections between members: it does not decide who is a member, and has no state on disk",
 	},
@@ -122,6 +122,10 @@ var rules = []rule{
 	{
 		dir: "systemtest", rooms: []string{"access", "internal", "remoting", "admin"}, modules: []string{everything},
 		why: "it looks at the built program from outside",
+	},
+	{
+		dir: "simulator", rooms: []string{"server", "internal"}, modules: []string{logging},
+		why: "it runs whole peers, and its checks must not share a mistake with the tables or the rules for live brokers",
 	},
 	{dir: "cmd", rooms: []string{everything}, modules: []string{everything}, why: "it holds the commands, which may use every package"},
 	{dir: "scripts", rooms: []string{everything}, modules: []string{everything}, why: "it holds programs for those who work on this one"},

@@ -1,0 +1,186 @@
+package simulator
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"namesrv/internal/membership"
+	"namesrv/internal/rocketmq"
+)
+
+// CreateTopic creates a new topic at the master of a group.
+func CreateTopic(name string) Step {
+	return changeGroup("CreateTopic", name, func(_ *world, g *group) {
+		if master := g.master(); master != nil {
+			master.createTopic()
+		}
+	})
+}
+
+// DeleteTopic deletes the oldest topic of CreateTopic like mqadmin: at the brokers, and then at a peer.
+func DeleteTopic(name string) Step {
+	return changeGroup("DeleteTopic", name, func(w *world, g *group) {
+		const first = 2
+		if g.master() == nil || len(g.topics) == first {
+			return
+		}
+		topic := g.topics[first]
+		g.topics, g.deleted[topic] = slices.Delete(g.topics, first, first+1), new(fact)
+		g.version++
+		w.observe()
+		isRace := slices.ContainsFunc(g.brokers, (*broker).isRegistering)
+		g.deleted[topic].change(true, func() bool {
+			defer func() { g.lastDeletion = time.Now() }()
+			return w.tell(rocketmq.CodeDeleteTopic, "topic", topic).isOK() && !isRace
+		})
+	})
+}
+
+// Wipe removes the write permission of a group with request 205.
+func Wipe(name string) Step {
+	return changeGroup("Wipe", name, func(w *world, g *group) {
+		g.wiped.change(true, func() bool {
+			answer := w.tell(rocketmq.CodeWipeWrite, "brokerName", name)
+			return answer.isOK() && g.restless.Before(answer.asked.Add(-sampleTime))
+		})
+	})
+}
+
+// AddWrite undoes Wipe with request 327.
+func AddWrite(name string) Step {
+	return changeGroup("AddWrite", name, func(w *world, g *group) {
+		g.wiped.change(false, func() bool { return w.tell(rocketmq.CodeAddWrite, "brokerName", name).isOK() })
+	})
+}
+
+// Drain runs "namesrv broker drain".
+func Drain(name string) Step { return setDrained("Drain", name, true) }
+
+// Undrain runs "namesrv broker undrain".
+func Undrain(name string) Step { return setDrained("Undrain", name, false) }
+
+func setDrained(verb, name string, drained bool) Step {
+	return changeGroup(verb, name, func(w *world, g *group) {
+		g.drained.change(drained, func() bool { return w.post("/v1/brokers/"+name+"/"+strings.ToLower(verb), "") })
+	})
+}
+
+// Elect moves the master of a group in controller mode to its first slave.
+func Elect(name string) Step {
+	return changeGroup("Elect", name, func(w *world, g *group) {
+		at := slices.IndexFunc(g.brokers, func(b *broker) bool { return b.run.role != 0 })
+		if g.Mode == Controlled && at >= 0 {
+			w.post(fmt.Sprintf("/v1/replicas/%s/master/%d", name, g.brokers[at].id), "")
+		}
+	})
+}
+
+func changeGroup(kind, name string, do func(*world, *group)) Step {
+	return action(kind, func(w *world) { w.inTurn(w.group(name).admin, func() { do(w, w.group(name)) }) }, name)
+}
+
+// Transfer makes a peer the leader.
+func Transfer(peer string) Step {
+	return action("Transfer", func(w *world) {
+		defer w.fault(func() {})()
+		w.post("/v1/leader", fmt.Sprintf(`{"id":%q}`, peer))
+	}, peer)
+}
+
+// ChangeRole promotes a replica, or demotes one of at least three voters.
+func ChangeRole(peer string) Step {
+	return action("ChangeRole", func(w *world) {
+		p, verb := w.peer(peer), "promote"
+		if p.isVoter {
+			verb = "demote"
+		}
+		if w.memberChanges == 0 && (!p.isVoter || len(w.voters()) >= 3) {
+			p.isVoter = !p.isVoter
+			w.changeMembers(func() bool { return w.post("/v1/members/"+peer+"/"+verb, "") })
+		}
+	}, peer)
+}
+
+// Replace starts a peer with an empty disk, and lets it replace its former self, if a majority remains.
+func Replace(peer string) Step {
+	return step("Replace", func(w *world) func() {
+		if p := w.peer(peer); w.memberChanges == 0 && (!p.isVoter || len(w.voters()) >= 3) {
+			restart := p.halt(killed)
+			p.dir, p.founds = w.newDir(), false
+			restart()
+			w.spawn(func() { w.changeMembers(p.join) })
+		}
+		return nil
+	}, peer)
+}
+
+// join adds a peer to the cluster, and reports whether it has its role.
+func (p *peer) join() bool {
+	if !p.w.post("/v1/members", fmt.Sprintf(`{"id":%q,"address":%q,"replace":true,"replica":%t}`, p, p.peerAddr(), !p.isVoter)) {
+		return false
+	}
+	var members []membership.Member
+	isDone := func(m membership.Member) bool { return m.ID == p.name && m.Reachable && m.Voter == p.isVoter }
+	return p.get("/v1/members", &members) && slices.ContainsFunc(members, isDone) && p.client.call(p, rocketmq.PutKV("joined", p.name, "yes")).isOK()
+}
+
+// changeMembers repeats a change until it succeeds. Meanwhile, it is unknown who votes.
+func (w *world) changeMembers(try func() bool) {
+	w.memberChanges++
+	defer w.fault(func() { w.memberChanges-- })()
+	for !try() && w.sleep(w.ctx, 3*time.Second) {
+		w.checkMembersChange()
+	}
+}
+
+// someone returns the peer that an administrator uses: one that has just given a current answer, if there is one.
+func (w *world) someone() *peer {
+	working := slices.DeleteFunc(slices.Clone(w.peers), func(p *peer) bool { return time.Since(p.wasCurrent) > 2*askPause })
+	if len(working) == 0 {
+		working = w.peers
+	}
+	return pick(w.rng, working)
+}
+
+// tell sends a request with one field to a peer.
+func (w *world) tell(code int, name, value string) reply {
+	p := w.someone()
+	answer := p.client.call(p, &rocketmq.Frame{Code: code, Fields: map[string]string{name: value}})
+	w.timeline.add("admin", fmt.Sprintf("request %d for %s at %s: %s", code, value, p, answer))
+	return answer
+}
+
+func (w *world) post(path, body string) bool {
+	p := w.someone()
+	text, ok := p.http(http.MethodPost, path, body)
+	w.timeline.add("admin", fmt.Sprintf("POST %s at %s: %t %s", path, p, ok, text))
+	return ok
+}
+
+func (p *peer) get(path string, into any) bool {
+	text, ok := p.http(http.MethodGet, path, "")
+	return ok && json.Unmarshal(text, into) == nil
+}
+
+func (p *peer) http(method, path, body string) (text []byte, ok bool) {
+	req, err := http.NewRequestWithContext(p.w.ctx, method, "http://"+p.addr(adminPort).String()+path, strings.NewReader(body))
+	must(err)
+	req.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/json"}}
+	dial := func(ctx context.Context, _, addr string) (net.Conn, error) { return p.client.Dial(ctx, addr) }
+	client := http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}, Timeout: 35 * time.Second}
+	p.w.unlocked(func() {
+		if res, err := client.Do(req); err == nil {
+			defer res.Body.Close()
+			text, err = io.ReadAll(res.Body)
+			ok = err == nil && res.StatusCode < http.StatusMultipleChoices
+		}
+	})
+	return text, ok
+}

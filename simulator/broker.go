@@ -1,0 +1,310 @@
+package simulator
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"namesrv/internal/rocketmq"
+	"namesrv/simulator/network"
+)
+
+// The brokers keep the rhythm and the time limits of RocketMQ 5.5.0.
+
+const (
+	cluster     = "simulated"
+	sharedTopic = "shared" // every group has it, so its route lists all brokers
+
+	registerPeriod = 30 * time.Second
+	registerLimit  = 24 * time.Second
+	bootTime       = 3 * time.Second
+)
+
+// Requests that a broker answers.
+const codeConfig, codeEpochs, codeRoleChanged = 26, 1007, 1008
+
+// group is the brokers with one name. Its slaves have the topics of the master at once.
+type group struct {
+	Group
+	name    string
+	brokers []*broker
+	knows   []*peer
+	topics  []string
+	version int64         // counter of the data version
+	admin   chan struct{} // puts the changes of administrators in order
+	groupTruth
+}
+
+// broker is a broker with its files.
+type broker struct {
+	w     *world
+	name  string
+	group *group
+	host  *network.Host
+	port  int
+	id    int        // configured, or given by the controller
+	halts int        // number of faults that keep the broker down
+	run   *brokerRun // the last one, which may have ended
+}
+
+// brokerRun is one process of a broker.
+type brokerRun struct {
+	*process
+	*broker
+	w           *world
+	addr        string
+	role        int           // the ID with which it registers: 0 for the master
+	isOnline    bool          // it has begun to register, and is not stopping
+	available   []*peer       // connected at the last scan
+	chosen      int           // index of the peer that gets the requests for any name server
+	registering chan struct{} // Java sends one registration at a time
+	copiesFrom  string        // address of the master in the first answer to the last registration
+	replica
+	brokerTruth
+}
+
+func (w *world) addGroup(name string, spec Group) {
+	g := &group{Group: spec, name: name, knows: w.peers, topics: []string{sharedTopic, name}, admin: make(chan struct{}, 1)}
+	g.masters, g.deleted = make(map[int]int), make(map[string]*fact)
+	if g.Knows != "" {
+		g.knows = []*peer{w.peer(g.Knows)}
+	}
+	for i := range 1 + g.Slaves {
+		b := &broker{w: w, name: fmt.Sprint(name, i), group: g, port: 10911 + 10*len(w.brokers), id: i}
+		if g.Mode == Controlled {
+			b.id = 0
+		}
+		if i == 0 && g.On != "" {
+			b.host = w.peer(g.On).host
+		} else {
+			b.host = w.net.AddHost(b.name, len(w.brokers)%w.Sites)
+		}
+		g.brokers, w.brokers = append(g.brokers, b), append(w.brokers, b)
+	}
+	w.groups = append(w.groups, g)
+}
+
+func (g *group) String() string          { return g.name }
+func (b *broker) String() string         { return b.name }
+func (b *broker) machine() *network.Host { return b.host }
+
+// isAlive reports whether the broker would serve a client now.
+func (b *broker) isAlive() bool { return b.run.isOnline && b.run.resumed == nil }
+
+// timeout is how long a name server waits for the next request of a broker.
+func (g *group) timeout() time.Duration {
+	if g.Mode == Acting {
+		return 10 * time.Second
+	}
+	return 2 * time.Minute
+}
+
+// master returns the live broker that acts as master in the newest epoch, or nil.
+func (g *group) master() *brokerRun {
+	for _, b := range g.brokers {
+		if b.isAlive() && b.run.role == 0 && b.run.epoch == g.epoch {
+			return b.run
+		}
+	}
+	return nil
+}
+
+func (b *broker) start(after time.Duration) {
+	r := &brokerRun{process: b.w.newProcess(b.host), broker: b, w: b.w, addr: fmt.Sprint(b.host.IP, ":", b.port), role: b.id,
+		chosen: b.w.rng.IntN(len(b.group.knows)), registering: make(chan struct{}, 1)}
+	r.begin(b.run)
+	if b.run != nil {
+		b.run.cancel() // it may still be stopping
+	}
+	b.run = r
+	b.w.spawn(func() {
+		if r.sleep(after) {
+			r.boot()
+		}
+	})
+}
+
+func (r *brokerRun) boot() {
+	l, err := r.Listen(net.ListenConfig{}, r.addr)
+	must(err)
+	r.booted()
+	go func() {
+		for nc, err := l.Accept(); err == nil; nc, err = l.Accept() {
+			r.w.spawn(func() { r.read(&conn{Conn: nc.(*network.Conn)}, r.serve) })
+		}
+	}()
+	for _, p := range r.group.knows {
+		r.every(0, 3*time.Second, func() { r.scan(p) })
+	}
+	if !r.sleep(100*time.Millisecond) || r.group.Mode == Controlled && !r.joinController() || !r.ended.IsZero() {
+		return
+	}
+	r.isOnline = true
+	r.note("is online at %s", r.addr)
+	r.w.spawn(r.register)
+	r.every(10*time.Second, registerPeriod, r.register)
+	r.every(10*time.Second, 5*time.Second, func() { r.askAny(rocketmq.ClusterInfo()) })
+	if r.group.Mode == Acting {
+		r.every(time.Second, time.Second, func() { r.tellAll(r.registration().Heartbeat()) })
+		r.every(time.Second, time.Second, func() { r.askAny(rocketmq.MemberGroupOf(cluster, r.group.name)) })
+	}
+}
+
+func (r *brokerRun) note(format string, args ...any) {
+	r.w.timeline.add(r.name, fmt.Sprintf(format, args...))
+}
+
+// scan makes sure that there is a connection to a peer, if possible.
+func (r *brokerRun) scan(p *peer) {
+	isConnected := r.connect(p) != nil
+	r.available = slices.DeleteFunc(slices.Clone(r.available), func(other *peer) bool { return other == p })
+	if isConnected {
+		r.available = append(r.available, p)
+	}
+}
+
+// askAny asks the chosen peer, and chooses the next one if there is no answer.
+func (r *brokerRun) askAny(f *rocketmq.Frame) reply {
+	answer := r.call(r.group.knows[r.chosen], f)
+	if answer.Frame == nil {
+		r.chosen = (r.chosen + 1) % len(r.group.knows)
+	}
+	return answer
+}
+
+func (r *brokerRun) tellAll(f *rocketmq.Frame) {
+	f.Flag, f.Language = isOneWay, "JAVA"
+	encoded := f.Encode()
+	for _, p := range r.available {
+		if c := r.conns[p]; c != nil {
+			_, _ = c.Write(encoded)
+		}
+	}
+}
+
+// askAll sends a request to all available peers at once, and waits for all.
+func (r *brokerRun) askAll(limit time.Duration, f *rocketmq.Frame, each func(reply)) {
+	var asking sync.WaitGroup
+	for _, p := range r.available {
+		asking.Add(1)
+		r.w.spawn(func() {
+			defer asking.Done()
+			each(r.callWithin(limit, p, f))
+		})
+	}
+	r.w.unlocked(asking.Wait)
+}
+
+func (r *brokerRun) registration() rocketmq.Registration {
+	g := r.group
+	reg := rocketmq.Registration{Cluster: cluster, Broker: g.name, Addr: r.addr, ID: r.role, Topics: slices.Clone(g.topics),
+		Counter: g.version, LaterMS: g.version, Epoch: r.epoch}
+	if g.Mode == Acting {
+		reg.TimeoutMS = g.timeout().Milliseconds()
+	}
+	return reg
+}
+
+func (r *brokerRun) frameOf(reg rocketmq.Registration) *rocketmq.Frame {
+	f := reg.Frame()
+	f.Fields["enableActingMaster"] = strconv.FormatBool(r.group.Mode == Acting)
+	return f
+}
+
+// register sends the whole table of topics. A slave uses the first successful answer.
+func (r *brokerRun) register() {
+	r.w.inTurn(r.registering, func() {
+		if !r.runs() || !r.isOnline {
+			return
+		}
+		reg := r.registration()
+		var first *rocketmq.Frame
+		r.askAll(registerLimit, r.frameOf(reg), func(answer reply) {
+			if r.registered(reg, answer); first == nil && answer.isOK() {
+				first = answer.Frame
+			}
+		})
+		if first != nil && first.Fields["masterAddr"] != "" {
+			r.copiesFrom = first.Fields["masterAddr"]
+		}
+	})
+}
+
+// createTopic adds a topic, and registers only this one.
+func (r *brokerRun) createTopic() {
+	g := r.group
+	g.version++
+	r.w.observe()
+	topic := fmt.Sprint(g.name, "-", g.version)
+	g.topics = append(g.topics, topic)
+	r.note("creates the topic %s", topic)
+	r.w.inTurn(r.registering, func() {
+		reg := r.registration()
+		reg.Topics = []string{topic}
+		f, limit := r.frameOf(reg), registerLimit
+		if g.Uses217 {
+			f, limit = rocketmq.RegisterTopic(topic, g.name, 8), callLimit
+		}
+		if r.runs() && r.isOnline {
+			r.askAll(limit, f, func(answer reply) { r.registeredTopic(topic, answer) })
+		}
+	})
+}
+
+// serve answers a request at the broker's own port.
+func (r *brokerRun) serve(f *rocketmq.Frame) *rocketmq.Frame {
+	switch {
+	case r.group.ChecksKeys && f.Fields["Signature"] == "":
+		return &rocketmq.Frame{Code: rocketmq.NoPermission, Remark: "username cannot be null"}
+	case f.Code == codeConfig:
+		return &rocketmq.Frame{Body: fmt.Appendf(nil, "brokerId=%d\nbrokerName=%s\n", r.role, r.group)}
+	case r.group.Mode != Controlled:
+		return &rocketmq.Frame{Code: rocketmq.SystemError}
+	case f.Code == codeEpochs:
+		return &rocketmq.Frame{Body: fmt.Appendf(nil, `{"brokerName":%q,"epochList":[{"epoch":%d}],"maxOffset":0}`, r.group, r.epoch)}
+	case f.Code == codeRoleChanged:
+		r.follow(f)
+		return new(rocketmq.Frame)
+	}
+	return &rocketmq.Frame{Code: rocketmq.NotSupported}
+}
+
+func (b *broker) halt(how ending) (restart func()) {
+	b.halts++
+	r := b.run
+	if how == stopped && !b.isAlive() {
+		how = killed
+	}
+	r.dies(how)
+	r.isOnline = false
+	switch how {
+	case stopped:
+		b.w.spawn(r.unregister)
+	case vanished:
+		r.Vanish()
+		r.cancel()
+	case killed:
+		r.Kill()
+		r.cancel()
+	}
+	return func() {
+		if b.halts--; b.halts == 0 {
+			b.start(bootTime)
+		}
+	}
+}
+
+func (r *brokerRun) unregister() {
+	for _, p := range r.group.knows {
+		r.unregistered(r.call(p, r.registration().Unregister()))
+	}
+	r.cancel()
+}
+
+func (b *broker) forget() {
+	b.run.Forget()
+	b.run.forgotten = time.Now()
+}

@@ -1,0 +1,126 @@
+package simulator
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"namesrv/internal/rocketmq"
+)
+
+// askPause is the average time between two route queries at each peer.
+const askPause = time.Second
+
+// route is an answer to a route query. It has no groups if the peer has answered with an error.
+type route struct {
+	reply
+	topic string
+	*routeBody
+}
+
+type routeBody struct {
+	ids      map[string]int  // by the address of the broker
+	writable map[string]bool // by the name of the group
+	masters  map[string]string
+}
+
+// isCurrent reports whether the peer gives the answer as linearizable.
+func (r route) isCurrent() bool { return r.isOK() && !r.isAlone() || r.Code == rocketmq.TopicNotExist }
+
+// askRoutes asks a peer for routes until the run ends: mostly for the one with all brokers.
+func (p *peer) askRoutes() {
+	w := p.w
+	for w.sleep(w.ctx, askPause/2+w.upTo(askPause)) {
+		p.askRoute(sharedTopic)
+		g := pick(w.rng, w.groups)
+		if own := slices.Concat(g.topics[2:], slices.Sorted(maps.Keys(g.deleted))); len(own) > 0 {
+			p.askRoute(pick(w.rng, own))
+		}
+	}
+}
+
+func (p *peer) askRoute(topic string) {
+	run := p.run
+	answer := p.client.call(p, rocketmq.RouteOf(topic))
+	if run == nil || run != p.run {
+		return
+	}
+	p.w.checkAnswered(answer)
+	if answer.Frame == nil {
+		return
+	}
+	r := route{answer, topic, p.w.parseRoute(answer.Body)}
+	if r.isCurrent() {
+		p.wasCurrent = time.Now()
+	}
+	p.w.checkRoute(r)
+}
+
+// parseRoute remembers its results, because most answers repeat.
+func (w *world) parseRoute(body []byte) *routeBody {
+	if known := w.bodies[string(body)]; known != nil {
+		return known
+	}
+	var parsed struct {
+		BrokerDatas []struct {
+			BrokerName  string
+			BrokerAddrs map[int]string
+		}
+		QueueDatas []struct {
+			BrokerName string
+			Perm       int
+		}
+	}
+	_ = json.Unmarshal(body, &parsed) // an answer that cannot be read lists no broker
+	r := &routeBody{make(map[string]int), make(map[string]bool), make(map[string]string)}
+	for _, g := range parsed.BrokerDatas {
+		r.masters[g.BrokerName] = g.BrokerAddrs[0]
+		for id, addr := range g.BrokerAddrs {
+			r.ids[addr] = id
+		}
+	}
+	for _, q := range parsed.QueueDatas {
+		r.writable[q.BrokerName] = q.Perm&2 != 0
+	}
+	w.bodies[string(body)] = r
+	return r
+}
+
+// askOthers asks a peer for everything but routes, until the run ends.
+func (p *peer) askOthers() {
+	w := p.w
+	for w.sleep(w.ctx, w.upTo(10*time.Second)) {
+		p.readValue()
+		if g := pick(w.rng, w.groups); g.Mode == Controlled {
+			w.checkElected(g, p.client.call(p, rocketmq.Replica{Group: g.name}.Info()))
+		}
+		w.checkDoctor(p)
+	}
+}
+
+func (p *peer) readValue() {
+	least := p.w.stored
+	p.w.checkValue(least, p.client.call(p, rocketmq.GetKV(cluster, "counter")))
+}
+
+// writeValues counts up a KV value until the run ends, and reads it at another peer at once. It pauses in half of the minutes,
+// because a peer notices a broken disk only when it writes.
+func (w *world) writeValues() {
+	for turn := 0; w.sleep(w.ctx, w.upTo(4*time.Second)); turn++ {
+		if w.failingSince.IsZero() && w.rng.IntN(30) == 0 {
+			w.sleep(w.ctx, time.Minute)
+		}
+		p := w.peers[turn%len(w.peers)]
+		if !w.failingSince.IsZero() && len(w.majority) > 0 {
+			p = w.majority[turn%len(w.majority)]
+		}
+		w.written++
+		answer := p.client.call(p, rocketmq.PutKV(cluster, "counter", strconv.Itoa(w.written)))
+		if w.checkWrite(answer); answer.isOK() {
+			w.stored = w.written
+			pick(w.rng, w.peers).readValue()
+		}
+	}
+}

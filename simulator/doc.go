@@ -1,0 +1,16 @@
+// Package simulator runs whole clusters with brokers, administrators and faults in simulated time, and checks the promises of
+// the product against what it knows to be true. CONTRIBUTING.md says how to use it.
+//
+//	schedule.go, faults.go, admin.go   what can happen, as steps of a schedule
+//	random.go                          the schedule of a seed
+//	world.go, peer.go, broker*.go      the programs; a peer is the unchanged server.Run
+//	clients.go                         asks the peers all the time
+//	truth.go, promises.go              what is true, and what the answers must then be
+//	report.go                          explains a broken promise
+//
+// All simulated programs share the lock of their world, and release it only while they wait. So they read and change the truth
+// without further care. A seed repeats the schedule, but not the order of goroutines.
+//
+// Out of reach are paused peers, steps of the clock, unsynced data after a loss of power, TLS and messages. Package systemtest
+// covers these with real processes.
+package simulator

@@ -1,0 +1,151 @@
+package simulator
+
+import (
+	"syscall"
+	"time"
+
+	"namesrv/simulator/network"
+)
+
+// Stop sends SIGTERM to a peer or a broker.
+func Stop(name string) Step {
+	return step("Stop", func(w *world) func() { return w.program(name).halt(stopped) }, name)
+}
+
+// Crash sends SIGKILL to a peer or a broker.
+func Crash(name string) Step {
+	return step("Crash", func(w *world) func() { return w.program(name).halt(killed) }, name)
+}
+
+// PowerOff turns the host of a peer or a broker off, with all its programs.
+func PowerOff(name string) Step {
+	return step("PowerOff", func(w *world) func() {
+		h := w.program(name).machine()
+		undo := []func(){w.net.Cut(func(from, to *network.Host) bool { return from == h || to == h })}
+		for _, p := range w.peers {
+			if p.host == h {
+				undo = append(undo, p.halt(vanished))
+			}
+		}
+		for _, b := range w.brokers {
+			if b.host == h {
+				undo = append(undo, b.halt(vanished))
+			}
+		}
+		return func() {
+			for _, do := range undo {
+				do()
+			}
+		}
+	}, name)
+}
+
+// Hang pauses the process of a broker. Its kernel still accepts connections and data.
+func Hang(broker string) Step {
+	return step("Hang", func(w *world) func() {
+		r := w.broker(broker).run
+		if !r.isAlive() {
+			return nil
+		}
+		r.dies(vanished)
+		r.resumed = make(chan struct{})
+		return func() {
+			close(r.resumed)
+			if r.resumed = nil; r.isOnline {
+				r.booted()
+			}
+		}
+	}, broker)
+}
+
+// Move ends a broker without a word, and starts it on a new host, like a pod whose node has failed.
+func Move(broker string) Step {
+	return step("Move", func(w *world) func() {
+		b := w.broker(broker)
+		restart := b.halt(vanished)
+		b.host = w.net.AddHost(b.host.Name+"-"+b.name, b.host.Site)
+		return restart
+	}, broker)
+}
+
+// Forget makes a proxy forget the open connections of a peer or a broker. New ones work.
+func Forget(name string) Step {
+	return action("Forget", func(w *world) {
+		defer w.fault(func() {})()
+		w.program(name).forget()
+		w.sleep(w.ctx, forgetTime)
+	}, name)
+}
+
+// forgetTime is how long a broker can need to notice that a connection is forgotten.
+const forgetTime = registerPeriod + registerLimit
+
+func cut(kind string, drops func(*world) network.Filter, args ...any) Step {
+	return step(kind, func(w *world) func() { return w.fault(w.net.Cut(drops(w))) }, args...)
+}
+
+// Cut drops all packets between the hosts of two programs. The name "*" stands for all hosts.
+func Cut(a, b string) Step {
+	return cut("Cut", func(w *world) network.Filter {
+		drops := w.between(a, b)
+		return func(from, to *network.Host) bool { return drops(from, to) || drops(to, from) }
+	}, a, b)
+}
+
+// CutOneWay is like Cut, but lets the packets pass in the other direction.
+func CutOneWay(from, to string) Step {
+	return cut("CutOneWay", func(w *world) network.Filter { return w.between(from, to) }, from, to)
+}
+
+// CutSite drops the packets that leave a site, and unless oneWay is set, also those that enter it.
+func CutSite(site int, oneWay bool) Step {
+	return cut("CutSite", func(*world) network.Filter {
+		return func(from, to *network.Host) bool {
+			return from.Site != to.Site && (from.Site == site || !oneWay && to.Site == site)
+		}
+	}, site, oneWay)
+}
+
+// Outage drops all packets between hosts.
+func Outage() Step {
+	return cut("Outage", func(w *world) network.Filter { return w.between("*", "*") })
+}
+
+func (w *world) between(sender, receiver string) network.Filter {
+	hostOf := func(name string) *network.Host {
+		if name == "*" {
+			return nil
+		}
+		return w.program(name).machine()
+	}
+	a, b := hostOf(sender), hostOf(receiver)
+	return func(from, to *network.Host) bool { return (a == nil || from == a) && (b == nil || to == b) }
+}
+
+// DiskFull lets all writes of a peer fail.
+func DiskFull(peer string) Step { return breakDisk("DiskFull", diskFault{err: syscall.ENOSPC}, peer) }
+
+// DiskLies stores the writes of a peer, but reports that they have failed. They take effect later.
+func DiskLies(peer string) Step {
+	return breakDisk("DiskLies", diskFault{err: syscall.EIO, writes: true}, peer)
+}
+
+// DiskHangs lets no write of a peer return.
+func DiskHangs(peer string) Step {
+	return breakDisk("DiskHangs", diskFault{delay: time.Hour, writes: true}, peer)
+}
+
+// DiskSlow lets each write of a peer take the given time. One write has two syncs.
+func DiskSlow(peer string, seconds float64) Step {
+	return breakDisk("DiskSlow", diskFault{delay: duration(seconds), writes: true}, peer, seconds)
+}
+
+func breakDisk(kind string, how diskFault, peer string, args ...any) Step {
+	return step(kind, func(w *world) func() {
+		p, fault := w.peer(peer), how
+		if fault.ended = make(chan struct{}); !p.disk.CompareAndSwap(nil, &fault) {
+			return nil
+		}
+		return w.fault(func() { p.disk.Store(nil); close(fault.ended) })
+	}, append([]any{peer}, args...)...)
+}

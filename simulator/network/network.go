@@ -1,0 +1,78 @@
+package network
+
+import (
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+)
+
+// Network connects hosts.
+type Network struct {
+	mu    sync.Mutex // this mutex guards the fields below, and those of all hosts, processes and connections
+	rng   *rand.Rand
+	hosts map[string]*Host // by name and by IP address
+	cuts  []*Filter
+	port  uint16 // the source port that was given out last
+}
+
+// Filter selects packets by their way.
+type Filter func(from, to *Host) bool
+
+// Host is one machine. Its name resolves to its address.
+type Host struct {
+	Name string
+	Site int
+	IP   netip.Addr
+
+	net       *Network
+	listeners map[uint16]*listener
+}
+
+// New returns a network without hosts. The seed decides the delays of packets.
+func New(seed uint64) *Network {
+	return &Network{rng: rand.New(rand.NewPCG(seed, 0)), hosts: make(map[string]*Host)}
+}
+
+// AddHost adds a machine to a site.
+func (n *Network) AddHost(name string, site int) *Host {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	ip := netip.AddrFrom4([4]byte{192, 0, 2, byte(len(n.hosts)/2 + 1)})
+	h := &Host{Name: name, Site: site, IP: ip, net: n, listeners: make(map[uint16]*listener)}
+	n.hosts[name], n.hosts[ip.String()] = h, h
+	return h
+}
+
+// Cut drops packets between different hosts, until heal is called.
+func (n *Network) Cut(drops Filter) (heal func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.cuts = append(n.cuts, &drops)
+	return func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.cuts = slices.DeleteFunc(n.cuts, func(f *Filter) bool { return f == &drops })
+	}
+}
+
+// Linked reports whether all packets pass between two hosts, in both directions.
+func (n *Network) Linked(a, b *Host) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.passes(a, b) && n.passes(b, a)
+}
+
+func (n *Network) passes(from, to *Host) bool {
+	return from == to || !slices.ContainsFunc(n.cuts, func(drops *Filter) bool { return (*drops)(from, to) })
+}
+
+// delay returns how long the next packet travels.
+func (n *Network) delay(from, to *Host) time.Duration {
+	least := 100 * time.Microsecond
+	if from.Site != to.Site {
+		least = 2 * time.Millisecond
+	}
+	return least + time.Duration(n.rng.Int64N(int64(least)))
+}

@@ -1,0 +1,187 @@
+package network
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"strconv"
+	"syscall"
+	"time"
+)
+
+// Process owns the sockets of one run of a program. It implements system.Network.
+type Process struct {
+	host   *Host
+	conns  map[*Conn]struct{}
+	killed bool
+}
+
+// Start returns a new process on the host.
+func (h *Host) Start() *Process { return &Process{host: h, conns: make(map[*Conn]struct{})} }
+
+// Kill closes all sockets, as the kernel does when a process ends. No others can be opened afterwards.
+func (p *Process) Kill() { p.end((*Conn).close) }
+
+// Vanish is like Kill, but tells nobody, as when the machine loses its power.
+func (p *Process) Vanish() { p.end(func(c *Conn) { c.fail(net.ErrClosed) }) }
+
+func (p *Process) end(each func(*Conn)) {
+	p.host.net.mu.Lock()
+	defer p.host.net.mu.Unlock()
+	p.killed = true
+	for c := range p.conns {
+		each(c)
+	}
+	for _, l := range p.host.listeners {
+		if l.owner == p {
+			l.close()
+		}
+	}
+}
+
+// Forget drops all further packets of the open connections to other hosts, as a proxy or NAT does that has lost its table.
+func (p *Process) Forget() {
+	p.host.net.mu.Lock()
+	defer p.host.net.mu.Unlock()
+	for c := range p.conns {
+		if c.other.owner.host != p.host {
+			c.forgotten, c.other.forgotten = true, true
+		}
+	}
+}
+
+// LookupNetIP implements system.Network.
+func (p *Process) LookupNetIP(ctx context.Context, _, name string) ([]netip.Addr, error) {
+	h, err := p.resolve(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return []netip.Addr{h.IP}, nil
+}
+
+func (p *Process) resolve(_ context.Context, name string) (*Host, error) {
+	p.host.net.mu.Lock()
+	defer p.host.net.mu.Unlock()
+	if h := p.host.net.hosts[name]; h != nil {
+		return h, nil
+	}
+	return nil, &net.DNSError{Err: "no such host", Name: name, IsNotFound: true}
+}
+
+// Dial implements system.Network. Its result is a *Conn.
+func (p *Process) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	name, port := split(addr)
+	to, err := p.resolve(ctx, name)
+	for pause := time.Second; err == nil; pause *= 2 {
+		if err = sleep(ctx, p.roundTrip(to)); err != nil {
+			break
+		}
+		var c *Conn
+		if c, err = p.connect(to, port); c != nil {
+			return c, nil
+		}
+		if err == nil {
+			err = sleep(ctx, pause)
+		}
+	}
+	return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
+}
+
+func (p *Process) roundTrip(to *Host) time.Duration {
+	p.host.net.mu.Lock()
+	defer p.host.net.mu.Unlock()
+	return 2 * p.host.net.delay(p.host, to)
+}
+
+// connect sends one SYN. It returns neither a connection nor an error if a packet is lost.
+func (p *Process) connect(to *Host, port uint16) (*Conn, error) {
+	n := p.host.net
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	l := to.listeners[port]
+	switch {
+	case p.killed:
+		return nil, net.ErrClosed
+	case !n.passes(p.host, to) || !n.passes(to, p.host):
+		return nil, nil
+	case l == nil:
+		return nil, syscall.ECONNREFUSED
+	case len(l.backlog) == cap(l.backlog):
+		return nil, nil
+	}
+	n.port = max(n.port+1, 32768)
+	ours, theirs := newConn(p, n.port), newConn(l.owner, port)
+	ours.other, theirs.other = theirs, ours
+	ours.keepAlive()
+	if l.keepsAlive {
+		theirs.keepAlive()
+	}
+	l.backlog <- theirs
+	return ours, nil
+}
+
+// Listen implements system.Network.
+func (p *Process) Listen(options net.ListenConfig, addr string) (net.Listener, error) {
+	p.host.net.mu.Lock()
+	defer p.host.net.mu.Unlock()
+	_, port := split(addr)
+	if p.killed || p.host.listeners[port] != nil {
+		return nil, syscall.EADDRINUSE
+	}
+	l := &listener{owner: p, port: port, keepsAlive: options.KeepAlive >= 0, backlog: make(chan *Conn, 128)}
+	p.host.listeners[port] = l
+	return l, nil
+}
+
+type listener struct {
+	owner      *Process
+	port       uint16
+	keepsAlive bool
+	backlog    chan *Conn
+}
+
+func (l *listener) Accept() (net.Conn, error) {
+	if c, open := <-l.backlog; open {
+		return c, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func (l *listener) Addr() net.Addr { return l.owner.addr(l.port) }
+
+func (l *listener) Close() error {
+	l.owner.host.net.mu.Lock()
+	defer l.owner.host.net.mu.Unlock()
+	l.close()
+	return nil
+}
+
+func (l *listener) close() {
+	if all := l.owner.host.listeners; all[l.port] == l {
+		delete(all, l.port)
+		close(l.backlog)
+		for c := range l.backlog {
+			c.close()
+		}
+	}
+}
+
+func (p *Process) addr(port uint16) net.Addr {
+	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(p.host.IP, port))
+}
+
+// split returns "" and 0 for a malformed address, at which nobody listens.
+func split(addr string) (host string, port uint16) {
+	host, digits, _ := net.SplitHostPort(addr)
+	number, _ := strconv.ParseUint(digits, 10, 16)
+	return host, uint16(number)
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

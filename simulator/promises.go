@@ -1,0 +1,239 @@
+package simulator
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"namesrv/internal/rocketmq"
+)
+
+// Promise names a check. docs/guarantees.md has the same promises with the same exceptions.
+type Promise string
+
+const (
+	listsLive     Promise = "1 live brokers are listed"
+	keepsRunning  Promise = "1 a peer runs and answers"
+	dropsDead     Promise = "2 dead brokers leave"
+	staysDead     Promise = "2 dead brokers do not return"
+	keepsChanges  Promise = "3 routes show acknowledged changes"
+	keepsValues   Promise = "3 KV is linearizable"
+	oneMaster     Promise = "4 one master in each epoch"
+	getsMaster    Promise = "4 a group gets a master"
+	leavesNoTrace Promise = "5 a fault leaves no trace"
+	takesWrites   Promise = "6 a healthy majority takes writes"
+	doctorSpeaks  Promise = "6 doctor reports a peer that is alone"
+)
+
+const (
+	calmTime     = 35 * time.Second // after the last fault, until all is right again
+	recoveryTime = 30 * time.Second // for a healthy majority, until it works
+	passOnTime   = 10 * time.Second // for a peer that is alone but reaches the leader, until the others know what it has heard
+	verdictTime  = 3 * time.Second  // from the last question to a broker until its removal
+
+	// longestDeadline is for a broker of which a new leader knows nothing: the timeout, a minute, and time for the election.
+	longestDeadline = 3*time.Minute + recoveryTime
+)
+
+// checkAnswered: a peer that has accepted a query answers it, unless it closes the connection to send its clients on.
+func (w *world) checkAnswered(r reply) {
+	if r.over != nil {
+		w.expect(keepsRunning, r.Frame != nil || time.Since(r.asked) < callLimit, r.from.name, "%s has not answered a route query", r.from)
+	} else if time.Since(w.faulty) > calmTime {
+		w.broken(leavesNoTrace, r.from.name, "%s refuses connections", r.from)
+	}
+}
+
+func (w *world) checkRoute(r route) {
+	for _, b := range w.brokers {
+		w.checkListed(r, b.run)
+	}
+	for _, g := range w.groups {
+		w.checkChanges(r, g)
+		w.checkNoTrace(r, g)
+	}
+	for _, b := range w.occupants {
+		if r.topic == sharedTopic && !b.ended.IsZero() {
+			w.checkDead(r, b)
+		}
+	}
+}
+
+// checkListed: no answer lacks a live broker that an Apache server in the peer's place would list. A linearizable answer also has
+// those that have registered at other peers.
+func (w *world) checkListed(r route, b *brokerRun) {
+	id, isListed := r.ids[b.addr]
+	for p, l := range b.listings {
+		since, hasTopic := l.topics[r.topic]
+		if !b.isAlive() || !hasTopic || !since.Before(r.asked) || b.group.deleted[r.topic] != nil || l.ID != 0 && r.topic != sharedTopic {
+			continue
+		}
+		isStored := l.isOK() && !l.isAlone() || r.asked.Sub(l.since) > passOnTime && r.asked.Sub(latest(p.detached, w.shaken)) > recoveryTime
+		if (p == r.from || r.isCurrent() && isStored) && l.holds(b.group) && !mayLack(r, b, l) {
+			w.expect(listsLive, isListed && (id == 0 || l.ID != 0), b.group.name, "%s lacks %s as %d, which has registered at %s", &r, b, l.ID, p)
+		}
+	}
+}
+
+// mayLack names the exceptions to checkListed. Each ends with the next registration of the broker.
+func mayLack(r route, b *brokerRun, l *listing) bool {
+	since, master := l.asked.Add(-verdictTime), r.masters[b.group.name]
+	switch {
+	case !r.isCurrent() && b.unreached[r.from].After(since):
+		return true // the peer is alone, and could not reach the broker
+	case b.orphaned.After(since) && latest(b.unreached[l.from], l.from.detached).After(since.Add(-passOnTime)):
+		return true // the leader could reach the broker neither itself nor through its peer
+	case b.group.Mode == Controlled && l.ID == 0 && (l.Epoch < b.group.epoch || master != "" && master != b.addr):
+		return true // another master has been elected
+	}
+	return false
+}
+
+// checkDead: dead and stopped brokers leave in the time that docs/dead-broker.md gives, and do not return.
+func (w *world) checkDead(r route, b *brokerRun) {
+	_, isListed := r.ids[b.addr]
+	if deadline := w.deadline(r, b); !deadline.IsZero() && r.asked.After(deadline) {
+		w.expect(dropsDead, !isListed, b.group.name, "%s lists %s, which ended %v ago", &r, b, time.Since(b.ended).Round(time.Second))
+	}
+	switch {
+	case !r.isCurrent():
+	case b.wasBusy || b.ended.Sub(b.unsettled) < 2*time.Minute: // exception: a registration may still be on its way
+	case b.missed.IsZero():
+		if !isListed {
+			b.missed = time.Now()
+		}
+	case r.asked.After(b.missed):
+		w.expect(staysDead, !isListed, b.group.name, "%s lists %s again, which had left", &r, b)
+	}
+}
+
+// deadline returns from when an answer must lack a dead broker, or zero.
+func (w *world) deadline(r route, b *brokerRun) time.Time {
+	isCalm := w.faulty.Before(b.ended.Add(-75*time.Second)) && b.started.Before(b.ended.Add(-75*time.Second)) && !b.wasBusy
+	switch {
+	case !r.isCurrent() && !w.hasOtherGroup(r.from, b.group):
+		return time.Time{} // a peer that is alone gives the stored route of a topic that would have none
+	case !r.isCurrent() && !b.wasBusy:
+		return b.goodbyes[r.from.run]
+	case !r.isCurrent():
+		return time.Time{}
+	case !b.dismissed.IsZero() && !b.wasBusy:
+		return b.dismissed
+	case isCalm && b.how == killed:
+		return b.ended.Add(2 * time.Second)
+	case isCalm && w.mostAnswer(b):
+		return b.ended.Add(40 * time.Second)
+	case isCalm:
+		return b.ended.Add(b.group.timeout() + 7*time.Second)
+	}
+	return latest(b.ended, w.shaken, w.majoritySince).Add(longestDeadline)
+}
+
+// checkChanges: acknowledged wipes, drains and deletions show at once. A peer that is alone only because it is slow shows them later.
+func (w *world) checkChanges(r route, g *group) {
+	since := r.asked
+	if !r.isCurrent() {
+		if since = since.Add(-recoveryTime); latest(r.from.detached, r.from.diskFailed, w.shaken).After(since) {
+			return
+		}
+	}
+	writable, isListed := r.writable[g.name]
+	switch {
+	case g.deleted[r.topic].surely(true, since):
+		w.expect(keepsChanges, !isListed, g.name, "%s exists, but the topic was deleted", &r)
+	case r.masters[g.name] == "" || g.deleted[r.topic] != nil:
+	case g.drained.surely(true, since), g.wiped.surely(true, since) && r.topic == sharedTopic:
+		w.expect(keepsChanges, !writable, g.name, "%s is writable at %s, which is wiped or drained", &r, g)
+	case g.drained.surely(false, since) && g.wiped.surely(false, since):
+		w.expect(keepsChanges, writable, g.name, "%s is read-only at %s, which is neither wiped nor drained", &r, g)
+	}
+}
+
+// checkValue: a read gives a value between the last one that was acknowledged or read before, and the last one that was sent.
+func (w *world) checkValue(least int, r reply) {
+	if r.isOK() || r.Frame != nil && r.Code == rocketmq.QueryNotFound {
+		value, _ := strconv.Atoi(r.Fields["value"])
+		w.expect(keepsValues, least <= value && value <= w.written, r.from.name, "%s answers %d, want %d to %d", r.from, value, least, w.written)
+		w.stored = max(w.stored, value)
+	}
+}
+
+// checkOneMaster sees every answer and notice that names a master.
+func (w *world) checkOneMaster(g *group, e rocketmq.Elected) {
+	known := g.masters[e.Epoch]
+	w.expect(oneMaster, known == 0 || known == e.Master, g.name, "%s has the masters %d and %d in epoch %d", g, known, e.Master, e.Epoch)
+	if g.masters[e.Epoch] = e.Master; e.Epoch > g.epoch {
+		g.epoch, g.changed = e.Epoch, time.Now()
+		w.observe()
+	}
+}
+
+// checkElected: a group gets a live master if a broker that is in sync lives and reaches a majority.
+func (w *world) checkElected(g *group, r reply) {
+	if !r.isOK() {
+		return
+	}
+	e, err := rocketmq.ElectedIn(r.Frame)
+	if err != nil || e.Master == 0 {
+		return
+	}
+	w.checkOneMaster(g, e)
+	since := r.asked.Add(-recoveryTime)
+	canLead := func(b *broker) bool { return slices.Contains(e.InSync, b.id) && b.reachesMajority(since) }
+	if latest(g.changed, w.shaken).Before(since) && slices.ContainsFunc(g.brokers, canLead) {
+		master := w.occupants[e.Addr]
+		isCutOff := master.lastReached.Before(since)
+		w.expect(getsMaster, master.ended.IsZero() && !isCutOff, g.name, "the master of %s is still %s", g, master)
+	}
+}
+
+// checkNoTrace: 35 s after the last fault, every peer gives linearizable answers, with each live broker in its role. The other
+// checks then decide about dead brokers and permissions.
+func (w *world) checkNoTrace(r route, g *group) {
+	if r.asked.Sub(latest(w.faulty, g.changed)) < calmTime {
+		return
+	}
+	w.expect(leavesNoTrace, r.isCurrent(), r.from.name, "%s is not current", &r)
+	for _, b := range g.brokers {
+		if id, isListed := r.ids[b.run.addr]; b.isAlive() && r.topic == sharedTopic {
+			w.expect(leavesNoTrace, isListed && id == b.run.role && b.run.epoch == g.epoch, g.name, "%s lacks %s as %d in epoch %d", &r, b, b.run.role, g.epoch)
+		}
+	}
+	if !slices.ContainsFunc(g.brokers, func(b *broker) bool { return !b.run.ended.IsZero() || b.run.started.IsZero() }) {
+		w.expect(leavesNoTrace, g.master() != nil, g.name, "all brokers of %s run, but none is master", g)
+	}
+}
+
+// checkWrite: a healthy majority takes writes, whatever the other peers do.
+func (w *world) checkWrite(r reply) {
+	if r.isOK() {
+		w.failingSince = time.Time{}
+	} else if w.failingSince.IsZero() {
+		w.failingSince = r.asked
+	}
+	if slices.Contains(w.majority, r.from) {
+		waited := r.asked.Sub(latest(w.failingSince, w.majoritySince))
+		w.expect(takesWrites, r.isOK() || waited < recoveryTime, "", "%v have taken no write for %v; %s answers: %s", w.majority, waited.Round(time.Second), r.from, r)
+	}
+}
+
+// checkMembersChange: without other faults, a change of the members succeeds.
+func (w *world) checkMembersChange() {
+	w.expect(takesWrites, time.Since(w.otherFaults) < 2*recoveryTime, "", "the members cannot be changed")
+}
+
+// checkDoctor: doctor is not silent while a peer is alone.
+func (w *world) checkDoctor(p *peer) {
+	isAlone := func() bool {
+		var status struct{ Alone *struct{ Since time.Time } }
+		return p.get("/v1/status", &status) && status.Alone != nil && time.Since(status.Alone.Since) > passOnTime
+	}
+	var found []struct{ Rule string }
+	if time.Since(p.wasCurrent) < passOnTime || w.rng.IntN(3) > 0 || !isAlone() || !p.get("/v1/findings", &found) || !isAlone() {
+		return
+	}
+	explains := func(f struct{ Rule string }) bool {
+		return slices.Contains([]string{"alone", "majority-lost", "no-leader", "link-broken"}, f.Rule)
+	}
+	w.expect(doctorSpeaks, slices.ContainsFunc(found, explains), p.name, "%s is alone, and its doctor finds only %v", p, found)
+}

@@ -1,0 +1,139 @@
+package simulator
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+)
+
+// Random returns the schedule of a seed: a layout with eight brokers, and four storms of overlapping steps with calm between
+// them. Each seed also chooses which kinds of steps it uses, because rare combinations then become frequent.
+func Random(seed uint64) Schedule {
+	d := &dice{Rand: rand.New(rand.NewPCG(seed, 2))}
+	s := Schedule{Seed: seed, Layout: d.layout()}
+	faults, changes := d.some(d.faults()), d.some(d.changes())
+	staysBroken := d.IntN(4) == 0 // faults that always end would hide a cluster that is stuck
+	at := 110.0
+	for storm := range 4 {
+		d.focus = d.IntN(len(s.Groups))
+		length, end := d.seconds(20, 120), at
+		for range 1 + d.IntN(6) {
+			begin, lasts := at+d.Float64()*length, d.seconds(1, 200)
+			if d.IntN(2) == 0 {
+				lasts = d.seconds(10, 70)
+			}
+			if storm == 3 && staysBroken && d.IntN(2) == 0 {
+				lasts = 0
+			}
+			for _, step := range pick(d.Rand, faults)() {
+				s.Steps = append(s.Steps, step.At(begin).For(lasts))
+			}
+			end = max(end, begin+lasts)
+		}
+		if d.IntN(3) == 0 { // a wipe is checked only if the group was at rest
+			s.Steps = append(s.Steps, Wipe(groupName(d.focus)).At(at-1))
+		}
+		for range d.IntN(20) {
+			s.Steps = append(s.Steps, pick(d.Rand, changes)()[0].At(at-15+d.Float64()*(end-at+20)))
+		}
+		at = end + pick(d.Rand, []float64{20, 60, 100})
+	}
+	return s
+}
+
+// dice makes the choices for one schedule.
+type dice struct {
+	*rand.Rand
+	Layout
+	focus int // the group that most steps of a storm concern
+}
+
+// kind returns steps that begin together.
+type kind func() []Step
+
+func one(step func() Step) kind { return func() []Step { return []Step{step()} } }
+
+func on(step func(string) Step, target func() string) kind {
+	return one(func() Step { return step(target()) })
+}
+
+func (d *dice) layout() Layout {
+	d.Layout = Layout{Voters: pick(d.Rand, []int{1, 2, 3, 3, 3, 3, 3, 5}), Replicas: d.IntN(4) / 3, Sites: 1 + d.IntN(3), HasKey: d.IntN(2) == 0}
+	modes := pick(d.Rand, [][]Mode{{Plain}, {Plain, Plain, Acting}, {Plain, Controlled}, {Plain, Plain, Acting, Controlled}})
+	for left := 8; left > 0; {
+		g := Group{Mode: pick(d.Rand, modes), Slaves: d.IntN(2), ChecksKeys: d.IntN(4) == 0, Uses217: d.IntN(3) == 0}
+		if g.Mode != Plain {
+			g.Slaves = 1 + d.IntN(4)/3
+		}
+		if d.IntN(3) == 0 {
+			g.On = d.peer()
+		}
+		if d.IntN(5) == 0 {
+			g.Knows = d.peer()
+		}
+		g.Slaves = min(g.Slaves, left-1)
+		d.Groups, left = append(d.Groups, g), left-1-g.Slaves
+	}
+	return d.Layout
+}
+
+// faults lists the steps that last for a while.
+func (d *dice) faults() []kind {
+	slow := func(peer string) Step { return DiskSlow(peer, pick(d.Rand, []float64{0.1, 0.4, 1, 4})) }
+	return []kind{
+		on(Crash, d.peer), on(Stop, d.peer), on(PowerOff, d.peer), d.onMost(Crash), d.onMost(PowerOff),
+		on(Crash, d.broker), on(Stop, d.broker), on(PowerOff, d.broker), on(Hang, d.broker), on(Move, d.broker),
+		on(DiskFull, d.peer), on(DiskLies, d.peer), on(DiskHangs, d.peer), on(slow, d.peer), d.onMost(DiskFull), d.onMost(slow),
+		on(Forget, d.peer), on(Forget, d.broker), one(Outage), one(Outage),
+		one(func() Step { return Cut(d.anyone(), "*") }),
+		one(func() Step { return Cut(d.peer(), d.anyone()) }),
+		one(func() Step { return CutSite(d.IntN(d.Sites), d.IntN(4) == 0) }),
+		one(func() Step {
+			ends := []string{d.peer(), pick(d.Rand, []string{"*", d.anyone()})}
+			first := d.IntN(2)
+			return CutOneWay(ends[first], ends[1-first])
+		}),
+	}
+}
+
+// changes lists what administrators do, and the restarts of brokers.
+func (d *dice) changes() []kind {
+	restart := func(end func(string) Step) kind {
+		return one(func() Step { return end(d.broker()).For(d.seconds(1, 20)) })
+	}
+	return []kind{
+		on(CreateTopic, d.group), on(CreateTopic, d.group), on(DeleteTopic, d.group), on(Wipe, d.group), on(Wipe, d.group), on(AddWrite, d.group),
+		on(Drain, d.group), on(Undrain, d.group), on(Elect, d.group), restart(Stop), restart(Stop), restart(Crash),
+		on(Transfer, d.peer), on(ChangeRole, d.peer), on(Replace, d.peer),
+	}
+}
+
+// onMost applies a step to so many voters that no majority is left.
+func (d *dice) onMost(step func(string) Step) kind {
+	return func() (steps []Step) {
+		for _, i := range d.Perm(d.Voters)[:(d.Voters+1)/2] {
+			steps = append(steps, step(peerName(i)))
+		}
+		return steps
+	}
+}
+
+func (d *dice) some(kinds []kind) []kind {
+	d.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
+	return kinds[:pick(d.Rand, []int{3, 5, 8, len(kinds)})]
+}
+
+// seconds returns a time between two limits. Each order of magnitude is equally likely.
+func (d *dice) seconds(least, most float64) float64 {
+	return math.Round(10*least*math.Pow(most/least, d.Float64())) / 10
+}
+
+func (d *dice) groupIndex() int { return pick(d.Rand, []int{d.focus, d.focus, d.IntN(len(d.Groups))}) }
+func (d *dice) group() string   { return groupName(d.groupIndex()) }
+func (d *dice) peer() string    { return peerName(d.IntN(d.Voters + d.Replicas)) }
+func (d *dice) anyone() string  { return pick(d.Rand, []string{d.peer(), d.broker()}) }
+
+func (d *dice) broker() string {
+	i := d.groupIndex()
+	return fmt.Sprint(groupName(i), d.IntN(1+d.Groups[i].Slaves))
+}

@@ -1,0 +1,89 @@
+package simulator
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Layout says which programs run where. The peers are called n0, n1 and so on, voters first, and n0 is the first leader. The
+// groups are called a, b and so on, and their brokers a0, a1. Each host has the name of its first program.
+type Layout struct {
+	Voters, Replicas int
+	Sites            int  // peers and the brokers of a group are spread over them in turn; 0 means 1
+	HasKey           bool // the peers sign their requests to brokers
+	Groups           []Group
+}
+
+// Group describes the brokers with one name.
+type Group struct {
+	Mode       Mode
+	Slaves     int
+	On         string // the peer on whose host the first broker runs; "" gives it a host of its own
+	Knows      string // the only peer that the brokers know; "" means all
+	ChecksKeys bool   // the brokers refuse requests without a signature
+	Uses217    bool   // enableSingleTopicRegister
+}
+
+// Mode says how a group deals with the loss of its master.
+type Mode int
+
+// The modes of a group.
+const (
+	Plain      Mode = iota // the roles are fixed
+	Acting                 // enableSlaveActingMaster: a heartbeat each second, and a timeout of 10 s
+	Controlled             // enableControllerMode
+)
+
+// Schedule is one run. After its last step, it goes on until the deadlines of dead brokers have passed.
+type Schedule struct {
+	Seed uint64 // decides the delays of packets, and when brokers start and clients ask
+	Layout
+	Steps []Step
+}
+
+// Step is a fault or a change. It prints as the Go code that creates it.
+type Step struct {
+	kind       string
+	args       []any
+	at, length time.Duration
+	do         func(*world) (undo func()) // undo is nil if the step has no end
+}
+
+func step(kind string, do func(*world) func(), args ...any) Step {
+	return Step{kind: kind, args: args, do: do}
+}
+
+// action returns a step that takes its time in the background, and has nothing to undo.
+func action(kind string, do func(*world), args ...any) Step {
+	return step(kind, func(w *world) func() { w.spawn(func() { do(w) }); return nil }, args...)
+}
+
+// At sets when the step begins, in seconds since the start. The peers know the rhythm of the brokers after 75 s.
+func (s Step) At(seconds float64) Step { s.at = duration(seconds); return s }
+
+// For sets after how many seconds a fault ends. Without it, the fault stays.
+func (s Step) For(seconds float64) Step { s.length = duration(seconds); return s }
+
+func duration(seconds float64) time.Duration {
+	return time.Duration(seconds * float64(time.Second)).Round(time.Millisecond)
+}
+
+func (s Step) String() string {
+	args := make([]string, len(s.args))
+	for i, arg := range s.args {
+		args[i] = fmt.Sprintf("%#v", arg)
+	}
+	text := fmt.Sprintf("%s(%s).At(%.7g)", s.kind, strings.Join(args, ", "), s.at.Seconds())
+	if s.length > 0 {
+		text += fmt.Sprintf(".For(%.7g)", s.length.Seconds())
+	}
+	return text
+}
+
+// String returns the layout as Go code.
+func (l Layout) String() string {
+	return strings.NewReplacer("[]simulator.", "[]", "simulator.Group", "", "simulator.", "", "Mode:0", "Mode:Plain", "Mode:1", "Mode:Acting",
+		"Mode:2", "Mode:Controlled", ", Slaves:0", "", `, On:""`, "", `, Knows:""`, "", ", ChecksKeys:false", "", ", Uses217:false", "",
+		", Replicas:0", "", ", HasKey:false", "").Replace(fmt.Sprintf("%#v", l))
+}

@@ -1,0 +1,228 @@
+package simulator
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"namesrv/simulator/network"
+)
+
+// world is one run of a schedule.
+type world struct {
+	Schedule
+	ctx      context.Context // ends with the run, or with the first broken promise
+	end      context.CancelFunc
+	dir      string
+	net      *network.Network
+	began    time.Time
+	timeline timeline
+
+	mu      sync.Mutex // this mutex guards the fields below, and all peers, groups and brokers
+	rng     *rand.Rand
+	peers   []*peer
+	groups  []*group
+	brokers []*broker
+	bodies  map[string]*routeBody // see parseRoute
+	truth
+	result Result
+}
+
+// Run plays a schedule until it ends or breaks a promise.
+func Run(t *testing.T, s Schedule) (result Result) {
+	dir, err := os.MkdirTemp(memoryDir(), "namesrv-simulator-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	var w *world
+	defer func() {
+		// A peer that has failed leaves goroutines behind, because its process would end. synctest panics about them.
+		if cause := recover(); cause != nil && !w.hasFailedPeer {
+			panic(cause)
+		}
+		result = w.result
+	}()
+	synctest.Test(t, func(*testing.T) {
+		w = newWorld(s, dir)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.play()
+		w.stop()
+	})
+	return
+}
+
+// memoryDir returns a folder in which a sync costs nothing, or "" for the usual one.
+func memoryDir() string {
+	var fs syscall.Statfs_t
+	if syscall.Statfs("/dev/shm", &fs) != nil || uint64(fs.Bavail)*uint64(fs.Bsize) < 32<<20 {
+		return ""
+	}
+	return "/dev/shm"
+}
+
+func newWorld(s Schedule, dir string) *world {
+	time.Sleep(time.Until(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))) // a bubble begins in 2000, but epochs count from 2020
+	s.Sites = max(s.Sites, 1)
+	w := &world{Schedule: s, dir: dir, net: network.New(s.Seed), began: time.Now(), rng: rand.New(rand.NewPCG(s.Seed, 1))}
+	w.ctx, w.end = context.WithCancel(context.Background())
+	w.result.Steps, w.result.Checks = make(Counts), make(Counts)
+	w.timeline.began = w.began
+	w.bodies, w.occupants = make(map[string]*routeBody), make(map[string]*brokerRun)
+	for i := range s.Voters + s.Replicas {
+		w.peers = append(w.peers, w.newPeer(i))
+	}
+	for i, g := range s.Groups {
+		w.addGroup(groupName(i), g)
+	}
+	return w
+}
+
+func peerName(i int) string  { return fmt.Sprint("n", i) }
+func groupName(i int) string { return string("abcdefghijklmopqrstuvwxyz"[i]) }
+
+// play starts all programs, and runs the steps at their times.
+func (w *world) play() {
+	w.spawn(w.watch)
+	w.spawn(w.writeValues)
+	for _, p := range w.peers {
+		p.start()
+		w.spawn(p.askRoutes)
+		w.spawn(p.askOthers)
+		if !p.isVoter {
+			w.spawn(func() { w.changeMembers(p.join) })
+		}
+	}
+	for _, b := range w.brokers {
+		b.start(3*time.Second + w.upTo(30*time.Second))
+	}
+	for _, e := range w.events() {
+		if !w.sleep(w.ctx, e.at-time.Since(w.began)) {
+			return
+		}
+		w.unlocked(synctest.Wait) // no peer is in the middle of a write, so a crash can copy its files
+		w.observe()
+		e.do()
+		w.observe()
+	}
+	w.sleep(w.ctx, 2*calmTime)
+	if w.faults > 0 || slices.ContainsFunc(w.brokers, func(b *broker) bool { return !b.isAlive() }) {
+		w.sleep(w.ctx, longestDeadline-calmTime)
+	}
+}
+
+// event is the beginning or the end of a step.
+type event struct {
+	at time.Duration
+	do func()
+}
+
+func (w *world) events() (all []event) {
+	for _, s := range w.Steps {
+		var undo func()
+		all = append(all, event{s.at, func() {
+			w.result.Steps[s.kind]++
+			w.timeline.add("step", s.String())
+			undo = s.do(w)
+		}})
+		if s.length > 0 {
+			all = append(all, event{s.at + s.length, func() {
+				if undo != nil {
+					undo()
+				}
+			}})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b event) int { return cmp.Compare(a.at, b.at) })
+	return all
+}
+
+// stop ends all programs, and gives their goroutines the time to return.
+func (w *world) stop() {
+	w.result.Simulated, w.result.Log = time.Since(w.began), w.timeline.all()
+	w.end()
+	w.sleep(context.Background(), time.Minute)
+}
+
+// spawn runs a part of a simulated program in the background.
+func (w *world) spawn(do func()) {
+	go func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		do()
+	}()
+}
+
+// unlocked lets the other programs go on while wait runs.
+func (w *world) unlocked(wait func()) {
+	w.mu.Unlock()
+	defer w.mu.Lock()
+	wait()
+}
+
+// sleep returns false if ctx has ended.
+func (w *world) sleep(ctx context.Context, d time.Duration) bool {
+	w.unlocked(func() {
+		select {
+		case <-time.After(d):
+		case <-ctx.Done():
+		}
+	})
+	return ctx.Err() == nil
+}
+
+// inTurn runs do when no other caller with the same channel does. The channel must have room for one value.
+func (w *world) inTurn(turn chan struct{}, do func()) {
+	w.unlocked(func() { turn <- struct{}{} })
+	defer func() { <-turn }()
+	do()
+}
+
+func (w *world) upTo(d time.Duration) time.Duration { return time.Duration(w.rng.Int64N(int64(d))) }
+
+func pick[T any](rng *rand.Rand, list []T) T { return list[rng.IntN(len(list))] }
+
+func (w *world) peer(name string) *peer     { return named(w.peers, name) }
+func (w *world) group(name string) *group   { return named(w.groups, name) }
+func (w *world) broker(name string) *broker { return named(w.brokers, name) }
+
+func named[T fmt.Stringer](list []T, name string) T {
+	at := slices.IndexFunc(list, func(x T) bool { return x.String() == name })
+	if at < 0 {
+		panic(fmt.Sprintf("the schedule names %q, but the layout has only %v", name, list))
+	}
+	return list[at]
+}
+
+// program is a peer or a broker.
+type program interface {
+	machine() *network.Host
+	// halt ends the process. The program starts again when the results of all calls have been called.
+	halt(how ending) (restart func())
+	forget()
+}
+
+// ending is the way in which a process ends.
+type ending int
+
+const (
+	stopped  ending = iota // SIGTERM
+	killed                 // SIGKILL
+	vanished               // with its machine, so that no connection ends
+)
+
+func (w *world) program(name string) program {
+	if name[0] == 'n' {
+		return w.peer(name)
+	}
+	return w.broker(name)
+}
