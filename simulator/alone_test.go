@@ -8,20 +8,10 @@ import (
 // fleet has three peers and eight brokers. Three of them share hosts with peers.
 var fleet = Layout{Voters: 3, Groups: []Group{{On: "n0"}, {On: "n1"}, {On: "n2"}, {}, {}, {}, {Slaves: 1}}}
 
-// knownFailures names the promise that the copy of the tables, or the questions to brokers, break in each schedule.
-var knownFailures = map[string]Promise{
-	"TestRestartEndsAWipeWithoutAMajority": keepsChanges, "TestMastersDieWithoutAMajority": listsLive, "TestSlowFollowerShowsChanges": keepsChanges,
-	"TestReplicaWithAFullDiskPassesTopicsOn": listsLive, "TestShortOutage": listsLive, "TestProxyForgetsABroker": listsLive,
-}
-
 // play runs a written schedule.
 func play(t *testing.T, layout Layout, steps ...Step) Result {
 	t.Helper()
 	result := Run(t, Schedule{Seed: 1, Layout: layout, Steps: steps})
-	if promise, isKnown := knownFailures[t.Name()]; isKnown && result.Failure != nil && result.Failure.Promise == promise {
-		t.Logf("known failure: %v", result.Failure.What)
-		return result
-	}
 	report(t, result)
 	return result
 }

@@ -28,7 +28,7 @@ func (h *Handlers) Unregister(ctx context.Context, c *remoting.Conn, req *protoc
 	if err != nil {
 		return answer.Failure(err.Error())
 	}
-	res, err := store.OrAlone(ctx, h.Store, func(s *store.Store) (*protocol.Command, error) {
+	res, err := store.OrAlone(ctx, h.Store, req.ExtFields["brokerName"], key, func(ctx context.Context, s *store.Store) (*protocol.Command, error) {
 		return answer.Success, h.on(s).unregister(ctx, c, req, id)
 	})
 	if err != nil {
@@ -93,5 +93,5 @@ func (h *Handlers) removeFor(ctx context.Context, c *remoting.Conn, key string, 
 	if res.Changed {
 		h.logChange(c, hclog.Info, "broker unregistered", presence.BrokerFields(live)...)
 	}
-	return isGone(h.State()), nil
+	return isGone(h.State()) || h.IsCopy(), nil // the journal refuses only what has been overtaken
 }
