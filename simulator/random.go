@@ -17,6 +17,10 @@ func Random(seed uint64) Schedule {
 	for storm := range 4 {
 		d.focus = d.IntN(len(s.Groups))
 		length, end := d.seconds(20, 120), at
+		kinds := faults
+		if storm == 0 && d.IntN(4) == 0 { // the deadlines of dead brokers are tight only while nothing else fails
+			kinds = []kind{on(Crash, d.broker), on(Hang, d.broker), on(PowerOff, d.broker)}
+		}
 		for range 1 + d.IntN(6) {
 			begin, lasts := at+d.Float64()*length, d.seconds(1, 200)
 			if d.IntN(2) == 0 {
@@ -25,7 +29,7 @@ func Random(seed uint64) Schedule {
 			if storm == 3 && staysBroken && d.IntN(2) == 0 {
 				lasts = 0
 			}
-			for _, step := range pick(d.Rand, faults)() {
+			for _, step := range pick(d.Rand, kinds)() {
 				s.Steps = append(s.Steps, step.At(begin).For(lasts))
 			}
 			end = max(end, begin+lasts)

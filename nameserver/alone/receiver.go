@@ -49,6 +49,11 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 			entries = append(entries, late)
 		}
 	}
+	for i, l := range entries {
+		if l.IsEnd() && !slices.ContainsFunc(entries[i+1:], func(later fsm.Late) bool { return later.Key == l.Key }) {
+			entries[i].Since = r.Node.Applied() // doubt checks whether the broker is gone now
+		}
+	}
 	doubted := r.doubt(ctx, deadlines, entries)
 	entries = slices.DeleteFunc(entries, func(l fsm.Late) bool { return slices.Contains(doubted, l.Key) })
 	var needed []fsm.Late

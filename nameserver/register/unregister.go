@@ -93,5 +93,5 @@ func (h *Handlers) removeFor(ctx context.Context, c *remoting.Conn, key string, 
 	if res.Changed {
 		h.logChange(c, hclog.Info, "broker unregistered", presence.BrokerFields(live)...)
 	}
-	return isGone(h.State()) || h.IsCopy(), nil // the journal refuses only what has been overtaken
+	return isGone(h.State()), nil
 }

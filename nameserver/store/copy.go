@@ -75,10 +75,17 @@ func (c *Copy) State() *fsm.State {
 	return c.buildLocked().state
 }
 
-// buildLocked applies the journal to the stored tables, and drops the entries that these have overtaken.
+// buildLocked applies the journal to the stored tables, and drops the entries that these have overtaken. A broker's last word stays
+// if it is its end, because the newer registration can be one that has waited for the log. The leader finds that out.
 func (c *Copy) buildLocked() *builtCopy {
 	stored := c.stored.State()
-	c.deleteLocked(func(e *Entry) bool { return stored.HasOvertaken(e.Late) })
+	hasEnded := make(map[string]bool)
+	for _, entries := range c.journal {
+		for _, e := range entries {
+			hasEnded[e.Key] = e.IsEnd() && !e.IsSilence
+		}
+	}
+	c.deleteLocked(func(e *Entry) bool { return !hasEnded[e.Key] && stored.HasOvertaken(e.Late) })
 	built := &builtCopy{stored, stored.Fork()}
 	entries := slices.Concat(slices.Collect(maps.Values(c.journal))...)
 	slices.SortFunc(entries, func(a, b *Entry) int { return cmp.Compare(a.index, b.index) })
@@ -116,7 +123,7 @@ func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, er
 	if built == nil || built.from != c.stored.State() {
 		built = c.buildLocked()
 	}
-	if built.from.HasOvertaken(late) || late.IsEnd() && !late.Ends(built.state) {
+	if late.IsEnd() && !late.Ends(built.state) {
 		return fsm.Result{Code: protocol.Success}, nil
 	}
 	c.index = max(c.index, since) + 1
@@ -127,7 +134,11 @@ func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, er
 	}
 	isReplaced := func(old *Entry) bool { return !isSilence && late.Replaces(old.Late, time.Since(old.At) > repeatTime) }
 	c.journal[late.Group] = append(slices.DeleteFunc(c.journal[late.Group], isReplaced), e)
-	c.built.Store(&builtCopy{built.from, next})
+	if built.from.HasOvertaken(late) {
+		c.buildLocked()
+	} else {
+		c.built.Store(&builtCopy{built.from, next})
+	}
 	select {
 	case c.grown <- struct{}{}:
 	default:
