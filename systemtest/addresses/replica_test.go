@@ -104,6 +104,7 @@ func (r *replica) serve(nc net.Conn) {
 		case codeRoleChanged:
 			id, _ := strconv.ParseInt(request.Fields["masterBrokerId"], 10, 64) // 0 if the group has no master
 			r.announced.Store(id)
+			_, _ = nc.Write((&rocketmq.Frame{Language: "JAVA", Opaque: request.Opaque, Flag: 1}).Encode())
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"namesrv/internal/rocketmq"
 )
@@ -55,7 +56,7 @@ func electMasters(r *run) {
 	foreign.Cluster = r.name("c2")
 	r.tell("in an unknown group", a.Elect(false))
 	r.join(a)
-	r.join(b)
+	second := r.join(b)
 	r.tell("first master", a.Elect(false))
 	r.tell("the master again", a.Elect(false))
 	r.tell("another broker", b.Elect(false))
@@ -64,7 +65,11 @@ func electMasters(r *run) {
 	r.tell("choose an unknown broker", unknown.Elect(true))
 	r.tell("choose the master", a.Elect(true))
 	r.tell("the second is in sync", a.InSync(1, 1, 1, 2))
+	// Both brokers answer no requests. The master then counts as hung, and is replaced by a broker that still sends heartbeats.
+	beaten := make(chan struct{})
+	time.AfterFunc(1300*time.Millisecond, func() { second.call(of(b.Heartbeat(0, 0, 10*time.Minute))); close(beaten) })
 	r.tell("choose a broker in sync", b.Elect(true))
+	<-beaten
 	r.tell("the old master", a.Elect(false))
 }
 

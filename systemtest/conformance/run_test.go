@@ -82,7 +82,7 @@ func (r *run) names(list ...string) []topic {
 }
 
 // addr returns a broker address that no other scenario uses. No process listens at this address.
-func (r *run) addr(n int) string { return fmt.Sprintf("10.1.%d.%d:10911", r.number, n) }
+func (r *run) addr(n int) string { return fmt.Sprintf("239.1.%d.%d:10911", r.number, n) } // the kernel refuses the servers' notices to it
 
 // master returns a simulated master with the topics t1 and t2.
 func (r *run) master(name string) broker {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"time"
 
@@ -18,6 +19,23 @@ func (s *scenario) join(host string, r rocketmq.Replica) {
 	s.must(host, r.Claim())
 	s.must(host, r.Register())
 	s.must(host, r.Heartbeat(0, 0, 10*time.Minute))
+}
+
+// keepBeating sends the heartbeats of a member until the result is called.
+func (s *scenario) keepBeating(host string, r rocketmq.Replica) (stop func()) {
+	ctx, stop := context.WithCancel(s.ctx)
+	conn := s.conns[host]
+	go func() {
+		for conn != nil {
+			select {
+			case <-time.After(500 * time.Millisecond):
+				_, _ = conn.Call(ctx, r.Heartbeat(0, 0, 10*time.Minute)) // after an error, the election fails
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return stop
 }
 
 // elected returns what the controller knows about the group of a broker.
@@ -42,7 +60,9 @@ func (s *scenario) elections() {
 	s.must(ownHost, registration(first, 0, e.Epoch))
 	s.must(otherHost, registration(second, 2, e.Epoch))
 	s.must(ownHost, first.InSync(e.Epoch, e.SyncEpoch, 1, 2))
+	stop := s.keepBeating(otherHost, second) // the master counts as hung, and only a broker that runs can replace it
 	s.admin(http.MethodPost, "/v1/replicas/"+first.Group+"/master/2", "")
+	stop()
 	s.try(ownHost, registration(first, 0, e.Epoch)) // the old master has missed the election
 
 	s.must(thirdHost, s.replica("elected", 3, thirdHost).Claim())
