@@ -174,16 +174,17 @@ func (w *world) checkElected(g *group, r reply) {
 		return
 	}
 	e, err := rocketmq.ElectedIn(r.Frame)
-	if err != nil || e.Master == 0 {
-		return
+	if err != nil {
+		w.broken(getsMaster, g.name, "the answer about %s cannot be read: %v", g, err)
+	} else if e.Master != 0 {
+		w.checkOneMaster(g, e)
 	}
-	w.checkOneMaster(g, e)
 	since := r.asked.Add(-recoveryTime)
 	canLead := func(b *broker) bool { return slices.Contains(e.InSync, b.id) && b.reachesMajority(since) }
 	if latest(g.changed, w.shaken).Before(since) && slices.ContainsFunc(g.brokers, canLead) {
 		master := w.occupants[e.Addr]
-		isCutOff := master.lastReached.Before(since)
-		w.expect(getsMaster, master.ended.IsZero() && !isCutOff, g.name, "the master of %s is still %s", g, master)
+		works := master != nil && master.ended.IsZero() && master.lastReached.After(since)
+		w.expect(getsMaster, works, g.name, "the master of %s is still %q", g, e.Addr)
 	}
 }
 

@@ -48,7 +48,7 @@ type Failure struct {
 }
 
 func (f *Failure) Error() string {
-	return fmt.Sprintf("broken at %.1f s: %s: %s\n%v\n%s", f.At.Seconds(), f.Promise, f.What, f.Layout, strings.Join(f.Timeline, "\n"))
+	return fmt.Sprintf("at %.1f s, the promise %q is broken: %s\n%v\n%s", f.At.Seconds(), f.Promise, f.What, f.Layout, strings.Join(f.Timeline, "\n"))
 }
 
 // expect counts a check, and ends the run unless it holds. The subject is the name of a group or a peer, or "".

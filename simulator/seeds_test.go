@@ -45,7 +45,16 @@ func repeat(t *testing.T, seed uint64) {
 	}
 	if report(t, result); result.Failure == nil {
 		fmt.Printf("seed %d has kept all promises in %d runs\n", seed, runs)
+		return
 	}
+	s := Random(seed)
+	fmt.Printf("as a test:\nreport(t, Run(t, Schedule{Seed: %d, Layout: %v, Steps: []Step{\n", seed, s.Layout)
+	for _, step := range s.Steps {
+		if step.at <= result.Failure.At {
+			fmt.Printf("\t%v,\n", step)
+		}
+	}
+	fmt.Println("}}))")
 }
 
 func report(t *testing.T, result Result) {

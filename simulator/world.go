@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -115,7 +116,7 @@ func (w *world) play() {
 		w.observe()
 	}
 	w.sleep(w.ctx, 2*calmTime)
-	if w.faults > 0 || slices.ContainsFunc(w.brokers, func(b *broker) bool { return !b.isAlive() }) {
+	if w.faults > 0 || slices.ContainsFunc(slices.Collect(maps.Values(w.occupants)), func(r *brokerRun) bool { return !r.ended.IsZero() }) {
 		w.sleep(w.ctx, longestDeadline-calmTime)
 	}
 }
