@@ -27,10 +27,15 @@ func TestCutOffDuringElection(t *testing.T) {
 	awaitAlone(t, n)
 	harness.AwaitReady(t, c.Nodes[1:]...)
 	beating := harness.Dial(t, other.Client)
-	defer time.AfterFunc(time.Second, func() { // only a broker that still sends heartbeats replaces a master that hangs
-		_, _ = beating.Call(t.Context(), g[2].Heartbeat(0, 0, longTimeout))
-	}).Stop()
-	harness.MustCall(t, harness.Dial(t, other.Client), g[2].Elect(true))
+	go func() { // only a broker that still sends heartbeats replaces a master that hangs
+		for range time.Tick(period) {
+			if _, err := beating.Call(t.Context(), g[2].Heartbeat(0, 0, longTimeout)); err != nil {
+				return
+			}
+		}
+	}()
+	harness.MustCall(t, beating, g[2].Heartbeat(0, 0, longTimeout))
+	harness.MustCommand(t, other, "controller", "elect", g[2].Group, "2")
 	harness.MustCall(t, harness.Dial(t, other.Client), successor.Frame())
 	for _, request := range []*rocketmq.Frame{g[1].Elect(true), g[1].Elect(false), g[1].Info()} {
 		if answer, err := harness.Try(t, n.Client, request); err == nil {

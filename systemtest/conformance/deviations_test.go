@@ -86,7 +86,7 @@ var deviations = []deviation{
 	},
 	{
 		key: "103-refused-traces", scenario: "guard", label: `(106|304|901) after (the|that) refusal|the zone after the refusal`,
-		stock: `"brokerAddrs":\{\}|"guard-b","guard-c"|"zoneName":"z9"`, ours: `"clusterAddrTable":\{\}|"topicList":\[\]|"enableActingMaster":false\}|"0":"10`,
+		stock: `"brokerAddrs":\{\}|"guard-b","guard-c"|"zoneName":"z9"`, ours: `"clusterAddrTable":\{\}|"topicList":\[\]|"enableActingMaster":false\}|"0":"239`,
 		reason: "a refused registration must not change what others see; tools stumble over a broker without an address",
 	},
 	{
@@ -123,7 +123,7 @@ var deviations = []deviation{
 	},
 	{
 		key: "104-mismatch", scenario: "leave", label: `(the master under the slave's id|the slave under the master's id|an id that none has|another name|another cluster): .*`,
-		stock: `^code 0,`, ours: `^code 0,.*("0":"10|"changed":"false")`,
+		stock: `^code 0,`, ours: `^code 0,.*("0":"239|"changed":"false")`,
 		reason: "a demoted master's late request, which names its old id, took its successor out; id, name and address must all fit",
 	},
 	{
