@@ -28,6 +28,9 @@ func Run(t *testing.T, args ...string) (code int, stdout, stderr string) {
 // Command runs a namesrv command, such as "cluster status", that sends requests to the HTTP port of the given server.
 func Command(t *testing.T, at *Node, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
+	if at.token != "" {
+		args = append(args, "--token-file", WriteFile(t, "token", at.token))
+	}
 	return Run(t, append(args, "--admin", "http://"+at.Admin)...)
 }
 
