@@ -140,6 +140,8 @@ func loadCommand(m *fsmpb.Command) (command, error) {
 		return setPolicyCommand{kind.SetPolicy}, nil
 	case *fsmpb.Command_ChangeViews:
 		return changeViewsCommand{kind.ChangeViews}, nil
+	case *fsmpb.Command_Journal:
+		return loadJournal(kind.Journal, m.Version)
 	case *fsmpb.Command_LeaderChange:
 		return loadLeaderChange(kind.LeaderChange, m.Version)
 	}

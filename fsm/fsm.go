@@ -22,8 +22,17 @@ func (f *FSM) State() *State { return f.state.Load() }
 // Apply applies the command logged at index and returns its result. The given time is when the leader logged the
 // command, in milliseconds since 1970. It only appears in the history of changes.
 func (f *FSM) Apply(index uint64, millis int64, c Command) Result {
-	before := f.State()
-	base := *before
+	next, res := f.State().with(c, index, millis)
+	f.state.Store(next)
+	return res
+}
+
+// with returns the state after a command, with its events.
+func (s *State) with(c Command, index uint64, millis int64) (*State, Result) {
+	if journal, ok := c.command.(journalCommand); ok {
+		return journal.applyAt(s, index, millis)
+	}
+	before, base := s, *s
 	base.applying, base.changes = index, new(changedTopics)
 	if register, ok := c.command.(registerCommand); ok {
 		base.changes.topics = make([]topicChange, 0, len(register.r.Topics))
@@ -37,6 +46,5 @@ func (f *FSM) Apply(index uint64, millis int64, c Command) Result {
 		next.history = before.history
 		next.recordEvents(c, effect{before: before, after: next, topics: base.changes.topics, version: c.version}, index, millis)
 	}
-	f.state.Store(next)
-	return res
+	return next, res
 }

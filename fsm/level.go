@@ -7,6 +7,9 @@ const (
 	// apply. Increase it by one for each change that older binaries cannot apply.
 	Level = 5
 
+	// JournalLevel is the version of the command that [EncodeJournal] returns.
+	JournalLevel = 5
+
 	// CheckedHandoverLevel is the version of the elections that say why a handover has kept the old master. From this level
 	// on, every leader compares the logs of both brokers.
 	CheckedHandoverLevel = 5

@@ -282,3 +282,15 @@ func (n *Namespace) All() iter.Seq2[string, string] { return n.values.Pairs() }
 func Key(cluster, broker, addr string) string {
 	return strconv.Itoa(len(cluster)) + ":" + cluster + strconv.Itoa(len(broker)) + ":" + broker + addr
 }
+
+// SplitKey returns the broker name and the address in a result of [Key].
+func SplitKey(key string) (broker, addr string) {
+	addr = key
+	for range 2 { // the cluster, and then the name
+		digits, rest, _ := strings.Cut(addr, ":")
+		n, _ := strconv.Atoi(digits)
+		n = min(max(n, 0), len(rest))
+		broker, addr = rest[:n], rest[n:]
+	}
+	return broker, addr
+}

@@ -9,7 +9,7 @@ import (
 
 	"namesrv/access"
 	"namesrv/cluster"
-	"namesrv/fsm"
+	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
@@ -19,7 +19,10 @@ func (r *rig) loseMajority() (regain func()) {
 	return func() { r.group.set(func(g *fakeGroup) { g.confirm, g.propose = nil, nil }) }
 }
 
-// keepCopy removes dead brokers from the copy, and hands it over, until the test ends.
+// withoutJournal makes a broker get the error of a change that the log has not taken.
+func withoutJournal(cfg *Config) { cfg.WithoutLeader = store.AnswerNothing }
+
+// keepCopy removes dead brokers from the copy until the test ends.
 func (r *rig) keepCopy() {
 	var running sync.WaitGroup
 	running.Go(func() { r.service.Alone.Run(r.t.Context()) })
@@ -38,11 +41,6 @@ func (r *rig) applyLog(commands ...[]byte) {
 	})
 }
 
-func (r *rig) awaitHandOver() {
-	r.t.Helper()
-	r.eventually("the copy is dropped", func() bool { return r.tables.Copy.Fork() == nil })
-}
-
 // routes reports whether the route of a topic names a broker's address. The topic must have a route.
 func (c *client) routes(topic string, b broker) bool {
 	c.r.t.Helper()
@@ -59,14 +57,15 @@ func otherMaster(topics ...string) broker {
 	return broker{cluster: "c", name: "other", addr: "10.0.0.2:10911", counter: 1, topics: topics}
 }
 
-// TestAlonePeerFollowsBrokers promises that a peer that is alone routes to moved and new brokers, and stores them later.
+// TestAlonePeerFollowsBrokers promises that a peer that is alone routes to moved and new brokers. The simulator tests the way back.
 func TestAlonePeerFollowsBrokers(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	c, old, added := r.dial(), master("t1", "t2"), otherMaster("t1", "new")
 	moved := movedTo("10.0.0.9:10911", old)
 	r.dial().register(old)
-	stored, regain := r.tables.State(), r.loseMajority()
+	stored := r.tables.State()
+	r.loseMajority()
 	for _, b := range []broker{moved, added} {
 		if res := r.dial().register(b); res.Remark != remarkNotStored {
 			t.Errorf("remark of the registration: %q", res.Remark)
@@ -84,18 +83,6 @@ func TestAlonePeerFollowsBrokers(t *testing.T) {
 	}
 	if got := strings.Join(r.tables.Copy.Differences(), ","); got != "b,other" || r.tables.State() != stored {
 		t.Errorf("the copy differs in %q; stored tables unchanged: %v", got, r.tables.State() == stored)
-	}
-
-	regain()
-	r.keepCopy()
-	r.eventually("the copy is dropped", func() bool {
-		if !areFollowed() {
-			t.Fatal("a route fell back")
-		}
-		return r.tables.Copy.Fork() == nil
-	})
-	if now := r.tables.State(); !areFollowed() || now.LiveByKey(moved.key()) == nil || now.LiveByKey(added.key()) == nil {
-		t.Error("the brokers were not handed over")
 	}
 }
 
@@ -142,86 +129,6 @@ func TestCopyCreatesNoSecondMaster(t *testing.T) {
 		if res := c.want(protocol.Success, code, ext); !bytes.Contains(res.Body, []byte(old.addr)) {
 			t.Errorf("request %d was not answered from the stored tables: %s", code, res.Body)
 		}
-	}
-}
-
-// TestHandOverKeepsNewerRegistrations lets a broker move again while the peer that holds its earlier address is cut off.
-func TestHandOverKeepsNewerRegistrations(t *testing.T) {
-	t.Parallel()
-	first := master("t1", "t2")
-	second, elsewhere := movedTo("10.0.0.8:10911", first), newRig(t)
-	third := movedTo("10.0.0.9:10911", second)
-	elsewhere.dial().register(third)
-
-	r := newRig(t)
-	r.dial().register(first)
-	regain := r.loseMajority()
-	r.dial().register(second)
-	regain()
-	r.applyLog(elsewhere.group.logged...)
-	r.keepCopy()
-	r.awaitHandOver()
-	if c := r.dial(); !c.routes("t1", third) || c.routes("t1", second) {
-		t.Error("an older registration replaced a newer one")
-	}
-}
-
-// TestHandOverOutlivesALateEntry commits a registration that was on its way into the log before its broker moved.
-func TestHandOverOutlivesALateEntry(t *testing.T) {
-	t.Parallel()
-	late, elsewhere := master("t1", "t2", "t3"), newRig(t)
-	late.counter++
-	elsewhere.dial().register(late)
-
-	r := newRig(t)
-	conn, moved := r.dial(), movedTo("10.0.0.9:10911", late)
-	conn.register(master("t1", "t2"))
-	regain := r.loseMajority()
-	conn.Close()
-	r.awaitConns(late, 0)
-	r.dial().register(moved)
-	r.applyLog(elsewhere.group.logged...)
-	regain()
-	r.keepCopy()
-	r.awaitHandOver()
-	if !r.dial().routes("t1", moved) {
-		t.Error("the route fell back to the old address")
-	}
-}
-
-// TestHandOverAsksRemovedBrokers lets the majority remove two brokers, whose connections to a cut-off peer stay open.
-func TestHandOverAsksRemovedBrokers(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	conn, alive, dead := r.dial(), master("t1", "t2"), otherMaster("t1", "t3")
-	conn.register(alive)
-	r.dial().register(dead)
-	regain := r.loseMajority()
-	conn.register(movedTo(alive.addr, alive))
-	for key, l := range r.tables.State().Lives() {
-		r.applyLog(fsm.EncodeRemove([]fsm.Removal{{Key: key, Registered: l.Registered}}))
-	}
-	regain()
-	r.keepCopy()
-	r.eventually("the copy is dropped", func() bool { return conn.routes("t1", alive) && r.tables.Copy.Fork() == nil })
-	if conn.routes("t1", dead) {
-		t.Error("a dead broker is back in the routes")
-	}
-}
-
-func TestHandOverKeepsChangedQueues(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	c := r.dial()
-	c.register(master("t1", "t2"))
-	regain := r.loseMajority()
-	c.want(protocol.Success, protocol.RegisterTopicInNamesrv, fields{"topic": "t1"},
-		[]byte(`{"queueDatas":[{"brokerName":"b","readQueueNums":16,"writeQueueNums":16,"perm":6}]}`)...)
-	regain()
-	r.keepCopy()
-	r.awaitHandOver()
-	if q := r.tables.State().Topic("t1").Queue("b"); q.Write != 16 {
-		t.Errorf("stored queues: %+v", q)
 	}
 }
 
@@ -274,7 +181,7 @@ func TestCopyObeysThePolicy(t *testing.T) {
 	r.loseMajority()
 	stranger := r.dialFrom("127.0.0.2")
 	for _, code := range []protocol.Code{protocol.RegisterBroker, protocol.UnregisterBroker, protocol.RegisterTopicInNamesrv} {
-		if res := stranger.send(requestFor(code, b)); res.Code != protocol.NoPermission || r.tables.Copy.Fork() != nil {
+		if res := stranger.send(requestFor(code, b)); res.Code != protocol.NoPermission || r.tables.Copy.IsInUse() {
 			t.Errorf("request %d: %d %q, and the copy differs in %q", code, res.Code, res.Remark, r.tables.Copy.Differences())
 		}
 	}

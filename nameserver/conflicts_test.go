@@ -204,7 +204,7 @@ func TestAddressWithCommaIsRefused(t *testing.T) {
 	t.Parallel()
 	slave := master("T", "V")
 	slave.id, slave.addr = 1, "a:1,0:"
-	if answer := newRig(t).dial().send(slave.request()); answer.Code == protocol.Success {
+	if answer := newRig(t, withoutJournal).dial().send(slave.request()); answer.Code == protocol.Success {
 		t.Error("the registration was accepted")
 	}
 }

@@ -100,7 +100,7 @@ func TestWriters(t *testing.T) {
 // peer still has to apply earlier changes. Such changes take long, and clients could otherwise add them to the log
 // faster than the peers apply them.
 func TestSlowChangesWaitForEarlierOnes(t *testing.T) {
-	r := newRig(t)
+	r := newRig(t, withoutJournal)
 	c := r.dial()
 	b := broker{cluster: "c", name: "b", addr: "b:1", counter: 1, topics: []string{"t", "u"}}
 	c.register(b)

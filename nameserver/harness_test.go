@@ -120,6 +120,9 @@ func (g *fakeGroup) Ask(_ context.Context, _ string, message []byte) ([]byte, er
 	if err := proto.Unmarshal(message, &m); err != nil {
 		return nil, err
 	}
+	if m.GetJournal() != nil {
+		return nil, cluster.ErrNoLeader
+	}
 	if m.GetGroups() != nil {
 		return proto.Marshal(g.replicas(m.GetGroups()))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"namesrv/cluster"
+	"namesrv/nameserver/alone"
 	"namesrv/nameserver/controller"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/presence"
@@ -29,7 +30,8 @@ type LeaderTasks struct {
 	access    func() ([]byte, error)
 	log       hclog.Logger
 
-	electedIn uint64 // term of the last call of Lead, which is called again in the same term after a failure of the disk
+	journals  atomic.Pointer[alone.Receiver] // nil unless this peer leads
+	electedIn uint64                         // term of the last call of Lead, which is called again in the same term after a failure of the disk
 }
 
 // LeaderConfig configures LeaderTasks.
@@ -61,6 +63,8 @@ func NewLeaderTasks(cfg LeaderConfig, tables *store.Tables, sessions *Sessions) 
 // Lead runs all tasks until this peer's leadership ends. It is meant for cluster.Config.Lead.
 func (l *LeaderTasks) Lead(ctx context.Context, lead cluster.Leadership) {
 	applied := lead.Node.Applied()
+	l.journals.Store(&alone.Receiver{Node: lead.Node, Term: lead.Term, Tables: l.tables, Expirer: l.expirer})
+	defer l.journals.Store(nil)
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { l.notifier.Run(ctx, applied) })

@@ -6,27 +6,38 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"namesrv/cluster"
 	"namesrv/internal/panics"
 	"namesrv/nameserver/peerpb"
 )
 
 // HandlePeerMessage answers a message that another peer has sent, or that this peer has sent to itself. It is meant for
 // cluster.Config.HandlePeerMessage.
-func (l *LeaderTasks) HandlePeerMessage(_ context.Context, from string, payload []byte) (answer []byte, err error) {
-	if failed := panics.Catch(l.log, "answer a peer", func() { answer, err = l.answerPeer(from, payload) }); failed != nil {
+func (l *LeaderTasks) HandlePeerMessage(ctx context.Context, from string, payload []byte) (answer []byte, err error) {
+	if failed := panics.Catch(l.log, "answer a peer", func() { answer, err = l.answerPeer(ctx, from, payload) }); failed != nil {
 		return nil, failed
 	}
 	return answer, err
 }
 
-func (l *LeaderTasks) answerPeer(from string, payload []byte) ([]byte, error) {
+func (l *LeaderTasks) answerPeer(ctx context.Context, from string, payload []byte) ([]byte, error) {
 	var m peerpb.Message
 	if err := proto.Unmarshal(payload, &m); err != nil {
 		return nil, err
 	}
 	switch {
 	case m.GetQuestion() != nil:
-		return proto.Marshal(l.sessions.brokers.AnswerQuestion(m.GetQuestion()))
+		return proto.Marshal(l.sessions.brokers.AnswerPeer(ctx, m.GetQuestion()))
+	case m.GetJournal() != nil:
+		receiver := l.journals.Load()
+		if receiver == nil {
+			return nil, cluster.ErrNoLeader
+		}
+		receipt, err := receiver.Receive(ctx, m.GetJournal(), payload)
+		if err != nil {
+			return nil, err
+		}
+		return proto.Marshal(receipt)
 	case m.GetCheckup() != nil:
 		c, err := l.condition()
 		if err != nil {

@@ -176,7 +176,7 @@ func TestUnknownOutcomeIsDecidedByTheTables(t *testing.T) {
 	t.Parallel()
 	for _, applied := range []bool{true, false} {
 		t.Run(fmt.Sprint("applied=", applied), func(t *testing.T) {
-			r := newRig(t)
+			r := newRig(t, withoutJournal)
 			r.group.set(func(g *fakeGroup) { g.propose, g.apply = cluster.ErrUnknownOutcome, applied })
 			want := protocol.SystemError
 			if applied {

@@ -85,7 +85,7 @@ func NewService(cfg Config, tables *store.Tables, group store.Group, sessions *S
 	s.admission.Clock = sessions.clock
 	s.routes = routes.NewHandlers(data, sessions.clients, s.isWarmingUp)
 	s.registrations = register.NewHandlers(data, &s.admission, sessions.brokers, s.Controller, cfg.Logger)
-	s.Alone = alone.New(alone.Config{Store: data, Sessions: sessions.brokers, Registrations: s.registrations, Clock: sessions.clock, Logger: cfg.Logger.Named("alone")})
+	s.Alone = alone.New(alone.Config{Store: data, Sessions: sessions.brokers, Clock: sessions.clock, Logger: cfg.Logger.Named("alone")})
 	return s
 }
 

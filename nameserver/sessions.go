@@ -31,6 +31,10 @@ func NewSessions(tables *store.Tables, clock *awake.Clock) *Sessions {
 	return &Sessions{brokers: presence.NewSessions(tables, clock), heartbeats: controller.NewHeartbeats(tables, clock), clients: clients.New(tables.State), clock: clock}
 }
 
+// ProbeWith sets the client that asks brokers whether they are alive. It must open a new connection for each request. ProbeWith
+// must be called before Run.
+func (s *Sessions) ProbeWith(client presence.Brokers) { s.brokers.Prober = client }
+
 // Run tells the leader about brokers that may be gone, and forgets removed brokers. It returns when ctx ends.
 func (s *Sessions) Run(ctx context.Context, members presence.Members, logger hclog.Logger) {
 	var running sync.WaitGroup

@@ -139,7 +139,11 @@ func (h *topicHandlers) deleteTopic(ctx context.Context, c *remoting.Conn, req *
 	cluster := req.ExtFields["clusterName"]
 	err := h.DeleteTopic(ctx, topic, cluster)
 	h.audit.record("delete topic", c, err, "topic", topic, "cluster", cluster)
-	return answer.ToChange(unlessAbsent(err))
+	res := *answer.ToChange(unlessAbsent(err))
+	if res.Code != protocol.Success { // mqadmin has already deleted the topic at the brokers
+		res.Remark += ". The route stays until you repeat this command when the name servers can store changes again"
+	}
+	return &res
 }
 
 // DeleteTopic removes a topic from one cluster, or from all if no cluster is given. It also forgets that brokers have lost
@@ -206,7 +210,7 @@ func (h *topicHandlers) registerTopic(ctx context.Context, c *remoting.Conn, req
 	if fsm.IsLevel1(h.Group.FeatureLevel()) {
 		encode = fsm.EncodeRegisterTopicAtLevel1
 	}
-	res, err := store.OrAlone(ctx, h.Store, func(s *store.Store) (fsm.Result, error) {
+	res, err := store.OrAlone(ctx, h.Store, queues[0].BrokerName, "", func(ctx context.Context, s *store.Store) (fsm.Result, error) {
 		return s.ChangeOrFail(ctx, encode(topic, queues), func(st *fsm.State) bool { return hasQueues(st, topic, queues) })
 	})
 	if err != nil || res.Changed {

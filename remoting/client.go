@@ -24,6 +24,9 @@ const maxLinks = 512
 // ErrClientBusy says that a request was not sent, because the client has too many connections in use.
 var ErrClientBusy = errors.New("calls to too many other addresses are running")
 
+// errSilent ends a connection that a proxy may have forgotten, or on which TCP pauses for long after an outage.
+var errSilent = errors.New("no answers on this connection")
+
 // ClientConfig configures a Client. The zero value of each field means its default.
 type ClientConfig struct {
 	// Dial connects to an address, and must return when ctx ends. If Dial is nil, the client uses TCP.
@@ -32,6 +35,7 @@ type ClientConfig struct {
 	Timeout     time.Duration // time limit for each call, and for establishing a connection; 0 means 3 s
 	IdleTimeout time.Duration // time after which an unused connection is closed; must be longer than Timeout; 0 means 120 s
 	MaxFrame    int           // largest answer in bytes; 0 means 16 MiB
+	NoReuse     bool          // close a connection as soon as no call uses it
 }
 
 // Client sends requests. It has one connection to each address, which the first call to the address establishes. If the
@@ -108,6 +112,9 @@ func (c *Client) acquire(addr string) (*link, error) {
 		return nil, ErrClientClosed
 	}
 	l := c.links[addr]
+	if l != nil && l.isSilentFor(c.cfg.Timeout) {
+		l.end(errSilent)
+	}
 	if l == nil || l.ctx.Err() != nil { // a connection that has ended stays in the map for a moment, but cannot be used any more
 		if len(c.links) >= maxLinks && !c.closeUnusedLocked() {
 			return nil, ErrClientBusy
@@ -128,7 +135,9 @@ func (c *Client) acquire(addr string) (*link, error) {
 func (c *Client) release(l *link) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	l.users--
+	if l.users--; l.users == 0 && c.cfg.NoReuse {
+		l.end(nil)
+	}
 }
 
 // closeUnusedLocked closes one connection on which no call is running. It returns false if there is none.

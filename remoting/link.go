@@ -6,6 +6,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"namesrv/remoting/protocol"
@@ -19,6 +20,8 @@ type link struct {
 	nc    net.Conn                // network connection; set before the channel above is closed
 	idle  time.Duration           // time after which the connection is closed if nobody uses it
 	users int                     // number of running calls; guarded by Client.mu
+
+	unanswered atomic.Pointer[time.Time] // when the first request since the last answer was sent
 
 	writing sync.Mutex // this mutex is held while a request is written
 	calls   sync.Map   // channels to the calls that wait for an answer; key: Command.Opaque, value: chan *protocol.Command
@@ -75,16 +78,23 @@ func (l *link) receive(in *frameReader) error {
 	if err := decode(answer, frame, memory); err != nil || !answer.IsResponse() {
 		return err
 	}
+	l.unanswered.Store(nil)
 	if call, waiting := l.calls.LoadAndDelete(answer.Opaque); waiting {
 		call.(chan *protocol.Command) <- answer
 	}
 	return nil
 }
 
+func (l *link) isSilentFor(limit time.Duration) bool {
+	since := l.unanswered.Load()
+	return since != nil && time.Since(*since) > limit
+}
+
 // invoke sends a request, and waits for the answer unless it is a one-way request.
 func (l *link) invoke(ctx context.Context, request *protocol.Command) (*protocol.Command, error) {
 	answer := make(chan *protocol.Command, 1)
 	if !request.OneWay() {
+		l.unanswered.CompareAndSwap(nil, new(time.Now()))
 		l.calls.Store(request.Opaque, answer)
 		defer l.calls.Delete(request.Opaque)
 	}

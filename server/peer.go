@@ -36,6 +36,7 @@ type runningPeer struct {
 	tables   *store.Tables
 	sessions *nameserver.Sessions
 	outgoing *remoting.Client // connections to brokers
+	probing  *remoting.Client // the same, but a new one for each request
 	brokers  *brokers.Client  // signs requests, and sends them over these connections
 	leading  *nameserver.LeaderTasks
 	node     *cluster.Node
@@ -138,6 +139,7 @@ func (p *runningPeer) openClientTLS() (err error) {
 		dial = system.OrKernel(p.cfg.Network).Dial
 	}
 	p.outgoing = remoting.NewClient(remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse})
+	p.probing = remoting.NewClient(remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse, NoReuse: true})
 	return err
 }
 
@@ -146,6 +148,7 @@ func (p *runningPeer) join(peers, admins net.Listener) error {
 	p.clock, p.tables = awake.NewClock(), store.NewTables()
 	p.brokers = brokers.New(brokers.Config{Remoting: p.outgoing, Key: p.cfg.BrokerAccessKey, Keys: p.keys.get, State: p.tables.State})
 	p.sessions = nameserver.NewSessions(p.tables, p.clock)
+	p.sessions.ProbeWith(brokers.New(brokers.Config{Remoting: p.probing, Key: p.cfg.BrokerAccessKey, Keys: p.keys.get, State: p.tables.State}))
 	p.leading = nameserver.NewLeaderTasks(nameserver.LeaderConfig{Interval: time.Duration(p.cfg.Settings.Int(settings.ScanInterval)) * time.Millisecond, Sender: p.brokers, Condition: p.doctor.OwnCondition, Access: p.doctor.OwnAccess, Logger: p.cfg.Logger.Named("liveness")}, p.tables, p.sessions)
 	conf, err := p.clusterConfig(peers, admins)
 	if err != nil {

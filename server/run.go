@@ -110,6 +110,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	p.drainClients(drain)
 	err = errors.Join(err, p.admin.Shutdown(drain), p.admin.Close(), p.node.Close())
 	p.outgoing.Close()
+	p.probing.Close()
 	if err == nil {
 		p.cfg.Logger.Info("stopped")
 	}

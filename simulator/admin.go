@@ -113,7 +113,7 @@ func Replace(peer string) Step {
 	return step("Replace", func(w *world) func() {
 		if p := w.peer(peer); w.memberChanges == 0 && (!p.isVoter || len(w.voters()) >= 3) {
 			restart := p.halt(killed)
-			p.dir, p.founds = w.newDir(), false
+			p.dir, p.founds, p.wasCurrent = w.newDir(), false, time.Time{}
 			restart()
 			w.spawn(func() { w.changeMembers(p.join) })
 		}

@@ -1,27 +1,23 @@
 package simulator
 
 import (
+	"bytes"
+	"os"
 	"slices"
+	"strings"
 	"testing"
+	"time"
+
+	"namesrv/internal/rocketmq"
 )
 
 // fleet has three peers and eight brokers. Three of them share hosts with peers.
 var fleet = Layout{Voters: 3, Groups: []Group{{On: "n0"}, {On: "n1"}, {On: "n2"}, {}, {}, {}, {Slaves: 1}}}
 
-// knownFailures names the promise that the copy of the tables, or the questions to brokers, break in each schedule.
-var knownFailures = map[string]Promise{
-	"TestRestartEndsAWipeWithoutAMajority": keepsChanges, "TestMastersDieWithoutAMajority": listsLive, "TestSlowFollowerShowsChanges": keepsChanges,
-	"TestReplicaWithAFullDiskPassesTopicsOn": listsLive, "TestShortOutage": listsLive, "TestProxyForgetsABroker": listsLive,
-}
-
 // play runs a written schedule.
 func play(t *testing.T, layout Layout, steps ...Step) Result {
 	t.Helper()
 	result := Run(t, Schedule{Seed: 1, Layout: layout, Steps: steps})
-	if promise, isKnown := knownFailures[t.Name()]; isKnown && result.Failure != nil && result.Failure.Promise == promise {
-		t.Logf("known failure: %v", result.Failure.What)
-		return result
-	}
 	report(t, result)
 	return result
 }
@@ -58,10 +54,102 @@ func TestReplicaWithAFullDiskPassesTopicsOn(t *testing.T) {
 	play(t, layout, DiskFull("n3").At(80).For(200), CreateTopic("b").At(81), CreateTopic("a").At(90))
 }
 
-func TestShortOutage(t *testing.T) {
-	for at := 110.0; at < 140 && !t.Failed(); at += 10 {
-		play(t, fleet, Outage().At(at).For(20))
+// TestOutages lets the whole network fail for up to a minute, at each phase of the brokers' rhythm. No broker may be removed from the
+// stored tables, or be missing one second after a peer has a leader again. The eight brokers have different phases themselves.
+func TestOutages(t *testing.T) {
+	lengths, phases := 20.0, 15.0
+	if os.Getenv("NAMESRV_LONG") != "" {
+		lengths, phases = 5, 5
 	}
+	layout := Layout{Voters: 3, Groups: append(slices.Clone(fleet.Groups[:6]), Group{Mode: Acting, Slaves: 1})}
+	for length := lengths; length <= 60; length += lengths {
+		for at := 110.0; at < 140 && !t.Failed(); at += phases {
+			result := play(t, layout, Outage().At(at).For(length), allListedWithLeader().At(at+length))
+			lacksLine(t, result, "liveness: broker removed")
+		}
+	}
+}
+
+// allListedWithLeader demands all brokers in the answers of each peer, from one second after it has a leader.
+func allListedWithLeader() Step {
+	return action("allListedWithLeader", func(w *world) {
+		for _, p := range w.peers {
+			w.spawn(func() {
+				for !p.client.call(p, rocketmq.GetKV(cluster, "counter")).isOK() && w.sleep(w.ctx, 20*time.Millisecond) {
+				}
+				for pause := time.Second; w.sleep(w.ctx, pause); pause = 500 * time.Millisecond {
+					answer := p.client.call(p, rocketmq.RouteOf(sharedTopic))
+					w.expect(listsLive, answer.Frame == nil || len(w.parseRoute(answer.Body).ids) == len(w.brokers), p.name, "%s lacks a broker", p)
+				}
+			})
+		}
+	})
+}
+
+func lacksLine(t *testing.T, result Result, text string) {
+	t.Helper()
+	if at := slices.IndexFunc(result.Log, func(line string) bool { return strings.Contains(line, text) }); at >= 0 {
+		t.Errorf("unwanted line in the log: %s", result.Log[at])
+	}
+}
+
+// shows demands that the answer of a peer's HTTP port has one text, and lacks another.
+func shows(peer, path, has, lacks string) Step {
+	return action("shows", func(w *world) {
+		text, _ := w.peer(peer).http("GET", path, "")
+		w.expect(leavesNoTrace, bytes.Contains(text, []byte(has)) && !bytes.Contains(text, []byte(lacks)), peer, "%s answers %s", path, text)
+	}, peer, path)
+}
+
+// withoutMajority returns the given steps, and leaves n2 alone from 90 s to 130 s.
+func withoutMajority(steps ...Step) []Step {
+	return append(steps, Crash("n0").At(90).For(40), Crash("n1").At(90).For(40))
+}
+
+func TestCleanStopWithoutAMajority(t *testing.T) {
+	play(t, fleet, withoutMajority(Stop("d0").At(100).For(60),
+		shows("n0", "/v1/events", "the broker was stopped", "probably ended").At(140), shows("n0", "/v1/findings", "[", "broker-died").At(150))...)
+}
+
+func TestRefusedDeletionAsksForARepetition(t *testing.T) {
+	play(t, fleet, withoutMajority(action("delete", func(w *world) {
+		answer := w.peer("n2").client.call(w.peer("n2"), &rocketmq.Frame{Code: rocketmq.CodeDeleteTopic, Fields: map[string]string{"topic": "d"}})
+		w.expect(keepsChanges, !answer.isOK() && strings.Contains(answer.Remark, "repeat this command"), "n2", "answer: %s", answer)
+	}).At(100))...)
+}
+
+// TestJournalIsHandedOver promises that the returning peers soon know what only the survivor has heard, and that a broker which has
+// died meanwhile does not return.
+func TestJournalIsHandedOver(t *testing.T) {
+	layout := Layout{Voters: 3, Groups: []Group{{Uses217: true}, {}, {}, {}, {}}}
+	steps := withoutMajority(CreateTopic("a").At(128), Move("b0").At(110).For(1), PowerOff("c0").At(88).For(70))
+	for _, peer := range []string{"n0", "n1", "n2"} {
+		steps = append(steps, shows(peer, "/v1/topics/a-1/route", "queueDatas", "error").At(134),
+			shows(peer, "/v1/topics/b/route", "192.0.2.9:", "192.0.2.5:").At(134), shows(peer, "/v1/topics/shared/route", "192.0.2.7:", "192.0.2.6:").At(139.5))
+	}
+	for at := 129.0; at < 145; at += 0.5 {
+		steps = append(steps, shows("n2", "/v1/topics/shared/route", "192.0.2.9:", "192.0.2.6:").At(at))
+	}
+	play(t, layout, steps...)
+}
+
+// TestMajorityOvertakesTheJournal cuts a peer off from the others, and later from the brokers, which go on changing.
+func TestMajorityOvertakesTheJournal(t *testing.T) {
+	play(t, fleet, CreateTopic("d").At(70), Cut("n2", "n0").At(80).For(60), Cut("n2", "n1").At(80).For(60), Move("e0").At(90).For(1),
+		Cut("n2", "*").At(120).For(20), DeleteTopic("d").At(138), Move("e0").At(125).For(1), Stop("f0").At(122).For(40))
+}
+
+func TestStopWhileARegistrationWaitsForTheDisks(t *testing.T) {
+	play(t, fleet, DiskSlow("n0", 4).At(80).For(60), DiskSlow("n1", 4).At(80).For(60), DiskFull("n2").At(80).For(60),
+		CreateTopic("a").At(81), CreateTopic("d").At(90), CreateTopic("d").At(108), Stop("d0").At(112).For(40))
+}
+
+func TestMachineDiesWithTheLeader(t *testing.T) {
+	play(t, fleet, PowerOff("n0").At(110).For(50), shows("n1", "/v1/topics/shared/route", "192.0.2.2:", "192.0.2.1:").At(150))
+}
+
+func TestDisksOfTheLeadersFail(t *testing.T) {
+	play(t, fleet, DiskFull("n0").At(60).For(100), DiskHangs("n1").At(170).For(110))
 }
 
 func TestProxyForgetsABroker(t *testing.T) { play(t, fleet, Forget("d0").At(126)) }

@@ -79,6 +79,8 @@ func (w *world) checkListed(r route, b *brokerRun) {
 func mayLack(r route, b *brokerRun, l *listing) bool {
 	since, master := l.asked.Add(-verdictTime), r.masters[b.group.name]
 	switch {
+	case !l.isOK() && l.from.empty.After(since):
+		return true // a new peer had not got the tables yet, and has refused the registration
 	case !r.isCurrent() && b.unreached[r.from].After(since):
 		return true // the peer is alone, and could not reach the broker
 	case b.orphaned.After(since) && latest(b.unreached[l.from], l.from.detached).After(since.Add(-passOnTime)):

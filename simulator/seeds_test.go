@@ -26,13 +26,19 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestSeeds runs the seeds that the flags ask for.
+// TestSeeds runs the seeds that the flags ask for, or else about a minute of fixed ones.
 func TestSeeds(t *testing.T) {
 	switch {
 	case *oneSeed != 0:
 		repeat(t, *oneSeed)
 	case *searchTime > 0:
 		search(t, *searchTime)
+	default:
+		for seed := range uint64(20) {
+			if result := Run(t, Random(seed+1)); result.Failure != nil {
+				t.Errorf("%v\nrepeat it with: scripts/simulate --seed %d", result.Failure, seed+1)
+			}
+		}
 	}
 }
 
@@ -79,7 +85,8 @@ func search(t *testing.T, limit time.Duration) {
 		if result.Failure != nil {
 			failed++
 			t.Fail()
-			fmt.Printf("\nseed %d, found after %v: %v\nrepeat it with: scripts/simulate --seed %[1]d\n\n", seed, time.Since(began).Round(time.Second), result.Failure)
+			fmt.Printf("\nseed %d, found after %v: %v\n", seed, time.Since(began).Round(time.Second), result.Failure)
+			fmt.Printf("the whole log: %s\nrepeat it with: scripts/simulate --seed %d\n\n", keepLog(seed, result), seed)
 		}
 		if took := time.Since(began); time.Since(shown) > 10*time.Second || took >= limit {
 			shown = time.Now()
@@ -88,4 +95,13 @@ func search(t *testing.T, limit time.Duration) {
 		}
 	}
 	fmt.Printf("\nfaults and changes:\n%v\nchecks:\n%v", total.Steps, total.Checks)
+}
+
+// keepLog writes the log of a failed run to a file, because a rare order of goroutines may not come again. It returns the path.
+func keepLog(seed uint64, result Result) string {
+	file, err := os.CreateTemp("", fmt.Sprintf("namesrv-seed-%d-*.log", seed))
+	must(err)
+	defer file.Close()
+	fmt.Fprintf(file, "%s\n%v\n", strings.Join(result.Log, "\n"), result.Failure)
+	return file.Name()
 }

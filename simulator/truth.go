@@ -36,7 +36,8 @@ type peerTruth struct {
 	forgotten  time.Time // a proxy forgot its connections
 	detached   time.Time // it did not run, or did not reach all running voters, or there was no healthy majority
 	diskFailed time.Time // its disk took no writes
-	wasCurrent time.Time // it gave an answer as linearizable
+	wasCurrent time.Time // it gave an answer as linearizable, since it got its disk
+	empty      time.Time // it had not done that yet
 }
 
 // groupTruth is what is known about a broker group.
@@ -141,6 +142,9 @@ func (w *world) observe() {
 		}
 		if w.majority == nil || reached < count(voters, func(v *peer) bool { return v.run != nil }) || slices.ContainsFunc(w.peers, (*peer).isForgotten) {
 			p.detached = now
+		}
+		if p.wasCurrent.IsZero() {
+			p.empty = now
 		}
 		if d := p.disk.Load(); d != nil && (d.err != nil || d.delay >= 10*time.Second) {
 			p.diskFailed = now

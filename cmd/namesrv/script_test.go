@@ -101,7 +101,7 @@ func scriptBroker(ts *testscript.TestScript, _ bool, args []string) {
 	conn, err := rocketmq.Dial(ctx, args[0])
 	ts.Check(err)
 	ts.Defer(conn.Close)
-	answer, err := conn.Call(ctx, rocketmq.Registration{Cluster: "DefaultCluster", Broker: args[1], Addr: "10.1.1.1:10911", Topics: args[2:]}.Frame())
+	answer, err := conn.Call(ctx, rocketmq.Registration{Cluster: "DefaultCluster", Broker: args[1], Addr: "239.1.1.1:10911", Topics: args[2:]}.Frame())
 	ts.Check(err)
 	if answer.Code != rocketmq.Success {
 		ts.Fatalf("the registration was answered with %d %s", answer.Code, answer.Remark)

@@ -106,6 +106,7 @@ type Command struct {
 	//	*Command_LeaderChange
 	//	*Command_SetPolicy
 	//	*Command_ChangeViews
+	//	*Command_Journal
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -324,6 +325,15 @@ func (x *Command) GetChangeViews() *ChangeViews {
 	return nil
 }
 
+func (x *Command) GetJournal() *Journal {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_Journal); ok {
+			return x.Journal
+		}
+	}
+	return nil
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -400,6 +410,10 @@ type Command_ChangeViews struct {
 	ChangeViews *ChangeViews `protobuf:"bytes,22,opt,name=change_views,json=changeViews,oneof"` // needs version 3
 }
 
+type Command_Journal struct {
+	Journal *Journal `protobuf:"bytes,23,opt,name=journal,oneof"` // needs version 5
+}
+
 func (*Command_Register) isCommand_Kind() {}
 
 func (*Command_RegisterDeflated) isCommand_Kind() {}
@@ -436,6 +450,53 @@ func (*Command_SetPolicy) isCommand_Kind() {}
 
 func (*Command_ChangeViews) isCommand_Kind() {}
 
+func (*Command_Journal) isCommand_Kind() {}
+
+// Journal is what the brokers of one group have said to a peer that could not store it, in its order.
+type Journal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Entries       []*Journal_Entry       `protobuf:"bytes,1,rep,name=entries" json:"entries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Journal) Reset() {
+	*x = Journal{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Journal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Journal) ProtoMessage() {}
+
+func (x *Journal) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Journal.ProtoReflect.Descriptor instead.
+func (*Journal) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Journal) GetEntries() []*Journal_Entry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
 // Cause says who asked for a change. See package history.
 type Cause struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -449,7 +510,7 @@ type Cause struct {
 
 func (x *Cause) Reset() {
 	*x = Cause{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[1]
+	mi := &file_fsmpb_fsm_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -461,7 +522,7 @@ func (x *Cause) String() string {
 func (*Cause) ProtoMessage() {}
 
 func (x *Cause) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[1]
+	mi := &file_fsmpb_fsm_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -474,7 +535,7 @@ func (x *Cause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cause.ProtoReflect.Descriptor instead.
 func (*Cause) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{1}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Cause) GetClient() string {
@@ -516,7 +577,7 @@ type MemberChange struct {
 
 func (x *MemberChange) Reset() {
 	*x = MemberChange{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[2]
+	mi := &file_fsmpb_fsm_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -528,7 +589,7 @@ func (x *MemberChange) String() string {
 func (*MemberChange) ProtoMessage() {}
 
 func (x *MemberChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[2]
+	mi := &file_fsmpb_fsm_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -541,7 +602,7 @@ func (x *MemberChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberChange.ProtoReflect.Descriptor instead.
 func (*MemberChange) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{2}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *MemberChange) GetNode() string {
@@ -570,7 +631,7 @@ type LeaderChange struct {
 
 func (x *LeaderChange) Reset() {
 	*x = LeaderChange{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[3]
+	mi := &file_fsmpb_fsm_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -582,7 +643,7 @@ func (x *LeaderChange) String() string {
 func (*LeaderChange) ProtoMessage() {}
 
 func (x *LeaderChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[3]
+	mi := &file_fsmpb_fsm_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -595,7 +656,7 @@ func (x *LeaderChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderChange.ProtoReflect.Descriptor instead.
 func (*LeaderChange) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{3}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *LeaderChange) GetNode() string {
@@ -630,7 +691,7 @@ type Deflated struct {
 
 func (x *Deflated) Reset() {
 	*x = Deflated{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[4]
+	mi := &file_fsmpb_fsm_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -642,7 +703,7 @@ func (x *Deflated) String() string {
 func (*Deflated) ProtoMessage() {}
 
 func (x *Deflated) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[4]
+	mi := &file_fsmpb_fsm_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -655,7 +716,7 @@ func (x *Deflated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deflated.ProtoReflect.Descriptor instead.
 func (*Deflated) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{4}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Deflated) GetSize() uint32 {
@@ -683,7 +744,7 @@ type DataVersion struct {
 
 func (x *DataVersion) Reset() {
 	*x = DataVersion{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[5]
+	mi := &file_fsmpb_fsm_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -695,7 +756,7 @@ func (x *DataVersion) String() string {
 func (*DataVersion) ProtoMessage() {}
 
 func (x *DataVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[5]
+	mi := &file_fsmpb_fsm_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -708,7 +769,7 @@ func (x *DataVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataVersion.ProtoReflect.Descriptor instead.
 func (*DataVersion) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{5}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DataVersion) GetStateVersion() int64 {
@@ -745,7 +806,7 @@ type Queues struct {
 
 func (x *Queues) Reset() {
 	*x = Queues{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[6]
+	mi := &file_fsmpb_fsm_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -757,7 +818,7 @@ func (x *Queues) String() string {
 func (*Queues) ProtoMessage() {}
 
 func (x *Queues) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[6]
+	mi := &file_fsmpb_fsm_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -770,7 +831,7 @@ func (x *Queues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Queues.ProtoReflect.Descriptor instead.
 func (*Queues) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{6}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Queues) GetRead() []int32 {
@@ -817,7 +878,7 @@ type Mapping struct {
 
 func (x *Mapping) Reset() {
 	*x = Mapping{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[7]
+	mi := &file_fsmpb_fsm_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -829,7 +890,7 @@ func (x *Mapping) String() string {
 func (*Mapping) ProtoMessage() {}
 
 func (x *Mapping) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[7]
+	mi := &file_fsmpb_fsm_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -842,7 +903,7 @@ func (x *Mapping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mapping.ProtoReflect.Descriptor instead.
 func (*Mapping) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{7}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Mapping) GetTopic() string {
@@ -929,7 +990,7 @@ type Register struct {
 
 func (x *Register) Reset() {
 	*x = Register{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[8]
+	mi := &file_fsmpb_fsm_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -941,7 +1002,7 @@ func (x *Register) String() string {
 func (*Register) ProtoMessage() {}
 
 func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[8]
+	mi := &file_fsmpb_fsm_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -954,7 +1015,7 @@ func (x *Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Register.ProtoReflect.Descriptor instead.
 func (*Register) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{8}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Register) GetBroker() string {
@@ -1108,7 +1169,7 @@ type Remove struct {
 
 func (x *Remove) Reset() {
 	*x = Remove{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[9]
+	mi := &file_fsmpb_fsm_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1120,7 +1181,7 @@ func (x *Remove) String() string {
 func (*Remove) ProtoMessage() {}
 
 func (x *Remove) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[9]
+	mi := &file_fsmpb_fsm_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1133,7 +1194,7 @@ func (x *Remove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Remove.ProtoReflect.Descriptor instead.
 func (*Remove) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{9}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Remove) GetKeys() []string {
@@ -1167,7 +1228,7 @@ type DeleteTopic struct {
 
 func (x *DeleteTopic) Reset() {
 	*x = DeleteTopic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[10]
+	mi := &file_fsmpb_fsm_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1179,7 +1240,7 @@ func (x *DeleteTopic) String() string {
 func (*DeleteTopic) ProtoMessage() {}
 
 func (x *DeleteTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[10]
+	mi := &file_fsmpb_fsm_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1192,7 +1253,7 @@ func (x *DeleteTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopic.ProtoReflect.Descriptor instead.
 func (*DeleteTopic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{10}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DeleteTopic) GetTopic() string {
@@ -1220,7 +1281,7 @@ type RegisterTopic struct {
 
 func (x *RegisterTopic) Reset() {
 	*x = RegisterTopic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[11]
+	mi := &file_fsmpb_fsm_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1232,7 +1293,7 @@ func (x *RegisterTopic) String() string {
 func (*RegisterTopic) ProtoMessage() {}
 
 func (x *RegisterTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[11]
+	mi := &file_fsmpb_fsm_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1245,7 +1306,7 @@ func (x *RegisterTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterTopic.ProtoReflect.Descriptor instead.
 func (*RegisterTopic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{11}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RegisterTopic) GetTopic() string {
@@ -1279,7 +1340,7 @@ type SetPerm struct {
 
 func (x *SetPerm) Reset() {
 	*x = SetPerm{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[12]
+	mi := &file_fsmpb_fsm_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1291,7 +1352,7 @@ func (x *SetPerm) String() string {
 func (*SetPerm) ProtoMessage() {}
 
 func (x *SetPerm) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[12]
+	mi := &file_fsmpb_fsm_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1304,7 +1365,7 @@ func (x *SetPerm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPerm.ProtoReflect.Descriptor instead.
 func (*SetPerm) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{12}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetPerm) GetBroker() string {
@@ -1332,7 +1393,7 @@ type PutKV struct {
 
 func (x *PutKV) Reset() {
 	*x = PutKV{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[13]
+	mi := &file_fsmpb_fsm_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1344,7 +1405,7 @@ func (x *PutKV) String() string {
 func (*PutKV) ProtoMessage() {}
 
 func (x *PutKV) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[13]
+	mi := &file_fsmpb_fsm_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1357,7 +1418,7 @@ func (x *PutKV) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKV.ProtoReflect.Descriptor instead.
 func (*PutKV) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{13}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PutKV) GetNamespace() string {
@@ -1396,7 +1457,7 @@ type PutKVBatch struct {
 
 func (x *PutKVBatch) Reset() {
 	*x = PutKVBatch{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsmpb_fsm_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1408,7 +1469,7 @@ func (x *PutKVBatch) String() string {
 func (*PutKVBatch) ProtoMessage() {}
 
 func (x *PutKVBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsmpb_fsm_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1421,7 +1482,7 @@ func (x *PutKVBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKVBatch.ProtoReflect.Descriptor instead.
 func (*PutKVBatch) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PutKVBatch) GetNamespace() string {
@@ -1476,7 +1537,7 @@ type DeleteKV struct {
 
 func (x *DeleteKV) Reset() {
 	*x = DeleteKV{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsmpb_fsm_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1488,7 +1549,7 @@ func (x *DeleteKV) String() string {
 func (*DeleteKV) ProtoMessage() {}
 
 func (x *DeleteKV) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsmpb_fsm_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1501,7 +1562,7 @@ func (x *DeleteKV) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteKV.ProtoReflect.Descriptor instead.
 func (*DeleteKV) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DeleteKV) GetNamespace() string {
@@ -1541,7 +1602,7 @@ type Options struct {
 
 func (x *Options) Reset() {
 	*x = Options{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsmpb_fsm_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1553,7 +1614,7 @@ func (x *Options) String() string {
 func (*Options) ProtoMessage() {}
 
 func (x *Options) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsmpb_fsm_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1566,7 +1627,7 @@ func (x *Options) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Options.ProtoReflect.Descriptor instead.
 func (*Options) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Options) GetOrderMessageEnable() bool {
@@ -1677,7 +1738,7 @@ type Pair struct {
 
 func (x *Pair) Reset() {
 	*x = Pair{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsmpb_fsm_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1689,7 +1750,7 @@ func (x *Pair) String() string {
 func (*Pair) ProtoMessage() {}
 
 func (x *Pair) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsmpb_fsm_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1702,7 +1763,7 @@ func (x *Pair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pair.ProtoReflect.Descriptor instead.
 func (*Pair) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Pair) GetKey() string {
@@ -1729,7 +1790,7 @@ type Namespace struct {
 
 func (x *Namespace) Reset() {
 	*x = Namespace{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsmpb_fsm_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1741,7 +1802,7 @@ func (x *Namespace) String() string {
 func (*Namespace) ProtoMessage() {}
 
 func (x *Namespace) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsmpb_fsm_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1754,7 +1815,7 @@ func (x *Namespace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Namespace.ProtoReflect.Descriptor instead.
 func (*Namespace) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Namespace) GetName() string {
@@ -1783,7 +1844,7 @@ type Init struct {
 
 func (x *Init) Reset() {
 	*x = Init{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsmpb_fsm_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1795,7 +1856,7 @@ func (x *Init) String() string {
 func (*Init) ProtoMessage() {}
 
 func (x *Init) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsmpb_fsm_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1808,7 +1869,7 @@ func (x *Init) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Init.ProtoReflect.Descriptor instead.
 func (*Init) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Init) GetOptions() *Options {
@@ -1850,7 +1911,7 @@ type SetPolicy struct {
 
 func (x *SetPolicy) Reset() {
 	*x = SetPolicy{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsmpb_fsm_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1862,7 +1923,7 @@ func (x *SetPolicy) String() string {
 func (*SetPolicy) ProtoMessage() {}
 
 func (x *SetPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsmpb_fsm_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1875,7 +1936,7 @@ func (x *SetPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPolicy.ProtoReflect.Descriptor instead.
 func (*SetPolicy) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetPolicy) GetText() string {
@@ -1904,7 +1965,7 @@ type ViewEntry struct {
 
 func (x *ViewEntry) Reset() {
 	*x = ViewEntry{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsmpb_fsm_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1916,7 +1977,7 @@ func (x *ViewEntry) String() string {
 func (*ViewEntry) ProtoMessage() {}
 
 func (x *ViewEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsmpb_fsm_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1929,7 +1990,7 @@ func (x *ViewEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewEntry.ProtoReflect.Descriptor instead.
 func (*ViewEntry) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ViewEntry) GetView() string {
@@ -1964,7 +2025,7 @@ type ChangeViews struct {
 
 func (x *ChangeViews) Reset() {
 	*x = ChangeViews{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsmpb_fsm_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1976,7 +2037,7 @@ func (x *ChangeViews) String() string {
 func (*ChangeViews) ProtoMessage() {}
 
 func (x *ChangeViews) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsmpb_fsm_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1989,7 +2050,7 @@ func (x *ChangeViews) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeViews.ProtoReflect.Descriptor instead.
 func (*ChangeViews) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ChangeViews) GetEntries() []*ViewEntry {
@@ -2018,7 +2079,7 @@ type Restore struct {
 
 func (x *Restore) Reset() {
 	*x = Restore{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsmpb_fsm_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2030,7 +2091,7 @@ func (x *Restore) String() string {
 func (*Restore) ProtoMessage() {}
 
 func (x *Restore) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsmpb_fsm_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2043,7 +2104,7 @@ func (x *Restore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Restore.ProtoReflect.Descriptor instead.
 func (*Restore) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Restore) GetSnapshot() []byte {
@@ -2077,7 +2138,7 @@ type ForgetLost struct {
 
 func (x *ForgetLost) Reset() {
 	*x = ForgetLost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2089,7 +2150,7 @@ func (x *ForgetLost) String() string {
 func (*ForgetLost) ProtoMessage() {}
 
 func (x *ForgetLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2102,7 +2163,7 @@ func (x *ForgetLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetLost.ProtoReflect.Descriptor instead.
 func (*ForgetLost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ForgetLost) GetBroker() string {
@@ -2132,7 +2193,7 @@ type ReplicaChange struct {
 
 func (x *ReplicaChange) Reset() {
 	*x = ReplicaChange{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +2205,7 @@ func (x *ReplicaChange) String() string {
 func (*ReplicaChange) ProtoMessage() {}
 
 func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +2218,7 @@ func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaChange.ProtoReflect.Descriptor instead.
 func (*ReplicaChange) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReplicaChange) GetBroker() string {
@@ -2281,7 +2342,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2293,7 +2354,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2306,7 +2367,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Replica) GetId() int64 {
@@ -2354,7 +2415,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2366,7 +2427,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2379,7 +2440,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Claim) GetCluster() string {
@@ -2412,7 +2473,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2424,7 +2485,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2437,7 +2498,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Join) GetCluster() string {
@@ -2509,7 +2570,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2521,7 +2582,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2534,7 +2595,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Sync) GetMaster() int64 {
@@ -2586,7 +2647,7 @@ type Elect struct {
 
 func (x *Elect) Reset() {
 	*x = Elect{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2598,7 +2659,7 @@ func (x *Elect) String() string {
 func (*Elect) ProtoMessage() {}
 
 func (x *Elect) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2611,7 +2672,7 @@ func (x *Elect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Elect.ProtoReflect.Descriptor instead.
 func (*Elect) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Elect) GetWinner() int64 {
@@ -2666,7 +2727,7 @@ type Clean struct {
 
 func (x *Clean) Reset() {
 	*x = Clean{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2678,7 +2739,7 @@ func (x *Clean) String() string {
 func (*Clean) ProtoMessage() {}
 
 func (x *Clean) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2691,7 +2752,7 @@ func (x *Clean) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Clean.ProtoReflect.Descriptor instead.
 func (*Clean) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Clean) GetIds() []int64 {
@@ -2722,7 +2783,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2734,7 +2795,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2747,7 +2808,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Result) GetCode() int32 {
@@ -2801,7 +2862,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2813,7 +2874,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2826,7 +2887,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Header) GetKind() string {
@@ -2897,7 +2958,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2909,7 +2970,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2922,7 +2983,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -3100,7 +3161,7 @@ type Meta struct {
 
 func (x *Meta) Reset() {
 	*x = Meta{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3112,7 +3173,7 @@ func (x *Meta) String() string {
 func (*Meta) ProtoMessage() {}
 
 func (x *Meta) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3125,7 +3186,7 @@ func (x *Meta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meta.ProtoReflect.Descriptor instead.
 func (*Meta) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Meta) GetInitialized() bool {
@@ -3189,7 +3250,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3201,7 +3262,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3214,7 +3275,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Broker) GetName() string {
@@ -3313,7 +3374,7 @@ type Live struct {
 
 func (x *Live) Reset() {
 	*x = Live{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3325,7 +3386,7 @@ func (x *Live) String() string {
 func (*Live) ProtoMessage() {}
 
 func (x *Live) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3338,7 +3399,7 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Live.ProtoReflect.Descriptor instead.
 func (*Live) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Live) GetCluster() string {
@@ -3431,7 +3492,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3443,7 +3504,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3456,7 +3517,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Topic) GetName() string {
@@ -3508,7 +3569,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3520,7 +3581,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3533,7 +3594,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Lost) GetBroker() string {
@@ -3596,7 +3657,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3608,7 +3669,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3621,7 +3682,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -3758,7 +3819,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3770,7 +3831,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3783,7 +3844,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Replicas) GetBroker() string {
@@ -3870,11 +3931,63 @@ func (x *Replicas) GetForced() bool {
 	return false
 }
 
+type Journal_Entry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Command       []byte                 `protobuf:"bytes,1,opt,name=command" json:"command,omitempty"` // a Command that registers a broker or a topic, or removes one broker
+	Since         uint64                 `protobuf:"varint,2,opt,name=since" json:"since,omitempty"`    // log entries up to this index are older than the command
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Journal_Entry) Reset() {
+	*x = Journal_Entry{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Journal_Entry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Journal_Entry) ProtoMessage() {}
+
+func (x *Journal_Entry) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Journal_Entry.ProtoReflect.Descriptor instead.
+func (*Journal_Entry) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{1, 0}
+}
+
+func (x *Journal_Entry) GetCommand() []byte {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+func (x *Journal_Entry) GetSince() uint64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
 var File_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xe7\b\n" +
+	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\x99\t\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12(\n" +
 	"\x05cause\x18e \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x123\n" +
@@ -3900,8 +4013,14 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\rleader_change\x18\x14 \x01(\v2\x19.namesrv.fsm.LeaderChangeH\x00R\fleaderChange\x127\n" +
 	"\n" +
 	"set_policy\x18\x15 \x01(\v2\x16.namesrv.fsm.SetPolicyH\x00R\tsetPolicy\x12=\n" +
-	"\fchange_views\x18\x16 \x01(\v2\x18.namesrv.fsm.ChangeViewsH\x00R\vchangeViewsB\x06\n" +
-	"\x04kind\"a\n" +
+	"\fchange_views\x18\x16 \x01(\v2\x18.namesrv.fsm.ChangeViewsH\x00R\vchangeViews\x120\n" +
+	"\ajournal\x18\x17 \x01(\v2\x14.namesrv.fsm.JournalH\x00R\ajournalB\x06\n" +
+	"\x04kind\"x\n" +
+	"\aJournal\x124\n" +
+	"\aentries\x18\x01 \x03(\v2\x1a.namesrv.fsm.Journal.EntryR\aentries\x1a7\n" +
+	"\x05Entry\x12\x18\n" +
+	"\acommand\x18\x01 \x01(\fR\acommand\x12\x14\n" +
+	"\x05since\x18\x02 \x01(\x04R\x05since\"a\n" +
 	"\x05Cause\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\tR\x06client\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x18\n" +
@@ -4212,111 +4331,115 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 }
 
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_fsmpb_fsm_proto_goTypes = []any{
 	(Acting)(0),           // 0: namesrv.fsm.Acting
 	(*Command)(nil),       // 1: namesrv.fsm.Command
-	(*Cause)(nil),         // 2: namesrv.fsm.Cause
-	(*MemberChange)(nil),  // 3: namesrv.fsm.MemberChange
-	(*LeaderChange)(nil),  // 4: namesrv.fsm.LeaderChange
-	(*Deflated)(nil),      // 5: namesrv.fsm.Deflated
-	(*DataVersion)(nil),   // 6: namesrv.fsm.DataVersion
-	(*Queues)(nil),        // 7: namesrv.fsm.Queues
-	(*Mapping)(nil),       // 8: namesrv.fsm.Mapping
-	(*Register)(nil),      // 9: namesrv.fsm.Register
-	(*Remove)(nil),        // 10: namesrv.fsm.Remove
-	(*DeleteTopic)(nil),   // 11: namesrv.fsm.DeleteTopic
-	(*RegisterTopic)(nil), // 12: namesrv.fsm.RegisterTopic
-	(*SetPerm)(nil),       // 13: namesrv.fsm.SetPerm
-	(*PutKV)(nil),         // 14: namesrv.fsm.PutKV
-	(*PutKVBatch)(nil),    // 15: namesrv.fsm.PutKVBatch
-	(*DeleteKV)(nil),      // 16: namesrv.fsm.DeleteKV
-	(*Options)(nil),       // 17: namesrv.fsm.Options
-	(*Pair)(nil),          // 18: namesrv.fsm.Pair
-	(*Namespace)(nil),     // 19: namesrv.fsm.Namespace
-	(*Init)(nil),          // 20: namesrv.fsm.Init
-	(*SetPolicy)(nil),     // 21: namesrv.fsm.SetPolicy
-	(*ViewEntry)(nil),     // 22: namesrv.fsm.ViewEntry
-	(*ChangeViews)(nil),   // 23: namesrv.fsm.ChangeViews
-	(*Restore)(nil),       // 24: namesrv.fsm.Restore
-	(*ForgetLost)(nil),    // 25: namesrv.fsm.ForgetLost
-	(*ReplicaChange)(nil), // 26: namesrv.fsm.ReplicaChange
-	(*Replica)(nil),       // 27: namesrv.fsm.Replica
-	(*Claim)(nil),         // 28: namesrv.fsm.Claim
-	(*Join)(nil),          // 29: namesrv.fsm.Join
-	(*Sync)(nil),          // 30: namesrv.fsm.Sync
-	(*Elect)(nil),         // 31: namesrv.fsm.Elect
-	(*Clean)(nil),         // 32: namesrv.fsm.Clean
-	(*Result)(nil),        // 33: namesrv.fsm.Result
-	(*Header)(nil),        // 34: namesrv.fsm.Header
-	(*Record)(nil),        // 35: namesrv.fsm.Record
-	(*Meta)(nil),          // 36: namesrv.fsm.Meta
-	(*Broker)(nil),        // 37: namesrv.fsm.Broker
-	(*Live)(nil),          // 38: namesrv.fsm.Live
-	(*Topic)(nil),         // 39: namesrv.fsm.Topic
-	(*Lost)(nil),          // 40: namesrv.fsm.Lost
-	(*Event)(nil),         // 41: namesrv.fsm.Event
-	(*Replicas)(nil),      // 42: namesrv.fsm.Replicas
+	(*Journal)(nil),       // 2: namesrv.fsm.Journal
+	(*Cause)(nil),         // 3: namesrv.fsm.Cause
+	(*MemberChange)(nil),  // 4: namesrv.fsm.MemberChange
+	(*LeaderChange)(nil),  // 5: namesrv.fsm.LeaderChange
+	(*Deflated)(nil),      // 6: namesrv.fsm.Deflated
+	(*DataVersion)(nil),   // 7: namesrv.fsm.DataVersion
+	(*Queues)(nil),        // 8: namesrv.fsm.Queues
+	(*Mapping)(nil),       // 9: namesrv.fsm.Mapping
+	(*Register)(nil),      // 10: namesrv.fsm.Register
+	(*Remove)(nil),        // 11: namesrv.fsm.Remove
+	(*DeleteTopic)(nil),   // 12: namesrv.fsm.DeleteTopic
+	(*RegisterTopic)(nil), // 13: namesrv.fsm.RegisterTopic
+	(*SetPerm)(nil),       // 14: namesrv.fsm.SetPerm
+	(*PutKV)(nil),         // 15: namesrv.fsm.PutKV
+	(*PutKVBatch)(nil),    // 16: namesrv.fsm.PutKVBatch
+	(*DeleteKV)(nil),      // 17: namesrv.fsm.DeleteKV
+	(*Options)(nil),       // 18: namesrv.fsm.Options
+	(*Pair)(nil),          // 19: namesrv.fsm.Pair
+	(*Namespace)(nil),     // 20: namesrv.fsm.Namespace
+	(*Init)(nil),          // 21: namesrv.fsm.Init
+	(*SetPolicy)(nil),     // 22: namesrv.fsm.SetPolicy
+	(*ViewEntry)(nil),     // 23: namesrv.fsm.ViewEntry
+	(*ChangeViews)(nil),   // 24: namesrv.fsm.ChangeViews
+	(*Restore)(nil),       // 25: namesrv.fsm.Restore
+	(*ForgetLost)(nil),    // 26: namesrv.fsm.ForgetLost
+	(*ReplicaChange)(nil), // 27: namesrv.fsm.ReplicaChange
+	(*Replica)(nil),       // 28: namesrv.fsm.Replica
+	(*Claim)(nil),         // 29: namesrv.fsm.Claim
+	(*Join)(nil),          // 30: namesrv.fsm.Join
+	(*Sync)(nil),          // 31: namesrv.fsm.Sync
+	(*Elect)(nil),         // 32: namesrv.fsm.Elect
+	(*Clean)(nil),         // 33: namesrv.fsm.Clean
+	(*Result)(nil),        // 34: namesrv.fsm.Result
+	(*Header)(nil),        // 35: namesrv.fsm.Header
+	(*Record)(nil),        // 36: namesrv.fsm.Record
+	(*Meta)(nil),          // 37: namesrv.fsm.Meta
+	(*Broker)(nil),        // 38: namesrv.fsm.Broker
+	(*Live)(nil),          // 39: namesrv.fsm.Live
+	(*Topic)(nil),         // 40: namesrv.fsm.Topic
+	(*Lost)(nil),          // 41: namesrv.fsm.Lost
+	(*Event)(nil),         // 42: namesrv.fsm.Event
+	(*Replicas)(nil),      // 43: namesrv.fsm.Replicas
+	(*Journal_Entry)(nil), // 44: namesrv.fsm.Journal.Entry
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
-	2,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
-	9,  // 1: namesrv.fsm.Command.register:type_name -> namesrv.fsm.Register
-	5,  // 2: namesrv.fsm.Command.register_deflated:type_name -> namesrv.fsm.Deflated
-	10, // 3: namesrv.fsm.Command.remove:type_name -> namesrv.fsm.Remove
-	11, // 4: namesrv.fsm.Command.delete_topic:type_name -> namesrv.fsm.DeleteTopic
-	12, // 5: namesrv.fsm.Command.register_topic:type_name -> namesrv.fsm.RegisterTopic
-	13, // 6: namesrv.fsm.Command.set_perm:type_name -> namesrv.fsm.SetPerm
-	14, // 7: namesrv.fsm.Command.put_kv:type_name -> namesrv.fsm.PutKV
-	16, // 8: namesrv.fsm.Command.delete_kv:type_name -> namesrv.fsm.DeleteKV
-	17, // 9: namesrv.fsm.Command.set_options:type_name -> namesrv.fsm.Options
-	20, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
-	24, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
-	25, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
-	26, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
-	3,  // 14: namesrv.fsm.Command.member_change:type_name -> namesrv.fsm.MemberChange
-	15, // 15: namesrv.fsm.Command.put_kv_batch:type_name -> namesrv.fsm.PutKVBatch
-	4,  // 16: namesrv.fsm.Command.leader_change:type_name -> namesrv.fsm.LeaderChange
-	21, // 17: namesrv.fsm.Command.set_policy:type_name -> namesrv.fsm.SetPolicy
-	23, // 18: namesrv.fsm.Command.change_views:type_name -> namesrv.fsm.ChangeViews
-	0,  // 19: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
-	6,  // 20: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
-	7,  // 21: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
-	8,  // 22: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
-	7,  // 23: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
-	18, // 24: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
-	17, // 25: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
-	19, // 26: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
-	22, // 27: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
-	22, // 28: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
-	28, // 29: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
-	29, // 30: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
-	30, // 31: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
-	31, // 32: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
-	32, // 33: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
-	31, // 34: namesrv.fsm.ReplicaChange.plan:type_name -> namesrv.fsm.Elect
-	27, // 35: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
-	36, // 36: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	37, // 37: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	38, // 38: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
-	39, // 39: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
-	18, // 40: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	40, // 41: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	41, // 42: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	42, // 43: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
-	17, // 44: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
-	22, // 45: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
-	6,  // 46: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
-	7,  // 47: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	8,  // 48: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	7,  // 49: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	7,  // 50: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	2,  // 51: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	27, // 52: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
-	53, // [53:53] is the sub-list for method output_type
-	53, // [53:53] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	3,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
+	10, // 1: namesrv.fsm.Command.register:type_name -> namesrv.fsm.Register
+	6,  // 2: namesrv.fsm.Command.register_deflated:type_name -> namesrv.fsm.Deflated
+	11, // 3: namesrv.fsm.Command.remove:type_name -> namesrv.fsm.Remove
+	12, // 4: namesrv.fsm.Command.delete_topic:type_name -> namesrv.fsm.DeleteTopic
+	13, // 5: namesrv.fsm.Command.register_topic:type_name -> namesrv.fsm.RegisterTopic
+	14, // 6: namesrv.fsm.Command.set_perm:type_name -> namesrv.fsm.SetPerm
+	15, // 7: namesrv.fsm.Command.put_kv:type_name -> namesrv.fsm.PutKV
+	17, // 8: namesrv.fsm.Command.delete_kv:type_name -> namesrv.fsm.DeleteKV
+	18, // 9: namesrv.fsm.Command.set_options:type_name -> namesrv.fsm.Options
+	21, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
+	25, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
+	26, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
+	27, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
+	4,  // 14: namesrv.fsm.Command.member_change:type_name -> namesrv.fsm.MemberChange
+	16, // 15: namesrv.fsm.Command.put_kv_batch:type_name -> namesrv.fsm.PutKVBatch
+	5,  // 16: namesrv.fsm.Command.leader_change:type_name -> namesrv.fsm.LeaderChange
+	22, // 17: namesrv.fsm.Command.set_policy:type_name -> namesrv.fsm.SetPolicy
+	24, // 18: namesrv.fsm.Command.change_views:type_name -> namesrv.fsm.ChangeViews
+	2,  // 19: namesrv.fsm.Command.journal:type_name -> namesrv.fsm.Journal
+	44, // 20: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
+	0,  // 21: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
+	7,  // 22: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
+	8,  // 23: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
+	9,  // 24: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
+	8,  // 25: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
+	19, // 26: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
+	18, // 27: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
+	20, // 28: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
+	23, // 29: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
+	23, // 30: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
+	29, // 31: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
+	30, // 32: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
+	31, // 33: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
+	32, // 34: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
+	33, // 35: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
+	32, // 36: namesrv.fsm.ReplicaChange.plan:type_name -> namesrv.fsm.Elect
+	28, // 37: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
+	37, // 38: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
+	38, // 39: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	39, // 40: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
+	40, // 41: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	19, // 42: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
+	41, // 43: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	42, // 44: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	43, // 45: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
+	18, // 46: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
+	23, // 47: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
+	7,  // 48: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
+	8,  // 49: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	9,  // 50: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	8,  // 51: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	8,  // 52: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	3,  // 53: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	28, // 54: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
+	55, // [55:55] is the sub-list for method output_type
+	55, // [55:55] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -4343,8 +4466,9 @@ func file_fsmpb_fsm_proto_init() {
 		(*Command_LeaderChange)(nil),
 		(*Command_SetPolicy)(nil),
 		(*Command_ChangeViews)(nil),
+		(*Command_Journal)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[25].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[26].OneofWrappers = []any{
 		(*ReplicaChange_Claim)(nil),
 		(*ReplicaChange_Join)(nil),
 		(*ReplicaChange_Sync)(nil),
@@ -4352,7 +4476,7 @@ func file_fsmpb_fsm_proto_init() {
 		(*ReplicaChange_Clean)(nil),
 		(*ReplicaChange_Plan)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[34].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[35].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Broker)(nil),
 		(*Record_Live)(nil),
@@ -4370,7 +4494,7 @@ func file_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   42,
+			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -14,7 +14,7 @@ import (
 // topic names is invalid UTF-8. A server that replaces each invalid byte by the character U+FFFD, which has three
 // bytes, needs twice as much memory.
 func InvalidUTF8Registration() *Frame {
-	r := Registration{Cluster: "bad", Broker: "poison", Addr: "10.4.4.6:10911", Compressed: true}
+	r := Registration{Cluster: "bad", Broker: "poison", Addr: "239.4.4.6:10911", Compressed: true}
 	for i := range 90_000 {
 		r.Topics = append(r.Topics, fmt.Sprint(i)+strings.Repeat("a\xff", 200))
 	}
@@ -25,7 +25,7 @@ func InvalidUTF8Registration() *Frame {
 // fmt.Sprintf(format, broker, number of the topic). If format contains no %, all topics have the same name.
 func HugeRegistration(broker, topics int, format string) *Frame {
 	f := Registration{
-		Cluster: "hostile", Broker: fmt.Sprintf("b%d", broker), Addr: fmt.Sprintf("10.5.0.%d:10911", broker), Compressed: true,
+		Cluster: "hostile", Broker: fmt.Sprintf("b%d", broker), Addr: fmt.Sprintf("239.5.0.%d:10911", broker), Compressed: true,
 	}.Frame()
 	var raw []byte
 	text := func(s []byte) { raw = append(binary.BigEndian.AppendUint32(raw, uint32(len(s))), s...) }

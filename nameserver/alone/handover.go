@@ -1,124 +1,111 @@
 package alone
 
 import (
-	"cmp"
 	"context"
+	"hash/crc32"
 	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"namesrv/fsm"
-	"namesrv/internal/panics"
-	"namesrv/nameserver/presence"
+	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/peers"
 	"namesrv/nameserver/store"
 )
 
 const (
-	// handOverLimit is how long clients still get the copy when the peer has a leader again. Brokers repeat what is left.
-	handOverLimit = 5 * time.Second
-	reportPause   = 250 * time.Millisecond // time between two reports about dead brokers
-	answerLimit   = time.Second            // wait for a broker that the majority has removed
-	maxGroups     = 16                     // number of broker groups that are registered at the same time
+	maxGroups     = 64               // number of broker groups that are handed over at the same time
+	handOverLimit = 15 * time.Second // for one group; the leader may have to ask its brokers, and wait for slow disks
+
+	// doubtTime is how long an entry is offered again that the leader doubts. A broker still answers for some seconds after it
+	// has unregistered.
+	doubtTime = 15 * time.Second
 )
 
-// handOver brings what the copy has learned into the log, so that no route falls back, and drops the copy. If this peer is
-// alone again meanwhile, the copy stays.
-func (k *Keeper) handOver(ctx context.Context) {
+// keepHandingOver passes the journal on whenever a leader answers, also while the own disk fails. An entry leaves the journal
+// when the stored tables of this peer know its outcome.
+func (k *Keeper) keepHandingOver(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-k.copy.Grown():
+		case <-time.After(2 * checkInterval):
+		}
+		if !k.Store.Group.IsAlone() && !k.copy.IsInUse() {
+			continue
+		}
+		err := k.findLeader(ctx)
+		if k.Sessions.SetCutOff(err != nil && k.Store.Group.IsAlone()); err != nil {
+			continue
+		}
+		var running errgroup.Group
+		running.SetLimit(maxGroups)
+		for _, entries := range k.copy.Entries((*store.Entry).IsPending) {
+			running.Go(func() error { return k.handOver(ctx, entries) })
+		}
+		if err := running.Wait(); err != nil {
+			k.Logger.Debug("a part of the journal was not handed over", "error", err)
+		}
+		_, _ = k.Store.Group.ReadIndex(ctx) // if this fails, the entries stay for longer
+		applied := k.Store.Group.Applied()
+		k.copy.Drop(func(e *store.Entry) bool { return e.IsSettledAt(applied) })
+	}
+}
+
+// findLeader returns nil if a leader answers, and notes how far its log has come.
+func (k *Keeper) findLeader(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	receipt, err := k.send(ctx, nil)
+	if err == nil {
+		k.Store.LeaderIndex.Store(receipt.Index)
+	}
+	return err
+}
+
+// handOver gives the leader the entries of one group, as far as they fit into a command.
+func (k *Keeper) handOver(ctx context.Context, entries []*store.Entry) error {
 	ctx, cancel := context.WithTimeout(ctx, handOverLimit)
 	defer cancel()
-	f, groups := k.group.tables.Fork(), len(k.group.tables.Differences())
-	for {
-		version := f.State()
-		if ctx.Err() == nil {
-			if _, err := k.Store.Current(ctx); err != nil {
-				return // the leader is gone again
-			}
-			k.registerLiving(ctx, f, version)
-			k.reportDead(ctx, f, version)
-		}
-		if k.Store.FollowsAlone() {
-			return
-		}
-		if k.group.tables.Drop(version) {
-			k.Logger.Info("dropped the copy of the tables", "changed_brokers", groups)
-			return
+	for i, size := 0, 0; i < len(entries); i++ {
+		if size += len(entries[i].Encoded); size > fsm.MaxCommand/2 && i > 0 {
+			entries = entries[:i]
 		}
 	}
+	receipt, err := k.send(ctx, entries)
+	if err != nil {
+		return err
+	}
+	last := make(map[string]*store.Entry)
+	for _, e := range entries {
+		last[e.Key] = e
+	}
+	var ended []string
+	for _, e := range entries {
+		if slices.Contains(receipt.Doubted, e.Key) && time.Since(last[e.Key].At) < doubtTime {
+			continue
+		}
+		if e.Settle(receipt.Index); e.IsEnd() && e == last[e.Key] {
+			ended = append(ended, e.Key)
+		}
+	}
+	k.reportGone(ctx, ended) // the log may have refused the end, and nobody repeats one
+	return nil
 }
 
-// registerLiving registers the brokers that differ, and are still connected.
-func (k *Keeper) registerLiving(ctx context.Context, f *store.Fork, version *fsm.State) {
-	if k.Store.State().AccessPolicy() != f.Base.AccessPolicy() {
-		return // the new policy may refuse them
+// send returns the leader's receipt for some entries. While a member runs a release without journals, they count as refused.
+func (k *Keeper) send(ctx context.Context, entries []*store.Entry) (*peerpb.Receipt, error) {
+	if k.Store.Group.FeatureLevel() < fsm.JournalLevel {
+		_, err := k.Store.Group.ReadIndex(ctx)
+		return &peerpb.Receipt{Index: k.Store.Group.Applied()}, err
 	}
-	var running errgroup.Group
-	running.SetLimit(maxGroups)
-	for g := range version.Brokers() {
-		running.Go(func() error {
-			return panics.Catch(k.Logger, "hand over a broker group", func() {
-				for l := range version.LivesOf(g) { // the master comes first
-					k.register(ctx, f, version, l)
-				}
-			})
-		})
+	journal, receipt := new(peerpb.Journal), new(peerpb.Receipt)
+	for _, e := range entries {
+		journal.Entries = append(journal.Entries, &peerpb.Journal_Entry{Command: e.Encoded, Since: e.Since, Policy: policySum(e.Policy)})
 	}
-	_ = running.Wait() // Catch has logged the error
+	return receipt, peers.AskPatiently(ctx, k.Store.Group, "", &peerpb.Message{Kind: &peerpb.Message_Journal{Journal: journal}}, receipt)
 }
 
-func (k *Keeper) register(ctx context.Context, f *store.Fork, version *fsm.State, l *fsm.Live) {
-	key := fsm.Key(l.Cluster, l.Broker, l.Addr)
-	conn, stored := k.Sessions.ConnOf(key), k.Store.State()
-	isStored := stored.LiveByKey(key) != nil
-	if ctx.Err() != nil || conn == nil || isStored && version.HasSameEntries(f.Base, l) || k.hasNewer(stored, l, f.Began) {
-		return
-	}
-	if !isStored && f.Base.LiveByKey(key) != nil && !k.Sessions.Answers(ctx, conn, answerLimit) {
-		return // the majority has removed it, and this peer has missed its end
-	}
-	wasDeleted := func(topic string) bool {
-		return stored.Broker(l.Broker) != nil && hasTopic(f.Base, l.Broker, topic) && !hasTopic(stored, l.Broker, topic)
-	}
-	if err := k.Registrations.Repeat(ctx, conn, version.RegistrationOf(l, wasDeleted)); err != nil {
-		k.Logger.Debug("a registration was not handed over", append(presence.BrokerFields(l), "error", err)...)
-	}
-}
-
-// hasNewer reports whether the log has a registration for the address or the id of a broker that is newer than the copy.
-// One with an earlier data version, or from a broker that has left, is not: it has waited for the disk or the majority.
-func (k *Keeper) hasNewer(stored *fsm.State, l *fsm.Live, began uint64) bool {
-	g := stored.Broker(l.Broker)
-	return g != nil && slices.ContainsFunc(slices.Collect(stored.LivesOf(g)), func(other *fsm.Live) bool {
-		theirs, ours := other.DataVersion, l.DataVersion
-		isEarlier := other.Addr == l.Addr && cmp.Or(cmp.Compare(theirs.Timestamp, ours.Timestamp), cmp.Compare(theirs.Counter, ours.Counter)) < 0
-		hasLeft := k.Sessions.HasClosed(fsm.Key(other.Cluster, other.Broker, other.Addr))
-		return other.Registered > began && (other.Addr == l.Addr || other.ID == l.ID) && !isEarlier && !hasLeft
-	})
-}
-
-func hasTopic(state *fsm.State, broker, topic string) bool {
-	t := state.Topic(topic)
-	return t != nil && t.Queue(broker) != nil
-}
-
-// reportDead tells the leader about the brokers that have left the copy, until it has removed them or ctx ends. The leader
-// keeps those that another peer hears.
-func (k *Keeper) reportDead(ctx context.Context, f *store.Fork, version *fsm.State) {
-	for {
-		var dead []string
-		for key, l := range k.Store.State().Lives() {
-			if version.LiveByKey(key) == nil && k.Sessions.ConnOf(key) == nil && (l.Registered <= f.Began || k.Sessions.HasClosed(key)) {
-				dead = append(dead, key)
-			}
-		}
-		if len(dead) == 0 {
-			return
-		}
-		if err := presence.ReportGone(ctx, k.Store.Group, dead[:min(len(dead), presence.MaxGone)]); err != nil {
-			k.Logger.Debug("the leader was not told about dead brokers", "error", err)
-		}
-		if !sleep(ctx, reportPause) {
-			return
-		}
-	}
-}
+func policySum(text string) uint32 { return crc32.ChecksumIEEE([]byte(text)) }

@@ -2,67 +2,72 @@ package alone
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/internal/awake"
-	"namesrv/internal/panics"
 	"namesrv/nameserver/presence"
-	"namesrv/nameserver/register"
 	"namesrv/nameserver/store"
 )
 
 const (
-	checkInterval = 500 * time.Millisecond // time between two checks whether this peer is alone, and which brokers have left it
+	checkInterval = 250 * time.Millisecond // time between two checks whether this peer is alone, and which brokers have left it
 	scanInterval  = 5 * time.Second        // longest time between two scans for silent brokers
+
+	// When this peer is current again, the brokers that it hides are asked anew, which takes askTime. The leader then has until
+	// hideTime to remove those that are dead.
+	askTime, hideTime = 5500 * time.Millisecond, 8 * time.Second
 )
 
 // Config contains the parts of a peer that a Keeper uses.
 type Config struct {
-	Store         *store.Store
-	Sessions      *presence.Sessions
-	Registrations *register.Handlers
-	Clock         *awake.Clock
-	Logger        hclog.Logger
+	Store    *store.Store
+	Sessions *presence.Sessions
+	Clock    *awake.Clock
+	Logger   hclog.Logger
 }
 
-// Keeper looks after the copy of one peer.
+// Keeper looks after the journal of one peer.
 type Keeper struct {
 	Config
+	copy    *store.Copy
 	group   group
 	expirer *presence.Expirer
 }
 
 // New returns the Keeper of a peer, and lets its store use the copy.
 func New(cfg Config) *Keeper {
-	tables := cfg.Store.Tables.Copy
-	k := &Keeper{Config: cfg, group: group{cfg.Store.Group, tables, cfg.Sessions}, expirer: presence.NewExpirer(tables, cfg.Clock, scanInterval, cfg.Logger)}
-	k.expirer.Alone = true
+	k := &Keeper{Config: cfg, copy: cfg.Store.Tables.Copy, group: group{cfg.Store.Group, cfg.Store, cfg.Sessions}}
+	k.expirer = presence.NewExpirer(k.copy, cfg.Clock, scanInterval, cfg.Logger)
+	k.expirer.Alone = k.group.remove
 	cfg.Store.UseCopy(k.group)
 	return k
 }
 
-// Run removes dead brokers from the copy while this peer is alone, and hands the copy over afterwards. It returns when ctx ends.
+// Run removes dead brokers from the copy while this peer is alone, and hands the journal over whenever it can. It returns when ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
-	for sleep(ctx, checkInterval) {
+	var handing sync.WaitGroup
+	defer handing.Wait()
+	handing.Go(func() { k.keepHandingOver(ctx) })
+	for sleep(ctx, 2*checkInterval) {
 		if len(k.Sessions.RecentlyGone()) > 0 {
 			_, _ = k.Store.Group.ReadIndex(ctx) // without requests, this peer would not know that it is alone
 		}
 		if k.Store.FollowsAlone() {
 			k.follow(ctx)
 		}
-		if k.group.tables.Fork() != nil {
-			_ = panics.Catch(k.Logger, "hand over the copy of the tables", func() { k.handOver(ctx) })
+		if !k.Store.Group.IsAlone() {
+			k.Sessions.SetCutOff(false)
+			k.endSilence(ctx)
 		}
 	}
 }
 
 // follow runs the expirer of the copy until this peer is no longer alone.
 func (k *Keeper) follow(ctx context.Context) {
-	k.Sessions.Alone.Store(true)
-	defer k.Sessions.Alone.Store(false)
 	var leading sync.WaitGroup
 	defer leading.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -71,6 +76,53 @@ func (k *Keeper) follow(ctx context.Context) {
 	for sleep(ctx, checkInterval) && k.Store.FollowsAlone() {
 		if gone := k.Sessions.RecentlyGone(); len(gone) > 0 {
 			k.expirer.Disconnected(gone)
+		}
+		k.reveal(nil)
+	}
+}
+
+// reveal shows the hidden brokers again that have given a sign of life, or are in the given list. It returns the others.
+func (k *Keeper) reveal(answering []string) (hidden []string) {
+	isBack := make(map[*store.Entry]bool)
+	for _, entries := range k.copy.Entries(isSilence) {
+		for _, e := range entries {
+			if isBack[e] = slices.Contains(answering, e.Key) || k.Sessions.WasAliveWithin(e.Key, time.Since(e.At)); !isBack[e] {
+				hidden = append(hidden, e.Key)
+			}
+		}
+	}
+	k.copy.Drop(func(e *store.Entry) bool { return isBack[e] })
+	return hidden
+}
+
+func isSilence(e *store.Entry) bool { return e.IsSilence }
+
+// endSilence shows the hidden brokers again when this peer is no longer alone. Those that still do not answer stay hidden until
+// the leader has judged them, so that no dead broker returns to the routes.
+func (k *Keeper) endSilence(ctx context.Context) {
+	hidden := k.reveal(nil)
+	for began := time.Now(); len(hidden) > 0 && time.Since(began) < hideTime; {
+		hidden = k.reveal(k.Sessions.Probe(ctx, hidden))
+		hidden = slices.DeleteFunc(hidden, func(key string) bool { return k.Store.State().LiveByKey(key) == nil && !k.isPending(key) })
+		if time.Since(began) > askTime {
+			k.reportGone(ctx, hidden)
+		}
+		if !sleep(ctx, checkInterval) || k.Store.FollowsAlone() {
+			return
+		}
+	}
+	k.copy.Drop(isSilence)
+}
+
+func (k *Keeper) isPending(key string) bool {
+	return len(k.copy.Entries(func(e *store.Entry) bool { return e.Key == key && !e.IsSilence })) > 0
+}
+
+// reportGone makes the leader ask about some brokers. It keeps those that answer, or that any peer hears.
+func (k *Keeper) reportGone(ctx context.Context, keys []string) {
+	for part := range slices.Chunk(keys, presence.MaxGone) {
+		if err := presence.ReportGone(ctx, k.Store.Group, part); err != nil {
+			k.Logger.Debug("the leader was not told about dead brokers", "error", err)
 		}
 	}
 }

@@ -41,6 +41,7 @@ type Message struct {
 	//	*Message_Access
 	//	*Message_Heard
 	//	*Message_HeardMembers
+	//	*Message_Journal
 	Kind          isMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -191,6 +192,15 @@ func (x *Message) GetHeardMembers() *HeardMembers {
 	return nil
 }
 
+func (x *Message) GetJournal() *Journal {
+	if x != nil {
+		if x, ok := x.Kind.(*Message_Journal); ok {
+			return x.Journal
+		}
+	}
+	return nil
+}
+
 type isMessage_Kind interface {
 	isMessage_Kind()
 }
@@ -243,6 +253,10 @@ type Message_HeardMembers struct {
 	HeardMembers *HeardMembers `protobuf:"bytes,12,opt,name=heard_members,json=heardMembers,oneof"`
 }
 
+type Message_Journal struct {
+	Journal *Journal `protobuf:"bytes,13,opt,name=journal,oneof"`
+}
+
 func (*Message_Disconnected) isMessage_Kind() {}
 
 func (*Message_Question) isMessage_Kind() {}
@@ -267,6 +281,106 @@ func (*Message_Heard) isMessage_Kind() {}
 
 func (*Message_HeardMembers) isMessage_Kind() {}
 
+func (*Message_Journal) isMessage_Kind() {}
+
+// Journal hands the leader what the brokers of one group have said to a peer that could not store it. Without entries, it only
+// asks for the log index. The answer is a Receipt.
+type Journal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Entries       []*Journal_Entry       `protobuf:"bytes,1,rep,name=entries" json:"entries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Journal) Reset() {
+	*x = Journal{}
+	mi := &file_peer_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Journal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Journal) ProtoMessage() {}
+
+func (x *Journal) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Journal.ProtoReflect.Descriptor instead.
+func (*Journal) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Journal) GetEntries() []*Journal_Entry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+type Receipt struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint64                 `protobuf:"varint,1,opt,name=index" json:"index,omitempty"`    // the log up to here has settled the entries
+	Doubted       []string               `protobuf:"bytes,2,rep,name=doubted" json:"doubted,omitempty"` // except those of these brokers, which answer although they have ended, or the other way round
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Receipt) Reset() {
+	*x = Receipt{}
+	mi := &file_peer_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Receipt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Receipt) ProtoMessage() {}
+
+func (x *Receipt) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
+func (*Receipt) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Receipt) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *Receipt) GetDoubted() []string {
+	if x != nil {
+		return x.Doubted
+	}
+	return nil
+}
+
 // AccessQuestion asks a peer about the callers of its client port. The answer is an AccessReport.
 type AccessQuestion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -276,7 +390,7 @@ type AccessQuestion struct {
 
 func (x *AccessQuestion) Reset() {
 	*x = AccessQuestion{}
-	mi := &file_peer_proto_msgTypes[1]
+	mi := &file_peer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -288,7 +402,7 @@ func (x *AccessQuestion) String() string {
 func (*AccessQuestion) ProtoMessage() {}
 
 func (x *AccessQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[1]
+	mi := &file_peer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -301,7 +415,7 @@ func (x *AccessQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessQuestion.ProtoReflect.Descriptor instead.
 func (*AccessQuestion) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{1}
+	return file_peer_proto_rawDescGZIP(), []int{3}
 }
 
 type AccessReport struct {
@@ -313,7 +427,7 @@ type AccessReport struct {
 
 func (x *AccessReport) Reset() {
 	*x = AccessReport{}
-	mi := &file_peer_proto_msgTypes[2]
+	mi := &file_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -325,7 +439,7 @@ func (x *AccessReport) String() string {
 func (*AccessReport) ProtoMessage() {}
 
 func (x *AccessReport) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[2]
+	mi := &file_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -338,7 +452,7 @@ func (x *AccessReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessReport.ProtoReflect.Descriptor instead.
 func (*AccessReport) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{2}
+	return file_peer_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *AccessReport) GetReport() []byte {
@@ -358,7 +472,7 @@ type Disconnected struct {
 
 func (x *Disconnected) Reset() {
 	*x = Disconnected{}
-	mi := &file_peer_proto_msgTypes[3]
+	mi := &file_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -370,7 +484,7 @@ func (x *Disconnected) String() string {
 func (*Disconnected) ProtoMessage() {}
 
 func (x *Disconnected) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[3]
+	mi := &file_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -383,7 +497,7 @@ func (x *Disconnected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Disconnected.ProtoReflect.Descriptor instead.
 func (*Disconnected) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{3}
+	return file_peer_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Disconnected) GetBrokers() []string {
@@ -404,7 +518,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -416,7 +530,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[4]
+	mi := &file_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -429,7 +543,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{4}
+	return file_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Heard) GetBrokers() []string {
@@ -450,7 +564,7 @@ type HeardMembers struct {
 
 func (x *HeardMembers) Reset() {
 	*x = HeardMembers{}
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -462,7 +576,7 @@ func (x *HeardMembers) String() string {
 func (*HeardMembers) ProtoMessage() {}
 
 func (x *HeardMembers) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[5]
+	mi := &file_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -475,7 +589,7 @@ func (x *HeardMembers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeardMembers.ProtoReflect.Descriptor instead.
 func (*HeardMembers) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{5}
+	return file_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *HeardMembers) GetBrokers() []*HeardMembers_Broker {
@@ -489,13 +603,16 @@ func (x *HeardMembers) GetBrokers() []*HeardMembers_Broker {
 type Question struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Brokers       []string               `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
+	Decides       bool                   `protobuf:"varint,2,opt,name=decides" json:"decides,omitempty"` // the sender removes the brokers whose timeouts have passed
+	Probe         []string               `protobuf:"bytes,3,rep,name=probe" json:"probe,omitempty"`      // ask these of the brokers over a new connection first
+	Insist        bool                   `protobuf:"varint,4,opt,name=insist" json:"insist,omitempty"`   // if that fails, ask over their own connections
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -507,7 +624,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[6]
+	mi := &file_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -520,7 +637,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{6}
+	return file_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Question) GetBrokers() []string {
@@ -528,6 +645,27 @@ func (x *Question) GetBrokers() []string {
 		return x.Brokers
 	}
 	return nil
+}
+
+func (x *Question) GetDecides() bool {
+	if x != nil {
+		return x.Decides
+	}
+	return false
+}
+
+func (x *Question) GetProbe() []string {
+	if x != nil {
+		return x.Probe
+	}
+	return nil
+}
+
+func (x *Question) GetInsist() bool {
+	if x != nil {
+		return x.Insist
+	}
+	return false
 }
 
 // Answer says what a peer knows about each broker of a Question, in the same order.
@@ -540,7 +678,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -552,7 +690,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[7]
+	mi := &file_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -565,7 +703,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{7}
+	return file_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Answer) GetBrokers() []*Answer_Broker {
@@ -587,7 +725,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -599,7 +737,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[8]
+	mi := &file_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -612,7 +750,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{8}
+	return file_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Mark) GetBroker() string {
@@ -638,7 +776,7 @@ type Marked struct {
 
 func (x *Marked) Reset() {
 	*x = Marked{}
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -650,7 +788,7 @@ func (x *Marked) String() string {
 func (*Marked) ProtoMessage() {}
 
 func (x *Marked) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[9]
+	mi := &file_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -663,7 +801,7 @@ func (x *Marked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marked.ProtoReflect.Descriptor instead.
 func (*Marked) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{9}
+	return file_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Marked) GetDone() bool {
@@ -683,7 +821,7 @@ type Suspects struct {
 
 func (x *Suspects) Reset() {
 	*x = Suspects{}
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -695,7 +833,7 @@ func (x *Suspects) String() string {
 func (*Suspects) ProtoMessage() {}
 
 func (x *Suspects) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[10]
+	mi := &file_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -708,7 +846,7 @@ func (x *Suspects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspects.ProtoReflect.Descriptor instead.
 func (*Suspects) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{10}
+	return file_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Suspects) GetBrokers() []string {
@@ -728,7 +866,7 @@ type GroupQuestion struct {
 
 func (x *GroupQuestion) Reset() {
 	*x = GroupQuestion{}
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -740,7 +878,7 @@ func (x *GroupQuestion) String() string {
 func (*GroupQuestion) ProtoMessage() {}
 
 func (x *GroupQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[11]
+	mi := &file_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -753,7 +891,7 @@ func (x *GroupQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupQuestion.ProtoReflect.Descriptor instead.
 func (*GroupQuestion) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{11}
+	return file_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GroupQuestion) GetBrokers() []string {
@@ -773,7 +911,7 @@ type GroupAnswer struct {
 
 func (x *GroupAnswer) Reset() {
 	*x = GroupAnswer{}
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -785,7 +923,7 @@ func (x *GroupAnswer) String() string {
 func (*GroupAnswer) ProtoMessage() {}
 
 func (x *GroupAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[12]
+	mi := &file_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -798,7 +936,7 @@ func (x *GroupAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupAnswer.ProtoReflect.Descriptor instead.
 func (*GroupAnswer) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{12}
+	return file_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GroupAnswer) GetGroups() []*GroupAnswer_Group {
@@ -817,7 +955,7 @@ type Checkup struct {
 
 func (x *Checkup) Reset() {
 	*x = Checkup{}
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -829,7 +967,7 @@ func (x *Checkup) String() string {
 func (*Checkup) ProtoMessage() {}
 
 func (x *Checkup) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[13]
+	mi := &file_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -842,7 +980,7 @@ func (x *Checkup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkup.ProtoReflect.Descriptor instead.
 func (*Checkup) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{13}
+	return file_peer_proto_rawDescGZIP(), []int{15}
 }
 
 type Condition struct {
@@ -856,7 +994,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -868,7 +1006,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[14]
+	mi := &file_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -881,7 +1019,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{14}
+	return file_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Condition) GetClockMillis() int64 {
@@ -916,7 +1054,7 @@ type ListClients struct {
 
 func (x *ListClients) Reset() {
 	*x = ListClients{}
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +1066,7 @@ func (x *ListClients) String() string {
 func (*ListClients) ProtoMessage() {}
 
 func (x *ListClients) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[15]
+	mi := &file_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +1079,7 @@ func (x *ListClients) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClients.ProtoReflect.Descriptor instead.
 func (*ListClients) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{15}
+	return file_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListClients) GetTopic() string {
@@ -970,7 +1108,7 @@ type ListWriters struct {
 
 func (x *ListWriters) Reset() {
 	*x = ListWriters{}
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -982,7 +1120,7 @@ func (x *ListWriters) String() string {
 func (*ListWriters) ProtoMessage() {}
 
 func (x *ListWriters) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[16]
+	mi := &file_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -995,7 +1133,7 @@ func (x *ListWriters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWriters.ProtoReflect.Descriptor instead.
 func (*ListWriters) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{16}
+	return file_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListWriters) GetBroker() string {
@@ -1024,7 +1162,7 @@ type ClientList struct {
 
 func (x *ClientList) Reset() {
 	*x = ClientList{}
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1036,7 +1174,7 @@ func (x *ClientList) String() string {
 func (*ClientList) ProtoMessage() {}
 
 func (x *ClientList) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[17]
+	mi := &file_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1049,7 +1187,7 @@ func (x *ClientList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientList.ProtoReflect.Descriptor instead.
 func (*ClientList) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{17}
+	return file_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ClientList) GetClients() []*Client {
@@ -1090,7 +1228,7 @@ type ListUsed struct {
 
 func (x *ListUsed) Reset() {
 	*x = ListUsed{}
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1102,7 +1240,7 @@ func (x *ListUsed) String() string {
 func (*ListUsed) ProtoMessage() {}
 
 func (x *ListUsed) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[18]
+	mi := &file_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1115,7 +1253,7 @@ func (x *ListUsed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUsed.ProtoReflect.Descriptor instead.
 func (*ListUsed) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{18}
+	return file_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListUsed) GetWithinMillis() uint64 {
@@ -1135,7 +1273,7 @@ type UsedTopics struct {
 
 func (x *UsedTopics) Reset() {
 	*x = UsedTopics{}
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1147,7 +1285,7 @@ func (x *UsedTopics) String() string {
 func (*UsedTopics) ProtoMessage() {}
 
 func (x *UsedTopics) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[19]
+	mi := &file_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1160,7 +1298,7 @@ func (x *UsedTopics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedTopics.ProtoReflect.Descriptor instead.
 func (*UsedTopics) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{19}
+	return file_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UsedTopics) GetTopics() []uint64 {
@@ -1193,7 +1331,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_peer_proto_msgTypes[20]
+	mi := &file_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1205,7 +1343,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[20]
+	mi := &file_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1218,7 +1356,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{20}
+	return file_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Client) GetAddress() string {
@@ -1277,6 +1415,66 @@ func (x *Client) GetListener() string {
 	return ""
 }
 
+type Journal_Entry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Command       []byte                 `protobuf:"bytes,1,opt,name=command" json:"command,omitempty"`
+	Since         uint64                 `protobuf:"varint,2,opt,name=since" json:"since,omitempty"`    // see fsm.Late
+	Policy        uint32                 `protobuf:"fixed32,3,opt,name=policy" json:"policy,omitempty"` // CRC-32 of the access policy that has allowed the command
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Journal_Entry) Reset() {
+	*x = Journal_Entry{}
+	mi := &file_peer_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Journal_Entry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Journal_Entry) ProtoMessage() {}
+
+func (x *Journal_Entry) ProtoReflect() protoreflect.Message {
+	mi := &file_peer_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Journal_Entry.ProtoReflect.Descriptor instead.
+func (*Journal_Entry) Descriptor() ([]byte, []int) {
+	return file_peer_proto_rawDescGZIP(), []int{1, 0}
+}
+
+func (x *Journal_Entry) GetCommand() []byte {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+func (x *Journal_Entry) GetSince() uint64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *Journal_Entry) GetPolicy() uint32 {
+	if x != nil {
+		return x.Policy
+	}
+	return 0
+}
+
 type HeardMembers_Broker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         string                 `protobuf:"bytes,1,opt,name=group" json:"group,omitempty"`
@@ -1288,7 +1486,7 @@ type HeardMembers_Broker struct {
 
 func (x *HeardMembers_Broker) Reset() {
 	*x = HeardMembers_Broker{}
-	mi := &file_peer_proto_msgTypes[21]
+	mi := &file_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1300,7 +1498,7 @@ func (x *HeardMembers_Broker) String() string {
 func (*HeardMembers_Broker) ProtoMessage() {}
 
 func (x *HeardMembers_Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[21]
+	mi := &file_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1313,7 +1511,7 @@ func (x *HeardMembers_Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeardMembers_Broker.ProtoReflect.Descriptor instead.
 func (*HeardMembers_Broker) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{5, 0}
+	return file_peer_proto_rawDescGZIP(), []int{7, 0}
 }
 
 func (x *HeardMembers_Broker) GetGroup() string {
@@ -1349,13 +1547,14 @@ type Answer_Broker struct {
 	RequestAgoMillis   uint64  `protobuf:"varint,8,opt,name=request_ago_millis,json=requestAgoMillis" json:"request_ago_millis,omitempty"`       // time since the peer has read the last request of the broker, for operators
 	Gone               bool    `protobuf:"varint,9,opt,name=gone" json:"gone,omitempty"`                                                         // the broker has closed its last connection or is mute, and has not been found at another peer
 	Mute               bool    `protobuf:"varint,10,opt,name=mute" json:"mute,omitempty"`                                                        // the broker has not answered a question
+	Answers            bool    `protobuf:"varint,11,opt,name=answers" json:"answers,omitempty"`                                                  // the broker has just answered a probe
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Answer_Broker) Reset() {
 	*x = Answer_Broker{}
-	mi := &file_peer_proto_msgTypes[22]
+	mi := &file_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1566,7 @@ func (x *Answer_Broker) String() string {
 func (*Answer_Broker) ProtoMessage() {}
 
 func (x *Answer_Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[22]
+	mi := &file_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1579,7 @@ func (x *Answer_Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer_Broker.ProtoReflect.Descriptor instead.
 func (*Answer_Broker) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{7, 0}
+	return file_peer_proto_rawDescGZIP(), []int{9, 0}
 }
 
 func (x *Answer_Broker) GetConnected() bool {
@@ -1446,6 +1645,13 @@ func (x *Answer_Broker) GetMute() bool {
 	return false
 }
 
+func (x *Answer_Broker) GetAnswers() bool {
+	if x != nil {
+		return x.Answers
+	}
+	return false
+}
+
 type GroupAnswer_Member struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int64                  `protobuf:"zigzag64,1,opt,name=id" json:"id,omitempty"`
@@ -1461,7 +1667,7 @@ type GroupAnswer_Member struct {
 
 func (x *GroupAnswer_Member) Reset() {
 	*x = GroupAnswer_Member{}
-	mi := &file_peer_proto_msgTypes[23]
+	mi := &file_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +1679,7 @@ func (x *GroupAnswer_Member) String() string {
 func (*GroupAnswer_Member) ProtoMessage() {}
 
 func (x *GroupAnswer_Member) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[23]
+	mi := &file_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1692,7 @@ func (x *GroupAnswer_Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupAnswer_Member.ProtoReflect.Descriptor instead.
 func (*GroupAnswer_Member) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{12, 0}
+	return file_peer_proto_rawDescGZIP(), []int{14, 0}
 }
 
 func (x *GroupAnswer_Member) GetId() int64 {
@@ -1547,7 +1753,7 @@ type GroupAnswer_Group struct {
 
 func (x *GroupAnswer_Group) Reset() {
 	*x = GroupAnswer_Group{}
-	mi := &file_peer_proto_msgTypes[24]
+	mi := &file_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1765,7 @@ func (x *GroupAnswer_Group) String() string {
 func (*GroupAnswer_Group) ProtoMessage() {}
 
 func (x *GroupAnswer_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_peer_proto_msgTypes[24]
+	mi := &file_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1778,7 @@ func (x *GroupAnswer_Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupAnswer_Group.ProtoReflect.Descriptor instead.
 func (*GroupAnswer_Group) Descriptor() ([]byte, []int) {
-	return file_peer_proto_rawDescGZIP(), []int{12, 1}
+	return file_peer_proto_rawDescGZIP(), []int{14, 1}
 }
 
 func (x *GroupAnswer_Group) GetMembers() []*GroupAnswer_Member {
@@ -1587,7 +1793,7 @@ var File_peer_proto protoreflect.FileDescriptor
 const file_peer_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"peer.proto\x12\x0fnamesrv.peer.v1\"\xd6\x05\n" +
+	"peer.proto\x12\x0fnamesrv.peer.v1\"\x8c\x06\n" +
 	"\aMessage\x12C\n" +
 	"\fdisconnected\x18\x01 \x01(\v2\x1d.namesrv.peer.v1.DisconnectedH\x00R\fdisconnected\x127\n" +
 	"\bquestion\x18\x02 \x01(\v2\x19.namesrv.peer.v1.QuestionH\x00R\bquestion\x12+\n" +
@@ -1601,8 +1807,18 @@ const file_peer_proto_rawDesc = "" +
 	"\x06access\x18\n" +
 	" \x01(\v2\x1f.namesrv.peer.v1.AccessQuestionH\x00R\x06access\x12.\n" +
 	"\x05heard\x18\v \x01(\v2\x16.namesrv.peer.v1.HeardH\x00R\x05heard\x12D\n" +
-	"\rheard_members\x18\f \x01(\v2\x1d.namesrv.peer.v1.HeardMembersH\x00R\fheardMembersB\x06\n" +
-	"\x04kind\"\x10\n" +
+	"\rheard_members\x18\f \x01(\v2\x1d.namesrv.peer.v1.HeardMembersH\x00R\fheardMembers\x124\n" +
+	"\ajournal\x18\r \x01(\v2\x18.namesrv.peer.v1.JournalH\x00R\ajournalB\x06\n" +
+	"\x04kind\"\x94\x01\n" +
+	"\aJournal\x128\n" +
+	"\aentries\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Journal.EntryR\aentries\x1aO\n" +
+	"\x05Entry\x12\x18\n" +
+	"\acommand\x18\x01 \x01(\fR\acommand\x12\x14\n" +
+	"\x05since\x18\x02 \x01(\x04R\x05since\x12\x16\n" +
+	"\x06policy\x18\x03 \x01(\aR\x06policy\"9\n" +
+	"\aReceipt\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
+	"\adoubted\x18\x02 \x03(\tR\adoubted\"\x10\n" +
 	"\x0eAccessQuestion\"&\n" +
 	"\fAccessReport\x12\x16\n" +
 	"\x06report\x18\x01 \x01(\fR\x06report\"(\n" +
@@ -1615,11 +1831,14 @@ const file_peer_proto_rawDesc = "" +
 	"\x06Broker\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12;\n" +
 	"\x06member\x18\x02 \x01(\v2#.namesrv.peer.v1.GroupAnswer.MemberR\x06member\x12%\n" +
-	"\x0etimeout_millis\x18\x03 \x01(\x04R\rtimeoutMillis\"$\n" +
+	"\x0etimeout_millis\x18\x03 \x01(\x04R\rtimeoutMillis\"l\n" +
 	"\bQuestion\x12\x18\n" +
-	"\abrokers\x18\x01 \x03(\tR\abrokers\"\xfc\x02\n" +
+	"\abrokers\x18\x01 \x03(\tR\abrokers\x12\x18\n" +
+	"\adecides\x18\x02 \x01(\bR\adecides\x12\x14\n" +
+	"\x05probe\x18\x03 \x03(\tR\x05probe\x12\x16\n" +
+	"\x06insist\x18\x04 \x01(\bR\x06insist\"\x96\x03\n" +
 	"\x06Answer\x128\n" +
-	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xb7\x02\n" +
+	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xd1\x02\n" +
 	"\x06Broker\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12/\n" +
 	"\x10heard_ago_millis\x18\x02 \x01(\x04B\x05\xaa\x01\x02\b\x01R\x0eheardAgoMillis\x12\x16\n" +
@@ -1632,7 +1851,8 @@ const file_peer_proto_rawDesc = "" +
 	"\x12request_ago_millis\x18\b \x01(\x04R\x10requestAgoMillis\x12\x12\n" +
 	"\x04gone\x18\t \x01(\bR\x04gone\x12\x12\n" +
 	"\x04mute\x18\n" +
-	" \x01(\bR\x04muteJ\x04\b\a\x10\b\">\n" +
+	" \x01(\bR\x04mute\x12\x18\n" +
+	"\aanswers\x18\v \x01(\bR\aanswersJ\x04\b\a\x10\b\">\n" +
 	"\x04Mark\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x1e\n" +
 	"\n" +
@@ -1705,60 +1925,65 @@ func file_peer_proto_rawDescGZIP() []byte {
 	return file_peer_proto_rawDescData
 }
 
-var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_peer_proto_goTypes = []any{
 	(*Message)(nil),             // 0: namesrv.peer.v1.Message
-	(*AccessQuestion)(nil),      // 1: namesrv.peer.v1.AccessQuestion
-	(*AccessReport)(nil),        // 2: namesrv.peer.v1.AccessReport
-	(*Disconnected)(nil),        // 3: namesrv.peer.v1.Disconnected
-	(*Heard)(nil),               // 4: namesrv.peer.v1.Heard
-	(*HeardMembers)(nil),        // 5: namesrv.peer.v1.HeardMembers
-	(*Question)(nil),            // 6: namesrv.peer.v1.Question
-	(*Answer)(nil),              // 7: namesrv.peer.v1.Answer
-	(*Mark)(nil),                // 8: namesrv.peer.v1.Mark
-	(*Marked)(nil),              // 9: namesrv.peer.v1.Marked
-	(*Suspects)(nil),            // 10: namesrv.peer.v1.Suspects
-	(*GroupQuestion)(nil),       // 11: namesrv.peer.v1.GroupQuestion
-	(*GroupAnswer)(nil),         // 12: namesrv.peer.v1.GroupAnswer
-	(*Checkup)(nil),             // 13: namesrv.peer.v1.Checkup
-	(*Condition)(nil),           // 14: namesrv.peer.v1.Condition
-	(*ListClients)(nil),         // 15: namesrv.peer.v1.ListClients
-	(*ListWriters)(nil),         // 16: namesrv.peer.v1.ListWriters
-	(*ClientList)(nil),          // 17: namesrv.peer.v1.ClientList
-	(*ListUsed)(nil),            // 18: namesrv.peer.v1.ListUsed
-	(*UsedTopics)(nil),          // 19: namesrv.peer.v1.UsedTopics
-	(*Client)(nil),              // 20: namesrv.peer.v1.Client
-	(*HeardMembers_Broker)(nil), // 21: namesrv.peer.v1.HeardMembers.Broker
-	(*Answer_Broker)(nil),       // 22: namesrv.peer.v1.Answer.Broker
-	(*GroupAnswer_Member)(nil),  // 23: namesrv.peer.v1.GroupAnswer.Member
-	(*GroupAnswer_Group)(nil),   // 24: namesrv.peer.v1.GroupAnswer.Group
-	nil,                         // 25: namesrv.peer.v1.Condition.FindingsEntry
+	(*Journal)(nil),             // 1: namesrv.peer.v1.Journal
+	(*Receipt)(nil),             // 2: namesrv.peer.v1.Receipt
+	(*AccessQuestion)(nil),      // 3: namesrv.peer.v1.AccessQuestion
+	(*AccessReport)(nil),        // 4: namesrv.peer.v1.AccessReport
+	(*Disconnected)(nil),        // 5: namesrv.peer.v1.Disconnected
+	(*Heard)(nil),               // 6: namesrv.peer.v1.Heard
+	(*HeardMembers)(nil),        // 7: namesrv.peer.v1.HeardMembers
+	(*Question)(nil),            // 8: namesrv.peer.v1.Question
+	(*Answer)(nil),              // 9: namesrv.peer.v1.Answer
+	(*Mark)(nil),                // 10: namesrv.peer.v1.Mark
+	(*Marked)(nil),              // 11: namesrv.peer.v1.Marked
+	(*Suspects)(nil),            // 12: namesrv.peer.v1.Suspects
+	(*GroupQuestion)(nil),       // 13: namesrv.peer.v1.GroupQuestion
+	(*GroupAnswer)(nil),         // 14: namesrv.peer.v1.GroupAnswer
+	(*Checkup)(nil),             // 15: namesrv.peer.v1.Checkup
+	(*Condition)(nil),           // 16: namesrv.peer.v1.Condition
+	(*ListClients)(nil),         // 17: namesrv.peer.v1.ListClients
+	(*ListWriters)(nil),         // 18: namesrv.peer.v1.ListWriters
+	(*ClientList)(nil),          // 19: namesrv.peer.v1.ClientList
+	(*ListUsed)(nil),            // 20: namesrv.peer.v1.ListUsed
+	(*UsedTopics)(nil),          // 21: namesrv.peer.v1.UsedTopics
+	(*Client)(nil),              // 22: namesrv.peer.v1.Client
+	(*Journal_Entry)(nil),       // 23: namesrv.peer.v1.Journal.Entry
+	(*HeardMembers_Broker)(nil), // 24: namesrv.peer.v1.HeardMembers.Broker
+	(*Answer_Broker)(nil),       // 25: namesrv.peer.v1.Answer.Broker
+	(*GroupAnswer_Member)(nil),  // 26: namesrv.peer.v1.GroupAnswer.Member
+	(*GroupAnswer_Group)(nil),   // 27: namesrv.peer.v1.GroupAnswer.Group
+	nil,                         // 28: namesrv.peer.v1.Condition.FindingsEntry
 }
 var file_peer_proto_depIdxs = []int32{
-	3,  // 0: namesrv.peer.v1.Message.disconnected:type_name -> namesrv.peer.v1.Disconnected
-	6,  // 1: namesrv.peer.v1.Message.question:type_name -> namesrv.peer.v1.Question
-	8,  // 2: namesrv.peer.v1.Message.mark:type_name -> namesrv.peer.v1.Mark
-	13, // 3: namesrv.peer.v1.Message.checkup:type_name -> namesrv.peer.v1.Checkup
-	15, // 4: namesrv.peer.v1.Message.list_clients:type_name -> namesrv.peer.v1.ListClients
-	10, // 5: namesrv.peer.v1.Message.suspects:type_name -> namesrv.peer.v1.Suspects
-	11, // 6: namesrv.peer.v1.Message.groups:type_name -> namesrv.peer.v1.GroupQuestion
-	16, // 7: namesrv.peer.v1.Message.list_writers:type_name -> namesrv.peer.v1.ListWriters
-	18, // 8: namesrv.peer.v1.Message.list_used:type_name -> namesrv.peer.v1.ListUsed
-	1,  // 9: namesrv.peer.v1.Message.access:type_name -> namesrv.peer.v1.AccessQuestion
-	4,  // 10: namesrv.peer.v1.Message.heard:type_name -> namesrv.peer.v1.Heard
-	5,  // 11: namesrv.peer.v1.Message.heard_members:type_name -> namesrv.peer.v1.HeardMembers
-	21, // 12: namesrv.peer.v1.HeardMembers.brokers:type_name -> namesrv.peer.v1.HeardMembers.Broker
-	22, // 13: namesrv.peer.v1.Answer.brokers:type_name -> namesrv.peer.v1.Answer.Broker
-	24, // 14: namesrv.peer.v1.GroupAnswer.groups:type_name -> namesrv.peer.v1.GroupAnswer.Group
-	25, // 15: namesrv.peer.v1.Condition.findings:type_name -> namesrv.peer.v1.Condition.FindingsEntry
-	20, // 16: namesrv.peer.v1.ClientList.clients:type_name -> namesrv.peer.v1.Client
-	23, // 17: namesrv.peer.v1.HeardMembers.Broker.member:type_name -> namesrv.peer.v1.GroupAnswer.Member
-	23, // 18: namesrv.peer.v1.GroupAnswer.Group.members:type_name -> namesrv.peer.v1.GroupAnswer.Member
-	19, // [19:19] is the sub-list for method output_type
-	19, // [19:19] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	5,  // 0: namesrv.peer.v1.Message.disconnected:type_name -> namesrv.peer.v1.Disconnected
+	8,  // 1: namesrv.peer.v1.Message.question:type_name -> namesrv.peer.v1.Question
+	10, // 2: namesrv.peer.v1.Message.mark:type_name -> namesrv.peer.v1.Mark
+	15, // 3: namesrv.peer.v1.Message.checkup:type_name -> namesrv.peer.v1.Checkup
+	17, // 4: namesrv.peer.v1.Message.list_clients:type_name -> namesrv.peer.v1.ListClients
+	12, // 5: namesrv.peer.v1.Message.suspects:type_name -> namesrv.peer.v1.Suspects
+	13, // 6: namesrv.peer.v1.Message.groups:type_name -> namesrv.peer.v1.GroupQuestion
+	18, // 7: namesrv.peer.v1.Message.list_writers:type_name -> namesrv.peer.v1.ListWriters
+	20, // 8: namesrv.peer.v1.Message.list_used:type_name -> namesrv.peer.v1.ListUsed
+	3,  // 9: namesrv.peer.v1.Message.access:type_name -> namesrv.peer.v1.AccessQuestion
+	6,  // 10: namesrv.peer.v1.Message.heard:type_name -> namesrv.peer.v1.Heard
+	7,  // 11: namesrv.peer.v1.Message.heard_members:type_name -> namesrv.peer.v1.HeardMembers
+	1,  // 12: namesrv.peer.v1.Message.journal:type_name -> namesrv.peer.v1.Journal
+	23, // 13: namesrv.peer.v1.Journal.entries:type_name -> namesrv.peer.v1.Journal.Entry
+	24, // 14: namesrv.peer.v1.HeardMembers.brokers:type_name -> namesrv.peer.v1.HeardMembers.Broker
+	25, // 15: namesrv.peer.v1.Answer.brokers:type_name -> namesrv.peer.v1.Answer.Broker
+	27, // 16: namesrv.peer.v1.GroupAnswer.groups:type_name -> namesrv.peer.v1.GroupAnswer.Group
+	28, // 17: namesrv.peer.v1.Condition.findings:type_name -> namesrv.peer.v1.Condition.FindingsEntry
+	22, // 18: namesrv.peer.v1.ClientList.clients:type_name -> namesrv.peer.v1.Client
+	26, // 19: namesrv.peer.v1.HeardMembers.Broker.member:type_name -> namesrv.peer.v1.GroupAnswer.Member
+	26, // 20: namesrv.peer.v1.GroupAnswer.Group.members:type_name -> namesrv.peer.v1.GroupAnswer.Member
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_peer_proto_init() }
@@ -1779,6 +2004,7 @@ func file_peer_proto_init() {
 		(*Message_Access)(nil),
 		(*Message_Heard)(nil),
 		(*Message_HeardMembers)(nil),
+		(*Message_Journal)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1786,7 +2012,7 @@ func file_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_peer_proto_rawDesc), len(file_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -58,6 +58,11 @@ func (o only) MemberIDs() []string { return slices.Clone(o.ids) }
 func Ask(ctx context.Context, members Members, member string, m *peerpb.Message, answer proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
+	return AskPatiently(ctx, members, member, m, answer)
+}
+
+// AskPatiently is like Ask, but waits until ctx ends.
+func AskPatiently(ctx context.Context, members Members, member string, m *peerpb.Message, answer proto.Message) error {
 	raw, err := proto.Marshal(m)
 	if err == nil {
 		raw, err = members.Ask(ctx, member, raw)

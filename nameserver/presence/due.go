@@ -16,6 +16,7 @@ const maxDue = 1000
 // Candidates are registered brokers that seem to be dead.
 type Candidates struct {
 	Keys      []string // keys of at most 1000 brokers, in the order in which they should be removed
+	Early     []string // those of them that have left a peer, whatever their deadlines
 	Postponed int      // number of silent brokers whose deadlines were extended, because most brokers were silent
 }
 
@@ -48,7 +49,9 @@ func (d *Deadlines) Due() Candidates {
 	due = due[:min(len(due), maxDue)]
 	c := Candidates{Keys: make([]string, len(due)), Postponed: postponed}
 	for i := range due {
-		c.Keys[i] = due[i].id
+		if c.Keys[i] = due[i].id; d.isDisconnected(d.entries[due[i].id], now) {
+			c.Early = append(c.Early, due[i].id)
+		}
 	}
 	return c
 }
@@ -164,4 +167,17 @@ func (d *Deadlines) Mark(id string, registered uint64) bool {
 	}
 	e.marked = d.clock.Now() + markTime
 	return true
+}
+
+// Marked returns the brokers that are marked for removal.
+func (d *Deadlines) Marked() map[string]bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	marked, now := make(map[string]bool), d.clock.Now()
+	for key, e := range d.entries {
+		if now < e.marked {
+			marked[key] = true
+		}
+	}
+	return marked
 }

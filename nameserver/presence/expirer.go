@@ -2,6 +2,7 @@ package presence
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -24,9 +25,10 @@ const (
 
 // Expirer removes brokers whose deadline has passed, and brokers that have closed their last connection.
 type Expirer struct {
-	// Alone must be set before Lead if the tables are the copy of a peer that is alone. A broker that this peer has never
+	// Alone must be set before Lead if the tables are the copy of a peer that is alone, and removes a broker from it.
+	// A broker that this peer has never
 	// heard then stays, because it may register elsewhere. Many silent brokers get no extra time, because a site may be gone.
-	Alone bool
+	Alone func(ctx context.Context, r fsm.Removal, isSilence bool) error
 
 	tables       store.Source
 	deadlines    atomic.Pointer[Deadlines] // nil while this peer is not the leader
@@ -67,7 +69,7 @@ func NewExpirer(tables store.Source, clock *awake.Clock, interval time.Duration,
 // It returns when ctx ends.
 func (e *Expirer) Lead(ctx context.Context, node Leader, term uint64) {
 	lead := leadership{node, term}
-	deadlines := newDeadlines(e.tables.State, e.clock, e.Alone)
+	deadlines := newDeadlines(e.tables.State, e.clock, e.Alone != nil)
 	e.deadlines.Store(deadlines)
 	defer e.deadlines.Store(nil)
 	var asking sync.WaitGroup
@@ -179,7 +181,7 @@ func (e *Expirer) scan(ctx context.Context, lead leadership, t *Deadlines) (more
 	if len(due.Keys) == 0 {
 		return false
 	}
-	for i, seen := range askAll(ctx, lead.Node, due.Keys) {
+	for i, seen := range askAll(ctx, lead.Node, due.Keys, due.Early...) {
 		t.Seen(due.Keys[i], seen)
 	}
 	ctx, cancel := context.WithTimeout(ctx, expireTimeout)
@@ -235,7 +237,15 @@ func (e *Expirer) Remove(ctx context.Context, node Leader, term uint64, marked [
 		list[i] = fsm.Removal{Key: k.ID, Registered: k.Registered, Why: explainRemoval(k)}
 		before[i] = e.tables.State().LiveByKey(k.ID)
 	}
-	if _, err := node.ProposeInTerm(ctx, term, fsm.AtLevel(fsm.EncodeRemove(list), node.FeatureLevel())); err != nil {
+	var err error
+	if e.Alone == nil {
+		_, err = node.ProposeInTerm(ctx, term, fsm.AtLevel(fsm.EncodeRemove(list), node.FeatureLevel()))
+	} else {
+		for i, r := range list {
+			err = errors.Join(err, e.Alone(ctx, r, !marked[i].Closed))
+		}
+	}
+	if err != nil {
 		e.log.Warn("silent brokers could not be removed", "brokers", len(marked), "error", err)
 		return
 	}

@@ -75,7 +75,7 @@ func (s *Sessions) forgetMoved(ctx context.Context, members peers.Members, keys 
 // them. It does so as soon as this member answers, possibly in several goroutines at once.
 func askConnected(ctx context.Context, members peers.Members, keys []string, connected func(key string)) {
 	peers.FromEach(members, func(member string) (any, error) {
-		brokers, err := ask(ctx, members, member, keys)
+		brokers, err := ask(ctx, members, member, &peerpb.Question{Brokers: keys})
 		for i, b := range brokers[:min(len(brokers), len(keys))] {
 			if b.Connected {
 				connected(keys[i])
@@ -125,13 +125,13 @@ func (s *Sessions) AnswerQuestion(q *peerpb.Question) *peerpb.Answer {
 // answer is missing.
 func askEach(ctx context.Context, members peers.Members, keys []string) map[string][]*peerpb.Answer_Broker {
 	return peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
-		return ask(ctx, members, member, part)
+		return ask(ctx, members, member, &peerpb.Question{Brokers: part})
 	})
 }
 
-func ask(ctx context.Context, members peers.Members, member string, keys []string) ([]*peerpb.Answer_Broker, error) {
+func ask(ctx context.Context, members peers.Members, member string, q *peerpb.Question) ([]*peerpb.Answer_Broker, error) {
 	a := new(peerpb.Answer)
-	err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Question{Question: &peerpb.Question{Brokers: keys}}}, a)
+	err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Question{Question: q}}, a)
 	return a.Brokers, err
 }
 

@@ -148,12 +148,14 @@ func (s *Sessions) patienceOf(e *session) time.Duration {
 	return e.rhythm.patience(earliest)
 }
 
-func (s *Sessions) askLocked(e *session) {
-	e.question = new(question)
+func (s *Sessions) askLocked(e *session) { e.question = &question{sent: s.sendQuestionsLocked(e)} }
+
+func (s *Sessions) sendQuestionsLocked(e *session) (sent []remoting.Question) {
 	for _, c := range e.conns {
-		e.question.sent = append(e.question.sent, c.Ask(questionCode))
+		sent = append(sent, c.Ask(questionCode))
 	}
 	s.Questions.Add(1)
+	return sent
 }
 
 func (s *Sessions) askOverdueLocked(e *session, now time.Duration) {
@@ -194,11 +196,11 @@ func (s *Sessions) askWitnessesLocked(suspect *session, _ time.Duration) {
 }
 
 // judgeLocked counts a broker that has not answered as disconnected, unless more than half of the brokers do not answer. All
-// of these then keep their timeouts, also while the others return. A peer that is alone may have lost a whole site, so one
+// of these then keep their timeouts, also while the others return. A peer that is cut off may have lost a whole site, so one
 // broker that answers is enough for it.
 func (s *Sessions) judgeLocked(suspect *session, now time.Duration) {
 	silent, heard := s.evidenceLocked(suspect)
-	if len(silent) <= heard || heard > 0 && s.Alone.Load() {
+	if len(silent) <= heard || heard > 0 && s.cutOff != 0 {
 		suspect.question.stage = mute
 		s.endLocked(suspect, now)
 		return
@@ -209,21 +211,4 @@ func (s *Sessions) judgeLocked(suspect *session, now time.Duration) {
 			s.spared++
 		}
 	}
-}
-
-// Answers asks a broker over one connection whether it is alive, and waits until it has answered, at most for limit.
-func (s *Sessions) Answers(ctx context.Context, conn *remoting.Conn, limit time.Duration) bool {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	s.Questions.Add(1)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for question := conn.Ask(questionCode); !question.IsAnswered(); {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return false
-		}
-	}
-	return conn.IsOpen()
 }

@@ -39,12 +39,15 @@ type Sessions struct {
 	ended  chan struct{} // holds an element when a broker has closed its last connection, or has become mute
 
 	Questions atomic.Uint64 // number of questions to brokers
-	Alone     atomic.Bool   // set while this peer is alone, see judgeLocked
+	Prober    Brokers       // opens a new connection for each request; if it is nil, no broker answers a probe
 
 	mu       sync.Mutex // this mutex guards the fields below
 	byBroker map[string]*session
 	byConn   ByConn[*session]
 	spared   int // number of brokers that have been spared since watchSilence last logged this
+
+	cutOff            time.Duration // since when this peer reaches no leader; 0 if it does
+	returned, backOff time.Duration // when that ended last, and for how long afterwards old connections may stay silent
 }
 
 // session is what this peer knows about one registered broker. All times are measured by the field Sessions.clock.
@@ -272,14 +275,12 @@ func (s *Sessions) OtherClients(key string, conn uint64) []string {
 	return remotes
 }
 
-// ConnOf returns the newest connection of a broker, or nil if it has none or is mute.
-func (s *Sessions) ConnOf(key string) *remoting.Conn {
+// WasAliveWithin reports whether a broker has sent a request or an answer over its own connection in the given time.
+func (s *Sessions) WasAliveWithin(key string, d time.Duration) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if e := s.byBroker[key]; e != nil && e.isConnected() {
-		return e.conns[len(e.conns)-1].Conn
-	}
-	return nil
+	e := s.byBroker[key]
+	return e != nil && s.clock.Now()-e.alive <= d
 }
 
 // HasBroker reports whether a registered broker uses a connection.

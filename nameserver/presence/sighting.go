@@ -11,7 +11,7 @@ import (
 
 // Sighting combines the answers of all peers to the question whether a broker is still alive.
 type Sighting struct {
-	Connected bool          // the broker has an open connection to some peer, and has not failed to answer there
+	Connected bool          // the broker has an open connection to some peer, and has not failed to answer there, or it answers a probe
 	Heard     bool          // the broker has sent a request to some peer
 	Ago       time.Duration // time since the last sign of life of the broker; only set if Heard is true
 
@@ -30,7 +30,7 @@ type Sighting struct {
 
 // add takes the answer of one peer into account.
 func (s *Sighting) add(b *peerpb.Answer_Broker) {
-	s.Connected, s.Gone, s.Mute = s.Connected || b.Connected, s.Gone || b.Gone, s.Mute || b.Mute
+	s.Connected, s.Gone, s.Mute = s.Connected || b.Connected || b.Answers, s.Gone || b.Gone, s.Mute || b.Mute
 	s.Watched = s.Watched || b.Connected && b.Registered || b.Gone
 	if ago := peers.FromMillis(b.GetHeardAgoMillis()); b.HeardAgoMillis != nil && (!s.Heard || ago < s.Ago) {
 		s.Heard, s.Ago = true, ago
@@ -54,17 +54,18 @@ const (
 
 // askAll asks all members except the read replicas whether the given brokers are connected to them, and when each broker
 // has last sent them a request. It combines the answers: a broker is connected if it is connected to any member, and its
-// newest request to any member counts.
-func askAll(ctx context.Context, members Members, keys []string) []Sighting {
+// newest request to any member counts. The members first probe the brokers in the last list.
+func askAll(ctx context.Context, members Members, keys []string, probe ...string) []Sighting {
 	seen, asked := make([]Sighting, len(keys)), time.Now()
 	awaited := peers.Awaited(members)
 	brief, cancel := context.WithTimeout(ctx, briefWait)
 	defer cancel()
 	answers := peers.AboutBrokers(awaited, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
+		q := &peerpb.Question{Brokers: part, Decides: true, Probe: probe}
 		if member != members.MemberID() && !members.HasAnsweredSince(member, asked.Add(-downAfter)) {
-			return ask(brief, members, member, part)
+			return ask(brief, members, member, q)
 		}
-		return ask(ctx, members, member, part)
+		return ask(ctx, members, member, q)
 	})
 	missing := len(answers) < len(awaited.MemberIDs())
 	isBusy := slices.ContainsFunc(awaited.MemberIDs(), func(id string) bool {

@@ -23,6 +23,10 @@ const (
 // RocketMQ 5.5.0. That broker has then stored the new epoch, so it stays a slave and ignores all further notices of this election.
 // An answer without the master is no alternative, because the slave asks again only after 30 s.
 func (h *Handlers) awaitNewMaster(ctx context.Context, who brokerID) {
+	if h.IsCopy() { // a broker uses the first answer, and the majority may be waiting to give a better one
+		h.holdAnswer(ctx, newMasterLimit+time.Second, func() bool { return who.id != 0 && !hasCurrentMaster(h.State(), who) })
+		return
+	}
 	h.holdAnswer(ctx, handoverLimit, func() bool { return hasSteppedDown(h.State(), who) })
 	h.holdAnswer(ctx, newMasterLimit, func() bool { return isAheadOfMaster(h.State(), who) })
 }
@@ -60,7 +64,13 @@ func isAheadOfMaster(state *fsm.State, who brokerID) bool {
 	if set := state.ElectionGroup(who.broker); set == nil || !set.HasVerified(who.addr) {
 		return false
 	}
+	_, _, ok := state.Master(who.cluster, who.broker, who.addr, who.id)
+	return ok && !hasCurrentMaster(state, who)
+}
+
+// hasCurrentMaster reports whether the master of a slave has registered, at least in the epoch of the slave.
+func hasCurrentMaster(state *fsm.State, who brokerID) bool {
 	addr, _, ok := state.Master(who.cluster, who.broker, who.addr, who.id)
 	slave := state.Live(who.cluster, who.broker, who.addr)
-	return ok && slave != nil && slave.DataVersion.StateVersion > state.Live(who.cluster, who.broker, addr).DataVersion.StateVersion
+	return ok && (slave == nil || slave.DataVersion.StateVersion <= state.Live(who.cluster, who.broker, addr).DataVersion.StateVersion)
 }

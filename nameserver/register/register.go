@@ -69,11 +69,14 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 	if ctx.Err() != nil {
 		return answer.FailureOf(answer.ErrBusy)
 	}
+	if !req.OneWay() && !c.ClientIsThere() { // after an outage, TCP still delivers what the broker has given up long ago
+		return answer.Failure(answer.RemarkStale)
+	}
 	r, err := h.newRegistration(c, req)
 	if err != nil {
 		return h.refuseInvalid(c, req, err)
 	}
-	outcome, err := store.OrAlone(ctx, h.Store, func(s *store.Store) (fsm.RegisterOutcome, error) {
+	outcome, err := store.OrAlone(ctx, h.Store, r.who.broker, r.who.key(), func(ctx context.Context, s *store.Store) (fsm.RegisterOutcome, error) {
 		h = h.on(s) // the answer must come from the same tables
 		return h.registerBroker(ctx, r)
 	})
@@ -132,21 +135,10 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	}
 
 	outcome, err = h.logRegistration(ctx, r)
-	if err == nil && mustLog && outcome.Refused == "" {
+	if err == nil && mustLog && outcome.Refused == "" && !h.IsCopy() {
 		h.preview(r) // a new broker will repeat this request, and comparing it now is much cheaper than decoding it again
 	}
 	return outcome, err
-}
-
-// Repeat writes a registration to the Raft log that only the copy has got, unless it changes nothing. c is a connection of the broker.
-func (h *Handlers) Repeat(ctx context.Context, c *remoting.Conn, reg *fsm.Registration) error {
-	reg.Level1 = fsm.IsLevel1(h.Group.FeatureLevel())
-	if outcome := h.State().Preview(reg); !outcome.Changed {
-		return nil
-	}
-	ctx = store.WithClient(ctx, c.RemoteAddr(), "namesrv, after it was alone")
-	_, err := h.logRegistration(ctx, &registration{who: brokerID{reg.Cluster, reg.Broker, reg.Addr, reg.ID}, from: c, reg: reg})
-	return err
 }
 
 // refuseInvalid returns the answer to a registration with a mistake in its header or body.

@@ -28,7 +28,7 @@ func (h *Handlers) Unregister(ctx context.Context, c *remoting.Conn, req *protoc
 	if err != nil {
 		return answer.Failure(err.Error())
 	}
-	res, err := store.OrAlone(ctx, h.Store, func(s *store.Store) (*protocol.Command, error) {
+	res, err := store.OrAlone(ctx, h.Store, req.ExtFields["brokerName"], key, func(ctx context.Context, s *store.Store) (*protocol.Command, error) {
 		return answer.Success, h.on(s).unregister(ctx, c, req, id)
 	})
 	if err != nil {

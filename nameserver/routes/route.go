@@ -33,7 +33,7 @@ func NewHandlers(data *store.Store, record *clients.Record, isWarmingUp func() b
 func (h *Handlers) Inline(conn *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
 	topic := answer.TextOf(req, "topic")
 	h.clients.Asks(conn, req, topic, h.Group.Applied()) // read the index before the tables, so that they include all log entries up to it
-	if h.Tables.Copy.Fork() != nil {
+	if h.Tables.Copy.IsInUse() {
 		return nil, false // Query marks answers from the copy
 	}
 	state := h.State()

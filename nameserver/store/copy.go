@@ -1,127 +1,197 @@
 package store
 
 import (
-	"context"
-	"errors"
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"namesrv/cluster"
 	"namesrv/fsm"
+	"namesrv/remoting/protocol"
 )
 
 // Source gives the newest version of some tables: the stored ones, or the copy.
 type Source interface{ State() *fsm.State }
 
-// Copy holds the private tables of a peer that is alone. They begin as the stored tables at the first change, and never reach
-// the log, a snapshot or a checksum.
+// repeatTime is the time in which a broker repeats all its topics, even if one round fails.
+const repeatTime = 2 * time.Minute
+
+// Copy is what clients get: the stored tables with the journal applied. The journal has what brokers have said to this peer and the
+// log has not settled yet. Neither reaches a snapshot or a checksum.
 type Copy struct {
 	stored Source
+	built  atomic.Pointer[builtCopy] // nil while the journal is empty
+	grown  chan struct{}
 
-	changing sync.Mutex // this mutex is held while the copy is changed or dropped, and guards Fork.index
-	fork     atomic.Pointer[Fork]
+	mu      sync.Mutex          // this mutex guards the fields below, and all changes of built
+	journal map[string][]*Entry // by broker name, the oldest first
+	index   uint64              // of the newest entry
 }
 
-// Fork is one copy, from its first change until it is dropped.
-type Fork struct {
-	*fsm.FSM
-	Base  *fsm.State // the tables before the first change
-	Began uint64     // registrations with a higher index are newer than Base, in the copy and in the stored tables
-	index uint64
+type builtCopy struct{ from, state *fsm.State }
+
+// Entry is one command in the journal.
+type Entry struct {
+	fsm.Late
+	At     time.Time
+	Policy string // the access policy that has allowed it
+	// IsSilence marks the removal of a broker that this peer no longer hears. It only hides the broker, and never reaches the log.
+	IsSilence bool
+
+	index   uint64        // stands for the log index in the copy
+	settled atomic.Uint64 // log index from which the stored tables know the outcome; 0 until the leader has answered
 }
 
-// State returns the tables that clients get: the copy if there is one, and otherwise the stored tables. The copy has the
-// drains, views and options of the stored tables, which still change if this peer is only slow, or has a leader again.
+// Settle notes that the log up to an index has stored or refused the entry.
+func (e *Entry) Settle(index uint64) { e.settled.Store(index) }
+
+// IsSettledAt reports whether tables with the given log index no longer need the entry.
+func (e *Entry) IsSettledAt(index uint64) bool {
+	return e.settled.Load() != 0 && e.settled.Load() <= index
+}
+
+// IsPending reports whether the leader has yet to get the entry.
+func (e *Entry) IsPending() bool { return !e.IsSilence && e.settled.Load() == 0 }
+
+func newCopy(stored Source) *Copy {
+	return &Copy{stored: stored, grown: make(chan struct{}, 1), journal: make(map[string][]*Entry)}
+}
+
+// IsInUse reports whether the journal has entries. Otherwise, the copy is the stored tables.
+func (c *Copy) IsInUse() bool { return c.built.Load() != nil }
+
+// State returns the copy. A large journal takes a while to apply again, so only one caller waits for that.
 func (c *Copy) State() *fsm.State {
-	f := c.Fork()
-	if f == nil {
-		return c.stored.State()
+	built, stored := c.built.Load(), c.stored.State()
+	switch {
+	case built == nil:
+		return stored
+	case built.from == stored || !c.mu.TryLock():
+		return built.state
 	}
-	if !f.State().HasSettingsOf(c.stored.State()) {
-		c.changing.Lock()
-		defer c.changing.Unlock()
-		f.TakeSettingsOf(c.stored.State())
-	}
-	return f.State()
+	defer c.mu.Unlock()
+	return c.buildLocked().state
 }
 
-// Fork returns the present copy, or nil if there is none.
-func (c *Copy) Fork() *Fork { return c.fork.Load() }
+// buildLocked applies the journal to the stored tables, and drops the entries that these have overtaken. A broker's last word stays
+// if it is its end, because the newer registration can be one that has waited for the log. The leader finds that out.
+func (c *Copy) buildLocked() *builtCopy {
+	stored := c.stored.State()
+	hasEnded := make(map[string]bool)
+	for _, entries := range c.journal {
+		for _, e := range entries {
+			hasEnded[e.Key] = e.IsEnd() && !e.IsSilence
+		}
+	}
+	c.deleteLocked(func(e *Entry) bool { return !hasEnded[e.Key] && stored.HasOvertaken(e.Late) })
+	built := &builtCopy{stored, stored.Fork()}
+	entries := slices.Concat(slices.Collect(maps.Values(c.journal))...)
+	slices.SortFunc(entries, func(a, b *Entry) int { return cmp.Compare(a.index, b.index) })
+	for _, e := range entries {
+		built.state, _ = built.state.WithLate(e.Late, e.index, e.At.UnixMilli())
+	}
+	if len(entries) == 0 {
+		c.built.Store(nil)
+	} else {
+		c.built.Store(built)
+	}
+	return built
+}
 
-// Apply applies a command to the copy, and returns its encoded result. Notices to brokers are dropped.
-func (c *Copy) Apply(command []byte) ([]byte, error) {
-	decoded, err := fsm.Decode(command)
+func (c *Copy) deleteLocked(matches func(*Entry) bool) (found bool) {
+	for group, before := range c.journal {
+		left := slices.DeleteFunc(before, matches)
+		if c.journal[group], found = left, found || len(left) < len(before); len(left) == 0 {
+			delete(c.journal, group)
+		}
+	}
+	return found
+}
+
+// Add applies a command to the copy, and keeps it unless it is refused. It also keeps a registration that changes nothing here,
+// because the majority may have removed the broker. Notices to brokers are dropped.
+func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, error) {
+	late, err := fsm.DecodeLate(command, since)
 	if err != nil {
-		return nil, err
+		return fsm.Result{}, err
 	}
-	c.changing.Lock()
-	defer c.changing.Unlock()
-	f := c.Fork()
-	if f == nil {
-		tables, last := c.stored.State().Fork()
-		f = &Fork{FSM: tables, Base: tables.State(), Began: last, index: last}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	built := c.built.Load()
+	if built == nil || built.from != c.stored.State() {
+		built = c.buildLocked()
 	}
-	f.index++
-	res := f.Apply(f.index, time.Now().UnixMilli(), decoded)
-	if f.State() != f.Base {
-		c.fork.Store(f)
+	if late.IsEnd() && !late.Ends(built.state) {
+		return fsm.Result{Code: protocol.Success}, nil
 	}
-	return fsm.EncodeResult(res), nil
+	c.index = max(c.index, since) + 1
+	e := &Entry{Late: late, At: time.Now(), Policy: built.from.AccessPolicy(), IsSilence: isSilence, index: c.index}
+	next, res := built.state.WithLate(late, e.index, e.At.UnixMilli())
+	if res.Code != protocol.Success || res.Conflict && !res.Changed {
+		return res, nil
+	}
+	isReplaced := func(old *Entry) bool { return !isSilence && late.Replaces(old.Late, time.Since(old.At) > repeatTime) }
+	c.journal[late.Group] = append(slices.DeleteFunc(c.journal[late.Group], isReplaced), e)
+	if built.from.HasOvertaken(late) {
+		c.buildLocked()
+	} else {
+		c.built.Store(&builtCopy{built.from, next})
+	}
+	select {
+	case c.grown <- struct{}{}:
+	default:
+	}
+	return res, nil
 }
 
-// Drop ends the copy, unless it has changed since the given version. It reports whether there is no copy any more.
-func (c *Copy) Drop(handedOver *fsm.State) bool {
-	c.changing.Lock()
-	defer c.changing.Unlock()
-	if f := c.Fork(); f != nil && f.State() != handedOver {
-		return false
+// Grown returns a channel that holds a value after an entry was added.
+func (c *Copy) Grown() <-chan struct{} { return c.grown }
+
+// Drop removes entries from the journal. The function must not wait.
+func (c *Copy) Drop(matches func(*Entry) bool) {
+	if !c.IsInUse() {
+		return
 	}
-	c.fork.Store(nil)
-	return true
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.deleteLocked(matches) {
+		c.buildLocked()
+	}
 }
 
-// Differences returns the sorted names of the broker groups that the copy has changed.
-func (c *Copy) Differences() []string {
-	f := c.Fork()
-	if f == nil {
+// Entries returns some entries of the journal by their groups. The function must not wait.
+func (c *Copy) Entries(matches func(*Entry) bool) map[string][]*Entry {
+	if !c.IsInUse() {
 		return nil
 	}
-	now, names := f.State(), make(map[string]bool)
-	for _, state := range []*fsm.State{f.Base, now} {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	found := make(map[string][]*Entry)
+	for group, entries := range c.journal {
+		for _, e := range entries {
+			if matches(e) {
+				found[group] = append(found[group], e)
+			}
+		}
+	}
+	return found
+}
+
+// Differences returns the sorted names of the broker groups that differ from the stored tables.
+func (c *Copy) Differences() []string {
+	built := c.built.Load()
+	if built == nil {
+		return nil
+	}
+	base, names := built.from.Fork(), make(map[string]bool)
+	for _, state := range []*fsm.State{base, built.state} {
 		for _, l := range state.Lives() {
-			if !now.HasSameEntries(f.Base, l) {
+			if !built.state.HasSameEntries(base, l) {
 				names[l.Broker] = true
 			}
 		}
 	}
 	return slices.Sorted(maps.Keys(names))
-}
-
-// UseCopy gives the store a second one for the copy. Its group must apply commands to the copy, and wait for nobody. UseCopy
-// must be called before the first request.
-func (s *Store) UseCopy(alone Group) {
-	s.onCopy = New(Config{Tables: s.Tables, Group: alone, NodeID: s.NodeID})
-	s.onCopy.source = s.Tables.Copy
-}
-
-// IsCopy reports whether this is the store for the copy.
-func (s *Store) IsCopy() bool { return s.source != s.Tables }
-
-// FollowsAlone reports whether this peer is alone, and lets brokers change its copy.
-func (s *Store) FollowsAlone() bool {
-	return s.onCopy != nil && s.WithoutLeader != AnswerNothing && s.Group.IsAlone() && s.Group.HasLastKnownState()
-}
-
-// OrAlone runs a change that a broker has asked for. If it fails because this peer is alone, OrAlone runs it again with the
-// store for the copy.
-func OrAlone[T any](ctx context.Context, s *Store, change func(*Store) (T, error)) (T, error) {
-	result, err := change(s)
-	if !errors.Is(err, cluster.ErrNoLeader) && !errors.Is(err, cluster.ErrUnknownOutcome) || !s.FollowsAlone() {
-		return result, err
-	}
-	markUnconfirmed(ctx)
-	return change(s.onCopy)
 }

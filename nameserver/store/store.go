@@ -75,6 +75,7 @@ type Config struct {
 type Store struct {
 	Config
 	Unconfirmed atomic.Uint64 // number of answers from tables that may be outdated, because there was no leader
+	LeaderIndex atomic.Uint64 // log index in the last receipt of the leader; a peer whose disk fails has applied less
 
 	source Source // the tables that this store reads and changes: Tables, or their copy
 	onCopy *Store // see UseCopy
@@ -136,7 +137,7 @@ func (s *Store) Refresh(isUrgent bool, done func(current bool)) {
 // Read returns the tables for routes and lists: the copy while there is one, and otherwise the result of ReadStored.
 func (s *Store) Read(ctx context.Context) (View, error) {
 	v, err := s.ReadStored(ctx)
-	if err != nil || s.Tables.Copy.Fork() == nil {
+	if err != nil || !s.Tables.Copy.IsInUse() {
 		return v, err
 	}
 	markUnconfirmed(ctx)

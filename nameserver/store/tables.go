@@ -39,7 +39,7 @@ type QueuedNotice struct {
 // NewTables returns empty tables.
 func NewTables() *Tables {
 	t := &Tables{fsm: fsm.New(), notices: make(chan QueuedNotice, maxNotices), changed: make(chan struct{})}
-	t.Copy = &Copy{stored: t}
+	t.Copy = newCopy(t)
 	return t
 }
 

@@ -65,7 +65,7 @@ func kill(t *testing.T, f *harness.Fleet) {
 
 // moved returns a broker after a restart with another address.
 func moved(b rocketmq.Registration) rocketmq.Registration {
-	b.Addr, b.LaterMS = strings.Replace(b.Addr, "10.9.", "10.8.", 1), b.LaterMS+1000
+	b.Addr, b.LaterMS = strings.Replace(b.Addr, "239.9.", "239.8.", 1), b.LaterMS+1000
 	return b
 }
 
@@ -190,4 +190,11 @@ func checkAgreement(t *testing.T, c *harness.Cluster, limit time.Duration, topic
 	if _, err := c.SameTables(t.Context()); err != nil {
 		t.Error(err)
 	}
+}
+
+// dialAsBroker returns a connection that answers the questions of a peer, like that of a real broker.
+func dialAsBroker(t *testing.T, n *harness.Node) *rocketmq.Conn {
+	conn := harness.Dial(t, n.Client)
+	conn.SetAnswering(true)
+	return conn
 }

@@ -24,7 +24,7 @@ func TestMajorityReturns(t *testing.T) {
 			if role == "follower" {
 				n, others[0] = others[0], n
 			}
-			growingConn, leavingConn := harness.Dial(t, n.Client), harness.Dial(t, n.Client)
+			growingConn, leavingConn := dialAsBroker(t, n), dialAsBroker(t, n)
 			harness.MustCall(t, growingConn, growing.Frame())
 			harness.MustCall(t, leavingConn, leaving.Frame())
 			lost := &harness.Cluster{Nodes: others}
@@ -33,8 +33,8 @@ func TestMajorityReturns(t *testing.T) {
 
 			kill(t, running[dying.Addr])
 			kill(t, running[moving.Addr])
-			harness.MustCall(t, harness.Dial(t, n.Client), moved(moving).Frame())
-			harness.MustCall(t, harness.Dial(t, n.Client), newcomer.Frame())
+			harness.MustCall(t, dialAsBroker(t, n), moved(moving).Frame())
+			harness.MustCall(t, dialAsBroker(t, n), newcomer.Frame())
 			harness.MustCall(t, growingConn, withTopic(growing, "created").Frame())
 			harness.MustCall(t, leavingConn, leaving.Unregister())
 			want := []expectation{routed(steady.Topics[0], steady), gone(dying), gone(leaving), routed("created", growing),
@@ -60,7 +60,7 @@ func TestOlderRegistrationIsNotHandedOver(t *testing.T) {
 	n, majority := c.Nodes[0], &harness.Cluster{Nodes: c.Nodes[1:]}
 	brokers := harness.Registrations("paused", 3, longTimeout)
 	resized, moving, witness := brokers[0], brokers[1], brokers[2]
-	conn, movingConn := harness.Dial(t, n.Client), harness.Dial(t, n.Client)
+	conn, movingConn := dialAsBroker(t, n), dialAsBroker(t, n)
 	harness.MustCall(t, conn, resized.Frame())
 	harness.MustCall(t, movingConn, moving.Frame())
 	majority.Kill()
@@ -68,7 +68,7 @@ func TestOlderRegistrationIsNotHandedOver(t *testing.T) {
 	resized.Queues, resized.Counter = 2, 2
 	harness.MustCall(t, conn, resized.Frame())
 	harness.MustCall(t, movingConn, withTopic(moving, "older").Frame())
-	harness.MustCall(t, harness.Dial(t, n.Client), witness.Frame())
+	harness.MustCall(t, dialAsBroker(t, n), witness.Frame())
 
 	harness.Signal(t, n, syscall.SIGSTOP)
 	harness.StartAll(t, majority)

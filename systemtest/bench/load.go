@@ -123,7 +123,7 @@ func registerFrames(kind string, variants, tables int) [][][]byte {
 	all := make([][][]byte, registerConns)
 	for c := range all {
 		r := rocketmq.Registration{
-			Cluster: "load-" + kind, Broker: fmt.Sprintf("%s-b%d", kind, c), Addr: fmt.Sprintf("10.201.0.%d:10911", c+1),
+			Cluster: "load-" + kind, Broker: fmt.Sprintf("%s-b%d", kind, c), Addr: fmt.Sprintf("239.201.0.%d:10911", c+1),
 			Topics: make([]string, len(names)), TimeoutMS: longTimeoutMS,
 		}
 		for i, name := range names {
@@ -265,7 +265,7 @@ func newBrokers(size tableSize) []broker {
 	names, all := topicNames(size.topics), make([]broker, size.brokers)
 	for i := range all {
 		r := rocketmq.Registration{
-			Cluster: "load-c", Broker: fmt.Sprintf("load-b%d", i), Addr: fmt.Sprintf("10.200.%d.%d:10911", i/250, i%250+1),
+			Cluster: "load-c", Broker: fmt.Sprintf("load-b%d", i), Addr: fmt.Sprintf("239.200.%d.%d:10911", i/250, i%250+1),
 			Topics: names, Counter: 1, TimeoutMS: longTimeoutMS,
 		}
 		all[i] = broker{registration: r.Frame(), heartbeat: r.Heartbeat()}

@@ -59,7 +59,7 @@ func (c *churn) change(ctx context.Context, name string, successor bool) {
 		return
 	}
 	n := len(c.all)
-	b := rocketmq.Registration{Cluster: "churn", Broker: name, Addr: fmt.Sprintf("10.6.%d.%d:10911", n/250, n%250+1),
+	b := rocketmq.Registration{Cluster: "churn", Broker: name, Addr: fmt.Sprintf("239.6.%d.%d:10911", n/250, n%250+1),
 		Topics: []string{name, fmt.Sprintf("%s-start-%d", name, n)}, Counter: int64(n + 1), TimeoutMS: liveTimeout.Milliseconds()}
 	c.all = append(c.all, b)
 	c.alive[b.Addr] = harness.NewFleet(ctx, []rocketmq.Registration{b}, 2*time.Second, c.addrs...)

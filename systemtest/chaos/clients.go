@@ -159,7 +159,7 @@ func (cs *clients) registerBrokers(ctx context.Context, c *client, i int) {
 	var o broker
 	for turn := 1; wait(ctx, randomDuration(c.rng, 60*time.Millisecond)); turn++ {
 		if name := brokerName(i, c.currentEpoch()); name != o.reg.Broker {
-			o = broker{reg: rocketmq.Registration{Cluster: "chaos", Broker: name, Addr: fmt.Sprintf("10.7.%d.%d:10911", i, c.currentEpoch()%250+1), Topics: []string{name, name + "-more"}}}
+			o = broker{reg: rocketmq.Registration{Cluster: "chaos", Broker: name, Addr: fmt.Sprintf("239.7.%d.%d:10911", i, c.currentEpoch()%250+1), Topics: []string{name, name + "-more"}}}
 		}
 		if o.conn != nil && o.conn == c.conns[o.at] && c.rng.IntN(4) == 0 {
 			o.unregister(ctx, c)

@@ -31,13 +31,13 @@ func TestExplainNamesEveryCause(t *testing.T) {
 	c := harness.StartCluster(t)
 	asked, other := c.Nodes[0], c.Nodes[2]
 	harness.MustCommand(t, asked, "config", "set", "deleteTopicWithBrokerRegistration=true")
-	readOnly := rocketmq.Registration{Cluster: "simulated", Broker: "read-only", Addr: "10.9.0.1:10911", Topics: []string{"a", "b"}, Counter: 1}
+	readOnly := rocketmq.Registration{Cluster: "simulated", Broker: "read-only", Addr: "239.9.0.1:10911", Topics: []string{"a", "b"}, Counter: 1}
 	harness.StartFleet(t, c, []rocketmq.Registration{readOnly}, time.Second, c.Clients()...)
-	killed := rocketmq.Registration{Cluster: "simulated", Broker: "killed", Addr: "10.9.0.2:10911", Topics: []string{"c", "d"}, Counter: 1}
+	killed := rocketmq.Registration{Cluster: "simulated", Broker: "killed", Addr: "239.9.0.2:10911", Topics: []string{"c", "d"}, Counter: 1}
 	harness.StartFleet(t, c, []rocketmq.Registration{killed}, time.Second, c.Clients()...).Stop()
-	silent := rocketmq.Registration{Cluster: "simulated", Broker: "silent", Addr: "10.9.0.3:10911", Topics: []string{"of-silent", "e"}, Counter: 1, TimeoutMS: 3000}
+	silent := rocketmq.Registration{Cluster: "simulated", Broker: "silent", Addr: "239.9.0.3:10911", Topics: []string{"of-silent", "e"}, Counter: 1, TimeoutMS: 3000}
 	harness.MustCall(t, harness.Dial(t, asked.Client), silent.Frame())
-	loseTopic(t, asked, rocketmq.Registration{Cluster: "simulated", Broker: "smaller", Addr: "10.9.0.4:10911", Topics: []string{"lost", "f", "g"}, Counter: 1})
+	loseTopic(t, asked, rocketmq.Registration{Cluster: "simulated", Broker: "smaller", Addr: "239.9.0.4:10911", Topics: []string{"lost", "f", "g"}, Counter: 1})
 
 	stopped := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "stopped", NameServers: c.Clients(), Topics: []string{"deleted", "kept-stopped"},
 		Properties: []string{"timerWheelEnable=true"}}) // without this setting, a broker fails to delete a topic

@@ -47,7 +47,7 @@ func overwrite(t *testing.T, to, from string) {
 }
 
 // tlsBroker is the broker whose route the TLS tests read.
-var tlsBroker = rocketmq.Registration{Cluster: "tls", Broker: "tls-a", Addr: "10.4.4.1:10911", Topics: []string{"tls-topic", "tls-other"}}
+var tlsBroker = rocketmq.Registration{Cluster: "tls", Broker: "tls-a", Addr: "239.4.4.1:10911", Topics: []string{"tls-topic", "tls-other"}}
 
 // askTLS sends a request over a new TLS connection. It also returns the common name in the certificate of the server.
 func askTLS(ctx context.Context, addr string, f *rocketmq.Frame) (answer *rocketmq.Frame, name string, err error) {

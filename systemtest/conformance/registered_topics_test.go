@@ -29,7 +29,7 @@ func TestRegisteredTopics(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			p := dialPeers(t, c)
 			prefix := fmt.Sprintf("kept%d-", i)
-			tt.run(p, broker{cluster: prefix + "c", name: prefix + "b", addr: fmt.Sprintf("10.2.%d.1:10911", i), data: v(1),
+			tt.run(p, broker{cluster: prefix + "c", name: prefix + "b", addr: fmt.Sprintf("239.2.%d.1:10911", i), data: v(1),
 				topics: plainTopics(prefix+"t1", prefix+"t2"), acting: "false", ordinal: vNew})
 		})
 	}
@@ -167,7 +167,7 @@ func olderMappingArrives(p *peers, b broker) {
 	p.checkRoute(name, `"epoch":20`)
 	p.send(with(b, 10).at(v(2)).register())
 	p.checkRoute(name, `"epoch":20`)
-	p.send(with(b.as(1, "10.2.99.1:10911"), 10).at(v(3)).register())
+	p.send(with(b.as(1, "239.2.99.1:10911"), 10).at(v(3)).register())
 	p.checkRoute(name, `"epoch":20`)
 	p.send(with(b, 30).at(v(4)).register())
 	p.checkRoute(name, `"epoch":30`)
@@ -194,7 +194,7 @@ func versionDoesNotFit(p *peers, b broker) {
 		body    []byte
 		version int // a header without a version counts as version 0
 	}{{b.body(), 0}, {b.body(), vInner}, {old.body(), vNew}} {
-		other := b.change(func(b *broker) { b.name, b.addr = fmt.Sprint(b.name, i), fmt.Sprintf("10.2.100.%d:10911", i) })
+		other := b.change(func(b *broker) { b.name, b.addr = fmt.Sprint(b.name, i), fmt.Sprintf("239.2.100.%d:10911", i) })
 		p.send(other.registerWith(tt.body).as(tt.version, false))
 		for _, topic := range b.topics {
 			p.checkRoute(topic.name, other.addr)
@@ -207,7 +207,7 @@ func versionDoesNotFit(p *peers, b broker) {
 func topicWithoutName(p *peers, b broker) {
 	const body = `{"topicConfigSerializeWrapper":{"topicConfigTable":{"nameless1":{"perm":6,"readQueueNums":3},` +
 		`"nameless2":{"topicName":null,"perm":6},"named":{"topicName":"named","perm":6}},"dataVersion":{"counter":1,"timestamp":2,"stateVersion":3}}}`
-	slave := b.as(1, "10.2.98.1:10911")
+	slave := b.as(1, "239.2.98.1:10911")
 	p.send(b.registerWith([]byte(body)), slave.registerWith([]byte(body)))
 	for _, name := range []string{"nameless1", "nameless2", "named"} {
 		p.checkRoute(name, b.addr, slave.addr)

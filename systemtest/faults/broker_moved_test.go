@@ -15,7 +15,7 @@ func TestTwoBrokersWithOneID(t *testing.T) {
 	c := harness.StartCluster(t)
 	first := harness.Registrations("same-id", 1, 2*time.Minute)[0]
 	second := first
-	second.Addr = "10.9.203.2:10911"
+	second.Addr = "239.9.203.2:10911"
 	brokers := []rocketmq.Registration{first, second}
 	conns := harness.DialAll(t, c)
 	for turn := range 20 {
@@ -40,7 +40,7 @@ func TestBrokerAtANewAddress(t *testing.T) {
 	c := harness.StartCluster(t)
 	before := harness.Registrations("readdressed", 1, brokerTimeout)[0]
 	after := before
-	after.Addr, after.Counter = "10.9.201.77:10911", 2
+	after.Addr, after.Counter = "239.9.201.77:10911", 2
 	// The connection over which the broker registered its old address stays open, but the broker sends nothing more
 	// over it.
 	harness.MustCall(t, harness.Dial(t, c.Nodes[0].Client), before.Frame())

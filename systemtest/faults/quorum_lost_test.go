@@ -151,7 +151,7 @@ func TestReadsWithoutQuorum(t *testing.T) {
 	refusing, serving := c.Nodes[0], c.Nodes[1]
 	serving.AddFlags("--on-no-leader", "serve")
 	harness.StartAll(t, c)
-	broker := rocketmq.Registration{Cluster: "c", Broker: "b", Addr: "10.4.4.4:10911", Topics: []string{"known", "t2"}}
+	broker := rocketmq.Registration{Cluster: "c", Broker: "b", Addr: "239.4.4.4:10911", Topics: []string{"known", "t2"}}
 	harness.MustCall(t, harness.Dial(t, refusing.Client), broker.Frame())
 	harness.Put(t, refusing.Client, "key", "value")
 	harness.Put(t, serving.Client, "key", "value") // a peer that acknowledges a write has applied it, so both peers now have the key and the route

@@ -95,7 +95,7 @@ func registerLarge(t *testing.T, addrs []string, turns int) []rocketmq.Registrat
 // largeBroker returns a registration with many topics, whose names do not compress well.
 func largeBroker(i int) rocketmq.Registration {
 	name := fmt.Sprintf("large-%d", i)
-	b := rocketmq.Registration{Cluster: "large", Broker: name, Addr: fmt.Sprintf("10.9.202.%d:10911", i+1), TimeoutMS: time.Hour.Milliseconds()}
+	b := rocketmq.Registration{Cluster: "large", Broker: name, Addr: fmt.Sprintf("239.9.202.%d:10911", i+1), TimeoutMS: time.Hour.Milliseconds()}
 	for topic := range slowTopics {
 		mixed := uint64(i*slowTopics+topic+1) * 0x9e3779b97f4a7c15
 		b.Topics = append(b.Topics, fmt.Sprintf("%s-orders-%05d-%08x", name, topic, uint32(mixed>>32)))

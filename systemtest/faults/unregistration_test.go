@@ -98,7 +98,7 @@ func TestFormerMasterUnregisters(t *testing.T) {
 	conn := harness.Dial(t, c.Nodes[0].Client)
 	former := harness.Registrations("former", 1, 2*time.Minute)[0]
 	master := former
-	master.Addr, master.Counter = "10.9.200.2:10911", 2
+	master.Addr, master.Counter = "239.9.200.2:10911", 2
 	slave := master
 	slave.ID = 1
 	for _, f := range []*rocketmq.Frame{former.Frame(), master.Frame(), former.Unregister(), slave.Unregister()} {

@@ -32,7 +32,7 @@ func Registrations(cluster string, count int, timeout time.Duration) []rocketmq.
 	var out []rocketmq.Registration
 	for i := range count {
 		name := fmt.Sprintf("%s-%d", cluster, i)
-		out = append(out, rocketmq.Registration{Cluster: cluster, Broker: name, Addr: fmt.Sprintf("10.9.%d.%d:10911", len(cluster), i+1),
+		out = append(out, rocketmq.Registration{Cluster: cluster, Broker: name, Addr: fmt.Sprintf("239.9.%d.%d:10911", len(cluster), i+1),
 			Topics: []string{name, name + "-more"}, Counter: 1, TimeoutMS: timeout.Milliseconds()})
 	}
 	return out
@@ -102,7 +102,11 @@ func (f *Fleet) run(ctx context.Context, addr string, interval time.Duration, re
 			sleep(ctx, redialPause)
 			continue
 		}
-		f.sendRepeatedly(ctx, conn, interval, requests)
+		f.sendRepeatedly(ctx, conn, interval, func() []*rocketmq.Frame {
+			frames := requests()
+			conn.SetAnswering(len(frames) > 0) // a broker that hangs answers no questions either
+			return frames
+		})
 		conn.Close()
 	}
 }

@@ -85,7 +85,7 @@ func brokenFrames(t *testing.T, n *harness.Node) {
 
 // badContent sends valid RocketMQ frames whose header or body is wrong. The server must answer with an error.
 func badContent(t *testing.T, n *harness.Node) {
-	register := rocketmq.Registration{Cluster: "bad", Broker: "bad", Addr: "10.4.4.4:10911", Topics: []string{"bad1", "bad2"}}
+	register := rocketmq.Registration{Cluster: "bad", Broker: "bad", Addr: "239.4.4.4:10911", Topics: []string{"bad1", "bad2"}}
 	changed := func(change func(f *rocketmq.Frame)) *rocketmq.Frame {
 		f := register.Frame()
 		change(f)
@@ -171,7 +171,7 @@ func zipBomb(t *testing.T, n *harness.Node) {
 	const inflated = 80 * mib
 	bomb := rocketmq.Deflate(append(binary.BigEndian.AppendUint32(nil, inflated), make([]byte, inflated)...))
 	before := residentBytes(t, n)
-	f := rocketmq.Registration{Cluster: "bad", Broker: "bomb", Addr: "10.4.4.5:10911", Compressed: true}.Frame()
+	f := rocketmq.Registration{Cluster: "bad", Broker: "bomb", Addr: "239.4.4.5:10911", Compressed: true}.Frame()
 	f.Body, f.Fields["bodyCrc32"] = bomb, "0"
 	for range 4 {
 		if answer := harness.Ask(t, n.Client, f); answer.Code != rocketmq.SystemError {
@@ -206,7 +206,7 @@ func residentBytes(t *testing.T, n *harness.Node) int {
 // body. Attackers use such bodies against servers that parse JSON with fastjson, a library for Java.
 func TestJavaTypesInJSON(t *testing.T) {
 	n := harness.StartNode(t, "n1")
-	r := rocketmq.Registration{Cluster: "c", Broker: "typed", Addr: "10.3.3.3:10911", Topics: []string{"typed-1", "typed-2"}}
+	r := rocketmq.Registration{Cluster: "c", Broker: "typed", Addr: "239.3.3.3:10911", Topics: []string{"typed-1", "typed-2"}}
 	send := func(change func(body []byte) []byte) *rocketmq.Frame {
 		f := r.Frame()
 		f.Body = change(f.Body)

@@ -25,7 +25,7 @@ func TestForgedNames(t *testing.T) {
 	for _, format := range []string{"false", "true"} {
 		t.Run("json="+format, func(t *testing.T) {
 			n := harness.StartNode(t, "n1", "--log-json="+format)
-			broker := rocketmq.Registration{Cluster: "cluster" + forgedName, Broker: "broker" + forgedName, Addr: "10.4.4.4:10911", Topics: []string{"topic" + forgedName, "t2"}}
+			broker := rocketmq.Registration{Cluster: "cluster" + forgedName, Broker: "broker" + forgedName, Addr: "239.4.4.4:10911", Topics: []string{"topic" + forgedName, "t2"}}
 			conn := harness.Dial(t, n.Client)
 			harness.MustCall(t, conn, broker.Frame())
 			harness.MustCall(t, conn, rocketmq.PutKV("ns"+forgedName, "key"+forgedName, forgedName))

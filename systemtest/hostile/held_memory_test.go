@@ -76,7 +76,7 @@ func fillTopics(t *testing.T, n *harness.Node) {
 	t.Helper()
 	c := harness.Dial(t, n.Client)
 	for broker := range 11 {
-		r := rocketmq.Registration{Cluster: "hoard", Broker: fmt.Sprint("hoard-", broker), Addr: fmt.Sprintf("10.6.6.%d:10911", broker), Compressed: true}
+		r := rocketmq.Registration{Cluster: "hoard", Broker: fmt.Sprint("hoard-", broker), Addr: fmt.Sprintf("239.6.6.%d:10911", broker), Compressed: true}
 		for topic := range 10000 {
 			r.Topics = append(r.Topics, fmt.Sprintf("hoard-%d-%d-%s", broker, topic, strings.Repeat("t", 100)))
 		}

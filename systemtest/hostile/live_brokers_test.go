@@ -82,7 +82,7 @@ func TestEvictFalseMaster(t *testing.T) {
 	c := harness.StartCluster(t)
 	master := harness.Registrations("claimed", 1, 2*time.Minute)[0]
 	impostor := master
-	impostor.Addr = "10.6.6.6:10911"
+	impostor.Addr = "239.6.6.6:10911"
 	elected, claim := master.Frame(), impostor.Frame()
 	for frame, stateVersion := range map[*rocketmq.Frame]int64{elected: 1, claim: 1 << 62} {
 		frame.Body = bytes.ReplaceAll(frame.Body, []byte(`"stateVersion":0`), fmt.Appendf(nil, `"stateVersion":%d`, stateVersion))

@@ -47,7 +47,7 @@ func TestLoggedTimeoutOverflows(t *testing.T) {
 	harness.Parallel(t)
 	n := stoppedNode(t)
 	for i, millis := range []int64{9223372036854, 9223372036855, 10_000_000_000_000} {
-		r := fsm.Registration{Cluster: "old", Broker: fmt.Sprint("broker-", i), Addr: fmt.Sprintf("10.7.7.%d:10911", i), TimeoutMillis: millis}
+		r := fsm.Registration{Cluster: "old", Broker: fmt.Sprint("broker-", i), Addr: fmt.Sprintf("239.7.7.%d:10911", i), TimeoutMillis: millis}
 		harness.AppendEntry(t, n, logEntry(t, fsm.EncodeRegister(&r)))
 	}
 	harness.Start(t, n)

@@ -23,7 +23,7 @@ func TestNoRoutePage(t *testing.T) {
 	}
 	explains("has no route, and the history does not contain the topic")
 
-	a := broker("broker-a", "10.0.4.10:10911", "TopicA")
+	a := broker("broker-a", "239.0.4.10:10911", "TopicA")
 	master := p.register(t, a)
 	explains("Producers and consumers can use")
 	client := harness.Dial(t, p.clientPort("ns1"))
@@ -57,7 +57,7 @@ func TestMaintenancePage(t *testing.T) {
 	addr, created := acceptTopics(t, p.clientPort("ns1"))
 	a := broker("broker-a", addr, "shared", "payments", "orders")
 	conn := p.register(t, a)
-	p.register(t, broker("broker-b", "10.0.4.11:10911", "shared"))
+	p.register(t, broker("broker-b", "239.0.4.11:10911", "shared"))
 
 	p.run(t, "--dry-run", "payments")
 	harness.MustCall(t, conn, a.Unregister())

@@ -69,7 +69,7 @@ var incidents = []incident{
 		rule: "broker-read-only", title: "broker-a is read only", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", answer: "cannot send to orders", never: "undrain",
 		command: "namesrv broker add-write broker-a"},
 	{name: "only a slave is left", cause: func(s *scene) {
-		s.register(rocketmq.Registration{Cluster: "A", Broker: "broker-a", Addr: "10.0.4.12:10911", ID: 1, Topics: s.a.Topics})
+		s.register(rocketmq.Registration{Cluster: "A", Broker: "broker-a", Addr: "239.0.4.12:10911", ID: 1, Topics: s.a.Topics})
 		harness.MustCall(s.T, s.conn, s.a.Unregister())
 	}, rule: "no-master", title: "broker-a has no master", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", answer: "cannot send to orders",
 		then: func(s *scene) { s.register(s.a) }},
@@ -85,7 +85,7 @@ var incidents = []incident{
 		then: func(s *scene) { s.apply("{role: broker, from: 127.0.0.1}, {role: read}") }},
 	{name: "the policy refuses a new broker", cause: func(s *scene) {
 		s.apply("{role: broker, from: 127.0.0.1, names: [broker-a, broker-b]}, {role: read}")
-		harness.Ask(s.T, s.peers[0].Client, rocketmq.Registration{Cluster: "A", Broker: "broker-c", Addr: "10.0.4.13:10911", Topics: s.a.Topics}.Frame())
+		harness.Ask(s.T, s.peers[0].Client, rocketmq.Registration{Cluster: "A", Broker: "broker-c", Addr: "239.0.4.13:10911", Topics: s.a.Topics}.Frame())
 	}, rule: "access-refused", title: "lacks the role broker for broker-c", verdict: "to look at", broker: "broker-c", never: "Check its name",
 		then: func(s *scene) { s.apply("{role: broker, from: 127.0.0.1}, {role: read}") }},
 	{name: "a new broker has no topics", cause: func(s *scene) { s.register(newBroker("broker-c", "TBW102")) },
@@ -135,12 +135,12 @@ func newScene(t *testing.T, peers int) *scene {
 	s.a = rocketmq.Registration{Cluster: "A", Broker: "broker-a", Topics: []string{"orders", "payments", "shared"}, Counter: 5}
 	s.a.Addr, s.created = acceptTopics(t, s.peers[0].Client)
 	s.conn = s.register(s.a)
-	s.register(rocketmq.Registration{Cluster: "B", Broker: "broker-b", Addr: "10.0.4.11:10911", Topics: []string{"shared", "stock"}, Counter: 1})
+	s.register(rocketmq.Registration{Cluster: "B", Broker: "broker-b", Addr: "239.0.4.11:10911", Topics: []string{"shared", "stock"}, Counter: 1})
 	return s
 }
 
 func newBroker(topics ...string) rocketmq.Registration {
-	return rocketmq.Registration{Cluster: "A", Broker: "broker-c", Addr: "10.0.4.13:10911", Topics: topics, Counter: int64(len(topics))}
+	return rocketmq.Registration{Cluster: "A", Broker: "broker-c", Addr: "239.0.4.13:10911", Topics: topics, Counter: int64(len(topics))}
 }
 
 func (s *scene) register(r rocketmq.Registration) *rocketmq.Conn {

@@ -78,7 +78,7 @@ func fillWith(t *testing.T, c *harness.Cluster, brokers, topics int) []string {
 		names[i] = fmt.Sprintf("saved-topic-%05d", i)
 	}
 	for i := range brokers {
-		b := rocketmq.Registration{Cluster: "saved", Broker: fmt.Sprintf("saved-b%03d", i), Addr: fmt.Sprintf("10.7.%d.%d:10911", i/250, i%250+1),
+		b := rocketmq.Registration{Cluster: "saved", Broker: fmt.Sprintf("saved-b%03d", i), Addr: fmt.Sprintf("239.7.%d.%d:10911", i/250, i%250+1),
 			Topics: names, Counter: 1, TimeoutMS: 3600000}
 		conn := harness.Dial(t, c.Nodes[i%len(c.Nodes)].Client)
 		// Repeat a failed registration. On a busy machine, the cluster can lose its leader for a moment.

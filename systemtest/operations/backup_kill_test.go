@@ -80,7 +80,7 @@ func newRestoreTest(t *testing.T) *restoreTest {
 		})
 	}
 	r.storeMark("saved")
-	ghost := rocketmq.Registration{Cluster: "alive", Broker: ghostName, Addr: "10.9.9.9:10911", Topics: []string{ghostName, "ghost-more"}, Counter: 1, TimeoutMS: 3600000}
+	ghost := rocketmq.Registration{Cluster: "alive", Broker: ghostName, Addr: "239.9.9.9:10911", Topics: []string{ghostName, "ghost-more"}, Counter: 1, TimeoutMS: 3600000}
 	leaving := harness.Dial(t, r.Nodes[1].Client)
 	answer, err := leaving.Call(harness.Context(t, 10*time.Second), ghost.Frame())
 	if err := rocketmq.ErrorOf(answer, err); err != nil {
@@ -210,7 +210,7 @@ func (r *restoreTest) checkVerdict(p *process.Process, code int, effect bool, at
 func (r *restoreTest) isRestored() bool {
 	r.t.Helper()
 	mark := harness.Ask(r.t, r.Nodes[0].Client, rocketmq.GetKV(harness.Namespace, "mark")).Fields["value"]
-	ghost := harness.Contains(harness.Ask(r.t, r.Nodes[0].Client, rocketmq.RouteOf(ghostName)).Body, "10.9.9.9:10911") == nil
+	ghost := harness.Contains(harness.Ask(r.t, r.Nodes[0].Client, rocketmq.RouteOf(ghostName)).Body, "239.9.9.9:10911") == nil
 	if ghost != (mark == "saved") {
 		r.t.Fatalf("a part of the backup: the mark is %q, the saved broker is there: %v", mark, ghost)
 	}
@@ -240,7 +240,7 @@ func (r *restoreTest) checkAlike() {
 // again. The next restore then has something to change.
 func (r *restoreTest) prepareRestore() {
 	r.t.Helper()
-	ghost := rocketmq.Registration{Cluster: "alive", Broker: ghostName, Addr: "10.9.9.9:10911"}
+	ghost := rocketmq.Registration{Cluster: "alive", Broker: ghostName, Addr: "239.9.9.9:10911"}
 	if err := rocketmq.ErrorOf(harness.Ask(r.t, r.Nodes[0].Client, ghost.Unregister()), nil); err != nil {
 		r.t.Fatal(err)
 	}

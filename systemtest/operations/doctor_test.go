@@ -167,26 +167,26 @@ func clusterWithProblems(t *testing.T) *harness.Cluster {
 // "alone" exists only on one of the two brokers in the RocketMQ cluster c7.
 func brokersWithProblems(t *testing.T, c *harness.Cluster) {
 	t.Helper()
-	emptied := rocketmq.Registration{Cluster: "c1", Broker: "emptied", Addr: "10.9.0.1:10911", Topics: []string{"a", "b", "c", "d"}, Counter: 9}
+	emptied := rocketmq.Registration{Cluster: "c1", Broker: "emptied", Addr: "239.9.0.1:10911", Topics: []string{"a", "b", "c", "d"}, Counter: 9}
 	harness.Ask(t, c.Nodes[0].Client, emptied.Frame())
 	harness.Ask(t, c.Nodes[0].Client, emptied.Unregister())
 	emptied.Topics, emptied.Counter = []string{"emptied", "a"}, 1
-	dead := rocketmq.Registration{Cluster: "c8", Broker: "dead", Addr: "10.9.0.9:10911", Topics: []string{"of-dead", "t1"}, Counter: 1}
+	dead := rocketmq.Registration{Cluster: "c8", Broker: "dead", Addr: "239.9.0.9:10911", Topics: []string{"of-dead", "t1"}, Counter: 1}
 	harness.Ask(t, c.Nodes[0].Client, dead.Frame()) // Ask disconnects the broker, so that the peers remove it
 
 	topics := []string{"t1", "t2"}
 	all := c.Clients(c.Nodes[3])
 	harness.StartFleet(t, c, []rocketmq.Registration{
 		emptied,
-		{Cluster: "c2", Broker: "headless", Addr: "10.9.0.2:10911", ID: 1, Topics: topics, Counter: 1},
+		{Cluster: "c2", Broker: "headless", Addr: "239.9.0.2:10911", ID: 1, Topics: topics, Counter: 1},
 		{Cluster: "c3", Broker: "container", Addr: "172.18.0.3:10911", Topics: topics, Counter: 1},
-		{Cluster: "c4", Broker: "old", Addr: "10.9.0.4:10911", Topics: topics, Counter: 1},
-		{Cluster: "c9", Broker: "frozen", Addr: "10.9.0.10:10911", Topics: []string{"of-frozen", "t1"}, Counter: 1},
-		{Cluster: "c7", Broker: "full", Addr: "10.9.0.7:10911", Topics: append(topics, "alone"), Counter: 1},
-		{Cluster: "c7", Broker: "half", Addr: "10.9.0.8:10911", Topics: topics, Counter: 1},
+		{Cluster: "c4", Broker: "old", Addr: "239.9.0.4:10911", Topics: topics, Counter: 1},
+		{Cluster: "c9", Broker: "frozen", Addr: "239.9.0.10:10911", Topics: []string{"of-frozen", "t1"}, Counter: 1},
+		{Cluster: "c7", Broker: "full", Addr: "239.9.0.7:10911", Topics: append(topics, "alone"), Counter: 1},
+		{Cluster: "c7", Broker: "half", Addr: "239.9.0.8:10911", Topics: topics, Counter: 1},
 	}, time.Second, all...)
-	harness.StartFleet(t, c, []rocketmq.Registration{{Cluster: "c5", Broker: "renamed", Addr: "10.9.0.4:10911", Topics: topics, Counter: 1}}, time.Second, all...)
-	harness.StartFleet(t, c, []rocketmq.Registration{{Cluster: "c6", Broker: "partial", Addr: "10.9.0.6:10911", Topics: topics, Counter: 1}}, time.Second, all[0])
+	harness.StartFleet(t, c, []rocketmq.Registration{{Cluster: "c5", Broker: "renamed", Addr: "239.9.0.4:10911", Topics: topics, Counter: 1}}, time.Second, all...)
+	harness.StartFleet(t, c, []rocketmq.Registration{{Cluster: "c6", Broker: "partial", Addr: "239.9.0.6:10911", Topics: topics, Counter: 1}}, time.Second, all[0])
 }
 
 // fillDisk writes a file that leaves only the given number of free bytes in the file system of dir.
@@ -222,8 +222,8 @@ func checkPeersOfBroker(t *testing.T, at *harness.Node, broker string, want ...s
 func TestDoctorFindsTwoBrokersWithOneID(t *testing.T) {
 	harness.Parallel(t)
 	n := harness.StartNode(t, "n1")
-	conns := map[string]*rocketmq.Conn{"10.0.0.1:10911": harness.Dial(t, n.Client), "10.0.0.2:10911": harness.Dial(t, n.Client)}
-	for i, addr := range []string{"10.0.0.1:10911", "10.0.0.2:10911", "10.0.0.1:10911"} {
+	conns := map[string]*rocketmq.Conn{"239.0.0.1:10911": harness.Dial(t, n.Client), "239.0.0.2:10911": harness.Dial(t, n.Client)}
+	for i, addr := range []string{"239.0.0.1:10911", "239.0.0.2:10911", "239.0.0.1:10911"} {
 		harness.MustCall(t, conns[addr], rocketmq.Registration{Cluster: "c", Broker: "b", Addr: addr, Topics: []string{"T", "U"}}.Frame())
 		if got := describeFindings(findings(t, n)); slices.Contains(got, "same-id b") != (i == 2) {
 			t.Errorf("after registration %d: %q", i+1, got)

@@ -55,7 +55,7 @@ func sendAllKinds(t *testing.T, c *harness.Cluster) {
 	ctx := harness.Context(t, 30*time.Second)
 	for i, n := range c.Nodes {
 		conn := harness.Dial(t, n.Client)
-		r := rocketmq.Registration{Cluster: "c", Broker: "b" + n.ID, Addr: fmt.Sprintf("10.1.1.%d:10911", i), Topics: []string{"t1", "t2"}}
+		r := rocketmq.Registration{Cluster: "c", Broker: "b" + n.ID, Addr: fmt.Sprintf("239.1.1.%d:10911", i), Topics: []string{"t1", "t2"}}
 		for _, f := range []*rocketmq.Frame{r.Frame(), r.Heartbeat(), rocketmq.PutKV("ns", "key", n.ID), rocketmq.RouteOf("t1")} {
 			if a, err := conn.Call(ctx, f); err != nil || a.Code != rocketmq.Success {
 				t.Fatalf("request %d at %s: %+v, %v", f.Code, n.ID, a, err)

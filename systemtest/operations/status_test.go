@@ -17,7 +17,7 @@ func TestStatus(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.StartCluster(t)
 	for i := range 2 { // both brokers connect only to the first peer
-		r := rocketmq.Registration{Cluster: "c", Broker: fmt.Sprint("b", i), Addr: fmt.Sprintf("10.1.1.%d:10911", i), Topics: []string{"t1", "t2"}}
+		r := rocketmq.Registration{Cluster: "c", Broker: fmt.Sprint("b", i), Addr: fmt.Sprintf("239.1.1.%d:10911", i), Topics: []string{"t1", "t2"}}
 		harness.MustCall(t, harness.Dial(t, c.Nodes[0].Client), r.Frame())
 	}
 	type status struct {

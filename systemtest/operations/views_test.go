@@ -33,7 +33,7 @@ func TestOperatingViews(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	first := harness.WriteFile(t, "first.yaml", "views:\n  outside:\n    addresses:\n      10.0.0.1:10911: mq.example.com:1\n")
+	first := harness.WriteFile(t, "first.yaml", "views:\n  outside:\n    addresses:\n      239.0.0.1:10911: mq.example.com:1\n")
 	n := harness.StartNode(t, "n1", "--listen", "outside="+outside, "--access-policy-file", first)
 	run := func(args string) string { return harness.MustCommand(t, n, strings.Fields(args)...) }
 	register := func(at, name, addr string) {
@@ -45,19 +45,19 @@ func TestOperatingViews(t *testing.T) {
 			t.Errorf("findings %q, want %q", got, want)
 		}
 	}
-	register(n.Client, "a", "10.0.0.1:10911")
-	register(outside, "b", "10.0.0.2:10911")
+	register(n.Client, "a", "239.0.0.1:10911")
+	register(outside, "b", "239.0.0.2:10911")
 	wantFindings("view-lacks-broker b", "broker-uses-view b")
 	harness.CheckWords(t, run("topic explain T --view outside"), "b has no address in the view outside", "mq.example.com:1")
 	harness.FailingCommand(t, n, 1, []string{`no view "outsied"`}, "topic", "route", "T", "--view", "outsied")
 
-	register(n.Client, "b", "10.0.0.2:10911")
-	run("view set outside 10.0.0.*:* mq.example.com:1")
+	register(n.Client, "b", "239.0.0.2:10911")
+	run("view set outside 239.0.0.*:* mq.example.com:1")
 	wantFindings("view-same-address a")
-	run("view set outside 10.0.0.2:10911 mq.example.com:2")
+	run("view set outside 239.0.0.2:10911 mq.example.com:2")
 	wantFindings()
 	harness.CheckWords(t, getText(t, n, "/brokers/b"), "In view outside", "mq.example.com:2")
-	harness.CheckWords(t, run("view set outsde h:1 10.0.0.2:10911"), "--listen outsde=", "registered address comes first")
+	harness.CheckWords(t, run("view set outsde h:1 239.0.0.2:10911"), "--listen outsde=", "registered address comes first")
 	wantFindings("view-lacks-listener n1")
 	run("view remove outsde")
 

@@ -24,8 +24,8 @@ func TestPages(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.StartCluster(t)
 	harness.StartFleet(t, c, []rocketmq.Registration{
-		{Cluster: "shop", Broker: "broker-a", Addr: "10.7.0.1:10911", Topics: []string{"orders", "payments"}, Counter: 1},
-		{Cluster: "shop", Broker: "broker-b", Addr: "10.7.0.2:10911", Topics: []string{"orders", htmlName}, Counter: 1},
+		{Cluster: "shop", Broker: "broker-a", Addr: "239.7.0.1:10911", Topics: []string{"orders", "payments"}, Counter: 1},
+		{Cluster: "shop", Broker: "broker-b", Addr: "239.7.0.2:10911", Topics: []string{"orders", htmlName}, Counter: 1},
 	}, time.Second, c.Clients()...)
 	harness.MustCommand(t, c.Nodes[0], "kv", "put", htmlName, htmlName, htmlName)
 	b, root := openBrowser(t), "http://"+c.Nodes[2].Admin
@@ -71,7 +71,7 @@ func (b *browser) seesChange(c *harness.Cluster, root string) {
 	b.open(root + "/topics")
 	eval[bool](b, "window.loadedOnce = true")
 	b.await("the page is live", "!document.getElementById('live').hidden")
-	added := rocketmq.Registration{Cluster: "shop", Broker: "broker-c", Addr: "10.7.0.3:10911", Topics: []string{"shipments", "stock"}, Counter: 1}
+	added := rocketmq.Registration{Cluster: "shop", Broker: "broker-c", Addr: "239.7.0.3:10911", Topics: []string{"shipments", "stock"}, Counter: 1}
 	harness.StartFleet(b.t, c, []rocketmq.Registration{added}, time.Second, c.Clients()...)
 	b.await("the new topic appears", "document.querySelector('main').textContent.includes('shipments')")
 	if !eval[bool](b, "window.loadedOnce === true") {
@@ -109,7 +109,7 @@ func (b *browser) usesKeyboard(root string) {
 // findsLostTopic searches for a topic whose only broker has died. The page must say which broker to start.
 func (b *browser) findsLostTopic(c *harness.Cluster, root string) {
 	b.t.Helper()
-	lost := rocketmq.Registration{Cluster: "shop", Broker: "broker-d", Addr: "10.7.0.4:10911", Topics: []string{"refunds", "returns"}, Counter: 1}
+	lost := rocketmq.Registration{Cluster: "shop", Broker: "broker-d", Addr: "239.7.0.4:10911", Topics: []string{"refunds", "returns"}, Counter: 1}
 	harness.StartFleet(b.t, c, []rocketmq.Registration{lost}, time.Second, c.Clients()...).Stop()
 	b.open(root + "/topics")
 	b.await("the topic has no route", "document.querySelector('main').textContent.includes('no route')")

@@ -15,11 +15,11 @@ const officeHost = "127.0.9.1" // source address of a client in the view "office
 const viewsFile = `views:
   outside:
     addresses:
-      "10.9.0.1:10911": "exact.example.com:30911"
+      "239.9.0.1:10911": "exact.example.com:30911"
   office:
     from: [127.0.9.0/24]
     addresses:
-      "10.9.0.1:10911": "office.example.com:1"
+      "239.9.0.1:10911": "office.example.com:1"
 `
 
 // mapped is a simulated broker with the addresses that the views give it.
@@ -38,14 +38,14 @@ func TestViewsSurvive(t *testing.T) {
 	harness.NeedLinux(t, "source addresses in 127.0.0.0/8")
 	harness.Parallel(t)
 	c := startViewCluster(t, []mapped{
-		{registered: "10.9.0.1:10911", outside: "exact.example.com:30911", office: "office.example.com:1"},
-		{registered: "10.9.0.2:10921", outside: "mq.example.com:10921", office: "10.9.0.2:10921"},
-		{registered: "10.9.1.3:10911", zone: "z1;outside=declared.example.com:31911", outside: "declared.example.com:31911", office: "10.9.1.3:10911"},
-		{registered: "10.9.1.4:10911", outside: "10.9.1.4:10911", office: "10.9.1.4:10911"},
+		{registered: "239.9.0.1:10911", outside: "exact.example.com:30911", office: "office.example.com:1"},
+		{registered: "239.9.0.2:10921", outside: "mq.example.com:10921", office: "239.9.0.2:10921"},
+		{registered: "239.9.1.3:10911", zone: "z1;outside=declared.example.com:31911", outside: "declared.example.com:31911", office: "239.9.1.3:10911"},
+		{registered: "239.9.1.4:10911", outside: "239.9.1.4:10911", office: "239.9.1.4:10911"},
 	})
 	old, followers := harness.Leader(t, c.Cluster)
 	harness.MustCommand(t, old, "access", "apply", harness.WriteFile(t, "views.yaml", viewsFile))
-	harness.MustCommand(t, followers[0], "view", "set", "outside", "10.9.0.*:*", "mq.example.com:*")
+	harness.MustCommand(t, followers[0], "view", "set", "outside", "239.9.0.*:*", "mq.example.com:*")
 	c.check(t, "at first", c.Nodes...)
 
 	old.Kill()
@@ -53,7 +53,7 @@ func TestViewsSurvive(t *testing.T) {
 	c.check(t, "with a new leader", followers...)
 
 	// The old leader can learn this change only from a snapshot.
-	harness.MustCommand(t, leader, "view", "set", "office", "10.9.0.2:10921", "office.example.com:2")
+	harness.MustCommand(t, leader, "view", "set", "office", "239.9.0.2:10921", "office.example.com:2")
 	c.brokers[1].office = "office.example.com:2"
 	if err := harness.OutgrowLog(harness.Context(t, limit), leader, 1); err != nil {
 		t.Fatal(err)
@@ -62,7 +62,7 @@ func TestViewsSurvive(t *testing.T) {
 	c.check(t, "after a snapshot", c.Nodes...)
 
 	// This change is only in the log, which each peer replays after its snapshot.
-	harness.MustCommand(t, old, "view", "set", "office", "10.9.1.4:10911", "office.example.com:4")
+	harness.MustCommand(t, old, "view", "set", "office", "239.9.1.4:10911", "office.example.com:4")
 	c.brokers[3].office = "office.example.com:4"
 	list := harness.MustCommand(t, old, "view", "list")
 	harness.CheckWords(t, list, "exact.example.com:30911", "mq.example.com:*", "127.0.9.0/24", "office.example.com:4")

@@ -1,0 +1,235 @@
+package fsm
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"namesrv/fsm/fsmpb"
+	"namesrv/fsm/history"
+	"namesrv/remoting/protocol"
+)
+
+// Late is something that a broker has said to a peer that could not store it: a registration, a single topic, or its end. It can
+// reach the log much later, and then has no effect if something has overtaken it.
+type Late struct {
+	Encoded []byte // the command
+	Since   uint64 // log entries up to this index are older
+	Group   string // broker name
+	Key     string // the broker, see [Key]; "" for a single topic, whose request names no address
+
+	decoded Command
+}
+
+// DecodeLate decodes the command of a journal. The error wraps ErrUnknownCommand or ErrBadCommand.
+func DecodeLate(encoded []byte, since uint64) (Late, error) {
+	decoded, err := Decode(encoded)
+	if err != nil {
+		return Late{}, err
+	}
+	l := Late{Encoded: encoded, Since: since, decoded: decoded}
+	switch c := decoded.command.(type) {
+	case registerCommand:
+		l.Group, l.Key = c.r.Broker, Key(c.r.Cluster, c.r.Broker, c.r.Addr)
+		return l, nil
+	case registerTopicCommand:
+		if len(c.queues) > 0 {
+			l.Group = c.queues[0].BrokerName
+			return l, nil
+		}
+	case removeCommand:
+		if len(c) == 1 {
+			l.Key = c[0].Key
+			l.Group, _ = SplitKey(l.Key)
+			return l, nil
+		}
+	}
+	return Late{}, fmt.Errorf("%w: a journal cannot contain this command", ErrBadCommand)
+}
+
+// IsEnd reports whether the broker has ended.
+func (l Late) IsEnd() bool {
+	_, is := l.decoded.command.(removeCommand)
+	return is
+}
+
+// Ends reports whether the command removes the registration that its broker has in a state, and not an earlier one.
+func (l Late) Ends(s *State) bool {
+	end, isEnd := l.decoded.command.(removeCommand)
+	live := s.LiveByKey(l.Key)
+	return isEnd && live != nil && live.Registered == end[0].Registered
+}
+
+// registration returns nil for the other kinds.
+func (l Late) registration() *Registration {
+	c, _ := l.decoded.command.(registerCommand)
+	return c.r
+}
+
+func (l Late) hasTopic(name string) bool {
+	if r := l.registration(); r != nil { // EncodeRegister has sorted the topics
+		_, found := slices.BinarySearchFunc(r.Topics, name, func(t protocol.TopicConfig, name string) int { return cmp.Compare(t.Name, name) })
+		return found
+	}
+	c, ok := l.decoded.command.(registerTopicCommand)
+	return ok && c.topic == name
+}
+
+// Replaces reports whether an earlier command of the same group is no longer needed. A registration does not say whether it has
+// all topics, so it replaces only what it repeats, and what is so old that the broker has repeated all that still holds.
+func (l Late) Replaces(earlier Late, isOld bool) bool {
+	r := l.registration()
+	if l.IsEnd() {
+		return earlier.Key == l.Key
+	}
+	switch c := earlier.decoded.command.(type) {
+	case registerCommand:
+		isMissing := func(t protocol.TopicConfig) bool { return !l.hasTopic(t.Name) }
+		return r != nil && (earlier.Key == l.Key || c.r.ID == r.ID) && (isOld && len(r.Topics) > 1 || !slices.ContainsFunc(c.r.Topics, isMissing))
+	case registerTopicCommand:
+		return isOld && r != nil || l.hasTopic(c.topic) && len(c.queues) == 1 && (r == nil || r.ID == masterID)
+	}
+	return false
+}
+
+// HasOvertaken reports whether a late command would undo something newer: a registration, an election, a deletion or a restore.
+// Only the history remembers the last two. If it is so full that it has dropped such an event, the command takes effect.
+func (s *State) HasOvertaken(l Late) bool {
+	switch c := l.decoded.command.(type) {
+	case removeCommand:
+		live := s.LiveByKey(l.Key)
+		return live != nil && live.Registered > l.Since
+	case registerCommand:
+		if s.knowsBetter(c.r, l.Since) {
+			return true
+		}
+	case registerTopicCommand:
+		of, _ := s.index.Get(l.Group)
+		if of.changed > l.Since && of.topics.Has(c.topic) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(s.history.After(l.Since), func(e *history.Event) bool {
+		return e.Kind == history.Table || e.Why == whyDeleted && slices.ContainsFunc(e.Topics, l.hasTopic)
+	})
+}
+
+// knowsBetter reports whether the role or the topics in a registration are outdated. The index alone does not show this: an older
+// registration can have waited for a disk, or in the journal of another peer.
+func (s *State) knowsBetter(r *Registration, since uint64) bool {
+	g, set, ours := s.Broker(r.Broker), s.elected(r.Broker), r.DataVersion
+	if g == nil {
+		return false
+	}
+	for l := range s.LivesOf(g) {
+		theirs, isSame := l.DataVersion, l.Addr == r.Addr
+		order := cmp.Or(cmp.Compare(theirs.StateVersion, ours.StateVersion), cmp.Compare(theirs.Timestamp, ours.Timestamp), cmp.Compare(theirs.Counter, ours.Counter))
+		switch {
+		case isSame && set != nil && ours.StateVersion != 0 && ours.StateVersion < int64(set.MasterEpoch):
+			return true
+		case l.Registered > since && (order > 0 && (isSame || l.ID == r.ID) || order == 0 && isSame && l.ID != r.ID):
+			return true
+		}
+	}
+	return false
+}
+
+// WithLate returns the state after a late command that has not been overtaken. Outside of [FSM.Apply], s must come from
+// [State.Fork] or from this method, and can be used only once, because the versions of a history share one array.
+func (s *State) WithLate(l Late, index uint64, millis int64) (*State, Result) {
+	c := l.decoded
+	if end, isEnd := c.command.(removeCommand); isEnd && s.LiveByKey(l.Key) != nil {
+		c.command = removeCommand{{Key: l.Key, Registered: s.LiveByKey(l.Key).Registered, Why: end[0].Why}} // the peer knew another index
+	}
+	return s.with(c, index, millis)
+}
+
+// journalCommand applies late commands in one step, so that no client sees a restarted broker between its end and its registration.
+type journalCommand []Late
+
+// EncodeJournal returns the command that stores the late commands of one group. It needs [JournalLevel].
+func EncodeJournal(entries []Late) []byte {
+	m := new(fsmpb.Journal)
+	for _, l := range entries {
+		m.Entries = append(m.Entries, &fsmpb.Journal_Entry{Command: l.Encoded, Since: l.Since})
+	}
+	return marshal(&fsmpb.Command{Version: JournalLevel, Kind: &fsmpb.Command_Journal{Journal: m}})
+}
+
+func loadJournal(m *fsmpb.Journal, version uint32) (command, error) {
+	c := make(journalCommand, len(m.Entries))
+	if version < JournalLevel {
+		return nil, fmt.Errorf("%w: version %d has no journals", ErrBadCommand, version)
+	}
+	for i, e := range m.Entries {
+		var err error
+		if c[i], err = DecodeLate(e.Command, e.Since); err != nil {
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+func (c journalCommand) apply(s *State, index uint64) (*State, Result) { return c.applyAt(s, index, 0) }
+
+// events returns none, because each late command records its own.
+func (journalCommand) events(effect) []*history.Event { return nil }
+
+func (c journalCommand) applyAt(s *State, index uint64, millis int64) (*State, Result) {
+	all := Result{Code: protocol.Success}
+	next := c.each(s, index, millis, func(_ Late, res Result) {
+		all.Changed, all.Notices = all.Changed || res.Changed, append(all.Notices, res.Notices...)
+	})
+	return next, all
+}
+
+// each applies the commands that s has not overtaken. A master of another controller must register again, because only the
+// peers can find out whether ours is alive.
+func (c journalCommand) each(s *State, index uint64, millis int64, applied func(Late, Result)) *State {
+	next := s
+	for _, l := range c {
+		if r := l.registration(); !s.HasOvertaken(l) && (r == nil || !s.IsElectedElsewhere(r)) {
+			var res Result
+			next, res = next.WithLate(l, index, millis)
+			applied(l, res)
+		}
+	}
+	return next
+}
+
+// PreviewJournal returns the tables as they would be after [EncodeJournal], and calls applied for each command that would count.
+func (s *State) PreviewJournal(entries []Late, applied func(Late, Result)) *State {
+	fork := *s
+	fork.history = s.history.Fork()
+	return journalCommand(entries).each(&fork, s.history.Last()+1, 0, applied)
+}
+
+// Fork returns the state to which a peer applies its own journal. It has no records of elections, so the higher state version
+// decides between two masters, as in the Apache name server.
+func (s *State) Fork() *State {
+	next := s.withEpochsOfMasters().withElections(emptyState())
+	next.history = s.history.Fork()
+	return next
+}
+
+// withEpochsOfMasters gives elected masters the state version with which they will register, so that their predecessors lose.
+func (s *State) withEpochsOfMasters() *State {
+	d := s.edit()
+	for set := range s.ElectionGroups() {
+		l := s.Live(set.Cluster, set.Name, set.MasterAddr())
+		if l != nil && s.elected(set.Name) != nil && l.DataVersion.StateVersion != 0 {
+			raised := *l
+			raised.DataVersion.StateVersion = max(l.DataVersion.StateVersion, int64(set.MasterEpoch))
+			d.putLive(l, &raised)
+		}
+	}
+	return d.commit()
+}
+
+// HasSameEntries reports whether a state and its fork have the same entries for a broker and its group.
+func (s *State) HasSameEntries(other *State, l *Live) bool {
+	ours, theirs := s.LiveByKey(l.key()), other.LiveByKey(l.key())
+	ourTopics, _ := s.index.Get(l.Broker)
+	theirTopics, _ := other.index.Get(l.Broker)
+	return ours != nil && theirs != nil && ours.same(theirs) && s.Broker(l.Broker) == other.Broker(l.Broker) && ourTopics.version == theirTopics.version
+}

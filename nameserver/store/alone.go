@@ -1,0 +1,55 @@
+package store
+
+import (
+	"context"
+	"errors"
+
+	"namesrv/cluster"
+	"namesrv/nameserver/answer"
+)
+
+// UseCopy gives the store a second one for the copy. Its group must add commands to the journal, and wait for nobody. UseCopy
+// must be called before the first request.
+func (s *Store) UseCopy(alone Group) {
+	s.onCopy = New(Config{Tables: s.Tables, Group: alone, NodeID: s.NodeID})
+	s.onCopy.source = s.Tables.Copy
+}
+
+// IsCopy reports whether this is the store for the copy.
+func (s *Store) IsCopy() bool { return s.source != s.Tables }
+
+func (s *Store) keepsJournal() bool {
+	return s.onCopy != nil && s.WithoutLeader != AnswerNothing && s.Group.HasLastKnownState()
+}
+
+// FollowsAlone reports whether this peer is alone, and lets brokers change its copy.
+func (s *Store) FollowsAlone() bool { return s.Group.IsAlone() && s.keepsJournal() }
+
+// sinceKey is the context key of the result of Since when a request arrived.
+type sinceKey struct{}
+
+// Since returns a log index that was committed before a request arrived, or else before now.
+func (s *Store) Since(ctx context.Context) uint64 {
+	if index, ok := ctx.Value(sinceKey{}).(uint64); ok {
+		return index
+	}
+	return max(s.Group.Applied(), s.LeaderIndex.Load())
+}
+
+// OrAlone runs a change that a broker has asked for. If the log does not take it in time, OrAlone runs it again with the store for
+// the copy. It does so at once while the journal has earlier changes of the group, because their order matters. The key of
+// the broker can be "".
+func OrAlone[T any](ctx context.Context, s *Store, group, key string, change func(context.Context, *Store) (T, error)) (T, error) {
+	since := s.Since(ctx)
+	s.Tables.Copy.Drop(func(e *Entry) bool { return e.IsSilence && e.Key == key })
+	if len(s.Tables.Copy.Entries(func(e *Entry) bool { return e.Group == group && e.IsPending() })) == 0 {
+		result, err := change(ctx, s)
+		if !errors.Is(err, cluster.ErrNoLeader) && !errors.Is(err, cluster.ErrUnknownOutcome) && !errors.Is(err, context.DeadlineExceeded) || !s.keepsJournal() {
+			return result, err
+		}
+	}
+	markUnconfirmed(ctx)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), answer.RequestLimit) // the first attempt may have used up the time
+	defer cancel()
+	return change(context.WithValue(ctx, sinceKey{}, since), s.onCopy)
+}
