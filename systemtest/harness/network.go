@@ -99,6 +99,17 @@ func (n *Network) hostSteps(i int) [][]string {
 	}
 }
 
+// AddHost adds a host without a server, and returns its number. Call it after [Network.NewCluster].
+func (n *Network) AddHost() (int, error) {
+	n.size++
+	return n.size - 1, runPrograms(n.hostSteps(n.size - 1))
+}
+
+// Host returns the IP address and the network namespace of a host, so that a test can start a broker there.
+func (n *Network) Host(i int) SiteHost {
+	return SiteHost{IP: n.address(i), Netns: "/run/netns/" + n.hostNamespace(i)}
+}
+
 // Cut drops all packets from one host to another. Open connections stay open but transfer nothing.
 func (n *Network) Cut(from, to int) error {
 	return runProgram("nsenter", "--net=/run/netns/"+n.hostNamespace(to), "iptables", "-w", "-A", "INPUT", "-s", n.address(from), "-j", "DROP")
