@@ -135,10 +135,8 @@ func roleOf(id int64) string {
 	return fmt.Sprintf("slave %d", id)
 }
 
-const whyDeleted = "a program deleted the topic"
-
 func (c deleteTopicCommand) events(done effect) []*history.Event {
-	e := &history.Event{Kind: history.Topic, Title: short(c.Topic) + " was deleted", Why: whyDeleted, Topics: []string{c.Topic}}
+	e := &history.Event{Kind: history.Topic, Title: short(c.Topic) + " was deleted", Why: "a program deleted the topic", Topics: []string{c.Topic}}
 	switch {
 	case len(done.topics) > 0:
 		e.Detail = "it was on " + brokersOf(done.topics[0].old)

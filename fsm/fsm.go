@@ -2,6 +2,8 @@ package fsm
 
 import (
 	"sync/atomic"
+
+	"namesrv/remoting/protocol"
 )
 
 // FSM is the state machine. It holds the newest [State] and applies commands to it.
@@ -42,6 +44,9 @@ func (s *State) with(c Command, index uint64, millis int64) (*State, Result) {
 		next = before
 	}
 	next, res = before.enforceSize(c.command, next, res)
+	if c.version >= JournalLevel && res.Code == protocol.Success {
+		next = next.withDeletion(c.command, index)
+	}
 	if next != before {
 		next.history = before.history
 		next.recordEvents(c, effect{before: before, after: next, topics: base.changes.topics, version: c.version}, index, millis)

@@ -87,13 +87,16 @@ func (l Late) Replaces(earlier Late, isOld bool) bool {
 		isMissing := func(t protocol.TopicConfig) bool { return !l.hasTopic(t.Name) }
 		return r != nil && (earlier.Key == l.Key || c.r.ID == r.ID) && (isOld && len(r.Topics) > 1 || !slices.ContainsFunc(c.r.Topics, isMissing))
 	case registerTopicCommand:
-		return isOld && r != nil || l.hasTopic(c.topic) && len(c.queues) == 1 && (r == nil || r.ID == masterID)
+		if later, ok := l.decoded.command.(registerTopicCommand); ok {
+			isSame := func(a, b protocol.QueueData) bool { return a.BrokerName == b.BrokerName }
+			return later.topic == c.topic && slices.EqualFunc(later.queues, c.queues, isSame)
+		}
+		return isOld || l.hasTopic(c.topic) && len(c.queues) == 1 && r.ID == masterID
 	}
 	return false
 }
 
 // HasOvertaken reports whether a late command would undo something newer: a registration, an election, a deletion or a restore.
-// Only the history remembers the last two. If it is so full that it has dropped such an event, the command takes effect.
 func (s *State) HasOvertaken(l Late) bool {
 	switch c := l.decoded.command.(type) {
 	case removeCommand:
@@ -109,9 +112,37 @@ func (s *State) HasOvertaken(l Late) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(s.history.After(l.Since), func(e *history.Event) bool {
-		return e.Kind == history.Table || e.Why == whyDeleted && slices.ContainsFunc(e.Topics, l.hasTopic)
-	})
+	for _, d := range slices.Backward(s.deletions) {
+		if d.Index <= l.Since {
+			break
+		}
+		if d.Topic == "" || l.hasTopic(d.Topic) {
+			return true
+		}
+	}
+	return false
+}
+
+// maxDeletions is how many deletions the tables remember by name. Older ones count as a deletion of all topics.
+const maxDeletions = 256
+
+// withDeletion remembers a command that deletes a topic or restores a backup, also if the topic exists only in a journal.
+func (s *State) withDeletion(c command, index uint64) *State {
+	d := &fsmpb.Deletion{Index: index}
+	switch c := c.(type) {
+	case deleteTopicCommand:
+		d.Topic = c.Topic
+	case restoreCommand:
+	default:
+		return s
+	}
+	next := *s
+	next.deletions = slices.DeleteFunc(slices.Clone(s.deletions), func(old *fsmpb.Deletion) bool { return old.Topic == d.Topic })
+	if next.deletions = append(next.deletions, d); len(next.deletions) > maxDeletions {
+		next.deletions = next.deletions[1:]
+		next.deletions[0] = &fsmpb.Deletion{Index: next.deletions[0].Index}
+	}
+	return &next
 }
 
 // knowsBetter reports whether the role or the topics in a registration are outdated. The index alone does not show this: an older

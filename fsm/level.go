@@ -1,13 +1,17 @@
 package fsm
 
-import "google.golang.org/protobuf/encoding/protowire"
+import (
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protowire"
+)
 
 const (
 	// Level is the feature level of this binary: the highest command version that it can
 	// apply. Increase it by one for each change that older binaries cannot apply.
 	Level = 5
 
-	// JournalLevel is the version of the command that [EncodeJournal] returns.
+	// JournalLevel is the version of the command that [EncodeJournal] returns, and of the deletions and restores that overtake it.
 	JournalLevel = 5
 
 	// CheckedHandoverLevel is the version of the elections that say why a handover has kept the old master. From this level
@@ -52,23 +56,26 @@ const fieldVersion = 1
 
 // AtLevel returns an encoded command for a cluster at the given feature level. From [EventsLevel] on, it raises the
 // version of the command, which changes only its events. A registration that was made for level 1 keeps its version,
-// which also selects the rules for hosts.
+// which also selects the rules for hosts. From [JournalLevel] on, the tables remember deletions and restores.
 func AtLevel(command []byte, level uint32) []byte {
-	if needs := Needs(command); level < EventsLevel || needs >= EventsLevel || IsLevel1(needs) && isRegistration(command) {
+	const register, registerDeflated, registerTopic, deleteTopic, restore = 2, 3, 8, 7, 14 // protobuf field numbers
+	needs, version := Needs(command), uint32(EventsLevel)
+	if level >= JournalLevel && hasField(command, deleteTopic, restore) {
+		version = JournalLevel
+	}
+	if level < version || needs >= version || IsLevel1(needs) && hasField(command, register, registerDeflated, registerTopic) {
 		return command
 	}
-	return protowire.AppendVarint(protowire.AppendTag(command, fieldVersion, protowire.VarintType), EventsLevel) // of a repeated field, the last value counts
+	return protowire.AppendVarint(protowire.AppendTag(command, fieldVersion, protowire.VarintType), uint64(version)) // of a repeated field, the last value counts
 }
 
-// isRegistration reports whether a command registers a broker or a topic.
-func isRegistration(command []byte) bool {
-	const register, registerDeflated, registerTopic = 2, 3, 8 // protobuf field numbers
+func hasField(command []byte, numbers ...protowire.Number) bool {
 	for {
 		number, _, size := protowire.ConsumeField(command)
 		if size < 0 {
 			return false
 		}
-		if number == register || number == registerDeflated || number == registerTopic {
+		if slices.Contains(numbers, number) {
 			return true
 		}
 		command = command[size:]

@@ -82,6 +82,7 @@ func (l *loader) add(m *fsmpb.Record) error {
 		l.d.next.views = l.d.next.views.With(loadViews(kind.Meta.Views))
 		l.dropped = kind.Meta.DroppedEvents
 		l.d.next.firstEpoch = kind.Meta.FirstEpoch
+		l.d.next.deletions = kind.Meta.Deletions
 		return nil
 	case *fsmpb.Record_Broker:
 		return l.addBroker(kind.Broker)

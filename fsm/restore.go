@@ -175,10 +175,10 @@ func (s *State) registeredAt(index uint64) *State {
 	return d.commit()
 }
 
-// withoutLost returns the state without the lost topics and the elected masters. A restore uses neither of them.
+// withoutLost returns the state without the lost topics, the deletions and the elected masters. A restore uses none of them.
 func (s *State) withoutLost() *State {
 	next := *s.withElections(emptyState())
-	next.lost = emptyState().lost
+	next.lost, next.deletions = emptyState().lost, nil
 	return &next
 }
 

@@ -57,6 +57,7 @@ func (s *State) WriteSnapshot(w io.Writer, from Origin) error {
 
 		DroppedEvents: s.history.Dropped(),
 		FirstEpoch:    s.firstEpoch,
+		Deletions:     s.deletions,
 	}}})
 	sw.brokers(s)
 	sw.topics(s)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"namesrv/fsm/elections"
+	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/history"
 	"namesrv/fsm/table"
 	"namesrv/fsm/views"
@@ -36,6 +37,7 @@ type State struct {
 	applying    uint64         // log index of the command that is being applied to this state, for draft
 	changes     *changedTopics // collects the changes of the command that is being applied, for the history; nil outside of FSM.Apply
 	history     history.Log
+	deletions   []*fsmpb.Deletion // see withDeletion
 
 	routed int // number of topics with at least one queue entry
 	queues int // number of queue entries of all topics

@@ -141,7 +141,7 @@ func (h *topicHandlers) deleteTopic(ctx context.Context, c *remoting.Conn, req *
 	h.audit.record("delete topic", c, err, "topic", topic, "cluster", cluster)
 	res := *answer.ToChange(unlessAbsent(err))
 	if res.Code != protocol.Success { // mqadmin has already deleted the topic at the brokers
-		res.Remark += ". The route stays until you repeat this command when the name servers can store changes again"
+		res.Remark += ". If the brokers have deleted the topic, its route stays until you repeat this command when the name servers can store changes again"
 	}
 	return &res
 }
@@ -167,14 +167,18 @@ func (h *topicHandlers) DeleteTopic(ctx context.Context, topic, cluster string) 
 		})
 	}
 	_, err := h.Current(ctx)
-	switch absent := err == nil && gone(h.State()); {
-	case absent && cluster != "":
-		return fmt.Errorf("no topic %.1024q in cluster %.1024q: %w", topic, cluster, ErrAbsent)
-	case absent:
-		return fmt.Errorf("no topic %.1024q: %w", topic, ErrAbsent)
+	isAbsent := err == nil && gone(h.State())
+	mayBeInJournal := h.Group.FeatureLevel() >= fsm.JournalLevel && len(topic)+len(cluster) <= 2*answer.MaxName
+	if !isAbsent || mayBeInJournal {
+		_, err = h.ChangeOrFail(ctx, encode(topic, cluster), gone)
 	}
-	_, err = h.ChangeOrFail(ctx, encode(topic, cluster), gone)
-	return err
+	switch {
+	case err != nil || !isAbsent:
+		return err
+	case cluster != "":
+		return fmt.Errorf("no topic %.1024q in cluster %.1024q: %w", topic, cluster, ErrAbsent)
+	}
+	return fmt.Errorf("no topic %.1024q: %w", topic, ErrAbsent)
 }
 
 // Topics returns the names of all topics that have a route, sorted.

@@ -153,3 +153,8 @@ func TestDisksOfTheLeadersFail(t *testing.T) {
 }
 
 func TestProxyForgetsABroker(t *testing.T) { play(t, fleet, Forget("d0").At(126)) }
+
+func TestDeletionOfATopicThatOnlyAJournalHas(t *testing.T) {
+	play(t, Layout{Voters: 3, Groups: []Group{{Knows: "n2"}, {}}},
+		Cut("n2", "n0").At(80).For(50), Cut("n2", "n1").At(80).For(50), CreateTopic("a").At(90), DeleteTopic("a").At(122))
+}

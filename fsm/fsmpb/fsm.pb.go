@@ -18,11 +18,12 @@
 package fsmpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -3155,6 +3156,7 @@ type Meta struct {
 	FirstEpoch    int32                  `protobuf:"zigzag32,4,opt,name=first_epoch,json=firstEpoch" json:"first_epoch,omitempty"`        // highest epoch of all deleted Replicas
 	Policy        string                 `protobuf:"bytes,5,opt,name=policy" json:"policy,omitempty"`                                     // access policy; needs feature level 2
 	Views         []*ViewEntry           `protobuf:"bytes,6,rep,name=views" json:"views,omitempty"`                                       // sorted; needs feature level 3
+	Deletions     []*Deletion            `protobuf:"bytes,7,rep,name=deletions" json:"deletions,omitempty"`                               // the oldest first; needs feature level 5
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3231,6 +3233,66 @@ func (x *Meta) GetViews() []*ViewEntry {
 	return nil
 }
 
+func (x *Meta) GetDeletions() []*Deletion {
+	if x != nil {
+		return x.Deletions
+	}
+	return nil
+}
+
+// Deletion says that a late command about a topic has been overtaken if it is older than a log index.
+type Deletion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topic         string                 `protobuf:"bytes,1,opt,name=topic" json:"topic,omitempty"` // empty: all topics
+	Index         uint64                 `protobuf:"varint,2,opt,name=index" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Deletion) Reset() {
+	*x = Deletion{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Deletion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Deletion) ProtoMessage() {}
+
+func (x *Deletion) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
+func (*Deletion) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *Deletion) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *Deletion) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 type Broker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
@@ -3250,7 +3312,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3262,7 +3324,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3275,7 +3337,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Broker) GetName() string {
@@ -3374,7 +3436,7 @@ type Live struct {
 
 func (x *Live) Reset() {
 	*x = Live{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3386,7 +3448,7 @@ func (x *Live) String() string {
 func (*Live) ProtoMessage() {}
 
 func (x *Live) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3399,7 +3461,7 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Live.ProtoReflect.Descriptor instead.
 func (*Live) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Live) GetCluster() string {
@@ -3492,7 +3554,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3504,7 +3566,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3517,7 +3579,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Topic) GetName() string {
@@ -3569,7 +3631,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3581,7 +3643,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3594,7 +3656,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Lost) GetBroker() string {
@@ -3657,7 +3719,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3731,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3744,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -3819,7 +3881,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3831,7 +3893,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3844,7 +3906,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Replicas) GetBroker() string {
@@ -3941,7 +4003,7 @@ type Journal_Entry struct {
 
 func (x *Journal_Entry) Reset() {
 	*x = Journal_Entry{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3953,7 +4015,7 @@ func (x *Journal_Entry) String() string {
 func (*Journal_Entry) ProtoMessage() {}
 
 func (x *Journal_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4227,7 +4289,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05event\x18\n" +
 	" \x01(\v2\x12.namesrv.fsm.EventH\x00R\x05event\x123\n" +
 	"\breplicas\x18\v \x01(\v2\x15.namesrv.fsm.ReplicasH\x00R\breplicasB\x06\n" +
-	"\x04kind\"\xe6\x01\n" +
+	"\x04kind\"\x9b\x02\n" +
 	"\x04Meta\x12 \n" +
 	"\vinitialized\x18\x01 \x01(\bR\vinitialized\x12.\n" +
 	"\aoptions\x18\x02 \x01(\v2\x14.namesrv.fsm.OptionsR\aoptions\x12%\n" +
@@ -4235,7 +4297,11 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\vfirst_epoch\x18\x04 \x01(\x11R\n" +
 	"firstEpoch\x12\x16\n" +
 	"\x06policy\x18\x05 \x01(\tR\x06policy\x12,\n" +
-	"\x05views\x18\x06 \x03(\v2\x16.namesrv.fsm.ViewEntryR\x05views\"\x8e\x02\n" +
+	"\x05views\x18\x06 \x03(\v2\x16.namesrv.fsm.ViewEntryR\x05views\x123\n" +
+	"\tdeletions\x18\a \x03(\v2\x15.namesrv.fsm.DeletionR\tdeletions\"6\n" +
+	"\bDeletion\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\"\x8e\x02\n" +
 	"\x06Broker\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x12\n" +
@@ -4331,7 +4397,7 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 }
 
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_fsmpb_fsm_proto_goTypes = []any{
 	(Acting)(0),           // 0: namesrv.fsm.Acting
 	(*Command)(nil),       // 1: namesrv.fsm.Command
@@ -4371,13 +4437,14 @@ var file_fsmpb_fsm_proto_goTypes = []any{
 	(*Header)(nil),        // 35: namesrv.fsm.Header
 	(*Record)(nil),        // 36: namesrv.fsm.Record
 	(*Meta)(nil),          // 37: namesrv.fsm.Meta
-	(*Broker)(nil),        // 38: namesrv.fsm.Broker
-	(*Live)(nil),          // 39: namesrv.fsm.Live
-	(*Topic)(nil),         // 40: namesrv.fsm.Topic
-	(*Lost)(nil),          // 41: namesrv.fsm.Lost
-	(*Event)(nil),         // 42: namesrv.fsm.Event
-	(*Replicas)(nil),      // 43: namesrv.fsm.Replicas
-	(*Journal_Entry)(nil), // 44: namesrv.fsm.Journal.Entry
+	(*Deletion)(nil),      // 38: namesrv.fsm.Deletion
+	(*Broker)(nil),        // 39: namesrv.fsm.Broker
+	(*Live)(nil),          // 40: namesrv.fsm.Live
+	(*Topic)(nil),         // 41: namesrv.fsm.Topic
+	(*Lost)(nil),          // 42: namesrv.fsm.Lost
+	(*Event)(nil),         // 43: namesrv.fsm.Event
+	(*Replicas)(nil),      // 44: namesrv.fsm.Replicas
+	(*Journal_Entry)(nil), // 45: namesrv.fsm.Journal.Entry
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
 	3,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
@@ -4400,7 +4467,7 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	22, // 17: namesrv.fsm.Command.set_policy:type_name -> namesrv.fsm.SetPolicy
 	24, // 18: namesrv.fsm.Command.change_views:type_name -> namesrv.fsm.ChangeViews
 	2,  // 19: namesrv.fsm.Command.journal:type_name -> namesrv.fsm.Journal
-	44, // 20: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
+	45, // 20: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
 	0,  // 21: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
 	7,  // 22: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
 	8,  // 23: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
@@ -4419,27 +4486,28 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	32, // 36: namesrv.fsm.ReplicaChange.plan:type_name -> namesrv.fsm.Elect
 	28, // 37: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
 	37, // 38: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	38, // 39: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	39, // 40: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
-	40, // 41: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	39, // 39: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	40, // 40: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
+	41, // 41: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
 	19, // 42: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	41, // 43: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	42, // 44: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	43, // 45: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
+	42, // 43: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	43, // 44: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	44, // 45: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
 	18, // 46: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
 	23, // 47: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
-	7,  // 48: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
-	8,  // 49: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	9,  // 50: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	8,  // 51: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	8,  // 52: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	3,  // 53: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	28, // 54: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
-	55, // [55:55] is the sub-list for method output_type
-	55, // [55:55] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	38, // 48: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
+	7,  // 49: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
+	8,  // 50: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	9,  // 51: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	8,  // 52: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	8,  // 53: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	3,  // 54: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	28, // 55: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
+	56, // [56:56] is the sub-list for method output_type
+	56, // [56:56] is the sub-list for method input_type
+	56, // [56:56] is the sub-list for extension type_name
+	56, // [56:56] is the sub-list for extension extendee
+	0,  // [0:56] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -4494,7 +4562,7 @@ func file_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   44,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

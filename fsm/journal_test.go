@@ -1,0 +1,65 @@
+package fsm
+
+import (
+	"bytes"
+	"fmt"
+	"testing"
+
+	"namesrv/remoting/protocol"
+)
+
+func late(t *testing.T, command []byte, since uint64) Late {
+	t.Helper()
+	l, err := DecodeLate(command, since)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+// TestWhatOvertakesARegistration promises the same verdict with an empty history, and after a snapshot.
+func TestWhatOvertakesARegistration(t *testing.T) {
+	deleteOthers := func(w *world, count int) {
+		for i := range count {
+			w.apply(AtLevel(EncodeDeleteTopic(fmt.Sprint("other", i), ""), Level))
+		}
+	}
+	for name, tc := range map[string]struct {
+		change    func(*world)
+		overtakes bool
+	}{
+		"the deletion of its new topic": {func(w *world) { w.apply(AtLevel(EncodeDeleteTopic("t3", ""), Level)) }, true},
+		"other deletions":               {func(w *world) { deleteOthers(w, maxDeletions) }, false},
+		"too many deletions":            {func(w *world) { deleteOthers(w, maxDeletions+1) }, true},
+		"a restore": {func(w *world) {
+			restore, _ := EncodeRestore(w.state())
+			w.apply(AtLevel(restore.Command, Level))
+		}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			w.set("maxHistoryBytes", "1")
+			w.register(reg("a", 0, "A"))
+			l := late(t, EncodeRegister(reg("a", 0, "A", topics("t1", "t2", "t3"), version(0, 1, 2))), w.index)
+			tc.change(w)
+			var snapshot bytes.Buffer
+			if err := w.state().WriteSnapshot(&snapshot, Origin{}); err != nil {
+				t.Fatal(err)
+			}
+			if err := w.f.RestoreSnapshot(&snapshot); err != nil {
+				t.Fatal(err)
+			}
+			if w.apply(EncodeJournal([]Late{l})); (w.state().Topic("t3") == nil) != tc.overtakes {
+				t.Errorf("t3 is %v", w.state().Topic("t3"))
+			}
+		})
+	}
+}
+
+func TestRepeatedTopicReplacesItself(t *testing.T) {
+	l := late(t, EncodeRegisterTopic("t", []protocol.QueueData{{BrokerName: "a"}, {BrokerName: "b"}}), 1)
+	fewer := late(t, EncodeRegisterTopic("t", []protocol.QueueData{{BrokerName: "a"}}), 1)
+	if !l.Replaces(l, false) || fewer.Replaces(l, true) {
+		t.Error("a request must replace exactly those for the same brokers")
+	}
+}
