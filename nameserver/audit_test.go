@@ -44,10 +44,10 @@ func logTo(log *logText) func(*Config) {
 }
 
 // newAuditedRig returns a test server with one registered broker, a client, and the log of the server.
-func newAuditedRig(t *testing.T) (*rig, *client, *logText) {
+func newAuditedRig(t *testing.T, options ...func(*Config)) (*rig, *client, *logText) {
 	t.Helper()
 	log := new(logText)
-	r := newRig(t, logTo(log))
+	r := newRig(t, append(options, logTo(log))...)
 	c := r.dial()
 	c.register(master("T", "V"))
 	return r, c, log

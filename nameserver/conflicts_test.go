@@ -185,7 +185,7 @@ func TestRemovalByConflictIsLogged(t *testing.T) {
 func TestUnknownOutcomeIsLogged(t *testing.T) {
 	t.Parallel()
 	for applied, code := range map[bool]protocol.Code{true: protocol.Success, false: protocol.SystemError} {
-		r, c, log := newAuditedRig(t)
+		r, c, log := newAuditedRig(t, withoutJournal)
 		r.group.set(func(g *fakeGroup) { g.propose, g.apply = cluster.ErrUnknownOutcome, applied })
 		c.send(master("T", "W").request())
 		c.want(code, protocol.UnregisterBroker, master().unregister())

@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -90,7 +91,7 @@ func changeGroup(kind, name string, do func(*world, *group)) Step {
 func Transfer(peer string) Step {
 	return action("Transfer", func(w *world) {
 		defer w.fault(func() {})()
-		w.post("/v1/leader", fmt.Sprintf(`{"id":%q}`, peer))
+		w.post("/v1/leader", fmt.Sprintf(`{"to":%q}`, peer))
 	}, peer)
 }
 
@@ -161,6 +162,9 @@ func (w *world) post(path, body string) bool {
 	p := w.someone()
 	text, ok := p.http(http.MethodPost, path, body)
 	w.timeline.add("admin", fmt.Sprintf("POST %s at %s: %t %s", path, p, ok, text))
+	if bytes.Contains(text, []byte(`"bad_request"`)) {
+		panic(fmt.Sprintf("the simulator has sent a wrong request to %s: %s", path, text))
+	}
 	return ok
 }
 

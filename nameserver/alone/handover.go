@@ -40,10 +40,10 @@ func (k *Keeper) keepHandingOver(ctx context.Context) {
 		if k.Sessions.SetCutOff(err != nil && k.Store.Group.IsAlone()); err != nil {
 			continue
 		}
-		var running errgroup.Group
+		running, round := errgroup.WithContext(ctx) // the first failure ends the round, because the leader may be gone again
 		running.SetLimit(maxGroups)
 		for _, entries := range k.copy.Entries((*store.Entry).IsPending) {
-			running.Go(func() error { return k.handOver(ctx, entries) })
+			running.Go(func() error { return k.handOver(round, entries) })
 		}
 		if err := running.Wait(); err != nil {
 			k.Logger.Debug("a part of the journal was not handed over", "error", err)
@@ -85,6 +85,7 @@ func (k *Keeper) handOver(ctx context.Context, entries []*store.Entry) error {
 	var ended []string
 	for _, e := range entries {
 		if slices.Contains(receipt.Doubted, e.Key) && time.Since(last[e.Key].At) < doubtTime {
+			e.IsDoubted.Store(true)
 			continue
 		}
 		if e.Settle(receipt.Index); e.IsEnd() && e == last[e.Key] {

@@ -103,7 +103,7 @@ func (k *Keeper) endSilence(ctx context.Context) {
 	hidden := k.reveal(nil)
 	for began := time.Now(); len(hidden) > 0 && time.Since(began) < hideTime; {
 		hidden = k.reveal(k.Sessions.Probe(ctx, hidden))
-		hidden = slices.DeleteFunc(hidden, func(key string) bool { return k.Store.State().LiveByKey(key) == nil && !k.isPending(key) })
+		hidden = slices.DeleteFunc(hidden, func(key string) bool { return k.Store.State().LiveByKey(key) == nil && !k.hasSpoken(key) })
 		if time.Since(began) > askTime {
 			k.reportGone(ctx, hidden)
 		}
@@ -114,7 +114,8 @@ func (k *Keeper) endSilence(ctx context.Context) {
 	k.copy.Drop(isSilence)
 }
 
-func (k *Keeper) isPending(key string) bool {
+// hasSpoken reports whether the journal has something that a broker has said.
+func (k *Keeper) hasSpoken(key string) bool {
 	return len(k.copy.Entries(func(e *store.Entry) bool { return e.Key == key && !e.IsSilence })) > 0
 }
 

@@ -43,9 +43,11 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 		return nil, cluster.ErrNoLeader
 	}
 	var entries []fsm.Late
+	policy := r.Tables.State().AccessPolicy()
+	sum := policySum(policy)
 	for _, e := range journal.Entries {
 		late, err := fsm.DecodeLate(e.Command, e.Since)
-		if err == nil && e.Policy == policySum(r.Tables.State().AccessPolicy()) { // a newer policy may refuse the sender
+		if err == nil && e.Policy == sum { // a newer policy may refuse the sender
 			entries = append(entries, late)
 		}
 	}
@@ -57,13 +59,16 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 	doubted := r.doubt(ctx, deadlines, entries)
 	entries = slices.DeleteFunc(entries, func(l fsm.Late) bool { return slices.Contains(doubted, l.Key) })
 	var needed []fsm.Late
-	isMarked := deadlines.Marked() // before the tables are read, because the mark ends with the removal
+	isMarked := make(map[string]bool) // before the tables are read, because the mark ends with the removal
+	for _, l := range entries {
+		isMarked[l.Key] = deadlines.IsMarked(l.Key)
+	}
 	r.Tables.State().PreviewJournal(entries, func(l fsm.Late, res fsm.Result) {
 		if res.Changed || isMarked[l.Key] {
 			needed = append(needed, l)
 		}
 	})
-	if len(needed) > 0 {
+	if len(needed) > 0 && r.Tables.State().AccessPolicy() == policy {
 		if _, err := r.Node.ProposeInTerm(ctx, r.Term, fsm.EncodeJournal(needed)); err != nil && !errors.Is(err, cluster.ErrTooLarge) {
 			return nil, err
 		}

@@ -169,15 +169,10 @@ func (d *Deadlines) Mark(id string, registered uint64) bool {
 	return true
 }
 
-// Marked returns the brokers that are marked for removal.
-func (d *Deadlines) Marked() map[string]bool {
+// IsMarked reports whether a broker is marked for removal.
+func (d *Deadlines) IsMarked(key string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	marked, now := make(map[string]bool), d.clock.Now()
-	for key, e := range d.entries {
-		if now < e.marked {
-			marked[key] = true
-		}
-	}
-	return marked
+	e := d.entries[key]
+	return e != nil && d.clock.Now() < e.marked
 }

@@ -2,6 +2,7 @@ package presence
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -99,8 +100,10 @@ func (s *Sessions) probeAll(ctx context.Context, keys []string, insists bool) (a
 			}
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			if e := s.byBroker[key]; e != nil && e.isAt(mute) {
-				e.ended, e.question.stage = 0, spared
+			if e := s.byBroker[key]; e != nil {
+				if e.ended = 0; e.isAt(mute) {
+					e.question.stage = spared
+				}
 			}
 			answering = append(answering, key)
 		})
@@ -119,6 +122,9 @@ func (s *Sessions) answersAtAddress(ctx context.Context, key string) bool {
 	defer cancel()
 	name, addr := fsm.SplitKey(key)
 	answer, err := s.Prober.InvokeSync(ctx, addr, &protocol.Command{Code: protocol.GetBrokerConfig, Version: protocol.Version})
+	if errors.Is(err, remoting.ErrClientBusy) {
+		return true // hundreds of other probes are waiting, and a broker that nobody has asked is not silent
+	}
 	return err == nil && (answer.Code == protocol.NoPermission || slices.Contains(strings.Split(string(answer.Body), "\n"), "brokerName="+name))
 }
 

@@ -24,7 +24,11 @@ const (
 // An answer without the master is no alternative, because the slave asks again only after 30 s.
 func (h *Handlers) awaitNewMaster(ctx context.Context, who brokerID) {
 	if h.IsCopy() { // a broker uses the first answer, and the majority may be waiting to give a better one
-		h.holdAnswer(ctx, newMasterLimit+time.Second, func() bool { return who.id != 0 && !hasCurrentMaster(h.State(), who) })
+		limit := newMasterLimit + time.Second
+		if set := h.Tables.State().ElectionGroup(who.broker); set != nil && set.MasterAddr() == who.addr {
+			limit += handoverLimit
+		}
+		h.holdAnswer(ctx, limit, func() bool { return who.id != 0 && !hasCurrentMaster(h.State(), who) })
 		return
 	}
 	h.holdAnswer(ctx, handoverLimit, func() bool { return hasSteppedDown(h.State(), who) })

@@ -41,8 +41,7 @@ func (s *Store) Since(ctx context.Context) uint64 {
 // the broker can be "".
 func OrAlone[T any](ctx context.Context, s *Store, group, key string, change func(context.Context, *Store) (T, error)) (T, error) {
 	since := s.Since(ctx)
-	s.Tables.Copy.Drop(func(e *Entry) bool { return e.IsSilence && e.Key == key })
-	if len(s.Tables.Copy.Entries(func(e *Entry) bool { return e.Group == group && e.IsPending() })) == 0 {
+	if !s.Tables.Copy.hear(group, key) {
 		result, err := change(ctx, s)
 		if !errors.Is(err, cluster.ErrNoLeader) && !errors.Is(err, cluster.ErrUnknownOutcome) && !errors.Is(err, context.DeadlineExceeded) || !s.keepsJournal() {
 			return result, err

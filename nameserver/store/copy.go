@@ -30,7 +30,14 @@ type Copy struct {
 	index   uint64              // of the newest entry
 }
 
-type builtCopy struct{ from, state *fsm.State }
+type builtCopy struct {
+	from, state *fsm.State
+	keepUntil   time.Time // a large journal is applied again only so often that this takes a tenth of a processor
+}
+
+func (b *builtCopy) isGoodFor(stored *fsm.State) bool {
+	return b.from == stored || time.Now().Before(b.keepUntil)
+}
 
 // Entry is one command in the journal.
 type Entry struct {
@@ -39,6 +46,7 @@ type Entry struct {
 	Policy string // the access policy that has allowed it
 	// IsSilence marks the removal of a broker that this peer no longer hears. It only hides the broker, and never reaches the log.
 	IsSilence bool
+	IsDoubted atomic.Bool // the leader has got the entry, but the broker has not answered accordingly
 
 	index   uint64        // stands for the log index in the copy
 	settled atomic.Uint64 // log index from which the stored tables know the outcome; 0 until the leader has answered
@@ -68,7 +76,7 @@ func (c *Copy) State() *fsm.State {
 	switch {
 	case built == nil:
 		return stored
-	case built.from == stored || !c.mu.TryLock():
+	case built.isGoodFor(stored) || !c.mu.TryLock():
 		return built.state
 	}
 	defer c.mu.Unlock()
@@ -78,7 +86,7 @@ func (c *Copy) State() *fsm.State {
 // buildLocked applies the journal to the stored tables, and drops the entries that these have overtaken. A broker's last word stays
 // if it is its end, because the newer registration can be one that has waited for the log. The leader finds that out.
 func (c *Copy) buildLocked() *builtCopy {
-	stored := c.stored.State()
+	stored, began := c.stored.State(), time.Now()
 	hasEnded := make(map[string]bool)
 	for _, entries := range c.journal {
 		for _, e := range entries {
@@ -86,11 +94,14 @@ func (c *Copy) buildLocked() *builtCopy {
 		}
 	}
 	c.deleteLocked(func(e *Entry) bool { return !hasEnded[e.Key] && stored.HasOvertaken(e.Late) })
-	built := &builtCopy{stored, stored.Fork()}
+	built := &builtCopy{from: stored, state: stored.Fork()}
 	entries := slices.Concat(slices.Collect(maps.Values(c.journal))...)
 	slices.SortFunc(entries, func(a, b *Entry) int { return cmp.Compare(a.index, b.index) })
 	for _, e := range entries {
 		built.state, _ = built.state.WithLate(e.Late, e.index, e.At.UnixMilli())
+	}
+	if took := time.Since(began); took > 10*time.Millisecond {
+		built.keepUntil = began.Add(10 * took)
 	}
 	if len(entries) == 0 {
 		c.built.Store(nil)
@@ -120,7 +131,7 @@ func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, er
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	built := c.built.Load()
-	if built == nil || built.from != c.stored.State() {
+	if built == nil || !built.isGoodFor(c.stored.State()) {
 		built = c.buildLocked()
 	}
 	if late.IsEnd() && !late.Ends(built.state) {
@@ -129,7 +140,7 @@ func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, er
 	c.index = max(c.index, since) + 1
 	e := &Entry{Late: late, At: time.Now(), Policy: built.from.AccessPolicy(), IsSilence: isSilence, index: c.index}
 	next, res := built.state.WithLate(late, e.index, e.At.UnixMilli())
-	if res.Code != protocol.Success || res.Conflict && !res.Changed {
+	if res.Code != protocol.Success || !res.Changed && (res.Conflict || next.Broker(late.Group) == nil) {
 		return res, nil
 	}
 	isReplaced := func(old *Entry) bool { return !isSilence && late.Replaces(old.Late, time.Since(old.At) > repeatTime) }
@@ -137,13 +148,28 @@ func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, er
 	if built.from.HasOvertaken(late) {
 		c.buildLocked()
 	} else {
-		c.built.Store(&builtCopy{built.from, next})
+		c.built.Store(&builtCopy{built.from, next, built.keepUntil})
 	}
 	select {
 	case c.grown <- struct{}{}:
 	default:
 	}
 	return res, nil
+}
+
+// hear shows a broker again that was hidden for its silence, and reports whether its group has changes that must reach the
+// log before the next one.
+func (c *Copy) hear(group, key string) (mustQueue bool) {
+	if !c.IsInUse() {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if isHidden := func(e *Entry) bool { return e.IsSilence && e.Key == key }; slices.ContainsFunc(c.journal[group], isHidden) {
+		c.deleteLocked(isHidden)
+		c.buildLocked()
+	}
+	return slices.ContainsFunc(c.journal[group], func(e *Entry) bool { return e.IsPending() && (e.IsEnd() || !e.IsDoubted.Load()) })
 }
 
 // Grown returns a channel that holds a value after an entry was added.
