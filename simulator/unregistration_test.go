@@ -1,0 +1,50 @@
+package simulator
+
+import (
+	"testing"
+	"time"
+)
+
+// TestConnectionOutlivesUnregistration promises that a broker leaves soon after its connections have closed, even if older ones,
+// over which it has unregistered, are still open. In a broker container, they stay open because other brokers use them, too.
+func TestConnectionOutlivesUnregistration(t *testing.T) {
+	playStory(t, threePeers, 10, func(s story) {
+		b := invent(1, 2*time.Minute)
+		for _, l := range s.registerAt(b, s.peers...) {
+			l.send(b.Unregister())
+		}
+		lines := s.registerAt(b, s.peers...)
+		s.seeNow(s.peers, listed(b)...)
+		closeLines(lines...)
+		s.see(closedLimit, s.peers, unlisted(b.Addr))
+	})
+}
+
+// TestUnregistrationRightAfterRegistration promises that an unregistration removes a broker that has registered at another peer
+// only milliseconds before.
+func TestUnregistrationRightAfterRegistration(t *testing.T) {
+	playStory(t, threePeers, 10, func(s story) {
+		leader, followers := s.roles("leader")
+		for i := range 20 {
+			b := invent(i, 2*time.Minute)
+			s.registerAt(b, leader)
+			s.dial(followers[0]).send(b.Unregister())
+			s.see(1, s.peers, unlisted(b.Addr))
+		}
+	})
+}
+
+// TestFormerMasterUnregisters promises that an unregistration removes a broker only if it has both its ID and its address. A master
+// always has the ID 0. Without the check of the address, a former master that stops would remove the new one.
+func TestFormerMasterUnregisters(t *testing.T) {
+	playStory(t, threePeers, 10, func(s story) {
+		former := invent(1, 2*time.Minute)
+		master := former
+		master.Addr, master.Counter = "239.8.0.1:10911", 2
+		slave := master
+		slave.ID = 1
+		s.dial(s.peers[0]).send(former.Frame(), master.Frame(), former.Unregister(), slave.Unregister())
+		s.wait(2)
+		s.seeNow(s.peers, listed(master)...)
+	})
+}
