@@ -1,0 +1,94 @@
+package simulator
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"namesrv/internal/rocketmq"
+)
+
+// TestPeersRestartedOneByOne promises that no broker is removed if all peers restart one after the other. A peer that stops closes
+// its connections to brokers. The other peers must not conclude that these brokers have stopped.
+func TestPeersRestartedOneByOne(t *testing.T) {
+	result := playStory(t, fleet, 50, func(s story) {
+		defer s.keep(s.peers, s.layoutListed()...)()
+		s.begin(Crash("n0"))()
+		s.awaitReady(s.peers...)
+		s.stopPeer(s.peers[1])()
+		s.awaitReady(s.peers...)
+		s.begin(Crash("n2"))()
+		s.awaitReady(s.peers...)
+		s.wait(10)
+	})
+	lacksLine(t, result, "broker removed")
+}
+
+// TestRestartedPeerKnowsAllTopics promises that a restarted peer never says that an existing topic does not exist. While it catches
+// up with a leader, it refuses connections or answers with errors.
+func TestRestartedPeerKnowsAllTopics(t *testing.T) {
+	playStory(t, fleet, 50, func(s story) {
+		defer s.keep(s.peers, s.layoutListed()...)()
+		for _, end := range []func() (restart func()){
+			func() func() { return s.begin(Crash("n1")) },
+			func() func() { return s.stopPeer(s.peers[1]) },
+			func() func() { return s.begin(Crash("n0"), Crash("n1"), Crash("n2")) },
+		} {
+			end()()
+			s.awaitReady(s.peers...)
+			s.wait(1)
+		}
+	})
+}
+
+// TestOnlyPeerOfABrokerStops promises that a broker stays until its timeout if its only peer is killed or stopped. The broker first
+// moves to this peer from another one, as behind a load balancer while all peers restart one after the other.
+func TestOnlyPeerOfABrokerStops(t *testing.T) {
+	for _, role := range []string{"leader", "follower"} {
+		playStory(t, threePeers, 10, func(s story) {
+			victim, others := s.roles(role)
+			b := invent(1, 2*time.Minute)
+			closeLines(s.registerAt(b, others[0], victim)[0])
+			s.wait(4) // by then, the former peer knows that the broker has moved
+			defer s.keep(others, listed(b)...)()
+			var restart func()
+			if role == "leader" {
+				restart = s.begin(Crash(victim.name))
+			} else {
+				restart = s.stopPeer(victim)
+			}
+			s.wait(90)
+			restart()
+			s.see(5, []*peer{victim}, listed(b)...)
+		})
+	}
+}
+
+// TestRestartedAlone promises that a peer that starts without the others answers from its disk within 10 s, like a running peer
+// without a leader. Its answers include a change that was made 2 s before all peers were killed.
+func TestRestartedAlone(t *testing.T) {
+	for _, role := range []string{"leader", "follower"} {
+		playStory(t, threePeers, 40, func(s story) {
+			leader, _ := s.roles("leader")
+			p, others := s.roles(role)
+			b := invent(1, 2*time.Minute)
+			s.dial(leader).send(rocketmq.PutKV(cluster, "key", "value"), b.Frame())
+			s.wait(2)
+			restart := s.begin(Crash(p.name))
+			defer s.begin(Crash(others[0].name), Crash(others[1].name))()
+			restart()
+
+			s.see(10, []*peer{p}, listed(b)...)
+			l := s.dial(p).send(b.Frame())
+			for _, refused := range []*rocketmq.Frame{rocketmq.RouteOf("unknown"), rocketmq.GetKV(cluster, "key")} {
+				answer := l.ask(refused)
+				s.check(answer.Frame != nil && answer.Code == rocketmq.SystemError, "request %d: %s", refused.Code, answer)
+			}
+			list, _ := p.http("GET", "/rocketmq/nsaddr", "")
+			for _, member := range s.peers {
+				s.check(bytes.Contains(list, []byte(member.addr(clientPort).String())), "the address list lacks %s: %s", member, list)
+			}
+			s.check(!s.isReady(p), "%s is ready without a leader", p)
+		})
+	}
+}

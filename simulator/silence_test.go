@@ -1,0 +1,125 @@
+package simulator
+
+import (
+	"bytes"
+	"net"
+	"testing"
+	"time"
+
+	"namesrv/internal/rocketmq"
+)
+
+// threeBrokers have the default timeout. The peers know their rhythm after 110 s.
+var threeBrokers = Layout{Voters: 3, Groups: []Group{{}, {}, {}}}
+
+// checkAsked demands that each peer has asked a silent broker, or that none has.
+func (s story) checkAsked(want bool) {
+	for _, p := range s.peers {
+		asked := s.metric(p, "namesrv_broker_questions_total")
+		s.check(asked >= 0 && asked > 0 == want, "%s has asked %v questions", p, asked)
+	}
+}
+
+// awaitRegistration returns soon after the next registration of a broker at a peer.
+func (s story) awaitRegistration(b *broker, p *peer) {
+	before := b.run.listings[p]
+	s.within(31, b.name+" registers", func() bool { return b.run.listings[p] != before })
+	s.wait(0.1)
+}
+
+// TestHungBrokerLeavesAndReturns promises that a broker that neither registers nor answers leaves long before its timeout, but only
+// after its time to answer. The history says why. When the broker continues, it returns over its old connections.
+func TestHungBrokerLeavesAndReturns(t *testing.T) {
+	playStory(t, threeBrokers, 110, func(s story) {
+		hung := s.broker("a0")
+		s.awaitRegistration(hung, s.peers[0])
+		s.checkAsked(false)
+		resume := s.begin(Hang("a0"))
+		s.wait(37)
+		s.seeNow(s.peers, listed(hung.run.registration())...)
+		s.see(3, s.peers, unlisted(hung.run.addr))
+		s.checkAsked(true)
+		events, _ := s.peers[0].http("GET", "/v1/events", "")
+		s.check(bytes.Contains(events, []byte("did not answer")), "the history is %s", events)
+		old := hung.run.conns[s.peers[0]]
+		resume()
+		s.see(2, s.peers, s.layoutListed()...)
+		s.check(hung.run.conns[s.peers[0]] == old, "the connection of the broker was closed")
+	})
+}
+
+// TestSilentBrokersStay promises that the peers ask a broker whose registration is overdue, and keep it in these cases.
+func TestSilentBrokersStay(t *testing.T) {
+	const seconds = 60
+	cutOff := func(cuts ...Step) func(story) {
+		return func(s story) {
+			defer s.begin(cuts...)()
+			s.wait(seconds)
+		}
+	}
+	for name, silence := range map[string]func(story){
+		"one peer hears it":       cutOff(Cut("a0", "n0"), Cut("b0", "n1"), Cut("b0", "n2")),
+		"no other broker answers": cutOff(Cut("a0", "*"), Cut("b0", "*"), Cut("c0", "*")),
+		"it answers":              func(s story) { s.inTurn(s.broker("a0").run.registering, func() { s.wait(seconds + 10) }) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			result := playStory(t, threeBrokers, 110, func(s story) {
+				defer s.keep(s.peers, s.layoutListed()...)()
+				silence(s)
+				s.checkAsked(true)
+			})
+			lacksLine(t, result, "broker removed")
+		})
+	}
+}
+
+// TestProgramsThatAnswerNothingStay promises that a program that answers no question is not asked and stays, if it registers only
+// once or at a steady interval. This interval is longer than askSilentBrokerAfterMillis and the time for an answer.
+func TestProgramsThatAnswerNothingStay(t *testing.T) {
+	playStory(t, threeBrokers, 40, func(s story) {
+		const interval = 45 * time.Second
+		steady, once := invent(1, 0), invent(2, 0)
+		s.onlyRegister(steady, interval)
+		s.onlyRegister(once, time.Hour)
+		s.see(1, s.peers, listed(steady, once)...)
+		defer s.keep(s.peers, listed(steady, once)...)()
+		s.wait(2*interval.Seconds() + 10)
+		s.checkAsked(false)
+	})
+}
+
+// onlyRegister starts a program that registers at all peers, and reads nothing.
+func (s story) onlyRegister(b rocketmq.Registration, interval time.Duration) {
+	program := s.newProcess(s.host)
+	for _, p := range s.peers {
+		var nc net.Conn
+		s.unlocked(func() { nc, _ = program.Dial(s.ctx, p.addr(clientPort).String()) })
+		if nc != nil {
+			program.every(0, interval, func() { _, _ = nc.Write(b.Frame().Encode()) })
+		}
+	}
+}
+
+// TestBrokerOfOneFollowerFallsSilent promises that a broker that is connected to a single follower stays while it renews its
+// registration. Afterwards, it leaves when its timeout has passed, neither earlier nor much later. A new leader adds no time,
+// because the follower knows when it last heard the broker.
+func TestBrokerOfOneFollowerFallsSilent(t *testing.T) {
+	playStory(t, threePeers, 10, func(s story) {
+		const timeout, scanInterval = 10, 5
+		_, followers := s.roles("leader")
+		b := invent(1, timeout*time.Second)
+		l := s.dial(followers[0]).send(b.Frame())
+		stop := s.keep(s.peers, listed(b)...)
+		for range 10 {
+			s.wait(3)
+			l.send(b.Frame())
+		}
+		l.resumed = make(chan struct{}) // the broker hangs
+		renewed := time.Now()
+		followers[1].http("POST", "/v1/leader", `{"to":"`+followers[1].name+`"}`)
+		s.wait(timeout - 0.1 - time.Since(renewed).Seconds())
+		stop()
+		s.check(s.metric(followers[1], "namesrv_raft_is_leader") == 1, "%s does not lead", followers[1])
+		s.see(scanInterval+2, s.peers, unlisted(b.Addr))
+	})
+}
