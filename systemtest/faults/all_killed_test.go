@@ -8,6 +8,7 @@ import (
 
 // TestAllPeersKilled promises that no acknowledged write is lost if all peers are killed while clients write.
 func TestAllPeersKilled(t *testing.T) {
+	harness.Parallel(t)
 	t.Run("one peer", func(t *testing.T) {
 		killAll(t, &harness.Cluster{Nodes: []*harness.Node{harness.StartNode(t, "n1")}})
 	})

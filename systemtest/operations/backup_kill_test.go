@@ -43,6 +43,7 @@ type restoreTest struct {
 // restore to the leader or to another peer. Running brokers are never missing in the answers of the peers, and their
 // next registrations bring back their current topics.
 func TestRestoreWhileTheLeaderIsKilled(t *testing.T) {
+	harness.Parallel(t)
 	r := newRestoreTest(t)
 	done := harness.WatchBrokers(t, r.alive, r.Clients()...)
 	defer done()
