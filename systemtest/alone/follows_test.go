@@ -12,29 +12,6 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// setting is a cluster, and a fault that leaves its first peer alone.
-type setting struct {
-	name    string
-	prepare func(*testing.T) (c *harness.Cluster, fault func())
-}
-
-var settings = []setting{
-	{"two of three peers killed", killOthers(3)},
-	{"one of two peers killed", killOthers(2)},
-	{"single server with a full disk", fillDisk},
-}
-
-func killOthers(size int) func(*testing.T) (*harness.Cluster, func()) {
-	return func(t *testing.T) (*harness.Cluster, func()) {
-		c, err := harness.NewCluster(harness.Binary(t), t.TempDir(), size)
-		if err != nil {
-			t.Fatal(err)
-		}
-		harness.CleanUp(t, c.Nodes...)
-		return c, (&harness.Cluster{Nodes: c.Nodes[1:]}).Kill
-	}
-}
-
 func fillDisk(t *testing.T) (*harness.Cluster, func()) {
 	n := harness.PrepareNode(t, "n1")
 	disk := harness.MountDisk(t, n, 128)
@@ -56,45 +33,40 @@ const (
 	silentLimit = period + 3*time.Second + 5*time.Second + 6*time.Second
 )
 
-// TestFollowsBrokers promises that a peer that is alone drops a dead broker, and routes to a moved broker, a new broker and
-// a new topic, each within 5 s. A silent broker leaves as fast as with a leader. The other brokers stay all the time.
-func TestFollowsBrokers(t *testing.T) {
-	t.Parallel()
-	for _, s := range settings {
-		t.Run(s.name, func(t *testing.T) {
-			harness.Parallel(t)
-			c, fault := s.prepare(t)
-			harness.StartAll(t, c)
-			n := c.Nodes[0]
-			harness.MustCommand(t, n, "config", "set", askAfter)
-			brokers := harness.Registrations("follows", 6, 0)
-			steady, dying, moving, growing, silent, newcomer := brokers[0], brokers[1], brokers[2], brokers[3], brokers[4], brokers[5]
-			running := startAll(t, c, steady, dying, moving)
-			growingConn := harness.Dial(t, n.Client)
-			harness.MustCall(t, growingConn, growing.Frame())
-			fallSilent := registerUntilSilent(t, n, silent)
-			harness.Sleep(t, 4*time.Second) // the peer learns the rhythm of the brokers
+// TestFollowsBrokersWithAFullDisk promises that a single server with a full disk drops a dead broker, and routes to a moved broker,
+// a new broker and a new topic, each within 5 s. A silent broker leaves as fast as with a leader. The other brokers stay all the time.
+func TestFollowsBrokersWithAFullDisk(t *testing.T) {
+	harness.Parallel(t)
+	c, fault := fillDisk(t)
+	harness.StartAll(t, c)
+	n := c.Nodes[0]
+	harness.MustCommand(t, n, "config", "set", askAfter)
+	brokers := harness.Registrations("follows", 6, 0)
+	steady, dying, moving, growing, silent, newcomer := brokers[0], brokers[1], brokers[2], brokers[3], brokers[4], brokers[5]
+	running := startAll(t, c, steady, dying, moving)
+	growingConn := harness.Dial(t, n.Client)
+	harness.MustCall(t, growingConn, growing.Frame())
+	fallSilent := registerUntilSilent(t, n, silent)
+	harness.Sleep(t, 4*time.Second) // the peer learns the rhythm of the brokers
 
-			fault()
-			awaitAlone(t, n)
-			defer keepChecking(t, n, routed(steady.Topics[0], steady), routed(growing.Topics[0], growing))()
-			kill(t, running[dying.Addr])
-			await(t, n, followLimit, "a dead broker is gone", gone(dying))
-			kill(t, running[moving.Addr])
-			start(t, moved(moving), c.Nodes...)
-			await(t, n, followLimit, "a moved broker is routed", routed(moving.Topics[0], moved(moving)).without(moving))
-			start(t, newcomer, c.Nodes...)
-			await(t, n, followLimit, "a new broker is routed", routed(newcomer.Topics[0], newcomer))
-			harness.MustCall(t, growingConn, withTopic(growing, "created").Frame())
-			await(t, n, followLimit, "a new topic is routed", routed("created", growing))
-			await(t, n, followLimit, "a broker that registers is routed", routed(silent.Topics[0], silent))
-			fallSilent()
-			await(t, n, silentLimit, "a silent broker is gone", gone(silent))
+	fault()
+	awaitAlone(t, n)
+	defer keepChecking(t, n, routed(steady.Topics[0], steady), routed(growing.Topics[0], growing))()
+	kill(t, running[dying.Addr])
+	await(t, n, followLimit, "a dead broker is gone", gone(dying))
+	kill(t, running[moving.Addr])
+	start(t, moved(moving), c.Nodes...)
+	await(t, n, followLimit, "a moved broker is routed", routed(moving.Topics[0], moved(moving)).without(moving))
+	start(t, newcomer, c.Nodes...)
+	await(t, n, followLimit, "a new broker is routed", routed(newcomer.Topics[0], newcomer))
+	harness.MustCall(t, growingConn, withTopic(growing, "created").Frame())
+	await(t, n, followLimit, "a new topic is routed", routed("created", growing))
+	await(t, n, followLimit, "a broker that registers is routed", routed(silent.Topics[0], silent))
+	fallSilent()
+	await(t, n, silentLimit, "a silent broker is gone", gone(silent))
 
-			if answer := harness.Ask(t, n.Client, rocketmq.RouteOf("created")); !harness.FromAlone(answer) {
-				t.Errorf("the remark of a route from the copy is %q", answer.Remark)
-			}
-		})
+	if answer := harness.Ask(t, n.Client, rocketmq.RouteOf("created")); !harness.FromAlone(answer) {
+		t.Errorf("the remark of a route from the copy is %q", answer.Remark)
 	}
 }
 

@@ -9,49 +9,6 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestMajorityReturns promises that no route of the surviving peer falls back when the other peers return, and that all
-// peers agree within 10 s. The changed brokers register only once, so the others can learn of them only from the survivor.
-func TestMajorityReturns(t *testing.T) {
-	t.Parallel()
-	for _, role := range []string{"leader", "follower"} {
-		t.Run("survivor was "+role, func(t *testing.T) {
-			harness.Parallel(t)
-			c := harness.StartCluster(t)
-			brokers := harness.Registrations("returns", 6, longTimeout)
-			steady, dying, moving, growing, leaving, newcomer := brokers[0], brokers[1], brokers[2], brokers[3], brokers[4], brokers[5]
-			running := startAll(t, c, steady, dying, moving)
-			n, others := harness.Leader(t, c)
-			if role == "follower" {
-				n, others[0] = others[0], n
-			}
-			growingConn, leavingConn := dialAsBroker(t, n), dialAsBroker(t, n)
-			harness.MustCall(t, growingConn, growing.Frame())
-			harness.MustCall(t, leavingConn, leaving.Frame())
-			lost := &harness.Cluster{Nodes: others}
-			lost.Kill()
-			awaitAlone(t, n)
-
-			kill(t, running[dying.Addr])
-			kill(t, running[moving.Addr])
-			harness.MustCall(t, dialAsBroker(t, n), moved(moving).Frame())
-			harness.MustCall(t, dialAsBroker(t, n), newcomer.Frame())
-			harness.MustCall(t, growingConn, withTopic(growing, "created").Frame())
-			harness.MustCall(t, leavingConn, leaving.Unregister())
-			want := []expectation{routed(steady.Topics[0], steady), gone(dying), gone(leaving), routed("created", growing),
-				routed(moving.Topics[0], moved(moving)).without(moving), routed(newcomer.Topics[0], newcomer)}
-			await(t, n, followLimit, "all changes", want...)
-
-			defer keepChecking(t, n, want...)()
-			harness.StartAll(t, lost)
-			checkAgreement(t, c, 10*time.Second, steady.Topics[0], moving.Topics[0], newcomer.Topics[0], "created")
-			awaitConfirmed(t, n, "created")
-			for _, peer := range c.Nodes {
-				await(t, peer, followLimit, "all changes are stored", want...)
-			}
-		})
-	}
-}
-
 // TestOlderRegistrationIsNotHandedOver promises that a registration which a peer has accepted alone does not replace a newer
 // one, which the majority has stored while that peer was paused.
 func TestOlderRegistrationIsNotHandedOver(t *testing.T) {

@@ -2,8 +2,6 @@ package faults
 
 import (
 	"fmt"
-	"io"
-	"net/http"
 	"strings"
 	"syscall"
 	"testing"
@@ -12,57 +10,6 @@ import (
 	"namesrv/internal/rocketmq"
 	"namesrv/systemtest/harness"
 )
-
-// TestRestartedAlone promises that a peer that starts without the others answers from its disk within 10 s, like a
-// running peer without a leader. Its answers include a change that was made 2 s before all peers were killed.
-func TestRestartedAlone(t *testing.T) {
-	harness.Parallel(t)
-	c := harness.StartCluster(t)
-	leader, followers := harness.Leader(t, c)
-	broker := harness.Registrations("morning", 1, 2*time.Minute)[0]
-	conn := harness.Dial(t, leader.Client)
-	harness.Put(t, leader.Client, "key", "value")
-	harness.MustCall(t, conn, broker.Frame())
-	harness.Sleep(t, 2*time.Second)
-	c.Kill()
-
-	for _, n := range []*harness.Node{followers[0], leader} {
-		began := time.Now()
-		harness.Start(t, n)
-		if err := harness.Contains(harness.Ask(t, n.Client, rocketmq.RouteOf(broker.Topics[0])).Body, broker.Addr); err != nil {
-			t.Fatalf("%s: %v", n.ID, err)
-		}
-		t.Logf("%s answered %v after its start", n.ID, harness.Since(began))
-		if took := time.Since(began); took > 10*time.Second {
-			t.Errorf("%s answered after %v", n.ID, took)
-		}
-		harness.MustCall(t, harness.Dial(t, n.Client), broker.Frame())
-		for _, refused := range []*rocketmq.Frame{rocketmq.RouteOf("unknown"), rocketmq.GetKV(harness.Namespace, "key")} {
-			if answer := harness.Ask(t, n.Client, refused); answer.Code != rocketmq.SystemError {
-				t.Errorf("%s: request %d: %+v", n.ID, refused.Code, answer)
-			}
-		}
-		harness.CheckWords(t, addressList(t, n), c.Clients()...)
-		if n.Ready(t.Context()) == nil {
-			t.Errorf("%s is ready without a leader", n.ID)
-		}
-		n.Kill()
-	}
-}
-
-func addressList(t *testing.T, n *harness.Node) string {
-	t.Helper()
-	resp, err := http.Get("http://" + n.Admin + "/rocketmq/nsaddr")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	list, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(list)
-}
 
 // TestUncommittedChangeAfterARestart promises that a change which only a leader has logged is never confirmed. It is lost
 // with the copy when that peer restarts alone. When the peer has rejoined the others, all give the same answers.

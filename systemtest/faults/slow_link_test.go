@@ -2,6 +2,7 @@ package faults
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -117,4 +118,12 @@ func lastIndexOnDisk(t *testing.T, n *harness.Node) float64 {
 	log := harness.OpenLog(t, n)
 	defer log.Close()
 	return float64(harness.LastEntry(t, log).Index)
+}
+
+// hostNumbers returns the numbers of the simulated hosts on which the given peers run.
+func hostNumbers(c *harness.Cluster, nodes ...*harness.Node) (numbers []int) {
+	for _, n := range nodes {
+		numbers = append(numbers, slices.Index(c.Nodes, n))
+	}
+	return numbers
 }

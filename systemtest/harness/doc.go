@@ -28,7 +28,7 @@
 //   - clients that reach brokers only through forwarded ports: [StartSite]
 //   - commands of the program namesrv: [Run], [MustCommand], [FailingCommand], [FailsToStart]
 //   - requests: [Ask], [Try], [MustCall], [Put]
-//   - simulated brokers and clients: [StartFleet], [StartReconnecting], [WatchBrokers], [StartWriters],
+//   - simulated brokers and clients: [StartFleet], [WatchBrokers], [StartWriters],
 //     [StartRoutePoller], [PollEach]
 //   - real brokers and clients: [StartBrokers], [MQAdmin], and the package goclient
 //   - brokers in controller mode: [StartBrokerGroup] for real ones, [StartReplicas] for many simulated ones

@@ -57,3 +57,11 @@ func Sleep(t *testing.T, d time.Duration) {
 
 // Since is like [time.Since], but rounds the result for log messages.
 func Since(begin time.Time) time.Duration { return time.Since(begin).Round(time.Millisecond) }
+
+// sleep waits for some time or until ctx ends.
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}

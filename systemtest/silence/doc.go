@@ -1,6 +1,6 @@
 // Package silence tests what happens to a broker that stops registering while its connections stay open, because its
 // process hangs or its network is cut off. The peers must remove such a broker early, and must keep all others.
 //
-// The default tests use simulated brokers and a small value of askSilentBrokerAfterMillis. The tests with the build tag
-// "long" use real brokers, real producers and the default settings.
+// The default test pauses a peer, and uses simulated brokers and a small value of askSilentBrokerAfterMillis. The tests with the
+// build tag "long" use real brokers, real producers and the default settings. Package simulator has the other cases.
 package silence
