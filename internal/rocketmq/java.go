@@ -105,6 +105,10 @@ func (p program) startService(ctx context.Context) (*process.Process, error) {
 	defer cancel()
 	if _, err := proc.WaitLine(ctx, cmp.Or(p.ready, "boot success")); err != nil {
 		proc.Kill()
+		// A broker lists the network interfaces at its start, and fails like this if another test deletes one meanwhile.
+		if strings.Contains(proc.Stderr(), `because "localHost" is null`) && ctx.Err() == nil {
+			return p.startService(ctx)
+		}
 		// Java names the cause above a long stack trace, and err contains only the last line.
 		return nil, fmt.Errorf("start %s %s: %w\n%s", p.name, p.version, err, tail(proc.Stderr(), 60))
 	}
