@@ -218,6 +218,8 @@ func EncodeElectionChange(broker string, change elections.Change) []byte {
 		version = versionOfElect(m.GetElect())
 	case elections.Plan:
 		m.Change, version = &fsmpb.ReplicaChange_Plan{Plan: storeElect(elections.Elect(c))}, handoverVersion
+	case elections.Follow:
+		m.Change, version = &fsmpb.ReplicaChange_Follow{Follow: &fsmpb.Follow{Master: c.Master, MasterEpoch: c.MasterEpoch, SyncEpoch: c.SyncEpoch, BasedOn: c.BasedOn}}, FollowLevel
 	case elections.Clean:
 		m.Change = &fsmpb.ReplicaChange_Clean{Clean: &fsmpb.Clean{Ids: c.IDs, SyncEpoch: c.SyncEpoch}}
 	default:
@@ -248,7 +250,7 @@ func versionOfElect(m *fsmpb.Elect) uint32 {
 }
 
 func loadElectionChange(m *fsmpb.ReplicaChange, version uint32) (command, error) {
-	if version < versionOfElect(m.GetElect()) || m.GetPlan() != nil && version < handoverVersion {
+	if version < versionOfElect(m.GetElect()) || m.GetPlan() != nil && version < handoverVersion || m.GetFollow() != nil && version < FollowLevel {
 		return nil, fmt.Errorf("%w: the election needs a higher version than %d", ErrBadCommand, version)
 	}
 	c := electionCommand{broker: m.Broker}
@@ -265,6 +267,9 @@ func loadElectionChange(m *fsmpb.ReplicaChange, version uint32) (command, error)
 		c.change = loadElect(m.GetElect())
 	case m.GetPlan() != nil:
 		c.change = elections.Plan(loadElect(m.GetPlan()))
+	case m.GetFollow() != nil:
+		follow := m.GetFollow()
+		c.change = elections.Follow{Master: follow.Master, MasterEpoch: follow.MasterEpoch, SyncEpoch: follow.SyncEpoch, BasedOn: follow.BasedOn}
 	case m.GetClean() != nil:
 		c.change = elections.Clean{IDs: m.GetClean().Ids, SyncEpoch: m.GetClean().SyncEpoch}
 	default:
@@ -327,6 +332,9 @@ func (c electionCommand) events(done effect) []*history.Event {
 		Detail: fmt.Sprintf("epoch %d", after.MasterEpoch), Why: "the group had no master"}
 	if before != nil && before.Master != 0 {
 		e.Detail, e.Why = fmt.Sprintf("%s → %s, epoch %d", short(before.MasterAddr()), short(after.MasterAddr()), after.MasterEpoch), "the old master was gone, or a program chose another one"
+	}
+	if _, follows := c.change.(elections.Follow); follows {
+		e.Why = "the brokers were in a later epoch: a volume of the name servers was set back, or another controller runs"
 	}
 	done.nameTopics(e, done.after)
 	return []*history.Event{e}

@@ -14,6 +14,9 @@ const (
 	// JournalLevel is the version of the command that [EncodeJournal] returns, and of the deletions and restores that overtake it.
 	JournalLevel = 5
 
+	// FollowLevel is the version of the command with an [elections.Follow].
+	FollowLevel = 5
+
 	// CheckedHandoverLevel is the version of the elections that say why a handover has kept the old master. From this level
 	// on, every leader compares the logs of both brokers.
 	CheckedHandoverLevel = 5

@@ -254,6 +254,31 @@ func (s *Set) ElectedElsewhere(addr string, epoch int64, unclean bool) *Set {
 	return s.withMaster(candidates[at].ID, int32(epoch))
 }
 
+// Follow brings a record up to date whose brokers are in later epochs, because a volume of the name servers was set back, or
+// another controller has elected a master. It needs feature level 5.
+type Follow struct {
+	Master      int64 // 0 if it is unknown; the broker with the longest log is then elected
+	MasterEpoch int32
+	SyncEpoch   int32 // above all that the brokers know, so that the master reports its slaves anew
+	BasedOn     int32 // sync epoch of the record on which the decision is based
+}
+
+// Apply implements [Change].
+func (c Follow) Apply(name string, s *Set, _ Rules) (*Set, error) {
+	_, isMember := s.Member(c.Master)
+	switch {
+	case s == nil || c.BasedOn != s.SyncEpoch || c.MasterEpoch < s.MasterEpoch || c.Master != 0 && !isMember:
+		return nil, refuse(protocol.ElectMasterFailed, "%s has changed since the decision", name)
+	case max(c.MasterEpoch, c.SyncEpoch, s.SyncEpoch) > MaxForeignEpoch:
+		return nil, refuse(protocol.ElectMasterFailed, "%s has used up its epochs", name)
+	}
+	next := s.withMaster(c.Master, c.MasterEpoch)
+	if next.SyncEpoch = max(next.SyncEpoch, c.SyncEpoch); c.Master == 0 {
+		next.InSync, next.Inherited = nil, true
+	}
+	return next, nil
+}
+
 // Clean removes brokers from the record of their group, because they will not return. Without IDs, it removes the whole
 // record.
 type Clean struct {

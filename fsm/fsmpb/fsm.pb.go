@@ -2187,6 +2187,7 @@ type ReplicaChange struct {
 	//	*ReplicaChange_Elect
 	//	*ReplicaChange_Clean
 	//	*ReplicaChange_Plan
+	//	*ReplicaChange_Follow
 	Change        isReplicaChange_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2290,6 +2291,15 @@ func (x *ReplicaChange) GetPlan() *Elect {
 	return nil
 }
 
+func (x *ReplicaChange) GetFollow() *Follow {
+	if x != nil {
+		if x, ok := x.Change.(*ReplicaChange_Follow); ok {
+			return x.Follow
+		}
+	}
+	return nil
+}
+
 type isReplicaChange_Change interface {
 	isReplicaChange_Change()
 }
@@ -2318,6 +2328,10 @@ type ReplicaChange_Plan struct {
 	Plan *Elect `protobuf:"bytes,7,opt,name=plan,oneof"` // needs version 4
 }
 
+type ReplicaChange_Follow struct {
+	Follow *Follow `protobuf:"bytes,8,opt,name=follow,oneof"` // needs version 5
+}
+
 func (*ReplicaChange_Claim) isReplicaChange_Change() {}
 
 func (*ReplicaChange_Join) isReplicaChange_Change() {}
@@ -2329,6 +2343,76 @@ func (*ReplicaChange_Elect) isReplicaChange_Change() {}
 func (*ReplicaChange_Clean) isReplicaChange_Change() {}
 
 func (*ReplicaChange_Plan) isReplicaChange_Change() {}
+
+func (*ReplicaChange_Follow) isReplicaChange_Change() {}
+
+type Follow struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Master        int64                  `protobuf:"zigzag64,1,opt,name=master" json:"master,omitempty"`
+	MasterEpoch   int32                  `protobuf:"zigzag32,2,opt,name=master_epoch,json=masterEpoch" json:"master_epoch,omitempty"`
+	SyncEpoch     int32                  `protobuf:"zigzag32,3,opt,name=sync_epoch,json=syncEpoch" json:"sync_epoch,omitempty"`
+	BasedOn       int32                  `protobuf:"zigzag32,4,opt,name=based_on,json=basedOn" json:"based_on,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Follow) Reset() {
+	*x = Follow{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Follow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Follow) ProtoMessage() {}
+
+func (x *Follow) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Follow.ProtoReflect.Descriptor instead.
+func (*Follow) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *Follow) GetMaster() int64 {
+	if x != nil {
+		return x.Master
+	}
+	return 0
+}
+
+func (x *Follow) GetMasterEpoch() int32 {
+	if x != nil {
+		return x.MasterEpoch
+	}
+	return 0
+}
+
+func (x *Follow) GetSyncEpoch() int32 {
+	if x != nil {
+		return x.SyncEpoch
+	}
+	return 0
+}
+
+func (x *Follow) GetBasedOn() int32 {
+	if x != nil {
+		return x.BasedOn
+	}
+	return 0
+}
 
 type Replica struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2343,7 +2427,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2355,7 +2439,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2368,7 +2452,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Replica) GetId() int64 {
@@ -2416,7 +2500,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2428,7 +2512,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2441,7 +2525,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Claim) GetCluster() string {
@@ -2474,7 +2558,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2486,7 +2570,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2583,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Join) GetCluster() string {
@@ -2571,7 +2655,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2667,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2680,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Sync) GetMaster() int64 {
@@ -2648,7 +2732,7 @@ type Elect struct {
 
 func (x *Elect) Reset() {
 	*x = Elect{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2660,7 +2744,7 @@ func (x *Elect) String() string {
 func (*Elect) ProtoMessage() {}
 
 func (x *Elect) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2673,7 +2757,7 @@ func (x *Elect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Elect.ProtoReflect.Descriptor instead.
 func (*Elect) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Elect) GetWinner() int64 {
@@ -2728,7 +2812,7 @@ type Clean struct {
 
 func (x *Clean) Reset() {
 	*x = Clean{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2740,7 +2824,7 @@ func (x *Clean) String() string {
 func (*Clean) ProtoMessage() {}
 
 func (x *Clean) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2753,7 +2837,7 @@ func (x *Clean) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Clean.ProtoReflect.Descriptor instead.
 func (*Clean) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Clean) GetIds() []int64 {
@@ -2784,7 +2868,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2796,7 +2880,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2809,7 +2893,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Result) GetCode() int32 {
@@ -2863,7 +2947,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2875,7 +2959,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2888,7 +2972,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Header) GetKind() string {
@@ -2959,7 +3043,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2971,7 +3055,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2984,7 +3068,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -3163,7 +3247,7 @@ type Meta struct {
 
 func (x *Meta) Reset() {
 	*x = Meta{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3175,7 +3259,7 @@ func (x *Meta) String() string {
 func (*Meta) ProtoMessage() {}
 
 func (x *Meta) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3188,7 +3272,7 @@ func (x *Meta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meta.ProtoReflect.Descriptor instead.
 func (*Meta) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Meta) GetInitialized() bool {
@@ -3251,7 +3335,7 @@ type Deletion struct {
 
 func (x *Deletion) Reset() {
 	*x = Deletion{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3263,7 +3347,7 @@ func (x *Deletion) String() string {
 func (*Deletion) ProtoMessage() {}
 
 func (x *Deletion) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3276,7 +3360,7 @@ func (x *Deletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
 func (*Deletion) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Deletion) GetTopic() string {
@@ -3312,7 +3396,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3324,7 +3408,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3337,7 +3421,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Broker) GetName() string {
@@ -3436,7 +3520,7 @@ type Live struct {
 
 func (x *Live) Reset() {
 	*x = Live{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3448,7 +3532,7 @@ func (x *Live) String() string {
 func (*Live) ProtoMessage() {}
 
 func (x *Live) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3461,7 +3545,7 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Live.ProtoReflect.Descriptor instead.
 func (*Live) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Live) GetCluster() string {
@@ -3554,7 +3638,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3566,7 +3650,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3579,7 +3663,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Topic) GetName() string {
@@ -3631,7 +3715,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3643,7 +3727,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3656,7 +3740,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Lost) GetBroker() string {
@@ -3719,7 +3803,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3731,7 +3815,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3744,7 +3828,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -3881,7 +3965,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3893,7 +3977,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3906,7 +3990,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Replicas) GetBroker() string {
@@ -4003,7 +4087,7 @@ type Journal_Entry struct {
 
 func (x *Journal_Entry) Reset() {
 	*x = Journal_Entry{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4015,7 +4099,7 @@ func (x *Journal_Entry) String() string {
 func (*Journal_Entry) ProtoMessage() {}
 
 func (x *Journal_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4213,7 +4297,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\asummary\x18\x03 \x01(\tR\asummary\"$\n" +
 	"\n" +
 	"ForgetLost\x12\x16\n" +
-	"\x06broker\x18\x01 \x01(\tR\x06broker\"\xb1\x02\n" +
+	"\x06broker\x18\x01 \x01(\tR\x06broker\"\xe0\x02\n" +
 	"\rReplicaChange\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12*\n" +
 	"\x05claim\x18\x02 \x01(\v2\x12.namesrv.fsm.ClaimH\x00R\x05claim\x12'\n" +
@@ -4221,8 +4305,15 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04sync\x18\x04 \x01(\v2\x11.namesrv.fsm.SyncH\x00R\x04sync\x12*\n" +
 	"\x05elect\x18\x05 \x01(\v2\x12.namesrv.fsm.ElectH\x00R\x05elect\x12*\n" +
 	"\x05clean\x18\x06 \x01(\v2\x12.namesrv.fsm.CleanH\x00R\x05clean\x12(\n" +
-	"\x04plan\x18\a \x01(\v2\x12.namesrv.fsm.ElectH\x00R\x04planB\b\n" +
-	"\x06change\"\x8f\x01\n" +
+	"\x04plan\x18\a \x01(\v2\x12.namesrv.fsm.ElectH\x00R\x04plan\x12-\n" +
+	"\x06follow\x18\b \x01(\v2\x13.namesrv.fsm.FollowH\x00R\x06followB\b\n" +
+	"\x06change\"}\n" +
+	"\x06Follow\x12\x16\n" +
+	"\x06master\x18\x01 \x01(\x12R\x06master\x12!\n" +
+	"\fmaster_epoch\x18\x02 \x01(\x11R\vmasterEpoch\x12\x1d\n" +
+	"\n" +
+	"sync_epoch\x18\x03 \x01(\x11R\tsyncEpoch\x12\x19\n" +
+	"\bbased_on\x18\x04 \x01(\x11R\abasedOn\"\x8f\x01\n" +
 	"\aReplica\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x12R\x02id\x12\x12\n" +
 	"\x04addr\x18\x02 \x01(\tR\x04addr\x12\x1d\n" +
@@ -4397,7 +4488,7 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 }
 
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_fsmpb_fsm_proto_goTypes = []any{
 	(Acting)(0),           // 0: namesrv.fsm.Acting
 	(*Command)(nil),       // 1: namesrv.fsm.Command
@@ -4427,24 +4518,25 @@ var file_fsmpb_fsm_proto_goTypes = []any{
 	(*Restore)(nil),       // 25: namesrv.fsm.Restore
 	(*ForgetLost)(nil),    // 26: namesrv.fsm.ForgetLost
 	(*ReplicaChange)(nil), // 27: namesrv.fsm.ReplicaChange
-	(*Replica)(nil),       // 28: namesrv.fsm.Replica
-	(*Claim)(nil),         // 29: namesrv.fsm.Claim
-	(*Join)(nil),          // 30: namesrv.fsm.Join
-	(*Sync)(nil),          // 31: namesrv.fsm.Sync
-	(*Elect)(nil),         // 32: namesrv.fsm.Elect
-	(*Clean)(nil),         // 33: namesrv.fsm.Clean
-	(*Result)(nil),        // 34: namesrv.fsm.Result
-	(*Header)(nil),        // 35: namesrv.fsm.Header
-	(*Record)(nil),        // 36: namesrv.fsm.Record
-	(*Meta)(nil),          // 37: namesrv.fsm.Meta
-	(*Deletion)(nil),      // 38: namesrv.fsm.Deletion
-	(*Broker)(nil),        // 39: namesrv.fsm.Broker
-	(*Live)(nil),          // 40: namesrv.fsm.Live
-	(*Topic)(nil),         // 41: namesrv.fsm.Topic
-	(*Lost)(nil),          // 42: namesrv.fsm.Lost
-	(*Event)(nil),         // 43: namesrv.fsm.Event
-	(*Replicas)(nil),      // 44: namesrv.fsm.Replicas
-	(*Journal_Entry)(nil), // 45: namesrv.fsm.Journal.Entry
+	(*Follow)(nil),        // 28: namesrv.fsm.Follow
+	(*Replica)(nil),       // 29: namesrv.fsm.Replica
+	(*Claim)(nil),         // 30: namesrv.fsm.Claim
+	(*Join)(nil),          // 31: namesrv.fsm.Join
+	(*Sync)(nil),          // 32: namesrv.fsm.Sync
+	(*Elect)(nil),         // 33: namesrv.fsm.Elect
+	(*Clean)(nil),         // 34: namesrv.fsm.Clean
+	(*Result)(nil),        // 35: namesrv.fsm.Result
+	(*Header)(nil),        // 36: namesrv.fsm.Header
+	(*Record)(nil),        // 37: namesrv.fsm.Record
+	(*Meta)(nil),          // 38: namesrv.fsm.Meta
+	(*Deletion)(nil),      // 39: namesrv.fsm.Deletion
+	(*Broker)(nil),        // 40: namesrv.fsm.Broker
+	(*Live)(nil),          // 41: namesrv.fsm.Live
+	(*Topic)(nil),         // 42: namesrv.fsm.Topic
+	(*Lost)(nil),          // 43: namesrv.fsm.Lost
+	(*Event)(nil),         // 44: namesrv.fsm.Event
+	(*Replicas)(nil),      // 45: namesrv.fsm.Replicas
+	(*Journal_Entry)(nil), // 46: namesrv.fsm.Journal.Entry
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
 	3,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
@@ -4467,7 +4559,7 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	22, // 17: namesrv.fsm.Command.set_policy:type_name -> namesrv.fsm.SetPolicy
 	24, // 18: namesrv.fsm.Command.change_views:type_name -> namesrv.fsm.ChangeViews
 	2,  // 19: namesrv.fsm.Command.journal:type_name -> namesrv.fsm.Journal
-	45, // 20: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
+	46, // 20: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
 	0,  // 21: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
 	7,  // 22: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
 	8,  // 23: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
@@ -4478,36 +4570,37 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	20, // 28: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
 	23, // 29: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
 	23, // 30: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
-	29, // 31: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
-	30, // 32: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
-	31, // 33: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
-	32, // 34: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
-	33, // 35: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
-	32, // 36: namesrv.fsm.ReplicaChange.plan:type_name -> namesrv.fsm.Elect
-	28, // 37: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
-	37, // 38: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	39, // 39: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	40, // 40: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
-	41, // 41: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
-	19, // 42: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	42, // 43: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	43, // 44: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	44, // 45: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
-	18, // 46: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
-	23, // 47: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
-	38, // 48: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
-	7,  // 49: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
-	8,  // 50: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	9,  // 51: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	8,  // 52: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	8,  // 53: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	3,  // 54: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	28, // 55: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
-	56, // [56:56] is the sub-list for method output_type
-	56, // [56:56] is the sub-list for method input_type
-	56, // [56:56] is the sub-list for extension type_name
-	56, // [56:56] is the sub-list for extension extendee
-	0,  // [0:56] is the sub-list for field type_name
+	30, // 31: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
+	31, // 32: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
+	32, // 33: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
+	33, // 34: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
+	34, // 35: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
+	33, // 36: namesrv.fsm.ReplicaChange.plan:type_name -> namesrv.fsm.Elect
+	28, // 37: namesrv.fsm.ReplicaChange.follow:type_name -> namesrv.fsm.Follow
+	29, // 38: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
+	38, // 39: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
+	40, // 40: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	41, // 41: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
+	42, // 42: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	19, // 43: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
+	43, // 44: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	44, // 45: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	45, // 46: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
+	18, // 47: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
+	23, // 48: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
+	39, // 49: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
+	7,  // 50: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
+	8,  // 51: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	9,  // 52: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	8,  // 53: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	8,  // 54: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	3,  // 55: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	29, // 56: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
+	57, // [57:57] is the sub-list for method output_type
+	57, // [57:57] is the sub-list for method input_type
+	57, // [57:57] is the sub-list for extension type_name
+	57, // [57:57] is the sub-list for extension extendee
+	0,  // [0:57] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -4543,8 +4636,9 @@ func file_fsmpb_fsm_proto_init() {
 		(*ReplicaChange_Elect)(nil),
 		(*ReplicaChange_Clean)(nil),
 		(*ReplicaChange_Plan)(nil),
+		(*ReplicaChange_Follow)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[35].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[36].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Broker)(nil),
 		(*Record_Live)(nil),
@@ -4562,7 +4656,7 @@ func file_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   45,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

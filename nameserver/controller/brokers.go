@@ -162,8 +162,12 @@ func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req 
 		return h.refused(err, failed)
 	}
 	change := elections.Sync{Master: master, MasterEpoch: epoch, SyncEpoch: reported.Epoch, InSync: reported.IDs}
-	next, err := change.Apply(name, state.ElectionGroup(name), state.ElectionRules())
+	before := state.ElectionGroup(name)
+	next, err := change.Apply(name, before, state.ElectionRules())
 	if err != nil {
+		if before != nil && master == before.Master && epoch == before.MasterEpoch && reported.Epoch > before.SyncEpoch && !before.IsHandingOver() {
+			h.follow(ctx, before, master, epoch) // otherwise, every further report would be refused, too
+		}
 		return h.refused(err, failed)
 	}
 	h.Heartbeats.alive(c, member{next.Name, master}, nil)

@@ -114,7 +114,7 @@ func (l *leader) scan(ctx context.Context) {
 	if !state.Options().EnableControllerInNamesrv {
 		return
 	}
-	if groups := l.vacancies.begin(l.due(state)); len(groups) > 0 {
+	if groups := l.vacancies.begin(l.due(ctx, state)); len(groups) > 0 {
 		l.running.Go(func() { l.replaceMasters(ctx, groups) })
 	}
 }
@@ -137,7 +137,7 @@ func (l *leader) replaceMasters(ctx context.Context, groups []string) {
 
 // due returns the groups that may need a new master: those whose master sends no heartbeats to this peer or is to
 // step down, and those that other peers have reported.
-func (l *leader) due(state *fsm.State) (groups []string) {
+func (l *leader) due(ctx context.Context, state *fsm.State) (groups []string) {
 	l.mu.Lock()
 	suspects := l.suspects
 	l.suspects = make(map[string]struct{})
@@ -148,9 +148,14 @@ func (l *leader) due(state *fsm.State) (groups []string) {
 		switch {
 		case set.IsHandingOver():
 		case set.Inherited:
-			if !l.isSettled(set.Name, unclear) {
+			if !l.isSettled(set, defaultTimeout, unclear) { // by then, all living brokers have sent a heartbeat with the end of their log
 				continue
 			}
+		case epochAsSlave(state, set) != 0:
+			if l.isSettled(set, masterSearch, unclear) {
+				l.running.Go(func() { l.forgetMaster(ctx, set, epochAsSlave(state, set)) })
+			}
+			continue
 		case set.Master == 0 && len(set.InSync) == 0:
 			continue // the first broker that asks for a master becomes master
 		case !suspect && l.heartbeats.isAlive(set.Name, set.Master):
@@ -162,17 +167,16 @@ func (l *leader) due(state *fsm.State) (groups []string) {
 	return groups
 }
 
-// isSettled reports whether this leader first saw the group at least ten seconds ago. By then, all living brokers of
-// the group have sent a heartbeat, so that the longest log can be found. isSettled also adds the group to the map
-// unclear, with the time at which this leader first saw it.
-func (l *leader) isSettled(name string, unclear map[string]time.Duration) bool {
-	now := l.heartbeats.clock.Now()
-	since, known := l.unclear[name]
+// isSettled reports whether this leader first saw a group in its present state at least the given time ago. It also adds the group
+// to the map unclear.
+func (l *leader) isSettled(set *elections.Set, wait time.Duration, unclear map[string]time.Duration) bool {
+	key, now := fmt.Sprint(set.Inherited, " ", set.Name), l.heartbeats.clock.Now()
+	since, known := l.unclear[key]
 	if !known {
 		since = now
 	}
-	unclear[name] = since
-	return now-since >= defaultTimeout
+	unclear[key] = since
+	return now-since >= wait
 }
 
 // replaceMaster elects a new master if the present one is gone, or is to step down. It returns false if no broker can become

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"namesrv/fsm"
@@ -151,34 +150,6 @@ func masterEpoch(state *fsm.State, who sender) (int32, error) {
 		return refuse("its master " + master.Addr)
 	}
 	return int32(max(own.DataVersion.StateVersion, 0)), nil
-}
-
-// Contradicts reports whether to ignore a registration which says that another controller has elected the broker as
-// master. This happens if an old controller still runs after a migration. The registration is ignored if the master
-// that this controller has elected is another broker and alive, or if the broker may lack acknowledged messages.
-func (h *Handlers) Contradicts(ctx context.Context, r *fsm.Registration) (bool, error) {
-	if !h.Store.State().IsElectedElsewhere(r) {
-		return false, nil
-	}
-	state, err := h.Store.Current(ctx) // this peer's tables may not show yet that this controller has elected the broker
-	if err != nil || !state.IsElectedElsewhere(r) || !usesThisController(state, r) {
-		return false, err
-	}
-	set := state.ElectionGroup(r.Broker)
-	candidates := set.Candidates(state.Options().EnableElectUncleanMaster)
-	if !slices.ContainsFunc(candidates, func(m elections.Member) bool { return m.Addr == r.Addr }) {
-		return true, nil
-	}
-	return set.MasterAddr() != r.Addr && h.Heartbeats.hasMaster(set, askAll(ctx, h.Group, []string{set.Name})[0]), nil
-}
-
-// usesThisController reports whether the registering broker, or a registered broker of its group, is a member at this
-// controller. If not, the controller's record belongs to earlier brokers with the same name.
-func usesThisController(state *fsm.State, r *fsm.Registration) bool {
-	set := state.ElectionGroup(r.Broker)
-	isVerified := func(a protocol.BrokerAddr) bool { return set.HasVerified(a.Addr) }
-	g := state.Broker(r.Broker)
-	return set.HasVerified(r.Addr) || g != nil && slices.ContainsFunc(g.Addrs, isVerified)
 }
 
 // firstEpoch returns the epoch with which a new group starts: the number of seconds since 2020. Brokers ignore a master
