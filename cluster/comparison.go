@@ -52,7 +52,7 @@ func (n *Node) Comparison() Comparison {
 }
 
 // CompareRegularly compares checksums of the replicated state of all members whenever this node is the leader, and tells
-// them the result. It writes nothing to the log and repairs nothing. It returns when ctx ends.
+// them the result. It writes nothing to the log. A member that is outvoted stops. It returns when ctx ends.
 func (n *Node) CompareRegularly(ctx context.Context) {
 	tick := time.NewTicker(compareInterval)
 	defer tick.Stop()
@@ -87,8 +87,8 @@ func (n *Node) compare(ctx context.Context) {
 	}
 	next := judge(last, sums.comparable(all), all)
 	next.Term, next.Round = term, last.GetRound()+1
+	n.sendComparison(ctx, all.Without(n.MemberID()), next) // first, because this member may have to stop
 	n.storeComparison(next)
-	n.sendComparison(ctx, all.Without(n.MemberID()), next)
 }
 
 // askChecksums asks all members for their checksums at the same time. Members that do not answer are missing in the result.
@@ -178,6 +178,9 @@ func (n *Node) storeComparison(c *clusterpb.Comparison) {
 		n.log.Error("members have different tables at the same log index: run namesrv doctor", "index", c.Index, "outvoted", c.Outvoted, "disputed", c.Disputed)
 	default:
 		n.log.Info("the members no longer have different tables", "index", c.Index)
+	}
+	if slices.Contains(c.Outvoted, n.MemberID()) {
+		_ = n.retire(Contradicted, "a majority of the voters has other tables at log entry %d", c.Index)
 	}
 }
 

@@ -25,6 +25,8 @@ var (
 	// ErrRemoved is returned by calls such as [Node.Propose] after the cluster has removed this member. [Open] also
 	// returns it if the data directory is that of a removed member.
 	ErrRemoved = errors.New("this peer was removed from its cluster")
+	// ErrRetired ends a member whose data is not that of its cluster any more. [Open] refuses its directory from then on.
+	ErrRetired = errors.New("this peer must not serve its data")
 	// ErrRefused is returned if the leader refuses to change the members or to hand over the leadership, for example
 	// because too few voters would remain. Nothing was changed.
 	ErrRefused = errors.New("refused")
@@ -100,6 +102,8 @@ const (
 	KeepsRole       Reason = "keeps role"       // too few voters would be reachable after a promotion or a demotion
 	StaysReplica    Reason = "stays replica"    // the member that is to get a vote does not answer, or lacks committed log entries
 	NotCaughtUp     Reason = "not caught up"    // the member does not answer, or lacks committed log entries
+	Replaced        Reason = "replaced"         // a recovery has replaced the cluster of this peer
+	Contradicted    Reason = "contradicted"     // the majority has other log entries or other tables than this peer
 )
 
 // Error describes a problem, but not what the operator can do about it. Programs can look at the field Reason to add

@@ -1,60 +1,129 @@
 package cluster
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/machine"
+	"namesrv/cluster/peer"
+	"namesrv/internal/loglimit"
 )
 
-// peerFinder asks the peers in Config.Join for their addresses and for the UUID of their cluster. A member does this
-// after each start.
+// findInterval is the time between two looks for peers that are missing.
+const findInterval = 5 * time.Second
+
+// peerFinder asks who answers at the addresses that this member was given: those in Config.Join and in the Raft configuration. It
+// finds members at new addresses, and a cluster that has replaced this one by a recovery.
 //
-// The addresses in the member's Raft configuration can be outdated. The UUIDs show whether an operator has formed a new
-// cluster from the data of another member. This member must then stop. Otherwise, the members of the old cluster could
-// elect a leader and serve old data.
+// The members of the old cluster ask, and nobody tells them. A copy that is recovered for a rehearsal therefore stops nobody,
+// because it is at none of these addresses.
 type peerFinder struct {
 	node     *Node
-	foundOwn bool // whether at least one peer of this member's cluster has answered
+	memberAt map[string]string // the member of this cluster that has last answered at each address
+	runs     map[string]bool   // the members that have answered in the last round
+	warnings loglimit.Limit
 }
 
-// find asks each peer in Config.Join once for its address and its cluster. It returns [ErrOtherCluster] if one of them
-// belongs to another cluster, unless a peer of this member's own cluster has answered, too.
+// findPeers starts the peerFinder. After a restart, it waits for the first round.
+func (n *Node) findPeers() error {
+	f := &peerFinder{node: n, memberAt: make(map[string]string)}
+	if n.wasMember {
+		if err := f.find(); err != nil {
+			return err
+		}
+		n.hasAsked.Store(true)
+	}
+	n.wg.Go(func() {
+		for sleep(n.ctx, findInterval) {
+			if err := f.find(); err != nil {
+				n.stopWithError(err)
+			}
+		}
+	})
+	return nil
+}
+
+// find returns an error if this member must stop.
 func (f *peerFinder) find() error {
+	n, addrs := f.node, f.doubtfulAddresses()
+	checked := make(chan error, 1)
+	go func() { checked <- f.callMembers() }()
+	replies, _ := n.introduceAll(n.ctx, addrs)
+	if err := <-checked; err != nil {
+		return err
+	}
+	own := n.dir.Identity().UUID
+	for i, p := range replies {
+		if p.GetCluster() == own {
+			f.memberAt[addrs[i]], f.runs[p.Member] = p.Member, true
+			n.network.LearnAddress(p.Member, p.Address)
+		}
+	}
+	for i, p := range replies {
+		if p.GetCluster() != own && p.GetCluster() != "" {
+			if err := f.judgeOther(addrs[i], p); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// doubtfulAddresses returns the given addresses, except those of the members that answer.
+func (f *peerFinder) doubtfulAddresses() []string {
+	addrs := slices.Clone(f.node.cfg.Join)
+	for _, s := range f.node.members() {
+		addrs = append(addrs, string(s.Address))
+		if f.runs[string(s.ID)] {
+			f.memberAt[string(s.Address)] = string(s.ID)
+		}
+	}
+	slices.Sort(addrs)
+	return slices.DeleteFunc(slices.Compact(addrs), func(addr string) bool { return f.runs[f.memberAt[addr]] })
+}
+
+// callMembers notes which members answer, and retires this one if a majority of the voters has another history.
+func (f *peerFinder) callMembers() error {
+	n := f.node
+	ctx, cancel := context.WithTimeout(n.ctx, n.limits.answer)
+	defer cancel()
+	others := n.members().Without(n.MemberID())
+	_, errs := n.collectStatuses(ctx, others)
+	f.runs = map[string]bool{n.MemberID(): true}
+	var contradicting machine.Members
+	for i, s := range others {
+		if f.runs[string(s.ID)] = errs[i] == nil || errors.Is(errs[i], errSuspended); errors.Is(errs[i], peer.ErrOtherHistory) {
+			contradicting = append(contradicting, s)
+		}
+	}
+	if len(contradicting.Voters()) >= n.members().Voters().Majority() {
+		return n.retire(Contradicted, "a majority of the voters has committed other log entries, as after a restore of volumes")
+	}
+	return nil
+}
+
+// judgeOther decides about a peer of another cluster at one of the given addresses.
+func (f *peerFinder) judgeOther(addr string, p *clusterpb.Introduction) error {
 	n := f.node
 	id := n.dir.Identity()
-	replies, _ := n.introduceAll(n.ctx, n.cfg.Join)
-	var other error
-	for i, p := range replies {
-		switch {
-		case p == nil || p.Cluster == "":
-		case p.Cluster == id.UUID:
-			f.foundOwn = true
-			n.network.LearnAddress(p.Member, p.Address)
-		case slices.Contains(id.Former, p.Cluster):
-			n.log.Warn("a peer still has the data directory of the cluster from which this one was recovered", "peer", n.cfg.Join[i], "cluster", p.Cluster)
-		default:
-			text := fmt.Sprintf("%s belongs to cluster %s, but peer %s to cluster %s", n.cfg.DataDir, id.UUID, n.cfg.Join[i], p.Cluster)
-			other = &Error{Kind: ErrOtherCluster, Reason: OtherCluster, Address: n.cfg.Join[i], Text: text}
-		}
+	if slices.Contains(p.Former, id.UUID) && !f.runs[p.Member] { // otherwise the original still runs beside its recovered copy
+		return n.retire(Replaced, "it belongs to cluster %s, which namesrv recover has replaced by cluster %s at %s", id.UUID, p.Cluster, addr)
 	}
-	if other != nil && f.foundOwn {
-		n.log.Warn("a peer belongs to another cluster", "error", other)
-		return nil
+	err := &Error{Kind: ErrOtherCluster, Reason: OtherCluster, Address: addr,
+		Text: fmt.Sprintf("%s belongs to cluster %s, but peer %s to cluster %s", n.cfg.DataDir, id.UUID, addr, p.Cluster)}
+	knowsOwn := slices.ContainsFunc(n.cfg.Join, func(at string) bool { return f.memberAt[at] != "" && f.memberAt[at] != id.MemberID })
+	isSettled := knowsOwn || n.HasBeenCurrent() && len(n.members().Voters()) > 1
+	switch {
+	case slices.Contains(id.Former, p.Cluster):
+		f.warnings.For(n.log, addr).Warn("a peer still has the data directory of the cluster from which this one was recovered", "peer", addr, "cluster", p.Cluster)
+	case isSettled || !slices.Contains(n.cfg.Join, addr):
+		f.warnings.For(n.log, addr).Warn("a peer belongs to another cluster", "error", err)
+	default:
+		return err // the operator has given this peer the wrong directory
 	}
-	return other
-}
-
-// run searches for the peers in Config.Join until this member has caught up with a leader and has found another peer of
-// its cluster. It tries again and again, because other peers can start later than this one.
-func (f *peerFinder) run() {
-	n := f.node
-	for pause := time.Second; sleep(n.ctx, pause); pause = min(2*pause, time.Minute) {
-		if n.HasBeenCurrent() && (f.foundOwn || len(n.members().Voters()) > 1) {
-			return
-		}
-		if err := f.find(); err != nil {
-			n.stopWithError(err)
-			return
-		}
-	}
+	return nil
 }

@@ -89,7 +89,7 @@ func reminderFor(problems []error) time.Duration {
 // entries: the voters, and the first command of the state machine.
 func (f *founding) enter(c newCluster) error {
 	if c.uuid != "" {
-		return f.node.enterCluster(c.uuid)
+		return f.node.enterCluster(&clusterpb.Admit{Cluster: c.uuid})
 	}
 	uuid := disk.NewUUID()
 	first, err := newOwnEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_INIT}, &clusterpb.Init{Cluster: uuid, Payload: f.node.cfg.Init(c.settings)})
@@ -100,7 +100,7 @@ func (f *founding) enter(c newCluster) error {
 		return fmt.Errorf("first command of the cluster: %w", err)
 	}
 	voters := raft.EncodeConfiguration(raft.Configuration{Servers: c.voters})
-	return f.node.enterCluster(uuid,
+	return f.node.enterCluster(&clusterpb.Admit{Cluster: uuid},
 		&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: voters},
 		&raft.Log{Index: 2, Term: 1, Type: raft.LogCommand, Data: first.Raw, AppendedAt: time.Now()})
 }
@@ -277,7 +277,7 @@ func (n *Node) serveIntroduce() peer.Response {
 	defer n.joining.Unlock()
 	id := n.dir.Identity()
 	return responseOf(&clusterpb.Introduction{
-		Member: id.MemberID, Node: id.NodeID, Address: n.cfg.Advertise, Cluster: id.UUID,
+		Member: id.MemberID, Node: id.NodeID, Address: n.cfg.Advertise, Cluster: id.UUID, Former: id.Former,
 		Join: n.cfg.founders(), Settings: n.cfg.BootstrapSettings,
 		MemberSince: id.Since, Members: n.MemberIDs(), KnownLevel: n.cfg.Machine.Knows(),
 	})

@@ -180,7 +180,7 @@ func isLoopback(address string) bool {
 
 // sendAdmit tells a peer that it belongs to this cluster from now on.
 func (n *Node) sendAdmit(ctx context.Context, addr string) error {
-	raw, err := proto.Marshal(&clusterpb.Admit{Cluster: n.dir.Identity().UUID})
+	raw, err := proto.Marshal(&clusterpb.Admit{Cluster: n.dir.Identity().UUID, Former: n.dir.Identity().Former})
 	if err != nil {
 		return err
 	}
@@ -201,7 +201,7 @@ func (n *Node) serveAdmit(req peer.Request) peer.Response {
 	if err := proto.Unmarshal(req.Payload, &in); err != nil || in.Cluster == "" {
 		return errorResponse(fmt.Errorf("no cluster was named (%v)", err), peer.StatusError)
 	}
-	if err := n.enterCluster(in.Cluster); err != nil {
+	if err := n.enterCluster(&in); err != nil {
 		n.stopWithError(err)
 		return errorResponse(err, peer.StatusError)
 	}

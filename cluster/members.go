@@ -107,14 +107,7 @@ func findByID(m machine.Members, id string) (raft.Server, error) {
 	}
 }
 
-// nodeOf returns the node ID in a member ID. A member ID consists of the node ID, which the operator has chosen, and a
-// random part, which was made together with the data directory.
-func nodeOf[ID ~string](member ID) string {
-	if i := strings.LastIndexByte(string(member), '-'); i > 0 {
-		return string(member[:i])
-	}
-	return string(member)
-}
+func nodeOf[ID ~string](member ID) string { return machine.NodeOf(string(member)) }
 
 // NodeID returns the node ID in a member ID.
 func NodeID(member string) string { return nodeOf(member) }

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
@@ -35,6 +36,8 @@ type Node struct {
 
 	// wasMember is set if this peer was a member already when Open was called.
 	wasMember bool
+	// hasAsked is set once this peer has looked for a cluster that has replaced its own. It logs nothing before.
+	hasAsked atomic.Bool
 
 	joining sync.Mutex // this mutex is held while this peer becomes a member; taken before any other lock
 	joined  chan struct{}
@@ -71,6 +74,8 @@ type raftParts struct {
 	store     *disk.Store
 	transport *peer.Transport
 	events    *eventLog
+
+	committedBefore uint64 // index of the newest log entry that the data directory shows to be committed
 }
 
 // Open opens the data directory and serves other peers on Config.Listener. If the directory belongs to a member, Open
@@ -88,6 +93,9 @@ func Open(cfg Config) (*Node, error) {
 	}
 	if id := dir.Identity(); id.Removed {
 		return nil, errors.Join(removedError(id, cfg.DataDir), cfg.Listener.Close(), dir.Close())
+	}
+	if id := dir.Identity(); id.Retired != nil {
+		return nil, errors.Join(retiredError(id.Retired, cfg), cfg.Listener.Close(), dir.Close())
 	}
 	n := newNode(cfg, dir)
 	n.network.Start()
@@ -110,6 +118,7 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 	})
 	n.machine = machine.New(cfg.Machine, id.MemberID, id.Since, n.stopWithError)
 	n.wasMember = id.UUID != ""
+	n.hasAsked.Store(!n.wasMember)
 	n.addGauges()
 	n.machine.Log, n.machine.ApplyTime = n.log, n.metrics.applied
 	n.unlogged = newInFlight(n.ctx)
@@ -144,34 +153,23 @@ func (n *Node) startAsMember(id disk.Identity) error {
 	if err := n.network.FindDuplicate(addrs...); err != nil {
 		return err
 	}
-	finder := &peerFinder{node: n}
-	if err := finder.find(); err != nil {
-		return err
-	}
-	if err := n.startRaft(""); err != nil {
-		return err
-	}
-	if len(n.cfg.Join) > 0 {
-		n.wg.Go(finder.run)
-	}
-	return nil
+	return n.startRaft(nil)
 }
 
-// enterCluster makes this peer a member of the cluster with the given UUID, unless it already belongs to a cluster. For
-// a new cluster, the caller also passes the first log entries.
-func (n *Node) enterCluster(uuid string, first ...*raft.Log) error {
+// enterCluster makes this peer a member of a cluster, unless it already belongs to one. For a new cluster, the caller also
+// passes the first log entries.
+func (n *Node) enterCluster(cluster *clusterpb.Admit, first ...*raft.Log) error {
 	n.joining.Lock()
 	defer n.joining.Unlock()
 	if n.dir.Identity().UUID != "" {
 		return nil
 	}
-	return n.startRaft(uuid, first...)
+	return n.startRaft(cluster, first...)
 }
 
-// startRaft opens the Raft log and runs Raft. If newCluster is not empty, this peer becomes a member of the cluster
-// with that UUID. startRaft then writes the first log entries before it stores the UUID in the identity file. If the
-// process ends in between, the next start deletes the log.
-func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
+// startRaft opens the Raft log and runs Raft. If newCluster is not nil, this peer becomes a member of it. startRaft then writes
+// the first log entries before it stores the UUID in the identity file. If the process ends in between, the next start deletes the log.
+func (n *Node) startRaft(newCluster *clusterpb.Admit, first ...*raft.Log) error {
 	id := n.dir.Identity()
 	store, err := n.dir.OpenStore(disk.StoreConfig{
 		Disk: n.cfg.Disk, Suspend: n.suspend, Resume: n.resume, Stop: n.ctx.Done(), Failed: n.stopWithError, Wrote: n.wrote, NeedsFollower: n.needsFollower,
@@ -179,10 +177,12 @@ func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 	if err != nil {
 		return err
 	}
-	if newCluster != "" {
+	if newCluster != nil {
 		err := store.Begin(first)
 		if err == nil {
-			err = n.dir.ChangeIdentity(func(id *disk.Identity) { id.UUID, id.Alone = newCluster, n.cfg.Single })
+			err = n.dir.ChangeIdentity(func(id *disk.Identity) {
+				id.UUID, id.Former, id.Alone = newCluster.Cluster, newCluster.Former, n.cfg.Single
+			})
 		}
 		if err != nil {
 			return fmt.Errorf("enter a cluster: %w", err)
@@ -211,7 +211,7 @@ func (n *Node) startRaft(newCluster string, first ...*raft.Log) error {
 	if len(first) > 0 || n.isSoleVoter() {
 		n.wg.Go(func() { rt.transport.StartElection(n.ctx) })
 	}
-	return nil
+	return n.findPeers()
 }
 
 func (n *Node) isSoleVoter() bool {
@@ -232,7 +232,7 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	p := n.cfg.Profile
 	transport := n.network.NewTransport(peer.TransportConfig{
 		Term:      func() uint64 { return n.currentTerm(store) },
-		Heartbeat: events.heartbeatDone, HeartbeatLimit: p.Lease, VoterFor: n.voterFor,
+		Heartbeat: events.heartbeatDone, HeartbeatLimit: p.Lease, VoterFor: n.voterFor, CheckEntries: n.checkEntries,
 		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitWrite: store.AwaitWrite, AwaitEntry: store.AwaitEntry, Applied: n.machine.Applied.Get,
 		TransferLimit: p.Election / 2, MaxAppendBytes: MaxCommand, Complete: store.Complete, SnapshotEnd: disk.SnapshotEnd, Logger: raftLogger(n.log, "raft-net"),
 	})
@@ -250,7 +250,11 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	for _, observe := range []raft.FilterFn{n.metrics.observe, events.observe} {
 		r.RegisterObserver(raft.NewObserver(nil, false, observe))
 	}
-	return &raftParts{raft: r, store: store, transport: transport, events: events}, nil
+	rt := &raftParts{raft: r, store: store, transport: transport, events: events, committedBefore: n.machine.Applied.Get()}
+	if saved, _ := n.dir.Applied(); rt.positionAt(saved.Index).GetTerm() == saved.Term { // replay reports the error
+		rt.committedBefore = max(rt.committedBefore, saved.Index)
+	}
+	return rt, nil
 }
 
 // currentTerm returns this member's Raft term. While Raft is starting, the term can only be read from the

@@ -151,7 +151,7 @@ func (n *Node) awaitTermEnd(ctx context.Context, term uint64) {
 // could not apply, because the entry would stop that peer at each start. This check also covers entries that followers
 // forward.
 func (n *Node) applyAsLeader(ctx context.Context, e machine.Entry) (index uint64, res []byte, err error) {
-	if n.ctx.Err() != nil || !n.isRaftLeader() {
+	if n.ctx.Err() != nil || !n.isRaftLeader() || !n.hasAsked.Load() {
 		return 0, nil, ErrNoLeader
 	}
 	if err := n.checkEntryLevel(e.Envelope); err != nil {

@@ -145,12 +145,16 @@ func (n *Node) readIndexOnce(r *round, began time.Duration) (res readIndex, err 
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, min(n.limits.answer, n.timeLeft(began)))
 	defer cancel()
+	applied := n.machine.Applied.Get()
 	metrics, asked, term := n.metrics.asFollower, time.Now(), rt.CurrentTerm()
 	if rt.State() == raft.Leader {
 		metrics = n.metrics.asLeader
 		res, err = n.readIndexAsLeader(ctx, n.MemberID(), term, r.renew)
 	} else {
 		res, err = n.readIndexAsFollower(ctx, term, r.renew)
+		if err == nil && res.index < applied {
+			err = n.retire(Contradicted, "it has applied log entry %d, but the leader has committed only %d", applied, res.index)
+		}
 	}
 	metrics.update(len(r.reads), time.Since(asked), err)
 	return res, err

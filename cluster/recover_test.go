@@ -69,8 +69,8 @@ func TestRecoverFromTheLastSurvivor(t *testing.T) {
 			l := listen(t)
 			cfg, _ := testConfig(t, stale.cfg.NodeID, l)
 			cfg.DataDir, cfg.Expect, cfg.Join, cfg.Advertise = stale.cfg.DataDir, 3, stale.cfg.Join, stale.cfg.Advertise
-			if _, err := Open(cfg); !errors.Is(err, ErrOtherCluster) {
-				t.Errorf("a member of before: %v, want ErrOtherCluster", err)
+			if _, err := Open(cfg); !errors.Is(err, ErrRetired) {
+				t.Errorf("a member of before: %v, want ErrRetired", err)
 			}
 			if err := os.RemoveAll(rest[1].cfg.DataDir); err != nil {
 				t.Fatal(err)
@@ -161,7 +161,7 @@ func TestRecoveredPeerIsNotKeptFromStartingByOneOfBefore(t *testing.T) {
 	before.Close()
 	cfg, _ := testConfig(t, before.cfg.NodeID, listen(t))
 	cfg.DataDir, cfg.Expect, cfg.Join, cfg.Advertise = before.cfg.DataDir, 3, before.cfg.Join, before.cfg.Advertise
-	if _, err := Open(cfg); !errors.Is(err, ErrOtherCluster) {
-		t.Errorf("the one of before: %v, want ErrOtherCluster", err)
+	if _, err := Open(cfg); !errors.Is(err, ErrRetired) {
+		t.Errorf("the one of before: %v, want ErrRetired", err)
 	}
 }

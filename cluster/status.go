@@ -194,6 +194,9 @@ func (n *Node) DiskSpace() (free, size uint64) {
 // UUID returns the UUID of the cluster, or "" if this peer does not belong to one yet.
 func (n *Node) UUID() string { return n.dir.Identity().UUID }
 
+// LostMembers returns the peer addresses of the other members before the recovery of this one, by node ID.
+func (n *Node) LostMembers() map[string]string { return n.dir.Identity().Lost }
+
 // MemberIDs returns the member IDs in the newest Raft configuration in this peer's log, committed or not.
 func (n *Node) MemberIDs() []string { return n.members().IDs() }
 

@@ -2,25 +2,36 @@ package findings
 
 import (
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
 )
 
-// separateServers finds name servers that brokers use together, but that do not form a cluster. Each of them looks like a
-// healthy single server. Helm charts and Compose files that were written for the Apache name server start them this way.
+// separateServers finds name servers that brokers use together, but that do not form a cluster. Helm charts and Compose files that
+// were written for the Apache name server start them this way, and so does a recovery. This server may have the only copy of the data.
 func separateServers(s *Snapshot) []Finding {
 	if len(s.Peers) != 1 || len(s.NameServers) < 2 {
 		return nil
 	}
-	return []Finding{{
+	self := s.Peers[0].ID
+	f := Finding{
 		Title:   fmt.Sprintf("Brokers use the name servers %s, but these do not share data", joinNames(s.NameServers)),
 		Affects: "KV entries, the order of topics and removed write permissions exist on one server only, so clients get different answers.",
-		About:   about(kindPeer, s.Peers[0].ID),
-		Fix: byHand("to make them one cluster, start each server with an empty data directory and these variables. HOST is its own name, and FILE a copy of the same secret from: namesrv cluster secret FILE") +
-			"\n" + byHand("%s", joinSettings(s.NameServers)) +
-			"\n" + byHand("to keep the data of this server, follow docs/grow.md instead. Other name servers: remove them from namesrvAddr of the brokers"),
-	}}
+		About:   about(kindPeer, self),
+		Fix: byHand("to make them one cluster with the data of %s, follow docs/grow.md. Other name servers: remove them from namesrvAddr of the brokers", self) +
+			"\n" + byHand("only if no server has data to keep: start each with a new --data-dir and these variables. HOST is its own name, and FILE a copy of the same secret from: namesrv cluster secret FILE") +
+			"\n" + byHand("%s", joinSettings(s.NameServers)),
+	}
+	if len(s.LostMembers) > 0 {
+		f.Title = fmt.Sprintf("Peer %s was recovered, and the other peers have not joined it yet", self)
+		f.Affects = "Its data directory is the only copy of the data."
+		f.Fix = byHand("unless this is a rehearsal: move the directories of the other peers aside, start them, and run on %s:", self)
+		for _, id := range slices.Sorted(maps.Keys(s.LostMembers)) {
+			f.Fix += "\n" + Command("namesrv cluster join", id, s.LostMembers[id])
+		}
+	}
+	return []Finding{f}
 }
 
 // joinSettings returns the environment variables with which separate name servers would form one cluster.

@@ -41,6 +41,8 @@ type Snapshot struct {
 	// NameServers is the list of name servers that a broker has in its configuration. It is empty if the cluster has
 	// more than one peer.
 	NameServers []string
+	// LostMembers contains the peer addresses of the other members before a recovery of this peer, by node ID.
+	LostMembers map[string]string
 
 	topicSums
 }

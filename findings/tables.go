@@ -15,7 +15,7 @@ func differentTables(s *Snapshot) (found []Finding) {
 		if p.Outvoted {
 			found = append(found, Finding{
 				Title:   fmt.Sprintf("Peer %s has other tables than the majority of the voters", p.ID),
-				Affects: "Its clients can get wrong answers. As the leader, it can pass its tables on to other peers.",
+				Affects: "Its clients may have got wrong answers. It stops by itself, unless it runs a release before 1.1.0.",
 				About:   about(kindPeer, p.ID),
 				Fix:     replaceSteps(s, p),
 			})
@@ -37,7 +37,7 @@ func differentTables(s *Snapshot) (found []Finding) {
 // replaceSteps returns the steps that give a peer the tables of the majority.
 func replaceSteps(s *Snapshot, p Peer) string {
 	var steps []string
-	if p.Leader {
+	if p.Leader && p.Answered {
 		transfer := "namesrv cluster transfer"
 		if at := slices.IndexFunc(s.Peers, func(to Peer) bool { return to.Answered && !to.Learner && !to.Outvoted }); at >= 0 {
 			transfer = Command(transfer, s.Peers[at].ID)

@@ -41,9 +41,19 @@ type Identity struct {
 	// Former contains the UUIDs of earlier clusters: "namesrv recover" creates a cluster with a new UUID from the data of
 	// an old one.
 	Former []string `json:"recovered_from,omitempty"`
+	// Lost contains the peer addresses of the other members before the last recovery, by node ID.
+	Lost map[string]string `json:"lost_members,omitempty"`
+	// Retired is set once this member has found that its data is not that of the cluster. Only a recovery can use it then.
+	Retired *Retirement `json:"retired,omitempty"`
 	// Removed is set once the cluster has removed this member. The peer must not start
 	// with this directory again.
 	Removed bool `json:"removed,omitempty"`
+}
+
+// Retirement says why a member must not start again.
+type Retirement struct {
+	Reason string `json:"reason"` // a cluster.Reason
+	Text   string `json:"text"`
 }
 
 // Identity returns the present content of identity.json.

@@ -3,6 +3,7 @@ package machine
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/raft"
 )
@@ -61,4 +62,13 @@ func (m Members) IDs() (ids []string) {
 		ids = append(ids, string(s.ID))
 	}
 	return ids
+}
+
+// NodeOf returns the node ID in a member ID. A member ID consists of the node ID, which the operator has chosen, and a
+// random part, which was made together with the data directory.
+func NodeOf(member string) string {
+	if i := strings.LastIndexByte(member, '-'); i > 0 {
+		return member[:i]
+	}
+	return member
 }

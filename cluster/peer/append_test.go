@@ -150,7 +150,7 @@ func TestCommittedNamesTheTermOfTheEntry(t *testing.T) {
 func TestSingleRequestWaitsForTheLeadersWrite(t *testing.T) {
 	full := errors.New("disk is full")
 	cfg := TransportConfig{Term: func() uint64 { return 1 }, Heartbeat: func(raft.ServerID, bool) {}, HeartbeatLimit: time.Minute,
-		AwaitWrite: func() error { return full }, Logger: hclog.NewNullLogger()}
+		AwaitWrite: func() error { return full }, CheckEntries: func(*raft.AppendEntriesRequest) error { return nil }, Logger: hclog.NewNullLogger()}
 	leader, follower := start(t, testLocal{"a-1", "ours"}).NewTransport(cfg), start(t, testLocal{"b-1", "ours"}).NewTransport(cfg)
 	defer leader.Close()
 	defer follower.Close()

@@ -31,6 +31,9 @@
 // therefore refuses all senders that name a member. Senders that name no member can only make the requests
 // [KindIntroduce] and [KindAdmit]. Without TLS, anyone who reaches the port can claim to be a member.
 //
+// Members also exchange their newest committed log entries. The one that is ahead compares, and refuses the connection if its log
+// has another entry there.
+//
 // At most 32 incoming connections can be untrusted at a time. Each further one closes the oldest of them.
 //
 // # Concurrency

@@ -25,6 +25,8 @@ var (
 	// ErrConnectionLost is returned if a connection ended before the response arrived. The next call
 	// opens a new connection.
 	ErrConnectionLost = errors.New("connection to peer lost")
+	// ErrOtherHistory is returned if two members have committed different log entries. They then exchange nothing.
+	ErrOtherHistory = errors.New("the two peers have committed different log entries, as after a restore of volumes")
 
 	errRefused = errors.New("peer refused the connection")
 )

@@ -49,6 +49,9 @@ func (n *Network) greet(c net.Conn, kind byte, wantedID string) (receiver, error
 		duplicate := &DuplicateError{Member: local, Address: reply.DuplicateAt}
 		n.cfg.Local.Duplicated(duplicate)
 		return receiver{}, duplicate
+	case reply.Contradicts || n.cfg.Local.Contradicts(reply.Committed):
+		n.warn("history "+wantedID, "a peer cannot be reached", ErrOtherHistory, "member", wantedID)
+		return receiver{}, fmt.Errorf("%w: %w", errRefused, ErrOtherHistory)
 	case wantedID != "" && reply.Member == wantedID:
 		// Store the feature level of the other member, which says what log entries it can apply. The error can be
 		// ignored, because the other member does the same check, and sets reply.Error if it fails.
@@ -66,6 +69,7 @@ func (n *Network) hello(to string) *clusterpb.Hello {
 	hello := &clusterpb.Hello{Version: handshakeVersion, From: member, To: to, KnownLevel: known, Address: n.cfg.Advertise, Process: n.process}
 	if to != "" {
 		hello.Cluster, hello.ClusterLevel = cluster, level
+		hello.Committed, _ = n.cfg.Local.Committed()
 	}
 	return hello
 }
@@ -118,7 +122,7 @@ func (n *Network) welcome(c net.Conn) (sender, error) {
 			n.LearnAddress(hello.From, hello.Address)
 		}
 	}
-	if err := writeMessage(c, nil, n.helloReply(refusal)); err != nil {
+	if err := writeMessage(c, nil, n.helloReply(from, refusal)); err != nil {
 		return sender{}, fmt.Errorf("handshake: %w", err)
 	}
 	return from, refusal
@@ -149,13 +153,15 @@ func readHello(c io.ReadWriter) (kind byte, hello *clusterpb.Hello, err error) {
 	return kind, hello, nil
 }
 
-func (n *Network) helloReply(refusal error) *clusterpb.HelloReply {
+func (n *Network) helloReply(to sender, refusal error) *clusterpb.HelloReply {
 	member, _ := n.cfg.Local.Identity()
 	known, level := n.cfg.Local.Levels()
 	reply := &clusterpb.HelloReply{Version: handshakeVersion, Member: member, ClockMillis: uint64(n.clock().Milliseconds()),
 		KnownLevel: known, ClusterLevel: level, Process: n.process}
 	if refusal != nil {
-		reply.Error = refusal.Error()
+		reply.Error, reply.Contradicts = refusal.Error(), errors.Is(refusal, ErrOtherHistory)
+	} else if to.trusted {
+		reply.Committed, _ = n.cfg.Local.Committed()
 	}
 	var duplicate *DuplicateError
 	if errors.As(refusal, &duplicate) {
@@ -185,10 +191,16 @@ func (n *Network) check(kind byte, h *clusterpb.Hello) (sender, error) {
 	if !from.trusted && (kind == connRaft || h.To != "") {
 		return from, errors.New("this peer has not been admitted to your cluster")
 	}
-	if from.trusted {
-		return from, n.cfg.Local.CheckLevels(h.From, h.KnownLevel, h.ClusterLevel)
+	if !from.trusted {
+		return from, nil
 	}
-	return from, nil
+	if _, ok := n.cfg.Local.Committed(); !ok {
+		return from, errors.New("this peer is starting")
+	}
+	if n.cfg.Local.Contradicts(h.Committed) {
+		return from, ErrOtherHistory
+	}
+	return from, n.cfg.Local.CheckLevels(h.From, h.KnownLevel, h.ClusterLevel)
 }
 
 // writeMessage writes prefix, the length of the message m, and m itself in one packet.

@@ -1,6 +1,10 @@
 package peer
 
-import "context"
+import (
+	"context"
+
+	"namesrv/cluster/clusterpb"
+)
 
 // Kind is the kind of a request. A number is never reused for another kind.
 type Kind byte
@@ -71,6 +75,11 @@ type Local interface {
 	// CheckLevels returns an error if this binary or that of another member is too old for the cluster. The two members
 	// then do not connect to each other. The parameters are the results of Levels at the other member.
 	CheckLevels(member string, known, cluster uint32) error
+	// Committed returns the newest log entry that this member knows to be committed, or nil. ok is false while it has not read
+	// its log yet.
+	Committed() (p *clusterpb.Position, ok bool)
+	// Contradicts reports whether this member has committed another entry at the same index. p can be nil.
+	Contradicts(p *clusterpb.Position) bool
 	// Address returns the HOST:PORT of a member in the newest Raft configuration on this peer.
 	Address(member string) (addr string, ok bool)
 	// Serve answers a request from another peer. It must answer a request of KindTerm without waiting, because this

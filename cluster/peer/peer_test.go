@@ -31,6 +31,8 @@ func (l testLocal) Identity() (string, string)               { return l.member, 
 func (l testLocal) Levels() (uint32, uint32)                 { return 1, 1 }
 func (l testLocal) CheckLevels(string, uint32, uint32) error { return nil }
 func (l testLocal) Address(string) (string, bool)            { return "", false }
+func (l testLocal) Committed() (*clusterpb.Position, bool)   { return nil, true }
+func (l testLocal) Contradicts(*clusterpb.Position) bool     { return false }
 func (l testLocal) Duplicated(*DuplicateError)               {}
 func (l testLocal) Disconnected(string)                      {}
 func (l testLocal) Serve(_ context.Context, r Request) Response {

@@ -43,6 +43,8 @@ type TransportConfig struct {
 	AwaitWrite func() error
 	// AwaitEntry returns when the log of this member no longer ends at the given index, or after the given time.
 	AwaitEntry func(after uint64, limit time.Duration)
+	// CheckEntries returns an error if Raft must not get a request of the leader.
+	CheckEntries func(*raft.AppendEntriesRequest) error
 	// VoterFor returns the ID under which Raft gets a candidate's request for a vote. See admitCandidate.
 	VoterFor func(Candidate) raft.ServerID
 
@@ -99,6 +101,10 @@ func (t *Transport) receive(ctx context.Context) {
 				continue
 			}
 			if req, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+				if err := t.cfg.CheckEntries(req); err != nil {
+					rpc.Respond(nil, err)
+					continue
+				}
 				t.commitFirst(ctx, *req)
 				pace.admit(ctx, req.Entries)
 			}

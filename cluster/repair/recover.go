@@ -61,7 +61,7 @@ func Recover(cfg Config) (found Survey, err error) {
 	// Write the identity file last. If the process ends before that, the identity file and the log name
 	// different clusters, and the peer refuses to start.
 	return found, dir.ChangeIdentity(func(id *disk.Identity) {
-		*id = disk.Identity{Format: disk.Format, NodeID: id.NodeID, MemberID: id.MemberID, UUID: found.NewCluster, Former: append(id.Former, id.UUID)}
+		*id = disk.Identity{Format: disk.Format, NodeID: id.NodeID, MemberID: id.MemberID, UUID: found.NewCluster, Former: append(id.Former, id.UUID), Lost: found.Others}
 	})
 }
 

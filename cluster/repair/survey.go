@@ -28,6 +28,8 @@ type Survey struct {
 	NewCluster string   `json:"new_cluster"` // UUID of the new cluster that the recovery has formed; "" = no recovery was done
 	Entries    []Entry  `json:"entries"`     // log entries that cannot be applied, and those in Config.Skip
 	Advertise  string   `json:"-"`           // HOST:PORT of this member in the newest Raft configuration; "" = it is no member
+
+	Others map[string]string `json:"-"` // HOST:PORT of the other members, by node ID
 }
 
 // Entry describes one log entry, so that an operator can decide whether a recovery should skip it.
@@ -70,7 +72,10 @@ func survey(cfg *Config, id disk.Identity, store *disk.Store) (Survey, error) {
 		return s, errors.New("nothing to recover: the log is empty")
 	}
 	all := machine.MembersOf(found.Members)
-	s.Members = all.IDs()
+	s.Members, s.Others = all.IDs(), make(map[string]string)
+	for _, other := range all.Without(s.MemberID) {
+		s.Others[machine.NodeOf(string(other.ID))] = string(other.Address)
+	}
 	if self, isMember := all.Find(s.MemberID); isMember {
 		s.Advertise = string(self.Address)
 	}

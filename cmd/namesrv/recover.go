@@ -15,11 +15,9 @@ import (
 	"namesrv/cluster/repair"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/findings"
-	"namesrv/format1"
-	"namesrv/fsm"
 	"namesrv/internal/hostport"
 	"namesrv/internal/visible"
-	"namesrv/nameserver/store"
+	"namesrv/server"
 	"namesrv/server/advice"
 )
 
@@ -69,12 +67,8 @@ func recoverGroup(c *cli.Context) error {
 	if err != nil {
 		return kit.Usagef(c, "--skip: %v", err)
 	}
-	run := format1.Survey
-	if c.Bool(flagYes) {
-		run = format1.Recover
-	}
-	found, err := run(repair.Config{DataDir: dir, Advertise: advertise, Skip: skip, Machine: store.NewTables(), Describe: fsm.Describe,
-		Logger: visible.NewLogger(hclog.LoggerOptions{Output: c.App.ErrWriter, Level: hclog.Error})})
+	found, err := server.Recovery{DataDir: dir, Advertise: advertise, Skip: skip, OnlyLooks: !c.Bool(flagYes),
+		Logger: visible.NewLogger(hclog.LoggerOptions{Output: c.App.ErrWriter, Level: hclog.Error})}.Run()
 	if err != nil {
 		return explainRecover(err)
 	}
@@ -121,7 +115,7 @@ func surveyTable(w io.Writer, s repair.Survey) {
 			"  namesrv recover --data-dir %s%s --yes\n", findings.Word(s.DataDir), skipFlags(s.Entries))
 		return
 	}
-	fmt.Fprintf(w, "\n%s is now a cluster by itself. Start it as before. For every other peer, empty its data directory, start it as\n"+
+	fmt.Fprintf(w, "\n%s is now a cluster by itself. Start it as before. For every other peer, move its data directory aside, start it as\n"+
 		"before, and run on %s:\n  namesrv cluster join ID PEER_ADDR\n", kit.Cell(s.NodeID), kit.Cell(s.NodeID))
 }
 

@@ -53,7 +53,7 @@ func For(err error) string {
 	case errors.Is(err, cluster.ErrNoPeer):
 		return "check its --peer-advertise, and that both peers have the same --peer-secret-file or --peer-ca"
 	case errors.As(err, &term):
-		return "stop that member. If it is this one that is wrong, empty its --data-dir and let it join with --replace"
+		return "stop that member. If it is this one that is wrong, move its --data-dir aside and let it join with --replace"
 	}
 	return ""
 }
@@ -64,14 +64,14 @@ func For(err error) string {
 var reasonAdvice = map[cluster.Reason]string{
 	cluster.NotAdmitted:     "run this on a member of the cluster, with --replace in the place of a lost member, or with --replica for a replica: namesrv cluster join NODE ADDRESS",
 	cluster.LostDirectory:   "if this peer lost its directory, run on a member: namesrv cluster join NODE ADDRESS --replace",
-	cluster.FormedAlone:     "start it without --bootstrap-expect and --join and let the others join it, or empty the directory",
+	cluster.FormedAlone:     "start it without --bootstrap-expect and --join and let the others join it, or move the directory aside",
 	cluster.BadAddress:      "give the HOST:PORT of its --peer-advertise",
 	cluster.UnknownHost:     "check that name, and the DNS of this host",
 	cluster.Unreachable:     startAdvice,
 	cluster.NotAPeer:        startAdvice,
 	cluster.OtherSecret:     sameSecretAdvice,
 	cluster.OldRelease:      "stop all peers of the old release before you start the new one",
-	cluster.OtherCluster:    "give the right --data-dir, or empty this one and let the peer join anew",
+	cluster.OtherCluster:    "give the right --data-dir, or move this one aside and let the peer join anew",
 	cluster.OtherNode:       "check its address and --node-id",
 	cluster.OtherAddress:    "use that address, or start it with --peer-advertise ADDRESS",
 	cluster.OtherJoinList:   "give all peers the same --join list",
@@ -86,6 +86,8 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.IsReplica:       "name a voter, or first: namesrv cluster promote NODE",
 	cluster.KeepsRole:       "start the other voters first",
 	cluster.StaysReplica:    "check it with namesrv cluster members",
+	cluster.Replaced:        "move the directory aside, start this peer, and run on a member of the new cluster: namesrv cluster join NODE ADDRESS. See docs/recover.md#a-lost-site-returns",
+	cluster.Contradicted:    "move the directory aside, start this peer, and run on another one: namesrv cluster join NODE ADDRESS --replace. See docs/recover.md#the-majority-contradicts-a-peer",
 	cluster.NotVoter:        "wait until namesrv cluster members shows it as a follower",
 }
 

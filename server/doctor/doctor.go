@@ -173,7 +173,7 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &findings.Snapshot{Now: time.Now(), NameServers: d.nameServers, HasLeader: readErr == nil, IsAlone: node.IsAlone()}
+	s := &findings.Snapshot{Now: time.Now(), NameServers: d.nameServers, LostMembers: node.LostMembers(), HasLeader: readErr == nil, IsAlone: node.IsAlone()}
 	others := d.addPeers(s, members, conditions, waiting)
 	addTables(s, tables.Copy.State(), tables.State(), connections)
 	found := d.history.Check(s, others...)

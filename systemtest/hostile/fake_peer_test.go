@@ -49,6 +49,8 @@ func (f *fakePeer) Identity() (member, cluster string)     { return f.id.MemberI
 func (*fakePeer) Levels() (known, cluster uint32)          { return fsm.Level, 0 }
 func (*fakePeer) CheckLevels(string, uint32, uint32) error { return nil }
 func (*fakePeer) Disconnected(string)                      {}
+func (*fakePeer) Committed() (*clusterpb.Position, bool)   { return nil, true }
+func (*fakePeer) Contradicts(*clusterpb.Position) bool     { return false }
 func (*fakePeer) Duplicated(*peer.DuplicateError)          {}
 
 func (f *fakePeer) Address(member string) (addr string, ok bool) {

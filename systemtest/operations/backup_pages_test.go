@@ -204,7 +204,7 @@ func outputPattern(line string) *regexp.Regexp {
 func checkLostDir(t *testing.T, h *hostedPeer, line *regexp.Regexp) {
 	t.Helper()
 	h.runCommands(t, `systemctl stop namesrv; mv "$NAMESRV_DATA_DIR" "$NAMESRV_DATA_DIR.new"; mv "$NAMESRV_DATA_DIR.lost" "$NAMESRV_DATA_DIR"`)
-	for range 2 { // try twice, because the first attempt must not change the directory
+	for range 2 { // the second time, the directory itself says why
 		code, _, stderr := h.tryCommands(t, "exec namesrv server")
 		lines := strings.Split(strings.TrimSpace(stderr), "\n")
 		if last := lines[len(lines)-1]; code != 1 || !line.MatchString(last) {
@@ -257,7 +257,7 @@ func TestBackupPage(t *testing.T) {
 	want := digest(t, ns1)
 	restored := 0
 	for _, block := range slices.Concat(harness.PageBlocks(t, "nightly-backup.md", "sh"), harness.PageBlocks(t, "backup.md", "sh")) {
-		for _, name := range block.Hosts {
+		for _, name := range slices.DeleteFunc(block.Hosts, func(name string) bool { return name == "volumes" }) { // see TestVolumesPage
 			n := hosts[name].Node
 			if strings.Contains(block.Text, "snapshot restore") {
 				harness.Put(t, n.Client, "mistake", fmt.Sprint(restored)) // the restore must remove this key

@@ -12,7 +12,7 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestDifferentTablesAreFound promises that all peers report a peer with a changed table within a minute, whether the
+// TestDifferentTablesAreFound promises that a peer with a changed table stops within a minute, and the others report it, whether the
 // cluster is idle or not, and that the commands from "namesrv doctor" repair it.
 func TestDifferentTablesAreFound(t *testing.T) {
 	harness.Parallel(t)
@@ -28,10 +28,13 @@ func TestDifferentTablesAreFound(t *testing.T) {
 			harness.MakeLeader(t, c, damaged)
 			harness.StartWriters(t, writers, c.Clients(damaged)...)
 			began := time.Now()
-			awaitMetric(t, c, "namesrv_tables_differ", func(v float64) bool { return v == 1 })
+			intact := &harness.Cluster{Nodes: c.Nodes[1:]}
+			awaitMetric(t, intact, "namesrv_tables_differ", func(v float64) bool { return v == 1 })
+			awaitRetired(t, damaged, "has other tables")
+			harness.AwaitReady(t, intact.Nodes...)
 			t.Logf("found after %v", harness.Since(began))
 			var fix string
-			for _, n := range c.Nodes {
+			for _, n := range intact.Nodes {
 				first := findings(t, n)[0]
 				if fix = first.Fix; first.Rule != "tables-differ" || len(first.About) != 1 || first.About[0].Name != damaged.ID {
 					t.Fatalf("first problem at %s: %+v", n.ID, first)

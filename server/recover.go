@@ -1,0 +1,31 @@
+package server
+
+import (
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/cluster"
+	"namesrv/cluster/repair"
+	"namesrv/format1"
+	"namesrv/fsm"
+	"namesrv/nameserver/store"
+)
+
+// ErrRetired is the result of Run for a data directory that a recovery has replaced, or that the majority contradicts.
+var ErrRetired = cluster.ErrRetired
+
+// Recovery describes a run of "namesrv recover". See [repair.Config] for the fields.
+type Recovery struct {
+	DataDir, Advertise string
+	Skip               []uint64
+	OnlyLooks          bool
+	Logger             hclog.Logger
+}
+
+// Run makes a new cluster from the data directory of a stopped peer, and describes what it has found there.
+func (r Recovery) Run() (repair.Survey, error) {
+	cfg := repair.Config{DataDir: r.DataDir, Advertise: r.Advertise, Skip: r.Skip, Machine: store.NewTables(), Describe: fsm.Describe, Logger: r.Logger}
+	if r.OnlyLooks {
+		return format1.Survey(cfg)
+	}
+	return format1.Recover(cfg)
+}
