@@ -114,7 +114,7 @@ func Replace(peer string) Step {
 	return step("Replace", func(w *world) func() {
 		if p := w.peer(peer); w.memberChanges == 0 && (!p.isVoter || len(w.voters()) >= 3) {
 			restart := p.halt(killed)
-			p.dir, p.founds, p.wasCurrent = w.newDir(), false, time.Time{}
+			p.empty()
 			restart()
 			w.spawn(func() { w.changeMembers(p.join) })
 		}
@@ -135,6 +135,7 @@ func (p *peer) join() bool {
 // changeMembers repeats a change until it succeeds. Meanwhile, it is unknown who votes.
 func (w *world) changeMembers(try func() bool) {
 	w.memberChanges++
+	w.observe()
 	defer w.fault(func() { w.memberChanges-- })()
 	for !try() && w.sleep(w.ctx, 3*time.Second) {
 		w.checkMembersChange()

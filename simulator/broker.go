@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -260,7 +261,7 @@ func (r *brokerRun) serve(f *rocketmq.Frame) *rocketmq.Frame {
 	case r.group.ChecksKeys && f.Fields["Signature"] == "":
 		return &rocketmq.Frame{Code: rocketmq.NoPermission, Remark: "username cannot be null"}
 	case f.Code == codeConfig:
-		return &rocketmq.Frame{Body: fmt.Appendf(nil, "brokerId=%d\nbrokerName=%s\n", r.role, r.group)}
+		return &rocketmq.Frame{Body: r.config()}
 	case r.group.Mode != Controlled:
 		return &rocketmq.Frame{Code: rocketmq.SystemError}
 	case f.Code == codeEpochs:
@@ -270,6 +271,17 @@ func (r *brokerRun) serve(f *rocketmq.Frame) *rocketmq.Frame {
 		return new(rocketmq.Frame)
 	}
 	return &rocketmq.Frame{Code: rocketmq.NotSupported}
+}
+
+func (r *brokerRun) config() []byte {
+	role, servers := "SLAVE", make([]string, len(r.group.knows))
+	if r.role == 0 {
+		role = "SYNC_MASTER"
+	}
+	for i, p := range r.group.knows {
+		servers[i] = p.addr(clientPort).String()
+	}
+	return fmt.Appendf(nil, "brokerName=%s\nbrokerRole=%s\nnamesrvAddr=%s\n", r.group, role, strings.Join(servers, ";"))
 }
 
 func (b *broker) halt(how ending) (restart func()) {

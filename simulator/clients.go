@@ -42,7 +42,7 @@ func (p *peer) askRoutes() {
 }
 
 func (p *peer) askRoute(topic string) {
-	run := p.run
+	run, stored := p.run, p.w.stored
 	answer := p.client.call(p, rocketmq.RouteOf(topic))
 	if run == nil || run != p.run {
 		return
@@ -53,7 +53,7 @@ func (p *peer) askRoute(topic string) {
 	}
 	r := route{answer, topic, p.w.parseRoute(answer.Body)}
 	if r.isCurrent() {
-		p.wasCurrent = time.Now()
+		p.wasCurrent, p.hadStored = time.Now(), stored
 	}
 	p.w.checkRoute(r)
 }
@@ -118,7 +118,7 @@ func (w *world) writeValues() {
 		}
 		w.written++
 		answer := p.client.call(p, rocketmq.PutKV(cluster, "counter", strconv.Itoa(w.written)))
-		if w.checkWrite(answer); answer.isOK() {
+		if w.checkWrite(answer); answer.isOK() && w.written > w.lostUpTo {
 			w.stored = w.written
 			pick(w.rng, w.peers).readValue()
 		}

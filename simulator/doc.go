@@ -2,6 +2,7 @@
 // the product against what it knows to be true. CONTRIBUTING.md says how to use it.
 //
 //	schedule.go, faults.go, admin.go   what can happen, as steps of a schedule
+//	volumes.go                         restored volumes and recoveries, and what they may lose
 //	random.go                          the schedule of a seed
 //	world.go, peer.go, broker*.go      the programs; a peer is the unchanged server.Run
 //	clients.go                         asks the peers all the time

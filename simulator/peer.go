@@ -35,6 +35,7 @@ type peer struct {
 	run     *peerRun                  // nil while it is down
 	leaving *peerRun                  // the last run, which may still be stopping
 	client  *process                  // on the same host, so that it always reaches the peer
+	copied  *volume
 	peerTruth
 }
 
@@ -104,10 +105,15 @@ func (p *peer) start() {
 		var err error
 		p.w.unlocked(func() { err = server.Run(ctx, cfg) })
 		p.w.hasFailedPeer = p.w.hasFailedPeer || err != nil
-		if ctx.Err() == nil {
+		defer r.kill()
+		switch {
+		case ctx.Err() != nil:
+		case errors.Is(err, server.ErrRetired) && !p.w.setBack.IsZero():
+			p.w.timeline.add(p.name, "exits: "+err.Error())
+			p.replaceRetired()
+		default:
 			p.w.broken(keepsRunning, p.name, "%s has exited: %v", p, err)
 		}
-		r.kill()
 	})
 }
 
@@ -187,6 +193,9 @@ func (p *peer) end(how ending) {
 	r.Kill()
 	r.kill()
 }
+
+// empty gives a stopped peer an empty disk.
+func (p *peer) empty() { p.dir, p.founds, p.wasCurrent = p.w.newDir(), false, time.Time{} }
 
 func (p *peer) forget() {
 	if p.run != nil {

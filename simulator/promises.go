@@ -28,6 +28,7 @@ const (
 const (
 	calmTime     = 35 * time.Second // after the last fault, until all is right again
 	recoveryTime = 30 * time.Second // for a healthy majority, until it works
+	followTime   = 2 * time.Minute  // instead, for a group whose election was lost with a volume
 	passOnTime   = 10 * time.Second // for a peer that is alone but reaches the leader, until the others know what it has heard
 	verdictTime  = 3 * time.Second  // from the last question to a broker until its removal
 
@@ -79,7 +80,7 @@ func (w *world) checkListed(r route, b *brokerRun) {
 func mayLack(r route, b *brokerRun, l *listing) bool {
 	since, master := l.asked.Add(-verdictTime), r.masters[b.group.name]
 	switch {
-	case !l.isOK() && l.from.empty.After(since):
+	case !l.isOK() && l.from.wasEmpty.After(since):
 		return true // a new peer had not got the tables yet, and has refused the registration
 	case !r.isCurrent() && b.unreached[r.from].After(since):
 		return true // the peer is alone, and could not reach the broker
@@ -87,6 +88,8 @@ func mayLack(r route, b *brokerRun, l *listing) bool {
 		return true // the leader could reach the broker neither itself nor through its peer
 	case b.group.Mode == Controlled && l.ID == 0 && (l.Epoch < b.group.epoch || master != "" && master != b.addr):
 		return true // another master has been elected
+	case b.group.wasAhead.After(since):
+		return true // a volume was set back, and the peers have yet to find out who is master
 	}
 	return false
 }
@@ -156,14 +159,16 @@ func (w *world) checkValue(least int, r reply) {
 	if r.isOK() || r.Frame != nil && r.Code == rocketmq.QueryNotFound {
 		value, _ := strconv.Atoi(r.Fields["value"])
 		w.expect(keepsValues, least <= value && value <= w.written, r.from.name, "%s answers %d, want %d to %d", r.from, value, least, w.written)
-		w.stored = max(w.stored, value)
+		if value > w.lostUpTo {
+			w.stored = max(w.stored, value)
+		}
 	}
 }
 
 // checkOneMaster sees every answer and notice that names a master.
 func (w *world) checkOneMaster(g *group, e rocketmq.Elected) {
 	known := g.masters[e.Epoch]
-	w.expect(oneMaster, known == 0 || known == e.Master, g.name, "%s has the masters %d and %d in epoch %d", g, known, e.Master, e.Epoch)
+	w.expect(oneMaster, known == 0 || known == e.Master || e.Epoch <= g.lostEpoch, g.name, "%s has the masters %d and %d in epoch %d", g, known, e.Master, e.Epoch)
 	if g.masters[e.Epoch] = e.Master; e.Epoch > g.epoch {
 		g.epoch, g.changed = e.Epoch, time.Now()
 		w.observe()
@@ -179,6 +184,7 @@ func (w *world) checkElected(g *group, r reply) {
 	if err != nil {
 		w.broken(getsMaster, g.name, "the answer about %s cannot be read: %v", g, err)
 	} else if e.Master != 0 {
+		g.isAhead = g.isAhead && (e.Epoch < g.epoch || r.asked.Before(w.setBack) || g.master() == nil || g.master().addr != e.Addr)
 		w.checkOneMaster(g, e)
 	}
 	since := r.asked.Add(-recoveryTime)
@@ -193,7 +199,7 @@ func (w *world) checkElected(g *group, r reply) {
 // checkNoTrace: 35 s after the last fault, every peer gives linearizable answers, with each live broker in its role. The other
 // checks then decide about dead brokers and permissions.
 func (w *world) checkNoTrace(r route, g *group) {
-	if r.asked.Sub(latest(w.faulty, g.changed)) < calmTime {
+	if calm := r.asked.Sub(latest(w.faulty, g.changed)); calm < calmTime || calm < followTime && g.wasAhead.After(w.faulty) {
 		return
 	}
 	w.expect(leavesNoTrace, r.isCurrent(), r.from.name, "%s is not current", &r)

@@ -13,10 +13,10 @@ func Random(seed uint64) Schedule {
 	s := Schedule{Seed: seed, Layout: d.layout()}
 	faults, changes := d.some(d.faults()), d.some(d.changes())
 	staysBroken := d.IntN(4) == 0 // faults that always end would hide a cluster that is stuck
-	at := 110.0
+	at, restoresAfter := 110.0, d.IntN(8)
 	for storm := range 4 {
 		d.focus = d.IntN(len(s.Groups))
-		length, end := d.seconds(20, 120), at
+		length, began, end := d.seconds(20, 120), at, at
 		kinds := faults
 		if storm == 0 && d.IntN(4) == 0 { // the deadlines of dead brokers are tight only while nothing else fails
 			kinds = []kind{on(Crash, d.broker), on(Hang, d.broker), on(PowerOff, d.broker)}
@@ -41,6 +41,9 @@ func Random(seed uint64) Schedule {
 			s.Steps = append(s.Steps, pick(d.Rand, changes)()[0].At(at-15+d.Float64()*(end-at+20)))
 		}
 		at = end + pick(d.Rand, []float64{20, 60, 100})
+		if storm == restoresAfter {
+			s.Steps, at = append(s.Steps, d.restore(began, end)...), at+60
+		}
 	}
 	return s
 }
@@ -110,6 +113,23 @@ func (d *dice) changes() []kind {
 		on(Drain, d.group), on(Undrain, d.group), on(Elect, d.group), restart(Stop), restart(Stop), restart(Crash),
 		on(Transfer, d.peer), on(ChangeRole, d.peer), on(Replace, d.peer),
 	}
+}
+
+// restore takes the cluster back to a time within a storm, or recovers it afterwards.
+func (d *dice) restore(began, end float64) (steps []Step) {
+	peers := d.Perm(d.Voters + d.Replicas)
+	switch d.IntN(4) {
+	case 0:
+		return []Step{Recover(peerName(peers[0])).At(end + 15).For(d.seconds(1, 40))}
+	case 1:
+		peers = peers[:1]
+	}
+	copied := began + d.Float64()*(end-began)
+	back := copied + 10 + d.Float64()*(end-copied)
+	for _, i := range peers {
+		steps = append(steps, Copy(peerName(i)).At(copied+d.seconds(0.1, 10)), SetBack(peerName(i)).At(back).For(d.seconds(1, 40)))
+	}
+	return steps
 }
 
 // onMost applies a step to so many voters that no majority is left.

@@ -15,10 +15,11 @@ const sampleTime = 500 * time.Millisecond
 
 // truth is what is known about the cluster.
 type truth struct {
-	faults        int       // faults of peers, disks and the network that have not ended
-	faulty        time.Time // there was such a fault
-	memberChanges int       // changes of the members that are under way
-	otherFaults   time.Time // there was a fault besides these changes
+	faults         int       // faults of peers, disks and the network that have not ended
+	faulty         time.Time // there was such a fault
+	memberChanges  int       // changes of the members that are under way
+	membersChanged time.Time // one was
+	otherFaults    time.Time // there was a fault besides these changes
 
 	majority      []*peer // voters that run, have working disks and reach each other; nil if they are too few
 	majoritySince time.Time
@@ -27,6 +28,8 @@ type truth struct {
 	occupants map[string]*brokerRun // the last process at each address
 
 	written, stored int       // the KV counter as it was last sent, and as it was last acknowledged or read
+	lostUpTo        int       // values of the counter up to this one may have been lost
+	setBack         time.Time // a volume was set back, or the cluster was recovered
 	failingSince    time.Time // since when no write has succeeded
 	hasFailedPeer   bool      // server.Run has returned an error
 }
@@ -37,14 +40,18 @@ type peerTruth struct {
 	detached   time.Time // it did not run, or did not reach all running voters, or there was no healthy majority
 	diskFailed time.Time // its disk took no writes
 	wasCurrent time.Time // it gave an answer as linearizable, since it got its disk
-	empty      time.Time // it had not done that yet
+	wasEmpty   time.Time // it had not done that yet
+	hadStored  int       // the KV counter at least, at that answer
 }
 
 // groupTruth is what is known about a broker group.
 type groupTruth struct {
-	epoch   int         // the newest one that a peer has named
-	masters map[int]int // the master of each epoch
-	changed time.Time   // a broker started, ended or got another role
+	epoch     int         // the newest one that a peer has named
+	masters   map[int]int // the master of each epoch
+	changed   time.Time   // a broker started, ended or got another role
+	lostEpoch int         // epochs up to this one may have been lost with a volume
+	isAhead   bool        // no peer has named the newest epoch since then
+	wasAhead  time.Time
 	// restless: a name server could take the next registration for a new one, which ends a wipe as with Apache's server
 	restless time.Time
 
@@ -87,12 +94,13 @@ type fact struct {
 	unsure  bool // a change may or may not have taken effect
 	pending bool
 	changed time.Time
+	lost    time.Time // a volume was set back to before the change
 }
 
 // change sends a request, which reports whether it has certainly taken effect.
 func (f *fact) change(to bool, request func() bool) {
 	f.pending = true
-	if request() {
+	if began := time.Now(); request() && f.lost.Before(began) {
 		f.is, f.unsure = to, false
 	} else if f.is != to {
 		f.unsure = true
@@ -130,6 +138,14 @@ func (w *world) observe() {
 	if w.faults > w.memberChanges || w.memberChanges == 0 {
 		w.otherFaults = now
 	}
+	if w.memberChanges > 0 {
+		w.membersChanged = now
+	}
+	for _, g := range w.groups {
+		if g.isAhead {
+			g.wasAhead = now
+		}
+	}
 	voters := w.voters()
 	if !w.isHealthyMajority(w.majority, len(voters)) {
 		w.majority, w.majoritySince = w.findMajority(voters), now
@@ -144,7 +160,7 @@ func (w *world) observe() {
 			p.detached = now
 		}
 		if p.wasCurrent.IsZero() {
-			p.empty = now
+			p.wasEmpty = now
 		}
 		if d := p.disk.Load(); d != nil && (d.err != nil || d.delay >= 10*time.Second) {
 			p.diskFailed = now

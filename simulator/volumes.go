@@ -1,0 +1,115 @@
+package simulator
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"namesrv/server"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// These steps take the cluster back in time. They may lose what was written after the copy, and nothing else.
+
+// moment is a time, with the KV counter that was acknowledged then.
+type moment struct {
+	at     time.Time
+	stored int
+}
+
+func (w *world) now() moment { return moment{time.Now(), w.stored} }
+
+// volume is a copy of a data directory.
+type volume struct {
+	dir string
+	moment
+}
+
+// Copy takes a snapshot of the volume of a peer.
+func Copy(peer string) Step {
+	return step("Copy", func(w *world) func() {
+		p := w.peer(peer)
+		p.copied = &volume{w.copyDir(p.dir), w.now()}
+		return nil
+	}, peer)
+}
+
+// SetBack kills a peer, and gives it the volume of its last Copy. It does nothing if the members have changed since.
+func SetBack(peer string) Step {
+	return step("SetBack", func(w *world) func() {
+		p := w.peer(peer)
+		if p.copied == nil || !w.membersChanged.Before(p.copied.at) {
+			return nil
+		}
+		restart := p.halt(killed)
+		p.dir = w.copyDir(p.copied.dir)
+		w.loseAfter(p.copied.moment)
+		return restart
+	}, peer)
+}
+
+// Recover kills all peers, and makes a new cluster of one of them. At the end of the step, the others start with their old directories.
+func Recover(peer string) Step {
+	return step("Recover", func(w *world) func() {
+		chosen := w.peer(peer)
+		if w.faults > 0 || chosen.wasCurrent.IsZero() {
+			return nil
+		}
+		var restarts []func()
+		for _, p := range w.peers {
+			if restart := p.halt(killed); p == chosen {
+				defer restart()
+			} else {
+				restarts = append(restarts, restart)
+			}
+		}
+		chosen.isVoter = true
+		recoverDir(chosen.dir)
+		w.loseAfter(moment{chosen.wasCurrent.Add(-callLimit), chosen.hadStored})
+		w.memberChanges++
+		return func() {
+			w.memberChanges--
+			for _, restart := range restarts {
+				restart()
+			}
+		}
+	}, peer)
+}
+
+// recoverDir runs "namesrv recover --yes".
+func recoverDir(dir string) {
+	_, err := server.Recovery{DataDir: dir, Logger: hclog.NewNullLogger()}.Run()
+	must(err)
+}
+
+// loseAfter makes everything uncertain that has happened after a moment.
+func (w *world) loseAfter(m moment) {
+	w.setBack, w.stored, w.lostUpTo = time.Now(), min(w.stored, m.stored), w.written
+	for _, g := range w.groups {
+		for _, f := range append(slices.Collect(maps.Values(g.deleted)), &g.wiped, &g.drained) {
+			if f.pending || !f.changed.Before(m.at) {
+				f.unsure, f.lost = true, time.Now()
+			}
+		}
+		if g.Mode == Controlled && !g.changed.Before(m.at) {
+			g.lostEpoch, g.isAhead = g.epoch+1, true // a handover may have used the next one
+		}
+	}
+	for _, r := range w.occupants {
+		clear(r.listings)
+		if r.ended.IsZero() || !r.ended.Before(m.at.Add(-longestDeadline)) {
+			r.dismissed, r.missed, r.wasBusy = time.Time{}, time.Time{}, !r.ended.IsZero()
+			clear(r.goodbyes)
+		}
+	}
+}
+
+// replaceRetired does what the last message of a retired peer says.
+func (p *peer) replaceRetired() {
+	restart := p.halt(killed)
+	p.w.timeline.add("admin", "moves the directory of "+p.name+" aside")
+	p.empty()
+	restart()
+	p.w.changeMembers(p.join)
+}

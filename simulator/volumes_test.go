@@ -1,0 +1,138 @@
+package simulator
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/internal/rocketmq"
+)
+
+func hasLine(t *testing.T, result Result, parts ...string) {
+	t.Helper()
+	if !slices.ContainsFunc(result.Log, func(line string) bool {
+		return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(line, part) })
+	}) {
+		t.Errorf("no line of the log has %q", parts)
+	}
+}
+
+// TestLostSiteReturns promises that the old peers take no write, say why they stop, and can join. They do not start with --join.
+func TestLostSiteReturns(t *testing.T) {
+	result := play(t, fleet, Replace("n1").At(40), Replace("n2").At(50), Recover("n0").At(80).For(90),
+		shows("n0", "/v1/findings", "namesrv cluster join n1 n1:9875\\nnamesrv cluster join n2 n2:9875", "--data-dir").At(160))
+	hasLine(t, result, "n1 ", "exits", "namesrv recover has replaced")
+	hasLine(t, result, "n2 ", "exits", "namesrv recover has replaced")
+	if slices.ContainsFunc(result.Log, func(line string) bool { return strings.HasPrefix(line, " 17") && strings.Contains(line, "leading") }) {
+		t.Error("an old peer has led")
+	}
+}
+
+// TestRehearsalStopsNobody recovers a copy on another host while its original is down, with the same --join.
+func TestRehearsalStopsNobody(t *testing.T) {
+	result := playStory(t, fleet, 80, func(s story) {
+		original := s.peer("n2")
+		restart := s.stopPeer(original)
+		twin := s.newPeer(len(s.peers))
+		twin.dir, twin.name, twin.founds = s.copyDir(original.dir), original.name, true
+		recoverDir(twin.dir)
+		twin.start()
+		s.awaitReady(twin)
+		s.wait(30)
+		restart()
+		s.wait(30)
+		s.check(s.isReady(twin), "the rehearsal has stopped")
+	})
+	lacksLine(t, result, "exits")
+}
+
+// setBackAll restores all volumes at 100 s. n2 has the newest one, and starts at the given second.
+func setBackAll(lateStart float64, steps ...Step) []Step {
+	return append(steps, Copy("n0").At(80), Copy("n1").At(80), CreateTopic("a").At(81), Drain("b").At(82), Copy("n2").At(90),
+		SetBack("n0").At(100).For(1), SetBack("n1").At(100).For(1), SetBack("n2").At(100).For(lateStart-100), CreateTopic("c").At(115))
+}
+
+// TestVolumesAreSecondsApart promises that the peer which the others contradict gives no current answer, and that writes after the
+// restore stay. After an election between the copies, both histories have the same term, or the lost one has a later one.
+func TestVolumesAreSecondsApart(t *testing.T) {
+	for name, steps := range map[string][]Step{
+		"earlier term": setBackAll(130),
+		"same term":    setBackAll(130, Transfer("n1").At(80.5)),
+		"later term":   setBackAll(130, Transfer("n1").At(80.5), Transfer("n0").At(83), Transfer("n2").At(85)),
+		"late line":    setBackAll(101, Transfer("n1").At(80.5), Cut("n2", "*").At(100).For(30)),
+	} {
+		t.Run(name, func(t *testing.T) {
+			result := play(t, fleet, steps...)
+			hasLine(t, result, "n2 ", "exits", "restore of volumes")
+			lacksLine(t, result, "n0    exits")
+			lacksLine(t, result, "n1    exits")
+		})
+	}
+}
+
+func TestVolumesStartTogether(t *testing.T) {
+	for seed := range uint64(4) {
+		report(t, Run(t, Schedule{Seed: seed, Layout: threePeers, Steps: []Step{Copy("n0").At(40), Copy("n1").At(40), CreateTopic("a").At(41), Copy("n2").At(50),
+			SetBack("n0").At(60).For(1), SetBack("n1").At(60).For(1), SetBack("n2").At(60).For(1)}}))
+	}
+}
+
+var controlled = Layout{Voters: 1, Groups: []Group{{Mode: Controlled, Slaves: 1}, {}}}
+
+// TestVolumeIsOlderThanAFailOver promises that the real master is routed within 35 s, whichever broker registers first, and that
+// the next fail-over works.
+func TestVolumeIsOlderThanAFailOver(t *testing.T) {
+	for pause := 1.0; pause < 30; pause += 7 {
+		playStory(t, controlled, 80, func(s story) {
+			g := s.group("a")
+			s.begin(Copy("n0"))
+			restart := s.begin(Crash(g.master().name))
+			s.wait(10)
+			restart()
+			s.wait(40)
+			real := g.master()
+			restart = s.begin(SetBack("n0"))
+			s.wait(pause)
+			restart()
+			s.see(35, s.peers, sight{topic: "a", has: `"0":"` + real.addr})
+			s.wait(15)
+			s.begin(Crash(real.name))
+			s.within(10, "the other broker is master", func() bool { return g.master() != nil })
+		})
+	}
+}
+
+// TestRealMasterIsGoneAfterARestore promises an election if the stored master runs as a slave, and nobody else claims its place.
+func TestRealMasterIsGoneAfterARestore(t *testing.T) {
+	playStory(t, controlled, 80, func(s story) {
+		s.begin(Copy("n0"), Elect("a"))
+		s.wait(40)
+		restart := s.begin(SetBack("n0"), Crash(s.group("a").master().name))
+		restart()
+		s.within(followTime.Seconds(), "a broker is master", func() bool { return s.group("a").master() != nil })
+	})
+}
+
+// TestVolumeIsOlderThanTheSyncStateSet promises that a master can still report its slaves.
+func TestVolumeIsOlderThanTheSyncStateSet(t *testing.T) {
+	playStory(t, controlled, 80, func(s story) {
+		g, p := s.group("a"), s.peer("n0")
+		slave := g.brokers[slices.IndexFunc(g.brokers, func(b *broker) bool { return b.run.role != 0 })]
+		s.begin(Copy("n0"))
+		restart := s.begin(Crash(slave.name))
+		s.wait(30)
+		restart()
+		s.wait(30)
+		s.begin(SetBack("n0"))()
+		s.begin(Crash(slave.name))
+		s.within(time.Minute.Seconds(), "the dead slave is not in sync", func() bool {
+			answer := p.client.call(p, rocketmq.Replica{Group: "a"}.Info())
+			if !answer.isOK() {
+				return false
+			}
+			e, _ := rocketmq.ElectedIn(answer.Frame)
+			return len(e.InSync) == 1
+		})
+	})
+}
