@@ -20,6 +20,11 @@ type Addr struct {
 func Parse(text string) (Addr, error) {
 	host, service, err := net.SplitHostPort(text)
 	if err != nil {
+		if at := strings.LastIndexByte(text, ':'); at > 0 && strings.Contains(text[:at], ":") {
+			if _, err := netip.ParseAddr(text[:at]); err == nil {
+				return Addr{}, fmt.Errorf("%q is not of the form HOST:PORT: an IPv6 address needs brackets, as in [%s]%s", text, text[:at], text[at:])
+			}
+		}
 		return Addr{}, fmt.Errorf("%q is not of the form HOST:PORT", text)
 	}
 	port, err := strconv.ParseUint(service, 10, 16)

@@ -1,6 +1,9 @@
 package hostport
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestParse(t *testing.T) {
 	tests := []struct {
@@ -36,5 +39,11 @@ func TestParse(t *testing.T) {
 				t.Errorf("unspecified %v, loopback %v, reachable %v", addr.Unspecified(), addr.Loopback(), addr.CheckReachable())
 			}
 		})
+	}
+}
+
+func TestIPv6WithoutBrackets(t *testing.T) {
+	if _, err := Parse("2001:db8::3:9875"); err == nil || !strings.Contains(err.Error(), "[2001:db8::3]:9875") {
+		t.Errorf("got %v", err)
 	}
 }
