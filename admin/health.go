@@ -125,6 +125,8 @@ func (h *healthReport) addMember(from string, m membership.Member) {
 	case m.Replica:
 	case !m.Reachable:
 		h.complain("%s (%s) cannot be reached from %s", m.ID, m.Peer, from)
+	case m.Voter && m.Alone && m.ID != from:
+		h.complain("%s is alone: see namesrv doctor", m.ID)
 	case !m.Voter:
 		h.warn("%s has no vote yet: it is %d log entries behind", m.ID, m.Lag)
 	case m.Lag > lagLimit:

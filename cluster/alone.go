@@ -40,11 +40,12 @@ type aloneWatch struct {
 	search  chan struct{} // wakes the goroutine that tries to become current
 	removed chan struct{} // this channel is closed when the cluster has removed this member
 
-	mu      sync.Mutex    // this mutex guards the fields below, and all changes of the atomic field failing
-	since   time.Time     // start of the first attempt that has failed
-	aloneAt time.Duration // time of the clock from which this peer is alone
-	last    error         // why the last attempt has failed
-	current chan struct{} // this channel is closed, and replaced by a new one, when this peer is current again
+	mu       sync.Mutex    // this mutex guards the fields below, and all changes of the atomic field failing
+	since    time.Time     // start of the first attempt that has failed
+	aloneAt  time.Duration // time of the clock from which this peer is alone
+	failedAt time.Time     // when an attempt has last failed
+	last     error         // why the last attempt has failed
+	current  chan struct{} // this channel is closed, and replaced by a new one, when this peer is current again
 }
 
 func newAloneWatch(ctx context.Context, log hclog.Logger, limit time.Duration, clock *awake.Clock, try func() error) *aloneWatch {
@@ -117,7 +118,7 @@ func (w *aloneWatch) failed(began time.Duration, err error) (current <-chan stru
 		default:
 		}
 	}
-	w.aloneAt, w.last = min(w.aloneAt, aloneAt), err
+	w.aloneAt, w.last, w.failedAt = min(w.aloneAt, aloneAt), err, time.Now()
 	return w.current
 }
 
@@ -147,6 +148,13 @@ func (w *aloneWatch) isAlone() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.failing.Load() && w.clock.Now() >= w.aloneAt
+}
+
+// hasFailedWithin reports whether an attempt has failed in the given time, even if the next one has succeeded.
+func (w *aloneWatch) hasFailedWithin(d time.Duration) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return time.Since(w.failedAt) < d
 }
 
 // describe returns nil unless this peer is alone.

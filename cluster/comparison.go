@@ -179,7 +179,7 @@ func (n *Node) storeComparison(c *clusterpb.Comparison) {
 	default:
 		n.log.Info("the members no longer have different tables", "index", c.Index)
 	}
-	if slices.Contains(c.Outvoted, n.MemberID()) {
+	if self := n.MemberID(); c.Decided && slices.Contains(c.Compared, self) && slices.Contains(c.Outvoted, self) {
 		_ = n.retire(Contradicted, "a majority of the voters has other tables at log entry %d", c.Index)
 	}
 }
@@ -254,7 +254,7 @@ func judge(last *clusterpb.Comparison, sums checksums, all machine.Members) *clu
 		return sums[string(s.ID)] != nil && !slices.Contains(last.GetOutvoted(), string(s.ID))
 	})
 	isDispute := sums.agreedBy(trusted, len(trusted)) == nil
-	next := new(clusterpb.Comparison)
+	next := &clusterpb.Comparison{Decided: agreed != nil}
 	for _, id := range all.IDs() {
 		own := sums[id]
 		if own != nil && len(sums) > 1 {

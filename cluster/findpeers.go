@@ -25,6 +25,7 @@ type peerFinder struct {
 	node     *Node
 	memberAt map[string]string // the member of this cluster that has last answered at each address
 	runs     map[string]bool   // the members that have answered in the last round
+	copies   []string          // clusters that were seen beside the original of their recovered member
 	warnings loglimit.Limit
 }
 
@@ -110,7 +111,10 @@ func (f *peerFinder) callMembers() error {
 func (f *peerFinder) judgeOther(addr string, p *clusterpb.Introduction) error {
 	n := f.node
 	id := n.dir.Identity()
-	if slices.Contains(p.Former, id.UUID) && !f.runs[p.Member] { // otherwise the original still runs beside its recovered copy
+	if f.runs[p.Member] && !slices.Contains(f.copies, p.Cluster) {
+		f.copies = append(f.copies, p.Cluster)
+	}
+	if slices.Contains(p.Former, id.UUID) && !slices.Contains(f.copies, p.Cluster) {
 		return n.retire(Replaced, "it belongs to cluster %s, which namesrv recover has replaced by cluster %s at %s", id.UUID, p.Cluster, addr)
 	}
 	err := &Error{Kind: ErrOtherCluster, Reason: OtherCluster, Address: addr,
@@ -119,7 +123,7 @@ func (f *peerFinder) judgeOther(addr string, p *clusterpb.Introduction) error {
 	isSettled := knowsOwn || n.HasBeenCurrent() && len(n.members().Voters()) > 1
 	switch {
 	case slices.Contains(id.Former, p.Cluster):
-		f.warnings.For(n.log, addr).Warn("a peer still has the data directory of the cluster from which this one was recovered", "peer", addr, "cluster", p.Cluster)
+		f.warnings.For(n.log, addr).Warn("a peer runs in the cluster from which this one was recovered, which is right only in a rehearsal", "peer", addr, "cluster", p.Cluster)
 	case isSettled || !slices.Contains(n.cfg.Join, addr):
 		f.warnings.For(n.log, addr).Warn("a peer belongs to another cluster", "error", err)
 	default:

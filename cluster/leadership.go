@@ -76,7 +76,6 @@ func (n *Node) lead(ctx context.Context, previous <-chan struct{}) {
 	defer cancel()
 	background.Go(func() { n.promoteNewMembers(ctx) })
 	background.Go(func() { n.raiseLevel(ctx, term) })
-	background.Go(func() { n.leaveIfSlow(ctx, term) })
 	n.cfg.Lead(ctx, Leadership{Node: n, Term: term})
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -17,9 +18,10 @@ const linkPause = time.Second
 
 // linkWatch knows the members that this peer cannot reach directly, although they run.
 type linkWatch struct {
-	mu      sync.Mutex        // this mutex guards the fields below
-	probing map[string]bool   // IDs of the members for which probeLink runs
-	broken  map[string]string // error of the last direct request, by node ID
+	mu      sync.Mutex           // this mutex guards the fields below
+	probing map[string]bool      // IDs of the members for which probeLink runs
+	broken  map[string]string    // error of the last direct request, by node ID
+	narrow  map[string]time.Time // when a link has last lost a large request, but not a small one, by node ID
 }
 
 // BrokenLinks returns the members that answer only if a third member passes the request on. The keys are node IDs, and
@@ -115,4 +117,23 @@ func (w *linkWatch) set(member string, err error) {
 	} else {
 		w.broken[nodeOf(member)] = err.Error()
 	}
+}
+
+func (w *linkWatch) setNarrow(node string, is bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.narrow == nil {
+		w.narrow = make(map[string]time.Time)
+	}
+	if delete(w.narrow, node); is {
+		w.narrow[node] = time.Now()
+	}
+}
+
+// NarrowLinks returns the sorted node IDs of the voters to which small requests have lately passed, but large ones have not.
+func (n *Node) NarrowLinks() (nodes []string) {
+	n.links.mu.Lock()
+	defer n.links.mu.Unlock()
+	maps.DeleteFunc(n.links.narrow, func(_ string, at time.Time) bool { return time.Since(at) > troubleTime })
+	return slices.Sorted(maps.Keys(n.links.narrow))
 }

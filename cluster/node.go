@@ -204,6 +204,7 @@ func (n *Node) startRaft(newCluster *clusterpb.Admit, first ...*raft.Log) error 
 	n.wg.Go(func() { n.saveApplied(rt) })
 	n.wg.Go(func() { n.watchLeadership(leaderships) })
 	n.wg.Go(n.watchDisk)
+	n.wg.Go(n.watchProgress)
 	n.wg.Go(func() { n.watchVoterDisks(rt.raft) })
 	n.wg.Go(n.announceSelf)
 	n.wg.Go(n.watchMembership)

@@ -64,10 +64,14 @@ func (n *Node) storeMembership(conf machine.Configuration) error {
 	if self, isMember := conf.Members.Find(old.MemberID); isMember {
 		address = string(self.Address)
 	}
-	if old.Since == conf.MemberSince && old.Address == address {
+	lost := old.Lost
+	if len(conf.Members) > 1 {
+		lost = nil
+	}
+	if old.Since == conf.MemberSince && old.Address == address && len(lost) == len(old.Lost) {
 		return nil
 	}
-	return n.dir.ChangeIdentity(func(id *disk.Identity) { id.Since, id.Address = conf.MemberSince, address })
+	return n.dir.ChangeIdentity(func(id *disk.Identity) { id.Since, id.Address, id.Lost = conf.MemberSince, address, lost })
 }
 
 // isRemoved reports whether the cluster has removed this member.

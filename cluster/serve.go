@@ -55,6 +55,10 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 		return peer.Response{Payload: binary.BigEndian.AppendUint64(nil, term)}
 	case peer.KindStatus:
 		return n.serveStatus(ctx, req)
+	case peer.KindEcho:
+		return n.serveEcho(req)
+	case peer.KindTrial:
+		return n.serveTrial(ctx)
 	case peer.KindMessage:
 		return n.serveMessage(ctx, req)
 	}

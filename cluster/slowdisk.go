@@ -1,23 +1,17 @@
 package cluster
 
 import (
-	"context"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"namesrv/cluster/machine"
 )
 
 const (
 	// electionWrites is the election timeout, counted in writes. A candidate stores its term and its vote with three
 	// writes, and then each voter does the same. One more is for a write that was already under way.
 	electionWrites = 7
-	// A leader hands over if its writes take at least slowLeaderWrite, and those of a majority are fasterBy times as fast.
-	slowLeaderWrite = 500 * time.Millisecond
-	fasterBy        = 4
 )
 
 // timeouts holds what adjustTimeouts needs besides the write time of this member.
@@ -94,43 +88,6 @@ func (n *Node) majorityWriteTime() time.Duration {
 	}
 	slices.Sort(times)
 	return times[voters.Majority()-1]
-}
-
-// leaveIfSlow runs at the leader, and hands over the leadership if its disk is much slower than those of a majority.
-// Each commit waits for the leader's disk, but only for the fastest of the others.
-//
-// It does not use Raft's transfer, whose steps would each wait for the slow disk.
-func (n *Node) leaveIfSlow(ctx context.Context, term uint64) {
-	for sleep(ctx, n.cfg.Profile.Election) {
-		own := n.WriteTime()
-		if own < slowLeaderWrite || n.writes.age() > 2*n.cfg.Profile.Election { // all disks may have recovered since an older write
-			continue
-		}
-		faster := n.votersFasterThan(ctx, own/fasterBy)
-		if len(faster) < n.members().Voters().Majority() {
-			continue
-		}
-		next, err := n.chooseAmong(ctx, faster)
-		if err != nil || n.termOf(ctx, next) != term { // a slow leader notices late that it has been replaced
-			continue
-		}
-		n.log.Warn("handing over the leadership, because the disk of this peer is slow", "write", own.Round(time.Millisecond), "to", nodeOf(string(next.ID)))
-		if err := n.askToTakeOver(next); err != nil {
-			n.log.Warn("no other voter takes over the leadership", "error", err)
-		}
-	}
-}
-
-// votersFasterThan returns the other voters whose newest write took less than the limit. The usual time would not do:
-// when all disks become slow at once, that of the leader can rise first. Earlier releases report no time, and are left out.
-func (n *Node) votersFasterThan(ctx context.Context, limit time.Duration) (faster machine.Members) {
-	others := n.members().Voters().Without(n.MemberID())
-	for i, st := range n.askStatuses(ctx, others) {
-		if took := time.Duration(st.GetNewestWriteNanos()); took > 0 && took < limit {
-			faster = append(faster, others[i])
-		}
-	}
-	return faster
 }
 
 const (

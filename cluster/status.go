@@ -63,7 +63,7 @@ func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
 		}
 		m.Suspended = errors.Is(errs[i], errSuspended)
 		if st := answers[i]; st != nil {
-			m.Reachable, m.LastIndex, m.Version = true, st.LastIndex, st.Version
+			m.Reachable, m.LastIndex, m.Version, m.Alone = true, st.LastIndex, st.Version, st.Alone
 		}
 	}
 	var longest uint64
@@ -143,7 +143,8 @@ func (n *Node) statusReply() (*clusterpb.StatusReply, error) {
 	_, last := n.lastEntry()
 	usual, newest := n.writes.get()
 	return &clusterpb.StatusReply{Member: n.MemberID(), Version: n.cfg.Version, Applied: n.machine.Applied.Get(), LastIndex: last,
-		ConfigurationIndex: conf.Index, Members: conf.Members.IDs(), UsualWriteNanos: int64(usual), NewestWriteNanos: int64(newest)}, nil
+		ConfigurationIndex: conf.Index, Members: conf.Members.IDs(), UsualWriteNanos: int64(usual), NewestWriteNanos: int64(newest),
+		Troubled: n.isTroubled(), Alone: n.IsAlone()}, nil
 }
 
 // Status returns the status of this peer without waiting for other peers.
@@ -189,6 +190,27 @@ func (n *Node) Status() Status {
 func (n *Node) DiskSpace() (free, size uint64) {
 	u := n.dir.Usage()
 	return u.Free, u.Size
+}
+
+// SnapshotTrouble returns why the last snapshot could not be written, or "". It also reports whether the file system syncs no folders.
+func (n *Node) SnapshotTrouble() (failure string, isUnsynced bool) {
+	rt := n.running.Load()
+	if rt == nil {
+		return "", false
+	}
+	if err := rt.store.SnapshotFailure(); err != nil {
+		failure = err.Err.Error()
+	}
+	return failure, rt.store.SyncsNoFolders()
+}
+
+// PeerAddresses returns the addresses of the other members by their node IDs.
+func (n *Node) PeerAddresses() map[string]string {
+	addrs := make(map[string]string)
+	for _, s := range n.members().Without(n.MemberID()) {
+		addrs[nodeOf(s.ID)] = string(s.Address)
+	}
+	return addrs
 }
 
 // UUID returns the UUID of the cluster, or "" if this peer does not belong to one yet.

@@ -47,3 +47,26 @@ func slowDisks(s *Snapshot) (found []Finding) {
 	}
 	return found
 }
+
+// unsafeSnapshots finds peers that cannot write snapshots, or whose file system does not confirm them.
+func unsafeSnapshots(s *Snapshot) (found []Finding) {
+	for _, p := range s.answeredPeers() {
+		f := Finding{About: about(kindPeer, p.ID)}
+		switch {
+		case p.IsSuspended():
+			continue
+		case p.SnapshotError != "":
+			f.Title = fmt.Sprintf("Peer %s cannot write snapshots", p.ID)
+			f.Affects = "Its Raft log grows until the disk is full."
+			f.Fix = byHand("repair the storage of %s on %s. The error is: %s", p.DataDir, p.ID, p.SnapshotError)
+		case p.SyncsNoFolders:
+			f.Title = fmt.Sprintf("The file system of peer %s cannot sync directories, like some network shares", p.ID)
+			f.Affects = "Snapshots work, but a loss of power can damage the data directory."
+			f.Fix = byHand("stop %s, move %s to a local disk, and start the peer with the new --data-dir", p.ID, p.DataDir)
+		default:
+			continue
+		}
+		found = append(found, f)
+	}
+	return found
+}

@@ -103,6 +103,7 @@ func Rules() []Rule {
 	return []Rule{
 		// These rules come first, because their problems can cause others, or keep other fixes from working.
 		{Name: "loopback-port", Find: loopbackPorts},
+		{Name: "large-packets-lost", Broken: true, Find: narrowLinks},
 		{Name: "majority-lost", Broken: true, Find: lostMajority},
 		{Name: "link-broken", Broken: true, Find: brokenLinks},
 		{Name: "no-leader", Broken: true, Find: failedElections},
@@ -131,6 +132,8 @@ func Rules() []Rule {
 		{Name: "member-down", Broken: true, Find: downMembers},
 		{Name: "disk-full", Find: fullDisks},
 		{Name: "disk-slow", Lasting: 10 * time.Second, Find: slowDisks},
+		{Name: "snapshots-unsafe", Find: unsafeSnapshots},
+		{Name: "dns-fails", Find: failingLookups},
 		{Name: "member-behind", Lasting: 10 * time.Second, Find: slowMembers},
 
 		// These rules find risks.

@@ -1,7 +1,9 @@
 package findings
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -64,4 +66,50 @@ func (s *Snapshot) voterWithAllLinks() *Peer {
 		}
 	}
 	return nil
+}
+
+// narrowLinks finds links that lose large packets. The peer at the other end may seem to be down, because its report is large.
+func narrowLinks(s *Snapshot) []Finding {
+	var pairs []string
+	count := make(map[string]int)
+	for _, p := range s.answeredPeers() {
+		for _, other := range p.NarrowLinks {
+			if pair := min(p.ID, other) + " and " + max(p.ID, other); !slices.Contains(pairs, pair) {
+				pairs = append(pairs, pair)
+				count[p.ID]++
+				count[other]++
+			}
+		}
+	}
+	if len(pairs) == 0 {
+		return nil
+	}
+	slices.Sort(pairs)
+	ids := slices.SortedFunc(maps.Keys(count), func(a, b string) int { return cmp.Or(count[b]-count[a], strings.Compare(a, b)) })
+	return []Finding{{
+		Title:   "Large packets are lost between " + strings.Join(pairs, ", and between "),
+		Affects: "Heartbeats pass, but changes do not. A peer behind such a link is alone, and can seem to be down.",
+		About:   about(kindPeer, ids...),
+		Fix:     byHand("compare the MTU of the interfaces, tunnels and switches on the way, beginning at %s, and let ICMP pass. Try: ping -M do -s 1472 HOST", ids[0]),
+		detail:  "mtu",
+	}}
+}
+
+// failingLookups finds peers that resolve the names of others slowly or not at all.
+func failingLookups(s *Snapshot) (found []Finding) {
+	for _, p := range s.answeredPeers() {
+		at := slices.IndexFunc(s.Peers, func(other Peer) bool {
+			lookup, fails := p.Lookups[other.ID]
+			return fails && (other.Answered || !lookup.DoesNotExist)
+		})
+		if at >= 0 {
+			found = append(found, Finding{
+				Title:   fmt.Sprintf("DNS is slow or fails at peer %s: %s", p.ID, p.Lookups[s.Peers[at].ID].Problem),
+				Affects: "It uses the addresses that worked last. It finds no peer that has moved, and none after its own restart, until a lookup succeeds.",
+				About:   about(kindPeer, p.ID),
+				Fix:     byHand("check each server in /etc/resolv.conf on %s. Do not restart the peer meanwhile", p.ID),
+			})
+		}
+	}
+	return found
 }

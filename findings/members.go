@@ -81,7 +81,7 @@ func downMembers(s *Snapshot) (found []Finding) {
 		case p.WaitsAt != "":
 			f.Title = fmt.Sprintf("Peer %s runs with an empty data directory and waits to be added", p.ID)
 			f.Affects = "It answers no clients and does not vote."
-			f.Fix = byHand("if its old directory still exists, start %s with that. Otherwise, run at another peer:", p.ID) + "\n"
+			f.Fix = byHand("if its old directory still exists, start %s with that, unless it has refused it. Otherwise, run at another peer:", p.ID) + "\n"
 			if s.hasNoLeader() {
 				f.Fix += byHand("when the cluster has a majority again") + ": "
 			}
@@ -89,7 +89,7 @@ func downMembers(s *Snapshot) (found []Finding) {
 		case s.hasNoLeader():
 			f.Fix = byHand("start namesrv on %s again", p.ID)
 		default:
-			f.Fix = byHand("start namesrv on %s again. If its data is lost, replace it as docs/replace-peer.md says. To go on with one peer less:", p.ID) + "\n" + Command("namesrv cluster remove", p.ID)
+			f.Fix = byHand("start namesrv on %s again. If its data is lost, or its log says that it must not serve it, replace it as docs/replace-peer.md says. To go on with one peer less:", p.ID) + "\n" + Command("namesrv cluster remove", p.ID)
 		}
 		found = append(found, f)
 	}

@@ -69,27 +69,37 @@ type Peer struct {
 	Outvoted bool   // whether the tables of the peer differ from those of a majority of the voters
 	WaitsAt  string // HOST:PORT at which the peer runs with an empty data directory and waits to be added; "" if it does not
 
-	Answered     bool              // whether the peer has answered all requests for the data below
-	Clock        time.Duration     // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
-	Settings     map[string]string // settings that should be the same at all peers
-	Certificates []Certificate
-	Alone        *membership.Alone // nil unless the peer is alone; always nil from releases without this state
-	BrokenLinks  map[string]string // for each peer that answers this one only through a third peer: the error of direct requests
-	DataDir      string
-	DiskFree     uint64        // bytes that are free in the file system of DataDir
-	DiskSize     uint64        // size of the file system of DataDir in bytes; 0 if unknown
-	WriteTime    time.Duration // how long a write to the Raft log takes; 0 if unknown
-	Refusals     []Refusal
-	Denied       []Denied
-	RefusedBy    []BrokerRefusal
-	Disputes     []Dispute
-	InViews      []BrokerInView
-	Listeners    []string // names of the named listeners
-	AccessKeys   string   // hash of the keys in --access-keys-file; "" from releases without keys. Never show it
+	Answered       bool              // whether the peer has answered all requests for the data below
+	Clock          time.Duration     // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
+	Settings       map[string]string // settings that should be the same at all peers
+	Certificates   []Certificate
+	Alone          *membership.Alone // nil unless the peer is alone; always nil from releases without this state
+	BrokenLinks    map[string]string // for each peer that answers this one only through a third peer: the error of direct requests
+	NarrowLinks    []string          // the peers between which and this one large packets are lost
+	Lookups        map[string]Lookup // the peers whose host names this one resolves slowly or not at all
+	SnapshotError  string            // why the last snapshot could not be written; "" if it could
+	SyncsNoFolders bool              // whether the file system of DataDir refuses to sync folders
+	DataDir        string
+	DiskFree       uint64        // bytes that are free in the file system of DataDir
+	DiskSize       uint64        // size of the file system of DataDir in bytes; 0 if unknown
+	WriteTime      time.Duration // how long a write to the Raft log takes; 0 if unknown
+	Refusals       []Refusal
+	Denied         []Denied
+	RefusedBy      []BrokerRefusal
+	Disputes       []Dispute
+	InViews        []BrokerInView
+	Listeners      []string // names of the named listeners
+	AccessKeys     string   // hash of the keys in --access-keys-file; "" from releases without keys. Never show it
 
 	LoopbackPorts []LoopbackPort
 	IgnoredPolicy string // path of --access-policy-file if the client port is open although this file would close it
 	NoReaders     bool   // whether the access policy is enforced, and has no rule for producers and consumers
+}
+
+// Lookup says what is wrong with the resolution of a host name.
+type Lookup struct {
+	Problem      string
+	DoesNotExist bool // a resolver has answered so, which is normal for a pod that is down
 }
 
 // Refusal describes a client whose connections a peer has refused in the last minutes, because of TLS or the PROXY

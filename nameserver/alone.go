@@ -59,10 +59,17 @@ func (s *Service) SendClientsOn(ctx context.Context, server *remoting.Server, ot
 		if failed < failedChecks || othersAreDown(ctx) {
 			continue
 		}
-		closed := server.Disconnect(func(c *remoting.Conn) bool { return !s.sessions.brokers.HasBroker(c) })
+		closed, _ := s.DisconnectClients(server)
 		if closed > 0 && !logged {
 			logged = true
 			s.log.Info("alone: closing the connections of clients after their queries, so that they try other peers", "closed", closed)
 		}
 	}
+}
+
+// DisconnectClients closes the connections of the clients that have just got their answers, and reports whether others are left.
+// Those of registered brokers stay open.
+func (s *Service) DisconnectClients(server *remoting.Server) (closed int, areLeft bool) {
+	closed = server.Disconnect(func(c *remoting.Conn) bool { return !s.sessions.brokers.HasBroker(c) })
+	return closed, server.Conns() > s.sessions.brokers.CountConns()
 }

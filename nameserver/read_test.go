@@ -189,20 +189,6 @@ func TestWaitForService(t *testing.T) {
 	c.want(protocol.TopicNotExist, protocol.GetRouteInfoByTopic, fields{"topic": "none"})
 }
 
-func TestGoAway(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	c := r.dial()
-	c.register(master("t1", "t2"))
-	r.service.Leave()
-	for version, want := range map[int32]protocol.Code{479: protocol.GoAway, 475: protocol.Success, 317: protocol.Success} {
-		res := c.send(&protocol.Command{Code: protocol.GetRouteInfoByTopic, ExtFields: fields{"topic": "t1"}, Version: version})
-		if res.Code != want {
-			t.Errorf("version %d answered with %d, want %d", version, res.Code, want)
-		}
-	}
-}
-
 func TestHeartbeatOfAnUnknownBrokerHasNoEffect(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)

@@ -23,6 +23,8 @@ import (
 
 // Config configures a Service.
 type Config struct {
+	OwnAddress func(*remoting.Conn) string // see controller.Config
+
 	// LocalReads makes the service answer reads from this peer's tables without a read index. The answers may be
 	// outdated.
 	LocalReads bool
@@ -80,7 +82,7 @@ func NewService(cfg Config, tables *store.Tables, group store.Group, sessions *S
 		guard:           cfg.Guard,
 		log:             cfg.Logger,
 	}
-	s.Controller = controller.NewHandlers(controller.Config{Store: data, Group: group, Heartbeats: sessions.heartbeats, Brokers: cfg.Brokers,
+	s.Controller = controller.NewHandlers(controller.Config{Store: data, Group: group, Heartbeats: sessions.heartbeats, Brokers: cfg.Brokers, OwnAddress: cfg.OwnAddress,
 		Failure: answer.FailureOf, Audit: audit.record, Logger: cfg.Logger.Named("controller")})
 	s.admission.Clock = sessions.clock
 	s.routes = routes.NewHandlers(data, sessions.clients, s.isWarmingUp)
@@ -108,27 +110,27 @@ type Pools struct {
 
 // Default returns the processor for requests whose code is not supported. It answers them with an error.
 func (s *Service) Default(pools Pools) remoting.Processor {
-	return s.admission.OrGoAway(remoting.Processor{Pool: pools.Default, Handle: func(_ context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
+	return remoting.Processor{Pool: pools.Default, Handle: func(_ context.Context, _ *remoting.Conn, req *protocol.Command) *protocol.Command {
 		return protocol.NewResponse(protocol.RequestCodeNotSupported, fmt.Sprintf(" request type %d not supported", req.Code))
-	}})
+	}}
 }
 
 // Processors returns the processor of each supported request code. Its table also says who may send the request.
 func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 	plain := func(h remoting.Handler) remoting.Processor {
-		return s.admission.OrGoAway(remoting.Processor{Handle: s.admission.WithTimeLimit(answer.RequestLimit, store.WithClientName(h)), Pool: pools.Default})
+		return remoting.Processor{Handle: s.admission.WithTimeLimit(answer.RequestLimit, store.WithClientName(h)), Pool: pools.Default}
 	}
 	list := func(h remoting.Handler) remoting.Processor {
-		return s.admission.OrGoAway(remoting.Processor{Handle: s.admission.WithTimeLimit(answer.RequestLimit, ifAlone(remarkOutdated, h)), Pool: pools.Lists})
+		return remoting.Processor{Handle: s.admission.WithTimeLimit(answer.RequestLimit, ifAlone(remarkOutdated, h)), Pool: pools.Lists}
 	}
 	ordered := func(h remoting.Handler) remoting.Processor {
-		return s.admission.OrGoAway(remoting.Processor{Handle: store.WithClientName(ifAlone(remarkNotStored, h)), Pool: pools.Default, Ordered: true})
+		return remoting.Processor{Handle: store.WithClientName(ifAlone(remarkNotStored, h)), Pool: pools.Default, Ordered: true}
 	}
 	inline := func(now remoting.Inline, h remoting.Handler) remoting.Processor {
-		return s.admission.OrGoAway(remoting.Processor{Inline: now, Handle: h, Pool: pools.Default})
+		return remoting.Processor{Inline: now, Handle: h, Pool: pools.Default}
 	}
 	query := func(now remoting.Inline, h remoting.Handler, pool *remoting.Pool) remoting.Processor {
-		return s.admission.OrGoAway(remoting.Processor{Query: true, Inline: now, Handle: h, Pool: pool})
+		return remoting.Processor{Query: true, Inline: now, Handle: h, Pool: pool}
 	}
 	signOfLife := func(p remoting.Processor) remoting.Processor {
 		p.Arrived = s.registrations.RecordArrival
@@ -206,10 +208,5 @@ func (s *Service) OnEvent(kind remoting.EventKind, c *remoting.Conn) {
 	}
 	s.sessions.clients.Disconnected(c)
 	s.sessions.heartbeats.Disconnected(c.ID(), kind)
-	s.registrations.LogDisconnected(c, s.sessions.brokers.ConnectionEnded(c.ID(), kind == remoting.Closed && !s.admission.Leaving.Load()))
+	s.registrations.LogDisconnected(c, s.sessions.brokers.ConnectionEnded(c.ID(), kind == remoting.Closed))
 }
-
-// Leave makes the service answer every request with GO_AWAY, if the client understands it. The client then opens
-// another connection and asks again. Call Leave after the listener is closed. Otherwise, the client could connect to
-// this server again.
-func (s *Service) Leave() { s.admission.Leaving.Store(true) }

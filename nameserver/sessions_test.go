@@ -36,25 +36,20 @@ func TestOnlyTheBrokerEndsItsConnection(t *testing.T) {
 	t.Parallel()
 	b := master("t1", "t2")
 	for _, tc := range []struct {
-		kind    remoting.EventKind
-		leaving bool // the server has asked its clients to go away
-		gone    bool
+		kind remoting.EventKind
+		gone bool
 	}{
-		{remoting.Closed, false, true},
-		{remoting.Closed, true, false},
-		{remoting.Abandoned, false, false},
-		{remoting.Errored, false, false},
-		{remoting.Idle, false, false},
-		{remoting.Stopped, false, false},
+		{remoting.Closed, true},
+		{remoting.Abandoned, false},
+		{remoting.Errored, false},
+		{remoting.Idle, false},
+		{remoting.Stopped, false},
 	} {
 		r := newRig(t)
 		r.dial().register(b)
-		if tc.leaving {
-			r.service.Leave()
-		}
 		r.service.OnEvent(tc.kind, r.newest.Load())
 		if gone := len(r.sessions.brokers.RecentlyGone()) == 1; gone != tc.gone || r.isConnected(b) {
-			t.Errorf("kind %d, leaving %v: gone %v, connected %v; want %v, false", tc.kind, tc.leaving, gone, r.isConnected(b), tc.gone)
+			t.Errorf("kind %d: gone %v, connected %v; want %v, false", tc.kind, gone, r.isConnected(b), tc.gone)
 		}
 	}
 }

@@ -78,6 +78,9 @@ func newConn(s *Server, nc net.Conn) *Conn {
 // ID returns the number of the connection. The server never uses a number twice.
 func (c *Conn) ID() uint64 { return c.id }
 
+// LocalAddr returns the HOST:PORT at which the client has reached this server, unless NAT has changed it.
+func (c *Conn) LocalAddr() string { return c.nc.LocalAddr().String() }
+
 // RemoteAddr returns the address of the client, for logs. If a PROXY header names another address than the socket,
 // RemoteAddr returns both, as in "10.0.0.7:40112 via 10.0.0.2:5012". Anyone can send such a header, so the first address
 // may be wrong.

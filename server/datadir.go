@@ -5,10 +5,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"syscall"
+	"time"
 
 	"namesrv/cluster/disk"
 	"namesrv/internal/files"
+	"namesrv/internal/system"
+	"namesrv/server/config"
 )
 
 const accessWrite = 2 // mode W_OK of the system call access(2)
@@ -44,4 +49,40 @@ func unusableDataDir(dir string, err error) error {
 		fix = "mount it for writing"
 	}
 	return fmt.Errorf("data directory %s is not writable: %w: %s, or choose another with --data-dir", dir, err, fix)
+}
+
+// portFile is the file in the default data directory that names the client port of the server that uses it.
+const portFile = "client-port"
+
+// openInDataDir opens a peer. Several Apache servers can run on one machine, so one that finds the default directory in use
+// by a server with another port gets a directory of its own, and keeps it.
+func openInDataDir(cfg *config.Config, names *system.Names) (*runningPeer, error) {
+	if !slices.Contains(cfg.NotGiven, config.FlagDataDir) {
+		return open(cfg, names)
+	}
+	port := strconv.Itoa(cfg.Listen.Port)
+	marker, own := filepath.Join(cfg.DataDir, portFile), cfg.DataDir+"-"+port
+	if disk.ReadIdentity(own).MemberID == "" {
+		p, err := open(cfg, names)
+		if err == nil {
+			_ = os.WriteFile(marker, []byte(port), 0o600) // without the file, a second server needs --data-dir
+		}
+		if !errors.Is(err, disk.ErrInUse) || !namesOtherPort(marker, port) {
+			return p, err
+		}
+	}
+	cfg.Logger.Info("another server has the default data directory", config.FlagDataDir, own)
+	cfg.DataDir = own
+	return open(cfg, names)
+}
+
+// namesOtherPort waits a moment for a server that is starting, too.
+func namesOtherPort(marker, port string) bool {
+	for range 40 {
+		if text, _ := os.ReadFile(marker); len(text) > 0 {
+			return string(text) != port
+		}
+		time.Sleep(pollInterval)
+	}
+	return false
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"syscall"
 
 	"namesrv/internal/hostport"
@@ -13,11 +14,23 @@ import (
 	"namesrv/server/tlsconf"
 )
 
-// listen opens a TCP port. If this fails, the error names the flag of "namesrv server" that sets the address.
-func listen(cfg *config.Config, flag string, addr hostport.Addr) (net.Listener, error) {
-	return listenWith(cfg, net.ListenConfig{}, flag, addr)
+// listenOrMove opens one of our own ports, which the Apache name server does not have. If nobody has asked for it and it is in
+// use, a free one takes its place.
+func listenOrMove(cfg *config.Config, flag string, addr, advertised *hostport.Addr) (net.Listener, error) {
+	l, err := listenWith(cfg, net.ListenConfig{}, flag, *addr)
+	if errors.Is(err, syscall.EADDRINUSE) && slices.Contains(cfg.NotGiven, flag) {
+		addr.Port = 0
+		l, err = listenWith(cfg, net.ListenConfig{}, flag, *addr)
+	}
+	if err == nil && addr.Port == 0 && slices.Contains(cfg.NotGiven, flag) {
+		*addr = withPort(*addr, l)
+		advertised.Port = addr.Port
+		cfg.Logger.Warn("the default port is in use, so a free one was chosen, which changes at each start", flag, addr.String())
+	}
+	return l, err
 }
 
+// listenWith opens a TCP port. If this fails, the error names the flag of "namesrv server" that sets the address.
 func listenWith(cfg *config.Config, tcp net.ListenConfig, flag string, addr hostport.Addr) (net.Listener, error) {
 	tcp.SetMultipathTCP(false) // older kernels lack TCP_NOTSENT_LOWAT for such connections, with which package remoting limits unsent answers
 	addr = cfg.Resolved(addr)
@@ -67,13 +80,13 @@ func listenAdvice(err error) string {
 // Clients authenticate with the admin token and need no certificate.
 func listenAdmin(cfg *config.Config) (net.Listener, error) {
 	if cfg.AdminCert == "" {
-		return listen(cfg, config.FlagAdminListen, cfg.AdminListen)
+		return listenOrMove(cfg, config.FlagAdminListen, &cfg.AdminListen, &cfg.AdminAdvertise)
 	}
 	conf, err := tlsconf.Admin(cfg)
 	if err != nil {
 		return nil, err
 	}
-	l, err := listen(cfg, config.FlagAdminListen, cfg.AdminListen)
+	l, err := listenOrMove(cfg, config.FlagAdminListen, &cfg.AdminListen, &cfg.AdminAdvertise)
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 
 // TestNoMultipathTCP promises that clients get a plain TCP connection, whose unsent answers in the kernel the server can limit.
 func TestNoMultipathTCP(t *testing.T) {
-	l, err := listen(new(config.Config), "--listen", hostport.Addr{Host: "127.0.0.1"})
+	l, err := listenWith(new(config.Config), net.ListenConfig{}, "--listen", hostport.Addr{Host: "127.0.0.1"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,6 +32,7 @@ const maxBrokerResponse = 64 << 10
 // runningPeer contains the components of a running server.
 type runningPeer struct {
 	cfg      *config.Config
+	names    *system.Names // the same as cfg.Network
 	clock    *awake.Clock
 	tables   *store.Tables
 	sessions *nameserver.Sessions
@@ -64,12 +65,12 @@ type runningPeer struct {
 
 // open creates the components of a peer and opens the admin port and the peer port. If it returns
 // an error, it has closed both ports again.
-func open(cfg *config.Config) (_ *runningPeer, err error) {
+func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 	token, err := checkStart(cfg)
 	if err != nil {
 		return nil, err
 	}
-	p := &runningPeer{cfg: cfg, doctor: doctor.New(), removed: make(chan struct{}), served: make(chan error, 1+len(cfg.ClientListeners()))}
+	p := &runningPeer{cfg: cfg, names: names, doctor: doctor.New(), removed: make(chan struct{}), served: make(chan error, 1+len(cfg.ClientListeners()))}
 	p.failed, p.fail = context.WithCancelCause(context.Background())
 	if err := p.openClientTLS(); err != nil {
 		return nil, err
@@ -85,7 +86,7 @@ func open(cfg *config.Config) (_ *runningPeer, err error) {
 		return nil, err
 	}
 	p.adminAddr = withPort(cfg.AdminAdvertise, admins).String()
-	peers, err := listen(cfg, config.FlagPeerListen, cfg.PeerListen)
+	peers, err := listenOrMove(cfg, config.FlagPeerListen, &cfg.PeerListen, &cfg.PeerAdvertise)
 	if err != nil {
 		return nil, errors.Join(err, admins.Close())
 	}
@@ -102,7 +103,7 @@ func open(cfg *config.Config) (_ *runningPeer, err error) {
 	p.metrics.registry.MustRegister(p.leading.Collectors()...)
 	p.metrics.registry.MustRegister(p.doctor.Collectors()...)
 	p.refusals = newRefusals(cfg.Logger.Named("tls"), p.metrics.registry)
-	p.doctor.Open(doctor.Peer{Config: cfg, Node: p.node, Tables: p.tables, Brokers: p.brokers, Report: p.ownReport, Access: p.ownAccess, Trend: p.trend.Series})
+	p.doctor.Open(doctor.Peer{Config: cfg, Names: names, Node: p.node, Tables: p.tables, Brokers: p.brokers, Report: p.ownReport, Access: p.ownAccess, Trend: p.trend.Series})
 	p.clients = p.newClientServer()
 	p.admin = p.newAdminServer(token)
 	go func() { p.served <- p.admin.Serve(admins) }()
@@ -136,7 +137,7 @@ func (p *runningPeer) openClientTLS() (err error) {
 	}
 	dial, err := tlsconf.BrokerDial(p.cfg, mode)
 	if dial == nil { // without TLS
-		dial = system.OrKernel(p.cfg.Network).Dial
+		dial = p.names.Dial
 	}
 	p.outgoing = remoting.NewClient(remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse})
 	p.probing = remoting.NewClient(remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse, NoReuse: true})

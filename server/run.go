@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"namesrv/cluster"
+	"namesrv/internal/system"
 	"namesrv/server/advice"
 	"namesrv/server/config"
 )
@@ -27,7 +28,13 @@ func Run(ctx context.Context, cfg *config.Config) error {
 	slow := time.AfterFunc(slowStart, func() {
 		cfg.Logger.Warn("the start takes long: the disk may be slow, or hang", "--data-dir", cfg.DataDir)
 	})
-	p, err := open(cfg)
+	lookups, stopLookups := context.WithCancel(context.Background())
+	defer stopLookups()
+	own := *cfg // the start can choose other ports and another directory
+	cfg = &own
+	names := system.NewNames(lookups, cfg.Network)
+	cfg.Network = names
+	p, err := openInDataDir(cfg, names)
 	slow.Stop()
 	if err != nil {
 		return err
@@ -97,12 +104,12 @@ func (p *runningPeer) run(ctx context.Context) error {
 		return nil
 	}
 
-	// Close the client port for new connections before clients are told to reconnect, so that they
-	// choose another peer. Transfer leadership before this peer stops answering.
+	// Close the client port for new connections first, so that clients choose another peer.
+	// Transfer leadership before this peer stops answering.
 	p.cfg.Logger.Info("stopping")
 	p.clients.CloseListeners()
 	p.transferLeadership()
-	p.sendGoAway()
+	p.awaitClients()
 
 	// Close the Raft member after the client port, because requests in progress may still need it.
 	drain, cancelDrain := context.WithTimeout(context.Background(), drainTimeout)

@@ -13,6 +13,7 @@ import (
 	"namesrv/cluster/disk"
 	"namesrv/internal/hostport"
 	"namesrv/internal/rocketmq"
+	"namesrv/internal/system"
 	"namesrv/server/config"
 )
 
@@ -28,7 +29,7 @@ func TestReadyOnlyWithTheClientPort(t *testing.T) {
 	cfg := newConfig(t, nil)
 	ready, stdout := io.Pipe()
 	cfg.Stdout = stdout
-	p, err := open(cfg)
+	p, err := open(cfg, system.NewNames(t.Context(), nil))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -108,20 +108,14 @@ func (p *runningPeer) transferLeadership() {
 	}
 }
 
-// sendGoAway answers every client request with GO_AWAY and gives clients time to connect to another peer. Like the
-// Apache name server, it does this only if the setting enableShutdownGracefully is true.
-func (p *runningPeer) sendGoAway() {
+// awaitClients implements the setting enableShutdownGracefully: it goes on answering, and closes each connection between two
+// refreshes of its client. GO_AWAY would fail a query, because Java then connects to the same address again.
+func (p *runningPeer) awaitClients() {
 	if !p.cfg.Settings.Bool(settings.ShutdownGracefully) {
 		return
 	}
-	p.service.Leave()
-	end := time.After(p.cfg.Settings.Seconds(settings.ShutdownWaitSeconds))
-	poll := time.NewTicker(pollInterval)
-	defer poll.Stop()
-	for p.clients.Conns() > 0 {
-		select {
-		case <-poll.C:
-		case <-end:
+	for end := time.Now().Add(p.cfg.Settings.Seconds(settings.ShutdownWaitSeconds)); time.Now().Before(end); time.Sleep(time.Second) {
+		if _, areLeft := p.service.DisconnectClients(p.clients); !areLeft {
 			return
 		}
 	}
@@ -141,7 +135,6 @@ func (p *runningPeer) disconnectClients() {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	p.clients.CloseListeners()
-	p.service.Leave()
 	p.drainClients(ctx)
 }
 

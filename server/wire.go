@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net"
@@ -16,7 +17,6 @@ import (
 	"namesrv/internal/hostport"
 	"namesrv/internal/membership"
 	"namesrv/internal/settings"
-	"namesrv/internal/system"
 	"namesrv/nameserver"
 	"namesrv/nameserver/store"
 	"namesrv/remoting"
@@ -112,8 +112,21 @@ func withPort(addr hostport.Addr, l net.Listener) hostport.Addr {
 	return addr
 }
 
+// ownAddress returns nil unless this peer announces the name of its machine, which brokers may be unable to resolve.
+func ownAddress(cfg *config.Config) func(*remoting.Conn) string {
+	if !slices.Contains(cfg.NotGiven, config.FlagAdvertise) || !cfg.Listen.Unspecified() {
+		return nil
+	}
+	return func(c *remoting.Conn) string {
+		addr, _ := hostport.Parse(c.LocalAddr())
+		addr.Host = cmp.Or(cfg.ControllerHost, addr.Host)
+		return addr.String()
+	}
+}
+
 func (p *runningPeer) newService() *nameserver.Service {
 	return nameserver.NewService(nameserver.Config{
+		OwnAddress:    ownAddress(p.cfg),
 		LocalReads:    p.cfg.LocalReads,
 		WithoutLeader: p.cfg.WithoutLeader,
 		Guard:         p.guard,
@@ -180,6 +193,6 @@ func (p *runningPeer) newAdminServer(token string) *http.Server {
 		Reading:  store.WithUnconfirmed,
 		Changing: store.WithClient,
 		Gatherer: p.metrics.registry, Token: token, Logger: log,
-		Timeout: apiTimeout, Resolve: system.OrKernel(p.cfg.Network).LookupNetIP,
+		Timeout: apiTimeout, Resolve: p.names.LookupNetIP,
 	}), log)
 }

@@ -3,6 +3,7 @@
 //
 //   - faults: what brokers and clients notice when peers, links, disks or clocks fail
 //   - power: what survives a power failure; only with the build tag "long"
+//   - hosts: broken DNS, a wrong MTU, network shares, and the files of Apache servers
 //   - hostile: what attackers, broken clients and huge requests cannot do
 //   - operations: how operators start, configure, grow, upgrade, monitor and restore a cluster
 //   - manual: the commands of the pages in docs work as they are written

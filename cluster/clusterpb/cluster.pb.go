@@ -755,6 +755,10 @@ type StatusReply struct {
 	Members            []string               `protobuf:"bytes,6,rep,name=members" json:"members,omitempty"`                                                  // member IDs in the newest committed Raft configuration
 	UsualWriteNanos    int64                  `protobuf:"varint,7,opt,name=usual_write_nanos,json=usualWriteNanos" json:"usual_write_nanos,omitempty"`        // time of the fastest of the last three writes to the Raft log; 0 = unknown
 	NewestWriteNanos   int64                  `protobuf:"varint,8,opt,name=newest_write_nanos,json=newestWriteNanos" json:"newest_write_nanos,omitempty"`     // time of the newest write to the Raft log; 0 = unknown
+	CommitNanos        int64                  `protobuf:"varint,9,opt,name=commit_nanos,json=commitNanos" json:"commit_nanos,omitempty"`                      // only after a trial: time in which the member could commit a large entry as the leader
+	Troubled           bool                   `protobuf:"varint,10,opt,name=troubled" json:"troubled,omitempty"`                                              // a read or a command has lately had to wait for a leader
+	Alone              bool                   `protobuf:"varint,11,opt,name=alone" json:"alone,omitempty"`
+	Term               uint64                 `protobuf:"varint,12,opt,name=term" json:"term,omitempty"` // only after a trial
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -841,6 +845,34 @@ func (x *StatusReply) GetUsualWriteNanos() int64 {
 func (x *StatusReply) GetNewestWriteNanos() int64 {
 	if x != nil {
 		return x.NewestWriteNanos
+	}
+	return 0
+}
+
+func (x *StatusReply) GetCommitNanos() int64 {
+	if x != nil {
+		return x.CommitNanos
+	}
+	return 0
+}
+
+func (x *StatusReply) GetTroubled() bool {
+	if x != nil {
+		return x.Troubled
+	}
+	return false
+}
+
+func (x *StatusReply) GetAlone() bool {
+	if x != nil {
+		return x.Alone
+	}
+	return false
+}
+
+func (x *StatusReply) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
 	}
 	return 0
 }
@@ -975,6 +1007,7 @@ type Comparison struct {
 	Compared      []string               `protobuf:"bytes,4,rep,name=compared" json:"compared,omitempty"` // members that were compared in this round
 	Outvoted      []string               `protobuf:"bytes,5,rep,name=outvoted" json:"outvoted,omitempty"` // members that differ from a majority of the voters, in this round or an earlier one
 	Disputed      []string               `protobuf:"bytes,6,rep,name=disputed" json:"disputed,omitempty"` // members that differ from each other while no majority agrees, in this round or an earlier one
+	Decided       bool                   `protobuf:"varint,7,opt,name=decided" json:"decided,omitempty"`  // a majority of the voters has agreed in this round
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1049,6 +1082,13 @@ func (x *Comparison) GetDisputed() []string {
 		return x.Disputed
 	}
 	return nil
+}
+
+func (x *Comparison) GetDecided() bool {
+	if x != nil {
+		return x.Decided
+	}
+	return false
 }
 
 // Message is a message of the program that uses package cluster.
@@ -1705,7 +1745,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\fR\x06result\"*\n" +
 	"\rStatusRequest\x12\x19\n" +
-	"\bat_least\x18\x01 \x01(\x04R\aatLeast\"\x9d\x02\n" +
+	"\bat_least\x18\x01 \x01(\x04R\aatLeast\"\x86\x03\n" +
 	"\vStatusReply\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x1d\n" +
 	"\n" +
@@ -1715,7 +1755,12 @@ const file_cluster_proto_rawDesc = "" +
 	"\x13configuration_index\x18\x05 \x01(\x04R\x12configurationIndex\x12\x18\n" +
 	"\amembers\x18\x06 \x03(\tR\amembers\x12*\n" +
 	"\x11usual_write_nanos\x18\a \x01(\x03R\x0fusualWriteNanos\x12,\n" +
-	"\x12newest_write_nanos\x18\b \x01(\x03R\x10newestWriteNanos\"W\n" +
+	"\x12newest_write_nanos\x18\b \x01(\x03R\x10newestWriteNanos\x12!\n" +
+	"\fcommit_nanos\x18\t \x01(\x03R\vcommitNanos\x12\x1a\n" +
+	"\btroubled\x18\n" +
+	" \x01(\bR\btroubled\x12\x14\n" +
+	"\x05alone\x18\v \x01(\bR\x05alone\x12\x12\n" +
+	"\x04term\x18\f \x01(\x04R\x04term\"W\n" +
 	"\x0fChecksumRequest\x12#\n" +
 	"\rbefore_millis\x18\x01 \x01(\x03R\fbeforeMillis\x12\x1f\n" +
 	"\vwait_millis\x18\x02 \x01(\rR\n" +
@@ -1724,7 +1769,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x10\n" +
 	"\x03sum\x18\x03 \x01(\fR\x03sum\x122\n" +
-	"\x04last\x18\x04 \x01(\v2\x1e.namesrv.cluster.v1.ComparisonR\x04last\"\xa0\x01\n" +
+	"\x04last\x18\x04 \x01(\v2\x1e.namesrv.cluster.v1.ComparisonR\x04last\"\xba\x01\n" +
 	"\n" +
 	"Comparison\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
@@ -1732,7 +1777,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x1a\n" +
 	"\bcompared\x18\x04 \x03(\tR\bcompared\x12\x1a\n" +
 	"\boutvoted\x18\x05 \x03(\tR\boutvoted\x12\x1a\n" +
-	"\bdisputed\x18\x06 \x03(\tR\bdisputed\"G\n" +
+	"\bdisputed\x18\x06 \x03(\tR\bdisputed\x12\x18\n" +
+	"\adecided\x18\a \x01(\bR\adecided\"G\n" +
 	"\aMessage\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x18\n" +
 	"\apayload\x18\x02 \x01(\fR\apayload\x12\x0e\n" +

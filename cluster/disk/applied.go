@@ -62,5 +62,5 @@ func (d *Dir) Applied() (Position, error) {
 			return p, nil
 		}
 	}
-	return Position{}, fmt.Errorf("%s is damaged, or belongs to the cluster before a recovery", path)
+	return Position{}, fmt.Errorf("%s is from before a recovery, or does not match its checksum", path)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -73,8 +74,16 @@ func boltOptions() *bbolt.Options {
 	return &bbolt.Options{
 		Timeout:        openTimeout,
 		NoFreelistSync: true, // do not write the list of free pages with each commit, because this is slow with a large log
+		Mlock:          mayLockMemory(),
 		FreelistType:   bbolt.FreelistMapType,
 	}
+}
+
+// mayLockMemory reports whether the file can stay in memory however it grows. A mapped page that must be read from a disk that
+// hangs stops the whole process.
+func mayLockMemory() bool {
+	var limit unix.Rlimit
+	return unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit) == nil && limit.Cur == unix.RLIM_INFINITY
 }
 
 // reopen reads the file again from the disk, if the disk takes writes. After a failed sync, bbolt and the kernel can hold

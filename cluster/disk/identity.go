@@ -41,7 +41,7 @@ type Identity struct {
 	// Former contains the UUIDs of earlier clusters: "namesrv recover" creates a cluster with a new UUID from the data of
 	// an old one.
 	Former []string `json:"recovered_from,omitempty"`
-	// Lost contains the peer addresses of the other members before the last recovery, by node ID.
+	// Lost contains the peer addresses of the other voters before a recovery, by node ID, until a peer joins.
 	Lost map[string]string `json:"lost_members,omitempty"`
 	// Retired is set once this member has found that its data is not that of the cluster. Only a recovery can use it then.
 	Retired *Retirement `json:"retired,omitempty"`

@@ -23,7 +23,7 @@ const (
 	lookEvery = 4096
 	// deleteBatch is how many log entries are deleted in one transaction.
 	deleteBatch = 8192
-	// snapshotRetry is the time between a failed snapshot and the next attempt.
+	// snapshotRetry is the time between a failed snapshot and the next attempt. It doubles up to a minute.
 	snapshotRetry = 2 * time.Second
 )
 
@@ -96,12 +96,13 @@ func (s *shortener) run(ctx context.Context, r *raft.Raft) {
 		case <-ctx.Done():
 			return
 		}
-		for s.isDue() {
+		for pause := snapshotRetry; s.isDue(); {
 			if s.shorten(ctx, r) == nil {
 				continue
 			}
 			select {
-			case <-time.After(snapshotRetry):
+			case <-time.After(pause):
+				pause = min(2*pause, time.Minute)
 			case <-ctx.Done():
 				return
 			}

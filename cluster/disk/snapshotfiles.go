@@ -35,7 +35,8 @@ type snapshotFiles struct {
 	dir string // the data directory
 	log hclog.Logger
 
-	failure atomic.Pointer[Failure] // why the last snapshot could not be written; nil if it could
+	failure  atomic.Pointer[Failure] // why the last snapshot could not be written; nil if it could
+	unsynced atomic.Bool             // the file system has refused to sync the folder of the snapshots
 }
 
 // snapshotMeta is the content of the file meta.json of a snapshot.
@@ -61,7 +62,7 @@ func (s *snapshotFiles) Create(v raft.SnapshotVersion, index, term uint64, conf 
 	if err != nil {
 		return nil, s.note(errors.Join(err, sink.Cancel()))
 	}
-	return notingSink{sink, s}, nil
+	return notingSink{sink, s, store}, nil
 }
 
 // note remembers the error of a write for [Store.SnapshotFailure], and returns it.
@@ -72,10 +73,12 @@ func (s *snapshotFiles) note(err error) error {
 	return err
 }
 
-// notingSink tells snapshotFiles whether a snapshot could be written.
+// notingSink tells snapshotFiles whether a snapshot could be written. It leaves no files behind otherwise, because each further
+// attempt would take more space.
 type notingSink struct {
 	raft.SnapshotSink
 	files *snapshotFiles
+	store *raft.FileSnapshotStore
 }
 
 func (s notingSink) Write(b []byte) (int, error) {
@@ -84,9 +87,32 @@ func (s notingSink) Write(b []byte) (int, error) {
 }
 
 func (s notingSink) Close() error {
+	err := s.SnapshotSink.Close()
+	if failed, ok := errors.AsType[*fs.PathError](err); ok && failed.Op == "sync" && filepath.Base(failed.Path) == snapshotsDir && files.IsRefusal(err) {
+		s.files.unsynced.Store(true)
+		err = s.store.ReapSnapshots()
+	}
+	if err != nil {
+		s.discard("", ".tmp")
+		return s.files.note(err)
+	}
 	s.files.failure.Store(nil)
-	return s.files.note(s.SnapshotSink.Close())
+	return nil
 }
+
+func (s notingSink) Cancel() error {
+	defer s.discard(".tmp")
+	return s.SnapshotSink.Cancel()
+}
+
+func (s notingSink) discard(suffixes ...string) {
+	for _, suffix := range suffixes {
+		_ = os.RemoveAll(filepath.Join(s.files.dir, snapshotsDir, s.ID()+suffix)) // a later snapshot or start tries again
+	}
+}
+
+// SyncsNoFolders reports whether the file system has refused to sync the folder of the snapshots, as some network shares do.
+func (s *Store) SyncsNoFolders() bool { return s.files.unsynced.Load() }
 
 // SnapshotFailure returns why the last snapshot could not be written, or nil. Such a failure does not suspend the member,
 // because Raft tries again by itself.

@@ -8,7 +8,7 @@ import (
 )
 
 // connSet contains all open connections that other peers have opened to this one, and those that this peer has opened
-// for Raft's messages.
+// to members.
 type connSet struct {
 	mu        sync.Mutex // this mutex guards the fields below
 	conns     map[*trackedConn]sender
@@ -68,7 +68,7 @@ func (s *connSet) limitUntrusted(c *trackedConn) {
 	}
 }
 
-// ofOtherProcesses returns the open connections from a member, except for those from the given process. A member has
+// ofOtherProcesses returns the open connections with a member, except for those with the given process. A member has
 // had several processes if it has restarted, or if a copy of it is running. Each process chooses a random number when
 // it starts, and sends this number in every handshake.
 func (s *connSet) ofOtherProcesses(member string, process uint64) (conns []net.Conn) {

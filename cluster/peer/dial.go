@@ -20,11 +20,20 @@ func (n *Network) dialMember(ctx context.Context, kind byte, member, configured 
 	c, who, err := n.dial(ctx, addr, kind, member)
 	if err != nil {
 		n.dialFailed(member, addr)
+		return nil, who, err
 	}
-	return c, who, err
+	t, err := n.track(c)
+	if err != nil {
+		return nil, who, err
+	}
+	n.conns.markTrusted(t, sender{member: member, process: who.process})
+	if kind == connRaft {
+		n.conns.markRaft(t, member)
+	}
+	return t, who, nil
 }
 
-// dial connects to a peer and does the handshake. The host name is resolved each time. The time limit is short, so that
+// dial connects to a peer and does the handshake. The time limit is short, so that
 // a host that drops packets does not delay the next attempt. The handshake gets the same time again, because it takes
 // two more round trips, and a replica can be far away.
 func (n *Network) dial(ctx context.Context, addr string, kind byte, to string) (net.Conn, receiver, error) {

@@ -58,7 +58,7 @@ func (n *Network) processAt(ctx context.Context, member, addr string) uint64 {
 // is not the one that runs at the member's address in the Raft configuration.
 //
 // It connects to this address only if there is a sign of a second process: the sender has named another address as its
-// own, or this peer still has connections from another process of the member.
+// own, or this peer still has connections with another process of the member.
 func (n *Network) refuseDuplicate(h *clusterpb.Hello) error {
 	configured, isMember := n.cfg.Local.Address(h.From)
 	others := n.conns.ofOtherProcesses(h.From, h.Process)
@@ -68,8 +68,7 @@ func (n *Network) refuseDuplicate(h *clusterpb.Hello) error {
 	ctx, cancel := context.WithTimeout(n.ctx, n.limits.duplicate)
 	defer cancel()
 	switch n.processAt(ctx, h.From, configured) {
-	case 0:
-	case h.Process:
+	case 0, h.Process: // after a reset of its machine, the connections of the old process would stay silent for minutes
 		for _, c := range others {
 			c.Close()
 		}

@@ -23,6 +23,8 @@ const (
 
 	KindChecksum   Kind = 10 // asks a member for a checksum of its replicated state
 	KindComparison Kind = 11 // tells a member the result of comparing the checksums; the response is empty
+	KindEcho       Kind = 12 // carries any bytes, and gets them back after the time of the newest write, in 8 bytes
+	KindTrial      Kind = 13 // asks a voter for its status, with the time in which it could commit
 )
 
 // Status tells how a request ended.

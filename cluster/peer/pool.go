@@ -115,3 +115,18 @@ func (p *pool) close() {
 	p.mu.Unlock()
 	p.wg.Wait()
 }
+
+// Connect opens a further connection to a member, on which no other request waits. The caller must call hangUp.
+func (n *Network) Connect(ctx context.Context, member, addr string) (call func(context.Context, Kind, []byte) (Response, error), hangUp func(), err error) {
+	c, who, err := n.dialMember(ctx, connRequests, member, addr)
+	if err != nil {
+		return nil, nil, err
+	}
+	l := newLink(c, who.clock, n.limits)
+	var reader sync.WaitGroup
+	reader.Go(l.read)
+	return l.call, func() { l.closeWith(errors.New("not needed any more")); reader.Wait() }, nil
+}
+
+// CloseRaft closes all connections for Raft's messages. Raft then opens new ones, if it can.
+func (n *Network) CloseRaft() { n.conns.closeRaft("") }

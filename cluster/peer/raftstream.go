@@ -55,7 +55,7 @@ func (s *stream) Dial(target raft.ServerAddress, timeout time.Duration) (net.Con
 		c, _, err := s.network.dialMember(ctx, connRaft, member, addr)
 		if err == nil {
 			answered = true
-			return s.track(c, member)
+			return c, nil
 		}
 		turn = turn || s.network.redials.markSilent(member)
 		if IsUnresolved(err) {
@@ -72,16 +72,6 @@ func (s *stream) Dial(target raft.ServerAddress, timeout time.Duration) (net.Con
 		}
 		_, addr, _ = strings.Cut(string(now), "@")
 	}
-}
-
-// track registers a Raft connection that this peer has opened to a member.
-func (s *stream) track(c net.Conn, member string) (net.Conn, error) {
-	t, err := s.network.track(c)
-	if err != nil {
-		return nil, err
-	}
-	s.network.conns.markRaft(t, member)
-	return t, nil
 }
 
 // Accept implements net.Listener.

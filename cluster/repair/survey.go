@@ -29,7 +29,8 @@ type Survey struct {
 	Entries    []Entry  `json:"entries"`     // log entries that cannot be applied, and those in Config.Skip
 	Advertise  string   `json:"-"`           // HOST:PORT of this member in the newest Raft configuration; "" = it is no member
 
-	Others map[string]string `json:"-"` // HOST:PORT of the other members, by node ID
+	Note   string            `json:"-"` // says if the directory is that of a recovered or a retired member
+	Others map[string]string `json:"-"` // HOST:PORT of the other voters, by node ID
 }
 
 // Entry describes one log entry, so that an operator can decide whether a recovery should skip it.
@@ -63,6 +64,12 @@ func SurveyDir(cfg Config) (Survey, error) {
 
 func survey(cfg *Config, id disk.Identity, store *disk.Store) (Survey, error) {
 	s := Survey{DataDir: cfg.DataDir, Format: disk.Format, NodeID: id.NodeID, MemberID: id.MemberID, Cluster: id.UUID, Removed: id.Removed, Entries: []Entry{}}
+	if len(id.Former) > 0 {
+		s.Note = "it was recovered from cluster " + id.Former[len(id.Former)-1]
+	}
+	if id.Retired != nil {
+		s.Note = "the peer refuses to start: " + id.Retired.Text
+	}
 	found, err := store.Read(func(l *raft.Log) { s.addEntry(cfg, l) })
 	if err != nil {
 		return s, err
@@ -73,7 +80,7 @@ func survey(cfg *Config, id disk.Identity, store *disk.Store) (Survey, error) {
 	}
 	all := machine.MembersOf(found.Members)
 	s.Members, s.Others = all.IDs(), make(map[string]string)
-	for _, other := range all.Without(s.MemberID) {
+	for _, other := range all.Voters().Without(s.MemberID) {
 		s.Others[machine.NodeOf(string(other.ID))] = string(other.Address)
 	}
 	if self, isMember := all.Find(s.MemberID); isMember {

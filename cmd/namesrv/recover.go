@@ -98,6 +98,9 @@ func surveyTable(w io.Writer, s repair.Survey) {
 	if s.Format != disk.Format && s.NewCluster == "" {
 		rows = append(rows, []string{"format", fmt.Sprintf("%d: --yes converts it to format %d", s.Format, disk.Format)})
 	}
+	if s.Note != "" && s.NewCluster == "" {
+		rows = append(rows, []string{"note", s.Note})
+	}
 	if s.Removed {
 		rows = append(rows, []string{"removed", "yes: the cluster continued without this peer"})
 	}
@@ -111,12 +114,13 @@ func surveyTable(w io.Writer, s repair.Survey) {
 			"so an older value can come back. If the other peers work, replace this one as docs/replace-peer.md says.\n")
 	}
 	if s.NewCluster == "" {
-		fmt.Fprintf(w, "\nNothing was changed. Compare the last term and the last index with those of every other remaining peer. To rebuild the cluster from this one:\n"+
+		fmt.Fprintf(w, "\nNothing was changed. Compare the last term and the last index with those of every other remaining peer of the same cluster.\n"+
+			"Only if the majority is lost for good, rebuild the cluster from this one. Old peers that find it at its address then stop for good:\n"+
 			"  namesrv recover --data-dir %s%s --yes\n", findings.Word(s.DataDir), skipFlags(s.Entries))
 		return
 	}
-	fmt.Fprintf(w, "\n%s is now a cluster by itself. Start it as before. For every other peer, move its data directory aside, start it as\n"+
-		"before, and run on %s:\n  namesrv cluster join ID PEER_ADDR\n", kit.Cell(s.NodeID), kit.Cell(s.NodeID))
+	fmt.Fprintf(w, "\n%s is now a cluster by itself. Start it as before. Unless this is a rehearsal, move the data directory of every other\n"+
+		"peer aside, start it as before, and run on %s:\n  namesrv cluster join ID PEER_ADDR\n", kit.Cell(s.NodeID), kit.Cell(s.NodeID))
 }
 
 func entryRows(entries []repair.Entry) (rows [][]string) {

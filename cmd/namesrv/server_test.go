@@ -40,7 +40,7 @@ func TestServerRefuses(t *testing.T) {
 		{"advertising nothing", []string{"--advertise", "0.0.0.0:9876"}, []string{"--advertise", "0.0.0.0:9876", "others can connect to"}},
 		{"advertising nothing in IPv6", []string{"--peer-advertise", "[::]:9875"}, []string{"--peer-advertise", "others can connect to"}},
 		{"advertising no port", []string{"--advertise", "a:0"}, []string{"--advertise", "port 0"}},
-		{"one port twice", []string{"--listen", ":9875"}, []string{"--listen", "--peer-listen", "same port"}},
+		{"one port twice", []string{"--listen", ":9875", "--peer-listen", "127.0.0.1:9875"}, []string{"--listen", "--peer-listen", "same port"}},
 		{"no number of peers", []string{"--bootstrap-expect", "three"}, []string{"--bootstrap-expect", "three"}},
 		{"a negative number of peers", []string{"--bootstrap-expect", "-1"}, []string{"--bootstrap-expect"}},
 		{"peers without a number", []string{"--join", "a:1,b:1"}, []string{"--join needs --bootstrap-expect: 2"}},

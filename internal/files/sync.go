@@ -28,14 +28,14 @@ func fsync(path string) error {
 	if err == nil {
 		err = errors.Join(f.Sync(), f.Close())
 	}
-	if isRefusal(err) {
+	if IsRefusal(err) {
 		return nil
 	}
 	return err
 }
 
-// isRefusal reports whether an error says that a sync is not possible here, and not that the disk has failed.
-func isRefusal(err error) bool {
+// IsRefusal reports whether an error says that a sync is not possible here, and not that the disk has failed.
+func IsRefusal(err error) bool {
 	return errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) ||
 		errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.EBADF)
 }

@@ -8,7 +8,7 @@ var ignored = []string{
 	"clientSocketSndBufSize", "clientWorkerThreads", "connectTimeoutMillis", "disableCallbackExecutor", "disableNettyWorkerGroup",
 	"enableReconnectForGoAway", "enableTransparentRetry", "maxReconnectIntervalTimeSeconds", "scanAvailableNameSrv", "socksProxyConfig", "useTLS",
 
-	"controllerDLegerGroup", "controllerDLegerPeers", "controllerDLegerSelfId", "controllerRequestThreadPoolQueueCapacity",
+	"controllerDLegerGroup", "controllerRequestThreadPoolQueueCapacity",
 	"controllerStorePath", "controllerThreadPoolNums", "controllerType", "electMasterMaxRetryCount",
 	"isProcessReadEvent", "jraftConfig", "mappedFileSize", "metricGrpcExporterIntervalInMills", "metricGrpcExporterTimeOutInMills",
 	"metricLoggingExporterIntervalInMills", "metricsExporterType", "metricsGrpcExporterHeader", "metricsGrpcExporterTarget",

@@ -192,9 +192,15 @@ func nettyServerKeys() []Key {
 	}
 }
 
+// Settings that say at which port brokers reach the controller of an Apache server.
+const (
+	ControllerPeers = "controllerDLegerPeers"
+	ControllerSelf  = "controllerDLegerSelfId"
+)
+
 // controllerKeys returns the settings of the Apache controller (ControllerConfig) that have an effect here.
 func controllerKeys() []Key {
-	return []Key{extra(shared(boolean(ElectUncleanMaster, "false")))}
+	return []Key{extra(shared(boolean(ElectUncleanMaster, "false"))), {Name: ControllerPeers, Foreign: true}, {Name: ControllerSelf, Foreign: true}}
 }
 
 // AskSilentAfter is the name of the setting for the shortest silence after which a peer asks a broker whether it is alive.

@@ -15,6 +15,8 @@ var meanings = map[string]string{
 	"enableTopicList":                   "tools may ask for the topics of a cluster, and for unit topics",
 	"notifyMinBrokerIdChanged":          "the brokers of a group are told when its smallest broker ID changes",
 	EnableController:                    "the peers elect the masters of brokers, see [controller](controller.md)",
+	ControllerPeers:                     "`ID-HOST:PORT` of Apache's controllers. A peer also listens at the port of its own entry",
+	ControllerSelf:                      "the ID of this peer in `controllerDLegerPeers`",
 	ElectUncleanMaster:                  "the controller may elect a broker that lacks acknowledged messages",
 	NeedWaitForService:                  "after its start, a peer answers \"not ready\" for unknown topics",
 	WaitSecondsForService:               "seconds for which `needWaitForService` applies",

@@ -3,7 +3,6 @@ package answer
 import (
 	"context"
 	"errors"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -26,13 +25,9 @@ const (
 // time may have arrived during the pause.
 const backlogTime = time.Second
 
-const remarkGoAway = "please go away"
-
-// Admission refuses requests that have waited too long, and limits the time for all others. When the server is about to
-// stop, it answers with the response code GO_AWAY.
+// Admission refuses requests that have waited too long, and limits the time for all others.
 type Admission struct {
-	Clock   *awake.Clock // detects pauses of this process
-	Leaving atomic.Bool  // set by Service.Leave when the server is about to stop
+	Clock *awake.Clock // detects pauses of this process
 }
 
 // IsLate reports whether this process was paused for longer than limit, and the pause has only just ended. A request
@@ -54,32 +49,6 @@ func (a *Admission) WithTimeLimit(limit time.Duration, h remoting.Handler) remot
 		defer cancel()
 		return h(ctx, c, req)
 	}
-}
-
-// sendsAway reports whether the answer to a request is GO_AWAY, which makes the client connect to another server.
-// Clients up to 5.3.1 do not know this response code, so they get a normal answer.
-func (a *Admission) sendsAway(req *protocol.Command) bool {
-	return a.Leaving.Load() && req.Version > protocol.V5_3_1
-}
-
-// OrGoAway wraps a processor so that it answers with GO_AWAY when the server is about to stop.
-func (a *Admission) OrGoAway(p remoting.Processor) remoting.Processor {
-	handle, inline := p.Handle, p.Inline
-	p.Handle = func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
-		if a.sendsAway(req) {
-			return protocol.NewResponse(protocol.GoAway, remarkGoAway)
-		}
-		return handle(ctx, c, req)
-	}
-	if inline != nil {
-		p.Inline = func(c *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
-			if a.sendsAway(req) {
-				return nil, false
-			}
-			return inline(c, req)
-		}
-	}
-	return p
 }
 
 // ErrBusy means that the time limit of a request has passed while it waited for other large requests.

@@ -165,7 +165,7 @@ func (h *Handlers) alterSyncStateSet(ctx context.Context, c *remoting.Conn, req 
 	before := state.ElectionGroup(name)
 	next, err := change.Apply(name, before, state.ElectionRules())
 	if err != nil {
-		if before != nil && master == before.Master && epoch == before.MasterEpoch && reported.Epoch > before.SyncEpoch && !before.IsHandingOver() {
+		if before != nil && master != 0 && master == before.Master && epoch == before.MasterEpoch && reported.Epoch > before.SyncEpoch && !before.IsHandingOver() {
 			h.follow(ctx, before, master, epoch) // otherwise, every further report would be refused, too
 		}
 		return h.refused(err, failed)

@@ -3,7 +3,6 @@ package controller
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"namesrv/fsm"
@@ -11,9 +10,9 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// Brokers can be in later epochs than their record: an operator has set a volume of the name servers back, or an old controller
-// still runs after a migration. The brokers are then right. Only if our own master still works as one, and its log is no shorter,
-// it stays, in a still later epoch.
+// Brokers can be in later epochs than their record. After a volume of the name servers was set back, they are right, and the record
+// follows them. But if a peer sees their epoch rise, an old controller still runs after a migration, and may elect a broker that
+// lacks messages.
 
 // masterSearch is how long the leader waits for the real master to register, once its own has turned out to be a slave.
 const masterSearch = 35 * time.Second
@@ -28,40 +27,20 @@ func (h *Handlers) Contradicts(ctx context.Context, r *fsm.Registration) (bool, 
 		return false, err
 	}
 	set, canFollow := state.ElectionGroup(r.Broker), h.Group.FeatureLevel() >= fsm.FollowLevel && r.DataVersion.StateVersion <= elections.MaxForeignEpoch
-	candidates := set.Candidates(canFollow || state.Options().EnableElectUncleanMaster)
-	at := slices.IndexFunc(candidates, func(m elections.Member) bool { return m.Addr == r.Addr })
+	at := slices.IndexFunc(set.Members, func(m elections.Member) bool { return m.Addr == r.Addr })
 	if at < 0 {
 		return true, nil
 	}
-	epoch := int32(r.DataVersion.StateVersion)
-	if r.Addr == set.MasterAddr() || !h.isMasterAhead(ctx, state, set, candidates[at]) {
-		if canFollow {
-			h.follow(ctx, set, candidates[at].ID, epoch)
-		}
-		return false, nil
+	rival := set.Members[at]
+	wasSetBack := canFollow && (epochAsSlave(state, set) != 0 || h.Heartbeats.beganAbove(member{set.Name, rival.ID}, set.MasterEpoch))
+	if !wasSetBack && rival.ID != set.Master && (!slices.Contains(set.Candidates(state.Options().EnableElectUncleanMaster), rival) ||
+		h.Heartbeats.hasMaster(set, askAll(ctx, h.Group, []string{set.Name})[0])) {
+		return true, nil
 	}
-	role := askRole(ctx, h.Brokers, set)
-	switch {
-	case !canFollow || role == "": // without an answer, our master's next registration tells
-	case role == slaveRole:
-		h.follow(ctx, set, candidates[at].ID, epoch)
-	default:
-		h.follow(ctx, set, set.Master, epoch+1)
+	if canFollow {
+		h.follow(ctx, set, rival.ID, int32(r.DataVersion.StateVersion))
 	}
-	return role != slaveRole, nil
-}
-
-// isMasterAhead reports whether our own master may have messages that a rival lacks. After a restore, no peer has heard a dead one.
-func (h *Handlers) isMasterAhead(ctx context.Context, state *fsm.State, set *elections.Set, rival elections.Member) bool {
-	known := askAll(ctx, h.Group, []string{set.Name})[0]
-	ours, wasHeard := known[set.Master]
-	if !wasHeard || epochAsSlave(state, set) != 0 || !ours.Alive && (set.IsInSync(rival.ID) || state.Options().EnableElectUncleanMaster) {
-		return false
-	}
-	master, _ := set.Member(set.Master)
-	both := []candidate{{master, ours}, {rival, known[rival.ID]}}
-	askLogEnds(ctx, h.Brokers, both)
-	return both[0].End.Offset >= both[1].End.Offset
+	return false, nil
 }
 
 // follow ignores errors: each peer of the broker tries the same, and the broker repeats its request.
@@ -82,26 +61,13 @@ func epochAsSlave(state *fsm.State, set *elections.Set) int32 {
 	return int32(min(l.DataVersion.StateVersion, elections.MaxForeignEpoch))
 }
 
-// forgetMaster lets the broker with the longest log become master, because the real one has not shown up.
+// forgetMaster lets the broker with the longest log become master, because the real one has not shown up. A broker that is
+// missing could have a longer one.
 func (l *leader) forgetMaster(ctx context.Context, set *elections.Set, epoch int32) {
-	l.fail("the elected master runs as a slave, and no other has registered", "broker", set.Name, "master", set.MasterAddr())
-	_, _ = l.node.ProposeInTerm(ctx, l.term, fsm.EncodeElectionChange(set.Name, followOf(set, 0, epoch))) // the next scan tries again
-}
-
-const slaveRole = "SLAVE"
-
-// askRole returns the setting brokerRole of the master of a record, or "" if it does not tell.
-func askRole(ctx context.Context, brokers Brokers, set *elections.Set) string {
-	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
-	defer cancel()
-	config, _ := call(ctx, brokers, set.MasterAddr(), &protocol.Command{Code: protocol.GetBrokerConfig, Version: protocol.Version})
-	settings := strings.Split(string(config), "\n")
-	for _, setting := range settings {
-		if role, found := strings.CutPrefix(setting, "brokerRole="); found && slices.Contains(settings, "brokerName="+set.Name) {
-			return role
-		}
+	l.fail("the elected master runs as a slave: start all brokers of its group, or delete the lost ones with namesrv controller clean", "broker", set.Name, "master", set.MasterAddr())
+	if len(alive(set.Members, askAll(ctx, l.node, []string{set.Name})[0])) == len(set.Members) || l.tables.State().Options().EnableElectUncleanMaster {
+		_, _ = l.node.ProposeInTerm(ctx, l.term, fsm.EncodeElectionChange(set.Name, followOf(set, 0, epoch))) // the next scan tries again
 	}
-	return ""
 }
 
 // usesThisController reports whether the registering broker, or a registered broker of its group, is a member at this

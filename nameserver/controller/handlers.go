@@ -43,6 +43,8 @@ type Config struct {
 	Heartbeats *Heartbeats
 	Brokers    Brokers
 	Failure    func(error) *protocol.Command // returns the answer for an error of the Raft cluster
+	// OwnAddress returns where a caller reaches this peer, if the address that it has announced is only a guess. It can be nil.
+	OwnAddress func(*remoting.Conn) string
 	// Audit writes a line to the audit log about a change that a tool has requested. The parameter fields contains
 	// names and values alternately.
 	Audit  func(what string, c *remoting.Conn, err error, fields ...any)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"namesrv/fsm"
@@ -77,12 +78,20 @@ func (l *leader) stepDown(ctx context.Context, set *elections.Set) error {
 		_, err := call(ctx, l.notices.brokers, set.MasterAddr(), roleNotice(set.AfterHandover()))
 		return err
 	})
-	// A broker changes its role at once, but confirms this only after a registration that is under way. While one name server
-	// hangs, that takes up to 24 s, in which the broker cannot become master again either.
-	if errors.As(err, new(silentMaster)) && askRole(ctx, l.notices.brokers, set) == slaveRole {
+	if errors.As(err, new(silentMaster)) && l.isSlave(ctx, set) {
 		return nil
 	}
 	return err
+}
+
+// isSlave asks the old master for its role. A broker changes its role at once, but confirms this only after a registration that
+// is under way. While one name server hangs, that takes up to 24 s, in which the broker cannot become master again either.
+func (l *leader) isSlave(ctx context.Context, set *elections.Set) bool {
+	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
+	defer cancel()
+	config, _ := call(ctx, l.notices.brokers, set.MasterAddr(), &protocol.Command{Code: protocol.GetBrokerConfig, Version: protocol.Version})
+	settings := strings.Split(string(config), "\n")
+	return slices.Contains(settings, "brokerRole=SLAVE") && slices.Contains(settings, "brokerName="+set.Name)
 }
 
 // compareLogs returns nil if the chosen broker has the whole log of the old master, which has stepped down. Both logs can still

@@ -62,15 +62,16 @@ type member struct {
 // has left it, for example behind NAT, so its state says nothing about the broker. The exception is a broker that
 // reaches this peer under two addresses, and sends heartbeats over two connections in turn.
 type heartbeat struct {
-	sign                   // content of the last heartbeat
-	conn     uint64        // id of the broker's connection; 0 if it has ended
-	previous uint64        // id of the connection that the broker has used before; 0 if it has ended
-	usesBoth bool          // the broker has changed back and forth between these two connections
-	heard    time.Duration // time of the last request of the broker
-	gone     time.Duration // time from which the broker counts as dead, even if its timeout has not passed; 0 if only the timeout counts
-	stopping bool          // the broker has unregistered
-	first    chan struct{} // this channel is closed at the first heartbeat
-	told     bool          // this peer has told the leader that the broker is gone
+	sign                     // content of the last heartbeat
+	conn       uint64        // id of the broker's connection; 0 if it has ended
+	previous   uint64        // id of the connection that the broker has used before; 0 if it has ended
+	usesBoth   bool          // the broker has changed back and forth between these two connections
+	heard      time.Duration // time of the last request of the broker
+	gone       time.Duration // time from which the broker counts as dead, even if its timeout has not passed; 0 if only the timeout counts
+	stopping   bool          // the broker has unregistered
+	first      chan struct{} // this channel is closed at the first heartbeat
+	firstEpoch int32         // in the first heartbeat
+	told       bool          // this peer has told the leader that the broker is gone
 }
 
 // sign is the content of a heartbeat.
@@ -125,6 +126,7 @@ func (h *Heartbeats) alive(c connection, m member, content *sign) (returned bool
 		case <-b.first:
 		default:
 			close(b.first)
+			b.firstEpoch = content.end.Epoch
 		}
 	}
 	if content != nil || b.conn == 0 || b.stopping || returned {
@@ -318,4 +320,12 @@ func (h *Heartbeats) isAlive(broker string, id int64) bool {
 	defer h.mu.Unlock()
 	b := h.byMember[member{broker, id}]
 	return b != nil && b.isAlive(h.clock.Now())
+}
+
+// beganAbove reports whether a broker was beyond an epoch already when this peer first heard it.
+func (h *Heartbeats) beganAbove(m member, epoch int32) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	b := h.byMember[m]
+	return b != nil && b.firstEpoch > epoch
 }

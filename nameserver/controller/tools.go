@@ -22,7 +22,12 @@ const groupName = "namesrv"
 // metadata answers CONTROLLER_GET_METADATA_INFO, with which brokers find all controllers and their leader. Brokers send
 // heartbeats to all controllers, and all other requests only to the leader.
 func (h *Handlers) metadata(_ context.Context, c *remoting.Conn, _ *protocol.Command) *protocol.Command {
-	return answer(protocol.Success, "", metadataAt(c.Listener(views.Default), h.Group.KnownMembers(), h.Group.MemberID()))
+	members, own := h.Group.KnownMembers(), h.Group.MemberID()
+	fields := metadataAt(c.Listener(views.Default), members, own)
+	if h.OwnAddress != nil && fields["controllerLeaderAddress"] != "" { // every peer answers all requests
+		fields["controllerLeaderAddress"] = h.OwnAddress(c)
+	}
+	return answer(protocol.Success, "", fields)
 }
 
 // metadataAt returns the answer of the member own to a caller at a listener. It names the members at this listener,

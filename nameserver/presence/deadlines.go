@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	graceTime  = time.Minute            // extra time for a broker of which nobody knows when it last sent a request
+	graceTime  = time.Minute            // longest extra time for a broker of which nobody knows when it last sent a request
 	settleTime = 500 * time.Millisecond // time that a broker has for a new connection after it has closed its last one
 )
 
@@ -49,8 +49,8 @@ type entry struct {
 	marked       time.Duration // the registration is marked for removal until this time; 0 = it is not marked
 }
 
-// newDeadlines gives every registered broker its timeout and a minute, until Inherit says more. A peer that is alone needs
-// no such minute: it has either heard a broker itself, or keeps it anyway.
+// newDeadlines gives every registered broker its timeout and some grace, until Inherit says more. A peer that is alone needs
+// none: it has either heard a broker itself, or keeps it anyway.
 func newDeadlines(state func() *fsm.State, clock *awake.Clock, alone bool) *Deadlines {
 	d := &Deadlines{state: state, clock: clock, alone: alone}
 	d.syncLocked(true)
@@ -70,16 +70,17 @@ func (d *Deadlines) syncLocked(guess bool) {
 	for key, l := range state.Lives() {
 		e := old[key].follow(l, now)
 		if d.entries[key] = e; guess {
-			e.deadline, e.guessed = now+e.timeout+d.grace(), true
+			e.deadline, e.guessed = now+e.timeout+d.grace(e.timeout), true
 		}
 	}
 }
 
-func (d *Deadlines) grace() time.Duration {
+// grace is short for a broker with a short timeout: it connects again within seconds, and its successor waits for its removal.
+func (d *Deadlines) grace(timeout time.Duration) time.Duration {
 	if d.alone {
 		return 0
 	}
-	return graceTime
+	return min(max(timeout/2, 5*time.Second), graceTime)
 }
 
 // entryLocked returns the entry of a broker, or nil if it is not registered. It looks only at this registration, because

@@ -52,7 +52,7 @@ func newTable(n int) testTable { return lateInGrace(n, timeout) }
 
 func lateInGrace(n int, timeout time.Duration) testTable {
 	table := newLeader(n, timeout)
-	elapse(table, graceTime-time.Second)
+	elapse(table, table.grace(timeout)-time.Second)
 	return table
 }
 

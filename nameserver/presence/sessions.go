@@ -311,6 +311,13 @@ func (s *Sessions) CountConnected() int {
 	return n
 }
 
+// CountConns returns how many connections registered brokers use.
+func (s *Sessions) CountConns() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.byConn)
+}
+
 // Len returns how many brokers this peer remembers.
 func (s *Sessions) Len() int {
 	s.mu.Lock()

@@ -47,7 +47,7 @@ func (h *Handlers) unregister(ctx context.Context, c *remoting.Conn, req *protoc
 			return err
 		}
 		live := state.LiveByKey(key)
-		if live == nil || live.ID != id {
+		if live == nil || live.ID != id && !isElectedAs(state, live, id) {
 			if live == nil && c.ClientIsThere() { // another peer has removed the broker, but this one still gets its heartbeats
 				h.elections.Heartbeats.Unregistered(req.ExtFields["brokerName"], req.ExtFields["brokerAddr"])
 			}
@@ -57,6 +57,13 @@ func (h *Handlers) unregister(ctx context.Context, c *remoting.Conn, req *protoc
 			return err
 		}
 	}
+}
+
+// isElectedAs reports whether a broker is the elected master, and has the given ID as a slave. The routes name it as the master
+// before it knows that itself.
+func isElectedAs(state *fsm.State, live *fsm.Live, id int64) bool {
+	set := state.ElectionGroup(live.Broker)
+	return set != nil && set.Master == id && set.MasterAddr() == live.Addr
 }
 
 // removeFor removes a registration for the client that has unregistered the broker. It returns false if the broker has

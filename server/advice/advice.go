@@ -87,7 +87,7 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.KeepsRole:       "start the other voters first",
 	cluster.StaysReplica:    "check it with namesrv cluster members",
 	cluster.Replaced:        "move the directory aside, start this peer, and run on a member of the new cluster: namesrv cluster join NODE ADDRESS. See docs/recover.md#a-lost-site-returns",
-	cluster.Contradicted:    "move the directory aside, start this peer, and run on another one: namesrv cluster join NODE ADDRESS --replace. See docs/recover.md#the-majority-contradicts-a-peer",
+	cluster.Contradicted:    "it may have changes that the others lack. To go on without them, move the directory aside, start this peer, and run on another one: namesrv cluster join NODE ADDRESS --replace. See docs/recover.md#the-majority-contradicts-a-peer",
 	cluster.NotVoter:        "wait until namesrv cluster members shows it as a follower",
 }
 

@@ -39,6 +39,12 @@ type Config struct {
 	AdminListen      hostport.Addr
 	AdminAdvertise   hostport.Addr // address that other peers use to reach AdminListen; port 0 if AdminListen has port 0
 
+	// NotGiven contains the flags that have their defaults. FlagPeerListen, FlagAdminListen and FlagDataDir then give way to
+	// another server on this machine.
+	NotGiven []string
+	// ControllerHost is the host at which brokers reach the controller by the file of an Apache server; "" if it names none.
+	ControllerHost string
+
 	// ListenIPs contains the IP address for each host name in a listening address. The names are resolved only once, so
 	// that the checks and the listeners see the same address.
 	ListenIPs map[string]string

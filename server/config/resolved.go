@@ -8,8 +8,10 @@ import (
 	"namesrv/internal/hostport"
 )
 
-// Flags of the listeners that are not for clients.
+// Flags that the server names.
 const (
+	FlagAdvertise   = "--advertise"
+	FlagDataDir     = "--data-dir"
 	FlagPeerListen  = "--peer-listen"
 	FlagAdminListen = "--admin-listen"
 )

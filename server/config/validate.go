@@ -57,14 +57,18 @@ func (c *Config) validatePorts() error {
 	listeners := c.Listeners()
 	for i, a := range listeners {
 		for _, b := range listeners[i+1:] {
-			x, y := c.Resolved(a.Addr), c.Resolved(b.Addr)
-			overlap := x.Unspecified() || y.Unspecified() || x == y
-			if a.Addr.Port == b.Addr.Port && a.Addr.Port != 0 && overlap {
+			if c.Overlap(a.Addr, b.Addr) {
 				return fmt.Errorf("%s %s and %s %s use the same port: give each its own", a.Flag, a.Addr, b.Flag, b.Addr)
 			}
 		}
 	}
 	return nil
+}
+
+// Overlap reports whether two listening addresses cannot be open at the same time.
+func (c *Config) Overlap(a, b hostport.Addr) bool {
+	a, b = c.Resolved(a), c.Resolved(b)
+	return a.Port == b.Port && a.Port != 0 && (a.Unspecified() || b.Unspecified() || a == b)
 }
 
 func (c *Config) validateCluster() error {

@@ -26,7 +26,8 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 	report := d.peer.Report()
 	report.DataDir, report.Certificates = d.peer.Config.DataDir, slices.Concat(d.atStart, d.clientCertificate())
 	report.Alone = DescribeAlone(d.peer.Node.Status().Alone, d.peer.Config, d.peer.Tables)
-	report.BrokenLinks = d.peer.Node.BrokenLinks()
+	report.BrokenLinks, report.NarrowLinks, report.Lookups = d.peer.Node.BrokenLinks(), d.peer.Node.NarrowLinks(), d.lookups()
+	report.SnapshotError, report.SyncsNoFolders = d.peer.Node.SnapshotTrouble()
 	report.DiskFree, report.DiskSize = d.peer.Node.DiskSpace()
 	report.WriteTime = d.peer.Node.WriteTime()
 	c := &peerpb.Condition{ClockMillis: time.Now().UnixMilli(), Findings: make(map[uint64]int64)}
@@ -36,6 +37,16 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 	var err error
 	c.Report, err = json.Marshal(reportWithTrend{report, d.peer.Trend()})
 	return c, err
+}
+
+func (d *Doctor) lookups() map[string]findings.Lookup {
+	failing := make(map[string]findings.Lookup)
+	for id, addr := range d.peer.Node.PeerAddresses() {
+		if problem, doesNotExist := d.peer.Names.Trouble(addr); problem != "" {
+			failing[id] = findings.Lookup{Problem: problem, DoesNotExist: doesNotExist}
+		}
+	}
+	return failing
 }
 
 // DescribeAlone adds what clients get from this peer to the state that its Raft node reports. It returns nil for nil.

@@ -17,6 +17,7 @@ import (
 	"namesrv/internal/membership"
 	"namesrv/internal/panics"
 	"namesrv/internal/reread"
+	"namesrv/internal/system"
 	"namesrv/internal/trend"
 	"namesrv/nameserver"
 	"namesrv/nameserver/peerpb"
@@ -39,6 +40,7 @@ const (
 // Peer contains the parts of a running peer that a Doctor uses.
 type Peer struct {
 	Config  *config.Config
+	Names   *system.Names
 	Node    *cluster.Node
 	Tables  *store.Tables
 	Brokers presence.Brokers // sends requests to brokers

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -80,7 +79,7 @@ func TestConformance(t *testing.T) {
 // runAll runs all scenarios with one server or cluster. It returns the answers in the order of the scenarios.
 func runAll(at target) [][]line {
 	lines := make([][]line, len(scenarios))
-	for _, now := range []phase{fresh, together, exclusive, last} {
+	for _, now := range []phase{fresh, together, exclusive} {
 		running := make(chan struct{}, 1)
 		if now == together {
 			running = make(chan struct{}, atOnce)
@@ -194,7 +193,7 @@ func startStock(t *testing.T) (target, error) {
 	}
 	t.Cleanup(s.Kill)
 	return target{
-		name: "stock", write: s.Addr, read: s.Addr, controller: s.Controller, stop: func() { _ = syscall.Kill(s.Pid(), syscall.SIGTERM) },
+		name: "stock", write: s.Addr, read: s.Addr, controller: s.Controller,
 	}, nil
 }
 
@@ -204,7 +203,7 @@ func startSingle(t *testing.T, binary, file string) (target, error) {
 		return target{}, err
 	}
 	t.Cleanup(n.Kill)
-	return target{name: "single", write: n.Client, read: n.Client, stop: terminate(n)}, n.Start(harness.Context(t, time.Minute))
+	return target{name: "single", write: n.Client, read: n.Client}, n.Start(harness.Context(t, time.Minute))
 }
 
 func startCluster(t *testing.T, binary, file string) (target, error) {
@@ -221,12 +220,7 @@ func startCluster(t *testing.T, binary, file string) (target, error) {
 	if err != nil {
 		return target{}, err
 	}
-	return target{name: "followers", write: followers[0].Client, read: followers[1].Client, stop: terminate(followers[0])}, nil
-}
-
-// terminate returns a function that sends SIGTERM to a server and does not wait until it exits.
-func terminate(n *harness.Node) func() {
-	return func() { _ = syscall.Kill(n.Process().Pid(), syscall.SIGTERM) }
+	return target{name: "followers", write: followers[0].Client, read: followers[1].Client}, nil
 }
 
 // rowKey finds the first column of each row in the table of docs/deviations.md.

@@ -47,7 +47,6 @@ const (
 	vStandard = 401 // the first RocketMQ release that gets routes in standard JSON
 	vBefore5  = 412
 	v5        = 413 // the first RocketMQ release with static topics in compressed registrations
-	vStays    = 475 // the last RocketMQ release whose clients a stopping server still answers
 	vNew      = 479
 	vNewest   = 515
 )

@@ -12,19 +12,17 @@ type target struct {
 	name  string
 	write string // address for requests that change something
 	read  string // address for other requests
-	stop  func() // sends SIGTERM to the server that gets the write requests, and does not wait for its exit
 
 	controller string // address for requests to the controller; empty if they go to the addresses above
 }
 
-// phase says when a scenario runs. The phases follow each other in the order fresh, together, exclusive, last.
+// phase says when a scenario runs. The phases follow each other in the order fresh, together, exclusive.
 type phase int
 
 const (
 	together  phase = iota // scenario runs at the same time as others
 	fresh                  // scenario runs alone, on servers without data
 	exclusive              // scenario runs alone, because it changes settings or lists of the whole server
-	last                   // scenario runs alone, because it stops the server
 )
 
 // scenario is a list of requests. Its name is the prefix of all broker and topic names in these requests.

@@ -144,12 +144,18 @@ func MountReadOnly(t *testing.T, dir string) (undo func() error) {
 // InjectSync makes the system calls fsync and fdatasync of a running server fail or wait, until the test ends or calls
 // the returned function. The fault has the format of the inject option of strace, such as "error=EIO" or
 // "delay_enter=200000" (in microseconds).
-func InjectSync(t *testing.T, n *Node, fault string) (undo func()) {
+//
+// With paths, only the syncs of these files or folders are affected.
+func InjectSync(t *testing.T, n *Node, fault string, paths ...string) (undo func()) {
 	t.Helper()
 	needRoot(t, "strace")
 	NeedProgram(t, "strace", "strace")
-	p, err := process.Start(process.Config{Path: "strace", Args: []string{"-f", "-p", strconv.Itoa(n.Process().Pid()),
-		"-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:" + fault, "-o", filepath.Join(n.Dir, "strace.out")}})
+	args := []string{"-f", "-p", strconv.Itoa(n.Process().Pid()),
+		"-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:" + fault, "-o", filepath.Join(n.Dir, "strace.out")}
+	for _, path := range paths {
+		args = append(args, "-P", path)
+	}
+	p, err := process.Start(process.Config{Path: "strace", Args: args})
 	if err != nil {
 		t.Fatal(err)
 	}

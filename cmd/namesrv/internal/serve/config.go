@@ -32,6 +32,7 @@ type loader struct {
 	cfg      *config.Config
 	host     string             // host name of this machine
 	lines    map[string]int     // line number in the property file, by setting name
+	inFile   map[string]string  // the values in the property file, also of settings that have no effect of their own
 	problems []settings.Problem // what is unknown or invalid in the property file and the environment
 	values   map[string]string  // value by setting name, for every flag in serverSettings
 	origins  map[string]string  // where a value comes from, such as " (line N of FILE)", by flag name; "" for the command line
@@ -40,7 +41,7 @@ type loader struct {
 
 // loadConfig reads and checks the configuration of "namesrv server".
 func loadConfig(c *cli.Context, version, commit string) (*config.Config, error) {
-	l := &loader{c: c, lines: make(map[string]int), values: make(map[string]string), origins: make(map[string]string)}
+	l := &loader{c: c, lines: make(map[string]int), inFile: make(map[string]string), values: make(map[string]string), origins: make(map[string]string)}
 	l.cfg = &config.Config{ConfigFile: strings.TrimSpace(c.String(flagConfigFile)), Stdout: c.App.Writer,
 		Version: version, Commit: commit}
 	home, _ := os.UserHomeDir() // if there is no home directory, config.Config.Validate asks for --data-dir
@@ -103,7 +104,7 @@ func (l *loader) readFile(home string) error {
 		src.Lines = file.Lines
 	}
 	for _, line := range src.Lines {
-		l.lines[line.Key] = line.Number
+		l.lines[line.Key], l.inFile[line.Key] = line.Number, input.Trim(line.Value)
 	}
 	l.cfg.Settings, l.problems = settings.Load(src)
 	for i, p := range l.problems {
@@ -132,7 +133,9 @@ func (l *loader) resolve(home string) {
 				l.refuse(s.flag, value, "use one of "+strings.Join(s.choices, ", "))
 			}
 		}
-		l.values[s.setting] = value
+		if l.values[s.setting] = value; !given {
+			l.cfg.NotGiven = append(l.cfg.NotGiven, "--"+s.flag)
+		}
 		if s.setting == settings.NodeID {
 			l.cfg.NodeIDGiven = given
 		}
@@ -237,7 +240,9 @@ func (l *loader) setAddresses() {
 		cfg.ControllerListen = l.address("controller-listen", second)
 	}
 	cfg.AdminListen = l.address("admin-listen", values[settings.AdminListen])
+	l.listenAsController()
 	resolveListeners(cfg)
+	l.avoidClientPorts()
 	cfg.Advertise = l.advertisedAddr("advertise", values[settings.Advertise], cfg.Listen)
 	cfg.PeerAdvertise = l.advertisedAddr("peer-advertise", values[settings.PeerAdvertise], cfg.PeerListen)
 	cfg.AdminAdvertise = l.advertisedAddr("", "", cfg.AdminListen)

@@ -1,0 +1,179 @@
+package cluster
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/peer"
+)
+
+// Heartbeats are small and need no disk, so a leader that cannot commit would stay for ever. When anybody has trouble, the voters
+// therefore hold a trial: each measures how long it would need to commit a large entry. The leader hands over to one that is much
+// faster, whatever the cause. Faults that are equal everywhere change nothing.
+
+const (
+	progressCheck = 2 * time.Second
+	troubleTime   = 20 * time.Second // how long a failed read counts. It is longer than the time between two checks of the doctor
+
+	slowCommit = 500 * time.Millisecond // a leader that is faster stays
+	fasterBy   = 4
+	never      = time.Hour // stands for the time of a commit that fails
+
+	trialBytes = 12 << 10 // more than a jumbo frame, and no more than TCP sends at once
+)
+
+func (n *Node) isTroubled() bool { return n.alone.hasFailedWithin(troubleTime) }
+
+// watchProgress runs at every member, because a trial also tells the doctor which links lose large packets.
+func (n *Node) watchProgress() {
+	for sleep(n.ctx, progressCheck) {
+		switch term, leads := n.raft().CurrentTerm(), n.isRaftLeader(); {
+		case leads && n.hasTrouble():
+			n.leaveIfSlow(term)
+		case !leads && n.isTroubled():
+			n.commitTime(n.ctx, 0)
+		}
+	}
+}
+
+// hasTrouble reports whether this leader writes slowly or has an entry that waits, or any voter has had to wait for it.
+func (n *Node) hasTrouble() bool {
+	voters, logged := n.members().Voters(), n.raft().LastIndex()
+	if len(voters) < 3 { // every commit needs all of them
+		return false
+	}
+	return n.ownWriteTime() >= slowCommit/2 || slices.ContainsFunc(n.askStatuses(n.ctx, voters), (*clusterpb.StatusReply).GetTroubled) ||
+		n.raft().CommitIndex() < logged && sleep(n.ctx, slowCommit) && n.raft().CommitIndex() < logged
+}
+
+// ownWriteTime leaves out old writes, because all disks may have recovered since.
+func (n *Node) ownWriteTime() time.Duration {
+	if n.writes.age() > progressCheck+probePause {
+		return 0
+	}
+	return n.WriteTime()
+}
+
+// leaveIfSlow hands over the leadership without Raft's transfer, whose steps would each wait for a commit.
+func (n *Node) leaveIfSlow(term uint64) {
+	own := n.commitTime(n.ctx, n.ownWriteTime())
+	if own < slowCommit {
+		return
+	}
+	others := n.members().Voters().Without(n.MemberID())
+	next, best := raft.Server{}, (*clusterpb.StatusReply)(nil)
+	for i, st := range fromEach(others, n.askTrial) {
+		if st != nil && time.Duration(st.CommitNanos) < own/fasterBy && st.LastIndex > best.GetLastIndex() {
+			next, best = others[i], st
+		}
+	}
+	switch alone := n.alone.describe(); {
+	case best != nil && n.raft().CurrentTerm() == term && best.Term == term: // a slow leader notices late that it has been replaced
+		n.log.Warn("handing over the leadership, because this peer commits much more slowly than another one could", "to", nodeOf(next.ID), "commit", describeCommit(own))
+		if err := n.askToTakeOver(next); err != nil {
+			n.log.Warn("no other voter takes over the leadership", "error", err)
+		}
+	case own == never && alone != nil && time.Since(alone.Since) > n.limits.alone+troubleTime/2:
+		n.network.CloseRaft() // only the old connections of the heartbeats may still work, as when a TLS handshake is too large
+	}
+}
+
+func describeCommit(d time.Duration) string {
+	if d == never {
+		return "fails"
+	}
+	return d.Round(time.Millisecond).String()
+}
+
+// commitTime measures how long a majority of the voters needs to get a large entry from this member, and to store it.
+func (n *Node) commitTime(ctx context.Context, ownWrite time.Duration) time.Duration {
+	voters := n.members().Voters()
+	times := fromEach(voters.Without(n.MemberID()), func(s raft.Server) time.Duration { return n.echoTime(ctx, s) })
+	times = append(times, 0)
+	slices.Sort(times)
+	return min(ownWrite+times[min(voters.Majority(), len(times))-1], never)
+}
+
+// echoTime uses a connection of its own, because a large request that is lost holds up all later ones.
+func (n *Node) echoTime(ctx context.Context, s raft.Server) time.Duration {
+	call, hangUp, err := n.network.Connect(ctx, string(s.ID), string(s.Address))
+	if err != nil {
+		return never
+	}
+	defer hangUp()
+	ctx, cancel := context.WithTimeout(ctx, n.limits.answer)
+	defer cancel()
+	began := time.Now()
+	r, err := call(ctx, peer.KindEcho, make([]byte, trialBytes))
+	n.links.setNarrow(nodeOf(s.ID), errors.Is(err, context.DeadlineExceeded) && n.answersAnew(s))
+	switch {
+	case err != nil || r.Status == peer.StatusSuspended:
+		return never
+	case r.Status != peer.StatusOK || len(r.Payload) < 8: // a release before 1.1.0
+		return time.Since(began)
+	}
+	return time.Since(began) + time.Duration(binary.BigEndian.Uint64(r.Payload))
+}
+
+func (n *Node) answersAnew(s raft.Server) bool {
+	_, hangUp, err := n.network.Connect(n.ctx, string(s.ID), string(s.Address))
+	if err == nil {
+		hangUp()
+	}
+	return err == nil
+}
+
+// serveEcho names the newest write. The usual time would not do: when all disks become slow at once, that of the leader can rise first.
+func (n *Node) serveEcho(req peer.Request) peer.Response {
+	if n.isSuspended() {
+		return errorResponse(errSuspended, peer.StatusError)
+	}
+	_, newest := n.writes.get()
+	return peer.Response{Payload: append(binary.BigEndian.AppendUint64(nil, uint64(newest)), req.Payload...)}
+}
+
+// askTrial returns nil if the voter does not tell its time.
+func (n *Node) askTrial(s raft.Server) *clusterpb.StatusReply {
+	ctx, cancel := context.WithTimeout(n.ctx, 5*n.limits.answer)
+	defer cancel()
+	call, hangUp, err := n.network.Connect(ctx, string(s.ID), string(s.Address))
+	if err != nil {
+		return nil
+	}
+	defer hangUp()
+	r, err := call(ctx, peer.KindTrial, nil)
+	if st := new(clusterpb.StatusReply); decodeResponse(r, err, st) == nil {
+		return st
+	}
+	return nil
+}
+
+func (n *Node) serveTrial(ctx context.Context) peer.Response {
+	_, newest := n.writes.get()
+	took := n.commitTime(ctx, newest)
+	reply, err := n.statusReply()
+	if err != nil {
+		return errorResponse(err, peer.StatusError)
+	}
+	reply.CommitNanos = int64(took)
+	reply.Term, _ = n.lastEntry()
+	return responseOf(reply)
+}
+
+// fromEach asks several members at the same time.
+func fromEach[T any](some []raft.Server, ask func(raft.Server) T) []T {
+	answers := make([]T, len(some))
+	var asking sync.WaitGroup
+	for i, s := range some {
+		asking.Go(func() { answers[i] = ask(s) })
+	}
+	asking.Wait()
+	return answers
+}
