@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"namesrv/internal/rocketmq"
@@ -105,6 +106,9 @@ func (p *peer) readValue() {
 	p.w.checkValue(least, p.client.call(p, rocketmq.GetKV(cluster, "counter")))
 }
 
+// padding makes the values larger than a packet.
+var padding = strings.Repeat(" ", 1500)
+
 // writeValues counts up a KV value until the run ends, and reads it at another peer at once. It pauses in half of the minutes,
 // because a peer notices a broken disk only when it writes.
 func (w *world) writeValues() {
@@ -117,7 +121,7 @@ func (w *world) writeValues() {
 			p = w.majority[turn%len(w.majority)]
 		}
 		w.written++
-		answer := p.client.call(p, rocketmq.PutKV(cluster, "counter", strconv.Itoa(w.written)))
+		answer := p.client.call(p, rocketmq.PutKV(cluster, "counter", strconv.Itoa(w.written)+padding))
 		if w.checkWrite(answer); answer.isOK() && w.written > w.lostUpTo {
 			w.stored = w.written
 			pick(w.rng, w.peers).readValue()

@@ -111,6 +111,30 @@ func Outage() Step {
 	return cut("Outage", func(w *world) network.Filter { return w.between("*", "*") })
 }
 
+// Narrow drops the packets above 1400 bytes between the hosts of two programs, as a wrong MTU does. "*" stands for all hosts.
+func Narrow(a, b string) Step {
+	return step("Narrow", func(w *world) func() {
+		drops := w.between(a, b)
+		return w.fault(w.net.Narrow(func(from, to *network.Host) bool { return drops(from, to) || drops(to, from) }))
+	}, a, b)
+}
+
+// SlowDNS lets each lookup take 5 s, as when the first server in resolv.conf drops all queries.
+func SlowDNS() Step {
+	return step("SlowDNS", func(w *world) func() { return w.fault(w.net.Resolve(network.Resolver{Delay: 5 * time.Second})) })
+}
+
+// NoDNS lets each lookup fail after 10 s.
+func NoDNS() Step {
+	return step("NoDNS", func(w *world) func() {
+		if w.withoutDNS++; w.withoutDNS == 1 {
+			w.lostDNS = time.Now()
+		}
+		heal := w.net.Resolve(network.Resolver{Delay: 10 * time.Second, Fails: true})
+		return w.fault(func() { w.withoutDNS--; heal() })
+	})
+}
+
 func (w *world) between(sender, receiver string) network.Filter {
 	hostOf := func(name string) *network.Host {
 		if name == "*" {

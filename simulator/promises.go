@@ -3,6 +3,7 @@ package simulator
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"namesrv/internal/rocketmq"
@@ -157,7 +158,7 @@ func (w *world) checkChanges(r route, g *group) {
 // checkValue: a read gives a value between the last one that was acknowledged or read before, and the last one that was sent.
 func (w *world) checkValue(least int, r reply) {
 	if r.isOK() || r.Frame != nil && r.Code == rocketmq.QueryNotFound {
-		value, _ := strconv.Atoi(r.Fields["value"])
+		value, _ := strconv.Atoi(strings.TrimSpace(r.Fields["value"]))
 		w.expect(keepsValues, least <= value && value <= w.written, r.from.name, "%s answers %d, want %d to %d", r.from, value, least, w.written)
 		if value > w.lostUpTo {
 			w.stored = max(w.stored, value)
@@ -242,7 +243,7 @@ func (w *world) checkDoctor(p *peer) {
 		return
 	}
 	explains := func(f struct{ Rule string }) bool {
-		return slices.Contains([]string{"alone", "majority-lost", "no-leader", "link-broken"}, f.Rule)
+		return slices.Contains([]string{"alone", "majority-lost", "no-leader", "link-broken", "large-packets-lost"}, f.Rule)
 	}
 	w.expect(doctorSpeaks, slices.ContainsFunc(found, explains), p.name, "%s is alone, and its doctor finds only %v", p, found)
 }

@@ -21,6 +21,9 @@ type truth struct {
 	membersChanged time.Time // one was
 	otherFaults    time.Time // there was a fault besides these changes
 
+	withoutDNS int       // faults of the resolver that have not ended
+	lostDNS    time.Time // when the first of them began
+
 	majority      []*peer // voters that run, have working disks and reach each other; nil if they are too few
 	majoritySince time.Time
 	shaken        time.Time // any peer has begun or ceased to be healthy, so that the leader may have changed
@@ -176,7 +179,12 @@ func (w *world) voters() []*peer {
 }
 
 func (w *world) linked(a, b *peer) bool {
-	return a.run != nil && b.run != nil && w.net.Linked(a.host, b.host)
+	return a.run != nil && b.run != nil && w.net.Linked(a.host, b.host) && (a == b || a.knowsNames() && b.knowsNames())
+}
+
+// knowsNames reports whether a running peer can resolve names, or has had the time for it as a member.
+func (p *peer) knowsNames() bool {
+	return p.w.withoutDNS == 0 || latest(p.run.began, p.wasEmpty).Before(p.w.lostDNS.Add(-15*time.Second))
 }
 
 func (p *peer) isForgotten() bool { return time.Since(p.forgotten) < 2*sampleTime }

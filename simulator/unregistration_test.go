@@ -48,3 +48,10 @@ func TestFormerMasterUnregisters(t *testing.T) {
 		s.seeNow(s.peers, listed(master)...)
 	})
 }
+
+// TestElectedBrokerUnregistersAsSlave stops a broker that is master in the routes, but has not changed its role yet.
+func TestElectedBrokerUnregistersAsSlave(t *testing.T) {
+	for _, order := range [][2]string{{"a0", "a1"}, {"a1", "a0"}} {
+		play(t, Layout{Voters: 3, Groups: []Group{{Mode: Controlled, Slaves: 1}}}, Stop(order[0]).At(60).For(20), Stop(order[1]).At(60.1).For(20))
+	}
+}

@@ -103,12 +103,15 @@ func TestVolumeIsOlderThanAFailOver(t *testing.T) {
 	}
 }
 
-// TestRealMasterIsGoneAfterARestore promises an election if the stored master runs as a slave, and nobody else claims its place.
+// TestRealMasterIsGoneAfterARestore promises an election if the stored master runs as a slave, but only when all brokers run.
 func TestRealMasterIsGoneAfterARestore(t *testing.T) {
 	playStory(t, controlled, 80, func(s story) {
 		s.begin(Copy("n0"), Elect("a"))
 		s.wait(40)
-		restart := s.begin(SetBack("n0"), Crash(s.group("a").master().name))
+		restart := s.begin(Crash(s.group("a").master().name))
+		s.begin(SetBack("n0"))()
+		s.wait(120)
+		s.check(s.group("a").master() == nil, "a broker was elected that may lack messages")
 		restart()
 		s.within(followTime.Seconds(), "a broker is master", func() bool { return s.group("a").master() != nil })
 	})
@@ -134,5 +137,20 @@ func TestVolumeIsOlderThanTheSyncStateSet(t *testing.T) {
 			e, _ := rocketmq.ElectedIn(answer.Frame)
 			return len(e.InSync) == 1
 		})
+	})
+}
+
+// TestFormerMasterStartsAfterARestore promises that the real master stays, although the peers first tell the former one that it leads.
+func TestFormerMasterStartsAfterARestore(t *testing.T) {
+	playStory(t, controlled, 80, func(s story) {
+		g := s.group("a")
+		s.begin(Copy("n0"))
+		restart := s.begin(Crash(g.master().name))
+		s.wait(57)
+		real := g.master()
+		s.begin(SetBack("n0"))()
+		restart()
+		s.wait(35)
+		s.seeNow(s.peers, sight{topic: "a", has: `"0":"` + real.addr})
 	})
 }

@@ -119,7 +119,7 @@ func (c *Conn) send() {
 // transmit lets what was written arrive at the other end. Without an acknowledgement, nothing new is sent until a retransmission
 // gets one.
 func (c *Conn) transmit() {
-	arrives, returns := c.reaches(), c.other.reaches()
+	arrives, returns := c.reaches() && (len(c.out) <= mtu || !c.net.isNarrow(c.owner.host, c.other.owner.host)), c.other.reaches()
 	isUnwanted := c.other.err != nil || c.other.closed && len(c.out) > 0
 	if arrives && isUnwanted {
 		c.other.fail(net.ErrClosed)

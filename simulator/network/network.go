@@ -10,11 +10,13 @@ import (
 
 // Network connects hosts.
 type Network struct {
-	mu    sync.Mutex // this mutex guards the fields below, and those of all hosts, processes and connections
-	rng   *rand.Rand
-	hosts map[string]*Host // by name and by IP address
-	cuts  []*Filter
-	port  uint16 // the source port that was given out last
+	mu        sync.Mutex // this mutex guards the fields below, and those of all hosts, processes and connections
+	rng       *rand.Rand
+	hosts     map[string]*Host // by name and by IP address
+	cuts      []*Filter
+	narrow    []*Filter   // these drop only large packets
+	resolvers []*Resolver // the newest counts
+	port      uint16      // the source port that was given out last
 }
 
 // Filter selects packets by their way.
@@ -46,14 +48,30 @@ func (n *Network) AddHost(name string, site int) *Host {
 }
 
 // Cut drops packets between different hosts, until heal is called.
-func (n *Network) Cut(drops Filter) (heal func()) {
+func (n *Network) Cut(drops Filter) (heal func()) { return add(n, &n.cuts, &drops) }
+
+// Narrow is like Cut, but drops only packets with more than mtu bytes, and tells nobody.
+func (n *Network) Narrow(drops Filter) (heal func()) { return add(n, &n.narrow, &drops) }
+
+const mtu = 1400
+
+// Resolver says what happens to each lookup of a name.
+type Resolver struct {
+	Delay time.Duration
+	Fails bool
+}
+
+// Resolve makes all hosts use a resolver, until heal is called.
+func (n *Network) Resolve(r Resolver) (heal func()) { return add(n, &n.resolvers, &r) }
+
+func add[T any](n *Network, list *[]*T, item *T) (remove func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.cuts = append(n.cuts, &drops)
+	*list = append(*list, item)
 	return func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		n.cuts = slices.DeleteFunc(n.cuts, func(f *Filter) bool { return f == &drops })
+		*list = slices.DeleteFunc(*list, func(other *T) bool { return other == item })
 	}
 }
 
@@ -61,11 +79,15 @@ func (n *Network) Cut(drops Filter) (heal func()) {
 func (n *Network) Linked(a, b *Host) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.passes(a, b) && n.passes(b, a)
+	return n.passes(a, b) && n.passes(b, a) && !n.isNarrow(a, b) && !n.isNarrow(b, a)
 }
 
 func (n *Network) passes(from, to *Host) bool {
 	return from == to || !slices.ContainsFunc(n.cuts, func(drops *Filter) bool { return (*drops)(from, to) })
+}
+
+func (n *Network) isNarrow(from, to *Host) bool {
+	return from != to && slices.ContainsFunc(n.narrow, func(drops *Filter) bool { return (*drops)(from, to) })
 }
 
 // delay returns how long the next packet travels.

@@ -52,6 +52,16 @@ func (p *Process) Forget() {
 
 // LookupNetIP implements system.Network.
 func (p *Process) LookupNetIP(ctx context.Context, _, name string) ([]netip.Addr, error) {
+	var r Resolver
+	n := p.host.net
+	n.mu.Lock()
+	if _, notIP := netip.ParseAddr(name); notIP != nil && len(n.resolvers) > 0 {
+		r = *n.resolvers[len(n.resolvers)-1]
+	}
+	n.mu.Unlock()
+	if r.Delay > 0 && sleep(ctx, r.Delay) != nil || r.Fails {
+		return nil, &net.DNSError{Err: "i/o timeout", Name: name, IsTimeout: true}
+	}
 	h, err := p.resolve(ctx, name)
 	if err != nil {
 		return nil, err
@@ -71,7 +81,11 @@ func (p *Process) resolve(_ context.Context, name string) (*Host, error) {
 // Dial implements system.Network. Its result is a *Conn.
 func (p *Process) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	name, port := split(addr)
-	to, err := p.resolve(ctx, name)
+	ips, err := p.LookupNetIP(ctx, "ip", name)
+	var to *Host
+	if err == nil {
+		to, err = p.resolve(ctx, ips[0].String())
+	}
 	for pause := time.Second; err == nil; pause *= 2 {
 		if err = sleep(ctx, p.roundTrip(to)); err != nil {
 			break
