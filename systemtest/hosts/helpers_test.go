@@ -1,0 +1,15 @@
+package hosts
+
+import (
+	"testing"
+	"time"
+
+	"namesrv/internal/rocketmq"
+	"namesrv/systemtest/harness"
+)
+
+const startLimit = time.Minute
+
+func valueAt(t *testing.T, addr, key string) string {
+	return harness.Ask(t, addr, rocketmq.GetKV(harness.Namespace, key)).Fields["value"]
+}
