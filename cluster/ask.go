@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,9 +17,8 @@ import (
 // Ask sends a message to the member with the given ID, or to the current leader if no ID is given. It returns the
 // answer of the receiver's Config.HandlePeerMessage.
 //
-// Ask sends the message to all members, and the others pass it on to the receiver. The message therefore arrives even
-// if the direct connection is broken. The receiver can get a message several times, and newer messages before older
-// ones. Replicas pass nothing on, so that Ask only waits for one if it is the receiver.
+// If the direct way fails or is late, Ask also sends the message to the other voters, which pass it on. The receiver can
+// therefore get a message several times, and newer messages before older ones.
 //
 // If there is no answer, the error wraps [ErrUnreachable], or [ErrNoLeader] if no ID is given. Ask returns this error
 // within milliseconds if the receiver's port refuses connections, and otherwise at the deadline of ctx.
@@ -31,17 +31,31 @@ func (n *Node) Ask(ctx context.Context, receiver string, payload []byte) ([]byte
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // cancel the requests to the other members as soon as one has answered
-	state := n.machine.Now()
-	others := n.members().Without(n.MemberID()).Only(func(s raft.Server) bool { return string(s.ID) == receiver || !state.IsReplica(s) })
+	state, direct := n.machine.Now(), cmp.Or(receiver, string(n.knownLeader()))
+	others := n.members().Without(n.MemberID()).Only(func(s raft.Server) bool { return string(s.ID) == direct || !state.IsReplica(s) })
+	patience := n.cfg.Profile.RoundTrip / 2
+	if deadline, ok := ctx.Deadline(); ok {
+		patience = min(patience, time.Until(deadline)/4)
+	}
+	directly, giveUp := context.WithTimeout(context.Background(), patience)
+	defer func() { cancel(); giveUp() }() // an answer cancels the requests to the other members
 	responses := make(chan peer.Response, len(others))
 	for _, s := range others {
-		go func() { responses <- n.sendMessage(ctx, s, message) }()
+		go func() {
+			if string(s.ID) != direct && others.Has(direct) {
+				if <-directly.Done(); ctx.Err() != nil {
+					responses <- peer.Response{Status: peer.StatusUnreachable}
+					return
+				}
+			}
+			responses <- n.sendMessage(ctx, s, message)
+		}()
 	}
 	for range others {
 		if r := <-responses; r.Status == peer.StatusOK || r.Status == peer.StatusError {
 			return r.Payload, responseError(r)
 		}
+		giveUp()
 	}
 	if receiver == "" {
 		return nil, ErrNoLeader

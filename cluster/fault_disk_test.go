@@ -27,8 +27,7 @@ func blockWrites(t *testing.T, n *testNode) (goOn func()) {
 	return sync.OnceFunc(func() { _ = tx.Rollback() })
 }
 
-// TestLeaderWaitsForItsOwnDisk promises that no leader acknowledges a command before its own write has ended, although a
-// leader with followers writes in the background.
+// TestLeaderWaitsForItsOwnDisk promises that no leader acknowledges a command before its own write has ended.
 func TestLeaderWaitsForItsOwnDisk(t *testing.T) {
 	t.Parallel()
 	check := func(what string, leader *testNode) {

@@ -21,7 +21,7 @@ func TestGather(t *testing.T) {
 		{"the next batch is full", maxBatch, 3, 3, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			f := newInFlight(t.Context())
+			f := newInFlight(t.Context(), nil)
 			f.running, f.waiting = true, make([]*proposal, tc.waiting)
 			go func() {
 				for range tc.returning {

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/semaphore"
 
+	"namesrv/cluster/lease"
 	"namesrv/cluster/machine"
 )
 
@@ -35,8 +36,9 @@ const maxGather = 5 * time.Millisecond
 // inFlight manages the commands that this peer has proposed or forwarded and that are not committed yet. It limits their
 // size. On the leader, it also passes them to Raft in batches.
 type inFlight struct {
-	bytes *semaphore.Weighted
-	stop  context.Context // this context ends when this peer stops; all calls of admit then return
+	bytes  *semaphore.Weighted
+	leases *lease.Grantor
+	stop   context.Context // this context ends when this peer stops; all calls of admit then return
 
 	batchSize int // maximum number of entries in the next batch; only the goroutine of commitBatches uses it
 
@@ -47,8 +49,8 @@ type inFlight struct {
 	enough  chan struct{} // this channel is closed when that many entries wait; nil unless gather is waiting
 }
 
-func newInFlight(stop context.Context) *inFlight {
-	return &inFlight{bytes: semaphore.NewWeighted(maxInFlight), stop: stop, batchSize: maxBatch}
+func newInFlight(stop context.Context, leases *lease.Grantor) *inFlight {
+	return &inFlight{bytes: semaphore.NewWeighted(maxInFlight), leases: leases, stop: stop, batchSize: maxBatch}
 }
 
 // admit waits while the commands that are not committed yet take too much memory. If ctx ends before that changes, the
@@ -124,6 +126,7 @@ func (f *inFlight) enqueue(p *proposal) {
 
 // commitBatches commits one batch of log entries after another, until no entry is waiting.
 func (f *inFlight) commitBatches() {
+	defer f.leases.Suspend()()
 	for batch := f.nextBatch(); batch != nil; batch = f.nextBatch() {
 		began := time.Now()
 		for _, p := range batch {
@@ -166,9 +169,10 @@ func (f *inFlight) gather(entries int, limit time.Duration) {
 	}
 }
 
-// nextBatch returns the entries that have waited longest, or nil if none is waiting. Entries whose callers have given up
-// do not count towards the size of the batch.
+// nextBatch returns the entries that have waited longest, or nil if none is waiting. It first waits for all leases. Entries
+// whose callers have given up do not count towards the size of the batch.
 func (f *inFlight) nextBatch() []*proposal {
+	f.leases.Await()
 	runtime.Gosched() // let requests that are ready to run add their log entries to this batch
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -13,6 +13,7 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
+	"namesrv/cluster/lease"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/awake"
@@ -53,7 +54,9 @@ type Node struct {
 	alone      *aloneWatch
 	links      linkWatch
 	levels     *featureLevels
-	rounds     *rounds     // read-index rounds
+	rounds     *rounds // read-index rounds
+	lease      lease.Holder
+	leases     lease.Grantor
 	confirmers quickest    // voters that the leader asks first in a round
 	current    atomic.Bool // set when this process has caught up with all committed log entries for the first time
 	replayed   replayResult
@@ -121,11 +124,12 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 	n.hasAsked.Store(!n.wasMember)
 	n.addGauges()
 	n.machine.Log, n.machine.ApplyTime = n.log, n.metrics.applied
-	n.unlogged = newInFlight(n.ctx)
+	n.lease.Ask, n.leases.Term = n.askForLease, n.sharedTerm
+	n.unlogged = newInFlight(n.ctx, &n.leases)
 	n.levels = &featureLevels{member: id.MemberID, own: cfg.Machine.Knows(), machine: n.machine, log: n.log}
 	n.alone = newAloneWatch(n.ctx, n.log, n.limits.alone, n.clock, n.becomeCurrent)
 	n.wg.Go(n.alone.run)
-	n.rounds = newRounds(n.runRound)
+	n.rounds = &rounds{run: n.runRound}
 	return n
 }
 
@@ -172,7 +176,7 @@ func (n *Node) enterCluster(cluster *clusterpb.Admit, first ...*raft.Log) error 
 func (n *Node) startRaft(newCluster *clusterpb.Admit, first ...*raft.Log) error {
 	id := n.dir.Identity()
 	store, err := n.dir.OpenStore(disk.StoreConfig{
-		Disk: n.cfg.Disk, Suspend: n.suspend, Resume: n.resume, Stop: n.ctx.Done(), Failed: n.stopWithError, Wrote: n.wrote, NeedsFollower: n.needsFollower,
+		Disk: n.cfg.Disk, Suspend: n.suspend, Resume: n.resume, Stop: n.ctx.Done(), Failed: n.stopWithError, Wrote: n.wrote,
 	})
 	if err != nil {
 		return err
@@ -220,13 +224,6 @@ func (n *Node) isSoleVoter() bool {
 	return len(voters) == 1 && voters.Has(n.MemberID())
 }
 
-// needsFollower reports whether this member leads a cluster with other voters. Raft calls it while it stores entries, so
-// the members cannot change meanwhile.
-func (n *Node) needsFollower() bool {
-	r := n.raft()
-	return r != nil && r.State() == raft.Leader && len(n.members().Voters()) > 1
-}
-
 // runRaft starts Raft on an open log.
 func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, error) {
 	events := n.newEventLog()
@@ -234,7 +231,7 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	transport := n.network.NewTransport(peer.TransportConfig{
 		Term:      func() uint64 { return n.currentTerm(store) },
 		Heartbeat: events.heartbeatDone, HeartbeatLimit: p.Lease, VoterFor: n.voterFor, CheckEntries: n.checkEntries,
-		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitWrite: store.AwaitWrite, AwaitEntry: store.AwaitEntry, Applied: n.machine.Applied.Get,
+		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitEntry: store.AwaitEntry, Applied: n.machine.Applied.Get,
 		TransferLimit: p.Election / 2, MaxAppendBytes: MaxCommand, Complete: store.Complete, SnapshotEnd: disk.SnapshotEnd, Logger: raftLogger(n.log, "raft-net"),
 	})
 	rc := raftConfig(p, n.MemberID(), n.log)

@@ -27,7 +27,7 @@ import (
 // later calls fail immediately, until aloneWatch has got current tables again.
 func (n *Node) ReadIndex(ctx context.Context, renew ...string) (expiring bool, err error) {
 	ended := make(chan roundResult, 1)
-	n.rounds.add(renew, true, func(res roundResult) { ended <- res })
+	n.rounds.add(renew, false, func(res roundResult) { ended <- res })
 	select {
 	case res := <-ended:
 		isRefused := func(key string) bool { return slices.Contains(res.notRenewed, key) }
@@ -40,12 +40,26 @@ func (n *Node) ReadIndex(ctx context.Context, renew ...string) (expiring bool, e
 // AfterReadIndex does the same as ReadIndex, for callers that must not wait. It returns immediately, and calls the
 // given function when ReadIndex would return. This function must not block.
 func (n *Node) AfterReadIndex(done func(error)) {
-	n.rounds.add(nil, true, func(res roundResult) { done(res.err) })
+	n.rounds.add(nil, false, func(res roundResult) { done(res.err) })
 }
 
-// AfterSharedReadIndex is like AfterReadIndex. At a busy peer, it takes some milliseconds longer, and much less processor time.
-func (n *Node) AfterSharedReadIndex(done func(error)) {
-	n.rounds.add(nil, false, func(res roundResult) { done(res.err) })
+// UseLease counts a query, and reports whether this peer has a lease. Reads of the state machine are then linearizable, unless
+// a clock fails. See package lease.
+func (n *Node) UseLease() bool { return n.lease.Use() }
+
+func (n *Node) askForLease(done func(granted bool)) {
+	n.rounds.add(nil, true, func(res roundResult) { done(res.err == nil && res.hasLease) })
+}
+
+// leaseLevel is the feature level from which every member would wait for leases as a new leader.
+const leaseLevel = 5
+
+// sharedTerm implements lease.Grantor.Term.
+func (n *Node) sharedTerm() uint64 {
+	if !n.isRaftLeader() || len(n.members()) == 1 {
+		return 0
+	}
+	return n.raft().CurrentTerm()
 }
 
 // runRound runs one read-index round. It returns when the read index is known. The next round can then begin while this
@@ -57,7 +71,9 @@ func (n *Node) runRound(r *round) {
 		if err == nil {
 			err = n.finishRead(res.index, began)
 		}
-		r.finishRound(res.notRenewed, err)
+		for _, done := range r.reads {
+			done(roundResult{notRenewed: res.notRenewed, hasLease: res.hasLease, err: err})
+		}
 	}()
 }
 
@@ -65,6 +81,8 @@ func (n *Node) runRound(r *round) {
 type readIndex struct {
 	index      uint64   // log index of the last entry that must be applied before the read
 	notRenewed []string // keys of clients that are not registered, or that the leader is about to remove
+	hasLease   bool
+	term       uint64 // of the log entry at index
 }
 
 // awaitReadIndex gets a read index for a round that began at the given time of n.clock. It tries until this peer is alone.
@@ -146,38 +164,41 @@ func (n *Node) readIndexOnce(r *round, began time.Duration) (res readIndex, err 
 	ctx, cancel := context.WithTimeout(n.ctx, min(n.limits.answer, n.timeLeft(began)))
 	defer cancel()
 	applied := n.machine.Applied.Get()
-	metrics, asked, term := n.metrics.asFollower, time.Now(), rt.CurrentTerm()
+	metrics, asked := n.metrics.asFollower, time.Now()
+	request := &clusterpb.ReadIndexRequest{Term: rt.CurrentTerm(), Renew: r.renew, WantsLease: r.wantsLease}
 	if rt.State() == raft.Leader {
 		metrics = n.metrics.asLeader
-		res, err = n.readIndexAsLeader(ctx, n.MemberID(), term, r.renew)
+		res, err = n.readIndexAsLeader(ctx, n.MemberID(), request)
 	} else {
-		res, err = n.readIndexAsFollower(ctx, term, r.renew)
+		res, err = n.readIndexAsFollower(ctx, request)
 		if err == nil && res.index < applied {
 			err = n.retire(Contradicted, "it has applied log entry %d, but the leader has committed only %d", applied, res.index)
 		}
 	}
+	n.lease.Measured(time.Since(asked))
 	metrics.update(len(r.reads), time.Since(asked), err)
 	return res, err
 }
 
 // readIndexAsLeader answers a member that asks for a read index. The result covers everything that was committed on any
 // peer before the member asked. To make sure of this, this leader asks other voters for their terms. If a majority
-// is still in the term of this leader, no newer leader had committed anything when the member asked. The given Raft
-// term is that of the member when it asked.
+// is still in the term of this leader, no newer leader had committed anything when the member asked. The request has the
+// term of the member when it asked.
 //
 // raft.VerifyLeader is not enough: it also counts answers to earlier requests, and answers of members that are not
 // voters.
-func (n *Node) readIndexAsLeader(ctx context.Context, member string, memberTerm uint64, renew []string) (readIndex, error) {
+func (n *Node) readIndexAsLeader(ctx context.Context, member string, req *clusterpb.ReadIndexRequest) (readIndex, error) {
 	leaderTerm := n.machine.NoopTerm.Load() // a new leader knows the commit index only after it has applied an entry of its own term
 	if !n.leadsIn(leaderTerm) {
 		return readIndex{}, ErrNoLeader
 	}
-	res := readIndex{index: n.raft().CommitIndex()}
-	if !n.majorityIn(ctx, leaderTerm, member, memberTerm) || !n.leadsIn(leaderTerm) {
+	res := readIndex{hasLease: req.WantsLease && n.FeatureLevel() >= leaseLevel && n.leases.Grant(), term: leaderTerm}
+	res.index = n.raft().CommitIndex()
+	if !n.majorityIn(ctx, leaderTerm, member, req.Term) || !n.leadsIn(leaderTerm) {
 		return readIndex{}, ErrNoLeader
 	}
-	if len(renew) > 0 {
-		res.notRenewed = n.cfg.Renewer.Renew(renew)
+	if len(req.Renew) > 0 {
+		res.notRenewed = n.cfg.Renewer.Renew(req.Renew)
 	}
 	return res, nil
 }
@@ -205,15 +226,18 @@ func (n *Node) termOf(ctx context.Context, s raft.Server) uint64 {
 }
 
 // readIndexAsFollower asks the leader for a read index.
-func (n *Node) readIndexAsFollower(ctx context.Context, term uint64, renew []string) (readIndex, error) {
-	raw, err := proto.Marshal(&clusterpb.ReadIndexRequest{Term: term, Renew: renew})
+func (n *Node) readIndexAsFollower(ctx context.Context, req *clusterpb.ReadIndexRequest) (readIndex, error) {
+	raw, err := proto.Marshal(req)
 	if err != nil {
 		return readIndex{}, err
 	}
 	r, err := n.callLeader(ctx, peer.KindReadIndex, raw)
 	var reply clusterpb.ReadIndexReply
 	err = decodeResponse(r, err, &reply)
-	return readIndex{index: reply.Index, notRenewed: reply.NotRenewed}, err
+	if rt := n.running.Load(); err == nil && reply.Term != 0 && rt.raft.CommitIndex() < reply.Index && reply.Index <= rt.raft.LastIndex() {
+		rt.transport.Committed(ctx, reply.Index, reply.Term)
+	}
+	return readIndex{index: reply.Index, notRenewed: reply.NotRenewed, hasLease: reply.HasLease}, err
 }
 
 // serveReadIndex answers a follower that asks for a read index. If this peer is not the leader, the answer is an error.
@@ -222,11 +246,11 @@ func (n *Node) serveReadIndex(ctx context.Context, req peer.Request) peer.Respon
 	if err := proto.Unmarshal(req.Payload, &in); err != nil {
 		return errorResponse(err, peer.StatusError)
 	}
-	res, err := n.readIndexAsLeader(ctx, req.From, in.Term, in.Renew)
+	res, err := n.readIndexAsLeader(ctx, req.From, &in)
 	if err != nil {
 		return errorResponse(err, peer.StatusNoLeader)
 	}
-	return responseOf(&clusterpb.ReadIndexReply{Index: res.index, NotRenewed: res.notRenewed})
+	return responseOf(&clusterpb.ReadIndexReply{Index: res.index, NotRenewed: res.notRenewed, HasLease: res.hasLease, Term: res.term})
 }
 
 // HasBeenCurrent reports whether this peer has caught up with all committed log entries at least once since its start.

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"slices"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,44 +11,6 @@ import (
 
 	"namesrv/cluster/machine"
 )
-
-// TestWhenARoundBegins promises that only reads that are not urgent wait for others, only at a busy peer, and only briefly.
-func TestWhenARoundBegins(t *testing.T) {
-	const roundTime = time.Millisecond
-	for name, c := range map[string]struct {
-		before, reads int // reads in the round before, and in the measured one
-		isUrgent      bool
-		pause         time.Duration
-	}{
-		"a client alone":       {before: 1, reads: 1},
-		"a busy peer":          {before: 2, reads: 3, pause: roundPause},
-		"an urgent read":       {before: 2, reads: 1, isUrgent: true},
-		"a round that is full": {before: 2, reads: fullRound},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			r := newRounds(func(next *round) { time.Sleep(roundTime); next.finishRound(nil, nil) })
-			var reading sync.WaitGroup
-			add := func(count int, isUrgent bool) {
-				for range count {
-					reading.Add(1)
-					r.add(nil, isUrgent, func(roundResult) { reading.Done() })
-				}
-			}
-			add(1, true)
-			synctest.Wait() // a round runs, so the next reads share one
-			add(c.before, true)
-			reading.Wait()
-			synctest.Wait()
-			began := time.Now()
-			add(c.reads, c.isUrgent)
-			reading.Wait()
-			if waited := time.Since(began) - roundTime; waited != c.pause {
-				t.Errorf("%s: waited %v, want %v", name, waited, c.pause)
-			}
-			time.Sleep(roundPause) // ends the last pause on the clock of synctest
-		})
-	}
-}
 
 // TestOnlyNeededVotersAreAsked promises that a round asks few voters, and that one which hangs or disagrees delays it at most once.
 func TestOnlyNeededVotersAreAsked(t *testing.T) {

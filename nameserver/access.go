@@ -57,18 +57,8 @@ func visitOf(c *remoting.Conn) *access.Visit { return c.Caller.(*access.Visit) }
 
 // guarded returns a processor that runs p only for callers with the needed role.
 func (s *Service) guarded(needOf need, p remoting.Processor) remoting.Processor {
-	inline, arrived := p.Inline, p.Arrived
-	p.Handle = s.guardedHandler(needOf, p.Handle)
-	if inline != nil {
-		p.Inline = func(c *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
-			policy := s.guard.Policy()
-			if n := needOf(req); !s.canCheck(n) || !s.guard.Allows(visitOf(c), n, req) {
-				return nil, false
-			}
-			res, done := inline(c, req)
-			return res, done && s.guard.Policy() == policy // otherwise, p.Handle checks the request again
-		}
-	}
+	arrived := p.Arrived
+	p.Handle, p.Inline, p.Early = s.guardedHandler(needOf, p.Handle), s.guardedInline(needOf, p.Inline), s.guardedInline(needOf, p.Early)
 	if arrived != nil {
 		p.Arrived = func(c *remoting.Conn, req *protocol.Command) {
 			if n := needOf(req); (s.canCheck(n) || s.FollowsAlone()) && s.guard.Admits(visitOf(c), n, req) {
@@ -77,6 +67,20 @@ func (s *Service) guarded(needOf need, p remoting.Processor) remoting.Processor 
 		}
 	}
 	return p
+}
+
+func (s *Service) guardedInline(needOf need, inline remoting.Inline) remoting.Inline {
+	if inline == nil {
+		return nil
+	}
+	return func(c *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
+		policy := s.guard.Policy()
+		if n := needOf(req); !s.canCheck(n) || !s.guard.Allows(visitOf(c), n, req) {
+			return nil, false
+		}
+		res, done := inline(c, req)
+		return res, done && s.guard.Policy() == policy // otherwise, the handler checks the request again
+	}
 }
 
 // canCheck reports whether a request can be checked without updating the tables first. A peer whose tables have not been

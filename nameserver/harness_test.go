@@ -45,6 +45,7 @@ type fakeGroup struct {
 	index     uint64
 	logged    [][]byte
 	lone      bool
+	leased    bool
 	confirmed bool
 	restored  bool  // the tables were restored from the disk
 	confirm   error // error that ReadIndex returns
@@ -145,7 +146,7 @@ func (g *fakeGroup) KnownMembers() []membership.Member {
 	return []membership.Member{{ID: "n1", Member: "n1", Client: "127.0.0.1:9876", Leader: true}}
 }
 
-func (g *fakeGroup) AfterSharedReadIndex(done func(error)) { g.AfterReadIndex(done) }
+func (g *fakeGroup) UseLease() bool { return g.locked(func() bool { return g.leased }) }
 
 func (g *fakeGroup) AfterReadIndex(done func(error)) {
 	go func() {

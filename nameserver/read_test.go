@@ -236,3 +236,23 @@ func TestIdleTimeIsLiveForNewConnections(t *testing.T) {
 		t.Errorf("%v after the change", got)
 	}
 }
+
+// TestWhatALeaseAnswers promises that a clock decides only about answers that a peer also gives while it is alone.
+func TestWhatALeaseAnswers(t *testing.T) {
+	t.Parallel()
+	for mode, known := range map[store.LeaderlessReads]protocol.Code{store.AnswerRoutes: protocol.Success, store.AnswerNothing: protocol.SystemError} {
+		r := newRig(t, func(c *Config) { c.WithoutLeader = mode })
+		c := r.dial()
+		c.register(master("t1", protocol.SyncTopicPrefix+"b"))
+		c.want(protocol.Success, protocol.PutKVConfig, fields{"namespace": "n", "key": "k", "value": "v"})
+		r.group.set(func(g *fakeGroup) { g.leased, g.confirm = true, context.DeadlineExceeded })
+		c.want(known, protocol.GetRouteInfoByTopic, fields{"topic": "t1"})
+		c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "none"})
+		c.want(protocol.SystemError, protocol.GetKVConfig, fields{"namespace": "n", "key": "k"})
+		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+		if res, err := c.InvokeSync(ctx, r.addr, &protocol.Command{Code: protocol.GetRouteInfoByTopic, ExtFields: fields{"topic": protocol.SyncTopicPrefix + "b"}}); err == nil && res.Code == protocol.Success {
+			t.Error("a broker learns its group from a lease")
+		}
+		cancel()
+	}
+}

@@ -137,7 +137,7 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 		return p
 	}
 	route := query(s.routes.Inline, ifAlone(remarkOutdated, s.routes.Query), pools.Routes)
-	route.Query = !s.LocalReads
+	route.Early = s.routes.Early
 	controls := s.Controller.All()
 	table := map[protocol.Code]struct {
 		need

@@ -25,14 +25,14 @@ func (q *queries) add(j job) {
 }
 
 // refresh begins to update the data for the queries, and does not wait for the end of the update.
-func (q *queries) refresh(isUrgent bool) {
+func (q *queries) refresh() {
 	if !q.conn.dispatcher.admit(len(q.jobs), q.size) {
 		for _, j := range q.jobs {
 			q.conn.dispatcher.refuse(j)
 		}
 		return
 	}
-	q.conn.srv.cfg.Refresh(isUrgent, q.refreshed)
+	q.conn.srv.cfg.Refresh(q.refreshed)
 }
 
 // refreshed is called when the update for the queries has ended; current says whether it has succeeded. The queries are then
@@ -74,7 +74,7 @@ func (q *queries) answer() (next *queries) {
 			continue
 		}
 		isGone := !c.IsOpen() // if the client has gone, nobody needs the answer
-		if answered := !isGone && q.current && c.answerInline(j, q.began); answered || isGone {
+		if answered := !isGone && q.current && c.answerInline(j, j.proc.Inline, q.began); answered || isGone {
 			finished, size = finished+1, size+j.size
 		} else {
 			c.dispatcher.submit(j)
@@ -98,12 +98,12 @@ var requests = sync.Pool{New: func() any { return new(protocol.Command) }}
 // a larger map, the next request could take ten times the memory that the server counts for it.
 const maxReusedFields = 8
 
-// answerInline calls the Inline function of the request's processor. It returns false if this function has not
+// answerInline calls an Inline function of the request's processor. It returns false if this function has not
 // answered, so that the request must go to a goroutine pool. Otherwise, it queues the answer, and the caller must flush
 // Conn.answers to send it.
-func (c *Conn) answerInline(j job, began time.Duration) bool {
+func (c *Conn) answerInline(j job, inline Inline, began time.Duration) bool {
 	c.srv.awaitMemory(c.ended) // wait before the answer takes memory, because all connections can get here at the same time
-	resp, ok := c.callInline(j)
+	resp, ok := c.callInline(j, inline)
 	if !ok {
 		return false
 	}
@@ -127,11 +127,11 @@ func (c *Conn) answerInline(j job, began time.Duration) bool {
 	return true
 }
 
-func (c *Conn) callInline(j job) (resp *protocol.Command, ok bool) {
+func (c *Conn) callInline(j job, inline Inline) (resp *protocol.Command, ok bool) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			resp, ok = c.srv.panicked(j, cause), true
 		}
 	}()
-	return j.proc.Inline(c, j.req)
+	return inline(c, j.req)
 }

@@ -22,7 +22,7 @@ func (r refreshes) config() ServerConfig {
 	answer := func(text string) *protocol.Command { return protocol.NewResponse(protocol.Success, text) }
 	return ServerConfig{
 		IsCurrent: func() bool { return false },
-		Refresh:   func(_ bool, done func(bool)) { r <- done },
+		Refresh:   func(done func(bool)) { r <- done },
 		Processors: map[protocol.Code]Processor{
 			codeInline: {Handle: echo, Inline: inlineEcho},
 			codeQuery: {
@@ -157,7 +157,7 @@ func TestAnsweredQueriesAreFreed(t *testing.T) {
 func TestQueriesBeforeBadFrameAreFreed(t *testing.T) {
 	running, seen := make(chan struct{}), make(chan weak.Pointer[protocol.Command], 1)
 	cfg := make(refreshes).config()
-	cfg.Refresh = func(_ bool, done func(bool)) { done(true) }
+	cfg.Refresh = func(done func(bool)) { done(true) }
 	cfg.Default.Handle = func(context.Context, *Conn, *protocol.Command) *protocol.Command {
 		close(running)
 		<-t.Context().Done()
@@ -196,30 +196,4 @@ func TestOneGoroutineAnswersAConnection(t *testing.T) {
 		}
 		c.dispatcher.awaitAll()
 	})
-}
-
-// TestQueriesOfABusyClientAreUrgent promises that a client which asks for many routes in a row does not wait for other clients
-// each time, and that it counts as an ordinary client again after a rest.
-func TestQueriesOfABusyClientAreUrgent(t *testing.T) {
-	var isUrgent atomic.Bool
-	cfg := refreshes(nil).config()
-	cfg.Refresh = func(urgent bool, done func(bool)) { isUrgent.Store(urgent); done(true) }
-	p := dial(t, serve(t, newTestServer(cfg)))
-	ask := func() bool {
-		p.send(&protocol.Command{Code: codeQuery})
-		p.mustReceive()
-		return isUrgent.Load()
-	}
-	asked, end := 1, time.Now().Add(time.Minute)
-	for !ask() && time.Now().Before(end) {
-		asked++
-	}
-	if asked <= patientQueries || !isUrgent.Load() {
-		t.Fatalf("query %d is urgent: %v", asked, isUrgent.Load())
-	}
-	for rest := time.Tick(4 * restAfter); ask(); <-rest {
-		if time.Now().After(end) {
-			t.Fatal("queries stay urgent after a rest")
-		}
-	}
 }

@@ -18,10 +18,6 @@ const (
 
 	// timeSlice is how long the requests of one read may take before other goroutines get the processor.
 	timeSlice = 200 * time.Microsecond
-
-	// patientQueries is how many queries a connection can send without a rest before they become urgent. A producer or consumer
-	// asks for its few routes twice a minute. A dashboard asks for thousands, one after another.
-	patientQueries = 32
 )
 
 // requestReader reads the requests of a connection and answers some of them immediately. Only the goroutine of the
@@ -34,7 +30,6 @@ type requestReader struct {
 	partial time.Duration // when the first byte of an incomplete frame, TLS handshake or PROXY header arrived, counted from the start of the server; 0 if none is incomplete
 
 	isBusy bool          // the read deadline is near, so that the reader notices when the connection becomes idle
-	streak int           // number of queries that had to wait for up-to-date data since the connection was idle
 	waited time.Duration // when the incomplete large frame began to wait for its turn; 0 if it has not
 	turn   int64         // result of uploads.await for this frame
 }
@@ -69,7 +64,6 @@ func (r *requestReader) read(err error) (EventKind, error) {
 			return c.finish()
 		}
 		if !r.isBusy && r.frames.rest() {
-			r.streak = 0
 			return Connected, nil
 		}
 	}
@@ -127,8 +121,7 @@ func (r *requestReader) execute() error {
 		}
 	}
 	if r.queries != nil {
-		r.streak += len(r.queries.jobs)
-		r.queries.refresh(r.streak > patientQueries)
+		r.queries.refresh()
 		r.queries = nil
 	}
 	if count > 1 { // a single request, such as a heartbeat, must not make its connection wait
@@ -166,12 +159,15 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	case memory != nil: // large requests run in a pool, because they could delay small requests on this goroutine
 		r.conn.dispatcher.enqueue(j)
 	case proc.Query && !r.conn.srv.cfg.IsCurrent():
+		if proc.Early != nil && r.conn.answerInline(j, proc.Early, r.arrived) {
+			break
+		}
 		if r.queries == nil {
 			r.queries = &queries{conn: r.conn, began: r.arrived}
 		}
 		r.queries.add(j)
 	case proc.Inline != nil:
-		if answered := r.conn.answerInline(j, r.arrived); !answered {
+		if answered := r.conn.answerInline(j, proc.Inline, r.arrived); !answered {
 			r.conn.dispatcher.enqueue(j)
 		}
 	default:

@@ -54,6 +54,8 @@ type Processor struct {
 	// Query means that the requests must be answered from up-to-date data, see ServerConfig.IsCurrent. Inline is then
 	// required, and is called only while the data is up to date.
 	Query bool
+	// Early, if not nil, may answer such a request although ServerConfig.IsCurrent is false.
+	Early Inline
 
 	// Ordered means that the requests must not overtake each other. All requests of one connection whose processors
 	// have Ordered set run one after another, in the order in which they arrived. They always run in pools, so Inline
@@ -125,10 +127,8 @@ type ServerConfig struct {
 	// It must call done exactly once, on any goroutine: done(true) when the data is up to date, or done(false) if it
 	// could not be updated. After done(false), the Handlers of these requests run in their pools. IsCurrent and Refresh
 	// are required if any processor has Query set.
-	//
-	// isUrgent is true if the client has sent many queries without a break, so that small delays would add up for it.
 	IsCurrent func() bool
-	Refresh   func(isUrgent bool, done func(current bool))
+	Refresh   func(done func(current bool))
 
 	// OnEvent is called at the beginning and at the end of each connection, on the connection's own goroutine.
 	OnEvent func(EventKind, *Conn)

@@ -279,7 +279,7 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 			proc.Query = way == "query"
 			addr := serve(t, newTestServer(ServerConfig{
 				Processors: map[protocol.Code]Processor{codeEcho: proc}, HighWater: high,
-				IsCurrent: func() bool { return false }, Refresh: func(_ bool, done func(bool)) { done(true) },
+				IsCurrent: func() bool { return false }, Refresh: func(done func(bool)) { done(true) },
 			}))
 			p := dial(t, addr)
 			var writer sync.WaitGroup

@@ -547,6 +547,7 @@ type ReadIndexRequest struct {
 	// renew contains the keys of clients whose deadlines the leader extends, because they have sent a request.
 	Renew         []string `protobuf:"bytes,1,rep,name=renew" json:"renew,omitempty"`
 	Term          uint64   `protobuf:"varint,2,opt,name=term" json:"term,omitempty"` // term of the sender. If it is that of the leader, the leader need not ask the sender for it
+	WantsLease    bool     `protobuf:"varint,3,opt,name=wants_lease,json=wantsLease" json:"wants_lease,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -595,11 +596,20 @@ func (x *ReadIndexRequest) GetTerm() uint64 {
 	return 0
 }
 
+func (x *ReadIndexRequest) GetWantsLease() bool {
+	if x != nil {
+		return x.WantsLease
+	}
+	return false
+}
+
 type ReadIndexReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Index uint64                 `protobuf:"varint,1,opt,name=index" json:"index,omitempty"`
 	// not_renewed contains the keys of clients that the leader does not know or is about to remove.
 	NotRenewed    []string `protobuf:"bytes,2,rep,name=not_renewed,json=notRenewed" json:"not_renewed,omitempty"`
+	HasLease      bool     `protobuf:"varint,3,opt,name=has_lease,json=hasLease" json:"has_lease,omitempty"` // the leader logs nothing for lease.Time
+	Term          uint64   `protobuf:"varint,4,opt,name=term" json:"term,omitempty"`                         // of the log entry at index; 0 before 1.1.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -646,6 +656,20 @@ func (x *ReadIndexReply) GetNotRenewed() []string {
 		return x.NotRenewed
 	}
 	return nil
+}
+
+func (x *ReadIndexReply) GetHasLease() bool {
+	if x != nil {
+		return x.HasLease
+	}
+	return false
+}
+
+func (x *ReadIndexReply) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
 }
 
 type ProposeReply struct {
@@ -1733,14 +1757,18 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"9\n" +
 	"\x05Admit\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x16\n" +
-	"\x06former\x18\x02 \x03(\tR\x06former\"C\n" +
+	"\x06former\x18\x02 \x03(\tR\x06former\"d\n" +
 	"\x10ReadIndexRequest\x12\x1b\n" +
 	"\x05renew\x18\x01 \x03(\tB\x05\xaa\x01\x02 \x03R\x05renew\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"N\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x1f\n" +
+	"\vwants_lease\x18\x03 \x01(\bR\n" +
+	"wantsLease\"\x7f\n" +
 	"\x0eReadIndexReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12&\n" +
 	"\vnot_renewed\x18\x02 \x03(\tB\x05\xaa\x01\x02 \x03R\n" +
-	"notRenewed\"<\n" +
+	"notRenewed\x12\x1b\n" +
+	"\thas_lease\x18\x03 \x01(\bR\bhasLease\x12\x12\n" +
+	"\x04term\x18\x04 \x01(\x04R\x04term\"<\n" +
 	"\fProposeReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\fR\x06result\"*\n" +

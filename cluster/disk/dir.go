@@ -96,7 +96,6 @@ func notWritable(path string, err error) error {
 func (d *Dir) Close() error {
 	var err error
 	if d.store != nil {
-		_ = d.store.AwaitWrite() // StoreConfig.Suspend has reported the error
 		err = d.store.db.Close()
 	}
 	return errors.Join(err, d.lock.Close())

@@ -24,7 +24,7 @@ func openDir(t *testing.T, path string) *Dir {
 }
 
 func storeConfig(t *testing.T) StoreConfig {
-	return StoreConfig{NeedsFollower: func() bool { return false }, Wrote: func(string, time.Duration) {},
+	return StoreConfig{Wrote: func(string, time.Duration) {},
 		Failed: func(err error) { t.Error(err) }, Suspend: func(f *Failure) { t.Error(f) }, Resume: func() {}}
 }
 

@@ -38,6 +38,5 @@
 // # Concurrency
 //
 // All methods may be called from any goroutine, but OpenStore and Close of a [Dir] must not run
-// at the same time. On a leader, StoreLogs can return before the entries are on the disk, see
-// [Store.AwaitWrite].
+// at the same time.
 package disk

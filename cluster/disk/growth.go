@@ -3,6 +3,8 @@ package disk
 import (
 	"sync/atomic"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 // growth tells waiting goroutines that Raft has begun to store further entries.
@@ -19,10 +21,16 @@ func (g *growth) reach(index uint64) {
 	}
 }
 
+// StoreLogs implements raft.LogStore.
+func (s *Store) StoreLogs(logs []*raft.Log) error {
+	s.growth.reach(logs[len(logs)-1].Index)
+	return s.LogStore.StoreLogs(logs)
+}
+
 // AwaitEntry returns when Raft begins to store an entry after the given index, or after the given time. It returns at once
 // unless this index is the last one that Raft has stored since the start.
 func (s *Store) AwaitEntry(after uint64, limit time.Duration) {
-	s.background.growth.await(after, limit)
+	s.growth.await(after, limit)
 }
 
 func (g *growth) await(after uint64, limit time.Duration) {

@@ -28,9 +28,6 @@ type StoreConfig struct {
 	Failed func(error)
 	// Wrote is called after each write, for metrics.
 	Wrote func(kind string, took time.Duration)
-	// NeedsFollower reports whether this member leads and cannot commit an entry alone. It then writes commands in the
-	// background, see [Store.AwaitWrite].
-	NeedsFollower func() bool
 }
 
 // Store holds everything that Raft keeps on disk: log, term, vote and snapshots.
@@ -39,12 +36,12 @@ type Store struct {
 	raft.StableStore
 	Snapshots raft.SnapshotStore
 
-	dir        string
-	db         *database
-	files      *snapshotFiles
-	background backgroundLog
-	shortener  *shortener
-	failed     func(error)
+	dir       string
+	db        *database
+	files     *snapshotFiles
+	growth    growth
+	shortener *shortener
+	failed    func(error)
 }
 
 // OpenStore opens the log and the snapshots. It creates them if this peer is about to become a member for the first
@@ -74,10 +71,9 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 			d.log.Warn("the number of the format is stored at a later start", "error", err)
 		}
 	}
-	s.background.log = &guard{turn: make(chan struct{}, 1), logAndStable: s.db, cfg: cfg, dir: d.path, reopen: func() error { return s.db.reopen(cfg.Stop) }}
-	s.background.needsFollower = cfg.NeedsFollower
-	s.LogStore = &logCache{LogStore: &lightLog{LogStore: &s.background, large: make(map[uint64]raft.Log)}}
-	s.StableStore, s.failed = &s.background, cfg.Failed
+	guarded := &guard{turn: make(chan struct{}, 1), logAndStable: s.db, cfg: cfg, dir: d.path, reopen: func() error { return s.db.reopen(cfg.Stop) }}
+	s.LogStore = &logCache{LogStore: &lightLog{LogStore: guarded, large: make(map[uint64]raft.Log)}}
+	s.StableStore, s.failed = guarded, cfg.Failed
 	s.shortener = newShortener(s.LogStore, s.Snapshots, minLogBytes)
 	return s, nil
 }

@@ -23,8 +23,6 @@ func (t *Transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 	if isHeartbeat(req) {
 		t.answered.Store(id, time.Now())
 		t.cfg.Heartbeat(id, true)
-	} else if err := t.cfg.AwaitWrite(); err != nil {
-		return err
 	} else {
 		t.noteLogged(id, resp)
 	}
@@ -87,15 +85,11 @@ func newPipeline(inner raft.AppendPipeline, cfg *TransportConfig, onAnswer func(
 }
 
 // forward passes the answers of a follower to Raft until Raft closes the pipeline. When the follower has rejected a
-// request, or this member has given up its own write, this method closes the pipeline itself.
+// request, this method closes the pipeline itself.
 func (p *pipeline) forward() {
 	for {
 		select {
 		case f := <-p.AppendPipeline.Consumer():
-			if p.cfg.AwaitWrite() != nil {
-				p.AppendPipeline.Close()
-				return
-			}
 			rejected := !f.Response().Success
 			if !rejected {
 				p.onAnswer(f.Response())

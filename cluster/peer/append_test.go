@@ -6,7 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
 
@@ -49,7 +48,7 @@ func (a answer) Response() *raft.AppendEntriesResponse {
 func TestRejectedRequestEndsThePipeline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		inner := fullPipeline{answers: make(chan raft.AppendFuture), closed: make(chan struct{})}
-		p := newPipeline(inner, &TransportConfig{AwaitWrite: func() error { return nil }}, func(*raft.AppendEntriesResponse) {})
+		p := newPipeline(inner, &TransportConfig{}, func(*raft.AppendEntriesResponse) {})
 		sent := make(chan error, 1)
 		go func() {
 			_, err := p.AppendEntries(new(raft.AppendEntriesRequest), nil)
@@ -68,36 +67,6 @@ func TestRejectedRequestEndsThePipeline(t *testing.T) {
 			t.Error(err)
 		}
 	})
-}
-
-// TestAnswersWaitForTheLeadersWrite promises that Raft learns of a follower's write only when the leader's own write has
-// succeeded. Otherwise, it would commit entries that are on a single disk.
-func TestAnswersWaitForTheLeadersWrite(t *testing.T) {
-	for _, result := range []error{nil, errors.New("disk is full")} {
-		synctest.Test(t, func(t *testing.T) {
-			inner := fullPipeline{answers: make(chan raft.AppendFuture), closed: make(chan struct{})}
-			written := make(chan error)
-			p := newPipeline(inner, &TransportConfig{AwaitWrite: func() error { return <-written }}, func(*raft.AppendEntriesResponse) {})
-			defer p.Close()
-			hasAnswer := func() bool {
-				synctest.Wait()
-				select {
-				case <-p.Consumer():
-					return true
-				default:
-					return false
-				}
-			}
-			inner.answers <- answer{success: true}
-			if hasAnswer() {
-				t.Error("Raft gets the answer during the leader's write")
-			}
-			written <- result
-			if got := hasAnswer(); got != (result == nil) {
-				t.Errorf("after a write with the result %v, Raft gets the answer: %v", result, got)
-			}
-		})
-	}
 }
 
 // TestOnlyKnownEntriesAreCommitted promises that the leader tells a follower to apply only entries that the follower
@@ -142,27 +111,6 @@ func TestCommittedNamesTheTermOfTheEntry(t *testing.T) {
 	rpc.Respond(nil, nil)
 	if got := rpc.Command.(*raft.AppendEntriesRequest); got.LeaderCommitIndex != 7 || got.PrevLogEntry != 7 || got.PrevLogTerm != 3 {
 		t.Errorf("Raft got %+v, want entry 7 of term 3", got)
-	}
-}
-
-// TestSingleRequestWaitsForTheLeadersWrite is like TestAnswersWaitForTheLeadersWrite, for requests outside a pipeline.
-// Heartbeats do not wait.
-func TestSingleRequestWaitsForTheLeadersWrite(t *testing.T) {
-	full := errors.New("disk is full")
-	cfg := TransportConfig{Term: func() uint64 { return 1 }, Heartbeat: func(raft.ServerID, bool) {}, HeartbeatLimit: time.Minute,
-		AwaitWrite: func() error { return full }, CheckEntries: func(*raft.AppendEntriesRequest) error { return nil }, Logger: hclog.NewNullLogger()}
-	leader, follower := start(t, testLocal{"a-1", "ours"}).NewTransport(cfg), start(t, testLocal{"b-1", "ours"}).NewTransport(cfg)
-	defer leader.Close()
-	defer follower.Close()
-	follower.Resume(t.Context(), 0, 0)
-	for previous, want := range map[uint64]error{0: nil, 7: full} {
-		go func() {
-			(<-follower.Consumer()).RespChan <- raft.RPCResponse{Response: &raft.AppendEntriesResponse{Success: true}}
-		}()
-		err := leader.AppendEntries("b-1", "b-1@"+follower.LocalAddr(), &raft.AppendEntriesRequest{Term: 1, PrevLogEntry: previous}, new(raft.AppendEntriesResponse))
-		if !errors.Is(err, want) {
-			t.Errorf("request after entry %d: %v, want %v", previous, err, want)
-		}
 	}
 }
 

@@ -21,7 +21,7 @@ func (t *Transport) commitFirst(ctx context.Context, req raft.AppendEntriesReque
 	}
 }
 
-// Committed tells Raft that the leader has committed the forwarded entry with this index and term. It has no effect if
+// Committed tells Raft that the leader has committed the entry with this index and term. It has no effect if
 // the log of this member lacks the entry.
 // Without this call, an idle follower would apply the entry only with the leader's next request, up to 10 ms later.
 func (t *Transport) Committed(ctx context.Context, index, term uint64) {

@@ -38,9 +38,6 @@ type TransportConfig struct {
 	Applied func() uint64
 	// HasBacklog reports whether Raft holds committed log entries that wait for the state machine.
 	HasBacklog func() bool
-	// AwaitWrite returns when the log entries of this member are on its disk. A leader sends entries before that, and Raft
-	// must not commit them earlier. The transport therefore holds back the answers of followers until then.
-	AwaitWrite func() error
 	// AwaitEntry returns when the log of this member no longer ends at the given index, or after the given time.
 	AwaitEntry func(after uint64, limit time.Duration)
 	// CheckEntries returns an error if Raft must not get a request of the leader.

@@ -29,8 +29,8 @@ type Group interface {
 	// AfterReadIndex is like ReadIndex, but does not wait. Instead, it calls the given function when the read index has
 	// succeeded or failed. This function must not block.
 	AfterReadIndex(done func(error))
-	// AfterSharedReadIndex is like AfterReadIndex, but may wait some milliseconds for other reads.
-	AfterSharedReadIndex(done func(error))
+	// UseLease counts a query, and reports whether the tables are up to date unless a clock fails.
+	UseLease() bool
 	// IsSoleMember reports whether this peer is the only member of the cluster. Its tables are then always up to date.
 	IsSoleMember() bool
 	// IsAlone reports whether this peer cannot get current tables, so that reads and commands fail at once.
@@ -126,12 +126,17 @@ type View struct {
 func (s *Store) IsCurrent() bool { return s.Group.IsSoleMember() }
 
 // Refresh brings the tables up to date. It implements remoting.ServerConfig.Refresh.
-func (s *Store) Refresh(isUrgent bool, done func(current bool)) {
-	if ended := func(err error) { done(err == nil) }; isUrgent {
-		s.Group.AfterReadIndex(ended)
-	} else {
-		s.Group.AfterSharedReadIndex(ended)
+func (s *Store) Refresh(done func(current bool)) {
+	s.Group.AfterReadIndex(func(err error) { done(err == nil) })
+}
+
+// MayRouteAtOnce reports whether a route that exists can be given without a read index. A lease depends on clocks, so it
+// counts only if this peer would also give the route while it is alone.
+func (s *Store) MayRouteAtOnce() bool {
+	if s.LocalReads {
+		return s.Group.HasBeenCurrent()
 	}
+	return s.WithoutLeader != AnswerNothing && s.Group.UseLease()
 }
 
 // Read returns the tables for routes and lists: the copy while there is one, and otherwise the result of ReadStored.
