@@ -84,7 +84,14 @@ func Elect(name string) Step {
 }
 
 func changeGroup(kind, name string, do func(*world, *group)) Step {
-	return action(kind, func(w *world) { w.inTurn(w.group(name).admin, func() { do(w, w.group(name)) }) }, name)
+	return action(kind, func(w *world) {
+		w.inTurn(w.group(name).admin, func() {
+			if w.rng.IntN(3) == 0 {
+				defer w.rush(pick(w.rng, w.peers))()
+			}
+			do(w, w.group(name))
+		})
+	}, name)
 }
 
 // Transfer makes a peer the leader.
@@ -93,6 +100,22 @@ func Transfer(peer string) Step {
 		defer w.fault(func() {})()
 		w.post("/v1/leader", fmt.Sprintf(`{"to":%q}`, peer))
 	}, peer)
+}
+
+// TransferAndDrain makes a peer the leader while all peers have leases, and drains or undrains a group there at about the same time.
+func TransferAndDrain(peer, name string) Step {
+	return action("TransferAndDrain", func(w *world) {
+		p, g := w.peer(peer), w.group(name)
+		w.inTurn(g.admin, func() {
+			defer w.fault(func() {})()
+			defer w.rush(w.peers...)()
+			w.spawn(func() { w.post("/v1/leader", fmt.Sprintf(`{"to":%q}`, peer)) })
+			w.sleep(w.ctx, w.upTo(20*time.Millisecond))
+			drained := !g.drained.surely(true, time.Now())
+			verb := map[bool]string{true: "drain", false: "undrain"}[drained]
+			g.drained.change(drained, func() bool { return w.postAt(p, "/v1/brokers/"+name+"/"+verb, "") })
+		})
+	}, peer, name)
 }
 
 // ChangeRole promotes a replica, or demotes one of at least three voters.
@@ -159,8 +182,9 @@ func (w *world) tell(code int, name, value string) reply {
 	return answer
 }
 
-func (w *world) post(path, body string) bool {
-	p := w.someone()
+func (w *world) post(path, body string) bool { return w.postAt(w.someone(), path, body) }
+
+func (w *world) postAt(p *peer, path, body string) bool {
 	text, ok := p.http(http.MethodPost, path, body)
 	w.timeline.add("admin", fmt.Sprintf("POST %s at %s: %t %s", path, p, ok, text))
 	if bytes.Contains(text, []byte(`"bad_request"`)) {

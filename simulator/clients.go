@@ -42,6 +42,24 @@ func (p *peer) askRoutes() {
 	}
 }
 
+// longestRush limits rush, because its queries cost more than a minute of all other traffic.
+const longestRush = 300 * time.Millisecond
+
+// rush makes peers so busy that they use leases. They stay busy until a lease after its result is called.
+func (w *world) rush(peers ...*peer) (end func()) {
+	const lease = 20 * time.Millisecond
+	until := time.Now().Add(longestRush)
+	for _, p := range peers {
+		w.spawn(func() {
+			for time.Now().Before(until) && w.sleep(w.ctx, 2*time.Millisecond) {
+				p.askRoute(sharedTopic)
+			}
+		})
+	}
+	w.sleep(w.ctx, 2*lease+w.upTo(lease))
+	return func() { until = time.Now().Add(lease) }
+}
+
 func (p *peer) askRoute(topic string) {
 	run, stored := p.run, p.w.stored
 	answer := p.client.call(p, rocketmq.RouteOf(topic))

@@ -112,7 +112,7 @@ func (d *dice) changes() []kind {
 	return []kind{
 		on(CreateTopic, d.group), on(CreateTopic, d.group), on(DeleteTopic, d.group), on(Wipe, d.group), on(Wipe, d.group), on(AddWrite, d.group),
 		on(Drain, d.group), on(Undrain, d.group), on(Elect, d.group), restart(Stop), restart(Stop), restart(Crash),
-		on(Transfer, d.peer), on(ChangeRole, d.peer), on(Replace, d.peer),
+		on(Transfer, d.peer), one(func() Step { return TransferAndDrain(d.peer(), d.group()) }), on(ChangeRole, d.peer), on(Replace, d.peer),
 	}
 }
 
