@@ -123,3 +123,10 @@ func TestBrokerOfOneFollowerFallsSilent(t *testing.T) {
 		s.see(scanInterval+2, s.peers, unlisted(b.Addr))
 	})
 }
+
+// TestQuestionMeetsAReset is a machine that has restarted without its broker: the question to the broker is answered with a reset.
+func TestQuestionMeetsAReset(t *testing.T) {
+	for at := 200.0; at < 230; at += 4 {
+		play(t, Layout{Voters: 3, Groups: []Group{{}, {}, {}}}, Move("a0").At(at).For(100))
+	}
+}

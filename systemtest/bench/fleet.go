@@ -29,6 +29,12 @@ type fleet struct {
 	interval                 time.Duration
 }
 
+// unrest is what happens beside a fleet while it is measured.
+type unrest struct {
+	hasTool bool // a tool asks for one route after another
+	changes int  // changes of a route per second
+}
+
 var fleetA = fleet{400, 1000, 12000, 15 * time.Second}
 
 func (f fleet) String() string {
@@ -129,6 +135,7 @@ func (t *tally) check(requests string) error {
 // play is one run of a fleet against a server or cluster.
 type play struct {
 	fleet
+	unrest
 	tables    [][]byte
 	intervals float64 // length of the run
 	begin     time.Time

@@ -26,9 +26,8 @@ const (
 
 // The parts of one run of a fleet.
 const (
-	leadIn   = 3 * time.Second  // does not count, because the servers still clean up after the arrival of the fleet
-	measured = 30 * time.Second // a multiple of the intervals; at most two intervals, if they are shorter for a trial
-	toolTime = 3 * time.Second  // a tool asks for routes beside the fleet
+	leadIn   = 3 * time.Second // does not count, because the servers still clean up after the arrival of the fleet
+	toolTime = 3 * time.Second // a tool asks for routes beside the fleet
 )
 
 // Rows that several tables of the fleets have.
@@ -41,15 +40,15 @@ const (
 )
 
 // playFleet connects a fleet, and measures it while it does the same in each interval. Meanwhile a broker is killed and a
-// KV entry is written. In the end, a tool asks for routes one after another.
-func playFleet(ctx context.Context, f fleet, tables [][]byte, s site, add addFunc) error {
+// KV entry is written. In the end, a tool asks for routes one after another, unless it has done so all the time.
+func (u unrest) playFleet(ctx context.Context, f fleet, tables [][]byte, s site, add addFunc) error {
 	ctx, cancel := context.WithCancel(ctx)
-	p := &play{fleet: f, tables: tables}
+	p := &play{fleet: f, unrest: u, tables: tables}
 	defer func() { cancel(); p.running.Wait() }()
 	if err := awaitNoBrokers(ctx, s.addrs); err != nil {
 		return err
 	}
-	window := min(measured, 2*f.interval)
+	window := f.interval
 	kill, err := p.start(ctx, s, leadIn+window+toolTime)
 	if err != nil {
 		return err
@@ -62,13 +61,25 @@ func playFleet(ctx context.Context, f fleet, tables [][]byte, s site, add addFun
 		_, kvErr = l.call(ctx, rocketmq.CodePutKV, fmt.Appendf(nil, `{"namespace":"fleet","key":"key","value":"%d"}`, p.begin.Unix()))
 		routed, routedErr = timeRemoval(ctx, s.addrs, kill)
 	})
+	var toolRate float64
+	var changes tally
+	p.running.Go(func() { p.changeRoutes(ctx, s.serverOf(0), &changes) })
+	p.running.Go(func() {
+		if p.hasTool || sleepUntil(ctx, p.begin.Add(leadIn+window)) {
+			toolRate = p.askLikeATool(ctx, s.serverOf(0))
+		}
+	})
 	sleepUntil(ctx, p.begin.Add(leadIn))
 	if err := p.measureCost(ctx, s, window, add); err != nil {
 		return err
 	}
-	add("routes a second for one connection beside the fleet", p.askLikeATool(ctx, s.serverOf(0)))
 	p.running.Wait()
-	if err := cmp.Or(ctx.Err(), p.queries.check("queries"), p.registrations.check("registrations")); err != nil {
+	add("routes a second for one connection beside the fleet", toolRate)
+	if slices.Sort(changes.times); len(changes.times) > 0 {
+		add("changes a second", float64(len(changes.times)-changes.failed)/p.end().Sub(p.begin).Seconds())
+		add("median of changes (ms)", quantile(changes.times, 0.5).Seconds()*1000)
+	}
+	if err := cmp.Or(ctx.Err(), changes.check("changes"), p.queries.check("queries"), p.registrations.check("registrations")); err != nil {
 		return err
 	}
 	add(rowClientsClosed, float64(p.queries.closed))
@@ -185,12 +196,26 @@ func (p *play) askLikeATool(ctx context.Context, addr string) float64 {
 	begin, answers := time.Now(), 0
 	for i := 0; time.Now().Before(p.end()) && ctx.Err() == nil; i++ {
 		asked := time.Now()
-		_, err := l.route(ctx, fleetTopic(i%p.clusters(), i/p.clusters()%p.topics))
-		if p.queries.request(asked, err); err == nil {
-			answers++
+		if _, err := l.route(ctx, fleetTopic(i%p.clusters(), i/p.clusters()%p.topics)); err == nil {
+			answers++ // its many quick answers would hide those of the fleet
+		} else {
+			p.queries.request(asked, err)
 		}
 	}
 	return float64(answers) / time.Since(begin).Seconds()
+}
+
+// changeRoutes takes the write permission of a broker and gives it back, in turns. Each request waits for the one before.
+func (p *play) changeRoutes(ctx context.Context, addr string, changes *tally) {
+	l := &link{from: hostOf(probeNet, 101), to: addr, timeout: queryTimeout}
+	for i := 0; p.changes > 0 && time.Now().Before(p.end()); i++ {
+		if !sleepUntil(ctx, p.begin.Add(time.Duration(i)*time.Second/time.Duration(p.changes))) {
+			return
+		}
+		begin := time.Now()
+		_, err := l.call(ctx, []int{rocketmq.CodeWipeWrite, rocketmq.CodeAddWrite}[i%2], fmt.Appendf(nil, `{"brokerName":"broker-%04d"}`, p.brokers-1))
+		changes.request(begin, err)
+	}
 }
 
 func countFailure(what string, err error) float64 {

@@ -73,6 +73,7 @@ type running struct {
 	o       options
 	dir     string
 	systems map[string]*system // by setup.starts
+	warmFor fleet              // the fleet that has warmed them
 }
 
 // siteOf returns the servers of a setup, and starts them if necessary.
@@ -92,4 +93,5 @@ func (r *running) stop() {
 		s.stop()
 	}
 	clear(r.systems)
+	r.warmFor = fleet{}
 }

@@ -38,13 +38,15 @@ func (o options) scenarios() []scenario {
 	// Like the Java client by default, the clients accept the certificate that a server creates for itself.
 	javaTLS := &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}}
 	all := []scenario{
-		{"fleet-a", fleetA, nil, playFleet, true},
-		{"fleet-b", fleet{300, 10000, 3000, 30 * time.Second}, nil, playFleet, true},
+		{"fleet-a", fleetA, nil, unrest{}.playFleet, true},
+		{"fleet-a-restless", fleetA, nil, unrest{hasTool: true, changes: 2}.playFleet, true},
+		{"fleet-a-changing", fleetA, []string{"stock3", "leader", "other-leader"}, unrest{hasTool: true, changes: 50}.playFleet, true},
+		{"fleet-b", fleet{300, 10000, 3000, 30 * time.Second}, nil, unrest{}.playFleet, true},
 		{"fleet-idle", fleet{brokers: clusterSize, topics: 1000, clients: 15000}, single, holdIdle(nil), false},
 		{"fleet-tls", fleet{brokers: clusterSize, topics: 1000, clients: 5000}, single, holdIdle(javaTLS), false},
-		{"fleet-growth-small", fleet{30, 1000, 1500, 15 * time.Second}, single, playFleet, true},
-		{"fleet-growth-clients", fleet{30, 1000, 15000, 15 * time.Second}, single, playFleet, true},
-		{"fleet-growth-brokers", fleet{300, 1000, 1500, 15 * time.Second}, single, playFleet, true},
+		{"fleet-growth-small", fleet{30, 1000, 1500, 15 * time.Second}, single, unrest{}.playFleet, true},
+		{"fleet-growth-clients", fleet{30, 1000, 15000, 15 * time.Second}, single, unrest{}.playFleet, true},
+		{"fleet-growth-brokers", fleet{300, 1000, 1500, 15 * time.Second}, single, unrest{}.playFleet, true},
 		{"fleet-failover", fleetA, []string{"leader", "other-leader"}, playFailover, false},
 	}
 	for i := range all {
@@ -77,10 +79,15 @@ func runFleets(ctx context.Context, o options) error {
 	}
 	defer os.RemoveAll(dir)
 	var outcomes []error
+	servers := &running{o: o, dir: dir, systems: map[string]*system{}}
+	defer servers.stop()
 	for _, sc := range o.scenarios() {
 		columns := slices.DeleteFunc(slices.Clone(chosen), func(s setup) bool { return sc.keys != nil && !slices.Contains(sc.keys, s.key) })
 		if strings.HasPrefix(sc.name, o.only) && len(columns) > 0 && ctx.Err() == nil {
-			run := fleetRun{scenario: sc, tables: sc.fleet.encodeTables(), servers: running{o, dir, map[string]*system{}}}
+			if !sc.steady || sc.fleet != servers.warmFor {
+				servers.stop()
+			}
+			run := fleetRun{scenario: sc, tables: sc.fleet.encodeTables(), servers: servers}
 			outcomes = append(outcomes, run.measureAll(ctx, o, columns))
 		}
 	}
@@ -94,18 +101,18 @@ func runFleets(ctx context.Context, o options) error {
 type fleetRun struct {
 	scenario
 	tables  [][]byte
-	servers running
+	servers *running
 	results results
 }
 
 // measureAll measures the setups in turns and prints the table. A round that fails does not stop the others.
 func (r *fleetRun) measureAll(ctx context.Context, o options, columns []setup) error {
-	defer r.servers.stop()
 	for _, s := range columns {
 		if err := r.warm(ctx, o, s); err != nil {
 			return fmt.Errorf("%s, warming %s: %w", r.name, s.key, err)
 		}
 	}
+	r.servers.warmFor = r.fleet
 	var failed []error
 	for round := range o.rounds {
 		for i := 0; i < len(columns) && ctx.Err() == nil; i++ {
@@ -125,7 +132,7 @@ func (r *fleetRun) measureAll(ctx context.Context, o options, columns []setup) e
 
 // warm plays the fleet until the processor time of a setup has stopped falling.
 func (r *fleetRun) warm(ctx context.Context, o options, s setup) error {
-	w := warmUp{isOver: !r.steady || o.quick}
+	w := warmUp{isOver: !r.steady || o.quick || r.servers.warmFor == r.fleet}
 	if s.starts == stock || s.starts == threeStock {
 		w.least = stockWarmFleet
 	}
