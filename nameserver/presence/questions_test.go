@@ -132,14 +132,14 @@ func TestFewWitnesses(t *testing.T) {
 	f.want(t, "with witnesses", enoughEvidence)
 }
 
-// TestQuestionEndsWithItsConnection covers a NAT device that has forgotten a connection, and resets it.
-func TestQuestionEndsWithItsConnection(t *testing.T) {
+// TestQuestionOutlivesItsConnection covers a restarted machine or a NAT device that resets a connection. The leader tells them apart.
+func TestQuestionOutlivesItsConnection(t *testing.T) {
 	f := newSilentFleet(t, 0, 0)
 	f.pass(33)
 	f.ConnectionEnded(f.byBroker[f.keys[0]].conns[0].ID(), false)
 	f.answer(1)
 	f.pass(10)
-	f.want(t, "after the reset", 2)
+	f.want(t, "after the reset", 2, 0)
 }
 
 // TestBrokerThatReturnedElsewhereIsNotGone promises that a new leader does not remove it for an end that is long past.

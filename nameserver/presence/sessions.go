@@ -233,8 +233,8 @@ func (e *session) find(conn uint64) *brokerConn {
 func (s *Sessions) disconnectLocked(e *session, conn uint64) {
 	s.byConn.Remove(conn, e)
 	e.conns = slices.DeleteFunc(e.conns, func(c brokerConn) bool { return c.ID() == conn })
-	if len(e.conns) == 0 && !e.isAt(mute) {
-		e.question = nil // the broker cannot answer any more, which says nothing about it
+	if len(e.conns) == 0 && (e.isAt(asWitness) || e.isAt(spared)) { // an overdue broker stays under suspicion, and is asked at its address
+		e.question = nil
 	}
 }
 
