@@ -158,3 +158,9 @@ func TestDeletionOfATopicThatOnlyAJournalHas(t *testing.T) {
 	play(t, Layout{Voters: 3, Groups: []Group{{Knows: "n2"}, {}}},
 		Cut("n2", "n0").At(80).For(50), Cut("n2", "n1").At(80).For(50), CreateTopic("a").At(90), DeleteTopic("a").At(122))
 }
+
+// TestRestartIsSeenInTwoParts promises that a restart ends a wipe, even if a peer hears the end while it is alone, and the start later.
+func TestRestartIsSeenInTwoParts(t *testing.T) {
+	play(t, Layout{Voters: 3, Groups: []Group{{Knows: "n2"}, {}}}, Wipe("a").At(90), Cut("n2", "n0").At(100).For(50), Cut("n2", "n1").At(100).For(50),
+		Stop("a0").At(116).For(2.2), Cut("a0", "n2").At(118).For(27))
+}

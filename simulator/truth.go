@@ -76,6 +76,7 @@ type brokerTruth struct {
 	ended     time.Time // or began to hang; zero while it runs
 	how       ending
 	wasBusy   bool                   // it waited for an answer at that time
+	lastID    int                    // in the registration that was answered last
 	goodbyes  map[*peerRun]time.Time // when peers have acknowledged its unregistration
 	dismissed time.Time              // when a peer that was not alone did
 	missed    time.Time              // when a linearizable answer first lacked it after its end
@@ -291,7 +292,7 @@ func (r *brokerRun) registered(reg rocketmq.Registration, answer reply) {
 	for _, topic := range reg.Topics {
 		l.topics[topic] = l.since
 	}
-	r.listings[answer.from] = l
+	r.listings[answer.from], r.lastID = l, reg.ID
 	g := r.group
 	if reg.ID != 0 || reg.Epoch != g.epoch || !answer.isOK() || g.wiped.pending {
 		return

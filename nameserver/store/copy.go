@@ -27,6 +27,7 @@ type Copy struct {
 
 	mu      sync.Mutex          // this mutex guards the fields below, and all changes of built
 	journal map[string][]*Entry // by broker name, the oldest first
+	parked  map[string]uint64   // log index of a registration, by its key; see Park
 	index   uint64              // of the newest entry
 }
 
@@ -64,7 +65,7 @@ func (e *Entry) IsSettledAt(index uint64) bool {
 func (e *Entry) IsPending() bool { return !e.IsSilence && e.settled.Load() == 0 }
 
 func newCopy(stored Source) *Copy {
-	return &Copy{stored: stored, grown: make(chan struct{}, 1), journal: make(map[string][]*Entry)}
+	return &Copy{stored: stored, grown: make(chan struct{}, 1), journal: make(map[string][]*Entry), parked: make(map[string]uint64)}
 }
 
 // IsInUse reports whether the journal has entries. Otherwise, the copy is the stored tables.
@@ -157,10 +158,32 @@ func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, er
 	return res, nil
 }
 
+// Park keeps an unregistration that the leader has refused, because the broker runs again. It returns to the journal before the
+// broker's next registration, so that the restart still ends a wipe.
+func (c *Copy) Park(key string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	stored := c.stored.State()
+	maps.DeleteFunc(c.parked, func(key string, _ uint64) bool { return stored.LiveByKey(key) == nil })
+	if live := stored.LiveByKey(key); live != nil {
+		c.parked[key] = live.Registered
+	}
+}
+
+func (c *Copy) unpark(key string) {
+	c.mu.Lock()
+	registered := c.parked[key]
+	delete(c.parked, key)
+	c.mu.Unlock()
+	if registered != 0 { // Add ignores the command if the broker has registered anew elsewhere
+		_, _ = c.Add(fsm.EncodeRemove([]fsm.Removal{{Key: key, Registered: registered, Why: "unregistered: the broker was restarted"}}), registered, false)
+	}
+}
+
 // hear shows a broker again that was hidden for its silence, and reports whether its group has changes that must reach the
 // log before the next one.
 func (c *Copy) hear(group, key string) (mustQueue bool) {
-	if !c.IsInUse() {
+	if c.unpark(key); !c.IsInUse() {
 		return false
 	}
 	c.mu.Lock()
