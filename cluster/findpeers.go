@@ -78,7 +78,9 @@ func (f *peerFinder) find() error {
 func (f *peerFinder) doubtfulAddresses() []string {
 	addrs := slices.Clone(f.node.cfg.Join)
 	for _, s := range f.node.members() {
-		addrs = append(addrs, string(s.Address))
+		if string(s.ID) != f.node.MemberID() {
+			addrs = append(addrs, string(s.Address))
+		}
 		if f.runs[string(s.ID)] {
 			f.memberAt[string(s.Address)] = string(s.ID)
 		}

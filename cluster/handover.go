@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"namesrv/cluster/clusterpb"
-	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
 
 	"github.com/hashicorp/raft"
@@ -88,13 +87,10 @@ func (n *Node) askToTakeOver(next raft.Server) error {
 	return n.running.Load().transport.TimeoutNow(next.ID, next.Address, req, new(raft.TimeoutNowResponse))
 }
 
-// chooseSuccessor returns the other voter that should lead next. Raft itself could choose a member that hangs.
-func (n *Node) chooseSuccessor(ctx context.Context) (raft.Server, error) {
-	return n.chooseAmong(ctx, n.members().Voters().Without(n.MemberID()))
-}
-
-// chooseAmong returns the voter with the longest log among those that answer. It prefers voters whose disk is not slow.
-func (n *Node) chooseAmong(ctx context.Context, voters machine.Members) (next raft.Server, err error) {
+// chooseSuccessor returns the other voter with the longest log among those that answer. It prefers voters whose disk is not slow.
+// Raft itself could choose a member that hangs.
+func (n *Node) chooseSuccessor(ctx context.Context) (next raft.Server, err error) {
+	voters := n.members().Voters().Without(n.MemberID())
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Profile.Election/2)
 	defer cancel()
 	var best *clusterpb.StatusReply

@@ -33,23 +33,25 @@ func (n *Node) isTroubled() bool { return n.alone.hasFailedWithin(troubleTime) }
 
 // watchProgress runs at every member, because a trial also tells the doctor which links lose large packets.
 func (n *Node) watchProgress() {
+	var reconnected time.Time // start of the time alone in which the connections were last closed
 	for sleep(n.ctx, progressCheck) {
 		switch term, leads := n.raft().CurrentTerm(), n.isRaftLeader(); {
 		case leads && n.hasTrouble():
-			n.leaveIfSlow(term)
+			n.leaveIfSlow(term, &reconnected)
 		case !leads && n.isTroubled():
 			n.commitTime(n.ctx, 0)
 		}
 	}
 }
 
-// hasTrouble reports whether this leader writes slowly or has an entry that waits, or any voter has had to wait for it.
+// hasTrouble reports whether this leader writes slowly or has an entry that waits, or any voter has had to wait for it or is silent.
 func (n *Node) hasTrouble() bool {
 	voters, logged := n.members().Voters(), n.raft().LastIndex()
 	if len(voters) < 3 { // every commit needs all of them
 		return false
 	}
-	return n.ownWriteTime() >= slowCommit/2 || slices.ContainsFunc(n.askStatuses(n.ctx, voters), (*clusterpb.StatusReply).GetTroubled) ||
+	hasWaited := func(st *clusterpb.StatusReply) bool { return st == nil || st.Troubled }
+	return n.ownWriteTime() >= slowCommit/2 || slices.ContainsFunc(n.askStatuses(n.ctx, voters), hasWaited) ||
 		n.raft().CommitIndex() < logged && sleep(n.ctx, slowCommit) && n.raft().CommitIndex() < logged
 }
 
@@ -62,11 +64,12 @@ func (n *Node) ownWriteTime() time.Duration {
 }
 
 // leaveIfSlow hands over the leadership without Raft's transfer, whose steps would each wait for a commit.
-func (n *Node) leaveIfSlow(term uint64) {
+func (n *Node) leaveIfSlow(term uint64, reconnected *time.Time) {
 	own := n.commitTime(n.ctx, n.ownWriteTime())
 	if own < slowCommit {
 		return
 	}
+	n.AfterReadIndex(func(error) {}) // an idle leader would not notice that it is alone
 	others := n.members().Voters().Without(n.MemberID())
 	next, best := raft.Server{}, (*clusterpb.StatusReply)(nil)
 	for i, st := range fromEach(others, n.askTrial) {
@@ -80,7 +83,8 @@ func (n *Node) leaveIfSlow(term uint64) {
 		if err := n.askToTakeOver(next); err != nil {
 			n.log.Warn("no other voter takes over the leadership", "error", err)
 		}
-	case own == never && alone != nil && time.Since(alone.Since) > n.limits.alone+troubleTime/2:
+	case own == never && alone != nil && time.Since(alone.Since) > n.limits.alone+progressCheck && !alone.Since.Equal(*reconnected):
+		*reconnected = alone.Since
 		n.network.CloseRaft() // only the old connections of the heartbeats may still work, as when a TLS handshake is too large
 	}
 }
@@ -101,18 +105,25 @@ func (n *Node) commitTime(ctx context.Context, ownWrite time.Duration) time.Dura
 	return min(ownWrite+times[min(voters.Majority(), len(times))-1], never)
 }
 
-// echoTime uses a connection of its own, because a large request that is lost holds up all later ones.
+// echoTime prefers a connection of its own, because a large request that is lost holds up all later ones.
 func (n *Node) echoTime(ctx context.Context, s raft.Server) time.Duration {
-	call, hangUp, err := n.network.Connect(ctx, string(s.ID), string(s.Address))
-	if err != nil {
-		return never
+	began := time.Now()
+	call, hangUp, connectErr := n.network.Connect(ctx, string(s.ID), string(s.Address))
+	if connectErr == nil {
+		defer hangUp()
+	} else { // a TLS handshake is large, too
+		n.links.setNarrow(nodeOf(s.ID), n.cfg.TLS != nil && time.Since(began) >= n.limits.answer && n.network.HangsUpInTurn(ctx, string(s.Address)))
+		call = func(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error) {
+			return n.call(ctx, s, kind, payload)
+		}
 	}
-	defer hangUp()
 	ctx, cancel := context.WithTimeout(ctx, n.limits.answer)
 	defer cancel()
-	began := time.Now()
+	began = time.Now()
 	r, err := call(ctx, peer.KindEcho, make([]byte, trialBytes))
-	n.links.setNarrow(nodeOf(s.ID), errors.Is(err, context.DeadlineExceeded) && n.answersAnew(s))
+	if connectErr == nil {
+		n.links.setNarrow(nodeOf(s.ID), errors.Is(err, context.DeadlineExceeded) && n.answersAnew(s))
+	}
 	switch {
 	case err != nil || r.Status == peer.StatusSuspended:
 		return never
@@ -150,6 +161,10 @@ func (n *Node) askTrial(s raft.Server) *clusterpb.StatusReply {
 	defer hangUp()
 	r, err := call(ctx, peer.KindTrial, nil)
 	if st := new(clusterpb.StatusReply); decodeResponse(r, err, st) == nil {
+		return st
+	}
+	if st, _ := n.statusOf(ctx, s, 0); err == nil && st.GetNewestWriteNanos() > 0 && n.levels.knownBy(s.ID) < n.levels.own { // 1.0.0 knows only its disk
+		st.CommitNanos, st.Term = st.NewestWriteNanos, n.termOf(ctx, s)
 		return st
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 
 	"namesrv/cluster/disk"
 	"namesrv/internal/files"
+	"namesrv/internal/settings"
 	"namesrv/internal/system"
 	"namesrv/server/config"
 )
@@ -57,15 +58,18 @@ const portFile = "client-port"
 // openInDataDir opens a peer. Several Apache servers can run on one machine, so one that finds the default directory in use
 // by a server with another port gets a directory of its own, and keeps it.
 func openInDataDir(cfg *config.Config, names *system.Names) (*runningPeer, error) {
-	if !slices.Contains(cfg.NotGiven, config.FlagDataDir) {
+	if !slices.Contains(cfg.NotGiven, config.FlagDataDir) || cfg.BootstrapExpect != config.Standalone {
 		return open(cfg, names)
 	}
 	port := strconv.Itoa(cfg.Listen.Port)
 	marker, own := filepath.Join(cfg.DataDir, portFile), cfg.DataDir+"-"+port
 	if disk.ReadIdentity(own).MemberID == "" {
 		p, err := open(cfg, names)
-		if err == nil {
+		if owner, _ := os.ReadFile(marker); err == nil && len(owner) == 0 {
 			_ = os.WriteFile(marker, []byte(port), 0o600) // without the file, a second server needs --data-dir
+		} else if err == nil && string(owner) != port {
+			cfg.Logger.Warn("the default data directory was used with another client port. If that is another server, stop this one and give it its own "+
+				"--data-dir. If the port has only changed, delete the file", "port", string(owner), "file", marker)
 		}
 		if !errors.Is(err, disk.ErrInUse) || !namesOtherPort(marker, port) {
 			return p, err
@@ -73,6 +77,7 @@ func openInDataDir(cfg *config.Config, names *system.Names) (*runningPeer, error
 	}
 	cfg.Logger.Info("another server has the default data directory", config.FlagDataDir, own)
 	cfg.DataDir = own
+	cfg.Show(settings.DataDir, own)
 	return open(cfg, names)
 }
 

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"namesrv/internal/hostport"
+	"namesrv/internal/settings"
 	"namesrv/internal/system"
 	"namesrv/internal/tlslimit"
 	"namesrv/server/config"
@@ -16,7 +17,7 @@ import (
 
 // listenOrMove opens one of our own ports, which the Apache name server does not have. If nobody has asked for it and it is in
 // use, a free one takes its place.
-func listenOrMove(cfg *config.Config, flag string, addr, advertised *hostport.Addr) (net.Listener, error) {
+func listenOrMove(cfg *config.Config, flag, setting string, addr, advertised *hostport.Addr) (net.Listener, error) {
 	l, err := listenWith(cfg, net.ListenConfig{}, flag, *addr)
 	if errors.Is(err, syscall.EADDRINUSE) && slices.Contains(cfg.NotGiven, flag) {
 		addr.Port = 0
@@ -25,6 +26,7 @@ func listenOrMove(cfg *config.Config, flag string, addr, advertised *hostport.Ad
 	if err == nil && addr.Port == 0 && slices.Contains(cfg.NotGiven, flag) {
 		*addr = withPort(*addr, l)
 		advertised.Port = addr.Port
+		cfg.Show(setting, addr.String())
 		cfg.Logger.Warn("the default port is in use, so a free one was chosen, which changes at each start", flag, addr.String())
 	}
 	return l, err
@@ -35,6 +37,9 @@ func listenWith(cfg *config.Config, tcp net.ListenConfig, flag string, addr host
 	tcp.SetMultipathTCP(false) // older kernels lack TCP_NOTSENT_LOWAT for such connections, with which package remoting limits unsent answers
 	addr = cfg.Resolved(addr)
 	l, err := system.OrKernel(cfg.Network).Listen(tcp, addr.String())
+	if other := map[int]string{9874: config.FlagAdminListen, 9875: config.FlagPeerListen}[addr.Port]; errors.Is(err, syscall.EADDRINUSE) && other != "" && other != flag {
+		flag += "; another namesrv frees this port if you give it " + other
+	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on %s: %w: %s with %s", addr, err, listenAdvice(err), flag)
 	}
@@ -80,13 +85,13 @@ func listenAdvice(err error) string {
 // Clients authenticate with the admin token and need no certificate.
 func listenAdmin(cfg *config.Config) (net.Listener, error) {
 	if cfg.AdminCert == "" {
-		return listenOrMove(cfg, config.FlagAdminListen, &cfg.AdminListen, &cfg.AdminAdvertise)
+		return listenOrMove(cfg, config.FlagAdminListen, settings.AdminListen, &cfg.AdminListen, &cfg.AdminAdvertise)
 	}
 	conf, err := tlsconf.Admin(cfg)
 	if err != nil {
 		return nil, err
 	}
-	l, err := listenOrMove(cfg, config.FlagAdminListen, &cfg.AdminListen, &cfg.AdminAdvertise)
+	l, err := listenOrMove(cfg, config.FlagAdminListen, settings.AdminListen, &cfg.AdminListen, &cfg.AdminAdvertise)
 	if err != nil {
 		return nil, err
 	}

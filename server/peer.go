@@ -86,10 +86,11 @@ func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 		return nil, err
 	}
 	p.adminAddr = withPort(cfg.AdminAdvertise, admins).String()
-	peers, err := listenOrMove(cfg, config.FlagPeerListen, &cfg.PeerListen, &cfg.PeerAdvertise)
+	peers, err := listenOrMove(cfg, config.FlagPeerListen, settings.PeerListen, &cfg.PeerListen, &cfg.PeerAdvertise)
 	if err != nil {
 		return nil, errors.Join(err, admins.Close())
 	}
+	cfg.Show(settings.PeerAdvertise, cfg.PeerAdvertise.String())
 	if err := p.join(peers, admins); err != nil {
 		_ = peers.Close() // cluster.Open may have closed the listener already
 		return nil, errors.Join(err, admins.Close())

@@ -58,6 +58,10 @@ func (db *database) openLocked() error {
 	}
 	options := boltOptions()
 	bolt, err := raftboltdb.New(raftboltdb.Options{Path: db.path, BoltOptions: options})
+	if err != nil && options.Mlock { // the file may not fit into the memory
+		options.Mlock = false
+		bolt, err = raftboltdb.New(raftboltdb.Options{Path: db.path, BoltOptions: options})
+	}
 	db.unwritable = err
 	if err != nil && size > 0 && !errors.Is(err, fs.ErrPermission) {
 		options.ReadOnly = true

@@ -4,7 +4,9 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io"
 	"net"
+	"time"
 
 	"namesrv/internal/system"
 	"namesrv/internal/tlslimit"
@@ -86,6 +88,21 @@ func (n *Network) connect(ctx context.Context, addr string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, n.limits.dial)
 	defer cancel()
 	return system.OrKernel(n.cfg.Network).Dial(ctx, addr)
+}
+
+// HangsUpInTurn reports whether a process reads from new connections to an address. It needs only packets without data.
+func (n *Network) HangsUpInTurn(ctx context.Context, addr string) bool {
+	c, err := n.connect(ctx, addr)
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	tcp, ok := c.(*net.TCPConn)
+	if !ok || tcp.CloseWrite() != nil || c.SetReadDeadline(time.Now().Add(n.limits.dial)) != nil {
+		return false
+	}
+	_, err = io.Copy(io.Discard, io.LimitReader(c, 1<<10))
+	return err == nil
 }
 
 // forHost returns a TLS configuration that checks the certificate of the host in addr.

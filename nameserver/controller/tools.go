@@ -24,7 +24,7 @@ const groupName = "namesrv"
 func (h *Handlers) metadata(_ context.Context, c *remoting.Conn, _ *protocol.Command) *protocol.Command {
 	members, own := h.Group.KnownMembers(), h.Group.MemberID()
 	fields := metadataAt(c.Listener(views.Default), members, own)
-	if h.OwnAddress != nil && fields["controllerLeaderAddress"] != "" { // every peer answers all requests
+	if h.OwnAddress != nil && fields["controllerLeaderAddress"] != "" && c.Listener(views.Default) == views.Default && !h.Group.IsAlone() { // any peer can serve the caller
 		fields["controllerLeaderAddress"] = h.OwnAddress(c)
 	}
 	return answer(protocol.Success, "", fields)

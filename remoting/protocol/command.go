@@ -24,7 +24,6 @@ const (
 	V3_0_11 = 37  // first version whose registrations contain filter servers
 	V4_9_4  = 401 // first version whose clients read the Standard dialect
 	V5_0_0  = 413 // first version whose compressed registrations contain static topics
-	V5_3_1  = 475 // last version whose clients do not understand GO_AWAY
 
 	// MaxVersion is the highest version number that RocketMQ defines (HIGHER_VERSION). Decoding replaces greater
 	// numbers by MaxVersion.

@@ -47,3 +47,10 @@ func (c *Config) describe(addr hostport.Addr) string {
 	}
 	return addr.String()
 }
+
+// Show puts a value that the start has chosen into the settings, for "namesrv config get".
+func (c *Config) Show(setting, value string) {
+	if changed, err := c.Settings.With(map[string]string{setting: value}); err == nil {
+		c.Settings = changed
+	}
+}

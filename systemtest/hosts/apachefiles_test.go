@@ -39,6 +39,17 @@ func TestTwoServersOnOneMachine(t *testing.T) {
 	}
 }
 
+// TestSecondServerStartsFirst promises that the first server never gets an empty directory in place of its own.
+func TestSecondServerStartsFirst(t *testing.T) {
+	harness.Parallel(t)
+	h := harness.StartHosts(t, "both")["both"]
+	serve(t, h, "listenPort=9876")()
+	serve(t, h, "listenPort=9886")
+	if code, said := h.Try(t, "timeout 20 namesrv server 2>&1"); code != 1 || !strings.Contains(said, "--data-dir") {
+		t.Errorf("exit code %d: %s", code, said)
+	}
+}
+
 func TestClientsWantOurPorts(t *testing.T) {
 	harness.Parallel(t)
 	for name, h := range harness.StartHosts(t, "p9874", "p9875") {

@@ -17,22 +17,21 @@ import (
 
 // site is three hosts whose peers know each other by names that only a DNS server on this machine resolves.
 type site struct {
-	hosts   []*harness.Host
-	servers []*process.Process
-	dnsIP   string
-	dns     net.PacketConn
+	hosts    []*harness.Host
+	servers  []*process.Process
+	dnsIP    string
+	security string // flags
 }
 
 func newSite(t *testing.T) *site {
 	byName := harness.StartHosts(t, "a", "b", "c")
-	s := &site{hosts: []*harness.Host{byName["a"], byName["b"], byName["c"]}}
+	s := &site{hosts: []*harness.Host{byName["a"], byName["b"], byName["c"]}, security: "--peer-network-trusted"}
 	s.dnsIP = strings.TrimSuffix(byName["a"].Address, "1") + "254"
 	dns, err := net.ListenPacket("udp", s.dnsIP+":53")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { dns.Close() })
-	s.dns = dns
 	go serveDNS(dns, byName)
 	return s
 }
@@ -61,8 +60,8 @@ func (s *site) start(t *testing.T, resolvers ...string) {
 	conf := harness.WriteFile(t, "resolv.conf", "nameserver "+strings.Join(resolvers, "\nnameserver ")+"\n")
 	for _, h := range s.hosts {
 		s.servers = append(s.servers, h.Start(t, h.Home, fmt.Sprintf(`mount --bind %s /etc/resolv.conf
-			exec namesrv server --node-id %s --peer-listen 0.0.0.0:9875 --peer-advertise %[2]s.test:9875 --peer-network-trusted \
-				--bootstrap-expect 3 --join a.test:9875,b.test:9875,c.test:9875`, conf, h.Name)))
+			exec namesrv server --node-id %s --peer-listen 0.0.0.0:9875 --peer-advertise %[2]s.test:9875 %s \
+				--bootstrap-expect 3 --join a.test:9875,b.test:9875,c.test:9875`, conf, h.Name, s.security)))
 	}
 }
 
@@ -117,7 +116,15 @@ func TestDNSDiesWithTheLeader(t *testing.T) {
 }
 
 func TestLeaderLosesLargePackets(t *testing.T) {
-	s := newSite(t)
+	t.Run("plain", func(t *testing.T) { loseLargePackets(t, newSite(t), " is alone") })
+	t.Run("TLS", func(t *testing.T) {
+		s := newSite(t)
+		s.security = strings.Join(harness.SecretFlags(t), " ")
+		loseLargePackets(t, s, " ")
+	})
+}
+
+func loseLargePackets(t *testing.T, s *site, complaint string) {
 	s.start(t, s.dnsIP)
 	leader, follower := s.roles(t)
 	for i, h := range s.hosts {
@@ -129,8 +136,9 @@ func TestLeaderLosesLargePackets(t *testing.T) {
 	}
 	awaitWrite(t, follower, 30*time.Second)
 	awaitDoctor(t, follower, "Large packets are lost")
+	awaitDoctor(t, s.hosts[leader], "Large packets are lost")
 	harness.Eventually(t, time.Minute, "a failing health check", func() error {
 		_, said := follower.Try(t, "namesrv cluster health 2>&1")
-		return harness.Contains([]byte(said), s.hosts[leader].Name+" is alone")
+		return harness.Contains([]byte(said), s.hosts[leader].Name+complaint)
 	})
 }

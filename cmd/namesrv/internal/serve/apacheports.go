@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -14,8 +15,8 @@ import (
 // avoidClientPorts moves our own ports if nobody has asked for them, and the file of an Apache server wants them for clients.
 func (l *loader) avoidClientPorts() {
 	cfg := l.cfg
-	if cfg.BootstrapExpect != config.Standalone || l.values[settings.PeerAdvertise] != "" { // other peers count on this port
-		cfg.NotGiven = slices.DeleteFunc(cfg.NotGiven, func(flag string) bool { return flag == config.FlagPeerListen })
+	if cfg.BootstrapExpect != config.Standalone || l.values[settings.PeerAdvertise] != "" { // other peers and scripts count on these ports
+		cfg.NotGiven = slices.DeleteFunc(cfg.NotGiven, func(flag string) bool { return flag == config.FlagPeerListen || flag == config.FlagAdminListen })
 	}
 	for flag, addr := range map[string]*hostport.Addr{config.FlagPeerListen: &cfg.PeerListen, config.FlagAdminListen: &cfg.AdminListen} {
 		overlaps := func(other config.Listener) bool { return cfg.Overlap(*addr, other.Addr) }
@@ -32,19 +33,35 @@ func (l *loader) listenAsController() {
 		return
 	}
 	entries := input.List(l.inFile[settings.ControllerPeers])
+	note := func(format string, args ...any) {
+		l.problems = append(l.problems, settings.Problem{Severity: settings.Notice, Text: settings.ControllerPeers + fmt.Sprintf(format, args...)})
+	}
+	if len(entries) > 1 && cfg.BootstrapExpect == config.Standalone {
+		note(" names %d controllers, but this server runs alone, and they could elect different masters: form a cluster, see docs/deploy.md", len(entries))
+	}
 	for _, entry := range entries {
 		id, text, _ := strings.Cut(entry, "-")
 		addr, err := hostport.Parse(text)
+		if err != nil {
+			note(": %.80q is ignored, because it is not of the form ID-HOST:PORT", entry)
+		}
 		if err != nil || id != l.inFile[settings.ControllerSelf] && len(entries) > 1 {
 			continue
 		}
 		if !addr.Loopback() && !addr.Unspecified() {
 			cfg.ControllerHost = addr.Host
 		}
-		addr.Host = cfg.Listen.Host
+		if !addr.Loopback() {
+			addr.Host = cfg.Listen.Host
+		}
 		isTaken := func(other config.Listener) bool { return other.Addr.Port == addr.Port }
-		if cfg.ControllerListen.Port == 0 && !slices.ContainsFunc(cfg.Listeners(), isTaken) && isFree(addr) {
+		switch {
+		case cfg.ControllerListen.Port != 0 || slices.ContainsFunc(cfg.ClientListeners(), isTaken):
+		case slices.ContainsFunc(cfg.Listeners(), isTaken) || !isFree(addr):
+			note(": the port %d is in use, so brokers must reach the controller at the client port", addr.Port)
+		default:
 			cfg.ControllerListen = addr
+			note(" opens %s, which serves the same requests as the client port", addr)
 		}
 	}
 }
