@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"namesrv/internal/input"
 )
@@ -16,28 +17,57 @@ import (
 
 func isOddSpace(r rune) bool { return r > unicode.MaxASCII && input.IsSpace(r) }
 
-func plainSpace(r rune) rune {
-	if isOddSpace(r) {
-		return ' '
+// fullWidth has what a Chinese keyboard types in place of YAML's punctuation.
+var fullWidth = map[rune]string{'：': ": ", '，': ", ", '－': "- ", '【': "[", '】': "]", '［': "[", '］': "]", '｛': "{", '｝': "}"}
+
+func isLookalike(r rune) bool { return isOddSpace(r) || fullWidth[r] != "" }
+
+func plainText(line string) string {
+	var plain strings.Builder
+	for _, r := range line {
+		if isLookalike(r) {
+			plain.WriteString(cmp.Or(fullWidth[r], " "))
+		} else {
+			plain.WriteRune(r)
+		}
 	}
-	return r
+	return plain.String()
 }
 
-// oddSpace returns an error if a character that only looks like a space has caused a failure of parseFile.
+// untilComment matches a line up to the # that begins its comment.
+var untilComment = regexp.MustCompile(`^(?:(?:[^"'#]|"[^"]*"|'[^']*')*?\s)?#`)
+
+// withoutOddComments empties comments in encodings such as GBK, because a stored policy must be UTF-8. Such text in
+// any other place is an error.
+func withoutOddComments(text string) (string, error) {
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		if !utf8.ValidString(line) {
+			lines[i] = cmp.Or(untilComment.FindString(line), line)
+		}
+	}
+	text = strings.Join(lines, "\n")
+	return text, input.CheckUTF8(text)
+}
+
+// oddSpace returns an error if a character that only looks like a space or like punctuation has caused a failure of parseFile.
 func oddSpace(text string, failure error) error {
 	lines := strings.Split(text, "\n")
 	var first error
 	for i, line := range lines {
 		code, _, _ := strings.Cut(line, "#")
-		at := strings.IndexFunc(code, isOddSpace)
+		at := strings.IndexFunc(code, isLookalike)
 		if at < 0 {
 			continue
 		}
-		if first == nil {
+		if r := []rune(code[at:])[0]; first == nil && !isOddSpace(r) {
+			first = fmt.Errorf("line %d: column %d has the full-width character %c (%[3]U), which YAML does not understand: type %q instead",
+				i+1, 1+len([]rune(code[:at])), r, fullWidth[r])
+		} else if first == nil {
 			first = fmt.Errorf("line %d: column %d has a no-break or other special space (%U), which YAML does not take for a space: "+
 				"type the spaces of this line again", i+1, 1+len([]rune(code[:at])), []rune(code[at:])[0])
 		}
-		lines[i] = strings.Map(plainSpace, line)
+		lines[i] = plainText(line)
 	}
 	if first == nil {
 		return nil

@@ -14,6 +14,9 @@ func TestWrongSpacesNameLineAndCause(t *testing.T) {
 		rules + "  -\u00a0role: broker":                          "line 4: column 4 has a no-break",
 		rules + "    from:\u3000::1":                             "line 4: column 10 has a no-break or other special space (U+3000)",
 		"# a\u00a0b\n" + rules + "    from:\u00a0::1":            "line 5: column 10 has a no-break",
+		"mode：enforce\n" + rules:                                 "line 1: column 5 has the full-width character ： (U+FF1A)",
+		rules + "    from: [::1，::2]":                            "line 4: column 15 has the full-width",
+		rules + "    certificate: \"a #\xb6\xa9\"":               "line 4 is not valid UTF-8",
 		rules + "\tfrom: ::1":                                    "line 4 is indented with a tab",
 		rules + "# note\n- {role: broker}":                       `line 5: the rule is wrongly indented: its "-" must be in column 3`,
 		rules + "from: ::1":                                      indented,
@@ -36,5 +39,6 @@ func TestWrongSpacesNameLineAndCause(t *testing.T) {
 			t.Errorf("%q: %v, want %q", text, err, want)
 		}
 	}
+	mustParse(t, "# \xb6\xa9\xb5\xa5\n"+rules+"    certificate: 'a # b' # \xb6\xa9")
 	mustParse(t, "# a\u00a0b\n"+rules+"    certificate: a\u00a0b") // earlier releases have stored such policies
 }

@@ -11,8 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"namesrv/internal/input"
-
 	"go.yaml.in/yaml/v3"
 )
 
@@ -36,7 +34,8 @@ func ParseFile(text string) (*File, error) {
 	if len(text) > MaxPolicyBytes {
 		return nil, fmt.Errorf("the policy has %d bytes, and the limit is %d", len(text), MaxPolicyBytes)
 	}
-	if err := input.CheckUTF8(text); err != nil {
+	text, err := withoutOddComments(text)
+	if err != nil {
 		return nil, err
 	}
 	f, err := parseFile(text)

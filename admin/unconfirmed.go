@@ -14,15 +14,19 @@ func (h *handler) readShared(do call) http.Handler {
 		var old atomic.Bool
 		r = r.WithContext(h.Reading(r.Context(), func() { old.Store(true) }))
 		answer, err := h.run(w, r, h.Timeout, do)
-		if err == nil && (old.Load() || h.leaderless(r.Context())) {
-			w.Header().Set(api.HeaderUnconfirmed, "true")
+		if err == nil {
+			h.markUnconfirmed(r.Context(), w.Header(), old.Load())
 		}
 		respond(w, answer, err)
 	})
 }
 
-// leaderless reports whether this peer has no leader or is alone, so that its data may be outdated.
-func (h *handler) leaderless(ctx context.Context) bool {
+func (h *handler) markUnconfirmed(ctx context.Context, header http.Header, isOld bool) {
 	status, err := h.Cluster.Status(ctx)
-	return err != nil || status.Leader == "" || status.Alone != nil
+	if isOld || err != nil || status.Leader == "" || status.Alone != nil {
+		header.Set(api.HeaderUnconfirmed, "true")
+	}
+	if status.Alone != nil {
+		header.Set(api.HeaderAlone, string(status.Alone.Cause))
+	}
 }

@@ -33,9 +33,9 @@ func (n *Node) Ask(ctx context.Context, receiver string, payload []byte) ([]byte
 	ctx, cancel := context.WithCancel(ctx)
 	state, direct := n.machine.Now(), cmp.Or(receiver, string(n.knownLeader()))
 	others := n.members().Without(n.MemberID()).Only(func(s raft.Server) bool { return string(s.ID) == direct || !state.IsReplica(s) })
-	patience := n.cfg.Profile.RoundTrip / 2
+	patience := n.cfg.Profile.RoundTrip / 4
 	if deadline, ok := ctx.Deadline(); ok {
-		patience = min(patience, time.Until(deadline)/4)
+		patience = min(patience, time.Until(deadline)/8)
 	}
 	directly, giveUp := context.WithTimeout(context.Background(), patience)
 	defer func() { cancel(); giveUp() }() // an answer cancels the requests to the other members

@@ -153,7 +153,10 @@ func removeMember(member raft.ServerID) memberChange {
 // changeMembers changes the Raft configuration, and waits until this node has applied the new one.
 func (n *Node) changeMembers(ctx context.Context, prev uint64, change memberChange) error {
 	resumeLeases := n.leases.Suspend()
-	n.leases.Await()
+	if !n.leases.Await() {
+		resumeLeases()
+		return ErrNoLeader
+	}
 	n.sole.changing.Add(1)
 	err := awaitFuture(ctx, n.ctx.Done(), change(n.raft(), prev), func() {
 		n.sole.setMembers(n.members(), n.MemberID()) // update the result of IsSoleMember before decrementing the counter of changes, because readers trust the result as soon as this counter is 0

@@ -127,10 +127,15 @@ func (f *inFlight) enqueue(p *proposal) {
 // commitBatches commits one batch of log entries after another, until no entry is waiting.
 func (f *inFlight) commitBatches() {
 	defer f.leases.Suspend()()
-	for batch := f.nextBatch(); batch != nil; batch = f.nextBatch() {
-		began := time.Now()
+	for {
+		leads, batch, began := f.leases.Await(), f.nextBatch(), time.Now()
+		if batch == nil {
+			return
+		}
 		for _, p := range batch {
-			p.submit()
+			if leads {
+				p.submit()
+			}
 		}
 		applied, took := 0, time.Duration(0)
 		for _, p := range batch {
@@ -169,10 +174,9 @@ func (f *inFlight) gather(entries int, limit time.Duration) {
 	}
 }
 
-// nextBatch returns the entries that have waited longest, or nil if none is waiting. It first waits for all leases. Entries
-// whose callers have given up do not count towards the size of the batch.
+// nextBatch returns the entries that have waited longest, or nil if none is waiting. Entries whose callers have given up
+// do not count towards the size of the batch.
 func (f *inFlight) nextBatch() []*proposal {
-	f.leases.Await()
 	runtime.Gosched() // let requests that are ready to run add their log entries to this batch
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -199,6 +203,9 @@ func (p *proposal) submit() {
 }
 
 func (p *proposal) result() (index uint64, res []byte, err error) {
+	if p.future == nil && p.raft.State() != raft.Leader {
+		return 0, nil, ErrNoLeader
+	}
 	if p.future == nil {
 		return 0, nil, errTooSlow(cmp.Or(p.ctx.Err(), context.DeadlineExceeded))
 	}

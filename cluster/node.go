@@ -124,7 +124,7 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 	n.hasAsked.Store(!n.wasMember)
 	n.addGauges()
 	n.machine.Log, n.machine.ApplyTime = n.log, n.metrics.applied
-	n.lease.Ask, n.leases.Term = n.askForLease, n.sharedTerm
+	n.lease.Ask, n.leases.Term = n.askForLease, n.leadingTerm
 	n.unlogged = newInFlight(n.ctx, &n.leases)
 	n.levels = &featureLevels{member: id.MemberID, own: cfg.Machine.Knows(), machine: n.machine, log: n.log}
 	n.alone = newAloneWatch(n.ctx, n.log, n.limits.alone, n.clock, n.becomeCurrent)

@@ -54,9 +54,9 @@ func (n *Node) askForLease(done func(granted bool)) {
 // leaseLevel is the feature level from which every member would wait for leases as a new leader.
 const leaseLevel = 5
 
-// sharedTerm implements lease.Grantor.Term.
-func (n *Node) sharedTerm() uint64 {
-	if !n.isRaftLeader() || len(n.members()) == 1 {
+// leadingTerm implements lease.Grantor.Term.
+func (n *Node) leadingTerm() uint64 {
+	if !n.isRaftLeader() {
 		return 0
 	}
 	return n.raft().CurrentTerm()

@@ -7,7 +7,7 @@ import (
 // rounds runs the read-index rounds of this peer, one after another. All waiting reads share the next round. A read
 // that arrives during a round cannot use it, because the round may have asked the voters before the read arrived.
 type rounds struct {
-	run func(*round) // runs one read-index round, and calls round.finishRound, possibly after run has returned
+	run func(*round) // runs one read-index round, and gives its reads the result, possibly after run has returned
 
 	mu      sync.Mutex // this mutex guards the fields below
 	next    *round     // next read-index round, which has not begun; nil if no read waits

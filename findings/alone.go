@@ -40,6 +40,9 @@ func alonePeers(s *Snapshot) (found []Finding) {
 			Fix:     s.aloneFix(p),
 			Cause:   p.Alone.Cause,
 		}
+		if p.reachesNoLeader() {
+			f.Follows = s.causeOfAbsence(p)
+		}
 		if p.IsSuspended() {
 			f.Title += ": " + p.DataDir
 			f.Affects += s.suspensionSentence(p)

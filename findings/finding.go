@@ -19,6 +19,7 @@ type Finding struct {
 	About   []Object  `json:"about"`   // the objects with the problem, the most important one first; at most 20
 	Fix     string    `json:"fix"`     // shell commands that fix the problem; text after # tells what to do by hand
 	Blocks  bool      `json:"blocks"`  // clients cannot use the first object in About: a broker for the named topics, or a peer that refuses them
+	Follows string    `json:"follows"` // rule of the finding of which this one is only an effect, or ""
 
 	Broken  bool          `json:"-"` // producers or consumers are already affected, or the cluster is weaker than it should be; always set if Rule.Broken is
 	lasting time.Duration // how long the problem must exist before it is reported; same as Rule.Lasting

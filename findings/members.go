@@ -36,12 +36,14 @@ func lostMajority(s *Snapshot) []Finding {
 			joinNames(suspended), sentenceStart(missing, len(missing), "%s does not", "%s do not"))
 		steps = append(steps, byHand("A voter whose disk has failed (%s) counts again as soon as the disk works.", joinNames(suspended)))
 	}
+	steps = append(steps, byHand("Do not restart the peers that run: they would forget what brokers have told them meanwhile."))
 	if voters-len(missing) <= voters/2 { // otherwise, the peers that answer have the directories of a majority
 		steps = append(steps, byHand("Only if too many directories are lost for good: stop the remaining peers, and follow docs/recover.md."))
 	}
 	return []Finding{{
+		Follows: "large-packets-lost", // if there is such a finding
 		Title:   title,
-		Affects: "Nothing can be stored, no master is elected, and the members cannot be changed." + s.remainingSentence(),
+		Affects: s.remainingSentence() + "Without a quorum, nothing can be stored, no master is elected, and the members cannot be changed.",
 		About:   about(kindPeer, missing...),
 		Fix:     strings.Join(steps, "\n"),
 		detail:  "majority",
@@ -49,7 +51,7 @@ func lostMajority(s *Snapshot) []Finding {
 	}}
 }
 
-// remainingSentence says what the peers that are alone do for their clients. It is empty or begins with a space.
+// remainingSentence says what the peers that are alone do for their clients. It is empty or ends with a space.
 func (s *Snapshot) remainingSentence() string {
 	var following []string
 	for _, p := range s.answeredPeers() {
@@ -60,7 +62,7 @@ func (s *Snapshot) remainingSentence() string {
 	if len(following) == 0 {
 		return ""
 	}
-	return sentenceStart(following, len(following), " Peer %s answers alone, and follows the brokers that talk to it.", " Peers %s answer alone, and follow the brokers that talk to them.")
+	return sentenceStart(following, len(following), "Clients still get routes from %s, which follows the brokers that talk to it. ", "Clients still get routes from %s, which follow the brokers that talk to them. ")
 }
 
 // downMembers finds members of the cluster that did not answer when the snapshot was collected. Without a leader, the
@@ -70,7 +72,8 @@ func downMembers(s *Snapshot) (found []Finding) {
 		if p.Answered {
 			continue
 		}
-		f := Finding{Title: fmt.Sprintf("Peer %s does not answer", p.ID), Affects: survivorSentence(s.countVoters()), About: about(kindPeer, p.ID)}
+		f := Finding{Title: fmt.Sprintf("Peer %s does not answer", p.ID), Affects: survivorSentence(s.countVoters()), About: about(kindPeer, p.ID),
+			Follows: s.causeOfAbsence(&p)}
 		if s.hasNoLeader() && !s.hasLostMajority() {
 			f.Affects = "The other voters have not elected a leader without it."
 		}
@@ -80,7 +83,7 @@ func downMembers(s *Snapshot) (found []Finding) {
 		switch {
 		case p.WaitsAt != "":
 			f.Title = fmt.Sprintf("Peer %s runs with an empty data directory and waits to be added", p.ID)
-			f.Affects = "It answers no clients and does not vote."
+			f.Affects, f.Follows = "It answers no clients and does not vote.", ""
 			f.Fix = byHand("if its old directory still exists, start %s with that, unless it has refused it. Otherwise, run at another peer:", p.ID) + "\n"
 			if s.hasNoLeader() {
 				f.Fix += byHand("when the cluster has a majority again") + ": "

@@ -42,7 +42,7 @@ func failedElections(s *Snapshot) []Finding {
 	voters, up := s.countVoters()
 	return []Finding{{
 		Title:   fmt.Sprintf("No leader is elected, although %d of %d voters run", up, voters),
-		Affects: "Nothing can be stored, no master is elected, and the members cannot be changed." + s.remainingSentence(),
+		Affects: s.remainingSentence() + "Nothing can be stored, no master is elected, and the members cannot be changed.",
 		About:   about(kindPeer, s.votersWithoutLeader()...),
 		Fix:     strings.Join(steps, "\n"),
 		detail:  "election",

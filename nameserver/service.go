@@ -137,7 +137,7 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 		return p
 	}
 	route := query(s.routes.Inline, ifAlone(remarkOutdated, s.routes.Query), pools.Routes)
-	route.Early = s.routes.Early
+	route.Query, route.Early = !s.LocalReads, s.routes.Leased
 	controls := s.Controller.All()
 	table := map[protocol.Code]struct {
 		need

@@ -89,7 +89,7 @@ func mayLack(r route, b *brokerRun, l *listing) bool {
 		return true // the leader could reach the broker neither itself nor through its peer
 	case b.group.Mode == Controlled && l.ID == 0 && (l.Epoch < b.group.epoch || master != "" && master != b.addr):
 		return true // another master has been elected
-	case b.group.Mode == Controlled && b.lastID == 0 && l.ID != 0 && master != b.addr:
+	case b.group.Mode == Controlled && b.lastID == 0 && l.ID != 0 && master != "" && master != b.addr:
 		return true // the same, but only other peers have got its registration as the master
 	case b.group.wasAhead.After(since):
 		return true // a volume was set back, and the peers have yet to find out who is master

@@ -86,6 +86,7 @@ func (v *visit) changeRows(events []api.Event) []changeRow {
 
 // causeText says why something changed, which program asked for it, and at which peer.
 func causeText(e api.Event) string {
+	e.Why, e.Program = e.Doer()
 	parts := []string{e.Why}
 	if e.Client != "" {
 		by := "by " + e.Client

@@ -75,5 +75,11 @@ func (v *visit) explainBroker(name string, changes []api.Event) explanation {
 func (v *visit) facts(found []findings.Finding, changes []api.Event) explain.Facts {
 	changes = slices.Clone(changes)
 	slices.Reverse(changes)
-	return explain.Facts{Findings: found, Events: changes, IsDrained: v.State.IsDrained, IsGone: func(name string) bool { return v.State.Broker(name) == nil }}
+	return explain.Facts{Findings: found, Events: changes, IsDrained: v.State.IsDrained, IsGone: func(name string) bool { return v.State.Broker(name) == nil },
+		Fleet: func() (nameServers string, clusters []string) {
+			for g := range v.State.Brokers() {
+				clusters = append(clusters, g.Cluster)
+			}
+			return v.ClientAddresses(), clusters
+		}}
 }

@@ -41,7 +41,10 @@ func (v *visit) overview() (*content, error) {
 	d.Brokers, d.Groups, d.Gone = spec.of(v, slices.Values(rows)), len(rows), len(rows)-v.State.Counts().Brokers
 	d.Unrouted = len(v.unroutedTopics())
 	d.Topics = v.userTopics().all + d.Unrouted
-	return &content{Title: "Overview", Section: "/", Data: d}, nil
+	saysAlone := slices.ContainsFunc(d.Findings, func(f findings.Finding) bool {
+		return f.Rule == "alone" || f.Rule == "majority-lost" || f.Rule == "no-leader"
+	})
+	return &content{Title: "Overview", Section: "/", Data: d, SaysAlone: saysAlone}, nil
 }
 
 // clusterCondition says in one sentence whether the cluster works.

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"namesrv/findings"
 	"namesrv/internal/visible"
 )
 
@@ -44,9 +45,10 @@ type content struct {
 	layout   string // name of the template
 	redirect string // path of another page that the browser should show instead; "" if there is none
 
-	Title   string
-	Section string // path of the entry in the navigation bar that contains the page
-	Data    any    // data for the template
+	Title     string
+	SaysAlone bool   // the page itself says that the peer is alone, and needs no box for that
+	Section   string // path of the entry in the navigation bar that contains the page
+	Data      any    // data for the template
 }
 
 // This function returns a page that contains only a title and a sentence.
@@ -95,7 +97,7 @@ func parseLayouts() map[string]*template.Template {
 		"object": objectLink, "name": name, "text": text, "value": func(v string) string { return cut(v, maxValue) }, "linked": linkObjects,
 		"changed": changedObjects, "cause": causeText, "past": timeAgo, "ago": func(millis int64) string { return formatDuration(time.Duration(millis) * time.Millisecond) }, "hash": hash,
 		"number": number, "count": countOf, "less": func(a, b int) int { return a - b }, "percent": percent, "size": size,
-		"role": roleOf, "steps": stepsOf, "sentence": sentence, "command": visible.Text,
+		"role": roleOf, "problems": findings.Problems, "steps": stepsOf, "sentence": sentence, "command": visible.Text,
 		"stamp": func(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) },
 		"clock": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05") + " UTC" },
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html"))

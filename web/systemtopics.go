@@ -3,24 +3,17 @@ package web
 import (
 	"slices"
 
-	"namesrv/remoting/protocol"
+	"namesrv/admin/verdict"
 )
 
 // Brokers create some topics by themselves, the system topics. The pages list them after the user's topics, and leave them
 // out of all counts, so that a count is the number of rows to which it leads.
 
-// isSystemTopic is like fsm.State.IsInternal, but also works for a topic that has no route.
 func (v *visit) isSystemTopic(topic string) bool {
-	if v.ownNames == nil {
-		v.ownNames = make(map[string]bool)
-		for g := range v.State.Brokers() {
-			v.ownNames[g.Name], v.ownNames[g.Cluster] = true, true
-		}
-		for _, e := range v.State.Died() {
-			v.ownNames[e.Broker] = true
-		}
+	if v.isSystem == nil {
+		v.isSystem = verdict.SystemTopics(v.State)
 	}
-	return v.ownNames[topic] || protocol.IsSystemTopic(topic)
+	return v.isSystem(topic)
 }
 
 // userTopicsFirst returns a copy of a list of topics, with the system topics at its end.

@@ -30,7 +30,7 @@ type visit struct {
 	about map[findings.Object][]findings.Finding // problems of each object
 
 	// These fields are computed when a page first needs them.
-	ownNames map[string]bool // names of brokers and clusters, which are also names of system topics
+	isSystem func(topic string) bool // see isSystemTopic
 	users    *userTopics
 }
 

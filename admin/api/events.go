@@ -41,9 +41,21 @@ type Events struct {
 // go to any peer.
 func (e Events) Position() string { return e.Cluster + ":" + strconv.FormatUint(e.Index, 10) }
 
+// OwnProgram is the Program of the changes that commands of namesrv make.
+const OwnProgram = "namesrv command"
+
+// Doer returns Why and Program for people. The tables call every sender "a program", also our own commands.
+func (e Event) Doer() (why, program string) {
+	if done, ok := strings.CutPrefix(e.Why, "a program "); ok && e.Program == OwnProgram {
+		return "a " + OwnProgram + " " + done, ""
+	}
+	return e.Why, e.Program
+}
+
 // Reason says in one line why a change was made, and who asked for it.
 func (e Event) Reason() string {
 	var by []string
+	e.Why, e.Program = e.Doer()
 	if e.Client != "" {
 		by = append(by, "from "+e.Client)
 	}

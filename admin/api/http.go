@@ -20,6 +20,9 @@ const EventStream = "text/event-stream"
 // HeaderUnconfirmed is the HTTP header of an answer that may be outdated because the peer has no leader.
 const HeaderUnconfirmed = "Namesrv-Unconfirmed"
 
+// HeaderAlone comes with HeaderUnconfirmed if the peer is alone, and has the cause.
+const HeaderAlone = "Namesrv-Alone"
+
 // HeaderWarning is the HTTP header of an answer without a body that has a [Warning].
 const HeaderWarning = "Namesrv-Warning"
 

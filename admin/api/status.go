@@ -57,6 +57,8 @@ type Health struct {
 type Verdict struct {
 	Level string `json:"level"` // Good, Warn or Bad
 	Text  string `json:"text"`
+
+	UserTopics *int `json:"user_topics,omitempty"` // topics with a route, without system topics; nil before 1.1.0
 }
 
 // Levels of a Verdict.

@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"namesrv/internal/membership"
 )
 
 // ErrUnreachable means that a call got no HTTP answer.
@@ -22,7 +24,7 @@ type Config struct {
 	// RootCAs are the trusted CA certificates for https URLs. nil means those of the operating system.
 	RootCAs *x509.CertPool
 	// Unconfirmed, if not nil, is called for each answer that may be outdated because the peer has no leader.
-	Unconfirmed func()
+	Unconfirmed func(membership.Cause)
 }
 
 // Client calls the HTTP API of one peer. If the server answers a call with an error, the call returns an *api.Error. A call
@@ -30,7 +32,7 @@ type Config struct {
 type Client struct {
 	base        string // URL of the server without a slash at the end
 	token       string
-	unconfirmed func()
+	unconfirmed func(membership.Cause)
 	http        *http.Client
 }
 

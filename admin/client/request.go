@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"namesrv/admin/api"
+	"namesrv/internal/membership"
 )
 
 // maxAnswer is the size limit for an answer of the HTTP API, in bytes.
@@ -105,7 +106,7 @@ func (c *Client) send(ctx context.Context, req request) (*http.Response, error) 
 	if err != nil {
 		return nil, err
 	}
-	r.Header.Set("User-Agent", "namesrv command") // appears in the history of changes
+	r.Header.Set("User-Agent", api.OwnProgram) // appears in the history of changes
 	if req.accept != "" {
 		r.Header.Set("Accept", req.accept)
 	}
@@ -117,7 +118,7 @@ func (c *Client) send(ctx context.Context, req request) (*http.Response, error) 
 		return nil, c.withPortHint(c.unreachableError(ctx, err))
 	}
 	if c.unconfirmed != nil && answer.Header.Get(api.HeaderUnconfirmed) != "" {
-		c.unconfirmed()
+		c.unconfirmed(membership.Cause(answer.Header.Get(api.HeaderAlone)))
 	}
 	if req.warning != nil {
 		*req.warning = api.Warning(answer.Header.Get(api.HeaderWarning))

@@ -40,6 +40,8 @@ type Facts struct {
 
 	// IsDrained and IsGone report whether a broker group is drained, and whether it is not registered.
 	IsDrained, IsGone func(broker string) bool
+	// Fleet, if not nil, returns the list of the name servers, and the cluster of each broker.
+	Fleet func() (nameServers string, clusters []string)
 }
 
 func (f Facts) explanation(answer string, notes ...Note) Explanation {
@@ -122,6 +124,17 @@ func Finding(f findings.Finding) string {
 	text := fmt.Sprintf("%s\n  since:    %s\n  affects:  %s\n  fix:", visible.Text(f.Title), f.Since.Local().Format(time.DateTime), visible.Text(f.Affects))
 	for line := range strings.SplitSeq(f.Fix, "\n") {
 		text += "\n    " + visible.Text(line)
+	}
+	return text
+}
+
+// Problem is like Finding, and also names the effects.
+func Problem(p findings.Problem) string {
+	text := Finding(p.Finding)
+	for _, f := range p.Effects {
+		if text += "\n  effect:   " + visible.Text(f.Title); len(f.About) > 1 && f.Rule == "alone" { // it names brokers
+			text += ". " + visible.Text(f.Affects)
+		}
 	}
 	return text
 }

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -78,17 +79,30 @@ func (f Facts) usableBrokers(topic string, r *topicRoute) (usable []string, note
 	return usable, notes
 }
 
+func (f Facts) createCommand(topic string) string {
+	var nameServers, note string
+	var clusters []string
+	if f.Fleet != nil {
+		nameServers, clusters = f.Fleet()
+	}
+	slices.Sort(clusters)
+	if clusters = slices.Compact(clusters); len(clusters) > 1 {
+		note = " # or another cluster of namesrv broker list"
+	}
+	return fmt.Sprintf("mqadmin updateTopic %s %s %s%s", findings.Option("-n", cmp.Or(nameServers, "NAMESRV_ADDR")),
+		findings.Option("-c", append(clusters, "DefaultCluster")[0]), findings.Option("-t", topic), note)
+}
+
 func (f Facts) missingTopic(topic string) Explanation {
 	last := f.last(func(e api.Event) bool { return e.Kind != history.KV && slices.Contains(e.Topics, topic) })
 	title := findings.Word(topic) + " has no route"
-	create := "mqadmin updateTopic -n NAMESRV_ADDR -c CLUSTER " + findings.Option("-t", topic)
 	switch {
 	case f.blocksAny("broker"):
 		return f.explanation(title + ".")
 	case last == nil && slices.ContainsFunc(f.Events, func(e api.Event) bool { return e.MoreTopics > 0 }):
 		return f.explanation(title + ". One of the changes below may be the reason: the history names only some topics of brokers with many.")
 	case last == nil:
-		return f.explanation(title + ", and the history does not contain the topic. Check its name, or create it with: " + create)
+		return f.explanation(title + ", and the history does not contain the topic. Check its name, or create it with: " + f.createCommand(topic))
 	}
 	var gone []string // brokers that had the topic, in the order of their first events
 	for _, e := range f.Events {
@@ -99,7 +113,7 @@ func (f Facts) missingTopic(topic string) Explanation {
 	n := Note{Title: title, Broker: last.Broker, Change: last}
 	switch names := joinNames(gone); len(gone) {
 	case 0:
-		n.Advice, n.Command = "To create the topic again, run:", create
+		n.Advice, n.Command = "To create the topic again, run:", f.createCommand(topic)
 	case 1:
 		n.Advice = fmt.Sprintf("It was on %s. Start %s: the topic returns as soon as this broker registers.", names, names)
 	default:

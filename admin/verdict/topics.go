@@ -121,3 +121,27 @@ func (p producer) canSendInOrder(t *fsm.Topic) (can, isOrdered bool) {
 	}
 	return false, isOrdered
 }
+
+// SystemTopics returns a test for the topics that brokers create by themselves. Unlike fsm.State.IsInternal, it also works for a
+// topic that has no route.
+func SystemTopics(state *fsm.State) func(topic string) bool {
+	ownNames := make(map[string]bool)
+	for g := range state.Brokers() {
+		ownNames[g.Name], ownNames[g.Cluster] = true, true
+	}
+	for _, e := range state.Died() {
+		ownNames[e.Broker] = true
+	}
+	return func(topic string) bool { return ownNames[topic] || protocol.IsSystemTopic(topic) }
+}
+
+// UserTopics counts the topics with a route, without the system topics.
+func UserTopics(state *fsm.State) (count int) {
+	isSystem := SystemTopics(state)
+	for t := range state.Topics() {
+		if !isSystem(t.Name) {
+			count++
+		}
+	}
+	return count
+}

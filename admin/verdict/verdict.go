@@ -16,19 +16,19 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 	disks := failedDisks(found, status.ID)
 	switch alone := status.Alone; {
 	case alone != nil && alone.Cause != membership.CauseNoLeader && (status.Formed || alone.Cause.IsDisk()):
-		return api.Verdict{Level: api.Bad, Text: "Peer " + status.ID + " is alone, because " + alone.Cause.Clause() + aloneClause(alone, state)}
+		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is alone, because "+alone.Cause.Clause(), alone, state)}
 	case !status.Formed:
 		return api.Verdict{Level: api.Warn, Text: "Waiting to become part of a cluster"}
 	case !status.Linearizable && disks != "":
-		return api.Verdict{Level: api.Bad, Text: "No leader, and " + disks + aloneClause(alone, state)}
+		return api.Verdict{Level: api.Bad, Text: outage("No leader, and "+disks, alone, state)}
 	case !status.Linearizable:
-		return api.Verdict{Level: api.Bad, Text: "No leader" + aloneClause(alone, state)}
+		return api.Verdict{Level: api.Bad, Text: outage("No leader", alone, state)}
 	}
 	level := api.Warn
 	if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Broken }) {
 		level = api.Bad
 	}
-	switch blocked, stopped := countBlocked(state), countStopped(state); {
+	switch blocked, stopped, problems := countBlocked(state), countStopped(state), len(findings.Problems(found)); {
 	case slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == "no-readers" && f.Broken }):
 		return api.Verdict{Level: api.Bad, Text: "Clients get no routes, because of the access policy"}
 	case blocked == 1:
@@ -41,22 +41,23 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 		return api.Verdict{Level: level, Text: "1 topic has no route, because its broker was stopped"}
 	case stopped > 1:
 		return api.Verdict{Level: level, Text: strconv.Itoa(stopped) + " topics have no route, because their brokers were stopped"}
-	case len(found) == 1:
+	case problems == 1:
 		return api.Verdict{Level: level, Text: "Serving, one thing to look at"}
-	case len(found) > 1:
-		return api.Verdict{Level: level, Text: "Serving, " + inWords(len(found)) + " things to look at"}
+	case problems > 1:
+		return api.Verdict{Level: level, Text: "Serving, " + inWords(problems) + " things to look at"}
 	case state.Counts().Brokers == 0:
 		return api.Verdict{Level: api.Warn, Text: "Serving, but no broker is registered"}
 	}
 	return api.Verdict{Level: api.Good, Text: "Serving, all is well"}
 }
 
-// aloneClause ends the verdict of a peer without current tables. alone is nil during the first moments without a leader.
-func aloneClause(alone *membership.Alone, state *fsm.State) string {
+// outage is the verdict of a peer without current tables. It begins with what operators ask first. alone is nil during the first
+// moments without a leader.
+func outage(cause string, alone *membership.Alone, state *fsm.State) string {
 	if alone != nil && alone.Refuses {
-		return ": this peer stores nothing, and answers no routes"
+		return "Clients get no routes here. " + cause + ": this peer stores nothing"
 	}
-	const clause = ": this peer follows its brokers, but stores nothing"
+	clause := "Clients still get routes. " + cause + ": this peer stores nothing"
 	switch blocked := countBlocked(state); {
 	case blocked == 1:
 		return clause + ". Producers cannot send to 1 topic"

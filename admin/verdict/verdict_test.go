@@ -92,12 +92,12 @@ func TestDrainOfSpecialTopics(t *testing.T) {
 func TestOf(t *testing.T) {
 	working := stateOf(t, master("a"))
 	for want, got := range map[string]api.Verdict{
-		"warn Waiting to become part of a cluster":                         Of(api.Status{}, working, nil),
-		"bad No leader: this peer follows its brokers, but stores nothing": Of(api.Status{Formed: true}, working, nil),
-		"warn Serving, but no broker is registered":                        Of(serving, stateOf(t), nil),
-		"warn Serving, one thing to look at":                               Of(serving, working, []findings.Finding{{}}),
-		"bad Serving, two things to look at":                               Of(serving, working, []findings.Finding{{}, {Broken: true}}),
-		"good Serving, all is well":                                        Of(serving, working, nil),
+		"warn Waiting to become part of a cluster":                          Of(api.Status{}, working, nil),
+		"bad Clients still get routes. No leader: this peer stores nothing": Of(api.Status{Formed: true}, working, nil),
+		"warn Serving, but no broker is registered":                         Of(serving, stateOf(t), nil),
+		"warn Serving, one thing to look at":                                Of(serving, working, []findings.Finding{{}}),
+		"bad Serving, two things to look at":                                Of(serving, working, []findings.Finding{{}, {Broken: true}}),
+		"good Serving, all is well":                                         Of(serving, working, nil),
 	} {
 		if got.Level+" "+got.Text != want {
 			t.Errorf("%+v, want %s", got, want)
@@ -112,7 +112,7 @@ func TestOfPeersThatAreAlone(t *testing.T) {
 	other := func(id string, cause membership.Cause) findings.Finding {
 		return findings.Finding{Broken: true, Cause: cause, About: []findings.Object{{Name: id}}}
 	}
-	const follows = ": this peer follows its brokers, but stores nothing"
+	const follows = ": this peer stores nothing"
 	well := api.Status{ID: "n1", Formed: true, Linearizable: true}
 	disks := []findings.Finding{other("n2", membership.CauseDiskFull), other("n3", membership.CauseDiskHangs)}
 	for _, tt := range []struct {
@@ -120,13 +120,13 @@ func TestOfPeersThatAreAlone(t *testing.T) {
 		found  []findings.Finding
 		want   string
 	}{
-		{own(membership.CauseDiskFull, true), disks, "bad Peer n1 is alone, because its disk is full" + follows},
-		{own(membership.CauseDiskReadOnly, false), nil, "bad Peer n1 is alone, because its disk is read-only" + follows},
-		{own(membership.CauseBehind, true), nil, "bad Peer n1 is alone, because it cannot keep up with the leader" + follows},
+		{own(membership.CauseDiskFull, true), disks, "bad Clients still get routes. Peer n1 is alone, because its disk is full" + follows},
+		{own(membership.CauseDiskReadOnly, false), nil, "bad Clients still get routes. Peer n1 is alone, because its disk is read-only" + follows},
+		{own(membership.CauseBehind, true), nil, "bad Clients still get routes. Peer n1 is alone, because it cannot keep up with the leader" + follows},
 		{own(membership.CauseNoLeader, false), nil, "warn Waiting to become part of a cluster"},
-		{own(membership.CauseNoLeader, true), nil, "bad No leader" + follows},
-		{own(membership.CauseNoLeader, true), disks, "bad No leader, and the disk of n2 is full and the disk of n3 hangs" + follows},
-		{api.Status{Formed: true, Alone: &membership.Alone{Cause: membership.CauseNoLeader, Refuses: true}}, nil, "bad No leader: this peer stores nothing, and answers no routes"},
+		{own(membership.CauseNoLeader, true), nil, "bad Clients still get routes. No leader" + follows},
+		{own(membership.CauseNoLeader, true), disks, "bad Clients still get routes. No leader, and the disk of n2 is full and the disk of n3 hangs" + follows},
+		{api.Status{Formed: true, Alone: &membership.Alone{Cause: membership.CauseNoLeader, Refuses: true}}, nil, "bad Clients get no routes here. No leader: this peer stores nothing"},
 		{well, disks[:1], "bad Serving, but the disk of n2 is full"},
 		{well, []findings.Finding{other("n2", membership.CauseBehind)}, "bad Serving, one thing to look at"},
 	} {

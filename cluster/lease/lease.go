@@ -23,11 +23,11 @@ const (
 
 // Grantor is the leader's side of the leases.
 type Grantor struct {
-	// Term returns the term in which this peer leads other members, or 0.
+	// Term returns the term in which this peer leads, or 0.
 	Term func() uint64
 
 	mu      sync.Mutex // this mutex guards the fields below
-	term    uint64     // result of Term in the last call of left
+	term    uint64     // last result of Term
 	end     time.Time  // when all leases have ended
 	changes int        // calls of Suspend that have not been resumed
 	changed time.Time  // when the last one was resumed
@@ -57,22 +57,20 @@ func (g *Grantor) Suspend() (resume func()) {
 	}
 }
 
-// Await returns when no peer has a lease, whichever leader has granted it.
-func (g *Grantor) Await() {
-	for left := g.left(); left > 0; left = g.left() {
+// Await returns when no peer has a lease, whichever leader has granted it. It returns false if this peer does not lead.
+func (g *Grantor) Await() (leads bool) {
+	for {
+		term := g.Term()
+		g.mu.Lock()
+		if term != g.term { // the former leader has confirmed its last lease before this one was elected
+			g.term, g.end = term, time.Now().Add(Time+drift)
+		}
+		left := time.Until(g.end)
+		if g.mu.Unlock(); left <= 0 || term == 0 {
+			return term != 0
+		}
 		time.Sleep(left)
 	}
-}
-
-func (g *Grantor) left() time.Duration {
-	term := g.Term()
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if term != g.term && term != 0 { // the former leader has confirmed its last lease before this one was elected
-		g.end = time.Now().Add(Time + drift)
-	}
-	g.term = term
-	return time.Until(g.end)
 }
 
 // Holder is the side of a peer that answers queries.

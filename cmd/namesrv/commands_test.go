@@ -140,7 +140,7 @@ func TestStaleReadsWarn(t *testing.T) {
 				got := runProgram(t, append(strings.Fields(command), "-o", "json")...)
 				warning := ""
 				if slices.Contains(tc.warned, command) {
-					warning = kit.StaleWarning
+					warning = kit.StaleWarning("")
 				}
 				if got.code != kit.ExitDone || got.stderr != warning {
 					t.Errorf("%s: exit code %d, stderr %q, want %q", command, got.code, got.stderr, warning)

@@ -35,7 +35,7 @@ func doctor(c *cli.Context) error {
 			return err
 		}
 		if len(found) > 0 {
-			return &kit.ExitError{Code: kit.ExitFailed, Err: fmt.Errorf("found %s", kit.Quantity(len(found), "problem", "problems"))}
+			return &kit.ExitError{Code: kit.ExitFailed, Err: fmt.Errorf("found %s", kit.Quantity(len(findings.Problems(found)), "problem", "problems"))}
 		}
 		return nil
 	})
@@ -45,7 +45,7 @@ func findingsText(w io.Writer, found []findings.Finding) {
 	if len(found) == 0 {
 		fmt.Fprintln(w, "no problems found")
 	}
-	for _, f := range found {
-		fmt.Fprintf(w, "%s\n\n", explain.Finding(f))
+	for _, p := range findings.Problems(found) {
+		fmt.Fprintf(w, "%s\n\n", explain.Problem(p))
 	}
 }

@@ -86,8 +86,16 @@ func startExplanation(ctx context.Context, client *client.Client, subject findin
 }
 
 // facts returns what package explain needs. It calls brokers only if it must, because that call waits for all peers.
-func (e *explanation) facts(brokers func() ([]api.Broker, error)) explain.Facts {
+func (e *explanation) facts(ctx context.Context, client *client.Client, brokers func() ([]api.Broker, error)) explain.Facts {
 	return explain.Facts{Findings: e.Findings, Events: e.Events,
+		Fleet: func() (nameServers string, clusters []string) {
+			all, _ := brokers()
+			for _, b := range all {
+				clusters = append(clusters, b.Cluster)
+			}
+			peers, _ := client.Members(ctx)
+			return clientAddresses(peers), clusters
+		},
 		IsDrained: func(name string) bool {
 			all, _ := brokers()
 			return slices.ContainsFunc(all, func(b api.Broker) bool { return b.Name == name && b.Drained })
@@ -118,7 +126,7 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 	} else if err != nil {
 		return e, err
 	}
-	answer, err := explain.Topic(topic, e.Route, e.facts(sync.OnceValues(func() ([]api.Broker, error) { return client.Brokers(ctx) })))
+	answer, err := explain.Topic(topic, e.Route, e.facts(ctx, client, sync.OnceValues(func() ([]api.Broker, error) { return client.Brokers(ctx) })))
 	e.Answer += answer.String()
 	if err == nil && view != "" && e.Route != nil {
 		var gaps string
@@ -159,7 +167,7 @@ func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (
 	if !names[name] && !slices.ContainsFunc(e.Findings, func(f findings.Finding) bool { return f.Blocks }) { // otherwise the name is right
 		e.Similar = settings.Closest(name, slices.Sorted(maps.Keys(names)))
 	}
-	e.Answer += explain.Broker(name, e.Brokers, e.facts(func() ([]api.Broker, error) { return all, nil })).String()
+	e.Answer += explain.Broker(name, e.Brokers, e.facts(ctx, client, func() ([]api.Broker, error) { return all, nil })).String()
 	return e, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,9 +38,19 @@ func statusCommand() *cli.Command {
 			if c.Bool(flagWatch) {
 				return watchStatus(c)
 			}
-			return kit.ListAction(fetchOverview, overviewTable)(c)
+			return showStatus(c)
 		},
 	}
+}
+
+func showStatus(c *cli.Context) error {
+	return kit.RunDiagnosis(c, func(ctx context.Context, client *client.Client) error {
+		o, err := fetchOverview(client, ctx)
+		if err != nil {
+			return err
+		}
+		return kit.Show(c, o, func(w io.Writer) { overviewTable(w, o) })
+	})
 }
 
 // overview is the JSON output of "namesrv status".
@@ -79,33 +90,49 @@ func fetchOverview(client *client.Client, ctx context.Context) (o overview, err 
 	return o, err
 }
 
+// peerFaults are the rules whose findings say all that "cluster health" would.
+var peerFaults = []string{"large-packets-lost", "majority-lost", "no-leader", "alone", "member-down"}
+
 func overviewTable(w io.Writer, o overview) {
 	fmt.Fprintln(w, visible.Text(o.Verdict.Text))
-	if o.Alone != nil {
+	problems := findings.Problems(o.Findings)
+	at := slices.IndexFunc(problems, func(p findings.Problem) bool { return slices.Contains(peerFaults, p.Rule) })
+	switch {
+	case at >= 0 && o.Alone != nil:
+		fmt.Fprintf(w, "\n%s\n", explain.Problem(problems[at]))
+		problems = slices.Delete(problems, at, at+1)
+	case o.Alone != nil:
 		fmt.Fprintln(w, o.aloneText)
-	}
-	for _, reason := range o.Health.Reasons {
-		fmt.Fprintf(w, "Warning: %s\n", visible.Text(reason))
+	case at < 0:
+		for _, reason := range o.Health.Reasons {
+			fmt.Fprintf(w, "Warning: %s\n", visible.Text(reason))
+		}
 	}
 	fmt.Fprintln(w)
 	memberTable(w, o.Peers)
 	fmt.Fprintln(w)
-	if len(o.Brokers) == 0 {
+	switch users := o.Verdict.UserTopics; {
+	case len(o.Brokers) == 0 && o.Alone != nil:
+		fmt.Fprintln(w, "no broker is registered")
+	case len(o.Brokers) == 0:
 		fmt.Fprintf(w, "no broker is registered: start brokers with namesrvAddr=%s\n", kit.Cell(clientAddresses(o.Peers)))
-	} else {
+	case users != nil && *users < o.Topics:
+		brokerTable(w, o.Brokers)
+		fmt.Fprintf(w, "\n%s, and %s: see namesrv topic list\n", kit.Quantity(*users, "topic", "topics"), kit.Quantity(o.Topics-*users, "system topic", "system topics"))
+	default:
 		brokerTable(w, o.Brokers)
 		fmt.Fprintf(w, "\n%s: see namesrv topic list\n", kit.Quantity(o.Topics, "topic", "topics"))
 	}
 	if notice := o.Access.Notice(); notice != "" {
 		fmt.Fprintf(w, "\n%s\n", notice)
 	}
-	problemList(w, o.Findings)
+	problemList(w, problems)
 }
 
 // maxProblems is how many problems "namesrv status" shows.
 const maxProblems = 10
 
-func problemList(w io.Writer, found []findings.Finding) {
+func problemList(w io.Writer, found []findings.Problem) {
 	if len(found) == 0 {
 		return
 	}
@@ -142,7 +169,7 @@ func watchStatus(c *cli.Context) error {
 			c.App.ErrWriter = &page // print warnings after clearing the terminal, which would otherwise remove them
 		}
 		c.App.Writer = &page
-		err := kit.ListAction(fetchOverview, overviewTable)(c)
+		err := showStatus(c)
 		if kit.IsUsage(err) {
 			return err
 		}

@@ -27,17 +27,19 @@ func NewHandlers(data *store.Store, record *clients.Record, isWarmingUp func() b
 	return &Handlers{Store: data, clients: record, cache: newRouteCache(routeCacheBytes), isWarmingUp: isWarmingUp}
 }
 
-// Early answers GET_ROUTEINFO_BY_TOPIC without a read index, if it may. Only a read index can show that a topic does not exist,
-// or tell a broker who is in its group.
-func (h *Handlers) Early(conn *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
-	if !h.LocalReads && strings.HasPrefix(answer.TextOf(req, "topic"), protocol.SyncTopicPrefix) || !h.MayRouteAtOnce() {
+// Leased answers GET_ROUTEINFO_BY_TOPIC from a lease. A lease depends on clocks, so it gives only what this peer would also give
+// while it is alone: it never denies a topic, and tells no broker who is in its group.
+func (h *Handlers) Leased(conn *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
+	if h.WithoutLeader == store.AnswerNothing || strings.HasPrefix(answer.TextOf(req, "topic"), protocol.SyncTopicPrefix) || !h.Group.UseLease() {
 		return nil, false
 	}
 	c, done := h.Inline(conn, req)
 	return c, done && c.Code == protocol.Success
 }
 
-// Inline answers GET_ROUTEINFO_BY_TOPIC from this peer's tables, which must be up to date.
+// Inline answers GET_ROUTEINFO_BY_TOPIC from this peer's tables if they are up to date, or if Config.LocalReads
+// allows outdated answers. In the second case, it leaves queries for unknown topics to Query, because
+// only up-to-date tables can show that a topic does not exist.
 func (h *Handlers) Inline(conn *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
 	topic := answer.TextOf(req, "topic")
 	h.clients.Asks(conn, req, topic, h.Group.Applied()) // read the index before the tables, so that they include all log entries up to it
@@ -53,7 +55,7 @@ func (h *Handlers) Inline(conn *remoting.Conn, req *protocol.Command) (*protocol
 	if c.Code == protocol.SystemError {
 		return nil, false // Query decides whether the client may get an error
 	}
-	return c, true
+	return c, !h.LocalReads || c.Code == protocol.Success && h.Group.HasBeenCurrent()
 }
 
 // Query answers those GET_ROUTEINFO_BY_TOPIC requests that Inline cannot answer, because the tables may be

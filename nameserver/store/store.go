@@ -130,15 +130,6 @@ func (s *Store) Refresh(done func(current bool)) {
 	s.Group.AfterReadIndex(func(err error) { done(err == nil) })
 }
 
-// MayRouteAtOnce reports whether a route that exists can be given without a read index. A lease depends on clocks, so it
-// counts only if this peer would also give the route while it is alone.
-func (s *Store) MayRouteAtOnce() bool {
-	if s.LocalReads {
-		return s.Group.HasBeenCurrent()
-	}
-	return s.WithoutLeader != AnswerNothing && s.Group.UseLease()
-}
-
 // Read returns the tables for routes and lists: the copy while there is one, and otherwise the result of ReadStored.
 func (s *Store) Read(ctx context.Context) (View, error) {
 	v, err := s.ReadStored(ctx)

@@ -81,7 +81,11 @@ func runBroker(ctx context.Context, args []string) error {
 	defer broker.Stop()
 	waiting, cancel := context.WithTimeout(ctx, registerLimit)
 	defer cancel()
-	if err := broker.AwaitRegistered(waiting, config.NameServers...); err != nil {
+	results := make(chan error, len(config.NameServers))
+	for _, addr := range config.NameServers {
+		go func() { results <- broker.AwaitRegistered(waiting, addr) }()
+	}
+	if err := <-results; err != nil { // one name server is enough, because the others can be down
 		return fmt.Errorf("%w; does the name server run, and does namesrv doctor name a refusal?", err)
 	}
 	fmt.Printf("%s is ready at %s; Ctrl+C stops it and deletes its messages\n", name, broker.Addr)

@@ -51,7 +51,10 @@ func (v *clusterView) Verdict(ctx context.Context) (api.Verdict, error) {
 		found = check.Findings
 	}
 	status, err := v.Status(ctx)
-	return verdict.Of(status, v.peer.Tables.Copy.State(), found), err
+	state := v.peer.Tables.Copy.State()
+	said := verdict.Of(status, state, found)
+	said.UserTopics = new(verdict.UserTopics(state))
+	return said, err
 }
 
 func (v *clusterView) Findings(ctx context.Context, subject findings.Object) ([]findings.Finding, error) {

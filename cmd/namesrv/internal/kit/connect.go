@@ -13,6 +13,8 @@ import (
 
 	"namesrv/admin/client"
 	"namesrv/internal/input"
+	"namesrv/internal/membership"
+	"namesrv/internal/visible"
 	"namesrv/remoting/gate"
 	"namesrv/server"
 )
@@ -59,12 +61,27 @@ func RunChange(c *cli.Context, useClient func(ctx context.Context, client *clien
 // RunQuery calls useClient with a client of the HTTP API. useClient must only read data. If the server could not
 // confirm that its answer is current, RunQuery prints a warning.
 func RunQuery(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
-	warn := sync.OnceFunc(func() { fmt.Fprint(c.App.ErrWriter, StaleWarning) })
+	var once sync.Once
+	warn := func(cause membership.Cause) { once.Do(func() { fmt.Fprint(c.App.ErrWriter, StaleWarning(cause)) }) }
 	return Advise(connect(c, client.Config{Unconfirmed: warn}, useClient), false)
 }
 
-// StaleWarning is printed if the server could not confirm that its answer is current.
-const StaleWarning = "namesrv: warning: there is no leader, or the disk of the peer fails, so it answers alone, and other peers may know better; see: namesrv doctor\n"
+// RunDiagnosis is like RunQuery, for a command whose own text says that the peer is alone.
+func RunDiagnosis(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
+	if c.String(FlagOutput) == OutputJSON {
+		return RunQuery(c, useClient)
+	}
+	return Advise(connect(c, client.Config{}, useClient), false)
+}
+
+// StaleWarning is printed if the server could not confirm that its answer is current. The cause is "" if the server names none.
+func StaleWarning(cause membership.Cause) string {
+	because := ""
+	if cause != "" {
+		because = ", because " + visible.Text(cause.Clause())
+	}
+	return "namesrv: warning: the peer answers alone" + because + ", and other peers may know better; see: namesrv doctor\n"
+}
 
 // connect creates a client of the HTTP API for the server that the command line flags select, and calls useClient with
 // it. The flag --timeout limits the time.

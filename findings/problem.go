@@ -1,0 +1,40 @@
+package findings
+
+import "slices"
+
+// Problem is a finding with those that only follow from it. They end with it, and need no fix of their own.
+type Problem struct {
+	Finding
+	Effects []Finding
+}
+
+// Problems puts each finding under the one from which it follows, and keeps the order.
+func Problems(found []Finding) (problems []Problem) {
+	rootOf := make(map[string]int) // for each rule, the problem that contains its first finding
+	for _, f := range found {
+		at, follows := rootOf[f.Follows]
+		if follows {
+			problems[at].Effects = append(problems[at].Effects, f)
+		} else {
+			at, problems = len(problems), append(problems, Problem{Finding: f})
+		}
+		if _, isKnown := rootOf[f.Rule]; !isKnown && f.Rule != "" {
+			rootOf[f.Rule] = at
+		}
+	}
+	return problems
+}
+
+// causeOfAbsence returns the rule that explains why a voter is silent or reaches no leader, or "". Its findings come earlier in Rules.
+func (s *Snapshot) causeOfAbsence(p *Peer) string {
+	isCutOff := func(other Peer) bool { return slices.Contains(other.NarrowLinks, p.ID) }
+	switch {
+	case len(p.NarrowLinks) > 0 || slices.ContainsFunc(s.Peers, isCutOff):
+		return "large-packets-lost"
+	case p.Learner && !p.Answered || !s.hasNoLeader():
+		return ""
+	case s.hasLostMajority():
+		return "majority-lost"
+	}
+	return "no-leader"
+}
