@@ -1,5 +1,5 @@
 # A cluster of three name servers on one host. It cannot span hosts: the peer port is not published, and each host would
-# create its own secret. docs/compose.md explains the profiles and variables.
+# create its own secret. docs/kubernetes.md#docker-compose explains the profiles and variables.
 #
 #   docker-compose build
 #   docker-compose up -d

@@ -96,7 +96,7 @@ func TestReadmeLinksEveryPage(t *testing.T) {
 	}
 	links := linksOf(textOf(t, "README.md"))
 	for _, page := range pages {
-		if !slices.Contains(links, page) {
+		if !slices.Contains(links, page) && !strings.HasPrefix(textOf(t, page), "This text is now") { // release 1.0.0 prints these paths
 			t.Errorf("README.md has no link to %s", page)
 		}
 	}
@@ -109,14 +109,26 @@ func TestReadmeRepeatsTheMeasuredFigures(t *testing.T) {
 	}
 }
 
-func TestChineseReadmeHasTheSameCommands(t *testing.T) {
+func TestTranslationsHaveTheSameCommands(t *testing.T) {
 	contentOf := func(file string) map[string][]string {
 		text := textOf(t, file)
-		links := slices.DeleteFunc(linksOf(text), func(link string) bool { return strings.HasPrefix(link, "README") })
-		return map[string][]string{"commands": codeBlock.FindAllString(text, -1), "figures": found(figure, text), "links": slices.Sorted(slices.Values(links))}
+		var links []string
+		for _, link := range linksOf(text) { // a translation leads to other translations, whose headings differ
+			if target, _, _ := strings.Cut(link, "#"); target != "" && !strings.HasPrefix(target, "README") && path.Base(target) != path.Base(file) {
+				links = append(links, strings.Replace(path.Join(path.Dir(file), target), "zh-CN/", "", 1))
+			}
+		}
+		slices.Sort(links)
+		return map[string][]string{"commands": codeBlock.FindAllString(text, -1), "figures": found(figure, text), "links": slices.Compact(links)}
 	}
-	if diff := cmp.Diff(contentOf("README.md"), contentOf("README.zh-CN.md")); diff != "" {
-		t.Errorf("(-English +Chinese):\n%s", diff)
+	originals := map[string]string{"README.zh-CN.md": "README.md"}
+	for _, page := range []string{"install.md", "deploy.md", "migrate.md", "recover.md", "troubleshooting.md"} {
+		originals["docs/zh-CN/"+page] = "docs/" + page
+	}
+	for translation, original := range originals {
+		if diff := cmp.Diff(contentOf(original), contentOf(translation)); diff != "" {
+			t.Errorf("%s (-English +Chinese):\n%s", translation, diff)
+		}
 	}
 }
 
@@ -129,7 +141,8 @@ var (
 // a variable. Write ${NAME:?} instead of $NAME.
 func TestPastedCommandsNeedTheirVariables(t *testing.T) {
 	pages, _ := fs.Glob(os.DirFS("."), "docs/*.md") // the pattern is valid
-	for _, page := range pages {
+	further, _ := fs.Glob(os.DirFS("."), "docs/reference/*.md")
+	for _, page := range append(pages, further...) {
 		for _, line := range destructive.FindAllString(strings.Join(codeBlock.FindAllString(textOf(t, page), -1), "\n"), -1) {
 			if unguarded.MatchString(line) {
 				t.Errorf("%s: %s", page, line)

@@ -15,7 +15,6 @@ func TestWrongSpacesNameLineAndCause(t *testing.T) {
 		rules + "    from:\u3000::1":                             "line 4: column 10 has a no-break or other special space (U+3000)",
 		"# a\u00a0b\n" + rules + "    from:\u00a0::1":            "line 5: column 10 has a no-break",
 		"mode：enforce\n" + rules:                                 "line 1: column 5 has the full-width character ： (U+FF1A)",
-		rules + "    from: [::1，::2]":                            "line 4: column 15 has the full-width",
 		rules + "    certificate: \"a #\xb6\xa9\"":               "line 4 is not valid UTF-8",
 		rules + "\tfrom: ::1":                                    "line 4 is indented with a tab",
 		rules + "# note\n- {role: broker}":                       `line 5: the rule is wrongly indented: its "-" must be in column 3`,

@@ -4,7 +4,7 @@
 // The package knows neither Raft nor the RocketMQ protocol. It declares what it needs as the interfaces [Cluster] and
 // [Tables]. It never retries a change: if an answer is lost, the caller must read the value to find out what happened.
 //
-// docs/http-api.md lists the routes and the kinds of errors. A test fails if a route is missing there.
+// docs/reference/http-api.md lists the routes and the kinds of errors. A test fails if a route is missing there.
 //
 // # Access
 //

@@ -60,7 +60,7 @@ func TestAloneAmongOtherFindings(t *testing.T) {
 		{"all disks", []Peer{full("n1"), full("n2"), full("n3")}, "alone n1, alone n2, alone n3", "Too few voters", false},
 		{"a disk and a process", []Peer{waits, full("n2"), down("n3")}, "majority-lost n3, alone n2, member-down n3", "n2 cannot write", false},
 		{"two processes", []Peer{waits, down("n2"), down("n3")}, "majority-lost n2, member-down n2, member-down n3", "and 1 does", true},
-		{"the survivor answers", []Peer{waits, down("n2")}, "majority-lost n2, member-down n2", "Peer n1 answers alone, and follows", true},
+		{"the survivor answers", []Peer{waits, down("n2")}, "majority-lost n2, member-down n2", "Clients still get routes from n1", true},
 		{"brokers differ", []Peer{learned, down("n2")}, "majority-lost n2, alone n1, member-down n2", "stored tables: a, b.\n# bring back a majority", true},
 		{"no election", []Peer{waits, alonePeer("n2", membership.CauseNoLeader), down("n3")}, "no-leader n1, member-down n3", "start the missing voters (n3)", true},
 		{"behind", append(peers("n1", "n2"), behind), "alone n3", "the error", false},

@@ -92,7 +92,7 @@ func downMembers(s *Snapshot) (found []Finding) {
 		case s.hasNoLeader():
 			f.Fix = byHand("start namesrv on %s again", p.ID)
 		default:
-			f.Fix = byHand("start namesrv on %s again. If its data is lost, or its log says that it must not serve it, replace it as docs/replace-peer.md says. To go on with one peer less:", p.ID) + "\n" + Command("namesrv cluster remove", p.ID)
+			f.Fix = byHand("start namesrv on %s again. If its data is lost, or its log says that it must not serve it, replace it as docs/upgrade.md#replace-a-peer says. To go on with one peer less:", p.ID) + "\n" + Command("namesrv cluster remove", p.ID)
 		}
 		found = append(found, f)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // clientLimits limits the resources of the client port, so that enough remains for the tables, the admin port, the Raft log
-// and the connections to other peers. docs/limits.md explains the numbers.
+// and the connections to other peers. docs/reference/limits.md explains the numbers.
 type clientLimits struct {
 	conns  int // maximum number of connections
 	memory int // maximum size of requests and unsent responses, in bytes

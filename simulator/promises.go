@@ -97,7 +97,7 @@ func mayLack(r route, b *brokerRun, l *listing) bool {
 	return false
 }
 
-// checkDead: dead and stopped brokers leave in the time that docs/dead-broker.md gives, and do not return.
+// checkDead: dead and stopped brokers leave in the time that docs/reference/dead-brokers.md gives, and do not return.
 func (w *world) checkDead(r route, b *brokerRun) {
 	_, isListed := r.ids[b.addr]
 	if deadline := w.deadline(r, b); !deadline.IsZero() && r.asked.After(deadline) {

@@ -21,7 +21,7 @@ func configCommand() *cli.Command {
 		Name:  "config",
 		Usage: "show and change the settings of a running peer",
 		Description: "Settings have their stock names. Those that exist only here limit topics, brokers, KV and the history of changes.\n" +
-			"docs/settings.md lists all of them. Settings that are flags of the server, such as addresses, change only\n" +
+			"docs/reference/settings.md lists all of them. Settings that are flags of the server, such as addresses, change only\n" +
 			"with a restart. The exception is logLevel, whose change lasts until the next start.\n\n" +
 			"Examples:\n  namesrv config get\n  namesrv config set orderMessageEnable=true",
 		Subcommands: []*cli.Command{
@@ -80,7 +80,7 @@ func pick(list []settings.Setting, wanted []string) ([]settings.Setting, error) 
 		case key.NoEffect:
 			picked = append(picked, settings.Setting{Name: name, NoEffect: true})
 		case known && !key.Secret:
-			return nil, fmt.Errorf("%s is not set at this peer; docs/settings.md has its default", name)
+			return nil, fmt.Errorf("%s is not set at this peer; docs/reference/settings.md has its default", name)
 		default:
 			names := make([]string, len(list))
 			for i, s := range list {

@@ -7,7 +7,7 @@
 // If a command fails, it returns an error, and the program prints it as one line. Only main ends the process, and there
 // is no global state, so tests can run several commands at the same time.
 //
-// The pages in docs/commands are generated from the help texts, and docs/settings.md from the settings. A test fails if they differ.
+// The pages in docs/commands are generated from the help texts, and docs/reference/settings.md from the settings. A test fails if they differ.
 package main
 
 //go:generate go test . ./internal/serve -run ^TestPages -update

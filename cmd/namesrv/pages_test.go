@@ -87,6 +87,8 @@ func index(app *cli.App) string {
 			fmt.Fprintf(&page, "| [%s %s](%s.md#%s) | %s |\n", command.Name, sub.Name, command.Name, anchor("namesrv "+command.Name+" "+sub.Name), cellText(sub.Usage))
 		}
 	}
+	page.WriteString("\n## Common options\n\nThe commands that ask a peer have these options. Their pages list only further ones, and other defaults.\n")
+	writeFlags(&page, kit.ClientFlags())
 	page.WriteString("\n## Exit codes\n\n| code | meaning |\n|---|---|\n")
 	for _, e := range kit.ExitCodes() {
 		fmt.Fprintf(&page, "| %d | %s |\n", e.Code, e.Meaning)
@@ -114,13 +116,21 @@ func writeCommand(page *strings.Builder, command *cli.Command, parent string, le
 		fmt.Fprintf(page, "\n%s\n", description)
 	}
 	writeExamples(page, examples)
-	writeFlags(page, command.VisibleFlags())
+	flags := command.VisibleFlags()
+	if slices.ContainsFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == kit.FlagAdmin }) {
+		flags = slices.DeleteFunc(flags, isCommon)
+	}
+	writeFlags(page, flags)
 	for _, sub := range command.Subcommands {
 		if !sub.Hidden {
 			page.WriteString("\n")
 			writeCommand(page, sub, name, level+1)
 		}
 	}
+}
+
+func isCommon(f cli.Flag) bool {
+	return slices.ContainsFunc(kit.ClientFlags(), func(common cli.Flag) bool { return common.String() == f.String() })
 }
 
 func writeExamples(page *strings.Builder, examples string) {

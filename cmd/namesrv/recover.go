@@ -111,7 +111,7 @@ func surveyTable(w io.Writer, s repair.Survey) {
 	kit.PrintColumns(w, nil, rows)
 	if s.NewCluster == "" && slices.ContainsFunc(s.Entries, repair.Entry.IsDamaged) {
 		fmt.Fprint(w, "\nThis directory is damaged. Use it only if no other peer has an intact one: the change in a damaged entry is lost,\n"+
-			"so an older value can come back. If the other peers work, replace this one as docs/replace-peer.md says.\n")
+			"so an older value can come back. If the other peers work, replace this one as docs/upgrade.md#replace-a-peer says.\n")
 	}
 	if s.NewCluster == "" {
 		fmt.Fprintf(w, "\nNothing was changed. Compare the last term and the last index with those of every other remaining peer of the same cluster.\n"+

@@ -19,9 +19,9 @@ func TestVersionOfABuildFromAClone(t *testing.T) {
 
 func TestReleaseHasTheSameNumberEverywhere(t *testing.T) {
 	for file, newest := range map[string]string{
-		"CHANGELOG.md":           `(?m)^## (\d\S*)`,
-		"docs/upgrade.md":        `(?m)^\| (\d+\.\d+\.\d+) \|`,
-		"deploy/helm/Chart.yaml": `(?m)^appVersion: "(.*)"`,
+		"CHANGELOG.md":               `(?m)^## (\d\S*)`,
+		"docs/reference/upgrades.md": `(?m)^\| (\d+\.\d+\.\d+) \|`,
+		"deploy/helm/Chart.yaml":     `(?m)^appVersion: "(.*)"`,
 	} {
 		text, err := os.ReadFile("../../" + file)
 		if err != nil {

@@ -50,7 +50,7 @@ storage:
   size: 5Gi
   class: "" # storage class; "" is the default of the Kubernetes cluster
 
-# Raise goMemoryLimit and the limit of the container together. The limit on connections follows, see docs/limits.md.
+# Raise goMemoryLimit and the limit of the container together. The limit on connections follows, see docs/reference/limits.md.
 goMemoryLimit: 800MiB
 resources:
   requests: {cpu: 250m, memory: 256Mi}

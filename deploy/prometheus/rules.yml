@@ -1,7 +1,7 @@
 # Alerts for one cluster of name servers. The scrape job can have any name, and can contain other programs.
 # Severities: critical needs a reaction at once, warning within a day, info needs none.
 #
-# docs/metrics.md explains the metrics. To test this file: promtool test rules rules_test.yml
+# docs/reference/metrics.md explains the metrics. To test this file: promtool test rules rules_test.yml
 groups:
   - name: namesrv
     rules:

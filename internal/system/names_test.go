@@ -50,6 +50,7 @@ func TestNames(t *testing.T) {
 		if took, err := dial(); err != nil || took != nextAddress {
 			t.Errorf("after a slow lookup: %v after %v", err, took)
 		}
+		synctest.Wait()
 		network.delay, network.err = 0, errors.New("server misbehaving")
 		if took, err := dial(); err != nil || took != 0 {
 			t.Errorf("without DNS, the address that has worked must come first: %v after %v", err, took)

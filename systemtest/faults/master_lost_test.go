@@ -40,7 +40,7 @@ func TestMasterLost(t *testing.T) {
 }
 
 // pauseMasters checks that a group of three brokers loses no acknowledged message when its master is paused and
-// resumed. A group of two brokers can lose messages, see docs/controller.md.
+// resumed. A group of two brokers can lose messages, see docs/maintenance.md.
 func pauseMasters(t *testing.T, c *harness.Cluster) {
 	t.Helper()
 	group := harness.StartBrokerGroup(t, 3, c.Clients(), c.Clients())

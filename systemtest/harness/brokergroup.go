@@ -46,7 +46,7 @@ type message struct {
 }
 
 // StartBrokerGroup starts the given number of brokers, and producers that send messages to them. The brokers have the
-// settings that docs/controller.md recommends for a group of this size, and the given ones.
+// settings that docs/maintenance.md#automatic-fail-over recommends for a group of this size, and the given ones.
 func StartBrokerGroup(t *testing.T, size int, nameServers, controllers []string, properties ...string) *BrokerGroup {
 	t.Helper()
 	return (&BrokerGroup{Controllers: controllers, nameServers: nameServers, properties: properties}).start(t, size)
@@ -271,7 +271,7 @@ func (g *BrokerGroup) Restart(t *testing.T, b *rocketmq.Broker, nameServers ...s
 }
 
 // When a paused master is resumed, it can acknowledge messages although another broker has replaced it. These messages
-// are lost, and no controller can prevent this, see docs/controller.md. Therefore, forgetLateLocked removes them from
+// are lost, and no controller can prevent this, see docs/maintenance.md#automatic-fail-over. Therefore, forgetLateLocked removes them from
 // the messages that [BrokerGroup.Check] expects.
 func (g *BrokerGroup) forgetLateLocked(broker string, since time.Time) {
 	before := len(g.acked)

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -19,14 +20,28 @@ type PageBlock struct {
 // by the hosts on which to run the commands.
 var fence = regexp.MustCompile("(?ms)^( *)```(\\w*)([^\\n]*)\\n(.*?)^ *```$")
 
-// PageText returns the text of a page in docs. The test must be in a folder directly below systemtest.
+// PageText returns the text of a page in docs. A name such as "deploy.md##Two sites" selects some sections of the second level; the
+// empty heading stands for the text before the first one. The test must be in a folder directly below systemtest.
 func PageText(t *testing.T, page string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", page))
+	names := strings.Split(page, "#")
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", names[0]))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(text)
+	if len(names) == 1 {
+		return string(text)
+	}
+	var chosen []string
+	for i, section := range strings.Split(string(text), "\n## ") {
+		if heading, _, _ := strings.Cut(section, "\n"); i == 0 && slices.Contains(names, "") || slices.Contains(names, heading) {
+			chosen = append(chosen, section)
+		}
+	}
+	if len(chosen) != len(names)-1 {
+		t.Fatalf("a section of docs/%s is missing", page)
+	}
+	return strings.Join(chosen, "\n## ")
 }
 
 // PageBlocks returns the code blocks of a page in docs that are in the given language. A block without a language

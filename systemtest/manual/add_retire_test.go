@@ -19,8 +19,7 @@ import (
 func TestAddAndRetireABroker(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550, rocketmq.V551)
-	p := openPage(t, "maintenance.md", "ns1", "mq1", "mq2")
-	p.leaveOut(func(b harness.PageBlock) bool { return !addsOrRetires(b) })
+	p := openPage(t, "maintenance.md#Add a broker#Retire a broker", "ns1", "mq1", "mq2")
 	ns1 := p.hosts["ns1"]
 	installTrial(t, ns1)
 	ns1.Serve(t, "namesrv server")

@@ -11,7 +11,8 @@ import (
 // TestViewsPage promises that the commands and the file in docs/views.md give outside clients other addresses.
 func TestViewsPage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "views.md", "ns1")
+	p := openPage(t, "views.md#", "ns1")
+	p.add(t, "reference/views.md#Choose the view by network")
 	ns1 := p.hosts["ns1"]
 	const inner, outer = "10.0.4.10:10911", "mq.example.com:30911"
 	p.run(t, "namesrv server")
@@ -30,16 +31,17 @@ func TestViewsPage(t *testing.T) {
 	}
 	harness.CheckWords(t, ns1.Run(t, "namesrv view list"), "203.0.113.7")
 
-	file := harness.WriteFile(t, "views.yaml", harness.PageBlocks(t, p.name, "yaml")[0].Text)
+	file := harness.WriteFile(t, "views.yaml", harness.PageBlocks(t, "reference/views.md", "yaml")[0].Text)
 	ns1.Run(t, "namesrv view remove outside; namesrv access apply "+file)
 	checkRoutes()
 }
 
-// TestAddressServerPage promises that the commands in docs/address-server.md let another host read the list of name
+// TestAddressServerPage promises that the commands in docs/views.md let another host read the list of name
 // servers without a token, and give outside clients their own list.
 func TestAddressServerPage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "address-server.md", "ns1", "app")
+	p := openPage(t, "views.md#The address server", "ns1", "app")
+	p.add(t, "reference/views.md#The list for outside clients")
 	p.run(t, "namesrv server")
 	p.await(t, "curl -s http://ns1:9874/rocketmq/anything", p.clientPort("ns1"))
 	if got := p.run(t, "/rocketmq/nsaddr"); got != p.clientPort("ns1") {
@@ -53,11 +55,11 @@ func TestAddressServerPage(t *testing.T) {
 	}
 }
 
-// TestProxyProtocolPage promises that the command in docs/proxy-protocol.md shows the address in a PROXY header, and
+// TestProxyProtocolPage promises that the command in docs/views.md shows the address in a PROXY header, and
 // that doctor reports a malformed header. The test plays the load balancer.
 func TestProxyProtocolPage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "proxy-protocol.md", "ns1")
+	p := openPage(t, "views.md#Load balancers", "ns1")
 	p.hosts["ns1"].Serve(t, "namesrv server")
 	p.register(t, broker("broker-a", "10.0.4.10:10911", "TopicA"))
 	askBehind := func(header string) error {

@@ -9,13 +9,14 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestNoRoutePage promises that the commands in docs/no-route.md find each cause, and answer in the words that the page
+// TestNoRoutePage promises that the commands in docs/troubleshooting.md find each cause, and answer in the words that the page
 // quotes.
 func TestNoRoutePage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "no-route.md", "ns1")
+	p := openPage(t, "troubleshooting.md", "ns1")
 	ns1 := p.hosts["ns1"]
 	ns1.Serve(t, "namesrv server")
+	p.run(t, "doctor", "no problems")
 	explains := func(quotes ...string) {
 		t.Helper()
 		p.run(t, "topic explain", quotes...)
@@ -50,8 +51,7 @@ func TestNoRoutePage(t *testing.T) {
 // watches the clients of a new peer.
 func TestMaintenancePage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "maintenance.md", "ns1")
-	p.leaveOut(addsOrRetires)
+	p := openPage(t, "maintenance.md##When a broker dies#The broker has lost its topics#A wrong broker has registered", "ns1")
 	ns1 := p.hosts["ns1"]
 	ns1.Serve(t, "namesrv server")
 	addr, created := acceptTopics(t, p.clientPort("ns1"))
@@ -86,9 +86,14 @@ func TestMaintenancePage(t *testing.T) {
 	}
 }
 
-// addsOrRetires reports whether a block of docs/maintenance.md needs real brokers. TestAddAndRetireABroker runs these.
-func addsOrRetires(b harness.PageBlock) bool {
-	return b.Section == "Add a broker" || b.Section == "Retire a broker"
+// TestMonitoringPage promises that the commands in docs/monitoring.md show a broker and its history.
+func TestMonitoringPage(t *testing.T) {
+	harness.Parallel(t)
+	p := openPage(t, "monitoring.md", "ns1")
+	p.hosts["ns1"].Serve(t, "namesrv server")
+	p.register(t, broker("broker-a", "239.0.4.10:10911", "TopicA"))
+	p.hosts["ns1"].Run(t, "namesrv broker wipe-write broker-a")
+	p.run(t, "status", "1 topic, and 1 system topic", "a namesrv command removed")
 }
 
 // acceptTopics plays the port of a broker, at an address that the given name server can reach. It answers every request

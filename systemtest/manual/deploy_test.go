@@ -7,12 +7,12 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestDeployPage promises that the commands in docs/deploy.md form a cluster of three peers, and add a fourth.
+// TestDeployPage promises that the commands in docs/deploy.md form a cluster of three peers.
 func TestDeployPage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "deploy.md", "ns1", "ns2", "ns3", "ns4")
+	p := openPage(t, "deploy.md#", "ns1", "ns2", "ns3")
 	p.run(t, "cluster secret")
-	p.hosts["ns1"].Run(t, "for host in ns2 ns3 ns4; do scp peer.secret $host:; done")
+	p.hosts["ns1"].Run(t, "for host in ns2 ns3; do scp peer.secret $host:; done")
 	server := p.block(t, "namesrv server")
 	p.markUsed(server)
 	start := func(name, text string) {
@@ -23,7 +23,4 @@ func TestDeployPage(t *testing.T) {
 	}
 	p.await(t, "namesrv cluster health", "3 of 3")
 
-	p.hosts["ns4"].Serve(t, "namesrv server --peer-advertise ns4:9875 --peer-secret-file peer.secret --bootstrap-expect 0")
-	p.run(t, "cluster join")
-	p.await(t, "namesrv cluster health", "4 of 4")
 }

@@ -11,14 +11,14 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestGrowPage promises that the commands in docs/grow.md turn one server into a cluster of three, and the cluster into
+// TestGrowPage promises that the commands in docs/upgrade.md turn one server into a cluster of three, and the cluster into
 // one server again. Meanwhile, a real broker and a client continue to work. The test runs the commands exactly as the
 // page shows them, on three simulated hosts.
 func TestGrowPage(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)
-	p := openPage(t, "grow.md", "ns1", "ns2", "ns3")
-	hosts, blocks := p.hosts, harness.PageBlocks(t, "grow.md", "sh")
+	p := openPage(t, "upgrade.md#From one server to three", "ns1", "ns2", "ns3")
+	hosts, blocks := p.hosts, p.blocks
 	p.runBlock(t, blocks[0]) // the first code block of the page starts a single server
 	ns1 := hosts["ns1"].Address + ":9876"
 	broker := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "broker-a", NameServers: []string{ns1},
@@ -40,7 +40,7 @@ func TestGrowPage(t *testing.T) {
 			return nil
 		})
 	}
-	setBrokerList(t, hosts, harness.PageBlocks(t, "grow.md", "mqadmin")[0].Text)
+	setBrokerList(t, hosts, harness.PageBlocks(t, p.name, "mqadmin")[0].Text)
 	for _, host := range hosts {
 		if err := broker.AwaitRegistered(harness.Context(t, time.Minute), host.Address+":9876"); err != nil {
 			t.Error(err)
@@ -55,7 +55,7 @@ func TestGrowPage(t *testing.T) {
 	sender.Check(t, "the client", client)
 }
 
-// setBrokerList runs the mqadmin command in docs/grow.md that gives the brokers a new list of name servers. mqadmin
+// setBrokerList runs the mqadmin command in docs/upgrade.md that gives the brokers a new list of name servers. mqadmin
 // runs outside the simulated hosts and cannot resolve their names. Therefore, setBrokerList replaces the names in the
 // command by IP addresses.
 func setBrokerList(t *testing.T, hosts map[string]*harness.Host, command string) {
@@ -63,6 +63,6 @@ func setBrokerList(t *testing.T, hosts map[string]*harness.Host, command string)
 	for name, host := range hosts {
 		command = strings.ReplaceAll(command, name+":", host.Address+":")
 	}
-	out := harness.MQAdmin(t, rocketmq.V550, strings.Fields(command)[1:]...)
+	out := harness.MQAdmin(t, rocketmq.V550, strings.Fields(strings.ReplaceAll(command, "'", ""))[1:]...)
 	harness.CheckWords(t, out, "update broker config success")
 }

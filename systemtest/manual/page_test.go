@@ -36,9 +36,9 @@ func openPage(t *testing.T, name string, hosts ...string) *page {
 	return p
 }
 
-// leaveOut removes the blocks that another test runs. Call it before the first command.
-func (p *page) leaveOut(other func(harness.PageBlock) bool) {
-	p.blocks = slices.DeleteFunc(p.blocks, other)
+// add appends the commands of another page.
+func (p *page) add(t *testing.T, name string) {
+	p.blocks = append(p.blocks, harness.PageBlocks(t, name, "sh")...)
 	p.unused = slices.Clone(p.blocks)
 }
 

@@ -7,11 +7,11 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestReplacePeerPage promises that the commands in docs/replace-peer.md replace a peer that has lost its disk, and move
+// TestReplacePeerPage promises that the commands in docs/upgrade.md replace a peer that has lost its disk, and move
 // another one to a new host. Both new peers get all data.
 func TestReplacePeerPage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "replace-peer.md", "ns1", "ns2", "ns3", "ns4")
+	p := openPage(t, "upgrade.md#Replace a peer#Add or remove a peer", "ns1", "ns2", "ns3", "ns4")
 	p.startCluster(t, "ns2", "ns3")
 	harness.Put(t, p.clientPort("ns1"), "before", "kept")
 	p.hosts["ns2"].Kill()
@@ -28,10 +28,10 @@ func TestReplacePeerPage(t *testing.T) {
 	}
 }
 
-// TestReplicasPage promises that the commands in docs/replicas.md add a replica and change the roles of members.
+// TestReplicasPage promises that the commands in docs/views.md add a replica and change the roles of members.
 func TestReplicasPage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "replicas.md", "ns1", "n4", "far1")
+	p := openPage(t, "views.md#Replicas", "ns1", "n4", "far1")
 	p.startCluster(t, "n4")
 	harness.Put(t, p.clientPort("ns1"), "before", "kept")
 	far1 := p.hosts["far1"]

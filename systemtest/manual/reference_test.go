@@ -10,10 +10,10 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestFindingsPage promises that the command in docs/findings.md shows a problem with its fix, and exits with 1.
+// TestFindingsPage promises that the command in docs/reference/findings.md shows a problem with its fix, and exits with 1.
 func TestFindingsPage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "findings.md", "ns1")
+	p := openPage(t, "reference/findings.md", "ns1")
 	ns1 := p.hosts["ns1"]
 	ns1.Serve(t, "namesrv server")
 	p.register(t, broker("broker-a", "239.0.4.10:10911", "TopicA"))
@@ -27,10 +27,10 @@ func TestFindingsPage(t *testing.T) {
 	}
 }
 
-// TestHTTPAPIPage promises that the commands in docs/http-api.md work, first without a token and then with one.
+// TestHTTPAPIPage promises that the commands in docs/reference/http-api.md work, first without a token and then with one.
 func TestHTTPAPIPage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "http-api.md", "ns1")
+	p := openPage(t, "reference/http-api.md", "ns1")
 	p.hosts["ns1"].Serve(t, "namesrv server")
 	p.run(t, "/v1/health", `"healthy":`, `"blue"`)
 	harness.CheckWords(t, p.hosts["ns1"].Run(t, "namesrv kv get colours a/b"), "blue")
@@ -42,10 +42,10 @@ func TestHTTPAPIPage(t *testing.T) {
 // TestListsAreComplete promises that the pages list every finding, alert, route and kind of error, and nothing else.
 func TestListsAreComplete(t *testing.T) {
 	for _, list := range []struct{ what, page, inPage, source, inSource string }{
-		{"findings", "findings.md", "(?m)^\\| `([a-z-]+)` \\|", "findings/finding.go", `\{Name: "([^"]+)"`},
-		{"alerts", "findings.md", "(?m)^\\| `(Namesrv\\w+)` \\| (\\w+) \\|", "deploy/prometheus/rules.yml", `(?s)- alert: (\w+).*?severity: (\w+)`},
-		{"routes", "http-api.md", "(?m)^\\| `([A-Z]+ /[^`]*)` \\|", "admin/handler.go", `\.Handle(?:Func)?\("([A-Z]+ /[^"]*)"`},
-		{"errors", "http-api.md", "(?m)^\\| `([a-z_]+)` \\| \\d+ \\|", "admin/api/errors.go", `Kind = "(\w+)"`},
+		{"findings", "reference/findings.md", "(?m)^\\| `([a-z-]+)` \\|", "findings/finding.go", `\{Name: "([^"]+)"`},
+		{"alerts", "reference/findings.md", "(?m)^\\| `(Namesrv\\w+)` \\| (\\w+) \\|", "deploy/prometheus/rules.yml", `(?s)- alert: (\w+).*?severity: (\w+)`},
+		{"routes", "reference/http-api.md", "(?m)^\\| `([A-Z]+ /[^`]*)` \\|", "admin/handler.go", `\.Handle(?:Func)?\("([A-Z]+ /[^"]*)"`},
+		{"errors", "reference/http-api.md", "(?m)^\\| `([a-z_]+)` \\| \\d+ \\|", "admin/api/errors.go", `Kind = "(\w+)"`},
 	} {
 		t.Run(list.what, func(t *testing.T) {
 			source, err := os.ReadFile("../../" + list.source)

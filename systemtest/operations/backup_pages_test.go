@@ -1,6 +1,7 @@
 package operations
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -141,10 +142,15 @@ func TestRecoverPage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for i, block := range harness.PageBlocks(t, "recover.md", "sh") {
-		if slices.Equal(block.Hosts, []string{"entry"}) {
-			continue // skip this code block, because TestRecoverPageSkipsAnEntry runs it
+	first := harness.PageBlocks(t, "recover.md#", "sh")[0].Text
+	harness.Eventually(t, time.Minute, "one problem", func() error {
+		_, said, _ := hosts["ns1"].tryCommands(t, first)
+		if !strings.HasPrefix(said, "Clients still get routes.") || strings.Count(said, "effect:   Peer") != 2 || strings.Contains(said, "Warning") {
+			return errors.New(said)
 		}
+		return nil
+	})
+	for i, block := range harness.PageBlocks(t, "recover.md#Recover from one peer", "sh") {
 		for _, name := range block.Hosts {
 			out := hosts[name].runCommands(t, block.Text)
 			for _, word := range []string{"last term", "last index", "recover --data-dir", "--yes"} {
@@ -241,14 +247,14 @@ func clusterOf(t *testing.T, n *harness.Node) string {
 	return save(t, n, filepath.Join(t.TempDir(), "x.save")).Cluster
 }
 
-// TestBackupPage promises that the commands in docs/backup.md and docs/nightly-backup.md save and restore all data. The
+// TestBackupPage promises that the commands in docs/backup.md save and restore all data. The
 // test runs them exactly as the pages show them.
 func TestBackupPage(t *testing.T) {
 	harness.Parallel(t)
 	hosts, dir := newHosts(t, "ns1"), t.TempDir()
 	hosts["new1"] = newHosts(t, "new1")["new1"]
 	for _, h := range hosts {
-		h.env = append(h.env, "BACKUPS="+dir, "BIN="+dir)
+		h.env = append(h.env, "BACKUPS="+dir)
 		h.runCommands(t, "systemctl start namesrv")
 		harness.AwaitReady(t, h.Node)
 	}
@@ -256,7 +262,7 @@ func TestBackupPage(t *testing.T) {
 	fillWith(t, &harness.Cluster{Nodes: []*harness.Node{ns1}}, 2, 20)
 	want := digest(t, ns1)
 	restored := 0
-	for _, block := range slices.Concat(harness.PageBlocks(t, "nightly-backup.md", "sh"), harness.PageBlocks(t, "backup.md", "sh")) {
+	for _, block := range harness.PageBlocks(t, "backup.md", "sh") {
 		for _, name := range slices.DeleteFunc(block.Hosts, func(name string) bool { return name == "volumes" }) { // see TestVolumesPage
 			n := hosts[name].Node
 			if strings.Contains(block.Text, "snapshot restore") {

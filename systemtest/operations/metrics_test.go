@@ -18,7 +18,7 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestMetricsAreDocumented promises that docs/metrics.md lists exactly the metrics of a peer, with their types and
+// TestMetricsAreDocumented promises that docs/reference/metrics.md lists exactly the metrics of a peer, with their types and
 // labels, and that Prometheus accepts the metrics.
 func TestMetricsAreDocumented(t *testing.T) {
 	harness.Parallel(t)
@@ -34,14 +34,14 @@ func TestMetricsAreDocumented(t *testing.T) {
 		for _, name := range slices.Sorted(maps.Keys(shown)) {
 			switch want, ok := documented[name]; {
 			case !ok:
-				t.Errorf("%s has the metric %s, which docs/metrics.md does not list", n.ID, name)
+				t.Errorf("%s has the metric %s, which docs/reference/metrics.md does not list", n.ID, name)
 			case want != shown[name]:
-				t.Errorf("%s has %s as %v, but docs/metrics.md says %v", n.ID, name, shown[name], want)
+				t.Errorf("%s has %s as %v, but docs/reference/metrics.md says %v", n.ID, name, shown[name], want)
 			}
 		}
 		for name := range documented {
 			if _, ok := shown[name]; !ok {
-				t.Errorf("docs/metrics.md lists %s, which %s does not have", name, n.ID)
+				t.Errorf("docs/reference/metrics.md lists %s, which %s does not have", name, n.ID)
 			}
 		}
 		promtool(t, text, "check", "metrics")
@@ -69,7 +69,7 @@ func sendAllKinds(t *testing.T, c *harness.Cluster) {
 	}
 }
 
-// metric is what docs/metrics.md must say about a metric: its type and its sorted labels.
+// metric is what docs/reference/metrics.md must say about a metric: its type and its sorted labels.
 type metric struct{ kind, labels string }
 
 var (
@@ -120,23 +120,23 @@ func familyOf(sample string, known map[string]metric) string {
 	return sample
 }
 
-// documentedMetrics parses the tables in docs/metrics.md.
+// documentedMetrics parses the tables in docs/reference/metrics.md.
 func documentedMetrics(t *testing.T) map[string]metric {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "metrics.md"))
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "metrics.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	documented := make(map[string]metric)
 	for _, m := range metricRow.FindAllSubmatch(text, -1) {
 		if _, twice := documented[string(m[1])]; twice {
-			t.Errorf("docs/metrics.md lists %s twice", m[1])
+			t.Errorf("docs/reference/metrics.md lists %s twice", m[1])
 		}
 		labels := strings.FieldsFunc(string(m[3]), func(r rune) bool { return strings.ContainsRune("`, ", r) })
 		documented[string(m[1])] = metric{kind: string(m[2]), labels: strings.Join(slices.Sorted(slices.Values(labels)), " ")}
 	}
 	if len(documented) == 0 {
-		t.Fatal("no metrics found in docs/metrics.md")
+		t.Fatal("no metrics found in docs/reference/metrics.md")
 	}
 	return documented
 }

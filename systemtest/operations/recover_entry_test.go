@@ -36,7 +36,7 @@ func oversizedEntry(t *testing.T) []byte {
 	return text(varint(varint(nil, 1, 1), 2, 1), 3, command)
 }
 
-// TestRecoverPageSkipsAnEntry promises that the last section of docs/recover.md repairs a peer that exits at every
+// TestRecoverPageSkipsAnEntry promises that the last section of docs/reference/damage.md repairs a peer that exits at every
 // start because it cannot apply a Raft log entry. The test runs the commands exactly as the page shows them.
 func TestRecoverPageSkipsAnEntry(t *testing.T) {
 	harness.Parallel(t)
@@ -48,7 +48,7 @@ func TestRecoverPageSkipsAnEntry(t *testing.T) {
 	index := harness.AppendEntry(t, host.Node, oversizedEntry(t))
 	host.env = append(host.env, fmt.Sprint("INDEX=", index))
 
-	texts := harness.PageBlocks(t, "recover.md", "text")
+	texts := harness.PageBlocks(t, "reference/damage.md", "text")
 	line := strings.TrimSpace(texts[len(texts)-1].Text)
 	words := placeholder.Split(strings.ReplaceAll(line, "<INDEX>", fmt.Sprint(index)), -1)
 	harness.FailsToStart(t, host.Node, words...)
@@ -57,8 +57,8 @@ func TestRecoverPageSkipsAnEntry(t *testing.T) {
 		t.Errorf("recover without --skip: exit code %d, %s", code, stderr)
 	}
 
-	var shown string // output of the commands in docs/recover.md
-	for _, block := range harness.PageBlocks(t, "recover.md", "sh") {
+	var shown string // output of the commands in docs/reference/damage.md
+	for _, block := range harness.PageBlocks(t, "reference/damage.md", "sh") {
 		if slices.Equal(block.Hosts, []string{"entry"}) {
 			shown += host.runCommands(t, block.Text)
 		}

@@ -12,10 +12,10 @@ import (
 	"namesrv/internal/settings"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/settings.md instead of checking them")
+var update = flag.Bool("update", false, "write the tables of docs/reference/settings.md instead of checking them")
 
 const (
-	settingsPage = "../../../../docs/settings.md"
+	settingsPage = "../../../../docs/reference/settings.md"
 	tablesBegin  = "<!-- go generate ./cmd/namesrv writes the rest of this page -->\n"
 )
 
@@ -32,7 +32,7 @@ func TestPagesListEverySetting(t *testing.T) {
 		tables, err = want, os.WriteFile(settingsPage, []byte(introduction+tablesBegin+want), 0o644)
 	}
 	if tables != want || err != nil {
-		t.Errorf("docs/settings.md is outdated: run go generate ./cmd/namesrv (%v)", err)
+		t.Errorf("docs/reference/settings.md is outdated: run go generate ./cmd/namesrv (%v)", err)
 	}
 }
 
