@@ -51,18 +51,17 @@ type Node struct {
 	writes   writeTimes
 	timeouts timeouts
 
-	alone      *aloneWatch
-	links      linkWatch
-	levels     *featureLevels
-	rounds     *rounds // read-index rounds
-	lease      lease.Holder
-	leases     lease.Grantor
-	confirmers quickest    // voters that the leader asks first in a round
-	current    atomic.Bool // set when this process has caught up with all committed log entries for the first time
-	replayed   replayResult
-	sole       soleMember
-	replacing  atomic.Uint64 // Raft term in which this node last checked whether the leader's process has ended; 0 if the process was still running
-	unlogged   *inFlight
+	alone     *aloneWatch
+	links     linkWatch
+	levels    *featureLevels
+	rounds    *rounds // read-index rounds
+	lease     lease.Holder
+	leases    lease.Grantor
+	current   atomic.Bool // set when this process has caught up with all committed log entries for the first time
+	replayed  replayResult
+	sole      soleMember
+	replacing atomic.Uint64 // Raft term in which this node last checked whether the leader's process has ended; 0 if the process was still running
+	unlogged  *inFlight
 
 	// comparison is the newest result of comparing the state of this member with that of the others.
 	comparison lastComparison

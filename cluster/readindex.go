@@ -26,12 +26,12 @@ import (
 // ReadIndex returns [ErrNoLeader] if this takes longer than 2 s, or 8 s with the WAN profile. This peer is then alone, and
 // later calls fail immediately, until aloneWatch has got current tables again.
 func (n *Node) ReadIndex(ctx context.Context, renew ...string) (expiring bool, err error) {
-	ended := make(chan roundResult, 1)
-	n.rounds.add(renew, false, func(res roundResult) { ended <- res })
+	ended := make(chan error, 1)
+	var refused []string
+	n.rounds.add(renew, false, func(res *clusterpb.ReadIndexReply, err error) { refused = res.GetNotRenewed(); ended <- err })
 	select {
-	case res := <-ended:
-		isRefused := func(key string) bool { return slices.Contains(res.notRenewed, key) }
-		return len(res.notRenewed) > 0 && slices.ContainsFunc(renew, isRefused), res.err
+	case err := <-ended:
+		return slices.ContainsFunc(renew, func(key string) bool { return slices.Contains(refused, key) }), err
 	case <-ctx.Done():
 		return false, ctx.Err()
 	}
@@ -40,7 +40,7 @@ func (n *Node) ReadIndex(ctx context.Context, renew ...string) (expiring bool, e
 // AfterReadIndex does the same as ReadIndex, for callers that must not wait. It returns immediately, and calls the
 // given function when ReadIndex would return. This function must not block.
 func (n *Node) AfterReadIndex(done func(error)) {
-	n.rounds.add(nil, false, func(res roundResult) { done(res.err) })
+	n.rounds.add(nil, false, func(_ *clusterpb.ReadIndexReply, err error) { done(err) })
 }
 
 // UseLease counts a query, and reports whether this peer has a lease. Reads of the state machine are then linearizable, unless
@@ -48,7 +48,7 @@ func (n *Node) AfterReadIndex(done func(error)) {
 func (n *Node) UseLease() bool { return n.lease.Use() }
 
 func (n *Node) askForLease(done func(granted bool)) {
-	n.rounds.add(nil, true, func(res roundResult) { done(res.err == nil && res.hasLease) })
+	n.rounds.add(nil, true, func(res *clusterpb.ReadIndexReply, err error) { done(err == nil && res.HasLease) })
 }
 
 // leaseLevel is the feature level from which every member would wait for leases as a new leader.
@@ -69,27 +69,19 @@ func (n *Node) runRound(r *round) {
 	res, err := n.awaitReadIndex(r, began)
 	go func() {
 		if err == nil {
-			err = n.finishRead(res.index, began)
+			err = n.finishRead(res.Index, began)
 		}
 		for _, done := range r.reads {
-			done(roundResult{notRenewed: res.notRenewed, hasLease: res.hasLease, err: err})
+			done(res, err)
 		}
 	}()
 }
 
-// readIndex is the answer of the leader to a request for a read index.
-type readIndex struct {
-	index      uint64   // log index of the last entry that must be applied before the read
-	notRenewed []string // keys of clients that are not registered, or that the leader is about to remove
-	hasLease   bool
-	term       uint64 // of the log entry at index
-}
-
 // awaitReadIndex gets a read index for a round that began at the given time of n.clock. It tries until this peer is alone.
-func (n *Node) awaitReadIndex(r *round, began time.Duration) (readIndex, error) {
+func (n *Node) awaitReadIndex(r *round, began time.Duration) (*clusterpb.ReadIndexReply, error) {
 	for {
 		if err := n.unavailable(); err != nil {
-			return readIndex{}, err
+			return nil, err
 		}
 		res, err := n.readIndexOnce(r, began)
 		if err == nil {
@@ -149,11 +141,11 @@ func (n *Node) becomeCurrent() error {
 	if err != nil {
 		return err
 	}
-	return n.catchUp(res.index, began)
+	return n.catchUp(res.Index, began)
 }
 
 // readIndexOnce gets a read index from the voters if this peer is the leader, and otherwise from the leader.
-func (n *Node) readIndexOnce(r *round, began time.Duration) (res readIndex, err error) {
+func (n *Node) readIndexOnce(r *round, began time.Duration) (res *clusterpb.ReadIndexReply, err error) {
 	rt := n.raft()
 	if rt == nil {
 		return res, n.noLeader()
@@ -171,8 +163,8 @@ func (n *Node) readIndexOnce(r *round, began time.Duration) (res readIndex, err 
 		res, err = n.readIndexAsLeader(ctx, n.MemberID(), request)
 	} else {
 		res, err = n.readIndexAsFollower(ctx, request)
-		if err == nil && res.index < applied {
-			err = n.retire(Contradicted, "it has applied log entry %d, but the leader has committed only %d", applied, res.index)
+		if err == nil && res.Index < applied {
+			err = n.retire(Contradicted, "it has applied log entry %d, but the leader has committed only %d", applied, res.Index)
 		}
 	}
 	n.lease.Measured(time.Since(asked))
@@ -187,18 +179,18 @@ func (n *Node) readIndexOnce(r *round, began time.Duration) (res readIndex, err 
 //
 // raft.VerifyLeader is not enough: it also counts answers to earlier requests, and answers of members that are not
 // voters.
-func (n *Node) readIndexAsLeader(ctx context.Context, member string, req *clusterpb.ReadIndexRequest) (readIndex, error) {
+func (n *Node) readIndexAsLeader(ctx context.Context, member string, req *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
 	leaderTerm := n.machine.NoopTerm.Load() // a new leader knows the commit index only after it has applied an entry of its own term
 	if !n.leadsIn(leaderTerm) {
-		return readIndex{}, ErrNoLeader
+		return nil, ErrNoLeader
 	}
-	res := readIndex{hasLease: req.WantsLease && n.FeatureLevel() >= leaseLevel && n.leases.Grant(), term: leaderTerm}
-	res.index = n.raft().CommitIndex()
+	res := &clusterpb.ReadIndexReply{HasLease: req.WantsLease && n.FeatureLevel() >= leaseLevel && n.leases.Grant(), Term: leaderTerm}
+	res.Index = n.raft().CommitIndex()
 	if !n.majorityIn(ctx, leaderTerm, member, req.Term) || !n.leadsIn(leaderTerm) {
-		return readIndex{}, ErrNoLeader
+		return nil, ErrNoLeader
 	}
 	if len(req.Renew) > 0 {
-		res.notRenewed = n.cfg.Renewer.Renew(req.Renew)
+		res.NotRenewed = n.cfg.Renewer.Renew(req.Renew)
 	}
 	return res, nil
 }
@@ -213,7 +205,7 @@ func (n *Node) majorityIn(ctx context.Context, term uint64, member string, membe
 	}
 	alreadyAgree := len(voters) - len(others) // this leader, and usually the member that asks
 	missing := voters.Majority() - alreadyAgree
-	return n.confirmers.enoughAgree(ctx, others, missing, func(ctx context.Context, s raft.Server) bool { return n.termOf(ctx, s) == term })
+	return enoughAgree(ctx, others, missing, func(ctx context.Context, s raft.Server) bool { return n.termOf(ctx, s) == term })
 }
 
 // termOf returns the current term of another voter; 0 if it does not answer.
@@ -226,10 +218,10 @@ func (n *Node) termOf(ctx context.Context, s raft.Server) uint64 {
 }
 
 // readIndexAsFollower asks the leader for a read index.
-func (n *Node) readIndexAsFollower(ctx context.Context, req *clusterpb.ReadIndexRequest) (readIndex, error) {
+func (n *Node) readIndexAsFollower(ctx context.Context, req *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
 	raw, err := proto.Marshal(req)
 	if err != nil {
-		return readIndex{}, err
+		return nil, err
 	}
 	r, err := n.callLeader(ctx, peer.KindReadIndex, raw)
 	var reply clusterpb.ReadIndexReply
@@ -237,7 +229,7 @@ func (n *Node) readIndexAsFollower(ctx context.Context, req *clusterpb.ReadIndex
 	if rt := n.running.Load(); err == nil && reply.Term != 0 && rt.raft.CommitIndex() < reply.Index && reply.Index <= rt.raft.LastIndex() {
 		rt.transport.Committed(ctx, reply.Index, reply.Term)
 	}
-	return readIndex{index: reply.Index, notRenewed: reply.NotRenewed, hasLease: reply.HasLease}, err
+	return &reply, err
 }
 
 // serveReadIndex answers a follower that asks for a read index. If this peer is not the leader, the answer is an error.
@@ -250,7 +242,7 @@ func (n *Node) serveReadIndex(ctx context.Context, req peer.Request) peer.Respon
 	if err != nil {
 		return errorResponse(err, peer.StatusNoLeader)
 	}
-	return responseOf(&clusterpb.ReadIndexReply{Index: res.index, NotRenewed: res.notRenewed, HasLease: res.hasLease, Term: res.term})
+	return responseOf(res)
 }
 
 // HasBeenCurrent reports whether this peer has caught up with all committed log entries at least once since its start.

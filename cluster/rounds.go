@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"sync"
+
+	"namesrv/cluster/clusterpb"
 )
 
 // rounds runs the read-index rounds of this peer, one after another. All waiting reads share the next round. A read
@@ -17,22 +19,18 @@ type rounds struct {
 // round is a read-index round and the reads that wait for its result.
 type round struct {
 	renew []string // keys of clients whose deadlines the leader extends
-	reads []func(roundResult)
+	reads []roundDone
 
 	wantsLease bool
 }
 
-// roundResult is the result of a read-index round. There is no error if this peer has applied everything that was
-// committed before the round began.
-type roundResult struct {
-	notRenewed []string // keys of clients that are not registered, or that the leader is about to remove
-	hasLease   bool
-	err        error
-}
+// roundDone gets the result of a read-index round. There is no error if this peer has applied everything that was committed
+// before the round began.
+type roundDone func(*clusterpb.ReadIndexReply, error)
 
 // add makes a read wait for the next read-index round, and returns immediately. When the round has ended, it calls the
 // given function, which must not block.
-func (r *rounds) add(renew []string, wantsLease bool, done func(roundResult)) {
+func (r *rounds) add(renew []string, wantsLease bool, done roundDone) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.next == nil {
