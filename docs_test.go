@@ -114,8 +114,8 @@ func TestTranslationsHaveTheSameCommands(t *testing.T) {
 		text := textOf(t, file)
 		var links []string
 		for _, link := range linksOf(text) { // a translation leads to other translations, whose headings differ
-			if target, _, _ := strings.Cut(link, "#"); target != "" && !strings.HasPrefix(target, "README") && path.Base(target) != path.Base(file) {
-				links = append(links, strings.Replace(path.Join(path.Dir(file), target), "zh-CN/", "", 1))
+			if target, _, _ := strings.Cut(link, "#"); target != "" {
+				links = append(links, strings.NewReplacer("zh-CN/", "", ".zh-CN", "").Replace(path.Join(path.Dir(file), target)))
 			}
 		}
 		slices.Sort(links)
