@@ -65,6 +65,13 @@ func FurtherArtifacts(ctx context.Context) (string, error) {
 	return jars(ctx, "rocketmq-further-"+string(V550), V550, furtherArtifacts)
 }
 
+// GRPCArtifacts returns the folder with the jar files of the gRPC client for Java. It downloads them with Maven if they
+// are not in the cache.
+func GRPCArtifacts(ctx context.Context) (string, error) {
+	const module, version = "rocketmq-client-java", "5.2.2" // this client has its own releases
+	return jars(ctx, module+"-"+version, version, []string{module})
+}
+
 func jars(ctx context.Context, name string, v Version, modules []string) (string, error) {
 	return cachedFolder(ctx, name, func(ctx context.Context, tmp string) (string, error) {
 		dir := filepath.Join(tmp, "jars")

@@ -31,19 +31,29 @@ func (e Exchange) args() []string {
 // MessagesInJava sends and consumes messages with the Java client 5.5.0, and returns the output of the client. It
 // returns an error if not all messages were consumed.
 func MessagesInJava(ctx context.Context, e Exchange) (string, error) {
+	return program{version: V550, name: "Java client"}.exchange(ctx, "Messages.java", e)
+}
+
+// MessagesOverGRPC is like [MessagesInJava], but uses the gRPC client for Java. NameServers must contain [Proxy.GRPC],
+// and the brokers need timerWheelEnable=true.
+func MessagesOverGRPC(ctx context.Context, e Exchange) (string, error) {
+	return program{version: V550, name: "gRPC client", jars: GRPCArtifacts}.exchange(ctx, "GrpcMessages.java", e)
+}
+
+// exchange runs one of the embedded Java source files with the arguments of e, and returns its output.
+func (p program) exchange(ctx context.Context, file string, e Exchange) (string, error) {
 	dir, err := os.MkdirTemp("", "messages-")
 	if err != nil {
 		return "", err
 	}
 	defer os.RemoveAll(dir)
-	source, err := writeSource(dir, "Messages.java")
+	source, err := writeSource(dir, file)
 	if err != nil {
 		return "", err
 	}
-	return program{
-		version: V550, name: "Java client", dir: dir, class: source, args: e.args(), quiet: true,
-		jvm: append(e.Options, shortJVM...),
-	}.run(ctx)
+	p.dir, p.class, p.args = dir, source, e.args()
+	p.jvm, p.quiet = append(e.Options, shortJVM...), true
+	return p.run(ctx)
 }
 
 // MessagesInNode sends and consumes messages with the Node client ali-ons, and returns the output of the client. It

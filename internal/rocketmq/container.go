@@ -39,7 +39,7 @@ func StartContainer(ctx context.Context, dir string, nameServers []string, broke
 	}
 	p := program{
 		version: V550, name: "container", dir: dir, class: "org.apache.rocketmq.container.BrokerContainerStartup",
-		jvm: brokerJVM, further: true, quiet: true, ready: "The broker container boot success",
+		jvm: brokerJVM, jars: FurtherArtifacts, quiet: true, ready: "The broker container boot success",
 	}
 	file, err := p.writeProperties(
 		fmt.Sprintf("listenPort=%d", port), "namesrvAddr="+strings.Join(nameServers, ";"), "brokerContainerIP=127.0.0.1",

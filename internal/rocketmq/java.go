@@ -41,11 +41,12 @@ type program struct {
 	args    []string // arguments of the program
 	env     []string // further environment variables as NAME=VALUE
 	dir     string   // folder for configuration, logs and data
-	further bool     // whether the program is the proxy or the broker container, whose jar files FurtherArtifacts downloads
 	quiet   bool     // whether to log only warnings; the default logging of 5.x makes the start slower
 	ready   string   // text that a server prints when it is ready; "" means "boot success", which brokers and name servers print
 	netns   string   // path of the Linux network namespace in which the program runs; "" means that of the caller
 	through []string // command that runs its further arguments elsewhere, such as "kubectl exec POD --"; nil means none
+
+	jars func(context.Context) (string, error) // returns the folder with the jar files; nil means Artifacts of the version
 }
 
 // start writes the logging configuration of a Java program and starts the program.
@@ -79,8 +80,8 @@ func (p program) start(ctx context.Context) (*process.Process, error) {
 
 func (p program) classpath(ctx context.Context) (string, error) {
 	jars, err := Artifacts(ctx, p.version)
-	if p.further {
-		jars, err = FurtherArtifacts(ctx)
+	if p.jars != nil {
+		jars, err = p.jars(ctx)
 	}
 	if err != nil {
 		return "", err

@@ -14,6 +14,7 @@ import (
 // Proxy is a running RocketMQ proxy in cluster mode.
 type Proxy struct {
 	Addr string // address of the proxy, which clients use like the address of a name server
+	GRPC string // address for clients that use gRPC
 
 	proc *process.Process
 }
@@ -40,13 +41,13 @@ func StartProxy(ctx context.Context, cluster, dir string, nameServers ...string)
 		return nil, err
 	}
 	proc, err := program{
-		version: V550, name: "proxy", dir: dir, class: "org.apache.rocketmq.proxy.ProxyStartup", further: true, quiet: true,
+		version: V550, name: "proxy", dir: dir, class: "org.apache.rocketmq.proxy.ProxyStartup", jars: FurtherArtifacts, quiet: true,
 		jvm: brokerJVM, args: []string{"-pc", file}, ready: "startup successfully",
 	}.startService(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return &Proxy{Addr: fmt.Sprintf("127.0.0.1:%d", ports[0]), proc: proc}, nil
+	return &Proxy{Addr: fmt.Sprintf("127.0.0.1:%d", ports[0]), GRPC: fmt.Sprintf("127.0.0.1:%d", ports[1]), proc: proc}, nil
 }
 
 // Kill ends the proxy with SIGKILL.

@@ -57,6 +57,13 @@ func NeedProxy(t *testing.T) {
 	download(t, rocketmq.FurtherArtifacts)
 }
 
+// NeedGRPCClient is like [NeedProxy], and also downloads the gRPC client for Java.
+func NeedGRPCClient(t *testing.T) {
+	t.Helper()
+	NeedProxy(t)
+	download(t, rocketmq.GRPCArtifacts)
+}
+
 // NeedNode skips the test if Node or npm is not installed. Otherwise it downloads the RocketMQ client for Node.
 func NeedNode(t *testing.T) {
 	t.Helper()
