@@ -26,7 +26,7 @@ func doctorCommand() *cli.Command {
 }
 
 func doctor(c *cli.Context) error {
-	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
+	return kit.RunDiagnosis(c, func(ctx context.Context, client *client.Client) error {
 		found, err := client.Findings(ctx)
 		if err != nil {
 			return err

@@ -87,7 +87,6 @@ func syncSets(r *run) {
 	r.tell("old master epoch", a.InSync(0, 1, 1, 2))
 	r.tell("future master epoch", a.InSync(2, 1, 1, 2))
 	r.tell("old sync epoch", a.InSync(1, 0, 1, 2))
-	r.tell("future sync epoch", a.InSync(1, 2, 1, 2))
 	r.tell("unknown broker", a.InSync(1, 1, 1, 7))
 	r.tell("dead broker", a.InSync(1, 1, 1, 3))
 	r.tell("without the master", a.InSync(1, 1, 2))
@@ -100,6 +99,7 @@ func syncSets(r *run) {
 	r.tell("two brokers", a.InSync(1, 1, 2, 1, 2))
 	r.tell("repeated", a.InSync(1, 1, 1, 2))
 	r.tell("one broker", a.InSync(1, 2, 1))
+	r.tell("future sync epoch", a.InSync(1, 4, 1, 2))
 }
 
 // masterLost closes the connections of two masters, one after the other. The controller must not elect a broker that is

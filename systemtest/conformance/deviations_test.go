@@ -189,6 +189,10 @@ var deviations = []deviation{
 		reason: "only the answer shows that a broker refuses our key",
 	},
 	{
+		key: "1001-later-epoch", scenario: "syncsets", label: "future sync epoch: changes", stock: "^nothing$", ours: "syncStateSetEpoch",
+		reason: "after a restore of volumes, all further reports of the master would be refused, too",
+	},
+	{
 		key: "1002-members", label: "(its )?first master|choose a broker in sync", stock: `body \{"brokerMemberGroup"`, ours: `body \{"brokerAddrs"`,
 		reason: "mqadmin electMaster lists the brokers only if they are at the top of the body, too",
 	},
