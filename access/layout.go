@@ -37,9 +37,9 @@ func plainText(line string) string {
 // untilComment matches a line up to the # that begins its comment.
 var untilComment = regexp.MustCompile(`^(?:(?:[^"'#]|"[^"]*"|'[^']*')*?\s)?#`)
 
-// withoutOddComments empties comments in encodings such as GBK, because a stored policy must be UTF-8. Such text in
+// WithoutOddComments empties comments in encodings such as GBK, because a stored policy must be UTF-8. Such text in
 // any other place is an error.
-func withoutOddComments(text string) (string, error) {
+func WithoutOddComments(text string) (string, error) {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		if !utf8.ValidString(line) {

@@ -34,7 +34,7 @@ func ParseFile(text string) (*File, error) {
 	if len(text) > MaxPolicyBytes {
 		return nil, fmt.Errorf("the policy has %d bytes, and the limit is %d", len(text), MaxPolicyBytes)
 	}
-	text, err := withoutOddComments(text)
+	text, err := WithoutOddComments(text)
 	if err != nil {
 		return nil, err
 	}

@@ -59,9 +59,9 @@ func refusingBrokers(s *Snapshot) (found []Finding) {
 func (r BrokerRefusal) fix() string {
 	switch {
 	case r.Key == "":
-		return byHand("create a key for the peers and a user for it at the broker, and start all peers with --broker-access-key NAME: see docs/access.md")
+		return byHand("create a key for the peers and a user for it at the broker, and start all peers with --broker-access-key NAME: see docs/reference/access.md")
 	case r.LacksRight:
-		return byHand("give the user %s the right for request %d at the broker: see docs/access.md. This finding ends when such a request succeeds, or after an hour", r.Key, r.Code)
+		return byHand("give the user %s the right for request %d at the broker: see docs/reference/access.md. This finding ends when such a request succeeds, or after an hour", r.Key, r.Code)
 	}
-	return byHand("give the broker a user %s with the secret from --access-keys-file: see docs/access.md. The peers try again each minute", r.Key)
+	return byHand("give the broker a user %s with the secret from --access-keys-file: see docs/reference/access.md. The peers try again each minute", r.Key)
 }

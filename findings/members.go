@@ -16,11 +16,14 @@ func (s *Snapshot) hasLostMajority() bool {
 // rule "alone" reports these.
 func lostMajority(s *Snapshot) []Finding {
 	var missing, suspended []string
+	follows := "large-packets-lost"
 	for _, p := range s.Peers {
 		switch {
 		case p.Learner:
 		case !p.Answered:
-			missing = append(missing, p.ID)
+			if missing = append(missing, p.ID); s.causeOfAbsence(&p) != follows {
+				follows = ""
+			}
 		case p.IsSuspended():
 			suspended = append(suspended, p.ID)
 		}
@@ -41,7 +44,7 @@ func lostMajority(s *Snapshot) []Finding {
 		steps = append(steps, byHand("Only if too many directories are lost for good: stop the remaining peers, and follow docs/recover.md."))
 	}
 	return []Finding{{
-		Follows: "large-packets-lost", // if there is such a finding
+		Follows: follows,
 		Title:   title,
 		Affects: s.remainingSentence() + "Without a quorum, nothing can be stored, no master is elected, and the members cannot be changed.",
 		About:   about(kindPeer, missing...),

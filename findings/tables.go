@@ -27,7 +27,7 @@ func differentTables(s *Snapshot) (found []Finding) {
 			Affects: "Answers depend on the peer that a client asks.",
 			About:   about(kindPeer, all...),
 			Fix: byHand("start the voters that are down, so that the next comparison can decide.") + "\n" +
-				byHand(`If all are running, see "Peers have different tables" in docs/recover.md`),
+				byHand("If all are running, see docs/reference/damage.md#peers-have-different-tables"),
 			detail: "no majority",
 		})
 	}

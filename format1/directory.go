@@ -38,7 +38,7 @@ func Prepare(path string, log hclog.Logger) (err error) {
 		return nil // package cluster refuses the directory, and says why
 	case len(members) != 1 || string(members[0].ID) != d.Identity().MemberID:
 		return fmt.Errorf("%s has format 1, and %w: stop all peers, and compare their directories with namesrv recover --data-dir DIR. "+
-			"Then convert the newest one with --yes, as docs/upgrade.md describes. Nothing was changed", path, ErrNeedsRecover)
+			"Then convert the newest one with --yes, as docs/reference/upgrades.md describes. Nothing was changed", path, ErrNeedsRecover)
 	}
 	began := time.Now()
 	if err := d.convert(nil, func(string) error { return nil }); err != nil {

@@ -28,7 +28,7 @@ func firstPolicy(cfg *config.Config) (string, error) {
 	if _, err := access.Parse(text); err != nil {
 		return "", fmt.Errorf("--access-policy-file %s: %w", cfg.AccessPolicyFile, err)
 	}
-	return text, nil
+	return access.WithoutOddComments(text)
 }
 
 // newGuard returns the guard of the client port, and the counter of the requests that it refuses.

@@ -164,3 +164,8 @@ func TestRestartIsSeenInTwoParts(t *testing.T) {
 	play(t, Layout{Voters: 3, Groups: []Group{{Knows: "n2"}, {}}}, Wipe("a").At(90), Cut("n2", "n0").At(100).For(50), Cut("n2", "n1").At(100).For(50),
 		Stop("a0").At(116).For(2.2), Cut("a0", "n2").At(118).For(27))
 }
+
+// TestDemotedWhileTheDiskIsFull promises that a replica keeps its brokers even if it cannot learn that it is one.
+func TestDemotedWhileTheDiskIsFull(t *testing.T) {
+	play(t, Layout{Voters: 3, Groups: []Group{{Mode: Acting, Slaves: 1, Knows: "n2"}, {}}}, DiskFull("n2").At(100).For(140), ChangeRole("n2").At(130))
+}

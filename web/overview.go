@@ -42,7 +42,7 @@ func (v *visit) overview() (*content, error) {
 	d.Unrouted = len(v.unroutedTopics())
 	d.Topics = v.userTopics().all + d.Unrouted
 	saysAlone := slices.ContainsFunc(d.Findings, func(f findings.Finding) bool {
-		return f.Rule == "alone" || f.Rule == "majority-lost" || f.Rule == "no-leader"
+		return f.Isolates(v.Status.ID)
 	})
 	return &content{Title: "Overview", Section: "/", Data: d, SaysAlone: saysAlone}, nil
 }

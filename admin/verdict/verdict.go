@@ -14,22 +14,23 @@ import (
 // Of returns the verdict about a cluster, from the status and the tables of one peer, and the problems that it has found.
 func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdict {
 	disks := failedDisks(found, status.ID)
+	isClosed := slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == "no-readers" && f.Broken })
 	switch alone := status.Alone; {
 	case alone != nil && alone.Cause != membership.CauseNoLeader && (status.Formed || alone.Cause.IsDisk()):
-		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is alone, because "+alone.Cause.Clause(), alone, state)}
+		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is alone, because "+alone.Cause.Clause(), status, state, isClosed)}
 	case !status.Formed:
 		return api.Verdict{Level: api.Warn, Text: "Waiting to become part of a cluster"}
 	case !status.Linearizable && disks != "":
-		return api.Verdict{Level: api.Bad, Text: outage("No leader, and "+disks, alone, state)}
+		return api.Verdict{Level: api.Bad, Text: outage("No leader, and "+disks, status, state, isClosed)}
 	case !status.Linearizable:
-		return api.Verdict{Level: api.Bad, Text: outage("No leader", alone, state)}
+		return api.Verdict{Level: api.Bad, Text: outage("No leader", status, state, isClosed)}
 	}
 	level := api.Warn
 	if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Broken }) {
 		level = api.Bad
 	}
 	switch blocked, stopped, problems := countBlocked(state), countStopped(state), len(findings.Problems(found)); {
-	case slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == "no-readers" && f.Broken }):
+	case isClosed:
 		return api.Verdict{Level: api.Bad, Text: "Clients get no routes, because of the access policy"}
 	case blocked == 1:
 		return api.Verdict{Level: api.Bad, Text: "Producers cannot send to 1 topic"}
@@ -51,10 +52,12 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 	return api.Verdict{Level: api.Good, Text: "Serving, all is well"}
 }
 
-// outage is the verdict of a peer without current tables. It begins with what operators ask first. alone is nil during the first
-// moments without a leader.
-func outage(cause string, alone *membership.Alone, state *fsm.State) string {
-	if alone != nil && alone.Refuses {
+// outage is the verdict of a peer without current tables. It begins with what operators ask first.
+func outage(cause string, status api.Status, state *fsm.State, isClosed bool) string {
+	if status.Alone == nil { // the first moments without a leader
+		return cause + ": requests wait for an election"
+	}
+	if status.Alone.Refuses || !status.Formed || isClosed {
 		return "Clients get no routes here. " + cause + ": this peer stores nothing"
 	}
 	clause := "Clients still get routes. " + cause + ": this peer stores nothing"

@@ -92,12 +92,12 @@ func TestDrainOfSpecialTopics(t *testing.T) {
 func TestOf(t *testing.T) {
 	working := stateOf(t, master("a"))
 	for want, got := range map[string]api.Verdict{
-		"warn Waiting to become part of a cluster":                          Of(api.Status{}, working, nil),
-		"bad Clients still get routes. No leader: this peer stores nothing": Of(api.Status{Formed: true}, working, nil),
-		"warn Serving, but no broker is registered":                         Of(serving, stateOf(t), nil),
-		"warn Serving, one thing to look at":                                Of(serving, working, []findings.Finding{{}}),
-		"bad Serving, two things to look at":                                Of(serving, working, []findings.Finding{{}, {Broken: true}}),
-		"good Serving, all is well":                                         Of(serving, working, nil),
+		"warn Waiting to become part of a cluster":     Of(api.Status{}, working, nil),
+		"bad No leader: requests wait for an election": Of(api.Status{Formed: true}, working, nil),
+		"warn Serving, but no broker is registered":    Of(serving, stateOf(t), nil),
+		"warn Serving, one thing to look at":           Of(serving, working, []findings.Finding{{}}),
+		"bad Serving, two things to look at":           Of(serving, working, []findings.Finding{{}, {Broken: true}}),
+		"good Serving, all is well":                    Of(serving, working, nil),
 	} {
 		if got.Level+" "+got.Text != want {
 			t.Errorf("%+v, want %s", got, want)
@@ -121,7 +121,7 @@ func TestOfPeersThatAreAlone(t *testing.T) {
 		want   string
 	}{
 		{own(membership.CauseDiskFull, true), disks, "bad Clients still get routes. Peer n1 is alone, because its disk is full" + follows},
-		{own(membership.CauseDiskReadOnly, false), nil, "bad Clients still get routes. Peer n1 is alone, because its disk is read-only" + follows},
+		{own(membership.CauseDiskReadOnly, false), nil, "bad Clients get no routes here. Peer n1 is alone, because its disk is read-only" + follows},
 		{own(membership.CauseBehind, true), nil, "bad Clients still get routes. Peer n1 is alone, because it cannot keep up with the leader" + follows},
 		{own(membership.CauseNoLeader, false), nil, "warn Waiting to become part of a cluster"},
 		{own(membership.CauseNoLeader, true), nil, "bad Clients still get routes. No leader" + follows},

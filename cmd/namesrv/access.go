@@ -105,7 +105,8 @@ func readPolicy(c *cli.Context) (text string, file *access.File, err error) {
 	if err != nil {
 		return "", nil, fmt.Errorf("%s: %w; nothing was changed", name, err)
 	}
-	return text, file, nil
+	text, err = access.WithoutOddComments(text)
+	return text, file, err
 }
 
 func applyPolicy(c *cli.Context) error {

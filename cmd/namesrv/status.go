@@ -64,7 +64,7 @@ type overview struct {
 	Access   access.State        `json:"access"`
 	Alone    *membership.Alone   `json:"alone"`
 
-	aloneText string
+	peer, aloneText string
 }
 
 func fetchOverview(client *client.Client, ctx context.Context) (o overview, err error) {
@@ -86,24 +86,21 @@ func fetchOverview(client *client.Client, ctx context.Context) (o overview, err 
 		return o, err
 	}
 	status, err := client.Status(ctx)
-	o.Topics, o.Access, o.Alone, o.aloneText = status.Topics, status.Access, status.Alone, explain.Alone(status)
+	o.peer, o.Topics, o.Access, o.Alone, o.aloneText = status.ID, status.Topics, status.Access, status.Alone, explain.Alone(status)
 	return o, err
 }
-
-// peerFaults are the rules whose findings say all that "cluster health" would.
-var peerFaults = []string{"large-packets-lost", "majority-lost", "no-leader", "alone", "member-down"}
 
 func overviewTable(w io.Writer, o overview) {
 	fmt.Fprintln(w, visible.Text(o.Verdict.Text))
 	problems := findings.Problems(o.Findings)
-	at := slices.IndexFunc(problems, func(p findings.Problem) bool { return slices.Contains(peerFaults, p.Rule) })
+	at := slices.IndexFunc(problems, func(p findings.Problem) bool { return p.Isolates(o.peer) })
 	switch {
 	case at >= 0 && o.Alone != nil:
 		fmt.Fprintf(w, "\n%s\n", explain.Problem(problems[at]))
 		problems = slices.Delete(problems, at, at+1)
 	case o.Alone != nil:
 		fmt.Fprintln(w, o.aloneText)
-	case at < 0:
+	case at < 0 && !slices.ContainsFunc(o.Findings, func(f findings.Finding) bool { return f.Rule == "member-down" || f.Rule == "alone" }):
 		for _, reason := range o.Health.Reasons {
 			fmt.Fprintf(w, "Warning: %s\n", visible.Text(reason))
 		}

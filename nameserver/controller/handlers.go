@@ -34,7 +34,6 @@ type Group interface {
 	KnownMembers() []membership.Member
 	MemberID() string // ID of this peer
 	FeatureLevel() uint32
-	IsAlone() bool
 }
 
 // Config configures Handlers.

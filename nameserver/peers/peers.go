@@ -23,6 +23,8 @@ const (
 
 // Members sends messages to the members of the cluster. cluster.Node implements it.
 type Members interface {
+	// IsAlone reports whether this peer cannot get current tables, so that reads and commands fail at once.
+	IsAlone() bool
 	// Ask sends a message to a member, or to the leader if no member is given, and returns the answer.
 	Ask(ctx context.Context, member string, payload []byte) ([]byte, error)
 	MemberIDs() []string

@@ -22,8 +22,8 @@ const reportInterval = 500 * time.Millisecond
 // for each.
 const maxQueued = 64
 
-// reportHeard tells the leader regularly which brokers have sent a request to this peer, while it is a read replica. It
-// returns when ctx ends.
+// reportHeard tells the leader regularly which brokers have sent a request to this peer, while it is a read replica. A
+// peer that is alone reports, too, because it may have been demoted without knowing it. reportHeard returns when ctx ends.
 func (s *Sessions) reportHeard(ctx context.Context, members peers.Members, logger hclog.Logger) {
 	tick := time.NewTicker(reportInterval)
 	defer tick.Stop()
@@ -35,8 +35,8 @@ func (s *Sessions) reportHeard(ctx context.Context, members peers.Members, logge
 		case <-tick.C:
 		}
 		now := s.clock.Now()
-		if peers.IsReplica(members) {
-			if err := sendHeard(ctx, members, s.heardSince(reported)); err != nil {
+		if isReplica := peers.IsReplica(members); isReplica || members.IsAlone() {
+			if err := sendHeard(ctx, members, s.heardSince(reported)); err != nil && isReplica {
 				logger.Debug("the leader was not told which brokers this replica hears", "error", err)
 				continue
 			}

@@ -72,3 +72,5 @@ func TestReplicaReportsOnlyNewRequests(t *testing.T) {
 		t.Errorf("heard %q again", got)
 	}
 }
+
+func (answeringMembers) IsAlone() bool { return false }

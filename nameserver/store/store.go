@@ -33,8 +33,6 @@ type Group interface {
 	UseLease() bool
 	// IsSoleMember reports whether this peer is the only member of the cluster. Its tables are then always up to date.
 	IsSoleMember() bool
-	// IsAlone reports whether this peer cannot get current tables, so that reads and commands fail at once.
-	IsAlone() bool
 	// HasBeenCurrent reports whether a ReadIndex has succeeded since the start.
 	HasBeenCurrent() bool
 	// HasLastKnownState reports whether the tables have been current since the start, or were restored from the disk.

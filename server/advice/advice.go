@@ -41,11 +41,11 @@ func For(err error) string {
 	case errors.Is(err, disk.ErrOtherNode):
 		return "give the --node-id that the directory belongs to, or choose another directory with --data-dir"
 	case errors.Is(err, disk.ErrDamaged):
-		return "if no other peer has the data, see docs/recover.md. Otherwise move the directory aside, start this peer, and run on another peer: namesrv cluster join ID HOST:PORT --replace"
+		return "if no other peer has the data, see docs/reference/damage.md. Otherwise move the directory aside, start this peer, and run on another peer: namesrv cluster join ID HOST:PORT --replace"
 	case errors.As(err, &problem):
 		return adviseOn(problem)
 	case errors.As(err, &badEntry):
-		return fmt.Sprintf("if no newer namesrv knows it, leave it out with namesrv recover --skip %d: see docs/recover.md", badEntry.Index)
+		return fmt.Sprintf("if no newer namesrv knows it, leave it out with namesrv recover --skip %d: see docs/reference/damage.md", badEntry.Index)
 	case errors.As(err, &duplicate):
 		return "stop one of the two; a further peer needs an empty --data-dir and a --node-id of its own"
 	case errors.As(err, &untrusted), errors.Is(err, cluster.ErrPeerUsesTLS):

@@ -46,7 +46,7 @@ func (d *Doctor) findNameServers(ctx context.Context) {
 		}
 		list := nameServersIn(answer.Body)
 		if len(list) > 1 && !slices.Equal(d.nameServers, list) {
-			d.peer.Config.Logger.Warn("brokers use several name servers, but this one works alone and shares no data with the others",
+			d.peer.Config.Logger.Warn("brokers use several name servers, but this one is a cluster of its own, and shares no data with the others",
 				"name servers", strings.Join(list, ";"), "advice", "namesrv doctor shows how to make them one cluster")
 		}
 		d.nameServers = list

@@ -69,7 +69,7 @@ func TestSingleServerLeavesOutADamagedEntry(t *testing.T) {
 	harness.Put(t, n.Client, "after", "kept")
 	n.Stop()
 	damageValue(t, n, "the right value")
-	harness.FailsToStart(t, n, "damaged", "log entry", "docs/recover.md")
+	harness.FailsToStart(t, n, "damaged", "log entry", "docs/reference/damage.md")
 	index := regexp.MustCompile(`log entry (\d+)`).FindStringSubmatch(n.Process().Stderr())[1]
 
 	_, survey, _ := harness.Run(t, "recover", "--data-dir", n.DataDir())

@@ -14,7 +14,7 @@ import (
 // TestSettingsShownToClients promises that clients get the same settings from a server as "server -p" prints. They see
 // a changed setting immediately, and also after a restart of the server.
 func TestSettingsShownToClients(t *testing.T) {
-	file := harness.WriteFile(t, "namesrv.properties", "# a comment\r\norderMessageEnable=true\r\nsocksProxyConfig=größer\r\nscanNotActiveBrokerInterval=7000\r\nlistenPort=1\r\n")
+	file := harness.WriteFile(t, "namesrv.properties", "# a comment\r\norderMessageEnable=true\r\nsocksProxyConfig=größer\r\nscanNotActiveBrokerInterval=7000\r\nlistenPort=1\r\nkvConfigPath=/none\r\n")
 	n := harness.PrepareNode(t, "n1", "-c", file)
 	harness.Start(t, n)
 	code, printed, stderr := harness.Run(t, append(n.Args(), "-p")...)
