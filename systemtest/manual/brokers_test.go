@@ -94,6 +94,8 @@ func TestMonitoringPage(t *testing.T) {
 	p.register(t, broker("broker-a", "239.0.4.10:10911", "TopicA"))
 	p.hosts["ns1"].Run(t, "namesrv broker wipe-write broker-a")
 	p.run(t, "status", "1 topic, and 1 system topic", "a namesrv command removed")
+	p.add(t, "performance.md")
+	p.run(t, "client list", "broker-a")
 }
 
 // acceptTopics plays the port of a broker, at an address that the given name server can reach. It answers every request

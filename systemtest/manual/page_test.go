@@ -38,8 +38,8 @@ func openPage(t *testing.T, name string, hosts ...string) *page {
 
 // add appends the commands of another page.
 func (p *page) add(t *testing.T, name string) {
-	p.blocks = append(p.blocks, harness.PageBlocks(t, name, "sh")...)
-	p.unused = slices.Clone(p.blocks)
+	more := harness.PageBlocks(t, name, "sh")
+	p.blocks, p.unused = append(p.blocks, more...), append(p.unused, more...)
 }
 
 // block returns the first block of commands that contains the given text.
