@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"namesrv/internal/membership"
 )
@@ -134,4 +135,35 @@ func TestMemberAtANewAddressIsOneChange(t *testing.T) {
 	if _, err := moved.ReadIndex(soon(t)); err != nil {
 		t.Error(err)
 	}
+}
+
+// TestCopyThatCameFirst promises that two processes cannot run as the same member. A copy of a stopped member's data
+// directory is started at another address, as if the member had moved. Then the member itself starts again. Only the
+// process whose address is in the Raft configuration must continue.
+func TestCopyThatCameFirst(t *testing.T) {
+	t.Parallel()
+	nodes := three(t)
+	_, rest := leaderOf(t, nodes...)
+	original := rest[0]
+	cfg, tn := copyMember(t, original)
+	original.Close()
+	second := open(t, cfg, tn)
+	if _, err := second.ReadIndex(soon(t)); err != nil {
+		t.Fatalf("the copy alone: %v", err)
+	}
+	original = reopen(t, original)
+	survivor := original
+	select {
+	case err := <-second.fatal:
+		wantDuplicate(t, err, original.cfg.Advertise)
+	case err := <-original.fatal:
+		wantDuplicate(t, err, second.cfg.Advertise)
+		survivor = second
+	case <-time.After(15 * time.Second):
+		t.Fatal("two of the same member run")
+	}
+	if _, err := survivor.ReadIndex(soon(t)); err != nil {
+		t.Errorf("the one that is left: %v", err)
+	}
+	propose(t, survivor, "goes on")
 }

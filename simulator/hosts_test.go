@@ -89,3 +89,11 @@ func TestMachineWithServerAndMasterIsReset(t *testing.T) {
 		})
 	})
 }
+
+// TestPeersConnectionsAreForgotten promises that the leader does not try its dead connections to a member one after another.
+func TestPeersConnectionsAreForgotten(t *testing.T) {
+	playStory(t, threePeers, 60, func(s story) {
+		s.begin(Forget("n2"))
+		s.within(15, "writes", func() bool { return s.takesLargeWrite(s.peers[2]) })
+	})
+}

@@ -16,6 +16,9 @@ func (t *Transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 	if isHeartbeat(req) {
 		late := time.AfterFunc(t.cfg.HeartbeatLimit, func() { t.cfg.Heartbeat(id, false) })
 		defer late.Stop()
+		// If a proxy has forgotten the connections, Raft would wait for each of them in turn.
+		lost := time.AfterFunc(3*t.network.limits.silence, func() { t.network.conns.closeRaft(string(id)) })
+		defer lost.Stop()
 	}
 	if err := t.NetworkTransport.AppendEntries(id, addr, req, resp); err != nil {
 		return err
