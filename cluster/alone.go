@@ -150,6 +150,13 @@ func (w *aloneWatch) isAlone() bool {
 	return w.failing.Load() && w.clock.Now() >= w.aloneAt
 }
 
+// forgetFailures must be called when this peer is current for the first time. Attempts fail at every start, until there is a leader.
+func (w *aloneWatch) forgetFailures() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.failedAt = time.Time{}
+}
+
 // hasFailedWithin reports whether an attempt has failed in the given time, even if the next one has succeeded.
 func (w *aloneWatch) hasFailedWithin(d time.Duration) bool {
 	w.mu.Lock()

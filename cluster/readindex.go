@@ -117,6 +117,7 @@ func (n *Node) catchUp(index uint64, began time.Duration) error {
 	}
 	if !n.current.Load() {
 		n.current.Store(true)
+		n.alone.forgetFailures()
 	}
 	return nil
 }
