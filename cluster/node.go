@@ -128,7 +128,7 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 	n.levels = &featureLevels{member: id.MemberID, own: cfg.Machine.Knows(), machine: n.machine, log: n.log}
 	n.alone = newAloneWatch(n.ctx, n.log, n.limits.alone, n.clock, n.becomeCurrent)
 	n.wg.Go(n.alone.run)
-	n.rounds = &rounds{run: n.runRound}
+	n.rounds = &rounds{clock: n.clock, run: n.runRound}
 	return n
 }
 

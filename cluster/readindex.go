@@ -65,11 +65,10 @@ func (n *Node) leadingTerm() uint64 {
 // runRound runs one read-index round. It returns when the read index is known. The next round can then begin while this
 // peer still applies the log up to that index.
 func (n *Node) runRound(r *round) {
-	began := n.clock.Now()
-	res, err := n.awaitReadIndex(r, began)
+	res, err := n.awaitReadIndex(r, r.began)
 	go func() {
 		if err == nil {
-			err = n.finishRead(res.Index, began)
+			err = n.finishRead(res, r.began)
 		}
 		for _, done := range r.reads {
 			done(res, err)
@@ -92,8 +91,13 @@ func (n *Node) awaitReadIndex(r *round, began time.Duration) (*clusterpb.ReadInd
 }
 
 // finishRead applies the log up to the read index of a round, and tells aloneWatch the result.
-func (n *Node) finishRead(index uint64, began time.Duration) error {
-	if err := n.catchUp(index, began); err != nil {
+func (n *Node) finishRead(res *clusterpb.ReadIndexReply, began time.Duration) error {
+	if rt := n.running.Load(); res.Term != 0 && rt.raft.CommitIndex() < res.Index && res.Index <= rt.raft.LastIndex() {
+		ctx, cancel := context.WithTimeout(n.ctx, n.timeLeft(began))
+		defer cancel()
+		rt.transport.Committed(ctx, res.Index, res.Term)
+	}
+	if err := n.catchUp(res.Index, began); err != nil {
 		n.alone.failed(began, err)
 		return cmp.Or(n.unavailable(), ErrNoLeader)
 	}
@@ -227,9 +231,6 @@ func (n *Node) readIndexAsFollower(ctx context.Context, req *clusterpb.ReadIndex
 	r, err := n.callLeader(ctx, peer.KindReadIndex, raw)
 	var reply clusterpb.ReadIndexReply
 	err = decodeResponse(r, err, &reply)
-	if rt := n.running.Load(); err == nil && reply.Term != 0 && rt.raft.CommitIndex() < reply.Index && reply.Index <= rt.raft.LastIndex() {
-		rt.transport.Committed(ctx, reply.Index, reply.Term)
-	}
 	return &reply, err
 }
 

@@ -2,14 +2,17 @@ package cluster
 
 import (
 	"sync"
+	"time"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/internal/awake"
 )
 
 // rounds runs the read-index rounds of this peer, one after another. All waiting reads share the next round. A read
 // that arrives during a round cannot use it, because the round may have asked the voters before the read arrived.
 type rounds struct {
-	run func(*round) // runs one read-index round, and gives its reads the result, possibly after run has returned
+	clock *awake.Clock
+	run   func(*round) // runs one read-index round, and gives its reads the result, possibly after run has returned
 
 	mu      sync.Mutex // this mutex guards the fields below
 	next    *round     // next read-index round, which has not begun; nil if no read waits
@@ -18,7 +21,8 @@ type rounds struct {
 
 // round is a read-index round and the reads that wait for its result.
 type round struct {
-	renew []string // keys of clients whose deadlines the leader extends
+	began time.Duration // when its first read arrived, by rounds.clock. Its time limit counts from then
+	renew []string      // keys of clients whose deadlines the leader extends
 	reads []roundDone
 
 	wantsLease bool
@@ -34,7 +38,7 @@ func (r *rounds) add(renew []string, wantsLease bool, done roundDone) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.next == nil {
-		r.next = new(round)
+		r.next = &round{began: r.clock.Now()}
 	}
 	r.next.renew = append(r.next.renew, renew...)
 	r.next.reads = append(r.next.reads, done)

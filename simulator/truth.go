@@ -298,7 +298,7 @@ func (r *brokerRun) registered(reg rocketmq.Registration, answer reply) {
 		return
 	}
 	// As with Apache's server, a wipe ends when a master registers after its unregistration.
-	if r.previous != nil && r.previous.role == 0 && r.previous.ended.After(g.wiped.changed) && (g.wiped.is || g.wiped.unsure) {
+	if r.previous != nil && r.previous.role == 0 && r.previous.ended.After(latest(g.wiped.changed, r.w.setBack)) && (g.wiped.is || g.wiped.unsure) {
 		if _, isWitness := r.previous.goodbyes[answer.from.run]; !answer.isAlone() && (isWitness || !r.previous.dismissed.IsZero()) {
 			g.wiped.change(false, func() bool { return true })
 		}
