@@ -92,3 +92,23 @@ func TestRestartedAlone(t *testing.T) {
 		})
 	}
 }
+
+// TestRegistrationIsLostWithTheLeader promises that a peer which gets a new leader in time stores a registration before it
+// acknowledges it. The leader dies at each moment of the way to the log.
+func TestRegistrationIsLostWithTheLeader(t *testing.T) {
+	playStory(t, threePeers, 50, func(s story) {
+		for i := range 30 {
+			leader, others := s.roles("leader")
+			b, l := invent(i, time.Hour), s.dial(others[0]).send(rocketmq.ClusterInfo())
+			s.spawn(func() {
+				l.send(b.Frame())
+				s.seeNow(others, listed(b)...)
+			})
+			s.sleep(s.ctx, time.Duration(i)*100*time.Microsecond)
+			restart := s.begin(Crash(leader.name))
+			s.wait(4)
+			restart()
+			s.wait(4)
+		}
+	})
+}

@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"time"
 
 	"namesrv/cluster"
 	"namesrv/nameserver/answer"
@@ -39,10 +40,16 @@ func (s *Store) Since(ctx context.Context) uint64 {
 // OrAlone runs a change that a broker has asked for. If the log does not take it in time, OrAlone runs it again with the store for
 // the copy. It does so at once while the journal has earlier changes of the group, because their order matters. The key of
 // the broker can be "".
+//
+// A change that was lost with a leader first goes to the next one, if there is time. Otherwise, a healthy cluster would acknowledge
+// what its other peers do not know. The repetition is safe, because brokers send each change to all peers anyway.
 func OrAlone[T any](ctx context.Context, s *Store, group, key string, change func(context.Context, *Store) (T, error)) (T, error) {
-	since := s.Since(ctx)
+	since, began := s.Since(ctx), time.Now()
 	if !s.Tables.Copy.hear(group, key) {
 		result, err := change(ctx, s)
+		if errors.Is(err, cluster.ErrUnknownOutcome) && s.keepsJournal() && time.Since(began) < mostOf(ctx) {
+			result, err = change(ctx, s)
+		}
 		if !errors.Is(err, cluster.ErrNoLeader) && !errors.Is(err, cluster.ErrUnknownOutcome) && !errors.Is(err, context.DeadlineExceeded) || !s.keepsJournal() {
 			return result, err
 		}
