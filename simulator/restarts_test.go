@@ -93,22 +93,27 @@ func TestRestartedAlone(t *testing.T) {
 	}
 }
 
-// TestRegistrationIsLostWithTheLeader promises that a peer which gets a new leader in time stores a registration before it
+// TestChangeIsLostWithTheLeader promises that a peer which gets a new leader in time stores a broker's change before it
 // acknowledges it. The leader dies at each moment of the way to the log.
-func TestRegistrationIsLostWithTheLeader(t *testing.T) {
+func TestChangeIsLostWithTheLeader(t *testing.T) {
 	playStory(t, threePeers, 50, func(s story) {
-		for i := range 30 {
+		crashDuring := func(request *rocketmq.Frame, after time.Duration, wants ...sight) {
 			leader, others := s.roles("leader")
-			b, l := invent(i, time.Hour), s.dial(others[0]).send(rocketmq.ClusterInfo())
+			l := s.dial(others[0]).send(rocketmq.ClusterInfo())
 			s.spawn(func() {
-				l.send(b.Frame())
-				s.seeNow(others, listed(b)...)
+				l.send(request)
+				s.seeNow(others, wants...)
 			})
-			s.sleep(s.ctx, time.Duration(i)*100*time.Microsecond)
+			s.sleep(s.ctx, after)
 			restart := s.begin(Crash(leader.name))
 			s.wait(4)
 			restart()
 			s.wait(4)
+		}
+		for i := range 20 {
+			b, after := invent(i, time.Hour), time.Duration(i)*100*time.Microsecond
+			crashDuring(b.Frame(), after, listed(b)...)
+			crashDuring(b.Unregister(), after, unlisted(b.Addr))
 		}
 	})
 }

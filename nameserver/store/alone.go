@@ -44,13 +44,14 @@ func (s *Store) Since(ctx context.Context) uint64 {
 // A change that was lost with a leader first goes to the next one, if there is time. Otherwise, a healthy cluster would acknowledge
 // what its other peers do not know. The repetition is safe, because brokers send each change to all peers anyway.
 func OrAlone[T any](ctx context.Context, s *Store, group, key string, change func(context.Context, *Store) (T, error)) (T, error) {
-	since, began := s.Since(ctx), time.Now()
+	since, lastTry := s.Since(ctx), time.Now().Add(min(mostOf(ctx), answer.RequestLimit))
 	if !s.Tables.Copy.hear(group, key) {
 		result, err := change(ctx, s)
-		if errors.Is(err, cluster.ErrUnknownOutcome) && s.keepsJournal() && time.Since(began) < mostOf(ctx) {
+		for s.goesToJournal(err) && !s.Group.IsAlone() && time.Now().Before(lastTry) {
+			time.Sleep(20 * time.Millisecond)
 			result, err = change(ctx, s)
 		}
-		if !errors.Is(err, cluster.ErrNoLeader) && !errors.Is(err, cluster.ErrUnknownOutcome) && !errors.Is(err, context.DeadlineExceeded) || !s.keepsJournal() {
+		if !s.goesToJournal(err) {
 			return result, err
 		}
 	}
@@ -58,4 +59,9 @@ func OrAlone[T any](ctx context.Context, s *Store, group, key string, change fun
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), answer.RequestLimit) // the first attempt may have used up the time
 	defer cancel()
 	return change(context.WithValue(ctx, sinceKey{}, since), s.onCopy)
+}
+
+// goesToJournal reports whether the journal may take a change that has failed with the given error.
+func (s *Store) goesToJournal(err error) bool {
+	return (errors.Is(err, cluster.ErrNoLeader) || errors.Is(err, cluster.ErrUnknownOutcome) || errors.Is(err, context.DeadlineExceeded)) && s.keepsJournal()
 }
