@@ -169,3 +169,15 @@ func TestRestartIsSeenInTwoParts(t *testing.T) {
 func TestDemotedWhileTheDiskIsFull(t *testing.T) {
 	play(t, Layout{Voters: 3, Groups: []Group{{Mode: Acting, Slaves: 1, Knows: "n2"}, {}}}, DiskFull("n2").At(100).For(140), ChangeRole("n2").At(130))
 }
+
+// TestSlowPeerWithAJournalAnswersInTime promises that the waits of one query do not add up to the client's timeout. The disk is
+// just so slow that the peer is alone only now and then.
+func TestSlowPeerWithAJournalAnswersInTime(t *testing.T) {
+	for _, write := range []float64{0.9, 1.1, 1.9} {
+		steps := []Step{CreateTopic("e").At(60), DeleteTopic("e").At(70), DiskSlow("n2", write).At(80).For(100)}
+		for at := 81.0; at < 180; at += 0.7 {
+			steps = append(steps, CreateTopic(groupName(int(at)%4)).At(at))
+		}
+		play(t, fleet, steps...)
+	}
+}

@@ -128,10 +128,19 @@ func (s *Store) Refresh(done func(current bool)) {
 	s.Group.AfterReadIndex(func(err error) { done(err == nil) })
 }
 
+// copyPatience is how long a read of the copy waits for a read index. Its query may have waited 2 s for another one, and
+// clients give up after 3 s.
+const copyPatience = 400 * time.Millisecond
+
 // Read returns the tables for routes and lists: the copy while there is one, and otherwise the result of ReadStored.
 func (s *Store) Read(ctx context.Context) (View, error) {
-	v, err := s.ReadStored(ctx)
-	if err != nil || !s.Tables.Copy.IsInUse() {
+	if s.Tables.Copy.IsInUse() && s.Group.HasLastKnownState() {
+		brief, cancel := context.WithTimeout(ctx, copyPatience)
+		defer cancel()
+		if _, err := s.ReadStored(brief); err != nil {
+			s.Unconfirmed.Add(1)
+		}
+	} else if v, err := s.ReadStored(ctx); err != nil || !s.Tables.Copy.IsInUse() {
 		return v, err
 	}
 	markUnconfirmed(ctx)
@@ -206,6 +215,11 @@ func LookUp[T any](ctx context.Context, s *Store, read func(context.Context) (Vi
 	}
 	if err != nil || found || v.current {
 		return result, found, err
+	}
+	if v.Source != s.source {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, copyPatience)
+		defer cancel()
 	}
 	_, err = s.Current(ctx)
 	if err == nil || v.Source != s.source {
