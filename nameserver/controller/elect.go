@@ -148,7 +148,7 @@ func (h *Handlers) choose(ctx context.Context, set *elections.Set, known map[int
 	case len(set.InSync) == 0:
 		return 0, nobody // another broker can have more messages: the one with the longest log must become the first master
 	}
-	winner, ok := choose(ctx, h.Brokers, h.Store.State(), set, known)
+	winner, ok := choose(ctx, h.Brokers, h.Store.State(), set, electable(set, known, h.Group.FeatureLevel()))
 	if !ok {
 		return 0, nobody
 	}

@@ -79,14 +79,20 @@ func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers Brokers, set *el
 	return h.hasMaster(set, known) || h.masterAnswers(ctx, brokers, set, known)
 }
 
+// electable leaves out the brokers that have just begun to hang during a handover, because they would lock out an old master
+// that returns. Below fsm.CheckedHandoverLevel, some peers do not report Status.Beating, so its absence proves nothing.
+func electable(set *elections.Set, known map[int64]Status, level uint32) map[int64]Status {
+	if set.IsHandingOver() && level >= fsm.CheckedHandoverLevel {
+		known = maps.Clone(known)
+		maps.DeleteFunc(known, func(_ int64, s Status) bool { return !s.Beating })
+	}
+	return known
+}
+
 // choose returns the broker that should become master: the one that a handover has chosen, or else the one with the longest
 // log of all living brokers that have every acknowledged message. If there is none and enableElectUncleanMaster is set, it
 // chooses from all living brokers. ok is false if nobody can become master.
 func choose(ctx context.Context, brokers Brokers, state *fsm.State, set *elections.Set, known map[int64]Status) (winner candidate, ok bool) {
-	if set.IsHandingOver() { // the old master may still return, so a broker that has just begun to hang must not lock it out
-		known = maps.Clone(known)
-		maps.DeleteFunc(known, func(_ int64, s Status) bool { return !s.Beating })
-	}
 	if chosen, ok := successor(set, known, state.Options().EnableElectUncleanMaster); ok {
 		return chosen, true
 	}

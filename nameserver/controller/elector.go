@@ -195,7 +195,7 @@ func (l *leader) replaceMaster(ctx context.Context, name string, known map[int64
 // elect chooses the next master of a group, and tells the brokers. It returns false if no broker can become master.
 func (l *leader) elect(ctx context.Context, set *elections.Set, known map[int64]Status) bool {
 	state, name := l.tables.State(), set.Name
-	winner, ok := choose(ctx, l.notices.brokers, state, set, known)
+	winner, ok := choose(ctx, l.notices.brokers, state, set, electable(set, known, l.node.FeatureLevel()))
 	if !ok {
 		l.fail("a broker group has no master: none of the brokers that have all acknowledged messages is alive. Start one of them", "broker", name, "ids", set.InSync)
 		return false
