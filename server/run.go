@@ -14,6 +14,7 @@ import (
 
 const (
 	leaderTimeout   = 5 * time.Second  // how long a restarted peer searches for a leader before it serves clients anyway
+	catchUpTimeout  = 30 * time.Second // the same while it is applying log entries
 	transferTimeout = 3 * time.Second  // time limit for transferring leadership to another peer
 	drainTimeout    = 5 * time.Second  // time limit for requests in progress when the server stops
 	closeTimeout    = time.Second      // time limit for closing connections when the peer cannot answer any more

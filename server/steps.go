@@ -15,30 +15,42 @@ var ErrRemoved = errors.New("this peer was removed from its cluster")
 
 // waitUntilCurrent waits until this peer has applied all committed log entries, or until ctx ends. A new peer first
 // waits until it belongs to a cluster, however long that takes. After that, the peer waits for at most leaderTimeout,
-// because some clients try only this peer until it answers.
+// because some clients try only this peer until it answers. While it is applying log entries, it waits up to catchUpTimeout.
 func (p *runningPeer) waitUntilCurrent(ctx context.Context) {
 	if !p.node.WasMember() && p.node.Formed(ctx) != nil {
 		<-ctx.Done() // ctx also ends after a failure of the Raft member
 		return
 	}
-	limit, cancel := context.WithTimeout(ctx, leaderTimeout)
-	defer cancel()
-	for limit.Err() == nil {
-		if _, err := p.node.ReadIndex(limit); err == nil {
+	for began := time.Now(); ctx.Err() == nil && time.Since(began) < catchUpTimeout; {
+		applied := p.node.Applied()
+		if p.canServeWithin(ctx, time.Second) {
 			return
 		}
-		if alone := p.node.Status().Alone; alone != nil && alone.Cause.IsDisk() && p.node.HasLastKnownState() {
-			return // no election can help
-		}
-		select {
-		case <-time.After(pollInterval):
-		case <-limit.Done():
+		if time.Since(began) >= leaderTimeout && p.node.Applied() == applied {
+			break
 		}
 	}
 	if ctx.Err() == nil {
 		p.cfg.Logger.Warn("no leader yet: serving clients, but many requests will fail until there is one",
 			"has_last_known_state", p.node.HasLastKnownState(), "index", p.node.Applied())
 	}
+}
+
+// canServeWithin reports whether this peer becomes current in the given time, or has a fault that no election can help.
+func (p *runningPeer) canServeWithin(ctx context.Context, limit time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for ctx.Err() == nil {
+		_, err := p.node.ReadIndex(ctx)
+		if alone := p.node.Status().Alone; err == nil || alone != nil && alone.Cause.IsDisk() && p.node.HasLastKnownState() {
+			return true
+		}
+		select {
+		case <-time.After(pollInterval):
+		case <-ctx.Done():
+		}
+	}
+	return false
 }
 
 // serveClients opens the client port and returns when this peer must stop. The error is nil if ctx

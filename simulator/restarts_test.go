@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"bytes"
+	"strconv"
 	"testing"
 	"time"
 
@@ -115,5 +116,21 @@ func TestChangeIsLostWithTheLeader(t *testing.T) {
 			crashDuring(b.Frame(), after, listed(b)...)
 			crashDuring(b.Unregister(), after, unlisted(b.Addr))
 		}
+	})
+}
+
+// TestRestartedPeerCatchesUpFirst promises that a peer keeps its client port closed while it is catching up with a leader.
+func TestRestartedPeerCatchesUpFirst(t *testing.T) {
+	playStory(t, threePeers, 50, func(s story) {
+		late, others := s.roles("follower")
+		restart, l, b := s.begin(Crash(late.name)), s.dial(others[0]), invent(1, time.Hour)
+		for i := range 4000 {
+			l.send(rocketmq.PutKV("backlog", "key", strconv.Itoa(i)))
+		}
+		l.send(b.Frame())
+		defer s.begin(DiskSlow(late.name, 0.8))()
+		defer s.keep([]*peer{late}, listed(b)...)()
+		restart()
+		s.wait(20)
 	})
 }
