@@ -105,7 +105,7 @@ type brokerWriter struct {
 
 func (w *brokerWriter) write(ctx context.Context, p *Pool, turn int) {
 	name := fmt.Sprintf("writer-%d-%d", w.id, w.failures)
-	r := rocketmq.Registration{Cluster: "writers", Broker: name, Addr: fmt.Sprintf("239.8.%d.%d:10911", w.failures, w.id+1),
+	r := rocketmq.Registration{Cluster: "writers", Broker: name, Addr: fmt.Sprintf("239.8.%d.%d:%d", w.failures%256, w.id+1, 10911+w.failures/256),
 		Topics: []string{name, name + "-more"}, Queues: turn + 1, Counter: int64(turn + 1)}
 	if rocketmq.ErrorOf(p.Call(ctx, w.addr(w.id+turn), r.Frame())) != nil {
 		w.failures++ // the failed registration may still take effect after a later one, so continue with another broker
@@ -135,7 +135,7 @@ func (w *Writers) read(stale bool, what string, answer *rocketmq.Frame) {
 	defer w.mu.Unlock()
 	w.reads++
 	if stale {
-		w.stale = append(w.stale, fmt.Sprintf("%s: code %d %v %.200s", what, answer.Code, answer.Fields, answer.Body))
+		w.stale = append(w.stale, fmt.Sprintf("%s: code %d %q %v %.200s", what, answer.Code, answer.Remark, answer.Fields, answer.Body))
 	}
 }
 
