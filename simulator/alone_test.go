@@ -181,3 +181,8 @@ func TestSlowPeerWithAJournalAnswersInTime(t *testing.T) {
 		play(t, fleet, steps...)
 	}
 }
+
+// TestOnlyPeerOfABrokerIsCutOff promises that the majority keeps the broker for two minutes after its last registration.
+func TestOnlyPeerOfABrokerIsCutOff(t *testing.T) {
+	play(t, Layout{Voters: 3, Groups: []Group{{Mode: Controlled, Slaves: 1, Knows: "n2"}, {}}}, CutOneWay("n2", "*").At(100).For(157))
+}

@@ -87,6 +87,8 @@ func mayLack(r route, b *brokerRun, l *listing) bool {
 		return true // the peer is alone, and could not reach the broker
 	case b.orphaned.After(since) && latest(b.unreached[l.from], l.from.detached).After(since.Add(-passOnTime)):
 		return true // the leader could reach the broker neither itself nor through its peer
+	case l.from != r.from && l.from.detached.After(l.asked) && time.Since(l.asked) > 2*time.Minute:
+		return true // for two minutes, it has sent only heartbeats, to a peer that was cut off from the leader
 	case b.group.Mode == Controlled && l.ID == 0 && (l.Epoch < b.group.epoch || master != "" && master != b.addr):
 		return true // another master has been elected
 	case b.group.Mode == Controlled && b.lastID == 0 && l.ID != 0 && master != "" && master != b.addr:
