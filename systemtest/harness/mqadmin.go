@@ -38,7 +38,7 @@ func runMQAdmin(t *testing.T, v rocketmq.Version, commands [][]string) (outs []s
 	if v == rocketmq.V550 {
 		var batch []rocketmq.AdminCommand
 		for _, args := range commands {
-			batch = append(batch, rocketmq.AdminCommand{Args: args})
+			batch = append(batch, rocketmq.AdminCommand{Args: args, Limit: 2 * time.Minute})
 		}
 		outs, err := rocketmq.MQAdminBatch(ctx, batch)
 		if err != nil {
