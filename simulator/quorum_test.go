@@ -155,3 +155,22 @@ func (s story) awaitComparison() {
 		})
 	}
 }
+
+// TestReplacedBrokerStaysAway promises that a peer which is alone does not show a replaced broker again when its successor has
+// ended, too. A hidden broker that returns makes the peer apply its journal anew.
+func TestReplacedBrokerStaysAway(t *testing.T) {
+	playStory(t, threePeers, 50, func(s story) {
+		lone, first, second, sleeper := s.peers[2:], invent(1, 0), invent(1, 0), invent(2, 5*time.Second)
+		second.Addr, second.Counter = "239.9.1.1:10911", 2
+		old := s.registerAt(first, lone...)
+		defer s.begin(Crash("n0"), Crash("n1"))()
+		s.awaitAlone(lone[0])
+		moved := s.registerAt(second, lone...)
+		defer s.keep(lone, unlisted(first.Addr))()
+		closeLines(append(old, moved...)...)
+		s.registerAt(sleeper, lone...)
+		s.see(30, lone, unlisted(second.Addr), unlisted(sleeper.Addr))
+		s.registerAt(sleeper, lone...)
+		s.wait(5)
+	})
+}

@@ -45,7 +45,7 @@ type Entry struct {
 	fsm.Late
 	At     time.Time
 	Policy string // the access policy that has allowed it
-	// IsSilence marks the removal of a broker that this peer no longer hears. It only hides the broker, and never reaches the log.
+	// IsSilence marks the removal of a broker that this peer no longer hears, or that was displaced. It only hides the broker, and never reaches the log.
 	IsSilence bool
 	IsDoubted atomic.Bool // the leader has got the entry, but the broker has not answered accordingly
 
@@ -146,6 +146,7 @@ func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, er
 	}
 	isReplaced := func(old *Entry) bool { return !isSilence && late.Replaces(old.Late, time.Since(old.At) > repeatTime) }
 	c.journal[late.Group] = append(slices.DeleteFunc(c.journal[late.Group], isReplaced), e)
+	c.hideDisplacedLocked(e, built.state, next)
 	if built.from.HasOvertaken(late) {
 		c.buildLocked()
 	} else {
@@ -156,6 +157,23 @@ func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, er
 	default:
 	}
 	return res, nil
+}
+
+// hideDisplacedLocked hides the brokers whose place an entry has taken. Otherwise, they would return when the end of their
+// successor replaces that entry.
+func (c *Copy) hideDisplacedLocked(by *Entry, before, after *fsm.State) {
+	if before.Broker(by.Group) == nil {
+		return
+	}
+	for l := range before.LivesOf(before.Broker(by.Group)) {
+		if key := fsm.Key(l.Cluster, l.Broker, l.Addr); key != by.Key && after.LiveByKey(key) == nil {
+			removal := fsm.Removal{Key: key, Registered: l.Registered, Why: "another broker has registered with its id"}
+			if end, err := fsm.DecodeLate(fsm.EncodeRemove([]fsm.Removal{removal}), by.Since); err == nil {
+				c.index++
+				c.journal[by.Group] = append(c.journal[by.Group], &Entry{Late: end, At: by.At, IsSilence: true, index: c.index})
+			}
+		}
+	}
 }
 
 // Park keeps an unregistration that the leader has refused, because the broker runs again. It returns to the journal before the
