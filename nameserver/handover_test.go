@@ -22,7 +22,8 @@ import (
 // slowMaster lets a test decide when and how the first broker answers the request to step down.
 type slowMaster struct {
 	*brokerCalls
-	isAsked func() bool // reports whether a notice to the first broker is this request
+	test    context.Context // ends the notices that still wait for a hung broker
+	isAsked func() bool     // reports whether a notice to the first broker is this request
 	asked   chan *protocol.Command
 	answer  chan protocol.Code
 
@@ -30,6 +31,9 @@ type slowMaster struct {
 }
 
 func (m *slowMaster) InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(m.test, cancel)()
 	if addr == "host:2" && m.secondHangs.Load() {
 		<-ctx.Done()
 		return nil, ctx.Err()
@@ -70,7 +74,7 @@ type electResult struct {
 func beginHandover(t *testing.T) *handoverRig {
 	r := &handoverRig{controllerRig: newControllerRig(t, 2), result: make(chan electResult, 1)}
 	r.registerGroup()
-	r.master = &slowMaster{brokerCalls: r.calls, asked: make(chan *protocol.Command, 4), answer: make(chan protocol.Code),
+	r.master = &slowMaster{brokerCalls: r.calls, test: t.Context(), asked: make(chan *protocol.Command, 4), answer: make(chan protocol.Code),
 		isAsked: func() bool { return r.tables.State().ElectionGroup("g").IsHandingOver() }}
 	r.group.suspects = func(*peerpb.Suspects) {} // each leader finds the handover by its scan
 	go func() {
