@@ -33,8 +33,8 @@ func TestChaos(t *testing.T) {
 	wg.Wait()
 }
 
-// seedsAtOnce is how many seeds run at the same time. Each has its own network and disks, and mostly waits.
-const seedsAtOnce = 4
+// seedsAtOnce is how many seeds run at the same time. Each has its own network and disks, and needs almost one processor.
+const seedsAtOnce = 2
 
 func runSeed(t *testing.T, o options) {
 	v, err := run(harness.Context(t, o.duration+6*time.Minute), o)

@@ -61,7 +61,7 @@ func fetchBody(ctx context.Context, n *harness.Node, f *rocketmq.Frame) (out []b
 }
 
 // sameAnswers checks that all peers answer requests with the same bytes. If the answers differ, it repeats the request
-// for some seconds, because the peers do not remove a silent broker at exactly the same moment.
+// for the 35 s of docs/guarantees.md. These brokers can answer after they have unregistered, so a journal keeps them for 15 s.
 func sameAnswers(ctx context.Context, c *harness.Cluster) (compared int, err error) {
 	raw, err := fetchBody(ctx, c.Nodes[0], rocketmq.AllTopics())
 	if err != nil {
@@ -74,7 +74,7 @@ func sameAnswers(ctx context.Context, c *harness.Cluster) (compared int, err err
 		return 0, err
 	}
 	for _, f := range harness.ReadRequests(all.TopicList) {
-		sctx, cancel := context.WithTimeout(ctx, 15*time.Second)
+		sctx, cancel := context.WithTimeout(ctx, 35*time.Second)
 		err := harness.Poll(sctx, func() error {
 			answer, err := harness.SameAnswer(sctx, c.Clients(), f)
 			if err == nil && answer.Code == rocketmq.TopicNotExist {
