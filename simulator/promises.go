@@ -189,6 +189,9 @@ func (w *world) checkElected(g *group, r reply) {
 	if err != nil {
 		w.broken(getsMaster, g.name, "the answer about %s cannot be read: %v", g, err)
 	} else if e.Master != 0 {
+		if g.isAhead && r.asked.After(w.setBack) && g.hasGoneBackTo(e.Epoch) {
+			g.epoch = e.Epoch // exception: nobody could tell the peers of the election that was lost with a volume
+		}
 		g.isAhead = g.isAhead && (e.Epoch < g.epoch || r.asked.Before(w.setBack) || g.master() == nil || g.master().addr != e.Addr)
 		w.checkOneMaster(g, e)
 	}

@@ -105,6 +105,13 @@ func (w *world) loseAfter(m moment) {
 	}
 }
 
+// hasGoneBackTo reports whether a broker is master in an earlier epoch, and no running broker knows a later one.
+func (g *group) hasGoneBackTo(epoch int) bool {
+	leads := func(b *broker) bool { return b.isAlive() && b.run.role == 0 && b.run.epoch == epoch }
+	knowsMore := func(b *broker) bool { return b.run.ended.IsZero() && b.run.epoch > epoch }
+	return epoch < g.epoch && slices.ContainsFunc(g.brokers, leads) && !slices.ContainsFunc(g.brokers, knowsMore)
+}
+
 // replaceRetired does what the last message of a retired peer says.
 func (p *peer) replaceRetired() {
 	restart := p.halt(killed)

@@ -154,3 +154,28 @@ func TestFormerMasterStartsAfterARestore(t *testing.T) {
 		s.seeNow(s.peers, sight{topic: "a", has: `"0":"` + real.addr})
 	})
 }
+
+// TestNoBrokerRemembersTheLostElection shows why docs/backup.md names an order: the broker that starts first becomes master.
+func TestNoBrokerRemembersTheLostElection(t *testing.T) {
+	for first, name := range []string{"former master first", "new master first"} {
+		t.Run(name, func(t *testing.T) {
+			playStory(t, controlled, 80, func(s story) {
+				g := s.group("a")
+				s.begin(Copy("n0"))
+				var masters []string
+				var restarts []func()
+				for range g.brokers {
+					masters = append(masters, g.master().addr)
+					restarts = append(restarts, s.begin(Crash(g.master().name)))
+					s.wait(20)
+				}
+				s.begin(SetBack("n0"))()
+				restarts[first]()
+				s.within(35, "the first broker is master", func() bool { return g.master() != nil })
+				restarts[1-first]()
+				s.wait(followTime.Seconds() + 10)
+				s.seeNow(s.peers, sight{topic: "a", has: `"0":"` + masters[first]})
+			})
+		})
+	}
+}
