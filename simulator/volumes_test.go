@@ -179,3 +179,17 @@ func TestNoBrokerRemembersTheLostElection(t *testing.T) {
 		})
 	}
 }
+
+// TestOnlyASlaveRemembersTheLostElection promises that the order in docs/backup.md also gives a group of three a master.
+func TestOnlyASlaveRemembersTheLostElection(t *testing.T) {
+	playStory(t, Layout{Voters: 1, Groups: []Group{{Mode: Controlled, Slaves: 2}, {}}}, 80, func(s story) {
+		g := s.group("a")
+		s.begin(Copy("n0"), Crash(g.master().name))
+		s.wait(20)
+		restartPeer := s.begin(SetBack("n0"))
+		restartMaster := s.begin(Crash(g.master().name))
+		restartPeer()
+		restartMaster()
+		s.within(35, "a broker is master", func() bool { return g.master() != nil })
+	})
+}
