@@ -66,6 +66,9 @@ func (l Late) registration() *Registration {
 	return c.r
 }
 
+// CanJoin reports whether the command is a registration that an unknown broker may send: an incremental one is refused.
+func (l Late) CanJoin() bool { return l.registration() != nil && len(l.registration().Topics) > 1 }
+
 func (l Late) hasTopic(name string) bool {
 	if r := l.registration(); r != nil { // EncodeRegister has sorted the topics
 		_, found := slices.BinarySearchFunc(r.Topics, name, func(t protocol.TopicConfig, name string) int { return cmp.Compare(t.Name, name) })
@@ -103,7 +106,7 @@ func (s *State) HasOvertaken(l Late) bool {
 		live := s.LiveByKey(l.Key)
 		return live != nil && live.Registered > l.Since
 	case registerCommand:
-		if s.knowsBetter(c.r, l.Since) {
+		if rest := s.restOf(c.r, l.Since); rest != c.r && len(rest.Topics) == 0 || s.knowsBetter(rest, l.Since) {
 			return true
 		}
 	case registerTopicCommand:
@@ -165,12 +168,57 @@ func (s *State) knowsBetter(r *Registration, since uint64) bool {
 	return false
 }
 
+// restOf returns what a late registration still adds after its master has registered a newer version: the topics that the tables
+// lack, because the newer registration may have been an incremental one. In all other cases, it returns r.
+func (s *State) restOf(r *Registration, since uint64) *Registration {
+	l, ours := s.Live(r.Cluster, r.Broker, r.Addr), r.DataVersion
+	if l == nil || l.Registered <= since || l.ID != masterID || r.ID != masterID || s.options.DeleteTopicWithBrokerRegistration {
+		return r
+	}
+	if theirs := l.DataVersion; theirs.StateVersion != ours.StateVersion || theirs.Timestamp < ours.Timestamp || theirs.Counter <= ours.Counter {
+		return r
+	}
+	g, rest := s.Broker(r.Broker), *r
+	of, _ := s.index.Get(r.Broker)
+	rest.Topics = remaining(r.Topics, func(t protocol.TopicConfig) bool { return of.topics.Has(t.Name) })
+	rest.Mappings = remaining(r.Mappings, func(m protocol.QueueMapping) bool { return of.topics.Has(m.Topic) })
+	rest.DataVersion, rest.HAServerAddr, rest.TimeoutMillis, rest.Declared = l.DataVersion, l.HAServerAddr, l.TimeoutMillis, l.Declared
+	if rest.Zone, rest.HasFilters, rest.Acting = g.Zone, false, ActingFalse; g.Acting {
+		rest.Acting = ActingTrue
+	}
+	return &rest
+}
+
+// KeepsWipeAfter reports whether the log has missed the end of a master, whose restart would have ended a wipe. The result is false
+// if the history no longer shows that, so it must not decide the effect of a command.
+func (s *State) KeepsWipeAfter(end Late) bool {
+	l := s.LiveByKey(end.Key)
+	if l == nil || l.ID != masterID {
+		return false
+	}
+	isAboutIt := func(e *history.Event) bool {
+		return e.Broker == l.Broker && (e.Kind == history.Permission || e.Kind == history.Broker && e.Address == l.Addr)
+	}
+	if l.Registered > end.Since && (s.history.Dropped() > end.Since || slices.ContainsFunc(s.history.After(end.Since), isAboutIt)) {
+		return false
+	}
+	of, _ := s.index.Get(l.Broker)
+	for name := range of.topics.All() {
+		if e, _ := s.Topic(name).entryOf(l.Broker, 0); e != nil && e.Settings != e.Declared {
+			return true
+		}
+	}
+	return false
+}
+
 // WithLate returns the state after a late command that has not been overtaken. Outside of [FSM.Apply], s must come from
 // [State.Fork] or from this method, and can be used only once, because the versions of a history share one array.
 func (s *State) WithLate(l Late, index uint64, millis int64) (*State, Result) {
 	c := l.decoded
 	if end, isEnd := c.command.(removeCommand); isEnd && s.LiveByKey(l.Key) != nil {
 		c.command = removeCommand{{Key: l.Key, Registered: s.LiveByKey(l.Key).Registered, Why: end[0].Why}} // the peer knew another index
+	} else if r := l.registration(); r != nil {
+		c.command = registerCommand{s.restOf(r, l.Since)}
 	}
 	return s.with(c, index, millis)
 }

@@ -89,9 +89,7 @@ func (k *Keeper) handOver(ctx context.Context, entries []*store.Entry) error {
 			continue
 		}
 		if e.Settle(receipt.Index); e.IsEnd() && e == last[e.Key] {
-			if ended = append(ended, e.Key); slices.Contains(receipt.Doubted, e.Key) {
-				k.copy.Park(e.Key)
-			}
+			ended = append(ended, e.Key)
 		}
 	}
 	k.reportGone(ctx, ended) // the log may have refused the end, and nobody repeats one

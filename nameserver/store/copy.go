@@ -27,7 +27,7 @@ type Copy struct {
 
 	mu      sync.Mutex          // this mutex guards the fields below, and all changes of built
 	journal map[string][]*Entry // by broker name, the oldest first
-	parked  map[string]uint64   // log index of a registration, by its key; see Park
+	ends    map[string]fsm.Late // the last end of each broker, by its key; see restart.go
 	index   uint64              // of the newest entry
 }
 
@@ -65,7 +65,7 @@ func (e *Entry) IsSettledAt(index uint64) bool {
 func (e *Entry) IsPending() bool { return !e.IsSilence && e.settled.Load() == 0 }
 
 func newCopy(stored Source) *Copy {
-	return &Copy{stored: stored, grown: make(chan struct{}, 1), journal: make(map[string][]*Entry), parked: make(map[string]uint64)}
+	return &Copy{stored: stored, grown: make(chan struct{}, 1), journal: make(map[string][]*Entry), ends: make(map[string]fsm.Late)}
 }
 
 // IsInUse reports whether the journal has entries. Otherwise, the copy is the stored tables.
@@ -138,16 +138,17 @@ func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, er
 	if late.IsEnd() && !late.Ends(built.state) {
 		return fsm.Result{Code: protocol.Success}, nil
 	}
-	c.index = max(c.index, since) + 1
+	c.index = max(c.index, since) + 2 // leaves room for a repeated end
 	e := &Entry{Late: late, At: time.Now(), Policy: built.from.AccessPolicy(), IsSilence: isSilence, index: c.index}
 	next, res := built.state.WithLate(late, e.index, e.At.UnixMilli())
 	if res.Code != protocol.Success || !res.Changed && (res.Conflict || next.Broker(late.Group) == nil) {
 		return res, nil
 	}
+	isRestart := c.trackRestartLocked(e)
 	isReplaced := func(old *Entry) bool { return !isSilence && late.Replaces(old.Late, time.Since(old.At) > repeatTime) }
 	c.journal[late.Group] = append(slices.DeleteFunc(c.journal[late.Group], isReplaced), e)
 	c.hideDisplacedLocked(e, built.state, next)
-	if built.from.HasOvertaken(late) {
+	if isRestart || built.from.HasOvertaken(late) {
 		c.buildLocked()
 	} else {
 		c.built.Store(&builtCopy{built.from, next, built.keepUntil})
@@ -176,32 +177,10 @@ func (c *Copy) hideDisplacedLocked(by *Entry, before, after *fsm.State) {
 	}
 }
 
-// Park keeps an unregistration that the leader has refused, because the broker runs again. It returns to the journal before the
-// broker's next registration, so that the restart still ends a wipe.
-func (c *Copy) Park(key string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	stored := c.stored.State()
-	maps.DeleteFunc(c.parked, func(key string, _ uint64) bool { return stored.LiveByKey(key) == nil })
-	if live := stored.LiveByKey(key); live != nil {
-		c.parked[key] = live.Registered
-	}
-}
-
-func (c *Copy) unpark(key string) {
-	c.mu.Lock()
-	registered := c.parked[key]
-	delete(c.parked, key)
-	c.mu.Unlock()
-	if registered != 0 { // Add ignores the command if the broker has registered anew elsewhere
-		_, _ = c.Add(fsm.EncodeRemove([]fsm.Removal{{Key: key, Registered: registered, Why: "unregistered: the broker was restarted"}}), registered, false)
-	}
-}
-
 // hear shows a broker again that was hidden for its silence, and reports whether its group has changes that must reach the
 // log before the next one.
 func (c *Copy) hear(group, key string) (mustQueue bool) {
-	if c.unpark(key); !c.IsInUse() {
+	if !c.IsInUse() {
 		return false
 	}
 	c.mu.Lock()
