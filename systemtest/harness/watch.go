@@ -72,6 +72,12 @@ func WatchBrokers(t *testing.T, brokers []rocketmq.Registration, addrs ...string
 	t.Cleanup(func() { cancel(); w.Wait() })
 	return func() Seen {
 		t.Helper()
+		Eventually(t, watchTimeout, "an answer about the brokers", func() error { // a short fault can end before the first one
+			if seen := w.Seen(); seen.Good+len(seen.Misses) == 0 {
+				return fmt.Errorf("%v", seen)
+			}
+			return nil
+		})
 		cancel()
 		seen := w.Wait()
 		t.Log(seen)
