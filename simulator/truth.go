@@ -55,6 +55,7 @@ type groupTruth struct {
 	lostEpoch int         // epochs up to this one may have been lost with a volume
 	isAhead   bool        // no peer has named the newest epoch since then
 	wasAhead  time.Time
+	couldTell bool // the master of that epoch has since reached a majority for calmTime
 	// restless: a name server could take the next registration for a new one, which ends a wipe as with Apache's server
 	restless time.Time
 
@@ -148,6 +149,9 @@ func (w *world) observe() {
 	for _, g := range w.groups {
 		if g.isAhead {
 			g.wasAhead = now
+			if m, since := g.master(), now.Add(-calmTime); m != nil && latest(w.setBack, w.shaken, m.started).Before(since) && m.reachesMajority(since) {
+				g.couldTell = true
+			}
 		}
 	}
 	voters := w.voters()

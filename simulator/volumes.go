@@ -92,7 +92,7 @@ func (w *world) loseAfter(m moment) {
 				f.unsure, f.lost = true, time.Now()
 			}
 		}
-		if g.Mode == Controlled && !g.changed.Before(m.at) {
+		if g.couldTell = false; g.Mode == Controlled && !g.changed.Before(m.at) {
 			g.lostEpoch, g.isAhead = g.epoch+1, true // a handover may have used the next one
 		}
 	}
@@ -105,11 +105,12 @@ func (w *world) loseAfter(m moment) {
 	}
 }
 
-// hasGoneBackTo reports whether a broker is master in an earlier epoch, and no running broker knows a later one.
+// hasGoneBackTo reports whether a broker is master in an earlier epoch, no running broker knows a later one, and the later
+// master has not had the time to tell the peers.
 func (g *group) hasGoneBackTo(epoch int) bool {
 	leads := func(b *broker) bool { return b.isAlive() && b.run.role == 0 && b.run.epoch == epoch }
 	knowsMore := func(b *broker) bool { return b.run.ended.IsZero() && b.run.epoch > epoch }
-	return epoch < g.epoch && slices.ContainsFunc(g.brokers, leads) && !slices.ContainsFunc(g.brokers, knowsMore)
+	return epoch < g.epoch && !g.couldTell && slices.ContainsFunc(g.brokers, leads) && !slices.ContainsFunc(g.brokers, knowsMore)
 }
 
 // replaceRetired does what the last message of a retired peer says.
