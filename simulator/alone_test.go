@@ -186,3 +186,27 @@ func TestSlowPeerWithAJournalAnswersInTime(t *testing.T) {
 func TestOnlyPeerOfABrokerIsCutOff(t *testing.T) {
 	play(t, Layout{Voters: 3, Groups: []Group{{Mode: Controlled, Slaves: 1, Knows: "n2"}, {}}}, CutOneWay("n2", "*").At(100).For(157))
 }
+
+// TestRegistrationOvertakesAnEnd promises that a restart ends a wipe, even if the broker first registers at peers that missed its end.
+func TestRegistrationOvertakesAnEnd(t *testing.T) {
+	play(t, fleet, withoutMajority(Wipe("d").At(80), Stop("d0").At(95).For(10), Cut("d0", "n2").At(104).For(60),
+		shows("n0", "/v1/topics/d/route", `"perm":6`, "error").At(200))...)
+}
+
+// TestNewTopicDoesNotDisplaceAJournal promises that a topic which only a journal has survives a newer, incremental registration.
+func TestNewTopicDoesNotDisplaceAJournal(t *testing.T) {
+	playStory(t, threePeers, 30, func(s story) {
+		lone, others := s.roles("follower")
+		b := invent(1, 2*time.Minute)
+		lines := s.registerAt(b, lone, others[0])
+		heal := s.begin(Cut(lone.name, others[0].name), Cut(lone.name, others[1].name))
+		s.awaitAlone(lone)
+		b.Counter, b.Topics = 2, append(b.Topics, "older")
+		lines[0].send(b.Frame())
+		b.Counter, b.Topics = 3, []string{"newer"}
+		lines[1].send(b.Frame())
+		defer s.keep([]*peer{lone}, sight{topic: "older", has: b.Addr})()
+		heal()
+		s.see(10, s.peers, sight{topic: "older", has: b.Addr}, sight{topic: "newer", has: b.Addr})
+	})
+}
