@@ -105,6 +105,11 @@ func EncodeWipeWrite(broker string) []byte { return encodeSetPerm(broker, false)
 // (read and write).
 func EncodeAddWrite(broker string) []byte { return encodeSetPerm(broker, true) }
 
+// EncodeEndWipe returns the command that gives the topics of a broker the permissions that it has registered. It needs [JournalLevel].
+func EncodeEndWipe(broker string) []byte {
+	return marshal(&fsmpb.Command{Version: JournalLevel, Kind: &fsmpb.Command_SetPerm{SetPerm: &fsmpb.SetPerm{Broker: broker, AsDeclared: true}}})
+}
+
 func encodeSetPerm(broker string, addWrite bool) []byte {
 	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_SetPerm{SetPerm: &fsmpb.SetPerm{Broker: broker, AddWrite: addWrite}}})
 }

@@ -117,6 +117,7 @@ func loadCommand(m *fsmpb.Command) (command, error) {
 	case *fsmpb.Command_RegisterTopic:
 		return loadRegisterTopic(kind.RegisterTopic)
 	case *fsmpb.Command_SetPerm:
+		kind.SetPerm.AsDeclared = kind.SetPerm.AsDeclared && m.Version >= JournalLevel
 		return setPermCommand{kind.SetPerm}, nil
 	case *fsmpb.Command_PutKv:
 		return putKVCommand{kind.PutKv}, nil

@@ -177,6 +177,9 @@ func brokersOf(t *Topic) string {
 }
 
 func (c setPermCommand) events(done effect) []*history.Event {
+	if c.AsDeclared {
+		return done.topicsOf(c.Broker, "the broker was restarted while a peer was alone")
+	}
 	if c.AddWrite {
 		return done.topicsOf(c.Broker, "a program gave the broker its write permission back")
 	}

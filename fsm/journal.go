@@ -66,9 +66,6 @@ func (l Late) registration() *Registration {
 	return c.r
 }
 
-// CanJoin reports whether the command is a registration that an unknown broker may send: an incremental one is refused.
-func (l Late) CanJoin() bool { return l.registration() != nil && len(l.registration().Topics) > 1 }
-
 func (l Late) hasTopic(name string) bool {
 	if r := l.registration(); r != nil { // EncodeRegister has sorted the topics
 		_, found := slices.BinarySearchFunc(r.Topics, name, func(t protocol.TopicConfig, name string) int { return cmp.Compare(t.Name, name) })
@@ -204,7 +201,7 @@ func (s *State) KeepsWipeAfter(end Late) bool {
 	}
 	of, _ := s.index.Get(l.Broker)
 	for name := range of.topics.All() {
-		if e, _ := s.Topic(name).entryOf(l.Broker, 0); e != nil && e.Settings != e.Declared {
+		if e, _ := s.Topic(name).entryOf(l.Broker, 0); e != nil && e.Settings.Perm != e.Declared.Perm {
 			return true
 		}
 	}

@@ -63,3 +63,29 @@ func TestRepeatedTopicReplacesItself(t *testing.T) {
 		t.Error("a request must replace exactly those for the same brokers")
 	}
 }
+
+func TestOlderRegistrationOnlyAddsTopics(t *testing.T) {
+	w := newWorld(t)
+	w.register(reg("a", 0, "A"))
+	l := late(t, EncodeRegister(reg("a", 0, "A", topics("t1", "t2", "t3"), version(0, 1, 2))), w.index)
+	w.register(reg("a", 0, "A", topics("t4"), version(0, 1, 3)))
+	w.apply(EncodeWipeWrite("a"))
+	w.apply(EncodeJournal([]Late{l}))
+	s := w.state()
+	if s.Topic("t3") == nil || s.Topic("t4") == nil || s.LiveByKey(l.Key).DataVersion.Counter != 3 || s.Topic("t1").Queue("a").Perm&permWrite != 0 {
+		t.Errorf("t1 %+v, t3 %v, t4 %v, broker %+v", s.Topic("t1").Queue("a"), s.Topic("t3"), s.Topic("t4"), s.LiveByKey(l.Key))
+	}
+}
+
+func TestEndOfAWipeKeepsReadOnlyTopics(t *testing.T) {
+	w, r := newWorld(t), reg("a", 0, "A", topics("t1", "t2"))
+	r.Topics[0].Perm, r.Topics[1].Perm = 4, 7
+	w.register(r)
+	w.apply(EncodeWipeWrite("a"))
+	w.apply(EncodeEndWipe("a"))
+	for _, want := range r.Topics {
+		if got := w.state().Topic(want.Name).Queue("a").Perm; got != want.Perm {
+			t.Errorf("%s has the permission %d, want %d", want.Name, got, want.Perm)
+		}
+	}
+}

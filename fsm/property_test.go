@@ -93,7 +93,7 @@ func drawStep(t *rapid.T, s *State, past []*Registration) step {
 		broker, add := drawBroker.Draw(t, "broker"), rapid.Bool().Draw(t, "add")
 		command, change := EncodeWipeWrite(broker), withoutWrite
 		if add {
-			command, change = EncodeAddWrite(broker), readWrite
+			command, change = EncodeAddWrite(broker), func(int32) int32 { return permReadWrite }
 		}
 		return step{
 			command: command,

@@ -84,21 +84,25 @@ func (c registerTopicCommand) commit(d *draft, changed []*QueueEntry, limit int6
 // of a broker. The count in the result includes topics that already had the permission, so
 // that a repeated request gets the same response.
 func (c setPermCommand) apply(s *State, _ uint64) (*State, Result) {
-	change := withoutWrite
-	if c.AddWrite {
-		change = readWrite
-	}
 	d := s.edit()
-	count := d.setPerm(c.Broker, change)
+	count := d.setPerm(c.Broker, c.permOf)
 	return d.commit(), Result{Code: protocol.Success, Count: count, Changed: d.dirty()}
+}
+
+func (c setPermCommand) permOf(e *QueueEntry) int32 {
+	switch {
+	case c.AsDeclared:
+		return e.Declared.Perm
+	case c.AddWrite:
+		return permReadWrite
+	}
+	return withoutWrite(e.Settings.Perm)
 }
 
 func withoutWrite(perm int32) int32 { return perm &^ permWrite }
 
-func readWrite(int32) int32 { return permReadWrite }
-
 // setPerm changes the permission of all queue entries of a broker and returns their number.
-func (d *draft) setPerm(broker string, change func(int32) int32) (count int) {
+func (d *draft) setPerm(broker string, change func(*QueueEntry) int32) (count int) {
 	if g := d.base.Broker(broker); g != nil {
 		broker = g.Name // share the memory of the name, because the estimated size of a queue entry includes no copy of it
 	}
@@ -115,14 +119,14 @@ func (d *draft) setPerm(broker string, change func(int32) int32) (count int) {
 
 // withPerm returns the topic with a changed permission on one broker. It returns the topic
 // itself if the permission stays the same.
-func (t *Topic) withPerm(entries *entrySource, change func(int32) int32) *Topic {
+func (t *Topic) withPerm(entries *entrySource, change func(*QueueEntry) int32) *Topic {
 	at, found := t.find(entries.broker, 0)
 	if !found {
 		return t
 	}
 	now := t.Queues[at]
 	want := now.Settings
-	want.Perm = change(want.Perm)
+	want.Perm = change(now)
 	if want == now.Settings {
 		return t
 	}

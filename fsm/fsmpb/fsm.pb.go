@@ -18,12 +18,11 @@
 package fsmpb
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1334,7 +1333,8 @@ func (x *RegisterTopic) GetQueues() *Queues {
 type SetPerm struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Broker        string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
-	AddWrite      bool                   `protobuf:"varint,2,opt,name=add_write,json=addWrite" json:"add_write,omitempty"` // false: remove the write permission
+	AddWrite      bool                   `protobuf:"varint,2,opt,name=add_write,json=addWrite" json:"add_write,omitempty"`       // false: remove the write permission
+	AsDeclared    bool                   `protobuf:"varint,3,opt,name=as_declared,json=asDeclared" json:"as_declared,omitempty"` // instead, each topic gets the permission that the broker has registered; from version 5 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1379,6 +1379,13 @@ func (x *SetPerm) GetBroker() string {
 func (x *SetPerm) GetAddWrite() bool {
 	if x != nil {
 		return x.AddWrite
+	}
+	return false
+}
+
+func (x *SetPerm) GetAsDeclared() bool {
+	if x != nil {
+		return x.AsDeclared
 	}
 	return false
 }
@@ -4235,10 +4242,12 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\rRegisterTopic\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x18\n" +
 	"\abrokers\x18\x02 \x03(\tR\abrokers\x12+\n" +
-	"\x06queues\x18\x03 \x01(\v2\x13.namesrv.fsm.QueuesR\x06queues\">\n" +
+	"\x06queues\x18\x03 \x01(\v2\x13.namesrv.fsm.QueuesR\x06queues\"_\n" +
 	"\aSetPerm\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x1b\n" +
-	"\tadd_write\x18\x02 \x01(\bR\baddWrite\"T\n" +
+	"\tadd_write\x18\x02 \x01(\bR\baddWrite\x12\x1f\n" +
+	"\vas_declared\x18\x03 \x01(\bR\n" +
+	"asDeclared\"T\n" +
 	"\x05PutKV\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1b\n" +

@@ -78,7 +78,11 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 	}
 	outcome, err := store.OrAlone(ctx, h.Store, r.who.broker, r.who.key(), func(ctx context.Context, s *store.Store) (fsm.RegisterOutcome, error) {
 		h = h.on(s) // the answer must come from the same tables
-		return h.registerBroker(ctx, r)
+		outcome, err := h.registerBroker(ctx, r)
+		if err == nil && outcome.Refused == "" {
+			err = s.FinishRestart(ctx, r.who.key())
+		}
+		return outcome, err
 	})
 	if errors.As(err, new(invalidBody)) {
 		return h.refuseInvalid(c, req, err)

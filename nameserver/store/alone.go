@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"namesrv/cluster"
-	"namesrv/fsm"
 	"namesrv/nameserver/answer"
 )
 
@@ -46,9 +45,7 @@ func (s *Store) Since(ctx context.Context) uint64 {
 // what its other peers do not know. The repetition is safe, because brokers send each change to all peers anyway.
 func OrAlone[T any](ctx context.Context, s *Store, group, key string, change func(context.Context, *Store) (T, error)) (T, error) {
 	since, lastTry := s.Since(ctx), time.Now().Add(min(mostOf(ctx), answer.RequestLimit))
-	mustQueue := s.Tables.Copy.hear(group, key)
-	owesEnd := s.Tables.Copy.owesEnd(key) && s.Group.FeatureLevel() >= fsm.JournalLevel
-	if !mustQueue && !owesEnd {
+	if !s.Tables.Copy.hear(group, key) {
 		result, err := change(ctx, s)
 		for s.goesToJournal(err) && !s.Group.IsAlone() && time.Now().Before(lastTry) {
 			time.Sleep(20 * time.Millisecond)

@@ -138,17 +138,17 @@ func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, er
 	if late.IsEnd() && !late.Ends(built.state) {
 		return fsm.Result{Code: protocol.Success}, nil
 	}
-	c.index = max(c.index, since) + 2 // leaves room for a repeated end
+	c.index = max(c.index, since) + 1
 	e := &Entry{Late: late, At: time.Now(), Policy: built.from.AccessPolicy(), IsSilence: isSilence, index: c.index}
 	next, res := built.state.WithLate(late, e.index, e.At.UnixMilli())
 	if res.Code != protocol.Success || !res.Changed && (res.Conflict || next.Broker(late.Group) == nil) {
 		return res, nil
 	}
-	isRestart := c.trackRestartLocked(e)
+	c.rememberEndLocked(e)
 	isReplaced := func(old *Entry) bool { return !isSilence && late.Replaces(old.Late, time.Since(old.At) > repeatTime) }
 	c.journal[late.Group] = append(slices.DeleteFunc(c.journal[late.Group], isReplaced), e)
 	c.hideDisplacedLocked(e, built.state, next)
-	if isRestart || built.from.HasOvertaken(late) {
+	if built.from.HasOvertaken(late) {
 		c.buildLocked()
 	} else {
 		c.built.Store(&builtCopy{built.from, next, built.keepUntil})
