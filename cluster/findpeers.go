@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/machine"
@@ -95,7 +98,12 @@ func (f *peerFinder) callMembers() error {
 	ctx, cancel := context.WithTimeout(n.ctx, n.limits.answer)
 	defer cancel()
 	others := n.members().Without(n.MemberID())
-	_, errs := n.collectStatuses(ctx, others)
+	errs := make([]error, len(others))
+	var calls sync.WaitGroup
+	for i, s := range others {
+		calls.Go(func() { errs[i] = f.call(ctx, s) })
+	}
+	calls.Wait()
 	f.runs = map[string]bool{n.MemberID(): true}
 	var contradicting machine.Members
 	for i, s := range others {
@@ -107,6 +115,20 @@ func (f *peerFinder) callMembers() error {
 		return n.retire(Contradicted, "a majority of the voters has committed other log entries, as after a restore of volumes")
 	}
 	return nil
+}
+
+// call returns nil if a member answers. A peer that is alone also repeats the handshake, because the logs may have parted
+// since the connection was opened.
+func (f *peerFinder) call(ctx context.Context, s raft.Server) error {
+	_, err := f.node.statusOf(ctx, s, 0)
+	if err == nil && f.node.IsAlone() {
+		if _, hangUp, err := f.node.network.Connect(ctx, string(s.ID), string(s.Address)); err == nil {
+			hangUp()
+		} else if errors.Is(err, peer.ErrOtherHistory) {
+			return err
+		}
+	}
+	return err
 }
 
 // judgeOther decides about a peer of another cluster at one of the given addresses.

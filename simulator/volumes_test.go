@@ -193,3 +193,9 @@ func TestOnlyASlaveRemembersTheLostElection(t *testing.T) {
 		s.within(35, "a broker is master", func() bool { return g.master() != nil })
 	})
 }
+
+// TestContradictionAppearsOnOpenConnections promises that a peer also retires if it has connected while the logs still agreed.
+func TestContradictionAppearsOnOpenConnections(t *testing.T) {
+	result := play(t, fleet, setBackAll(101, Cut("n0", "*").At(100).For(25), DiskFull("n1").At(101.001).For(22), DiskFull("n2").At(115).For(25))...)
+	hasLine(t, result, "n2 ", "exits")
+}
