@@ -19,12 +19,14 @@ import (
 const (
 	routesLimit = 40 * time.Second // a silent master has left the routes after this time
 	sendsLimit  = 75 * time.Second // producers ask for routes every 30 s, and a message takes up to 3 s to fail
+	// The Go client tries a message three times for 3 s, and waits 6 s for a paused name server before it asks the next.
+	goSendsLimit = routesLimit + (30+3*3+6)*time.Second
 	// The Apache name server needs up to 125 s, and its producers 33 s more.
 	faultLasts = 160 * time.Second
 )
 
 // TestMastersArePaused promises that masters which are paused directly after a registration leave the routes within
-// 40 s, and that no message fails after 75 s. When they continue, they are back within 2 s. See [scene] for the variants.
+// 40 s, and that no message fails after 75 s (Go: 85 s). When they continue, they are back within 2 s. See [scene] for the variants.
 func TestMastersArePaused(t *testing.T) {
 	s := startScene(t, rocketmq.V550)
 	s.play(t, func() { signal(t, s.masters, syscall.SIGSTOP) })
@@ -99,16 +101,21 @@ func (s *scene) play(t *testing.T, fault func()) {
 	gone("three peers", routesLimit, s.plain.Nodes)
 	gone("leader paused", routesLimit, headless)
 	gone("leader paused and setting off", 125*time.Second, off)
-	harness.Sleep(t, time.Until(since.Add(sendsLimit)))
-	early := failures(slices.Concat(s.ours, s.apache))
+	early := make([]int, len(before))
+	for i, p := range slices.Concat(s.ours, s.apache) {
+		wg.Go(func() {
+			harness.Sleep(t, time.Until(since.Add(p.limit)))
+			early[i] = p.failed()
+		})
+	}
 	harness.Sleep(t, time.Until(since.Add(faultLasts)))
 	wg.Wait()
 
 	for i, p := range slices.Concat(s.ours, s.apache) {
 		late := p.failed() - early[i]
-		t.Logf("%s: %d messages failed, %d of them after %v", p.name, p.failed()-before[i], late, sendsLimit)
+		t.Logf("%s: %d messages failed, %d of them after %v", p.name, p.failed()-before[i], late, p.limit)
 		if late > 0 && i < len(s.ours) {
-			t.Errorf("%s: messages failed after %v", p.name, sendsLimit)
+			t.Errorf("%s: messages failed after %v", p.name, p.limit)
 		}
 		if err := p.send(); err != nil {
 			t.Errorf("%s: %v", p.name, err)
@@ -138,8 +145,9 @@ func signal(t *testing.T, brokers []*rocketmq.Broker, sig syscall.Signal) {
 // producer sends one message after the other, with a pause of 100 ms and the default time limit of 3 s.
 type producer struct {
 	name   string
-	failed func() int   // counts the messages that have failed so far
-	send   func() error // sends one more message, to show that the producer still works
+	limit  time.Duration // no message may fail later than this after the fault
+	failed func() int    // counts the messages that have failed so far
+	send   func() error  // sends one more message, to show that the producer still works
 }
 
 func failures(producers []producer) (counts []int) {
@@ -173,8 +181,8 @@ func startProducers(t *testing.T, name string, v rocketmq.Version, nameServers [
 		}
 	})
 	return []producer{
-		{name + ", Java " + string(v), java.Failed, sendInJava},
-		{name + ", Go", func() int { return int(failed.Load()) }, sendInGo},
+		{name + ", Java " + string(v), sendsLimit, java.Failed, sendInJava},
+		{name + ", Go", goSendsLimit, func() int { return int(failed.Load()) }, sendInGo},
 	}
 }
 
