@@ -135,7 +135,7 @@ func ChangeRole(peer string) Step {
 // Replace starts a peer with an empty disk, and lets it replace its former self, if a majority remains.
 func Replace(peer string) Step {
 	return step("Replace", func(w *world) func() {
-		if p := w.peer(peer); w.memberChanges == 0 && (!p.isVoter || len(w.voters()) >= 3) {
+		if p := w.peer(peer); w.memberChanges == 0 && (!p.isVoter || len(w.voters()) >= 3 && !w.isRestoring()) {
 			restart := p.halt(killed)
 			p.empty()
 			restart()

@@ -91,8 +91,8 @@ func mayLack(r route, b *brokerRun, l *listing) bool {
 		return true // for two minutes, it has sent only heartbeats, to a peer that was cut off from the leader
 	case b.group.Mode == Controlled && l.ID == 0 && (l.Epoch < b.group.epoch || master != "" && master != b.addr):
 		return true // another master has been elected
-	case b.group.Mode == Controlled && b.lastID == 0 && l.ID != 0 && master != "" && master != b.addr:
-		return true // the same, but only other peers have got its registration as the master
+	case b.group.Mode == Controlled && b.masterEpoch() > l.Epoch && l.ID != 0 && master != "" && master != b.addr:
+		return true // the same, before the broker could register as the master at this peer
 	case b.group.wasAhead.After(since):
 		return true // a volume was set back, and the peers have yet to find out who is master
 	}

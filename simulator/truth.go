@@ -77,7 +77,6 @@ type brokerTruth struct {
 	ended     time.Time // or began to hang; zero while it runs
 	how       ending
 	wasBusy   bool                   // it waited for an answer at that time
-	lastID    int                    // in the registration that was answered last
 	goodbyes  map[*peerRun]time.Time // when peers have acknowledged its unregistration
 	dismissed time.Time              // when a peer that was not alone did
 	missed    time.Time              // when a linearizable answer first lacked it after its end
@@ -259,6 +258,16 @@ func (l *listing) holds(g *group) bool {
 	return atPeer.IsEstablished() && atPeer.Silence() < g.timeout()-sampleTime && (g.Mode != Plain || time.Since(l.asked) < g.timeout())
 }
 
+// masterEpoch returns the last epoch for which a broker was elected, or 0.
+func (b *broker) masterEpoch() (last int) {
+	for epoch, id := range b.group.masters {
+		if id == b.id {
+			last = max(last, epoch)
+		}
+	}
+	return last
+}
+
 // isRegistering reports whether a registration may still be on its way to the log.
 func (b *broker) isRegistering() bool {
 	return len(b.run.registering) > 0 || time.Since(b.run.unsettled) < 2*time.Minute
@@ -296,7 +305,7 @@ func (r *brokerRun) registered(reg rocketmq.Registration, answer reply) {
 	for _, topic := range reg.Topics {
 		l.topics[topic] = l.since
 	}
-	r.listings[answer.from], r.lastID = l, reg.ID
+	r.listings[answer.from] = l
 	g := r.group
 	if reg.ID != 0 || reg.Epoch != g.epoch || !answer.isOK() || g.wiped.pending {
 		return

@@ -105,6 +105,11 @@ func (w *world) loseAfter(m moment) {
 	}
 }
 
+// isRestoring reports whether a voter has given no current answer since a restore. Its log may then contradict the others.
+func (w *world) isRestoring() bool {
+	return slices.ContainsFunc(w.voters(), func(p *peer) bool { return p.wasCurrent.Before(w.setBack) })
+}
+
 // hasGoneBackTo reports whether a broker is master in an earlier epoch, no running broker knows a later one, and the later
 // master has not had the time to tell the peers.
 func (g *group) hasGoneBackTo(epoch int) bool {
