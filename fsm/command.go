@@ -61,6 +61,9 @@ func EncodeRemove(list []Removal) []byte {
 	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_Remove{Remove: m}})
 }
 
+// EncodeNothing returns a command without an effect, which all feature levels know.
+func EncodeNothing() []byte { return EncodeRemove(nil) }
+
 // EncodeDeleteTopic returns the command for request code 216, which deletes a topic from one cluster, or from all
 // clusters if no cluster is given.
 func EncodeDeleteTopic(topic, cluster string) []byte {

@@ -65,6 +65,9 @@ type fakeGroup struct {
 func (g *fakeGroup) Propose(_ context.Context, command []byte) ([]byte, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if string(command) == string(fsm.EncodeNothing()) { // the answer to the command before it was lost
+		return nil, g.confirm
+	}
 	if g.propose != nil && !g.apply {
 		return nil, g.propose
 	}

@@ -210,3 +210,32 @@ func TestNewTopicDoesNotDisplaceAJournal(t *testing.T) {
 		s.see(10, s.peers, sight{topic: "older", has: b.Addr}, sight{topic: "newer", has: b.Addr})
 	})
 }
+
+// TestWaitingRegistrationKeepsItsPlace promises that a registration which has waited for the log does not undo a later one.
+func TestWaitingRegistrationKeepsItsPlace(t *testing.T) {
+	playStory(t, threePeers, 30, func(s story) {
+		lone, others := s.roles("follower")
+		old := invent(1, 2*time.Minute)
+		moved := old
+		moved.Addr = invent(2, 0).Addr
+		before := s.registerAt(old, lone)[0]
+		defer s.begin(DiskSlow(others[0].name, 0.5), DiskSlow(others[1].name, 0.5))()
+		old.Counter, old.Topics = 2, []string{"newer"}
+		s.spawn(func() { before.ask(old.Frame()) })
+		s.wait(0.1)
+		defer s.begin(DiskFull(lone.name), Cut(lone.name, others[0].name), Cut(lone.name, others[1].name))()
+		s.awaitAlone(lone)
+		moved.Counter = 2
+		s.registerAt(moved, lone)
+		defer s.keep([]*peer{lone}, sight{topic: moved.Broker, has: moved.Addr})()
+		s.wait(25)
+	})
+}
+
+// TestOppositeChangeAfterAnUnknownOutcome promises that a change is not acknowledged while its opposite still waits for the disks.
+func TestOppositeChangeAfterAnUnknownOutcome(t *testing.T) {
+	for _, pause := range []float64{2.1, 3, 4, 5.2} {
+		play(t, Layout{Voters: 2, Replicas: 1, Groups: []Group{{}, {}}}, DiskSlow("n0", 2).At(89.9).For(40), DiskSlow("n1", 2).At(89.9).For(40),
+			Wipe("a").At(90), AddWrite("a").At(90+pause))
+	}
+}

@@ -21,13 +21,13 @@ type group struct {
 }
 
 func (g group) Propose(ctx context.Context, command []byte) ([]byte, error) {
-	res, err := g.store.Tables.Copy.Add(command, g.store.Since(ctx), false)
+	res, err := g.store.Tables.Copy.Add(command, g.store.ArrivalOf(ctx), false)
 	return fsm.EncodeResult(res), err
 }
 
 // remove takes a broker out of the copy for the expirer.
 func (g group) remove(ctx context.Context, r fsm.Removal, isSilence bool) error {
-	_, err := g.store.Tables.Copy.Add(fsm.AtLevel(fsm.EncodeRemove([]fsm.Removal{r}), g.FeatureLevel()), g.store.Since(ctx), isSilence)
+	_, err := g.store.Tables.Copy.Add(fsm.AtLevel(fsm.EncodeRemove([]fsm.Removal{r}), g.FeatureLevel()), g.store.ArrivalOf(ctx), isSilence)
 	return err
 }
 

@@ -26,15 +26,21 @@ func (s *Store) keepsJournal() bool {
 // FollowsAlone reports whether this peer is alone, and lets brokers change its copy.
 func (s *Store) FollowsAlone() bool { return s.Group.IsAlone() && s.keepsJournal() }
 
-// sinceKey is the context key of the result of Since when a request arrived.
-type sinceKey struct{}
+// Arrival is the moment at which a request arrived.
+type Arrival struct {
+	at    time.Time
+	since uint64 // a log index that was committed before
+}
 
-// Since returns a log index that was committed before a request arrived, or else before now.
-func (s *Store) Since(ctx context.Context) uint64 {
-	if index, ok := ctx.Value(sinceKey{}).(uint64); ok {
-		return index
+// arrivalKey is the context key of an Arrival.
+type arrivalKey struct{}
+
+// ArrivalOf returns when the request of a context arrived, or else the present moment.
+func (s *Store) ArrivalOf(ctx context.Context) Arrival {
+	if a, ok := ctx.Value(arrivalKey{}).(Arrival); ok {
+		return a
 	}
-	return max(s.Group.Applied(), s.LeaderIndex.Load())
+	return Arrival{time.Now(), max(s.Group.Applied(), s.LeaderIndex.Load())}
 }
 
 // OrAlone runs a change that a broker has asked for. If the log does not take it in time, OrAlone runs it again with the store for
@@ -44,7 +50,7 @@ func (s *Store) Since(ctx context.Context) uint64 {
 // A change that was lost with a leader first goes to the next one, if there is time. Otherwise, a healthy cluster would acknowledge
 // what its other peers do not know. The repetition is safe, because brokers send each change to all peers anyway.
 func OrAlone[T any](ctx context.Context, s *Store, group, key string, change func(context.Context, *Store) (T, error)) (T, error) {
-	since, lastTry := s.Since(ctx), time.Now().Add(min(mostOf(ctx), answer.RequestLimit))
+	arrival, lastTry := s.ArrivalOf(ctx), time.Now().Add(min(mostOf(ctx), answer.RequestLimit))
 	if !s.Tables.Copy.hear(group, key) {
 		result, err := change(ctx, s)
 		for s.goesToJournal(err) && !s.Group.IsAlone() && time.Now().Before(lastTry) {
@@ -58,7 +64,7 @@ func OrAlone[T any](ctx context.Context, s *Store, group, key string, change fun
 	markUnconfirmed(ctx)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), answer.RequestLimit) // the first attempt may have used up the time
 	defer cancel()
-	return change(context.WithValue(ctx, sinceKey{}, since), s.onCopy)
+	return change(context.WithValue(ctx, arrivalKey{}, arrival), s.onCopy)
 }
 
 // goesToJournal reports whether the journal may take a change that has failed with the given error.

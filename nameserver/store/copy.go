@@ -26,7 +26,7 @@ type Copy struct {
 	grown  chan struct{}
 
 	mu      sync.Mutex          // this mutex guards the fields below, and all changes of built
-	journal map[string][]*Entry // by broker name, the oldest first
+	journal map[string][]*Entry // by broker name, in the order of arrival
 	ends    map[string]fsm.Late // the last end of each broker, by its key; see restart.go
 	index   uint64              // of the newest entry
 }
@@ -49,6 +49,7 @@ type Entry struct {
 	IsSilence bool
 	IsDoubted atomic.Bool // the leader has got the entry, but the broker has not answered accordingly
 
+	arrived time.Time     // before At, if the request has waited for the log
 	index   uint64        // stands for the log index in the copy
 	settled atomic.Uint64 // log index from which the stored tables know the outcome; 0 until the leader has answered
 }
@@ -124,8 +125,8 @@ func (c *Copy) deleteLocked(matches func(*Entry) bool) (found bool) {
 
 // Add applies a command to the copy, and keeps it unless it is refused. It also keeps a registration that changes nothing here,
 // because the majority may have removed the broker. Notices to brokers are dropped.
-func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, error) {
-	late, err := fsm.DecodeLate(command, since)
+func (c *Copy) Add(command []byte, arrival Arrival, isSilence bool) (fsm.Result, error) {
+	late, err := fsm.DecodeLate(command, arrival.since)
 	if err != nil {
 		return fsm.Result{}, err
 	}
@@ -138,17 +139,22 @@ func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, er
 	if late.IsEnd() && !late.Ends(built.state) {
 		return fsm.Result{Code: protocol.Success}, nil
 	}
-	c.index = max(c.index, since) + 1
-	e := &Entry{Late: late, At: time.Now(), Policy: built.from.AccessPolicy(), IsSilence: isSilence, index: c.index}
+	c.index = max(c.index, late.Since) + 1
+	e := &Entry{Late: late, At: time.Now(), Policy: built.from.AccessPolicy(), IsSilence: isSilence, arrived: arrival.at, index: c.index}
 	next, res := built.state.WithLate(late, e.index, e.At.UnixMilli())
 	if res.Code != protocol.Success || !res.Changed && (res.Conflict || next.Broker(late.Group) == nil) {
 		return res, nil
 	}
 	c.rememberEndLocked(e)
+	later := c.takeLaterLocked(e)
 	isReplaced := func(old *Entry) bool { return !isSilence && late.Replaces(old.Late, time.Since(old.At) > repeatTime) }
 	c.journal[late.Group] = append(slices.DeleteFunc(c.journal[late.Group], isReplaced), e)
 	c.hideDisplacedLocked(e, built.state, next)
-	if built.from.HasOvertaken(late) {
+	for _, l := range later {
+		c.index++
+		l.index, c.journal[late.Group] = c.index, append(c.journal[late.Group], l)
+	}
+	if len(later) > 0 || built.from.HasOvertaken(late) {
 		c.buildLocked()
 	} else {
 		c.built.Store(&builtCopy{built.from, next, built.keepUntil})
@@ -158,6 +164,21 @@ func (c *Copy) Add(command []byte, since uint64, isSilence bool) (fsm.Result, er
 	default:
 	}
 	return res, nil
+}
+
+// takeLaterLocked removes and returns what the brokers of a group have said while an entry was waiting for the log. An end
+// needs no such care, because it names the registration that it removes.
+func (c *Copy) takeLaterLocked(e *Entry) (later []*Entry) {
+	var earlier []*Entry
+	for _, other := range c.journal[e.Group] {
+		if !e.IsEnd() && !other.IsSilence && other.arrived.After(e.arrived) {
+			later = append(later, other)
+		} else {
+			earlier = append(earlier, other)
+		}
+	}
+	c.journal[e.Group] = earlier
+	return later
 }
 
 // hideDisplacedLocked hides the brokers whose place an entry has taken. Otherwise, they would return when the end of their

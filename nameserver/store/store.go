@@ -256,15 +256,20 @@ func (s *Store) Change(ctx context.Context, command []byte, done func(*fsm.State
 	cause := CauseOf(ctx)
 	cause.Peer = s.NodeID
 	raw, err := s.Group.Propose(proposing, fsm.AtLevel(fsm.WithCause(command, cause), s.Group.FeatureLevel()))
-	if errors.Is(err, cluster.ErrUnknownOutcome) && done != nil {
-		if _, cerr := s.Group.ReadIndex(ctx); cerr == nil && done(s.source.State()) {
-			return fsm.Result{Unknown: true}, nil
-		}
+	if errors.Is(err, cluster.ErrUnknownOutcome) && done != nil && s.flush(ctx) == nil && done(s.source.State()) {
+		return fsm.Result{Unknown: true}, nil
 	}
 	if err != nil {
 		return fsm.Result{Unknown: errors.Is(err, cluster.ErrUnknownOutcome)}, err
 	}
 	return fsm.DecodeResult(raw)
+}
+
+// flush returns when all commands that have been given up are applied here, or never will be. A read index would miss those
+// that still wait for the disks.
+func (s *Store) flush(ctx context.Context) error {
+	_, err := s.Group.Propose(ctx, fsm.EncodeNothing())
+	return err
 }
 
 // RenewAndReadIndex tells the leader that a broker is alive, and brings the tables up to date, in one round trip. The
