@@ -226,16 +226,21 @@ func TestWaitingRegistrationKeepsItsPlace(t *testing.T) {
 		defer s.begin(DiskFull(lone.name), Cut(lone.name, others[0].name), Cut(lone.name, others[1].name))()
 		s.awaitAlone(lone)
 		moved.Counter = 2
-		s.registerAt(moved, lone)
-		defer s.keep([]*peer{lone}, sight{topic: moved.Broker, has: moved.Addr})()
+		after := s.registerAt(moved, lone)
+		stop := s.keep([]*peer{lone}, listed(moved)...)
 		s.wait(25)
+		stop()
+		closeLines(after...)
+		s.see(10, []*peer{lone}, unlisted(moved.Addr), unlisted(old.Addr))
 	})
 }
 
 // TestOppositeChangeAfterAnUnknownOutcome promises that a change is not acknowledged while its opposite still waits for the disks.
 func TestOppositeChangeAfterAnUnknownOutcome(t *testing.T) {
-	for _, pause := range []float64{2.1, 3, 4, 5.2} {
-		play(t, Layout{Voters: 2, Replicas: 1, Groups: []Group{{}, {}}}, DiskSlow("n0", 2).At(89.9).For(40), DiskSlow("n1", 2).At(89.9).For(40),
-			Wipe("a").At(90), AddWrite("a").At(90+pause))
-	}
+	playStory(t, Layout{Voters: 2, Replicas: 1, Groups: []Group{{}}}, 30, func(s story) {
+		admin := s.dial(s.peer("n2")).send(rocketmq.PutKV("test", "switch", "on"))
+		defer s.begin(DiskSlow("n0", 3), DiskSlow("n1", 3))()
+		s.check(!admin.ask(rocketmq.PutKV("test", "switch", "off")).isOK(), "the first change has not waited for the disks")
+		s.check(!admin.ask(rocketmq.PutKV("test", "switch", "on")).isOK(), "the second change was acknowledged before the first took effect")
+	})
 }

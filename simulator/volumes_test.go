@@ -196,6 +196,8 @@ func TestOnlyASlaveRemembersTheLostElection(t *testing.T) {
 
 // TestContradictionAppearsOnOpenConnections promises that a peer also retires if it has connected while the logs still agreed.
 func TestContradictionAppearsOnOpenConnections(t *testing.T) {
-	result := play(t, fleet, setBackAll(101, Cut("n0", "*").At(100).For(25), DiskFull("n1").At(101.001).For(22), DiskFull("n2").At(115).For(25))...)
+	result := play(t, fleet, Copy("n0").At(80), Copy("n1").At(80), Drain("b").At(82), Copy("n2").At(90),
+		SetBack("n0").At(100).For(25), SetBack("n1").At(100).For(1), SetBack("n2").At(100).For(1),
+		DiskFull("n1").At(101.001).For(22), DiskFull("n2").At(115).For(25))
 	hasLine(t, result, "n2 ", "exits")
 }

@@ -98,7 +98,7 @@ func (c *Copy) buildLocked() *builtCopy {
 	c.deleteLocked(func(e *Entry) bool { return !hasEnded[e.Key] && stored.HasOvertaken(e.Late) })
 	built := &builtCopy{from: stored, state: stored.Fork()}
 	entries := slices.Concat(slices.Collect(maps.Values(c.journal))...)
-	slices.SortFunc(entries, func(a, b *Entry) int { return cmp.Compare(a.index, b.index) })
+	slices.SortFunc(entries, func(a, b *Entry) int { return cmp.Or(a.arrived.Compare(b.arrived), cmp.Compare(a.index, b.index)) })
 	for _, e := range entries {
 		built.state, _ = built.state.WithLate(e.Late, e.index, e.At.UnixMilli())
 	}
@@ -136,8 +136,11 @@ func (c *Copy) Add(command []byte, arrival Arrival, isSilence bool) (fsm.Result,
 	if built == nil || !built.isGoodFor(c.stored.State()) {
 		built = c.buildLocked()
 	}
-	if late.IsEnd() && !late.Ends(built.state) {
-		return fsm.Result{Code: protocol.Success}, nil
+	if late.IsEnd() {
+		if !late.Ends(built.state) {
+			return fsm.Result{Code: protocol.Success}, nil
+		}
+		arrival.at = time.Now() // it must follow the registration that it names
 	}
 	c.index = max(c.index, late.Since) + 1
 	e := &Entry{Late: late, At: time.Now(), Policy: built.from.AccessPolicy(), IsSilence: isSilence, arrived: arrival.at, index: c.index}
@@ -146,15 +149,7 @@ func (c *Copy) Add(command []byte, arrival Arrival, isSilence bool) (fsm.Result,
 		return res, nil
 	}
 	c.rememberEndLocked(e)
-	later := c.takeLaterLocked(e)
-	isReplaced := func(old *Entry) bool { return !isSilence && late.Replaces(old.Late, time.Since(old.At) > repeatTime) }
-	c.journal[late.Group] = append(slices.DeleteFunc(c.journal[late.Group], isReplaced), e)
-	c.hideDisplacedLocked(e, built.state, next)
-	for _, l := range later {
-		c.index++
-		l.index, c.journal[late.Group] = c.index, append(c.journal[late.Group], l)
-	}
-	if len(later) > 0 || built.from.HasOvertaken(late) {
+	if wasPassed := c.insertLocked(e, built.state, next); wasPassed || built.from.HasOvertaken(late) {
 		c.buildLocked()
 	} else {
 		c.built.Store(&builtCopy{built.from, next, built.keepUntil})
@@ -166,36 +161,39 @@ func (c *Copy) Add(command []byte, arrival Arrival, isSilence bool) (fsm.Result,
 	return res, nil
 }
 
-// takeLaterLocked removes and returns what the brokers of a group have said while an entry was waiting for the log. An end
-// needs no such care, because it names the registration that it removes.
-func (c *Copy) takeLaterLocked(e *Entry) (later []*Entry) {
-	var earlier []*Entry
+// insertLocked puts an entry in its place, and reports whether others have arrived while it was waiting for the log.
+func (c *Copy) insertLocked(e *Entry, before, after *fsm.State) (wasPassed bool) {
+	var entries, later []*Entry
 	for _, other := range c.journal[e.Group] {
-		if !e.IsEnd() && !other.IsSilence && other.arrived.After(e.arrived) {
+		if other.arrived.After(e.arrived) {
 			later = append(later, other)
-		} else {
-			earlier = append(earlier, other)
+		} else if e.IsSilence || !e.Replaces(other.Late, time.Since(other.At) > repeatTime) {
+			entries = append(entries, other)
 		}
 	}
-	c.journal[e.Group] = earlier
-	return later
+	hidden := slices.DeleteFunc(c.hideDisplacedLocked(e, before, after), func(hide *Entry) bool {
+		return slices.ContainsFunc(later, func(l *Entry) bool { return l.Key == hide.Key })
+	})
+	c.journal[e.Group] = slices.Concat(entries, []*Entry{e}, hidden, later)
+	return len(later) > 0
 }
 
-// hideDisplacedLocked hides the brokers whose place an entry has taken. Otherwise, they would return when the end of their
-// successor replaces that entry.
-func (c *Copy) hideDisplacedLocked(by *Entry, before, after *fsm.State) {
+// hideDisplacedLocked returns entries that hide the brokers whose place an entry has taken. Otherwise, they would return when
+// the end of their successor replaces that entry.
+func (c *Copy) hideDisplacedLocked(by *Entry, before, after *fsm.State) (hidden []*Entry) {
 	if before.Broker(by.Group) == nil {
-		return
+		return nil
 	}
 	for l := range before.LivesOf(before.Broker(by.Group)) {
 		if key := fsm.Key(l.Cluster, l.Broker, l.Addr); key != by.Key && after.LiveByKey(key) == nil {
 			removal := fsm.Removal{Key: key, Registered: l.Registered, Why: "another broker has registered with its id"}
 			if end, err := fsm.DecodeLate(fsm.EncodeRemove([]fsm.Removal{removal}), by.Since); err == nil {
 				c.index++
-				c.journal[by.Group] = append(c.journal[by.Group], &Entry{Late: end, At: by.At, IsSilence: true, index: c.index})
+				hidden = append(hidden, &Entry{Late: end, At: by.At, IsSilence: true, arrived: by.arrived, index: c.index})
 			}
 		}
 	}
+	return hidden
 }
 
 // hear shows a broker again that was hidden for its silence, and reports whether its group has changes that must reach the
