@@ -239,8 +239,13 @@ func TestWaitingRegistrationKeepsItsPlace(t *testing.T) {
 func TestOppositeChangeAfterAnUnknownOutcome(t *testing.T) {
 	playStory(t, Layout{Voters: 2, Replicas: 1, Groups: []Group{{}}}, 30, func(s story) {
 		admin := s.dial(s.peer("n2")).send(rocketmq.PutKV("test", "switch", "on"))
-		defer s.begin(DiskSlow("n0", 3), DiskSlow("n1", 3))()
-		s.check(!admin.ask(rocketmq.PutKV("test", "switch", "off")).isOK(), "the first change has not waited for the disks")
+		defer s.begin(DiskSlow("n1", 6))()
+		s.check(!admin.ask(rocketmq.PutKV("test", "switch", "off")).isOK(), "the first change has not waited for the disk")
+		s.spawn(func() { // the leader's refusal of the second change comes too late
+			s.wait(1.85)
+			defer s.begin(CutOneWay("n0", "n2"))()
+			s.wait(0.16)
+		})
 		s.check(!admin.ask(rocketmq.PutKV("test", "switch", "on")).isOK(), "the second change was acknowledged before the first took effect")
 	})
 }
