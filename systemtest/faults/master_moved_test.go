@@ -20,7 +20,9 @@ const lossWarning = "messages may have been lost"
 // TestMasterMoved promises that a planned change of the master loses no acknowledged message, although producers keep
 // sending to the old master, and the slave is paused once. The median time without a master that accepts messages is below one second.
 func TestMasterMoved(t *testing.T) {
-	harness.ParallelJVMs(t)
+	if !harness.Long() { // beside the long forms of other tests, mqadmin uses up its 3 s before it has connected
+		harness.ParallelJVMs(t)
+	}
 	harness.NeedJava(t, rocketmq.V550)
 	c := harness.StartCluster(t, "-c", harness.WriteFile(t, "namesrv.properties", withController))
 	g := harness.StartBrokerGroup(t, 2, c.Clients(), c.Clients())
