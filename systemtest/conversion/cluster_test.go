@@ -13,8 +13,8 @@ import (
 
 // TestCluster follows docs/upgrade.md for three peers that were killed under writes. It promises that all peers then have
 // equal tables with every acknowledged write.
+// It runs by itself, because it must compare all answers before the silent brokers in its tables expire.
 func TestCluster(t *testing.T) {
-	t.Parallel()
 	for name, start := range map[string]func(*testing.T) *harness.Cluster{"log": startOldCluster, "snapshot": growOldCluster} {
 		t.Run(name, func(t *testing.T) {
 			harness.Parallel(t)
