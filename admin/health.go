@@ -79,11 +79,11 @@ func healthOf(status api.Status, members []membership.Member) healthReport {
 	case h.Voters > 0 && h.Reachable < h.Majority:
 		h.complain(count+"nothing can be stored", h.Reachable, h.Voters, h.Majority)
 	case h.Voters > 1 && h.Reachable == h.Majority:
-		h.complain(count+"the loss of one more stops the group", h.Reachable, h.Voters, h.Majority)
+		h.complain(count+"if one more fails, no change can be stored", h.Reachable, h.Voters, h.Majority)
 	case h.Voters > 2 && h.Voters%2 == 0:
 		h.Warnings = append(h.Warnings, sizeWarnings(h.Voters)...)
 	case h.Voters == 1:
-		h.warn("there is only one voter: its loss stops the group")
+		h.warn("there is only one voter: the cluster loses its quorum if it fails")
 	}
 	if len(versions) > 1 {
 		slices.Sort(versions)
@@ -96,7 +96,7 @@ func healthOf(status api.Status, members []membership.Member) healthReport {
 func sizeWarnings(voters int) []string {
 	switch {
 	case voters == 2:
-		return []string{"A group of two stops as soon as either peer is lost: add a third."}
+		return []string{"A cluster of two loses its quorum if either peer fails: add a third."}
 	case voters > 0 && voters%2 == 0:
 		return []string{fmt.Sprintf("%d voters survive the loss of %d, no more than %d would: an odd number is better", voters, voters/2-1, voters-1)}
 	}

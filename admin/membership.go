@@ -56,7 +56,7 @@ func changed(c membership.Change, err error) (any, error) {
 		c.MajorityBefore, c.MajorityAfter = c.VotersBefore/2+1, c.VotersAfter/2+1
 	}
 	if c.VotersBefore > 1 && c.VotersAfter == 1 {
-		c.Warnings = append(c.Warnings, "Only one voter is left: the cluster stops as soon as it is lost.")
+		c.Warnings = append(c.Warnings, "Only one voter is left: the cluster loses its quorum if it fails.")
 	}
 	c.Warnings = orEmpty(append(c.Warnings, sizeWarnings(c.VotersAfter)...))
 	return c, nil

@@ -73,11 +73,11 @@ func TestJudge(t *testing.T) {
 	}{
 		{"three of three", "n1", up("n1", "n2", "n3"), nil, nil},
 		{"one", "n1", up("n1"), nil, []string{"only one voter"}},
-		{"two", "n1", up("n1", "n2"), []string{"2 of 2 voters can be reached and 2 are needed: the loss of one more"}, nil},
+		{"two", "n1", up("n1", "n2"), []string{"2 of 2 voters can be reached and 2 are needed: if one more fails"}, nil},
 		{"four", "n1", up("n1", "n2", "n3", "n4"), nil, []string{"odd number is better"}},
 		{"no leader", "", up("n1", "n2", "n3"), []string{"no leader is known to n1"}, nil},
 		{"a failed disk", "n1", append(up("n1", "n2"), membership.Member{ID: "n3", Voter: true, Suspended: true}), []string{"n3 cannot write to its disk", "2 of 3 voters work"}, nil},
-		{"one down", "n1", append(up("n1", "n2"), member("n3", down)), []string{"n3 (n3:9875) cannot be reached from n1", "the loss of one more"}, nil},
+		{"one down", "n1", append(up("n1", "n2"), member("n3", down)), []string{"n3 (n3:9875) cannot be reached from n1", "if one more fails"}, nil},
 		{"two down", "n1", append(up("n1"), member("n2", down), member("n3", down)), []string{"n2", "n3", "nothing can be stored"}, nil},
 		{"a little behind", "n1", append(up("n1", "n2"), member("n3", func(m *membership.Member) { m.Lag = lagLimit })), nil, nil},
 		{"far behind", "n1", append(up("n1", "n2"), member("n3", func(m *membership.Member) { m.Lag = lagLimit + 1 })), []string{"n3 is 1001 log entries behind"}, nil},

@@ -30,7 +30,7 @@ func TestMembershipCommandsPrint(t *testing.T) {
 		{
 			name: "remove", args: []string{"cluster", "remove", "n3"},
 			want: "removed n3 (n3-3f)\nvoters: 3 before, of which 2 must be reachable; 2 now, of which 2 must be; 2 can be reached now\n" +
-				"Warning: A group of two stops as soon as either peer is lost: add a third.\n",
+				"Warning: A cluster of two loses its quorum if either peer fails: add a third.\n",
 		},
 		{name: "transfer", args: []string{"cluster", "transfer", "n2"}, want: "n2 leads\n"},
 		{name: "transfer to anybody", args: []string{"cluster", "transfer"}, want: "leadership was transferred; see: namesrv cluster members\n"},
@@ -115,7 +115,7 @@ func TestClusterHealthOfOtherGroups(t *testing.T) {
 	}{
 		{"one lags", group(3, func(m []membership.Member) { m[2].Lag = 5000 }), kit.ExitFailed, "n3 is 5000 log entries behind"},
 		{"one of five is away", group(5, func(m []membership.Member) { m[4].Reachable = false }), kit.ExitFailed, "n5 (n5:9875) cannot be reached from n1"},
-		{"two", group(2, nil), kit.ExitFailed, "the loss of one more stops the group"},
+		{"two", group(2, nil), kit.ExitFailed, "if one more fails, no change can be stored"},
 		{"four", group(4, nil), kit.ExitDone, "healthy: n1 leads, 4 of 4 voters can be reached\nWarning: 4 voters survive the loss of 1, no more than 3 would: an odd number is better\n"},
 	}
 	for _, tc := range tests {

@@ -57,7 +57,7 @@ func TestJoinRefused(t *testing.T) {
 
 // TestRemoveRefused promises that "cluster remove" never removes the last peer. Without --force, it also refuses to
 // remove a peer if too few of the remaining peers can be reached for a quorum. If two peers remain, it prints a warning
-// that the cluster stops when either of them fails. "cluster health" fails if the cluster cannot lose another peer.
+// that the cluster loses its quorum when either of them fails. "cluster health" fails if the cluster cannot lose another peer.
 func TestRemoveRefused(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.StartCluster(t)
@@ -70,10 +70,10 @@ func TestRemoveRefused(t *testing.T) {
 	harness.FailingCommand(t, followers[1], 1, []string{"of which 2 must be reachable and only 1", "--force"}, "cluster", "remove", followers[1].ID)
 	harness.FailingCommand(t, leader, 1, []string{"of which 2 must be reachable and only 1"}, "cluster", "remove", leader.ID)
 	harness.AwaitVoters(t, leader, c.Nodes...)
-	harness.FailingCommand(t, leader, 1, []string{followers[0].ID, "cannot be reached", "the loss of one more stops the group"}, "cluster", "health")
+	harness.FailingCommand(t, leader, 1, []string{followers[0].ID, "cannot be reached", "if one more fails, no change can be stored"}, "cluster", "health")
 
 	out := harness.MustCommand(t, followers[1], "cluster", "remove", followers[0].ID)
-	harness.CheckWords(t, out, "voters: 3 before, of which 2 must be reachable; 2 now, of which 2 must be; 2 can be reached now", "Warning: A group of two stops as soon as either peer is lost: add a third.")
+	harness.CheckWords(t, out, "voters: 3 before, of which 2 must be reachable; 2 now, of which 2 must be; 2 can be reached now", "Warning: A cluster of two loses its quorum if either peer fails: add a third.")
 	harness.FailingCommand(t, leader, 1, []string{"2 of 2 voters can be reached and 2 are needed"}, "cluster", "health")
 	harness.CheckWords(t, harness.MustCommand(t, leader, "events"), followers[0].ID+" was removed from the cluster\n")
 	harness.FailsToStart(t, followers[0], "removed", "namesrv cluster join "+followers[0].ID)
@@ -85,7 +85,7 @@ func TestRemoveRefused(t *testing.T) {
 	}
 	harness.CheckWords(t, harness.MustCommand(t, leader, "events"), followers[1].ID+" was asked to leave the cluster\n")
 	harness.FailingCommand(t, leader, 1, []string{leader.ID + " is the last peer", "stop it"}, "cluster", "remove", leader.ID, "--force")
-	harness.CheckWords(t, harness.MustCommand(t, leader, "cluster", "health"), "1 of 1", "its loss stops the group")
+	harness.CheckWords(t, harness.MustCommand(t, leader, "cluster", "health"), "1 of 1", "the cluster loses its quorum if it fails")
 }
 
 // TestHealthWithoutLeader promises that "cluster health" exits with code 3 and prints the reason if there is no leader.
