@@ -41,7 +41,7 @@ func lostMajority(s *Snapshot) []Finding {
 	}
 	steps = append(steps, byHand("Do not restart the peers that run: they would forget what brokers have told them meanwhile."))
 	if voters-len(missing) <= voters/2 { // otherwise, the peers that answer have the directories of a majority
-		steps = append(steps, byHand("Only if too many directories are lost for good: stop the remaining peers, and follow docs/recover.md."))
+		steps = append(steps, byHand("Only if the missing voters cannot return: follow docs/recover.md."))
 	}
 	return []Finding{{
 		Follows: follows,
