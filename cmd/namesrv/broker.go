@@ -27,7 +27,8 @@ func brokerCommand() *cli.Command {
 		Subcommands: []*cli.Command{
 			{
 				Name: "list", Usage: "print every registered broker address",
-				Description: "There is one line per address. PEERS are the peers to which the broker is connected. HEARTBEAT is the time since one\n" +
+				Description: "There is one line per address. TOPICS includes the system topics, except the one that only lists the group's members.\n" +
+					"PEERS are the peers to which the broker is connected. HEARTBEAT is the time since one\n" +
 					"of them last heard from the broker, and CONNECTED how long the broker has been connected to that peer. WRITE is \"no\"\n" +
 					"after wipe-write or drain.\n\n" +
 					"The table leaves out the cluster, the zone, the timeout and the acting master if they are the same for all brokers.\n\n" +
