@@ -5,7 +5,6 @@ package alone
 import (
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -118,10 +117,7 @@ func (s *sites) each(t *testing.T, do func(*clients) error) {
 
 func (s *sites) startPeers(t *testing.T) {
 	c := harness.PrepareCluster(t, harness.SecretFlags(t)...)
-	enter := harness.WriteFile(t, "enter", fmt.Sprintf("#!/bin/sh\nexec nsenter --net=%s '%s' \"$@\"\n", s.a.Netns, harness.Binary(t)))
-	if err := os.Chmod(enter, 0o755); err != nil {
-		t.Fatal(err)
-	}
+	enter := harness.WriteProgram(t, "enter", fmt.Sprintf("#!/bin/sh\nexec nsenter --net=%s '%s' \"$@\"\n", s.a.Netns, harness.Binary(t)))
 	var peers []string
 	for i, n := range c.Nodes {
 		host := s.b

@@ -119,12 +119,8 @@ func TestKilledConversion(t *testing.T) {
 			w.run(t, n, 20)
 			want := shown(t, n)
 			n.Kill()
-			killer := filepath.Join(t.TempDir(), "killer")
 			script := fmt.Sprintf("#!/bin/sh\nexec strace -f -o /dev/null -P '%s' -e 'inject=/^rename:signal=KILL' '%s' \"$@\"\n", filepath.Join(n.DataDir(), file), harness.Binary(t))
-			if err := os.WriteFile(killer, []byte(script), 0o755); err != nil {
-				t.Fatal(err)
-			}
-			n.SetBinary(killer)
+			n.SetBinary(harness.WriteProgram(t, "killer", script))
 			harness.Launch(t, n)
 			harness.Eventually(t, time.Minute, "the server is killed", func() error {
 				select {

@@ -131,18 +131,12 @@ type logPipe struct {
 // redirections for the shell.
 func redirect(t *testing.T, n *harness.Node, more string) *logPipe {
 	t.Helper()
-	p, script := &logPipe{path: filepath.Join(n.Dir, "stderr")}, filepath.Join(n.Dir, "start")
+	p := &logPipe{path: filepath.Join(n.Dir, "stderr")}
 	if err := syscall.Mkfifo(p.path, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	text := fmt.Sprintf("#!/bin/sh\nexec '%s' \"$@\" 2>'%s' %s\n", harness.Binary(t), p.path, more)
-	syscall.ForkLock.RLock() // a child of another test must not inherit the open script, or it cannot be executed
-	err := os.WriteFile(script, []byte(text), 0o700)
-	syscall.ForkLock.RUnlock()
-	if err != nil {
-		t.Fatal(err)
-	}
-	n.SetBinary(script)
+	n.SetBinary(harness.WriteProgram(t, "start", text))
 	p.open(t)
 	return p
 }

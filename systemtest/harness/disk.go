@@ -178,10 +178,7 @@ func SlowSyncFromStart(t *testing.T, n *Node, delay time.Duration) {
 	// With -D, the server keeps the process ID of the script, and strace ends together with it.
 	script := fmt.Sprintf("#!/bin/sh\nexec strace -D -f --seccomp-bpf -o /dev/null -e trace=fsync,fdatasync -e inject=fsync,fdatasync:delay_enter=%d '%s' \"$@\"\n",
 		delay.Microseconds(), n.binary)
-	n.binary = filepath.Join(n.Dir, "slow-namesrv")
-	if err := os.WriteFile(n.binary, []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	n.binary = WriteProgram(t, "slow-namesrv", script)
 }
 
 func runTool(program string, args ...string) error {

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -47,8 +48,13 @@ func StartHosts(t *testing.T, names ...string) map[string]*Host {
 	for i, name := range names {
 		fmt.Fprintln(&table, network.address(i), name)
 	}
-	writeFile(t, filepath.Join(dir, "hosts"), table.String(), 0o644)
-	writeFile(t, filepath.Join(dir, "bin", "scp"), copyToHost, 0o755)
+	if err := errors.Join(
+		os.WriteFile(filepath.Join(dir, "hosts"), []byte(table.String()), 0o644),
+		os.Mkdir(filepath.Join(dir, "bin"), 0o755),
+		writeProgram(filepath.Join(dir, "bin", "scp"), copyToHost),
+	); err != nil {
+		t.Fatal(err)
+	}
 	hosts := make(map[string]*Host)
 	for i, name := range names {
 		h := &Host{Name: name, Address: network.address(i), Home: filepath.Join(dir, name)}
@@ -61,17 +67,6 @@ func StartHosts(t *testing.T, names ...string) map[string]*Host {
 		hosts[name] = h
 	}
 	return hosts
-}
-
-func writeFile(t *testing.T, path, text string, mode os.FileMode) {
-	t.Helper()
-	err := os.MkdirAll(filepath.Dir(path), 0o755)
-	if err == nil {
-		err = os.WriteFile(path, []byte(text), mode)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // Start runs shell commands on the host in the background, in the given directory. It stops them when the test ends.

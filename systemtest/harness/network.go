@@ -237,7 +237,7 @@ func (n *Network) NewCluster(binary, dir string, flags ...string) (*Cluster, err
 	for i := range n.size {
 		enter := filepath.Join(dir, "enter-"+strconv.Itoa(i)) // exec replaces the shell by the server, so that signals reach the server
 		script := fmt.Sprintf("#!/bin/sh\nexec nsenter --net=/run/netns/%s '%s' \"$@\"\n", n.hostNamespace(i), binary)
-		if err := os.WriteFile(enter, []byte(script), 0o755); err != nil {
+		if err := writeProgram(enter, script); err != nil {
 			return nil, err
 		}
 		node, err := NewNode(enter, "n"+strconv.Itoa(i+1), dir, flags...)

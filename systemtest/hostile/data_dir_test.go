@@ -77,15 +77,12 @@ func logInDirOfRoot(t *testing.T, mode string, mounted bool) string {
 	if out, err := exec.Command("sh", "-c", script).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	enter := filepath.Join(t.TempDir(), "enter")
 	mount := ""
 	if mounted { // in a mount namespace that ends with the server
 		mount = `unshare --mount sh -c 'mount --bind "$HOME" "$HOME" && exec "$@"' sh `
 	}
 	script = "#!/bin/sh\nHOME=" + data + " exec " + mount + "setpriv --reuid " + group + " --regid " + group + " --clear-groups " + binary + " \"$@\"\n"
-	if err := os.WriteFile(enter, []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	enter := harness.WriteProgram(t, "enter", script)
 	n, err := harness.NewNode(enter, "n1", t.TempDir(), "--data-dir", data)
 	if err != nil {
 		t.Fatal(err)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
 	"sync"
 	"testing"
 	"time"
@@ -39,11 +38,8 @@ func TestIdleConnectionsUseUpFiles(t *testing.T) {
 // Unlike t.Setenv, this also works in parallel tests.
 func startWithLimits(t *testing.T, command string) *harness.Cluster {
 	t.Helper()
-	limited := filepath.Join(t.TempDir(), "namesrv")
 	script := fmt.Sprintf("#!/bin/sh\n%s\nexec %s \"$@\"\n", command, harness.Binary(t))
-	if err := os.WriteFile(limited, []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	limited := harness.WriteProgram(t, "namesrv", script)
 	c, err := harness.NewCluster(limited, t.TempDir(), 3)
 	if err != nil {
 		t.Fatal(err)

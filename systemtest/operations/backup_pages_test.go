@@ -49,10 +49,7 @@ esac
 // cluster.
 func newHosts(t *testing.T, names ...string) map[string]*hostedPeer {
 	t.Helper()
-	binary, bin := harness.Binary(t), t.TempDir()
-	if err := os.WriteFile(filepath.Join(bin, "systemctl"), []byte(systemctl), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	binary, bin := harness.Binary(t), filepath.Dir(harness.WriteProgram(t, "systemctl", systemctl))
 	hosts := map[string]*hostedPeer{}
 	var common, join []string
 	for _, name := range names {

@@ -50,10 +50,7 @@ func TestRollingRestartWithWrongBinary(t *testing.T) {
 			t.Errorf("%s: there is a namesrv.old", path)
 		}
 	}
-	working := filepath.Join(t.TempDir(), "namesrv")
-	if err := os.WriteFile(working, good, 0o755); err != nil {
-		t.Fatal(err)
-	}
+	working := harness.WriteProgram(t, "namesrv", string(good))
 	for range 2 {
 		if code, out := runScript(t, s.env, "rolling-restart", "--binary", brokenBinary(t, working)); code != 1 || !strings.Contains(out, "this cannot work") {
 			t.Errorf("exit code %d: %s", code, out)
@@ -207,12 +204,8 @@ func buildVersion(t *testing.T, version string) string {
 // command "server", and passes all other commands to the given working binary.
 func brokenBinary(t *testing.T, working string) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "broken")
 	text := fmt.Sprintf("#!/bin/sh\nif [ \"$1\" = server ]; then echo 'this cannot work' >&2; exit 1; fi\nexec %s \"$@\"\n", working)
-	if err := os.WriteFile(path, []byte(text), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	return path
+	return harness.WriteProgram(t, "broken", text)
 }
 
 // TestRollingRestartScript promises that scripts/rolling-restart restarts and upgrades three peers while brokers and
