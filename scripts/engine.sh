@@ -42,8 +42,7 @@ stop_engine() {
 need_engine() {
   programs && engine && return
   [[ $(id -u) != 0 ]] || die "cannot install or start a container engine"
-  say "!!! NOT TESTED: $1. No container engine runs, and only root can start one"
-  exit 0
+  not_run "$1: no container engine is running, and only root can start one"
 }
 
 # test_project sets the variables of docker-compose.yml, so that a test has its own containers and ports.

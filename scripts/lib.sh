@@ -11,6 +11,14 @@ die() {
   exit 1
 }
 
+# not_run ends a test script that cannot run on this machine. scripts/test shows the reason in its summary.
+not_run_code=77
+not_run() {
+  say "not run: $*"
+  [[ -z ${NAMESRV_NOT_RUN:-} ]] || echo "$*" >>"$NAMESRV_NOT_RUN"
+  exit "$not_run_code"
+}
+
 # contains is "grep -q" for the end of a pipe: it reads all input. Otherwise the writer could get SIGPIPE after a match,
 # and pipefail would make the pipe fail.
 contains() { grep -c "$@" >/dev/null; }

@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestSeeds runs the seeds that the flags ask for, or else about a minute of fixed ones.
+// TestSeeds runs the seeds that the flags ask for.
 func TestSeeds(t *testing.T) {
 	switch {
 	case *oneSeed != 0:
@@ -34,11 +34,7 @@ func TestSeeds(t *testing.T) {
 	case *searchTime > 0:
 		search(t, *searchTime)
 	default:
-		for seed := range uint64(20) {
-			if result := Run(t, Random(seed+1)); result.Failure != nil {
-				t.Errorf("%v\nrepeat it with: scripts/simulate --seed %d", result.Failure, seed+1)
-			}
-		}
+		t.Skip("scripts/simulate runs this test")
 	}
 }
 

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -38,6 +40,9 @@ var Build = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if err := dependOnSources(root); err != nil {
+		return "", err
+	}
 	tree := fnv.New64a()
 	tree.Write([]byte(root)) // the folder name contains a hash of the source tree's path, because two copies of the source tree must not share a binary
 	dir, unlock, err := rocketmq.LockCached(ctx, fmt.Sprintf("build-%x", tree.Sum64()))
@@ -58,6 +63,21 @@ var Build = sync.OnceValues(func() (string, error) {
 	}
 	return path, nil
 })
+
+// dependOnSources makes a cached test result depend on the source tree. Go's test cache tracks only the files that the
+// test process itself opens, not those that "go build" reads, so it would report a stale pass for a changed server.
+// Listing a directory records the size and modification time of each file in it.
+func dependOnSources(root string) error {
+	return filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && path != root && strings.HasPrefix(entry.Name(), ".") {
+			return filepath.SkipDir
+		}
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+			return nil // not a source of the build, for example the data of a running trial cluster
+		}
+		return err
+	})
+}
 
 // moduleRoot returns the closest folder with a go.mod, from the working directory upwards.
 func moduleRoot() (string, error) {

@@ -27,7 +27,23 @@ func skipOrFail(t *testing.T, what string) {
 	if os.Getenv("NAMESRV_SYSTEMTEST") == "1" {
 		t.Fatal("not installed: " + what)
 	}
-	t.Skip("not installed: " + what)
+	skip(t, "not installed: "+what)
+}
+
+// skip skips the test, and records the reason in the file from which scripts/test builds its summary.
+func skip(t *testing.T, reason string) {
+	t.Helper()
+	if path := os.Getenv("NAMESRV_NOT_RUN"); path != "" {
+		file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer file.Close()
+		if _, err := fmt.Fprintf(file, "%s: %s\n", t.Name(), reason); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Skip(reason)
 }
 
 // NeedProgram skips the test if a program is not installed.
@@ -88,7 +104,7 @@ func NeedFault(t *testing.T, err error) {
 	switch {
 	case err == nil:
 	case errors.Is(err, ErrUnable) && (os.Geteuid() != 0 || os.Getenv("NAMESRV_SYSTEMTEST") != "1"):
-		t.Skip(err)
+		skip(t, err.Error())
 	default:
 		t.Fatal(err)
 	}

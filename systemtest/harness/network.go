@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,7 +25,7 @@ const networkToken = "token-of-a-test-network"
 // another namespace connects the hosts to each other and to this machine. A Network needs Linux and root.
 type Network struct {
 	tag  string // prefix of the names of all Linux network namespaces
-	net  string // first three bytes of all IP addresses, such as "10.201.7"
+	net  string // first three bytes of all IP addresses, such as "198.18.7"
 	size int    // number of simulated hosts
 }
 
@@ -41,18 +40,29 @@ func NewNetwork(size int) (*Network, error) {
 			return nil, fmt.Errorf("%w: %w", ErrUnable, err)
 		}
 	}
-	for range 16 {
-		second, third := 200+rand.IntN(50), rand.IntN(250)
-		n := &Network{tag: fmt.Sprintf("ns%d-%d-", second, third), net: fmt.Sprintf("10.%d.%d", second, third), size: size}
-		if runProgram("ip", "netns", "add", n.hubName()) != nil {
-			continue // another test already uses this name, and so these addresses
+	routes, err := hostRoutes()
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrUnable, err)
+	}
+	for _, subnet := range freeSubnets(routes) {
+		ip := subnet.Addr().As4()
+		n := &Network{
+			tag:  fmt.Sprintf("ns%d-%d-", ip[1], ip[2]),
+			net:  fmt.Sprintf("%d.%d.%d", ip[0], ip[1], ip[2]),
+			size: size,
+		}
+		if err := runProgram("ip", "netns", "add", n.hubName()); err != nil {
+			if _, statErr := os.Stat("/run/netns/" + n.hubName()); statErr == nil {
+				continue // another test has just taken this name, and so these addresses
+			}
+			return nil, fmt.Errorf("%w: %w", ErrUnable, err)
 		}
 		if err := n.build(); err != nil {
 			return nil, errors.Join(fmt.Errorf("%w: %w", ErrUnable, err), n.Close())
 		}
 		return n, nil
 	}
-	return nil, fmt.Errorf("%w: no name for a network namespace is free", ErrUnable)
+	return nil, fmt.Errorf("%w: no subnet of %s is free of routes and other tests", ErrUnable, testRange)
 }
 
 // hubName returns the name of the Linux network namespace that contains the network bridge between the simulated hosts.

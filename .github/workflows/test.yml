@@ -1,0 +1,34 @@
+name: test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  default:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: scripts/test
+
+  system:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the upgrade tests build earlier releases
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      # Root can install the missing programs and create network namespaces.
+      - run: sudo git config --global --add safe.directory "$PWD"
+      - run: sudo env "PATH=$PATH" scripts/test --system

@@ -1,0 +1,143 @@
+# shellcheck shell=bash
+# The stages of scripts/test. To add one, give it a row in stage_table and a case in run_stage.
+
+# stage_table prints each stage's name, tier, required programs besides Go, and description.
+stage_table() {
+  local all="chromium gcc git ip iptables java mkfs.ext4 mvn npm openssl promtool strace systemd-analyze"
+  cat <<TABLE
+format            | default |                   | gofmt
+unit              | default |                   | unit tests, simulator schedules and the end-to-end test
+seeds             | system  | gcc               | fixed seeds of the simulator, a few with the race detector
+lint              | system  |                   | go vet and staticcheck, also on tagged code; a build for macOS
+race              | system  | gcc openssl       | unit tests with the race detector
+scenarios         | system  | $all              | real brokers, access control, views, the web UI, the manual, upgrades
+faults            | system  | $all              | faults, hostile input, operations, clients and conformance
+containers        | system  | $docker_programs  | the images and docker-compose.yml
+fuzz              | long    |                   | all fuzz targets
+outages           | long    |                   | simulated network outages of every length and phase
+fresh-seeds       | long    |                   | 20 minutes of fresh simulator seeds
+long-cluster      | long    |                   | faults of package cluster, in one process
+$(for package in $long_packages; do echo "long-$package | long | $all | long form of systemtest/$package"; done)
+long-tools        | long    | java mvn          | the tests' own protocol code against Apache's NameServer
+long-containers   | long    | $docker_programs  | the containers at their limits
+compose-broker    | long    | $docker_programs java mvn | a real broker in docker-compose.yml
+kubernetes        | long    | git java mvn      | the manifests and the Helm chart in a real Kubernetes
+systemd           | long    | git               | the packages on hosts with a real systemd
+chaos             | long    | $all              | seeded fault schedules with real processes
+release           | long    | git               | two builds of a release are identical
+random-faults     | long    | $all              | ten minutes of random faults with real processes
+TABLE
+}
+
+docker_programs="docker docker-compose"
+long_packages="access alone bench clients conversion faults hostile hosts manual operations power releases replicas
+  silence views"
+
+# This stage never reads the real clock, so it can share the machine with the others.
+# shellcheck disable=SC2034 # used by scripts/test
+background_stage=seeds
+
+run_stage() {
+  case $1 in
+    format) check_format ;;
+    unit) unit_tests ;;
+    seeds) fixed_seeds ;;
+    lint) lint ;;
+    race) race_tests ;;
+    scenarios) scenario_tests ;;
+    faults) fault_tests ;;
+    containers | long-containers) scripts/compose-test ;;
+    fuzz) fuzz ;;
+    outages) go test -count=1 -timeout 30m -run '^TestOutages$' ./simulator ;;
+    fresh-seeds) scripts/simulate 20m ;;
+    long-cluster) go test -count=1 -v -timeout 30m -run "$(tests_in cluster/fault_*_test.go)" ./cluster ;;
+    long-tools) system_tests -v -tags long ./internal/rocketmq ;;
+    long-operations) build_release_tools && system_tests -v -tags long ./systemtest/operations ;;
+    long-*) system_tests -v -tags long "./systemtest/${1#long-}" ;;
+    compose-broker) scripts/compose-broker-test ;;
+    kubernetes) scripts/kubernetes-test ;;
+    systemd) scripts/systemd-test ;;
+    chaos) system_tests -v -tags long -run '^TestChaos$' ./systemtest/chaos ;;
+    release) scripts/release-test ;;
+    random-faults) scripts/chaos --minutes 10 --seed "${SEED:-1}" ;;
+    *) die "run_stage has no case for $1" ;;
+  esac
+}
+
+check_format() {
+  local files
+  files=$(gofmt -l .)
+  [[ -z $files ]] || die "run gofmt -w on these files:"$'\n'"$files"
+}
+
+# unit_tests starts the slowest packages first. It runs three at a time, because some mostly wait.
+unit_tests() { go test -count=1 -p 3 -parallel 8 -timeout 20m ./simulator ./cluster ./fsm ./...; }
+
+fixed_seeds() {
+  local code=0
+  ${low_priority:-} go test -count=1 -tags system -timeout 60m -run '^TestFixedSeeds$' ./simulator || code=1
+  ${low_priority:-} go test -count=1 -tags system -timeout 60m -run '^TestFixedSeeds$' -race -short ./simulator || code=1
+  return "$code"
+}
+
+# lint uses the tag "long", which includes the files with the tag "system".
+lint() {
+  local code=0
+  retry go mod download -modfile=tools/go.mod
+  go vet -tags long ./... || code=1
+  go vet -C tools/manifests ./... || code=1
+  go tool -modfile=tools/go.mod staticcheck -tags long ./... || code=1
+  GOOS=darwin GOARCH=arm64 go vet ./... || code=1
+  return "$code"
+}
+
+# race_tests leaves out the packages that start no goroutines, and the simulator, which has its own stage.
+race_tests() {
+  local packages code=0
+  packages=$(go list ./... | grep -vE '^namesrv(/fsm.*|/format1.*|/remoting/protocol|/simulator|/systemtest.*)?$')
+  # shellcheck disable=SC2086 # one word per package
+  go test -count=1 -race -p 3 -parallel 8 -timeout 20m ./cluster $packages || code=1
+  go test -count=1 -C tools/manifests ./... || code=1
+  return "$code"
+}
+
+# system_tests makes a missing program a failure instead of a skipped test. The harness limits the parallel tests.
+system_tests() { NAMESRV_SYSTEMTEST=1 go test -count=1 -p 1 -parallel 64 -timeout 60m "$@"; }
+
+# scenario_packages mostly wait and have no tight timeouts, so several can run at once.
+scenario_packages() {
+  printf './systemtest/%s\n' access addresses alone conversion hosts interfaces manual page releases replicas silence views
+}
+
+# shellcheck disable=SC2046 # one word per package
+scenario_tests() { system_tests -tags system -p 3 $(scenario_packages); }
+
+# fault_tests runs all other system tests, one package at a time, because they load the machine or measure times.
+fault_tests() {
+  # shellcheck disable=SC2046 # one word per package
+  system_tests -tags system $(printf '%s\n' ./systemtest/*/ | sed 's|/$||' | grep -vxF "$(scenario_packages)" | grep -v /e2e)
+}
+
+# build_release_tools compiles Helm and nfpm before the tests that run them with a timeout. It takes minutes at first.
+build_release_tools() { go tool -C tools/manifests -n helm && go tool -modfile=tools/go.mod -n nfpm; }
+
+# tests_in prints a pattern for "go test -run" that matches all tests in the given files.
+tests_in() { sed -n 's/^func \(Test[A-Za-z0-9]*\).*/^\1$/p' "$@" | paste -sd '|' -; }
+
+# fuzz runs each fuzz target for a number of inputs. It does not use a duration, because Go may then report a failure
+# when the time is over (golang/go#75804). It searches the source, because "go test -list" would build all tests.
+fuzz() {
+  local file target output code=0
+  # shellcheck disable=SC2013 # the paths and names contain no spaces
+  for file in $(grep -rl --include='*_test.go' '^func Fuzz' .); do
+    for target in $(sed -n 's/^func \(Fuzz[A-Za-z0-9]*\).*/\1/p' "$file"); do
+      if output=$(go test -tags long -run '^$' -fuzz "^$target\$" -fuzztime "${FUZZTIME:-10000x}" "${file%/*}" 2>&1); then
+        say "$target: $(tail -n 1 <<<"$output")"
+      else
+        say "$output"
+        code=1
+      fi
+    done
+  done
+  return "$code"
+}
