@@ -33,12 +33,11 @@ func TestSingleKeepsWhatItAcknowledged(t *testing.T) {
 func TestLoneVoterDoesNotWaitForAnElectionTimeout(t *testing.T) {
 	n := single(t)
 	n.Close()
-	cfg := n.cfg
 	n.cfg.Profile = WAN // an election timeout takes five seconds
 	began := time.Now()
 	n = reopen(t, n)
 	leaderOf(t, n)
-	if took := time.Since(began); took > cfg.Profile.Election+2*time.Second {
+	if took := time.Since(began); took >= WAN.Election {
 		t.Errorf("leading after %v", took)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -89,47 +90,51 @@ func TestEvents(t *testing.T) {
 }
 
 func TestTrafficIsNotIdle(t *testing.T) {
-	const idle = 400 * time.Millisecond
-	var events recorder
-	p := dial(t, serve(t, newTestServer(ServerConfig{
-		Processors: testProcessors(), Idle: func() time.Duration { return idle }, OnEvent: events.record,
-	})))
-	tick := time.NewTicker(idle / 8)
-	defer tick.Stop()
-	var last time.Time // when the client began to send its newest request
-	for start := time.Now(); time.Since(start) < 2*idle; <-tick.C {
-		last = time.Now()
-		p.send(&protocol.Command{Code: codeInline, Opaque: 8})
-		if got := p.mustReceive(); got.Opaque != 8 {
-			t.Errorf("got %+v", got)
+	synctest.Test(t, func(t *testing.T) {
+		const idle = 400 * time.Millisecond
+		var events recorder
+		p := dialSimulated(t, newTestServer(ServerConfig{
+			Processors: testProcessors(), Idle: func() time.Duration { return idle }, OnEvent: events.record,
+		}))
+		tick := time.NewTicker(idle / 8)
+		defer tick.Stop()
+		var last time.Time // when the client began to send its newest request
+		for start := time.Now(); time.Since(start) < 2*idle; <-tick.C {
+			last = time.Now()
+			p.send(&protocol.Command{Code: codeInline, Opaque: 8})
+			if got := p.mustReceive(); got.Opaque != 8 {
+				t.Errorf("got %+v", got)
+			}
 		}
-	}
-	p.mustEnd()
-	if silent := time.Since(last); silent < idle {
-		t.Errorf("closed after %v of silence", silent)
-	}
-	events.await(t, "connected", "idle")
+		p.mustEnd()
+		if silent := time.Since(last); silent < idle {
+			t.Errorf("closed after %v of silence", silent)
+		}
+		events.await(t, "connected", "idle")
+	})
 }
 
 // TestTricklingFrame promises that a client cannot keep a connection open by sending a byte now and then. This also
 // applies to a client that has already sent a complete request.
 func TestTricklingFrame(t *testing.T) {
-	const idle = 300 * time.Millisecond
-	var events recorder
-	p := dial(t, serve(t, newTestServer(ServerConfig{
-		Processors: testProcessors(), Idle: func() time.Duration { return idle }, OnEvent: events.record,
-	})))
-	p.send(&protocol.Command{Code: codeInline, Opaque: 8})
-	tick := time.NewTicker(idle / 8)
-	defer tick.Stop()
-	p.write([]byte{0, 0, 1, 0})
-	for start := time.Now(); len(events.all()) < 2; <-tick.C {
-		if time.Since(start) > 20*idle {
-			t.Fatal("the connection is still open")
+	synctest.Test(t, func(t *testing.T) {
+		const idle = 300 * time.Millisecond
+		var events recorder
+		p := dialSimulated(t, newTestServer(ServerConfig{
+			Processors: testProcessors(), Idle: func() time.Duration { return idle }, OnEvent: events.record,
+		}))
+		p.send(&protocol.Command{Code: codeInline, Opaque: 8})
+		tick := time.NewTicker(idle / 8)
+		defer tick.Stop()
+		p.write([]byte{0, 0, 1, 0})
+		for start := time.Now(); len(events.all()) < 2; <-tick.C {
+			if time.Since(start) > 20*idle {
+				t.Fatal("the connection is still open")
+			}
+			_, _ = p.nc.Write([]byte{0})
 		}
-		_, _ = p.nc.Write([]byte{0})
-	}
-	events.await(t, "connected", "idle")
+		events.await(t, "connected", "idle")
+	})
 }
 
 // TestOrdered promises that requests with Processor.Ordered run one at a time in the order of arrival, even in

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/remoting/protocol"
+	"namesrv/simulator/network"
 )
 
 const codeEcho protocol.Code = 7001
@@ -98,6 +99,27 @@ func dial(t testing.TB, addr string) *peer {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = nc.Close() })
+	return &peer{t: t, nc: nc, in: newFrameReader(nc, protocol.MaxFrame)}
+}
+
+// dialSimulated runs a server on an in-memory network and connects to it, for tests in a synctest bubble.
+func dialSimulated(t *testing.T, s *Server) *peer {
+	t.Helper()
+	const addr = "server:9876"
+	host := network.New(1).AddHost("server", 0).Start()
+	l, err := host.Listen(net.ListenConfig{}, addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() { _ = s.Serve(l) }()
+	t.Cleanup(func() {
+		s.Close()
+		host.Vanish()
+	})
+	nc, err := host.Dial(t.Context(), addr)
+	if err != nil {
+		t.Fatal(err)
+	}
 	return &peer{t: t, nc: nc, in: newFrameReader(nc, protocol.MaxFrame)}
 }
 
