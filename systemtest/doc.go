@@ -1,6 +1,7 @@
 // Package systemtest checks that all tests named in CASES.md exist. The folders below it contain the system tests,
-// which start the built binary and send requests to it:
+// which start the built binary and send requests to it. All but e2e need the build tag "system" or "long".
 //
+//   - e2e: a short lifecycle of a cluster, which needs only Go
 //   - faults: what brokers and clients notice when peers, links, disks or clocks fail
 //   - power: what survives a power failure; only with the build tag "long"
 //   - hosts: broken DNS, a wrong MTU, network shares, and the files of Apache servers

@@ -39,7 +39,7 @@
 // Tests that measure times run alone, one after the other. Tests that mostly wait begin with a call of
 // [Parallel], and tests that start JVMs with a call of [ParallelJVMs]. Go runs these tests after all others. The harness
 // limits how many of them run at the same time. Each test package has its own limits, so scripts/test runs one package
-// after the other. Only the packages in its list "waiting" run two at a time: they must not have tight time limits.
+// after the other. Only those of the stage "scenarios" run several at a time: they must not have tight timeouts.
 //
 // # Requirements
 //
