@@ -72,44 +72,56 @@ const (
 	ourSide   = "sideY"
 )
 
+// maxRepeats is how often a command may be repeated. A difference between the name servers persists through all repeats.
+const maxRepeats = 5
+
 // compareTools runs every mqadmin command with the Apache name server and with a follower of the tested cluster, and
-// compares the outputs. If mqadmin lost its connection to the broker during a command, compareTools repeats this
-// command.
+// compares the outputs. It repeats a command only if the broker may have affected the result, see [source].
 func compareTools(t *testing.T, s *rocketmq.Stock, c *harness.Cluster, b *rocketmq.Broker) {
 	p := prepareTools(t, c, b)
 	_, followers := harness.Leader(t, c)
-	var pairs []pair
+	var pairs []*pair
 	for _, tool := range tools {
 		ours := followers[0].Client
 		if tool.all {
 			ours = strings.Join(c.Clients(), ";")
 		}
-		pairs = append(pairs, pair{tool: tool, commands: [2]rocketmq.AdminCommand{
-			{Args: p.command(tool.line, s.Addr, stockSide), Limit: tool.limit}, {Args: p.command(tool.line, ours, ourSide), Limit: tool.limit},
+		pairs = append(pairs, &pair{tool: tool, commands: [2]rocketmq.AdminCommand{
+			{Args: p.command(tool.line, s.Addr, stockSide), Limit: tool.limit},
+			{Args: p.command(tool.line, ours, ourSide), Limit: tool.limit},
 		}})
 	}
 	runPairs(t, pairs)
-	repeated := 0
-	for range 5 {
-		again := slices.DeleteFunc(slices.Clone(pairs), func(p pair) bool { return !p.wasInterrupted(b.Addr) })
+	names := slices.Concat([]string{b.Addr, b.Name, p["cluster"]},
+		harness.Topics(t, s.Addr), harness.Topics(t, followers[0].Client))
+	n := newNormalizer(append(c.Clients(), s.Addr), names)
+	for range maxRepeats {
+		again := inconclusive(pairs, n, b.Addr)
+		for _, p := range again {
+			t.Logf("repeating mqadmin %s (-stock +ours):\n%s", p.tool.line, p.diff(n))
+		}
 		runPairs(t, again)
-		pairs = append(slices.DeleteFunc(pairs, func(p pair) bool { return p.wasInterrupted(b.Addr) }), again...)
-		repeated += len(again)
 	}
-	n := newNormalizer(append(c.Clients(), s.Addr)...)
 	equal := 0
 	for _, p := range pairs {
-		stock, ours := n.lines(p.tool, p.out[0]), n.lines(p.tool, p.out[1])
-		if strings.HasPrefix(p.tool.line, "getNamesrvConfig") {
-			ours = commonSettings(ours, stock)
-		}
-		if diff := cmp.Diff(stock, ours); diff != "" {
+		if diff := p.diff(n); diff != "" {
 			t.Errorf("mqadmin %s (-stock +ours):\n%s\nstock:\n%s\nours:\n%s", p.tool.line, diff, p.out[0], p.out[1])
 			continue
 		}
 		equal++
 	}
-	t.Logf("%d of %d commands print the same; %d were repeated", equal, len(tools), repeated)
+	t.Logf("%d of %d commands print the same", equal, len(tools))
+}
+
+// inconclusive returns the pairs whose result may be due to the broker rather than to a name server.
+func inconclusive(pairs []*pair, n normalizer, broker string) (again []*pair) {
+	for _, p := range pairs {
+		brokerMayDiffer := p.tool.output != fixed && p.diff(n) != ""
+		if brokerMayDiffer || p.wasInterrupted(broker) {
+			again = append(again, p)
+		}
+	}
+	return again
 }
 
 // pair is one mqadmin command that runs twice: with the Apache name server and with the tested cluster.
@@ -119,8 +131,17 @@ type pair struct {
 	out      [2]string
 }
 
+// diff returns the difference between the two normalized outputs, or "" if there is none.
+func (p *pair) diff(n normalizer) string {
+	stock, ours := n.lines(p.tool, p.out[0]), n.lines(p.tool, p.out[1])
+	if strings.HasPrefix(p.tool.line, "getNamesrvConfig") {
+		ours = commonSettings(ours, stock)
+	}
+	return cmp.Diff(stock, ours)
+}
+
 // runPairs runs each mqadmin command with the Apache name server and with the tested cluster, and stores the outputs.
-func runPairs(t *testing.T, pairs []pair) {
+func runPairs(t *testing.T, pairs []*pair) {
 	t.Helper()
 	if len(pairs) == 0 {
 		return
@@ -140,7 +161,7 @@ func runPairs(t *testing.T, pairs []pair) {
 
 // wasInterrupted reports whether an mqadmin command lost its connection to the broker or got no answer in time. Both
 // happen on a busy machine and have nothing to do with the name server.
-func (p pair) wasInterrupted(broker string) bool {
+func (p *pair) wasInterrupted(broker string) bool {
 	signs := []string{"RemotingSendRequestException: send request to </" + broker + "> failed", harness.TooSlow}
 	if strings.HasPrefix(p.tool.line, "checkMsgSendRT") {
 		signs = append(signs, " false ") // this command hides the exception, and only prints that a message was not sent
@@ -154,21 +175,32 @@ func (p pair) wasInterrupted(broker string) bool {
 }
 
 // normalizer removes the parts of mqadmin outputs that always differ, such as addresses and times.
-type normalizer struct{ replacer *strings.Replacer }
+type normalizer struct {
+	replacer *strings.Replacer
+	names    map[string]bool // what mqadmin learns from a name server: clusters, brokers, their addresses, and topics
+}
 
-func newNormalizer(nameServers ...string) normalizer {
+func newNormalizer(nameServers, names []string) normalizer {
 	pairs := []string{stockSide, "SIDE", ourSide, "SIDE"}
 	for _, addr := range nameServers {
 		pairs = append(pairs, addr, "SERVER")
 	}
-	return normalizer{strings.NewReplacer(pairs...)}
+	n := normalizer{strings.NewReplacer(pairs...), map[string]bool{}}
+	n.names["false"] = true // the only sign of a failed send in the output of checkMsgSendRT
+	for _, name := range names {
+		name = n.replacer.Replace(name)
+		n.names[name] = true
+		n.names[strings.TrimPrefix(name, "%RETRY%")] = true // mqadmin finds consumer groups by their retry topics
+	}
+	return n
 }
 
 var (
 	messageID = regexp.MustCompile(`[0-9A-F]{32,}`)
 	timestamp = regexp.MustCompile(`[0-9]{4}-[0-9]{2}-[0-9]{2}[ #T][0-9]{2}:[0-9]{2}:[0-9]{2}([,.:][0-9]+)?`)
 	millis    = regexp.MustCompile(`\b1[0-9]{12}\b`)
-	number    = regexp.MustCompile(`[0-9][0-9.]*`)
+	word      = regexp.MustCompile(`[\w%.:-]+`)
+	failure   = regexp.MustCompile(`\wException\b|CODE: |not exist`)
 	servers   = regexp.MustCompile(`SERVER(, SERVER)+`)
 	callFrame = regexp.MustCompile(`^(at |\.\.\. [0-9]+ more)`) // matches a line of a Java stack trace
 )
@@ -179,19 +211,29 @@ func (n normalizer) lines(tool tool, out string) []string {
 	for line := range strings.Lines(out) {
 		line = n.replacer.Replace(strings.TrimSuffix(strings.Join(strings.Fields(line), " "), ","))
 		line = timestamp.ReplaceAllString(messageID.ReplaceAllString(line, "ID"), "TIME")
-		if tool.live {
-			line = number.ReplaceAllString(line, "N")
-		}
 		line = servers.ReplaceAllString(millis.ReplaceAllString(line, "TIME"), "SERVER")
-		if line != "" && !callFrame.MatchString(line) {
+		if callFrame.MatchString(line) {
+			continue
+		}
+		if tool.output == live && !failure.MatchString(line) {
+			line = n.namesIn(line)
+		}
+		if line != "" {
 			lines = append(lines, line)
 		}
 	}
 	slices.Sort(lines)
-	if tool.all { // if mqadmin gets several addresses, it prints one line for each peer
+	// With several addresses, mqadmin prints a line for each peer. In live output, the number of lines varies.
+	if tool.all || tool.output == live {
 		lines = slices.Compact(lines)
 	}
 	return lines
+}
+
+// namesIn reduces a line to the names that come from the name server.
+func (n normalizer) namesIn(line string) string {
+	names := slices.DeleteFunc(word.FindAllString(line, -1), func(w string) bool { return !n.names[w] })
+	return strings.Join(names, " ")
 }
 
 // hostSettings are settings whose values always differ between two servers on one machine, such as ports and paths.
