@@ -37,10 +37,12 @@ func brokerDrainCommand() *cli.Command {
 			"broker restarts or gets new topics.\n\n" +
 			"The command first names the topics for which no other broker accepts messages, and static topics, whose producers\n" +
 			"ignore a drain. If there are any, it asks at a terminal whether to continue. In a script, it warns and continues.\n\n" +
-			"With --wait, the command returns when every client has a new route, so that no message goes to the broker any more.\n" +
-			"Usual clients ask for routes every 30 s. If a client has stopped asking, this takes up to five minutes.\n\n" +
+			"With --wait, the command returns when every client of the name servers has a new route. Clients usually ask\n" +
+			"for routes every 30 s. If a client has stopped asking, this takes up to five minutes.\n\n" +
+			"--wait does not see clients behind a RocketMQ proxy, which can keep sending for another 30 s. If you use a\n" +
+			"proxy, also wait until commitLogMaxOffset in \"mqadmin brokerStatus\" has not changed for a minute.\n\n" +
 			"Examples:\n  namesrv broker drain broker-a --dry-run\n  namesrv broker drain broker-a --wait",
-		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWait, Usage: "wait until no client sends messages to the broker"},
+		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWait, Usage: "wait until all direct clients have a new route"},
 			&cli.BoolFlag{Name: kit.FlagDryRun, Usage: "only name the topics whose producers would fail, and change nothing"},
 			&cli.BoolFlag{Name: flagYes, Usage: "do not ask at a terminal"}),
 		Action: brokerDrain,
@@ -151,6 +153,10 @@ func (d *drainedBroker) printDrained(w io.Writer) {
 	fmt.Fprintf(w, "drained %s: clients notice it when they next ask for routes, usually within 30 s\n", kit.Cell(d.Broker))
 }
 
+// proxyAdvice covers what --wait cannot see: a proxy is one client of the name server, but its own clients cache routes.
+const proxyAdvice = "Clients behind a RocketMQ proxy can keep sending for another 30 s. If you use one, wait until\n" +
+	`commitLogMaxOffset in "mqadmin brokerStatus" has not changed for a minute before you stop the broker.`
+
 // printWaited prints the result of --wait. isChecked says whether the peer has looked for topics that suffer.
 func (d *drainedBroker) printWaited(w io.Writer, isChecked bool) {
 	if len(d.Unsure) > 0 {
@@ -158,14 +164,17 @@ func (d *drainedBroker) printWaited(w io.Writer, isChecked bool) {
 	}
 	harms := d.harms(maxNamedTopics)
 	if isChecked && len(harms) == 0 {
-		fmt.Fprintf(w, "safe to stop %s: %d of %d clients, %d s\n", kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
-		fmt.Fprintln(w, "It is drained, and these clients have routes that no longer let them write to it. Consumers may still have messages to read.")
+		fmt.Fprintf(w, "safe to stop %s: %d of %d clients, %d s (not counting clients behind a proxy)\n",
+			kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
+		fmt.Fprintln(w, "These clients no longer write to it. Consumers may still have messages to read.")
+		fmt.Fprintln(w, proxyAdvice)
 		return
 	}
 	fmt.Fprintf(w, "drained %s: %d of %d clients have a new route, %d s\n", kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
 	for _, harm := range harms {
 		fmt.Fprintf(w, "Warning: %s\n", harm)
 	}
+	fmt.Fprintln(w, proxyAdvice)
 	fmt.Fprintf(w, "to end the drain, run: %s\n", findings.Command("namesrv broker undrain", d.Broker))
 }
 

@@ -57,6 +57,19 @@ func TestDrainWaitNamesTopics(t *testing.T) {
 	}
 }
 
+// TestSafeToStopExcludesProxies promises that "safe to stop" says which clients it does not cover, and how to check them.
+func TestSafeToStopExcludesProxies(t *testing.T) {
+	var out strings.Builder
+	(&drainedBroker{Broker: "b", Clients: 2, Seconds: 33}).printWaited(&out, true)
+	verdict, advice, _ := strings.Cut(out.String(), "\n")
+	if want := "safe to stop b: 2 of 2 clients, 33 s (not counting clients behind a proxy)"; verdict != want {
+		t.Errorf("%q, want %q", verdict, want)
+	}
+	if !strings.Contains(advice, "commitLogMaxOffset") {
+		t.Errorf("no advice for proxies: %q", advice)
+	}
+}
+
 func TestDrainEndsDuringTheWait(t *testing.T) {
 	servePeer(t, "")
 	if got := runProgram(t, "broker", "drain", "undrained", "--wait"); got.code != kit.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "has ended") {
