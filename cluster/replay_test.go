@@ -35,7 +35,7 @@ func closeAll(t *testing.T, nodes ...*testNode) {
 // members. It may take a snapshot in this state, and applies nothing twice when the others return.
 func TestReplayWithoutALeader(t *testing.T) {
 	t.Parallel()
-	nodes := three(t)
+	nodes := threeWith(t, WAN) // the leader must outlast this burst on a busy machine
 	leader, rest := leaderOf(t, nodes...)
 	// Raft's queue for the state machine has 128 places for 512 entries each.
 	var last raft.ApplyFuture
@@ -48,6 +48,7 @@ func TestReplayWithoutALeader(t *testing.T) {
 	awaitSaved(t, rest[0])
 	want := rest[0].machine.All()
 	closeAll(t, nodes...)
+	rest[0].cfg.Profile, rest[1].cfg.Profile = LAN, LAN
 
 	const replayLimit = 2 * time.Minute // with the race detector, reading so many entries is slow
 	alone := reopen(t, rest[0])

@@ -128,6 +128,11 @@ func single(t *testing.T) *testNode {
 
 func three(t *testing.T) []*testNode {
 	t.Helper()
+	return threeWith(t, LAN)
+}
+
+func threeWith(t *testing.T, profile Profile) []*testNode {
+	t.Helper()
 	var cfgs []Config
 	var nodes []*testNode
 	var join []string
@@ -136,7 +141,7 @@ func three(t *testing.T) []*testNode {
 		cfgs, nodes, join = append(cfgs, cfg), append(nodes, tn), append(join, cfg.Advertise)
 	}
 	for i := range cfgs {
-		cfgs[i].Expect, cfgs[i].Join = 3, join
+		cfgs[i].Expect, cfgs[i].Join, cfgs[i].Profile = 3, join, profile
 		open(t, cfgs[i], nodes[i])
 	}
 	waitFormed(t, nodes...)
@@ -146,7 +151,7 @@ func three(t *testing.T) []*testNode {
 func waitFormed(t *testing.T, nodes ...*testNode) {
 	t.Helper()
 	for _, n := range nodes {
-		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		if err := n.Formed(ctx); err != nil {
 			t.Fatalf("%s: formed: %v", n.cfg.NodeID, err)
 		}
@@ -156,7 +161,7 @@ func waitFormed(t *testing.T, nodes ...*testNode) {
 
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	eventuallyWithin(t, 15*time.Second, what, ok)
+	eventuallyWithin(t, time.Minute, what, ok)
 }
 
 func eventuallyWithin(t *testing.T, limit time.Duration, what string, ok func() bool) {

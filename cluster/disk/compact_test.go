@@ -3,6 +3,7 @@ package disk
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
@@ -86,7 +87,10 @@ func TestRepairDeletesInBatches(t *testing.T) {
 	const end = 2*deleteBatch + 1
 	dir := t.TempDir()
 	d := openDir(t, dir)
-	storeAll(t, openedStore(t, d).LogStore.(*logCache), entries(1, end, 0))
+	log := openedStore(t, d).LogStore.(*logCache)
+	for batch := range slices.Chunk(entries(1, end, 0), 1024) { // one huge write would count as a hung disk
+		storeAll(t, log, batch)
+	}
 	closeDir(t, d)
 	before := lastTransaction(t, dir)
 	s, err := openStore(dir, hclog.NewNullLogger())
