@@ -26,7 +26,7 @@ func controllerCommand() *cli.Command {
 		Subcommands: []*cli.Command{
 			{
 				Name: "list", Usage: "print the master of every broker group",
-				Description: "IN SYNC are the IDs of the brokers that have every acknowledged message. One of them becomes the next master.\n" +
+				Description: "IN SYNC are the IDs of the brokers that the master last reported as caught up. One of them becomes the next master.\n" +
 					"These IDs never change. In routes, the master has the ID 0.\n\nExample:\n  namesrv controller list",
 				Flags: kit.ClientFlags(), Action: kit.ListAction((*client.Client).ReplicaGroups, groupTable),
 			},

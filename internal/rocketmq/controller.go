@@ -2,7 +2,11 @@ package rocketmq
 
 import (
 	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -103,4 +107,31 @@ func ElectedIn(answer *Frame) (e Elected, err error) {
 	}
 	e.Epoch, err = strconv.Atoi(answer.Fields["masterEpoch"])
 	return e, err
+}
+
+// syncSetChange matches the line that a master logs when it changes its own in-sync set, which it does without waiting
+// for the controller. The groups are the time and the IDs in the set.
+var syncSetChange = regexp.MustCompile(`(?m)^(\S+ \S+) .* Notify the syncStateSet has been changed into \[(.*)\]`)
+
+// SyncSetChange is a change that a master made to its local in-sync set.
+type SyncSetChange struct {
+	At   time.Time // rounded down to a second
+	Size int       // includes the master
+}
+
+// SyncSetChanges reads from the log of a 5.x broker how it has changed its in-sync set, in chronological order.
+func (b *Broker) SyncSetChanges() (changes []SyncSetChange, err error) {
+	log, err := os.ReadFile(filepath.Join(b.cfg.Dir, "logs", "rocketmqlogs", "store.log"))
+	if err != nil {
+		return nil, err
+	}
+	zone := time.FixedZone("GMT+8", 8*60*60) // fixed in the broker's logging configuration
+	for _, found := range syncSetChange.FindAllStringSubmatch(string(log), -1) {
+		at, err := time.ParseInLocation(time.DateTime, found[1], zone)
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, SyncSetChange{At: at, Size: len(strings.Fields(found[2]))})
+	}
+	return changes, nil
 }

@@ -13,7 +13,8 @@ import (
 
 // TestMasterLost promises that the cluster elects a new master for a broker group when its master is killed, even if
 // the leader of the cluster is killed at the same moment. No acknowledged message may be lost. The long form of the
-// test also stops and pauses masters. For comparison, it prints how long the controller of RocketMQ 5.5.0 takes.
+// test also stops and pauses masters. It allows one kind of loss: messages that a resumed master acknowledged alone,
+// according to its own log. For comparison, it prints how long the controller of RocketMQ 5.5.0 takes.
 func TestMasterLost(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)
@@ -41,8 +42,8 @@ func TestMasterLost(t *testing.T) {
 	loseMasters(t, harness.StartBrokerGroup(t, 2, []string{s.Addr}, []string{s.Controller}), []string{s.Addr})
 }
 
-// pauseMasters checks that a group of three brokers loses no acknowledged message when its master is paused and
-// resumed. A group of two brokers can lose messages, see docs/maintenance.md.
+// pauseMasters pauses and resumes the master of a group of three. With minInSyncReplicas=2, the resumed master can lose
+// only the messages that it was storing when it dropped its last slave.
 func pauseMasters(t *testing.T, c *harness.Cluster) {
 	t.Helper()
 	group := harness.StartBrokerGroup(t, 3, c.Clients(), c.Clients())

@@ -25,13 +25,13 @@ type BrokerGroup struct {
 	properties  []string                    // further settings of the brokers
 	key         rocketmq.Key                // signs the requests to the brokers; empty if they check no keys
 	brokers     map[string]*rocketmq.Broker // brokers by address
+	deposed     []deposed                   // masters that were replaced while they were paused
 	cancel      context.CancelFunc          // ends the producers
 	wg          sync.WaitGroup
 	sent        atomic.Int64 // number of messages so far
 
 	mu      sync.Mutex // guards the fields below
 	acked   []message
-	late    int           // number of messages that a paused master acknowledged after it had been replaced
 	longest time.Duration // longest time between two acknowledged messages since the last fault
 	failed  []error
 }
@@ -40,9 +40,21 @@ type BrokerGroup struct {
 const bytesPerSecond = 1 << 20
 
 type message struct {
-	id, body string
-	broker   string // address of the broker that acknowledged it
-	at       time.Time
+	id, body      string
+	broker        string // address of the broker that acknowledged it
+	queue, offset string // position that the broker acknowledged
+	sent, at      time.Time
+}
+
+func (m message) String() string {
+	return fmt.Sprintf("%s (broker %s, queue %s, offset %s, ID %s, acknowledged at %s)",
+		m.body, m.broker, m.queue, m.offset, m.id, m.at.Format("15:04:05.000"))
+}
+
+// deposed is a period in which a resumed broker may still have acted as master, although it had been replaced.
+type deposed struct {
+	broker            *rocketmq.Broker
+	resumed, rejoined time.Time
 }
 
 // StartBrokerGroup starts the given number of brokers, and producers that send messages to them. The brokers have the
@@ -118,13 +130,16 @@ func (g *BrokerGroup) sendMessages(ctx context.Context, producer int, padding st
 	defer pool.Close()
 	for turn := 0; ctx.Err() == nil; {
 		body := fmt.Sprintf("<message %d of producer %d>", g.sent.Add(1), producer)
-		broker := addrs[turn%len(addrs)]
+		broker, sent := addrs[turn%len(addrs)], time.Now()
 		answer, err := pool.Call(context.WithoutCancel(ctx), broker, g.key.Sign(rocketmq.SendMessage(g.name, body+padding)))
 		if err = rocketmq.ErrorOf(answer, err); err != nil {
 			g.record(message{body: body}, err)
 			turn++
 		} else {
-			g.record(message{answer.Fields["msgId"], body, broker, time.Now()}, nil)
+			g.record(message{
+				id: answer.Fields["msgId"], body: body, broker: broker, sent: sent, at: time.Now(),
+				queue: answer.Fields["queueId"], offset: answer.Fields["queueOffset"],
+			}, nil)
 		}
 		sleep(ctx, 5*time.Millisecond+rand.N(1+2*time.Duration(len(padding))*time.Second/bytesPerSecond))
 	}
@@ -247,8 +262,8 @@ func (g *BrokerGroup) Lose(t *testing.T, how string, sig syscall.Signal, nameSer
 	g.AwaitInSync(t)
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if sig == syscall.SIGSTOP && len(g.brokers) == 2 {
-		g.forgetLateLocked(old.Addr, returned)
+	if sig == syscall.SIGSTOP {
+		g.deposed = append(g.deposed, deposed{broker: old, resumed: returned, rejoined: time.Now()})
 	}
 	t.Logf("master %s: replaced in all routes after %v, no message acknowledged for %v, in sync again %v after it has registered",
 		how, replaced, g.longest.Round(time.Millisecond), Since(registered))
@@ -270,37 +285,69 @@ func (g *BrokerGroup) Restart(t *testing.T, b *rocketmq.Broker, nameServers ...s
 	}
 }
 
-// When a paused master is resumed, it can acknowledge messages although another broker has replaced it. These messages
-// are lost, and no controller can prevent this, see docs/maintenance.md#automatic-fail-over. Therefore, forgetLateLocked removes them from
-// the messages that [BrokerGroup.Check] expects.
-func (g *BrokerGroup) forgetLateLocked(broker string, since time.Time) {
-	before := len(g.acked)
-	g.acked = slices.DeleteFunc(g.acked, func(m message) bool { return m.broker == broker && m.at.After(since) })
-	g.late += before - len(g.acked)
+// wasAckedAlone reports whether a message falls under the one loss that no controller can prevent, see
+// docs/reference/controller.md#which-messages-can-be-lost: a master that had already been replaced acknowledged it, and
+// that broker's own log shows that it had dropped all slaves from its in-sync set by then.
+func (g *BrokerGroup) wasAckedAlone(t *testing.T, m message) bool {
+	t.Helper()
+	at := slices.IndexFunc(g.deposed, func(d deposed) bool {
+		return d.broker.Addr == m.broker && m.at.After(d.resumed) && m.at.Before(d.rejoined)
+	})
+	if at < 0 {
+		return false
+	}
+	d := g.deposed[at]
+	changes, err := d.broker.SyncSetChanges()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const precision = time.Second // of the times in the log
+	return slices.ContainsFunc(changes, func(c rocketmq.SyncSetChange) bool {
+		isAlone := c.Size == 1 && !c.At.Before(d.resumed.Truncate(precision)) && !c.At.After(m.at)
+		// In a larger group, minInSyncReplicas=2 makes the broker refuse sends that begin after this change.
+		mayStore := len(g.brokers) == 2 || m.sent.Before(c.At.Add(precision))
+		return isAlone && mayStore
+	})
 }
 
-// Check stops the producers. It fails the test if the current master does not have every acknowledged message.
+// Check stops the producers. It fails the test if the current master does not have every acknowledged message, except
+// for those that a replaced master provably acknowledged alone.
 func (g *BrokerGroup) Check(t *testing.T) {
 	t.Helper()
 	g.stop()
-	master := Dial(t, g.AwaitInSync(t).Addr)
-	var missing atomic.Int64
-	var readers sync.WaitGroup
-	for part := range slices.Chunk(g.acked, len(g.acked)/16+1) { // one request after the other takes minutes on a busy machine
-		readers.Go(func() {
-			for _, m := range part {
-				answer, err := master.Call(t.Context(), g.key.Sign(rocketmq.ViewMessage(g.name, m.id)))
-				if err = rocketmq.ErrorOf(answer, err); err != nil || Contains(answer.Body, m.body) != nil {
-					missing.Add(1)
-					t.Logf("%s was acknowledged at %v, and is missing (%v)", m.body, m.at.Format(time.TimeOnly), err)
+	master := g.AwaitInSync(t).Addr
+	missing, alone := 0, 0
+	for i, err := range g.lookUp(t, master) {
+		switch m := g.acked[i]; {
+		case err == nil:
+		case g.wasAckedAlone(t, m):
+			alone++
+			t.Logf("%v is missing: a replaced master acknowledged it alone", m)
+		default:
+			missing++
+			t.Errorf("%v is missing on the master %s of %s: %.200v", m, master, g.name, err)
+		}
+	}
+	t.Logf("%d messages acknowledged, %d failed, %d missing; %d more lost by a replaced master that acknowledged alone",
+		len(g.acked), len(g.failed), missing, alone)
+}
+
+// lookUp asks a broker for every acknowledged message. The result has an error at the index of each missing one.
+func (g *BrokerGroup) lookUp(t *testing.T, broker string) []error {
+	t.Helper()
+	const readers = 16 // one request after the other takes minutes on a busy machine
+	conn, errs := Dial(t, broker), make([]error, len(g.acked))
+	var wg sync.WaitGroup
+	for first := range readers {
+		wg.Go(func() {
+			for i := first; i < len(g.acked); i += readers {
+				answer, err := conn.Call(t.Context(), g.key.Sign(rocketmq.ViewMessage(g.name, g.acked[i].id)))
+				if errs[i] = rocketmq.ErrorOf(answer, err); errs[i] == nil {
+					errs[i] = Contains(answer.Body, g.acked[i].body)
 				}
 			}
 		})
 	}
-	readers.Wait()
-	t.Logf("%d messages acknowledged, %d failed, %d missing; %d others acknowledged by a paused master after its replacement",
-		len(g.acked), len(g.failed), missing.Load(), g.late)
-	if missing.Load() > 0 {
-		t.Errorf("%d acknowledged messages are missing", missing.Load())
-	}
+	wg.Wait()
+	return errs
 }
