@@ -3,6 +3,7 @@ package findings
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // emptyBrokers finds broker groups without any of the users' topics, in a cluster that has some. RocketMQ copies no topics
@@ -25,13 +26,29 @@ func emptyBrokers(s *Snapshot) (found []Finding) {
 			Title:   fmt.Sprintf("Broker %s has none of the topics of cluster %s", g.Name, g.Cluster),
 			Affects: "Producers send no messages to it. RocketMQ does not copy topics to a new broker.",
 			About:   about(kindBroker, g.Name),
-			Fix: byHand("create each topic that should get more room, as docs/maintenance.md#add-a-broker says. For example:") + "\n" +
-				fmt.Sprintf("mqadmin updateTopic -n %s %s %s -r %d -w %d\n", Word(s.ClientAddresses()), Option("-b", g.Brokers[0].Address), Option("-t", t.Name), t.Queues[0].Read, t.Queues[0].Write) +
-				byHand("if it is a spare that must get no messages: %s", Command("namesrv broker drain", g.Name)),
-			Blocks: true,
+			Fix:     s.addBrokerFix(g, t),
+			Blocks:  true,
 		})
 	}
 	return found
+}
+
+// addBrokerFix returns the steps that give a new broker group its topics. The undrain is a comment, so that pasting all
+// lines cannot let producers reach the new queues before consumers do.
+func (s *Snapshot) addBrokerFix(g Group, example Topic) string {
+	return strings.Join([]string{
+		byHand("drain it first, or consumers can skip messages; see docs/maintenance.md#add-a-broker"),
+		Command("namesrv broker drain", g.Name),
+		byHand("unless it is a spare, create each topic that it should serve. For example:"),
+		s.updateTopicCommand(g.Brokers[0].Address, example.Name, example.Queues[0]),
+		byHand("when all consumer groups have the new queues: %s", Command("namesrv broker undrain", g.Name)),
+	}, "\n")
+}
+
+// updateTopicCommand returns the command that creates a topic on the broker at an address, with as many queues as q.
+func (s *Snapshot) updateTopicCommand(address, topic string, q Queue) string {
+	return fmt.Sprintf("mqadmin updateTopic -n %s %s %s -r %d -w %d",
+		Word(s.ClientAddresses()), Option("-b", address), Option("-t", topic), q.Read, q.Write)
 }
 
 // exampleTopics returns a topic of each cluster that could be spread over more brokers. Its Queues are those of one

@@ -1,7 +1,6 @@
 package findings
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 )
@@ -50,9 +49,7 @@ func topicsOnOneBroker(s *Snapshot) (found []Finding) {
 				f.commands++ // only count further topics, because all clusters together can have millions
 				continue
 			}
-			alone[cluster].add(Object{Kind: kindTopic, Name: t.Name}, func() string {
-				return fmt.Sprintf("mqadmin updateTopic -n %s %s %s -r %d -w %d", Word(s.ClientAddresses()), Option("-c", cluster), Option("-t", t.Name), q.Read, q.Write)
-			})
+			alone[cluster].add(Object{Kind: kindTopic, Name: t.Name}, func() string { return s.extendTopicFix(t.Name, q) })
 		}
 	}
 	for _, cluster := range slices.Sorted(maps.Keys(alone)) {
@@ -61,6 +58,25 @@ func topicsOnOneBroker(s *Snapshot) (found []Finding) {
 		found = append(found, *f)
 	}
 	return found
+}
+
+// extendTopicFix returns the steps that add a topic, whose only queues are q, to a second broker group. The new queues
+// are read-only at first, because consumers can skip messages that arrive before they have taken a queue.
+func (s *Snapshot) extendTopicFix(topic string, q Queue) string {
+	const guide = "docs/maintenance.md#extend-a-topic-to-another-broker"
+	own := s.group(q.Group)
+	at := slices.IndexFunc(s.Groups, func(g Group) bool {
+		isNeighbor := own != nil && g.Cluster == own.Cluster && g.Name != own.Name
+		isServing := len(g.Brokers) > 0 && g.hasMaster() && !g.Drained
+		return isNeighbor && isServing && s.countTopics(g.Name) > 0
+	})
+	if at < 0 {
+		return byHand("when another broker accepts messages, add %s to it; see %s", Word(topic), guide)
+	}
+	create := s.updateTopicCommand(s.Groups[at].Brokers[0].Address, topic, q)
+	return byHand("create the queues read-only first, or consumers can skip messages; see %s", guide) + "\n" +
+		create + " -p 4\n" +
+		byHand("when all consumer groups have the new queues: %s -p 6", create)
 }
 
 // exemptTopics returns the topics that topicsOnOneBroker must not report. For ordered topics, somebody has chosen the

@@ -31,13 +31,24 @@ func TestTopicsOnOneBroker(t *testing.T) {
 		{"its broker is read only", with(Topic{Name: "t", Queues: []Queue{{Group: "a", Write: 8, Stopped: true}}}), nil},
 	})
 	s := with(topic("t", "a"))
-	if got, want := topicsOnOneBroker(&s)[0].Fix, "mqadmin updateTopic -n n1:9876 -c c -t t -r 8 -w 4"; got != want {
-		t.Errorf("%q, want %q", got, want)
-	}
+	const create = "mqadmin updateTopic -n n1:9876 -b h:2 -t t -r 8 -w 4"
+	checkSteps(t, topicsOnOneBroker(&s)[0].Fix, []string{create + " -p 4"}, create+" -p 6")
+	s.Groups = slices.Clone(groups)
+	s.Groups[1].Drained = true
+	checkSteps(t, topicsOnOneBroker(&s)[0].Fix, nil, "#extend-a-topic-to-another-broker")
 	s = with(topic("t", "a"), topic("u", "a"), topic("v", "a"), topic("w", "a"))
 	all := find(&s)
 	f := all[slices.IndexFunc(all, func(f Finding) bool { return f.Rule == "one-broker-only" })]
-	if strings.Count(f.Fix, "\n") != 2 || !strings.HasSuffix(f.Fix, "\n# 2 more commands follow when these are done") {
+	if strings.Count(f.Fix, "\nmqadmin") != 2 || !strings.HasSuffix(f.Fix, "\n# 2 more commands follow when these are done") {
 		t.Errorf("for four topics:\n%s", f.Fix)
+	}
+}
+
+// checkSteps checks which commands run if someone pastes a fix into a shell, and how its final comment ends.
+func checkSteps(t *testing.T, fix string, commands []string, later string) {
+	t.Helper()
+	got := slices.DeleteFunc(strings.Split(fix, "\n"), func(line string) bool { return strings.HasPrefix(line, "# ") })
+	if !slices.Equal(got, commands) || !strings.HasSuffix(fix, later) {
+		t.Errorf("want the commands %q, and %q in a comment:\n%s", commands, later, fix)
 	}
 }

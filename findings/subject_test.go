@@ -72,4 +72,7 @@ func TestEmptyBrokers(t *testing.T) {
 		{"reserved for traces", with(func(g *Group) { g.HasTraces = true }), nil},
 		{"only a slave", with(func(g *Group) { g.Brokers[0].ID = 1 }), nil},
 	})
+	s := with(func(*Group) {})
+	commands := []string{"namesrv broker drain new", "mqadmin updateTopic -n n1:9876 -b h:2 -t t -r 8 -w 4"}
+	checkSteps(t, emptyBrokers(&s)[0].Fix, commands, "namesrv broker undrain new")
 }

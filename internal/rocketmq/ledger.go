@@ -2,6 +2,7 @@ package rocketmq
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,11 +18,23 @@ type Ledger struct {
 	proc *process.Process
 }
 
-// Balance is what a [Ledger] has sent and received so far.
+// Balance is what a [Ledger] or [NewQueues] has sent and received so far.
 type Balance struct {
-	Sent    map[string]int // number of stored messages by the name of the broker
-	Failed  []string       // messages that could not be sent, with the reasons
-	Missing []string       // stored messages that the consumer has not processed
+	Sent     map[string]int // number of stored messages by the name of the broker
+	Failed   []string       // messages that could not be sent, with the reasons
+	Received []Stored       // stored messages that a consumer has processed
+	Missing  []Stored       // stored messages that no consumer has processed
+}
+
+// Stored is a message and the position that the broker acknowledged for it. For a delayed message, Offset is its
+// position in the broker's internal queue of delayed messages.
+type Stored struct {
+	Body, Topic, Broker string
+	Queue, Offset       int
+}
+
+func (m Stored) String() string {
+	return fmt.Sprintf("%s (topic %s, broker %s, queue %d, offset %d)", m.Body, m.Topic, m.Broker, m.Queue, m.Offset)
 }
 
 // StartLedger starts a [Ledger] for an existing topic, and waits until it has received a message.
@@ -51,24 +64,28 @@ func (l *Ledger) StopSending(ctx context.Context) error {
 }
 
 // Balance compares the messages that were sent with those that were received.
-func (l *Ledger) Balance() Balance {
+func (l *Ledger) Balance() Balance { return balanceOf(l.proc.Stdout()) }
+
+func balanceOf(output string) Balance {
 	b := Balance{Sent: map[string]int{}}
-	var sent []string
+	var sent []Stored
 	received := map[string]bool{}
-	for line := range strings.Lines(l.proc.Stdout()) {
-		switch words := strings.Fields(line); {
-		case len(words) == 3 && words[0] == "sent":
-			sent = append(sent, words[1])
-			b.Sent[words[2]]++
-		case len(words) == 2 && words[0] == "received":
-			received[words[1]] = true
-		case strings.HasPrefix(line, "failed "):
+	for line := range strings.Lines(output) {
+		var m Stored
+		if _, err := fmt.Sscanf(line, "sent %s %s %s %d %d", &m.Body, &m.Topic, &m.Broker, &m.Queue, &m.Offset); err == nil {
+			sent = append(sent, m)
+			b.Sent[m.Broker]++
+		} else if body, ok := strings.CutPrefix(line, "received "); ok {
+			received[strings.TrimSpace(body)] = true
+		} else if strings.HasPrefix(line, "failed ") {
 			b.Failed = append(b.Failed, line)
 		}
 	}
-	for _, body := range sent {
-		if !received[body] {
-			b.Missing = append(b.Missing, body)
+	for _, m := range sent {
+		if received[m.Body] {
+			b.Received = append(b.Received, m)
+		} else {
+			b.Missing = append(b.Missing, m)
 		}
 	}
 	return b
@@ -76,3 +93,45 @@ func (l *Ledger) Balance() Balance {
 
 // Kill ends the producer and the consumer with SIGKILL.
 func (l *Ledger) Kill() { l.proc.Kill() }
+
+// NewQueuesConfig describes the clients of [StartNewQueues].
+type NewQueuesConfig struct {
+	Dir         string // folder for the program and its logs
+	NameServers []string
+	NewBroker   string   // name of the broker that will get the topics; must sort after that of the old broker
+	Topics      []string // each has 8 queues on the old broker, and gets a consumer group of the same name
+}
+
+// NewQueues is a Java producer and consumers of RocketMQ 5.5.0 that provoke a race. Whenever a consumer takes a queue of
+// the new broker, the producer sends to all writable queues of the topic before the consumer has chosen its offset.
+type NewQueues struct {
+	join string // path of the file that starts more consumers
+	proc *process.Process
+}
+
+// StartNewQueues starts one consumer for each topic, and waits until they have the queues of the old broker.
+func StartNewQueues(ctx context.Context, cfg NewQueuesConfig) (*NewQueues, error) {
+	source, err := writeSource(cfg.Dir, "NewQueues.java")
+	if err != nil {
+		return nil, err
+	}
+	q := &NewQueues{join: filepath.Join(cfg.Dir, "join")}
+	q.proc, err = program{
+		version: V550, name: "Java clients", dir: cfg.Dir, class: source, quiet: true, ready: "consumers ready",
+		jvm:  append([]string{"-Drocketmq.client.rebalance.waitInterval=2000"}, shortJVM...), // the default is 20 s
+		args: append([]string{strings.Join(cfg.NameServers, ";"), cfg.NewBroker, q.join}, cfg.Topics...),
+	}.startService(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return q, nil
+}
+
+// AddConsumers adds a second consumer to each group, which takes over the queues of the new broker.
+func (q *NewQueues) AddConsumers() error { return os.WriteFile(q.join, nil, 0o644) }
+
+// Balance compares the messages that were sent with those that were received.
+func (q *NewQueues) Balance() Balance { return balanceOf(q.proc.Stdout()) }
+
+// Kill ends the clients with SIGKILL.
+func (q *NewQueues) Kill() { q.proc.Kill() }

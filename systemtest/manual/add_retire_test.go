@@ -35,11 +35,22 @@ func TestAddAndRetireABroker(t *testing.T) {
 	if out := p.run(t, "topic list", "orders", "writeQueueNums"); strings.Contains(out, `"brokerName":"broker-b"`) {
 		t.Error("the new broker has the topic before anybody has created it")
 	}
+	p.run(t, "drain broker-b")
 	p.run(t, "updateSubGroup", "success")
-	p.run(t, "updateTopic", "can use orders on broker-a and broker-b")
+	p.run(t, "updateTopic", "success", "broker-b")
+	harness.Eventually(t, 3*time.Minute, "a consumer for the new queues", func() error {
+		progress := p.block(t, "consumerProgress")
+		p.markUsed(progress)
+		_, out := ns1.Try(t, progress.Text)
+		return checkAssigned(out, "orders", "broker-b")
+	})
+	if early := ledger.Balance().Sent["broker-b"]; early > 0 {
+		t.Errorf("%d messages went to the new broker while it was drained", early)
+	}
+	p.run(t, "undrain broker-b", "can use orders on broker-a and broker-b")
 	awaitSent(t, ledger, "broker-b", 100)
 
-	p.run(t, "broker drain")
+	p.run(t, "broker drain broker-a")
 	drained := ledger.Balance().Sent["broker-a"]
 	p.awaitEmptyBroker(t)
 	old.Stop()
@@ -81,7 +92,7 @@ func waiting(out string) (lines []string) {
 		if want == "" {
 			want = "0"
 		}
-		if found[2] != want {
+		if found[2] != want && found[1] != "commitLogMaxOffset" { // the offset only has to stay the same
 			lines = append(lines, found[0])
 		}
 	}
@@ -93,13 +104,16 @@ func waiting(out string) (lines []string) {
 func (p *page) awaitEmptyBroker(t *testing.T) {
 	t.Helper()
 	began := time.Now()
-	last := p.run(t, "brokerStatus", "timerOffsetBehind", "Diff Total")
+	last := p.run(t, "brokerStatus", "commitLogMaxOffset", "timerOffsetBehind", "Diff Total")
+	changed := time.Now()
 	harness.CheckWords(t, strings.Join(waiting(last), "\n"), "scheduleMessageOffset_4", "timerCongestNum")
-	harness.Eventually(t, 3*time.Minute, "the consumer has read everything", func() error {
-		before := last
-		last = p.run(t, "brokerStatus", "timerCongestNum", "Diff Total")
-		if last != before || len(waiting(last)) > 0 {
-			return fmt.Errorf("before:\n%s\nnow:\n%s", before, last)
+	harness.Eventually(t, 5*time.Minute, "the consumer has read everything", func() error {
+		before, asked := last, time.Now()
+		if last = p.run(t, "brokerStatus", "timerCongestNum", "Diff Total"); last != before {
+			changed = time.Now()
+		}
+		if isSettled := asked.Sub(changed) >= time.Minute; !isSettled || len(waiting(last)) > 0 {
+			return fmt.Errorf("unchanged for %v:\n%s", harness.Since(changed), last)
 		}
 		return nil
 	})
@@ -123,15 +137,18 @@ func checkLedger(t *testing.T, ledger *rocketmq.Ledger) {
 	if err := ledger.StopSending(harness.Context(t, time.Minute)); err != nil {
 		t.Fatal(err)
 	}
-	harness.Eventually(t, 2*time.Minute, "all messages arrive", func() error {
-		if missing := ledger.Balance().Missing; len(missing) > 0 {
-			return fmt.Errorf("%d are missing, the first is %s", len(missing), missing[0])
-		}
-		return nil
-	})
+	harness.Eventually(t, 2*time.Minute, "all messages arrive", func() error { return missingError(ledger.Balance()) })
 	b := ledger.Balance()
 	t.Logf("sent: %v; %d failed, %d lost", b.Sent, len(b.Failed), len(b.Missing))
 	if len(b.Failed) > 0 {
 		t.Errorf("the first failure: %s", b.Failed[0])
 	}
+}
+
+// missingError returns an error with the broker, queue and offset of the first missing messages, or nil if all arrived.
+func missingError(b rocketmq.Balance) error {
+	if len(b.Missing) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%d messages are missing, starting with %v", len(b.Missing), b.Missing[:min(len(b.Missing), 20)])
 }

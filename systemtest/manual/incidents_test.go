@@ -92,7 +92,10 @@ var incidents = []incident{
 		then: func(s *scene) { s.apply("{role: broker, from: 127.0.0.1}, {role: read}") }},
 	{name: "a new broker has no topics", cause: func(s *scene) { s.register(newBroker("broker-c", "TBW102")) },
 		rule: "broker-without-topics", title: "broker-c has none of the topics of cluster A", verdict: "to look at", broker: "broker-c",
-		then: func(s *scene) { s.register(newBroker("broker-c", "TBW102", "orders")) }},
+		command: "namesrv broker drain broker-c", then: func(s *scene) {
+			s.register(newBroker("broker-c", "TBW102", "orders"))
+			s.run("broker undrain broker-c")
+		}},
 	{name: "the majority is lost", peers: 3, cause: func(s *scene) { s.peers[1].Kill(); s.peers[2].Kill() },
 		rule: "majority-lost", title: "The majority is lost", verdict: "No leader", topic: "orders", broker: "broker-a", answer: "can use orders", never: "up to date",
 		then: func(s *scene) { harness.Start(s.T, s.peers[1]) }},

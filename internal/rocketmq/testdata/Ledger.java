@@ -37,7 +37,8 @@ public class Ledger {
             }
             try {
                 SendResult result = producer.send(message);
-                System.out.println("sent " + body + " " + result.getMessageQueue().getBrokerName());
+                System.out.println(String.join(" ", "sent", body, arguments[1], result.getMessageQueue().getBrokerName(),
+                    "" + result.getMessageQueue().getQueueId(), "" + result.getQueueOffset()));
             } catch (Exception e) {
                 System.out.println("failed " + body + " " + e);
             }
