@@ -18,6 +18,8 @@ outages           | long    |                   | simulated network outages of e
 fresh-seeds       | long    |                   | 20 minutes of fresh simulator seeds
 long-cluster      | long    |                   | faults of package cluster, in one process
 $(for package in $long_packages; do echo "long-$package | long | $all | long form of systemtest/$package"; done)
+master-lost       | long    | $all              | real brokers lose their master; left out of long-faults
+master-moved      | long    | $all              | planned moves of a real master; left out of long-faults
 long-tools        | long    | java mvn          | the tests' own protocol code against Apache's NameServer
 long-containers   | long    | $docker_programs  | the containers at their limits
 compose-broker    | long    | $docker_programs java mvn | a real broker in docker-compose.yml
@@ -53,6 +55,9 @@ run_stage() {
     long-cluster) go test -count=1 -v -timeout 30m -run "$(tests_in cluster/fault_*_test.go)" ./cluster ;;
     long-tools) system_tests -v -tags long ./internal/rocketmq ;;
     long-operations) build_release_tools && system_tests -v -tags long ./systemtest/operations ;;
+    long-faults) system_tests -v -tags long -skip '^TestMasterLost$|Move' ./systemtest/faults ;;
+    master-lost) system_tests -v -tags long -run '^TestMasterLost$' ./systemtest/faults ;;
+    master-moved) system_tests -v -tags long -run Move ./systemtest/faults ;;
     long-*) system_tests -v -tags long "./systemtest/${1#long-}" ;;
     compose-broker) scripts/compose-broker-test ;;
     kubernetes) scripts/kubernetes-test ;;
