@@ -101,8 +101,8 @@ race_tests() {
   local packages code=0
   packages=$(go list ./... | grep -vE '^namesrv(/fsm.*|/format1.*|/remoting/protocol|/simulator|/systemtest.*)?$')
   # shellcheck disable=SC2086 # one word per package
-  go test -count=1 -race -p 3 -parallel 8 -timeout 20m ./cluster $packages || code=1
-  go test -count=1 -C tools/manifests ./... || code=1
+  go test -count=1 -race -p 2 -parallel 4 -timeout 20m ./cluster $packages || code=1
+  go test -C tools/manifests -count=1 ./... || code=1
   return "$code"
 }
 
