@@ -70,6 +70,9 @@ func (n *Node) HasAnsweredSince(member string, since time.Time) bool {
 	return parts != nil && parts.transport.HasAnsweredSince(raft.ServerID(member), since)
 }
 
+// RoundTrip returns the longest round trip between peers that the profile allows.
+func (n *Node) RoundTrip() time.Duration { return n.cfg.Profile.RoundTrip }
+
 // isReceiver reports whether a message is meant for this node. The receiver is a member ID, or "" for the current
 // leader.
 func (n *Node) isReceiver(receiver string) bool {

@@ -24,6 +24,10 @@ type Config struct {
 	NodeID  string // name of this peer, given by the operator; stored in the data directory
 	DataDir string
 	Disk    system.Disk // can be nil
+	// SnapshotBytes is the least size of the log entries between two snapshots; 0 means 32 MiB.
+	SnapshotBytes int64
+	// IsPaused lets a simulator pause this member, see awake.NewSimulatedClock. It can be nil.
+	IsPaused func() bool
 
 	Network   system.Network // nil is that of the operating system
 	Listener  net.Listener   // listener of the peer port; the Node closes it
@@ -116,6 +120,7 @@ var (
 // that do not depend on the network are constants in other files.
 type limits struct {
 	answer  time.Duration // longest time for one request and its response, or for one request to all voters
+	connect time.Duration // for a request that makes the receiver open a connection, with TLS and the handshake
 	catchUp time.Duration // a member has caught up if it applies the newest entry in this time
 	ready   time.Duration // how long the check whether this peer is ready for clients may take
 	alone   time.Duration // requests wait this long for current tables, not counting pauses of this process
@@ -123,7 +128,7 @@ type limits struct {
 
 func (p Profile) limits() limits {
 	trip := p.RoundTrip
-	return limits{answer: 4 * trip, catchUp: 2 * trip, ready: 2 * trip, alone: 8 * trip}
+	return limits{answer: 4 * trip, connect: 7 * trip, catchUp: 2 * trip, ready: 2 * trip, alone: 8 * trip}
 }
 
 // checkAddress returns an error with the reason [BadAddress] if other peers cannot use the address.

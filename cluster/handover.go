@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
+	"time"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/peer"
 	"namesrv/internal/membership"
 
 	"github.com/hashicorp/raft"
@@ -40,17 +43,48 @@ func (n *Node) transferLeadership(ctx context.Context, to raft.Server) error {
 	if !n.hasLogged(ctx, to, r.CommitIndex()) {
 		return errNotCaughtUp
 	}
+	n.connectForTransfer(ctx, to)
 	err := awaitFuture(ctx, n.ctx.Done(), r.LeadershipTransferToServer(to.ID, to.Address), nil)
 	if errors.Is(err, raft.ErrNotLeader) {
 		return err
 	}
-	if r.State() != raft.Leader {
+	if pollUntil(ctx, n.RoundTrip(), func() bool { return r.State() != raft.Leader }) {
 		return nil // the other voter can win its election after Raft has stopped waiting; this is a success, too
 	}
 	if n.ctx.Err() == nil {
 		n.wg.Go(func() { _, _ = n.applyNoop(n.ctx) }) // the voter may have failed just after its answer, so make sure that Raft logs entries again
 	}
 	return err
+}
+
+// connectForTransfer opens the Raft connections that the transfer and the election will use. The transfer goes ahead
+// whatever the result: releases before 1.2.0 do not know the request, and on a fast network nothing depends on it.
+func (n *Node) connectForTransfer(ctx context.Context, to raft.Server) {
+	ctx, cancel := context.WithTimeout(ctx, n.limits.connect)
+	defer cancel()
+	var connecting sync.WaitGroup
+	connecting.Go(func() { n.running.Load().transport.Connect(ctx, to) })
+	_, _ = n.call(ctx, to, peer.KindConnect, nil)
+	connecting.Wait()
+}
+
+// serveConnect responds when this member has Raft connections to enough voters to win an election.
+func (n *Node) serveConnect(ctx context.Context) peer.Response {
+	voters, transport := n.members().Voters(), n.running.Load().transport
+	enoughAgree(ctx, voters.Without(n.MemberID()), voters.Majority()-1, transport.Connect)
+	return peer.Response{}
+}
+
+// pollUntil reports whether a condition comes true within the timeout.
+func pollUntil(ctx context.Context, timeout time.Duration, holds func() bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	for !holds() {
+		if !sleep(ctx, commitTimeout) {
+			return false
+		}
+	}
+	return true
 }
 
 var errNotCaughtUp = errors.New("it does not answer, or has not caught up with the log")
@@ -91,7 +125,7 @@ func (n *Node) askToTakeOver(next raft.Server) error {
 // Raft itself could choose a member that hangs.
 func (n *Node) chooseSuccessor(ctx context.Context) (next raft.Server, err error) {
 	voters := n.members().Voters().Without(n.MemberID())
-	ctx, cancel := context.WithTimeout(ctx, n.cfg.Profile.Election/2)
+	ctx, cancel := context.WithTimeout(ctx, 2*n.RoundTrip())
 	defer cancel()
 	var best *clusterpb.StatusReply
 	for i, st := range n.askStatuses(ctx, voters) {
@@ -136,7 +170,23 @@ func (n *Node) transferTo(ctx context.Context, id string) (membership.Change, er
 	case target.Suffrage != raft.Voter:
 		return res, refusal(NotVoter, "%s has no vote yet", res.ID).forPeer(res.ID, string(target.Address))
 	}
-	return res, transferError(res.ID, n.transferLeadership(ctx, target))
+	if err := n.transferLeadership(ctx, target); err != nil {
+		return res, transferError(res.ID, err)
+	}
+	return res, n.confirmLeader(ctx, target)
+}
+
+// confirmLeader waits for the election that follows a transfer, and returns an error unless the target has won it.
+func (n *Node) confirmLeader(ctx context.Context, target raft.Server) error {
+	var leader raft.ServerID
+	timeout := n.limits.alone + 2*n.raft().ReloadableConfig().ElectionTimeout
+	if !pollUntil(ctx, timeout, func() bool { leader = n.knownLeader(); return leader != "" }) {
+		return fmt.Errorf("%w: this peer has stepped down, but knows no new leader yet", ErrUnknownOutcome)
+	}
+	if leader != target.ID {
+		return refusal("", "%s did not take over the leadership: %s has won the election", nodeOf(target.ID), nodeOf(leader))
+	}
+	return nil
 }
 
 func transferError(node string, err error) error {

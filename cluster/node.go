@@ -109,8 +109,8 @@ func Open(cfg Config) (*Node, error) {
 
 func newNode(cfg Config, dir *disk.Dir) *Node {
 	id := dir.Identity()
-	n := &Node{cfg: cfg, limits: cfg.Profile.limits(), log: cfg.Logger, dir: dir, clock: awake.NewClock(), metrics: newCounters(),
-		joined: make(chan struct{}), suspensionChanged: make(chan struct{}, 1)}
+	n := &Node{cfg: cfg, limits: cfg.Profile.limits(), log: cfg.Logger, dir: dir, metrics: newCounters(),
+		clock: awake.NewSimulatedClock(cfg.IsPaused), joined: make(chan struct{}), suspensionChanged: make(chan struct{}, 1)}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.working.Store(newPeriod(n.ctx))
 	n.wg.Go(func() { n.clock.Run(n.ctx) })
@@ -176,6 +176,7 @@ func (n *Node) startRaft(newCluster *clusterpb.Admit, first ...*raft.Log) error 
 	id := n.dir.Identity()
 	store, err := n.dir.OpenStore(disk.StoreConfig{
 		Disk: n.cfg.Disk, Suspend: n.suspend, Resume: n.resume, Stop: n.ctx.Done(), Failed: n.stopWithError, Wrote: n.wrote,
+		SnapshotBytes: n.cfg.SnapshotBytes,
 	})
 	if err != nil {
 		return err
@@ -231,7 +232,7 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 		Term:      func() uint64 { return n.currentTerm(store) },
 		Heartbeat: events.heartbeatDone, HeartbeatLimit: p.Lease, VoterFor: n.voterFor, CheckEntries: n.checkEntries,
 		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitEntry: store.AwaitEntry, Applied: n.machine.Applied.Get,
-		TransferLimit: p.Election / 2, MaxAppendBytes: MaxCommand, Complete: store.Complete, SnapshotEnd: disk.SnapshotEnd, Logger: raftLogger(n.log, "raft-net"),
+		TransferLimit: 2 * p.RoundTrip, MaxAppendBytes: MaxCommand, Complete: store.Complete, SnapshotEnd: disk.SnapshotEnd, Logger: raftLogger(n.log, "raft-net"),
 	})
 	rc := raftConfig(p, n.MemberID(), n.log)
 	rc.NotifyCh = leaderships

@@ -74,6 +74,8 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 		return n.serveRefused(ctx, req)
 	case peer.KindChange:
 		return n.serveChange(ctx, req)
+	case peer.KindConnect:
+		return n.serveConnect(ctx)
 	case peer.KindChecksum:
 		return n.serveChecksum(ctx, req)
 	case peer.KindComparison:

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -28,6 +29,8 @@ type StoreConfig struct {
 	Failed func(error)
 	// Wrote is called after each write, for metrics.
 	Wrote func(kind string, took time.Duration)
+	// SnapshotBytes replaces minLogBytes, unless it is 0.
+	SnapshotBytes int64
 }
 
 // Store holds everything that Raft keeps on disk: log, term, vote and snapshots.
@@ -74,7 +77,7 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 	guarded := &guard{turn: make(chan struct{}, 1), logAndStable: s.db, cfg: cfg, dir: d.path, reopen: func() error { return s.db.reopen(cfg.Stop) }}
 	s.LogStore = &logCache{LogStore: &lightLog{LogStore: guarded, large: make(map[uint64]raft.Log)}}
 	s.StableStore, s.failed = guarded, cfg.Failed
-	s.shortener = newShortener(s.LogStore, s.Snapshots, minLogBytes)
+	s.shortener = newShortener(s.LogStore, s.Snapshots, cmp.Or(cfg.SnapshotBytes, minLogBytes))
 	return s, nil
 }
 

@@ -25,6 +25,7 @@ const (
 	KindComparison Kind = 11 // tells a member the result of comparing the checksums; the response is empty
 	KindEcho       Kind = 12 // carries any bytes, and gets them back after the time of the newest write, in 8 bytes
 	KindTrial      Kind = 13 // asks a voter for its status, with the time in which it could commit
+	KindConnect    Kind = 14 // asks a voter to open Raft connections to the other voters; the response is empty
 )
 
 // Status tells how a request ended.

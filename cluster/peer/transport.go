@@ -176,23 +176,52 @@ func (t *Transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, re
 	return t.terms.check(resp.Term, string(id))
 }
 
+// Connect fills Raft's pool of connections to a member, and reports whether the member has answered on all of them
+// before ctx ends. Raft connects on demand, which takes several round trips: across regions, that is longer than an
+// election may take. Connect uses pre-votes for term 0, which every member rejects without any effect.
+func (t *Transport) Connect(ctx context.Context, member raft.Server) bool {
+	results := make(chan error, maxIdleConns)
+	for range maxIdleConns {
+		go func() {
+			req := &raft.RequestPreVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+			results <- onLiveConn(ctx, func() error {
+				return t.NetworkTransport.RequestPreVote(member.ID, member.Address, req, new(raft.RequestPreVoteResponse))
+			})
+		}()
+	}
+	for range maxIdleConns {
+		select {
+		case err := <-results:
+			if err != nil {
+				return false
+			}
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
+}
+
+// onLiveConn repeats a failed request until Raft opens a new connection. If a member has restarted, Raft can still have
+// idle connections to its former process.
+func onLiveConn(ctx context.Context, request func() error) error {
+	err := request()
+	for attempts := 1; err != nil && attempts <= maxIdleConns && ctx.Err() == nil; attempts++ {
+		err = request()
+	}
+	return err
+}
+
 // TimeoutNow implements raft.Transport. To hand over the leadership, it asks another member to start an election
 // immediately. Raft accepts no changes while it waits for the answer. Therefore TimeoutNow returns an error if the
 // member does not answer within TransferLimit.
-//
-// If the member has restarted, Raft can still have idle connections to its former process. Requests on these
-// connections fail. Therefore TimeoutNow repeats the request until Raft opens a new connection.
 func (t *Transport) TimeoutNow(id raft.ServerID, addr raft.ServerAddress, req *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
 	ctx, cancel := context.WithTimeout(context.Background(), t.cfg.TransferLimit)
 	defer cancel()
 	answered := make(chan error, 1)
 	answer := new(raft.TimeoutNowResponse) // use a separate response, because Raft reuses resp after this method has returned
 	go func() {
-		err := t.NetworkTransport.TimeoutNow(id, addr, req, answer)
-		for attempts := 1; err != nil && attempts <= maxIdleConns && ctx.Err() == nil; attempts++ {
-			err = t.NetworkTransport.TimeoutNow(id, addr, req, answer)
-		}
-		answered <- err
+		answered <- onLiveConn(ctx, func() error { return t.NetworkTransport.TimeoutNow(id, addr, req, answer) })
 	}()
 	select {
 	case err := <-answered:

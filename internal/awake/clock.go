@@ -17,6 +17,8 @@ const (
 // Clock measures for how long this process has been running, not counting the time in which it was paused. All
 // methods may be called from any goroutine.
 type Clock struct {
+	isPaused func() bool // see NewSimulatedClock
+
 	mu      sync.Mutex // this mutex guards the fields below
 	last    time.Time  // time of the last update of this clock
 	running time.Duration
@@ -27,6 +29,12 @@ type Clock struct {
 // NewClock returns a clock that starts at 0. The clock is only correct while its method Run is
 // running.
 func NewClock() *Clock { return &Clock{last: time.Now()} }
+
+// NewSimulatedClock is like NewClock, but also stands still while isPaused returns true. The simulator needs this,
+// because it cannot stop the goroutines of a peer. If isPaused is nil, the result is that of NewClock.
+func NewSimulatedClock(isPaused func() bool) *Clock {
+	return &Clock{last: time.Now(), isPaused: isPaused}
+}
 
 // Run updates the clock regularly until ctx ends.
 func (c *Clock) Run(ctx context.Context) {
@@ -63,6 +71,9 @@ func (c *Clock) LastPause() (length, ago time.Duration) {
 }
 
 func (c *Clock) updateLocked() {
+	if c.isPaused != nil && c.isPaused() {
+		return
+	}
 	now := time.Now()
 	gap := now.Sub(c.last)
 	c.last = now

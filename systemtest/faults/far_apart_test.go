@@ -4,6 +4,7 @@ package faults
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,20 +31,7 @@ func checkFarApart(t *testing.T, delay time.Duration, flags ...string) {
 	flags = append(flags, "--raft-profile", "wan")
 	c := harness.PrepareCluster(t, flags...)
 	n4 := harness.PrepareNode(t, "n4", append(flags, "--bootstrap-expect", "0")...)
-	var peers []string
-	for _, n := range append(c.Nodes[:3:3], n4) {
-		relay, err := latency.Start(n.Peer, delay)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(relay.Close)
-		n.AddFlags("--peer-listen", n.Peer)
-		n.Peer = relay.Addr()
-		peers = append(peers, n.Peer)
-	}
-	for _, n := range c.Nodes {
-		n.AddFlags("--join", strings.Join(peers[:3], ","))
-	}
+	delayPeers(t, c, delay, n4)
 	harness.StartAll(t, c)
 	harness.MustCommand(t, c.Nodes[0], "kv", "put", "ns", "key", "far")
 	if !harness.Long() {
@@ -54,6 +42,46 @@ func checkFarApart(t *testing.T, delay time.Duration, flags ...string) {
 	leader, followers := harness.Leader(t, c)
 	leader.Kill()
 	awaitCommand(t, followers[0], "kv", "put", "ns", "after", "far")
+}
+
+// delayPeers puts a relay in front of each peer port. The delay applies to each direction.
+func delayPeers(t *testing.T, c *harness.Cluster, delay time.Duration, newcomers ...*harness.Node) {
+	var peers []string
+	for _, n := range slices.Concat(c.Nodes, newcomers) {
+		relay, err := latency.Start(n.Peer, delay)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(relay.Close)
+		n.AddFlags("--peer-listen", n.Peer)
+		n.Peer = relay.Addr()
+		peers = append(peers, n.Peer)
+	}
+	for _, n := range c.Nodes {
+		n.AddFlags("--join", strings.Join(peers[:len(c.Nodes)], ","))
+	}
+}
+
+// TestTransferAcrossRegions promises that every transfer reaches its target at the round trips that the LAN profile
+// allows. The peers use TLS, which makes new connections slowest.
+func TestTransferAcrossRegions(t *testing.T) {
+	for _, roundTrip := range harness.ShortOrLong([]time.Duration{150}, []time.Duration{150, 240}) {
+		roundTrip *= time.Millisecond
+		t.Run(roundTrip.String(), func(t *testing.T) {
+			c := harness.PrepareCluster(t, harness.SecretFlags(t)...)
+			delayPeers(t, c, roundTrip/2)
+			harness.StartAll(t, c)
+			for i := range harness.ShortOrLong(2, 20) {
+				harness.AwaitReady(t, c.Nodes...)
+				_, followers := harness.Leader(t, c)
+				target := followers[i/2%2]
+				harness.MustCommand(t, c.Nodes[i%3], "cluster", "transfer", target.ID)
+				if leader, _ := harness.Leader(t, c); leader != target {
+					t.Fatalf("transfer %d: %s leads, want %s", i+1, leader.ID, target.ID)
+				}
+			}
+		})
+	}
 }
 
 // awaitCommand repeats a namesrv command until it succeeds.
