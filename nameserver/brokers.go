@@ -10,7 +10,7 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/nameserver/answer"
-	"namesrv/nameserver/controller"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/presence"
 	"namesrv/nameserver/store"
 	"namesrv/remoting"
@@ -21,8 +21,8 @@ import (
 type brokerHandlers struct {
 	*store.Store
 	audit   *auditLog
-	brokers controller.Brokers // sends requests to brokers
-	lists   sync.Map           // last answer to GET_BROKER_CLUSTER_INFO as a *store.SharedBody, by the name of its address view
+	brokers *brokerclient.Client // sends requests to brokers
+	lists   sync.Map             // last answer to GET_BROKER_CLUSTER_INFO as a *store.SharedBody, by the name of its address view
 }
 
 // clusterInfo answers GET_BROKER_CLUSTER_INFO.
@@ -221,16 +221,13 @@ func brokerOf(st *fsm.State, l *fsm.Live) Broker {
 	return b
 }
 
-// connectionLimit is how long the method Brokers waits for all peers to report which brokers are connected to them.
-const connectionLimit = time.Second
-
 // Brokers returns all registered broker addresses, sorted by cluster and address.
 func (h *brokerHandlers) Brokers(ctx context.Context) ([]Broker, error) {
 	v, err := h.Read(ctx)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, connectionLimit)
+	ctx, cancel := context.WithTimeout(ctx, 4*h.Group.RoundTrip())
 	defer cancel()
 	var keys []string
 	for key := range v.Lives() {

@@ -41,7 +41,7 @@ func newControllerRig(t *testing.T, brokers int, change ...func(*Config)) *contr
 		set := r.tables.State().ElectionGroup("g")
 		return len(r.calls.sent()) == 0 || set != nil && set.Master != 1 || set.IsHandingOver()
 	}
-	r.rig = newRig(t, append(change, logTo(r.log), func(cfg *Config) { cfg.Brokers = r.calls })...)
+	r.rig = newRig(t, append(change, logTo(r.log), func(cfg *Config) { cfg.Brokers = clientOf(r.calls) })...)
 	if _, err := applyTo(r.tables, 1, fsm.EncodeSetOptions(map[string]string{"enableControllerInNamesrv": "true"})); err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +123,7 @@ func (b *brokerCalls) sent() []string {
 // lead runs all tasks that elect masters, including those of the Raft leader, until the test ends.
 func (r *controllerRig) lead(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
-	tasks := NewLeaderTasks(LeaderConfig{Interval: time.Hour, Sender: r.calls, Logger: hclog.NewNullLogger()}, r.tables, r.sessions)
+	tasks := NewLeaderTasks(LeaderConfig{Interval: time.Hour, Sender: clientOf(r.calls), Logger: hclog.NewNullLogger()}, r.tables, r.sessions)
 	r.group.suspects = func(m *peerpb.Suspects) { tasks.elector.Suspect(m.Brokers) }
 	var running sync.WaitGroup
 	running.Go(func() { tasks.elector.Lead(ctx, r.group, 1) })

@@ -27,7 +27,7 @@ type ledRig struct {
 func newLedRig(t *testing.T) *ledRig {
 	t.Helper()
 	tables := store.NewTables()
-	sessions := NewSessions(tables, runClock(t))
+	sessions := NewSessions(tables, runClock(t), clientOf(noBrokers{}))
 	r := &ledRig{rig: &rig{t: t, tables: tables, sessions: sessions}}
 	r.leading = NewLeaderTasks(LeaderConfig{Interval: time.Hour, Logger: hclog.NewNullLogger()}, tables, sessions)
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -92,7 +92,7 @@ func beginHandover(t *testing.T) *handoverRig {
 func (r *handoverRig) startLeader(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	tasks := NewLeaderTasks(LeaderConfig{Sender: r.master, Logger: hclog.NewNullLogger()}, r.tables, r.sessions)
+	tasks := NewLeaderTasks(LeaderConfig{Sender: clientOf(r.master), Logger: hclog.NewNullLogger()}, r.tables, r.sessions)
 	go func() { defer close(done); tasks.elector.Lead(ctx, r.group, 1) }()
 	r.stopLeader = func() { cancel(); <-done }
 	t.Cleanup(r.stopLeader)

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -21,6 +22,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/internal/awake"
 	"namesrv/internal/membership"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/store"
 	"namesrv/remoting"
@@ -142,9 +144,11 @@ func (g *fakeGroup) Ask(_ context.Context, _ string, message []byte) ([]byte, er
 
 func (*fakeGroup) HasAnsweredSince(string, time.Time) bool { return false }
 
-func (g *fakeGroup) ReplicaIDs() []string { return nil }
-func (g *fakeGroup) MemberIDs() []string  { return []string{"n1"} }
-func (g *fakeGroup) MemberID() string     { return "n1" }
+func (g *fakeGroup) ReplicaIDs() []string     { return nil }
+func (g *fakeGroup) RoundTrip() time.Duration { return 250 * time.Millisecond }
+
+func (g *fakeGroup) MemberIDs() []string { return []string{"n1"} }
+func (g *fakeGroup) MemberID() string    { return "n1" }
 func (g *fakeGroup) KnownMembers() []membership.Member {
 	return []membership.Member{{ID: "n1", Member: "n1", Client: "127.0.0.1:9876", Leader: true}}
 }
@@ -220,7 +224,7 @@ type rig struct {
 func newRig(t testing.TB, change ...func(*Config)) *rig {
 	t.Helper()
 	tables := store.NewTables()
-	r := &rig{t: t, tables: tables, sessions: NewSessions(tables, runClock(t)), group: &fakeGroup{tables: tables, confirmed: true, index: 1}}
+	r := &rig{t: t, tables: tables, sessions: NewSessions(tables, runClock(t), clientOf(noBrokers{})), group: &fakeGroup{tables: tables, confirmed: true, index: 1}}
 	r.group.replicas = r.sessions.heartbeats.Answer
 	cfg := Config{Logger: hclog.NewNullLogger()}
 	for _, f := range change {
@@ -229,6 +233,17 @@ func newRig(t testing.TB, change ...func(*Config)) *rig {
 	r.service = NewService(cfg, tables, r.group, r.sessions)
 	r.serve(t)
 	return r
+}
+
+func clientOf(t brokerclient.Transport) *brokerclient.Client {
+	return brokerclient.New(brokerclient.Config{Pooled: t})
+}
+
+// noBrokers is a network in which every broker refuses connections.
+type noBrokers struct{}
+
+func (noBrokers) InvokeSync(context.Context, string, *protocol.Command) (*protocol.Command, error) {
+	return nil, syscall.ECONNREFUSED
 }
 
 // runClock returns a clock that runs until the test ends.

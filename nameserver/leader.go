@@ -11,6 +11,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/nameserver/alone"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/controller"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/presence"
@@ -36,8 +37,8 @@ type LeaderTasks struct {
 
 // LeaderConfig configures LeaderTasks.
 type LeaderConfig struct {
-	Interval time.Duration      // time between two scans for brokers that are gone
-	Sender   controller.Brokers // sends notices and questions to brokers; if it is nil, none are sent
+	Interval time.Duration        // time between two scans for brokers that are gone
+	Sender   *brokerclient.Client // sends notices and questions to brokers; if it is nil, none are sent
 	// Condition returns the settings, certificates, disk space and clock of this peer, for peers that look for problems in
 	// the cluster.
 	Condition func() (*peerpb.Condition, error)

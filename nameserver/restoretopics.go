@@ -1,9 +1,7 @@
 package nameserver
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,6 +9,7 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/fsm/history"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
@@ -40,7 +39,7 @@ func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string) (crea
 	lost := v.Lost(broker)
 	end := time.Now().Add(restoreTime)
 	for created < len(lost) && time.Now().Before(end) {
-		if err := h.createTopic(ctx, master, lost[created]); err != nil {
+		if err := h.createTopic(ctx, brokerclient.Broker{Name: broker, Addr: master}, lost[created]); err != nil {
 			return created, len(lost) - created, err
 		}
 		created++
@@ -49,19 +48,20 @@ func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string) (crea
 }
 
 // createTopic sends UPDATE_AND_CREATE_TOPIC to a broker, like mqadmin updateTopic. The broker then registers the topic.
-func (h *brokerHandlers) createTopic(ctx context.Context, addr string, t fsm.LostTopic) error {
+func (h *brokerHandlers) createTopic(ctx context.Context, at brokerclient.Broker, t fsm.LostTopic) error {
 	text := func(n int32) string { return strconv.Itoa(int(n)) }
-	answer, err := h.brokers.InvokeSync(ctx, addr, &protocol.Command{Code: protocol.UpdateAndCreateTopic, Version: protocol.Version, ExtFields: map[string]string{
+	result := h.brokers.Send(ctx, at, &protocol.Command{Code: protocol.UpdateAndCreateTopic, Version: protocol.Version, ExtFields: map[string]string{
 		"topic": t.Name, "defaultTopic": "TBW102", "readQueueNums": text(t.Declared.Read), "writeQueueNums": text(t.Declared.Write), "perm": text(t.Declared.Perm),
 		"topicFilterType": "SINGLE_TAG", "topicSysFlag": text(t.Declared.SysFlag), "order": "false",
 	}})
-	if err != nil {
-		return fmt.Errorf("create topic %q at %s: %w", t.Name, addr, cmp.Or(errors.Unwrap(err), err))
+	switch result.Outcome {
+	case brokerclient.Answered:
+		return nil
+	case brokerclient.Rejected:
+		return fmt.Errorf("%w: the broker at %s does not create topic %q: %s",
+			store.ErrRefused, at.Addr, t.Name, result.Response.Remark)
 	}
-	if answer.Code != protocol.Success {
-		return fmt.Errorf("%w: the broker at %s does not create topic %q: %s", store.ErrRefused, addr, t.Name, answer.Remark)
-	}
-	return nil
+	return fmt.Errorf("create topic %q: %w", t.Name, result.Err())
 }
 
 // ForgetLostTopics deletes the list of a broker group's lost topics, so that RestoreTopics can no longer create them.

@@ -32,7 +32,7 @@ func (c *topicCreator) InvokeSync(_ context.Context, addr string, cmd *protocol.
 func TestRestoreTopics(t *testing.T) {
 	t.Parallel()
 	broker := &topicCreator{}
-	r := newRig(t, func(cfg *Config) { cfg.Brokers = broker })
+	r := newRig(t, func(cfg *Config) { cfg.Brokers = clientOf(broker) })
 	b := master("t1", "t2", "t3")
 	r.dial().register(b)
 	r.dial().want(protocol.Success, protocol.UnregisterBroker, b.unregister())

@@ -13,6 +13,7 @@ import (
 	"namesrv/internal/settings"
 	"namesrv/nameserver/alone"
 	"namesrv/nameserver/answer"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/controller"
 	"namesrv/nameserver/register"
 	"namesrv/nameserver/routes"
@@ -41,7 +42,7 @@ type Config struct {
 	// NodeID is the node ID of this peer, for the history of changes.
 	NodeID string
 	// Brokers sends requests to brokers.
-	Brokers controller.Brokers
+	Brokers *brokerclient.Client
 
 	Logger hclog.Logger
 }

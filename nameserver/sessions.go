@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/internal/awake"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/clients"
 	"namesrv/nameserver/controller"
 	"namesrv/nameserver/presence"
@@ -27,13 +28,17 @@ type Sessions struct {
 
 // NewSessions returns an empty record. The caller must run the method clock.Run in a goroutine, because the clock is only
 // correct while this method runs.
-func NewSessions(tables *store.Tables, clock *awake.Clock) *Sessions {
-	return &Sessions{brokers: presence.NewSessions(tables, clock), heartbeats: controller.NewHeartbeats(tables, clock), clients: clients.New(tables.State), clock: clock}
+func NewSessions(tables *store.Tables, clock *awake.Clock, client *brokerclient.Client) *Sessions {
+	return &Sessions{
+		brokers:    presence.NewSessions(tables, clock, client),
+		heartbeats: controller.NewHeartbeats(tables, clock),
+		clients:    clients.New(tables.State),
+		clock:      clock,
+	}
 }
 
-// ProbeWith sets the client that asks brokers whether they are alive. It must open a new connection for each request. ProbeWith
-// must be called before Run.
-func (s *Sessions) ProbeWith(client presence.Brokers) { s.brokers.Prober = client }
+// AcceptsQueries reports whether this peer can query a broker without causing an error in the broker's log.
+func (s *Sessions) AcceptsQueries(key string) bool { return s.brokers.AcceptsQueries(key) }
 
 // Run tells the leader about brokers that may be gone, and forgets removed brokers. It returns when ctx ends.
 func (s *Sessions) Run(ctx context.Context, members presence.Members, logger hclog.Logger) {

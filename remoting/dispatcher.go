@@ -2,6 +2,7 @@ package remoting
 
 import (
 	"cmp"
+	"context"
 	"time"
 
 	"namesrv/remoting/protocol"
@@ -72,6 +73,7 @@ type job struct {
 
 	inOneWay bool          // dispatcher.oneWay counts the request
 	queued   time.Duration // when the request began to wait for a pool or for its turn, counted from the start of the server
+	arrived  time.Duration // when a query began to wait for ServerConfig.Refresh; 0 for other requests
 }
 
 // isOverdue reports whether the request has waited for so long that its sender has given up.
@@ -270,7 +272,20 @@ func (d *dispatcher) call(j job) (resp *protocol.Command) {
 			resp = d.conn.srv.panicked(j, cause)
 		}
 	}()
-	return j.proc.Handle(d.conn.srv.ctx, d.conn, j.req)
+	ctx := d.conn.srv.ctx
+	if j.arrived > 0 {
+		ctx = context.WithValue(ctx, waitedKey{}, d.conn.srv.now()-j.arrived)
+	}
+	return j.proc.Handle(ctx, d.conn, j.req)
+}
+
+type waitedKey struct{}
+
+// Waited returns how long a query had waited for ServerConfig.Refresh and its pool before its Handler was called with
+// ctx. It returns 0 for other requests.
+func Waited(ctx context.Context) time.Duration {
+	waited, _ := ctx.Value(waitedKey{}).(time.Duration)
+	return waited
 }
 
 // refuse ends a request without executing it. The answer has the code SystemBusy, unless Processor.Refuse replaces it.

@@ -77,6 +77,7 @@ func (q *queries) answer() (next *queries) {
 		if answered := !isGone && q.current && c.answerInline(j, j.proc.Inline, q.began); answered || isGone {
 			finished, size = finished+1, size+j.size
 		} else {
+			j.arrived = q.began
 			c.dispatcher.submit(j)
 		}
 	}

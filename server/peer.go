@@ -16,6 +16,8 @@ import (
 	"namesrv/internal/system"
 	"namesrv/internal/trend"
 	"namesrv/nameserver"
+	"namesrv/nameserver/brokerclient"
+	"namesrv/nameserver/peers"
 	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/gate"
@@ -38,7 +40,8 @@ type runningPeer struct {
 	sessions *nameserver.Sessions
 	outgoing *remoting.Client // connections to brokers
 	probing  *remoting.Client // the same, but a new one for each request
-	brokers  *brokers.Client  // signs requests, and sends them over these connections
+	signing  *brokers.Client  // signs requests, and sends them over these connections
+	brokers  *brokerclient.Client
 	leading  *nameserver.LeaderTasks
 	node     *cluster.Node
 	service  *nameserver.Service
@@ -104,7 +107,8 @@ func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 	p.metrics.registry.MustRegister(p.leading.Collectors()...)
 	p.metrics.registry.MustRegister(p.doctor.Collectors()...)
 	p.refusals = newRefusals(cfg.Logger.Named("tls"), p.metrics.registry)
-	p.doctor.Open(doctor.Peer{Config: cfg, Names: names, Node: p.node, Tables: p.tables, Brokers: p.brokers, Report: p.ownReport, Access: p.ownAccess, Trend: p.trend.Series})
+	p.doctor.Open(doctor.Peer{Config: cfg, Names: names, Node: p.node, Tables: p.tables, Brokers: p.brokers,
+		AcceptsQueries: p.sessions.AcceptsQueries, Report: p.ownReport, Access: p.ownAccess, Trend: p.trend.Series})
 	p.clients = p.newClientServer()
 	p.admin = p.newAdminServer(token)
 	go func() { p.served <- p.admin.Serve(admins) }()
@@ -140,19 +144,34 @@ func (p *runningPeer) openClientTLS() (err error) {
 	if dial == nil { // without TLS
 		dial = p.names.Dial
 	}
-	p.outgoing = remoting.NewClient(remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse})
-	p.probing = remoting.NewClient(remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse, NoReuse: true})
+	client := remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse, Timeout: peers.Timeout(p.profile().RoundTrip)}
+	p.outgoing = remoting.NewClient(client)
+	client.NoReuse = true
+	p.probing = remoting.NewClient(client)
 	return err
 }
 
+// sign returns a transport that signs the requests to brokers.
+func (p *runningPeer) sign(client *remoting.Client) *brokers.Client {
+	return brokers.New(brokers.Config{Remoting: client, Key: p.cfg.BrokerAccessKey, Keys: p.keys.get, State: p.tables.State})
+}
+
+// profile returns the Raft timing that the configuration selects.
+func (p *runningPeer) profile() cluster.Profile {
+	if p.cfg.WAN {
+		return cluster.WAN
+	}
+	return cluster.LAN
+}
+
 // join starts the Raft node of this peer. The parameters are the listeners of the peer port and of the admin port.
-func (p *runningPeer) join(peers, admins net.Listener) error {
-	p.clock, p.tables = awake.NewClock(), store.NewTables()
-	p.brokers = brokers.New(brokers.Config{Remoting: p.outgoing, Key: p.cfg.BrokerAccessKey, Keys: p.keys.get, State: p.tables.State})
-	p.sessions = nameserver.NewSessions(p.tables, p.clock)
-	p.sessions.ProbeWith(brokers.New(brokers.Config{Remoting: p.probing, Key: p.cfg.BrokerAccessKey, Keys: p.keys.get, State: p.tables.State}))
+func (p *runningPeer) join(peerPort, admins net.Listener) error {
+	p.clock, p.tables = awake.NewSimulatedClock(p.cfg.IsPaused), store.NewTables()
+	p.signing = p.sign(p.outgoing)
+	p.brokers = brokerclient.New(brokerclient.Config{Pooled: p.signing, Fresh: p.sign(p.probing), RoundTrip: p.profile().RoundTrip})
+	p.sessions = nameserver.NewSessions(p.tables, p.clock, p.brokers)
 	p.leading = nameserver.NewLeaderTasks(nameserver.LeaderConfig{Interval: time.Duration(p.cfg.Settings.Int(settings.ScanInterval)) * time.Millisecond, Sender: p.brokers, Condition: p.doctor.OwnCondition, Access: p.doctor.OwnAccess, Logger: p.cfg.Logger.Named("liveness")}, p.tables, p.sessions)
-	conf, err := p.clusterConfig(peers, admins)
+	conf, err := p.clusterConfig(peerPort, admins)
 	if err != nil {
 		return err
 	}

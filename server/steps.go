@@ -113,7 +113,7 @@ func stockAddress(l net.Listener) string {
 }
 
 func (p *runningPeer) transferLeadership() {
-	ctx, cancel := context.WithTimeout(context.Background(), transferTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), max(transferTimeout, 8*p.node.RoundTrip()))
 	defer cancel()
 	if err := p.node.HandOver(ctx); err != nil {
 		p.cfg.Logger.Warn("leadership was not transferred", "error", err)

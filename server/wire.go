@@ -51,6 +51,7 @@ func (p *runningPeer) clusterConfig(peers, admins net.Listener) (cluster.Config,
 	}
 	conf := cluster.Config{
 		NodeID: cfg.NodeID, DataDir: cfg.DataDir, Listener: peers, Network: cfg.Network, Disk: cfg.Disk,
+		IsPaused: cfg.IsPaused, SnapshotBytes: cfg.SnapshotBytes,
 		TLS: tlsConfig, TLSOptional: tlsConfig != nil && cfg.PeerNetworkTrusted,
 		Advertise:         withPort(cfg.PeerAdvertise, peers).String(),
 		ClientAddr:        cfg.Advertise.String(),
@@ -60,14 +61,11 @@ func (p *runningPeer) clusterConfig(peers, admins net.Listener) (cluster.Config,
 		BootstrapSettings: values,
 		Init:              firstCommand,
 		Machine:           p.tables, Renewer: p.leading, Lead: p.leading.Lead, HandlePeerMessage: p.leading.HandlePeerMessage,
-		Profile: cluster.LAN,
+		Profile: p.profile(),
 		Advise:  advice.For,
 		Removed: func() { close(p.removed) },
 		Fatal:   func(err error) { p.fail(fmt.Errorf("this peer cannot continue: %w", err)) },
 		Logger:  cfg.Logger.Named("cluster"),
-	}
-	if cfg.WAN {
-		conf.Profile = cluster.WAN
 	}
 	if stored := disk.ReadIdentity(cfg.DataDir).NodeID; stored != "" && !cfg.NodeIDGiven {
 		conf.NodeID = stored
@@ -174,7 +172,7 @@ func (p *runningPeer) ownReport() findings.Peer {
 		disputes = append(disputes, findings.Dispute(d))
 	}
 	return findings.Peer{Disputes: disputes, Settings: p.service.SameEverywhere(), Refusals: p.refusals.recentRefusals(),
-		Denied: p.deniedCallers(), RefusedBy: p.brokers.Refusals(), InViews: p.brokersInViews(), Listeners: slices.Sorted(maps.Keys(p.cfg.NamedListeners)),
+		Denied: p.deniedCallers(), RefusedBy: p.signing.Refusals(), InViews: p.brokersInViews(), Listeners: slices.Sorted(maps.Keys(p.cfg.NamedListeners)),
 		AccessKeys: p.keys.get().Fingerprint(p.node.Status().UUID), LoopbackPorts: loopbackPorts(p.cfg), IgnoredPolicy: p.ignoredPolicy(),
 		NoReaders: p.accessState() == access.StateEnforce && p.guard.Policy().ForgetsClients()}
 }

@@ -26,6 +26,15 @@ type Broker struct {
 	// broker is connected to no peer.
 	HeartbeatMS int64 `json:"last_heartbeat_ms"`
 	ConnectedMS int64 `json:"connected_ms"`
+
+	// Unreachable lists the peers that cannot probe the broker. If the broker falls silent, it keeps its whole timeout.
+	Unreachable []Unreachable `json:"unreachable_from,omitempty"`
+}
+
+// Unreachable says why a peer cannot reach the port of a live broker.
+type Unreachable struct {
+	Peer   string `json:"peer"` // node ID
+	Reason string `json:"reason"`
 }
 
 // RestoredTopics is the result of creating the former topics on a broker that was restarted with an empty disk.

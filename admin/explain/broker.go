@@ -3,6 +3,7 @@ package explain
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"namesrv/admin/api"
 	"namesrv/findings"
@@ -35,4 +36,22 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 		usable = fmt.Sprintf("%d of its %d topics", master.WriteTopics, master.Topics)
 	}
 	return f.explanation(fmt.Sprintf("%s works: its master is %s, and producers can send to %s.", quoted, findings.Word(master.Address), usable))
+}
+
+// Probes returns a line for each broker that some peers cannot probe, or "" if there is none.
+func Probes(group []api.Broker) string {
+	var text strings.Builder
+	for _, b := range group {
+		if len(b.Unreachable) == 0 {
+			continue
+		}
+		var peers []string
+		for _, u := range b.Unreachable {
+			peers = append(peers, u.Peer)
+		}
+		fmt.Fprintf(&text, "\n%s cannot be probed from %s (%s). A firewall, NAT or TLS is the usual cause. "+
+			"If this broker falls silent, it stays in the routes for its whole timeout of %d s.",
+			findings.Word(b.Address), strings.Join(peers, ", "), b.Unreachable[0].Reason, b.TimeoutMS/1000)
+	}
+	return text.String()
 }

@@ -168,6 +168,7 @@ func explainBroker(ctx context.Context, client *client.Client, c *cli.Context) (
 		e.Similar = settings.Closest(name, slices.Sorted(maps.Keys(names)))
 	}
 	e.Answer += explain.Broker(name, e.Brokers, e.facts(ctx, client, func() ([]api.Broker, error) { return all, nil })).String()
+	e.Answer += explain.Probes(e.Brokers)
 	return e, nil
 }
 

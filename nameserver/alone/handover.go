@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	maxGroups     = 64               // number of broker groups that are handed over at the same time
-	handOverLimit = 15 * time.Second // for one group; the leader may have to ask its brokers, and wait for slow disks
+	maxGroups    = 64               // number of broker groups that are handed over at the same time
+	slowDiskTime = 12 * time.Second // time for the leader to commit one group, besides the time to probe its brokers
 
 	// doubtTime is how long an entry is offered again that the leader doubts. A broker still answers for some seconds after it
 	// has unregistered.
@@ -56,7 +56,7 @@ func (k *Keeper) keepHandingOver(ctx context.Context) {
 
 // findLeader returns nil if a leader answers, and notes how far its log has come.
 func (k *Keeper) findLeader(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, 8*k.group.RoundTrip())
 	defer cancel()
 	receipt, err := k.send(ctx, nil)
 	if err == nil {
@@ -67,7 +67,7 @@ func (k *Keeper) findLeader(ctx context.Context) error {
 
 // handOver gives the leader the entries of one group, as far as they fit into a command.
 func (k *Keeper) handOver(ctx context.Context, entries []*store.Entry) error {
-	ctx, cancel := context.WithTimeout(ctx, handOverLimit)
+	ctx, cancel := context.WithTimeout(ctx, slowDiskTime+peers.Timeout(k.group.RoundTrip()))
 	defer cancel()
 	for i, size := 0, 0; i < len(entries); i++ {
 		if size += len(entries[i].Encoded); size > fsm.MaxCommand/2 && i > 0 {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"namesrv/fsm/elections"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -76,7 +77,7 @@ func (h *Handlers) Elect(ctx context.Context, broker string, id int64) (Elected,
 		if try > 1 && (errors.Is(err, errMasterStays) || err == nil && !elected.isPlanned) { // the old master has died since the last attempt
 			return Elected{Set: elected.Set, Warning: warningUnconfirmed}, nil
 		}
-		isFinal := !errors.As(err, new(notMoved)) || errors.Is(err, errRefuses) || errors.Is(err, errForced)
+		isFinal := !errors.As(err, new(notMoved)) || errors.Is(err, brokerclient.ErrDenied) || errors.Is(err, errForced)
 		if isFinal || try == maxMoves || !h.awaitSync(ctx, broker, id) {
 			return elected, err
 		}

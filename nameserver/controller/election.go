@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -13,16 +12,21 @@ import (
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
-	"namesrv/nameserver/presence"
-	"namesrv/remoting"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
 
-// logEndLimit is the time limit for asking all candidates where their logs end.
-const logEndLimit = 300 * time.Millisecond
+// queryTimeout is how long an election waits for a nearby broker.
+const queryTimeout = 300 * time.Millisecond
 
-// Brokers sends requests to brokers.
-type Brokers = presence.Brokers
+// masterOf and memberOf return the receivers of requests.
+func masterOf(set *elections.Set) brokerclient.Broker {
+	return brokerclient.Broker{Name: set.Name, Addr: set.MasterAddr()}
+}
+
+func memberOf(set *elections.Set, m elections.Member) brokerclient.Broker {
+	return brokerclient.Broker{Name: set.Name, Addr: m.Addr}
+}
 
 // candidate is a broker that may become master.
 type candidate struct {
@@ -46,7 +50,7 @@ func alive(members []elections.Member, known map[int64]Status) (list []candidate
 //
 //   - A master that is still in the routes. Its heartbeats may be missing because peers are overloaded.
 //   - A master that is stopping. It may still accept messages, which would be lost after an election.
-func (h *Heartbeats) masterAnswers(ctx context.Context, brokers Brokers, set *elections.Set, known map[int64]Status) bool {
+func (h *Heartbeats) masterAnswers(ctx context.Context, brokers *brokerclient.Client, set *elections.Set, known map[int64]Status) bool {
 	hasItsAddr := func(c candidate) bool { return c.ID != set.Master && c.Addr == set.MasterAddr() }
 	if slices.ContainsFunc(alive(set.Members, known), hasItsAddr) {
 		return false // another broker of the group has restarted at the master's address, and would answer in its place
@@ -56,26 +60,11 @@ func (h *Heartbeats) masterAnswers(ctx context.Context, brokers Brokers, set *el
 	if (routed == nil || routed.Addr != set.MasterAddr()) && !stopping {
 		return false
 	}
-	name, err := askName(ctx, brokers, set.MasterAddr())
-	if err != nil {
-		return errors.Is(err, remoting.ErrClientBusy)
-	}
-	return name == "" || name == set.Name // a broker of another group can have got the IP address of a dead master
-}
-
-// askName asks the broker at an address for the name of its group. The name is empty if the broker answers with an error.
-func askName(ctx context.Context, brokers Brokers, addr string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
-	defer cancel()
-	answer, err := brokers.InvokeSync(ctx, addr, &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
-	if err != nil {
-		return "", err
-	}
-	return protocol.BrokerNameIn(answer.Body), nil
+	return !brokers.Query(ctx, masterOf(set), protocol.GetBrokerEpochCache, queryTimeout).IsAbsent()
 }
 
 // isMasterAlive reports whether the master of a group sends heartbeats, or answers a request.
-func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers Brokers, set *elections.Set, known map[int64]Status) bool {
+func (h *Heartbeats) isMasterAlive(ctx context.Context, brokers *brokerclient.Client, set *elections.Set, known map[int64]Status) bool {
 	return h.hasMaster(set, known) || h.masterAnswers(ctx, brokers, set, known)
 }
 
@@ -92,7 +81,7 @@ func electable(set *elections.Set, known map[int64]Status, level uint32) map[int
 // choose returns the broker that should become master: the one that a handover has chosen, or else the one with the longest
 // log of all living brokers that have every acknowledged message. If there is none and enableElectUncleanMaster is set, it
 // chooses from all living brokers. ok is false if nobody can become master.
-func choose(ctx context.Context, brokers Brokers, state *fsm.State, set *elections.Set, known map[int64]Status) (winner candidate, ok bool) {
+func choose(ctx context.Context, brokers *brokerclient.Client, state *fsm.State, set *elections.Set, known map[int64]Status) (winner candidate, ok bool) {
 	if chosen, ok := successor(set, known, state.Options().EnableElectUncleanMaster); ok {
 		return chosen, true
 	}
@@ -106,7 +95,7 @@ func choose(ctx context.Context, brokers Brokers, state *fsm.State, set *electio
 	case 1:
 		return list[0], true
 	}
-	askLogEnds(ctx, brokers, list)
+	askLogEnds(ctx, brokers, set, list)
 	return slices.MinFunc(list, func(a, b candidate) int {
 		return cmp.Or(b.End.Compare(a.End), cmp.Compare(a.Priority, b.Priority), cmp.Compare(a.ID, b.ID))
 	}), true
@@ -137,11 +126,11 @@ func proposeElection[T any](change elections.Elect, propose func(elections.Elect
 // askLogEnds asks the candidates for master where their logs end now, because their last heartbeats are up to a second
 // old. Masters with allAckInSyncStateSet=false acknowledge messages that some candidates do not have yet. The longest
 // log then contains most of these messages. A candidate that does not answer keeps the values of its last heartbeat.
-func askLogEnds(ctx context.Context, brokers Brokers, list []candidate) {
+func askLogEnds(ctx context.Context, brokers *brokerclient.Client, set *elections.Set, list []candidate) {
 	var asking sync.WaitGroup
 	for i := range list {
 		asking.Go(func() {
-			if end, err := askLogEnd(ctx, brokers, list[i].Addr, logEndLimit); err == nil {
+			if end, err := askLogEnd(ctx, brokers, memberOf(set, list[i].Member), queryTimeout); err == nil {
 				list[i].End = end
 			}
 		})
@@ -149,32 +138,14 @@ func askLogEnds(ctx context.Context, brokers Brokers, list []candidate) {
 	asking.Wait()
 }
 
-// askLogEnd asks a broker where its log ends.
-func askLogEnd(ctx context.Context, brokers Brokers, addr string, limit time.Duration) (protocol.LogEnd, error) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	body, err := call(ctx, brokers, addr, &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
-	if err != nil {
-		return protocol.LogEnd{}, err
-	}
-	return protocol.ParseLogEnd(body)
+// askLogEnd asks a broker where its log ends. The timeout is that for a nearby broker.
+func askLogEnd(ctx context.Context, brokers *brokerclient.Client, b brokerclient.Broker, timeout time.Duration) (protocol.LogEnd, error) {
+	return logEndIn(brokers.Query(ctx, b, protocol.GetBrokerEpochCache, timeout))
 }
 
-var (
-	errNoAnswer = errors.New("does not answer")
-	errRefuses  = errors.New("refuses the requests of the name servers")
-)
-
-// call sends a request to a broker, and returns the body of a successful answer. Its errors begin with the address.
-func call(ctx context.Context, brokers Brokers, addr string, cmd *protocol.Command) ([]byte, error) {
-	answer, err := brokers.InvokeSync(ctx, addr, cmd)
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%s %w", addr, errNoAnswer)
-	case answer.Code == protocol.NoPermission:
-		return nil, fmt.Errorf("%s %w, see namesrv doctor", addr, errRefuses)
-	case answer.Code != protocol.Success:
-		return nil, fmt.Errorf("%s answers with code %d: %.100s", addr, answer.Code, answer.Remark)
+func logEndIn(result brokerclient.Result) (protocol.LogEnd, error) {
+	if err := result.Err(); err != nil {
+		return protocol.LogEnd{}, err
 	}
-	return answer.Body, nil
+	return protocol.ParseLogEnd(result.Response.Body)
 }

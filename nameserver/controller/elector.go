@@ -14,6 +14,7 @@ import (
 	"namesrv/fsm/elections"
 	"namesrv/internal/loglimit"
 	"namesrv/internal/panics"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peers"
 	"namesrv/remoting/protocol"
 )
@@ -22,8 +23,8 @@ const (
 	// scanInterval is the time between two checks of all masters. A master that has closed its connection is replaced earlier.
 	scanInterval = time.Second
 
-	electTimeout = 10 * time.Second // enough for a handover in which each answer comes late
-	maxElections = 64               // maximum number of elections that one scan runs at the same time
+	electTrips   = 40 // round trips of the Raft profile for one election, enough for a handover in which each answer comes late
+	maxElections = 64 // maximum number of elections that one scan runs at the same time
 )
 
 // Elector replaces masters that are gone, and finishes handovers. It works while this peer is the Raft leader.
@@ -45,7 +46,7 @@ type Elector struct {
 }
 
 // NewElector returns an Elector that does nothing until Lead is called.
-func NewElector(tables Tables, heartbeats *Heartbeats, brokers Brokers, log hclog.Logger) *Elector {
+func NewElector(tables Tables, heartbeats *Heartbeats, brokers *brokerclient.Client, log hclog.Logger) *Elector {
 	return &Elector{tables: tables, heartbeats: heartbeats, notices: newNotices(brokers), log: log,
 		wake: make(chan struct{}, 1), suspects: make(map[string]struct{})}
 }
@@ -121,7 +122,7 @@ func (l *leader) scan(ctx context.Context) {
 
 func (l *leader) replaceMasters(ctx context.Context, groups []string) {
 	known := askAll(ctx, l.node, groups)
-	ctx, cancel := context.WithTimeout(ctx, electTimeout)
+	ctx, cancel := context.WithTimeout(ctx, electTrips*l.node.RoundTrip())
 	defer cancel()
 	var running errgroup.Group
 	running.SetLimit(maxElections)

@@ -12,6 +12,7 @@ import (
 	"namesrv/fsm/elections"
 	"namesrv/internal/loglimit"
 	"namesrv/internal/membership"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peers"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
@@ -41,7 +42,7 @@ type Config struct {
 	Store      Store
 	Group      Group
 	Heartbeats *Heartbeats
-	Brokers    Brokers
+	Brokers    *brokerclient.Client
 	Failure    func(error) *protocol.Command // returns the answer for an error of the Raft cluster
 	// OwnAddress returns where a caller reaches this peer, if the address that it has announced is only a guess. It can be nil.
 	OwnAddress func(*remoting.Conn) string

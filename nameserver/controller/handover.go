@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
 
@@ -71,12 +71,11 @@ func (l *leader) finishHandover(ctx context.Context, set *elections.Set) bool {
 // stepDown tells the old master of a handover that it is a slave, and returns nil if it accepts no more messages. Repeating the
 // request does no harm.
 func (l *leader) stepDown(ctx context.Context, set *elections.Set) error {
-	err := askMaster(ctx, func(ctx context.Context) error {
-		if l.notices.isOtherGroup(ctx, set.MasterAddr(), set.Name) {
-			return fmt.Errorf("%s %w", set.MasterAddr(), errNoAnswer)
+	_, err := l.askMaster(ctx, set, func(ctx context.Context) brokerclient.Result {
+		if identity := l.notices.identify(ctx, masterOf(set)); identity.Outcome == brokerclient.OtherBroker {
+			return identity
 		}
-		_, err := call(ctx, l.notices.brokers, set.MasterAddr(), roleNotice(set.AfterHandover()))
-		return err
+		return l.notices.brokers.Send(ctx, masterOf(set), roleNotice(set.AfterHandover()))
 	})
 	if errors.As(err, new(silentMaster)) && l.isSlave(ctx, set) {
 		return nil
@@ -87,24 +86,17 @@ func (l *leader) stepDown(ctx context.Context, set *elections.Set) error {
 // isSlave asks the old master for its role. A broker changes its role at once, but confirms this only after a registration that
 // is under way. While one name server hangs, that takes up to 24 s, in which the broker cannot become master again either.
 func (l *leader) isSlave(ctx context.Context, set *elections.Set) bool {
-	ctx, cancel := context.WithTimeout(ctx, logEndLimit)
-	defer cancel()
-	config, _ := call(ctx, l.notices.brokers, set.MasterAddr(), &protocol.Command{Code: protocol.GetBrokerConfig, Version: protocol.Version})
-	settings := strings.Split(string(config), "\n")
-	return slices.Contains(settings, "brokerRole=SLAVE") && slices.Contains(settings, "brokerName="+set.Name)
+	config := l.notices.brokers.Query(ctx, masterOf(set), protocol.GetBrokerConfig, queryTimeout)
+	return config.Outcome == brokerclient.Answered && brokerclient.Settings(config.Response.Body).Get("brokerRole") == "SLAVE"
 }
 
 // compareLogs returns nil if the chosen broker has the whole log of the old master, which has stepped down. Both logs can still
 // grow by messages that were on their way, so the old one must have the same end twice.
 func (l *leader) compareLogs(ctx context.Context, set *elections.Set) error {
-	addr, last := set.AfterHandover().MasterAddr(), protocol.LogEnd{Offset: -1}
+	chosen, last := masterOf(set.AfterHandover()), protocol.LogEnd{Offset: -1}
 	for i := 1; ; i++ {
-		copied, why := askLogEnd(ctx, l.notices.brokers, addr, successorLimit)
-		var end protocol.LogEnd
-		err := askMaster(ctx, func(ctx context.Context) (err error) {
-			end, err = askLogEnd(ctx, l.notices.brokers, set.MasterAddr(), stepDownLimit)
-			return err
-		})
+		copied, why := askLogEnd(ctx, l.notices.brokers, chosen, successorLimit)
+		end, err := l.askMasterLogEnd(ctx, set)
 		if err := cmp.Or(err, why); err != nil {
 			return err
 		}
@@ -113,22 +105,32 @@ func (l *leader) compareLogs(ctx context.Context, set *elections.Set) error {
 			return nil
 		}
 		if last = end; i == comparisons || !pause(ctx, comparisonPause) {
-			return fmt.Errorf("%s had not copied the last messages", addr)
+			return fmt.Errorf("%s had not copied the last messages", chosen.Addr)
 		}
 	}
 }
 
-// askMaster gives a request to the old master stepDownLimit. Without an answer, it returns a silentMaster when that time is over,
-// even if the request failed at once. A master that hangs has then missed a heartbeat.
-func askMaster(ctx context.Context, request func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, stepDownLimit)
-	defer cancel()
-	err := request(ctx)
-	if errors.Is(err, errNoAnswer) {
-		<-ctx.Done()
-		return silentMaster{err}
+func (l *leader) askMasterLogEnd(ctx context.Context, set *elections.Set) (protocol.LogEnd, error) {
+	result, err := l.askMaster(ctx, set, func(ctx context.Context) brokerclient.Result {
+		return l.notices.brokers.Query(ctx, masterOf(set), protocol.GetBrokerEpochCache, stepDownLimit)
+	})
+	if err != nil {
+		return protocol.LogEnd{}, err
 	}
-	return err
+	return logEndIn(result)
+}
+
+// askMaster gives a request to the old master stepDownLimit. Without a response, it returns a silentMaster when that time
+// is over, even if the request failed at once. A master that hangs has then missed a heartbeat.
+func (l *leader) askMaster(ctx context.Context, set *elections.Set, request func(context.Context) brokerclient.Result) (brokerclient.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, l.notices.brokers.Timeout(masterOf(set), stepDownLimit))
+	defer cancel()
+	result := request(ctx)
+	if result.IsAbsent() {
+		<-ctx.Done()
+		return result, silentMaster{result.Err()}
+	}
+	return result, result.Err()
 }
 
 // successor returns the broker that a handover has chosen. If that cannot become master any more, it returns the old master.

@@ -104,11 +104,11 @@ func (h *Handlers) handOver(ctx context.Context, set *elections.Set, known map[i
 // master does not answer either, the leader decides: this peer may have no way to the brokers.
 func (h *Handlers) checkSuccessor(ctx context.Context, set *elections.Set, to int64) error {
 	chosen, _ := set.Member(to)
-	_, why := askLogEnd(ctx, h.Brokers, chosen.Addr, successorLimit)
+	_, why := askLogEnd(ctx, h.Brokers, memberOf(set, chosen), successorLimit)
 	if why == nil {
 		return nil
 	}
-	if _, err := askName(ctx, h.Brokers, set.MasterAddr()); err != nil {
+	if !h.notices.identify(ctx, masterOf(set)).HasResponded() {
 		return nil
 	}
 	return notMoved{set, why}

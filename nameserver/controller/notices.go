@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"namesrv/fsm/elections"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/presence"
 	"namesrv/remoting/protocol"
 )
@@ -15,12 +16,12 @@ const maxNotices = 256
 
 // notices tells brokers who has become master.
 type notices struct {
-	brokers Brokers
+	brokers *brokerclient.Client
 	masters *presence.Sender // notices to new masters, which must not be dropped for those to other brokers
 	others  *presence.Sender
 }
 
-func newNotices(brokers Brokers) *notices {
+func newNotices(brokers *brokerclient.Client) *notices {
 	return &notices{brokers: brokers, masters: presence.NewSender(brokers, maxNotices), others: presence.NewSender(brokers, maxNotices)}
 }
 
@@ -29,7 +30,7 @@ func newNotices(brokers Brokers) *notices {
 // soon as its process continues. Without this message, the broker would acknowledge more messages from producers, and
 // these messages would be lost.
 //
-// send does not wait for the brokers. Its goroutines end within three seconds, or when the client for brokers is
+// send does not wait for the brokers. Its goroutines end within seconds, or when the client for brokers is
 // closed.
 func (n *notices) send(set *elections.Set, known map[int64]Status, former int64) {
 	cmd := roleNotice(set)
@@ -37,12 +38,13 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 		if !known[m.ID].Alive && m.ID != former {
 			continue
 		}
-		isStranger := func(ctx context.Context) bool { return n.isOtherGroup(ctx, m.Addr, set.Name) }
+		to := memberOf(set, m)
+		isStranger := func(ctx context.Context) bool { return n.identify(ctx, to).Outcome == brokerclient.OtherBroker }
 		sender := n.others
 		if m.ID == set.Master {
 			sender = n.masters
 		}
-		sender.SendOrDrop(context.Background(), presence.Notice{Addr: m.Addr, Command: cmd, Unless: isStranger})
+		sender.SendOrDrop(context.Background(), presence.Notice{To: to, Command: cmd, Unless: isStranger})
 	}
 }
 
@@ -71,12 +73,11 @@ func (l *leader) repeatNotices(ctx context.Context) {
 	}
 }
 
-// isOtherGroup reports whether the broker at an address says that it belongs to another group. A notice does not name its
-// group, and brokers obey every notice. If the master of another group has got the IP address of a dead member, the
-// notice would turn it into a slave. A broker that does not answer may be a paused master, which needs the notice.
-func (n *notices) isOtherGroup(ctx context.Context, addr, group string) bool {
-	name, _ := askName(ctx, n.brokers, addr)
-	return name != "" && name != group
+// identify asks a broker for its group before it gets a notice. A notice does not name its group, and brokers obey every
+// notice. If the master of another group has got the IP address of a dead member, the notice would turn it into a slave.
+// A broker that does not answer may be a paused master, which needs the notice.
+func (n *notices) identify(ctx context.Context, b brokerclient.Broker) brokerclient.Result {
+	return n.brokers.Query(ctx, b, protocol.GetBrokerEpochCache, queryTimeout)
 }
 
 // masterFields returns the header fields that name the master of a group.

@@ -4,12 +4,12 @@ import (
 	"context"
 	"testing"
 
+	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
 
 // namedBroker answers every request with the name of its group. Without a name, it does not answer.
 type namedBroker struct {
-	Brokers
 	name string
 }
 
@@ -24,7 +24,9 @@ func (b namedBroker) InvokeSync(context.Context, string, *protocol.Command) (*pr
 // member, which does not answer, gets one.
 func TestNoticesSpareOtherGroups(t *testing.T) {
 	for answer, want := range map[string]bool{"g": false, "": false, "other": true} {
-		if got := newNotices(namedBroker{name: answer}).isOtherGroup(t.Context(), "10.0.0.1:1", "g"); got != want {
+		n := newNotices(brokerclient.New(brokerclient.Config{Pooled: namedBroker{name: answer}}))
+		result := n.identify(t.Context(), brokerclient.Broker{Name: "g", Addr: "10.0.0.1:1"})
+		if got := result.Outcome == brokerclient.OtherBroker; got != want {
 			t.Errorf("a broker that answers %q belongs to another group: %t", answer, got)
 		}
 	}

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// answerLimit is the time limit for asking another peer which brokers are alive. If a host fails on which both a
-	// peer and a master run, the election of the next master waits this long for the answer of the peer.
-	answerLimit = 500 * time.Millisecond
+	// answerTrips is the timeout for asking another peer which brokers are alive, in round trips of the Raft profile. If a
+	// host fails on which both a peer and a master run, the election of the next master waits this long for the peer.
+	answerTrips = 2
 
 	// maxSuspects is the maximum number of broker groups in one message to the leader. Their names can have 1 kB each.
 	maxSuspects = 1000
@@ -93,7 +93,7 @@ func askAll(ctx context.Context, members peers.Members, groups []string) []map[i
 		known[i] = make(map[int64]Status)
 	}
 	answers := peers.AboutBrokers(peers.Awaited(members), groups, func(member string, part []string) ([]*peerpb.GroupAnswer_Group, error) {
-		ctx, cancel := context.WithTimeout(ctx, answerLimit)
+		ctx, cancel := context.WithTimeout(ctx, answerTrips*members.RoundTrip())
 		defer cancel()
 		a := new(peerpb.GroupAnswer)
 		err := peers.Ask(ctx, members, member, &peerpb.Message{Kind: &peerpb.Message_Groups{Groups: &peerpb.GroupQuestion{Brokers: part}}}, a)

@@ -9,14 +9,13 @@ import (
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/internal/panics"
+	"namesrv/nameserver/peers"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
 // maxOthers is the maximum number of heartbeats in the queue for Handlers.Run. Each can take 3 kB.
 const maxOthers = 256
-
-const joinTimeout = 3 * time.Second
 
 // sender is a broker that has sent a heartbeat or registers. It already has an id, but perhaps from another controller.
 type sender struct {
@@ -49,7 +48,7 @@ func (h *Handlers) Run(ctx context.Context) {
 }
 
 func (h *Handlers) welcome(ctx context.Context, who sender) {
-	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	ctx, cancel := context.WithTimeout(ctx, peers.Timeout(h.Group.RoundTrip()))
 	defer cancel()
 	if set, err := h.join(ctx, who); err == nil && set.Master != 0 && set.Master != who.id {
 		h.notices.send(set, nil, who.id)

@@ -1548,6 +1548,7 @@ type Answer_Broker struct {
 	Gone               bool    `protobuf:"varint,9,opt,name=gone" json:"gone,omitempty"`                                                         // the broker has closed its last connection or is mute, and has not been found at another peer
 	Mute               bool    `protobuf:"varint,10,opt,name=mute" json:"mute,omitempty"`                                                        // the broker has not answered a question
 	Answers            bool    `protobuf:"varint,11,opt,name=answers" json:"answers,omitempty"`                                                  // the broker has just answered a probe
+	Unreachable        string  `protobuf:"bytes,12,opt,name=unreachable" json:"unreachable,omitempty"`                                           // why probes of this peer cannot reach the broker; empty if they can, or if that is unknown
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1650,6 +1651,13 @@ func (x *Answer_Broker) GetAnswers() bool {
 		return x.Answers
 	}
 	return false
+}
+
+func (x *Answer_Broker) GetUnreachable() string {
+	if x != nil {
+		return x.Unreachable
+	}
+	return ""
 }
 
 type GroupAnswer_Member struct {
@@ -1836,9 +1844,9 @@ const file_peer_proto_rawDesc = "" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\x12\x18\n" +
 	"\adecides\x18\x02 \x01(\bR\adecides\x12\x14\n" +
 	"\x05probe\x18\x03 \x03(\tR\x05probe\x12\x16\n" +
-	"\x06insist\x18\x04 \x01(\bR\x06insist\"\x96\x03\n" +
+	"\x06insist\x18\x04 \x01(\bR\x06insist\"\xb8\x03\n" +
 	"\x06Answer\x128\n" +
-	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xd1\x02\n" +
+	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xf3\x02\n" +
 	"\x06Broker\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12/\n" +
 	"\x10heard_ago_millis\x18\x02 \x01(\x04B\x05\xaa\x01\x02\b\x01R\x0eheardAgoMillis\x12\x16\n" +
@@ -1852,7 +1860,8 @@ const file_peer_proto_rawDesc = "" +
 	"\x04gone\x18\t \x01(\bR\x04gone\x12\x12\n" +
 	"\x04mute\x18\n" +
 	" \x01(\bR\x04mute\x12\x18\n" +
-	"\aanswers\x18\v \x01(\bR\aanswersJ\x04\b\a\x10\b\">\n" +
+	"\aanswers\x18\v \x01(\bR\aanswers\x12 \n" +
+	"\vunreachable\x18\f \x01(\tR\vunreachableJ\x04\b\a\x10\b\">\n" +
 	"\x04Mark\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x1e\n" +
 	"\n" +

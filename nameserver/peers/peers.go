@@ -12,14 +12,12 @@ import (
 	"namesrv/nameserver/peerpb"
 )
 
-const (
-	// answerLimit is how long this peer waits for the answer of another peer. The context of a call can set a shorter
-	// limit.
-	answerLimit = 3 * time.Second
+// maxAsked is the maximum number of brokers in one message to another peer. The name of a broker can take 3 kB.
+const maxAsked = 1000
 
-	// maxAsked is the maximum number of brokers in one message to another peer. The name of a broker can take 3 kB.
-	maxAsked = 1000
-)
+// Timeout is how long to wait for another peer or a broker: a second for its work, and eight round trips for connecting,
+// relaying and a probe that the other peer sends. It is 3 s with the LAN profile.
+func Timeout(roundTrip time.Duration) time.Duration { return time.Second + 8*roundTrip }
 
 // Members sends messages to the members of the cluster. cluster.Node implements it.
 type Members interface {
@@ -30,6 +28,8 @@ type Members interface {
 	MemberIDs() []string
 	ReplicaIDs() []string // the members that are read replicas
 	MemberID() string     // ID of this peer
+	// RoundTrip returns the longest round trip that the Raft profile allows. Timeouts are multiples of it.
+	RoundTrip() time.Duration
 }
 
 // IsReplica reports whether this peer is a read replica.
@@ -58,7 +58,7 @@ func (o only) MemberIDs() []string { return slices.Clone(o.ids) }
 // Ask sends a message to a member, or to the leader if no member is given. If the last argument is not nil, Ask decodes
 // the answer of the member into it.
 func Ask(ctx context.Context, members Members, member string, m *peerpb.Message, answer proto.Message) error {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, Timeout(members.RoundTrip()))
 	defer cancel()
 	return AskPatiently(ctx, members, member, m, answer)
 }

@@ -8,11 +8,12 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/internal/loglimit"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/store"
 	"namesrv/remoting/protocol"
 )
 
-// noticeSenders is how many notices a Notifier sends at the same time. A broker that hangs occupies one for noticeTimeout.
+// noticeSenders is how many notices a Notifier sends at the same time. A broker that hangs occupies one for seconds.
 const noticeSenders = 128
 
 // Notifier tells brokers when the smallest broker id of their group (a master and its slaves) has changed, so that
@@ -20,14 +21,14 @@ const noticeSenders = 128
 // only the leader sends the notice.
 type Notifier struct {
 	notices <-chan store.QueuedNotice
-	sender  Brokers // sends the notices; if it is nil, none is sent
+	sender  *brokerclient.Client // sends the notices; if it is nil, none is sent
 	log     hclog.Logger
 
 	warnings loglimit.Limit
 }
 
 // NewNotifier returns the Notifier of one peer. If sender is nil, it sends nothing.
-func NewNotifier(tables *store.Tables, sender Brokers, log hclog.Logger) *Notifier {
+func NewNotifier(tables *store.Tables, sender *brokerclient.Client, log hclog.Logger) *Notifier {
 	return &Notifier{notices: tables.Notices(), sender: sender, log: log}
 }
 
@@ -53,7 +54,8 @@ func (n *Notifier) Run(ctx context.Context, applied uint64) {
 
 func (n *Notifier) sendAll(ctx context.Context, sending *Sender, notice fsm.MinIDNotice) {
 	for _, addr := range notice.Recipients {
-		sending.Send(ctx, Notice{Addr: addr, Command: noticeCommand(notice), Failed: func(err error) {
+		to := brokerclient.Broker{Name: notice.Broker, Addr: addr}
+		sending.Send(ctx, Notice{To: to, Command: noticeCommand(notice), Failed: func(err error) {
 			if n.warnings.Allow("") {
 				n.log.Warn("could not notify a broker that the smallest id of its group has changed", "broker", notice.Broker, "address", addr, "error", err)
 			}

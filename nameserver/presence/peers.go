@@ -60,7 +60,7 @@ func ReportGone(ctx context.Context, members peers.Members, keys []string) error
 // another peer, and has disconnected from this one before the given time, this peer no longer reports it to the leader
 // as disconnected. Otherwise, the leader would remove the broker if that other peer stopped a few seconds later.
 func (s *Sessions) forgetMoved(ctx context.Context, members peers.Members, keys []string, before time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, repeatInterval)
+	ctx, cancel := context.WithTimeout(ctx, briefWait(members))
 	defer cancel()
 	askConnected(ctx, members, keys, func(key string) {
 		s.mu.Lock()
@@ -107,6 +107,7 @@ func (s *Sessions) AnswerQuestion(q *peerpb.Question) *peerpb.Answer {
 			gone := e.isGone() && l != nil && l.Registered == e.left // otherwise, it has registered elsewhere since
 			a.Brokers[i].Connected, a.Brokers[i].Gone, a.Brokers[i].Mute = e.isConnected(), gone, gone && e.isAt(mute)
 			a.Brokers[i].Registered = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return c.registered })
+			a.Brokers[i].Unreachable = e.whyUnreachable()
 			if len(e.conns) > 0 {
 				newest := e.conns[len(e.conns)-1]
 				a.Brokers[i].Source = newest.RemoteAddr()
@@ -144,6 +145,8 @@ type Connection struct {
 	Open    time.Duration // time since the broker first registered over the connection
 	Heard   time.Duration // time since the peer last received a request from the broker
 	Version int           // protocol version of the broker, such as 513 for 5.5.0
+
+	Unreachable string // why the peer's probes cannot reach the broker's port; "" if they can, or if that is unknown
 }
 
 // maxConnections is the maximum number of brokers for which AskConnections asks the members. No real cluster has so
@@ -162,7 +165,7 @@ func AskConnections(ctx context.Context, members peers.Members, keys []string) m
 			if b.Connected {
 				host, _, _ := net.SplitHostPort(b.Source)
 				found[keys[i]] = append(found[keys[i]], Connection{
-					Member: member, Source: host, Version: int(b.Version),
+					Member: member, Source: host, Version: int(b.Version), Unreachable: b.Unreachable,
 					Open: peers.FromMillis(b.ConnectedAgoMillis), Heard: peers.FromMillis(b.RequestAgoMillis),
 				})
 			}

@@ -2,28 +2,30 @@ package presence
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/fsm"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
 	"namesrv/remoting"
-	"namesrv/remoting/protocol"
 )
 
 // Silence is not death. A proxy can forget a connection, and after an outage, TCP can stay silent for about as long as the outage
 // lasted. So before a broker is removed early, every voter probes it: it asks at the registered address, over a new connection.
 
 const (
-	probeLimit  = 400 * time.Millisecond // less than briefWait, because each removal of a dead machine waits this long
-	insistLimit = time.Second            // see Question.Insist
-	maxBackOff  = 2 * time.Minute        // longest pause between two retransmissions in Linux
+	// probeTimeout is for a nearby broker. It is less than briefWait, because each removal of a dead machine waits this long.
+	probeTimeout = 400 * time.Millisecond
+	// patientProbeTimeout is for an overdue broker, and fits between witnessAfter and muteAfter.
+	patientProbeTimeout = 2500 * time.Millisecond
+	insistTrips         = 4 // round trips to wait on a broker's own connections, see Question.Insist
+
+	maxBackOff = 2 * time.Minute // longest pause between two retransmissions in Linux
 )
 
 // SetCutOff must be called when this peer finds out whether it reaches a leader. Silence that it has noticed without one proves
@@ -95,7 +97,8 @@ func (s *Sessions) probeAll(ctx context.Context, keys []string, insists bool) (a
 	var asking sync.WaitGroup
 	for _, key := range keys {
 		asking.Go(func() {
-			if !s.answersAtAddress(ctx, key) && !(insists && s.answersOnItsConns(ctx, key)) {
+			isAbsent := s.client.Probe(ctx, brokerOf(key), probeTimeout).IsAbsent()
+			if isAbsent && !(insists && s.answersOnItsConns(ctx, key)) {
 				return
 			}
 			s.mu.Lock()
@@ -112,25 +115,29 @@ func (s *Sessions) probeAll(ctx context.Context, keys []string, insists bool) (a
 	return answering
 }
 
-// answersAtAddress asks for the configuration, because it names the broker in every release. A refusal of our key is an answer,
-// but the configuration of another broker is none.
-func (s *Sessions) answersAtAddress(ctx context.Context, key string) bool {
-	if s.Prober == nil {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, probeLimit)
-	defer cancel()
+// probeOverdueLocked probes a broker that has not answered on its own connections. The broker keeps its whole timeout
+// unless the probe fails.
+func (s *Sessions) probeOverdueLocked(ctx context.Context, e *session) {
+	q := e.question
+	q.isProbing = true
+	s.probes.Go(func() {
+		result := s.client.Probe(ctx, brokerOf(e.key), patientProbeTimeout)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if q.isProbing = false; !result.IsAbsent() {
+			q.stage = spared
+		}
+	})
+}
+
+func brokerOf(key string) brokerclient.Broker {
 	name, addr := fsm.SplitKey(key)
-	answer, err := s.Prober.InvokeSync(ctx, addr, &protocol.Command{Code: protocol.GetBrokerConfig, Version: protocol.Version})
-	if errors.Is(err, remoting.ErrClientBusy) {
-		return true // hundreds of other probes are waiting, and a broker that nobody has asked is not silent
-	}
-	return err == nil && (answer.Code == protocol.NoPermission || slices.Contains(strings.Split(string(answer.Body), "\n"), "brokerName="+name))
+	return brokerclient.Broker{Name: name, Addr: addr}
 }
 
 // answersOnItsConns is for a broker whose address no peer can reach.
 func (s *Sessions) answersOnItsConns(ctx context.Context, key string) bool {
-	ctx, cancel := context.WithTimeout(ctx, insistLimit)
+	ctx, cancel := context.WithTimeout(ctx, insistTrips*s.client.RoundTrip())
 	defer cancel()
 	var sent []remoting.Question
 	s.mu.Lock()
@@ -153,7 +160,7 @@ func Answering(ctx context.Context, members peers.Members, keys []string) map[st
 	if len(keys) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeLimit+insistLimit+briefWait)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	answering := make(map[string]bool)
 	answers := peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {

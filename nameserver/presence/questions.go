@@ -59,6 +59,8 @@ type question struct {
 	sent  []remoting.Question
 	asked time.Duration // when the broker was asked because it was overdue; 0 while it is only a witness
 	stage stage
+
+	isProbing bool // a probe over a new connection is still running
 }
 
 // stage says how far a question has come.
@@ -67,8 +69,8 @@ type stage int
 const (
 	asWitness stage = iota // another broker is overdue, and this one shows whether the network works
 	overdue
-	witnessed // the witnesses have been asked
-	spared    // most brokers are silent, so the broker keeps its timeout
+	witnessed // the witnesses have been asked, and the broker is being probed
+	spared    // the broker keeps its timeout: it has answered a probe, or most brokers are silent
 	mute      // the broker counts as disconnected
 )
 
@@ -78,13 +80,15 @@ func (e *session) isAt(s stage) bool { return e.question != nil && e.question.st
 func (s *Sessions) watchSilence(ctx context.Context, logger hclog.Logger) {
 	next := time.NewTimer(questionCheck)
 	defer next.Stop()
+	defer s.probes.Wait()
+	defer s.tests.Wait()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-next.C:
 		}
-		wait, spared := s.checkSilence()
+		wait, spared := s.checkSilence(ctx)
 		if spared > 0 {
 			logger.Warn("more than half of the brokers at this peer do not answer, which looks like a network failure: they keep their timeouts", "silent", spared)
 		}
@@ -94,7 +98,7 @@ func (s *Sessions) watchSilence(ctx context.Context, logger hclog.Logger) {
 
 // checkSilence takes the next step for each broker that is overdue, and returns the time until the next step. It also
 // returns how many brokers it has spared.
-func (s *Sessions) checkSilence() (wait time.Duration, spared int) {
+func (s *Sessions) checkSilence(ctx context.Context) (wait time.Duration, spared int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.clock.Now()
@@ -103,12 +107,13 @@ func (s *Sessions) checkSilence() (wait time.Duration, spared int) {
 			e.isAlive(now)
 		}
 	}
+	s.startTestsLocked(ctx, now)
 	wait = questionCheck
 	for _, e := range s.byBroker {
-		if due, step := s.nextStepLocked(e); step != nil && due <= now {
+		if due, step := s.nextStepLocked(ctx, e); step != nil && due <= now {
 			step(e, now)
 		}
-		if due, step := s.nextStepLocked(e); step != nil {
+		if due, step := s.nextStepLocked(ctx, e); step != nil {
 			wait = min(wait, due-now)
 		}
 	}
@@ -125,11 +130,15 @@ func (e *session) isAlive(now time.Duration) {
 }
 
 // nextStepLocked returns what to do about a broker that stays silent, and when. step is nil if there is nothing to do.
-func (s *Sessions) nextStepLocked(e *session) (due time.Duration, step func(*session, time.Duration)) {
+func (s *Sessions) nextStepLocked(ctx context.Context, e *session) (due time.Duration, step func(*session, time.Duration)) {
 	switch {
+	case !e.isReachable(): // silence cannot be told from a dropped connection, so the timeout decides
 	case e.isAt(overdue):
-		return e.question.asked + witnessAfter, s.askWitnessesLocked
-	case e.isAt(witnessed):
+		return e.question.asked + witnessAfter, func(e *session, _ time.Duration) {
+			s.askWitnessesLocked(e)
+			s.probeOverdueLocked(ctx, e)
+		}
+	case e.isAt(witnessed) && !e.question.isProbing:
 		return e.question.asked + muteAfter, s.judgeLocked
 	case e.question == nil && len(e.conns) > 0, e.isAt(asWitness):
 		if patience := s.patienceOf(e); patience > 0 && e.alive+patience < e.heard+TimeoutOf(0) { // later, the timeout decides
@@ -179,7 +188,7 @@ func (s *Sessions) evidenceLocked(suspect *session) (silent []*session, heard in
 // askWitnessesLocked asks some brokers that have not been heard since an overdue one was asked. If the network has failed, they
 // become overdue only one after another, and the first ones would be removed before this peer notices. A much slower rhythm
 // suggests a program that is no broker.
-func (s *Sessions) askWitnessesLocked(suspect *session, _ time.Duration) {
+func (s *Sessions) askWitnessesLocked(suspect *session) {
 	suspect.question.stage = witnessed
 	silent, heard := s.evidenceLocked(suspect)
 	missing := enoughEvidence - len(silent) - heard

@@ -1,12 +1,14 @@
 package presence
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
 
 	"namesrv/fsm"
 	"namesrv/internal/awake"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/store"
 )
@@ -42,7 +44,7 @@ type silentFleet struct {
 }
 
 func newSilentFleet(t *testing.T, timeouts ...int64) *silentFleet {
-	f := &silentFleet{Sessions: NewSessions(store.NewTables(), awake.NewClock())}
+	f := &silentFleet{Sessions: NewSessions(store.NewTables(), awake.NewClock(), noBrokerResponds())}
 	for i, c := range connect(t, len(timeouts)) {
 		r := &fsm.Registration{Cluster: "c", Broker: fmt.Sprint("b", i), Addr: "a:1", TimeoutMillis: timeouts[i]}
 		f.tables.Apply(1, time.Now(), decoded(t, fsm.EncodeRegister(r)))
@@ -50,6 +52,7 @@ func newSilentFleet(t *testing.T, timeouts ...int64) *silentFleet {
 		f.RecordRegistration(f.keys[i], c, 0)
 		e := f.byBroker[f.keys[i]]
 		e.rhythm.first, e.rhythm.gaps[0] = -time.Hour, 30*time.Second
+		e.port = reachability{outcome: brokerclient.Answered, next: time.Hour}
 	}
 	return f
 }
@@ -63,7 +66,8 @@ func (f *silentFleet) pass(seconds int) {
 				e.question.asked -= time.Second
 			}
 		}
-		f.checkSilence()
+		f.checkSilence(context.Background())
+		f.probes.Wait()
 	}
 }
 

@@ -93,7 +93,7 @@ func (e *Expirer) askReplicas(ctx context.Context, members peers.Members) {
 			return
 		case keys := <-e.toAsk:
 			asking.Go(func() {
-				ctx, cancel := context.WithTimeout(ctx, 2*settleTime)
+				ctx, cancel := context.WithTimeout(ctx, 2*briefWait(members))
 				defer cancel()
 				askConnected(ctx, peers.Replicas(members), keys, func(key string) {
 					if t := e.Deadlines(); t != nil {

@@ -7,10 +7,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"namesrv/fsm"
 	"namesrv/fsm/history"
 	"namesrv/internal/awake"
 	"namesrv/nameserver/answer"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/store"
 	"namesrv/remoting"
 )
@@ -39,7 +42,10 @@ type Sessions struct {
 	ended  chan struct{} // holds an element when a broker has closed its last connection, or has become mute
 
 	Questions atomic.Uint64 // number of questions to brokers
-	Prober    Brokers       // opens a new connection for each request; if it is nil, no broker answers a probe
+
+	client *brokerclient.Client
+	tests  errgroup.Group // of the brokers' ports
+	probes sync.WaitGroup // of overdue brokers
 
 	mu       sync.Mutex // this mutex guards the fields below
 	byBroker map[string]*session
@@ -63,6 +69,7 @@ type session struct {
 	rhythm        rhythm
 	alive         time.Duration // time of the last request or answer of the broker
 	question      *question     // nil unless the broker owes an answer
+	port          reachability
 }
 
 // brokerConn is an open connection over which a broker has registered, or has sent a heartbeat.
@@ -77,11 +84,13 @@ type brokerConn struct {
 
 // NewSessions returns an empty record of connected brokers. The caller must run the method clock.Run in a goroutine,
 // because the clock is only correct while this method runs.
-func NewSessions(tables *store.Tables, clock *awake.Clock) *Sessions {
-	return &Sessions{
-		tables: tables, clock: clock, ended: make(chan struct{}, 1),
+func NewSessions(tables *store.Tables, clock *awake.Clock, client *brokerclient.Client) *Sessions {
+	s := &Sessions{
+		tables: tables, clock: clock, client: client, ended: make(chan struct{}, 1),
 		byBroker: make(map[string]*session), byConn: make(ByConn[*session]),
 	}
+	s.tests.SetLimit(maxTests)
+	return s
 }
 
 // live returns the registration of a broker in the copy, or else in the stored tables, or nil.
@@ -111,6 +120,7 @@ func (s *Sessions) Clean() {
 			continue
 		}
 		delete(s.byBroker, key)
+		s.client.Forget(brokerOf(key))
 		for len(e.conns) > 0 {
 			s.disconnectLocked(e, e.conns[0].ID())
 		}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/internal/awake"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/store"
 	"namesrv/remoting"
@@ -24,7 +26,18 @@ import (
 func sessionsWithBroker(t *testing.T) (*Sessions, string) {
 	tables := store.NewTables()
 	tables.Apply(1, time.Now(), decoded(t, fsm.EncodeRegister(&fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true})))
-	return NewSessions(tables, awake.NewClock()), fsm.Key("c", "b", "a:1")
+	return NewSessions(tables, awake.NewClock(), noBrokerResponds()), fsm.Key("c", "b", "a:1")
+}
+
+// refusedPorts is a network in which every broker refuses connections.
+type refusedPorts struct{}
+
+func (refusedPorts) InvokeSync(context.Context, string, *protocol.Command) (*protocol.Command, error) {
+	return nil, syscall.ECONNREFUSED
+}
+
+func noBrokerResponds() *brokerclient.Client {
+	return brokerclient.New(brokerclient.Config{Pooled: refusedPorts{}})
 }
 
 // connect returns the server's ends of n connections from one address.
@@ -122,6 +135,8 @@ type answeringMembers map[string]*peerpb.Answer_Broker
 func (answeringMembers) HasAnsweredSince(member string, _ time.Time) bool { return member != "stopped" }
 
 func (answeringMembers) MemberID() string { return "n1" }
+
+func (answeringMembers) RoundTrip() time.Duration { return 250 * time.Millisecond }
 
 func (m answeringMembers) ReplicaIDs() []string {
 	return slices.DeleteFunc(m.MemberIDs(), func(id string) bool { return id != "replica" })

@@ -49,8 +49,10 @@ const (
 	// The leader waits only briefWait for a member that has answered no Raft heartbeat for downAfter. Otherwise, a machine
 	// that fails with a peer and a broker would delay the removal of this broker.
 	downAfter = 5 * time.Second
-	briefWait = 500 * time.Millisecond
 )
+
+// briefWait is the timeout for a member that may be down, and whose answer is not essential.
+func briefWait(members peers.Members) time.Duration { return 2 * members.RoundTrip() }
 
 // askAll asks all members except the read replicas whether the given brokers are connected to them, and when each broker
 // has last sent them a request. It combines the answers: a broker is connected if it is connected to any member, and its
@@ -58,7 +60,7 @@ const (
 func askAll(ctx context.Context, members Members, keys []string, probe ...string) []Sighting {
 	seen, asked := make([]Sighting, len(keys)), time.Now()
 	awaited := peers.Awaited(members)
-	brief, cancel := context.WithTimeout(ctx, briefWait)
+	brief, cancel := context.WithTimeout(ctx, briefWait(members))
 	defer cancel()
 	answers := peers.AboutBrokers(awaited, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
 		q := &peerpb.Question{Brokers: part, Decides: true, Probe: probe}
@@ -84,7 +86,7 @@ func askAll(ctx context.Context, members Members, keys []string, probe ...string
 // askEverybody is like askAll, and adds the answers that read replicas give in a moment. A new leader has none of their reports.
 func askEverybody(ctx context.Context, members Members, keys []string) []Sighting {
 	seen := askAll(ctx, members, keys)
-	ctx, cancel := context.WithTimeout(ctx, 2*briefWait)
+	ctx, cancel := context.WithTimeout(ctx, 2*briefWait(members))
 	defer cancel()
 	for _, brokers := range askEach(ctx, peers.Replicas(members), keys) {
 		for i, b := range brokers {

@@ -12,6 +12,11 @@ const (
 	newMasterLimit = 2 * time.Second       // how long the answer to a slave waits for its new master
 	newMasterPoll  = 10 * time.Millisecond // time between two looks at the tables
 
+	// A broker sends its registrations and heartbeats on brokerThreads threads. That many peers that hold back their
+	// answers stop its heartbeats, so they wait only shortHandoverLimit: less than the leader waits for the old master.
+	brokerThreads      = 4
+	shortHandoverLimit = time.Second
+
 	// maxWaitingSlaves keeps most workers free for other requests. Further slaves get their answers at once.
 	maxWaitingSlaves = 256
 )
@@ -26,13 +31,22 @@ func (h *Handlers) awaitNewMaster(ctx context.Context, who brokerID) {
 	if h.IsCopy() { // a broker uses the first answer, and the majority may be waiting to give a better one
 		limit := newMasterLimit + time.Second
 		if set := h.Tables.State().ElectionGroup(who.broker); set != nil && set.MasterAddr() == who.addr {
-			limit += handoverLimit
+			limit += h.handoverWait()
 		}
 		h.holdAnswer(ctx, limit, func() bool { return who.id != 0 && !hasCurrentMaster(h.State(), who) })
 		return
 	}
-	h.holdAnswer(ctx, handoverLimit, func() bool { return hasSteppedDown(h.State(), who) })
+	h.holdAnswer(ctx, h.handoverWait(), func() bool { return hasSteppedDown(h.State(), who) })
 	h.holdAnswer(ctx, newMasterLimit, func() bool { return isAheadOfMaster(h.State(), who) })
+}
+
+// handoverWait returns how long to hold back the answer to a master that has stepped down. Without heartbeats, the leader
+// would take it for hung, and elect its successor without comparing their logs.
+func (h *Handlers) handoverWait() time.Duration {
+	if len(h.Group.KnownMembers()) >= brokerThreads {
+		return shortHandoverLimit
+	}
+	return handoverLimit
 }
 
 // holdAnswer waits while isEarly returns true, for at most the given time.

@@ -67,7 +67,9 @@ func (h *Handlers) Query(ctx context.Context, conn *remoting.Conn, req *protocol
 	if strings.HasPrefix(topic, protocol.SyncTopicPrefix) { // brokers look for the members of their group, which never come from the copy
 		read = h.ReadStored
 	}
-	res, _, err := store.LookUp(ctx, h.Store, read, func(v store.View) (*protocol.Command, bool) {
+	reading, cancel := store.WithQueryTimeout(ctx, remoting.Waited(ctx))
+	defer cancel()
+	res, _, err := store.LookUp(reading, h.Store, read, func(v store.View) (*protocol.Command, bool) {
 		c := h.routeAnswer(h.awaitRoute(ctx, v.Source, topic, formatOf(req, store.AddressViewOf(v.State, conn))), topic)
 		return c, c.Code == protocol.Success
 	})

@@ -123,9 +123,29 @@ type View struct {
 // implements remoting.ServerConfig.IsCurrent.
 func (s *Store) IsCurrent() bool { return s.Group.IsSoleMember() }
 
+// Clients give up on a query after 3 s, but with the WAN profile, a read index can take 8 s to fail.
+const (
+	// refreshTimeout is how long queries wait together. With the LAN profile, the peer is alone just before.
+	refreshTimeout = 2100 * time.Millisecond
+	// queryTimeout is the age after which a route query is answered from the last known tables.
+	queryTimeout = 2400 * time.Millisecond
+	// leastPatience is for a query that has used up its time in the queue of a busy but healthy peer.
+	leastPatience = 200 * time.Millisecond
+)
+
 // Refresh brings the tables up to date. It implements remoting.ServerConfig.Refresh.
 func (s *Store) Refresh(done func(current bool)) {
-	s.Group.AfterReadIndex(func(err error) { done(err == nil) })
+	late := time.AfterFunc(refreshTimeout, func() { done(false) })
+	s.Group.AfterReadIndex(func(err error) {
+		if late.Stop() {
+			done(err == nil)
+		}
+	})
+}
+
+// WithQueryTimeout limits the reads of a query that has already waited, so that the client gets its response in time.
+func WithQueryTimeout(ctx context.Context, waited time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, max(queryTimeout-waited, leastPatience))
 }
 
 // copyPatience is how long a read of the copy waits for a read index. Its query may have waited 2 s for another one, and
@@ -140,11 +160,23 @@ func (s *Store) Read(ctx context.Context) (View, error) {
 		if _, err := s.ReadStored(brief); err != nil {
 			s.Unconfirmed.Add(1)
 		}
-	} else if v, err := s.ReadStored(ctx); err != nil || !s.Tables.Copy.IsInUse() {
+	} else if v, err := s.readInTime(ctx); err != nil || !s.Tables.Copy.IsInUse() {
 		return v, err
 	}
 	markUnconfirmed(ctx)
 	return viewOf(s.Tables.Copy, false), nil
+}
+
+// readInTime is like ReadStored, but returns possibly stale tables at the deadline of ctx. A restarted peer that is still
+// catching up does not, because clients may have got newer routes from it before.
+func (s *Store) readInTime(ctx context.Context) (View, error) {
+	v, err := s.ReadStored(ctx)
+	if errors.Is(err, context.DeadlineExceeded) && s.WithoutLeader != AnswerNothing && s.Group.HasBeenCurrent() {
+		s.Unconfirmed.Add(1)
+		markUnconfirmed(ctx)
+		return viewOf(s.source, false), nil
+	}
+	return v, err
 }
 
 // ReadStored returns the replicated tables. It waits for a read index, unless Config.LocalReads allows outdated answers.

@@ -53,6 +53,9 @@ func (v *tablesView) shownBrokers(brokers []nameserver.Broker) []api.Broker {
 func addConnections(b *api.Broker, conns []presence.Connection) {
 	for _, c := range conns {
 		b.Peers = append(b.Peers, cluster.NodeID(c.Member))
+		if c.Unreachable != "" {
+			b.Unreachable = append(b.Unreachable, api.Unreachable{Peer: cluster.NodeID(c.Member), Reason: c.Unreachable})
+		}
 		if heard := c.Heard.Milliseconds(); b.HeartbeatMS < 0 || heard < b.HeartbeatMS {
 			b.HeartbeatMS, b.ConnectedMS, b.Version = heard, c.Open.Milliseconds(), protocol.VersionName(c.Version)
 		}

@@ -12,6 +12,7 @@ import (
 	"namesrv/access"
 	"namesrv/findings"
 	"namesrv/fsm"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -34,7 +35,7 @@ type Config struct {
 	State    func() *fsm.State  // returns the present tables
 }
 
-// Client sends requests to brokers. Its methods may be called concurrently.
+// Client is the transport of package brokerclient. Its methods may be called concurrently.
 type Client struct {
 	cfg Config
 
@@ -61,7 +62,7 @@ func (c *Client) InvokeSync(ctx context.Context, addr string, cmd *protocol.Comm
 	}
 	answer, err := c.cfg.Remoting.InvokeSync(ctx, addr, &request)
 	if err == nil {
-		c.record(addr, cmd.Code, answer)
+		c.record(addr, cmd.Code, brokerclient.Classify(brokerclient.Broker{Addr: addr}, cmd.Code, answer, nil))
 	}
 	return answer, err
 }
@@ -69,20 +70,21 @@ func (c *Client) InvokeSync(ctx context.Context, addr string, cmd *protocol.Comm
 func (c *Client) secret() string { return c.cfg.Keys()[c.cfg.Key] }
 
 // record remembers a refusal, or forgets one that the answer disproves.
-func (c *Client) record(addr string, code protocol.Code, answer *protocol.Command) {
+func (c *Client) record(addr string, code protocol.Code, result brokerclient.Result) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last, known := c.refusals[addr]
 	switch {
-	case answer.Code != protocol.NoPermission:
+	case !result.IsDenied():
 		if !last.lacksRight || last.code == code {
 			delete(c.refusals, addr)
 		}
 	case code == protocol.GetBrokerConfig: // those who ask this work without the answer
 	case known || len(c.refusals) < maxRefusals:
 		// A broker uses the same response code for a wrong key and for a missing right.
-		c.refusals[addr] = refusal{code: code, remark: fmt.Sprintf("%.*s", maxRemark, answer.Remark),
-			lacksRight: strings.Contains(answer.Remark, "has no permission"), at: time.Now()}
+		remark := result.Response.Remark
+		c.refusals[addr] = refusal{code: code, remark: fmt.Sprintf("%.*s", maxRemark, remark),
+			lacksRight: strings.Contains(remark, "has no permission"), at: time.Now()}
 	}
 }
 

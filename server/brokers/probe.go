@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
 
@@ -56,8 +57,9 @@ func (c *Client) probeAll(ctx context.Context, probes map[string]*probe, now tim
 		next := &probe{secret: secret, at: now}
 		probes[addr] = next
 		probing.Go(func() error {
-			_, err := c.InvokeSync(ctx, addr, &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version})
-			next.answered = err == nil
+			request := &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version}
+			response, err := c.InvokeSync(ctx, addr, request)
+			next.answered = brokerclient.Classify(brokerclient.Broker{Addr: addr}, request.Code, response, err).HasResponded()
 			return nil
 		})
 	}

@@ -76,8 +76,10 @@ type Config struct {
 	Version string // program version, which other peers and metrics show
 	Commit  string // Git commit of the program; "" if unknown
 
-	Network system.Network // nil is that of the operating system
-	Disk    system.Disk    // can be nil
+	Network       system.Network // nil is that of the operating system
+	Disk          system.Disk    // can be nil
+	IsPaused      func() bool    // see awake.NewSimulatedClock; can be nil
+	SnapshotBytes int64          // see cluster.Config
 
 	DroppedLogLines func() uint64 // number of lines that the output of Logger has lost; nil if it loses none
 

@@ -20,6 +20,7 @@ import (
 	"namesrv/internal/system"
 	"namesrv/internal/trend"
 	"namesrv/nameserver"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/presence"
 	"namesrv/nameserver/store"
@@ -43,7 +44,9 @@ type Peer struct {
 	Names   *system.Names
 	Node    *cluster.Node
 	Tables  *store.Tables
-	Brokers presence.Brokers // sends requests to brokers
+	Brokers *brokerclient.Client
+	// AcceptsQueries reports whether a query to a broker is known to write no error to its log.
+	AcceptsQueries func(key string) bool
 	// Report returns the settings, keys and refused clients of this peer. The doctor adds its disk and certificates.
 	Report func() findings.Peer
 	Access func() access.Peer  // returns what this peer knows about access to its client port

@@ -1,12 +1,12 @@
 package doctor
 
 import (
-	"bytes"
 	"context"
 	"slices"
 	"strings"
 	"time"
 
+	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
 
@@ -35,16 +35,20 @@ func (d *Doctor) findNameServers(ctx context.Context) {
 		return
 	}
 	left := maxBrokersAsked
-	for _, broker := range d.peer.Tables.State().Lives() {
+	for key, broker := range d.peer.Tables.State().Lives() {
+		if !d.peer.AcceptsQueries(key) {
+			continue
+		}
 		if left--; left < 0 {
 			return
 		}
 		d.asked = time.Now()
-		answer, err := d.peer.Brokers.InvokeSync(ctx, broker.Addr, &protocol.Command{Code: protocol.GetBrokerConfig, Version: protocol.Version})
-		if err != nil || answer.Code != protocol.Success {
-			continue // the broker may be unreachable from here, or accept this request only from administrators
+		to := brokerclient.Broker{Name: broker.Broker, Addr: broker.Addr}
+		result := d.peer.Brokers.Query(ctx, to, protocol.GetBrokerConfig, CheckTimeout)
+		if result.Outcome != brokerclient.Answered {
+			continue
 		}
-		list := nameServersIn(answer.Body)
+		list := nameServersIn(result.Response.Body)
 		if len(list) > 1 && !slices.Equal(d.nameServers, list) {
 			d.peer.Config.Logger.Warn("brokers use several name servers, but this one is a cluster of its own, and shares no data with the others",
 				"name servers", strings.Join(list, ";"), "advice", "namesrv doctor shows how to make them one cluster")
@@ -54,18 +58,11 @@ func (d *Doctor) findNameServers(ctx context.Context) {
 	}
 }
 
-// nameServersIn returns the name servers in the configuration of a broker. The configuration has one line for each setting, in the
-// form KEY=VALUE, without escapes.
-func nameServersIn(config []byte) (list []string) {
-	for line := range bytes.Lines(config) {
-		value, found := strings.CutPrefix(strings.TrimSpace(string(line)), "namesrvAddr=")
-		if !found {
-			continue
-		}
-		for _, address := range strings.SplitN(value, ";", maxNameServers+1) {
-			if address = strings.TrimSpace(address); address != "" && !slices.Contains(list, address) {
-				list = append(list, address)
-			}
+// nameServersIn returns the name servers in the configuration of a broker.
+func nameServersIn(config brokerclient.Settings) (list []string) {
+	for _, address := range strings.SplitN(config.Get("namesrvAddr"), ";", maxNameServers+1) {
+		if address = strings.TrimSpace(address); address != "" && !slices.Contains(list, address) {
+			list = append(list, address)
 		}
 	}
 	return list[:min(len(list), maxNameServers)]

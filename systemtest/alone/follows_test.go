@@ -48,8 +48,10 @@ func TestFollowsBrokersWithAFullDisk(t *testing.T) {
 	running := startAll(t, c, steady, dying, moving)
 	growingConn := harness.Dial(t, n.Client)
 	harness.MustCall(t, growingConn, growing.Frame())
+	port := harness.StartBrokerPort(t, silent.Broker)
+	silent.Addr = port.Addr
 	fallSilent := registerUntilSilent(t, n, silent)
-	harness.Sleep(t, 4*time.Second) // the peer learns the rhythm of the brokers
+	port.AwaitProbes(t, 1) // by then, the peer knows the registration interval
 
 	fault()
 	awaitAlone(t, n)
@@ -64,6 +66,7 @@ func TestFollowsBrokersWithAFullDisk(t *testing.T) {
 	harness.MustCall(t, growingConn, withTopic(growing, "created").Frame())
 	await(t, n, followLimit, "a new topic is routed", routed("created", growing))
 	await(t, n, followLimit, "a broker that registers is routed", routed(silent.Topics[0], silent))
+	port.SetHung(true)
 	fallSilent()
 	await(t, n, silentLimit, "a silent broker is gone", gone(silent))
 

@@ -181,12 +181,15 @@ func brokersWithProblems(t *testing.T, c *harness.Cluster) {
 	harness.StartFleet(t, c, []rocketmq.Registration{
 		emptied,
 		{Cluster: "c2", Broker: "headless", Addr: "239.9.0.2:10911", ID: 1, Topics: topics, Counter: 1},
-		{Cluster: "c3", Broker: "container", Addr: "172.18.0.3:10911", Topics: topics, Counter: 1},
 		{Cluster: "c4", Broker: "old", Addr: "239.9.0.4:10911", Topics: topics, Counter: 1},
 		{Cluster: "c9", Broker: "frozen", Addr: "239.9.0.10:10911", Topics: []string{"of-frozen", "t1"}, Counter: 1},
 		{Cluster: "c7", Broker: "full", Addr: "239.9.0.7:10911", Topics: append(topics, "alone"), Counter: 1},
 		{Cluster: "c7", Broker: "half", Addr: "239.9.0.8:10911", Topics: topics, Counter: 1},
 	}, time.Second, all...)
+	// This one registers only once, so that no peer probes its address.
+	container := rocketmq.Registration{Cluster: "c3", Broker: "container", Addr: "172.18.0.3:10911", Topics: topics, Counter: 1,
+		TimeoutMS: time.Hour.Milliseconds()}
+	harness.StartFleet(t, c, []rocketmq.Registration{container}, time.Hour, all...)
 	harness.StartFleet(t, c, []rocketmq.Registration{{Cluster: "c5", Broker: "renamed", Addr: "239.9.0.4:10911", Topics: topics, Counter: 1}}, time.Second, all...)
 	harness.StartFleet(t, c, []rocketmq.Registration{{Cluster: "c6", Broker: "partial", Addr: "239.9.0.6:10911", Topics: topics, Counter: 1}}, time.Second, all[0])
 }

@@ -25,6 +25,7 @@ type link struct {
 // simulated is a broker with the default timeout that registers at every peer, and answers questions.
 type simulated struct {
 	rocketmq.Registration
+	port  *harness.BrokerPort
 	links map[*harness.Node]*link
 }
 
@@ -34,7 +35,9 @@ func simulate(t *testing.T, c *harness.Cluster, period time.Duration, brokers ..
 	var wg sync.WaitGroup
 	t.Cleanup(wg.Wait)
 	for _, r := range brokers {
-		b := &simulated{r, make(map[*harness.Node]*link)}
+		port := harness.StartBrokerPort(t, r.Broker)
+		r.Addr = port.Addr
+		b := &simulated{r, port, make(map[*harness.Node]*link)}
 		for _, n := range c.Nodes {
 			l := &link{conn: harness.Dial(t, n.Client)}
 			l.conn.SetAnswering(true)
@@ -43,8 +46,10 @@ func simulate(t *testing.T, c *harness.Cluster, period time.Duration, brokers ..
 		}
 		all = append(all, b)
 	}
-	for _, n := range c.Nodes {
-		harness.AwaitBrokers(t, n, 20*time.Second, brokers...)
+	for _, b := range all {
+		for _, n := range c.Nodes {
+			harness.AwaitBrokers(t, n, 20*time.Second, b.Registration)
+		}
 	}
 	return all
 }

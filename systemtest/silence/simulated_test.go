@@ -25,7 +25,9 @@ func startSimulated(t *testing.T) (*harness.Cluster, []*simulated) {
 	c := harness.StartCluster(t)
 	setAskAfter(t, c, askAfter)
 	brokers := simulate(t, c, period, harness.Registrations("simulated", 3, 0)...)
-	harness.Sleep(t, 2*askAfter)
+	for _, b := range brokers {
+		b.port.AwaitProbes(t, len(c.Nodes)) // by then, it has registered for longer than askAfter
+	}
 	return c, brokers
 }
 
@@ -37,6 +39,7 @@ func TestBrokerAndLeaderHang(t *testing.T) {
 	checkOthers := watch(t, &harness.Cluster{Nodes: followers}, brokers[1].Registration, brokers[2].Registration)
 
 	harness.Signal(t, leader, syscall.SIGSTOP)
+	brokers[0].port.SetHung(true)
 	brokers[0].setMuted(true, c.Nodes...)
 	checkGone(t, brokers[0].Registration, time.Now(), goneAfter, followers...)
 	checkOthers()
