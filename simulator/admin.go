@@ -77,8 +77,14 @@ func setDrained(verb, name string, drained bool) Step {
 func Elect(name string) Step {
 	return changeGroup("Elect", name, func(w *world, g *group) {
 		at := slices.IndexFunc(g.brokers, func(b *broker) bool { return b.run.role != 0 })
-		if g.Mode == Controlled && at >= 0 {
-			w.post(fmt.Sprintf("/v1/replicas/%s/master/%d", name, g.brokers[at].id), "")
+		if g.Mode != Controlled || at < 0 {
+			return
+		}
+		canMove, hasBeenCalm, began := g.canMove(g.brokers[at]), w.watchCalm(), time.Now()
+		isMoved := w.post(fmt.Sprintf("/v1/replicas/%s/master/%d", name, g.brokers[at].id), "")
+		isUntouched := func(b *broker) bool { return b.isAlive() && b.run.started.Before(began) }
+		if canMove && hasBeenCalm(0) && count(g.brokers, isUntouched) == len(g.brokers) {
+			w.expect(obeysAdmins, isMoved, name, "the master of %s was not moved", name)
 		}
 	})
 }
@@ -97,9 +103,31 @@ func changeGroup(kind, name string, do func(*world, *group)) Step {
 // Transfer makes a peer the leader.
 func Transfer(peer string) Step {
 	return action("Transfer", func(w *world) {
+		p, hasBeenCalm := w.peer(peer), w.watchCalm()
 		defer w.fault(func() {})()
-		w.post("/v1/leader", fmt.Sprintf(`{"to":%q}`, peer))
+		isDone := w.post("/v1/leader", fmt.Sprintf(`{"to":%q}`, peer)) && p.becomesLeader()
+		if p.isVoter && hasBeenCalm(1) {
+			w.expect(obeysAdmins, isDone, peer, "%s has not become the leader", peer)
+		}
 	}, peer)
+}
+
+// becomesLeader reports whether a peer leads within a few seconds.
+func (p *peer) becomesLeader() bool {
+	for range 20 {
+		if text, _ := p.http(http.MethodGet, "/metrics", ""); bytes.Contains(text, []byte("\nnamesrv_raft_is_leader 1")) {
+			return true
+		}
+		p.w.sleep(p.w.ctx, 200*time.Millisecond)
+	}
+	return false
+}
+
+// watchCalm returns a function that reports whether there has been no fault from calmTime before this call, besides the
+// given number that the caller has counted itself.
+func (w *world) watchCalm() (hasBeenCalm func(own int) bool) {
+	wasCalm, begun := w.faults == 0 && time.Since(w.faulty) > calmTime, w.faultsBegun
+	return func(own int) bool { return wasCalm && w.faultsBegun == begun+own }
 }
 
 // TransferAndDrain makes a peer the leader while all peers have leases, and drains or undrains a group there at about the same time.

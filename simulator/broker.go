@@ -5,7 +5,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -17,15 +16,13 @@ import (
 
 const (
 	cluster     = "simulated"
-	sharedTopic = "shared" // every group has it, so its route lists all brokers
+	sharedTopic = "shared"                      // every group has it, so its route lists all brokers
+	syncPrefix  = "rmq_sys_SYNC_BROKER_MEMBER_" // and the group's name: the topic whose route lists its members
 
 	registerPeriod = 30 * time.Second
 	registerLimit  = 24 * time.Second
 	bootTime       = 3 * time.Second
 )
-
-// Requests that a broker answers.
-const codeConfig, codeEpochs, codeRoleChanged = 26, 1007, 1008
 
 // group is the brokers with one name. Its slaves have the topics of the master at once.
 type group struct {
@@ -46,6 +43,7 @@ type broker struct {
 	group *group
 	host  *network.Host
 	port  int
+	log   logEnd
 	id    int        // configured, or given by the controller
 	halts int        // number of faults that keep the broker down
 	run   *brokerRun // the last one, which may have ended
@@ -62,7 +60,8 @@ type brokerRun struct {
 	available   []*peer       // connected at the last scan
 	chosen      int           // index of the peer that gets the requests for any name server
 	registering chan struct{} // Java sends one registration at a time
-	copiesFrom  string        // address of the master in the first answer to the last registration
+	threads     threadPool
+	copiesFrom  string // address of the master in the first answer to the last registration
 	replica
 	brokerTruth
 }
@@ -131,6 +130,9 @@ func (b *broker) start(after time.Duration) {
 func (r *brokerRun) boot() {
 	l, err := r.Listen(net.ListenConfig{}, r.addr)
 	must(err)
+	if r.group.Firewalled {
+		r.host.Block(uint16(r.port))
+	}
 	r.booted()
 	go func() {
 		for nc, err := l.Accept(); err == nil; nc, err = l.Accept() {
@@ -149,8 +151,28 @@ func (r *brokerRun) boot() {
 	r.every(10*time.Second, registerPeriod, r.register)
 	r.every(10*time.Second, 5*time.Second, func() { r.askAny(rocketmq.ClusterInfo()) })
 	if r.group.Mode == Acting {
-		r.every(time.Second, time.Second, func() { r.tellAll(r.registration().Heartbeat()) })
-		r.every(time.Second, time.Second, func() { r.askAny(rocketmq.MemberGroupOf(cluster, r.group.name)) })
+		r.every(time.Second, time.Second, r.sendHeartbeat)
+		r.every(time.Second, time.Second, r.askForMembers)
+	}
+}
+
+func (r *brokerRun) sendHeartbeat() {
+	if r.group.Uses904 {
+		r.tellAll(r.registration().Heartbeat())
+	} else {
+		r.tellAll(r.registration().QueryDataVersion())
+	}
+}
+
+// askForMembers asks who is in the group. A slave that finds no master in the response begins to act as one.
+func (r *brokerRun) askForMembers() {
+	if r.group.Uses904 {
+		r.askAny(rocketmq.MemberGroupOf(cluster, r.group.name))
+		return
+	}
+	topic := syncPrefix + r.group.name
+	if answer := r.askAny(rocketmq.RouteOf(topic)); answer.Frame != nil {
+		r.w.checkMembers(r.group, route{answer, topic, r.w.parseRoute(answer.Body)})
 	}
 }
 
@@ -180,18 +202,20 @@ func (r *brokerRun) tellAll(f *rocketmq.Frame) {
 	f.Flag, f.Language = isOneWay, "JAVA"
 	encoded := f.Encode()
 	for _, p := range r.available {
-		if c := r.conns[p]; c != nil {
-			_, _ = c.Write(encoded)
-		}
+		r.threads.runQuick(func() {
+			if c := r.conns[p]; c != nil {
+				_, _ = c.Write(encoded)
+			}
+		})
 	}
 }
 
-// askAll sends a request to all available peers at once, and waits for all.
+// askAll sends a request to all available peers, as far as there are threads, and waits for all.
 func (r *brokerRun) askAll(limit time.Duration, f *rocketmq.Frame, each func(reply)) {
 	var asking sync.WaitGroup
 	for _, p := range r.available {
 		asking.Add(1)
-		r.w.spawn(func() {
+		r.threads.run(r.w, func() {
 			defer asking.Done()
 			each(r.callWithin(limit, p, f))
 		})
@@ -205,6 +229,7 @@ func (r *brokerRun) registration() rocketmq.Registration {
 		Counter: g.version, LaterMS: g.version, Epoch: r.epoch}
 	if g.Mode == Acting {
 		reg.TimeoutMS = g.timeout().Milliseconds()
+		reg.Topics = append(reg.Topics, syncPrefix+g.name)
 	}
 	return reg
 }
@@ -253,35 +278,6 @@ func (r *brokerRun) createTopic() {
 			r.askAll(limit, f, func(answer reply) { r.registeredTopic(topic, answer) })
 		}
 	})
-}
-
-// serve answers a request at the broker's own port.
-func (r *brokerRun) serve(f *rocketmq.Frame) *rocketmq.Frame {
-	switch {
-	case r.group.ChecksKeys && f.Fields["Signature"] == "":
-		return &rocketmq.Frame{Code: rocketmq.NoPermission, Remark: "username cannot be null"}
-	case f.Code == codeConfig:
-		return &rocketmq.Frame{Body: r.config()}
-	case r.group.Mode != Controlled:
-		return &rocketmq.Frame{Code: rocketmq.SystemError}
-	case f.Code == codeEpochs:
-		return &rocketmq.Frame{Body: fmt.Appendf(nil, `{"brokerName":%q,"epochList":[{"epoch":%d}],"maxOffset":0}`, r.group, r.epoch)}
-	case f.Code == codeRoleChanged:
-		r.follow(f)
-		return new(rocketmq.Frame)
-	}
-	return &rocketmq.Frame{Code: rocketmq.NotSupported}
-}
-
-func (r *brokerRun) config() []byte {
-	role, servers := "SLAVE", make([]string, len(r.group.knows))
-	if r.role == 0 {
-		role = "SYNC_MASTER"
-	}
-	for i, p := range r.group.knows {
-		servers[i] = p.addr(clientPort).String()
-	}
-	return fmt.Appendf(nil, "brokerName=%s\nbrokerRole=%s\nnamesrvAddr=%s\n", r.group, role, strings.Join(servers, ";"))
 }
 
 func (b *broker) halt(how ending) (restart func()) {

@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -8,8 +9,8 @@ import (
 	"namesrv/internal/rocketmq"
 )
 
-// A broker in controller mode, as in RocketMQ's ReplicasManager. It has no messages: a slave is in sync while it reaches the
-// master of its epoch, and has got its address.
+// A broker in controller mode, as in RocketMQ's ReplicasManager. A master stores one message a second. A slave copies
+// it at once if it reaches the master of its epoch, and has got its address.
 
 const (
 	heartbeatTimeout = 10 * time.Second
@@ -24,8 +25,25 @@ type replica struct {
 	epoch      int
 	masterID   int
 	inSync     []int // only at the master
+	proposed   []int // slaves that this master has asked to add, and therefore already waits for
 	syncEpoch  int
+	isChanging bool              // a role change is waiting for a registration
 	copied     map[int]time.Time // when each slave has last copied from this master
+}
+
+// logEnd is the end of a broker's message log.
+type logEnd struct{ epoch, offset int }
+
+func (l logEnd) isBefore(other logEnd) bool {
+	return cmp.Or(cmp.Compare(l.epoch, other.epoch), cmp.Compare(l.offset, other.offset)) < 0
+}
+
+// stepDown is the last planned step-down of a master. The broker then acknowledges all its messages, even those that no
+// slave has copied.
+type stepDown struct {
+	by  *brokerRun
+	at  time.Time
+	log logEnd
 }
 
 func (r *brokerRun) identity() rocketmq.Replica {
@@ -40,6 +58,7 @@ func (r *brokerRun) joinController() bool {
 		}
 	}
 	r.every(time.Second, time.Second, r.beat)
+	r.every(time.Second, time.Second, r.storeMessage)
 	r.every(time.Second, time.Second, r.reportSlaves)
 	r.every(3*time.Second, 5*time.Second, r.askForMaster)
 	r.every(3*time.Second, 10*time.Second, r.findLeader)
@@ -83,7 +102,9 @@ func (r *brokerRun) claimID() bool {
 	return r.id != 0
 }
 
-func (r *brokerRun) beat() { r.tellAll(r.identity().Heartbeat(r.epoch, 0, heartbeatTimeout)) }
+func (r *brokerRun) beat() {
+	r.tellAll(r.identity().Heartbeat(r.log.epoch, r.log.offset, heartbeatTimeout))
+}
 
 func (r *brokerRun) askForElection() {
 	if answer := r.call(r.controller, r.identity().Elect(false)); answer.isOK() || answer.Frame != nil && answer.Code == masterStays {
@@ -94,7 +115,9 @@ func (r *brokerRun) askForElection() {
 func (r *brokerRun) askForMaster() {
 	switch answer := r.call(r.controller, r.identity().Info()); {
 	case answer.isOK() && answer.Fields["masterBrokerId"] == "":
-		r.askForElection()
+		if epoch, _ := strconv.Atoi(answer.Fields["masterEpoch"]); epoch > r.epoch {
+			r.askForElection()
+		}
 	case answer.isOK():
 		r.follow(answer.Frame)
 	case answer.Frame != nil && answer.Code == groupUnknown:
@@ -102,16 +125,43 @@ func (r *brokerRun) askForMaster() {
 	}
 }
 
-// follow takes the role that an answer or a notice names, if its epoch is new.
+// follow takes the role that an answer names, if its epoch is new.
 func (r *brokerRun) follow(f *rocketmq.Frame) {
-	e, err := rocketmq.ElectedIn(f)
-	if err != nil || e.Master == 0 {
+	if e, ok := electedIn(f); ok {
+		r.w.checkOneMaster(r.group, e)
+		r.takeRole(e)
+	}
+}
+
+// obey is like follow, for a notice. A notice to a live master can also be the first step of a planned move, which names
+// a successor that is not elected yet.
+func (r *brokerRun) obey(f *rocketmq.Frame) {
+	e, ok := electedIn(f)
+	if !ok {
 		return
 	}
+	if r.role == 0 && e.Master != r.id && r.epoch == r.group.epoch && e.Epoch > r.epoch {
+		r.group.stepDown = stepDown{r, time.Now(), r.log}
+	}
+	r.w.checkOneMaster(r.group, e)
+	r.takeRole(e)
+}
+
+func electedIn(f *rocketmq.Frame) (e rocketmq.Elected, ok bool) {
+	e, err := rocketmq.ElectedIn(f)
 	if epoch, err := strconv.Atoi(f.Fields["syncStateSetEpoch"]); err == nil {
 		e.SyncEpoch = epoch
 	}
-	r.w.checkOneMaster(r.group, e)
+	return e, err == nil && e.Master != 0
+}
+
+// takeRole changes the role at once, but returns only after a running registration. Further changes wait meanwhile.
+func (r *brokerRun) takeRole(e rocketmq.Elected) {
+	for r.isChanging {
+		if !r.sleep(10 * time.Millisecond) {
+			return
+		}
+	}
 	if e.Epoch >= r.epoch && e.Master == r.id && e.SyncEpoch > r.syncEpoch {
 		r.inSync, r.syncEpoch = e.InSync, e.SyncEpoch
 	}
@@ -121,12 +171,41 @@ func (r *brokerRun) follow(f *rocketmq.Frame) {
 	if e.Master != r.masterID {
 		r.copiesFrom = ""
 	}
-	r.epoch, r.masterID, r.role, r.copied = e.Epoch, e.Master, r.id, make(map[int]time.Time)
+	r.epoch, r.masterID, r.role = e.Epoch, e.Master, r.id
+	r.copied, r.proposed = make(map[int]time.Time), nil
 	if e.Master == r.id {
-		r.role = 0
+		r.w.checkInSync(r)
+		r.role, r.log.epoch = 0, max(r.log.epoch, e.Epoch)
 	}
 	r.note("has the ID %d in epoch %d", r.role, r.epoch)
+	r.isChanging = true
+	r.w.inTurn(r.registering, func() {})
+	r.isChanging = false
 	r.w.spawn(r.register)
+}
+
+// storeMessage acknowledges a message if all slaves in sync have copied it.
+func (r *brokerRun) storeMessage() {
+	if r.role != 0 || !r.isOnline {
+		return
+	}
+	r.log.offset++
+	isReplicated := true
+	for _, b := range r.group.brokers {
+		canCopy := b.isAlive() && b.run.epoch == r.epoch && b.run.copiesFrom == r.addr && r.w.net.Linked(b.host, r.host)
+		if canCopy {
+			b.log, r.copied[b.id] = r.log, time.Now()
+		} else if b != r.broker && r.waitsFor(b) {
+			isReplicated = false
+		}
+	}
+	if isReplicated && r.group.acked.isBefore(r.log) {
+		r.group.acked = r.log
+	}
+}
+
+func (r *brokerRun) waitsFor(slave *broker) bool {
+	return slices.Contains(r.inSync, slave.id) || slices.Contains(r.proposed, slave.id)
 }
 
 // reportSlaves tells the controller when the brokers in sync with a master have changed.
@@ -136,10 +215,8 @@ func (r *brokerRun) reportSlaves() {
 	}
 	inSync := []int{r.id}
 	for _, b := range r.group.brokers {
-		if b.isAlive() && b.run.epoch == r.epoch && b.run.copiesFrom == r.addr && r.w.net.Linked(b.host, r.host) {
-			r.copied[b.id] = time.Now()
-		}
-		if time.Since(r.copied[b.id]) < maxLag {
+		isRecent := time.Since(r.copied[b.id]) < maxLag
+		if b != r.broker && isRecent && (b.log == r.log || r.waitsFor(b)) {
 			inSync = append(inSync, b.id)
 		}
 	}
@@ -147,9 +224,10 @@ func (r *brokerRun) reportSlaves() {
 		return
 	}
 	before := r.syncEpoch
+	r.proposed = append(r.proposed, inSync...)
 	if !r.call(r.controller, r.identity().InSync(r.epoch, before, inSync...)).isOK() {
 		r.sleep(4 * time.Second)
 	} else if r.syncEpoch == before {
-		r.inSync, r.syncEpoch = inSync, before+1
+		r.inSync, r.syncEpoch, r.proposed = inSync, before+1, nil
 	}
 }

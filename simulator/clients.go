@@ -63,7 +63,7 @@ func (w *world) rush(peers ...*peer) (end func()) {
 func (p *peer) askRoute(topic string) {
 	run, stored := p.run, p.w.stored
 	answer := p.client.call(p, rocketmq.RouteOf(topic))
-	if run == nil || run != p.run {
+	if run == nil || run != p.run || p.paused.After(answer.asked.Add(-sampleTime)) {
 		return
 	}
 	p.w.checkAnswered(answer)

@@ -2,16 +2,17 @@
 // the product against what it knows to be true. CONTRIBUTING.md says how to use it.
 //
 //	schedule.go, faults.go, admin.go   what can happen, as steps of a schedule
-//	volumes.go                         restored volumes and recoveries, and what they may lose
+//	volumes.go                         restored volumes and backups, recoveries, and what they may lose
 //	random.go                          the schedule of a seed
 //	world.go, peer.go, broker*.go      the programs; a peer is the unchanged server.Run
 //	clients.go                         asks the peers all the time
-//	truth.go, promises.go              what is true, and what the answers must then be
-//	report.go                          explains a broken promise
+//	truth.go, promises.go, masters.go  what is true, and what the answers must then be
+//	report.go, shrink.go               explain a broken promise, and shorten its schedule
+//	coverage.go                        counts the rare paths that a run has reached
 //
 // All simulated programs share the lock of their world, and release it only while they wait. So they read and change the truth
 // without further care. A seed repeats the schedule, but not the order of goroutines.
 //
-// Out of reach are paused peers, steps of the clock, unsynced data after a loss of power, TLS and messages. Package systemtest
-// covers these with real processes.
+// Out of reach are steps of the clock, unsynced data after a loss of power, and TLS. A paused peer is an approximation,
+// because its timers keep running. Package systemtest covers these with real processes.
 package simulator

@@ -58,6 +58,18 @@ func Hang(broker string) Step {
 	}, broker)
 }
 
+// Pause sends SIGSTOP to a peer, and SIGCONT at the end. Its timers keep running, but nothing leaves or enters it.
+func Pause(peer string) Step {
+	return step("Pause", func(w *world) func() {
+		p := w.peer(peer)
+		if !p.isActive() {
+			return nil
+		}
+		p.run.Pause()
+		return w.fault(p.run.Resume)
+	}, peer)
+}
+
 // Move ends a broker without a word, and starts it on a new host, like a pod whose node has failed.
 func Move(broker string) Step {
 	return step("Move", func(w *world) func() {

@@ -13,6 +13,7 @@ func TestFixedSeeds(t *testing.T) {
 	for seed := uint64(1); seed <= last; seed++ {
 		if result := Run(t, Random(seed)); result.Failure != nil {
 			t.Errorf("%v\nrepeat it with: scripts/simulate --seed %d", result.Failure, seed)
+			printShrunk(t, seed, result)
 		}
 	}
 }

@@ -86,6 +86,9 @@ func must(err error) {
 func (p *peer) String() string         { return p.name }
 func (p *peer) machine() *network.Host { return p.host }
 
+// isActive reports whether the peer runs and is not paused.
+func (p *peer) isActive() bool { return p.run != nil && !p.run.IsPaused() }
+
 func (p *peer) addr(port int) hostport.Addr {
 	return hostport.Addr{Host: p.host.IP.String(), Port: port}
 }
@@ -125,6 +128,7 @@ func (p *peer) config(r *peerRun) *config.Config {
 		Settings: values, NodeID: p.name, NodeIDGiven: true, DataDir: p.dir, PeerNetworkTrusted: true,
 		Listen: p.addr(clientPort), Advertise: p.addr(clientPort), PeerListen: p.addr(peerPort), PeerAdvertise: p.peerAddr(),
 		AdminListen: p.addr(adminPort), AdminAdvertise: p.addr(adminPort), AdminTokenFile: p.w.file(token),
+		WAN: p.w.WAN, SnapshotBytes: p.w.SnapshotBytes, IsPaused: r.IsPaused,
 		Network: r.Process, Disk: func(write func() error) error { return p.write(r, write) }, Stdout: io.Discard,
 		Logger: hclog.New(&hclog.LoggerOptions{Output: logOf{&p.w.timeline, p.name, r.alive}, DisableTime: true}),
 	}
@@ -150,6 +154,7 @@ func (w *world) file(text string) string {
 // write implements system.Disk. It runs without the lock of the world.
 func (p *peer) write(r *peerRun, write func() error) error {
 	time.Sleep(time.Millisecond)
+	r.AwaitResume()
 	fault := p.disk.Load()
 	if fault == nil {
 		return write()
@@ -183,6 +188,7 @@ func (p *peer) end(how ending) {
 	case r == nil:
 		return
 	case how == stopped:
+		r.Resume()
 		r.stop()
 		return
 	}

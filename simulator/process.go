@@ -102,9 +102,12 @@ func (p *process) read(c *conn, serve func(*rocketmq.Frame) *rocketmq.Frame) {
 		case !p.runs() || f == nil:
 			return
 		case f.Flag&isResponse == 0:
-			answer := serve(f)
-			answer.Opaque, answer.Flag = f.Opaque, isResponse
-			c.send(answer)
+			p.w.spawn(func() {
+				if answer := serve(f); p.runs() {
+					answer.Opaque, answer.Flag = f.Opaque, isResponse
+					c.send(answer)
+				}
+			})
 		case c.calls[f.Opaque] != nil:
 			c.calls[f.Opaque] <- f
 			delete(c.calls, f.Opaque)

@@ -20,11 +20,18 @@ const (
 	keepsChanges  Promise = "3 routes show acknowledged changes"
 	keepsValues   Promise = "3 KV is linearizable"
 	oneMaster     Promise = "4 one master in each epoch"
+	keepsMessages Promise = "4 an elected master has all acknowledged messages"
 	getsMaster    Promise = "4 a group gets a master"
 	leavesNoTrace Promise = "5 a fault leaves no trace"
 	takesWrites   Promise = "6 a healthy majority takes writes"
+	obeysAdmins   Promise = "6 a transfer or a move succeeds when nothing is broken"
 	doctorSpeaks  Promise = "6 doctor reports a peer that is alone"
 )
+
+// isUndoneByRestore reports whether a promise is about the data that the restore of a backup replaces.
+func (p Promise) isUndoneByRestore() bool {
+	return slices.Contains([]Promise{listsLive, dropsDead, staysDead, keepsChanges, keepsValues}, p)
+}
 
 const (
 	calmTime     = 35 * time.Second // after the last fault, until all is right again
@@ -70,9 +77,28 @@ func (w *world) checkListed(r route, b *brokerRun) {
 		if !b.isAlive() || !hasTopic || !since.Before(r.asked) || b.group.deleted[r.topic] != nil || l.ID != 0 && r.topic != sharedTopic {
 			continue
 		}
-		isStored := l.isOK() && !l.isAlone() || r.asked.Sub(l.since) > passOnTime && r.asked.Sub(latest(p.detached, w.shaken)) > recoveryTime
-		if (p == r.from || r.isCurrent() && isStored) && l.holds(b.group) && !mayLack(r, b, l) {
+		if (p == r.from || r.isCurrent() && w.isStored(l, r.asked)) && l.holds(b.group) && !mayLack(r, b, l) {
 			w.expect(listsLive, isListed && (id == 0 || l.ID != 0), b.group.name, "%s lacks %s as %d, which has registered at %s", &r, b, l.ID, p)
+		}
+	}
+}
+
+// isStored reports whether a registration must have reached the replicated tables by the given time.
+func (w *world) isStored(l *listing, by time.Time) bool {
+	wasReplayed := by.Sub(l.since) > passOnTime && by.Sub(latest(l.from.detached, w.shaken)) > recoveryTime
+	return l.isOK() && !l.isAlone() || wasReplayed
+}
+
+// checkMembers: the member list of a group has its live master. It comes from the replicated tables, never from a journal.
+func (w *world) checkMembers(g *group, r route) {
+	master := g.master()
+	if master == nil || !r.isCurrent() {
+		return
+	}
+	for _, l := range master.listings {
+		isDue := !l.topics[r.topic].IsZero() && l.since.Before(r.asked) && w.isStored(l, r.asked)
+		if isDue && l.holds(g) && !mayLack(r, master, l) {
+			w.expect(listsLive, r.masters[g.name] == master.addr, g.name, "%s lacks the master %s", &r, master)
 		}
 	}
 }
@@ -130,13 +156,23 @@ func (w *world) deadline(r route, b *brokerRun) time.Time {
 	case !b.dismissed.IsZero() && !b.wasBusy:
 		return b.dismissed
 	case isCalm && b.how == killed:
-		return b.ended.Add(2 * time.Second)
-	case isCalm && w.mostAnswer(b):
-		return b.ended.Add(40 * time.Second)
+		return b.ended.Add(2*time.Second + w.latencyOf(b.group))
+	case isCalm && w.mostAnswer(b) && !b.group.Firewalled:
+		return b.ended.Add(40*time.Second + w.latencyOf(b.group))
 	case isCalm:
-		return b.ended.Add(b.group.timeout() + 7*time.Second)
+		return b.ended.Add(b.group.timeout() + 7*time.Second + w.latencyOf(b.group))
 	}
 	return latest(b.ended, w.shaken, w.majoritySince).Add(longestDeadline)
+}
+
+// latencyOf is how much longer than on a LAN it takes to remove a broker: the peers probe it for twice its latency, and
+// exchange a few messages. With the WAN profile, they probe a broker that they have not measured for 1.6 s.
+func (w *world) latencyOf(g *group) time.Duration {
+	extra := 10*w.roundTrip() + 2*g.delay()
+	if w.WAN {
+		extra += 1200 * time.Millisecond
+	}
+	return extra
 }
 
 // checkChanges: acknowledged wipes, drains and deletions show at once. A peer that is alone only because it is slow shows them later.
@@ -167,40 +203,6 @@ func (w *world) checkValue(least int, r reply) {
 		if value > w.lostUpTo {
 			w.stored = max(w.stored, value)
 		}
-	}
-}
-
-// checkOneMaster sees every answer and notice that names a master.
-func (w *world) checkOneMaster(g *group, e rocketmq.Elected) {
-	known := g.masters[e.Epoch]
-	w.expect(oneMaster, known == 0 || known == e.Master || e.Epoch <= g.lostEpoch, g.name, "%s has the masters %d and %d in epoch %d", g, known, e.Master, e.Epoch)
-	if g.masters[e.Epoch] = e.Master; e.Epoch > g.epoch {
-		g.epoch, g.changed = e.Epoch, time.Now()
-		w.observe()
-	}
-}
-
-// checkElected: a group gets a live master if a broker that is in sync lives and reaches a majority.
-func (w *world) checkElected(g *group, r reply) {
-	if !r.isOK() {
-		return
-	}
-	e, err := rocketmq.ElectedIn(r.Frame)
-	if err != nil {
-		w.broken(getsMaster, g.name, "the answer about %s cannot be read: %v", g, err)
-	} else if e.Master != 0 {
-		if g.isAhead && r.asked.After(w.setBack) && g.hasGoneBackTo(e.Epoch) {
-			g.epoch = e.Epoch // exception: nobody could tell the peers of the election that was lost with a volume
-		}
-		g.isAhead = g.isAhead && (e.Epoch < g.epoch || r.asked.Before(w.setBack) || g.master() == nil || g.master().addr != e.Addr)
-		w.checkOneMaster(g, e)
-	}
-	since := r.asked.Add(-recoveryTime)
-	canLead := func(b *broker) bool { return slices.Contains(e.InSync, b.id) && b.reachesMajority(since) }
-	if latest(g.changed, w.shaken).Before(since) && slices.ContainsFunc(g.brokers, canLead) {
-		master := w.occupants[e.Addr]
-		works := master != nil && master.ended.IsZero() && master.lastReached.After(since)
-		w.expect(getsMaster, works, g.name, "the master of %s is still %q", g, e.Addr)
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 )
 
-// Random returns the schedule of a seed: a layout with eight brokers, and four storms of overlapping steps with calm between
+// Random returns the schedule of a seed: a layout with 8 or 14 brokers, and four storms of overlapping steps with calm between
 // them. Each seed also chooses which kinds of steps it uses, because rare combinations then become frequent.
 func Random(seed uint64) Schedule {
 	d := &dice{Rand: rand.New(rand.NewPCG(seed, 2))}
@@ -14,6 +14,9 @@ func Random(seed uint64) Schedule {
 	faults, changes := d.some(d.faults()), d.some(d.changes())
 	staysBroken := d.IntN(4) == 0 // faults that always end would hide a cluster that is stuck
 	at, restoresAfter := 110.0, d.IntN(8)
+	if d.oneIn(2) { // these must succeed, because nothing is broken yet
+		s.Steps = append(s.Steps, Transfer(d.peer()).At(36), Elect(d.group()).At(85))
+	}
 	for storm := range 4 {
 		d.focus = d.IntN(len(s.Groups))
 		length, began, end := d.seconds(20, 120), at, at
@@ -67,8 +70,22 @@ func on(step func(string) Step, target func() string) kind {
 func (d *dice) layout() Layout {
 	d.Layout = Layout{Voters: pick(d.Rand, []int{1, 2, 3, 3, 3, 3, 3, 5}), Replicas: d.IntN(4) / 3, Sites: 1 + d.IntN(3), HasKey: d.IntN(2) == 0}
 	modes := pick(d.Rand, [][]Mode{{Plain}, {Plain, Plain, Acting}, {Plain, Controlled}, {Plain, Plain, Acting, Controlled}})
-	for left := 8; left > 0; {
-		g := Group{Mode: pick(d.Rand, modes), Slaves: d.IntN(2), ChecksKeys: d.IntN(4) == 0, Uses217: d.IntN(3) == 0}
+	if d.oneIn(3) {
+		d.Sites, d.RoundTripMS = max(d.Sites, 2), pick(d.Rand, []int{30, 80, 150, 240, 400})
+		d.WAN = d.RoundTripMS > 250 || d.oneIn(4)
+	}
+	if d.oneIn(2) {
+		d.SnapshotBytes = pick(d.Rand, []int64{8_000, 50_000})
+	}
+	hasFirewall := d.oneIn(4)
+	for left := pick(d.Rand, []int{8, 8, 8, 8, 14}); left > 0; {
+		g := Group{Mode: pick(d.Rand, modes), Slaves: d.IntN(2), ChecksKeys: d.oneIn(4), Uses217: d.oneIn(3)}
+		g.Firewalled = hasFirewall && !d.oneIn(4)
+		g.Uses904 = g.Mode == Acting && d.oneIn(3)
+		g.HasOldACL = g.Mode == Plain && d.oneIn(6)
+		if g.Mode == Plain && d.oneIn(8) {
+			g.DelayMS = 600
+		}
 		if g.Mode != Plain {
 			g.Slaves = 1 + d.IntN(4)/3
 		}
@@ -84,11 +101,13 @@ func (d *dice) layout() Layout {
 	return d.Layout
 }
 
+func (d *dice) oneIn(n int) bool { return d.IntN(n) == 0 }
+
 // faults lists the steps that last for a while.
 func (d *dice) faults() []kind {
 	slow := func(peer string) Step { return DiskSlow(peer, pick(d.Rand, []float64{0.1, 0.4, 1, 4})) }
 	return []kind{
-		on(Crash, d.peer), on(Stop, d.peer), on(PowerOff, d.peer), d.onMost(Crash), d.onMost(PowerOff),
+		on(Crash, d.peer), on(Stop, d.peer), on(PowerOff, d.peer), d.onMost(Crash), d.onMost(PowerOff), on(Pause, d.peer),
 		on(Crash, d.broker), on(Stop, d.broker), on(PowerOff, d.broker), on(Hang, d.broker), on(Move, d.broker),
 		on(DiskFull, d.peer), on(DiskLies, d.peer), on(DiskHangs, d.peer), on(slow, d.peer), d.onMost(DiskFull), d.onMost(slow),
 		on(Forget, d.peer), on(Forget, d.broker), one(Outage), one(Outage), one(SlowDNS), one(NoDNS),
@@ -119,7 +138,9 @@ func (d *dice) changes() []kind {
 // restore takes the cluster back to a time within a storm, or recovers it afterwards.
 func (d *dice) restore(began, end float64) (steps []Step) {
 	peers := d.Perm(d.Voters + d.Replicas)
-	switch d.IntN(4) {
+	switch d.IntN(6) {
+	case 4, 5:
+		return []Step{Backup().At(began - 10 + d.Float64()*(end-began)), Restore().At(end + 15)}
 	case 0:
 		return []Step{Recover(peerName(peers[0])).At(end + 15).For(d.seconds(1, 40))}
 	case 1:

@@ -16,6 +16,7 @@ import (
 type Result struct {
 	Simulated     time.Duration
 	Steps, Checks Counts
+	Reached       Counts   // rare paths of the product, see RarePaths
 	Failure       *Failure // the first broken promise, or nil
 	Log           []string // the steps, and everything that the programs have logged
 }
@@ -53,7 +54,7 @@ func (f *Failure) Error() string {
 
 // expect counts a check, and ends the run unless it holds. The subject is the name of a group or a peer, or "".
 func (w *world) expect(promise Promise, holds bool, subject string, what ...any) {
-	if w.ctx.Err() != nil {
+	if w.ctx.Err() != nil || w.restores > 0 && promise.isUndoneByRestore() {
 		return
 	}
 	if w.result.Checks[string(promise)]++; !holds {

@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -13,6 +14,10 @@ type Layout struct {
 	Sites            int  // peers and the brokers of a group are spread over them in turn; 0 means 1
 	HasKey           bool // the peers sign their requests to brokers
 	Groups           []Group
+
+	RoundTripMS   int   // latency between sites
+	WAN           bool  // --raft-profile wan
+	SnapshotBytes int64 // size of the log between two snapshots; 0 is the product's default, which no run reaches
 }
 
 // Group describes the brokers with one name.
@@ -23,6 +28,10 @@ type Group struct {
 	Knows      string // the only peer that the brokers know; "" means all
 	ChecksKeys bool   // the brokers refuse requests without a signature
 	Uses217    bool   // enableSingleTopicRegister
+	Uses904    bool   // compatibleWithOldNameSrv=false, for the mode Acting
+	HasOldACL  bool   // the brokers reject every request with code 1, like ACL 1.0 with an unknown key
+	Firewalled bool   // other hosts cannot connect to the brokers
+	DelayMS    int    // time that the brokers take for each request
 }
 
 // Mode says how a group deals with the loss of its master.
@@ -40,6 +49,7 @@ type Schedule struct {
 	Seed uint64 // decides the delays of packets, and when brokers start and clients ask
 	Layout
 	Steps []Step
+	Until float64 // seconds after which the run ends early; 0 means never
 }
 
 // Step is a fault or a change. It prints as the Go code that creates it.
@@ -81,9 +91,23 @@ func (s Step) String() string {
 	return text
 }
 
-// String returns the layout as Go code.
+// zeroField matches a struct field with its zero value in Go syntax.
+var zeroField = regexp.MustCompile(`\w+:(0\b|""|false)(, )?`)
+
+// String returns the layout as Go code, without the fields that have their zero values.
 func (l Layout) String() string {
-	return strings.NewReplacer("[]simulator.", "[]", "simulator.Group", "", "simulator.", "", "Mode:0", "Mode:Plain", "Mode:1", "Mode:Acting",
-		"Mode:2", "Mode:Controlled", ", Slaves:0", "", `, On:""`, "", `, Knows:""`, "", ", ChecksKeys:false", "", ", Uses217:false", "",
-		", Replicas:0", "", ", HasKey:false", "").Replace(fmt.Sprintf("%#v", l))
+	return strings.NewReplacer(
+		"[]simulator.", "[]", "simulator.Group", "", "simulator.", "",
+		"Mode:1", "Mode:Acting", "Mode:2", "Mode:Controlled", ", }", "}",
+	).Replace(zeroField.ReplaceAllString(fmt.Sprintf("%#v", l), ""))
+}
+
+// String returns the schedule as Go code.
+func (s Schedule) String() string {
+	var text strings.Builder
+	fmt.Fprintf(&text, "Schedule{Seed: %d, Layout: %v, Until: %.7g, Steps: []Step{\n", s.Seed, s.Layout, s.Until)
+	for _, step := range s.Steps {
+		fmt.Fprintf(&text, "\t%v,\n", step)
+	}
+	return text.String() + "}}"
 }

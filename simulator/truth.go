@@ -17,6 +17,7 @@ const sampleTime = 500 * time.Millisecond
 type truth struct {
 	faults         int       // faults of peers, disks and the network that have not ended
 	faulty         time.Time // there was such a fault
+	faultsBegun    int       // number of such faults so far
 	memberChanges  int       // changes of the members that are under way
 	membersChanged time.Time // one was
 	otherFaults    time.Time // there was a fault besides these changes
@@ -33,6 +34,8 @@ type truth struct {
 	written, stored int       // the KV counter as it was last sent, and as it was last acknowledged or read
 	lostUpTo        int       // values of the counter up to this one may have been lost
 	setBack         time.Time // a volume was set back, or the cluster was recovered
+	backup          *backup
+	restores        int       // of a backup that are under way; any response may then come from the backup
 	failingSince    time.Time // since when no write has succeeded
 	hasFailedPeer   bool      // server.Run has returned an error
 }
@@ -40,6 +43,7 @@ type truth struct {
 // peerTruth is what is known about a peer.
 type peerTruth struct {
 	forgotten  time.Time // a proxy forgot its connections
+	paused     time.Time
 	detached   time.Time // it did not run, or did not reach all running voters, or there was no healthy majority
 	diskFailed time.Time // its disk took no writes
 	wasCurrent time.Time // it gave an answer as linearizable, since it got its disk
@@ -51,9 +55,11 @@ type peerTruth struct {
 type groupTruth struct {
 	epoch     int         // the newest one that a peer has named
 	masters   map[int]int // the master of each epoch
-	changed   time.Time   // a broker started, ended or got another role
-	lostEpoch int         // epochs up to this one may have been lost with a volume
-	isAhead   bool        // no peer has named the newest epoch since then
+	acked     logEnd      // the newest message that a master has acknowledged after replicating it
+	stepDown  stepDown
+	changed   time.Time // a broker started, ended or got another role
+	lostEpoch int       // epochs up to this one may have been lost with a volume
+	isAhead   bool      // no peer has named the newest epoch since then
 	wasAhead  time.Time
 	couldTell bool // the master of that epoch has since reached a majority for calmTime
 	// restless: a name server could take the next registration for a new one, which ends a wipe as with Apache's server
@@ -120,6 +126,7 @@ func (f *fact) surely(value bool, since time.Time) bool {
 // fault counts a fault until the result is called, which also calls heal.
 func (w *world) fault(heal func()) func() {
 	w.faults++
+	w.faultsBegun++
 	w.faulty, w.shaken = time.Now(), time.Now()
 	return func() {
 		w.faults--
@@ -163,8 +170,11 @@ func (w *world) observe() {
 		if p.isVoter && 2*reached > len(voters) || w.memberChanges > 0 {
 			leaders = append(leaders, p)
 		}
-		if w.majority == nil || reached < count(voters, func(v *peer) bool { return v.run != nil }) || slices.ContainsFunc(w.peers, (*peer).isForgotten) {
+		if w.majority == nil || reached < count(voters, (*peer).isActive) || slices.ContainsFunc(w.peers, (*peer).isForgotten) {
 			p.detached = now
+		}
+		if p.run != nil && !p.isActive() {
+			p.paused, p.detached = now, now
 		}
 		if p.wasCurrent.IsZero() {
 			p.wasEmpty = now
@@ -183,7 +193,7 @@ func (w *world) voters() []*peer {
 }
 
 func (w *world) linked(a, b *peer) bool {
-	return a.run != nil && b.run != nil && w.net.Linked(a.host, b.host) && (a == b || a.knowsNames() && b.knowsNames())
+	return a.isActive() && b.isActive() && w.net.Linked(a.host, b.host) && (a == b || a.knowsNames() && b.knowsNames())
 }
 
 // knowsNames reports whether a running peer can resolve names, or has had the time for it as a member.
@@ -226,7 +236,7 @@ func count[T any](list []T, matches func(T) bool) (n int) {
 func (r *brokerRun) observe(leaders []*peer) {
 	now, g, isKnown := time.Now(), r.group, false
 	for _, p := range r.w.peers {
-		if p.run != nil && (r.resumed != nil || !r.w.net.Linked(p.host, r.host)) {
+		if p.run != nil && (r.resumed != nil || !p.isActive() || !r.w.net.Linked(p.host, r.host)) {
 			if r.unreached[p] = now; slices.Contains(leaders, p) {
 				r.orphaned = now
 			}
@@ -307,6 +317,9 @@ func (r *brokerRun) registered(reg rocketmq.Registration, answer reply) {
 	}
 	r.listings[answer.from] = l
 	g := r.group
+	if reg.ID == 0 && reg.Epoch < g.epoch && answer.isOK() && !answer.isAlone() {
+		r.w.spawn(func() { r.w.checkStaleMaster(r, answer.from) })
+	}
 	if reg.ID != 0 || reg.Epoch != g.epoch || !answer.isOK() || g.wiped.pending {
 		return
 	}

@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"maps"
+	"net/http"
 	"slices"
 	"time"
 
@@ -77,6 +78,41 @@ func Recover(peer string) Step {
 	}, peer)
 }
 
+// Backup runs "namesrv snapshot save".
+func Backup() Step {
+	return action("Backup", func(w *world) {
+		began := w.now()
+		if content, ok := w.someone().http(http.MethodGet, "/v1/snapshot", ""); ok && w.setBack.Before(began.at) {
+			w.backup = &backup{string(content), began}
+		}
+	})
+}
+
+// backup is the result of the last Backup.
+type backup struct {
+	content string
+	moment
+}
+
+// Restore runs "namesrv snapshot restore" with the last Backup, and repeats it until it succeeds.
+func Restore() Step {
+	return action("Restore", func(w *world) {
+		b := w.backup
+		if b == nil || w.faults > 0 {
+			return
+		}
+		defer w.fault(func() {})()
+		w.restores++
+		w.loseTablesAfter(b.moment)
+		w.sleep(w.ctx, 2*callLimit) // queries that are under way expect the present tables
+		for isDone := false; !isDone && w.ctx.Err() == nil; w.sleep(w.ctx, time.Second) {
+			_, isDone = w.someone().http(http.MethodPut, "/v1/snapshot?force=true", b.content)
+		}
+		w.restores--
+		w.loseTablesAfter(b.moment)
+	})
+}
+
 // recoverDir runs "namesrv recover --yes".
 func recoverDir(dir string) {
 	_, err := server.Recovery{DataDir: dir, Logger: hclog.NewNullLogger()}.Run()
@@ -85,15 +121,23 @@ func recoverDir(dir string) {
 
 // loseAfter makes everything uncertain that has happened after a moment.
 func (w *world) loseAfter(m moment) {
-	w.setBack, w.stored, w.lostUpTo = time.Now(), min(w.stored, m.stored), w.written
+	w.setBack = time.Now()
+	for _, g := range w.groups {
+		if g.couldTell = false; g.Mode == Controlled && !g.changed.Before(m.at) {
+			g.lostEpoch, g.isAhead = g.epoch+1, true // a handover may have used the next one
+		}
+	}
+	w.loseTablesAfter(m)
+}
+
+// loseTablesAfter is like loseAfter, but keeps the elections, as the restore of a backup does.
+func (w *world) loseTablesAfter(m moment) {
+	w.stored, w.lostUpTo = min(w.stored, m.stored), w.written
 	for _, g := range w.groups {
 		for _, f := range append(slices.Collect(maps.Values(g.deleted)), &g.wiped, &g.drained) {
 			if f.pending || !f.changed.Before(m.at) {
 				f.unsure, f.lost = true, time.Now()
 			}
-		}
-		if g.couldTell = false; g.Mode == Controlled && !g.changed.Before(m.at) {
-			g.lostEpoch, g.isAhead = g.epoch+1, true // a handover may have used the next one
 		}
 	}
 	for _, r := range w.occupants {

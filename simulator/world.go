@@ -76,7 +76,8 @@ func newWorld(s Schedule, dir string) *world {
 	s.Sites = max(s.Sites, 1)
 	w := &world{Schedule: s, dir: dir, net: network.New(s.Seed), began: time.Now(), rng: rand.New(rand.NewPCG(s.Seed, 1))}
 	w.ctx, w.end = context.WithCancel(context.Background())
-	w.result.Steps, w.result.Checks = make(Counts), make(Counts)
+	w.result.Steps, w.result.Checks, w.result.Reached = make(Counts), make(Counts), make(Counts)
+	w.net.SetRoundTrip(w.roundTrip())
 	w.timeline.began = w.began
 	w.bodies, w.occupants = make(map[string]*routeBody), make(map[string]*brokerRun)
 	for i := range s.Voters + s.Replicas {
@@ -88,11 +89,16 @@ func newWorld(s Schedule, dir string) *world {
 	return w
 }
 
+func (l Layout) roundTrip() time.Duration { return time.Duration(l.RoundTripMS) * time.Millisecond }
+
 func peerName(i int) string  { return fmt.Sprint("n", i) }
 func groupName(i int) string { return string("abcdefghijklmopqrstuvwxyz"[i]) }
 
 // play starts all programs, and runs the steps at their times.
 func (w *world) play() {
+	if w.Until > 0 {
+		defer time.AfterFunc(duration(w.Until), w.end).Stop()
+	}
 	w.spawn(w.watch)
 	w.spawn(w.writeValues)
 	for _, p := range w.peers {
@@ -152,6 +158,7 @@ func (w *world) stop() {
 	w.result.Simulated, w.result.Log = time.Since(w.began), w.timeline.all()
 	w.end()
 	w.sleep(context.Background(), time.Minute)
+	w.countCompactions()
 }
 
 // spawn runs a part of a simulated program in the background.

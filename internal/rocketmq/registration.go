@@ -95,6 +95,15 @@ func (r Registration) Heartbeat() *Frame {
 	}}
 }
 
+// QueryDataVersion returns the request that asks whether the server has the broker's data version. Brokers with
+// enableSlaveActingMaster send it one-way as their heartbeat, unless compatibleWithOldNameSrv is off.
+func (r Registration) QueryDataVersion() *Frame {
+	f := r.Unregister()
+	f.Code = CodeQueryDataVersion
+	f.Body, _ = json.Marshal(r.dataVersion()) // numbers always encode
+	return f
+}
+
 // Unregister returns the request that removes the registration of the broker.
 func (r Registration) Unregister() *Frame {
 	return &Frame{Code: CodeUnregister, Version: v550Ordinal, Fields: map[string]string{

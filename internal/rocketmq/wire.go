@@ -15,23 +15,24 @@ import (
 
 // Request codes of RocketMQ that a name server answers.
 const (
-	CodePutKV           = 100
-	CodeGetKV           = 101
-	CodeDeleteKV        = 102
-	CodeRegisterBroker  = 103
-	CodeUnregister      = 104
-	CodeRoute           = 105
-	CodeClusterInfo     = 106
-	CodeWipeWrite       = 205 // removes the write permission from all queues of a broker
-	CodeAllTopics       = 206
-	CodeDeleteTopic     = 216
-	CodeRegisterTopic   = 217
-	CodeKVList          = 219
-	CodeUpdateConfig    = 318
-	CodeGetConfig       = 319
-	CodeAddWrite        = 327 // gives all queues of a broker their write permission back
-	CodeMemberGroup     = 901
-	CodeBrokerHeartbeat = 904
+	CodePutKV            = 100
+	CodeGetKV            = 101
+	CodeDeleteKV         = 102
+	CodeRegisterBroker   = 103
+	CodeUnregister       = 104
+	CodeQueryDataVersion = 322
+	CodeRoute            = 105
+	CodeClusterInfo      = 106
+	CodeWipeWrite        = 205 // removes the write permission from all queues of a broker
+	CodeAllTopics        = 206
+	CodeDeleteTopic      = 216
+	CodeRegisterTopic    = 217
+	CodeKVList           = 219
+	CodeUpdateConfig     = 318
+	CodeGetConfig        = 319
+	CodeAddWrite         = 327 // gives all queues of a broker their write permission back
+	CodeMemberGroup      = 901
+	CodeBrokerHeartbeat  = 904
 )
 
 // Request codes of RocketMQ that a broker answers.

@@ -40,6 +40,7 @@ type Conn struct {
 
 	out     []byte
 	sending bool // data or FIN is not acknowledged, and transmit will run
+	isHeld  bool // the process is paused, and wrote or closed meanwhile
 	retries int
 	sender  *time.Timer
 
@@ -78,6 +79,7 @@ func (c *Conn) Read(b []byte) (int, error) {
 		switch {
 		case c.closed:
 			return 0, net.ErrClosed
+		case c.owner.resumed != nil:
 		case !c.deadline.IsZero() && !now.Before(c.deadline):
 			return 0, os.ErrDeadlineExceeded
 		case c.in.Len() > 0:
@@ -110,7 +112,11 @@ func (c *Conn) Write(b []byte) (int, error) {
 }
 
 func (c *Conn) send() {
-	if !c.sending {
+	switch {
+	case c.isHeld:
+	case c.owner.resumed != nil:
+		c.isHeld, c.owner.held = true, append(c.owner.held, c)
+	case !c.sending:
 		c.sending = true
 		c.after(&c.sender, c.net.delay(c.owner.host, c.other.owner.host), (*Conn).transmit)
 	}

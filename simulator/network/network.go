@@ -14,9 +14,10 @@ type Network struct {
 	rng       *rand.Rand
 	hosts     map[string]*Host // by name and by IP address
 	cuts      []*Filter
-	narrow    []*Filter   // these drop only large packets
-	resolvers []*Resolver // the newest counts
-	port      uint16      // the source port that was given out last
+	narrow    []*Filter     // these drop only large packets
+	resolvers []*Resolver   // the newest counts
+	distance  time.Duration // added to each packet between sites
+	port      uint16        // the source port that was given out last
 }
 
 // Filter selects packets by their way.
@@ -30,6 +31,7 @@ type Host struct {
 
 	net       *Network
 	listeners map[uint16]*listener
+	blocked   []uint16 // ports behind a firewall
 }
 
 // New returns a network without hosts. The seed decides the delays of packets.
@@ -45,6 +47,20 @@ func (n *Network) AddHost(name string, site int) *Host {
 	h := &Host{Name: name, Site: site, IP: ip, net: n, listeners: make(map[uint16]*listener)}
 	n.hosts[name], n.hosts[ip.String()] = h, h
 	return h
+}
+
+// SetRoundTrip adds latency between sites.
+func (n *Network) SetRoundTrip(d time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.distance = d / 2
+}
+
+// Block makes a firewall drop the connections that other hosts open to a port.
+func (h *Host) Block(port uint16) {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	h.blocked = append(h.blocked, port)
 }
 
 // Cut drops packets between different hosts, until heal is called.
@@ -92,9 +108,9 @@ func (n *Network) isNarrow(from, to *Host) bool {
 
 // delay returns how long the next packet travels.
 func (n *Network) delay(from, to *Host) time.Duration {
-	least := 100 * time.Microsecond
+	distance, least := time.Duration(0), 100*time.Microsecond
 	if from.Site != to.Site {
-		least = 2 * time.Millisecond
+		distance, least = n.distance, 2*time.Millisecond
 	}
-	return least + time.Duration(n.rng.Int64N(int64(least)))
+	return distance + least + time.Duration(n.rng.Int64N(int64(least)))
 }

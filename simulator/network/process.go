@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -11,9 +12,11 @@ import (
 
 // Process owns the sockets of one run of a program. It implements system.Network.
 type Process struct {
-	host   *Host
-	conns  map[*Conn]struct{}
-	killed bool
+	host    *Host
+	conns   map[*Conn]struct{}
+	killed  bool
+	resumed chan struct{} // nil unless the process is paused
+	held    []*Conn       // have data or a FIN to send after the pause
 }
 
 // Start returns a new process on the host.
@@ -29,6 +32,7 @@ func (p *Process) end(each func(*Conn)) {
 	p.host.net.mu.Lock()
 	defer p.host.net.mu.Unlock()
 	p.killed = true
+	p.resumeLocked()
 	for c := range p.conns {
 		each(c)
 	}
@@ -36,6 +40,56 @@ func (p *Process) end(each func(*Conn)) {
 		if l.owner == p {
 			l.close()
 		}
+	}
+}
+
+// Pause keeps the process from receiving, sending and connecting, until Resume or its end. As after SIGSTOP, the kernel
+// still accepts connections and acknowledges data.
+func (p *Process) Pause() {
+	p.host.net.mu.Lock()
+	defer p.host.net.mu.Unlock()
+	if p.resumed == nil && !p.killed {
+		p.resumed = make(chan struct{})
+	}
+}
+
+// Resume ends a pause.
+func (p *Process) Resume() {
+	p.host.net.mu.Lock()
+	defer p.host.net.mu.Unlock()
+	p.resumeLocked()
+}
+
+func (p *Process) resumeLocked() {
+	if p.resumed == nil {
+		return
+	}
+	close(p.resumed)
+	p.resumed = nil
+	for _, c := range p.held {
+		c.isHeld = false
+		c.send()
+	}
+	p.held = nil
+	for c := range p.conns {
+		c.readable.Broadcast()
+	}
+}
+
+// IsPaused reports whether the process is paused.
+func (p *Process) IsPaused() bool {
+	p.host.net.mu.Lock()
+	defer p.host.net.mu.Unlock()
+	return p.resumed != nil
+}
+
+// AwaitResume returns when the process is not paused.
+func (p *Process) AwaitResume() {
+	p.host.net.mu.Lock()
+	resumed := p.resumed
+	p.host.net.mu.Unlock()
+	if resumed != nil {
+		<-resumed
 	}
 }
 
@@ -80,6 +134,7 @@ func (p *Process) resolve(_ context.Context, name string) (*Host, error) {
 
 // Dial implements system.Network. Its result is a *Conn.
 func (p *Process) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	p.AwaitResume()
 	name, port := split(addr)
 	ips, err := p.LookupNetIP(ctx, "ip", name)
 	var to *Host
@@ -117,6 +172,8 @@ func (p *Process) connect(to *Host, port uint16) (*Conn, error) {
 	case p.killed:
 		return nil, net.ErrClosed
 	case !n.passes(p.host, to) || !n.passes(to, p.host):
+		return nil, nil
+	case to != p.host && slices.Contains(to.blocked, port):
 		return nil, nil
 	case l == nil:
 		return nil, syscall.ECONNREFUSED
@@ -156,6 +213,7 @@ type listener struct {
 
 func (l *listener) Accept() (net.Conn, error) {
 	if c, open := <-l.backlog; open {
+		l.owner.AwaitResume()
 		return c, nil
 	}
 	return nil, net.ErrClosed

@@ -1,0 +1,38 @@
+package simulator
+
+import (
+	"os"
+	"path/filepath"
+
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+)
+
+// Paths of the product that only some schedules reach.
+const (
+	snapshotTaken       = "peers that took or installed a snapshot"
+	logTruncated        = "peers with a truncated log"
+	staleMasterRejected = "registrations of stale masters rejected"
+)
+
+// RarePaths lists the keys of Result.Reached. A long search that misses one of them has lost coverage.
+var RarePaths = []string{snapshotTaken, logTruncated, staleMasterRejected}
+
+// countCompactions looks at the data directories of the stopped peers.
+func (w *world) countCompactions() {
+	if w.SnapshotBytes == 0 {
+		return
+	}
+	for _, p := range w.peers {
+		if snapshots, _ := os.ReadDir(filepath.Join(p.dir, "snapshots")); len(snapshots) == 0 {
+			continue
+		}
+		w.result.Reached[snapshotTaken]++
+		// A copy, because a peer that has failed may still lock the file.
+		log, err := raftboltdb.NewBoltStore(filepath.Join(w.copyDir(p.dir), "raft.db"))
+		must(err)
+		if first, _ := log.FirstIndex(); first > 1 {
+			w.result.Reached[logTruncated]++
+		}
+		must(log.Close())
+	}
+}

@@ -1,0 +1,82 @@
+package simulator
+
+import (
+	"slices"
+	"time"
+
+	"namesrv/internal/rocketmq"
+)
+
+// The checks of guarantee 4, about groups in controller mode.
+
+// checkOneMaster sees every answer and notice that names a master.
+func (w *world) checkOneMaster(g *group, e rocketmq.Elected) {
+	known := g.masters[e.Epoch]
+	w.expect(oneMaster, known == 0 || known == e.Master || e.Epoch <= g.lostEpoch, g.name, "%s has the masters %d and %d in epoch %d", g, known, e.Master, e.Epoch)
+	if g.masters[e.Epoch] = e.Master; e.Epoch > g.epoch {
+		g.epoch, g.changed = e.Epoch, time.Now()
+		w.observe()
+	}
+}
+
+// checkElected: a group gets a live master if a broker that is in sync lives and reaches a majority.
+func (w *world) checkElected(g *group, r reply) {
+	if !r.isOK() {
+		return
+	}
+	e, err := rocketmq.ElectedIn(r.Frame)
+	if err != nil {
+		w.broken(getsMaster, g.name, "the answer about %s cannot be read: %v", g, err)
+	} else if e.Master != 0 {
+		if g.isAhead && r.asked.After(w.setBack) && g.hasGoneBackTo(e.Epoch) {
+			g.epoch = e.Epoch // exception: nobody could tell the peers of the election that was lost with a volume
+		}
+		g.isAhead = g.isAhead && (e.Epoch < g.epoch || r.asked.Before(w.setBack) || g.master() == nil || g.master().addr != e.Addr)
+		w.checkOneMaster(g, e)
+	}
+	since := r.asked.Add(-recoveryTime)
+	canLead := func(b *broker) bool { return slices.Contains(e.InSync, b.id) && b.reachesMajority(since) }
+	if latest(g.changed, w.shaken).Before(since) && slices.ContainsFunc(g.brokers, canLead) {
+		master := w.occupants[e.Addr]
+		works := master != nil && master.ended.IsZero() && master.lastReached.After(since)
+		w.expect(getsMaster, works, g.name, "the master of %s is still %q", g, e.Addr)
+	}
+}
+
+// checkInSync: a broker that becomes master has every acknowledged message. That includes those that the old master has
+// acknowledged by stepping down, unless the peers have had reason to take it for dead.
+func (w *world) checkInSync(r *brokerRun) {
+	g := r.group
+	if r.epoch < g.epoch || r.log.epoch == r.epoch || !w.setBack.IsZero() {
+		return // it has been replaced already, or was master before its restart, or elections were lost with a volume
+	}
+	needed := g.acked
+	if s := g.stepDown; s.by != nil && needed.isBefore(s.log) {
+		if s.by.isAlive() && latest(s.by.started, s.by.orphaned, w.shaken).Before(s.at.Add(-heartbeatTimeout)) {
+			needed = s.log
+		}
+	}
+	w.expect(keepsMessages, !r.log.isBefore(needed), g.name, "%s is master with the log %v, but %v was acknowledged", r, r.log, needed)
+}
+
+// checkStaleMaster: a replaced master that registers as master does not displace the elected one.
+func (w *world) checkStaleMaster(stale *brokerRun, p *peer) {
+	g, master := stale.group, stale.group.master()
+	answer := p.client.call(p, rocketmq.RouteOf(sharedTopic))
+	if !answer.isOK() || answer.isAlone() || master == nil || master != g.master() || master.addr == stale.addr || !w.setBack.IsZero() {
+		return
+	}
+	r := route{answer, sharedTopic, w.parseRoute(answer.Body)}
+	if _, isListed := r.ids[master.addr]; isListed {
+		w.expect(oneMaster, r.masters[g.name] != stale.addr, g.name, "%s has the replaced master %s", &r, stale)
+		w.result.Reached[staleMasterRejected]++
+	}
+}
+
+// canMove reports whether nothing stands in the way of a planned move to a slave.
+func (g *group) canMove(to *broker) bool {
+	w, master := to.w, g.master()
+	isAccessible := !g.Firewalled && (w.HasKey || !g.ChecksKeys)
+	isSteady := time.Since(g.changed) > calmTime && count(g.brokers, (*broker).isAlive) == len(g.brokers)
+	return isAccessible && isSteady && master != nil && slices.Contains(master.inSync, to.id)
+}
