@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"net"
+	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -307,6 +308,11 @@ func (r *rig) enableOrders() {
 
 // dialFrom returns a client on another host.
 func (r *rig) dialFrom(ip string) *client {
+	if l, err := net.Listen("tcp", net.JoinHostPort(ip, "0")); errors.Is(err, syscall.EADDRNOTAVAIL) && runtime.GOOS != "linux" {
+		r.t.Skipf("needs the loopback address %s; on macOS: sudo ifconfig lo0 alias %[1]s", ip)
+	} else if err == nil {
+		_ = l.Close()
+	}
 	c := &client{r: r, Client: remoting.NewClient(remoting.ClientConfig{Dial: func(ctx context.Context, addr string) (net.Conn, error) {
 		return (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(ip)}}).DialContext(ctx, "tcp", addr)
 	}})}

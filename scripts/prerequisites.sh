@@ -19,6 +19,9 @@ packages_of() {
   esac
 }
 
+# without_optional prints the programs of a space-separated list that have no question mark.
+without_optional() { tr ' ' '\n' <<<"$1" | sed '/?$/d'; }
+
 # missing_prerequisites prints the programs of a space-separated list that are not installed, one per line.
 missing_prerequisites() {
   local program
@@ -48,7 +51,7 @@ install_prerequisites() {
   local missing
   missing=$(missing_prerequisites "$1")
   [[ -n $missing ]] || return 0
-  say "These programs are missing, so the stages that need them will not run:"
+  say "These programs are missing, so the tests that need them will not run:"
   for program in $missing; do
     printf '  %-16s Debian: %s\n' "$program" "$(packages_of "$program")" >&2
   done

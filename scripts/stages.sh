@@ -1,9 +1,10 @@
 # shellcheck shell=bash
 # The stages of scripts/test. To add one, give it a row in stage_table and a case in run_stage.
 
-# stage_table prints each stage's name, tier, required programs besides Go, and description.
+# stage_table prints each stage's name, tier, required programs besides Go, and description. Without a program that has a
+# question mark, the stage runs and reports the tests that it has skipped.
 stage_table() {
-  local all="chromium gcc git ip iptables java mkfs.ext4 mvn npm openssl promtool strace systemd-analyze"
+  local all="gcc git chromium? ip? iptables? java? mkfs.ext4? mvn? npm? openssl? promtool? strace? systemd-analyze?"
   cat <<TABLE
 format            | default |                   | gofmt
 unit              | default |                   | unit tests, simulator schedules and the end-to-end test
@@ -101,13 +102,17 @@ race_tests() {
   local packages code=0
   packages=$(go list ./... | grep -vE '^namesrv(/fsm.*|/format1.*|/remoting/protocol|/simulator|/systemtest.*)?$')
   # shellcheck disable=SC2086 # one word per package
-  go test -count=1 -race -p 2 -parallel 4 -timeout 20m ./cluster $packages || code=1
+  go test -count=1 -tags system -race -p 2 -parallel 4 -timeout 20m ./cluster $packages || code=1
   go test -C tools/manifests -count=1 ./... || code=1
   return "$code"
 }
 
-# system_tests makes a missing program a failure instead of a skipped test. The harness limits the parallel tests.
-system_tests() { NAMESRV_SYSTEMTEST=1 go test -count=1 -p 1 -parallel 64 -timeout 60m "$@"; }
+# system_tests lets no test skip if all programs are installed. The harness limits the parallel tests.
+system_tests() {
+  local is_complete=1
+  [[ -z $(missing_prerequisites "$(needs_of faults | tr -d '?')") ]] || is_complete=
+  NAMESRV_SYSTEMTEST=$is_complete go test -count=1 -p 1 -parallel 64 -timeout 60m "$@"
+}
 
 # scenario_packages mostly wait and have no tight timeouts, so several can run at once.
 scenario_packages() {

@@ -17,11 +17,14 @@ import (
 // substitutions, and they cannot complete values of flags.
 const suggestName = "__complete"
 
-const bashCompletion = `# bash completion of namesrv; in ~/.bashrc: source <(namesrv completion bash)
+const bashCompletion = `# bash completion of namesrv; in ~/.bashrc: eval "$(namesrv completion bash)"
 _namesrv() {
-  local cur=${COMP_WORDS[COMP_CWORD]}
+  local cur=${COMP_WORDS[COMP_CWORD]} word
   [[ $cur != "=" ]] || cur=
-  mapfile -t COMPREPLY < <(compgen -W "$("$1" ` + suggestName + ` -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)" -- "$cur")
+  COMPREPLY=()
+  while IFS= read -r word; do
+    COMPREPLY+=("$word")
+  done < <(compgen -W "$("$1" ` + suggestName + ` -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)" -- "$cur")
 }
 complete -o bashdefault -o default -F _namesrv namesrv
 `
@@ -45,9 +48,9 @@ func completionCommand() *cli.Command {
 		Name:  "completion",
 		Usage: "print a script for completion of commands and flags in a shell",
 		Description: "The shell itself completes file names and other arguments.\n\n" +
-			"Examples:\n  source <(namesrv completion bash)\n  namesrv completion fish > ~/.config/fish/completions/namesrv.fish",
+			"Examples:\n  eval \"$(namesrv completion bash)\"\n  namesrv completion fish > ~/.config/fish/completions/namesrv.fish",
 		Subcommands: []*cli.Command{
-			shellCommand("bash", bashCompletion, "source <(namesrv completion bash)"),
+			shellCommand("bash", bashCompletion, "eval \"$(namesrv completion bash)\""),
 			shellCommand("zsh", zshCompletion, "source <(namesrv completion zsh)"),
 			shellCommand("fish", fishCompletion, "namesrv completion fish > ~/.config/fish/completions/namesrv.fish"),
 		},

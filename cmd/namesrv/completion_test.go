@@ -55,7 +55,7 @@ func TestCompletionScripts(t *testing.T) {
 // inBash is a Bash script that loads the completion script of namesrv and prints the completions
 // for a command line.
 const inBash = `
-source <(namesrv completion bash)
+eval "$(namesrv completion bash)"
 COMP_WORDS=("$@") COMP_CWORD=$(($# - 1))
 complete -p namesrv >&2
 _namesrv namesrv

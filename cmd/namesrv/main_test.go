@@ -23,9 +23,6 @@ func TestMain(m *testing.M) {
 	testscript.Main(topLevel{m}, map[string]func(){"namesrv": main})
 }
 
-// mustNotSkip makes tests fail, instead of being skipped, if a program that they need is missing.
-var mustNotSkip = os.Getenv("NAMESRV_SYSTEMTEST") == "1"
-
 // topLevel runs the tests of this package. Some tests start the test binary again under the name "namesrv". In such a
 // process, testscript.Main runs the program namesrv instead of topLevel.
 type topLevel struct{ m *testing.M }

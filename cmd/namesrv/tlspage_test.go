@@ -1,3 +1,5 @@
+//go:build system || long
+
 package main
 
 import (
@@ -77,10 +79,7 @@ func onThisMachine(page string, hosts []tlsHost) string {
 func TestTLSPage(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("openssl"); err != nil {
-		if mustNotSkip {
-			t.Fatal(err)
-		}
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	page, err := os.ReadFile("../../docs/tls.md")
 	if err != nil {
