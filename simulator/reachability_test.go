@@ -56,7 +56,7 @@ func TestNoRecurringErrorsAtBrokers(t *testing.T) {
 	}
 }
 
-// atDistances runs a schedule with the highest round trips of both profiles.
+// atDistances runs a schedule with round trips between regions, in the profile for each.
 func atDistances(t *testing.T, seconds float64, layout Layout, steps ...Step) {
 	for _, layout.RoundTripMS = range []int{150, 240, 400} {
 		layout.WAN = layout.RoundTripMS > 250

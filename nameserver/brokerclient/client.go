@@ -12,6 +12,9 @@ import (
 // lanRoundTrip is the longest round trip of the LAN profile, for which callers state their timeouts.
 const lanRoundTrip = 250 * time.Millisecond
 
+// lowLatency lengthens no timeout.
+const lowLatency = 150 * time.Millisecond
+
 // Transport sends a request and waits for the response. remoting.Client implements it.
 type Transport interface {
 	InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error)
@@ -71,16 +74,28 @@ func (c *Client) query(ctx context.Context, t Transport, b Broker, code protocol
 	return send(ctx, t, b, &protocol.Command{Code: code, Version: protocol.Version})
 }
 
-// Measure probes a broker with the longest timeout, and remembers its latency until [Client.Forget].
+// Measure probes a broker with the longest timeout, and remembers its latency until [Client.Forget]. It confirms a high
+// latency with a second probe, so that one pause of the JVM does not slow down a later failover.
 func (c *Client) Measure(ctx context.Context, b Broker) Result {
+	r, latency := c.timedProbe(ctx, b)
+	if !r.HasResponded() {
+		return r
+	}
+	if latency > lowLatency {
+		if again, second := c.timedProbe(ctx, b); again.HasResponded() {
+			latency = min(latency, second)
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.latencies[b] = latency
+	return r
+}
+
+func (c *Client) timedProbe(ctx context.Context, b Broker) (Result, time.Duration) {
 	began := time.Now()
 	r := c.Probe(ctx, b, c.MaxTimeout())
-	if r.HasResponded() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.latencies[b] = time.Since(began)
-	}
-	return r
+	return r, time.Since(began)
 }
 
 // Forget drops what Measure has learned about a broker.

@@ -73,3 +73,21 @@ func TestTimeoutFollowsTheLatency(t *testing.T) {
 		})
 	}
 }
+
+// pausedBroker is slow only once.
+type pausedBroker struct{ pause slowBroker }
+
+func (b *pausedBroker) InvokeSync(ctx context.Context, addr string, cmd *protocol.Command) (*protocol.Command, error) {
+	defer func() { b.pause = 0 }()
+	return b.pause.InvokeSync(ctx, addr, cmd)
+}
+
+func TestOnePauseLengthensNoTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const nearby = 300 * time.Millisecond
+		c := New(Config{Pooled: &pausedBroker{slowBroker(1300 * time.Millisecond)}})
+		if c.Measure(t.Context(), broker); c.Timeout(broker, nearby) != nearby {
+			t.Errorf("timeout %v, want %v", c.Timeout(broker, nearby), nearby)
+		}
+	})
+}

@@ -72,7 +72,10 @@ func (l *leader) finishHandover(ctx context.Context, set *elections.Set) bool {
 // request does no harm.
 func (l *leader) stepDown(ctx context.Context, set *elections.Set) error {
 	_, err := l.askMaster(ctx, set, func(ctx context.Context) brokerclient.Result {
-		if identity := l.notices.identify(ctx, masterOf(set)); identity.Outcome == brokerclient.OtherBroker {
+		deadline, _ := ctx.Deadline()
+		firstHalf, cancel := context.WithTimeout(ctx, time.Until(deadline)/2) // a paused master must still get the notice
+		defer cancel()
+		if identity := l.notices.identify(firstHalf, masterOf(set)); identity.Outcome == brokerclient.OtherBroker {
 			return identity
 		}
 		return l.notices.brokers.Send(ctx, masterOf(set), roleNotice(set.AfterHandover()))

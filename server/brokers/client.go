@@ -22,8 +22,7 @@ const (
 	maxRefusals = 100
 	maxRemark   = 200 // characters
 
-	// rightMemory is how long a missing right is reported. Only the refused kind of request can show that the right has
-	// been granted, and this peer may never send it again.
+	// rightMemory is how long a refusal is reported that is not retried.
 	rightMemory = time.Hour
 )
 
@@ -47,8 +46,13 @@ type refusal struct {
 	code       protocol.Code
 	remark     string
 	lacksRight bool // the broker has accepted the key, but not this kind of request
+	hasOldACL  bool // the broker uses ACL 1.0
 	at         time.Time
 }
+
+// isRetried reports whether probes look for a repair. Only the refused kind of request can show that a right has been
+// granted, and ACL 1.0 would write an error to the broker's log for each probe.
+func (r refusal) isRetried() bool { return !r.lacksRight && !r.hasOldACL }
 
 // New returns a Client that knows no refusal.
 func New(cfg Config) *Client { return &Client{cfg: cfg, refusals: make(map[string]refusal)} }
@@ -84,7 +88,8 @@ func (c *Client) record(addr string, code protocol.Code, result brokerclient.Res
 		// A broker uses the same response code for a wrong key and for a missing right.
 		remark := result.Response.Remark
 		c.refusals[addr] = refusal{code: code, remark: fmt.Sprintf("%.*s", maxRemark, remark),
-			lacksRight: strings.Contains(remark, "has no permission"), at: time.Now()}
+			lacksRight: strings.Contains(remark, "has no permission"), hasOldACL: result.Response.Code != protocol.NoPermission,
+			at: time.Now()}
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 const (
 	addr      = "broker:1"
 	wrongKey  = "check signature failed."
+	oldACL    = "org.apache.rocketmq.acl.common.AclException: No acl config for peers"
 	noRight   = "User:peers has no permission to access Cluster:c"
 	notice    = protocol.NotifyBrokerRoleChanged
 	probeCode = protocol.GetBrokerEpochCache
@@ -50,7 +51,9 @@ func (r *rig) serve(nc net.Conn) {
 	for request, err := rocketmq.ReadFrame(nc); err == nil; request, err = rocketmq.ReadFrame(nc) {
 		r.requests.Add(1)
 		answer := rocketmq.Frame{Language: "JAVA", Opaque: request.Opaque, Flag: 1, Remark: r.remark.Load().(string)}
-		if answer.Remark != "" {
+		if answer.Remark == oldACL {
+			answer.Code = int(protocol.SystemError)
+		} else if answer.Remark != "" {
 			answer.Code = rocketmq.NoPermission
 		}
 		_, _ = nc.Write(answer.Encode()) // the next read fails, too
@@ -117,4 +120,13 @@ func TestRefusingBrokerIsAskedEachMinuteUntilItAccepts(t *testing.T) {
 	r.remark.Store("")
 	check(probeRetry, 1, 0)
 	check(time.Hour, 0, 0)
+}
+
+func TestBrokerWithOldACLIsNotAskedAgain(t *testing.T) {
+	r := newRig(t)
+	r.send(t, addr, protocol.UpdateAndCreateTopic, oldACL)
+	r.probeAll(t.Context(), map[string]*probe{}, time.Now().Add(probeRetry))
+	if r.requests.Load() != 1 || len(r.Refusals()) != 1 {
+		t.Errorf("%d requests and the refusals %+v, want one of each", r.requests.Load(), r.Refusals())
+	}
 }

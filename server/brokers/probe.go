@@ -75,15 +75,15 @@ func (c *Client) registered() map[string]bool {
 	return elected
 }
 
-// sweep deletes outdated refusals, and returns the addresses of the brokers that refuse the key itself.
+// sweep deletes outdated refusals, and returns the addresses of the brokers whose refusals are retried.
 func (c *Client) sweep(registered map[string]bool, now time.Time) map[string]bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	refusing := make(map[string]bool)
 	for addr, r := range c.refusals {
-		if _, found := registered[addr]; !found || r.lacksRight && now.Sub(r.at) > rightMemory {
+		if _, found := registered[addr]; !found || !r.isRetried() && now.Sub(r.at) > rightMemory {
 			delete(c.refusals, addr)
-		} else if !r.lacksRight {
+		} else if r.isRetried() {
 			refusing[addr] = true
 		}
 	}
