@@ -70,6 +70,7 @@ func (r recording) record(ctx context.Context, binary, dir, prefix string) error
 	s.begin()
 	if r.peers > 1 {
 		s.changeMembers(c, binary, dir)
+		s.handOverJournal(c)
 	}
 	if r.snapshot {
 		s.play("early")

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"syscall"
 
 	"namesrv/internal/rocketmq"
 	"namesrv/systemtest/harness"
@@ -13,6 +14,36 @@ import (
 
 // electionsLevel is the feature level from which a new leader logs its election.
 const electionsLevel = 2
+
+// journalLevel is the feature level from which a peer hands over what it has accepted without a quorum.
+const journalLevel = 5
+
+// handOverJournal registers new topics at the first peer while the others are paused.
+func (s *scenario) handOverJournal(c *harness.Cluster) {
+	if !s.hasLevel(journalLevel) {
+		return
+	}
+	signalOthers := func(signal syscall.Signal) {
+		for _, n := range c.Nodes[1:] {
+			s.err = cmp.Or(s.err, n.Process().Signal(signal))
+		}
+	}
+	b := s.broker("journaled", ownHost)
+	s.register(ownHost, b, "a", "b")
+	signalOthers(syscall.SIGSTOP)
+	s.await(func() error {
+		if s.try(ownHost, rocketmq.RouteOf(topicOf(b, "a"))).Remark == "" {
+			return errors.New("the peer has not noticed that it is alone")
+		}
+		return nil
+	})
+	s.register(ownHost, b, "a", "b", "late")
+	signalOthers(syscall.SIGCONT)
+	s.await(func() error {
+		return rocketmq.ErrorOf(rocketmq.Ask(s.ctx, c.Nodes[1].Client, rocketmq.RouteOf(topicOf(b, "late"))))
+	})
+	s.await(func() error { return c.AwaitReady(s.ctx) })
+}
 
 // changeMembers adds a peer to the cluster, changes its role if the release knows replicas, removes it again, and
 // transfers the leadership.

@@ -19,11 +19,11 @@ const metricCompared = "namesrv_tables_compared_index"
 // TestRollingUpgrade promises that three peers of each recorded release can be upgraded one by one under writes. A new
 // leader has two old followers, and then an old leader has two new ones. Both clusters play the whole scenario. No
 // acknowledged write is lost, all peers answer the same, and the feature level rises only after the last upgrade. Until
-// then, views and read replicas are refused. The short form upgrades only the oldest release and 1.0.0.
+// then, views and read replicas are refused. The short form upgrades only the oldest release and the latest one.
 func TestRollingUpgrade(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
 	t.Parallel()
-	for _, commit := range harness.ShortOrLong([]string{harness.Format2, "7fc0a91d"}, releases(t)) {
+	for _, commit := range harness.ShortOrLong([]string{harness.Format2, "caf8b6ee"}, releases(t)) {
 		t.Run(commit, func(t *testing.T) {
 			harness.Parallel(t)
 			c := must(harness.NewCluster(harness.ReleaseBinary(t, commit), t.TempDir(), 3))(t)
