@@ -41,7 +41,7 @@ type Process struct {
 
 // testVariables are the environment variables that configure the system tests. No child process inherits them, because
 // the name server refuses unknown variables that begin with NAMESRV_.
-var testVariables = []string{"NAMESRV_SYSTEMTEST", "NAMESRV_LONG"}
+var testVariables = []string{"NAMESRV_SYSTEMTEST", "NAMESRV_LONG", "NAMESRV_NOT_RUN"}
 
 // Start starts a child process. The caller must end it with [Process.Stop] or [Process.Kill].
 func Start(cfg Config) (*Process, error) {

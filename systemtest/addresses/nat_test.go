@@ -15,7 +15,7 @@ import (
 const networkPolicy = `mode: enforce
 allow:
   - role: read
-  - {role: broker, from: [10.0.0.0/8]}
+  - {role: broker, from: [198.18.0.0/15]}
 `
 
 // TestKilledBehindNAT promises that a real broker leaves the routes at once when it is killed, although its source

@@ -56,7 +56,8 @@ func TestMaintenancePage(t *testing.T) {
 	p := openPage(t, "maintenance.md##When a broker dies#The broker has lost its topics#A wrong broker has registered", "ns1")
 	ns1 := p.hosts["ns1"]
 	ns1.Serve(t, "namesrv server")
-	addr, created := acceptTopics(t, p.clientPort("ns1"))
+	port, created := acceptTopics(t, p.clientPort("ns1"))
+	addr := port.Addr().String()
 	a := broker("broker-a", addr, "shared", "payments", "orders")
 	conn := p.register(t, a)
 	p.register(t, broker("broker-b", "239.0.4.11:10911", "shared"))
@@ -80,6 +81,7 @@ func TestMaintenancePage(t *testing.T) {
 	harness.MustCall(t, conn, a.Frame())
 	harness.CheckWords(t, ns1.Run(t, "namesrv broker explain broker-a"), "its master is "+a.Addr)
 
+	port.Close()
 	conn.Close()
 	p.await(t, "namesrv doctor -o json", "broker-died")
 	p.run(t, "--forget")
@@ -102,7 +104,7 @@ func TestMonitoringPage(t *testing.T) {
 
 // acceptTopics plays the port of a broker, at an address that the given name server can reach. It answers every request
 // with success. If a request names a topic, it sends the name to the channel.
-func acceptTopics(t *testing.T, nameServer string) (addr string, topics <-chan string) {
+func acceptTopics(t *testing.T, nameServer string) (port net.Listener, topics <-chan string) {
 	t.Helper()
 	here := harness.DialTCP(t, nameServer).LocalAddr().(*net.TCPAddr).IP
 	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: here})
@@ -125,5 +127,5 @@ func acceptTopics(t *testing.T, nameServer string) (addr string, topics <-chan s
 			go serve(nc)
 		}
 	}()
-	return listener.Addr().String(), asked
+	return listener, asked
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"html"
 	"io"
+	"net"
 	"net/http"
 	"regexp"
 	"slices"
@@ -26,6 +27,7 @@ type scene struct {
 	peers   []*harness.Node
 	a       rocketmq.Registration
 	conn    *rocketmq.Conn // of broker-a
+	port    net.Listener   // of broker-a
 	created <-chan string  // topics that broker-a was asked to create
 }
 
@@ -46,7 +48,7 @@ type incident struct {
 }
 
 var incidents = []incident{
-	{name: "a broker dies", cause: func(s *scene) { s.conn.Close() },
+	{name: "a broker dies", cause: func(s *scene) { s.port.Close(); s.conn.Close() },
 		rule: "broker-died", title: "is gone", verdict: "cannot send to 2 topics", topic: "orders", broker: "broker-a", answer: "orders has no route",
 		then: func(s *scene) { s.register(s.a) }},
 	{name: "a broker returns with an empty disk", cause: func(s *scene) { s.restartWith("broker-a") },
@@ -138,7 +140,8 @@ func newScene(t *testing.T, peers int) *scene {
 		s.peers = harness.StartCluster(t).Nodes
 	}
 	s.a = rocketmq.Registration{Cluster: "A", Broker: "broker-a", Topics: []string{"orders", "payments", "shared"}, Counter: 5}
-	s.a.Addr, s.created = acceptTopics(t, s.peers[0].Client)
+	s.port, s.created = acceptTopics(t, s.peers[0].Client)
+	s.a.Addr = s.port.Addr().String()
 	s.conn = s.register(s.a)
 	s.register(rocketmq.Registration{Cluster: "B", Broker: "broker-b", Addr: "239.0.4.11:10911", Topics: []string{"shared", "stock"}, Counter: 1})
 	return s
