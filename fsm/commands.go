@@ -34,6 +34,8 @@ type registerTopicCommand struct {
 	queues []protocol.QueueData
 	host   string // host that sent the request; Decode takes it from the cause of the command
 	level1 bool   // the command has version 1, so that its effect depends on host
+
+	findsLost bool // from [DropLevel] on, the topic no longer counts as lost
 }
 
 type setPermCommand struct{ *fsmpb.SetPerm }

@@ -64,7 +64,7 @@ func Decode(encoded []byte) (Command, error) {
 	case registerCommand:
 		known.r.Host, known.r.Level1 = cause.Host, IsLevel1(m.Version)
 	case registerTopicCommand:
-		known.host, known.level1 = cause.Host, IsLevel1(m.Version)
+		known.host, known.level1, known.findsLost = cause.Host, IsLevel1(m.Version), m.Version >= DropLevel
 		c = known
 	}
 	return Command{command: c, cause: cause, version: m.Version}, err
@@ -132,7 +132,9 @@ func loadCommand(m *fsmpb.Command) (command, error) {
 	case *fsmpb.Command_Restore:
 		return loadRestore(kind.Restore, m.Version)
 	case *fsmpb.Command_ForgetLost:
-		return forgetLostCommand{kind.ForgetLost}, nil
+		return forgetLostCommand{kind.ForgetLost, m.Version}, nil
+	case *fsmpb.Command_DropTopics:
+		return loadDrop(kind.DropTopics, m.Version)
 	case *fsmpb.Command_ReplicaChange:
 		return loadElectionChange(kind.ReplicaChange, m.Version)
 	case *fsmpb.Command_MemberChange:

@@ -45,7 +45,7 @@ func (s *State) with(c Command, index uint64, millis int64) (*State, Result) {
 	}
 	next, res = before.enforceSize(c.command, next, res)
 	if c.version >= JournalLevel && res.Code == protocol.Success {
-		next = next.withDeletion(c.command, index)
+		next = next.withDeletion(c, index)
 	}
 	if next != before {
 		next.history = before.history

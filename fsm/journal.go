@@ -18,7 +18,8 @@ type Late struct {
 	Group   string // broker name
 	Key     string // the broker, see [Key]; "" for a single topic, whose request names no address
 
-	decoded Command
+	decoded  Command
+	isLevel5 bool // the deletion of any of its topics overtakes it
 }
 
 // DecodeLate decodes the command of a journal. The error wraps ErrUnknownCommand or ErrBadCommand.
@@ -45,6 +46,12 @@ func DecodeLate(encoded []byte, since uint64) (Late, error) {
 		}
 	}
 	return Late{}, fmt.Errorf("%w: a journal cannot contain this command", ErrBadCommand)
+}
+
+// AtLevel returns the command with the rules of a journal that is logged at the given feature level.
+func (l Late) AtLevel(level uint32) Late {
+	l.isLevel5 = level < DropLevel
+	return l
 }
 
 // IsEnd reports whether the broker has ended.
@@ -103,7 +110,7 @@ func (s *State) HasOvertaken(l Late) bool {
 		live := s.LiveByKey(l.Key)
 		return live != nil && live.Registered > l.Since
 	case registerCommand:
-		if rest := s.restOf(c.r, l.Since); rest != c.r && len(rest.Topics) == 0 || s.knowsBetter(rest, l.Since) {
+		if rest := s.restOf(l); rest != c.r && len(rest.Topics) == 0 || s.knowsBetter(rest, l.Since) {
 			return true
 		}
 	case registerTopicCommand:
@@ -112,37 +119,7 @@ func (s *State) HasOvertaken(l Late) bool {
 			return true
 		}
 	}
-	for _, d := range slices.Backward(s.deletions) {
-		if d.Index <= l.Since {
-			break
-		}
-		if d.Topic == "" || l.hasTopic(d.Topic) {
-			return true
-		}
-	}
-	return false
-}
-
-// maxDeletions is how many deletions the tables remember by name. Older ones count as a deletion of all topics.
-const maxDeletions = 256
-
-// withDeletion remembers a command that deletes a topic or restores a backup, also if the topic exists only in a journal.
-func (s *State) withDeletion(c command, index uint64) *State {
-	d := &fsmpb.Deletion{Index: index}
-	switch c := c.(type) {
-	case deleteTopicCommand:
-		d.Topic = c.Topic
-	case restoreCommand:
-	default:
-		return s
-	}
-	next := *s
-	next.deletions = slices.DeleteFunc(slices.Clone(s.deletions), func(old *fsmpb.Deletion) bool { return old.Topic == d.Topic })
-	if next.deletions = append(next.deletions, d); len(next.deletions) > maxDeletions {
-		next.deletions = next.deletions[1:]
-		next.deletions[0] = &fsmpb.Deletion{Index: next.deletions[0].Index}
-	}
-	return &next
+	return s.isUndoneByDeletion(l)
 }
 
 // knowsBetter reports whether the role or the topics in a registration are outdated. The index alone does not show this: an older
@@ -165,9 +142,10 @@ func (s *State) knowsBetter(r *Registration, since uint64) bool {
 	return false
 }
 
-// restOf returns what a late registration still adds after its master has registered a newer version: the topics that the tables
-// lack, because the newer registration may have been an incremental one. In all other cases, it returns r.
-func (s *State) restOf(r *Registration, since uint64) *Registration {
+// restOf returns what a late registration still adds. That excludes deleted topics. After its master has registered a newer
+// version, it is only the topics that the tables lack, because the newer registration may have been an incremental one.
+func (s *State) restOf(late Late) *Registration {
+	r, since := s.withoutDeleted(late), late.Since
 	l, ours := s.Live(r.Cluster, r.Broker, r.Addr), r.DataVersion
 	if l == nil || l.Registered <= since || l.ID != masterID || r.ID != masterID || s.options.DeleteTopicWithBrokerRegistration {
 		return r
@@ -214,8 +192,8 @@ func (s *State) WithLate(l Late, index uint64, millis int64) (*State, Result) {
 	c := l.decoded
 	if end, isEnd := c.command.(removeCommand); isEnd && s.LiveByKey(l.Key) != nil {
 		c.command = removeCommand{{Key: l.Key, Registered: s.LiveByKey(l.Key).Registered, Why: end[0].Why}} // the peer knew another index
-	} else if r := l.registration(); r != nil {
-		c.command = registerCommand{s.restOf(r, l.Since)}
+	} else if l.registration() != nil {
+		c.command = registerCommand{s.restOf(l)}
 	}
 	return s.with(c, index, millis)
 }
@@ -223,7 +201,8 @@ func (s *State) WithLate(l Late, index uint64, millis int64) (*State, Result) {
 // journalCommand applies late commands in one step, so that no client sees a restarted broker between its end and its registration.
 type journalCommand []Late
 
-// EncodeJournal returns the command that stores the late commands of one group. It needs [JournalLevel].
+// EncodeJournal returns the command that stores the late commands of one group. It needs [JournalLevel], and
+// must pass through [AtLevel].
 func EncodeJournal(entries []Late) []byte {
 	m := new(fsmpb.Journal)
 	for _, l := range entries {
@@ -242,6 +221,7 @@ func loadJournal(m *fsmpb.Journal, version uint32) (command, error) {
 		if c[i], err = DecodeLate(e.Command, e.Since); err != nil {
 			return nil, err
 		}
+		c[i] = c[i].AtLevel(version)
 	}
 	return c, nil
 }

@@ -17,23 +17,23 @@ func late(t *testing.T, command []byte, since uint64) Late {
 	return l
 }
 
-// TestWhatOvertakesARegistration promises the same verdict with an empty history, and after a snapshot.
+// TestWhatOvertakesARegistration covers log entries of level 5. It promises the same verdict with an empty history, and after a snapshot.
 func TestWhatOvertakesARegistration(t *testing.T) {
 	deleteOthers := func(w *world, count int) {
 		for i := range count {
-			w.apply(AtLevel(EncodeDeleteTopic(fmt.Sprint("other", i), ""), Level))
+			w.apply(AtLevel(EncodeDeleteTopic(fmt.Sprint("other", i), ""), JournalLevel))
 		}
 	}
 	for name, tc := range map[string]struct {
 		change    func(*world)
 		overtakes bool
 	}{
-		"the deletion of its new topic": {func(w *world) { w.apply(AtLevel(EncodeDeleteTopic("t3", ""), Level)) }, true},
-		"other deletions":               {func(w *world) { deleteOthers(w, maxDeletions) }, false},
-		"too many deletions":            {func(w *world) { deleteOthers(w, maxDeletions+1) }, true},
+		"the deletion of its new topic": {func(w *world) { w.apply(AtLevel(EncodeDeleteTopic("t3", ""), JournalLevel)) }, true},
+		"other deletions":               {func(w *world) { deleteOthers(w, maxDeletionsAtLevel5) }, false},
+		"too many deletions":            {func(w *world) { deleteOthers(w, maxDeletionsAtLevel5+1) }, true},
 		"a restore": {func(w *world) {
 			restore, _ := EncodeRestore(w.state())
-			w.apply(AtLevel(restore.Command, Level))
+			w.apply(AtLevel(restore.Command, JournalLevel))
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -53,6 +53,49 @@ func TestWhatOvertakesARegistration(t *testing.T) {
 				t.Errorf("t3 is %v", w.state().Topic("t3"))
 			}
 		})
+	}
+}
+
+// TestRegistrationSurvivesDeletions promises that a deletion takes only its own topic from a journaled registration.
+func TestRegistrationSurvivesDeletions(t *testing.T) {
+	for _, others := range []int{0, maxDeletionsAtLevel5 + 1, maxDeletions + 1} {
+		w := newWorld(t)
+		l := late(t, EncodeRegister(reg("a", 0, "A", topics("t1", "t2", "t3"))), w.index)
+		for i := range others {
+			w.apply(AtLevel(EncodeDeleteTopic(fmt.Sprint("other", i), ""), Level))
+		}
+		w.apply(AtLevel(EncodeDeleteTopic("t3", ""), Level))
+		w.apply(AtLevel(EncodeJournal([]Late{l}), Level))
+		if s := w.state(); s.Topic("t1") == nil || s.Topic("t3") != nil || len(s.deletions) > maxDeletions {
+			t.Errorf("after %d other deletions: t1 %v, t3 %v, %d deletions", others, s.Topic("t1"), s.Topic("t3"), len(s.deletions))
+		}
+	}
+}
+
+// TestPreviewFollowsTheLevel matters during an upgrade: the leader probes a broker only if the preview removes it.
+func TestPreviewFollowsTheLevel(t *testing.T) {
+	for _, level := range []uint32{JournalLevel, DropLevel} {
+		w := newWorld(t)
+		entries := []Late{late(t, EncodeRegister(reg("a", 0, "A", topics("t1", "t2"))), w.index).AtLevel(level)}
+		w.apply(AtLevel(EncodeDeleteTopic("t2", ""), level))
+		preview := w.state().PreviewJournal(entries, func(Late, Result) {})
+		w.apply(AtLevel(EncodeJournal(entries), level))
+		if (preview.Broker("a") == nil) != (w.state().Broker("a") == nil) {
+			t.Errorf("level %d: the preview has %v, and the log %v", level, preview.Broker("a"), w.state().Broker("a"))
+		}
+	}
+}
+
+func TestRestoreIsNeverForgotten(t *testing.T) {
+	w := newWorld(t)
+	l := late(t, EncodeRegister(reg("a", 0, "A")), w.index)
+	restore, _ := EncodeRestore(w.state())
+	w.apply(AtLevel(restore.Command, Level))
+	for i := range maxDeletions + 1 {
+		w.apply(AtLevel(EncodeDeleteTopic(fmt.Sprint("other", i), ""), Level))
+	}
+	if !w.state().HasOvertaken(l) {
+		t.Error("a registration from before the restore still counts")
 	}
 }
 

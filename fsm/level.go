@@ -9,7 +9,11 @@ import (
 const (
 	// Level is the feature level of this binary: the highest command version that it can
 	// apply. Increase it by one for each change that older binaries cannot apply.
-	Level = 5
+	Level = 6
+
+	// DropLevel is the version of the command that [EncodeDrop] returns. From this version on, forgetting lost topics removes
+	// their routes, a topic that is registered singly is no longer lost, and a journaled registration survives deletions.
+	DropLevel = 6
 
 	// JournalLevel is the version of the command that [EncodeJournal] returns, and of the deletions and restores that overtake it.
 	JournalLevel = 5
@@ -59,11 +63,16 @@ const fieldVersion = 1
 
 // AtLevel returns an encoded command for a cluster at the given feature level. From [EventsLevel] on, it raises the
 // version of the command, which changes only its events. A registration that was made for level 1 keeps its version,
-// which also selects the rules for hosts. From [JournalLevel] on, the tables remember deletions and restores.
+// which also selects the rules for hosts. From [JournalLevel] on, the tables remember deletions and restores, and
+// [DropLevel] changes the rules that it names.
 func AtLevel(command []byte, level uint32) []byte {
-	const register, registerDeflated, registerTopic, deleteTopic, restore = 2, 3, 8, 7, 14 // protobuf field numbers
+	const register, registerDeflated, registerTopic = 2, 3, 8 // protobuf field numbers
+	const deleteTopic, restore, forgetLost, journal = 7, 14, 16, 23
 	needs, version := Needs(command), uint32(EventsLevel)
-	if level >= JournalLevel && hasField(command, deleteTopic, restore) {
+	switch {
+	case level >= DropLevel && hasField(command, deleteTopic, restore, forgetLost, journal, registerTopic):
+		version = DropLevel
+	case level >= JournalLevel && hasField(command, deleteTopic, restore):
 		version = JournalLevel
 	}
 	if level < version || needs >= version || IsLevel1(needs) && hasField(command, register, registerDeflated, registerTopic) {

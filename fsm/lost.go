@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 
@@ -109,17 +110,24 @@ func (l lostTopics) has(topic string) bool {
 // that only clients on other hosts have registered in the name of the broker.
 func (d *draft) loseTopics(g *BrokerGroup) {
 	of, _ := d.index.Get(g.Name)
+	d.lose(g, of.topics.All())
+}
+
+// lose is like loseTopics, for some topics in the order of their names.
+func (d *draft) lose(g *BrokerGroup, names iter.Seq[string]) {
+	of, _ := d.index.Get(g.Name)
 	lost, _ := d.lost.Get(g.Name)
-	declared, topics := make([]LostTopic, 0, of.topics.Len()), d.topics.Cursor()
+	topics := d.topics.Cursor()
+	var declared []LostTopic
 	var e *QueueEntry
 	at := 0
-	for name := range of.topics.All() {
+	for name := range names {
 		t, _ := topics.Get(name)
 		if e, at = t.entryOf(g.Name, at); e == nil || e.Declared == (QueueSettings{}) {
 			continue
 		}
 		if !of.foreign.Has(name) && !protocol.IsSystemTopic(name) && name != g.Name && name != g.Cluster {
-			declared = append(declared, LostTopic{Name: name, Declared: e.Declared})
+			declared = append(declared, LostTopic{Name: t.Name, Declared: e.Declared})
 		}
 	}
 	next := lostTopics{index: d.base.applying, topics: mergeLost(lost.topics, declared)}
@@ -223,7 +231,12 @@ func (g *registering) findLost() {
 // is given, this concerns only the brokers of that cluster.
 func (d *draft) forgetLost(topic, cluster string) {
 	for _, broker := range d.base.LostBy(topic, cluster) {
-		l, _ := d.base.lost.Get(broker)
+		d.forgetLostAt(broker, topic)
+	}
+}
+
+func (d *draft) forgetLostAt(broker, topic string) {
+	if l, _ := d.lost.Get(broker); l.has(topic) {
 		l.topics = slices.DeleteFunc(slices.Clone(l.topics), func(t LostTopic) bool { return t.Name == topic })
 		d.setLost(broker, l)
 	}
@@ -234,10 +247,20 @@ func EncodeForgetLost(broker string) []byte {
 	return encodeCommand(&fsmpb.Command{Kind: &fsmpb.Command_ForgetLost{ForgetLost: &fsmpb.ForgetLost{Broker: broker}}})
 }
 
-type forgetLostCommand struct{ *fsmpb.ForgetLost }
+type forgetLostCommand struct {
+	*fsmpb.ForgetLost
+	version uint32
+}
 
 func (c forgetLostCommand) apply(s *State, _ uint64) (*State, Result) {
 	d := s.edit()
+	if c.version >= DropLevel {
+		var names []string
+		for _, t := range s.Lost(c.Broker) {
+			names = append(names, t.Name)
+		}
+		d.removeRoutes(c.Broker, names)
+	}
 	d.setLost(c.Broker, lostTopics{})
 	return d.commit(), Result{Code: protocol.Success, Changed: d.dirty()}
 }

@@ -253,6 +253,26 @@ func (m *model) lose(broker string) {
 	}
 }
 
+func (m *model) drop(key modelKey, d Drop) {
+	if l, ok := m.Lives[key]; !ok || l.ID != 0 || l.DataVersion != d.Version {
+		return
+	}
+	for _, topic := range d.Topics {
+		e, isRouted := m.Topics[topic][key.Broker]
+		if e.Declared != (QueueSettings{}) {
+			put(m.Lost, key.Broker, topic, e.Declared)
+		}
+		if len(m.Groups[key.Broker].Addrs) == 1 {
+			delete(m.Topics[topic], key.Broker)
+			delete(m.Mappings[topic], key.Broker)
+		} else if isRouted {
+			e.Declared, e.Settings.Perm = QueueSettings{}, e.Settings.Perm&^2
+			m.Topics[topic][key.Broker] = e
+		}
+	}
+	m.tidy()
+}
+
 // remove removes an address from its broker group, and updates the topics of this group.
 func (m *model) remove(key modelKey) {
 	l, ok := m.Lives[key]

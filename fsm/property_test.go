@@ -39,7 +39,7 @@ var (
 	drawKind    = rapid.SampledFrom([]string{
 		"register", "register", "register", "register", "register", "register", "register", "register",
 		"remove", "remove", "delete topic", "register topic", "set perm", "kv", "options",
-		"restore", "forget lost", "leader", "replicas", "replicas", "replicas", "replicas",
+		"restore", "drop", "forget lost", "leader", "replicas", "replicas", "replicas", "replicas",
 	})
 	drawText = rapid.SampledFrom([]string{"", "a", "a\x00", "b\xfe"})
 )
@@ -104,6 +104,8 @@ func drawStep(t *rapid.T, s *State, past []*Registration) step {
 		return drawKV(t)
 	case "restore":
 		return drawRestore(t)
+	case "drop":
+		return drawDrop(t, s)
 	case "forget lost":
 		broker := drawBroker.Draw(t, "broker")
 		return step{command: EncodeForgetLost(broker), model: succeed(func(m *model) { delete(m.Lost, broker) })}
@@ -115,6 +117,18 @@ func drawStep(t *rapid.T, s *State, past []*Registration) step {
 	default:
 		return drawOptions(t)
 	}
+}
+
+func drawDrop(t *rapid.T, s *State) step {
+	r := drawRegistration(t)
+	drop := Drop{Key: Key(r.Cluster, r.Broker, r.Addr), Topics: rapid.SliceOfN(drawTopic, 0, 3).Draw(t, "topics")}
+	key := modelKey{r.Cluster, r.Broker, r.Addr}
+	for k, l := range s.Lives() {
+		if rapid.Bool().Draw(t, "registered") {
+			drop.Key, drop.Version, key = k, l.DataVersion, modelKey{l.Cluster, l.Broker, l.Addr}
+		}
+	}
+	return step{command: EncodeDrop(drop), model: succeed(func(m *model) { m.drop(key, drop) })}
 }
 
 func drawRemove(t *rapid.T, s *State) step {

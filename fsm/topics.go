@@ -42,6 +42,11 @@ func (c registerTopicCommand) apply(s *State, _ uint64) (*State, Result) {
 		return c.applyAtLevel1(s)
 	}
 	d := s.edit()
+	if c.findsLost {
+		for _, q := range c.queues {
+			d.forgetLostAt(q.BrokerName, c.topic)
+		}
+	}
 	return c.commit(d, c.setQueues(d), s.topicLimit())
 }
 

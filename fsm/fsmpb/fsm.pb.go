@@ -107,6 +107,7 @@ type Command struct {
 	//	*Command_SetPolicy
 	//	*Command_ChangeViews
 	//	*Command_Journal
+	//	*Command_DropTopics
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -334,6 +335,15 @@ func (x *Command) GetJournal() *Journal {
 	return nil
 }
 
+func (x *Command) GetDropTopics() *DropTopics {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_DropTopics); ok {
+			return x.DropTopics
+		}
+	}
+	return nil
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -414,6 +424,10 @@ type Command_Journal struct {
 	Journal *Journal `protobuf:"bytes,23,opt,name=journal,oneof"` // needs version 5
 }
 
+type Command_DropTopics struct {
+	DropTopics *DropTopics `protobuf:"bytes,24,opt,name=drop_topics,json=dropTopics,oneof"` // needs version 6
+}
+
 func (*Command_Register) isCommand_Kind() {}
 
 func (*Command_RegisterDeflated) isCommand_Kind() {}
@@ -451,6 +465,8 @@ func (*Command_SetPolicy) isCommand_Kind() {}
 func (*Command_ChangeViews) isCommand_Kind() {}
 
 func (*Command_Journal) isCommand_Kind() {}
+
+func (*Command_DropTopics) isCommand_Kind() {}
 
 // Journal is what the brokers of one group have said to a peer that could not store it, in its order.
 type Journal struct {
@@ -2136,7 +2152,68 @@ func (x *Restore) GetSummary() string {
 	return ""
 }
 
-// ForgetLost forgets the topics that a broker has lost.
+// DropTopics removes the routes of topics that a master no longer has. See fsm.Drop.
+type DropTopics struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key" json:"key,omitempty"`
+	DataVersion   *DataVersion           `protobuf:"bytes,2,opt,name=data_version,json=dataVersion" json:"data_version,omitempty"`
+	Topics        []string               `protobuf:"bytes,3,rep,name=topics" json:"topics,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DropTopics) Reset() {
+	*x = DropTopics{}
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DropTopics) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DropTopics) ProtoMessage() {}
+
+func (x *DropTopics) ProtoReflect() protoreflect.Message {
+	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DropTopics.ProtoReflect.Descriptor instead.
+func (*DropTopics) Descriptor() ([]byte, []int) {
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *DropTopics) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *DropTopics) GetDataVersion() *DataVersion {
+	if x != nil {
+		return x.DataVersion
+	}
+	return nil
+}
+
+func (x *DropTopics) GetTopics() []string {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+// ForgetLost forgets the topics that a broker has lost. From version 6 on, it also removes their routes.
 type ForgetLost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Broker        string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
@@ -2146,7 +2223,7 @@ type ForgetLost struct {
 
 func (x *ForgetLost) Reset() {
 	*x = ForgetLost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2158,7 +2235,7 @@ func (x *ForgetLost) String() string {
 func (*ForgetLost) ProtoMessage() {}
 
 func (x *ForgetLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2171,7 +2248,7 @@ func (x *ForgetLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetLost.ProtoReflect.Descriptor instead.
 func (*ForgetLost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ForgetLost) GetBroker() string {
@@ -2202,7 +2279,7 @@ type ReplicaChange struct {
 
 func (x *ReplicaChange) Reset() {
 	*x = ReplicaChange{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2214,7 +2291,7 @@ func (x *ReplicaChange) String() string {
 func (*ReplicaChange) ProtoMessage() {}
 
 func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2227,7 +2304,7 @@ func (x *ReplicaChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaChange.ProtoReflect.Descriptor instead.
 func (*ReplicaChange) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReplicaChange) GetBroker() string {
@@ -2365,7 +2442,7 @@ type Follow struct {
 
 func (x *Follow) Reset() {
 	*x = Follow{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2377,7 +2454,7 @@ func (x *Follow) String() string {
 func (*Follow) ProtoMessage() {}
 
 func (x *Follow) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2390,7 +2467,7 @@ func (x *Follow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Follow.ProtoReflect.Descriptor instead.
 func (*Follow) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Follow) GetMaster() int64 {
@@ -2434,7 +2511,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2446,7 +2523,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2459,7 +2536,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Replica) GetId() int64 {
@@ -2507,7 +2584,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2519,7 +2596,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2532,7 +2609,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Claim) GetCluster() string {
@@ -2565,7 +2642,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2577,7 +2654,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2590,7 +2667,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Join) GetCluster() string {
@@ -2662,7 +2739,7 @@ type Sync struct {
 
 func (x *Sync) Reset() {
 	*x = Sync{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2674,7 +2751,7 @@ func (x *Sync) String() string {
 func (*Sync) ProtoMessage() {}
 
 func (x *Sync) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2687,7 +2764,7 @@ func (x *Sync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sync.ProtoReflect.Descriptor instead.
 func (*Sync) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Sync) GetMaster() int64 {
@@ -2739,7 +2816,7 @@ type Elect struct {
 
 func (x *Elect) Reset() {
 	*x = Elect{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2751,7 +2828,7 @@ func (x *Elect) String() string {
 func (*Elect) ProtoMessage() {}
 
 func (x *Elect) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2764,7 +2841,7 @@ func (x *Elect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Elect.ProtoReflect.Descriptor instead.
 func (*Elect) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Elect) GetWinner() int64 {
@@ -2819,7 +2896,7 @@ type Clean struct {
 
 func (x *Clean) Reset() {
 	*x = Clean{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2831,7 +2908,7 @@ func (x *Clean) String() string {
 func (*Clean) ProtoMessage() {}
 
 func (x *Clean) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2844,7 +2921,7 @@ func (x *Clean) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Clean.ProtoReflect.Descriptor instead.
 func (*Clean) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Clean) GetIds() []int64 {
@@ -2875,7 +2952,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2887,7 +2964,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2900,7 +2977,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Result) GetCode() int32 {
@@ -2954,7 +3031,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2966,7 +3043,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2979,7 +3056,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Header) GetKind() string {
@@ -3050,7 +3127,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3062,7 +3139,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3075,7 +3152,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -3254,7 +3331,7 @@ type Meta struct {
 
 func (x *Meta) Reset() {
 	*x = Meta{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3266,7 +3343,7 @@ func (x *Meta) String() string {
 func (*Meta) ProtoMessage() {}
 
 func (x *Meta) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3279,7 +3356,7 @@ func (x *Meta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meta.ProtoReflect.Descriptor instead.
 func (*Meta) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Meta) GetInitialized() bool {
@@ -3342,7 +3419,7 @@ type Deletion struct {
 
 func (x *Deletion) Reset() {
 	*x = Deletion{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3354,7 +3431,7 @@ func (x *Deletion) String() string {
 func (*Deletion) ProtoMessage() {}
 
 func (x *Deletion) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3367,7 +3444,7 @@ func (x *Deletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
 func (*Deletion) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Deletion) GetTopic() string {
@@ -3403,7 +3480,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3415,7 +3492,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3428,7 +3505,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Broker) GetName() string {
@@ -3527,7 +3604,7 @@ type Live struct {
 
 func (x *Live) Reset() {
 	*x = Live{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3539,7 +3616,7 @@ func (x *Live) String() string {
 func (*Live) ProtoMessage() {}
 
 func (x *Live) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3552,7 +3629,7 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Live.ProtoReflect.Descriptor instead.
 func (*Live) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Live) GetCluster() string {
@@ -3645,7 +3722,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3657,7 +3734,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3670,7 +3747,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Topic) GetName() string {
@@ -3722,7 +3799,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3734,7 +3811,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3747,7 +3824,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Lost) GetBroker() string {
@@ -3810,7 +3887,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3822,7 +3899,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3835,7 +3912,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -3972,7 +4049,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3984,7 +4061,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsmpb_fsm_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3997,7 +4074,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
+	return file_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Replicas) GetBroker() string {
@@ -4094,7 +4171,7 @@ type Journal_Entry struct {
 
 func (x *Journal_Entry) Reset() {
 	*x = Journal_Entry{}
-	mi := &file_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4106,7 +4183,7 @@ func (x *Journal_Entry) String() string {
 func (*Journal_Entry) ProtoMessage() {}
 
 func (x *Journal_Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsmpb_fsm_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4140,7 +4217,7 @@ var File_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\x99\t\n" +
+	"\x0ffsmpb/fsm.proto\x12\vnamesrv.fsm\"\xd5\t\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12(\n" +
 	"\x05cause\x18e \x01(\v2\x12.namesrv.fsm.CauseR\x05cause\x123\n" +
@@ -4167,7 +4244,9 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
 	"set_policy\x18\x15 \x01(\v2\x16.namesrv.fsm.SetPolicyH\x00R\tsetPolicy\x12=\n" +
 	"\fchange_views\x18\x16 \x01(\v2\x18.namesrv.fsm.ChangeViewsH\x00R\vchangeViews\x120\n" +
-	"\ajournal\x18\x17 \x01(\v2\x14.namesrv.fsm.JournalH\x00R\ajournalB\x06\n" +
+	"\ajournal\x18\x17 \x01(\v2\x14.namesrv.fsm.JournalH\x00R\ajournal\x12:\n" +
+	"\vdrop_topics\x18\x18 \x01(\v2\x17.namesrv.fsm.DropTopicsH\x00R\n" +
+	"dropTopicsB\x06\n" +
 	"\x04kind\"x\n" +
 	"\aJournal\x124\n" +
 	"\aentries\x18\x01 \x03(\v2\x1a.namesrv.fsm.Journal.EntryR\aentries\x1a7\n" +
@@ -4303,7 +4382,12 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\aRestore\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\fR\bsnapshot\x12\x17\n" +
 	"\akeep_kv\x18\x02 \x01(\bR\x06keepKv\x12\x18\n" +
-	"\asummary\x18\x03 \x01(\tR\asummary\"$\n" +
+	"\asummary\x18\x03 \x01(\tR\asummary\"s\n" +
+	"\n" +
+	"DropTopics\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12;\n" +
+	"\fdata_version\x18\x02 \x01(\v2\x18.namesrv.fsm.DataVersionR\vdataVersion\x12\x16\n" +
+	"\x06topics\x18\x03 \x03(\tR\x06topics\"$\n" +
 	"\n" +
 	"ForgetLost\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\"\xe0\x02\n" +
@@ -4497,7 +4581,7 @@ func file_fsmpb_fsm_proto_rawDescGZIP() []byte {
 }
 
 var file_fsmpb_fsm_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_fsmpb_fsm_proto_goTypes = []any{
 	(Acting)(0),           // 0: namesrv.fsm.Acting
 	(*Command)(nil),       // 1: namesrv.fsm.Command
@@ -4525,27 +4609,28 @@ var file_fsmpb_fsm_proto_goTypes = []any{
 	(*ViewEntry)(nil),     // 23: namesrv.fsm.ViewEntry
 	(*ChangeViews)(nil),   // 24: namesrv.fsm.ChangeViews
 	(*Restore)(nil),       // 25: namesrv.fsm.Restore
-	(*ForgetLost)(nil),    // 26: namesrv.fsm.ForgetLost
-	(*ReplicaChange)(nil), // 27: namesrv.fsm.ReplicaChange
-	(*Follow)(nil),        // 28: namesrv.fsm.Follow
-	(*Replica)(nil),       // 29: namesrv.fsm.Replica
-	(*Claim)(nil),         // 30: namesrv.fsm.Claim
-	(*Join)(nil),          // 31: namesrv.fsm.Join
-	(*Sync)(nil),          // 32: namesrv.fsm.Sync
-	(*Elect)(nil),         // 33: namesrv.fsm.Elect
-	(*Clean)(nil),         // 34: namesrv.fsm.Clean
-	(*Result)(nil),        // 35: namesrv.fsm.Result
-	(*Header)(nil),        // 36: namesrv.fsm.Header
-	(*Record)(nil),        // 37: namesrv.fsm.Record
-	(*Meta)(nil),          // 38: namesrv.fsm.Meta
-	(*Deletion)(nil),      // 39: namesrv.fsm.Deletion
-	(*Broker)(nil),        // 40: namesrv.fsm.Broker
-	(*Live)(nil),          // 41: namesrv.fsm.Live
-	(*Topic)(nil),         // 42: namesrv.fsm.Topic
-	(*Lost)(nil),          // 43: namesrv.fsm.Lost
-	(*Event)(nil),         // 44: namesrv.fsm.Event
-	(*Replicas)(nil),      // 45: namesrv.fsm.Replicas
-	(*Journal_Entry)(nil), // 46: namesrv.fsm.Journal.Entry
+	(*DropTopics)(nil),    // 26: namesrv.fsm.DropTopics
+	(*ForgetLost)(nil),    // 27: namesrv.fsm.ForgetLost
+	(*ReplicaChange)(nil), // 28: namesrv.fsm.ReplicaChange
+	(*Follow)(nil),        // 29: namesrv.fsm.Follow
+	(*Replica)(nil),       // 30: namesrv.fsm.Replica
+	(*Claim)(nil),         // 31: namesrv.fsm.Claim
+	(*Join)(nil),          // 32: namesrv.fsm.Join
+	(*Sync)(nil),          // 33: namesrv.fsm.Sync
+	(*Elect)(nil),         // 34: namesrv.fsm.Elect
+	(*Clean)(nil),         // 35: namesrv.fsm.Clean
+	(*Result)(nil),        // 36: namesrv.fsm.Result
+	(*Header)(nil),        // 37: namesrv.fsm.Header
+	(*Record)(nil),        // 38: namesrv.fsm.Record
+	(*Meta)(nil),          // 39: namesrv.fsm.Meta
+	(*Deletion)(nil),      // 40: namesrv.fsm.Deletion
+	(*Broker)(nil),        // 41: namesrv.fsm.Broker
+	(*Live)(nil),          // 42: namesrv.fsm.Live
+	(*Topic)(nil),         // 43: namesrv.fsm.Topic
+	(*Lost)(nil),          // 44: namesrv.fsm.Lost
+	(*Event)(nil),         // 45: namesrv.fsm.Event
+	(*Replicas)(nil),      // 46: namesrv.fsm.Replicas
+	(*Journal_Entry)(nil), // 47: namesrv.fsm.Journal.Entry
 }
 var file_fsmpb_fsm_proto_depIdxs = []int32{
 	3,  // 0: namesrv.fsm.Command.cause:type_name -> namesrv.fsm.Cause
@@ -4560,56 +4645,58 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	18, // 9: namesrv.fsm.Command.set_options:type_name -> namesrv.fsm.Options
 	21, // 10: namesrv.fsm.Command.init:type_name -> namesrv.fsm.Init
 	25, // 11: namesrv.fsm.Command.restore:type_name -> namesrv.fsm.Restore
-	26, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
-	27, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
+	27, // 12: namesrv.fsm.Command.forget_lost:type_name -> namesrv.fsm.ForgetLost
+	28, // 13: namesrv.fsm.Command.replica_change:type_name -> namesrv.fsm.ReplicaChange
 	4,  // 14: namesrv.fsm.Command.member_change:type_name -> namesrv.fsm.MemberChange
 	16, // 15: namesrv.fsm.Command.put_kv_batch:type_name -> namesrv.fsm.PutKVBatch
 	5,  // 16: namesrv.fsm.Command.leader_change:type_name -> namesrv.fsm.LeaderChange
 	22, // 17: namesrv.fsm.Command.set_policy:type_name -> namesrv.fsm.SetPolicy
 	24, // 18: namesrv.fsm.Command.change_views:type_name -> namesrv.fsm.ChangeViews
 	2,  // 19: namesrv.fsm.Command.journal:type_name -> namesrv.fsm.Journal
-	46, // 20: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
-	0,  // 21: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
-	7,  // 22: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
-	8,  // 23: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
-	9,  // 24: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
-	8,  // 25: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
-	19, // 26: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
-	18, // 27: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
-	20, // 28: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
-	23, // 29: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
-	23, // 30: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
-	30, // 31: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
-	31, // 32: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
-	32, // 33: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
-	33, // 34: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
-	34, // 35: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
-	33, // 36: namesrv.fsm.ReplicaChange.plan:type_name -> namesrv.fsm.Elect
-	28, // 37: namesrv.fsm.ReplicaChange.follow:type_name -> namesrv.fsm.Follow
-	29, // 38: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
-	38, // 39: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	40, // 40: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	41, // 41: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
-	42, // 42: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
-	19, // 43: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	43, // 44: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	44, // 45: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	45, // 46: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
-	18, // 47: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
-	23, // 48: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
-	39, // 49: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
-	7,  // 50: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
-	8,  // 51: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	9,  // 52: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	8,  // 53: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	8,  // 54: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	3,  // 55: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	29, // 56: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
-	57, // [57:57] is the sub-list for method output_type
-	57, // [57:57] is the sub-list for method input_type
-	57, // [57:57] is the sub-list for extension type_name
-	57, // [57:57] is the sub-list for extension extendee
-	0,  // [0:57] is the sub-list for field type_name
+	26, // 20: namesrv.fsm.Command.drop_topics:type_name -> namesrv.fsm.DropTopics
+	47, // 21: namesrv.fsm.Journal.entries:type_name -> namesrv.fsm.Journal.Entry
+	0,  // 22: namesrv.fsm.Register.acting:type_name -> namesrv.fsm.Acting
+	7,  // 23: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
+	8,  // 24: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
+	9,  // 25: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
+	8,  // 26: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
+	19, // 27: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
+	18, // 28: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
+	20, // 29: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
+	23, // 30: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
+	23, // 31: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
+	7,  // 32: namesrv.fsm.DropTopics.data_version:type_name -> namesrv.fsm.DataVersion
+	31, // 33: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
+	32, // 34: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
+	33, // 35: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
+	34, // 36: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
+	35, // 37: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
+	34, // 38: namesrv.fsm.ReplicaChange.plan:type_name -> namesrv.fsm.Elect
+	29, // 39: namesrv.fsm.ReplicaChange.follow:type_name -> namesrv.fsm.Follow
+	30, // 40: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
+	39, // 41: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
+	41, // 42: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	42, // 43: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
+	43, // 44: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	19, // 45: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
+	44, // 46: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	45, // 47: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	46, // 48: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
+	18, // 49: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
+	23, // 50: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
+	40, // 51: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
+	7,  // 52: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
+	8,  // 53: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	9,  // 54: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	8,  // 55: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	8,  // 56: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	3,  // 57: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	30, // 58: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
+	59, // [59:59] is the sub-list for method output_type
+	59, // [59:59] is the sub-list for method input_type
+	59, // [59:59] is the sub-list for extension type_name
+	59, // [59:59] is the sub-list for extension extendee
+	0,  // [0:59] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }
@@ -4637,8 +4724,9 @@ func file_fsmpb_fsm_proto_init() {
 		(*Command_SetPolicy)(nil),
 		(*Command_ChangeViews)(nil),
 		(*Command_Journal)(nil),
+		(*Command_DropTopics)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[26].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[27].OneofWrappers = []any{
 		(*ReplicaChange_Claim)(nil),
 		(*ReplicaChange_Join)(nil),
 		(*ReplicaChange_Sync)(nil),
@@ -4647,7 +4735,7 @@ func file_fsmpb_fsm_proto_init() {
 		(*ReplicaChange_Plan)(nil),
 		(*ReplicaChange_Follow)(nil),
 	}
-	file_fsmpb_fsm_proto_msgTypes[36].OneofWrappers = []any{
+	file_fsmpb_fsm_proto_msgTypes[37].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Broker)(nil),
 		(*Record_Live)(nil),
@@ -4665,7 +4753,7 @@ func file_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsmpb_fsm_proto_rawDesc), len(file_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   46,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

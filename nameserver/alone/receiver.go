@@ -44,11 +44,11 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 	}
 	var entries []fsm.Late
 	policy := r.Tables.State().AccessPolicy()
-	sum := policySum(policy)
+	sum, level := policySum(policy), r.Node.FeatureLevel()
 	for _, e := range journal.Entries {
 		late, err := fsm.DecodeLate(e.Command, e.Since)
 		if err == nil && e.Policy == sum { // a newer policy may refuse the sender
-			entries = append(entries, late)
+			entries = append(entries, late.AtLevel(level))
 		}
 	}
 	for i, l := range entries {
@@ -69,7 +69,8 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 		}
 	})
 	if len(needed) > 0 && r.Tables.State().AccessPolicy() == policy {
-		if _, err := r.Node.ProposeInTerm(ctx, r.Term, fsm.EncodeJournal(needed)); err != nil && !errors.Is(err, cluster.ErrTooLarge) {
+		command := fsm.AtLevel(fsm.EncodeJournal(needed), level)
+		if _, err := r.Node.ProposeInTerm(ctx, r.Term, command); err != nil && !errors.Is(err, cluster.ErrTooLarge) {
 			return nil, err
 		}
 	}

@@ -1,0 +1,103 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+
+	"namesrv/fsm/fsmpb"
+	"namesrv/fsm/history"
+	"namesrv/fsm/table"
+	"namesrv/remoting/protocol"
+)
+
+// A registration never says that it contains all topics of its broker, so by default it removes none. A peer that has seen a complete
+// round of registrations can tell which topics are missing, and proposes a Drop.
+
+// Drop names topics that the master of a group no longer has.
+type Drop struct {
+	Key     string               // of the master, see [Key]
+	Version protocol.DataVersion // of its topic table. The drop has no effect once it has registered another version
+	Topics  []string             // sorted
+}
+
+// TopicNamesAt returns the topics that have queues or a static mapping on a broker group.
+func (s *State) TopicNamesAt(broker string) table.NameSet {
+	of, _ := s.index.Get(broker)
+	return of.topics
+}
+
+// NeedsDrop reports whether a [Drop] would change the route of a topic.
+func (s *State) NeedsDrop(broker, topic string) bool {
+	g, t := s.Broker(broker), s.Topic(topic)
+	if g == nil || t == nil {
+		return false
+	}
+	if !g.hasSlave() {
+		return t.names(broker)
+	}
+	e, _ := t.entryOf(broker, 0)
+	return e != nil && (e.Declared != QueueSettings{} || e.Settings.Perm&permWrite != 0)
+}
+
+func (g *BrokerGroup) hasSlave() bool { return len(g.Addrs) > 1 }
+
+// EncodeDrop returns the command that removes the routes of topics, and remembers the topics as lost. While the group has a
+// slave, which may still have their messages, the topics only become read-only. The command needs [DropLevel].
+func EncodeDrop(d Drop) []byte {
+	m := &fsmpb.DropTopics{Key: d.Key, DataVersion: storeDataVersion(d.Version), Topics: d.Topics}
+	return marshal(&fsmpb.Command{Version: DropLevel, Kind: &fsmpb.Command_DropTopics{DropTopics: m}})
+}
+
+type dropCommand Drop
+
+func loadDrop(m *fsmpb.DropTopics, version uint32) (command, error) {
+	if version < DropLevel {
+		return nil, fmt.Errorf("%w: version %d cannot drop topics", ErrBadCommand, version)
+	}
+	topics := slices.Compact(slices.Sorted(slices.Values(m.Topics)))
+	return dropCommand{Key: m.Key, Version: loadDataVersion(m.DataVersion), Topics: topics}, nil
+}
+
+func (c dropCommand) apply(s *State, _ uint64) (*State, Result) {
+	master := s.LiveByKey(c.Key)
+	if master == nil || master.ID != masterID || master.DataVersion != c.Version {
+		return s, Result{Code: protocol.Success}
+	}
+	d, g := s.edit(), s.Broker(master.Broker)
+	d.lose(g, slices.Values(c.Topics))
+	if g.hasSlave() {
+		d.leaveToSlaves(g.Name, c.Topics)
+	} else {
+		d.removeRoutes(g.Name, c.Topics)
+	}
+	return d.commit(), Result{Code: protocol.Success, Changed: d.dirty()}
+}
+
+func (c dropCommand) events(done effect) []*history.Event {
+	broker, _ := SplitKey(c.Key)
+	return done.topicsOf(broker, "the master no longer has them")
+}
+
+// removeRoutes removes a broker group from the routes of some topics.
+func (d *draft) removeRoutes(broker string, topics []string) {
+	lists := make(queueLists)
+	for _, name := range topics {
+		t := d.topic(name)
+		d.replaceTopic(t, t.without(func(other string) bool { return other == broker }, lists))
+	}
+}
+
+// leaveToSlaves makes topics read-only on a broker group. It also clears their declared settings, so that they take effect
+// again if the master registers the topics.
+func (d *draft) leaveToSlaves(broker string, topics []string) {
+	entries := d.entriesOf(broker)
+	for _, name := range topics {
+		t := d.topic(name)
+		if at, found := t.find(broker, 0); found && d.base.NeedsDrop(broker, name) {
+			settings := t.Queues[at].Settings
+			settings.Perm = withoutWrite(settings.Perm)
+			d.replaceTopic(t, t.withQueue(at, true, entries.get(QueueSettings{}, settings), entries.lists))
+		}
+	}
+	entries.keep()
+}
