@@ -113,6 +113,7 @@ func Rules() []Rule {
 
 		// These rules find problems that cause errors or wrong answers for clients.
 		{Name: "no-readers", Find: policiesWithoutReaders},
+		{Name: "no-in-sync-replica", Broken: true, Lasting: 10 * time.Second, Find: stuckGroups}, // a group may just be starting
 		{Name: "broker-died", Broken: true, Find: deadBrokers},
 		{Name: "same-id", Broken: true, Find: sameIDs},
 		{Name: "broker-read-only", Broken: true, ReadsTopics: true, Find: readOnlyBrokers},

@@ -15,6 +15,7 @@ type Snapshot struct {
 	Peers  []Peer  // members of the name server cluster, sorted by ID
 	Groups []Group // broker groups, sorted by name
 	Died   []Died  // broker groups that have died and not registered again
+	Stuck  []StuckGroup
 
 	// HasLeader is set if a leader has just confirmed a read. The cluster then has its majority, even if peers were too
 	// busy to answer.

@@ -21,6 +21,7 @@ import (
 	"namesrv/internal/trend"
 	"namesrv/nameserver"
 	"namesrv/nameserver/brokerclient"
+	"namesrv/nameserver/controller"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/presence"
 	"namesrv/nameserver/store"
@@ -40,11 +41,12 @@ const (
 
 // Peer contains the parts of a running peer that a Doctor uses.
 type Peer struct {
-	Config  *config.Config
-	Names   *system.Names
-	Node    *cluster.Node
-	Tables  *store.Tables
-	Brokers *brokerclient.Client
+	Config     *config.Config
+	Names      *system.Names
+	Node       *cluster.Node
+	Tables     *store.Tables
+	Brokers    *brokerclient.Client
+	Controller *controller.Handlers
 	// AcceptsQueries reports whether a query to a broker is known to write no error to its log.
 	AcceptsQueries func(key string) bool
 	// Report returns the settings, keys and refused clients of this peer. The doctor adds its disk and certificates.
@@ -164,6 +166,7 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 		readErr     error
 		conditions  map[string]nameserver.Checkup
 		connections map[string][]presence.Connection
+		stuck       []findings.StuckGroup
 	)
 	node, tables := d.peer.Node, d.peer.Tables
 	asking.Go(func() { members, err = node.Members(ctx); waiting = node.FindWaiting(ctx, members) })
@@ -171,6 +174,7 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 	asking.Go(func() { connections = presence.AskConnections(ctx, node, keysOf(tables.Copy.State())) })
 	asking.Go(func() { _, readErr = node.ReadIndex(reading) }) // brings the replicated data up to date; without a leader, the private copy is checked
 	asking.Go(func() { d.findNameServers(ctx) })
+	asking.Go(func() { stuck = d.findStuckGroups(ctx) })
 	asking.Wait()
 	if len(members) == 0 { // a new member knows no members until a leader has reached it
 		err = cmp.Or(err, readErr)
@@ -179,6 +183,7 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 		return nil, err
 	}
 	s := &findings.Snapshot{Now: time.Now(), NameServers: d.nameServers, LostMembers: node.LostMembers(), HasLeader: readErr == nil, IsAlone: node.IsAlone()}
+	s.Stuck = stuck
 	others := d.addPeers(s, members, conditions, waiting)
 	addTables(s, tables.Copy.State(), tables.State(), connections)
 	found := d.history.Check(s, others...)

@@ -1,0 +1,35 @@
+package findings
+
+import (
+	"fmt"
+	"strconv"
+)
+
+// StuckGroup is a controller group that has no route and cannot get a master: none of its in-sync brokers runs, but others do.
+type StuckGroup struct {
+	Name    string
+	Awaited []int64  // IDs of the in-sync brokers
+	Waiting []string // addresses of the running brokers
+}
+
+// stuckGroups finds brokers that never finish starting, typically because their store was deleted. They then get a new ID,
+// and the controller waits for the old one. Only an operator can know that it will not return.
+func stuckGroups(s *Snapshot) (found []Finding) {
+	for _, g := range s.Stuck {
+		var ids []string
+		for _, id := range g.Awaited {
+			ids = append(ids, strconv.FormatInt(id, 10))
+		}
+		clean := Command("namesrv controller clean", append([]string{g.Name}, ids...)...)
+		found = append(found, Finding{
+			Title: fmt.Sprintf("Broker %s cannot start, because no in-sync replica is running", g.Name),
+			Affects: fmt.Sprintf("Clients cannot use it. It runs at %s, but only broker ID %s has all acknowledged messages. "+
+				"A broker whose store was deleted gets a new ID.", joinNames(g.Waiting), joinNames(ids)),
+			About: about(kindBroker, g.Name),
+			Fix: byHand("if the store of broker ID %s still exists, start a broker with it", joinNames(ids)) + "\n" +
+				byHand("only if that store is gone for good, elect a running broker, and lose all messages that it lacks: %s", clean),
+			Blocks: true,
+		})
+	}
+	return found
+}
