@@ -88,6 +88,7 @@ func NewService(cfg Config, tables *store.Tables, group store.Group, sessions *S
 	s.admission.Clock = sessions.clock
 	s.routes = routes.NewHandlers(data, sessions.clients, s.isWarmingUp)
 	s.registrations = register.NewHandlers(data, &s.admission, sessions.brokers, s.Controller, cfg.Logger)
+	s.topicHandlers.created = s.registrations.TopicCreated
 	s.Alone = alone.New(alone.Config{Store: data, Sessions: sessions.brokers, Clock: sessions.clock, Logger: cfg.Logger.Named("alone")})
 	return s
 }
@@ -96,6 +97,9 @@ func NewService(cfg Config, tables *store.Tables, group store.Group, sessions *S
 func (s *Service) Route(ctx context.Context, topic string) (body json.RawMessage, found bool, err error) {
 	return s.routes.Route(ctx, topic, "")
 }
+
+// DropMissingTopics removes the routes of topics that their masters no longer have, until ctx ends.
+func (s *Service) DropMissingTopics(ctx context.Context) { s.registrations.DropMissingTopics(ctx) }
 
 // Disputes returns the pairs of live brokers that claim one broker ID at this peer.
 func (s *Service) Disputes() []register.Dispute { return s.registrations.Disputes() }

@@ -40,6 +40,12 @@ func NewSessions(tables *store.Tables, clock *awake.Clock, client *brokerclient.
 // AcceptsQueries reports whether this peer can query a broker without causing an error in the broker's log.
 func (s *Sessions) AcceptsQueries(key string) bool { return s.brokers.AcceptsQueries(key) }
 
+// Reachable returns the sorted keys of the brokers whose ports this peer can reach.
+func (s *Sessions) Reachable() []string { return s.brokers.Reachable() }
+
+// AssumeReachable takes the last result of Reachable before a restart.
+func (s *Sessions) AssumeReachable(keys []string) { s.brokers.AssumeReachable(keys) }
+
 // Run tells the leader about brokers that may be gone, and forgets removed brokers. It returns when ctx ends.
 func (s *Sessions) Run(ctx context.Context, members presence.Members, logger hclog.Logger) {
 	var running sync.WaitGroup

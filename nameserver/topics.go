@@ -22,6 +22,7 @@ const remarkDisabled = "disable"
 
 // topicHandlers lists topics, and creates and deletes them.
 type topicHandlers struct {
+	created func(broker, topic string) // see register.Handlers.TopicCreated
 	*store.Store
 	audit    *auditLog
 	all      store.SharedBody // cached body of the last answer to GET_ALL_TOPIC_LIST_FROM_NAMESERVER
@@ -206,6 +207,9 @@ func (h *topicHandlers) registerTopic(ctx context.Context, c *remoting.Conn, req
 	}
 	if len(queues) == 0 {
 		return answer.Success
+	}
+	for _, q := range queues {
+		h.created(q.BrokerName, topic)
 	}
 	encode := fsm.EncodeRegisterTopic
 	if fsm.IsLevel1(h.Group.FeatureLevel()) {

@@ -108,7 +108,8 @@ func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 	p.metrics.registry.MustRegister(p.doctor.Collectors()...)
 	p.refusals = newRefusals(cfg.Logger.Named("tls"), p.metrics.registry)
 	p.doctor.Open(doctor.Peer{Config: cfg, Names: names, Node: p.node, Tables: p.tables, Brokers: p.brokers,
-		AcceptsQueries: p.sessions.AcceptsQueries, Report: p.ownReport, Access: p.ownAccess, Trend: p.trend.Series})
+		AcceptsQueries: p.sessions.AcceptsQueries, Controller: p.service.Controller,
+		Report: p.ownReport, Access: p.ownAccess, Trend: p.trend.Series})
 	p.clients = p.newClientServer()
 	p.admin = p.newAdminServer(token)
 	go func() { p.served <- p.admin.Serve(admins) }()

@@ -79,6 +79,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.service.Controller.Run(ctx) })
 	tasks.Go(func() { p.service.SendClientsOn(ctx, p.clients, p.node.OthersAreDown) })
 	tasks.Go(func() { p.service.Alone.Run(ctx) })
+	tasks.Go(func() { p.service.DropMissingTopics(ctx) })
 	tasks.Go(func() { p.doctor.Run(ctx) })
 	tasks.Go(func() { p.recordTrend(ctx) })
 	tasks.Go(func() { tuneGarbageCollector(ctx) })
@@ -86,6 +87,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	tasks.Go(func() { p.signing.Run(ctx) })
 	tasks.Go(func() { p.remindOfLoopback(ctx) })
 	tasks.Go(func() { p.node.CompareRegularly(ctx) })
+	go p.rememberReachable(ctx)
 
 	// Open the client port only when this peer's data is current. Clients that find the port closed
 	// try another peer. That is better than an answer from outdated data.

@@ -24,6 +24,9 @@ const (
 	bootTime       = 3 * time.Second
 )
 
+// builtInTopics are some of the topics that every broker creates by itself.
+var builtInTopics = []string{"OFFSET_MOVED_EVENT", "SCHEDULE_TOPIC_XXXX", "SELF_TEST_TOPIC"}
+
 // group is the brokers with one name. Its slaves have the topics of the master at once.
 type group struct {
 	Group
@@ -31,6 +34,8 @@ type group struct {
 	brokers []*broker
 	knows   []*peer
 	topics  []string
+	created int           // number of topics so far
+	store   int64         // number of times that the master has lost its store
 	version int64         // counter of the data version
 	admin   chan struct{} // puts the changes of administrators in order
 	groupTruth
@@ -66,7 +71,7 @@ type brokerRun struct {
 	brokerTruth
 }
 
-func (w *world) addGroup(name string, spec Group) {
+func (w *world) addGroup(name string, spec Group) *group {
 	g := &group{Group: spec, name: name, knows: w.peers, topics: []string{sharedTopic, name}, admin: make(chan struct{}, 1)}
 	g.masters, g.deleted = make(map[int]int), make(map[string]*fact)
 	if g.Knows != "" {
@@ -85,6 +90,7 @@ func (w *world) addGroup(name string, spec Group) {
 		g.brokers, w.brokers = append(g.brokers, b), append(w.brokers, b)
 	}
 	w.groups = append(w.groups, g)
+	return g
 }
 
 func (g *group) String() string          { return g.name }
@@ -225,8 +231,8 @@ func (r *brokerRun) askAll(limit time.Duration, f *rocketmq.Frame, each func(rep
 
 func (r *brokerRun) registration() rocketmq.Registration {
 	g := r.group
-	reg := rocketmq.Registration{Cluster: cluster, Broker: g.name, Addr: r.addr, ID: r.role, Topics: slices.Clone(g.topics),
-		Counter: g.version, LaterMS: g.version, Epoch: r.epoch}
+	reg := rocketmq.Registration{Cluster: cluster, Broker: g.name, Addr: r.addr, ID: r.role, Topics: slices.Concat(g.topics, builtInTopics),
+		Counter: g.version, LaterMS: g.store*1000 + g.version, Epoch: r.epoch}
 	if g.Mode == Acting {
 		reg.TimeoutMS = g.timeout().Milliseconds()
 		reg.Topics = append(reg.Topics, syncPrefix+g.name)
@@ -264,7 +270,8 @@ func (r *brokerRun) createTopic() {
 	g := r.group
 	g.version++
 	r.w.observe()
-	topic := fmt.Sprint(g.name, "-", g.version)
+	g.created++
+	topic := fmt.Sprint(g.name, "-", g.created)
 	g.topics = append(g.topics, topic)
 	r.note("creates the topic %s", topic)
 	r.w.inTurn(r.registering, func() {

@@ -36,7 +36,7 @@ func (p *peer) askRoutes() {
 	for w.sleep(w.ctx, askPause/2+w.upTo(askPause)) {
 		p.askRoute(sharedTopic)
 		g := pick(w.rng, w.groups)
-		if own := slices.Concat(g.topics[2:], slices.Sorted(maps.Keys(g.deleted))); len(own) > 0 {
+		if own := slices.Concat(g.topics[2:], g.reset.lost, slices.Sorted(maps.Keys(g.deleted))); len(own) > 0 {
 			p.askRoute(pick(w.rng, own))
 		}
 	}

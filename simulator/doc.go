@@ -3,6 +3,7 @@
 //
 //	schedule.go, faults.go, admin.go   what can happen, as steps of a schedule
 //	volumes.go                         restored volumes and backups, recoveries, and what they may lose
+//	reset.go                           brokers that lose their store or their name while all peers are down
 //	random.go                          the schedule of a seed
 //	world.go, peer.go, broker*.go      the programs; a peer is the unchanged server.Run
 //	clients.go                         asks the peers all the time

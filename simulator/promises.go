@@ -17,6 +17,7 @@ const (
 	keepsRunning  Promise = "1 a peer runs and answers"
 	dropsDead     Promise = "2 dead brokers leave"
 	staysDead     Promise = "2 dead brokers do not return"
+	dropsLost     Promise = "2 no route outlives its broker or topic after a full restart"
 	keepsChanges  Promise = "3 routes show acknowledged changes"
 	keepsValues   Promise = "3 KV is linearizable"
 	oneMaster     Promise = "4 one master in each epoch"
@@ -59,6 +60,7 @@ func (w *world) checkRoute(r route) {
 	}
 	for _, g := range w.groups {
 		w.checkChanges(r, g)
+		w.checkReset(r, g)
 		w.checkNoTrace(r, g)
 	}
 	for _, b := range w.occupants {
@@ -187,7 +189,7 @@ func (w *world) checkChanges(r route, g *group) {
 	switch {
 	case g.deleted[r.topic].surely(true, since):
 		w.expect(keepsChanges, !isListed, g.name, "%s exists, but the topic was deleted", &r)
-	case r.masters[g.name] == "" || g.deleted[r.topic] != nil:
+	case r.masters[g.name] == "" || g.deleted[r.topic] != nil || slices.Contains(g.reset.lost, r.topic):
 	case g.drained.surely(true, since), g.wiped.surely(true, since) && r.topic == sharedTopic:
 		w.expect(keepsChanges, !writable, g.name, "%s is writable at %s, which is wiped or drained", &r, g)
 	case g.drained.surely(false, since) && g.wiped.surely(false, since):

@@ -37,6 +37,9 @@ func Random(seed uint64) Schedule {
 			}
 			end = max(end, begin+lasts)
 		}
+		if d.Groups[d.focus].Mode == Controlled && d.oneIn(2) { // a master that hangs this long registers in its old role
+			s.Steps = append(s.Steps, Hang(d.broker()).At(at).For(35))
+		}
 		if d.IntN(3) == 0 { // a wipe is checked only if the group was at rest
 			s.Steps = append(s.Steps, Wipe(groupName(d.focus)).At(at-1))
 		}
@@ -111,6 +114,7 @@ func (d *dice) faults() []kind {
 		on(Crash, d.broker), on(Stop, d.broker), on(PowerOff, d.broker), on(Hang, d.broker), on(Move, d.broker),
 		on(DiskFull, d.peer), on(DiskLies, d.peer), on(DiskHangs, d.peer), on(slow, d.peer), d.onMost(DiskFull), d.onMost(slow),
 		on(Forget, d.peer), on(Forget, d.broker), one(Outage), one(Outage), one(SlowDNS), one(NoDNS),
+		on(LoseStore, d.group), one(func() Step { return Rename(d.group(), d.oneIn(2)) }),
 		one(func() Step { return Narrow(d.peer(), pick(d.Rand, []string{"*", "*", d.peer()})) }),
 		one(func() Step { return Cut(d.anyone(), "*") }),
 		one(func() Step { return Cut(d.peer(), d.anyone()) }),

@@ -68,6 +68,7 @@ type groupTruth struct {
 	wiped, drained fact
 	deleted        map[string]*fact // by topic
 	lastDeletion   time.Time
+	reset          reset
 }
 
 // brokerTruth is what is known about one process of a broker.

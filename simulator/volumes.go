@@ -134,6 +134,7 @@ func (w *world) loseAfter(m moment) {
 func (w *world) loseTablesAfter(m moment) {
 	w.stored, w.lostUpTo = min(w.stored, m.stored), w.written
 	for _, g := range w.groups {
+		g.reset.ended = time.Time{} // the restored tables may have the old routes again
 		for _, f := range append(slices.Collect(maps.Values(g.deleted)), &g.wiped, &g.drained) {
 			if f.pending || !f.changed.Before(m.at) {
 				f.unsure, f.lost = true, time.Now()

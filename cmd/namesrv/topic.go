@@ -204,7 +204,7 @@ func topicRestoreCommand() *cli.Command {
 			"that the broker had before. This command creates them on the master of BROKER, with the same queues and permissions.\n" +
 			"It cannot restore messages and consumer offsets, or attributes such as message.type.\n" +
 			"If the broker requires client certificates, the name servers need tls.client.certPath and tls.client.keyPath.\n\n" +
-			"If the topics were deleted on purpose, or if the broker does not return, --forget makes the name server forget them.\n" +
+			"If the topics were deleted on purpose, or if the broker does not return, --forget removes them and their routes.\n" +
 			"namesrv doctor then no longer says that the broker is gone.\n\n" +
 			"Examples:\n  namesrv topic restore broker-a\n  namesrv topic restore broker-a --forget",
 		Flags:  kit.ClientFlagsWithin(restoreTopicsTimeout, &cli.BoolFlag{Name: flagForget, Usage: "create no topics, and forget which ones the broker has lost"}),

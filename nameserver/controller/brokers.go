@@ -46,6 +46,14 @@ func (h *Heartbeats) Heard(c *remoting.Conn, req *protocol.Command) {
 	}
 }
 
+// IsFromSuccessor reports whether a heartbeat comes from another broker at the address of the elected master, such as the
+// same machine with an empty store. It is no sign of life of the master.
+func (h *Heartbeats) IsFromSuccessor(req *protocol.Command) bool {
+	id, err := numberOf[int64](req, "brokerId")
+	set := h.tables.State().ElectionGroup(req.ExtFields["brokerName"])
+	return err == nil && set != nil && set.Master != 0 && set.Master != id && set.MasterAddr() == req.ExtFields["brokerAddr"]
+}
+
 func signOf(req *protocol.Command) *sign {
 	s := new(defaultSign)
 	if millis, err := numberOf[int32](req, "heartbeatTimeoutMills"); err == nil {

@@ -603,9 +603,10 @@ func (x *HeardMembers) GetBrokers() []*HeardMembers_Broker {
 type Question struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Brokers       []string               `protobuf:"bytes,1,rep,name=brokers" json:"brokers,omitempty"`
-	Decides       bool                   `protobuf:"varint,2,opt,name=decides" json:"decides,omitempty"` // the sender removes the brokers whose timeouts have passed
-	Probe         []string               `protobuf:"bytes,3,rep,name=probe" json:"probe,omitempty"`      // ask these of the brokers over a new connection first
-	Insist        bool                   `protobuf:"varint,4,opt,name=insist" json:"insist,omitempty"`   // if that fails, ask over their own connections
+	Decides       bool                   `protobuf:"varint,2,opt,name=decides" json:"decides,omitempty"`                               // the sender removes the brokers whose timeouts have passed
+	Probe         []string               `protobuf:"bytes,3,rep,name=probe" json:"probe,omitempty"`                                    // ask these of the brokers over a new connection first
+	Insist        bool                   `protobuf:"varint,4,opt,name=insist" json:"insist,omitempty"`                                 // if that fails, ask over their own connections
+	ProbeUnheard  bool                   `protobuf:"varint,5,opt,name=probe_unheard,json=probeUnheard" json:"probe_unheard,omitempty"` // probe the brokers that the receiver has not heard from since its start
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -664,6 +665,13 @@ func (x *Question) GetProbe() []string {
 func (x *Question) GetInsist() bool {
 	if x != nil {
 		return x.Insist
+	}
+	return false
+}
+
+func (x *Question) GetProbeUnheard() bool {
+	if x != nil {
+		return x.ProbeUnheard
 	}
 	return false
 }
@@ -1549,6 +1557,7 @@ type Answer_Broker struct {
 	Mute               bool    `protobuf:"varint,10,opt,name=mute" json:"mute,omitempty"`                                                        // the broker has not answered a question
 	Answers            bool    `protobuf:"varint,11,opt,name=answers" json:"answers,omitempty"`                                                  // the broker has just answered a probe
 	Unreachable        string  `protobuf:"bytes,12,opt,name=unreachable" json:"unreachable,omitempty"`                                           // why probes of this peer cannot reach the broker; empty if they can, or if that is unknown
+	ProvenGone         bool    `protobuf:"varint,13,opt,name=proven_gone,json=provenGone" json:"proven_gone,omitempty"`                          // for probe_unheard: a probe has failed that would have succeeded
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1658,6 +1667,13 @@ func (x *Answer_Broker) GetUnreachable() string {
 		return x.Unreachable
 	}
 	return ""
+}
+
+func (x *Answer_Broker) GetProvenGone() bool {
+	if x != nil {
+		return x.ProvenGone
+	}
+	return false
 }
 
 type GroupAnswer_Member struct {
@@ -1839,14 +1855,15 @@ const file_peer_proto_rawDesc = "" +
 	"\x06Broker\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12;\n" +
 	"\x06member\x18\x02 \x01(\v2#.namesrv.peer.v1.GroupAnswer.MemberR\x06member\x12%\n" +
-	"\x0etimeout_millis\x18\x03 \x01(\x04R\rtimeoutMillis\"l\n" +
+	"\x0etimeout_millis\x18\x03 \x01(\x04R\rtimeoutMillis\"\x91\x01\n" +
 	"\bQuestion\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\x12\x18\n" +
 	"\adecides\x18\x02 \x01(\bR\adecides\x12\x14\n" +
 	"\x05probe\x18\x03 \x03(\tR\x05probe\x12\x16\n" +
-	"\x06insist\x18\x04 \x01(\bR\x06insist\"\xb8\x03\n" +
+	"\x06insist\x18\x04 \x01(\bR\x06insist\x12#\n" +
+	"\rprobe_unheard\x18\x05 \x01(\bR\fprobeUnheard\"\xd9\x03\n" +
 	"\x06Answer\x128\n" +
-	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xf3\x02\n" +
+	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\x94\x03\n" +
 	"\x06Broker\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12/\n" +
 	"\x10heard_ago_millis\x18\x02 \x01(\x04B\x05\xaa\x01\x02\b\x01R\x0eheardAgoMillis\x12\x16\n" +
@@ -1861,7 +1878,9 @@ const file_peer_proto_rawDesc = "" +
 	"\x04mute\x18\n" +
 	" \x01(\bR\x04mute\x12\x18\n" +
 	"\aanswers\x18\v \x01(\bR\aanswers\x12 \n" +
-	"\vunreachable\x18\f \x01(\tR\vunreachableJ\x04\b\a\x10\b\">\n" +
+	"\vunreachable\x18\f \x01(\tR\vunreachable\x12\x1f\n" +
+	"\vproven_gone\x18\r \x01(\bR\n" +
+	"provenGoneJ\x04\b\a\x10\b\">\n" +
 	"\x04Mark\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x1e\n" +
 	"\n" +

@@ -44,6 +44,7 @@ type entry struct {
 	deadline     time.Duration // time at which the registration expires
 	guessed      bool          // the deadline includes graceTime, and the next request of the broker replaces it
 	extended     bool          // the deadline was extended because most brokers were silent; this happens only once until the broker sends a request
+	isUnheard    bool          // the guessed deadline has ended early, see ExpireUnheard
 	last         Sighting      // what the peers have answered last
 	disconnected time.Duration // when the leader learned that the broker has closed its last connection to a peer; 0 if the broker is connected, as far as the leader knows
 	marked       time.Duration // the registration is marked for removal until this time; 0 = it is not marked
@@ -113,14 +114,14 @@ func (e *entry) follow(l *fsm.Live, now time.Duration) *entry {
 // heardAt extends the deadline to the given time plus the broker's timeout. It never makes the deadline earlier.
 func (e *entry) heardAt(at time.Duration) {
 	if d := at + e.timeout; d > e.deadline {
-		e.deadline, e.guessed, e.extended = d, false, false
+		e.deadline, e.guessed, e.extended, e.isUnheard = d, false, false, false
 	}
 }
 
 // heardLast is like heardAt for the newest request of the broker, which also replaces a guessed deadline.
 func (e *entry) heardLast(at time.Duration) {
 	if e.guessed {
-		e.deadline, e.guessed = at+e.timeout, false
+		e.deadline, e.guessed, e.extended, e.isUnheard = at+e.timeout, false, false, false
 	}
 	e.heardAt(at)
 }

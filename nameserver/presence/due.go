@@ -125,8 +125,8 @@ type Marked struct {
 	Timeout    time.Duration
 
 	// Closed is set if the broker has closed its last connection to some peer, and Mute if it has not answered a question.
-	// Otherwise, it has sent no request for its timeout.
-	Closed, Mute bool
+	// Unheard is set if it has sent no request since all peers restarted. Otherwise, it has sent none for its timeout.
+	Closed, Mute, Unheard bool
 }
 
 // MarkDue checks again which of the given brokers seem to be dead, and marks their registrations for removal. It marks
@@ -151,7 +151,8 @@ func (d *Deadlines) MarkDue(keys []string) []Marked {
 			break
 		}
 		e.marked = now + markTime
-		marked = append(marked, Marked{ID: id, Registered: e.registered, Timeout: e.timeout, Closed: disconnected && !e.last.Mute, Mute: disconnected && e.last.Mute})
+		marked = append(marked, Marked{ID: id, Registered: e.registered, Timeout: e.timeout,
+			Closed: disconnected && !e.last.Mute, Mute: disconnected && e.last.Mute, Unheard: e.isUnheard})
 	}
 	return marked
 }

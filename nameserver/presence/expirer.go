@@ -76,6 +76,9 @@ func (e *Expirer) Lead(ctx context.Context, node Leader, term uint64) {
 	defer asking.Wait()
 	asking.Go(func() { e.askReplicas(ctx, lead.Node) })
 	asking.Go(func() { e.inherit(ctx, lead.Node, deadlines) })
+	if e.Alone == nil {
+		asking.Go(func() { e.dropUnheard(ctx, lead.Node, deadlines) })
+	}
 	tick := time.NewTimer(e.interval)
 	defer tick.Stop()
 	replicas := lead.Node.ReplicaIDs()
@@ -271,12 +274,18 @@ func explainRemoval(k Marked) string {
 	if k.Closed {
 		return whyRemoved(k) + ": its process has probably ended"
 	}
+	if k.Unheard {
+		return whyRemoved(k) + ": it is down, or has another name now"
+	}
 	return whyRemoved(k) + ": the process hangs, or its machine or network has failed"
 }
 
 func whyRemoved(k Marked) string {
 	if k.Closed {
 		return "last connection closed"
+	}
+	if k.Unheard {
+		return "did not register after the name servers restarted"
 	}
 	if k.Mute {
 		return fmt.Sprintf("overdue, and did not answer within %.0f s", muteAfter.Seconds())

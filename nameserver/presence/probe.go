@@ -55,6 +55,9 @@ func (s *Sessions) AnswerItself(ctx context.Context, q *peerpb.Question) *peerpb
 	for i, key := range q.Brokers {
 		a.Brokers[i].Answers = slices.Contains(answering, key)
 	}
+	if q.ProbeUnheard {
+		s.probeUnheard(ctx, q.Brokers, a)
+	}
 	return a
 }
 

@@ -97,3 +97,35 @@ func (s *Sessions) AcceptsQueries(key string) bool {
 	e := s.byBroker[key]
 	return e != nil && e.port.outcome == brokerclient.Answered && e.port.failure == nil
 }
+
+// Reachable returns the sorted keys of the registered brokers whose ports this peer can reach. For a broker that it has not
+// tested since its start, the result from before counts.
+func (s *Sessions) Reachable() (keys []string) {
+	state := s.tables.State()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key := range state.Lives() {
+		e := s.byBroker[key]
+		isUntested := e == nil || e.port.outcome == brokerclient.NotSent && e.port.failure == nil
+		if isUntested && s.reachableBefore[key] || !isUntested && e.isReachable() {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// AssumeReachable takes the last result of Reachable before a restart.
+func (s *Sessions) AssumeReachable(keys []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.reachableBefore = make(map[string]bool, len(keys))
+	for _, key := range keys {
+		s.reachableBefore[key] = true
+	}
+}
+
+func (s *Sessions) wasReachable(key string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.reachableBefore[key]
+}

@@ -47,10 +47,11 @@ type Sessions struct {
 	tests  errgroup.Group // of the brokers' ports
 	probes sync.WaitGroup // of overdue brokers
 
-	mu       sync.Mutex // this mutex guards the fields below
-	byBroker map[string]*session
-	byConn   ByConn[*session]
-	spared   int // number of brokers that have been spared since watchSilence last logged this
+	mu              sync.Mutex // this mutex guards the fields below
+	byBroker        map[string]*session
+	byConn          ByConn[*session]
+	reachableBefore map[string]bool // see AssumeReachable
+	spared          int             // number of brokers that have been spared since watchSilence last logged this
 
 	cutOff            time.Duration // since when this peer reaches no leader; 0 if it does
 	returned, backOff time.Duration // when that ended last, and for how long afterwards old connections may stay silent

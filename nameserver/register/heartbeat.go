@@ -31,13 +31,19 @@ func (h *Handlers) HeartbeatInline(c *remoting.Conn, req *protocol.Command) (*pr
 // RecordArrival stores that a broker is alive. It must be called as soon as a request of the broker is read, because a
 // busy server may refuse the request, or handle it only after the broker's timeout.
 func (h *Handlers) RecordArrival(c *remoting.Conn, req *protocol.Command) {
+	key, err := brokerKeyOf(req)
+	if err == nil && req.Code == protocol.RegisterBroker && req.ExtFields["brokerId"] == "0" {
+		h.inventories.arrived(c, key, h.Tables.State()) // even if it is refused, because that leaves a gap
+	}
 	if h.admission.IsLate(answer.RequestLimit) {
 		return
 	}
 	if _, given := req.Field("brokerId"); given && req.Code == protocol.BrokerHeartbeat {
 		h.elections.Heartbeats.Heard(c, req)
+		if h.elections.Heartbeats.IsFromSuccessor(req) {
+			return
+		}
 	}
-	key, err := brokerKeyOf(req)
 	switch {
 	case err != nil:
 	case req.Code == protocol.RegisterBroker:

@@ -28,17 +28,18 @@ type Handlers struct {
 
 // common is what the handlers for the stored tables and for the copy share.
 type common struct {
-	Decoder   *registrationDecoder
-	admission *answer.Admission
-	sessions  *presence.Sessions
-	elections *controller.Handlers
-	compared  comparisons
-	Conflicts conflictLog
-	refusals  loglimit.Limit // limits the log lines about refused registrations
-	changes   loglimit.Limit // limits the log lines about changed registrations
-	log       hclog.Logger
-	hashSeed  maphash.Seed     // seed for the hashes of requests
-	orderList store.SharedBody // encoded configuration of ordered topics, for the answers to registrations
+	Decoder     *registrationDecoder
+	admission   *answer.Admission
+	sessions    *presence.Sessions
+	elections   *controller.Handlers
+	compared    comparisons
+	inventories inventories
+	Conflicts   conflictLog
+	refusals    loglimit.Limit // limits the log lines about refused registrations
+	changes     loglimit.Limit // limits the log lines about changed registrations
+	log         hclog.Logger
+	hashSeed    maphash.Seed     // seed for the hashes of requests
+	orderList   store.SharedBody // encoded configuration of ordered topics, for the answers to registrations
 
 	waitingSlaves atomic.Int32 // number of registrations in awaitNewMaster
 
@@ -49,6 +50,7 @@ type common struct {
 func NewHandlers(data *store.Store, a *answer.Admission, sessions *presence.Sessions, elections *controller.Handlers, logger hclog.Logger) *Handlers {
 	return &Handlers{data, &common{
 		admission: a, sessions: sessions, elections: elections, Decoder: newRegistrationDecoder(data.Tables), log: logger, hashSeed: maphash.MakeSeed(),
+		inventories: inventories{byGroup: make(map[string]*inventory)},
 	}}
 }
 
@@ -98,6 +100,7 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 		h.sessions.Detach(r.who.key(), c.ID())
 	} else {
 		h.sessions.RecordRegistration(r.who.key(), c, req.Version)
+		h.inventories.accepted(r)
 		h.awaitNewMaster(ctx, r.who)
 	}
 	return h.registerAnswer(r.who, outcome.Conflict)
@@ -113,7 +116,7 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	if err != nil {
 		return fsm.RegisterOutcome{}, err
 	}
-	if !mustLog && h.isKnownUnchanged(r) {
+	if !mustLog && h.isKnownUnchanged(r) && !h.inventories.needsTopics(r) {
 		h.Unchanged.Add(1)
 		return fsm.RegisterOutcome{}, nil
 	}

@@ -12,6 +12,7 @@ import (
 const (
 	policyLevel = 2 // an access policy
 	viewsLevel  = 3 // address views and read replicas
+	dropLevel   = 6 // removal of the topics that a master lacks
 )
 
 // viewName is the name of the address view in the scenario.

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"net/http"
 	"strconv"
 	"sync"
@@ -90,4 +92,25 @@ func (s *scenario) deletedTopics() {
 	}
 	s.must(ownHost, done.Frame())
 	s.set("deleteTopicWithBrokerRegistration=false")
+}
+
+// droppedTopics gives a group a topic before its master first registers, so that the peer's inventory finds it missing.
+func (s *scenario) droppedTopics() {
+	if !s.hasLevel(dropLevel) {
+		return
+	}
+	master, slave := s.broker("dropping", ownHost), s.broker("dropping", ownHost)
+	slave.ID = 1
+	s.register(ownHost, slave, "a", "b")
+	missing := topicOf(master, "missing")
+	s.must(ownHost, rocketmq.RegisterTopic(missing, master.Broker, 2))
+	master.Topics = []string{topicOf(master, "a"), topicOf(master, "b"), "OFFSET_MOVED_EVENT"}
+	s.must(ownHost, master.Frame())
+	s.must(ownHost, master.Frame())
+	s.await(func() error {
+		if route := s.must(ownHost, rocketmq.RouteOf(missing)); !bytes.Contains(route.Body, []byte(`"perm":4`)) {
+			return fmt.Errorf("%s is still writable: %s", missing, route.Body)
+		}
+		return nil
+	})
 }

@@ -1,0 +1,127 @@
+//go:build system || long
+
+package silence
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"namesrv/internal/rocketmq"
+	"namesrv/systemtest/harness"
+)
+
+// resetLimit is generous, but less than the 180 s for which a stored broker could stay. The simulator checks the deadlines.
+const resetLimit = 2 * time.Minute
+
+// TestReset kills all peers and three real brokers, and starts them again. One broker has lost its store, one has another name,
+// and one has lost its store in controller mode.
+func TestReset(t *testing.T) {
+	harness.NeedJava(t, rocketmq.V550)
+	t.Parallel()
+	for _, peers := range harness.ShortOrLong([]int{3}, []int{1, 3}) {
+		t.Run(fmt.Sprint(peers, " peers"), func(t *testing.T) {
+			harness.ParallelJVMs(t)
+			testReset(t, peers)
+		})
+	}
+}
+
+func testReset(t *testing.T, peers int) {
+	c, err := harness.NewCluster(harness.Binary(t), t.TempDir(), peers)
+	if err != nil {
+		t.Fatal(err)
+	}
+	harness.CleanUp(t, c.Nodes...)
+	harness.StartAll(t, c)
+	n := c.Nodes[0]
+	harness.MustCommand(t, n, "config", "set", "enableControllerInNamesrv=true")
+
+	emptiedDir, controlledDir := t.TempDir(), t.TempDir()
+	brokers := harness.StartBrokers(t,
+		rocketmq.BrokerConfig{Name: "emptied", Dir: emptiedDir, NameServers: c.Clients()},
+		rocketmq.BrokerConfig{Name: "old-name", NameServers: c.Clients()},
+		rocketmq.BrokerConfig{Name: "controlled", Dir: controlledDir, NameServers: c.Clients(),
+			Properties: []string{"enableControllerMode=true", "controllerAddr=" + strings.Join(c.Clients(), ";")}})
+	emptied, controlled := brokers[0], brokers[2]
+	harness.CreateTopic(t, emptied, "orders")
+	harness.Eventually(t, resetLimit, "a peer has stored that it can probe old-name", func() error {
+		stored, err := os.ReadFile(filepath.Join(n.DataDir(), "reachable-brokers.json"))
+		if err == nil && !strings.Contains(string(stored), "old-name") {
+			err = fmt.Errorf("it has stored %s", stored)
+		}
+		return err
+	})
+
+	c.Kill()
+	for _, b := range brokers {
+		b.Kill()
+	}
+	for _, dir := range []string{emptiedDir, controlledDir} {
+		if err := os.RemoveAll(filepath.Join(dir, "store")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	began := time.Now()
+	harness.StartAll(t, c)
+	controlledStart := restartInBackground(t, controlled)
+	if err := <-restartInBackground(t, emptied); err != nil {
+		t.Fatal(err)
+	}
+	harness.StartBroker(t, rocketmq.BrokerConfig{Name: "new-name", NameServers: c.Clients()})
+
+	awaitGone := func(name string, list *rocketmq.Frame) {
+		harness.Eventually(t, resetLimit, name+" is gone", func() error {
+			answer, err := harness.Try(t, n.Client, list)
+			if err != nil {
+				return err
+			}
+			return harness.Lacks(answer.Body, name)
+		})
+		t.Logf("%s was gone %.0f s after the peers were started", name, time.Since(began).Seconds())
+	}
+	awaitGone("orders", rocketmq.AllTopics())
+	awaitGone("old-name", rocketmq.ClusterInfo())
+	if out := harness.MustCommand(t, n, "topic", "restore", "emptied"); out != "created 1 topic on emptied\n" {
+		t.Error(out)
+	}
+	harness.Queues(t, n, "orders")
+
+	harness.Eventually(t, resetLimit, "doctor gives the command and its risk", func() error {
+		_, out, _ := harness.Command(t, n, "doctor")
+		if !strings.Contains(out, "lose all messages that it lacks: namesrv controller clean controlled 1") {
+			return fmt.Errorf("it prints %s", out)
+		}
+		t.Log(out)
+		return nil
+	})
+	select {
+	case err := <-controlledStart:
+		t.Fatalf("the empty broker did not wait for the operator: %v", err)
+	default:
+	}
+	harness.MustCommand(t, n, "controller", "clean", "controlled", "1")
+	if err := <-controlledStart; err != nil {
+		t.Error(err)
+	}
+}
+
+// restartInBackground returns a channel that gets the result once the broker has finished starting.
+func restartInBackground(t *testing.T, b *rocketmq.Broker) <-chan error {
+	ctx, result := harness.Context(t, 3*resetLimit), make(chan error, 1)
+	started := make(chan *rocketmq.Broker, 1)
+	go func() {
+		b, err := b.Restart(ctx)
+		started <- b
+		result <- err
+	}()
+	t.Cleanup(func() {
+		if b := <-started; b != nil {
+			b.Kill()
+		}
+	})
+	return result
+}
