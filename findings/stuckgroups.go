@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// StuckGroup is a controller group that has no route and cannot get a master: none of its in-sync brokers runs, but others do.
+// StuckGroup is a controller group that cannot get a master: none of its in-sync brokers runs, and others wait to start.
 type StuckGroup struct {
 	Name    string
 	Awaited []int64  // IDs of the in-sync brokers

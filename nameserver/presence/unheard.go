@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
 )
@@ -55,8 +54,8 @@ func (e *Expirer) expireUnheard(deadlines *Deadlines, keys []string) {
 	e.scanSoon()
 }
 
-// askUnheard returns the brokers that no member has heard from, not even with a probe. With probes, it also returns those of
-// them that are provably gone. isComplete is false if a member has not answered.
+// askUnheard returns the brokers that no member has heard from. With probes, it also returns those of them that are
+// provably gone. isComplete is false if a member has not answered.
 func askUnheard(ctx context.Context, members Members, keys []string, probes bool) (unheard, absent []string, isComplete bool) {
 	isComplete = true
 	for part := range slices.Chunk(keys, maxProbed) {
@@ -67,12 +66,12 @@ func askUnheard(ctx context.Context, members Members, keys []string, probes bool
 		isComplete = isComplete && len(answers) == len(members.MemberIDs())
 		for i, key := range part {
 			var seen Sighting
-			var responds, isGone bool
+			isGone := false
 			for _, brokers := range answers {
 				seen.add(brokers[i])
-				responds, isGone = responds || brokers[i].Answers, isGone || brokers[i].ProvenGone
+				isGone = isGone || brokers[i].ProvenGone
 			}
-			if seen.Heard || responds {
+			if seen.Heard {
 				continue
 			}
 			unheard = append(unheard, key)
@@ -94,7 +93,7 @@ func (s *Sessions) probeUnheard(ctx context.Context, keys []string, a *peerpb.An
 		}
 		probing.Go(func() {
 			result := s.client.Probe(ctx, brokerOf(key), patientProbeTimeout)
-			b.Answers = result.Outcome == brokerclient.Answered
+			b.Answers = !result.IsAbsent()
 			b.ProvenGone = result.IsAbsent() && s.wasReachable(key)
 		})
 	}

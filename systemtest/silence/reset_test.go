@@ -67,10 +67,8 @@ func testReset(t *testing.T, peers int) {
 	}
 	began := time.Now()
 	harness.StartAll(t, c)
-	controlledStart := restartInBackground(t, controlled)
-	if err := <-restartInBackground(t, emptied); err != nil {
-		t.Fatal(err)
-	}
+	restart(t, emptied)
+	controlled = restart(t, controlled)
 	harness.StartBroker(t, rocketmq.BrokerConfig{Name: "new-name", NameServers: c.Clients()})
 
 	awaitGone := func(name string, list *rocketmq.Frame) {
@@ -81,7 +79,7 @@ func testReset(t *testing.T, peers int) {
 			}
 			return harness.Lacks(answer.Body, name)
 		})
-		t.Logf("%s was gone %.0f s after the peers were started", name, time.Since(began).Seconds())
+		t.Logf("%s was gone at most %.0f s after the peers were started", name, time.Since(began).Seconds())
 	}
 	awaitGone("orders", rocketmq.AllTopics())
 	awaitGone("old-name", rocketmq.ClusterInfo())
@@ -95,33 +93,21 @@ func testReset(t *testing.T, peers int) {
 		if !strings.Contains(out, "lose all messages that it lacks: namesrv controller clean controlled 1") {
 			return fmt.Errorf("it prints %s", out)
 		}
-		t.Log(out)
 		return nil
 	})
-	select {
-	case err := <-controlledStart:
-		t.Fatalf("the empty broker did not wait for the operator: %v", err)
-	default:
-	}
+	awaitGone("controlled", rocketmq.ClusterInfo()) // an empty broker is never elected automatically
 	harness.MustCommand(t, n, "controller", "clean", "controlled", "1")
-	if err := <-controlledStart; err != nil {
+	if err := controlled.AwaitRegistered(harness.Context(t, resetLimit), c.Clients()...); err != nil {
 		t.Error(err)
 	}
 }
 
-// restartInBackground returns a channel that gets the result once the broker has finished starting.
-func restartInBackground(t *testing.T, b *rocketmq.Broker) <-chan error {
-	ctx, result := harness.Context(t, 3*resetLimit), make(chan error, 1)
-	started := make(chan *rocketmq.Broker, 1)
-	go func() {
-		b, err := b.Restart(ctx)
-		started <- b
-		result <- err
-	}()
-	t.Cleanup(func() {
-		if b := <-started; b != nil {
-			b.Kill()
-		}
-	})
-	return result
+func restart(t *testing.T, b *rocketmq.Broker) *rocketmq.Broker {
+	t.Helper()
+	b, err := b.Restart(harness.Context(t, resetLimit))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(b.Kill)
+	return b
 }
