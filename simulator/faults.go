@@ -133,7 +133,17 @@ func Narrow(a, b string) Step {
 
 // SlowDNS lets each lookup take 5 s, as when the first server in resolv.conf drops all queries.
 func SlowDNS() Step {
-	return step("SlowDNS", func(w *world) func() { return w.fault(w.net.Resolve(network.Resolver{Delay: 5 * time.Second})) })
+	return step("SlowDNS", func(w *world) func() { return w.breakDNS(network.Resolver{Delay: 5 * time.Second}) })
+}
+
+// breakDNS counts a fault until the result is called and the lookups that began before that have ended.
+func (w *world) breakDNS(resolver network.Resolver) func() {
+	heal, end := w.net.Resolve(resolver), w.fault(func() {})
+	return func() {
+		heal()
+		w.sleep(w.ctx, resolver.Delay)
+		end()
+	}
 }
 
 // NoDNS lets each lookup fail after 10 s.
@@ -142,8 +152,8 @@ func NoDNS() Step {
 		if w.withoutDNS++; w.withoutDNS == 1 {
 			w.lostDNS = time.Now()
 		}
-		heal := w.net.Resolve(network.Resolver{Delay: 10 * time.Second, Fails: true})
-		return w.fault(func() { w.withoutDNS--; heal() })
+		heal := w.breakDNS(network.Resolver{Delay: 10 * time.Second, Fails: true})
+		return func() { heal(); w.withoutDNS-- }
 	})
 }
 
