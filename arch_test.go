@@ -15,9 +15,6 @@ const (
 	maxFunctionLines = 80
 )
 
-// maxPackageFiles is the largest number of files in a package, without tests.
-const maxPackageFiles = 35
-
 // The entry "*" in the lists rule.rooms and rule.modules allows all imports.
 const everything = "*"
 

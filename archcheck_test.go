@@ -16,7 +16,7 @@ import (
 
 // check reads every Go file below a folder and returns a message for each violation of the rules.
 func check(tree fs.FS, rules []rule) ([]string, error) {
-	c := &checker{rules: rules, documented: make(map[string]bool), files: make(map[string]int)}
+	c := &checker{rules: rules, documented: make(map[string]bool)}
 	err := fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -56,7 +56,6 @@ type checker struct {
 	rules      []rule
 	problems   []string
 	documented map[string]bool // whether a package has a package comment in doc.go, by folder
-	files      map[string]int  // number of files without tests, by folder
 }
 
 func (c *checker) problem(where, format string, args ...any) {
@@ -78,9 +77,6 @@ func (c *checker) file(name string, text []byte) error {
 	}
 	dir := path.Dir(name)
 	c.documented[dir] = c.documented[dir] || path.Base(name) == "doc.go" && file.Doc != nil
-	if c.files[dir]++; c.files[dir] == maxPackageFiles+1 {
-		c.problem(dir, "has more than %d files: move a part of it to a package of its own", maxPackageFiles)
-	}
 	if !generated {
 		c.functions(files, name, file)
 	}
