@@ -17,7 +17,8 @@ func late(t *testing.T, command []byte, since uint64) Late {
 	return l
 }
 
-// TestWhatOvertakesARegistration covers log entries of level 5. It promises the same verdict with an empty history, and after a snapshot.
+// TestWhatOvertakesARegistration covers log entries of level 5. It promises the same verdict with an empty history,
+// and after a snapshot.
 func TestWhatOvertakesARegistration(t *testing.T) {
 	deleteOthers := func(w *world, count int) {
 		for i := range count {

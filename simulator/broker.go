@@ -231,8 +231,8 @@ func (r *brokerRun) askAll(limit time.Duration, f *rocketmq.Frame, each func(rep
 
 func (r *brokerRun) registration() rocketmq.Registration {
 	g := r.group
-	reg := rocketmq.Registration{Cluster: cluster, Broker: g.name, Addr: r.addr, ID: r.role, Topics: slices.Concat(g.topics, builtInTopics),
-		Counter: g.version, LaterMS: g.store*1000 + g.version, Epoch: r.epoch}
+	reg := rocketmq.Registration{Cluster: cluster, Broker: g.name, Addr: r.addr, ID: r.role,
+		Topics: slices.Concat(g.topics, builtInTopics), Counter: g.version, LaterMS: g.store*1000 + g.version, Epoch: r.epoch}
 	if g.Mode == Acting {
 		reg.TimeoutMS = g.timeout().Milliseconds()
 		reg.Topics = append(reg.Topics, syncPrefix+g.name)

@@ -63,7 +63,8 @@ func (w *world) checkInSync(r *brokerRun) {
 func (w *world) checkStaleMaster(stale *brokerRun, p *peer) {
 	g, master := stale.group, stale.group.master()
 	answer := p.client.call(p, rocketmq.RouteOf(sharedTopic))
-	if !answer.isOK() || answer.isAlone() || master == nil || master != g.master() || master.addr == stale.addr || !w.setBack.IsZero() {
+	hasSuccessor := master != nil && master == g.master() && master.addr != stale.addr
+	if !answer.isOK() || answer.isAlone() || !hasSuccessor || !w.setBack.IsZero() {
 		return
 	}
 	r := route{answer, sharedTopic, w.parseRoute(answer.Body)}

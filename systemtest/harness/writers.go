@@ -106,7 +106,8 @@ type brokerWriter struct {
 func (w *brokerWriter) write(ctx context.Context, p *Pool, turn int) {
 	name := fmt.Sprintf("writer-%d-%d", w.id, w.failures)
 	r := rocketmq.Registration{Cluster: "writers", Broker: name, Addr: fmt.Sprintf("239.8.%d.%d:%d", w.failures%256, w.id+1, 10911+w.failures/256),
-		Topics: []string{name, name + "-more"}, Queues: turn + 1, Counter: int64(turn + 1)}
+		Topics: []string{name, name + "-more"}, Queues: turn + 1, Counter: int64(turn + 1),
+		TimeoutMS: 600_000} // a stopped writer is silent, and its broker must outlast the checks
 	if rocketmq.ErrorOf(p.Call(ctx, w.addr(w.id+turn), r.Frame())) != nil {
 		w.failures++ // the failed registration may still take effect after a later one, so continue with another broker
 		return
