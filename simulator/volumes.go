@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"maps"
+	"math"
 	"net/http"
 	"slices"
 	"time"
@@ -104,6 +105,7 @@ func Restore() Step {
 		defer w.fault(func() {})()
 		w.restores++
 		w.loseTablesAfter(b.moment)
+		w.lostUpTo = math.MaxInt    // the restore also replaces what is written until it commits
 		w.sleep(w.ctx, 2*callLimit) // queries that are under way expect the present tables
 		for isDone := false; !isDone && w.ctx.Err() == nil; w.sleep(w.ctx, time.Second) {
 			_, isDone = w.someone().http(http.MethodPut, "/v1/snapshot?force=true", b.content)
