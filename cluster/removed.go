@@ -88,11 +88,11 @@ func (n *Node) isRemoved() bool {
 // that no longer contains this member.
 func (n *Node) endRemoved(index uint64) {
 	close(n.alone.removed)
+	n.cfg.Removed() // before the disk write, during which clients would get only errors
 	if err := n.dir.ChangeIdentity(func(id *disk.Identity) { id.Removed = true }); err != nil {
 		n.log.Error("write down that this peer was removed", "error", err)
 	}
 	n.log.Warn("removed from the cluster: this peer stops", "member", n.MemberID(), "index", index)
-	n.cfg.Removed()
 	if sleep(n.ctx, goAwayTime) {
 		n.stopWithError(removedError(n.dir.Identity(), n.cfg.DataDir))
 	}

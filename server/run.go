@@ -100,12 +100,13 @@ func (p *runningPeer) run(ctx context.Context) error {
 	// Stop reporting closed broker connections to the leader. This peer is about to close its broker connections
 	// itself, and the leader could otherwise consider these brokers dead, although they still run.
 	cancel()
-	tasks.Wait()
 	if errors.Is(err, ErrRemoved) {
-		p.disconnectClients()
+		p.disconnectClients() // at once, because this peer can only refuse their requests
+		tasks.Wait()
 		<-p.failed.Done()
 		return nil
 	}
+	tasks.Wait()
 
 	// Close the client port for new connections first, so that clients choose another peer.
 	// Transfer leadership before this peer stops answering.
