@@ -53,6 +53,11 @@ func TestOldNameLeavesTheRoutes(t *testing.T) {
 	}
 }
 
+func TestNewReplicaDoesNotKeepAnOldName(t *testing.T) {
+	layout := Layout{Voters: 3, Replicas: 1, Groups: []Group{{}, {Slaves: 1, Firewalled: true}}}
+	checked(t, playUntil(t, 180, layout, Rename("b", true).At(70).For(16), Replace("n3").At(70.1)), dropsLost)
+}
+
 // TestSlowBrokerOutlastsARestart has a broker that no probe reaches, with the longest registration interval.
 func TestSlowBrokerOutlastsARestart(t *testing.T) {
 	playStory(t, threePeers, 40, func(s story) {

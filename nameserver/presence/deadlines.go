@@ -156,6 +156,11 @@ func (d *Deadlines) Renew(keys []string) (refused []string) {
 	return refused
 }
 
+// Prolong gives brokers at least one more timeout. Unlike Renew, it does not count as a request of theirs.
+func (d *Deadlines) Prolong(keys []string) {
+	d.update(func(e *entry, now time.Duration) { e.deadline = max(e.deadline, now+e.timeout) }, keys...)
+}
+
 // Disconnected must be called when a peer has reported that the given brokers have closed their last connection to it.
 // These brokers can still be connected to other peers.
 func (d *Deadlines) Disconnected(keys []string) { d.update((*entry).disconnect, keys...) }

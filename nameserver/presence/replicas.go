@@ -77,7 +77,7 @@ func (e *Expirer) Heard(keys []string) {
 // leader no longer asks a demoted voter about the requests that it has received, and the voter has not reported them.
 func (e *Expirer) awaitNewReplicas(before, now []string) []string {
 	if slices.ContainsFunc(now, func(id string) bool { return !slices.Contains(before, id) }) {
-		e.Heard(keysOf(e.tables.State()))
+		e.Deadlines().Prolong(keysOf(e.tables.State()))
 	}
 	return now
 }

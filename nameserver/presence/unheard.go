@@ -26,12 +26,15 @@ const (
 
 // dropUnheard returns when each broker with a guessed deadline has been heard or is due for removal.
 func (e *Expirer) dropUnheard(ctx context.Context, members Members, deadlines *Deadlines) {
-	keys, wasProbed := keysOf(e.tables.State()), false
+	keys, asked, wasProbed := keysOf(e.tables.State()), members.MemberIDs(), false
 	for since := e.clock.Now(); len(keys) > 0; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(unheardPoll):
+		}
+		if now := members.MemberIDs(); !slices.Equal(now, asked) { // a member that has left may have heard a broker
+			asked, since = now, e.clock.Now()
 		}
 		waited := e.clock.Now() - since
 		probes := waited >= probeUnheardAfter && !wasProbed
