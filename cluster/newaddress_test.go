@@ -128,8 +128,13 @@ func TestMemberAtANewAddressIsOneChange(t *testing.T) {
 	cfg, tn := testConfig(t, moved.cfg.NodeID, listen(t))
 	cfg.DataDir = moved.cfg.DataDir
 	moved = open(t, cfg, tn)
-	if res := join(t, rest[1], moved, false); res.Outcome != membership.OutcomeMoved || res.Member != member {
+	res := join(t, rest[1], moved, false)
+	leaderWasFirst := res.Outcome == membership.OutcomeMember // the leader also stores new addresses by itself
+	if res.Outcome != membership.OutcomeMoved && !leaderWasFirst || res.Member != member {
 		t.Errorf("%+v", res)
+	}
+	if s, _ := leader.members().Find(member); string(s.Address) != cfg.Advertise {
+		t.Errorf("the configuration has the address %s, want %s", s.Address, cfg.Advertise)
 	}
 	wantVoters(t, leader, leader, rest[1], moved)
 	if _, err := moved.ReadIndex(soon(t)); err != nil {
