@@ -59,18 +59,14 @@ func TestRollingUpgrade(t *testing.T) {
 		propose(t, nodes[i], fmt.Sprint("old ", i)) // commands that all binaries know still work
 		nodes[i].Close()
 		nodes[i] = reopenKnowing(t, nodes[i], 2)
-		if _, err := nodes[i].ReadIndex(soon(t)); err != nil {
-			t.Fatal(err)
-		}
+		catchUp(t, nodes[i])
 	}
 	awaitLevel(t, 2, nodes...)
 	for _, n := range nodes {
 		propose(t, n, "level 2: from "+n.cfg.NodeID)
 	}
 	for _, n := range nodes {
-		if _, err := n.ReadIndex(soon(t)); err != nil {
-			t.Error(err)
-		}
+		catchUp(t, n)
 		if !slices.Contains(n.machine.All(), "level 2: from n3") {
 			t.Errorf("%s applied %q", n.cfg.NodeID, n.machine.All())
 		}
@@ -210,6 +206,7 @@ func TestDowngradedPeerIsKeptOut(t *testing.T) {
 	}
 	last.Close()
 	last = reopenKnowing(t, last, 3)
+	catchUp(t, last)
 	if _, err := last.ReadIndex(soon(t)); err != nil || !slices.Contains(last.machine.All(), "level 3: without it") {
 		t.Errorf("%v, %q", err, last.machine.All())
 	}

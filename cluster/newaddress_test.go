@@ -67,9 +67,7 @@ func TestAllPeersComeBackWithNewAddresses(t *testing.T) {
 	propose(t, back[0], "after")
 	wantAddresses(t, back...)
 	for _, n := range back {
-		if _, err := n.ReadIndex(soon(t)); err != nil {
-			t.Error(err)
-		}
+		catchUp(t, n)
 		if got := n.machine.All(); !slices.Equal(got, []string{"init", "before", "after"}) {
 			t.Errorf("%s has %v", n.cfg.NodeID, got)
 		}
@@ -137,9 +135,7 @@ func TestMemberAtANewAddressIsOneChange(t *testing.T) {
 		t.Errorf("the configuration has the address %s, want %s", s.Address, cfg.Advertise)
 	}
 	wantVoters(t, leader, leader, rest[1], moved)
-	if _, err := moved.ReadIndex(soon(t)); err != nil {
-		t.Error(err)
-	}
+	catchUp(t, moved)
 }
 
 // TestCopyThatCameFirst promises that two processes cannot run as the same member. A copy of a stopped member's data

@@ -22,9 +22,7 @@ func TestSingleKeepsWhatItAcknowledged(t *testing.T) {
 		t.Fatal(err)
 	}
 	n = reopen(t, n)
-	if _, err := n.ReadIndex(soon(t)); err != nil {
-		t.Fatal(err)
-	}
+	catchUp(t, n)
 	if diff := cmp.Diff([]string{"init", "a"}, n.machine.All()); diff != "" {
 		t.Error(diff)
 	}
@@ -104,9 +102,7 @@ func TestLeaderLostAndFollowerBack(t *testing.T) {
 	propose(t, rest[0], "without")
 	propose(t, rest[1], "without too")
 	back := reopen(t, leader)
-	if _, err := back.ReadIndex(soon(t)); err != nil {
-		t.Fatal(err)
-	}
+	catchUp(t, back)
 	want := []string{"init", "before", "without", "without too"}
 	if diff := cmp.Diff(want, back.machine.All()); diff != "" {
 		t.Error(diff)

@@ -89,9 +89,7 @@ func stopAndReopen(t *testing.T, n *testNode, others []*testNode, log *loudLog) 
 	cfg.Listener, cfg.Logger = l, loudLogger(log, cfg.NodeID)
 	cfg.Machine, cfg.Renewer, cfg.Fatal = tn.machine, tn.renewer, func(err error) { tn.fatal <- err }
 	tn = open(t, cfg, tn)
-	if _, err := tn.ReadIndex(soon(t)); err != nil {
-		t.Fatal(err)
-	}
+	catchUp(t, tn)
 	eventually(t, "it is reached again", func() bool { return isReachable(leader, tn) })
 	return tn
 }

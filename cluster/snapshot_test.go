@@ -21,9 +21,7 @@ func TestSnapshotCarriesEverything(t *testing.T) {
 	n.Close()
 	n = reopen(t, n)
 	waitFormed(t, n)
-	if _, err := n.ReadIndex(soon(t)); err != nil {
-		t.Fatal(err)
-	}
+	catchUp(t, n)
 	if diff := cmp.Diff(want, n.machine.All()); diff != "" {
 		t.Error(diff)
 	}

@@ -197,6 +197,16 @@ func soon(t *testing.T) context.Context {
 	return ctx
 }
 
+// catchUp waits until a node is up to date. A single read is not enough after a restart: it fails if the election takes
+// longer than the node waits for a leader, which happens on a busy machine.
+func catchUp(t *testing.T, n *testNode) {
+	t.Helper()
+	eventually(t, n.cfg.NodeID+" is up to date", func() bool {
+		_, err := n.ReadIndex(soon(t))
+		return err == nil
+	})
+}
+
 // propose writes a command. A node that has been without a leader for a while refuses commands at once, also in the
 // moment between an election and its first contact with the winner. Therefore propose waits for this contact.
 func propose(t *testing.T, n *testNode, c string) {
