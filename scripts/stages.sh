@@ -114,13 +114,13 @@ system_tests() {
   NAMESRV_SYSTEMTEST=$is_complete go test -count=1 -p 1 -parallel 64 -timeout 60m "$@"
 }
 
-# scenario_packages mostly wait and have no tight timeouts, so several can run at once.
+# scenario_packages mostly wait and have no tight timeouts, so two can run at once. With three, JVMs starve.
 scenario_packages() {
   printf './systemtest/%s\n' access addresses alone conversion hosts interfaces manual page releases replicas silence views
 }
 
 # shellcheck disable=SC2046 # one word per package
-scenario_tests() { system_tests -tags system -p 3 $(scenario_packages); }
+scenario_tests() { system_tests -tags system -p 2 $(scenario_packages); }
 
 # fault_tests runs all other system tests, one package at a time, because they load the machine or measure times.
 fault_tests() {
