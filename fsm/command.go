@@ -39,6 +39,9 @@ func EncodeRegister(r *Registration) []byte {
 	if r.Declared != "" {
 		version = ViewsLevel
 	}
+	if m.SkippedTo != nil {
+		version = SkipLevel
+	}
 	if proto.Size(m) < deflateFrom {
 		return marshal(&fsmpb.Command{Version: version, Kind: &fsmpb.Command_Register{Register: m}})
 	}

@@ -38,6 +38,9 @@ func storeRegistration(r *Registration) *fsmpb.Register {
 		Compared:      r.Compared,
 		AtAddr:        r.AtAddr,
 	}
+	if r.Skipped != (Skipped{}) {
+		m.SkippedFrom, m.SkippedTo = storeDataVersion(r.Skipped.Stored), storeDataVersion(r.Skipped.Latest)
+	}
 	m.Topics, m.SharedPrefixes = cutPrefixes(r.Topics)
 	for i := range r.Topics {
 		appendRow(m.Queues, settingsOf(&r.Topics[i]))
@@ -60,6 +63,7 @@ func loadRegistration(m *fsmpb.Register) (*Registration, error) {
 		Zone:          m.Zone,
 		Declared:      views.Declarations(m.Declared),
 		DataVersion:   loadDataVersion(m.DataVersion),
+		Skipped:       Skipped{Stored: loadDataVersion(m.SkippedFrom), Latest: loadDataVersion(m.SkippedTo)},
 		HasTable:      m.HasTable,
 		Filters:       m.Filters,
 		HasFilters:    m.HasFilters,

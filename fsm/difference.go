@@ -35,7 +35,7 @@ func (s *State) NeedsAllTopics(r *Registration) bool {
 		return true
 	}
 	_, hasLost := s.lost.Get(r.Broker)
-	mayHaveLostTopics := hasLost || r.DataVersion.Counter < known.DataVersion.Counter
+	mayHaveLostTopics := hasLost || r.hasLowerCounterThan(known)
 	changesRole := known.ID != r.ID || s.Broker(r.Broker).Acting != (r.Acting == ActingTrue)
 	return mayHaveLostTopics || changesRole || s.undoesOtherHost(r, known)
 }

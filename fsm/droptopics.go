@@ -32,17 +32,21 @@ func (s *State) NeedsDrop(broker, topic string) bool {
 	if g == nil || t == nil {
 		return false
 	}
-	if !g.hasSlave() {
+	if !s.leavesToSlaves(g) {
 		return t.names(broker)
 	}
 	e, _ := t.entryOf(broker, 0)
 	return e != nil && (e.Declared != QueueSettings{} || e.Settings.Perm&permWrite != 0)
 }
 
-func (g *BrokerGroup) hasSlave() bool { return len(g.Addrs) > 1 }
+// leavesToSlaves reports whether the topics that a master no longer has stay readable.
+func (s *State) leavesToSlaves(g *BrokerGroup) bool {
+	return len(g.Addrs) > 1 && !s.options.DeleteTopicWithBrokerRegistration
+}
 
 // EncodeDrop returns the command that removes the routes of topics, and remembers the topics as lost. While the group has a
-// slave, which may still have their messages, the topics only become read-only. The command needs [DropLevel].
+// slave, which may still have their messages, the topics only become read-only. With deleteTopicWithBrokerRegistration,
+// they count as deleted on purpose, and are just removed. The command needs [DropLevel].
 func EncodeDrop(d Drop) []byte {
 	m := &fsmpb.DropTopics{Key: d.Key, DataVersion: storeDataVersion(d.Version), Topics: d.Topics}
 	return marshal(&fsmpb.Command{Version: DropLevel, Kind: &fsmpb.Command_DropTopics{DropTopics: m}})
@@ -64,8 +68,10 @@ func (c dropCommand) apply(s *State, _ uint64) (*State, Result) {
 		return s, Result{Code: protocol.Success}
 	}
 	d, g := s.edit(), s.Broker(master.Broker)
-	d.lose(g, slices.Values(c.Topics))
-	if g.hasSlave() {
+	if !s.options.DeleteTopicWithBrokerRegistration {
+		d.lose(g, slices.Values(c.Topics))
+	}
+	if s.leavesToSlaves(g) {
 		d.leaveToSlaves(g.Name, c.Topics)
 	} else {
 		d.removeRoutes(g.Name, c.Topics)

@@ -15,6 +15,9 @@ const (
 	// their routes, a topic that is registered singly is no longer lost, and a journaled registration survives deletions.
 	DropLevel = 6
 
+	// SkipLevel is the version of a registration with the field Skipped.
+	SkipLevel = 6
+
 	// JournalLevel is the version of the command that [EncodeJournal] returns, and of the deletions and restores that overtake it.
 	JournalLevel = 5
 

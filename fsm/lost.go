@@ -201,7 +201,7 @@ func (d *draft) limitLost() {
 // the master was not registered before, or the counter of its DataVersion has decreased, because the broker has lost
 // its files. The first registration after a restart contains all topics that the broker still has.
 func (g *registering) masterRestarted() bool {
-	return g.before != nil && g.r.ID == masterID && (g.known == nil || g.r.DataVersion.Counter < g.known.DataVersion.Counter)
+	return g.before != nil && g.r.ID == masterID && (g.known == nil || g.r.hasLowerCounterThan(g.known))
 }
 
 // findLost updates the lost topics of the broker group. If the master has restarted, all topics first count as lost.

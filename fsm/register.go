@@ -47,7 +47,8 @@ type Registration struct {
 	Declared      views.Declarations // needs ViewsLevel
 
 	DataVersion protocol.DataVersion
-	HasTable    bool // the request contains the broker's topics; if not, Topics and Mappings are ignored
+	Skipped     Skipped // needs SkipLevel
+	HasTable    bool    // the request contains the broker's topics; if not, Topics and Mappings are ignored
 	Topics      []protocol.TopicConfig
 	Mappings    []protocol.QueueMapping
 	Filters     []string

@@ -34,7 +34,8 @@ func (g *registering) suppliesTopics() bool {
 // A broker can send parts of its topic table in several registrations with the same DataVersion. Therefore new settings
 // of a topic are stored even if the DataVersion is the same as before.
 func (g *registering) registerTopics() {
-	isNew := g.holder == "" || g.known == nil || g.known.DataVersion != g.r.DataVersion
+	isFirst := g.holder == "" || g.known == nil
+	isNew := isFirst || g.r.Skipped.VersionOf(g.known) != g.r.DataVersion
 	if g.r.Level1 {
 		g.registerTopicsAtLevel1(isNew)
 		return
@@ -42,7 +43,7 @@ func (g *registering) registerTopics() {
 	g.forgetForeign()
 	keepsSettings := g.keepsConverted(isNew)
 	if g.s.options.DeleteTopicWithBrokerRegistration {
-		g.dropDeleted(isNew, nil)
+		g.dropDeleted(isFirst || g.known.DataVersion != g.r.DataVersion, nil) // it has not seen skipped parts
 	}
 	g.putTopics(isNew, keepsSettings)
 	if g.r.ID >= masterID {

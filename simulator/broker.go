@@ -22,6 +22,7 @@ const (
 	registerPeriod = 30 * time.Second
 	registerLimit  = 24 * time.Second
 	bootTime       = 3 * time.Second
+	partSize       = 3 // splitRegistrationSize
 )
 
 // builtInTopics are some of the topics that every broker creates by itself.
@@ -66,6 +67,7 @@ type brokerRun struct {
 	chosen      int           // index of the peer that gets the requests for any name server
 	registering chan struct{} // Java sends one registration at a time
 	threads     threadPool
+	partsSent   int64  // each advances the data version, which the broker does not store
 	copiesFrom  string // address of the master in the first answer to the last registration
 	replica
 	brokerTruth
@@ -233,6 +235,10 @@ func (r *brokerRun) registration() rocketmq.Registration {
 	g := r.group
 	reg := rocketmq.Registration{Cluster: cluster, Broker: g.name, Addr: r.addr, ID: r.role,
 		Topics: slices.Concat(g.topics, builtInTopics), Counter: g.version, LaterMS: g.store*1000 + g.version, Epoch: r.epoch}
+	if g.Splits {
+		reg.Topics = slices.Concat(builtInTopics[:1], g.topics, builtInTopics[1:]) // no part has all built-in topics
+		reg.Counter, reg.LaterMS = g.version+r.partsSent, time.Since(r.w.began).Milliseconds()
+	}
 	if g.Mode == Acting {
 		reg.TimeoutMS = g.timeout().Milliseconds()
 		reg.Topics = append(reg.Topics, syncPrefix+g.name)
@@ -246,23 +252,52 @@ func (r *brokerRun) frameOf(reg rocketmq.Registration) *rocketmq.Frame {
 	return f
 }
 
-// register sends the whole table of topics. A slave uses the first successful answer.
+// register sends the whole table of topics.
 func (r *brokerRun) register() {
 	r.w.inTurn(r.registering, func() {
 		if !r.runs() || !r.isOnline {
 			return
 		}
-		reg := r.registration()
-		var first *rocketmq.Frame
-		r.askAll(registerLimit, r.frameOf(reg), func(answer reply) {
-			if r.registered(reg, answer); first == nil && answer.isOK() {
-				first = answer.Frame
-			}
-		})
-		if first != nil && first.Fields["masterAddr"] != "" {
-			r.copiesFrom = first.Fields["masterAddr"]
+		if reg := r.registration(); r.group.Splits {
+			r.registerInParts(reg)
+		} else {
+			r.sendRegistration(reg, func(answer reply) { r.registered(reg, answer) })
 		}
 	})
+}
+
+// registerInParts sends each part to all peers, and waits for them before it sends the next.
+func (r *brokerRun) registerInParts(whole rocketmq.Registration) {
+	accepted := make(map[*conn][]string) // topics by connection
+	for topics := range slices.Chunk(whole.Topics, partSize) {
+		if !r.runs() || !r.isOnline {
+			return
+		}
+		r.partsSent++
+		part := r.registration()
+		part.Topics = topics
+		r.sendRegistration(part, func(answer reply) {
+			soFar := part
+			if c := r.conns[answer.from]; c != nil && answer.Frame != nil {
+				accepted[c] = slices.Concat(accepted[c], topics)
+				soFar.Topics = accepted[c]
+			}
+			r.registered(soFar, answer)
+		})
+	}
+}
+
+// sendRegistration sends a registration to all peers. A slave uses the first successful response.
+func (r *brokerRun) sendRegistration(reg rocketmq.Registration, each func(reply)) {
+	var first *rocketmq.Frame
+	r.askAll(registerLimit, r.frameOf(reg), func(answer reply) {
+		if each(answer); first == nil && answer.isOK() {
+			first = answer.Frame
+		}
+	})
+	if first != nil && first.Fields["masterAddr"] != "" {
+		r.copiesFrom = first.Fields["masterAddr"]
+	}
 }
 
 // createTopic adds a topic, and registers only this one.

@@ -84,6 +84,7 @@ func (d *dice) layout() Layout {
 	for left := pick(d.Rand, []int{8, 8, 8, 8, 14}); left > 0; {
 		g := Group{Mode: pick(d.Rand, modes), Slaves: d.IntN(2), ChecksKeys: d.oneIn(4), Uses217: d.oneIn(3)}
 		g.Firewalled = hasFirewall && !d.oneIn(4)
+		g.Splits = d.oneIn(5)
 		g.Uses904 = g.Mode == Acting && d.oneIn(3)
 		g.HasOldACL = g.Mode == Plain && d.oneIn(6)
 		if g.Mode == Plain && d.oneIn(8) {

@@ -28,6 +28,7 @@ type Group struct {
 	Knows      string // the only peer that the brokers know; "" means all
 	ChecksKeys bool   // the brokers refuse requests without a signature
 	Uses217    bool   // enableSingleTopicRegister
+	Splits     bool   // enableSplitRegistration, with a new data version for each part as in RocketMQ 5.5.1
 	Uses904    bool   // compatibleWithOldNameSrv=false, for the mode Acting
 	HasOldACL  bool   // the brokers reject every request with code 1, like ACL 1.0 with an unknown key
 	Firewalled bool   // other hosts cannot connect to the brokers

@@ -1000,6 +1000,8 @@ type Register struct {
 	AtAddr         bool                   `protobuf:"varint,19,opt,name=at_addr,json=atAddr" json:"at_addr,omitempty"`                        // see fsm.Registration
 	SharedPrefixes []byte                 `protobuf:"bytes,20,opt,name=shared_prefixes,json=sharedPrefixes" json:"shared_prefixes,omitempty"` // for each topic, how many bytes of its name are taken from the start of the name before it
 	Declared       string                 `protobuf:"bytes,21,opt,name=declared" json:"declared,omitempty"`                                   // see views.Declarations; needs version 3
+	SkippedFrom    *DataVersion           `protobuf:"bytes,22,opt,name=skipped_from,json=skippedFrom" json:"skipped_from,omitempty"`          // see fsm.Skipped; both need version 6
+	SkippedTo      *DataVersion           `protobuf:"bytes,23,opt,name=skipped_to,json=skippedTo" json:"skipped_to,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1172,6 +1174,20 @@ func (x *Register) GetDeclared() string {
 		return x.Declared
 	}
 	return ""
+}
+
+func (x *Register) GetSkippedFrom() *DataVersion {
+	if x != nil {
+		return x.SkippedFrom
+	}
+	return nil
+}
+
+func (x *Register) GetSkippedTo() *DataVersion {
+	if x != nil {
+		return x.SkippedTo
+	}
+	return nil
 }
 
 type Remove struct {
@@ -4285,7 +4301,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05epoch\x18\x05 \x01(\x12R\x05epoch\x12\x14\n" +
 	"\x05dirty\x18\x06 \x01(\bR\x05dirty\x12\x14\n" +
 	"\x05logic\x18\a \x03(\x11R\x05logic\x12\x12\n" +
-	"\x04phys\x18\b \x03(\x11R\x04phys\"\x8e\x05\n" +
+	"\x04phys\x18\b \x03(\x11R\x04phys\"\x84\x06\n" +
 	"\bRegister\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x12\n" +
 	"\x04addr\x18\x02 \x01(\tR\x04addr\x12\x18\n" +
@@ -4308,7 +4324,10 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\bcompared\x18\x12 \x01(\x04R\bcompared\x12\x17\n" +
 	"\aat_addr\x18\x13 \x01(\bR\x06atAddr\x12'\n" +
 	"\x0fshared_prefixes\x18\x14 \x01(\fR\x0esharedPrefixes\x12\x1a\n" +
-	"\bdeclared\x18\x15 \x01(\tR\bdeclared\"N\n" +
+	"\bdeclared\x18\x15 \x01(\tR\bdeclared\x12;\n" +
+	"\fskipped_from\x18\x16 \x01(\v2\x18.namesrv.fsm.DataVersionR\vskippedFrom\x127\n" +
+	"\n" +
+	"skipped_to\x18\x17 \x01(\v2\x18.namesrv.fsm.DataVersionR\tskippedTo\"N\n" +
 	"\x06Remove\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\tR\x04keys\x12\x1e\n" +
 	"\n" +
@@ -4659,44 +4678,46 @@ var file_fsmpb_fsm_proto_depIdxs = []int32{
 	7,  // 23: namesrv.fsm.Register.data_version:type_name -> namesrv.fsm.DataVersion
 	8,  // 24: namesrv.fsm.Register.queues:type_name -> namesrv.fsm.Queues
 	9,  // 25: namesrv.fsm.Register.mappings:type_name -> namesrv.fsm.Mapping
-	8,  // 26: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
-	19, // 27: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
-	18, // 28: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
-	20, // 29: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
-	23, // 30: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
-	23, // 31: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
-	7,  // 32: namesrv.fsm.DropTopics.data_version:type_name -> namesrv.fsm.DataVersion
-	31, // 33: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
-	32, // 34: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
-	33, // 35: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
-	34, // 36: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
-	35, // 37: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
-	34, // 38: namesrv.fsm.ReplicaChange.plan:type_name -> namesrv.fsm.Elect
-	29, // 39: namesrv.fsm.ReplicaChange.follow:type_name -> namesrv.fsm.Follow
-	30, // 40: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
-	39, // 41: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
-	41, // 42: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
-	42, // 43: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
-	43, // 44: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
-	19, // 45: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
-	44, // 46: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
-	45, // 47: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
-	46, // 48: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
-	18, // 49: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
-	23, // 50: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
-	40, // 51: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
-	7,  // 52: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
-	8,  // 53: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
-	9,  // 54: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
-	8,  // 55: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
-	8,  // 56: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
-	3,  // 57: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
-	30, // 58: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
-	59, // [59:59] is the sub-list for method output_type
-	59, // [59:59] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	7,  // 26: namesrv.fsm.Register.skipped_from:type_name -> namesrv.fsm.DataVersion
+	7,  // 27: namesrv.fsm.Register.skipped_to:type_name -> namesrv.fsm.DataVersion
+	8,  // 28: namesrv.fsm.RegisterTopic.queues:type_name -> namesrv.fsm.Queues
+	19, // 29: namesrv.fsm.Namespace.pairs:type_name -> namesrv.fsm.Pair
+	18, // 30: namesrv.fsm.Init.options:type_name -> namesrv.fsm.Options
+	20, // 31: namesrv.fsm.Init.kv:type_name -> namesrv.fsm.Namespace
+	23, // 32: namesrv.fsm.Init.views:type_name -> namesrv.fsm.ViewEntry
+	23, // 33: namesrv.fsm.ChangeViews.entries:type_name -> namesrv.fsm.ViewEntry
+	7,  // 34: namesrv.fsm.DropTopics.data_version:type_name -> namesrv.fsm.DataVersion
+	31, // 35: namesrv.fsm.ReplicaChange.claim:type_name -> namesrv.fsm.Claim
+	32, // 36: namesrv.fsm.ReplicaChange.join:type_name -> namesrv.fsm.Join
+	33, // 37: namesrv.fsm.ReplicaChange.sync:type_name -> namesrv.fsm.Sync
+	34, // 38: namesrv.fsm.ReplicaChange.elect:type_name -> namesrv.fsm.Elect
+	35, // 39: namesrv.fsm.ReplicaChange.clean:type_name -> namesrv.fsm.Clean
+	34, // 40: namesrv.fsm.ReplicaChange.plan:type_name -> namesrv.fsm.Elect
+	29, // 41: namesrv.fsm.ReplicaChange.follow:type_name -> namesrv.fsm.Follow
+	30, // 42: namesrv.fsm.Claim.member:type_name -> namesrv.fsm.Replica
+	39, // 43: namesrv.fsm.Record.meta:type_name -> namesrv.fsm.Meta
+	41, // 44: namesrv.fsm.Record.broker:type_name -> namesrv.fsm.Broker
+	42, // 45: namesrv.fsm.Record.live:type_name -> namesrv.fsm.Live
+	43, // 46: namesrv.fsm.Record.topic:type_name -> namesrv.fsm.Topic
+	19, // 47: namesrv.fsm.Record.value:type_name -> namesrv.fsm.Pair
+	44, // 48: namesrv.fsm.Record.lost:type_name -> namesrv.fsm.Lost
+	45, // 49: namesrv.fsm.Record.event:type_name -> namesrv.fsm.Event
+	46, // 50: namesrv.fsm.Record.replicas:type_name -> namesrv.fsm.Replicas
+	18, // 51: namesrv.fsm.Meta.options:type_name -> namesrv.fsm.Options
+	23, // 52: namesrv.fsm.Meta.views:type_name -> namesrv.fsm.ViewEntry
+	40, // 53: namesrv.fsm.Meta.deletions:type_name -> namesrv.fsm.Deletion
+	7,  // 54: namesrv.fsm.Live.data_version:type_name -> namesrv.fsm.DataVersion
+	8,  // 55: namesrv.fsm.Topic.queues:type_name -> namesrv.fsm.Queues
+	9,  // 56: namesrv.fsm.Topic.mappings:type_name -> namesrv.fsm.Mapping
+	8,  // 57: namesrv.fsm.Topic.declared:type_name -> namesrv.fsm.Queues
+	8,  // 58: namesrv.fsm.Lost.queues:type_name -> namesrv.fsm.Queues
+	3,  // 59: namesrv.fsm.Event.cause:type_name -> namesrv.fsm.Cause
+	30, // 60: namesrv.fsm.Replicas.members:type_name -> namesrv.fsm.Replica
+	61, // [61:61] is the sub-list for method output_type
+	61, // [61:61] is the sub-list for method input_type
+	61, // [61:61] is the sub-list for extension type_name
+	61, // [61:61] is the sub-list for extension extendee
+	0,  // [0:61] is the sub-list for field type_name
 }
 
 func init() { file_fsmpb_fsm_proto_init() }

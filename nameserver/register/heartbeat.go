@@ -99,8 +99,9 @@ func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, re
 	if live == nil {
 		return c
 	}
-	c.Body = live.DataVersion.AppendJSON(nil)
-	if !mustLog && given && live.DataVersion == asked {
+	version := h.repeats.skippedBy(key).VersionOf(live)
+	c.Body = version.AppendJSON(nil)
+	if !mustLog && given && version == asked {
 		c.ExtFields["changed"] = "false"
 	}
 	return c

@@ -39,13 +39,15 @@ var builtInTopics = []string{"OFFSET_MOVED_EVENT", "SCHEDULE_TOPIC_XXXX", "SELF_
 type inventory struct {
 	unseen table.NameSet // stored topics that no master has registered so far. Once it is empty, the inventory is over
 	round  round
+
+	isRestarted bool // it may have begun at the last part of a split table, which can look like a whole one
 }
 
 // round is a gapless sequence of registrations over one connection.
 type round struct {
 	conn    *remoting.Conn
 	master  string               // see fsm.Key
-	version protocol.DataVersion // of the last registration
+	version protocol.DataVersion // in the tables after the last registration
 	last    time.Time            // when that arrived
 
 	isPending  bool   // it has not been accepted yet
@@ -99,6 +101,13 @@ func (in *inventories) arrived(c *remoting.Conn, master string, state *fsm.State
 	}
 }
 
+// restart begins a new inventory of a group whose topics may have changed.
+func (in *inventories) restart(group string, state *fsm.State) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.byGroup[group] = &inventory{unseen: state.TopicNamesAt(group), round: round{last: time.Now()}, isRestarted: true}
+}
+
 // runningLocked returns the inventory of a master's group, or nil if it is over.
 func (in *inventories) runningLocked(r *registration) *inventory {
 	if v := in.byGroup[r.who.broker]; v != nil && r.who.id == 0 && v.unseen.Len() > 0 {
@@ -128,6 +137,8 @@ func (in *inventories) accepted(r *registration) {
 	}
 	if v.round.conn == r.from && v.round.master == r.who.key() {
 		v.round.add(r.reg)
+		v.round.version = r.storedVersion()
+		v.round.looksWhole = v.round.looksWhole && !v.isRestarted
 	}
 }
 
@@ -141,7 +152,7 @@ func (r *round) add(next *fsm.Registration) {
 	if r.isPending = false; next == nil {
 		return
 	}
-	r.version, r.looksWhole = next.DataVersion, r.looksWhole || looksWhole(next.Topics)
+	r.looksWhole = r.looksWhole || looksWhole(next.Topics)
 	if !r.isRepeated && len(next.Topics) > 1 && hasTopic(next.Topics, builtInTopics[0]) {
 		part := hashOfNames(next.Topics)
 		r.laps++
@@ -149,8 +160,7 @@ func (r *round) add(next *fsm.Registration) {
 	}
 }
 
-// hashOfNames ignores the order of the topics. Unlike the digest of a request, it also ignores the data version, which
-// brokers since 5.5.1 increment for each part.
+// hashOfNames ignores the order and the settings of the topics.
 func hashOfNames(topics []protocol.TopicConfig) (sum uint64) {
 	for _, t := range topics {
 		sum += maphash.String(nameSeed, t.Name)

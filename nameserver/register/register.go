@@ -32,7 +32,7 @@ type common struct {
 	admission   *answer.Admission
 	sessions    *presence.Sessions
 	elections   *controller.Handlers
-	compared    comparisons
+	repeats     repeats
 	inventories inventories
 	Conflicts   conflictLog
 	refusals    loglimit.Limit // limits the log lines about refused registrations
@@ -100,6 +100,7 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 		h.sessions.Detach(r.who.key(), c.ID())
 	} else {
 		h.sessions.RecordRegistration(r.who.key(), c, req.Version)
+		h.repeats.accepted(r, h.State())
 		h.inventories.accepted(r)
 		h.awaitNewMaster(ctx, r.who)
 	}
@@ -116,7 +117,7 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	if err != nil {
 		return fsm.RegisterOutcome{}, err
 	}
-	if !mustLog && h.isKnownUnchanged(r) && !h.inventories.needsTopics(r) {
+	if !mustLog && !h.inventories.needsTopics(r) && h.repeats.recognize(r, h.State()) {
 		h.Unchanged.Add(1)
 		return fsm.RegisterOutcome{}, nil
 	}
@@ -126,11 +127,17 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 		return fsm.RegisterOutcome{}, err
 	}
 	defer memory.release()
-	r.reg = reg
+	r.setBody(reg)
+	r.isFirstSight = !h.repeats.isKnown(r)
 	level := h.Group.FeatureLevel() // after the read index, the level is current
 	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), fsm.IsLevel1(level)
 	h.splitZone(reg, level)
+	if !mustLog && h.skipVersion(r) {
+		h.Unchanged.Add(1)
+		return fsm.RegisterOutcome{}, nil
+	}
 
+	reg.Skipped = h.repeats.skippedBy(r.who.key())
 	outcome := h.preview(r)
 	memory.previewed()
 	switch {

@@ -1,15 +1,10 @@
 package register
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"hash/maphash"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
-	"unsafe"
 
 	"namesrv/fsm"
 	"namesrv/fsm/views"
@@ -24,8 +19,15 @@ type registration struct {
 	req    *protocol.Command
 	who    brokerID
 	from   *remoting.Conn
+	level  uint32            // feature level when the request arrived
 	digest uint64            // hash of the request, see digestOf
 	reg    *fsm.Registration // decoded body; nil until registerBroker has decoded it
+
+	version      protocol.DataVersion
+	hasVersion   bool        // the version could be read without decoding the body, and is not in the digest
+	part         uint64      // identifies the topics, whatever the version
+	isFirstSight bool        // this peer has not seen the part before
+	skipped      fsm.Skipped // set if the version is new, but is not logged
 }
 
 // brokerID identifies a broker by its cluster, name and address, and contains its numeric broker id.
@@ -46,60 +48,63 @@ func (h *Handlers) newRegistration(c *remoting.Conn, req *protocol.Command) (*re
 	if err := protocol.CheckCRC(req.Body, req.ExtFields); err != nil {
 		return nil, err
 	}
-	return &registration{req: req, who: who, from: c, digest: digestOf(req, h.Group.FeatureLevel(), h.hashSeed)}, nil
+	r := &registration{req: req, who: who, from: c, level: h.Group.FeatureLevel()}
+	digest, version := digestOf(req, r.level, h.hashSeed)
+	r.digest, r.part = digest, digest
+	if version != nil {
+		r.version, r.hasVersion = *version, true
+	}
+	return r, nil
 }
 
-func (r *registration) comparisonWith(state *fsm.State) comparison {
-	return comparison{digest: r.digest, basis: state.Basis(r.who.cluster, r.who.broker, r.who.addr)}
+// setBody stores the decoded body.
+func (r *registration) setBody(reg *fsm.Registration) {
+	if !r.hasVersion || r.version != reg.DataVersion { // the body is compressed, for example
+		r.hasVersion, r.part = false, hashOfNames(reg.Topics)
+	}
+	r.reg, r.version, r.skipped = reg, reg.DataVersion, fsm.Skipped{}
 }
 
-// isKnownUnchanged reports whether the same request was compared with the same tables before, and changed nothing.
-func (h *Handlers) isKnownUnchanged(r *registration) bool {
-	last := h.compared.get(r.who.key())
-	return last.digest == r.digest && last == r.comparisonWith(h.State())
+func (r *registration) basisIn(state *fsm.State) fsm.Basis {
+	return state.Basis(r.who.cluster, r.who.broker, r.who.addr)
 }
 
-// preview returns the outcome that a decoded registration would have. If it would change nothing, preview remembers this
-// for isKnownUnchanged.
+func (r *registration) skip(live *fsm.Live) {
+	r.skipped = fsm.Skipped{Stored: live.DataVersion, Latest: r.version}
+}
+
+// storedVersion returns the data version that the tables have for the broker after this registration.
+func (r *registration) storedVersion() protocol.DataVersion {
+	if r.skipped != (fsm.Skipped{}) {
+		return r.skipped.Stored
+	}
+	return r.version
+}
+
+// preview returns the outcome that a decoded registration would have, and remembers if it would change nothing.
 func (h *Handlers) preview(r *registration) fsm.RegisterOutcome {
 	state := h.State()
 	outcome := state.Preview(r.reg)
 	if outcome.IsUnchanged() {
-		h.compared.set(r.who.key(), r.comparisonWith(state), state)
+		h.repeats.remember(r, r.digest, unchanged, state)
 	}
 	return outcome
 }
 
-// versionsEnd is how many bytes of a body digestOf searches for mappingDataVersion. Brokers write only their filter
-// servers and their data version before this field. Searching a whole table takes much longer than hashing it.
-const versionsEnd = MaxFilters + 1024
-
-// digestOf hashes everything in a registration that a name server uses, and which rules apply to it. A repeated registration must have the same
-// hash. Therefore digestOf leaves out the field mappingDataVersion, into which a 5.x broker writes the current time,
-// and the checksum of the body, which changes with this field.
-func digestOf(req *protocol.Command, featureLevel uint32, seed maphash.Seed) uint64 {
-	var h maphash.Hash
-	h.SetSeed(seed)
-	add := func(text string) {
-		maphash.WriteComparable(&h, len(text))
-		h.WriteString(text)
+// skipVersion reports whether a decoded registration needs no log entry although its data version is new.
+func (h *Handlers) skipVersion(r *registration) bool {
+	state := h.State()
+	live := state.LiveByKey(r.who.key())
+	if !h.repeats.maySkip(r, live) || !state.ChangesOnlyVersion(r.reg) {
+		return false
 	}
-	maphash.WriteComparable(&h, req.Version)
-	maphash.WriteComparable(&h, featureLevel)
-	for _, name := range slices.Sorted(maps.Keys(req.ExtFields)) {
-		if name != "bodyCrc32" {
-			add(name)
-			add(req.ExtFields[name])
-		}
+	r.skip(live)
+	// The tables delete missing topics only after a repeated data version, and this broker repeats none.
+	isNew := h.repeats.remember(r, r.part, onlyVersion, state)
+	if isNew && state.Options().DeleteTopicWithBrokerRegistration && r.who.id == 0 {
+		h.inventories.restart(r.who.broker, state)
 	}
-	before, after := req.Body, []byte(nil)
-	if at := bytes.Index(before[:min(len(before), versionsEnd)], []byte(`"mappingDataVersion":{`)); at >= 0 {
-		before, after = req.Body[:at], req.Body[at:]
-	}
-	for _, part := range [][]byte{before, after[bytes.IndexByte(after, '}')+1:]} {
-		maphash.WriteComparable(&h, unsafe.String(unsafe.SliceData(part), len(part))) // h.Write is slower, because it hashes 128 bytes at a time
-	}
-	return h.Sum64()
+	return true
 }
 
 // MaxFilters is the maximum length of the addresses of all filter servers of a broker together, in bytes. Every

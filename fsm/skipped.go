@@ -1,0 +1,42 @@
+package fsm
+
+import "namesrv/remoting/protocol"
+
+// Since RocketMQ 5.5.1, a broker with enableSplitRegistration increments its data version for every part of its topic
+// table. Peers do not log parts that change nothing else, so the stored version falls behind. The peer that logs the
+// next registration adds the version that it has skipped to, and the registration then has its usual effect.
+
+// Skipped is a data version that a peer has accepted without logging it. The zero value means that there is none.
+type Skipped struct {
+	Stored protocol.DataVersion // in the tables at that time. Once they have another one, Latest is obsolete
+	Latest protocol.DataVersion
+}
+
+// VersionOf returns the last data version that a registered broker is known to have sent.
+func (v Skipped) VersionOf(l *Live) protocol.DataVersion {
+	if v != (Skipped{}) && v.Stored == l.DataVersion {
+		return v.Latest
+	}
+	return l.DataVersion
+}
+
+// hasLowerCounterThan reports whether the broker's counter has decreased, which shows that it has lost its files.
+func (r *Registration) hasLowerCounterThan(known *Live) bool {
+	return r.DataVersion.Counter < r.Skipped.VersionOf(known).Counter
+}
+
+// ChangesOnlyVersion reports whether a registration would be accepted, and would change nothing that a client can see
+// except the broker's data version.
+func (s *State) ChangesOnlyVersion(r *Registration) bool {
+	g := newRegistering(s, r, 0)
+	if g.known == nil || r.topicCount() > s.options.MaxTopicsPerRegistration || g.conflicts() {
+		return false
+	}
+	next, outcome := g.accept()
+	if outcome.Refused != "" || g.d.topics.Dirty() || g.d.brokers.Dirty() || g.d.lost.Dirty() || g.d.replicas.Dirty() {
+		return false
+	}
+	live := *next.Live(r.Cluster, r.Broker, r.Addr)
+	live.DataVersion = g.known.DataVersion
+	return g.known.same(&live)
+}

@@ -1,0 +1,186 @@
+package register
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"namesrv/fsm"
+	"namesrv/remoting/protocol"
+)
+
+// A broker sends the same topic table every 30 s, whole or in parts, and it can have several megabytes. As long as
+// neither a part nor the tables change, a peer need not decode the part again.
+//
+// A broker that increments its data version for each part would still cause a log entry every time. A peer skips that
+// entry if the broker is visibly repeating itself: this part and the one before are both known, and the counter has
+// advanced by exactly one, so the peer has missed nothing. See also [fsm.Skipped].
+
+const (
+	partMemory = 2 * time.Minute // a part stays known at least this long; brokers register every 60 s at the latest
+
+	// A broker gets room for spareParts, and one more for each topicsPerPart stored topics. The default part has 800.
+	spareParts    = 16
+	topicsPerPart = 10
+)
+
+// verdict is the result of comparing a part with the tables.
+type verdict uint8
+
+const (
+	notCompared verdict = iota
+	unchanged           // with the stored data version, the part changes nothing
+	onlyVersion         // with a later data version, it changes only that version
+)
+
+type part struct {
+	verdict verdict
+	basis   uint32 // the verdict holds while this equals sender.basisCount
+}
+
+// sender is what a peer remembers about the registrations of one broker.
+type sender struct {
+	basis      fsm.Basis // the tables at the last comparison
+	basisCount uint32    // number of times that basis has changed
+
+	recent, older map[uint64]part // two generations, so that unused parts are forgotten
+	rotated       time.Time
+
+	last        protocol.DataVersion // of the last accepted registration
+	isRepeating bool                 // that registration was a known part with a new data version
+	skipped     fsm.Skipped
+}
+
+func (s *sender) find(id uint64) (p part, isKnown bool) {
+	if p, isKnown = s.recent[id]; !isKnown {
+		p, isKnown = s.older[id]
+	}
+	return p, isKnown
+}
+
+func (s *sender) store(id uint64, p part, topics int) {
+	_, isRecent := s.recent[id]
+	isFull := !isRecent && len(s.recent) >= spareParts+topics/topicsPerPart
+	if isFull || time.Since(s.rotated) > partMemory {
+		s.older, s.recent, s.rotated = s.recent, make(map[uint64]part), time.Now()
+	}
+	s.recent[id] = p
+}
+
+func (s *sender) verdictOn(id uint64, basis fsm.Basis) verdict {
+	if p, _ := s.find(id); p.basis == s.basisCount && s.basis == basis {
+		return p.verdict
+	}
+	return notCompared
+}
+
+// maySkip reports whether the broker is repeating itself, and has only advanced its counter.
+func (s *sender) maySkip(r *registration, live *fsm.Live) bool {
+	_, isKnown := s.find(r.part)
+	next, stored := r.version, live.DataVersion
+	isNext := next.StateVersion == s.last.StateVersion && next.Counter == s.last.Counter+1
+	isAhead := next.StateVersion == stored.StateVersion && next.Counter > stored.Counter
+	return r.level >= fsm.SkipLevel && s.isRepeating && isKnown && isNext && isAhead
+}
+
+// repeats recognizes registrations that need no log entry.
+type repeats struct {
+	mu       sync.Mutex // guards the fields below, and the senders
+	byBroker map[string]*sender
+	cleanAt  int // number of senders at which those that are no longer registered are forgotten
+}
+
+func (rs *repeats) senderLocked(key string, state *fsm.State) *sender {
+	if s := rs.byBroker[key]; s != nil {
+		return s
+	}
+	if len(rs.byBroker) >= rs.cleanAt {
+		maps.DeleteFunc(rs.byBroker, func(key string, _ *sender) bool { return state.LiveByKey(key) == nil })
+		rs.cleanAt = 2*len(rs.byBroker) + 16
+	}
+	if rs.byBroker == nil {
+		rs.byBroker = make(map[string]*sender)
+	}
+	rs.byBroker[key] = new(sender)
+	return rs.byBroker[key]
+}
+
+// recognize reports whether an earlier comparison shows that a registration needs no log entry. It needs no decoded body.
+func (rs *repeats) recognize(r *registration, state *fsm.State) bool {
+	live, basis := state.LiveByKey(r.who.key()), r.basisIn(state)
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	s := rs.byBroker[r.who.key()]
+	if s == nil || live == nil {
+		return false
+	}
+	switch s.verdictOn(r.digest, basis) {
+	case unchanged:
+		if !r.hasVersion {
+			r.version = live.DataVersion // the digest covers it
+		}
+		return r.version == live.DataVersion && r.version == s.skipped.VersionOf(live)
+	case onlyVersion:
+		if r.hasVersion && s.maySkip(r, live) {
+			r.skip(live)
+			return true
+		}
+	}
+	return false
+}
+
+// maySkip reports whether a decoded registration may go unlogged if it changes only the data version.
+func (rs *repeats) maySkip(r *registration, live *fsm.Live) bool {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	s := rs.byBroker[r.who.key()]
+	return s != nil && live != nil && s.maySkip(r, live)
+}
+
+// remember stores the verdict on a part, and reports whether it is new.
+func (rs *repeats) remember(r *registration, id uint64, v verdict, state *fsm.State) (isNew bool) {
+	basis := r.basisIn(state)
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	s := rs.senderLocked(r.who.key(), state)
+	isNew = s.verdictOn(id, basis) != v
+	if s.basis != basis {
+		s.basis = basis
+		s.basisCount++
+	}
+	s.store(id, part{v, s.basisCount}, state.TopicsAt(r.who.broker))
+	return isNew
+}
+
+// isKnown reports whether the broker has sent a part before.
+func (rs *repeats) isKnown(r *registration) bool {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	s := rs.byBroker[r.who.key()]
+	if s == nil {
+		return false
+	}
+	_, isKnown := s.find(r.part)
+	return isKnown
+}
+
+// accepted must be called when a registration has been accepted.
+func (rs *repeats) accepted(r *registration, state *fsm.State) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	s := rs.senderLocked(r.who.key(), state)
+	p, _ := s.find(r.part)
+	s.store(r.part, p, state.TopicsAt(r.who.broker))
+	s.isRepeating = !r.isFirstSight && r.version.Counter > s.last.Counter
+	s.last, s.skipped = r.version, r.skipped
+}
+
+// skippedBy returns the data version of a broker that this peer has accepted without logging it.
+func (rs *repeats) skippedBy(key string) fsm.Skipped {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if s := rs.byBroker[key]; s != nil {
+		return s.skipped
+	}
+	return fsm.Skipped{}
+}
