@@ -13,6 +13,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"namesrv/internal/rocketmq"
 )
 
@@ -27,7 +29,17 @@ const (
 type fleet struct {
 	brokers, topics, clients int // topics is the number of topics of each broker
 	interval                 time.Duration
+	split                    split
 }
+
+// split says how brokers with enableSplitRegistration send their tables. The zero value stands for whole tables.
+type split struct {
+	size        int  // topics in a part
+	countsParts bool // each part has a new data version, as in RocketMQ 5.5.1
+}
+
+// table is a cluster's topics in one or more parts. Each is the end of a registration's body, and never changes.
+type table [][]byte
 
 // unrest is what happens beside a fleet while it is measured.
 type unrest struct {
@@ -35,7 +47,15 @@ type unrest struct {
 	changes int  // changes of a route per second
 }
 
-var fleetA = fleet{400, 1000, 12000, 15 * time.Second}
+var (
+	fleetA = fleet{brokers: 400, topics: 1000, clients: 12000, interval: 15 * time.Second}
+	fleetB = fleet{brokers: 300, topics: 10000, clients: 3000, interval: 30 * time.Second}
+)
+
+func (f fleet) inParts(size int, countsParts bool) fleet {
+	f.split = split{size, countsParts}
+	return f
+}
 
 func (f fleet) String() string {
 	if f.interval == 0 {
@@ -53,27 +73,49 @@ func brokerAddr(i int) string { return hostOf(brokerNet, i).String() + ":10911" 
 
 func hasBroker(route []byte, i int) bool { return bytes.Contains(route, []byte(`"`+brokerAddr(i)+`"`)) }
 
-// encodeTables returns for each cluster the end of a registration's body, beginning with the table of topics. This
-// part never changes.
-func (f fleet) encodeTables() [][]byte {
-	tables := make([][]byte, f.clusters())
+// encodeTables returns the table of each cluster.
+func (f fleet) encodeTables() []table {
+	tables := make([]table, f.clusters())
 	for c := range tables {
-		r := rocketmq.Registration{Topics: make([]string, f.topics)}
-		for i := range r.Topics {
-			r.Topics[i] = fleetTopic(c, i)
+		topics := make([]string, f.topics)
+		for i := range topics {
+			topics[i] = fleetTopic(c, i)
 		}
-		body := r.Frame().Body
-		tables[c] = body[bytes.Index(body, []byte(`"topicConfigTable"`)):]
+		for part := range slices.Chunk(topics, cmp.Or(f.split.size, f.topics)) {
+			body := rocketmq.Registration{Topics: part}.Frame().Body
+			tables[c] = append(tables[c], body[bytes.Index(body, []byte(`"topicConfigTable"`)):])
+		}
 	}
 	return tables
 }
 
-// register sends the registration of broker i. Like a 5.5.0 broker, it writes the current time into the field
+// register sends the table of broker i for the given round. It sends each part over all links at once, and waits for
+// their responses. The first round is 0.
+func (p *play) register(ctx context.Context, i, round int, links ...*link) error {
+	parts := p.tables[i/clusterSize]
+	for k, part := range parts {
+		counter := 1
+		if p.split.countsParts {
+			counter += round*len(parts) + k
+		}
+		var sending errgroup.Group
+		for _, l := range links {
+			sending.Go(func() error { return registerPart(ctx, l, i, counter, part) })
+		}
+		if err := sending.Wait(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// registerPart sends one registration of broker i. Like a 5.x broker, it writes the current time into the field
 // mappingDataVersion, so that no two registrations have the same bytes.
-func register(ctx context.Context, l *link, i int, table []byte) error {
+func registerPart(ctx context.Context, l *link, i, counter int, table []byte) error {
 	head := fmt.Appendf(nil, `{"filterServerList":[],"topicConfigSerializeWrapper":{`+
-		`"dataVersion":{"counter":1,"stateVersion":0,"timestamp":%d},`+
-		`"mappingDataVersion":{"counter":0,"stateVersion":0,"timestamp":%d},`, 1700000000000+int64(i), time.Now().UnixMilli())
+		`"dataVersion":{"counter":%d,"stateVersion":0,"timestamp":%d},`+
+		`"mappingDataVersion":{"counter":0,"stateVersion":0,"timestamp":%d},`,
+		counter, 1700000000000+int64(i+counter), time.Now().UnixMilli())
 	crc := crc32.Update(crc32.ChecksumIEEE(head), crc32.IEEETable, table)
 	fields, err := json.Marshal(map[string]string{
 		"clusterName": fmt.Sprintf("cluster-%03d", i/clusterSize), "brokerName": fmt.Sprintf("broker-%04d", i), "brokerId": "0",
@@ -136,9 +178,10 @@ func (t *tally) check(requests string) error {
 type play struct {
 	fleet
 	unrest
-	tables    [][]byte
+	tables    []table
 	intervals float64 // length of the run
 	begin     time.Time
+	rounds    int // of registrations before begin
 
 	running                sync.WaitGroup // brokers, clients and probes; they leave their connections open until the context ends
 	registrations, queries tally
@@ -162,16 +205,26 @@ func brokerLink(i int, addr string) *link {
 	return &link{from: hostOf(brokerNet, i), to: addr, timeout: registerTimeout}
 }
 
-// runBroker registers broker i at one server in each interval.
-func (p *play) runBroker(ctx context.Context, i int, l *link) {
-	defer p.registrations.finish(l)
-	for n := float64(i) / float64(p.brokers); n < p.intervals && l.idle(ctx, p.at(n)); n++ {
+// runBroker registers broker i over the given links in each interval.
+func (p *play) runBroker(ctx context.Context, i int, links ...*link) {
+	idle := func(until time.Time) bool {
+		var waiting sync.WaitGroup
+		for _, l := range links {
+			waiting.Go(func() { l.idle(ctx, until) })
+		}
+		waiting.Wait()
+		return ctx.Err() == nil
+	}
+	for n := float64(i) / float64(p.brokers); n < p.intervals && idle(p.at(n)); n++ {
 		begin := time.Now()
-		if err := register(ctx, l, i, p.tables[i/clusterSize]); ctx.Err() == nil {
+		if err := p.register(ctx, i, p.rounds+int(n), links...); ctx.Err() == nil {
 			p.registrations.request(begin, err)
 		}
 	}
-	l.idle(ctx, p.end())
+	idle(p.end())
+	for _, l := range links {
+		p.registrations.finish(l)
+	}
 }
 
 // client is a simulated client with topics from all over the fleet, which are the same in each run.

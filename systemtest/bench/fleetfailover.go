@@ -31,7 +31,7 @@ type failover struct {
 }
 
 // playFailover runs a fleet for four intervals, and kills the leader early in the third, when all clients are connected.
-func playFailover(ctx context.Context, f fleet, tables [][]byte, s site, add addFunc) error {
+func playFailover(ctx context.Context, f fleet, tables []table, s site, add addFunc) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	leader, err := os.FindProcess(s.pids[0])

@@ -22,6 +22,8 @@ const (
 	routedPoll  = 10 * time.Millisecond
 	dialers     = 128 // number of clients that connect at the same time
 	registrants = 2   // number of brokers that register for the first time at the same time
+
+	settlingRounds = 3 // of split registrations before a measurement; a peer has then compared every part
 )
 
 // The parts of one run of a fleet.
@@ -41,7 +43,7 @@ const (
 
 // playFleet connects a fleet, and measures it while it does the same in each interval. Meanwhile a broker is killed and a
 // KV entry is written. In the end, a tool asks for routes one after another, unless it has done so all the time.
-func (u unrest) playFleet(ctx context.Context, f fleet, tables [][]byte, s site, add addFunc) error {
+func (u unrest) playFleet(ctx context.Context, f fleet, tables []table, s site, add addFunc) error {
 	ctx, cancel := context.WithCancel(ctx)
 	p := &play{fleet: f, unrest: u, tables: tables}
 	defer func() { cancel(); p.running.Wait() }()
@@ -124,21 +126,29 @@ func (p *play) start(ctx context.Context, s site, length time.Duration) (kill fu
 		}
 		return ctx
 	}
-	links := make([]*link, p.brokers*len(s.addrs))
-	var first errgroup.Group
-	first.SetLimit(registrants)
-	for k := range links {
-		i := k / len(s.addrs)
-		links[k] = brokerLink(i, s.addrs[k%len(s.addrs)])
-		first.Go(func() error { return register(lifeOf(i), links[k], i, p.tables[i/clusterSize]) })
+	links := make([][]*link, p.brokers)
+	for i := range links {
+		for _, addr := range s.addrs {
+			links[i] = append(links[i], brokerLink(i, addr))
+		}
 	}
-	if err := first.Wait(); err != nil {
-		return kill, fmt.Errorf("register a broker: %w", err)
+	if p.rounds = 1; p.split != (split{}) {
+		p.rounds = settlingRounds
+	}
+	for round := range p.rounds {
+		var first errgroup.Group
+		first.SetLimit(registrants)
+		for i := range links {
+			first.Go(func() error { return p.register(lifeOf(i), i, round, links[i]...) })
+		}
+		if err := first.Wait(); err != nil {
+			return kill, fmt.Errorf("register a broker: %w", err)
+		}
 	}
 	clients := p.connectClients(ctx, s, nil)
 	p.begin, p.intervals = time.Now(), float64(length)/float64(p.interval)
-	for k, l := range links {
-		p.running.Go(func() { p.runBroker(lifeOf(k/len(s.addrs)), k/len(s.addrs), l) })
+	for i := range links {
+		p.running.Go(func() { p.runBroker(lifeOf(i), i, links[i]...) })
 	}
 	for i, c := range clients {
 		p.running.Go(func() { p.runClient(ctx, i, c, 0) })
@@ -170,6 +180,10 @@ func (p *play) measureCost(ctx context.Context, s site, window time.Duration, ad
 	if err != nil {
 		return err
 	}
+	loggedBefore, err := s.loggedRegistrations(ctx)
+	if err != nil {
+		return err
+	}
 	sleepUntil(ctx, begin.Add(window))
 	after, peak, err := s.usage()
 	if err != nil {
@@ -186,7 +200,9 @@ func (p *play) measureCost(ctx context.Context, s site, window time.Duration, ad
 	add("median of queries (ms)", quantile(times, 0.5).Seconds()*1000)
 	add(rowFleetP99, quantile(times, 0.99).Seconds()*1000)
 	add(rowFleetPeak, float64(peak)/(1<<20))
-	return nil
+	logged, err := s.loggedRegistrations(ctx)
+	add("registrations written to the log", logged-loggedBefore)
+	return err
 }
 
 // askLikeATool asks for one route after another on a new connection until the fleet ends, as a dashboard does. It returns the
@@ -258,7 +274,7 @@ func timeRemoval(ctx context.Context, addrs []string, kill func()) (time.Duratio
 // holdIdle returns a measurement with or without TLS: how much the resident memory of a server grows for each client that
 // has asked once and stays connected.
 func holdIdle(config *tls.Config) measureFunc {
-	return func(ctx context.Context, f fleet, tables [][]byte, s site, add addFunc) error {
+	return func(ctx context.Context, f fleet, tables []table, s site, add addFunc) error {
 		return (&play{fleet: f, tables: tables}).holdIdle(ctx, config, s, add)
 	}
 }
@@ -267,7 +283,7 @@ func (p *play) holdIdle(ctx context.Context, config *tls.Config, s site, add add
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for i := range p.brokers {
-		if err := register(ctx, brokerLink(i, s.addrs[0]), i, p.tables[i/clusterSize]); err != nil {
+		if err := p.register(ctx, i, 0, brokerLink(i, s.addrs[0])); err != nil {
 			return fmt.Errorf("register a broker: %w", err)
 		}
 	}
@@ -318,4 +334,16 @@ func (s *system) usage() (cpu []time.Duration, peak int, err error) {
 		cpu, peak = append(cpu, used), max(peak, n)
 	}
 	return cpu, peak, nil
+}
+
+// loggedRegistrations returns how many registrations the peers of a cluster have logged. It is 0 for other servers.
+func (s *system) loggedRegistrations(ctx context.Context) (sum float64, err error) {
+	for _, n := range s.peers {
+		count, err := n.Metric(ctx, `namesrv_registrations_total{result="logged"}`)
+		if err != nil {
+			return 0, err
+		}
+		sum += count
+	}
+	return sum, nil
 }

@@ -22,7 +22,7 @@ const shippedMemoryLimit = "800MiB"
 type addFunc func(row string, value float64)
 
 // measureFunc makes one measurement with a fleet.
-type measureFunc func(ctx context.Context, f fleet, tables [][]byte, s site, add addFunc) error
+type measureFunc func(ctx context.Context, f fleet, tables []table, s site, add addFunc) error
 
 // scenario is a measurement with a fleet. Each scenario prints its own table.
 type scenario struct {
@@ -37,16 +37,23 @@ func (o options) scenarios() []scenario {
 	single := []string{"stock", "ours", "other"}
 	// Like the Java client by default, the clients accept the certificate that a server creates for itself.
 	javaTLS := &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}}
+	growing := func(brokers, topics, clients int) fleet {
+		return fleet{brokers: brokers, topics: topics, clients: clients, interval: 15 * time.Second}
+	}
 	all := []scenario{
 		{"fleet-a", fleetA, nil, unrest{}.playFleet, true},
 		{"fleet-a-restless", fleetA, nil, unrest{hasTool: true, changes: 2}.playFleet, true},
 		{"fleet-a-changing", fleetA, []string{"stock3", "leader", "other-leader"}, unrest{hasTool: true, changes: 50}.playFleet, true},
-		{"fleet-b", fleet{300, 10000, 3000, 30 * time.Second}, nil, unrest{}.playFleet, true},
+		{"fleet-b", fleetB, nil, unrest{}.playFleet, true},
+		{"fleet-split-5.5.1", fleetB.inParts(800, true), nil, unrest{}.playFleet, true},
+		{"fleet-split-5.5.0", fleetB.inParts(800, false), nil, unrest{}.playFleet, true},
+		{"fleet-parts-13", growing(30, 10400, 300).inParts(800, true), nil, unrest{}.playFleet, true},
+		{"fleet-parts-130", growing(30, 104000, 300).inParts(800, true), nil, unrest{}.playFleet, true},
 		{"fleet-idle", fleet{brokers: clusterSize, topics: 1000, clients: 15000}, single, holdIdle(nil), false},
 		{"fleet-tls", fleet{brokers: clusterSize, topics: 1000, clients: 5000}, single, holdIdle(javaTLS), false},
-		{"fleet-growth-small", fleet{30, 1000, 1500, 15 * time.Second}, single, unrest{}.playFleet, true},
-		{"fleet-growth-clients", fleet{30, 1000, 15000, 15 * time.Second}, single, unrest{}.playFleet, true},
-		{"fleet-growth-brokers", fleet{300, 1000, 1500, 15 * time.Second}, single, unrest{}.playFleet, true},
+		{"fleet-growth-small", growing(30, 1000, 1500), single, unrest{}.playFleet, true},
+		{"fleet-growth-clients", growing(30, 1000, 15000), single, unrest{}.playFleet, true},
+		{"fleet-growth-brokers", growing(300, 1000, 1500), single, unrest{}.playFleet, true},
 		{"fleet-failover", fleetA, []string{"leader", "other-leader"}, playFailover, false},
 	}
 	for i := range all {
@@ -100,7 +107,7 @@ func runFleets(ctx context.Context, o options) error {
 // fleetRun measures one scenario.
 type fleetRun struct {
 	scenario
-	tables  [][]byte
+	tables  []table
 	servers *running
 	results results
 }
