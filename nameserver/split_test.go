@@ -122,3 +122,13 @@ func TestUnexpectedVersionsAreLogged(t *testing.T) {
 		}
 	}
 }
+
+// TestIncrementalVersionsAreLogged has a broker that does not split, and a script that keeps applying the same topic
+// settings. The broker will repeat its last version, which all peers must then know, even after a restart.
+func TestIncrementalVersionsAreLogged(t *testing.T) {
+	s := &splitter{client: newRig(t).dial(), broker: master("OFFSET_MOVED_EVENT", "a"), parts: [][]string{{"a"}}}
+	s.register(s.broker)
+	if n := s.rounds(5); n != 5 {
+		t.Errorf("%d log entries for 5 new versions", n)
+	}
+}

@@ -1,6 +1,11 @@
 package simulator
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+
+	"namesrv/internal/rocketmq"
+)
 
 // TestSplitRegistrationOutlastsFaults has brokers whose data versions the peers mostly do not log.
 func TestSplitRegistrationOutlastsFaults(t *testing.T) {
@@ -16,4 +21,35 @@ func TestSplitRegistrationOutlastsFaults(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { playUntil(t, 240, layout, steps...) })
 	}
+}
+
+// TestBusySplittingBrokerDeletesTopics has a broker whose table changes in every round, and which later sends one part over a
+// second connection.
+func TestBusySplittingBrokerDeletesTopics(t *testing.T) {
+	playStory(t, Layout{Voters: 1, Groups: []Group{{}}}, 10, func(s story) {
+		main := s.dial(s.peers[0])
+		aside := main
+		main.send(rocketmq.UpdateConfig("deleteTopicWithBrokerRegistration=true"))
+		b := invent(1, 0)
+		send := func(l line, topics ...string) {
+			b.Topics = topics
+			b.Counter++
+			l.send(b.Frame())
+		}
+		last := []string{"kept", "deleted"}
+		for round := range 12 {
+			if round == 4 {
+				last, aside = last[:1], s.dial(s.peers[0])
+			}
+			send(main, "first", builtInTopics[0])
+			send(main, "second", "third")
+			send(aside, "aside", "aside-too")
+			send(main, last...)
+			send(main, fmt.Sprint("new-", round))
+			s.wait(2)
+			s.seeNow(s.peers, sight{topic: "aside", has: "queueDatas"}, sight{topic: "kept", has: "queueDatas"})
+		}
+		s.seeNow(s.peers, sight{topic: "deleted", lacks: "queueDatas"})
+		s.end()
+	})
 }

@@ -40,6 +40,7 @@ type inventory struct {
 	unseen table.NameSet // stored topics that no master has registered so far. Once it is empty, the inventory is over
 	round  round
 
+	isOutdated  bool // topics may have been deleted since it began, so another one must follow
 	isRestarted bool // it may have begun at the last part of a split table, which can look like a whole one
 }
 
@@ -90,6 +91,9 @@ func (in *inventories) arrived(c *remoting.Conn, master string, state *fsm.State
 		v = &inventory{unseen: state.TopicNamesAt(group), round: round{last: time.Now()}}
 		in.byGroup[group] = v
 	}
+	if v.unseen.Len() == 0 && v.isOutdated {
+		*v = inventory{unseen: state.TopicNamesAt(group), round: round{last: time.Now()}, isRestarted: true}
+	}
 	if v.unseen.Len() == 0 {
 		return
 	}
@@ -101,11 +105,13 @@ func (in *inventories) arrived(c *remoting.Conn, master string, state *fsm.State
 	}
 }
 
-// restart begins a new inventory of a group whose topics may have changed.
-func (in *inventories) restart(group string, state *fsm.State) {
+// repeat asks for another inventory of a group. A running one finishes first, or a busy broker would never complete any.
+func (in *inventories) repeat(group string) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.byGroup[group] = &inventory{unseen: state.TopicNamesAt(group), round: round{last: time.Now()}, isRestarted: true}
+	if v := in.byGroup[group]; v != nil {
+		v.isOutdated = true
+	}
 }
 
 // runningLocked returns the inventory of a master's group, or nil if it is over.
@@ -121,7 +127,7 @@ func (in *inventories) needsTopics(r *registration) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	v := in.runningLocked(r)
-	return v != nil && v.round.conn == r.from && !v.round.isRepeated
+	return v != nil && !v.round.isRepeated
 }
 
 // accepted must be called when a registration has been accepted.
@@ -144,7 +150,7 @@ func (in *inventories) accepted(r *registration) {
 
 func (v *inventory) tickOff(names []table.NameChange) {
 	if v.unseen = v.unseen.With(names); v.unseen.Len() == 0 {
-		*v = inventory{} // frees the connection
+		*v = inventory{isOutdated: v.isOutdated} // frees the connection
 	}
 }
 

@@ -100,7 +100,7 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 		h.sessions.Detach(r.who.key(), c.ID())
 	} else {
 		h.sessions.RecordRegistration(r.who.key(), c, req.Version)
-		h.repeats.accepted(r, h.State())
+		h.repeats.accepted(r, h.State(), h.IsCopy())
 		h.inventories.accepted(r)
 		h.awaitNewMaster(ctx, r.who)
 	}

@@ -102,7 +102,7 @@ func (h *Handlers) skipVersion(r *registration) bool {
 	// The tables delete missing topics only after a repeated data version, and this broker repeats none.
 	isNew := h.repeats.remember(r, r.part, onlyVersion, state)
 	if isNew && state.Options().DeleteTopicWithBrokerRegistration && r.who.id == 0 {
-		h.inventories.restart(r.who.broker, state)
+		h.inventories.repeat(r.who.broker)
 	}
 	return true
 }

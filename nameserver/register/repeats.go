@@ -13,8 +13,8 @@ import (
 // neither a part nor the tables change, a peer need not decode the part again.
 //
 // A broker that increments its data version for each part would still cause a log entry every time. A peer skips that
-// entry if the broker is visibly repeating itself: this part and the one before are both known, and the counter has
-// advanced by exactly one, so the peer has missed nothing. See also [fsm.Skipped].
+// entry if the broker is visibly repeating itself: it counts parts, this part and the one before are both known, and
+// the counter has advanced by exactly one, so the peer has missed nothing. See also [fsm.Skipped].
 
 const (
 	partMemory = 2 * time.Minute // a part stays known at least this long; brokers register every 60 s at the latest
@@ -48,6 +48,7 @@ type sender struct {
 
 	last        protocol.DataVersion // of the last accepted registration
 	isRepeating bool                 // that registration was a known part with a new data version
+	countsParts bool                 // no version has repeated since a known part that was not incremental
 	skipped     fsm.Skipped
 }
 
@@ -80,7 +81,7 @@ func (s *sender) maySkip(r *registration, live *fsm.Live) bool {
 	next, stored := r.version, live.DataVersion
 	isNext := next.StateVersion == s.last.StateVersion && next.Counter == s.last.Counter+1
 	isAhead := next.StateVersion == stored.StateVersion && next.Counter > stored.Counter
-	return r.level >= fsm.SkipLevel && s.isRepeating && isKnown && isNext && isAhead
+	return r.level >= fsm.SkipLevel && s.countsParts && s.isRepeating && isKnown && isNext && isAhead
 }
 
 // repeats recognizes registrations that need no log entry.
@@ -165,14 +166,19 @@ func (rs *repeats) isKnown(r *registration) bool {
 }
 
 // accepted must be called when a registration has been accepted.
-func (rs *repeats) accepted(r *registration, state *fsm.State) {
+func (rs *repeats) accepted(r *registration, state *fsm.State, isJournaled bool) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	s := rs.senderLocked(r.who.key(), state)
 	p, _ := s.find(r.part)
 	s.store(r.part, p, state.TopicsAt(r.who.broker))
-	s.isRepeating = !r.isFirstSight && r.version.Counter > s.last.Counter
-	s.last, s.skipped = r.version, r.skipped
+	hasAdvanced := r.version.Counter > s.last.Counter
+	isFromTable := r.reg != nil && hasTopic(r.reg.Topics, builtInTopics[0])
+	s.last, s.isRepeating = r.version, hasAdvanced && !r.isFirstSight
+	s.countsParts = hasAdvanced && s.countsParts || s.isRepeating && isFromTable
+	if !isJournaled { // a later journal entry can replace this one, and must then carry the skipped version
+		s.skipped = r.skipped
+	}
 }
 
 // skippedBy returns the data version of a broker that this peer has accepted without logging it.

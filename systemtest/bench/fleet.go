@@ -81,6 +81,9 @@ func (f fleet) encodeTables() []table {
 		for i := range topics {
 			topics[i] = fleetTopic(c, i)
 		}
+		if f.split.size > 0 { // a built-in topic shows that the parts are not incremental registrations
+			topics = slices.Insert(topics, 0, "OFFSET_MOVED_EVENT")
+		}
 		for part := range slices.Chunk(topics, cmp.Or(f.split.size, f.topics)) {
 			body := rocketmq.Registration{Topics: part}.Frame().Body
 			tables[c] = append(tables[c], body[bytes.Index(body, []byte(`"topicConfigTable"`)):])

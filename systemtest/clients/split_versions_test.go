@@ -25,7 +25,10 @@ func TestSplitRegistrationWithNewVersions(t *testing.T) {
 	}
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{
 		Version: rocketmq.V551, Name: "counting", NameServers: c.Clients(), Topics: topics,
-		Properties: []string{"enableSplitRegistration=true", "registerNameServerPeriod=10000"},
+		Properties: []string{
+			"enableSplitRegistration=true", "registerNameServerPeriod=10000",
+			"timerWheelEnable=true", // without it, deleting a topic throws an exception
+		},
 	})
 	awaitPermission(t, c, topics, 6)
 	awaitQuietLog(t, c)
