@@ -5,6 +5,7 @@ import (
 	"errors"
 	"hash/maphash"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -113,11 +114,20 @@ type invalidBody struct{ error }
 // registerBroker replicates a registration if it changes the tables, or if the leader needs it to keep the broker. Most
 // registrations need no log entry and are not even decoded, because brokers send the same one every 30 s.
 func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.RegisterOutcome, error) {
+	isRecognized := func() bool { return !h.inventories.needsTopics(r) && h.repeats.recognize(r, h.State()) }
+	if !h.IsCopy() && h.repeats.continuesRound(r) && isRecognized() {
+		h.Unchanged.Add(1)
+		return fsm.RegisterOutcome{}, nil
+	}
+	asked := time.Now()
 	mustLog, err := h.RenewAndReadIndex(ctx, r.who.key())
 	if err != nil {
 		return fsm.RegisterOutcome{}, err
 	}
-	if !mustLog && !h.inventories.needsTopics(r) && h.repeats.recognize(r, h.State()) {
+	if !mustLog {
+		r.confirmed = asked
+	}
+	if !mustLog && isRecognized() {
 		h.Unchanged.Add(1)
 		return fsm.RegisterOutcome{}, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"namesrv/fsm"
 	"namesrv/fsm/views"
@@ -28,6 +29,7 @@ type registration struct {
 	part         uint64      // identifies the topics, whatever the version
 	isFirstSight bool        // this peer has not seen the part before
 	skipped      fsm.Skipped // set if the version is new, but is not logged
+	confirmed    time.Time   // when this peer asked for the read index, if the leader keeps the broker
 }
 
 // brokerID identifies a broker by its cluster, name and address, and contains its numeric broker id.

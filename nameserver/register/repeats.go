@@ -22,6 +22,10 @@ const (
 	// A broker gets room for spareParts, and one more for each topicsPerPart stored topics. The default part has 800.
 	spareParts    = 16
 	topicsPerPart = 10
+
+	// Large parts that follow each other within roundTime count as one registration, and share one read index.
+	roundTime = 250 * time.Millisecond
+	largePart = 16 << 10 // bytes; about 100 topics, so not an incremental registration
 )
 
 // verdict is the result of comparing a part with the tables.
@@ -50,6 +54,15 @@ type sender struct {
 	isRepeating bool                 // that registration was a known part with a new data version
 	countsParts bool                 // no version has repeated since a known part that was not incremental
 	skipped     fsm.Skipped
+
+	lastPart  uint64
+	confirmed confirmation
+}
+
+// confirmation is a read index with which the leader has said that the broker stays registered.
+type confirmation struct {
+	conn uint64 // over which the broker was registering
+	at   time.Time
 }
 
 func (s *sender) find(id uint64) (p part, isKnown bool) {
@@ -104,6 +117,18 @@ func (rs *repeats) senderLocked(key string, state *fsm.State) *sender {
 	}
 	rs.byBroker[key] = new(sender)
 	return rs.byBroker[key]
+}
+
+// continuesRound reports whether a registration is a further part of a table whose read index this peer has just got.
+// Like a whole table, the round then takes effect at that moment. The read index is most of the cost of a known part.
+func (rs *repeats) continuesRound(r *registration) bool {
+	if len(r.req.Body) < largePart {
+		return false
+	}
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	s := rs.byBroker[r.who.key()]
+	return s != nil && s.lastPart != r.part && s.confirmed.conn == r.from.ID() && time.Since(s.confirmed.at) < roundTime
 }
 
 // recognize reports whether an earlier comparison shows that a registration needs no log entry. It needs no decoded body.
@@ -172,6 +197,9 @@ func (rs *repeats) accepted(r *registration, state *fsm.State, isJournaled bool)
 	s := rs.senderLocked(r.who.key(), state)
 	p, _ := s.find(r.part)
 	s.store(r.part, p, state.TopicsAt(r.who.broker))
+	if s.lastPart = r.part; !r.confirmed.IsZero() {
+		s.confirmed = confirmation{r.from.ID(), r.confirmed}
+	}
 	hasAdvanced := r.version.Counter > s.last.Counter
 	isFromTable := r.reg != nil && hasTopic(r.reg.Topics, builtInTopics[0])
 	s.last, s.isRepeating = r.version, hasAdvanced && !r.isFirstSight

@@ -1,6 +1,14 @@
 package register
 
-import "testing"
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"namesrv/nameserver/store"
+	"namesrv/remoting"
+	"namesrv/remoting/protocol"
+)
 
 func TestRememberedPartsAreBounded(t *testing.T) {
 	const topics, room = 100, spareParts + 100/topicsPerPart
@@ -15,4 +23,33 @@ func TestRememberedPartsAreBounded(t *testing.T) {
 	if p, _ := s.find(0); p.verdict != unchanged {
 		t.Error("a part that is in use was forgotten")
 	}
+}
+
+func TestPartsShareAReadIndex(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var rs repeats
+		conn := new(remoting.Conn)
+		partOf := func(id uint64, size int) *registration {
+			return &registration{req: &protocol.Command{Body: make([]byte, size)}, from: conn, part: id}
+		}
+		check := func(what string, r *registration, want bool) {
+			t.Helper()
+			if got := rs.continuesRound(r); got != want {
+				t.Errorf("%s continues the round: %t, want %t", what, got, want)
+			}
+		}
+		first, state := partOf(1, largePart), store.NewTables().State()
+		rs.accepted(first, state, false)
+		check("a part after one without a read index", partOf(2, largePart), false)
+
+		first.confirmed = time.Now()
+		rs.accepted(first, state, false)
+		check("the next part", partOf(2, largePart), true)
+		check("the same part", partOf(1, largePart), false)
+		check("an incremental registration", partOf(2, largePart-1), false)
+
+		time.Sleep(roundTime) // virtual time
+		rs.accepted(partOf(2, largePart), state, false)
+		check("a late part", partOf(3, largePart), false)
+	})
 }
