@@ -257,12 +257,13 @@ func (m *model) drop(key modelKey, d Drop) {
 	if l, ok := m.Lives[key]; !ok || l.ID != 0 || l.DataVersion != d.Version {
 		return
 	}
+	isDeletion := m.Options.DeleteTopicWithBrokerRegistration
 	for _, topic := range d.Topics {
 		e, isRouted := m.Topics[topic][key.Broker]
-		if e.Declared != (QueueSettings{}) {
+		if e.Declared != (QueueSettings{}) && !isDeletion {
 			put(m.Lost, key.Broker, topic, e.Declared)
 		}
-		if len(m.Groups[key.Broker].Addrs) == 1 {
+		if len(m.Groups[key.Broker].Addrs) == 1 || isDeletion {
 			delete(m.Topics[topic], key.Broker)
 			delete(m.Mappings[topic], key.Broker)
 		} else if isRouted {
