@@ -94,7 +94,8 @@ func (s *sender) maySkip(r *registration, live *fsm.Live) bool {
 	next, stored := r.version, live.DataVersion
 	isNext := next.StateVersion == s.last.StateVersion && next.Counter == s.last.Counter+1
 	isAhead := next.StateVersion == stored.StateVersion && next.Counter > stored.Counter
-	return r.level >= fsm.SkipLevel && s.countsParts && s.isRepeating && isKnown && isNext && isAhead
+	isRestored := stored.Counter == 0 && stored.Timestamp == 0 // every restore stores this version again
+	return r.level >= fsm.SkipLevel && s.countsParts && s.isRepeating && isKnown && isNext && isAhead && !isRestored
 }
 
 // repeats recognizes registrations that need no log entry.

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"namesrv/fsm"
 	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
@@ -52,4 +53,17 @@ func TestPartsShareAReadIndex(t *testing.T) {
 		rs.accepted(partOf(2, largePart), state, false)
 		check("a late part", partOf(3, largePart), false)
 	})
+}
+
+// A restore resets the stored version. If a peer skipped versions on top of that, it could not notice a second restore.
+func TestNoVersionIsSkippedAfterARestore(t *testing.T) {
+	s := sender{recent: map[uint64]part{1: {}}, countsParts: true, isRepeating: true}
+	s.last.Counter = 7
+	next := &registration{part: 1, level: fsm.SkipLevel, version: protocol.DataVersion{Counter: 8, Timestamp: 8}}
+	if !s.maySkip(next, &fsm.Live{DataVersion: protocol.DataVersion{Counter: 5, Timestamp: 5}}) {
+		t.Error("a repeated part is logged")
+	}
+	if s.maySkip(next, new(fsm.Live)) {
+		t.Error("the first part after a restore is not logged")
+	}
 }
