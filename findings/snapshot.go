@@ -239,20 +239,40 @@ func (s *Snapshot) ClientAddresses() string {
 // restart, although clients can still get a route to them.
 func (s *Snapshot) countTopics(group string) int {
 	if s.counts == nil {
-		s.counts = make(map[string]int, len(s.Groups))
-		lost := make(map[string][]string)
-		for _, g := range s.Groups {
-			if len(g.Lost) > 0 {
-				lost[g.Name] = g.Lost
-			}
-		}
-		for t := range s.topics() {
-			for _, q := range t.Queues {
-				if _, isLost := slices.BinarySearch(lost[q.Group], t.Name); !isLost {
-					s.counts[q.Group]++
-				}
-			}
-		}
+		s.counts = s.topicCounts()
 	}
 	return s.counts[group]
 }
+
+func (s *Snapshot) topicCounts() map[string]int {
+	counts, lost := make(map[string]int, len(s.Groups)), make(map[string][]string)
+	for _, g := range s.Groups {
+		if len(g.Lost) > 0 {
+			lost[g.Name] = g.Lost
+		}
+	}
+	// Consecutive topics often share their list of queues. Such a run is counted at once.
+	var queues []Queue
+	run := 0
+	endRun := func() {
+		for _, q := range queues {
+			counts[q.Group] += run
+		}
+	}
+	for t := range s.topics() {
+		if !isSameList(t.Queues, queues) {
+			endRun()
+			queues, run = t.Queues, 0
+		}
+		run++
+		for i := 0; i < len(queues) && len(lost) > 0; i++ {
+			if _, isLost := slices.BinarySearch(lost[queues[i].Group], t.Name); isLost {
+				counts[queues[i].Group]--
+			}
+		}
+	}
+	endRun()
+	return counts
+}
+
+func isSameList(a, b []Queue) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
