@@ -52,6 +52,7 @@ type round struct {
 	last    time.Time            // when that arrived
 
 	isPending  bool   // it has not been accepted yet
+	aside      int    // registrations over the master's other connections that have not been accepted yet
 	laps       int    // registrations with the first built-in topic
 	lapPart    uint64 // hash of the topic names in the last of them
 	isRepeated bool
@@ -61,8 +62,11 @@ type round struct {
 // isComplete reports whether the round has contained the whole table, and is recent.
 func (r *round) isComplete() bool {
 	age := time.Since(r.last)
-	return !r.isPending && age < inventoryLife && (r.isRepeated || r.looksWhole && age > partGap)
+	return !r.hasGap() && age < inventoryLife && (r.isRepeated || r.looksWhole && age > partGap)
 }
+
+// hasGap reports whether a registration was not accepted, for example because this peer was too busy.
+func (r *round) hasGap() bool { return r.isPending || r.aside > 0 }
 
 // endsWith reports whether a registration that has just arrived must begin a new round.
 func (r *round) endsWith(c *remoting.Conn, master string) bool {
@@ -70,7 +74,7 @@ func (r *round) endsWith(c *remoting.Conn, master string) bool {
 	case r.conn == nil || r.master != master:
 		return true
 	case r.conn == c:
-		return r.isPending // the one before was not accepted, for example because this peer was too busy
+		return r.hasGap()
 	}
 	return !r.conn.IsOpen() || time.Since(r.last) > inventoryLife // a broker may use two connections at once
 }
@@ -102,6 +106,8 @@ func (in *inventories) arrived(c *remoting.Conn, master string, state *fsm.State
 	}
 	if v.round.conn == c {
 		v.round.isPending, v.round.last = true, time.Now()
+	} else {
+		v.round.aside++
 	}
 }
 
@@ -141,7 +147,11 @@ func (in *inventories) accepted(r *registration) {
 	if r.reg != nil {
 		v.tickOff(removalsOf(r.reg))
 	}
-	if v.round.conn == r.from && v.round.master == r.who.key() {
+	switch {
+	case v.round.master != r.who.key():
+	case v.round.conn != r.from:
+		v.round.aside = max(0, v.round.aside-1) // it may have arrived before the round began
+	default:
 		v.round.add(r.reg)
 		v.round.version = r.storedVersion()
 		v.round.looksWhole = v.round.looksWhole && !v.isRestarted
