@@ -74,7 +74,7 @@ var rules = []rule{
 		why:       "it is the data directory of one peer: it knows files, and no network, membership or command line",
 	},
 	{
-		dir: "cluster/peer", rooms: []string{"cluster/clusterpb", "internal/loglimit", "internal/system", "internal/tlslimit"},
+		dir: "cluster/peer", rooms: []string{"cluster/clusterpb", "internal/loglimit", "internal/system", "internal/tlslimit", "internal/wait"},
 		modules: []string{logging, "github.com/hashicorp/raft", "google.golang.org/protobuf"},
 		why:     "it is the connections between members: it does not decide who is a member, and has no state on disk",
 	},

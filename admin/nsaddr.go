@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"namesrv/fsm/views"
+	"namesrv/internal/fanout"
 )
 
 // resolveLimit is the time limit for resolving all host names in the list of name server addresses.
@@ -91,12 +91,7 @@ func (h *handler) wasReady() bool {
 
 // resolveAll replaces the host names in a list of addresses by IP addresses. It keeps the order and removes duplicates.
 func (h *handler) resolveAll(ctx context.Context, addresses []string) []string {
-	found := make([]string, len(addresses))
-	var asking sync.WaitGroup
-	for i, address := range addresses {
-		asking.Go(func() { found[i] = h.resolve(ctx, address) })
-	}
-	asking.Wait()
+	found := fanout.Map(addresses, func(address string) string { return h.resolve(ctx, address) })
 	var out []string
 	for _, address := range found {
 		if address != "" && !slices.Contains(out, address) {

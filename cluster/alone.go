@@ -13,6 +13,7 @@ import (
 	"namesrv/cluster/disk"
 	"namesrv/internal/awake"
 	"namesrv/internal/membership"
+	"namesrv/internal/wait"
 )
 
 // Shortest and longest pause between two attempts to become current. The first pause is short, because a leader that
@@ -74,7 +75,7 @@ func (w *aloneWatch) becomeCurrent() {
 				w.log.Warn("this peer is alone: its answers may be outdated, and it can store nothing", "because", alone.Cause.Clause(), "error", alone.Detail)
 			}
 		}
-		if !sleep(w.ctx, pause) {
+		if !wait.Sleep(w.ctx, pause) {
 			return
 		}
 		began := w.clock.Now()

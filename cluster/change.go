@@ -12,6 +12,7 @@ import (
 
 	"namesrv/cluster/peer"
 	"namesrv/internal/membership"
+	"namesrv/internal/wait"
 )
 
 // changeRequest asks the leader to change the members or to hand over the leadership. Peers send it to the leader as
@@ -64,7 +65,7 @@ func (n *Node) requestChange(ctx context.Context, req changeRequest) (membership
 		if !membersChanged && !errors.Is(err, ErrNoLeader) {
 			return res, err
 		}
-		if !sleep(ctx, 250*time.Millisecond) || n.IsAlone() {
+		if !wait.Sleep(ctx, 250*time.Millisecond) || n.IsAlone() {
 			return membership.Change{}, err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
+	"namesrv/internal/wait"
 )
 
 const (
@@ -130,7 +131,7 @@ func (n *Node) checksumOf(ctx context.Context, s raft.Server, req *clusterpb.Che
 	answered, cancel := context.WithCancel(ctx)
 	defer cancel()
 	pinging.Go(func() {
-		for sleep(answered, n.limits.answer) {
+		for wait.Sleep(answered, n.limits.answer) {
 			_, _ = n.call(answered, s, peer.KindTerm, nil)
 		}
 	})

@@ -13,6 +13,7 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/machine"
+	"namesrv/internal/wait"
 )
 
 // TestJudge runs several comparisons in a row. Each letter of a round is the checksum of one member, and "-" is a member
@@ -117,7 +118,7 @@ func TestComparisonUnderWrites(t *testing.T) {
 	defer cancel()
 	for _, n := range rest {
 		writers.Go(func() {
-			for sleep(ctx, time.Millisecond) {
+			for wait.Sleep(ctx, time.Millisecond) {
 				_, _ = n.Propose(ctx, []byte("write"))
 			}
 		})

@@ -11,7 +11,9 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/peer"
+	"namesrv/internal/fanout"
 	"namesrv/internal/membership"
+	"namesrv/internal/wait"
 )
 
 // Disconnected implements peer.Local. It is called when a Raft connection from another member has ended. If that member
@@ -39,11 +41,11 @@ func (l local) Disconnected(member string) {
 		// after four writes. One more write lets a voter with a fast disk go before one with a slow disk.
 		place := slices.IndexFunc(n.members().Voters().Without(member), func(s raft.Server) bool { return string(s.ID) == n.MemberID() })
 		write := n.WriteTime()
-		wait := time.Duration(place) * (n.cfg.Profile.RoundTrip + 4*write)
+		delay := time.Duration(place) * (n.cfg.Profile.RoundTrip + 4*write)
 		if write >= membership.SlowWrite {
-			wait += write
+			delay += write
 		}
-		if place < 0 || !sleep(n.ctx, wait) || r.raft.CurrentTerm() != term {
+		if place < 0 || !wait.Sleep(n.ctx, delay) || r.raft.CurrentTerm() != term {
 			return
 		}
 		n.log.Info("the process of the leader has ended: starting an election", "leader", member)
@@ -60,7 +62,7 @@ func (n *Node) majorityRefusedBy(member string) bool {
 		return false
 	}
 	voters := n.members().Voters()
-	return enoughAgree(ctx, voters.Without(n.MemberID()).Without(member), voters.Majority()-1, func(ctx context.Context, s raft.Server) bool {
+	return fanout.Quorum(ctx, voters.Without(n.MemberID()).Without(member), voters.Majority()-1, func(ctx context.Context, s raft.Server) bool {
 		r, err := n.call(ctx, s, peer.KindRefused, []byte(member))
 		return err == nil && r.Status == peer.StatusOK
 	})
@@ -75,7 +77,7 @@ func (n *Node) isRefusedBy(ctx context.Context, member string) bool {
 		if err == nil || errors.Is(err, syscall.ECONNREFUSED) {
 			return err != nil
 		}
-		ok = sleep(ctx, shortestSearchPause)
+		ok = wait.Sleep(ctx, shortestSearchPause)
 	}
 	return false
 }

@@ -14,6 +14,7 @@ import (
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/loglimit"
+	"namesrv/internal/wait"
 )
 
 // findInterval is the time between two looks for peers that are missing.
@@ -42,7 +43,7 @@ func (n *Node) findPeers() error {
 		n.hasAsked.Store(true)
 	}
 	n.wg.Go(func() {
-		for sleep(n.ctx, findInterval) {
+		for wait.Sleep(n.ctx, findInterval) {
 			if err := f.find(); err != nil {
 				n.stopWithError(err)
 			}

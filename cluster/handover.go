@@ -9,7 +9,9 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/peer"
+	"namesrv/internal/fanout"
 	"namesrv/internal/membership"
+	"namesrv/internal/wait"
 
 	"github.com/hashicorp/raft"
 )
@@ -71,7 +73,7 @@ func (n *Node) connectForTransfer(ctx context.Context, to raft.Server) {
 // serveConnect responds when this member has Raft connections to enough voters to win an election.
 func (n *Node) serveConnect(ctx context.Context) peer.Response {
 	voters, transport := n.members().Voters(), n.running.Load().transport
-	enoughAgree(ctx, voters.Without(n.MemberID()), voters.Majority()-1, transport.Connect)
+	fanout.Quorum(ctx, voters.Without(n.MemberID()), voters.Majority()-1, transport.Connect)
 	return peer.Response{}
 }
 
@@ -80,7 +82,7 @@ func pollUntil(ctx context.Context, timeout time.Duration, holds func() bool) bo
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for !holds() {
-		if !sleep(ctx, commitTimeout) {
+		if !wait.Sleep(ctx, commitTimeout) {
 			return false
 		}
 	}
@@ -98,7 +100,7 @@ func (n *Node) hasLogged(ctx context.Context, member raft.Server, index uint64) 
 		if err == nil && st.LastIndex >= index {
 			return true
 		}
-		if !sleep(ctx, 2*commitTimeout) {
+		if !wait.Sleep(ctx, 2*commitTimeout) {
 			return false
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/machine"
+	"namesrv/internal/wait"
 )
 
 // IsLeader reports whether this node is the leader and has applied all entries of earlier terms.
@@ -99,7 +100,7 @@ func (n *Node) applyNoop(ctx context.Context) (term uint64, err error) {
 			}
 			began = n.clock.Now()
 		}
-		if !sleep(ctx, 50*time.Millisecond) {
+		if !wait.Sleep(ctx, 50*time.Millisecond) {
 			return 0, ctx.Err()
 		}
 		if !n.isRaftLeader() {

@@ -13,6 +13,7 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/machine"
+	"namesrv/internal/wait"
 )
 
 // The feature level decides which log entries a cluster can contain. In each handshake, a peer names the newest level
@@ -117,7 +118,7 @@ func (n *Node) raiseLevel(ctx context.Context, term uint64) {
 				n.log.Warn("the feature level could not be raised", "level", to, "error", err)
 			}
 		}
-		if !sleep(ctx, levelPause) {
+		if !wait.Sleep(ctx, levelPause) {
 			return
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/peer"
+	"namesrv/internal/wait"
 )
 
 // linkPause is the time between two attempts to reach a member that has not answered.
@@ -64,7 +65,7 @@ func (n *Node) probeLink(member string) {
 		if runs = n.answersAnyhow(member); !runs {
 			n.links.set(member, nil)
 		}
-		if !sleep(n.ctx, linkPause) {
+		if !wait.Sleep(n.ctx, linkPause) {
 			return
 		}
 	}

@@ -1,38 +1,12 @@
 package cluster
 
 import (
-	"context"
 	"strings"
 
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/machine"
 )
-
-// enoughAgree asks all members at the same time, and reports whether at least the needed number of them agree. As soon
-// as the result is certain, it cancels the remaining calls.
-func enoughAgree(ctx context.Context, m machine.Members, needed int, ask func(context.Context, raft.Server) bool) bool {
-	if needed <= 0 {
-		return true
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	answers := make(chan bool, len(m))
-	for _, s := range m {
-		go func() { answers <- ask(ctx, s) }()
-	}
-	for left := len(m); needed > 0 && needed <= left; left-- {
-		select {
-		case agrees := <-answers:
-			if agrees {
-				needed--
-			}
-		case <-ctx.Done():
-			return false
-		}
-	}
-	return needed == 0
-}
 
 // findByID finds a member by its member ID or by its node ID. It returns an error if several members have this node ID.
 func findByID(m machine.Members, id string) (raft.Server, error) {

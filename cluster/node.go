@@ -370,15 +370,5 @@ func awaitFuture(ctx context.Context, stop <-chan struct{}, f raft.Future, onDon
 	}
 }
 
-// sleep waits for the duration d. It returns false if the context ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // hasBacklog reports whether Raft holds committed log entries that wait for the state machine. r is nil while Raft starts.
 func hasBacklog(r *raft.Raft) bool { return r != nil && r.Stats()["fsm_pending"] != "0" }

@@ -5,13 +5,14 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/peer"
+	"namesrv/internal/fanout"
+	"namesrv/internal/wait"
 )
 
 // Heartbeats are small and need no disk, so a leader that cannot commit would stay for ever. When anybody has trouble, the voters
@@ -34,7 +35,7 @@ func (n *Node) isTroubled() bool { return n.alone.hasFailedWithin(troubleTime) }
 // watchProgress runs at every member, because a trial also tells the doctor which links lose large packets.
 func (n *Node) watchProgress() {
 	var reconnected time.Time // start of the time alone in which the connections were last closed
-	for sleep(n.ctx, progressCheck) {
+	for wait.Sleep(n.ctx, progressCheck) {
 		switch term, leads := n.raft().CurrentTerm(), n.isRaftLeader(); {
 		case leads && n.hasTrouble():
 			n.leaveIfSlow(term, &reconnected)
@@ -52,7 +53,7 @@ func (n *Node) hasTrouble() bool {
 	}
 	hasWaited := func(st *clusterpb.StatusReply) bool { return st == nil || st.Troubled }
 	return n.ownWriteTime() >= slowCommit/2 || slices.ContainsFunc(n.askStatuses(n.ctx, voters), hasWaited) ||
-		n.raft().CommitIndex() < logged && sleep(n.ctx, slowCommit) && n.raft().CommitIndex() < logged
+		n.raft().CommitIndex() < logged && wait.Sleep(n.ctx, slowCommit) && n.raft().CommitIndex() < logged
 }
 
 // ownWriteTime leaves out old writes, because all disks may have recovered since.
@@ -72,7 +73,7 @@ func (n *Node) leaveIfSlow(term uint64, reconnected *time.Time) {
 	n.AfterReadIndex(func(error) {}) // an idle leader would not notice that it is alone
 	others := n.members().Voters().Without(n.MemberID())
 	next, best := raft.Server{}, (*clusterpb.StatusReply)(nil)
-	for i, st := range fromEach(others, n.askTrial) {
+	for i, st := range fanout.Map(others, n.askTrial) {
 		if st != nil && time.Duration(st.CommitNanos) < own/fasterBy && st.LastIndex > best.GetLastIndex() {
 			next, best = others[i], st
 		}
@@ -99,7 +100,7 @@ func describeCommit(d time.Duration) string {
 // commitTime measures how long a majority of the voters needs to get a large entry from this member, and to store it.
 func (n *Node) commitTime(ctx context.Context, ownWrite time.Duration) time.Duration {
 	voters := n.members().Voters()
-	times := fromEach(voters.Without(n.MemberID()), func(s raft.Server) time.Duration { return n.echoTime(ctx, s) })
+	times := fanout.Map(voters.Without(n.MemberID()), func(s raft.Server) time.Duration { return n.echoTime(ctx, s) })
 	times = append(times, 0)
 	slices.Sort(times)
 	return min(ownWrite+times[min(voters.Majority(), len(times))-1], never)
@@ -180,15 +181,4 @@ func (n *Node) serveTrial(ctx context.Context) peer.Response {
 	reply.CommitNanos = int64(took)
 	reply.Term, _ = n.lastEntry()
 	return responseOf(reply)
-}
-
-// fromEach asks several members at the same time.
-func fromEach[T any](some []raft.Server, ask func(raft.Server) T) []T {
-	answers := make([]T, len(some))
-	var asking sync.WaitGroup
-	for i, s := range some {
-		asking.Go(func() { answers[i] = ask(s) })
-	}
-	asking.Wait()
-	return answers
 }

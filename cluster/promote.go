@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"namesrv/internal/membership"
+	"namesrv/internal/wait"
 
 	"github.com/hashicorp/raft"
 
@@ -23,7 +24,7 @@ const (
 // seconds, but never to a replica. It also stores new addresses of members in the Raft configuration.
 func (n *Node) promoteNewMembers(ctx context.Context) {
 	caughtUp := make(map[raft.ServerID]int) // number of consecutive checks in which a member had caught up
-	for sleep(ctx, promotionPause) {
+	for wait.Sleep(ctx, promotionPause) {
 		state := n.machine.Now()
 		conf := state.Conf
 		n.storeNewAddresses(ctx, conf)

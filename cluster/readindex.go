@@ -14,6 +14,7 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
+	"namesrv/internal/fanout"
 )
 
 // ReadIndex returns once this peer has applied everything that was committed on any peer before the call. Reads of the
@@ -210,7 +211,7 @@ func (n *Node) majorityIn(ctx context.Context, term uint64, member string, membe
 	}
 	alreadyAgree := len(voters) - len(others) // this leader, and usually the member that asks
 	missing := voters.Majority() - alreadyAgree
-	return enoughAgree(ctx, others, missing, func(ctx context.Context, s raft.Server) bool { return n.termOf(ctx, s) == term })
+	return fanout.Quorum(ctx, others, missing, func(ctx context.Context, s raft.Server) bool { return n.termOf(ctx, s) == term })
 }
 
 // termOf returns the current term of another voter; 0 if it does not answer.

@@ -9,6 +9,7 @@ import (
 	"namesrv/cluster/disk"
 	"namesrv/cluster/machine"
 	"namesrv/internal/loglimit"
+	"namesrv/internal/wait"
 )
 
 const (
@@ -93,7 +94,7 @@ func (n *Node) endRemoved(index uint64) {
 		n.log.Error("write down that this peer was removed", "error", err)
 	}
 	n.log.Warn("removed from the cluster: this peer stops", "member", n.MemberID(), "index", index)
-	if sleep(n.ctx, goAwayTime) {
+	if wait.Sleep(n.ctx, goAwayTime) {
 		n.stopWithError(removedError(n.dir.Identity(), n.cfg.DataDir))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/disk"
+	"namesrv/internal/wait"
 )
 
 // Raft does not store which entries are committed, so a restarted member would have only its snapshot until it finds a
@@ -71,7 +72,7 @@ func (n *Node) saveApplied(rt *raftParts) {
 	saved, _ := n.dir.Applied() // replay reports the error
 	warned := false
 	for running := true; running; {
-		running = sleep(n.ctx, saveInterval)
+		running = wait.Sleep(n.ctx, saveInterval)
 		now, found := n.lastApplied(rt)
 		if !found || now == saved {
 			continue

@@ -8,6 +8,7 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/internal/membership"
+	"namesrv/internal/wait"
 )
 
 // replicaLevel is the feature level from which a cluster can have replicas.
@@ -42,7 +43,7 @@ func (n *Node) requestRole(ctx context.Context, req changeRequest) (membership.C
 		all := n.members()
 		n.askStatuses(ctx, all) // connect to all members, because only a handshake says which level they know
 		// If all members know the level, the leader is about to raise it.
-		if n.levels.commonTo(all) < replicaLevel || !sleep(ctx, levelPause) {
+		if n.levels.commonTo(all) < replicaLevel || !wait.Sleep(ctx, levelPause) {
 			if err := n.levels.check(replicaLevel, all); err != nil {
 				return membership.Change{}, err
 			}

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"namesrv/internal/wait"
+
 	"github.com/hashicorp/raft"
 )
 
@@ -58,7 +60,7 @@ func (p Profile) stretch(rc raft.ReloadableConfig, write time.Duration, isLeader
 // watchVoterDisks asks the voters for their write times while this member is a candidate. A candidate with a fast disk
 // would otherwise give up each election before a slow voter has stored its vote.
 func (n *Node) watchVoterDisks(r *raft.Raft) {
-	for sleep(n.ctx, n.cfg.Profile.Election/2) {
+	for wait.Sleep(n.ctx, n.cfg.Profile.Election/2) {
 		var majority time.Duration
 		switch {
 		case n.knownLeader() != "":
@@ -151,7 +153,7 @@ func (n *Node) wrote(kind string, took time.Duration) {
 
 // watchDisk keeps [Node.WriteTime] current while nothing else is written.
 func (n *Node) watchDisk() {
-	for sleep(n.ctx, probePause/6) {
+	for wait.Sleep(n.ctx, probePause/6) {
 		if n.writes.needsProbe() && !n.isSuspended() {
 			_ = n.running.Load().store.Set(probeKey, []byte{1}) // the store reports its failures itself
 		}

@@ -1,13 +1,13 @@
 package peer
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net"
 	"time"
 
 	"namesrv/internal/tlslimit"
+	"namesrv/internal/wait"
 )
 
 // maxUntrusted limits the number of incoming connections that are not known to come from a member, for example because
@@ -27,7 +27,7 @@ func (n *Network) accept() {
 		}
 		if err != nil {
 			n.log.Warn("accept on the peer port", "error", err)
-			if !sleep(n.ctx, acceptPause) {
+			if !wait.Sleep(n.ctx, acceptPause) {
 				return
 			}
 			continue
@@ -38,16 +38,6 @@ func (n *Network) accept() {
 		}
 		n.conns.limitUntrusted(t)
 		n.serving.Go(func() { n.open(t) })
-	}
-}
-
-// sleep waits for the duration d. It returns false if the context ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 

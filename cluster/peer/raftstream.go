@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"namesrv/internal/wait"
+
 	"github.com/hashicorp/raft"
 )
 
@@ -61,7 +63,7 @@ func (s *stream) Dial(target raft.ServerAddress, timeout time.Duration) (net.Con
 		if IsUnresolved(err) {
 			s.network.warn(addr, "the host name of a peer does not resolve yet", err, "peer", addr)
 		}
-		if !sleep(ctx, dialPause) {
+		if !wait.Sleep(ctx, dialPause) {
 			return nil, err
 		}
 		// Look up the member's address again before the next attempt. It can have changed, and the member can have been

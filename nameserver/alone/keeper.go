@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/internal/awake"
+	"namesrv/internal/wait"
 	"namesrv/nameserver/presence"
 	"namesrv/nameserver/store"
 )
@@ -52,7 +53,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	var handing sync.WaitGroup
 	defer handing.Wait()
 	handing.Go(func() { k.keepHandingOver(ctx) })
-	for sleep(ctx, 2*checkInterval) {
+	for wait.Sleep(ctx, 2*checkInterval) {
 		if len(k.Sessions.RecentlyGone()) > 0 {
 			_, _ = k.Store.Group.ReadIndex(ctx) // without requests, this peer would not know that it is alone
 		}
@@ -73,7 +74,7 @@ func (k *Keeper) follow(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	leading.Go(func() { k.expirer.Lead(ctx, k.group, 0) })
-	for sleep(ctx, checkInterval) && k.Store.FollowsAlone() {
+	for wait.Sleep(ctx, checkInterval) && k.Store.FollowsAlone() {
 		if gone := k.Sessions.RecentlyGone(); len(gone) > 0 {
 			k.expirer.Disconnected(gone)
 		}
@@ -107,7 +108,7 @@ func (k *Keeper) endSilence(ctx context.Context) {
 		if time.Since(began) > askTime {
 			k.reportGone(ctx, hidden)
 		}
-		if !sleep(ctx, checkInterval) || k.Store.FollowsAlone() {
+		if !wait.Sleep(ctx, checkInterval) || k.Store.FollowsAlone() {
 			return
 		}
 	}
@@ -125,15 +126,5 @@ func (k *Keeper) reportGone(ctx context.Context, keys []string) {
 		if err := presence.ReportGone(ctx, k.Store.Group, part); err != nil {
 			k.Logger.Debug("the leader was not told about dead brokers", "error", err)
 		}
-	}
-}
-
-// sleep waits for the duration d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
+	"namesrv/internal/wait"
 	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting/protocol"
 )
@@ -107,7 +108,7 @@ func (l *leader) compareLogs(ctx context.Context, set *elections.Set) error {
 		if end == last && isCopy && copied.Offset >= end.Offset {
 			return nil
 		}
-		if last = end; i == comparisons || !pause(ctx, comparisonPause) {
+		if last = end; i == comparisons || !wait.Sleep(ctx, comparisonPause) {
 			return fmt.Errorf("%s had not copied the last messages", chosen.Addr)
 		}
 	}

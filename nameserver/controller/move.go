@@ -10,6 +10,7 @@ import (
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
+	"namesrv/internal/wait"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
 	"namesrv/remoting/protocol"
@@ -135,18 +136,8 @@ func (h *Handlers) await(ctx context.Context, broker string, done func(*election
 		if now := h.Store.State().ElectionGroup(broker); done(now) {
 			return now, true
 		}
-		if !pause(ctx, movePoll) {
+		if !wait.Sleep(ctx, movePoll) {
 			return nil, false
 		}
-	}
-}
-
-// pause waits for the given time. The result is false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
