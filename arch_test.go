@@ -109,10 +109,6 @@ var rules = []rule{
 		why: "it runs a peer and knows no command line",
 	},
 	{
-		dir: "internal/test", rooms: []string{everything}, modules: []string{everything},
-		why: "it helps tests",
-	},
-	{
 		dir: "internal", rooms: []string{"internal"}, modules: []string{everything},
 		why: "helpers have one job each and know none of the main packages",
 	},

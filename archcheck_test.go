@@ -145,19 +145,22 @@ func (c *checker) goroutines(files *token.FileSet, name string, file *ast.File, 
 }
 
 // ruleFor returns the rule for a folder. If several rules match, it returns the one with the
-// longest path. A rule for internal/test also covers folders such as internal/testcluster.
+// longest path.
 func (c *checker) ruleFor(dir string) (rule, bool) {
 	var best rule
 	found := false
 	for _, r := range c.rules {
-		if (isWithin(dir, r.dir) || r.dir == "internal/test" && testHelper(dir)) && len(r.dir) >= len(best.dir) {
+		if isWithin(dir, r.dir) && len(r.dir) >= len(best.dir) {
 			best, found = r, true
 		}
 	}
 	return best, found
 }
 
-func testHelper(dir string) bool { return strings.HasPrefix(dir, "internal/test") }
+// testUtilities holds the packages that are not part of the binary. Only tests and testFolders may import them.
+const testUtilities = "internal/testutil"
+
+var testFolders = []string{testUtilities, "systemtest", "simulator", "scripts"}
 
 func (c *checker) imports(name string, file *ast.File, r rule) {
 	dir := path.Dir(name)
@@ -166,7 +169,7 @@ func (c *checker) imports(name string, file *ast.File, r rule) {
 		room, ours := strings.CutPrefix(imported, module+"/")
 		first, _, _ := strings.Cut(imported, "/")
 		switch {
-		case ours && testHelper(room) && !testHelper(dir):
+		case ours && isWithin(room, testUtilities) && !allowed(dir, testFolders):
 			c.problem(name, "imports %s: only tests may use what helps tests", imported)
 		case ours && !isWithin(room, r.dir) && !allowed(room, r.rooms):
 			c.problem(name, "imports %s, but %s may use only %s of this module: %s", imported, r.dir, listed(r.rooms), r.why)
@@ -232,8 +235,8 @@ func TestCheckFindsWhatIsWrong(t *testing.T) {
 		{"the wire writes a log", "remoting/a.go", "package remoting\n\nimport _ \"github.com/hashicorp/go-hclog\"\n", ""},
 		{"a look-alike module", "remoting/a.go", "package remoting\n\nimport _ \"github.com/hashicorp/go-hclog2\"\n", "go-hclog2"},
 		{"a test is free", "fsm/a_test.go", "package fsm\n\nimport _ \"time\"\nimport _ \"namesrv/cluster\"\n", ""},
-		{"help for tests in the program", "cmd/namesrv/a.go", "package main\n\nimport _ \"namesrv/internal/testcluster\"\n", "only tests"},
-		{"help for tests", "internal/testcluster/a.go", "package testcluster\n\nimport _ \"namesrv/cluster\"\n", ""},
+		{"help for tests in the program", "cmd/namesrv/a.go", "package main\n\nimport _ \"namesrv/internal/testutil/process\"\n", "only tests"},
+		{"help for tests", "simulator/a.go", "package simulator\n\nimport _ \"namesrv/internal/testutil/process\"\n", ""},
 		{"a library exits", "cluster/a.go", "package cluster\n\nimport \"os\"\n\nfunc f() { os.Exit(1) }\n", "calls os.Exit"},
 		{"a library exits by another name", "cluster/a.go", "package cluster\n\nimport l \"log\"\n\nfunc f() { l.Fatalf(\"\") }\n", "calls log.Fatalf"},
 		{"a program exits", "cmd/namesrv/a.go", "package main\n\nimport \"os\"\n\nfunc f() { os.Exit(1) }\n", ""},

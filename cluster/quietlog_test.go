@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"namesrv/internal/testmachine"
+	"namesrv/internal/testutil/testmachine"
 )
 
 // loudLog collects the warnings and errors of several nodes.

@@ -12,7 +12,7 @@ import (
 
 	"namesrv/cluster/disk"
 	"namesrv/cluster/repair"
-	"namesrv/internal/testmachine"
+	"namesrv/internal/testutil/testmachine"
 )
 
 func recoverConfig(dir string) repair.Config {

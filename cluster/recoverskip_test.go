@@ -11,7 +11,7 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/repair"
-	"namesrv/internal/testmachine"
+	"namesrv/internal/testutil/testmachine"
 )
 
 // appendRaw writes an entry to the log of a closed node, without the checks with which a leader refuses invalid

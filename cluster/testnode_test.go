@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
 
-	"namesrv/internal/rocketmq"
-	"namesrv/internal/testmachine"
+	"namesrv/internal/testutil/rocketmq"
+	"namesrv/internal/testutil/testmachine"
 )
 
 func TestMain(m *testing.M) {

@@ -54,7 +54,7 @@ run_stage() {
     outages) go test -count=1 -timeout 30m -run '^TestOutages$' ./simulator ;;
     fresh-seeds) scripts/simulate 20m ;;
     long-cluster) go test -count=1 -v -timeout 30m -run "$(tests_in cluster/fault_*_test.go)" ./cluster ;;
-    long-tools) system_tests -v -tags long ./internal/rocketmq ;;
+    long-tools) system_tests -v -tags long ./internal/testutil/rocketmq ;;
     long-operations) build_release_tools && system_tests -v -tags long ./systemtest/operations ;;
     long-faults) system_tests -v -tags long -skip '^TestMasterLost$|Move' ./systemtest/faults ;;
     master-lost) system_tests -v -tags long -run '^TestMasterLost$' ./systemtest/faults ;;

@@ -12,8 +12,8 @@ import (
 
 	"namesrv/cluster/disk"
 	"namesrv/internal/hostport"
-	"namesrv/internal/rocketmq"
 	"namesrv/internal/system"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/server/config"
 )
 

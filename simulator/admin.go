@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"namesrv/internal/membership"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // CreateTopic creates a new topic at the master of a group.

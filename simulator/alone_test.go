@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // fleet has three peers and eight brokers. Three of them share hosts with peers.

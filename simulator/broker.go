@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/simulator/network"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // A broker in controller mode, as in RocketMQ's ReplicasManager. A master stores one message a second. A slave copies

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // What a broker answers at its own port.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // askPause is the average time between two route queries at each peer.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // TestCutOffDuringElection promises that a peer which is cut off from the others shows the master that they have elected, as soon

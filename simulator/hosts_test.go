@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 func (s story) takesLargeWrite(p *peer) bool {

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // TestTwoBrokersWithOneID promises that all peers show the same broker if two processes register at different peers with the same

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // TestLinksCut promises that a peer that is cut off from the others gives no stale answer and loses no write that it has

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // The checks of guarantee 4, about groups in controller mode.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // Promise names a check. docs/guarantees.md has the same promises with the same exceptions.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // TestWithoutQuorum promises what a peer still does after the other two were killed. It returns the routes of existing topics without

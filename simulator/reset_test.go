@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // checked fails the test if a schedule has never reached a check.

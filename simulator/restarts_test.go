@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // TestPeersRestartedOneByOne promises that no broker is removed if all peers restart one after the other. A peer that stops closes

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // threeBrokers have the default timeout. The peers know their rhythm after 110 s.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // TestSplitRegistrationOutlastsFaults has brokers whose data versions the peers mostly do not log.

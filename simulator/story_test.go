@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/simulator/network"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // This file records what has really happened. Most times say when something was last so, and are zero if it never was.

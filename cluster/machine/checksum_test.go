@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
-	"namesrv/internal/testmachine"
+	"namesrv/internal/testutil/testmachine"
 )
 
 func checksumNow(t *testing.T, m *Machine) *clusterpb.ChecksumReply {

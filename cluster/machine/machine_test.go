@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
-	"namesrv/internal/testmachine"
+	"namesrv/internal/testutil/testmachine"
 )
 
 // TestEntriesOfANewerBinary promises that a member stops at a log entry whose kind or version it does not know.

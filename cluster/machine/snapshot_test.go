@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"google.golang.org/protobuf/encoding/protodelim"
 
-	"namesrv/internal/testmachine"
+	"namesrv/internal/testutil/testmachine"
 )
 
 func TestDamagedSnapshotChangesNothing(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/cluster/disk"
-	"namesrv/internal/testmachine"
+	"namesrv/internal/testutil/testmachine"
 )
 
 // runAlone runs a cluster of one until it has applied the given commands, and returns all commands in its state.

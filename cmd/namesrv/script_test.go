@@ -12,7 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // scriptLimit is how long a script waits for a server to become ready. The limit is high, because the machine that runs

@@ -20,8 +20,8 @@ import (
 	"time"
 
 	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/process"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/process"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/remoting/gate"
 )
 

@@ -183,7 +183,7 @@ func (t *tree) print() {
 // isProduct reports whether a folder contains code of the name server itself. Other folders contain tests or tools for
 // developers.
 func isProduct(dir string) bool {
-	for _, other := range []string{"systemtest", "simulator", "scripts", "tools", "internal/process", "internal/rocketmq"} {
+	for _, other := range []string{"systemtest", "simulator", "scripts", "tools", "internal/testutil"} {
 		if dir == other || strings.HasPrefix(dir, other+"/") {
 			return false
 		}

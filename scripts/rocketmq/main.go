@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // registerLimit is how long a started broker may need to register with all name servers.

@@ -9,7 +9,7 @@ import (
 
 	"namesrv/internal/input"
 	"namesrv/internal/properties"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // brokerConfig turns the arguments of scripts/mqbroker into the configuration of a broker, without its folder.

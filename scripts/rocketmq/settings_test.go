@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 func TestBrokerConfig(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"namesrv/access"
 	"namesrv/fsm"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // neverRead opens 3,000 connections that ask for 750 MB in small answers, and for some large ones, and read nothing.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // sendHostile sends registrations that are too large. The server must refuse each, and must then answer another client.

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 const (

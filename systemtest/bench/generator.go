@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // Default time limits of the Java client (mqClientApiTimeout) and of a broker (registerBrokerTimeoutMills).

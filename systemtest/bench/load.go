@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // Number of brokers and topics on each server while route queries are measured. The size of a route depends on the

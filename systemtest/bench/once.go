@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // settle is the pause between the last registration and reading the memory usage of a server.

@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 	"namesrv/systemtest/replicas"
 )

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

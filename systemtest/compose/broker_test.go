@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 
@@ -44,7 +44,7 @@ func TestBrokerProfile(t *testing.T) {
 	})
 	t.Run("client in a container", func(t *testing.T) {
 		// The published address is a loopback address, at which this new container would find no broker.
-		sources, err := filepath.Abs(filepath.Join("..", "..", "internal", "rocketmq", "testdata"))
+		sources, err := filepath.Abs(filepath.Join("..", "..", "internal", "testutil", "rocketmq", "testdata"))
 		if err != nil {
 			t.Fatal(err)
 		}

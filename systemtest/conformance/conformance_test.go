@@ -16,7 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // controllerCases are scenarios with requests to the RocketMQ controller, which elects the masters of broker groups.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // Range of the response codes that only controllers use. For these codes, the test does not compare the remark,

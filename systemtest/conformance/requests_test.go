@@ -2,7 +2,7 @@
 
 package conformance
 
-import "namesrv/internal/rocketmq"
+import "namesrv/internal/testutil/rocketmq"
 
 // Request codes (RocketMQ RequestCode).
 const (

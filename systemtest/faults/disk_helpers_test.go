@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"namesrv/internal/membership"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"namesrv/internal/membership"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 	"namesrv/systemtest/harness"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"namesrv/internal/process"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/process"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // buildTimeout is the time limit for building the name server. It is long because other test packages may build at the

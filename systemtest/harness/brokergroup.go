@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // BrokerGroup is a group of real brokers in controller mode, and producers that continuously send messages to the master.

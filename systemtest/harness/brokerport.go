@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // BrokerPort answers the probes of peers for a simulated broker. Peers remove a silent broker early only if they have

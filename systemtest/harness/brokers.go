@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // StartBrokers starts real brokers from a RocketMQ release and waits until each is registered at its name servers. The

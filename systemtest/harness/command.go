@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // Run runs the program namesrv with the given arguments and waits until it exits.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // Disk is an ext4 file system in a file, mounted as the data directory of one server. Each of its faults returns a

@@ -1,5 +1,5 @@
 // Package harness starts the built name server, brokers and clients for system tests, causes faults, and checks the
-// answers. It reads and writes the RocketMQ protocol with the package internal/rocketmq, which the name server does not
+// answers. It reads and writes the RocketMQ protocol with the package internal/testutil/rocketmq, which the name server does not
 // use. With the name server's own code for the protocol, the tests could not find a mistake in that code.
 //
 // # Writing a test

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // redialPause is how long a simulated broker waits after a refused connection.

@@ -14,8 +14,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"namesrv/internal/process"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/process"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // Host is a simulated host with its own network, host name and home directory. On such hosts, tests can run the

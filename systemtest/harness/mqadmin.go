@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // TooSlow is a text that mqadmin prints if a server or broker did not answer in time, for example because the machine

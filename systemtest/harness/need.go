@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // ErrUnable is returned if a test wants to cause a fault, such as a cut network link, but the machine does not support

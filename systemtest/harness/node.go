@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"namesrv/internal/process"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/process"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 const (

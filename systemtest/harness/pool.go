@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // Pool sends requests to several servers. Like a RocketMQ client, it keeps one connection to each server, and

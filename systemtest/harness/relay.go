@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // Relay forwards connections to a server. Its address stays the same while tests replace the server behind it, like a

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // The commits of the releases that have introduced a format of the stored data.

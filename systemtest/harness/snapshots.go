@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // OutgrowLog writes to a leader until it has taken two more snapshots. It has then deleted its older log entries, so a

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"namesrv/fsm"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

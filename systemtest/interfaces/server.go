@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

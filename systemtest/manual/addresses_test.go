@@ -6,7 +6,7 @@ import (
 	"io"
 	"testing"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

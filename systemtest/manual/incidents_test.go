@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"namesrv/findings"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

@@ -21,7 +21,7 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/goclient"
 	"namesrv/systemtest/harness"
 )

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/process"
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/process"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

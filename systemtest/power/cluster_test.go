@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 	"namesrv/systemtest/harness"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // Feature levels from which a cluster accepts something.

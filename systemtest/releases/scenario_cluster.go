@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"syscall"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // replica returns a broker in controller mode with an address at the given host.

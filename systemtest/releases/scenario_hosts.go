@@ -3,7 +3,7 @@ package main
 import (
 	"net/http"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // foreignRegistrations registers brokers again from another host, with a new timeout, topic and static mapping.

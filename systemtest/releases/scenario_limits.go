@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // Values of the settings maxTopicsPerRegistration and maxTableBytes while the scenario reaches these limits.

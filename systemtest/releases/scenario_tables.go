@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"sync"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // keys writes KV entries. A peer logs simultaneous writes as a batch.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/goclient"
 	"namesrv/systemtest/harness"
 )

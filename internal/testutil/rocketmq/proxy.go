@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // Proxy is a running RocketMQ proxy in cluster mode.

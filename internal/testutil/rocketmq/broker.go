@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // BrokerConfig describes a broker. Name and Dir are required. NameServers is also required, unless Properties name an

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // Ledger is a Java producer and a consumer of RocketMQ 5.5.0 that account for every message. Of five messages, one has

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strconv"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // Chat describes a client that sends each kind of message to an existing topic, and consumes this topic in order until

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // StockConfig describes a name server of Apache RocketMQ. Dir is required.

@@ -3,7 +3,7 @@ package rocketmq
 import (
 	"context"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // Probe describes a client that sends messages to Topic until it is killed. At the same time, it looks up the routes of

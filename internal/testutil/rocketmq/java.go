@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // JavaSender is a Java producer that sends messages continuously.

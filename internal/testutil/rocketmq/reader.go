@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // JavaReader is a Java consumer that reads a topic from its beginning. It runs from its start, but reads no message before

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // aliONS is the npm package of the RocketMQ client for Node.

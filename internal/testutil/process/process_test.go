@@ -12,7 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -11,7 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"namesrv/internal/rocketmq"
+	"namesrv/internal/testutil/rocketmq"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

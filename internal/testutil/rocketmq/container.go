@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"namesrv/internal/process"
+	"namesrv/internal/testutil/process"
 )
 
 // Container is a running RocketMQ broker container. This is one process with several brokers, which share their
