@@ -54,7 +54,7 @@ func TestConformance(t *testing.T) {
 		})
 	}
 	all.Wait()
-	used := map[string]int{} // how often each intended difference appeared, by its key in DEVIATIONS.md
+	used := map[string]int{} // how often each intended difference appeared, by its key in docs/reference/deviations.md
 	for _, at := range ours {
 		t.Run(at.name, func(t *testing.T) {
 			c := comparison{used: used}
@@ -106,7 +106,7 @@ func runAll(at target) [][]line {
 type comparison struct {
 	compared, equal, listed int
 
-	used map[string]int // how often each intended difference appeared, by its key in DEVIATIONS.md
+	used map[string]int // how often each intended difference appeared, by its key in docs/reference/deviations.md
 }
 
 // compare compares the answers of this name server (ours) with those of the Apache name server (stock). It describes
@@ -225,13 +225,13 @@ func startCluster(t *testing.T, binary, file string) (target, error) {
 	return target{name: "followers", write: followers[0].Client, read: followers[1].Client}, nil
 }
 
-// rowKey finds the first column of each row in the table of DEVIATIONS.md.
+// rowKey finds the first column of each row in the table of docs/reference/deviations.md.
 var rowKey = regexp.MustCompile("(?m)^\\| `([a-z0-9-]+)` \\|")
 
-// TestDeviationsAreDocumented promises that the table in DEVIATIONS.md has one row for each difference in
+// TestDeviationsAreDocumented promises that the table in docs/reference/deviations.md has one row for each difference in
 // deviations_test.go, and no empty columns.
 func TestDeviationsAreDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../DEVIATIONS.md")
+	text, err := os.ReadFile("../../docs/reference/deviations.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -245,9 +245,9 @@ func TestDeviationsAreDocumented(t *testing.T) {
 	slices.Sort(documented)
 	slices.Sort(listed)
 	if !slices.Equal(documented, listed) {
-		t.Errorf("rows of DEVIATIONS.md: %q\nrows of the test:           %q", documented, listed)
+		t.Errorf("rows of docs/reference/deviations.md: %q\nrows of the test:           %q", documented, listed)
 	}
 	if strings.Contains(string(text), "|  |") || strings.Contains(string(text), "| |") {
-		t.Error("DEVIATIONS.md has an empty column")
+		t.Error("docs/reference/deviations.md has an empty column")
 	}
 }

@@ -10,7 +10,7 @@ import (
 // deviation is an intended difference between this name server (ours) and the Apache name server (stock). It allows two
 // answers to differ if the scenario, the label and both answers match its fields. An empty field matches everything.
 type deviation struct {
-	key      string // first column of the table row in DEVIATIONS.md
+	key      string // first column of the table row in docs/reference/deviations.md
 	scenario string // name of the conformance scenario; empty means any scenario
 	label    string // regular expression for the complete label of the request
 	stock    string // regular expression for a part of the Apache name server's answer

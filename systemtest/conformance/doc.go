@@ -7,7 +7,7 @@
 // each answer. The order of lists and maps in a JSON body does not matter. Where clients need exact bytes, the test
 // compares them.
 //
-// Some differences are intended. The files deviations_test.go and DEVIATIONS.md list them with their reasons. The
+// Some differences are intended. The files deviations_test.go and docs/reference/deviations.md list them with their reasons. The
 // test fails if it finds any other difference, or if a listed difference does not occur.
 //
 // The package does not test response times, TLS or the command line. It does not use the name server's own code for the

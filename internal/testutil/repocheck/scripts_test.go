@@ -1,4 +1,4 @@
-package namesrv_test
+package repocheck
 
 import (
 	"os"

@@ -1,0 +1,3 @@
+// Package repocheck holds the tests of the repository as a whole: allowed imports, size limits, links in the
+// documentation, and pitfalls in shell scripts.
+package repocheck
