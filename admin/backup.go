@@ -3,11 +3,8 @@ package admin
 import (
 	"context"
 	"io"
-	"maps"
 	"net/http"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"namesrv/admin/api"
@@ -15,58 +12,48 @@ import (
 
 const snapshotTimeout = 5 * time.Minute
 
-func (h *handler) allKV(r *http.Request) (any, error) {
-	return h.Tables.AllKV(r.Context())
-}
-
-func (h *handler) setSettings(r *http.Request) (any, error) {
-	var changes map[string]string
-	if err := decode(r, &changes); err != nil {
-		return nil, err
-	}
-	if len(changes) == 0 {
-		return nil, failure(api.KindBadRequest, "the body names no setting")
-	}
-	addAuditFields(r, "settings", strings.Join(slices.Sorted(maps.Keys(changes)), ","))
-	return nil, h.Tables.SetSettings(r.Context(), changes)
+// backupServer saves and restores backups.
+type backupServer struct {
+	*calls
+	restores runningRestores
 }
 
 // saveSnapshot answers with a backup in binary form instead of JSON. It sends the backup in parts, because a complete
 // one can take hundreds of megabytes of memory.
-func (h *handler) saveSnapshot(w http.ResponseWriter, r *http.Request) {
+func (b *backupServer) saveSnapshot(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := extendDeadlines(w, r)
 	defer cancel()
 	var index uint64
-	status, err := h.Cluster.Status(ctx)
+	status, err := b.Cluster.Status(ctx)
 	if err == nil {
 		w.Header().Set("Content-Type", "application/octet-stream")
 		w.Header().Set("Namesrv-Cluster", status.Cluster)                            // PUT /v1/snapshot asks for this UUID
 		w.Header().Set("Namesrv-Index", strconv.FormatUint(status.AppliedIndex, 10)) // the backup includes at least this log entry
-		index, err = h.Tables.SaveSnapshot(ctx, status.Cluster, w)
-		err = h.Translate(err)
+		index, err = b.Tables.SaveSnapshot(ctx, status.Cluster, w)
+		err = b.Translate(err)
 	}
-	h.auditLine("save snapshot", r, append([]any{"saved_index", index}, h.resultOf(ctx, nil, err)...))
+	b.auditLine("save snapshot", r, append([]any{"saved_index", index}, b.resultOf(ctx, nil, err)...))
 	if err != nil {
 		fail(w, asError(err)) // has no effect if parts of the backup were sent: the only possible error is then a broken connection
 	}
 }
 
 // restoreSnapshot replaces the replicated data and settings by those of the backup in the request.
-func (h *handler) restoreSnapshot(w http.ResponseWriter, r *http.Request) {
+func (b *backupServer) restoreSnapshot(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := extendDeadlines(w, r)
 	defer cancel()
-	restored, err := h.restore(ctx, http.MaxBytesReader(w, r.Body, api.MaxSnapshot), r)
-	err = h.Translate(err)
-	h.auditLine("restore snapshot", r, h.resultOf(ctx, restored, err))
+	restored, err := b.restore(ctx, http.MaxBytesReader(w, r.Body, api.MaxSnapshot), r)
+	err = b.Translate(err)
+	b.auditLine("restore snapshot", r, b.resultOf(ctx, restored, err))
 	respond(w, restored, err)
 }
 
-func (h *handler) restore(ctx context.Context, body io.Reader, r *http.Request) (api.Restored, error) {
+func (b *backupServer) restore(ctx context.Context, body io.Reader, r *http.Request) (api.Restored, error) {
 	force, err := flagOf(r, "force")
 	if err != nil {
 		return api.Restored{}, err
 	}
-	status, err := h.Cluster.Status(ctx)
+	status, err := b.Cluster.Status(ctx)
 	if err != nil {
 		return api.Restored{}, err
 	}
@@ -77,13 +64,13 @@ func (h *handler) restore(ctx context.Context, body io.Reader, r *http.Request) 
 	if err != nil {
 		return api.Restored{}, err
 	}
-	running, end := h.restores.begin(id)
+	running, end := b.restores.begin(id)
 	defer end()
 	data, err := io.ReadAll(io.TeeReader(body, running))
 	if err != nil {
 		return api.Restored{}, badBody(err)
 	}
-	restored, err := h.Tables.RestoreSnapshot(h.Changing(ctx, r.RemoteAddr, restoringProgram(r, id)), data)
+	restored, err := b.Tables.RestoreSnapshot(b.Changing(ctx, r.RemoteAddr, restoringProgram(r, id)), data)
 	restored.ID = id
 	return restored, err
 }

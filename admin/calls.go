@@ -1,112 +1,125 @@
 package admin
 
 import (
-	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
+	"io"
 	"net/http"
+	"reflect"
 	"slices"
+	"time"
+	"unicode/utf8"
+
+	"github.com/hashicorp/go-hclog"
 
 	"namesrv/admin/api"
-	"namesrv/findings"
 )
 
-func (h *handler) status(r *http.Request) (any, error) {
-	status, err := h.Cluster.Status(r.Context())
-	status.NotReady = orEmpty(h.Cluster.NotReady())
-	status.Ready = len(status.NotReady) == 0
-	return status, err
+// calls runs API calls with what they have in common: timeouts, size limits, error responses and the audit log.
+type calls struct {
+	Config
+	audit hclog.Logger
+	lists chan struct{} // one element for each client that is receiving a long list, see fewAtATime
 }
 
-func (h *handler) findings(r *http.Request) (any, error) {
-	query := r.URL.Query()
-	if broker := query.Get("broker"); broker != "" {
-		return h.Cluster.Findings(r.Context(), findings.Object{Kind: "broker", Name: broker})
-	}
-	return h.Cluster.Findings(r.Context(), findings.Object{Kind: "topic", Name: query.Get("topic")})
+func newCalls(cfg Config) *calls {
+	return &calls{Config: cfg, audit: cfg.Logger.Named("audit"), lists: make(chan struct{}, maxLists)}
 }
 
-func (h *handler) verdict(r *http.Request) (any, error) { return h.Cluster.Verdict(r.Context()) }
+// call handles one API request and returns the value for the JSON answer. nil means an answer without a body.
+type call func(r *http.Request) (any, error)
 
-func (h *handler) listKV(r *http.Request) (any, error) {
-	namespace := r.PathValue("ns")
-	values, found, err := h.Tables.ListKV(r.Context(), namespace)
-	if err == nil && !found {
-		err = failure(api.KindNotFound, "no namespace %q", namespace)
-	}
-	return values, err
-}
-
-func (h *handler) getKV(r *http.Request) (any, error) {
-	namespace, key := r.PathValue("ns"), r.PathValue("key")
-	value, found, err := h.Tables.GetKV(r.Context(), namespace, key)
-	if err == nil && !found {
-		err = failure(api.KindNotFound, "no key %q in namespace %q", key, namespace)
-	}
-	return map[string]string{"namespace": namespace, "key": key, "value": value}, err // same fields as in the JSON of type KV
-}
-
-func (h *handler) putKV(r *http.Request) (any, error) {
-	value, err := decodeValue(r)
-	if err != nil {
-		return nil, err
-	}
-	return nil, h.Tables.PutKV(r.Context(), r.PathValue("ns"), r.PathValue("key"), value)
-}
-
-func (h *handler) deleteKV(r *http.Request) (any, error) {
-	return nil, h.Tables.DeleteKV(r.Context(), r.PathValue("ns"), r.PathValue("key"))
-}
-
-func (h *handler) route(r *http.Request) (any, error) {
-	topic := r.PathValue("topic")
-	route, found, err := h.Tables.Route(r.Context(), topic)
-	if err == nil && !found {
-		err = failure(api.KindNotFound, "no route for topic %q", topic)
-	}
-	return route, err
-}
-
-func (h *handler) deleteTopic(r *http.Request) (any, error) {
-	return nil, h.Tables.DeleteTopic(r.Context(), r.PathValue("topic"), r.URL.Query().Get("cluster"))
-}
-
-func (h *handler) brokers(r *http.Request) (any, error) {
-	brokers, err := h.Tables.Brokers(r.Context())
-	slices.SortStableFunc(brokers, func(a, b api.Broker) int {
-		return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
+// readHandler serves an API call that changes nothing.
+func (c *calls) readHandler(do call) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		answer, err := c.run(w, r, c.Timeout, do)
+		respond(w, answer, err)
 	})
-	return brokers, err
 }
 
-func (h *handler) restoreTopics(r *http.Request) (any, error) {
-	created, left, err := h.Tables.RestoreTopics(r.Context(), r.PathValue("name"))
-	return api.RestoredTopics{Created: created, Left: left}, err
+// run executes an API call with limits for its time and the size of its body. It refuses requests with names that are
+// not valid UTF-8.
+func (c *calls) run(w http.ResponseWriter, r *http.Request, limit time.Duration, do call) (any, error) {
+	ctx, cancel := context.WithTimeout(r.Context(), limit)
+	defer cancel()
+	r = r.WithContext(ctx)
+	r.Body = http.MaxBytesReader(w, r.Body, api.MaxBody)
+	for _, name := range []string{"ns", "key", "topic", "name", "address", "id", "view"} {
+		if !utf8.ValidString(r.PathValue(name)) {
+			return nil, failure(api.KindBadRequest, "a name in the path is not valid UTF-8")
+		}
+	}
+	answer, err := do(r)
+	return answer, c.Translate(err)
 }
 
-func (h *handler) evict(r *http.Request) (any, error) {
-	return h.Tables.Evict(r.Context(), r.PathValue("address"), r.URL.Query().Get("broker"))
-}
-
-// listCall returns an API call that answers with the list from getList.
-func listCall[T any](getList func(context.Context) ([]T, error)) call {
-	return func(r *http.Request) (any, error) {
-		return getList(r.Context())
+func respond(w http.ResponseWriter, answer any, err error) {
+	warning, isWarning := answer.(api.Warning)
+	if warning != "" {
+		w.Header().Set(api.HeaderWarning, string(warning))
+	}
+	switch {
+	case err != nil:
+		fail(w, asError(err))
+	case answer == nil || isWarning:
+		w.WriteHeader(http.StatusNoContent)
+	default:
+		writeJSON(w, http.StatusOK, answer)
 	}
 }
 
-// countCall returns an API call that changes a broker, and answers with the number from changeBroker. The name of the
-// broker is in the URL.
-func countCall(changeBroker func(ctx context.Context, broker string) (int, error)) call {
-	return func(r *http.Request) (any, error) {
-		count, err := changeBroker(r.Context(), r.PathValue("name"))
-		return api.CountBody{Count: count}, err
+func fail(w http.ResponseWriter, err *api.Error) {
+	writeJSON(w, statuses[err.Kind], err)
+}
+
+// writeJSON sends an answer with value as JSON. It writes a json.RawMessage unchanged. It ignores write errors, because
+// they mean that the client has disconnected.
+func writeJSON(w http.ResponseWriter, status int, value any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	if encoded, ok := value.(json.RawMessage); ok {
+		_, _ = w.Write(append(slices.Clip(encoded), '\n'))
+		return
+	}
+	if events, ok := value.(api.Events); ok {
+		_ = writeEvents(w, events)
+		return
+	}
+	if writeValue(w, reflect.ValueOf(value)) == nil {
+		_, _ = w.Write([]byte("\n"))
 	}
 }
 
-// orEmpty returns an empty list instead of nil, because JSON would contain null for nil.
-func orEmpty[T any](list []T) []T {
-	if list == nil {
-		return []T{}
+// decodeValue reads the body of a request that sets one value.
+func decodeValue(r *http.Request) (string, error) {
+	var body api.PutBody
+	if err := decode(r, &body); err != nil {
+		return "", err
 	}
-	return list
+	if body.Value == nil {
+		return "", failure(api.KindBadRequest, `the body has no "value"`)
+	}
+	return *body.Value, nil
+}
+
+// decode reads the body of a request, which must contain exactly one JSON object without unknown fields.
+func decode(r *http.Request, into any) error {
+	body := json.NewDecoder(r.Body)
+	body.DisallowUnknownFields()
+	if err := body.Decode(into); err != nil {
+		return badBody(err)
+	}
+	if _, err := body.Token(); !errors.Is(err, io.EOF) {
+		return failure(api.KindBadRequest, "the body holds more than one JSON value")
+	}
+	return nil
+}
+
+func badBody(err error) error {
+	var tooLarge *http.MaxBytesError
+	if errors.As(err, &tooLarge) {
+		return err
+	}
+	return failure(api.KindBadRequest, "the body is not what this call takes: %v", err)
 }

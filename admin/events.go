@@ -11,13 +11,13 @@ import (
 )
 
 // This API call returns a part of the history of changes.
-func (h *handler) events(r *http.Request) (any, error) {
+func (e *eventServer) events(r *http.Request) (any, error) {
 	filter, err := filterOf(r.URL.Query())
 	if err != nil {
 		return nil, err
 	}
 	filter.Unstored = r.URL.Query().Get("unstored") == "true"
-	found, err := h.Tables.Events(r.Context(), filter)
+	found, err := e.Tables.Events(r.Context(), filter)
 	found.Events = orEmpty(found.Events)
 	return found, err
 }

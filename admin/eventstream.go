@@ -19,6 +19,22 @@ const (
 	maxBacklogs   = 8                // maximum number of subscribers that receive events of the past at the same time; each can need 10 MB of memory for them
 )
 
+// eventServer serves the event history, as a list or as a stream.
+type eventServer struct {
+	*calls
+	subscribers subscribers
+	backlogs    chan struct{} // one element for each subscriber that is receiving past events
+	newest      sharedMessage // the latest message, which all subscribers share
+}
+
+func newEventServer(c *calls) *eventServer {
+	return &eventServer{
+		calls:       c,
+		subscribers: subscribers{changed: c.Tables.Changed},
+		backlogs:    make(chan struct{}, maxBacklogs),
+	}
+}
+
 // wantsStream reports whether the client asks for a stream of server-sent events.
 func wantsStream(r *http.Request) bool {
 	return strings.Contains(r.Header.Get("Accept"), api.EventStream)
@@ -30,7 +46,7 @@ func wantsStream(r *http.Request) bool {
 //
 // The server reads more events from the history only when the client has received the previous ones. If the history
 // no longer contains the next events, the client gets a message in which the field "reset" is true.
-func (h *handler) streamEvents(w http.ResponseWriter, r *http.Request) {
+func (e *eventServer) streamEvents(w http.ResponseWriter, r *http.Request) {
 	if last := r.Header.Get("Last-Event-ID"); last != "" { // browsers send this header when they connect again
 		query := r.URL.Query()
 		query.Set("after", last)
@@ -44,19 +60,19 @@ func (h *handler) streamEvents(w http.ResponseWriter, r *http.Request) {
 	defer release()
 	filter, err := filterOf(r.URL.Query())
 	if err == nil {
-		_, err = h.run(w, r.WithContext(h.Reading(r.Context(), func() {})), h.Timeout, func(r *http.Request) (any, error) {
-			return h.Tables.Events(r.Context(), api.EventFilter{Limit: 1}) // this call waits until the peer knows all events
+		_, err = e.run(w, r.WithContext(e.Reading(r.Context(), func() {})), e.Timeout, func(r *http.Request) (any, error) {
+			return e.Tables.Events(r.Context(), api.EventFilter{Limit: 1}) // this call waits until the peer knows all events
 		})
 	}
 	if err != nil {
 		fail(w, asError(err))
 		return
 	}
-	h.subscribe(ctx, newStream(w), filter)
+	e.subscribe(ctx, newStream(w), filter)
 }
 
 // subscribe sends events until ctx ends or the client is gone.
-func (h *handler) subscribe(ctx context.Context, out *stream, filter api.EventFilter) {
+func (e *eventServer) subscribe(ctx context.Context, out *stream, filter api.EventFilter) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var last api.Events // what the client has got last, without the list of events
@@ -67,10 +83,10 @@ func (h *handler) subscribe(ctx context.Context, out *stream, filter api.EventFi
 		filter.Limit, filter.Cluster, filter.After = 0, events.Cluster, events.Index
 		last, last.Events = events, nil // do not keep a long list while waiting
 	}
-	s := &subscriber{send: func() { sent(h.sendNew(out, h.Tables.Changed(), filter)) }}
+	s := &subscriber{send: func() { sent(e.sendNew(out, e.Tables.Changed(), filter)) }}
 	s.mu.Lock()
-	defer h.subscribers.add(s)() // subscribe before the old events are read, so that no change is missed
-	sent(h.sendBacklog(ctx, out, filter))
+	defer e.subscribers.add(s)() // subscribe before the old events are read, so that no change is missed
+	sent(e.sendBacklog(ctx, out, filter))
 	s.mu.Unlock()
 	s.sendNew()
 	for ctx.Err() == nil {
@@ -87,14 +103,14 @@ func (h *handler) subscribe(ctx context.Context, out *stream, filter api.EventFi
 }
 
 // sendBacklog sends the events that the history already contains. It returns false if the client is gone.
-func (h *handler) sendBacklog(ctx context.Context, out *stream, filter api.EventFilter) (api.Events, bool) {
+func (e *eventServer) sendBacklog(ctx context.Context, out *stream, filter api.EventFilter) (api.Events, bool) {
 	select {
-	case h.backlogs <- struct{}{}:
+	case e.backlogs <- struct{}{}:
 	case <-ctx.Done():
 		return api.Events{}, false
 	}
-	defer func() { <-h.backlogs }()
-	events := h.Tables.NewEvents(filter)
+	defer func() { <-e.backlogs }()
+	events := e.Tables.NewEvents(filter)
 	return events, out.send(events)
 }
 
@@ -184,12 +200,12 @@ func split(e api.Events) (first, rest api.Events) {
 }
 
 // readOrStream answers with a list of events, or with a stream if the client accepts one.
-func (h *handler) readOrStream() http.Handler {
-	list := h.readShared(h.events)
-	longList := h.fewAtATime(list)
+func (e *eventServer) readOrStream() http.Handler {
+	list := e.readShared(e.events)
+	longList := e.fewAtATime(list)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if wantsStream(r) {
-			h.streamEvents(w, r)
+			e.streamEvents(w, r)
 			return
 		}
 		if filter, err := filterOf(r.URL.Query()); err == nil && (filter.Limit == 0 || filter.Limit > streamBatch) {

@@ -13,13 +13,13 @@ const maxLists = 4
 
 // fewAtATime serves a call that can have a very long answer. If maxLists such answers are being sent already, the call
 // waits until one of them is complete.
-func (h *handler) fewAtATime(next http.Handler) http.Handler {
+func (c *calls) fewAtATime(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
-		case h.lists <- struct{}{}:
-			defer func() { <-h.lists }()
+		case c.lists <- struct{}{}:
+			defer func() { <-c.lists }()
 			next.ServeHTTP(w, r)
-		case <-time.After(h.Timeout):
+		case <-time.After(c.Timeout):
 			fail(w, failure(api.KindBusy, "this peer is sending %d long lists already: try again, or ask another one", maxLists))
 		case <-r.Context().Done():
 		}

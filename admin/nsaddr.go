@@ -9,7 +9,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"namesrv/fsm/views"
 	"namesrv/internal/fanout"
@@ -18,7 +22,18 @@ import (
 // resolveLimit is the time limit for resolving all host names in the list of name server addresses.
 const resolveLimit = 2 * time.Second
 
-// nsaddr answers with the addresses of all voters for clients and brokers, separated by semicolons. Clients and brokers
+// addressServer tells clients and brokers the addresses of the name servers.
+type addressServer struct {
+	cluster Cluster
+	views   AddressViews
+	lookup  func(ctx context.Context, network, host string) ([]netip.Addr, error)
+	log     hclog.Logger
+
+	caughtUp   atomic.Bool // this peer has been ready at least once since its start
+	unresolved sync.Map    // addresses whose failed lookup has been logged
+}
+
+// ServeHTTP answers with the addresses of all voters for clients and brokers, separated by semicolons. Clients and brokers
 // can ask for this list instead of having a fixed list of name servers in their configuration (settings
 // rmqAddressServerDomain and rocketmq.namesrv.domain). The answer has no line break at the end, because some clients
 // would not remove it. It contains IP addresses, since the Go client does not resolve host names. Members whose host
@@ -26,14 +41,14 @@ const resolveLimit = 2 * time.Second
 //
 // A peer that has just started can have an old list of members, and clients use an answer for minutes. Therefore this
 // call returns an error until the peer has been ready once, unless there is no leader from which it could get a newer list.
-func (h *handler) nsaddr(w http.ResponseWriter, r *http.Request) {
-	if !h.Cluster.ServesLastKnownState() && !h.wasReady() {
+func (a *addressServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if !a.cluster.ServesLastKnownState() && !a.wasReady() {
 		plain(w, http.StatusServiceUnavailable, "this peer has not caught up since it was started: ask another one")
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), resolveLimit)
 	defer cancel()
-	addresses := h.addressesIn(ctx, h.viewOf(r))
+	addresses := a.addressesIn(ctx, a.viewOf(r))
 	if len(addresses) == 0 {
 		plain(w, http.StatusServiceUnavailable, "no member's client address is known here and resolves")
 		return
@@ -44,9 +59,9 @@ func (h *handler) nsaddr(w http.ResponseWriter, r *http.Request) {
 }
 
 // viewOf returns the address view of a request for the list: the one that its path names, or that of its network.
-func (h *handler) viewOf(r *http.Request) string {
-	known := h.Views.Known()
-	if name := r.PathValue("group"); known.Has(name) || h.Views.Port(name) != 0 || h.listenersOf(name) != nil {
+func (a *addressServer) viewOf(r *http.Request) string {
+	known := a.views.Known()
+	if name := r.PathValue("group"); known.Has(name) || a.views.Port(name) != 0 || a.listenersOf(name) != nil {
 		return name
 	}
 	from, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address is in no network
@@ -54,44 +69,44 @@ func (h *handler) viewOf(r *http.Request) string {
 }
 
 // listenersOf returns the addresses of the peers at the listener of a view, or nil if none has it.
-func (h *handler) listenersOf(view string) []string {
+func (a *addressServer) listenersOf(view string) []string {
 	if view == views.Default {
 		return nil
 	}
-	return h.Views.ListenerAddresses(view)
+	return a.views.ListenerAddresses(view)
 }
 
 // addressesIn returns the addresses of the peers for the clients of a view: those of its listener, or the default ones if
 // no peer has it. If entries of the view map some of these addresses, clients cannot reach the others. Host names from
 // entries are not resolved, because they may mean something else here than for the client.
-func (h *handler) addressesIn(ctx context.Context, view string) []string {
-	inner := h.listenersOf(view)
-	if inner == nil && h.Views.Port(view) == 0 {
-		inner = h.Cluster.ClientAddresses()
+func (a *addressServer) addressesIn(ctx context.Context, view string) []string {
+	inner := a.listenersOf(view)
+	if inner == nil && a.views.Port(view) == 0 {
+		inner = a.cluster.ClientAddresses()
 	}
 	var mapped []string
 	for _, address := range inner {
-		if outer, source := h.Views.Known().Address(view, address, ""); source != views.FromRegistration && !slices.Contains(mapped, outer) {
+		if outer, source := a.views.Known().Address(view, address, ""); source != views.FromRegistration && !slices.Contains(mapped, outer) {
 			mapped = append(mapped, outer)
 		}
 	}
 	if mapped != nil {
 		return mapped
 	}
-	return h.resolveAll(ctx, inner)
+	return a.resolveAll(ctx, inner)
 }
 
 // wasReady reports whether this peer has been ready at least once since its start.
-func (h *handler) wasReady() bool {
-	if !h.caughtUp.Load() && len(h.Cluster.NotReady()) == 0 {
-		h.caughtUp.Store(true)
+func (a *addressServer) wasReady() bool {
+	if !a.caughtUp.Load() && len(a.cluster.NotReady()) == 0 {
+		a.caughtUp.Store(true)
 	}
-	return h.caughtUp.Load()
+	return a.caughtUp.Load()
 }
 
 // resolveAll replaces the host names in a list of addresses by IP addresses. It keeps the order and removes duplicates.
-func (h *handler) resolveAll(ctx context.Context, addresses []string) []string {
-	found := fanout.Map(addresses, func(address string) string { return h.resolve(ctx, address) })
+func (a *addressServer) resolveAll(ctx context.Context, addresses []string) []string {
+	found := fanout.Map(addresses, func(address string) string { return a.resolve(ctx, address) })
 	var out []string
 	for _, address := range found {
 		if address != "" && !slices.Contains(out, address) {
@@ -102,24 +117,24 @@ func (h *handler) resolveAll(ctx context.Context, addresses []string) []string {
 }
 
 // resolve replaces the host name in an address by an IP address. It returns "" if the host name cannot be resolved.
-func (h *handler) resolve(ctx context.Context, address string) string {
-	found, err := h.resolveAddress(ctx, address)
+func (a *addressServer) resolve(ctx context.Context, address string) string {
+	found, err := a.resolveAddress(ctx, address)
 	if err != nil {
 		// Log only the first error until the host name can be resolved again, because clients repeat their request every
 		// few seconds.
-		if _, logged := h.unresolved.LoadOrStore(address, true); !logged {
-			h.Logger.Warn("the name of a member does not resolve: clients do not get its address", "address", address, "error", err)
+		if _, logged := a.unresolved.LoadOrStore(address, true); !logged {
+			a.log.Warn("the name of a member does not resolve: clients do not get its address", "address", address, "error", err)
 		}
 		return ""
 	}
-	h.unresolved.Delete(address)
+	a.unresolved.Delete(address)
 	return found.String()
 }
 
 // resolveAddress replaces the host name in a HOST:PORT address by an IP address. If the host name has several IP
 // addresses, the function prefers those that are not loopback addresses, then IPv4, which all clients support, and then
 // the smallest. Therefore the result is always the same.
-func (h *handler) resolveAddress(ctx context.Context, address string) (netip.AddrPort, error) {
+func (a *addressServer) resolveAddress(ctx context.Context, address string) (netip.AddrPort, error) {
 	host, service, err := net.SplitHostPort(address)
 	if err != nil {
 		return netip.AddrPort{}, err
@@ -128,7 +143,7 @@ func (h *handler) resolveAddress(ctx context.Context, address string) (netip.Add
 	if err != nil {
 		return netip.AddrPort{}, err
 	}
-	ips, err := h.Resolve(ctx, "ip", host)
+	ips, err := a.lookup(ctx, "ip", host)
 	if err == nil && len(ips) == 0 {
 		err = errors.New("no address")
 	}

@@ -56,7 +56,7 @@ func TestClientAddress(t *testing.T) {
 				ips = append(ips, netip.MustParseAddr(ip))
 			}
 			for range 2 {
-				h := &handler{Config: Config{Resolve: func(context.Context, string, string) ([]netip.Addr, error) { return slices.Clone(ips), nil }}}
+				h := &addressServer{lookup: func(context.Context, string, string) ([]netip.Addr, error) { return slices.Clone(ips), nil }}
 				got, err := h.resolveAddress(t.Context(), tc.address)
 				if (err != nil) != (tc.want == "") || err == nil && got.String() != tc.want {
 					t.Errorf("%v, %v; want %q", got, err, tc.want)

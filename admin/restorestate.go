@@ -40,10 +40,10 @@ func restoringProgram(r *http.Request, id string) string {
 var restoreInProgram = regexp.MustCompile(` \(restore (\S+)\)$`)
 
 // restoreState answers only with a leader, because callers conclude from the answer that a restore has had no effect.
-func (h *handler) restoreState(r *http.Request) (any, error) {
-	state := h.restores.newest() // before the history, so that a restore that ends meanwhile is in one of the two
+func (b *backupServer) restoreState(r *http.Request) (any, error) {
+	state := b.restores.newest() // before the history, so that a restore that ends meanwhile is in one of the two
 	var stale atomic.Bool
-	found, err := h.Tables.Events(h.Reading(r.Context(), func() { stale.Store(true) }), api.EventFilter{Kind: history.Table, Limit: 1})
+	found, err := b.Tables.Events(b.Reading(r.Context(), func() { stale.Store(true) }), api.EventFilter{Kind: history.Table, Limit: 1})
 	if err != nil {
 		return nil, err
 	}
