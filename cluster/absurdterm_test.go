@@ -19,7 +19,7 @@ func TestAbsurdTermIsRefused(t *testing.T) {
 	nodes := three(t)
 	leader, rest := leaderOf(t, nodes...)
 	hostile := rest[0]
-	trans := hostile.running.Load().transport.NetworkTransport
+	trans := hostile.state.running.Load().transport.NetworkTransport
 	const term = math.MaxUint64 - 1
 	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(hostile.MemberID()), Addr: []byte(hostile.cfg.Advertise)}
 	for _, victim := range []*testNode{leader, rest[1]} {

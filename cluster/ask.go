@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/peer"
 )
 
@@ -31,8 +32,8 @@ func (n *Node) Ask(ctx context.Context, receiver string, payload []byte) ([]byte
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	state, direct := n.machine.Now(), cmp.Or(receiver, string(n.knownLeader()))
-	others := n.members().Without(n.MemberID()).Only(func(s raft.Server) bool { return string(s.ID) == direct || !state.IsReplica(s) })
+	state, direct := n.machine.Now(), cmp.Or(receiver, n.state.Leader())
+	others := n.state.Members().Without(n.MemberID()).Only(func(s raft.Server) bool { return string(s.ID) == direct || !state.IsReplica(s) })
 	patience := n.cfg.Profile.RoundTrip / 4
 	if deadline, ok := ctx.Deadline(); ok {
 		patience = min(patience, time.Until(deadline)/8)
@@ -53,7 +54,7 @@ func (n *Node) Ask(ctx context.Context, receiver string, payload []byte) ([]byte
 	}
 	for range others {
 		if r := <-responses; r.Status == peer.StatusOK || r.Status == peer.StatusError {
-			return r.Payload, responseError(r)
+			return r.Payload, rpc.ErrorIn(r)
 		}
 		giveUp()
 	}
@@ -66,7 +67,7 @@ func (n *Node) Ask(ctx context.Context, receiver string, payload []byte) ([]byte
 // HasAnsweredSince reports whether a member has answered a Raft heartbeat of this leader after the given time. If it has, but
 // [Node.Ask] got no answer, the member is running, and it or its network link is overloaded.
 func (n *Node) HasAnsweredSince(member string, since time.Time) bool {
-	parts := n.running.Load()
+	parts := n.state.running.Load()
 	return parts != nil && parts.transport.HasAnsweredSince(raft.ServerID(member), since)
 }
 
@@ -81,12 +82,12 @@ func (n *Node) isReceiver(receiver string) bool {
 
 // sendMessage sends a message to a member, which answers it or passes it on to the receiver.
 func (n *Node) sendMessage(ctx context.Context, s raft.Server, message []byte) peer.Response {
-	response, err := n.call(ctx, s, peer.KindMessage, message)
+	response, err := n.peers.Call(ctx, s, peer.KindMessage, message)
 	if errors.Is(err, peer.ErrConnectionLost) { // try again with a new connection, because the member may have been restarted
-		response, err = n.call(ctx, s, peer.KindMessage, message)
+		response, err = n.peers.Call(ctx, s, peer.KindMessage, message)
 	}
 	if err != nil {
-		return errorResponse(err, peer.StatusUnreachable)
+		return rpc.Failure(err, peer.StatusUnreachable)
 	}
 	return response
 }
@@ -96,17 +97,17 @@ func (n *Node) sendMessage(ctx context.Context, s raft.Server, message []byte) p
 func (n *Node) serveMessage(ctx context.Context, req peer.Request) peer.Response {
 	var in clusterpb.Message
 	if err := proto.Unmarshal(req.Payload, &in); err != nil {
-		return errorResponse(err, peer.StatusError)
+		return rpc.Failure(err, peer.StatusError)
 	}
-	if !n.members().Has(in.From) {
-		return errorResponse(fmt.Errorf("%s is no member", in.From), peer.StatusForbidden)
+	if !n.state.Members().Has(in.From) {
+		return rpc.Failure(fmt.Errorf("%s is no member", in.From), peer.StatusForbidden)
 	}
 	if !n.isReceiver(in.To) {
 		to := in.To
 		if to == "" {
-			to = string(n.knownLeader())
+			to = n.state.Leader()
 		}
-		receiver, ok := n.members().Without(n.MemberID()).Find(to)
+		receiver, ok := n.state.Members().Without(n.MemberID()).Find(to)
 		if !ok || in.From != req.From {
 			return peer.Response{Status: peer.StatusUnreachable}
 		}
@@ -114,7 +115,7 @@ func (n *Node) serveMessage(ctx context.Context, req peer.Request) peer.Response
 	}
 	answer, err := n.cfg.HandlePeerMessage(ctx, in.From, in.Payload)
 	if err != nil {
-		return errorResponse(err, peer.StatusError)
+		return rpc.Failure(err, peer.StatusError)
 	}
 	return peer.Response{Payload: answer}
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/peer"
 	"namesrv/internal/membership"
 	"namesrv/internal/wait"
@@ -56,7 +58,7 @@ func (n *Node) Transfer(ctx context.Context, id string) (membership.Change, erro
 // request has changed nothing.
 func (n *Node) requestChange(ctx context.Context, req changeRequest) (membership.Change, error) {
 	for {
-		if n.isRemoved() {
+		if n.health.IsRemoved() {
 			return membership.Change{}, ErrRemoved
 		}
 		res, err := n.requestChangeOnce(ctx, req)
@@ -79,9 +81,9 @@ func (n *Node) requestChangeOnce(ctx context.Context, req changeRequest) (res me
 	if err != nil {
 		return membership.Change{}, err
 	}
-	r, err := n.callLeader(ctx, peer.KindChange, raw)
+	r, err := n.peers.CallLeader(ctx, peer.KindChange, raw)
 	if err == nil {
-		err = responseError(r)
+		err = rpc.ErrorIn(r)
 	}
 	if err == nil {
 		err = json.Unmarshal(r.Payload, &res)
@@ -102,7 +104,7 @@ func (n *Node) serveChange(ctx context.Context, req peer.Request) peer.Response 
 		}
 	}
 	if err != nil {
-		return errorResponse(err, peer.StatusUnknown)
+		return rpc.Failure(err, peer.StatusUnknown)
 	}
 	return peer.Response{Payload: raw}
 }
@@ -124,7 +126,7 @@ func (n *Node) changeAsLeader(ctx context.Context, req changeRequest) (membershi
 	case req.Transfer != nil:
 		return n.transferTo(ctx, *req.Transfer)
 	}
-	return membership.Change{}, refusal("", "the leader does not know this change: is it of an older version?")
+	return membership.Change{}, errs.Refusal("", "the leader does not know this change: is it of an older version?")
 }
 
 // memberChange starts a change of the Raft configuration, such as the removal of a member. It fails if the Raft
@@ -159,8 +161,8 @@ func (n *Node) changeMembers(ctx context.Context, prev uint64, change memberChan
 		return ErrNoLeader
 	}
 	n.sole.changing.Add(1)
-	err := awaitFuture(ctx, n.ctx.Done(), change(n.raft(), prev), func() {
-		n.sole.setMembers(n.members(), n.MemberID()) // update the result of IsSoleMember before decrementing the counter of changes, because readers trust the result as soon as this counter is 0
+	err := rpc.Await(ctx, n.ctx.Done(), change(n.state.raft(), prev), func() {
+		n.sole.setMembers(n.state.Members(), n.MemberID()) // update the result of IsSoleMember before decrementing the counter of changes, because readers trust the result as soon as this counter is 0
 		n.sole.changing.Add(-1)
 		resumeLeases()
 	})
@@ -168,9 +170,9 @@ func (n *Node) changeMembers(ctx context.Context, prev uint64, change memberChan
 	case err == nil:
 		return n.awaitConfiguration(ctx, prev)
 	case strings.HasPrefix(err.Error(), "configuration changed since"): // recognize the error by its text, because hashicorp/raft has no error value for a changed configuration
-		return refusal(MembersChanged, "the members changed meanwhile")
+		return errs.Refusal(MembersChanged, "the members changed meanwhile")
 	}
-	return raftError(err)
+	return errs.FromRaft(err)
 }
 
 // awaitConfiguration waits until this node has applied a Raft configuration whose log index is higher than index.

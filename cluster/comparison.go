@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/wait"
@@ -36,7 +37,7 @@ type Comparison struct {
 func (n *Node) Comparison() Comparison {
 	last, received := n.comparison.get()
 	c := Comparison{Index: last.GetIndex()}
-	all := n.members()
+	all := n.state.Members()
 	if len(all) < 2 {
 		return c
 	}
@@ -70,14 +71,14 @@ func (n *Node) CompareRegularly(ctx context.Context) {
 // compare runs one comparison if this node is the leader.
 func (n *Node) compare(ctx context.Context) {
 	term, all := n.machine.NoopTerm.Load(), n.machine.Now().Conf.Members
-	if !n.leadsIn(term) {
+	if !(term != 0 && n.state.ReadyTerm() == term) {
 		return
 	}
 	var sums checksums
 	if len(all) > 1 {
 		sums = n.askChecksums(ctx, all)
 	}
-	if ctx.Err() != nil || !n.leadsIn(term) {
+	if ctx.Err() != nil || !(term != 0 && n.state.ReadyTerm() == term) {
 		return
 	}
 	last, _ := n.comparison.get()
@@ -94,8 +95,8 @@ func (n *Node) compare(ctx context.Context) {
 
 // askChecksums asks all members for their checksums at the same time. Members that do not answer are missing in the result.
 func (n *Node) askChecksums(ctx context.Context, all machine.Members) checksums {
-	lead := n.limits.answer // time for the request to reach all members
-	wait := lead + n.limits.catchUp
+	lead := n.limits.Request // time for the request to reach all members
+	wait := lead + n.limits.CatchUp
 	req := &clusterpb.ChecksumRequest{BeforeMillis: time.Now().Add(lead).UnixMilli(), WaitMillis: uint32(wait.Milliseconds())}
 	ctx, cancel := context.WithTimeout(ctx, wait+checksumLimit)
 	defer cancel()
@@ -131,13 +132,13 @@ func (n *Node) checksumOf(ctx context.Context, s raft.Server, req *clusterpb.Che
 	answered, cancel := context.WithCancel(ctx)
 	defer cancel()
 	pinging.Go(func() {
-		for wait.Sleep(answered, n.limits.answer) {
-			_, _ = n.call(answered, s, peer.KindTerm, nil)
+		for wait.Sleep(answered, n.limits.Request) {
+			_, _ = n.peers.Call(answered, s, peer.KindTerm, nil)
 		}
 	})
-	r, err := n.call(ctx, s, peer.KindChecksum, raw)
+	r, err := n.peers.Call(ctx, s, peer.KindChecksum, raw)
 	reply := new(clusterpb.ChecksumReply)
-	return reply, decodeResponse(r, err, reply)
+	return reply, rpc.Decode(r, err, reply)
 }
 
 // sendComparison tells members the result of a comparison. A member that misses it gets the next one.
@@ -146,11 +147,11 @@ func (n *Node) sendComparison(ctx context.Context, to machine.Members, c *cluste
 	if err != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, n.limits.answer)
+	ctx, cancel := context.WithTimeout(ctx, n.limits.Request)
 	defer cancel()
 	var sending sync.WaitGroup
 	for _, s := range to {
-		sending.Go(func() { _, _ = n.call(ctx, s, peer.KindComparison, raw) })
+		sending.Go(func() { _, _ = n.peers.Call(ctx, s, peer.KindComparison, raw) })
 	}
 	sending.Wait()
 }
@@ -159,7 +160,7 @@ func (n *Node) sendComparison(ctx context.Context, to machine.Members, c *cluste
 func (n *Node) serveComparison(req peer.Request) peer.Response {
 	c := new(clusterpb.Comparison)
 	if err := proto.Unmarshal(req.Payload, c); err != nil {
-		return errorResponse(err, peer.StatusError)
+		return rpc.Failure(err, peer.StatusError)
 	}
 	n.storeComparison(c)
 	return peer.Response{}
@@ -181,7 +182,7 @@ func (n *Node) storeComparison(c *clusterpb.Comparison) {
 		n.log.Info("the members no longer have different tables", "index", c.Index)
 	}
 	if self := n.MemberID(); c.Decided && slices.Contains(c.Compared, self) && slices.Contains(c.Outvoted, self) {
-		_ = n.retire(Contradicted, "a majority of the voters has other tables at log entry %d", c.Index)
+		_ = n.stopper.Retire(Contradicted, "a majority of the voters has other tables at log entry %d", c.Index)
 	}
 }
 
@@ -308,11 +309,11 @@ func (n *Node) ownChecksum(ctx context.Context, req *clusterpb.ChecksumRequest) 
 func (n *Node) serveChecksum(ctx context.Context, req peer.Request) peer.Response {
 	in := new(clusterpb.ChecksumRequest)
 	if err := proto.Unmarshal(req.Payload, in); err != nil {
-		return errorResponse(err, peer.StatusError)
+		return rpc.Failure(err, peer.StatusError)
 	}
 	reply, err := n.ownChecksum(ctx, in)
 	if err != nil {
-		return errorResponse(err, peer.StatusError)
+		return rpc.Failure(err, peer.StatusError)
 	}
-	return responseOf(reply)
+	return rpc.Success(reply)
 }

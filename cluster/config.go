@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/machine"
 	"namesrv/internal/hostport"
 	"namesrv/internal/membership"
@@ -116,19 +117,16 @@ var (
 	WAN = Profile{Heartbeat: 5 * time.Second, Election: 5 * time.Second, Lease: 5 * time.Second, RoundTrip: time.Second}
 )
 
-// limits are the longest times that this member waits for others. They are multiples of [Profile].RoundTrip. Limits
-// that do not depend on the network are constants in other files.
-type limits struct {
-	answer  time.Duration // longest time for one request and its response, or for one request to all voters
-	connect time.Duration // for a request that makes the receiver open a connection, with TLS and the handshake
-	catchUp time.Duration // a member has caught up if it applies the newest entry in this time
-	ready   time.Duration // how long the check whether this peer is ready for clients may take
-	alone   time.Duration // requests wait this long for current tables, not counting pauses of this process
-}
+func (p Profile) limits() timing.Limits { return timing.For(timing.Profile(p)) }
 
-func (p Profile) limits() limits {
-	trip := p.RoundTrip
-	return limits{answer: 4 * trip, connect: 7 * trip, catchUp: 2 * trip, ready: 2 * trip, alone: 8 * trip}
+// notStartedError returns the error for requests to a peer that does not belong to a cluster yet.
+func (c *Config) notStartedError() error {
+	if c.Expect > 0 {
+		return &Error{Kind: ErrNoLeader, Text: "this peer waits for the others to form a cluster: its log says for which. " +
+			"If they have formed one already, run namesrv doctor at one of them"}
+	}
+	const text = "this peer waits to join a cluster"
+	return &Error{Kind: ErrNoLeader, Reason: NotAdmitted, Node: c.NodeID, Address: c.Advertise, Text: text}
 }
 
 // checkAddress returns an error with the reason [BadAddress] if other peers cannot use the address.
@@ -138,7 +136,7 @@ func checkAddress(addr string) error {
 		err = a.CheckReachable()
 	}
 	if err != nil {
-		return (&Error{Reason: BadAddress, Text: fmt.Sprintf("peer address: %v", err)}).forPeer("", addr)
+		return &Error{Reason: BadAddress, Address: addr, Text: fmt.Sprintf("peer address: %v", err)}
 	}
 	return nil
 }
@@ -160,16 +158,15 @@ func (c *Config) explain(errs ...error) string {
 }
 
 const (
-	commitTimeout    = 5 * time.Millisecond // time after which followers learn that an entry is committed, if no other entry follows
-	maxAppendEntries = 512                  // maximum number of log entries in one write to the disk or in one request to a follower; MaxCommand limits the size of a request
-	snapshotEvery    = 8192                 // number of log entries after which Raft takes a snapshot; package disk takes one earlier if the entries are large
+	maxAppendEntries = 512  // maximum number of log entries in one write to the disk or in one request to a follower; MaxCommand limits the size of a request
+	snapshotEvery    = 8192 // number of log entries after which Raft takes a snapshot; package disk takes one earlier if the entries are large
 )
 
 func raftConfig(p Profile, member string, log hclog.Logger) *raft.Config {
 	rc := raft.DefaultConfig()
 	rc.LocalID = raft.ServerID(member)
 	rc.HeartbeatTimeout, rc.ElectionTimeout, rc.LeaderLeaseTimeout = p.Heartbeat, p.Election, p.Lease
-	rc.CommitTimeout = commitTimeout
+	rc.CommitTimeout = timing.CommitTimeout
 	rc.MaxAppendEntries = maxAppendEntries
 	rc.BatchApplyCh = true
 	rc.SnapshotThreshold = snapshotEvery

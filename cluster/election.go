@@ -28,7 +28,7 @@ func (e Election) IsFirst() bool { return e.Index <= foundingEntries }
 
 // Election returns the last election that this node has won. It is meant for Config.Lead.
 func (n *Node) Election() Election {
-	w := n.running.Load().events.elections
+	w := n.events.elections
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.won
@@ -69,7 +69,7 @@ func (w *electionWatch) leaderChanged(leader raft.ServerID, index uint64) {
 // lastSignOfLeader returns a time at which the leader that this member has just lost was still working, or the zero
 // time. It must be called immediately, because Raft also counts a later vote as contact.
 func (n *Node) lastSignOfLeader(wasSelf bool) time.Time {
-	r := n.raft()
+	r := n.state.raft()
 	if r == nil {
 		return time.Time{}
 	}
@@ -93,8 +93,8 @@ func (n *Node) lastSignOfLeader(wasSelf bool) time.Time {
 // may be outdated, and must not exclude the candidate. It then gets the ID of any voter that we know. All other
 // candidates keep their ID, so that a removed member with an old log cannot raise the term.
 func (n *Node) voterFor(c peer.Candidate) raft.ServerID {
-	voters := n.members().Voters()
-	if len(voters) == 0 || voters.Has(string(c.ID)) || !hasNewerLog(c, n.raft()) {
+	voters := n.state.Members().Voters()
+	if len(voters) == 0 || voters.Has(string(c.ID)) || !hasNewerLog(c, n.state.raft()) {
 		return c.ID
 	}
 	return voters[0].ID

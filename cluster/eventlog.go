@@ -21,7 +21,7 @@ type eventLog struct {
 }
 
 func (n *Node) newEventLog() *eventLog {
-	return &eventLog{log: n.log, last: n.lastEntry, level: n.leaderLevel, elections: n.newElectionWatch(), silent: make(map[raft.ServerID]bool)}
+	return &eventLog{log: n.log, last: func() (uint64, uint64) { return n.state.Term(), n.state.LastIndex() }, level: n.leaderLevel, elections: n.newElectionWatch(), silent: make(map[raft.ServerID]bool)}
 }
 
 // observe logs changes of the leader. It is a raft.FilterFn, and Raft waits until it returns.
@@ -47,7 +47,7 @@ func (g *eventLog) observe(event *raft.Observation) bool {
 // leaderLevel returns the log level for lines about the leader. It is Debug if this node is the only member of its
 // cluster: the node is then always the leader, and its operator does not need these lines.
 func (n *Node) leaderLevel() hclog.Level {
-	if len(n.members()) == 1 {
+	if len(n.state.Members()) == 1 {
 		return hclog.Debug
 	}
 	return hclog.Info

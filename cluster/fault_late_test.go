@@ -132,7 +132,7 @@ func TestSnapshotThatCameLate(t *testing.T) {
 		SnapshotVersion: meta.Version, Term: leader.raft().CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term,
 		Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex, Size: int64(len(raw)),
 	}
-	trans, answer := leader.running.Load().transport.NetworkTransport, new(raft.InstallSnapshotResponse)
+	trans, answer := leader.state.running.Load().transport.NetworkTransport, new(raft.InstallSnapshotResponse)
 	if err := trans.InstallSnapshot(raft.ServerID(late.MemberID()), raft.ServerAddress(late.cfg.Advertise), req, answer, bytes.NewReader(raw)); err != nil || !answer.Success {
 		t.Errorf("the leader would send the snapshot again: %+v, %v", answer, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/loglimit"
@@ -45,7 +46,7 @@ func (n *Node) findPeers() error {
 	n.wg.Go(func() {
 		for wait.Sleep(n.ctx, findInterval) {
 			if err := f.find(); err != nil {
-				n.stopWithError(err)
+				n.stopper.Fail(err)
 			}
 		}
 	})
@@ -81,7 +82,7 @@ func (f *peerFinder) find() error {
 // doubtfulAddresses returns the given addresses, except those of the members that answer.
 func (f *peerFinder) doubtfulAddresses() []string {
 	addrs := slices.Clone(f.node.cfg.Join)
-	for _, s := range f.node.members() {
+	for _, s := range f.node.state.Members() {
 		if string(s.ID) != f.node.MemberID() {
 			addrs = append(addrs, string(s.Address))
 		}
@@ -96,24 +97,24 @@ func (f *peerFinder) doubtfulAddresses() []string {
 // callMembers notes which members answer, and retires this one if a majority of the voters has another history.
 func (f *peerFinder) callMembers() error {
 	n := f.node
-	ctx, cancel := context.WithTimeout(n.ctx, n.limits.answer)
+	ctx, cancel := context.WithTimeout(n.ctx, n.limits.Request)
 	defer cancel()
-	others := n.members().Without(n.MemberID())
-	errs := make([]error, len(others))
+	others := n.state.Members().Without(n.MemberID())
+	failures := make([]error, len(others))
 	var calls sync.WaitGroup
 	for i, s := range others {
-		calls.Go(func() { errs[i] = f.call(ctx, s) })
+		calls.Go(func() { failures[i] = f.call(ctx, s) })
 	}
 	calls.Wait()
 	f.runs = map[string]bool{n.MemberID(): true}
 	var contradicting machine.Members
 	for i, s := range others {
-		if f.runs[string(s.ID)] = errs[i] == nil || errors.Is(errs[i], errSuspended); errors.Is(errs[i], peer.ErrOtherHistory) {
+		if f.runs[string(s.ID)] = failures[i] == nil || errors.Is(failures[i], errs.ErrSuspended); errors.Is(failures[i], peer.ErrOtherHistory) {
 			contradicting = append(contradicting, s)
 		}
 	}
-	if len(contradicting.Voters()) >= n.members().Voters().Majority() {
-		return n.retire(Contradicted, "a majority of the voters has committed other log entries, as after a restore of volumes")
+	if len(contradicting.Voters()) >= n.state.Members().Voters().Majority() {
+		return n.stopper.Retire(Contradicted, "a majority of the voters has committed other log entries, as after a restore of volumes")
 	}
 	return nil
 }
@@ -121,7 +122,7 @@ func (f *peerFinder) callMembers() error {
 // call returns nil if a member answers. A peer that is alone also repeats the handshake, because the logs may have parted
 // since the connection was opened.
 func (f *peerFinder) call(ctx context.Context, s raft.Server) error {
-	_, err := f.node.statusOf(ctx, s, 0)
+	_, err := f.node.statuses.Of(ctx, s, 0)
 	if err == nil && f.node.IsAlone() {
 		if _, hangUp, err := f.node.network.Connect(ctx, string(s.ID), string(s.Address)); err == nil {
 			hangUp()
@@ -140,12 +141,12 @@ func (f *peerFinder) judgeOther(addr string, p *clusterpb.Introduction) error {
 		f.copies = append(f.copies, p.Cluster)
 	}
 	if slices.Contains(p.Former, id.UUID) && !slices.Contains(f.copies, p.Cluster) {
-		return n.retire(Replaced, "it belongs to cluster %s, which namesrv recover has replaced by cluster %s at %s", id.UUID, p.Cluster, addr)
+		return n.stopper.Retire(Replaced, "it belongs to cluster %s, which namesrv recover has replaced by cluster %s at %s", id.UUID, p.Cluster, addr)
 	}
 	err := &Error{Kind: ErrOtherCluster, Reason: OtherCluster, Address: addr,
 		Text: fmt.Sprintf("%s belongs to cluster %s, but peer %s to cluster %s", n.cfg.DataDir, id.UUID, addr, p.Cluster)}
 	knowsOwn := slices.ContainsFunc(n.cfg.Join, func(at string) bool { return f.memberAt[at] != "" && f.memberAt[at] != id.MemberID })
-	isSettled := knowsOwn || n.HasBeenCurrent() && len(n.members().Voters()) > 1
+	isSettled := knowsOwn || n.HasBeenCurrent() && len(n.state.Members().Voters()) > 1
 	switch {
 	case slices.Contains(id.Former, p.Cluster):
 		f.warnings.For(n.log, addr).Warn("a peer runs in the cluster from which this one was recovered, which is right only in a rehearsal", "peer", addr, "cluster", p.Cluster)

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
+	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/peer"
 	"namesrv/internal/membership"
 )
@@ -52,7 +52,7 @@ func (f *founding) run() {
 		c, problems := f.check()
 		if c.uuid != "" || len(problems) == 0 && n.cfg.founders()[0] == n.cfg.Advertise {
 			if err := f.enter(c); err != nil {
-				n.stopWithError(err)
+				n.stopper.Fail(err)
 			}
 			return
 		}
@@ -114,7 +114,7 @@ func (f *founding) check() (c newCluster, problems []error) {
 	c.settings = maps.Clone(cfg.BootstrapSettings)
 	c.voters = []raft.Server{{ID: raft.ServerID(self), Address: raft.ServerAddress(cfg.Advertise)}}
 	if cfg.Expect == 0 {
-		return c, []error{(&Error{Reason: NotAdmitted, Text: "this peer waits to join a cluster"}).forPeer(cfg.NodeID, cfg.Advertise)}
+		return c, []error{&Error{Reason: NotAdmitted, Node: cfg.NodeID, Address: cfg.Advertise, Text: "this peer waits to join a cluster"}}
 	}
 	addresses := map[string]string{cfg.NodeID: cfg.Advertise} // peer addresses by node ID
 	list := cfg.founders()
@@ -239,34 +239,11 @@ func (n *Node) introduceAll(ctx context.Context, addrs []string) ([]*clusterpb.I
 	var asking sync.WaitGroup
 	for i, addr := range addrs {
 		if addr != n.cfg.Advertise {
-			asking.Go(func() { replies[i], errs[i] = n.introduce(ctx, addr) })
+			asking.Go(func() { replies[i], errs[i] = n.peers.Introduce(ctx, addr) })
 		}
 	}
 	asking.Wait()
 	return replies, errs
-}
-
-// introduce asks the peer at an address for its node ID, its member ID, its cluster and its settings for a new cluster.
-func (n *Node) introduce(ctx context.Context, addr string) (*clusterpb.Introduction, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*n.limits.answer) // a new connection takes four round trips until the answer, and a replica can be far away
-	defer cancel()
-	r, err := n.network.CallAddress(ctx, addr, peer.KindIntroduce, nil)
-	var untrusted *peer.UntrustedError
-	switch {
-	case peer.IsUnresolved(err):
-		return nil, &Error{Reason: UnknownHost, Address: addr, Text: "the name of peer " + addr + " does not resolve"}
-	case errors.Is(err, peer.ErrOldPeer):
-		return nil, &Error{Reason: OldRelease, Address: addr, Text: fmt.Sprintf("peer %s %v", addr, peer.ErrOldPeer)}
-	case errors.As(err, &untrusted):
-		return nil, err // the text of this error already contains the address
-	case err != nil:
-		return nil, fmt.Errorf("peer %s does not answer (%w)", addr, err)
-	}
-	p := new(clusterpb.Introduction)
-	if err := proto.Unmarshal(r.Payload, p); err != nil || r.Status != peer.StatusOK || p.Member == "" {
-		return nil, fmt.Errorf("what answers at %s is no peer of this version", addr)
-	}
-	return p, nil
 }
 
 // serveIntroduce answers another peer that asks for the node ID, the member ID, the cluster and the settings of this
@@ -276,7 +253,7 @@ func (n *Node) serveIntroduce() peer.Response {
 	n.joining.Lock()
 	defer n.joining.Unlock()
 	id := n.dir.Identity()
-	return responseOf(&clusterpb.Introduction{
+	return rpc.Success(&clusterpb.Introduction{
 		Member: id.MemberID, Node: id.NodeID, Address: n.cfg.Advertise, Cluster: id.UUID, Former: id.Former,
 		Join: n.cfg.founders(), Settings: n.cfg.BootstrapSettings,
 		MemberSince: id.Since, Members: n.MemberIDs(), KnownLevel: n.cfg.Machine.Knows(),

@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/rpc"
+	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/peer"
 	"namesrv/internal/fanout"
 	"namesrv/internal/membership"
@@ -19,7 +22,7 @@ import (
 // HandOver hands over the leadership to another voter. It does nothing if this node is not the leader or if there is no
 // other voter.
 func (n *Node) HandOver(ctx context.Context) error {
-	if !n.isRaftLeader() || len(n.members().Voters().Without(n.MemberID())) == 0 {
+	if !n.state.IsRaftLeader() || len(n.state.Members().Voters().Without(n.MemberID())) == 0 {
 		return nil
 	}
 	var err error
@@ -41,12 +44,12 @@ func (n *Node) HandOver(ctx context.Context) error {
 // that sends entries to the voter, and logs nothing meanwhile (hashicorp/raft#696). That goroutine hangs if the voter is
 // down, and is busy for long if the voter gets a snapshot.
 func (n *Node) transferLeadership(ctx context.Context, to raft.Server) error {
-	r := n.raft()
+	r := n.state.raft()
 	if !n.hasLogged(ctx, to, r.CommitIndex()) {
 		return errNotCaughtUp
 	}
 	n.connectForTransfer(ctx, to)
-	err := awaitFuture(ctx, n.ctx.Done(), r.LeadershipTransferToServer(to.ID, to.Address), nil)
+	err := rpc.Await(ctx, n.ctx.Done(), r.LeadershipTransferToServer(to.ID, to.Address), nil)
 	if errors.Is(err, raft.ErrNotLeader) {
 		return err
 	}
@@ -62,17 +65,17 @@ func (n *Node) transferLeadership(ctx context.Context, to raft.Server) error {
 // connectForTransfer opens the Raft connections that the transfer and the election will use. The transfer goes ahead
 // whatever the result: releases before 1.2.0 do not know the request, and on a fast network nothing depends on it.
 func (n *Node) connectForTransfer(ctx context.Context, to raft.Server) {
-	ctx, cancel := context.WithTimeout(ctx, n.limits.connect)
+	ctx, cancel := context.WithTimeout(ctx, n.limits.Connect)
 	defer cancel()
 	var connecting sync.WaitGroup
-	connecting.Go(func() { n.running.Load().transport.Connect(ctx, to) })
-	_, _ = n.call(ctx, to, peer.KindConnect, nil)
+	connecting.Go(func() { n.state.running.Load().transport.Connect(ctx, to) })
+	_, _ = n.peers.Call(ctx, to, peer.KindConnect, nil)
 	connecting.Wait()
 }
 
 // serveConnect responds when this member has Raft connections to enough voters to win an election.
 func (n *Node) serveConnect(ctx context.Context) peer.Response {
-	voters, transport := n.members().Voters(), n.running.Load().transport
+	voters, transport := n.state.Members().Voters(), n.state.running.Load().transport
 	fanout.Quorum(ctx, voters.Without(n.MemberID()), voters.Majority()-1, transport.Connect)
 	return peer.Response{}
 }
@@ -82,7 +85,7 @@ func pollUntil(ctx context.Context, timeout time.Duration, holds func() bool) bo
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for !holds() {
-		if !wait.Sleep(ctx, commitTimeout) {
+		if !wait.Sleep(ctx, timing.CommitTimeout) {
 			return false
 		}
 	}
@@ -93,14 +96,14 @@ var errNotCaughtUp = errors.New("it does not answer, or has not caught up with t
 
 // hasLogged reports whether a member answers, and its log soon reaches the given index.
 func (n *Node) hasLogged(ctx context.Context, member raft.Server, index uint64) bool {
-	ctx, cancel := context.WithTimeout(ctx, n.limits.answer)
+	ctx, cancel := context.WithTimeout(ctx, n.limits.Request)
 	defer cancel()
 	for {
-		st, err := n.statusOf(ctx, member, 0)
+		st, err := n.statuses.Of(ctx, member, 0)
 		if err == nil && st.LastIndex >= index {
 			return true
 		}
-		if !wait.Sleep(ctx, 2*commitTimeout) {
+		if !wait.Sleep(ctx, 2*timing.CommitTimeout) {
 			return false
 		}
 	}
@@ -109,7 +112,7 @@ func (n *Node) hasLogged(ctx context.Context, member raft.Server, index uint64) 
 // giveUpLeadership ends the term of a leader whose Raft logs no entries. Raft has no call to step down, and refuses
 // another transfer in this state. Therefore this node asks a voter directly to start an election.
 func (n *Node) giveUpLeadership(ctx context.Context) error {
-	n.machine.NoopTerm.Store(0) // from now on, this node confirms no reads and is not ready
+	n.state.ResetReadyTerm() // from now on, this node confirms no reads and is not ready
 	next, err := n.chooseSuccessor(ctx)
 	if err != nil {
 		return err
@@ -120,23 +123,23 @@ func (n *Node) giveUpLeadership(ctx context.Context) error {
 // askToTakeOver makes another voter start an election, without the help of this member's Raft.
 func (n *Node) askToTakeOver(next raft.Server) error {
 	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
-	return n.running.Load().transport.TimeoutNow(next.ID, next.Address, req, new(raft.TimeoutNowResponse))
+	return n.state.running.Load().transport.TimeoutNow(next.ID, next.Address, req, new(raft.TimeoutNowResponse))
 }
 
 // chooseSuccessor returns the other voter with the longest log among those that answer. It prefers voters whose disk is not slow.
 // Raft itself could choose a member that hangs.
 func (n *Node) chooseSuccessor(ctx context.Context) (next raft.Server, err error) {
-	voters := n.members().Voters().Without(n.MemberID())
+	voters := n.state.Members().Voters().Without(n.MemberID())
 	ctx, cancel := context.WithTimeout(ctx, 2*n.RoundTrip())
 	defer cancel()
 	var best *clusterpb.StatusReply
-	for i, st := range n.askStatuses(ctx, voters) {
+	for i, st := range n.statuses.OfAll(ctx, voters) {
 		if st.GetLastIndex() > 0 && (best == nil || leadsBetter(st, best)) {
 			next, best = voters[i], st
 		}
 	}
 	if best == nil {
-		return next, refusal("", "no other voter answers")
+		return next, errs.Refusal("", "no other voter answers")
 	}
 	return next, nil
 }
@@ -168,9 +171,9 @@ func (n *Node) transferTo(ctx context.Context, id string) (membership.Change, er
 		res.Outcome = membership.OutcomeLedBefore
 		return res, nil
 	case n.machine.Now().IsReplica(target):
-		return res, refusal(IsReplica, "%s is a replica", res.ID).forPeer(res.ID, string(target.Address))
+		return res, errs.Peer{Node: res.ID, Address: string(target.Address)}.Refusal(IsReplica, "%s is a replica", res.ID)
 	case target.Suffrage != raft.Voter:
-		return res, refusal(NotVoter, "%s has no vote yet", res.ID).forPeer(res.ID, string(target.Address))
+		return res, errs.Peer{Node: res.ID, Address: string(target.Address)}.Refusal(NotVoter, "%s has no vote yet", res.ID)
 	}
 	if err := n.transferLeadership(ctx, target); err != nil {
 		return res, transferError(res.ID, err)
@@ -181,12 +184,12 @@ func (n *Node) transferTo(ctx context.Context, id string) (membership.Change, er
 // confirmLeader waits for the election that follows a transfer, and returns an error unless the target has won it.
 func (n *Node) confirmLeader(ctx context.Context, target raft.Server) error {
 	var leader raft.ServerID
-	timeout := n.limits.alone + 2*n.raft().ReloadableConfig().ElectionTimeout
-	if !pollUntil(ctx, timeout, func() bool { leader = n.knownLeader(); return leader != "" }) {
+	timeout := n.limits.Alone + 2*n.state.raft().ReloadableConfig().ElectionTimeout
+	if !pollUntil(ctx, timeout, func() bool { leader = raft.ServerID(n.state.Leader()); return leader != "" }) {
 		return fmt.Errorf("%w: this peer has stepped down, but knows no new leader yet", ErrUnknownOutcome)
 	}
 	if leader != target.ID {
-		return refusal("", "%s did not take over the leadership: %s has won the election", nodeOf(target.ID), nodeOf(leader))
+		return errs.Refusal("", "%s did not take over the leadership: %s has won the election", nodeOf(target.ID), nodeOf(leader))
 	}
 	return nil
 }
@@ -200,7 +203,7 @@ func transferError(node string, err error) error {
 	case errors.Is(err, raft.ErrNotLeader):
 		return fmt.Errorf("%w: %w", ErrNoLeader, err)
 	case errors.Is(err, errNotCaughtUp):
-		return refusal(NotCaughtUp, "%s did not take over the leadership: %v", node, err)
+		return errs.Refusal(NotCaughtUp, "%s did not take over the leadership: %v", node, err)
 	}
-	return refusal("", "%s did not take over the leadership: %v", node, err)
+	return errs.Refusal("", "%s did not take over the leadership: %v", node, err)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/semaphore"
 
+	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/lease"
 	"namesrv/cluster/machine"
 )
@@ -100,14 +101,14 @@ func (f *inFlight) commit(p *proposal) (index uint64, res []byte, err error) {
 	case <-p.ctx.Done():
 		err = p.ctx.Err()
 	case <-p.suspended:
-		err = errSuspended
+		err = errs.ErrSuspended
 	case <-f.stop.Done():
-		return 0, nil, raftError(ErrStopped)
+		return 0, nil, errs.FromRaft(ErrStopped)
 	}
 	if p.claimed.CompareAndSwap(false, true) {
 		return 0, nil, errTooSlow(err)
 	}
-	return 0, nil, raftError(err)
+	return 0, nil, errs.FromRaft(err)
 }
 
 func (f *inFlight) enqueue(p *proposal) {
@@ -210,7 +211,7 @@ func (p *proposal) result() (index uint64, res []byte, err error) {
 		return 0, nil, errTooSlow(cmp.Or(p.ctx.Err(), context.DeadlineExceeded))
 	}
 	if err := p.future.Error(); err != nil {
-		return 0, nil, raftError(err)
+		return 0, nil, errs.FromRaft(err)
 	}
 	applied := p.future.Response().(machine.Result)
 	return p.future.Index(), applied.Value, applied.Err

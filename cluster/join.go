@@ -9,6 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/hostport"
@@ -34,7 +36,7 @@ func (n *Node) join(ctx context.Context, req membership.JoinRequest) (membership
 	if s, isMember := a.conf.Members.Find(a.peer.Member); isMember {
 		res := membership.Change{Member: a.peer.Member, ID: req.ID, Outcome: membership.OutcomeMember, Replica: n.machine.Now().IsReplica(s)}
 		if req.Replica && !res.Replica {
-			return res, refusal("", "%s is a member already, and no replica: demote it", req.ID)
+			return res, errs.Refusal("", "%s is a member already, and no replica: demote it", req.ID)
 		}
 		if string(s.Address) == req.Address {
 			return res, nil
@@ -50,9 +52,9 @@ func (n *Node) join(ctx context.Context, req membership.JoinRequest) (membership
 func (a *admission) introduce(ctx context.Context) error {
 	addr := a.req.Address
 	if checkAddress(addr) != nil {
-		return refusal(BadAddress, "%q is no address of a peer", addr).forPeer(a.req.ID, addr)
+		return errs.Peer{Node: a.req.ID, Address: addr}.Refusal(BadAddress, "%q is no address of a peer", addr)
 	}
-	p, err := a.node.introduce(ctx, addr)
+	p, err := a.node.peers.Introduce(ctx, addr)
 	if err != nil {
 		reason := NotAPeer
 		if problem := new(Error); errors.As(err, &problem) {
@@ -62,7 +64,7 @@ func (a *admission) introduce(ctx context.Context) error {
 		} else if peer.IsSilent(err) {
 			reason = Unreachable
 		}
-		return refusal(reason, "%v, asked by the leader, %s", err, nodeOf(a.node.MemberID())).forPeer(a.req.ID, addr)
+		return errs.Peer{Node: a.req.ID, Address: addr}.Refusal(reason, "%v, asked by the leader, %s", err, nodeOf(a.node.MemberID()))
 	}
 	a.peer = p
 	return a.check()
@@ -73,7 +75,7 @@ func (a *admission) check() error {
 	p, addr := a.peer, a.req.Address
 	refuse := func(reason Reason, format string, args ...any) error {
 		text := fmt.Sprintf(format, args...)
-		return refusal(reason, "the peer at %s %s", addr, text).forPeer(a.req.ID, addr)
+		return errs.Peer{Node: a.req.ID, Address: addr}.Refusal(reason, "the peer at %s %s", addr, text)
 	}
 	switch own := a.node.dir.Identity().UUID; {
 	case p.Cluster != "" && p.Cluster != own:
@@ -117,7 +119,7 @@ func (a *admission) admit(ctx context.Context) (membership.Change, error) {
 	res := membership.Change{Member: a.peer.Member, ID: a.req.ID, Outcome: membership.OutcomeAdded, Replica: a.req.Replica, VotersBefore: len(a.conf.Members.Voters())}
 	old, exists := a.conf.Members.First(func(s raft.Server) bool { return nodeOf(s.ID) == a.req.ID })
 	if exists && !a.req.Replace {
-		return res, refusal(NodeInUse, "node %s is a member with another data directory (%s)", a.req.ID, old.ID).forPeer(a.req.ID, a.req.Address)
+		return res, errs.Peer{Node: a.req.ID, Address: a.req.Address}.Refusal(NodeInUse, "node %s is a member with another data directory (%s)", a.req.ID, old.ID)
 	}
 	if err := a.checkFree(); err != nil {
 		return res, err
@@ -126,7 +128,7 @@ func (a *admission) admit(ctx context.Context) (membership.Change, error) {
 		return res, err
 	}
 	if exists && !a.req.Replica && a.node.machine.Now().IsReplica(old) {
-		return res, refusal("", "%s is a replica: replace it with a replica, and promote that if it is to vote", a.req.ID)
+		return res, errs.Refusal("", "%s is a replica: replace it with a replica, and promote that if it is to vote", a.req.ID)
 	}
 	if exists {
 		if _, err := a.node.remove(ctx, string(old.ID), false); err != nil {
@@ -140,7 +142,7 @@ func (a *admission) admit(ctx context.Context) (membership.Change, error) {
 	if err := a.node.logRole(ctx, res.Member, res.Replica); err != nil {
 		return res, err
 	}
-	if err := a.node.sendAdmit(ctx, a.req.Address); err != nil {
+	if err := a.node.peers.Admit(ctx, a.req.Address, &clusterpb.Admit{Cluster: a.node.UUID(), Former: a.node.dir.Identity().Former}); err != nil {
 		return res, err
 	}
 	a.node.log.Info("admitting", "member", res.Member, "peer", a.req.Address, "replaces", old.ID, "replica", res.Replica)
@@ -150,7 +152,7 @@ func (a *admission) admit(ctx context.Context) (membership.Change, error) {
 // checkFree returns an error if the address that the peer is to get already belongs to a member with another node ID.
 func (a *admission) checkFree() error {
 	if s, taken := a.conf.Members.WithAddress(a.req.Address); taken && nodeOf(string(s.ID)) != a.req.ID {
-		return refusal(AddressInUse, "%s is the address of member %s", a.req.Address, s.ID).forPeer(nodeOf(string(s.ID)), a.req.Address)
+		return errs.Peer{Node: nodeOf(string(s.ID)), Address: a.req.Address}.Refusal(AddressInUse, "%s is the address of member %s", a.req.Address, s.ID)
 	}
 	return nil
 }
@@ -168,9 +170,9 @@ func (a *admission) checkLoopback() error {
 	node := nodeOf(string(s.ID))
 	if string(s.ID) == a.node.MemberID() && !isLoopback(a.node.cfg.Advertise) {
 		// The leader has just restarted with a new address and is about to store it. requestChange tries again.
-		return refusal(MembersChanged, "member %s has not yet stored its new address, %s", node, a.node.cfg.Advertise)
+		return errs.Refusal(MembersChanged, "member %s has not yet stored its new address, %s", node, a.node.cfg.Advertise)
 	}
-	return refusal(LoopbackAddress, "member %s is known as %s, where another machine cannot reach it", node, s.Address).forPeer(node, string(s.Address))
+	return errs.Peer{Node: node, Address: string(s.Address)}.Refusal(LoopbackAddress, "member %s is known as %s, where another machine cannot reach it", node, s.Address)
 }
 
 func isLoopback(address string) bool {
@@ -178,35 +180,19 @@ func isLoopback(address string) bool {
 	return err == nil && a.Loopback()
 }
 
-// sendAdmit tells a peer that it belongs to this cluster from now on.
-func (n *Node) sendAdmit(ctx context.Context, addr string) error {
-	raw, err := proto.Marshal(&clusterpb.Admit{Cluster: n.dir.Identity().UUID, Former: n.dir.Identity().Former})
-	if err != nil {
-		return err
-	}
-	r, err := n.network.CallAddress(ctx, addr, peer.KindAdmit, raw)
-	if err == nil {
-		err = responseError(r)
-	}
-	if err != nil {
-		return fmt.Errorf("admit %s: %w", addr, err)
-	}
-	return nil
-}
-
 // serveAdmit makes this peer a member of the cluster that the request names. It changes nothing if this
 // peer is a member of that cluster already.
 func (n *Node) serveAdmit(req peer.Request) peer.Response {
 	var in clusterpb.Admit
 	if err := proto.Unmarshal(req.Payload, &in); err != nil || in.Cluster == "" {
-		return errorResponse(fmt.Errorf("no cluster was named (%v)", err), peer.StatusError)
+		return rpc.Failure(fmt.Errorf("no cluster was named (%v)", err), peer.StatusError)
 	}
 	if err := n.enterCluster(&in); err != nil {
-		n.stopWithError(err)
-		return errorResponse(err, peer.StatusError)
+		n.stopper.Fail(err)
+		return rpc.Failure(err, peer.StatusError)
 	}
 	if own := n.dir.Identity().UUID; own != in.Cluster {
-		return errorResponse(fmt.Errorf("this peer belongs to cluster %s", own), peer.StatusError)
+		return rpc.Failure(fmt.Errorf("this peer belongs to cluster %s", own), peer.StatusError)
 	}
 	n.log.Info("admitted", "cluster", in.Cluster)
 	return peer.Response{}

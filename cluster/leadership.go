@@ -16,13 +16,7 @@ import (
 )
 
 // IsLeader reports whether this node is the leader and has applied all entries of earlier terms.
-func (n *Node) IsLeader() bool { return n.leadsIn(n.machine.NoopTerm.Load()) }
-
-// leadsIn reports whether this node is the leader in a term and has applied its own first entry of that
-// term. It has then applied everything that was committed in earlier terms.
-func (n *Node) leadsIn(term uint64) bool {
-	return term != 0 && n.isRaftLeader() && n.raft().CurrentTerm() == term
-}
+func (n *Node) IsLeader() bool { return n.state.IsLeader() }
 
 // watchLeadership calls Node.lead whenever this node becomes the leader, or is still the leader after a suspension. Raft
 // waits until watchLeadership has received a change of the leadership from the channel. Therefore, lead runs in another
@@ -39,10 +33,10 @@ func (n *Node) watchLeadership(changes <-chan bool) {
 		case isLeader = <-changes:
 			n.metrics.leadership.Inc()
 			n.adjustTimeouts()
-		case <-n.suspensionChanged:
+		case <-n.disk.Changed():
 		}
 		stop()
-		if !isLeader || n.isSuspended() {
+		if !isLeader || n.disk.IsSuspended() {
 			continue
 		}
 		ctx, cancel := context.WithCancel(n.ctx)
@@ -64,9 +58,9 @@ func (n *Node) lead(ctx context.Context, previous <-chan struct{}) {
 	if err != nil {
 		return
 	}
-	n.sole.setMembers(n.members(), n.MemberID())
+	n.sole.setMembers(n.state.Members(), n.MemberID())
 	if own, logged := n.dir.Identity().UUID, n.machine.Now().Cluster; logged != own { // the cluster UUIDs in the identity file and in the log only differ if a recovery was interrupted
-		n.stopWithError(fmt.Errorf("the Raft log belongs to cluster %s, but the identity of the data directory names cluster %s", logged, own))
+		n.stopper.Fail(fmt.Errorf("the Raft log belongs to cluster %s, but the identity of the data directory names cluster %s", logged, own))
 		return
 	}
 	<-previous
@@ -89,11 +83,11 @@ func (n *Node) applyNoop(ctx context.Context) (term uint64, err error) {
 	}
 	for began := n.clock.Now(); ; {
 		_, _, err := n.applyAsLeader(ctx, e)
-		if term := n.machine.NoopTerm.Load(); err == nil && n.leadsIn(term) {
+		if term := n.state.ReadyTerm(); err == nil && term != 0 {
 			return term, nil
 		}
 		n.log.Debug("write the first entry of the term", "error", err)
-		if errors.Is(err, raft.ErrLeadershipTransferInProgress) && n.clock.Now()-began > n.limits.alone {
+		if errors.Is(err, raft.ErrLeadershipTransferInProgress) && n.clock.Now()-began > n.limits.Alone {
 			n.log.Warn("giving up the leadership, because a failed transfer keeps Raft from logging entries: restart this peer if this happens again")
 			if err := n.giveUpLeadership(ctx); err != nil {
 				n.log.Warn("no other voter takes over the leadership", "error", err)
@@ -103,7 +97,7 @@ func (n *Node) applyNoop(ctx context.Context) (term uint64, err error) {
 		if !wait.Sleep(ctx, 50*time.Millisecond) {
 			return 0, ctx.Err()
 		}
-		if !n.isRaftLeader() {
+		if !n.state.IsRaftLeader() {
 			return 0, ErrNoLeader
 		}
 	}
@@ -121,7 +115,7 @@ func (n *Node) announceSelf() {
 		announced := s.Peers[id.MemberID]
 		switch {
 		case s.Cluster == "":
-		case n.members().Has(id.MemberID) && !proto.Equal(announced, me):
+		case n.state.Members().Has(id.MemberID) && !proto.Equal(announced, me):
 			if err := n.proposePeer(me); err != nil && !errors.Is(err, ErrNoLeader) {
 				n.log.Debug("announce addresses", "error", err)
 			}

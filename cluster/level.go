@@ -105,7 +105,7 @@ func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
 // the cluster.
 func (n *Node) raiseLevel(ctx context.Context, term uint64) {
 	for {
-		to := n.levels.commonTo(n.members())
+		to := n.levels.commonTo(n.state.Members())
 		if to > n.levels.clusterLevel() {
 			e, err := newOwnEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_LEVEL, Term: term}, &clusterpb.Level{Level: to})
 			if err == nil {

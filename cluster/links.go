@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/internal/health"
 	"namesrv/cluster/peer"
 	"namesrv/internal/wait"
 )
@@ -38,7 +39,7 @@ func (n *Node) BrokenLinks() map[string]string {
 // probeLinks begins to check the links to all members. Two replicas need no link between them.
 func (n *Node) probeLinks() {
 	state, isReplica := n.machine.Now(), n.IsReplica()
-	for _, s := range n.members().Without(n.MemberID()) {
+	for _, s := range n.state.Members().Without(n.MemberID()) {
 		if member := string(s.ID); n.ctx.Err() == nil && !(isReplica && state.IsReplica(s)) && n.links.begin(member) {
 			n.wg.Go(func() { n.probeLink(member) })
 		}
@@ -51,7 +52,7 @@ func (n *Node) probeLinks() {
 func (n *Node) probeLink(member string) {
 	defer n.links.end(member)
 	for runs := false; ; {
-		s, isMember := n.members().Find(member)
+		s, isMember := n.state.Members().Find(member)
 		if !isMember {
 			return
 		}
@@ -73,9 +74,9 @@ func (n *Node) probeLink(member string) {
 
 // callDirectly waits for an answer as long as a read would, so that a member that is only busy does not fail.
 func (n *Node) callDirectly(s raft.Server) error {
-	ctx, cancel := context.WithTimeout(n.ctx, n.limits.alone)
+	ctx, cancel := context.WithTimeout(n.ctx, n.limits.Alone)
 	defer cancel()
-	_, err := n.call(ctx, s, peer.KindTerm, nil)
+	_, err := n.peers.Call(ctx, s, peer.KindTerm, nil)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return errors.New("no answer in time")
 	}
@@ -84,7 +85,7 @@ func (n *Node) callDirectly(s raft.Server) error {
 
 // answersAnyhow reports whether a member answers an empty message on any path. An error is an answer, too.
 func (n *Node) answersAnyhow(member string) bool {
-	ctx, cancel := context.WithTimeout(n.ctx, n.limits.alone)
+	ctx, cancel := context.WithTimeout(n.ctx, n.limits.Alone)
 	defer cancel()
 	_, err := n.Ask(ctx, member, nil)
 	return !errors.Is(err, ErrUnreachable)
@@ -135,6 +136,6 @@ func (w *linkWatch) setNarrow(node string, is bool) {
 func (n *Node) NarrowLinks() (nodes []string) {
 	n.links.mu.Lock()
 	defer n.links.mu.Unlock()
-	maps.DeleteFunc(n.links.narrow, func(_ string, at time.Time) bool { return time.Since(at) > troubleTime })
+	maps.DeleteFunc(n.links.narrow, func(_ string, at time.Time) bool { return time.Since(at) > health.TroubleTime })
 	return slices.Sorted(maps.Keys(n.links.narrow))
 }

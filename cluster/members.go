@@ -5,6 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/machine"
 )
 
@@ -21,9 +22,9 @@ func findByID(m machine.Members, id string) (raft.Server, error) {
 	case 1:
 		return found[0], nil
 	case 0:
-		return raft.Server{}, refusal("", "no member is called %q: there are %s", id, strings.Join(nodes, ", "))
+		return raft.Server{}, errs.Refusal("", "no member is called %q: there are %s", id, strings.Join(nodes, ", "))
 	default:
-		return raft.Server{}, refusal("", "%q is the node ID of several members: name one of %s", id, strings.Join(found.IDs(), ", "))
+		return raft.Server{}, errs.Refusal("", "%q is the node ID of several members: name one of %s", id, strings.Join(found.IDs(), ", "))
 	}
 }
 

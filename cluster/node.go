@@ -13,6 +13,9 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
+	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/rpc"
+	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/lease"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
@@ -23,7 +26,7 @@ import (
 type Node struct {
 	cfg    Config
 	log    hclog.Logger
-	limits limits
+	limits timing.Limits
 
 	ctx    context.Context // this context ends when Close is called, or when this member fails
 	cancel context.CancelFunc
@@ -42,22 +45,22 @@ type Node struct {
 
 	joining sync.Mutex // this mutex is held while this peer becomes a member; taken before any other lock
 	joined  chan struct{}
-	running atomic.Pointer[raftParts] // Raft with its disk and its connections; nil until this peer is a member
 
-	diskFailure       atomic.Pointer[disk.Failure] // why this member is suspended; nil if it is not
-	working           atomic.Pointer[period]       // has ended while this member is suspended
-	suspensionChanged chan struct{}                // tells watchLeadership that diskFailure was set or cleared
+	state    *raftState
+	stopper  *stopper
+	peers    *rpc.Client
+	statuses *statusExchange
+	health   *health.Monitor
+	disk     *health.Disk
+	events   *eventLog
 
-	writes   writeTimes
 	timeouts timeouts
 
-	alone     *aloneWatch
 	links     linkWatch
 	levels    *featureLevels
 	rounds    *rounds // read-index rounds
 	lease     lease.Holder
 	leases    lease.Grantor
-	current   atomic.Bool // set when this process has caught up with all committed log entries for the first time
 	replayed  replayResult
 	sole      soleMember
 	replacing atomic.Uint64 // Raft term in which this node last checked whether the leader's process has ended; 0 if the process was still running
@@ -66,18 +69,7 @@ type Node struct {
 	// comparison is the newest result of comparing the state of this member with that of the others.
 	comparison lastComparison
 
-	failing sync.Once
 	closing sync.Once
-}
-
-// raftParts contains the Raft instance of this peer, the store that Raft uses, and its connections to other members.
-type raftParts struct {
-	raft      *raft.Raft
-	store     *disk.Store
-	transport *peer.Transport
-	events    *eventLog
-
-	committedBefore uint64 // index of the newest log entry that the data directory shows to be committed
 }
 
 // Open opens the data directory and serves other peers on Config.Listener. If the directory belongs to a member, Open
@@ -97,7 +89,7 @@ func Open(cfg Config) (*Node, error) {
 		return nil, errors.Join(removedError(id, cfg.DataDir), cfg.Listener.Close(), dir.Close())
 	}
 	if id := dir.Identity(); id.Retired != nil {
-		return nil, errors.Join(retiredError(id.Retired, cfg), cfg.Listener.Close(), dir.Close())
+		return nil, errors.Join(retiredError(id.Retired, &cfg), cfg.Listener.Close(), dir.Close())
 	}
 	n := newNode(cfg, dir)
 	n.network.Start()
@@ -110,24 +102,35 @@ func Open(cfg Config) (*Node, error) {
 func newNode(cfg Config, dir *disk.Dir) *Node {
 	id := dir.Identity()
 	n := &Node{cfg: cfg, limits: cfg.Profile.limits(), log: cfg.Logger, dir: dir, metrics: newCounters(),
-		clock: awake.NewSimulatedClock(cfg.IsPaused), joined: make(chan struct{}), suspensionChanged: make(chan struct{}, 1)}
+		clock: awake.NewSimulatedClock(cfg.IsPaused), joined: make(chan struct{})}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
-	n.working.Store(newPeriod(n.ctx))
 	n.wg.Go(func() { n.clock.Run(n.ctx) })
 	n.network = peer.New(peer.Config{
 		Network: cfg.Network, Listener: cfg.Listener, Advertise: cfg.Advertise, TLS: cfg.TLS, TLSOptional: cfg.TLSOptional,
 		RoundTrip: cfg.Profile.RoundTrip, Local: local{n}, Logger: n.log, Advise: cfg.Advise,
 	})
-	n.machine = machine.New(cfg.Machine, id.MemberID, id.Since, n.stopWithError)
+	n.stopper = &stopper{cfg: &n.cfg, cancel: n.cancel, dir: dir, network: n.network}
+	n.machine = machine.New(cfg.Machine, id.MemberID, id.Since, n.stopper.Fail)
+	n.state = &raftState{self: id.MemberID, machine: n.machine, notStarted: cfg.notStartedError()}
+	n.health = health.NewMonitor(n.ctx, health.Config{Limit: n.limits.Alone, Clock: n.clock, NoLeader: n.state.NoLeader, Log: n.log})
+	n.disk = health.NewDisk(n.health, func(isSuspended bool) {
+		if isSuspended {
+			n.state.ResetReadyTerm() // the pending entry may still be committed, so a leader must begin anew
+		}
+		n.network.SuspendRaft(isSuspended)
+	})
+	n.state.disk = n.disk
+	n.peers = &rpc.Client{Network: n.network, Limits: n.limits, Leader: n.state.remoteLeader}
+	n.statuses = &statusExchange{version: cfg.Version, state: n.state, machine: n.machine, health: n.health, disk: n.disk, peers: n.peers}
+	n.events = n.newEventLog()
 	n.wasMember = id.UUID != ""
 	n.hasAsked.Store(!n.wasMember)
 	n.addGauges()
 	n.machine.Log, n.machine.ApplyTime = n.log, n.metrics.applied
-	n.lease.Ask, n.leases.Term = n.askForLease, n.leadingTerm
+	n.lease.Ask, n.leases.Term = n.askForLease, n.state.electedTerm
 	n.unlogged = newInFlight(n.ctx, &n.leases)
 	n.levels = &featureLevels{member: id.MemberID, own: cfg.Machine.Knows(), machine: n.machine, log: n.log}
-	n.alone = newAloneWatch(n.ctx, n.log, n.limits.alone, n.clock, n.becomeCurrent)
-	n.wg.Go(n.alone.run)
+	n.wg.Go(func() { n.health.Run(n.becomeCurrent) })
 	n.rounds = &rounds{clock: n.clock, run: n.runRound}
 	return n
 }
@@ -175,7 +178,7 @@ func (n *Node) enterCluster(cluster *clusterpb.Admit, first ...*raft.Log) error 
 func (n *Node) startRaft(newCluster *clusterpb.Admit, first ...*raft.Log) error {
 	id := n.dir.Identity()
 	store, err := n.dir.OpenStore(disk.StoreConfig{
-		Disk: n.cfg.Disk, Suspend: n.suspend, Resume: n.resume, Stop: n.ctx.Done(), Failed: n.stopWithError, Wrote: n.wrote,
+		Disk: n.cfg.Disk, Suspend: n.disk.Suspend, Resume: n.disk.Resume, Stop: n.ctx.Done(), Failed: n.stopper.Fail, Wrote: n.wrote,
 		SnapshotBytes: n.cfg.SnapshotBytes,
 	})
 	if err != nil {
@@ -199,8 +202,8 @@ func (n *Node) startRaft(newCluster *clusterpb.Admit, first ...*raft.Log) error 
 		return fmt.Errorf("start Raft: %w", err)
 	}
 	n.network.LearnAddress(id.MemberID, n.cfg.Advertise)
-	n.running.Store(rt)
-	if id.Alone && len(n.members()) == 1 && n.cfg.Expect > 1 {
+	n.state.running.Store(rt)
+	if id.Alone && len(n.state.Members()) == 1 && n.cfg.Expect > 1 {
 		return &Error{Kind: ErrOtherCluster, Reason: FormedAlone, Text: n.cfg.DataDir + " holds a cluster of one that was formed without other peers"}
 	}
 	close(n.joined)
@@ -213,25 +216,20 @@ func (n *Node) startRaft(newCluster *clusterpb.Admit, first ...*raft.Log) error 
 	n.wg.Go(n.announceSelf)
 	n.wg.Go(n.watchMembership)
 	n.wg.Go(func() { store.Run(n.ctx, rt.raft) })
-	if len(first) > 0 || n.isSoleVoter() {
+	if len(first) > 0 || n.state.isSoleVoter() {
 		n.wg.Go(func() { rt.transport.StartElection(n.ctx) })
 	}
 	return n.findPeers()
 }
 
-func (n *Node) isSoleVoter() bool {
-	voters := n.members().Voters()
-	return len(voters) == 1 && voters.Has(n.MemberID())
-}
-
 // runRaft starts Raft on an open log.
 func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, error) {
-	events := n.newEventLog()
+	events := n.events
 	p := n.cfg.Profile
 	transport := n.network.NewTransport(peer.TransportConfig{
 		Term:      func() uint64 { return n.currentTerm(store) },
 		Heartbeat: events.heartbeatDone, HeartbeatLimit: p.Lease, VoterFor: n.voterFor, CheckEntries: n.checkEntries,
-		HasBacklog: func() bool { return hasBacklog(n.raft()) }, AwaitEntry: store.AwaitEntry, Applied: n.machine.Applied.Get,
+		HasBacklog: func() bool { return hasBacklog(n.state.raft()) }, AwaitEntry: store.AwaitEntry, Applied: n.machine.Applied.Get,
 		TransferLimit: 2 * p.RoundTrip, MaxAppendBytes: MaxCommand, Complete: store.Complete, SnapshotEnd: disk.SnapshotEnd, Logger: raftLogger(n.log, "raft-net"),
 	})
 	rc := raftConfig(p, n.MemberID(), n.log)
@@ -248,7 +246,7 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	for _, observe := range []raft.FilterFn{n.metrics.observe, events.observe} {
 		r.RegisterObserver(raft.NewObserver(nil, false, observe))
 	}
-	rt := &raftParts{raft: r, store: store, transport: transport, events: events, committedBefore: n.machine.Applied.Get()}
+	rt := &raftParts{raft: r, store: store, transport: transport, committedBefore: n.machine.Applied.Get()}
 	if saved, _ := n.dir.Applied(); rt.positionAt(saved.Index).GetTerm() == saved.Term { // replay reports the error
 		rt.committedBefore = max(rt.committedBefore, saved.Index)
 	}
@@ -258,67 +256,15 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 // currentTerm returns this member's Raft term. While Raft is starting, the term can only be read from the
 // disk.
 func (n *Node) currentTerm(store *disk.Store) uint64 {
-	if r := n.raft(); r != nil {
+	if r := n.state.raft(); r != nil {
 		return r.CurrentTerm()
 	}
 	term, _ := store.Term() // ignore the error, because Raft reads the term as well and reports the same error
 	return term
 }
 
-// raft returns the Raft instance of this peer, or nil if this peer is not a member yet.
-func (n *Node) raft() *raft.Raft {
-	if rt := n.running.Load(); rt != nil {
-		return rt.raft
-	}
-	return nil
-}
-
-// members returns the newest Raft configuration in this member's log, committed or not.
-func (n *Node) members() machine.Members {
-	r := n.raft()
-	if r == nil {
-		return nil
-	}
-	return machine.MembersOf(r.GetConfiguration().Configuration())
-}
-
 // MemberID returns the ID of this peer in the Raft configuration.
 func (n *Node) MemberID() string { return n.dir.Identity().MemberID }
-
-// lastEntry returns the current Raft term, and the index of the last entry in this member's log.
-func (n *Node) lastEntry() (term, index uint64) {
-	r := n.raft()
-	if r == nil {
-		return 0, 0
-	}
-	return r.CurrentTerm(), r.LastIndex()
-}
-
-// noLeader returns [ErrNoLeader]. If this peer does not belong to a cluster yet, the error says so.
-func (n *Node) noLeader() error {
-	if n.raft() == nil {
-		if n.cfg.Expect > 0 {
-			return &Error{Kind: ErrNoLeader, Text: "this peer waits for the others to form a cluster: its log says for which. If they have formed one already, run namesrv doctor at one of them"}
-		}
-		err := &Error{Kind: ErrNoLeader, Reason: NotAdmitted, Text: "this peer waits to join a cluster"}
-		return err.forPeer(nodeOf(n.MemberID()), n.cfg.Advertise)
-	}
-	return ErrNoLeader
-}
-
-// stopWithError stops this member and calls Config.Fatal.
-func (n *Node) stopWithError(err error) {
-	n.failing.Do(func() {
-		n.cancel()
-		if !errors.Is(err, ErrRemoved) { // an administrator has removed this member on purpose
-			n.log.Error("this member cannot go on", "error", n.cfg.explain(err))
-		}
-		go func() { // use a goroutine, because Raft may be the caller and must not wait
-			n.network.Stop()
-			n.cfg.Fatal(err)
-		}()
-	})
-}
 
 // shutdownLimit is how long a member may take to stop. A disk that hangs can delay it for ever.
 const shutdownLimit = 10 * time.Second
@@ -342,32 +288,10 @@ func (n *Node) close() (err error) {
 	n.cancel()
 	n.network.Close() // wait for running requests, because one of them may be making this peer a member and starting Raft
 	n.wg.Wait()
-	if rt := n.running.Load(); rt != nil {
+	if rt := n.state.running.Load(); rt != nil {
 		err = errors.Join(rt.transport.Close(), rt.raft.Shutdown().Error())
 	}
 	return errors.Join(err, n.dir.Close())
-}
-
-// awaitFuture waits for a future of Raft until ctx ends or the stop channel is closed, because Raft does not answer
-// some futures after it has stopped. onDone, if not nil, runs when the future is answered, possibly after awaitFuture
-// has returned.
-func awaitFuture(ctx context.Context, stop <-chan struct{}, f raft.Future, onDone func()) error {
-	done := make(chan error, 1)
-	go func() {
-		err := f.Error()
-		if onDone != nil {
-			onDone()
-		}
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-stop:
-		return ErrStopped
-	}
 }
 
 // hasBacklog reports whether Raft holds committed log entries that wait for the state machine. r is nil while Raft starts.

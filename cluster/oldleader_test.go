@@ -73,7 +73,7 @@ func snapshotAt(t *testing.T, n *testNode, index uint64) {
 	if err := n.raft().Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
-	if kept, err := n.running.Load().store.Snapshots.List(); err != nil || kept[0].Index != index {
+	if kept, err := n.state.running.Load().store.Snapshots.List(); err != nil || kept[0].Index != index {
 		t.Fatalf("the newest snapshot ends at entry %d, %v; want %d", kept[0].Index, err, index)
 	}
 }
@@ -82,7 +82,7 @@ func snapshotAt(t *testing.T, n *testNode, index uint64) {
 // does the same after each new snapshot.
 func deleteBeforeOlderSnapshot(t *testing.T, n *testNode) {
 	t.Helper()
-	store := n.running.Load().store
+	store := n.state.running.Load().store
 	kept, err := store.Snapshots.List()
 	if err != nil || len(kept) != 2 {
 		t.Fatalf("%d snapshots, %v", len(kept), err)

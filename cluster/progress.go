@@ -10,6 +10,9 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/peer"
 	"namesrv/internal/fanout"
 	"namesrv/internal/wait"
@@ -21,7 +24,6 @@ import (
 
 const (
 	progressCheck = 2 * time.Second
-	troubleTime   = 20 * time.Second // how long a failed read counts. It is longer than the time between two checks of the doctor
 
 	slowCommit = 500 * time.Millisecond // a leader that is faster stays
 	fasterBy   = 4
@@ -30,16 +32,14 @@ const (
 	trialBytes = 12 << 10 // more than a jumbo frame, and no more than TCP sends at once
 )
 
-func (n *Node) isTroubled() bool { return n.alone.hasFailedWithin(troubleTime) }
-
 // watchProgress runs at every member, because a trial also tells the doctor which links lose large packets.
 func (n *Node) watchProgress() {
 	var reconnected time.Time // start of the time alone in which the connections were last closed
 	for wait.Sleep(n.ctx, progressCheck) {
-		switch term, leads := n.raft().CurrentTerm(), n.isRaftLeader(); {
+		switch term, leads := n.state.raft().CurrentTerm(), n.state.IsRaftLeader(); {
 		case leads && n.hasTrouble():
 			n.leaveIfSlow(term, &reconnected)
-		case !leads && n.isTroubled():
+		case !leads && n.health.IsTroubled():
 			n.commitTime(n.ctx, 0)
 		}
 	}
@@ -47,18 +47,18 @@ func (n *Node) watchProgress() {
 
 // hasTrouble reports whether this leader writes slowly or has an entry that waits, or any voter has had to wait for it or is silent.
 func (n *Node) hasTrouble() bool {
-	voters, logged := n.members().Voters(), n.raft().LastIndex()
+	voters, logged := n.state.Members().Voters(), n.state.raft().LastIndex()
 	if len(voters) < 3 { // every commit needs all of them
 		return false
 	}
 	hasWaited := func(st *clusterpb.StatusReply) bool { return st == nil || st.Troubled }
-	return n.ownWriteTime() >= slowCommit/2 || slices.ContainsFunc(n.askStatuses(n.ctx, voters), hasWaited) ||
-		n.raft().CommitIndex() < logged && wait.Sleep(n.ctx, slowCommit) && n.raft().CommitIndex() < logged
+	return n.ownWriteTime() >= slowCommit/2 || slices.ContainsFunc(n.statuses.OfAll(n.ctx, voters), hasWaited) ||
+		n.state.raft().CommitIndex() < logged && wait.Sleep(n.ctx, slowCommit) && n.state.raft().CommitIndex() < logged
 }
 
 // ownWriteTime leaves out old writes, because all disks may have recovered since.
 func (n *Node) ownWriteTime() time.Duration {
-	if n.writes.age() > progressCheck+probePause {
+	if n.disk.WriteTimes().Age > progressCheck+health.ProbeInterval {
 		return 0
 	}
 	return n.WriteTime()
@@ -71,20 +71,20 @@ func (n *Node) leaveIfSlow(term uint64, reconnected *time.Time) {
 		return
 	}
 	n.AfterReadIndex(func(error) {}) // an idle leader would not notice that it is alone
-	others := n.members().Voters().Without(n.MemberID())
+	others := n.state.Members().Voters().Without(n.MemberID())
 	next, best := raft.Server{}, (*clusterpb.StatusReply)(nil)
 	for i, st := range fanout.Map(others, n.askTrial) {
 		if st != nil && time.Duration(st.CommitNanos) < own/fasterBy && st.LastIndex > best.GetLastIndex() {
 			next, best = others[i], st
 		}
 	}
-	switch alone := n.alone.describe(); {
-	case best != nil && n.raft().CurrentTerm() == term && best.Term == term: // a slow leader notices late that it has been replaced
+	switch alone := n.health.Alone(); {
+	case best != nil && n.state.raft().CurrentTerm() == term && best.Term == term: // a slow leader notices late that it has been replaced
 		n.log.Warn("handing over the leadership, because this peer commits much more slowly than another one could", "to", nodeOf(next.ID), "commit", describeCommit(own))
 		if err := n.askToTakeOver(next); err != nil {
 			n.log.Warn("no other voter takes over the leadership", "error", err)
 		}
-	case own == never && alone != nil && time.Since(alone.Since) > n.limits.alone+progressCheck && !alone.Since.Equal(*reconnected):
+	case own == never && alone != nil && time.Since(alone.Since) > n.limits.Alone+progressCheck && !alone.Since.Equal(*reconnected):
 		*reconnected = alone.Since
 		n.network.CloseRaft() // only the old connections of the heartbeats may still work, as when a TLS handshake is too large
 	}
@@ -99,7 +99,7 @@ func describeCommit(d time.Duration) string {
 
 // commitTime measures how long a majority of the voters needs to get a large entry from this member, and to store it.
 func (n *Node) commitTime(ctx context.Context, ownWrite time.Duration) time.Duration {
-	voters := n.members().Voters()
+	voters := n.state.Members().Voters()
 	times := fanout.Map(voters.Without(n.MemberID()), func(s raft.Server) time.Duration { return n.echoTime(ctx, s) })
 	times = append(times, 0)
 	slices.Sort(times)
@@ -113,12 +113,12 @@ func (n *Node) echoTime(ctx context.Context, s raft.Server) time.Duration {
 	if connectErr == nil {
 		defer hangUp()
 	} else { // a TLS handshake is large, too
-		n.links.setNarrow(nodeOf(s.ID), n.cfg.TLS != nil && time.Since(began) >= n.limits.answer && n.network.HangsUpInTurn(ctx, string(s.Address)))
+		n.links.setNarrow(nodeOf(s.ID), n.cfg.TLS != nil && time.Since(began) >= n.limits.Request && n.network.HangsUpInTurn(ctx, string(s.Address)))
 		call = func(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error) {
-			return n.call(ctx, s, kind, payload)
+			return n.peers.Call(ctx, s, kind, payload)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, n.limits.answer)
+	ctx, cancel := context.WithTimeout(ctx, n.limits.Request)
 	defer cancel()
 	began = time.Now()
 	r, err := call(ctx, peer.KindEcho, make([]byte, trialBytes))
@@ -144,16 +144,16 @@ func (n *Node) answersAnew(s raft.Server) bool {
 
 // serveEcho names the newest write. The usual time would not do: when all disks become slow at once, that of the leader can rise first.
 func (n *Node) serveEcho(req peer.Request) peer.Response {
-	if n.isSuspended() {
-		return errorResponse(errSuspended, peer.StatusError)
+	if n.disk.IsSuspended() {
+		return rpc.Failure(errs.ErrSuspended, peer.StatusError)
 	}
-	_, newest := n.writes.get()
+	newest := n.disk.WriteTimes().Newest
 	return peer.Response{Payload: append(binary.BigEndian.AppendUint64(nil, uint64(newest)), req.Payload...)}
 }
 
 // askTrial returns nil if the voter does not tell its time.
 func (n *Node) askTrial(s raft.Server) *clusterpb.StatusReply {
-	ctx, cancel := context.WithTimeout(n.ctx, 5*n.limits.answer)
+	ctx, cancel := context.WithTimeout(n.ctx, 5*n.limits.Request)
 	defer cancel()
 	call, hangUp, err := n.network.Connect(ctx, string(s.ID), string(s.Address))
 	if err != nil {
@@ -161,24 +161,24 @@ func (n *Node) askTrial(s raft.Server) *clusterpb.StatusReply {
 	}
 	defer hangUp()
 	r, err := call(ctx, peer.KindTrial, nil)
-	if st := new(clusterpb.StatusReply); decodeResponse(r, err, st) == nil {
+	if st := new(clusterpb.StatusReply); rpc.Decode(r, err, st) == nil {
 		return st
 	}
-	if st, _ := n.statusOf(ctx, s, 0); err == nil && st.GetNewestWriteNanos() > 0 && n.levels.knownBy(s.ID) < n.levels.own { // 1.0.0 knows only its disk
-		st.CommitNanos, st.Term = st.NewestWriteNanos, n.termOf(ctx, s)
+	if st, _ := n.statuses.Of(ctx, s, 0); err == nil && st.GetNewestWriteNanos() > 0 && n.levels.knownBy(s.ID) < n.levels.own { // 1.0.0 knows only its disk
+		st.CommitNanos, st.Term = st.NewestWriteNanos, n.peers.TermOf(ctx, s)
 		return st
 	}
 	return nil
 }
 
 func (n *Node) serveTrial(ctx context.Context) peer.Response {
-	_, newest := n.writes.get()
+	newest := n.disk.WriteTimes().Newest
 	took := n.commitTime(ctx, newest)
-	reply, err := n.statusReply()
+	reply, err := n.statuses.Own()
 	if err != nil {
-		return errorResponse(err, peer.StatusError)
+		return rpc.Failure(err, peer.StatusError)
 	}
 	reply.CommitNanos = int64(took)
-	reply.Term, _ = n.lastEntry()
-	return responseOf(reply)
+	reply.Term = n.state.Term()
+	return rpc.Success(reply)
 }

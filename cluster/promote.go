@@ -42,10 +42,10 @@ func (n *Node) promoteNewMembers(ctx context.Context) {
 
 // hasCaughtUp reports whether a member applies the newest committed log entry within the time limit limits.catchUp.
 func (n *Node) hasCaughtUp(ctx context.Context, s raft.Server) bool {
-	index := n.raft().CommitIndex()
-	ctx, cancel := context.WithTimeout(ctx, n.limits.catchUp)
+	index := n.state.raft().CommitIndex()
+	ctx, cancel := context.WithTimeout(ctx, n.limits.CatchUp)
 	defer cancel()
-	st, err := n.statusOf(ctx, s, index)
+	st, err := n.statuses.Of(ctx, s, index)
 	return err == nil && st.Applied >= index
 }
 

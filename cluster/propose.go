@@ -10,6 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 )
@@ -28,8 +30,8 @@ func (n *Node) Propose(ctx context.Context, command []byte) ([]byte, error) {
 	if err == nil {
 		res, err = n.propose(ctx, e)
 	}
-	if failure := n.diskFailure.Load(); failure != nil && errors.Is(err, ErrUnknownOutcome) {
-		err = fmt.Errorf("%w; this peer is alone, because %s", ErrUnknownOutcome, causeOf(failure).Clause())
+	if failure := n.disk.Failure(); failure != nil && errors.Is(err, ErrUnknownOutcome) {
+		err = fmt.Errorf("%w; this peer is alone, because %s", ErrUnknownOutcome, health.CauseOf(failure).Clause())
 	}
 	n.metrics.countProposal(began, err)
 	return res, err
@@ -51,7 +53,7 @@ func (n *Node) ProposeInTerm(ctx context.Context, term uint64, command []byte) (
 // certainly not logged.
 func (n *Node) propose(ctx context.Context, e machine.Entry) ([]byte, error) {
 	for {
-		if err := n.unavailable(); err != nil {
+		if err := n.health.Unavailable(); err != nil {
 			return nil, err
 		}
 		index, res, err := n.proposeOnce(ctx, e)
@@ -64,7 +66,7 @@ func (n *Node) propose(ctx context.Context, e machine.Entry) ([]byte, error) {
 		if !errors.Is(err, ErrNoLeader) {
 			return nil, err
 		}
-		n.alone.await(ctx, n.clock.Now(), err)
+		n.health.Await(ctx, n.clock.Now(), err)
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("%w: %w", ErrNoLeader, ctx.Err())
 		}
@@ -78,14 +80,14 @@ func (n *Node) awaitApplied(ctx context.Context, index uint64) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(n.working.Load().Context, cancel)()
+	defer context.AfterFunc(n.disk.Working(), cancel)()
 	return n.machine.Applied.Wait(ctx, index)
 }
 
 func (n *Node) proposeOnce(ctx context.Context, e machine.Entry) (index uint64, res []byte, err error) {
-	r := n.raft()
+	r := n.state.raft()
 	if r == nil {
-		return 0, nil, n.noLeader()
+		return 0, nil, n.state.NoLeader()
 	}
 	if r.State() == raft.Leader {
 		return n.applyAsLeader(ctx, e)
@@ -108,7 +110,7 @@ func (n *Node) forwardToLeader(ctx context.Context, r *raft.Raft, e machine.Entr
 	if err != nil {
 		return 0, nil, err
 	}
-	response, err := n.callLeader(ctx, peer.KindPropose, raw)
+	response, err := n.peers.CallLeader(ctx, peer.KindPropose, raw)
 	if err != nil {
 		if errors.Is(err, ErrUnknownOutcome) {
 			n.awaitTermEnd(ctx, term)
@@ -116,7 +118,7 @@ func (n *Node) forwardToLeader(ctx context.Context, r *raft.Raft, e machine.Entr
 		return 0, nil, err
 	}
 	n.metrics.forwarded.Inc()
-	if err := responseError(response); err != nil {
+	if err := rpc.ErrorIn(response); err != nil {
 		return 0, nil, err
 	}
 	var reply clusterpb.ProposeReply
@@ -124,7 +126,7 @@ func (n *Node) forwardToLeader(ctx context.Context, r *raft.Raft, e machine.Entr
 		return 0, nil, fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 	}
 	if r.CommitIndex() < reply.Index {
-		n.running.Load().transport.Committed(ctx, reply.Index, term)
+		n.state.running.Load().transport.Committed(ctx, reply.Index, term)
 	}
 	return reply.Index, reply.Result, nil
 }
@@ -136,7 +138,7 @@ const maxForward = 30 * time.Second
 func (n *Node) awaitTermEnd(ctx context.Context, term uint64) {
 	t := time.NewTicker(5 * time.Millisecond)
 	defer t.Stop()
-	for n.raft().CurrentTerm() == term {
+	for n.state.raft().CurrentTerm() == term {
 		select {
 		case <-t.C:
 		case <-ctx.Done():
@@ -151,7 +153,7 @@ func (n *Node) awaitTermEnd(ctx context.Context, term uint64) {
 // could not apply, because the entry would stop that peer at each start. This check also covers entries that followers
 // forward.
 func (n *Node) applyAsLeader(ctx context.Context, e machine.Entry) (index uint64, res []byte, err error) {
-	if n.ctx.Err() != nil || !n.isRaftLeader() || !n.hasAsked.Load() {
+	if n.ctx.Err() != nil || !n.state.IsRaftLeader() || !n.hasAsked.Load() {
 		return 0, nil, ErrNoLeader
 	}
 	if err := n.checkEntryLevel(e.Envelope); err != nil {
@@ -166,7 +168,7 @@ func (n *Node) applyAsLeader(ctx context.Context, e machine.Entry) (index uint64
 		return 0, nil, fmt.Errorf("%w: %w", ErrInvalidEntry, err)
 	}
 	defer n.machine.ForgetChecked(e)
-	return n.unlogged.commit(&proposal{ctx: ctx, suspended: n.working.Load().Done(), raft: n.raft(), data: e.Raw, release: release, isAlone: n.IsSoleMember()})
+	return n.unlogged.commit(&proposal{ctx: ctx, suspended: n.disk.Working().Done(), raft: n.state.raft(), data: e.Raw, release: release, isAlone: n.IsSoleMember()})
 }
 
 // newOwnEntry returns a log entry that changes the data of package cluster, such as the addresses of a member.
@@ -191,27 +193,17 @@ func (n *Node) checkEntryLevel(e *clusterpb.Envelope) error {
 	if !n.IsLeader() {
 		return ErrNoLeader
 	}
-	return n.levels.check(needs, n.members())
-}
-
-// raftError converts an error of Raft to [ErrNoLeader] if nothing was logged, and otherwise to [ErrUnknownOutcome].
-func raftError(err error) error {
-	for _, notLogged := range []error{raft.ErrNotLeader, raft.ErrEnqueueTimeout, raft.ErrLeadershipTransferInProgress} {
-		if errors.Is(err, notLogged) {
-			return fmt.Errorf("%w: %w", ErrNoLeader, err)
-		}
-	}
-	return fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
+	return n.levels.check(needs, n.state.Members())
 }
 
 // servePropose logs an entry that another member has forwarded. The entry is never forwarded again.
 func (n *Node) servePropose(ctx context.Context, req peer.Request) peer.Response {
 	if len(req.Payload) > MaxCommand+machine.MaxTermField {
-		return errorResponse(ErrTooLarge, peer.StatusTooLarge)
+		return rpc.Failure(ErrTooLarge, peer.StatusTooLarge)
 	}
 	reply := new(clusterpb.ProposeReply)
 	envelope, err := decodeForwarded(req)
-	if r := n.raft(); err == nil && r != nil && envelope.Term != 0 && envelope.Term != r.CurrentTerm() {
+	if r := n.state.raft(); err == nil && r != nil && envelope.Term != 0 && envelope.Term != r.CurrentTerm() {
 		err = fmt.Errorf("%w: the entry was sent to the leader of another term", ErrNoLeader)
 	}
 	if err == nil {
@@ -221,9 +213,9 @@ func (n *Node) servePropose(ctx context.Context, req peer.Request) peer.Response
 		n.log.Warn("refused a log entry of another member", "member", req.From, "because", err)
 	}
 	if err != nil {
-		return errorResponse(err, peer.StatusUnknown)
+		return rpc.Failure(err, peer.StatusUnknown)
 	}
-	return responseOf(reply)
+	return rpc.Success(reply)
 }
 
 // decodeForwarded decodes a log entry that another member has forwarded. Every error wraps [ErrInvalidEntry].

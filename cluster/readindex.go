@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -12,6 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/fanout"
@@ -55,14 +56,6 @@ func (n *Node) askForLease(done func(granted bool)) {
 // leaseLevel is the feature level from which every member would wait for leases as a new leader.
 const leaseLevel = 5
 
-// leadingTerm implements lease.Grantor.Term.
-func (n *Node) leadingTerm() uint64 {
-	if !n.isRaftLeader() {
-		return 0
-	}
-	return n.raft().CurrentTerm()
-}
-
 // runRound runs one read-index round. It returns when the read index is known. The next round can then begin while this
 // peer still applies the log up to that index.
 func (n *Node) runRound(r *round) {
@@ -80,29 +73,29 @@ func (n *Node) runRound(r *round) {
 // awaitReadIndex gets a read index for a round that began at the given time of n.clock. It tries until this peer is alone.
 func (n *Node) awaitReadIndex(r *round, began time.Duration) (*clusterpb.ReadIndexReply, error) {
 	for {
-		if err := n.unavailable(); err != nil {
+		if err := n.health.Unavailable(); err != nil {
 			return nil, err
 		}
 		res, err := n.readIndexOnce(r, began)
 		if err == nil {
 			return res, nil
 		}
-		n.alone.await(n.ctx, began, err)
+		n.health.Await(n.ctx, began, err)
 	}
 }
 
 // finishRead applies the log up to the read index of a round, and tells aloneWatch the result.
 func (n *Node) finishRead(res *clusterpb.ReadIndexReply, began time.Duration) error {
-	if rt := n.running.Load(); res.Term != 0 && rt.raft.CommitIndex() < res.Index && res.Index <= rt.raft.LastIndex() {
+	if rt := n.state.running.Load(); res.Term != 0 && rt.raft.CommitIndex() < res.Index && res.Index <= rt.raft.LastIndex() {
 		ctx, cancel := context.WithTimeout(n.ctx, n.timeLeft(began))
 		defer cancel()
 		rt.transport.Committed(ctx, res.Index, res.Term)
 	}
 	if err := n.catchUp(res.Index, began); err != nil {
-		n.alone.failed(began, err)
-		return cmp.Or(n.unavailable(), ErrNoLeader)
+		n.health.Failed(began, err)
+		return cmp.Or(n.health.Unavailable(), ErrNoLeader)
 	}
-	n.alone.succeeded()
+	n.health.Succeeded()
 	return nil
 }
 
@@ -120,24 +113,20 @@ func (n *Node) catchUp(index uint64, began time.Duration) error {
 		cancel()
 		n.metrics.applyWait.Observe(time.Since(waited).Seconds())
 	}
-	if !n.current.Load() {
-		n.current.Store(true)
-		n.alone.forgetFailures()
-	}
 	return nil
 }
 
-// whyBehind returns errBehind, or the failure of the disk that keeps this member from storing the leader's snapshot.
+// whyBehind returns health.ErrBehind, or the failure of the disk that keeps this member from storing the leader's snapshot.
 func (n *Node) whyBehind() error {
-	if failure := n.running.Load().store.SnapshotFailure(); failure != nil {
+	if failure := n.state.running.Load().store.SnapshotFailure(); failure != nil {
 		return failure
 	}
-	return errBehind
+	return health.ErrBehind
 }
 
 // timeLeft returns how much longer an attempt to get current tables may take that began at the given time of n.clock.
 func (n *Node) timeLeft(began time.Duration) time.Duration {
-	return began + n.limits.alone - n.clock.Now()
+	return began + n.limits.Alone - n.clock.Now()
 }
 
 // becomeCurrent makes one attempt to get a read index, and to apply the log up to it.
@@ -152,14 +141,14 @@ func (n *Node) becomeCurrent() error {
 
 // readIndexOnce gets a read index from the voters if this peer is the leader, and otherwise from the leader.
 func (n *Node) readIndexOnce(r *round, began time.Duration) (res *clusterpb.ReadIndexReply, err error) {
-	rt := n.raft()
+	rt := n.state.raft()
 	if rt == nil {
-		return res, n.noLeader()
+		return res, n.state.NoLeader()
 	}
-	if failure := n.diskFailure.Load(); failure != nil {
+	if failure := n.disk.Failure(); failure != nil {
 		return res, failure
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, min(n.limits.answer, n.timeLeft(began)))
+	ctx, cancel := context.WithTimeout(n.ctx, min(n.limits.Request, n.timeLeft(began)))
 	defer cancel()
 	applied := n.machine.Applied.Get()
 	metrics, asked := n.metrics.asFollower, time.Now()
@@ -170,7 +159,7 @@ func (n *Node) readIndexOnce(r *round, began time.Duration) (res *clusterpb.Read
 	} else {
 		res, err = n.readIndexAsFollower(ctx, request)
 		if err == nil && res.Index < applied {
-			err = n.retire(Contradicted, "it has applied log entry %d, but the leader has committed only %d", applied, res.Index)
+			err = n.stopper.Retire(Contradicted, "it has applied log entry %d, but the leader has committed only %d", applied, res.Index)
 		}
 	}
 	n.lease.Measured(time.Since(asked))
@@ -187,12 +176,12 @@ func (n *Node) readIndexOnce(r *round, began time.Duration) (res *clusterpb.Read
 // voters.
 func (n *Node) readIndexAsLeader(ctx context.Context, member string, req *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
 	leaderTerm := n.machine.NoopTerm.Load() // a new leader knows the commit index only after it has applied an entry of its own term
-	if !n.leadsIn(leaderTerm) {
+	if !(leaderTerm != 0 && n.state.ReadyTerm() == leaderTerm) {
 		return nil, ErrNoLeader
 	}
 	res := &clusterpb.ReadIndexReply{HasLease: req.WantsLease && n.FeatureLevel() >= leaseLevel && n.leases.Grant(), Term: leaderTerm}
-	res.Index = n.raft().CommitIndex()
-	if !n.majorityIn(ctx, leaderTerm, member, req.Term) || !n.leadsIn(leaderTerm) {
+	res.Index = n.state.raft().CommitIndex()
+	if !n.majorityIn(ctx, leaderTerm, member, req.Term) || !(leaderTerm != 0 && n.state.ReadyTerm() == leaderTerm) {
 		return nil, ErrNoLeader
 	}
 	if len(req.Renew) > 0 {
@@ -204,23 +193,14 @@ func (n *Node) readIndexAsLeader(ctx context.Context, member string, req *cluste
 // majorityIn reports whether a majority of the voters is still in the term in which this node leads. It does not ask
 // the member that wants the read index, because that member's request already contained its term.
 func (n *Node) majorityIn(ctx context.Context, term uint64, member string, memberTerm uint64) bool {
-	voters := n.members().Voters()
+	voters := n.state.Members().Voters()
 	others := voters.Without(n.MemberID())
 	if memberTerm == term {
 		others = others.Without(member)
 	}
 	alreadyAgree := len(voters) - len(others) // this leader, and usually the member that asks
 	missing := voters.Majority() - alreadyAgree
-	return fanout.Quorum(ctx, others, missing, func(ctx context.Context, s raft.Server) bool { return n.termOf(ctx, s) == term })
-}
-
-// termOf returns the current term of another voter; 0 if it does not answer.
-func (n *Node) termOf(ctx context.Context, s raft.Server) uint64 {
-	r, err := n.call(ctx, s, peer.KindTerm, nil)
-	if err != nil || r.Status != peer.StatusOK || len(r.Payload) != 8 {
-		return 0
-	}
-	return binary.BigEndian.Uint64(r.Payload)
+	return fanout.Quorum(ctx, others, missing, func(ctx context.Context, s raft.Server) bool { return n.peers.TermOf(ctx, s) == term })
 }
 
 // readIndexAsFollower asks the leader for a read index.
@@ -229,9 +209,9 @@ func (n *Node) readIndexAsFollower(ctx context.Context, req *clusterpb.ReadIndex
 	if err != nil {
 		return nil, err
 	}
-	r, err := n.callLeader(ctx, peer.KindReadIndex, raw)
+	r, err := n.peers.CallLeader(ctx, peer.KindReadIndex, raw)
 	var reply clusterpb.ReadIndexReply
-	err = decodeResponse(r, err, &reply)
+	err = rpc.Decode(r, err, &reply)
 	return &reply, err
 }
 
@@ -239,24 +219,24 @@ func (n *Node) readIndexAsFollower(ctx context.Context, req *clusterpb.ReadIndex
 func (n *Node) serveReadIndex(ctx context.Context, req peer.Request) peer.Response {
 	var in clusterpb.ReadIndexRequest
 	if err := proto.Unmarshal(req.Payload, &in); err != nil {
-		return errorResponse(err, peer.StatusError)
+		return rpc.Failure(err, peer.StatusError)
 	}
 	res, err := n.readIndexAsLeader(ctx, req.From, &in)
 	if err != nil {
-		return errorResponse(err, peer.StatusNoLeader)
+		return rpc.Failure(err, peer.StatusNoLeader)
 	}
-	return responseOf(res)
+	return rpc.Success(res)
 }
 
 // HasBeenCurrent reports whether this peer has caught up with all committed log entries at least once since its start.
 // Before that, clients could get older data from this peer than before its restart.
-func (n *Node) HasBeenCurrent() bool { return n.current.Load() && !n.isRemoved() }
+func (n *Node) HasBeenCurrent() bool { return n.health.HasCaughtUp() && !n.health.IsRemoved() }
 
 // IsSoleMember reports whether this node is the only member of its cluster. If so, local reads are linearizable. With a
 // second member, they are not, even if it has no vote: a client could read a new entry there before this node has
 // applied it.
 func (n *Node) IsSoleMember() bool {
-	return !n.isRemoved() && n.IsLeader() && n.sole.holds()
+	return !n.health.IsRemoved() && n.IsLeader() && n.sole.holds()
 }
 
 // soleMember stores whether this node is the only member of its cluster. The only member is the leader, so no other

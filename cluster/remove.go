@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/machine"
 )
 
@@ -22,15 +23,15 @@ func (n *Node) remove(ctx context.Context, id string, force bool) (membership.Ch
 	voters := conf.Members.Voters()
 	left := voters.Without(member)
 	if len(left) == 0 && len(conf.Members) > 1 {
-		return membership.Change{}, refusal("", "%s is the last voter", node)
+		return membership.Change{}, errs.Refusal("", "%s is the last voter", node)
 	}
 	if len(left) == 0 {
-		return membership.Change{}, refusal("", "%s is the last peer: to end the cluster, stop it", node)
+		return membership.Change{}, errs.Refusal("", "%s is the last peer: to end the cluster, stop it", node)
 	}
 	reachable := n.countReachable(ctx, left)
 	if target.Suffrage == raft.Voter && reachable < left.Majority() && !force {
-		return membership.Change{}, refusal(NoMajority, "without %s there are %d voters, of which %d must be reachable and only %d are",
-			node, len(left), left.Majority(), reachable).forPeer(node, string(target.Address))
+		return membership.Change{}, errs.Peer{Node: node, Address: string(target.Address)}.Refusal(NoMajority, "without %s there are %d voters, of which %d must be reachable and only %d are",
+			node, len(left), left.Majority(), reachable)
 	}
 	if member == n.MemberID() {
 		return membership.Change{}, n.stepDown(ctx)
@@ -44,14 +45,14 @@ func (n *Node) remove(ctx context.Context, id string, force bool) (membership.Ch
 // stepDown returns [ErrNoLeader], so that the caller sends its request to the next leader.
 func (n *Node) stepDown(ctx context.Context) error {
 	if err := n.HandOver(ctx); err != nil {
-		return refusal("", "the leader could not hand over: %v", err)
+		return errs.Refusal("", "the leader could not hand over: %v", err)
 	}
 	return fmt.Errorf("%w: the leader has handed over, and the next one can make the change", ErrNoLeader)
 }
 
 // countReachable returns how many of the given members answer now.
 func (n *Node) countReachable(ctx context.Context, all machine.Members) (count int) {
-	for _, st := range n.askStatuses(ctx, all) {
+	for _, st := range n.statuses.OfAll(ctx, all) {
 		if st != nil {
 			count++
 		}

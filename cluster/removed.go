@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"namesrv/cluster/disk"
 	"namesrv/cluster/machine"
 	"namesrv/internal/loglimit"
@@ -18,7 +20,7 @@ const (
 )
 
 func removedError(id disk.Identity, dir string) error {
-	return (&Error{Kind: ErrRemoved, Text: fmt.Sprintf("%s holds member %s, which cluster %s does not have any more", dir, id.MemberID, id.UUID)}).forPeer(id.NodeID, "")
+	return &Error{Kind: ErrRemoved, Node: id.NodeID, Text: fmt.Sprintf("%s holds member %s, which cluster %s does not have any more", dir, id.MemberID, id.UUID)}
 }
 
 // watchMembership finds out if this member was removed.
@@ -46,7 +48,7 @@ func (n *Node) watchMembership() {
 			continue
 		case <-t.C:
 		}
-		if n.knownLeader() != "" && !n.alone.failing.Load() {
+		if raft.ServerID(n.state.Leader()) != "" && !n.health.IsFailing() {
 			continue
 		}
 		n.noticeLostLeader()
@@ -75,27 +77,17 @@ func (n *Node) storeMembership(conf machine.Configuration) error {
 	return n.dir.ChangeIdentity(func(id *disk.Identity) { id.Since, id.Address, id.Lost = conf.MemberSince, address, lost })
 }
 
-// isRemoved reports whether the cluster has removed this member.
-func (n *Node) isRemoved() bool {
-	select {
-	case <-n.alone.removed:
-		return true
-	default:
-		return false
-	}
-}
-
 // endRemoved stops this member after the cluster has removed it. The given log index is that of a Raft configuration
 // that no longer contains this member.
 func (n *Node) endRemoved(index uint64) {
-	close(n.alone.removed)
+	n.health.MarkRemoved()
 	n.cfg.Removed() // before the disk write, during which clients would get only errors
 	if err := n.dir.ChangeIdentity(func(id *disk.Identity) { id.Removed = true }); err != nil {
 		n.log.Error("write down that this peer was removed", "error", err)
 	}
 	n.log.Warn("removed from the cluster: this peer stops", "member", n.MemberID(), "index", index)
 	if wait.Sleep(n.ctx, goAwayTime) {
-		n.stopWithError(removedError(n.dir.Identity(), n.cfg.DataDir))
+		n.stopper.Fail(removedError(n.dir.Identity(), n.cfg.DataDir))
 	}
 }
 
@@ -107,10 +99,10 @@ func (n *Node) confirmRemoval(conf machine.Configuration, warnings *loglimit.Lim
 		return 0 // this peer is no member yet
 	}
 	self := n.MemberID()
-	others := n.members().Voters().Without(self)
+	others := n.state.Members().Voters().Without(self)
 	var removed uint64
 	var claimedBy []string
-	for i, st := range n.askStatuses(n.ctx, others) {
+	for i, st := range n.statuses.OfAll(n.ctx, others) {
 		if st != nil && st.ConfigurationIndex > conf.MemberSince && !slices.Contains(st.Members, self) {
 			removed = max(removed, st.ConfigurationIndex)
 			claimedBy = append(claimedBy, string(others[i].ID))

@@ -8,11 +8,9 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/disk"
-	"namesrv/internal/awake"
 	"namesrv/internal/loglimit"
 )
 
@@ -97,22 +95,11 @@ func TestRemovalNeedsAMajority(t *testing.T) {
 	lost.Close()
 	back := reopen(t, away)
 	eventually(t, "the last member says that it was removed", func() bool {
-		st, err := back.statusOf(soon(t), raft.Server{ID: raft.ServerID(last.MemberID()), Address: raft.ServerAddress(last.cfg.Advertise)}, 0)
+		st, err := back.statuses.Of(soon(t), raft.Server{ID: raft.ServerID(last.MemberID()), Address: raft.ServerAddress(last.cfg.Advertise)}, 0)
 		return err == nil && !slices.Contains(st.Members, back.MemberID())
 	})
-	if index := back.confirmRemoval(back.Node.machine.Now().Conf, new(loglimit.Limit)); index != 0 || back.isRemoved() {
+	if index := back.confirmRemoval(back.Node.machine.Now().Conf, new(loglimit.Limit)); index != 0 || back.health.IsRemoved() {
 		t.Error("it believes one of two members")
-	}
-}
-
-// TestWaitingEndsWithRemoval promises that requests to a removed member stop waiting for a leader.
-func TestWaitingEndsWithRemoval(t *testing.T) {
-	t.Parallel()
-	w := newAloneWatch(t.Context(), hclog.NewNullLogger(), time.Hour, awake.NewClock(), func() error { return ErrNoLeader })
-	close(w.removed)
-	ctx := soon(t)
-	if w.await(ctx, 0, ErrNoLeader); ctx.Err() != nil {
-		t.Error("the request has waited until its deadline")
 	}
 }
 

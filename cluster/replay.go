@@ -33,7 +33,7 @@ func (n *Node) replay(rt *raftParts) {
 	if err != nil {
 		n.log.Info("until it finds a leader, this peer knows only its snapshot", "because", err)
 	}
-	if n.isSoleVoter() { // nobody else can lead, so its whole log will be committed
+	if n.state.isSoleVoter() { // nobody else can lead, so its whole log will be committed
 		last = lastToApply(rt)
 	}
 	if last.Index <= n.machine.Applied.Get() {
@@ -63,7 +63,7 @@ func lastToApply(rt *raftParts) disk.Position {
 // peer has been current since its start, or has applied everything that its data directory shows to be committed. In the
 // second case, the state can be older than the one before the restart.
 func (n *Node) HasLastKnownState() bool {
-	return n.HasBeenCurrent() || n.wasMember && n.replayed.done.Load() && n.machine.Now().Cluster != "" && !n.isRemoved()
+	return n.HasBeenCurrent() || n.wasMember && n.replayed.done.Load() && n.machine.Now().Cluster != "" && !n.health.IsRemoved()
 }
 
 // saveApplied keeps the stored applied index up to date until this member stops. A failed write is only logged, because
@@ -94,7 +94,7 @@ func (n *Node) lastApplied(rt *raftParts) (disk.Position, bool) {
 	// commit index does not move until the log matches that of the leader.
 	index := min(n.machine.Applied.Get(), rt.raft.CommitIndex())
 	var entry raft.Log
-	if !n.current.Load() || rt.store.GetLog(index, &entry) != nil {
+	if !n.health.HasCaughtUp() || rt.store.GetLog(index, &entry) != nil {
 		return disk.Position{}, false
 	}
 	return disk.Position{Index: index, Term: entry.Term}, true

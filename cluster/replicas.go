@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/errs"
 	"namesrv/internal/membership"
 	"namesrv/internal/wait"
 )
@@ -40,8 +41,8 @@ func (n *Node) requestRole(ctx context.Context, req changeRequest) (membership.C
 		if _, err := n.ReadIndex(ctx); err != nil {
 			return membership.Change{}, err
 		}
-		all := n.members()
-		n.askStatuses(ctx, all) // connect to all members, because only a handshake says which level they know
+		all := n.state.Members()
+		n.statuses.OfAll(ctx, all) // connect to all members, because only a handshake says which level they know
 		// If all members know the level, the leader is about to raise it.
 		if n.levels.commonTo(all) < replicaLevel || !wait.Sleep(ctx, levelPause) {
 			if err := n.levels.check(replicaLevel, all); err != nil {
@@ -63,21 +64,21 @@ func (n *Node) promoteReplica(ctx context.Context, id string) (membership.Change
 	if target.Suffrage == raft.Voter {
 		return res, nil
 	}
-	if _, err := n.statusOf(ctx, target, n.raft().CommitIndex()); err != nil {
-		return res, refusal(StaysReplica, "%s gets no vote: %v", res.ID, errNotCaughtUp).forPeer(res.ID, string(target.Address))
+	if _, err := n.statuses.Of(ctx, target, n.state.raft().CommitIndex()); err != nil {
+		return res, errs.Peer{Node: res.ID, Address: string(target.Address)}.Refusal(StaysReplica, "%s gets no vote: %v", res.ID, errNotCaughtUp)
 	}
 	voters := conf.Members.Voters()
 	after := append(conf.Members.Voters(), target)
 	res.Outcome, res.VotersBefore, res.VotersAfter, res.Reachable = membership.OutcomePromoted, len(voters), len(after), len(after)
-	for i, st := range n.askStatuses(ctx, voters) {
+	for i, st := range n.statuses.OfAll(ctx, voters) {
 		if st == nil {
 			res.Reachable--
 			res.Warnings = append(res.Warnings, fmt.Sprintf("Voter %s cannot be reached, and misses this change. It still counts for the majority: start it, or remove it.", nodeOf(voters[i].ID)))
 		}
 	}
 	if res.Reachable < after.Majority() {
-		return res, refusal(KeepsRole, "with %s there are %d voters, of which %d must be reachable and only %d are",
-			res.ID, len(after), after.Majority(), res.Reachable).forPeer(res.ID, string(target.Address))
+		return res, errs.Peer{Node: res.ID, Address: string(target.Address)}.Refusal(KeepsRole, "with %s there are %d voters, of which %d must be reachable and only %d are",
+			res.ID, len(after), after.Majority(), res.Reachable)
 	}
 	n.log.Info("making a member a voter", "member", res.Member, "voters", res.VotersAfter)
 	return res, n.changeMembers(ctx, conf.Index, addVoter(target.ID, string(target.Address)))
@@ -97,12 +98,12 @@ func (n *Node) demote(ctx context.Context, id string) (membership.Change, error)
 	voters := state.Conf.Members.Voters()
 	left := voters.Without(res.Member)
 	if len(left) == 0 {
-		return res, refusal("", "%s is the last voter", res.ID)
+		return res, errs.Refusal("", "%s is the last voter", res.ID)
 	}
 	res.Outcome, res.VotersBefore, res.VotersAfter, res.Reachable = membership.OutcomeDemoted, len(voters), len(left), n.countReachable(ctx, left)
 	if res.Reachable < left.Majority() {
-		return res, refusal(KeepsRole, "without %s there are %d voters, of which %d must be reachable and only %d are",
-			res.ID, len(left), left.Majority(), res.Reachable).forPeer(res.ID, string(target.Address))
+		return res, errs.Peer{Node: res.ID, Address: string(target.Address)}.Refusal(KeepsRole, "without %s there are %d voters, of which %d must be reachable and only %d are",
+			res.ID, len(left), left.Majority(), res.Reachable)
 	}
 	if res.Member == n.MemberID() {
 		return res, n.stepDown(ctx)
@@ -121,7 +122,7 @@ func (n *Node) logRole(ctx context.Context, member string, replica bool) error {
 	if n.machine.Now().HasReplicaRole(member) == replica {
 		return nil
 	}
-	if err := n.levels.check(replicaLevel, n.members()); err != nil {
+	if err := n.levels.check(replicaLevel, n.state.Members()); err != nil {
 		return err
 	}
 	e, err := newOwnEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_ROLE}, &clusterpb.Role{Member: member, Replica: replica})

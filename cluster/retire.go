@@ -1,41 +1,14 @@
 package cluster
 
 import (
-	"fmt"
-	"time"
-
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/clusterpb"
-	"namesrv/cluster/disk"
 )
 
 // Raft assumes that no disk goes back in time. If an operator restores volumes from snapshots that are seconds apart, two older
 // members can go on without entries that a third has applied. Raft would replace these entries in its log, but not in its tables.
 // So members compare their logs in each handshake, and with each request of a leader. The one that the majority contradicts retires.
-
-// retireLimit is how long a member waits for its disk before it stops without noting why.
-const retireLimit = time.Second
-
-// retire stops this member for good, and keeps its data. It returns the error that Config.Fatal gets.
-func (n *Node) retire(reason Reason, format string, args ...any) error {
-	why := &disk.Retirement{Reason: string(reason), Text: fmt.Sprintf(format, args...)}
-	err := retiredError(why, n.cfg)
-	n.cancel() // no read succeeds from now on
-	stored := make(chan error, 1)
-	go func() { stored <- n.dir.ChangeIdentity(func(id *disk.Identity) { id.Retired = why }) }()
-	select {
-	case <-stored: // after a failure, the next start finds the same reason again
-	case <-time.After(retireLimit):
-	}
-	n.stopWithError(err)
-	return err
-}
-
-func retiredError(why *disk.Retirement, cfg Config) error {
-	err := &Error{Kind: ErrRetired, Reason: Reason(why.Reason), Text: fmt.Sprintf("%s. Nothing in %s was deleted", why.Text, cfg.DataDir)}
-	return err.forPeer(cfg.NodeID, cfg.Advertise)
-}
 
 // committed returns the index of the newest log entry that this member knows to be committed.
 func (rt *raftParts) committed() uint64 { return max(rt.committedBefore, rt.raft.CommitIndex()) }
@@ -60,7 +33,7 @@ func differ(a, b *clusterpb.Position) bool {
 
 // Committed implements peer.Local.
 func (l local) Committed() (*clusterpb.Position, bool) {
-	rt := l.node.running.Load()
+	rt := l.node.state.running.Load()
 	if rt == nil {
 		return nil, !l.node.wasMember
 	}
@@ -69,14 +42,14 @@ func (l local) Committed() (*clusterpb.Position, bool) {
 
 // Contradicts implements peer.Local.
 func (l local) Contradicts(p *clusterpb.Position) bool {
-	rt := l.node.running.Load()
+	rt := l.node.state.running.Load()
 	return rt != nil && p.GetIndex() <= rt.committed() && differ(p, rt.positionAt(p.GetIndex()))
 }
 
 // checkEntries retires this member if the leader would replace a committed entry, or has another one with the same term, which
 // Raft would take for the same.
 func (n *Node) checkEntries(req *raft.AppendEntriesRequest) error {
-	rt := n.running.Load()
+	rt := n.state.running.Load()
 	if rt == nil {
 		return nil // a new member, whose log is empty
 	}
@@ -90,7 +63,7 @@ func (n *Node) checkEntries(req *raft.AppendEntriesRequest) error {
 			break
 		}
 		if differ(own, positionOf(entry)) && (entry.Index <= committed || entry.Term == own.Term) {
-			return n.retire(Contradicted, "the leader has another log entry %d, as after a restore of volumes", entry.Index)
+			return n.stopper.Retire(Contradicted, "the leader has another log entry %d, as after a restore of volumes", entry.Index)
 		}
 	}
 	return nil

@@ -3,12 +3,9 @@ package cluster
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 
-	"github.com/hashicorp/raft"
-	"google.golang.org/protobuf/proto"
-
+	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/peer"
 )
 
@@ -35,12 +32,12 @@ func (l local) CheckLevels(member string, known, cluster uint32) error {
 
 // Address implements peer.Local.
 func (l local) Address(member string) (addr string, ok bool) {
-	s, ok := l.node.members().Find(member)
+	s, ok := l.node.state.Members().Find(member)
 	return string(s.Address), ok
 }
 
 // Duplicated implements peer.Local.
-func (l local) Duplicated(err *peer.DuplicateError) { l.node.stopWithError(err) }
+func (l local) Duplicated(err *peer.DuplicateError) { l.node.stopper.Fail(err) }
 
 // Serve implements peer.Local.
 func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
@@ -51,10 +48,9 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	case peer.KindAdmit:
 		return n.serveAdmit(req)
 	case peer.KindTerm:
-		term, _ := n.lastEntry()
-		return peer.Response{Payload: binary.BigEndian.AppendUint64(nil, term)}
+		return peer.Response{Payload: binary.BigEndian.AppendUint64(nil, n.state.Term())}
 	case peer.KindStatus:
-		return n.serveStatus(ctx, req)
+		return n.statuses.serve(ctx, req)
 	case peer.KindEcho:
 		return n.serveEcho(req)
 	case peer.KindTrial:
@@ -62,8 +58,8 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	case peer.KindMessage:
 		return n.serveMessage(ctx, req)
 	}
-	if !n.members().Has(req.From) {
-		return errorResponse(fmt.Errorf("%w for %s, which is no member", ErrNoLeader, req.From), peer.StatusNoLeader)
+	if !n.state.Members().Has(req.From) {
+		return rpc.Failure(fmt.Errorf("%w for %s, which is no member", ErrNoLeader, req.From), peer.StatusNoLeader)
 	}
 	switch req.Kind {
 	case peer.KindReadIndex:
@@ -81,52 +77,5 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	case peer.KindComparison:
 		return n.serveComparison(req)
 	}
-	return errorResponse(fmt.Errorf("unknown kind of request: %d", req.Kind), peer.StatusForbidden)
-}
-
-// responseOf returns the response to a request that has succeeded. The response contains the message m.
-func responseOf(m proto.Message) peer.Response {
-	raw, err := proto.Marshal(m)
-	if err != nil {
-		return errorResponse(err, peer.StatusError)
-	}
-	return peer.Response{Payload: raw}
-}
-
-// decodeResponse decodes the payload of a response into m. If sending the request has failed, the caller passes the
-// error. In this case, or if the response contains an error, decodeResponse only returns this error.
-func decodeResponse(r peer.Response, err error, m proto.Message) error {
-	if err == nil {
-		err = responseError(r)
-	}
-	if err != nil {
-		return err
-	}
-	return proto.Unmarshal(r.Payload, m)
-}
-
-// call sends a request to a member.
-func (n *Node) call(ctx context.Context, s raft.Server, kind peer.Kind, payload []byte) (peer.Response, error) {
-	return n.network.Call(ctx, string(s.ID), string(s.Address), kind, payload)
-}
-
-// callLeader sends a request to the current leader. If this fails, the error wraps [ErrNoLeader] if the leader has
-// certainly not received the request, and otherwise [ErrUnknownOutcome].
-func (n *Node) callLeader(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error) {
-	r := n.raft()
-	if r == nil {
-		return peer.Response{}, n.noLeader()
-	}
-	addr, id := r.LeaderWithID()
-	if id == "" || string(id) == n.MemberID() {
-		return peer.Response{}, ErrNoLeader
-	}
-	response, err := n.network.Call(ctx, string(id), string(addr), kind, payload)
-	if errors.Is(err, peer.ErrNotSent) {
-		return response, fmt.Errorf("%w: %w", ErrNoLeader, err)
-	}
-	if err != nil {
-		return response, fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
-	}
-	return response, nil
+	return rpc.Failure(fmt.Errorf("unknown kind of request: %d", req.Kind), peer.StatusForbidden)
 }

@@ -24,7 +24,7 @@ type timeouts struct {
 
 // adjustTimeouts gives an election the time that the disks need. With fast disks, Raft has the timeouts of the profile.
 func (n *Node) adjustTimeouts() {
-	r := n.raft()
+	r := n.state.raft()
 	if r == nil {
 		return
 	}
@@ -63,7 +63,7 @@ func (n *Node) watchVoterDisks(r *raft.Raft) {
 	for wait.Sleep(n.ctx, n.cfg.Profile.Election/2) {
 		var majority time.Duration
 		switch {
-		case n.knownLeader() != "":
+		case raft.ServerID(n.state.Leader()) != "":
 		case r.State() == raft.Candidate:
 			majority = n.majorityWriteTime()
 		default:
@@ -78,9 +78,9 @@ func (n *Node) watchVoterDisks(r *raft.Raft) {
 
 // majorityWriteTime returns the time in which a majority of the voters can write; 0 if no majority answers.
 func (n *Node) majorityWriteTime() time.Duration {
-	voters := n.members().Voters()
+	voters := n.state.Members().Voters()
 	var times []time.Duration
-	for _, st := range n.askStatuses(n.ctx, voters) {
+	for _, st := range n.statuses.OfAll(n.ctx, voters) {
 		if st != nil {
 			times = append(times, time.Duration(st.UsualWriteNanos))
 		}
@@ -92,70 +92,23 @@ func (n *Node) majorityWriteTime() time.Duration {
 	return times[voters.Majority()-1]
 }
 
-const (
-	// After a write that took at least doubtfulWrite, an idle member writes again every probePause. Otherwise, it would
-	// neither confirm that its disk is slow, nor notice that the disk has recovered.
-	doubtfulWrite = 100 * time.Millisecond
-	probePause    = 3 * time.Second
-)
-
 // probeKey is the key in the Raft log file that an idle member writes to measure its disk. Nobody reads it.
 // Package disk takes a key of less than 8 bytes for damage.
 var probeKey = []byte("LastDiskProbe")
 
-// writeTimes remembers how long the last writes to the Raft log file took.
-type writeTimes struct {
-	mu    sync.Mutex       // this mutex guards the fields below
-	took  [3]time.Duration // the newest is the first; a vote needs three writes, so one election replaces all
-	ended time.Time        // end of the newest write
-}
-
-func (w *writeTimes) add(took time.Duration) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	copy(w.took[1:], w.took[:])
-	w.took[0], w.ended = took, time.Now()
-}
-
-// get returns the time of the fastest of the last writes, and that of the newest. One large entry, or one pause of
-// the process, does not change the first result.
-func (w *writeTimes) get() (usual, newest time.Duration) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return slices.Min(w.took[:]), w.took[0]
-}
-
-// age returns how long ago the newest write has ended.
-func (w *writeTimes) age() time.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return time.Since(w.ended)
-}
-
-func (w *writeTimes) needsProbe() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.took[0] >= doubtfulWrite && time.Since(w.ended) >= probePause
-}
-
 // WriteTime returns how long a write to the Raft log takes at this peer: each of the last three took at least this long.
 func (n *Node) WriteTime() time.Duration {
-	usual, _ := n.writes.get()
-	return usual
+	return n.disk.WriteTimes().Usual
 }
 
 // wrote is called after each write to the Raft log file.
 func (n *Node) wrote(kind string, took time.Duration) {
 	n.metrics.countWrite(kind, took)
-	n.writes.add(took)
+	n.disk.RecordWrite(took)
 	n.adjustTimeouts()
 }
 
 // watchDisk keeps [Node.WriteTime] current while nothing else is written.
 func (n *Node) watchDisk() {
-	for wait.Sleep(n.ctx, probePause/6) {
-		if n.writes.needsProbe() && !n.isSuspended() {
-			_ = n.running.Load().store.Set(probeKey, []byte{1}) // the store reports its failures itself
-		}
-	}
+	n.disk.RunProbes(func() { _ = n.state.running.Load().store.Set(probeKey, []byte{1}) })
 }

@@ -30,16 +30,6 @@ func TestTimeoutsFollowTheDisk(t *testing.T) {
 	}
 }
 
-func TestOnlyThreeSlowWritesInARowCount(t *testing.T) {
-	var w writeTimes
-	for i, step := range []struct{ took, usual time.Duration }{{9, 0}, {9, 0}, {1, 1}, {9, 1}, {8, 1}, {9, 8}, {2, 2}} {
-		w.add(step.took)
-		if usual, newest := w.get(); usual != step.usual || newest != step.took {
-			t.Errorf("write %d: usual %v and newest %v, want %v and %v", i, usual, newest, step.usual, step.took)
-		}
-	}
-}
-
 func TestIdleMemberNoticesThatItsDiskHasRecovered(t *testing.T) {
 	n := single(t)
 	for range 3 {

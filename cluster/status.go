@@ -6,15 +6,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
-	"google.golang.org/protobuf/proto"
 
-	"namesrv/cluster/clusterpb"
-	"namesrv/cluster/machine"
-	"namesrv/cluster/peer"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/health"
 	"namesrv/internal/membership"
 )
 
@@ -48,20 +45,20 @@ type Status struct {
 // Members asks all members for their status, and returns them sorted by node ID. The field Reachable is false for
 // members that do not answer in time.
 func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
-	if n.raft() == nil {
-		return nil, n.noLeader()
+	if n.state.raft() == nil {
+		return nil, n.state.NoLeader()
 	}
-	all := n.members()
+	all := n.state.Members()
 	out := make([]membership.Member, len(all))
-	leader, state := n.knownLeader(), n.machine.Now()
-	answers, errs := n.collectStatuses(ctx, all)
+	leader, state := raft.ServerID(n.state.Leader()), n.machine.Now()
+	answers, failures := n.statuses.collect(ctx, all)
 	for i, s := range all {
 		m := &out[i]
 		*m = membership.Member{ID: nodeOf(string(s.ID)), Member: string(s.ID), Peer: string(s.Address), Voter: s.Suffrage == raft.Voter, Replica: state.IsReplica(s), Leader: s.ID == leader}
 		if p := state.Peers[m.Member]; p != nil {
 			m.ID, m.Client, m.Admin, m.Version = p.Node, p.Client, p.Admin, p.Version
 		}
-		m.Suspended = errors.Is(errs[i], errSuspended)
+		m.Suspended = errors.Is(failures[i], errs.ErrSuspended)
 		if st := answers[i]; st != nil {
 			m.Reachable, m.LastIndex, m.Version, m.Alone = true, st.LastIndex, st.Version, st.Alone
 		}
@@ -79,101 +76,33 @@ func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
 	return out, nil
 }
 
-// askStatuses asks several members for their status at the same time. The result is nil for those that do not
-// answer, or are suspended.
-func (n *Node) askStatuses(ctx context.Context, all machine.Members) []*clusterpb.StatusReply {
-	answers, _ := n.collectStatuses(ctx, all)
-	return answers
-}
-
-// collectStatuses is like askStatuses, and also returns why an answer is missing.
-func (n *Node) collectStatuses(ctx context.Context, all machine.Members) ([]*clusterpb.StatusReply, []error) {
-	answers, errs := make([]*clusterpb.StatusReply, len(all)), make([]error, len(all))
-	var asking sync.WaitGroup
-	for i, s := range all {
-		asking.Go(func() { answers[i], errs[i] = n.statusOf(ctx, s, 0) })
-	}
-	asking.Wait()
-	return answers, errs
-}
-
-// statusOf asks a member for its status. The member answers only when it has applied the log up to the given index.
-func (n *Node) statusOf(ctx context.Context, s raft.Server, atLeast uint64) (*clusterpb.StatusReply, error) {
-	if string(s.ID) == n.MemberID() {
-		return n.statusReply()
-	}
-	ctx, cancel := context.WithTimeout(ctx, n.limits.answer)
-	defer cancel()
-	raw, err := proto.Marshal(&clusterpb.StatusRequest{AtLeast: atLeast})
-	if err != nil {
-		return nil, err
-	}
-	r, err := n.call(ctx, s, peer.KindStatus, raw)
-	st := new(clusterpb.StatusReply)
-	if err := decodeResponse(r, err, st); err != nil {
-		return nil, err
-	}
-	return st, nil
-}
-
-// serveStatus returns the status of this peer to another one, after this peer has applied the requested
-// log index.
-func (n *Node) serveStatus(ctx context.Context, req peer.Request) peer.Response {
-	var in clusterpb.StatusRequest
-	err := proto.Unmarshal(req.Payload, &in)
-	if err == nil {
-		err = n.machine.Applied.Wait(ctx, in.AtLeast)
-	}
-	if err != nil {
-		return errorResponse(err, peer.StatusError)
-	}
-	reply, err := n.statusReply()
-	if err != nil {
-		return errorResponse(err, peer.StatusError)
-	}
-	return responseOf(reply)
-}
-
-// statusReply fails while this member is suspended. No change of the members or of the leader then counts on it.
-func (n *Node) statusReply() (*clusterpb.StatusReply, error) {
-	if n.isSuspended() {
-		return nil, errSuspended
-	}
-	conf := n.machine.Now().Conf
-	_, last := n.lastEntry()
-	usual, newest := n.writes.get()
-	return &clusterpb.StatusReply{Member: n.MemberID(), Version: n.cfg.Version, Applied: n.machine.Applied.Get(), LastIndex: last,
-		ConfigurationIndex: conf.Index, Members: conf.Members.IDs(), UsualWriteNanos: int64(usual), NewestWriteNanos: int64(newest),
-		Troubled: n.isTroubled(), Alone: n.IsAlone()}, nil
-}
-
 // Status returns the status of this peer without waiting for other peers.
 func (n *Node) Status() Status {
 	id, state := n.dir.Identity(), n.machine.Now()
 	s := Status{ID: id.NodeID, Member: id.MemberID, UUID: id.UUID, State: "Waiting", LastContact: -time.Millisecond, Applied: n.machine.Applied.Get(),
-		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: n.levels.own, LogBytes: n.dir.Usage().Log, Alone: n.alone.describe()}
-	r := n.raft()
+		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: n.levels.own, LogBytes: n.dir.Usage().Log, Alone: n.health.Alone()}
+	r := n.state.raft()
 	if r == nil {
 		return s
 	}
-	if leader := n.knownLeader(); leader != "" {
+	if leader := raft.ServerID(n.state.Leader()); leader != "" {
 		s.Leader = nodeOf(string(leader))
 	}
 	s.State, s.Term, s.Commit, s.LastIndex = r.State().String(), r.CurrentTerm(), r.CommitIndex(), r.LastIndex()
-	if n.isSuspended() {
+	if n.disk.IsSuspended() {
 		s.State = "Suspended"
 	}
 	s.isLeader = n.IsLeader()
-	all := n.members()
+	all := n.state.Members()
 	s.Members, s.Voters = len(all), len(all.Voters())
 	replicas := all.Only(state.IsReplica)
 	s.Replicas, s.IsReplica = len(replicas), replicas.Has(id.MemberID)
 	for _, replica := range replicas {
-		if logged := n.running.Load().transport.LastLogged(replica.ID); s.isLeader && logged < s.LastIndex {
+		if logged := n.state.running.Load().transport.LastLogged(replica.ID); s.isLeader && logged < s.LastIndex {
 			s.replicaLag = max(s.replicaLag, s.LastIndex-logged)
 		}
 	}
-	s.Linearizable = n.current.Load() && s.Alone == nil
+	s.Linearizable = n.health.HasCaughtUp() && s.Alone == nil
 	if last := r.LastContact(); s.State == raft.Leader.String() {
 		s.LastContact = 0
 	} else if replay := n.replayed.contact.Load(); !last.IsZero() && (replay == nil || last.After(*replay)) {
@@ -194,7 +123,7 @@ func (n *Node) DiskSpace() (free, size uint64) {
 
 // SnapshotTrouble returns why the last snapshot could not be written, or "". It also reports whether the file system syncs no folders.
 func (n *Node) SnapshotTrouble() (failure string, isUnsynced bool) {
-	rt := n.running.Load()
+	rt := n.state.running.Load()
 	if rt == nil {
 		return "", false
 	}
@@ -207,7 +136,7 @@ func (n *Node) SnapshotTrouble() (failure string, isUnsynced bool) {
 // PeerAddresses returns the addresses of the other members by their node IDs.
 func (n *Node) PeerAddresses() map[string]string {
 	addrs := make(map[string]string)
-	for _, s := range n.members().Without(n.MemberID()) {
+	for _, s := range n.state.Members().Without(n.MemberID()) {
 		addrs[nodeOf(s.ID)] = string(s.Address)
 	}
 	return addrs
@@ -220,15 +149,15 @@ func (n *Node) UUID() string { return n.dir.Identity().UUID }
 func (n *Node) LostMembers() map[string]string { return n.dir.Identity().Lost }
 
 // MemberIDs returns the member IDs in the newest Raft configuration in this peer's log, committed or not.
-func (n *Node) MemberIDs() []string { return n.members().IDs() }
+func (n *Node) MemberIDs() []string { return n.state.Members().IDs() }
 
 // KnownMembers returns the members in the newest Raft configuration that this peer has applied. It sends no requests to
 // them. Therefore, it sets only the fields ID, Member, Client, Listeners, Voter, Replica and Leader.
 func (n *Node) KnownMembers() []membership.Member {
-	if n.raft() == nil {
+	if n.state.raft() == nil {
 		return nil
 	}
-	leader, s := n.knownLeader(), n.machine.Now()
+	leader, s := raft.ServerID(n.state.Leader()), n.machine.Now()
 	known := make([]membership.Member, len(s.Conf.Members))
 	for i, m := range s.Conf.Members {
 		known[i] = membership.Member{ID: nodeOf(string(m.ID)), Member: string(m.ID), Client: s.Peers[string(m.ID)].GetClient(), Voter: m.Suffrage == raft.Voter, Replica: s.IsReplica(m), Leader: m.ID == leader}
@@ -249,20 +178,20 @@ func (n *Node) WasMember() bool { return n.wasMember }
 // NotReady returns the reasons why clients should use other peers; the result is empty if this peer has caught up with
 // a leader.
 func (n *Node) NotReady() []string {
-	limit := n.limits.ready
+	limit := n.limits.Ready
 	if n.IsReplica() {
 		limit *= 3 // a replica can be far away, and a read index takes two round trips if another one is under way
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, limit)
 	defer cancel()
-	if n.raft() == nil {
+	if n.state.raft() == nil {
 		return []string{"not in a cluster yet"}
 	}
 	if err := n.levels.tooOld.Load(); err != nil {
 		return []string{(*err).Error()}
 	}
-	if failure := n.diskFailure.Load(); failure != nil {
-		return []string{"alone, because " + causeOf(failure).Clause()}
+	if failure := n.disk.Failure(); failure != nil {
+		return []string{"alone, because " + health.CauseOf(failure).Clause()}
 	}
 	if _, err := n.ReadIndex(ctx); errors.Is(err, context.DeadlineExceeded) {
 		return []string{"not caught up with a leader: no answer in time"}

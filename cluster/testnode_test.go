@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 	"go.uber.org/goleak"
 
+	"namesrv/cluster/machine"
 	"namesrv/internal/testutil/rocketmq"
 	"namesrv/internal/testutil/testmachine"
 )
@@ -51,6 +53,10 @@ type testNode struct {
 	fatal   chan error
 	cfg     Config
 }
+
+func (n *testNode) raft() *raft.Raft                { return n.state.raft() }
+func (n *testNode) members() machine.Members        { return n.state.Members() }
+func (n *testNode) lastEntry() (term, index uint64) { return n.state.Term(), n.state.LastIndex() }
 
 // listen listens at an address that no test has used yet, and that the kernel gives to no other socket. The address of a closed
 // node still belongs to its test: the other nodes keep calling it, and the node may start there again.
@@ -211,7 +217,7 @@ func catchUp(t *testing.T, n *testNode) {
 // moment between an election and its first contact with the winner. Therefore propose waits for this contact.
 func propose(t *testing.T, n *testNode, c string) {
 	t.Helper()
-	eventually(t, n.cfg.NodeID+" has found a leader", func() bool { return !n.alone.failing.Load() })
+	eventually(t, n.cfg.NodeID+" has found a leader", func() bool { return !n.health.IsFailing() })
 	res, err := n.Propose(soon(t), []byte(c))
 	if err != nil {
 		t.Fatalf("propose %s at %s: %v", c, n.cfg.NodeID, err)

@@ -153,7 +153,7 @@ func TestPeersThatDoNotTrustEachOther(t *testing.T) {
 			open(t, cfg, other)
 			waitFormed(t, other)
 			for range 3 {
-				if _, err := other.introduce(soon(t), member.cfg.Advertise); err == nil || !strings.Contains(err.Error(), tc.dialling) {
+				if _, err := other.peers.Introduce(soon(t), member.cfg.Advertise); err == nil || !strings.Contains(err.Error(), tc.dialling) {
 					t.Errorf("%v, want %q", err, tc.dialling)
 				}
 			}
@@ -170,7 +170,7 @@ func TestPeersThatDoNotTrustEachOther(t *testing.T) {
 		log := new(lockedLog)
 		cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: log})
 		open(t, cfg, plain)
-		if _, err := member.introduce(soon(t), plain.cfg.Advertise); !strings.Contains(fmt.Sprint(err), "does not use TLS") && !errors.Is(err, peer.ErrNoPeer) {
+		if _, err := member.peers.Introduce(soon(t), plain.cfg.Advertise); !strings.Contains(fmt.Sprint(err), "does not use TLS") && !errors.Is(err, peer.ErrNoPeer) {
 			t.Errorf("%v, want one that names the cause", err)
 		}
 		eventually(t, "a warning of the accepting side", func() bool { return log.count("the other peer uses TLS and this one does not") == 1 })

@@ -1,9 +1,10 @@
-package cluster
+package health
 
 import (
 	"bytes"
 	"context"
 	"errors"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -14,9 +15,12 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/cluster/disk"
+	"namesrv/cluster/internal/errs"
 	"namesrv/internal/awake"
 	"namesrv/internal/membership"
 )
+
+const aloneAfter = 2 * time.Second
 
 // loseLeader simulates a leader that answers only after the given time. It returns how long a request waited for the
 // leader, and how often the peer tried to reach it.
@@ -26,18 +30,19 @@ func loseLeader(t *testing.T, log hclog.Logger, away time.Duration) (took time.D
 	began := time.Now()
 	var tried atomic.Int64
 	clock := awake.NewClock()
-	r := newAloneWatch(ctx, log, LAN.limits().alone, clock, func() error {
+	r := NewMonitor(ctx, Config{Limit: aloneAfter, Clock: clock, Log: log})
+	catchUp := func() error {
 		tried.Add(1)
 		if time.Since(began) < away {
-			return ErrNoLeader
+			return errs.ErrNoLeader
 		}
 		return nil
-	})
+	}
 	done := make(chan struct{})
 	go clock.Run(ctx)
-	go func() { defer close(done); r.run() }()
-	if r.await(ctx, clock.Now(), ErrNoLeader); r.isAlone() {
-		err = ErrNoLeader
+	go func() { defer close(done); r.Run(catchUp) }()
+	if r.Await(ctx, clock.Now(), errs.ErrNoLeader); r.IsAlone() {
+		err = errs.ErrNoLeader
 	}
 	took, tries = time.Since(began), tried.Load()
 	time.Sleep(2 * away)
@@ -59,7 +64,7 @@ func TestLeaderThatIsReplacedAtOnceIsFoundAtOnce(t *testing.T) {
 	}{
 		{"handed over", 20 * time.Millisecond, 40 * time.Millisecond, 3, false, nil},
 		{"killed", 700 * time.Millisecond, 810 * time.Millisecond, 12, false, nil},
-		{"no quorum", time.Hour, LAN.limits().alone + 2*longestSearchPause, 25, true, []string{
+		{"no quorum", time.Hour, aloneAfter + 2*maxRetryDelay, 25, true, []string{
 			`[WARN]  this peer is alone: its answers may be outdated, and it can store nothing: because="it reaches no leader" error="no leader"`,
 			"[INFO]  this peer is no longer alone: after=1h0m0s",
 		}},
@@ -68,8 +73,8 @@ func TestLeaderThatIsReplacedAtOnceIsFoundAtOnce(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var text bytes.Buffer
-				took, tries, err := loseLeader(t, hclog.New(&hclog.LoggerOptions{Output: &text}), tt.away)
-				if took > tt.within || tries > tt.triesUpTo || errors.Is(err, ErrNoLeader) != tt.wantFailed {
+				took, tries, err := loseLeader(t, hclog.New(&hclog.LoggerOptions{Output: &text, DisableTime: true}), tt.away)
+				if took > tt.within || tries > tt.triesUpTo || errors.Is(err, errs.ErrNoLeader) != tt.wantFailed {
 					t.Errorf("%v after %v and %d tries; want within %v and %d tries", err, took, tries, tt.within, tt.triesUpTo)
 				}
 				if diff := cmp.Diff(tt.log, logLines(&text)); diff != "" {
@@ -84,14 +89,42 @@ func TestCauseOf(t *testing.T) {
 	ofDisk := func(err error) error { return &disk.Failure{Dir: "/data", Err: err} }
 	for err, want := range map[error]membership.Cause{
 		context.DeadlineExceeded: membership.CauseNoLeader,
-		errBehind:                membership.CauseBehind,
+		ErrBehind:                membership.CauseBehind,
 		ofDisk(errors.New("file resize error: " + syscall.ENOSPC.Error())): membership.CauseDiskFull, // as bbolt reports it
 		ofDisk(syscall.EROFS): membership.CauseDiskReadOnly,
 		ofDisk(disk.ErrHangs): membership.CauseDiskHangs,
 		ofDisk(syscall.EIO):   membership.CauseDiskFails,
 	} {
-		if got := causeOf(err); got != want {
+		if got := CauseOf(err); got != want {
 			t.Errorf("%v: %s, want %s", err, got, want)
+		}
+	}
+}
+
+func logLines(text *bytes.Buffer) (lines []string) {
+	for line := range strings.Lines(text.String()) {
+		lines = append(lines, strings.TrimSpace(line))
+	}
+	return lines
+}
+
+// TestWaitingEndsWithRemoval promises that requests to a removed member stop waiting for a leader.
+func TestWaitingEndsWithRemoval(t *testing.T) {
+	m := NewMonitor(t.Context(), Config{Limit: time.Hour, Clock: awake.NewClock()})
+	m.MarkRemoved()
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	if m.Await(ctx, 0, errs.ErrNoLeader); ctx.Err() != nil {
+		t.Error("the request has waited until its deadline")
+	}
+}
+
+func TestOnlyThreeSlowWritesInARowCount(t *testing.T) {
+	var d Disk
+	for i, step := range []struct{ took, usual time.Duration }{{9, 0}, {9, 0}, {1, 1}, {9, 1}, {8, 1}, {9, 8}, {2, 2}} {
+		d.RecordWrite(step.took)
+		if got := d.WriteTimes(); got.Usual != step.usual || got.Newest != step.took {
+			t.Errorf("write %d: %+v, want %v and %v", i, got, step.usual, step.took)
 		}
 	}
 }

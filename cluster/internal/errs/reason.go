@@ -1,0 +1,36 @@
+package errs
+
+// Reason identifies the problem that an [Error] describes. Reasons are sent between peers and stored on disk, so their
+// text must not change.
+type Reason string
+
+// Package cluster documents the reasons.
+const (
+	NotAdmitted     Reason = "not admitted"
+	LostDirectory   Reason = "lost directory"
+	FormedAlone     Reason = "formed alone"
+	BadAddress      Reason = "bad address"
+	UnknownHost     Reason = "unknown host"
+	Unreachable     Reason = "unreachable"
+	NotAPeer        Reason = "not a peer"
+	OtherSecret     Reason = "other secret"
+	OldRelease      Reason = "old release"
+	OtherCluster    Reason = "other cluster"
+	OtherNode       Reason = "other node"
+	OtherAddress    Reason = "other address"
+	OtherJoinList   Reason = "other join list"
+	SameNode        Reason = "same node"
+	WasRemoved      Reason = "was removed"
+	NodeInUse       Reason = "node in use"
+	AddressInUse    Reason = "address in use"
+	LoopbackAddress Reason = "loopback address"
+	MembersChanged  Reason = "members changed"
+	NoMajority      Reason = "no majority"
+	NotVoter        Reason = "not a voter"
+	IsReplica       Reason = "is replica"
+	KeepsRole       Reason = "keeps role"
+	StaysReplica    Reason = "stays replica"
+	NotCaughtUp     Reason = "not caught up"
+	Replaced        Reason = "replaced"
+	Contradicted    Reason = "contradicted"
+)

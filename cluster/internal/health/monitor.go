@@ -1,0 +1,238 @@
+package health
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/cluster/disk"
+	"namesrv/cluster/internal/errs"
+	"namesrv/internal/awake"
+	"namesrv/internal/membership"
+	"namesrv/internal/wait"
+)
+
+// The delay between two attempts to catch up doubles each time. It starts short, because a leadership transfer takes
+// only milliseconds.
+const (
+	minRetryDelay = 5 * time.Millisecond
+	maxRetryDelay = 100 * time.Millisecond
+)
+
+// TroubleTime is how long a failure counts as recent. It is longer than the time between two checks of the doctor.
+const TroubleTime = 20 * time.Second
+
+// ErrBehind is the failure of a peer that has a read index, but does not apply the log up to it in time.
+var ErrBehind = errors.New("committed log entries are not applied here in time")
+
+// Config configures a [Monitor].
+type Config struct {
+	Limit    time.Duration // time without up-to-date tables after which this peer is alone
+	Clock    *awake.Clock  // does not count pauses of this process
+	NoLeader func() error  // returns the error for a request that finds no leader
+	Log      hclog.Logger
+}
+
+// Monitor decides whether this peer is alone: it has been unable to catch up for Config.Limit, whatever the cause. Until
+// then, requests wait. Afterwards they fail immediately, until the peer has caught up again.
+type Monitor struct {
+	cfg Config
+	ctx context.Context
+
+	failing     atomic.Bool   // an attempt has failed, and none has succeeded since
+	hasCaughtUp atomic.Bool   // at least once since the start
+	retry       chan struct{} // wakes Run
+	removed     chan struct{} // closed when the cluster has removed this member
+
+	mu        sync.Mutex    // guards the fields below, and all changes of failing
+	since     time.Time     // start of the first attempt that has failed
+	aloneAt   time.Duration // time of the clock from which this peer is alone
+	failedAt  time.Time     // when an attempt last failed
+	last      error         // why it failed
+	recovered chan struct{} // closed and replaced when an attempt succeeds again
+}
+
+// NewMonitor returns a Monitor that works until ctx ends.
+func NewMonitor(ctx context.Context, cfg Config) *Monitor {
+	return &Monitor{
+		cfg: cfg, ctx: ctx,
+		retry: make(chan struct{}, 1), removed: make(chan struct{}), recovered: make(chan struct{}),
+	}
+}
+
+// Run calls catchUp after each failure, until it succeeds. It returns when the node stops.
+func (m *Monitor) Run(catchUp func() error) {
+	for {
+		select {
+		case <-m.retry:
+			m.retryUntilCaughtUp(catchUp)
+		case <-m.ctx.Done():
+			return
+		}
+	}
+}
+
+func (m *Monitor) retryUntilCaughtUp(catchUp func() error) {
+	var alone *membership.Alone
+	for delay := minRetryDelay; m.failing.Load(); delay = min(2*delay, maxRetryDelay) {
+		if alone == nil {
+			if alone = m.Alone(); alone != nil {
+				m.cfg.Log.Warn("this peer is alone: its answers may be outdated, and it can store nothing",
+					"because", alone.Cause.Clause(), "error", alone.Detail)
+			}
+		}
+		if !wait.Sleep(m.ctx, delay) {
+			return
+		}
+		began := m.cfg.Clock.Now()
+		if err := catchUp(); err != nil {
+			m.Failed(began, err)
+		} else {
+			m.Succeeded()
+		}
+	}
+	if alone != nil {
+		m.cfg.Log.Info("this peer is no longer alone", "after", time.Since(alone.Since).Round(time.Second))
+	}
+}
+
+// Succeeded records that this peer has applied the log up to a read index, and wakes the requests that wait for that.
+func (m *Monitor) Succeeded() {
+	if m.hasCaughtUp.Load() && !m.failing.Load() {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.hasCaughtUp.Swap(true) {
+		m.failedAt = time.Time{} // attempts fail at every start until there is a leader, which is no sign of trouble
+	}
+	if m.failing.CompareAndSwap(true, false) {
+		close(m.recovered)
+		m.recovered = make(chan struct{})
+	}
+}
+
+// Failed records the failure of an attempt that began at the given time of the clock. After a disk failure, this peer is
+// alone at once, because no election can help. The result is closed when this peer has caught up again.
+func (m *Monitor) Failed(began time.Duration, err error) (recovered <-chan struct{}) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now, aloneAt := m.cfg.Clock.Now(), began+m.cfg.Limit
+	if CauseOf(err).IsDisk() {
+		aloneAt = now
+	}
+	if m.failing.CompareAndSwap(false, true) {
+		m.since, m.aloneAt = time.Now().Add(began-now), aloneAt
+		select {
+		case m.retry <- struct{}{}:
+		default:
+		}
+	}
+	m.aloneAt, m.last, m.failedAt = min(m.aloneAt, aloneAt), err, time.Now()
+	return m.recovered
+}
+
+// Await records a failure like [Monitor.Failed]. It then waits until this peer has caught up, is alone or is removed.
+func (m *Monitor) Await(ctx context.Context, began time.Duration, err error) {
+	recovered := m.Failed(began, err)
+	t := time.NewTicker(maxRetryDelay / 2)
+	defer t.Stop()
+	for !m.IsAlone() {
+		select {
+		case <-t.C:
+			continue
+		case <-recovered:
+		case <-m.removed:
+		case <-ctx.Done():
+		case <-m.ctx.Done():
+		}
+		return
+	}
+}
+
+// IsFailing reports whether the last attempt to catch up has failed.
+func (m *Monitor) IsFailing() bool { return m.failing.Load() }
+
+// IsTroubled reports whether an attempt has failed recently, even if the next one succeeded.
+func (m *Monitor) IsTroubled() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return time.Since(m.failedAt) < TroubleTime
+}
+
+// IsAlone is the only test for the state "alone".
+func (m *Monitor) IsAlone() bool {
+	if !m.failing.Load() {
+		return false
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.failing.Load() && m.cfg.Clock.Now() >= m.aloneAt
+}
+
+// Alone returns since when and why this peer is alone, or nil if it is not.
+func (m *Monitor) Alone() *membership.Alone {
+	if !m.IsAlone() {
+		return nil
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return &membership.Alone{Since: m.since, Cause: CauseOf(m.last), Detail: m.last.Error()}
+}
+
+// HasCaughtUp reports whether this peer has been up to date at least once since its start.
+func (m *Monitor) HasCaughtUp() bool { return m.hasCaughtUp.Load() }
+
+// MarkRemoved records that the cluster has removed this member. It must be called only once.
+func (m *Monitor) MarkRemoved() { close(m.removed) }
+
+// IsRemoved reports whether the cluster has removed this member.
+func (m *Monitor) IsRemoved() bool {
+	select {
+	case <-m.removed:
+		return true
+	default:
+		return false
+	}
+}
+
+// Unavailable returns why a read or a write must fail now, or nil if it can be tried.
+func (m *Monitor) Unavailable() error {
+	switch {
+	case m.IsRemoved():
+		return errs.ErrRemoved
+	case m.ctx.Err() != nil:
+		return errs.ErrStoppedWithoutEffect
+	}
+	switch alone := m.Alone(); {
+	case alone == nil:
+		return nil
+	case alone.Cause == membership.CauseNoLeader:
+		return m.cfg.NoLeader()
+	default:
+		return &errs.Error{Kind: errs.ErrNoLeader, Text: "this peer is alone, because " + alone.Cause.Clause()}
+	}
+}
+
+// CauseOf classifies the failure of an attempt to catch up.
+func CauseOf(err error) membership.Cause {
+	_, isDisk := errors.AsType[*disk.Failure](err)
+	switch {
+	case errors.Is(err, ErrBehind):
+		return membership.CauseBehind
+	case !isDisk:
+		return membership.CauseNoLeader
+	case errors.Is(err, disk.ErrHangs):
+		return membership.CauseDiskHangs
+	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+		return membership.CauseDiskFull
+	case errors.Is(err, syscall.EROFS):
+		return membership.CauseDiskReadOnly
+	}
+	return membership.CauseDiskFails
+}

@@ -1,0 +1,97 @@
+package rpc
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+	"google.golang.org/protobuf/proto"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/timing"
+	"namesrv/cluster/peer"
+)
+
+// Client sends requests to other peers.
+type Client struct {
+	Network *peer.Network
+	Limits  timing.Limits
+	// Leader returns the leader if it is another member, and otherwise an error that wraps [errs.ErrNoLeader].
+	Leader func() (raft.Server, error)
+}
+
+// Call sends a request to a member.
+func (c *Client) Call(ctx context.Context, to raft.Server, kind peer.Kind, payload []byte) (peer.Response, error) {
+	return c.Network.Call(ctx, string(to.ID), string(to.Address), kind, payload)
+}
+
+// CallLeader sends a request to the leader. An error wraps [errs.ErrNoLeader] if the leader has certainly not received
+// the request, and otherwise [errs.ErrUnknownOutcome].
+func (c *Client) CallLeader(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error) {
+	leader, err := c.Leader()
+	if err != nil {
+		return peer.Response{}, err
+	}
+	response, err := c.Call(ctx, leader, kind, payload)
+	switch {
+	case errors.Is(err, peer.ErrNotSent):
+		return response, fmt.Errorf("%w: %w", errs.ErrNoLeader, err)
+	case err != nil:
+		return response, fmt.Errorf("%w: %w", errs.ErrUnknownOutcome, err)
+	}
+	return response, nil
+}
+
+// TermOf returns the current term of another member, or 0 if it does not respond.
+func (c *Client) TermOf(ctx context.Context, s raft.Server) uint64 {
+	r, err := c.Call(ctx, s, peer.KindTerm, nil)
+	if err != nil || r.Status != peer.StatusOK || len(r.Payload) != 8 {
+		return 0
+	}
+	return binary.BigEndian.Uint64(r.Payload)
+}
+
+// Introduce asks the peer at an address for its node ID, member ID, cluster and bootstrap settings.
+func (c *Client) Introduce(ctx context.Context, addr string) (*clusterpb.Introduction, error) {
+	// A new connection takes four round trips until the response, and a replica can be far away.
+	ctx, cancel := context.WithTimeout(ctx, 2*c.Limits.Request)
+	defer cancel()
+	r, err := c.Network.CallAddress(ctx, addr, peer.KindIntroduce, nil)
+	_, isUntrusted := errors.AsType[*peer.UntrustedError](err)
+	switch {
+	case peer.IsUnresolved(err):
+		text := "the name of peer " + addr + " does not resolve"
+		return nil, &errs.Error{Reason: errs.UnknownHost, Address: addr, Text: text}
+	case errors.Is(err, peer.ErrOldPeer):
+		text := fmt.Sprintf("peer %s %v", addr, peer.ErrOldPeer)
+		return nil, &errs.Error{Reason: errs.OldRelease, Address: addr, Text: text}
+	case isUntrusted:
+		return nil, err // its text already contains the address
+	case err != nil:
+		return nil, fmt.Errorf("peer %s does not answer (%w)", addr, err)
+	}
+	p := new(clusterpb.Introduction)
+	if err := proto.Unmarshal(r.Payload, p); err != nil || r.Status != peer.StatusOK || p.Member == "" {
+		return nil, fmt.Errorf("what answers at %s is no peer of this version", addr)
+	}
+	return p, nil
+}
+
+// Admit tells the peer at an address that it belongs to a cluster from now on.
+func (c *Client) Admit(ctx context.Context, addr string, cluster *clusterpb.Admit) error {
+	raw, err := proto.Marshal(cluster)
+	if err != nil {
+		return err
+	}
+	r, err := c.Network.CallAddress(ctx, addr, peer.KindAdmit, raw)
+	if err == nil {
+		err = ErrorIn(r)
+	}
+	if err != nil {
+		return fmt.Errorf("admit %s: %w", addr, err)
+	}
+	return nil
+}

@@ -1,0 +1,3 @@
+// Package rpc sends requests to other peers, and converts between Go errors and responses on the peer port. Package peer
+// provides the connections.
+package rpc

@@ -1,0 +1,2 @@
+// Package timing derives the timeouts of a member from its Raft profile.
+package timing
