@@ -113,7 +113,7 @@ func TestNonVotersConfirmNothing(t *testing.T) {
 		}
 		return drop
 	})
-	if _, err := old.readIndexOnce(new(round), old.clock.Now()); err == nil {
+	if err := old.reads.CatchUp(); err == nil {
 		t.Error("a read index from a member without a vote")
 	}
 }

@@ -132,6 +132,18 @@ func (c *counters) observe(o *raft.Observation) bool {
 	return false
 }
 
+// ObserveRound implements reads.Metrics.
+func (c *counters) ObserveRound(asLeader bool, reads int, took time.Duration, err error) {
+	if asLeader {
+		c.asLeader.update(reads, took, err)
+	} else {
+		c.asFollower.update(reads, took, err)
+	}
+}
+
+// ObserveApplyWait implements reads.Metrics.
+func (c *counters) ObserveApplyWait(took time.Duration) { c.applyWait.Observe(took.Seconds()) }
+
 // countProposal updates the metrics after a command was proposed at this peer. The result of the command is err.
 func (c *counters) countProposal(began time.Time, err error) {
 	result := "other"

@@ -14,6 +14,7 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/reads"
 	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/lease"
@@ -54,12 +55,12 @@ type Node struct {
 	disk     *health.Disk
 	events   *eventLog
 
+	reads *reads.Reader
+
 	timeouts timeouts
 
 	links     linkWatch
 	levels    *featureLevels
-	rounds    *rounds // read-index rounds
-	lease     lease.Holder
 	leases    lease.Grantor
 	replayed  replayResult
 	sole      soleMember
@@ -127,11 +128,15 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 	n.hasAsked.Store(!n.wasMember)
 	n.addGauges()
 	n.machine.Log, n.machine.ApplyTime = n.log, n.metrics.applied
-	n.lease.Ask, n.leases.Term = n.askForLease, n.state.electedTerm
+	n.leases.Term = n.state.electedTerm
 	n.unlogged = newInFlight(n.ctx, &n.leases)
 	n.levels = &featureLevels{member: id.MemberID, own: cfg.Machine.Knows(), machine: n.machine, log: n.log}
-	n.wg.Go(func() { n.health.Run(n.becomeCurrent) })
-	n.rounds = &rounds{clock: n.clock, run: n.runRound}
+	n.reads = reads.New(n.ctx, reads.Config{
+		Self: id.MemberID, Limits: n.limits, Clock: n.clock, Raft: n.state, Applied: &n.machine.Applied, Peers: n.peers,
+		Health: n.health, Leases: &n.leases, Metrics: n.metrics,
+		FeatureLevel: n.levels.clusterLevel, Renew: func(keys []string) []string { return cfg.Renewer.Renew(keys) }, Retire: n.stopper.Retire,
+	})
+	n.wg.Go(func() { n.health.Run(n.reads.CatchUp) })
 	return n
 }
 

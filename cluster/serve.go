@@ -63,7 +63,7 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	}
 	switch req.Kind {
 	case peer.KindReadIndex:
-		return n.serveReadIndex(ctx, req)
+		return n.reads.Serve(ctx, req)
 	case peer.KindPropose:
 		return n.servePropose(ctx, req)
 	case peer.KindRefused:
