@@ -26,3 +26,26 @@ func (n *Node) UseLease() bool { return n.reads.UseLease() }
 // HasBeenCurrent reports whether this peer has caught up with all committed log entries at least once since its start.
 // Before that, clients could get older data from this peer than before its restart.
 func (n *Node) HasBeenCurrent() bool { return n.health.HasCaughtUp() && !n.health.IsRemoved() }
+
+// Propose writes a command to the log, directly or through the leader. It returns the result once this peer's own state
+// machine has applied the command.
+//
+// After [ErrNoLeader], [ErrTooLarge], [ErrTooNew] and [ErrInvalidEntry], the command was certainly not applied. After
+// [ErrUnknownOutcome] or the error of the context, nobody knows whether it was or will be applied. Propose never sends
+// a command twice. A command that is still waiting when Propose returns cannot be logged after a newer one, unless the
+// caller has cancelled the context before its deadline.
+func (n *Node) Propose(ctx context.Context, command []byte) ([]byte, error) {
+	return n.writes.Propose(ctx, command)
+}
+
+// ProposeInTerm writes a command to the log. It fails if this node is not the leader. The command has an effect only if
+// it is logged in the given Raft term. Otherwise, ProposeInTerm returns an error, such as [ErrFenced]. A former leader
+// that does not know yet that it was replaced can therefore change nothing.
+func (n *Node) ProposeInTerm(ctx context.Context, term uint64, command []byte) ([]byte, error) {
+	return n.writes.ProposeInTerm(ctx, term, command)
+}
+
+// IsSoleMember reports whether this node is the only member of its cluster. If so, local reads are linearizable. With a
+// second member, they are not, even if it has no vote: a client could read a new entry there before this node has
+// applied it.
+func (n *Node) IsSoleMember() bool { return n.writes.IsSoleMember() }

@@ -4,11 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"strings"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/rpc"
@@ -127,65 +123,4 @@ func (n *Node) changeAsLeader(ctx context.Context, req changeRequest) (membershi
 		return n.transferTo(ctx, *req.Transfer)
 	}
 	return membership.Change{}, errs.Refusal("", "the leader does not know this change: is it of an older version?")
-}
-
-// memberChange starts a change of the Raft configuration, such as the removal of a member. It fails if the Raft
-// configuration is newer than prev, which is the log index of the configuration that the leader has checked.
-type memberChange func(r *raft.Raft, prev uint64) raft.IndexFuture
-
-func addVoter(member raft.ServerID, addr string) memberChange {
-	return func(r *raft.Raft, prev uint64) raft.IndexFuture {
-		return r.AddVoter(member, raft.ServerAddress(addr), prev, 0)
-	}
-}
-
-func addNonvoter(member, addr string) memberChange {
-	return func(r *raft.Raft, prev uint64) raft.IndexFuture {
-		return r.AddNonvoter(raft.ServerID(member), raft.ServerAddress(addr), prev, 0)
-	}
-}
-
-func demoteVoter(member raft.ServerID) memberChange {
-	return func(r *raft.Raft, prev uint64) raft.IndexFuture { return r.DemoteVoter(member, prev, 0) }
-}
-
-func removeMember(member raft.ServerID) memberChange {
-	return func(r *raft.Raft, prev uint64) raft.IndexFuture { return r.RemoveServer(member, prev, 0) }
-}
-
-// changeMembers changes the Raft configuration, and waits until this node has applied the new one.
-func (n *Node) changeMembers(ctx context.Context, prev uint64, change memberChange) error {
-	resumeLeases := n.leases.Suspend()
-	if !n.leases.Await() {
-		resumeLeases()
-		return ErrNoLeader
-	}
-	n.sole.changing.Add(1)
-	err := rpc.Await(ctx, n.ctx.Done(), change(n.state.raft(), prev), func() {
-		n.sole.setMembers(n.state.Members(), n.MemberID()) // update the result of IsSoleMember before decrementing the counter of changes, because readers trust the result as soon as this counter is 0
-		n.sole.changing.Add(-1)
-		resumeLeases()
-	})
-	switch {
-	case err == nil:
-		return n.awaitConfiguration(ctx, prev)
-	case strings.HasPrefix(err.Error(), "configuration changed since"): // recognize the error by its text, because hashicorp/raft has no error value for a changed configuration
-		return errs.Refusal(MembersChanged, "the members changed meanwhile")
-	}
-	return errs.FromRaft(err)
-}
-
-// awaitConfiguration waits until this node has applied a Raft configuration whose log index is higher than index.
-func (n *Node) awaitConfiguration(ctx context.Context, index uint64) error {
-	for {
-		s, changed := n.machine.CurrentState()
-		if s.Conf.Index > index {
-			return nil
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return fmt.Errorf("%w: %w", ErrUnknownOutcome, ctx.Err())
-		}
-	}
 }

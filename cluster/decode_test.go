@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/writes"
 	"namesrv/cluster/peer"
 )
 
@@ -24,7 +25,7 @@ func TestLeaderRefusesWhatItCannotApply(t *testing.T) {
 		}
 	}
 	other := mustMarshal(t, &clusterpb.Peer{Member: leader.MemberID(), Client: "elsewhere:1"})
-	long := mustMarshal(t, &clusterpb.Peer{Member: rest[0].MemberID(), Client: strings.Repeat("x", maxPeerEntry)})
+	long := mustMarshal(t, &clusterpb.Peer{Member: rest[0].MemberID(), Client: strings.Repeat("x", writes.MaxPeerEntry)})
 	for name, raw := range map[string][]byte{
 		"unknown kind, in four bytes": {8, 1, 16, 77},
 		"no envelope":                 {0xff, 0xff},

@@ -73,7 +73,7 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 	}
 	refused := make(chan error, 1)
 	go func() { // Propose would forward the command to the new leader if the old one steps down before it has logged it
-		_, _, err := old.applyAsLeader(soon(t), never)
+		_, _, err := old.writes.Commit(soon(t), never)
 		refused <- err
 	}()
 

@@ -41,7 +41,7 @@ func (n *Node) findPeers() error {
 		if err := f.find(); err != nil {
 			return err
 		}
-		n.hasAsked.Store(true)
+		n.writes.Enable()
 	}
 	n.wg.Go(func() {
 		for wait.Sleep(n.ctx, findInterval) {

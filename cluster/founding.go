@@ -15,6 +15,7 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/rpc"
+	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/membership"
 )
@@ -92,7 +93,7 @@ func (f *founding) enter(c newCluster) error {
 		return f.node.enterCluster(&clusterpb.Admit{Cluster: c.uuid})
 	}
 	uuid := disk.NewUUID()
-	first, err := newOwnEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_INIT}, &clusterpb.Init{Cluster: uuid, Payload: f.node.cfg.Init(c.settings)})
+	first, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_INIT}, &clusterpb.Init{Cluster: uuid, Payload: f.node.cfg.Init(c.settings)})
 	if err == nil {
 		err = f.node.machine.Validate(first.Envelope)
 	}

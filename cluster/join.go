@@ -11,6 +11,7 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/rpc"
+	"namesrv/cluster/internal/writes"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/hostport"
@@ -105,11 +106,11 @@ func (a *admission) changeAddress(ctx context.Context, s raft.Server) error {
 	if err := a.checkFree(); err != nil {
 		return err
 	}
-	change := addNonvoter(string(s.ID), a.req.Address)
+	change := writes.Change{Command: raft.AddNonvoter, ID: raft.ServerID(string(s.ID)), Address: raft.ServerAddress(a.req.Address)}
 	if s.Suffrage == raft.Voter {
-		change = addVoter(s.ID, a.req.Address)
+		change = writes.Change{Command: raft.AddVoter, ID: s.ID, Address: raft.ServerAddress(a.req.Address)}
 	}
-	return a.node.changeMembers(ctx, a.conf.Index, change)
+	return a.node.writes.ChangeMembers(ctx, a.conf.Index, change)
 }
 
 // admit adds the peer to the cluster as a member without a vote. If the peer replaces a member with the same node ID,
@@ -146,7 +147,7 @@ func (a *admission) admit(ctx context.Context) (membership.Change, error) {
 		return res, err
 	}
 	a.node.log.Info("admitting", "member", res.Member, "peer", a.req.Address, "replaces", old.ID, "replica", res.Replica)
-	return res, a.node.changeMembers(ctx, a.conf.Index, addNonvoter(res.Member, a.req.Address))
+	return res, a.node.writes.ChangeMembers(ctx, a.conf.Index, writes.Change{Command: raft.AddNonvoter, ID: raft.ServerID(res.Member), Address: raft.ServerAddress(a.req.Address)})
 }
 
 // checkFree returns an error if the address that the peer is to get already belongs to a member with another node ID.

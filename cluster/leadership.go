@@ -58,7 +58,7 @@ func (n *Node) lead(ctx context.Context, previous <-chan struct{}) {
 	if err != nil {
 		return
 	}
-	n.sole.setMembers(n.state.Members(), n.MemberID())
+	n.writes.RefreshMembers()
 	if own, logged := n.dir.Identity().UUID, n.machine.Now().Cluster; logged != own { // the cluster UUIDs in the identity file and in the log only differ if a recovery was interrupted
 		n.stopper.Fail(fmt.Errorf("the Raft log belongs to cluster %s, but the identity of the data directory names cluster %s", logged, own))
 		return
@@ -82,7 +82,7 @@ func (n *Node) applyNoop(ctx context.Context) (term uint64, err error) {
 		return 0, err
 	}
 	for began := n.clock.Now(); ; {
-		_, _, err := n.applyAsLeader(ctx, e)
+		_, _, err := n.writes.Commit(ctx, e)
 		if term := n.state.ReadyTerm(); err == nil && term != 0 {
 			return term, nil
 		}
@@ -132,12 +132,12 @@ func (n *Node) announceSelf() {
 }
 
 func (n *Node) proposePeer(p *clusterpb.Peer) error {
-	e, err := newOwnEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_PEER}, p)
+	e, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_PEER}, p)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, 5*time.Second)
 	defer cancel()
-	_, err = n.propose(ctx, e)
+	_, err = n.writes.ProposeEntry(ctx, e)
 	return err
 }

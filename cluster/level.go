@@ -107,9 +107,9 @@ func (n *Node) raiseLevel(ctx context.Context, term uint64) {
 	for {
 		to := n.levels.commonTo(n.state.Members())
 		if to > n.levels.clusterLevel() {
-			e, err := newOwnEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_LEVEL, Term: term}, &clusterpb.Level{Level: to})
+			e, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_LEVEL, Term: term}, &clusterpb.Level{Level: to})
 			if err == nil {
-				_, _, err = n.applyAsLeader(ctx, e)
+				_, _, err = n.writes.Commit(ctx, e)
 			}
 			switch {
 			case err == nil:

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/internal/writes"
 	"namesrv/cluster/peer"
 	"namesrv/internal/membership"
 )
@@ -276,7 +277,7 @@ func TestTwoAdminsAtOnce(t *testing.T) {
 	leader, _ := leaderOf(t, nodes...)
 	before := leader.Node.machine.Now().Conf.Index
 	remove := func(n *testNode) error {
-		return leader.changeMembers(soon(t), before, removeMember(raft.ServerID(n.MemberID())))
+		return leader.writes.ChangeMembers(soon(t), before, writes.Change{Command: raft.RemoveServer, ID: raft.ServerID(n.MemberID())})
 	}
 	var errs [2]error
 	var wg sync.WaitGroup

@@ -144,8 +144,11 @@ func (c *counters) ObserveRound(asLeader bool, reads int, took time.Duration, er
 // ObserveApplyWait implements reads.Metrics.
 func (c *counters) ObserveApplyWait(took time.Duration) { c.applyWait.Observe(took.Seconds()) }
 
-// countProposal updates the metrics after a command was proposed at this peer. The result of the command is err.
-func (c *counters) countProposal(began time.Time, err error) {
+// CountForwarded implements writes.Metrics.
+func (c *counters) CountForwarded() { c.forwarded.Inc() }
+
+// ObserveProposal implements writes.Metrics.
+func (c *counters) ObserveProposal(began time.Time, err error) {
 	result := "other"
 	switch {
 	case err == nil:

@@ -17,6 +17,7 @@ import (
 	"namesrv/cluster/internal/reads"
 	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/internal/timing"
+	"namesrv/cluster/internal/writes"
 	"namesrv/cluster/lease"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
@@ -41,8 +42,6 @@ type Node struct {
 
 	// wasMember is set if this peer was a member already when Open was called.
 	wasMember bool
-	// hasAsked is set once this peer has looked for a cluster that has replaced its own. It logs nothing before.
-	hasAsked atomic.Bool
 
 	joining sync.Mutex // this mutex is held while this peer becomes a member; taken before any other lock
 	joined  chan struct{}
@@ -55,7 +54,8 @@ type Node struct {
 	disk     *health.Disk
 	events   *eventLog
 
-	reads *reads.Reader
+	reads  *reads.Reader
+	writes *writes.Writer
 
 	timeouts timeouts
 
@@ -63,9 +63,7 @@ type Node struct {
 	levels    *featureLevels
 	leases    lease.Grantor
 	replayed  replayResult
-	sole      soleMember
 	replacing atomic.Uint64 // Raft term in which this node last checked whether the leader's process has ended; 0 if the process was still running
-	unlogged  *inFlight
 
 	// comparison is the newest result of comparing the state of this member with that of the others.
 	comparison lastComparison
@@ -125,17 +123,22 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 	n.statuses = &statusExchange{version: cfg.Version, state: n.state, machine: n.machine, health: n.health, disk: n.disk, peers: n.peers}
 	n.events = n.newEventLog()
 	n.wasMember = id.UUID != ""
-	n.hasAsked.Store(!n.wasMember)
 	n.addGauges()
 	n.machine.Log, n.machine.ApplyTime = n.log, n.metrics.applied
 	n.leases.Term = n.state.electedTerm
-	n.unlogged = newInFlight(n.ctx, &n.leases)
 	n.levels = &featureLevels{member: id.MemberID, own: cfg.Machine.Knows(), machine: n.machine, log: n.log}
 	n.reads = reads.New(n.ctx, reads.Config{
 		Self: id.MemberID, Limits: n.limits, Clock: n.clock, Raft: n.state, Applied: &n.machine.Applied, Peers: n.peers,
 		Health: n.health, Leases: &n.leases, Metrics: n.metrics,
 		FeatureLevel: n.levels.clusterLevel, Renew: func(keys []string) []string { return cfg.Renewer.Renew(keys) }, Retire: n.stopper.Retire,
 	})
+	n.writes = writes.New(n.ctx, writes.Config{
+		Self: id.MemberID, Clock: n.clock, Raft: n.state, Machine: n.machine, Peers: n.peers, Health: n.health, Disk: n.disk,
+		Leases: &n.leases, Metrics: n.metrics, Log: n.log, Needs: cfg.Machine.Needs, CheckLevel: n.levels.check,
+	})
+	if !n.wasMember {
+		n.writes.Enable()
+	}
 	n.wg.Go(func() { n.health.Run(n.reads.CatchUp) })
 	return n
 }

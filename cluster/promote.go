@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/internal/writes"
 	"namesrv/cluster/machine"
 )
 
@@ -53,7 +54,7 @@ func (n *Node) hasCaughtUp(ctx context.Context, s raft.Server) bool {
 func (n *Node) promote(ctx context.Context, conf machine.Configuration, s raft.Server) {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	if err := n.changeMembers(ctx, conf.Index, addVoter(s.ID, string(s.Address))); err != nil {
+	if err := n.writes.ChangeMembers(ctx, conf.Index, writes.Change{Command: raft.AddVoter, ID: s.ID, Address: s.Address}); err != nil {
 		n.log.Warn("give a newcomer its vote", "member", s.ID, "error", err)
 		return
 	}

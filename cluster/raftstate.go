@@ -9,6 +9,7 @@ import (
 
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/writes"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 )
@@ -143,4 +144,19 @@ func (s *raftState) SnapshotFailure() *disk.Failure { return s.running.Load().st
 // Apply passes a log entry to Raft.
 func (s *raftState) Apply(data []byte, timeout time.Duration) raft.ApplyFuture {
 	return s.raft().ApplyLog(raft.Log{Data: data}, timeout)
+}
+
+// ChangeConfiguration starts a change that fails if the configuration is newer than the log index prev.
+func (s *raftState) ChangeConfiguration(c writes.Change, prev uint64) raft.IndexFuture {
+	switch r := s.raft(); c.Command {
+	case raft.AddVoter:
+		return r.AddVoter(c.ID, c.Address, prev, 0)
+	case raft.AddNonvoter:
+		return r.AddNonvoter(c.ID, c.Address, prev, 0)
+	case raft.DemoteVoter:
+		return r.DemoteVoter(c.ID, prev, 0)
+	case raft.RemoveServer:
+		return r.RemoveServer(c.ID, prev, 0)
+	}
+	panic("unknown configuration change " + c.Command.String())
 }

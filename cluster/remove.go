@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/writes"
 	"namesrv/cluster/machine"
 )
 
@@ -38,7 +39,7 @@ func (n *Node) remove(ctx context.Context, id string, force bool) (membership.Ch
 	}
 	n.log.Info("removing a member", "member", member, "voters", len(left), "force", force)
 	return membership.Change{Member: member, ID: node, Outcome: membership.OutcomeRemoved, VotersBefore: len(voters), VotersAfter: len(left),
-		Reachable: reachable}, n.changeMembers(ctx, conf.Index, removeMember(target.ID))
+		Reachable: reachable}, n.writes.ChangeMembers(ctx, conf.Index, writes.Change{Command: raft.RemoveServer, ID: target.ID})
 }
 
 // stepDown hands over the leadership, so that the next leader can remove or demote this node. If the handover succeeds,

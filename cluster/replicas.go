@@ -8,6 +8,8 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/writes"
+	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
 	"namesrv/internal/wait"
 )
@@ -81,7 +83,7 @@ func (n *Node) promoteReplica(ctx context.Context, id string) (membership.Change
 			res.ID, len(after), after.Majority(), res.Reachable)
 	}
 	n.log.Info("making a member a voter", "member", res.Member, "voters", res.VotersAfter)
-	return res, n.changeMembers(ctx, conf.Index, addVoter(target.ID, string(target.Address)))
+	return res, n.writes.ChangeMembers(ctx, conf.Index, writes.Change{Command: raft.AddVoter, ID: target.ID, Address: target.Address})
 }
 
 // demote runs at the leader, and makes a member a replica.
@@ -113,7 +115,7 @@ func (n *Node) demote(ctx context.Context, id string) (membership.Change, error)
 		return res, err
 	}
 	// A new member without a vote gets a new configuration, too, so that a promotion that has just begun fails.
-	return res, n.changeMembers(ctx, state.Conf.Index, demoteVoter(target.ID))
+	return res, n.writes.ChangeMembers(ctx, state.Conf.Index, writes.Change{Command: raft.DemoteVoter, ID: target.ID})
 }
 
 // logRole runs at the leader, and logs whether a peer is a replica as soon as it is a member without a vote. The caller
@@ -125,9 +127,9 @@ func (n *Node) logRole(ctx context.Context, member string, replica bool) error {
 	if err := n.levels.check(replicaLevel, n.state.Members()); err != nil {
 		return err
 	}
-	e, err := newOwnEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_ROLE}, &clusterpb.Role{Member: member, Replica: replica})
+	e, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_ROLE}, &clusterpb.Role{Member: member, Replica: replica})
 	if err == nil {
-		_, _, err = n.applyAsLeader(ctx, e)
+		_, _, err = n.writes.Commit(ctx, e)
 	}
 	return err
 }

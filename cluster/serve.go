@@ -65,7 +65,7 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	case peer.KindReadIndex:
 		return n.reads.Serve(ctx, req)
 	case peer.KindPropose:
-		return n.servePropose(ctx, req)
+		return n.writes.Serve(ctx, req)
 	case peer.KindRefused:
 		return n.serveRefused(ctx, req)
 	case peer.KindChange:

@@ -39,6 +39,16 @@ func NewEntry(e *clusterpb.Envelope) (Entry, error) {
 	return Entry{Raw: raw, Envelope: e}, nil
 }
 
+// NewEntryWith is [NewEntry] for an entry that changes the data of package cluster, such as the addresses of a member.
+func NewEntryWith(e *clusterpb.Envelope, payload proto.Message) (Entry, error) {
+	raw, err := proto.Marshal(payload)
+	if err != nil {
+		return Entry{}, fmt.Errorf("encode log entry: %w", err)
+	}
+	e.Payload = raw
+	return NewEntry(e)
+}
+
 // MaxTermField is the maximum number of bytes by which an encoded log entry grows when a Raft term is added to it.
 const MaxTermField = 16
 

@@ -66,9 +66,9 @@ func (m Members) IDs() (ids []string) {
 
 // NodeOf returns the node ID in a member ID. A member ID consists of the node ID, which the operator has chosen, and a
 // random part, which was made together with the data directory.
-func NodeOf(member string) string {
-	if i := strings.LastIndexByte(member, '-'); i > 0 {
-		return member[:i]
+func NodeOf[ID ~string](member ID) string {
+	if i := strings.LastIndexByte(string(member), '-'); i > 0 {
+		return string(member[:i])
 	}
-	return member
+	return string(member)
 }

@@ -1,4 +1,4 @@
-package cluster
+package writes
 
 import (
 	"cmp"
@@ -21,7 +21,7 @@ import (
 // maxInFlight limits the commands that are proposed and not committed yet, in bytes. Raft keeps several copies of each
 // command until a majority has stored it. If no majority can be reached, these copies would use more and more memory
 // without this limit.
-const maxInFlight = 4 * MaxCommand
+const maxInFlight = 4 * machine.MaxCommand
 
 // Limits for a batch of log entries. Every peer must apply a committed batch before it answers the next read, and a small
 // command can take a tenth of a second to apply. Without limits, one burst of such commands would stop the cluster for
@@ -55,7 +55,7 @@ func newInFlight(stop context.Context, leases *lease.Grantor) *inFlight {
 }
 
 // admit waits while the commands that are not committed yet take too much memory. If ctx ends before that changes, the
-// error wraps [ErrNoLeader]. Otherwise, the caller must call release once its command is committed or has finally
+// error wraps [errs.ErrNoLeader]. Otherwise, the caller must call release once its command is committed or has finally
 // failed.
 func (f *inFlight) admit(ctx context.Context, size int) (release func(), err error) {
 	release = func() { f.bytes.Release(int64(size)) }
@@ -73,12 +73,12 @@ func (f *inFlight) admit(ctx context.Context, size int) (release func(), err err
 
 // proposal is a log entry that the leader has checked and wants to commit.
 type proposal struct {
-	ctx       context.Context // the entry is not given to Raft after this context has ended
-	suspended <-chan struct{} // closed when the disk fails; the caller then stops waiting
-	raft      *raft.Raft
-	data      []byte
-	release   func() // called when the entry is applied or has finally failed
-	isAlone   bool   // the cluster has no other member, so that small batches cost little
+	ctx          context.Context // the entry is not given to Raft after this context has ended
+	suspended    <-chan struct{} // closed when the disk fails; the caller then stops waiting
+	raft         Raft
+	data         []byte
+	release      func() // called when the entry is applied or has finally failed
+	isSoleMember bool   // the cluster has no other member, so that small batches cost little
 
 	// claimed decides a race between the batch that gives the entry to Raft, and a caller that stops waiting. If the
 	// caller sets this flag first, the entry is never logged.
@@ -103,7 +103,7 @@ func (f *inFlight) commit(p *proposal) (index uint64, res []byte, err error) {
 	case <-p.suspended:
 		err = errs.ErrSuspended
 	case <-f.stop.Done():
-		return 0, nil, errs.FromRaft(ErrStopped)
+		return 0, nil, errs.FromRaft(errs.ErrStopped)
 	}
 	if p.claimed.CompareAndSwap(false, true) {
 		return 0, nil, errTooSlow(err)
@@ -150,7 +150,7 @@ func (f *inFlight) commitBatches() {
 			average := max(took/time.Duration(applied), batchTime/maxBatch)
 			f.batchSize = max(1, min(2*f.batchSize, int(batchTime/average)))
 		}
-		if !batch[0].isAlone {
+		if !batch[0].isSoleMember {
 			f.gather(len(batch), min(time.Since(began), maxGather))
 		}
 	}
@@ -199,13 +199,13 @@ func (p *proposal) submit() {
 		left = time.Until(deadline)
 	}
 	if left > 0 && p.ctx.Err() == nil && p.claimed.CompareAndSwap(false, true) {
-		p.future = p.raft.ApplyLog(raft.Log{Data: p.data}, left)
+		p.future = p.raft.Apply(p.data, left)
 	}
 }
 
 func (p *proposal) result() (index uint64, res []byte, err error) {
-	if p.future == nil && p.raft.State() != raft.Leader {
-		return 0, nil, ErrNoLeader
+	if p.future == nil && p.raft.Role() != raft.Leader {
+		return 0, nil, errs.ErrNoLeader
 	}
 	if p.future == nil {
 		return 0, nil, errTooSlow(cmp.Or(p.ctx.Err(), context.DeadlineExceeded))
@@ -219,5 +219,5 @@ func (p *proposal) result() (index uint64, res []byte, err error) {
 
 // errTooSlow returns the error for a command that was not logged, because earlier commands took too long.
 func errTooSlow(cause error) error {
-	return fmt.Errorf("%w that stores changes fast enough: %w", ErrNoLeader, cause)
+	return fmt.Errorf("%w that stores changes fast enough: %w", errs.ErrNoLeader, cause)
 }

@@ -1,0 +1,127 @@
+package writes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/rpc"
+	"namesrv/cluster/machine"
+	"namesrv/cluster/peer"
+)
+
+// forward sends an entry to the leader. The leader accepts the entry before forward returns, or never,
+// because it is not valid in a later term or after its deadline.
+func (w *Writer) forward(ctx context.Context, e machine.Entry) (uint64, []byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, maxForward)
+	defer cancel()
+	release, err := w.inFlight.admit(ctx, len(e.Raw))
+	if err != nil {
+		return 0, nil, err
+	}
+	defer release()
+	term := w.Raft.Term() // before CallLeader looks up the leader, whose term is then the same or later
+	raw, err := e.InTerm(term)
+	if err != nil {
+		return 0, nil, err
+	}
+	response, err := w.Peers.CallLeader(ctx, peer.KindPropose, raw)
+	if err != nil {
+		if errors.Is(err, errs.ErrUnknownOutcome) {
+			w.awaitTermEnd(ctx, term)
+		}
+		return 0, nil, err
+	}
+	w.Metrics.CountForwarded()
+	if err := rpc.ErrorIn(response); err != nil {
+		return 0, nil, err
+	}
+	var reply clusterpb.ProposeReply
+	if err := proto.Unmarshal(response.Payload, &reply); err != nil {
+		return 0, nil, fmt.Errorf("%w: %w", errs.ErrUnknownOutcome, err)
+	}
+	if w.Raft.CommitIndex() < reply.Index {
+		w.Raft.MarkCommitted(ctx, reply.Index, term)
+	}
+	return reply.Index, reply.Result, nil
+}
+
+// maxForward is the longest time that forwarding an entry to the leader may take.
+const maxForward = 30 * time.Second
+
+// awaitTermEnd waits until this member's Raft term has changed. It also returns when ctx ends or this member stops.
+func (w *Writer) awaitTermEnd(ctx context.Context, term uint64) {
+	t := time.NewTicker(5 * time.Millisecond)
+	defer t.Stop()
+	for w.Raft.Term() == term {
+		select {
+		case <-t.C:
+		case <-ctx.Done():
+			return
+		case <-w.ctx.Done():
+			return
+		}
+	}
+}
+
+// Serve logs an entry that another member has forwarded. The entry is never forwarded again.
+func (w *Writer) Serve(ctx context.Context, req peer.Request) peer.Response {
+	if len(req.Payload) > machine.MaxCommand+machine.MaxTermField {
+		return rpc.Failure(machine.ErrTooLarge, peer.StatusTooLarge)
+	}
+	reply := new(clusterpb.ProposeReply)
+	envelope, err := decodeForwarded(req)
+	if err == nil && envelope.Term != 0 && envelope.Term != w.Raft.Term() {
+		err = fmt.Errorf("%w: the entry was sent to the leader of another term", errs.ErrNoLeader)
+	}
+	if err == nil {
+		reply.Index, reply.Result, err = w.Commit(ctx, machine.Entry{Raw: req.Payload, Envelope: envelope})
+	}
+	if errors.Is(err, errs.ErrInvalidEntry) {
+		w.Log.Warn("refused a log entry of another member", "member", req.From, "because", err)
+	}
+	if err != nil {
+		return rpc.Failure(err, peer.StatusUnknown)
+	}
+	return rpc.Success(reply)
+}
+
+// decodeForwarded decodes a log entry that another member has forwarded. Every error wraps [errs.ErrInvalidEntry].
+func decodeForwarded(req peer.Request) (*clusterpb.Envelope, error) {
+	envelope, err := machine.DecodeEnvelope(req.Payload)
+	if err == nil {
+		err = checkForwarded(req.From, envelope)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errs.ErrInvalidEntry, err)
+	}
+	return envelope, nil
+}
+
+// MaxPeerEntry is the maximum size of the addresses that a member announces to the others, in bytes. Every snapshot
+// contains these addresses. If they were too large, the snapshot could not be restored.
+const MaxPeerEntry = 16 << 10
+
+// checkForwarded refuses entries that only the leader itself may write. Other members may forward
+// commands of the state machine, and their own addresses.
+func checkForwarded(from string, e *clusterpb.Envelope) error {
+	switch e.Kind {
+	case clusterpb.Envelope_KIND_APP:
+		return nil
+	case clusterpb.Envelope_KIND_PEER:
+		p := new(clusterpb.Peer)
+		if err := machine.UnmarshalPayload(e, p); err != nil {
+			return err
+		}
+		if p.Member != from || len(e.Payload) > MaxPeerEntry {
+			return fmt.Errorf("a member may only announce its own addresses, in at most %d bytes", MaxPeerEntry)
+		}
+		return nil
+	}
+	return fmt.Errorf("only the leader itself writes entries of kind %v", e.Kind)
+}

@@ -1,0 +1,188 @@
+package writes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/health"
+	"namesrv/cluster/lease"
+	"namesrv/cluster/machine"
+	"namesrv/cluster/peer"
+	"namesrv/internal/awake"
+)
+
+// Raft is this member's Raft instance.
+type Raft interface {
+	Role() raft.RaftState
+	IsRaftLeader() bool
+	IsLeader() bool
+	Term() uint64
+	CommitIndex() uint64
+	Members() machine.Members
+	MarkCommitted(ctx context.Context, index, term uint64)
+	Apply(data []byte, timeout time.Duration) raft.ApplyFuture
+	ChangeConfiguration(change Change, prev uint64) raft.IndexFuture
+}
+
+// Peers sends requests to the leader.
+type Peers interface {
+	CallLeader(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error)
+}
+
+// Metrics counts writes.
+type Metrics interface {
+	ObserveProposal(began time.Time, err error)
+	CountForwarded()
+}
+
+// Config holds the dependencies of a [Writer].
+type Config struct {
+	Self    string // member ID
+	Clock   *awake.Clock
+	Raft    Raft
+	Machine *machine.Machine
+	Peers   Peers
+	Health  *health.Monitor
+	Disk    *health.Disk
+	Leases  *lease.Grantor
+	Metrics Metrics
+	Log     hclog.Logger
+
+	Needs      func(command []byte) uint32                   // returns the feature level that a command requires
+	CheckLevel func(needs uint32, all machine.Members) error // fails if the cluster is below that level
+}
+
+// Writer commits the log entries of one peer.
+type Writer struct {
+	Config
+	ctx       context.Context
+	inFlight  *inFlight
+	isEnabled atomic.Bool
+
+	// The only member of a cluster is its leader, so nobody else can add members. isSole is therefore correct, except
+	// while this node changes the configuration.
+	isSole   atomic.Bool
+	changing atomic.Int32 // configuration changes that have begun and are not known to have ended
+}
+
+// New returns a Writer that works until ctx ends. It logs nothing as the leader before [Writer.Enable].
+func New(ctx context.Context, cfg Config) *Writer {
+	return &Writer{Config: cfg, ctx: ctx, inFlight: newInFlight(ctx, cfg.Leases)}
+}
+
+// Enable must be called once it is known that no recovery has replaced this peer's cluster.
+func (w *Writer) Enable() { w.isEnabled.Store(true) }
+
+// Propose implements cluster.Node.Propose.
+func (w *Writer) Propose(ctx context.Context, command []byte) (res []byte, err error) {
+	began := time.Now()
+	e, err := machine.NewEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: command})
+	if err == nil {
+		res, err = w.ProposeEntry(ctx, e)
+	}
+	if failure := w.Disk.Failure(); failure != nil && errors.Is(err, errs.ErrUnknownOutcome) {
+		err = fmt.Errorf("%w; this peer is alone, because %s", errs.ErrUnknownOutcome, health.CauseOf(failure).Clause())
+	}
+	w.Metrics.ObserveProposal(began, err)
+	return res, err
+}
+
+// ProposeInTerm implements cluster.Node.ProposeInTerm.
+func (w *Writer) ProposeInTerm(ctx context.Context, term uint64, command []byte) ([]byte, error) {
+	e, err := machine.NewEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_APP, Payload: command, Term: term})
+	if err != nil {
+		return nil, err
+	}
+	_, res, err := w.Commit(ctx, e)
+	return res, err
+}
+
+// ProposeEntry writes an entry to the log, and waits until this peer has applied it. It retries only if the entry was
+// certainly not logged.
+func (w *Writer) ProposeEntry(ctx context.Context, e machine.Entry) ([]byte, error) {
+	for {
+		if err := w.Health.Unavailable(); err != nil {
+			return nil, err
+		}
+		index, res, err := w.proposeOnce(ctx, e)
+		if err == nil {
+			if err := w.awaitApplied(ctx, index); err != nil {
+				return nil, fmt.Errorf("%w: committed as log entry %d, not applied here in time", errs.ErrUnknownOutcome, index)
+			}
+			return res, nil
+		}
+		if !errors.Is(err, errs.ErrNoLeader) {
+			return nil, err
+		}
+		w.Health.Await(ctx, w.Clock.Now(), err)
+		if ctx.Err() != nil {
+			return nil, fmt.Errorf("%w: %w", errs.ErrNoLeader, ctx.Err())
+		}
+	}
+}
+
+func (w *Writer) proposeOnce(ctx context.Context, e machine.Entry) (index uint64, res []byte, err error) {
+	if w.Raft.Role() == raft.Leader {
+		return w.Commit(ctx, e)
+	}
+	return w.forward(ctx, e)
+}
+
+// awaitApplied waits until this peer has applied a log entry, or its disk has failed.
+func (w *Writer) awaitApplied(ctx context.Context, index uint64) error {
+	if w.Machine.Applied.Get() >= index {
+		return nil
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(w.Disk.Working(), cancel)()
+	return w.Machine.Applied.Wait(ctx, index)
+}
+
+// Commit writes an entry to the log as the leader, and waits for its result. It refuses an entry that some peer could not
+// apply, because the entry would stop that peer at each start. This check also covers forwarded entries.
+func (w *Writer) Commit(ctx context.Context, e machine.Entry) (index uint64, res []byte, err error) {
+	if mayLog := w.ctx.Err() == nil && w.Raft.IsRaftLeader() && w.isEnabled.Load(); !mayLog {
+		return 0, nil, errs.ErrNoLeader
+	}
+	if err := w.checkLevel(e.Envelope); err != nil {
+		return 0, nil, err
+	}
+	release, err := w.inFlight.admit(ctx, len(e.Raw))
+	if err != nil {
+		return 0, nil, err
+	}
+	if err := w.Machine.Check(e); err != nil {
+		release()
+		return 0, nil, fmt.Errorf("%w: %w", errs.ErrInvalidEntry, err)
+	}
+	defer w.Machine.ForgetChecked(e)
+	return w.inFlight.commit(&proposal{
+		ctx: ctx, suspended: w.Disk.Working().Done(), raft: w.Raft,
+		data: e.Raw, release: release, isSoleMember: w.IsSoleMember(),
+	})
+}
+
+// checkLevel returns [errs.ErrTooNew] if the binary of some member may be too old to apply a command. A new leader knows
+// this only after it has applied all entries of earlier terms. Until then, it accepts only what every binary can apply.
+func (w *Writer) checkLevel(e *clusterpb.Envelope) error {
+	if e.Kind != clusterpb.Envelope_KIND_APP {
+		return nil
+	}
+	needs := w.Needs(e.Payload)
+	if needs <= machine.FirstLevel {
+		return nil
+	}
+	if !w.Raft.IsLeader() {
+		return errs.ErrNoLeader
+	}
+	return w.CheckLevel(needs, w.Raft.Members())
+}
