@@ -10,5 +10,5 @@ func (n *Node) noticeLostLeader() {
 	if n.HasBeenCurrent() && !n.health.IsFailing() {
 		n.AfterReadIndex(func(error) {})
 	}
-	n.probeLinks()
+	n.links.Probe()
 }

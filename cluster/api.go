@@ -1,6 +1,11 @@
 package cluster
 
-import "context"
+import (
+	"context"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
 
 // ReadIndex returns once this peer has applied everything that was committed on any peer before the call. Reads of the
 // state machine are then linearizable.
@@ -49,3 +54,30 @@ func (n *Node) ProposeInTerm(ctx context.Context, term uint64, command []byte) (
 // second member, they are not, even if it has no vote: a client could read a new entry there before this node has
 // applied it.
 func (n *Node) IsSoleMember() bool { return n.writes.IsSoleMember() }
+
+// Ask sends a message to the member with the given ID, or to the current leader if no ID is given. It returns the
+// answer of the receiver's Config.HandlePeerMessage.
+//
+// If the direct way fails or is late, Ask also sends the message to the other voters, which pass it on. The receiver can
+// therefore get a message several times, and newer messages before older ones.
+//
+// If there is no answer, the error wraps [ErrUnreachable], or [ErrNoLeader] if no ID is given. Ask returns this error
+// within milliseconds if the receiver's port refuses connections, and otherwise at the deadline of ctx.
+func (n *Node) Ask(ctx context.Context, receiver string, payload []byte) ([]byte, error) {
+	return n.messenger.Ask(ctx, receiver, payload)
+}
+
+// HasAnsweredSince reports whether a member has answered a Raft heartbeat of this leader after the given time. If it has, but
+// [Node.Ask] got no answer, the member is running, and it or its network link is overloaded.
+func (n *Node) HasAnsweredSince(member string, since time.Time) bool {
+	parts := n.state.running.Load()
+	return parts != nil && parts.transport.HasAnsweredSince(raft.ServerID(member), since)
+}
+
+// RoundTrip returns the longest round trip between peers that the profile allows.
+func (n *Node) RoundTrip() time.Duration { return n.cfg.Profile.RoundTrip }
+
+// BrokenLinks returns the members that answer only if a third member passes the request on. The keys are node IDs, and
+// the values are the errors of direct requests. BrokenLinks does not wait: it begins to check all other links, and later
+// calls have the result.
+func (n *Node) BrokenLinks() map[string]string { return n.links.Broken() }

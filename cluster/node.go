@@ -14,6 +14,7 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/messages"
 	"namesrv/cluster/internal/reads"
 	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/internal/timing"
@@ -54,12 +55,14 @@ type Node struct {
 	disk     *health.Disk
 	events   *eventLog
 
-	reads  *reads.Reader
-	writes *writes.Writer
+	reads     *reads.Reader
+	writes    *writes.Writer
+	messenger *messages.Messenger
+	links     *messages.Links
 
 	timeouts timeouts
 
-	links     linkWatch
+	narrow    linkWatch
 	levels    *featureLevels
 	leases    lease.Grantor
 	replayed  replayResult
@@ -139,6 +142,10 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 	if !n.wasMember {
 		n.writes.Enable()
 	}
+	n.messenger = &messages.Messenger{
+		Self: id.MemberID, Limits: n.limits, Raft: n.state, Peers: n.peers, State: n.machine.Now, Handle: cfg.HandlePeerMessage,
+	}
+	n.links = messages.NewLinks(n.ctx, n.messenger)
 	n.wg.Go(func() { n.health.Run(n.reads.CatchUp) })
 	return n
 }
@@ -296,6 +303,7 @@ func (n *Node) close() (err error) {
 	n.cancel()
 	n.network.Close() // wait for running requests, because one of them may be making this peer a member and starting Raft
 	n.wg.Wait()
+	n.links.Wait()
 	if rt := n.state.running.Load(); rt != nil {
 		err = errors.Join(rt.transport.Close(), rt.raft.Shutdown().Error())
 	}

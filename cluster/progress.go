@@ -113,7 +113,7 @@ func (n *Node) echoTime(ctx context.Context, s raft.Server) time.Duration {
 	if connectErr == nil {
 		defer hangUp()
 	} else { // a TLS handshake is large, too
-		n.links.setNarrow(nodeOf(s.ID), n.cfg.TLS != nil && time.Since(began) >= n.limits.Request && n.network.HangsUpInTurn(ctx, string(s.Address)))
+		n.narrow.setNarrow(nodeOf(s.ID), n.cfg.TLS != nil && time.Since(began) >= n.limits.Request && n.network.HangsUpInTurn(ctx, string(s.Address)))
 		call = func(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error) {
 			return n.peers.Call(ctx, s, kind, payload)
 		}
@@ -123,7 +123,7 @@ func (n *Node) echoTime(ctx context.Context, s raft.Server) time.Duration {
 	began = time.Now()
 	r, err := call(ctx, peer.KindEcho, make([]byte, trialBytes))
 	if connectErr == nil {
-		n.links.setNarrow(nodeOf(s.ID), errors.Is(err, context.DeadlineExceeded) && n.answersAnew(s))
+		n.narrow.setNarrow(nodeOf(s.ID), errors.Is(err, context.DeadlineExceeded) && n.answersAnew(s))
 	}
 	switch {
 	case err != nil || r.Status == peer.StatusSuspended:

@@ -56,7 +56,7 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	case peer.KindTrial:
 		return n.serveTrial(ctx)
 	case peer.KindMessage:
-		return n.serveMessage(ctx, req)
+		return n.messenger.Serve(ctx, req)
 	}
 	if !n.state.Members().Has(req.From) {
 		return rpc.Failure(fmt.Errorf("%w for %s, which is no member", ErrNoLeader, req.From), peer.StatusNoLeader)

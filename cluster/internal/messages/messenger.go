@@ -1,0 +1,129 @@
+package messages
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"google.golang.org/protobuf/proto"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/rpc"
+	"namesrv/cluster/internal/timing"
+	"namesrv/cluster/machine"
+	"namesrv/cluster/peer"
+)
+
+// Raft is this member's Raft instance.
+type Raft interface {
+	Members() machine.Members
+	Leader() string
+	IsLeader() bool
+}
+
+// Peers sends requests to other members.
+type Peers interface {
+	Call(ctx context.Context, to raft.Server, kind peer.Kind, payload []byte) (peer.Response, error)
+}
+
+// Messenger sends, relays and receives messages.
+type Messenger struct {
+	Self   string // member ID
+	Limits timing.Limits
+	Raft   Raft
+	Peers  Peers
+	State  func() machine.State
+	Handle func(ctx context.Context, from string, payload []byte) ([]byte, error)
+}
+
+// Ask implements cluster.Node.Ask.
+func (m *Messenger) Ask(ctx context.Context, receiver string, payload []byte) ([]byte, error) {
+	if m.isReceiver(receiver) {
+		return m.Handle(ctx, m.Self, payload)
+	}
+	message, err := proto.Marshal(&clusterpb.Message{From: m.Self, To: receiver, Payload: payload})
+	if err != nil {
+		return nil, err
+	}
+	state, direct := m.State(), cmp.Or(receiver, m.Raft.Leader())
+	others := m.Raft.Members().Without(m.Self).Only(func(s raft.Server) bool {
+		return string(s.ID) == direct || !state.IsReplica(s)
+	})
+	ctx, cancel := context.WithCancel(ctx)
+	headStart, startRelays := context.WithTimeout(context.Background(), m.headStart(ctx))
+	defer func() { cancel(); startRelays() }() // in this order, so that a response cancels the relays
+	responses := make(chan peer.Response, len(others))
+	for _, s := range others {
+		go func() {
+			if isRelay := string(s.ID) != direct && others.Has(direct); isRelay {
+				if <-headStart.Done(); ctx.Err() != nil {
+					responses <- peer.Response{Status: peer.StatusUnreachable}
+					return
+				}
+			}
+			responses <- m.send(ctx, s, message)
+		}()
+	}
+	for range others {
+		if r := <-responses; r.Status == peer.StatusOK || r.Status == peer.StatusError {
+			return r.Payload, rpc.ErrorIn(r)
+		}
+		startRelays()
+	}
+	if receiver == "" {
+		return nil, errs.ErrNoLeader
+	}
+	return nil, errs.ErrUnreachable
+}
+
+// headStart returns how long only the direct link is used.
+func (m *Messenger) headStart(ctx context.Context) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		return min(m.Limits.RoundTrip/4, time.Until(deadline)/8)
+	}
+	return m.Limits.RoundTrip / 4
+}
+
+// isReceiver reports whether a message is meant for this node. The receiver is a member ID, or "" for the leader.
+func (m *Messenger) isReceiver(receiver string) bool {
+	return receiver == m.Self || receiver == "" && m.Raft.IsLeader()
+}
+
+// send sends a message to a member, which responds or relays it to the receiver.
+func (m *Messenger) send(ctx context.Context, s raft.Server, message []byte) peer.Response {
+	response, err := m.Peers.Call(ctx, s, peer.KindMessage, message)
+	if errors.Is(err, peer.ErrConnectionLost) { // the member may have restarted, so retry on a new connection
+		response, err = m.Peers.Call(ctx, s, peer.KindMessage, message)
+	}
+	if err != nil {
+		return rpc.Failure(err, peer.StatusUnreachable)
+	}
+	return response
+}
+
+// Serve responds to a message, or relays it to its receiver. A message is relayed at most once.
+func (m *Messenger) Serve(ctx context.Context, req peer.Request) peer.Response {
+	var in clusterpb.Message
+	if err := proto.Unmarshal(req.Payload, &in); err != nil {
+		return rpc.Failure(err, peer.StatusError)
+	}
+	if !m.Raft.Members().Has(in.From) {
+		return rpc.Failure(fmt.Errorf("%s is no member", in.From), peer.StatusForbidden)
+	}
+	if !m.isReceiver(in.To) {
+		receiver, ok := m.Raft.Members().Without(m.Self).Find(cmp.Or(in.To, m.Raft.Leader()))
+		if wasRelayed := in.From != req.From; !ok || wasRelayed {
+			return peer.Response{Status: peer.StatusUnreachable}
+		}
+		return m.send(ctx, receiver, req.Payload)
+	}
+	response, err := m.Handle(ctx, in.From, in.Payload)
+	if err != nil {
+		return rpc.Failure(err, peer.StatusError)
+	}
+	return peer.Response{Payload: response}
+}
