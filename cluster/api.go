@@ -81,3 +81,19 @@ func (n *Node) RoundTrip() time.Duration { return n.cfg.Profile.RoundTrip }
 // the values are the errors of direct requests. BrokenLinks does not wait: it begins to check all other links, and later
 // calls have the result.
 func (n *Node) BrokenLinks() map[string]string { return n.links.Broken() }
+
+// Comparison says whether the members have the same replicated state at the same log index. A difference stays in it
+// until the member agrees with a majority of the voters again, or is no longer a member.
+type Comparison struct {
+	Index       uint64   // log index of the last comparison; 0 if there was none, or if no two members could be compared
+	Outvoted    []string // IDs of the members that differ from a majority of the voters
+	Disputed    bool     // some members differ, and no majority of the voters has decided which of them are right
+	NotCompared int      // number of members that did not take part: they are down, far behind, or have another version
+}
+
+// Comparison returns the newest result of [Node.CompareRegularly] that a leader has sent to this member.
+func (n *Node) Comparison() Comparison { return Comparison(n.checksums.Result()) }
+
+// CompareRegularly compares checksums of the replicated state of all members whenever this node is the leader, and tells
+// them the result. It writes nothing to the log. A member that is outvoted stops. It returns when ctx ends.
+func (n *Node) CompareRegularly(ctx context.Context) { n.checksums.Run(ctx) }

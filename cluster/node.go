@@ -13,6 +13,7 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
+	"namesrv/cluster/internal/checksum"
 	"namesrv/cluster/internal/health"
 	"namesrv/cluster/internal/messages"
 	"namesrv/cluster/internal/reads"
@@ -59,6 +60,7 @@ type Node struct {
 	writes    *writes.Writer
 	messenger *messages.Messenger
 	links     *messages.Links
+	checksums *checksum.Verifier
 
 	timeouts timeouts
 
@@ -67,9 +69,6 @@ type Node struct {
 	leases    lease.Grantor
 	replayed  replayResult
 	replacing atomic.Uint64 // Raft term in which this node last checked whether the leader's process has ended; 0 if the process was still running
-
-	// comparison is the newest result of comparing the state of this member with that of the others.
-	comparison lastComparison
 
 	closing sync.Once
 }
@@ -146,6 +145,10 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 		Self: id.MemberID, Limits: n.limits, Raft: n.state, Peers: n.peers, State: n.machine.Now, Handle: cfg.HandlePeerMessage,
 	}
 	n.links = messages.NewLinks(n.ctx, n.messenger)
+	n.checksums = &checksum.Verifier{Config: checksum.Config{
+		Self: id.MemberID, Limits: n.limits, Raft: n.state, Machine: n.machine, Peers: n.peers, Log: n.log,
+		ReadIndex: n.reads.ReadIndex, Retire: n.stopper.Retire, CountCompared: n.metrics.compared.Inc,
+	}}
 	n.wg.Go(func() { n.health.Run(n.reads.CatchUp) })
 	return n
 }

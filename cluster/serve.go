@@ -73,9 +73,9 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	case peer.KindConnect:
 		return n.serveConnect(ctx)
 	case peer.KindChecksum:
-		return n.serveChecksum(ctx, req)
+		return n.checksums.ServeChecksum(ctx, req)
 	case peer.KindComparison:
-		return n.serveComparison(req)
+		return n.checksums.ServeResult(req)
 	}
 	return rpc.Failure(fmt.Errorf("unknown kind of request: %d", req.Kind), peer.StatusForbidden)
 }
