@@ -97,3 +97,17 @@ func (n *Node) Comparison() Comparison { return Comparison(n.checksums.Result())
 // CompareRegularly compares checksums of the replicated state of all members whenever this node is the leader, and tells
 // them the result. It writes nothing to the log. A member that is outvoted stops. It returns when ctx ends.
 func (n *Node) CompareRegularly(ctx context.Context) { n.checksums.Run(ctx) }
+
+// HandOver hands over the leadership to another voter. It does nothing if this node is not the leader or if there is no
+// other voter.
+func (n *Node) HandOver(ctx context.Context) error { return n.failover.Transfer.ToBest(ctx) }
+
+// OthersAreDown reports whether all other members refuse connections, or have host names that do not exist. A member that is
+// only silent may run behind a broken link.
+func (n *Node) OthersAreDown(ctx context.Context) bool { return n.failover.Crashes.OthersAreDown(ctx) }
+
+// WriteTime returns how long a write to the Raft log takes at this peer: each of the last three took at least this long.
+func (n *Node) WriteTime() time.Duration { return n.disk.WriteTimes().Usual }
+
+// NarrowLinks returns the sorted node IDs of the voters to which small requests have lately passed, but large ones have not.
+func (n *Node) NarrowLinks() (nodes []string) { return n.failover.Progress.NarrowLinks() }

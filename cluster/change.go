@@ -6,6 +6,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/peer"
@@ -123,4 +125,30 @@ func (n *Node) changeAsLeader(ctx context.Context, req changeRequest) (membershi
 		return n.transferTo(ctx, *req.Transfer)
 	}
 	return membership.Change{}, errs.Refusal("", "the leader does not know this change: is it of an older version?")
+}
+
+// transferTo runs at the leader, and hands over the leadership to a voter. The given ID is the node ID or the member ID
+// of the voter. If it is empty, transferTo chooses one.
+func (n *Node) transferTo(ctx context.Context, id string) (membership.Change, error) {
+	var target raft.Server
+	var err error
+	if id == "" {
+		target, err = n.failover.Transfer.Successor(ctx)
+	} else {
+		target, err = findByID(n.machine.Now().Conf.Members, id)
+	}
+	if err != nil {
+		return membership.Change{}, err
+	}
+	res := membership.Change{Member: string(target.ID), ID: nodeOf(string(target.ID)), Outcome: membership.OutcomeLeads}
+	switch {
+	case res.Member == n.MemberID():
+		res.Outcome = membership.OutcomeLedBefore
+		return res, nil
+	case n.machine.Now().IsReplica(target):
+		return res, errs.Peer{Node: res.ID, Address: string(target.Address)}.Refusal(IsReplica, "%s is a replica", res.ID)
+	case target.Suffrage != raft.Voter:
+		return res, errs.Peer{Node: res.ID, Address: string(target.Address)}.Refusal(NotVoter, "%s has no vote yet", res.ID)
+	}
+	return res, n.failover.Transfer.To(ctx, target)
 }

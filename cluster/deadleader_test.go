@@ -35,7 +35,7 @@ func TestSilentLeaderStays(t *testing.T) {
 		return pass
 	})
 	for _, n := range rest {
-		if n.majorityRefusedBy(leader.MemberID()) {
+		if n.failover.Crashes.HasCrashed(leader.MemberID()) {
 			t.Errorf("%s takes a leader that does not answer for dead", n.cfg.NodeID)
 		}
 	}

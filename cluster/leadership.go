@@ -7,12 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/machine"
-	"namesrv/internal/wait"
 )
 
 // IsLeader reports whether this node is the leader and has applied all entries of earlier terms.
@@ -32,7 +30,7 @@ func (n *Node) watchLeadership(changes <-chan bool) {
 			return
 		case isLeader = <-changes:
 			n.metrics.leadership.Inc()
-			n.adjustTimeouts()
+			n.failover.Timeouts.Adjust()
 		case <-n.disk.Changed():
 		}
 		stop()
@@ -54,7 +52,7 @@ func (n *Node) watchLeadership(changes <-chan bool) {
 // Config.Lead could run twice at the same time.
 func (n *Node) lead(ctx context.Context, previous <-chan struct{}) {
 	defer func() { <-previous }()
-	term, err := n.applyNoop(ctx)
+	term, err := n.failover.Transfer.CommitNoop(ctx)
 	if err != nil {
 		return
 	}
@@ -72,35 +70,6 @@ func (n *Node) lead(ctx context.Context, previous <-chan struct{}) {
 	background.Go(func() { n.promoteNewMembers(ctx) })
 	background.Go(func() { n.raiseLevel(ctx, term) })
 	n.cfg.Lead(ctx, Leadership{Node: n, Term: term})
-}
-
-// applyNoop writes an entry without content, and returns this leader's term once the entry is applied. It is the first
-// entry of each term. If Raft keeps refusing the entry, this node gives up its leadership.
-func (n *Node) applyNoop(ctx context.Context) (term uint64, err error) {
-	e, err := machine.NewEntry(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_NOOP, Member: n.MemberID()})
-	if err != nil {
-		return 0, err
-	}
-	for began := n.clock.Now(); ; {
-		_, _, err := n.writes.Commit(ctx, e)
-		if term := n.state.ReadyTerm(); err == nil && term != 0 {
-			return term, nil
-		}
-		n.log.Debug("write the first entry of the term", "error", err)
-		if errors.Is(err, raft.ErrLeadershipTransferInProgress) && n.clock.Now()-began > n.limits.Alone {
-			n.log.Warn("giving up the leadership, because a failed transfer keeps Raft from logging entries: restart this peer if this happens again")
-			if err := n.giveUpLeadership(ctx); err != nil {
-				n.log.Warn("no other voter takes over the leadership", "error", err)
-			}
-			began = n.clock.Now()
-		}
-		if !wait.Sleep(ctx, 50*time.Millisecond) {
-			return 0, ctx.Err()
-		}
-		if !n.state.IsRaftLeader() {
-			return 0, ErrNoLeader
-		}
-	}
 }
 
 // announceSelf writes this member's addresses and version to the log, unless the log already contains them.

@@ -51,6 +51,9 @@ func (f *featureLevels) knownBy(id raft.ServerID) uint32 {
 	return f.known[string(id)]
 }
 
+// isOlder reports whether a member knows a lower feature level than this binary.
+func (f *featureLevels) isOlder(id raft.ServerID) bool { return f.knownBy(id) < f.own }
+
 // commonTo returns the highest feature level that the binaries of all the given members support.
 func (f *featureLevels) commonTo(all machine.Members) uint32 {
 	lowest := f.own

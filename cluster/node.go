@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -14,6 +13,7 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/checksum"
+	"namesrv/cluster/internal/failover"
 	"namesrv/cluster/internal/health"
 	"namesrv/cluster/internal/messages"
 	"namesrv/cluster/internal/reads"
@@ -61,14 +61,11 @@ type Node struct {
 	messenger *messages.Messenger
 	links     *messages.Links
 	checksums *checksum.Verifier
+	failover  *failover.Failover
 
-	timeouts timeouts
-
-	narrow    linkWatch
-	levels    *featureLevels
-	leases    lease.Grantor
-	replayed  replayResult
-	replacing atomic.Uint64 // Raft term in which this node last checked whether the leader's process has ended; 0 if the process was still running
+	levels   *featureLevels
+	leases   lease.Grantor
+	replayed replayResult
 
 	closing sync.Once
 }
@@ -149,6 +146,11 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 		Self: id.MemberID, Limits: n.limits, Raft: n.state, Machine: n.machine, Peers: n.peers, Log: n.log,
 		ReadIndex: n.reads.ReadIndex, Retire: n.stopper.Retire, CountCompared: n.metrics.compared.Inc,
 	}}
+	n.failover = failover.New(n.ctx, failover.Config{
+		Self: id.MemberID, Limits: n.limits, UsesTLS: cfg.TLS != nil, Clock: n.clock, Raft: n.state, Elections: elections{n.state},
+		Peers: n.peers, Network: n.network, Statuses: n.statuses, Health: n.health, Disk: n.disk, Log: n.log,
+		Commit: n.writes.Commit, ProbeRead: n.reads.Probe, IsOlder: n.levels.isOlder,
+	})
 	n.wg.Go(func() { n.health.Run(n.reads.CatchUp) })
 	return n
 }
@@ -228,9 +230,8 @@ func (n *Node) startRaft(newCluster *clusterpb.Admit, first ...*raft.Log) error 
 	n.wg.Go(func() { n.replay(rt) })
 	n.wg.Go(func() { n.saveApplied(rt) })
 	n.wg.Go(func() { n.watchLeadership(leaderships) })
-	n.wg.Go(n.watchDisk)
-	n.wg.Go(n.watchProgress)
-	n.wg.Go(func() { n.watchVoterDisks(rt.raft) })
+	n.wg.Go(func() { n.disk.RunProbes(rt.writeProbe) })
+	n.failover.Start()
 	n.wg.Go(n.announceSelf)
 	n.wg.Go(n.watchMembership)
 	n.wg.Go(func() { store.Run(n.ctx, rt.raft) })
@@ -307,6 +308,7 @@ func (n *Node) close() (err error) {
 	n.network.Close() // wait for running requests, because one of them may be making this peer a member and starting Raft
 	n.wg.Wait()
 	n.links.Wait()
+	n.failover.Wait()
 	if rt := n.state.running.Load(); rt != nil {
 		err = errors.Join(rt.transport.Close(), rt.raft.Shutdown().Error())
 	}
@@ -315,3 +317,10 @@ func (n *Node) close() (err error) {
 
 // hasBacklog reports whether Raft holds committed log entries that wait for the state machine. r is nil while Raft starts.
 func hasBacklog(r *raft.Raft) bool { return r != nil && r.Stats()["fsm_pending"] != "0" }
+
+// wrote is called after each write to the Raft log file.
+func (n *Node) wrote(kind string, took time.Duration) {
+	n.metrics.countWrite(kind, took)
+	n.disk.RecordWrite(took)
+	n.failover.Timeouts.Adjust()
+}

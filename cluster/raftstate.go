@@ -23,6 +23,11 @@ type raftParts struct {
 	committedBefore uint64 // index of the newest log entry that the data directory shows to be committed
 }
 
+// writeProbe writes a key that nobody reads, to measure the disk. Package disk takes a key below 8 bytes for damage.
+func (rt *raftParts) writeProbe() {
+	_ = rt.store.Set([]byte("LastDiskProbe"), []byte{1}) // the store reports its failures itself
+}
+
 // raftState is how the components see Raft. Raft starts late, when this peer becomes a member, and its store and transport
 // call back while it is starting. Until then, the queries return zero values.
 type raftState struct {

@@ -67,7 +67,7 @@ func (n *Node) promoteReplica(ctx context.Context, id string) (membership.Change
 		return res, nil
 	}
 	if _, err := n.statuses.Of(ctx, target, n.state.raft().CommitIndex()); err != nil {
-		return res, errs.Peer{Node: res.ID, Address: string(target.Address)}.Refusal(StaysReplica, "%s gets no vote: %v", res.ID, errNotCaughtUp)
+		return res, errs.Peer{Node: res.ID, Address: string(target.Address)}.Refusal(StaysReplica, "%s gets no vote: %v", res.ID, errs.ErrNotCaughtUp)
 	}
 	voters := conf.Members.Voters()
 	after := append(conf.Members.Voters(), target)

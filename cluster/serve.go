@@ -39,6 +39,9 @@ func (l local) Address(member string) (addr string, ok bool) {
 // Duplicated implements peer.Local.
 func (l local) Duplicated(err *peer.DuplicateError) { l.node.stopper.Fail(err) }
 
+// Disconnected implements peer.Local.
+func (l local) Disconnected(member string) { l.node.failover.Crashes.Disconnected(member) }
+
 // Serve implements peer.Local.
 func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	n := l.node
@@ -52,9 +55,9 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	case peer.KindStatus:
 		return n.statuses.serve(ctx, req)
 	case peer.KindEcho:
-		return n.serveEcho(req)
+		return n.failover.Progress.ServeEcho(req)
 	case peer.KindTrial:
-		return n.serveTrial(ctx)
+		return n.failover.Progress.ServeTrial(ctx)
 	case peer.KindMessage:
 		return n.messenger.Serve(ctx, req)
 	}
@@ -67,11 +70,11 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	case peer.KindPropose:
 		return n.writes.Serve(ctx, req)
 	case peer.KindRefused:
-		return n.serveRefused(ctx, req)
+		return n.failover.Crashes.ServeRefused(ctx, req)
 	case peer.KindChange:
 		return n.serveChange(ctx, req)
 	case peer.KindConnect:
-		return n.serveConnect(ctx)
+		return n.failover.Transfer.ServeConnect(ctx)
 	case peer.KindChecksum:
 		return n.checksums.ServeChecksum(ctx, req)
 	case peer.KindComparison:

@@ -1,0 +1,8 @@
+// Package failover moves the leadership. Raft elects a new leader only after a timeout without heartbeats; this package
+// covers the cases in which that is too slow or never happens:
+//
+//   - [Transfer] hands over the leadership on request, and frees a leader that a failed transfer has left stuck.
+//   - [CrashDetector] starts an election as soon as the leader's process has ended.
+//   - [Progress] replaces a leader that sends heartbeats, but commits much more slowly than another voter could.
+//   - [Timeouts] lengthens Raft's timeouts, so that voters with slow disks can complete an election.
+package failover

@@ -1,0 +1,110 @@
+package failover
+
+import (
+	"context"
+	"sync"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/timing"
+	"namesrv/cluster/machine"
+	"namesrv/cluster/peer"
+	"namesrv/internal/awake"
+)
+
+// Raft is the state of this member's Raft instance.
+type Raft interface {
+	IsStarted() bool
+	Role() raft.RaftState
+	IsRaftLeader() bool
+	Leader() string
+	Term() uint64
+	ReadyTerm() uint64
+	ResetReadyTerm()
+	CommitIndex() uint64
+	LastIndex() uint64
+	Members() machine.Members
+}
+
+// Elections starts and tunes elections. It may be used only once Raft has started.
+type Elections interface {
+	Connect(ctx context.Context, to raft.Server) bool // opens a Raft connection
+	TransferLeadership(to raft.Server) raft.Future
+	RequestElection(at raft.Server) error // makes another voter a candidate, without this member's Raft
+	StartElection(ctx context.Context)    // makes this member a candidate
+	Timeouts() raft.ReloadableConfig
+	SetTimeouts(raft.ReloadableConfig) error
+}
+
+// Peers sends requests to other members over the shared connections.
+type Peers interface {
+	Call(ctx context.Context, to raft.Server, kind peer.Kind, payload []byte) (peer.Response, error)
+	TermOf(ctx context.Context, s raft.Server) uint64
+}
+
+// Statuses gets the status of members.
+type Statuses interface {
+	Own() (*clusterpb.StatusReply, error)
+	Of(ctx context.Context, s raft.Server, atLeast uint64) (*clusterpb.StatusReply, error)
+	OfAll(ctx context.Context, all machine.Members) []*clusterpb.StatusReply
+}
+
+// Config holds the dependencies of this package.
+type Config struct {
+	Self      string // member ID
+	Limits    timing.Limits
+	UsesTLS   bool
+	Clock     *awake.Clock
+	Raft      Raft
+	Elections Elections
+	Peers     Peers
+	Network   Network
+	Statuses  Statuses
+	Health    *health.Monitor
+	Disk      *health.Disk
+	Log       hclog.Logger
+
+	Commit    func(context.Context, machine.Entry) (index uint64, res []byte, err error)
+	ProbeRead func()
+	IsOlder   func(raft.ServerID) bool // reports whether a member knows a lower feature level than this binary
+}
+
+// env is what the four parts have in common.
+type env struct {
+	Config
+	ctx   context.Context
+	tasks sync.WaitGroup
+}
+
+func (e *env) otherVoters() machine.Members { return e.Raft.Members().Voters().Without(e.Self) }
+
+// Failover holds the parts of this package.
+type Failover struct {
+	Transfer *Transfer
+	Crashes  *CrashDetector
+	Progress *Progress
+	Timeouts *Timeouts
+
+	env *env
+}
+
+// New returns a Failover that works until ctx ends.
+func New(ctx context.Context, cfg Config) *Failover {
+	e := &env{Config: cfg, ctx: ctx}
+	return &Failover{
+		Transfer: &Transfer{e}, Crashes: &CrashDetector{env: e}, Progress: &Progress{env: e}, Timeouts: &Timeouts{env: e},
+		env: e,
+	}
+}
+
+// Start begins the periodic checks. Raft must be running.
+func (f *Failover) Start() {
+	f.env.tasks.Go(f.Progress.run)
+	f.env.tasks.Go(f.Timeouts.run)
+}
+
+// Wait returns when all goroutines have ended.
+func (f *Failover) Wait() { f.env.tasks.Wait() }

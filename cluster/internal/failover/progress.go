@@ -1,0 +1,120 @@
+package failover
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/health"
+	"namesrv/cluster/machine"
+	"namesrv/internal/fanout"
+	"namesrv/internal/wait"
+)
+
+const (
+	progressInterval = 2 * time.Second
+	slowCommit       = 500 * time.Millisecond // a leader that is faster stays
+	fasterBy         = 4                      // factor by which a successor must beat it
+	never            = time.Hour              // stands for the time of a commit that fails
+)
+
+// Progress replaces a leader that cannot commit. Heartbeats are small and need no disk, so Raft would keep such a leader
+// forever. When any voter has trouble, the voters hold a trial: each measures how long it would need to commit a large
+// entry. The leader hands over to one that is much faster, whatever the cause. Faults that affect all equally change nothing.
+type Progress struct {
+	*env
+	reconnected time.Time // start of the isolation in which run last closed the connections
+
+	mu     sync.Mutex           // guards the field below
+	narrow map[string]time.Time // when a link last lost a large request but not a small one, by node ID
+}
+
+// run runs at every member, because a trial also tells the doctor which links lose large packets.
+func (p *Progress) run() {
+	for wait.Sleep(p.ctx, progressInterval) {
+		switch term, leads := p.Raft.Term(), p.Raft.IsRaftLeader(); {
+		case leads && p.hasTrouble():
+			p.leaveIfSlow(term)
+		case !leads && p.Health.IsTroubled():
+			p.commitTime(p.ctx, 0)
+		}
+	}
+}
+
+// hasTrouble reports whether a trial is worth its cost.
+func (p *Progress) hasTrouble() bool {
+	voters, logged := p.Raft.Members().Voters(), p.Raft.LastIndex()
+	if len(voters) < 3 { // every commit needs all of them
+		return false
+	}
+	if p.ownWriteTime() >= slowCommit/2 {
+		return true
+	}
+	isSilentOrTroubled := func(st *clusterpb.StatusReply) bool { return st == nil || st.Troubled }
+	if slices.ContainsFunc(p.Statuses.OfAll(p.ctx, voters), isSilentOrTroubled) {
+		return true
+	}
+	isPending := func() bool { return p.Raft.CommitIndex() < logged }
+	return isPending() && wait.Sleep(p.ctx, slowCommit) && isPending()
+}
+
+// ownWriteTime ignores old writes, because all disks may have recovered since.
+func (p *Progress) ownWriteTime() time.Duration {
+	if writes := p.Disk.WriteTimes(); writes.Age <= progressInterval+health.ProbeInterval {
+		return writes.Usual
+	}
+	return 0
+}
+
+// leaveIfSlow hands over the leadership without Raft's transfer, whose steps would each wait for a commit.
+func (p *Progress) leaveIfSlow(term uint64) {
+	own := p.commitTime(p.ctx, p.ownWriteTime())
+	if own < slowCommit {
+		return
+	}
+	p.ProbeRead()
+	next, best := p.fasterVoter(own)
+	// A slow leader notices late that it has been replaced.
+	if best != nil && p.Raft.Term() == term && best.Term == term {
+		p.Log.Warn("handing over the leadership, because this peer commits much more slowly than another one could",
+			"to", machine.NodeOf(next.ID), "commit", describeCommit(own))
+		if err := p.Elections.RequestElection(next); err != nil {
+			p.Log.Warn("no other voter takes over the leadership", "error", err)
+		}
+	} else if own == never {
+		p.reconnectOnce()
+	}
+}
+
+// fasterVoter returns the voter with the longest log among those that could commit much faster. best is nil if there is none.
+func (p *Progress) fasterVoter(own time.Duration) (next raft.Server, best *clusterpb.StatusReply) {
+	others := p.otherVoters()
+	for i, st := range fanout.Map(others, p.requestTrial) {
+		isFaster := st != nil && time.Duration(st.CommitNanos) < own/fasterBy
+		if isFaster && st.LastIndex > best.GetLastIndex() {
+			next, best = others[i], st
+		}
+	}
+	return next, best
+}
+
+// reconnectOnce closes the Raft connections of a leader that has been alone for a while. Only the old connections that
+// carry its heartbeats may still work, for example if a TLS handshake is too large for the link.
+func (p *Progress) reconnectOnce() {
+	alone := p.Health.Alone()
+	isLasting := alone != nil && time.Since(alone.Since) > p.Limits.Alone+progressInterval
+	if isLasting && !alone.Since.Equal(p.reconnected) {
+		p.reconnected = alone.Since
+		p.Network.CloseRaft()
+	}
+}
+
+func describeCommit(d time.Duration) string {
+	if d == never {
+		return "fails"
+	}
+	return d.Round(time.Millisecond).String()
+}
