@@ -4,6 +4,9 @@ import (
 	"context"
 	"time"
 
+	"namesrv/cluster/internal/members"
+	"namesrv/internal/membership"
+
 	"github.com/hashicorp/raft"
 )
 
@@ -111,3 +114,44 @@ func (n *Node) WriteTime() time.Duration { return n.disk.WriteTimes().Usual }
 
 // NarrowLinks returns the sorted node IDs of the voters to which small requests have lately passed, but large ones have not.
 func (n *Node) NarrowLinks() (nodes []string) { return n.failover.Progress.NarrowLinks() }
+
+// Join makes a new peer a member, or gives a member a new address. It returns when the peer is a member.
+// Unless it is a replica, the peer gets its vote later, when it has caught up with the leader. [Node.Members] shows
+// whether it has a vote. Join never changes the role of a member.
+func (n *Node) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
+	return n.members.Change(ctx, members.Request{Join: &req})
+}
+
+// Remove removes a member from the cluster. The given ID is the name that the operator gave the member (its node ID),
+// or its ID in the Raft configuration (its member ID). Unless force is set, Remove refuses to remove a voter if a
+// majority of the remaining voters cannot be reached. It never removes the last voter. If the leader itself is to be
+// removed, it first hands over its leadership.
+func (n *Node) Remove(ctx context.Context, id string, force bool) (membership.Change, error) {
+	return n.members.Change(ctx, members.Request{Remove: id, Force: force})
+}
+
+// Transfer hands over the leadership to a voter. The given ID is the name that the operator gave the voter (its node
+// ID), or its ID in the Raft configuration (its member ID). If the ID is empty, the voter with the longest log becomes
+// the leader.
+func (n *Node) Transfer(ctx context.Context, id string) (membership.Change, error) {
+	return n.members.Change(ctx, members.Request{Transfer: &id})
+}
+
+// Promote gives a replica a vote. The given ID is its node ID or its member ID. Promote refuses a member that does not
+// answer or has not caught up, because the majority may need it from then on. The result has a warning for each
+// voter that cannot be reached.
+func (n *Node) Promote(ctx context.Context, id string) (membership.Change, error) {
+	return n.members.Change(ctx, members.Request{Promote: id})
+}
+
+// Demote makes a member a replica. The given ID is its node ID or its member ID. Demote refuses if a majority of the
+// remaining voters cannot be reached. If the leader itself is to become a replica, it first hands over its leadership.
+func (n *Node) Demote(ctx context.Context, id string) (membership.Change, error) {
+	return n.members.Change(ctx, members.Request{Demote: id})
+}
+
+// IsReplica reports whether this peer is a replica, as far as it has applied the log.
+func (n *Node) IsReplica() bool { return n.machine.Now().Replicas().Has(n.MemberID()) }
+
+// ReplicaIDs returns the member IDs of the replicas, as far as this peer has applied the log.
+func (n *Node) ReplicaIDs() []string { return n.machine.Now().Replicas().IDs() }

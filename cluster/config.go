@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"crypto/tls"
-	"fmt"
 	"math"
 	"net"
 	"slices"
@@ -15,7 +14,6 @@ import (
 
 	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/machine"
-	"namesrv/internal/hostport"
 	"namesrv/internal/membership"
 	"namesrv/internal/system"
 )
@@ -127,18 +125,6 @@ func (c *Config) notStartedError() error {
 	}
 	const text = "this peer waits to join a cluster"
 	return &Error{Kind: ErrNoLeader, Reason: NotAdmitted, Node: c.NodeID, Address: c.Advertise, Text: text}
-}
-
-// checkAddress returns an error with the reason [BadAddress] if other peers cannot use the address.
-func checkAddress(addr string) error {
-	a, err := hostport.Parse(addr)
-	if err == nil {
-		err = a.CheckReachable()
-	}
-	if err != nil {
-		return &Error{Reason: BadAddress, Address: addr, Text: fmt.Sprintf("peer address: %v", err)}
-	}
-	return nil
 }
 
 // founders returns the sorted addresses of all peers that form a new cluster together.

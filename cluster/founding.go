@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"google.golang.org/protobuf/proto"
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
@@ -259,4 +260,22 @@ func (n *Node) serveIntroduce() peer.Response {
 		Join: n.cfg.founders(), Settings: n.cfg.BootstrapSettings,
 		MemberSince: id.Since, Members: n.MemberIDs(), KnownLevel: n.cfg.Machine.Knows(),
 	})
+}
+
+// serveAdmit makes this peer a member of the cluster that the request names. It changes nothing if this
+// peer is a member of that cluster already.
+func (n *Node) serveAdmit(req peer.Request) peer.Response {
+	var in clusterpb.Admit
+	if err := proto.Unmarshal(req.Payload, &in); err != nil || in.Cluster == "" {
+		return rpc.Failure(fmt.Errorf("no cluster was named (%v)", err), peer.StatusError)
+	}
+	if err := n.enterCluster(&in); err != nil {
+		n.stopper.Fail(err)
+		return rpc.Failure(err, peer.StatusError)
+	}
+	if own := n.dir.Identity().UUID; own != in.Cluster {
+		return rpc.Failure(fmt.Errorf("this peer belongs to cluster %s", own), peer.StatusError)
+	}
+	n.log.Info("admitted", "cluster", in.Cluster)
+	return peer.Response{}
 }

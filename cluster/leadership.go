@@ -67,7 +67,7 @@ func (n *Node) lead(ctx context.Context, previous <-chan struct{}) {
 	defer background.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	background.Go(func() { n.promoteNewMembers(ctx) })
+	background.Go(func() { n.members.Run(ctx) })
 	background.Go(func() { n.raiseLevel(ctx, term) })
 	n.cfg.Lead(ctx, Leadership{Node: n, Term: term})
 }

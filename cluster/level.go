@@ -54,8 +54,8 @@ func (f *featureLevels) knownBy(id raft.ServerID) uint32 {
 // isOlder reports whether a member knows a lower feature level than this binary.
 func (f *featureLevels) isOlder(id raft.ServerID) bool { return f.knownBy(id) < f.own }
 
-// commonTo returns the highest feature level that the binaries of all the given members support.
-func (f *featureLevels) commonTo(all machine.Members) uint32 {
+// CommonTo returns the highest feature level that the binaries of all the given members support.
+func (f *featureLevels) CommonTo(all machine.Members) uint32 {
 	lowest := f.own
 	for _, s := range all {
 		lowest = min(lowest, f.knownBy(s.ID))
@@ -63,9 +63,9 @@ func (f *featureLevels) commonTo(all machine.Members) uint32 {
 	return lowest
 }
 
-// check returns [ErrTooNew] if a log entry needs a higher feature level than the cluster has, because some members may
+// Check returns [ErrTooNew] if a log entry needs a higher feature level than the cluster has, because some members may
 // be unable to apply it.
-func (f *featureLevels) check(needs uint32, all machine.Members) error {
+func (f *featureLevels) Check(needs uint32, all machine.Members) error {
 	level := f.clusterLevel()
 	if needs <= level {
 		return nil
@@ -108,7 +108,7 @@ func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
 // the cluster.
 func (n *Node) raiseLevel(ctx context.Context, term uint64) {
 	for {
-		to := n.levels.commonTo(n.state.Members())
+		to := n.levels.CommonTo(n.state.Members())
 		if to > n.levels.clusterLevel() {
 			e, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_LEVEL, Term: term}, &clusterpb.Level{Level: to})
 			if err == nil {

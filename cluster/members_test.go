@@ -267,8 +267,6 @@ func TestLoneServerGrows(t *testing.T) {
 		t.Errorf("%+v", res)
 	}
 	wantVoters(t, n1, n1, n2)
-	a := admission{node: n1.Node, conf: n1.Node.machine.Now().Conf, req: membership.JoinRequest{ID: "n3", Address: "192.0.2.1:9875"}}
-	wantRefused(t, a.checkLoopback(), string(LoopbackAddress))
 }
 
 func TestTwoAdminsAtOnce(t *testing.T) {
@@ -340,15 +338,4 @@ func TestTransfer(t *testing.T) {
 	alone := single(t)
 	_, err = alone.Transfer(ctx, "")
 	wantRefused(t, err, "no other voter")
-}
-
-// TestJoinWaitsForTheNewAddressOfTheLeader covers a server that was restarted with a public address just before the join.
-func TestJoinWaitsForTheNewAddressOfTheLeader(t *testing.T) {
-	t.Parallel()
-	cfg, tn := testConfig(t, "n1", listen(t))
-	cfg.Single, cfg.Advertise = true, "192.0.2.1:9875"
-	n1 := open(t, cfg, tn)
-	a := admission{node: n1.Node, req: membership.JoinRequest{ID: "n2", Address: "192.0.2.2:9875"}}
-	a.conf.Members = append(a.conf.Members, raft.Server{ID: raft.ServerID(n1.MemberID()), Address: "127.0.0.1:9875"})
-	wantRefused(t, a.checkLoopback(), string(MembersChanged)) // Join repeats the request after this refusal
 }

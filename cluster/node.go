@@ -15,6 +15,7 @@ import (
 	"namesrv/cluster/internal/checksum"
 	"namesrv/cluster/internal/failover"
 	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/members"
 	"namesrv/cluster/internal/messages"
 	"namesrv/cluster/internal/reads"
 	"namesrv/cluster/internal/rpc"
@@ -62,6 +63,7 @@ type Node struct {
 	links     *messages.Links
 	checksums *checksum.Verifier
 	failover  *failover.Failover
+	members   *members.Manager
 
 	levels   *featureLevels
 	leases   lease.Grantor
@@ -133,7 +135,7 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 	})
 	n.writes = writes.New(n.ctx, writes.Config{
 		Self: id.MemberID, Clock: n.clock, Raft: n.state, Machine: n.machine, Peers: n.peers, Health: n.health, Disk: n.disk,
-		Leases: &n.leases, Metrics: n.metrics, Log: n.log, Needs: cfg.Machine.Needs, CheckLevel: n.levels.check,
+		Leases: &n.leases, Metrics: n.metrics, Log: n.log, Needs: cfg.Machine.Needs, CheckLevel: n.levels.Check,
 	})
 	if !n.wasMember {
 		n.writes.Enable()
@@ -151,6 +153,11 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 		Peers: n.peers, Network: n.network, Statuses: n.statuses, Health: n.health, Disk: n.disk, Log: n.log,
 		Commit: n.writes.Commit, ProbeRead: n.reads.Probe, IsOlder: n.levels.isOlder,
 	})
+	n.members = &members.Manager{
+		Self: id.MemberID, Advertise: cfg.Advertise, Limits: n.limits, Raft: n.state, Writer: n.writes, Peers: n.peers,
+		Statuses: n.statuses, Leadership: n.failover.Transfer, Levels: n.levels, Health: n.health, Log: n.log,
+		State: n.machine.Now, Identity: dir.Identity, ReadIndex: n.reads.ReadIndex, NewAddress: n.network.NewAddress,
+	}
 	n.wg.Go(func() { n.health.Run(n.reads.CatchUp) })
 	return n
 }

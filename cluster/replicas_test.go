@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/members"
+	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
 )
 
@@ -14,14 +17,14 @@ func upgradeAll(t *testing.T, nodes []*testNode) {
 	t.Helper()
 	for i := range nodes {
 		nodes[i].Close()
-		nodes[i] = reopenKnowing(t, nodes[i], replicaLevel)
+		nodes[i] = reopenKnowing(t, nodes[i], members.ReplicaLevel)
 	}
 }
 
 func newReplicaPeer(t *testing.T, id string) (*testNode, membership.JoinRequest) {
 	t.Helper()
 	cfg, tn := testConfig(t, id, listen(t))
-	tn.machine.Level = replicaLevel
+	tn.machine.Level = members.ReplicaLevel
 	return open(t, cfg, tn), membership.JoinRequest{ID: id, Address: cfg.Advertise, Replica: true}
 }
 
@@ -81,7 +84,7 @@ func TestLifeOfAReplica(t *testing.T) {
 	if next.Status().replicaLag == 0 {
 		t.Error("a stopped replica has no lag")
 	}
-	r1 = reopenKnowing(t, r1, replicaLevel)
+	r1 = reopenKnowing(t, r1, members.ReplicaLevel)
 	// When a later member has got its vote, the leader has had the time to give one to the replicas, too.
 	n4, request := newReplicaPeer(t, "n4")
 	join(t, rest[0], n4, false)
@@ -109,12 +112,16 @@ func TestRoleOfAFailedJoin(t *testing.T) {
 	t.Parallel()
 	nodes := []*testNode{single(t)}
 	upgradeAll(t, nodes)
-	awaitLevel(t, replicaLevel, nodes...)
+	awaitLevel(t, members.ReplicaLevel, nodes...)
 	leader, _ := leaderOf(t, nodes...)
 	_, err := leader.Demote(soon(t), leader.cfg.NodeID)
 	wantRefused(t, err, "last voter")
 	n2, _ := newReplicaPeer(t, "n2")
-	if err := leader.logRole(soon(t), n2.MemberID(), true); err != nil {
+	role, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_ROLE}, &clusterpb.Role{Member: n2.MemberID(), Replica: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := leader.writes.Commit(soon(t), role); err != nil {
 		t.Fatal(err)
 	}
 	join(t, leader, n2, false)

@@ -72,7 +72,7 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	case peer.KindRefused:
 		return n.failover.Crashes.ServeRefused(ctx, req)
 	case peer.KindChange:
-		return n.serveChange(ctx, req)
+		return n.members.Serve(ctx, req)
 	case peer.KindConnect:
 		return n.failover.Transfer.ServeConnect(ctx)
 	case peer.KindChecksum:

@@ -1,0 +1,191 @@
+package members
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/writes"
+	"namesrv/cluster/machine"
+	"namesrv/cluster/peer"
+	"namesrv/internal/hostport"
+	"namesrv/internal/membership"
+)
+
+// admission is one attempt to make a peer a member, or to give a member a new address.
+type admission struct {
+	m    *Manager
+	req  membership.JoinRequest
+	peer *clusterpb.Introduction
+	conf machine.Configuration // against which the request is checked
+}
+
+// join adds a peer without a vote, or updates the address of a member. See [Manager.Run] for how it gets its vote.
+func (m *Manager) join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
+	a := &admission{m: m, req: req, conf: m.State().Conf}
+	if err := a.introduce(ctx); err != nil {
+		return membership.Change{}, err
+	}
+	s, isMember := a.conf.Members.Find(a.peer.Member)
+	if !isMember {
+		return a.admit(ctx)
+	}
+	res := membership.Change{Member: a.peer.Member, ID: req.ID, Outcome: membership.OutcomeMember, Replica: m.State().IsReplica(s)}
+	if req.Replica && !res.Replica {
+		return res, errs.Refusal("", "%s is a member already, and no replica: demote it", req.ID)
+	}
+	if string(s.Address) == req.Address {
+		return res, nil
+	}
+	res.Outcome = membership.OutcomeMoved
+	return res, a.changeAddress(ctx, s)
+}
+
+func (a *admission) refuse(reason errs.Reason, format string, args ...any) error {
+	return errs.Peer{Node: a.req.ID, Address: a.req.Address}.Refusal(reason, format, args...)
+}
+
+// introduce asks the new peer who it is, and checks whether it can be a member.
+func (a *admission) introduce(ctx context.Context) (err error) {
+	if addr, err := hostport.Parse(a.req.Address); err != nil || addr.CheckReachable() != nil {
+		return a.refuse(errs.BadAddress, "%q is no address of a peer", a.req.Address)
+	}
+	if a.peer, err = a.m.Peers.Introduce(ctx, a.req.Address); err != nil {
+		return a.refuse(reasonOf(err), "%v, asked by the leader, %s", err, machine.NodeOf(a.m.Self))
+	}
+	return a.checkPeer()
+}
+
+// reasonOf classifies a failed introduction.
+func reasonOf(err error) errs.Reason {
+	if problem, ok := errors.AsType[*errs.Error](err); ok {
+		return problem.Reason
+	}
+	if _, ok := errors.AsType[*peer.UntrustedError](err); ok {
+		return errs.OtherSecret
+	}
+	if peer.IsSilent(err) {
+		return errs.Unreachable
+	}
+	return errs.NotAPeer
+}
+
+// checkPeer returns an error if the introduction shows that the peer cannot be a member of this cluster.
+func (a *admission) checkPeer() error {
+	p := a.peer
+	refuse := func(reason errs.Reason, format string, args ...any) error {
+		return a.refuse(reason, "the peer at %s %s", a.req.Address, fmt.Sprintf(format, args...))
+	}
+	switch {
+	case p.Cluster != "" && p.Cluster != a.m.Identity().UUID:
+		return refuse(errs.OtherCluster, "belongs to another cluster, %s", p.Cluster)
+	case p.Node != a.req.ID:
+		return refuse(errs.OtherNode, "is node %s, not %s", p.Node, a.req.ID)
+	case p.Address != a.req.Address:
+		return refuse(errs.OtherAddress, "calls itself %s", p.Address)
+	}
+	if err := machine.CheckLevel(a.m.State().Level, p.KnownLevel); err != nil {
+		return refuse("", "has %v", err)
+	}
+	if p.MemberSince > 0 && !a.conf.Members.Has(p.Member) {
+		return refuse(errs.WasRemoved, "was removed from this cluster")
+	}
+	return nil
+}
+
+// changeAddress gives a member a new address.
+//
+// Raft v1.8.0 has a data race here: it logs the address of a member without taking the lock that guards it. In rare
+// cases, one log line can therefore show a mix of the old and the new address. The race has no other effect.
+func (a *admission) changeAddress(ctx context.Context, s raft.Server) error {
+	if err := a.checkAddressIsFree(); err != nil {
+		return err
+	}
+	if s.Suffrage == raft.Voter {
+		return a.commit(ctx, raft.AddVoter)
+	}
+	return a.commit(ctx, raft.AddNonvoter)
+}
+
+func (a *admission) commit(ctx context.Context, command raft.ConfigurationChangeCommand) error {
+	change := writes.Change{Command: command, ID: raft.ServerID(a.peer.Member), Address: raft.ServerAddress(a.req.Address)}
+	return a.m.Writer.ChangeMembers(ctx, a.conf.Index, change)
+}
+
+// admit adds the peer without a vote. If it replaces a member with the same node ID, the old member is removed first: it
+// has usually lost its data and will never respond again, but would still count towards the quorum.
+func (a *admission) admit(ctx context.Context) (membership.Change, error) {
+	res := membership.Change{
+		Member: a.peer.Member, ID: a.req.ID, Outcome: membership.OutcomeAdded, Replica: a.req.Replica,
+		VotersBefore: len(a.conf.Members.Voters()),
+	}
+	old, replaces := a.conf.Members.First(hasNodeID(a.req.ID))
+	if replaces && !a.req.Replace {
+		return res, a.refuse(errs.NodeInUse, "node %s is a member with another data directory (%s)", a.req.ID, old.ID)
+	}
+	if err := a.checkAddressIsFree(); err != nil {
+		return res, err
+	}
+	if err := a.checkLoopback(); err != nil {
+		return res, err
+	}
+	if replaces {
+		if err := a.removeOld(ctx, old); err != nil {
+			return res, err
+		}
+	}
+	if res.VotersAfter = len(a.conf.Members.Voters()); !res.Replica {
+		res.VotersAfter++
+	}
+	if err := a.m.logRole(ctx, res.Member, res.Replica); err != nil {
+		return res, err
+	}
+	id := a.m.Identity()
+	if err := a.m.Peers.Admit(ctx, a.req.Address, &clusterpb.Admit{Cluster: id.UUID, Former: id.Former}); err != nil {
+		return res, err
+	}
+	a.m.Log.Info("admitting", "member", res.Member, "peer", a.req.Address, "replaces", old.ID, "replica", res.Replica)
+	return res, a.commit(ctx, raft.AddNonvoter)
+}
+
+func (a *admission) removeOld(ctx context.Context, old raft.Server) error {
+	if a.m.State().IsReplica(old) && !a.req.Replica {
+		return errs.Refusal("", "%s is a replica: replace it with a replica, and promote that if it is to vote", a.req.ID)
+	}
+	_, err := a.m.remove(ctx, string(old.ID), false)
+	a.conf = a.m.State().Conf
+	return err
+}
+
+// checkAddressIsFree refuses an address that belongs to a member with another node ID.
+func (a *admission) checkAddressIsFree() error {
+	if s, isTaken := a.conf.Members.WithAddress(a.req.Address); isTaken && machine.NodeOf(s.ID) != a.req.ID {
+		return peerOf(s).Refusal(errs.AddressInUse, "%s is the address of member %s", a.req.Address, s.ID)
+	}
+	return nil
+}
+
+// checkLoopback refuses a peer on another machine if a member has a loopback address, because the new peer could not
+// reach that member. The first member can have such an address if it was started without other peers.
+func (a *admission) checkLoopback() error {
+	s, found := a.conf.Members.First(func(s raft.Server) bool { return isLoopback(string(s.Address)) })
+	if !found || isLoopback(a.req.Address) {
+		return nil
+	}
+	node := machine.NodeOf(s.ID)
+	if string(s.ID) == a.m.Self && !isLoopback(a.m.Advertise) {
+		// The leader has just restarted with a new address and is about to store it. Manager.Change retries.
+		return errs.Refusal(errs.MembersChanged, "member %s has not yet stored its new address, %s", node, a.m.Advertise)
+	}
+	const format = "member %s is known as %s, where another machine cannot reach it"
+	return peerOf(s).Refusal(errs.LoopbackAddress, format, node, s.Address)
+}
+
+func isLoopback(address string) bool {
+	a, err := hostport.Parse(address)
+	return err == nil && a.Loopback()
+}

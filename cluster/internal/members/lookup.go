@@ -1,0 +1,54 @@
+package members
+
+import (
+	"context"
+	"strings"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/machine"
+	"namesrv/internal/membership"
+)
+
+// find finds a member by its member ID or its node ID. It fails if several members have that node ID.
+func find(all machine.Members, id string) (raft.Server, error) {
+	if s, ok := all.Find(id); ok {
+		return s, nil
+	}
+	switch found := all.Only(hasNodeID(id)); len(found) {
+	case 1:
+		return found[0], nil
+	case 0:
+		var nodes []string
+		for _, s := range all {
+			nodes = append(nodes, machine.NodeOf(s.ID))
+		}
+		return raft.Server{}, errs.Refusal("", "no member is called %q: there are %s", id, strings.Join(nodes, ", "))
+	default:
+		ids := strings.Join(found.IDs(), ", ")
+		return raft.Server{}, errs.Refusal("", "%q is the node ID of several members: name one of %s", id, ids)
+	}
+}
+
+func hasNodeID(id string) func(raft.Server) bool {
+	return func(s raft.Server) bool { return machine.NodeOf(s.ID) == id }
+}
+
+func peerOf(s raft.Server) errs.Peer {
+	return errs.Peer{Node: machine.NodeOf(s.ID), Address: string(s.Address)}
+}
+
+func changeOf(s raft.Server, outcome string) membership.Change {
+	return membership.Change{Member: string(s.ID), ID: machine.NodeOf(s.ID), Outcome: outcome}
+}
+
+// unreachable returns those of the given members that do not respond now.
+func (m *Manager) unreachable(ctx context.Context, all machine.Members) (down machine.Members) {
+	for i, status := range m.Statuses.OfAll(ctx, all) {
+		if status == nil {
+			down = append(down, all[i])
+		}
+	}
+	return down
+}

@@ -1,0 +1,199 @@
+package members
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/disk"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/rpc"
+	"namesrv/cluster/internal/timing"
+	"namesrv/cluster/internal/writes"
+	"namesrv/cluster/machine"
+	"namesrv/cluster/peer"
+	"namesrv/internal/membership"
+	"namesrv/internal/wait"
+)
+
+const retryDelay = 250 * time.Millisecond
+
+// Raft is this member's Raft instance.
+type Raft interface {
+	IsLeader() bool
+	CommitIndex() uint64
+	Members() machine.Members
+}
+
+// Writer commits log entries as the leader.
+type Writer interface {
+	Commit(ctx context.Context, e machine.Entry) (index uint64, res []byte, err error)
+	ChangeMembers(ctx context.Context, prev uint64, change writes.Change) error
+}
+
+// Peers sends requests to other peers.
+type Peers interface {
+	CallLeader(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error)
+	Introduce(ctx context.Context, addr string) (*clusterpb.Introduction, error)
+	Admit(ctx context.Context, addr string, cluster *clusterpb.Admit) error
+}
+
+// Statuses gets the status of members.
+type Statuses interface {
+	Of(ctx context.Context, s raft.Server, atLeast uint64) (*clusterpb.StatusReply, error)
+	OfAll(ctx context.Context, all machine.Members) []*clusterpb.StatusReply
+}
+
+// Leadership transfers the leadership.
+type Leadership interface {
+	Successor(ctx context.Context) (raft.Server, error)
+	To(ctx context.Context, target raft.Server) error
+	ToBest(ctx context.Context) error
+}
+
+// Levels knows the feature levels of the members' binaries.
+type Levels interface {
+	CommonTo(all machine.Members) uint32
+	Check(needs uint32, all machine.Members) error
+}
+
+// Manager changes the membership. It has no state of its own: the membership is in the Raft log.
+type Manager struct {
+	Self       string // member ID
+	Advertise  string
+	Limits     timing.Limits
+	Raft       Raft
+	Writer     Writer
+	Peers      Peers
+	Statuses   Statuses
+	Leadership Leadership
+	Levels     Levels
+	Health     *health.Monitor
+	Log        hclog.Logger
+
+	State      func() machine.State
+	Identity   func() disk.Identity
+	ReadIndex  func(ctx context.Context, renew ...string) (bool, error)
+	NewAddress func(member, configured string) (addr string, hasMoved bool)
+}
+
+// Request asks the leader to change the members or to transfer the leadership. Exactly one of Join, Remove, Promote, Demote
+// and Transfer is set. Peers send it as JSON, so the field names are part of the protocol.
+type Request struct {
+	Join     *membership.JoinRequest
+	Remove   string  // node ID or member ID of the member to remove
+	Force    bool    // remove the member even if a majority of the remaining voters cannot be reached
+	Promote  string  // node ID or member ID of the member that is to get a vote
+	Demote   string  // node ID or member ID of the member that is to become a replica
+	Transfer *string // node ID or member ID of the next leader; "" for the voter with the longest log
+}
+
+func (r Request) concernsReplica() bool {
+	return r.Promote != "" || r.Demote != "" || r.Join != nil && r.Join.Replica
+}
+
+// Change has the leader carry out a request. It retries if the peer that it asked is not the leader, or if the members
+// changed while the leader was checking the request. In both cases, the first attempt has changed nothing.
+func (m *Manager) Change(ctx context.Context, req Request) (membership.Change, error) {
+	if req.concernsReplica() {
+		if err := m.awaitReplicaLevel(ctx); err != nil {
+			return membership.Change{}, err
+		}
+	}
+	for {
+		if m.Health.IsRemoved() {
+			return membership.Change{}, errs.ErrRemoved
+		}
+		res, err := m.changeOnce(ctx, req)
+		refused, isRefused := errors.AsType[*errs.Error](err)
+		if mayRetry := isRefused && refused.Reason == errs.MembersChanged || errors.Is(err, errs.ErrNoLeader); !mayRetry {
+			return res, err
+		}
+		if !wait.Sleep(ctx, retryDelay) || m.Health.IsAlone() {
+			return membership.Change{}, err
+		}
+	}
+}
+
+func (m *Manager) changeOnce(ctx context.Context, req Request) (res membership.Change, err error) {
+	if m.Raft.IsLeader() {
+		return m.changeAsLeader(ctx, req)
+	}
+	raw, err := json.Marshal(req)
+	if err != nil {
+		return membership.Change{}, err
+	}
+	r, err := m.Peers.CallLeader(ctx, peer.KindChange, raw)
+	if err == nil {
+		err = rpc.ErrorIn(r)
+	}
+	if err == nil {
+		err = json.Unmarshal(r.Payload, &res)
+	}
+	return res, err
+}
+
+// Serve carries out a request that another member has forwarded. It fails unless this member is the leader.
+func (m *Manager) Serve(ctx context.Context, req peer.Request) peer.Response {
+	var in Request
+	if err := json.Unmarshal(req.Payload, &in); err != nil {
+		return rpc.Failure(err, peer.StatusUnknown)
+	}
+	res, err := m.changeAsLeader(ctx, in)
+	if err != nil {
+		return rpc.Failure(err, peer.StatusUnknown)
+	}
+	raw, err := json.Marshal(res)
+	if err != nil {
+		return rpc.Failure(err, peer.StatusUnknown)
+	}
+	return peer.Response{Payload: raw}
+}
+
+func (m *Manager) changeAsLeader(ctx context.Context, req Request) (membership.Change, error) {
+	switch {
+	case !m.Raft.IsLeader():
+		return membership.Change{}, errs.ErrNoLeader
+	case req.Join != nil:
+		return m.join(ctx, *req.Join)
+	case req.Remove != "":
+		return m.remove(ctx, req.Remove, req.Force)
+	case req.Promote != "":
+		return m.promote(ctx, req.Promote)
+	case req.Demote != "":
+		return m.demote(ctx, req.Demote)
+	case req.Transfer != nil:
+		return m.transfer(ctx, *req.Transfer)
+	}
+	return membership.Change{}, errs.Refusal("", "the leader does not know this change: is it of an older version?")
+}
+
+// transfer makes the voter with the given ID the leader, or chooses one if the ID is empty.
+func (m *Manager) transfer(ctx context.Context, id string) (membership.Change, error) {
+	var target raft.Server
+	var err error
+	if id == "" {
+		target, err = m.Leadership.Successor(ctx)
+	} else {
+		target, err = find(m.State().Conf.Members, id)
+	}
+	if err != nil {
+		return membership.Change{}, err
+	}
+	res := changeOf(target, membership.OutcomeLeads)
+	switch {
+	case res.Member == m.Self:
+		return changeOf(target, membership.OutcomeLedBefore), nil
+	case m.State().IsReplica(target):
+		return res, peerOf(target).Refusal(errs.IsReplica, "%s is a replica", res.ID)
+	case target.Suffrage != raft.Voter:
+		return res, peerOf(target).Refusal(errs.NotVoter, "%s has no vote yet", res.ID)
+	}
+	return res, m.Leadership.To(ctx, target)
+}

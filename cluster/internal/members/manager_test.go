@@ -1,0 +1,111 @@
+package members
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/errs"
+	"namesrv/internal/membership"
+)
+
+func TestChangesKeepTheQuorum(t *testing.T) {
+	for _, tt := range []struct {
+		name, nodes, down string
+		req               Request
+		want              string
+	}{
+		{"remove a dead voter", "a b c", "c", Request{Remove: "c"}, "RemoveServer c-1"},
+		{"remove a live voter beside a dead one", "a b c", "c", Request{Remove: "b"}, "no majority"},
+		{"force that", "a b c", "c", Request{Remove: "b", Force: true}, "RemoveServer b-1"},
+		{"remove the leader", "a b c", "", Request{Remove: "a"}, "Transfer, no leader"},
+		{"remove the last voter", "a b?", "", Request{Remove: "a", Force: true}, "refused: a is the last voter"},
+		{"remove a stranger", "a b", "", Request{Remove: "x"}, `refused: no member is called "x": there are a, b`},
+		{"demote", "a b c", "", Request{Demote: "c"}, "KIND_ROLE, DemoteVoter c-1"},
+		{"demote beside a dead voter", "a b c", "c", Request{Demote: "b"}, "keeps role"},
+		{"promote", "a b c?", "", Request{Promote: "c"}, "AddVoter c-1"},
+		{"promote a dead member", "a b c?", "c", Request{Promote: "c"}, "stays replica"},
+		{"transfer to a newcomer", "a b?", "", Request{Transfer: new("b")}, "not a voter"},
+	} {
+		m, f := newCluster(t, tt.nodes)
+		f.down = strings.Fields(tt.down)
+		_, err := m.changeAsLeader(t.Context(), tt.req)
+		if got := f.outcome(err); !strings.HasPrefix(got, tt.want) {
+			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestJoin(t *testing.T) {
+	type request = membership.JoinRequest
+	type peer = clusterpb.Introduction
+	for _, tt := range []struct {
+		name string
+		req  request
+		peer *peer
+		want string
+	}{
+		{"a new peer", request{ID: "d", Address: "d:1"}, &peer{Member: "d-1"}, "Admit d:1, AddNonvoter d-1"},
+		{"a replica", request{ID: "d", Address: "d:1", Replica: true}, &peer{Member: "d-1"}, "KIND_ROLE, Admit d:1, AddNonvoter d-1"},
+		{"a member", request{ID: "c", Address: "c:1"}, &peer{Member: "c-1", MemberSince: 1}, ""},
+		{"a member has moved", request{ID: "c", Address: "c:2"}, &peer{Member: "c-1", MemberSince: 1}, "AddVoter c-1"},
+		{"a lost disk", request{ID: "c", Address: "c:1"}, &peer{Member: "c-2"}, "node in use"},
+		{"its replacement", request{ID: "c", Address: "c:1", Replace: true}, &peer{Member: "c-2"}, "RemoveServer c-1, Admit c:1, AddNonvoter c-2"},
+		{"a removed member", request{ID: "d", Address: "d:1"}, &peer{Member: "d-1", MemberSince: 1}, "was removed"},
+		{"another cluster", request{ID: "d", Address: "d:1"}, &peer{Member: "d-1", Cluster: "theirs"}, "other cluster"},
+		{"a member's address", request{ID: "d", Address: "c:1"}, &peer{Member: "d-1"}, "address in use"},
+		{"no port", request{ID: "d", Address: "d"}, &peer{Member: "d-1"}, "bad address"},
+	} {
+		m, f := newCluster(t, "a b c")
+		f.waiting = tt.peer
+		tt.peer.Node, tt.peer.Address, tt.peer.KnownLevel = tt.req.ID, tt.req.Address, ReplicaLevel
+		_, err := m.Change(t.Context(), Request{Join: &tt.req})
+		if got := f.outcome(err); got != tt.want {
+			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+// A leader that was restarted with a public address just before the join has not stored it yet. Change then retries.
+func TestJoinAtALeaderWithALoopbackAddress(t *testing.T) {
+	for advertise, want := range map[string]errs.Reason{"127.0.0.1:1": errs.LoopbackAddress, "a:1": errs.MembersChanged} {
+		m, f := newCluster(t, "a")
+		f.configure([]raft.Server{{ID: "a-1", Address: "127.0.0.1:1"}})
+		m.Advertise = advertise
+		f.waiting = &clusterpb.Introduction{Member: "b-1", Node: "b", Address: "b:1", KnownLevel: ReplicaLevel}
+		_, err := m.join(t.Context(), membership.JoinRequest{ID: "b", Address: "b:1"})
+		if got := f.outcome(err); got != string(want) {
+			t.Errorf("advertising %s: got %q, want %q", advertise, got, want)
+		}
+	}
+}
+
+func TestNewcomersGetTheirVote(t *testing.T) {
+	for _, tt := range []struct {
+		name, nodes, down, replica string
+		within                     time.Duration
+		want                       string
+	}{
+		{"after two seconds", "a b?", "", "", 3 * time.Second, "AddVoter b-1"},
+		{"not earlier", "a b?", "", "", 1900 * time.Millisecond, ""},
+		{"not while it is down", "a b?", "b", "", time.Minute, ""},
+		{"never a replica", "a b?", "", "b-1", time.Minute, "KIND_ROLE"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m, f := newCluster(t, tt.nodes)
+			f.down = strings.Fields(tt.down)
+			err := m.logRole(t.Context(), tt.replica, tt.replica != "")
+			ctx, cancel := context.WithTimeout(t.Context(), tt.within)
+			defer cancel()
+			m.Run(ctx)
+			if got := f.outcome(err); got != tt.want {
+				t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+			}
+		})
+	}
+}

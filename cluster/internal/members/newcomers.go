@@ -1,0 +1,76 @@
+package members
+
+import (
+	"context"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/machine"
+	"namesrv/internal/membership"
+	"namesrv/internal/wait"
+)
+
+const (
+	checkInterval   = 250 * time.Millisecond
+	checksUntilVote = 8                // consecutive checks in which a newcomer must have caught up
+	changeTimeout   = 10 * time.Second // for a change that the leader makes by itself
+)
+
+// Run does the leader's own membership changes until ctx ends. It gives a vote to each newcomer that has kept up with the
+// log for two seconds, but never to a replica, and stores the new addresses of members that have moved.
+func (m *Manager) Run(ctx context.Context) {
+	passed := make(map[raft.ServerID]int) // consecutive checks in which a member had caught up
+	for wait.Sleep(ctx, checkInterval) {
+		state := m.State()
+		m.storeNewAddress(ctx, state.Conf)
+		for _, s := range state.Conf.Members {
+			isNewcomer := s.Suffrage != raft.Voter && !state.IsReplica(s)
+			if !isNewcomer || !m.hasCaughtUp(ctx, s) {
+				delete(passed, s.ID)
+				continue
+			}
+			if passed[s.ID]++; passed[s.ID] >= checksUntilVote {
+				m.giveVote(ctx, state.Conf, s)
+			}
+		}
+	}
+}
+
+// hasCaughtUp reports whether a member applies the newest committed log entry in time.
+func (m *Manager) hasCaughtUp(ctx context.Context, s raft.Server) bool {
+	index := m.Raft.CommitIndex()
+	ctx, cancel := context.WithTimeout(ctx, m.Limits.CatchUp)
+	defer cancel()
+	status, err := m.Statuses.Of(ctx, s, index)
+	return err == nil && status.Applied >= index
+}
+
+func (m *Manager) giveVote(ctx context.Context, conf machine.Configuration, s raft.Server) {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	if err := m.Writer.ChangeMembers(ctx, conf.Index, addVoter(s)); err != nil {
+		m.Log.Warn("give a newcomer its vote", "member", s.ID, "error", err)
+		return
+	}
+	m.Log.Info("give a newcomer its vote", "member", s.ID, "peer", s.Address)
+}
+
+// storeNewAddress updates the Raft configuration for at most one member that has moved, because that outdates conf.
+func (m *Manager) storeNewAddress(ctx context.Context, conf machine.Configuration) {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	for _, s := range conf.Members {
+		addr, hasMoved := m.NewAddress(string(s.ID), string(s.Address))
+		if _, isTaken := conf.Members.WithAddress(addr); !hasMoved || isTaken {
+			continue // the member that had the address must get its own new one first
+		}
+		if _, err := m.join(ctx, membership.JoinRequest{ID: machine.NodeOf(s.ID), Address: addr}); err != nil {
+			m.Log.Warn("the configuration keeps the old address of a member",
+				"member", s.ID, "peer", addr, "configured", s.Address, "error", err)
+			continue
+		}
+		m.Log.Info("the configuration has the new address of a member", "member", s.ID, "peer", addr, "before", s.Address)
+		return
+	}
+}

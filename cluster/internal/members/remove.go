@@ -1,0 +1,50 @@
+package members
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/writes"
+	"namesrv/internal/membership"
+)
+
+const tooFewWithout = "without %s there are %d voters, of which %d must be reachable and only %d are"
+
+func (m *Manager) remove(ctx context.Context, id string, force bool) (membership.Change, error) {
+	conf := m.State().Conf
+	target, err := find(conf.Members, id)
+	if err != nil {
+		return membership.Change{}, err
+	}
+	res := changeOf(target, membership.OutcomeRemoved)
+	voters := conf.Members.Voters()
+	left := voters.Without(res.Member)
+	if len(left) == 0 && len(conf.Members) > 1 {
+		return membership.Change{}, errs.Refusal("", "%s is the last voter", res.ID)
+	}
+	if len(left) == 0 {
+		return membership.Change{}, errs.Refusal("", "%s is the last peer: to end the cluster, stop it", res.ID)
+	}
+	res.VotersBefore, res.VotersAfter, res.Reachable = len(voters), len(left), len(left)-len(m.unreachable(ctx, left))
+	if losesQuorum := target.Suffrage == raft.Voter && res.Reachable < left.Majority(); losesQuorum && !force {
+		err := peerOf(target).Refusal(errs.NoMajority, tooFewWithout, res.ID, len(left), left.Majority(), res.Reachable)
+		return membership.Change{}, err
+	}
+	if res.Member == m.Self {
+		return membership.Change{}, m.stepDown(ctx)
+	}
+	m.Log.Info("removing a member", "member", res.Member, "voters", len(left), "force", force)
+	return res, m.Writer.ChangeMembers(ctx, conf.Index, writes.Change{Command: raft.RemoveServer, ID: target.ID})
+}
+
+// stepDown transfers the leadership, so that the next leader can remove or demote this member. After a transfer, it
+// returns [errs.ErrNoLeader], so that the caller sends its request to that leader.
+func (m *Manager) stepDown(ctx context.Context) error {
+	if err := m.Leadership.ToBest(ctx); err != nil {
+		return errs.Refusal("", "the leader could not hand over: %v", err)
+	}
+	return fmt.Errorf("%w: the leader has handed over, and the next one can make the change", errs.ErrNoLeader)
+}

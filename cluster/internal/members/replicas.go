@@ -1,0 +1,120 @@
+package members
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/writes"
+	"namesrv/cluster/machine"
+	"namesrv/internal/membership"
+	"namesrv/internal/wait"
+)
+
+// ReplicaLevel is the feature level from which a cluster can have replicas.
+const ReplicaLevel = 3
+
+// awaitReplicaLevel runs at the peer that gets a request, because an older leader would ignore the role in a request to
+// join, and make the peer a voter.
+func (m *Manager) awaitReplicaLevel(ctx context.Context) error {
+	for m.State().Level < ReplicaLevel {
+		if _, err := m.ReadIndex(ctx); err != nil {
+			return err
+		}
+		all := m.Raft.Members()
+		m.Statuses.OfAll(ctx, all) // connects to all members, because only a handshake says which level they know
+		if isAboutToRise := m.Levels.CommonTo(all) >= ReplicaLevel; isAboutToRise && wait.Sleep(ctx, retryDelay) {
+			continue
+		}
+		if err := m.Levels.Check(ReplicaLevel, all); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// promote gives a member its vote. The new Raft configuration also ends its role as a replica.
+func (m *Manager) promote(ctx context.Context, id string) (membership.Change, error) {
+	conf := m.State().Conf
+	target, err := find(conf.Members, id)
+	if err != nil {
+		return membership.Change{}, err
+	}
+	res := changeOf(target, membership.OutcomeVoterBefore)
+	if target.Suffrage == raft.Voter {
+		return res, nil
+	}
+	if _, err := m.Statuses.Of(ctx, target, m.Raft.CommitIndex()); err != nil {
+		return res, peerOf(target).Refusal(errs.StaysReplica, "%s gets no vote: %v", res.ID, errs.ErrNotCaughtUp)
+	}
+	voters, after := conf.Members.Voters(), append(conf.Members.Voters(), target)
+	down := m.unreachable(ctx, voters)
+	res.Outcome = membership.OutcomePromoted
+	res.VotersBefore, res.VotersAfter, res.Reachable = len(voters), len(after), len(after)-len(down)
+	for _, s := range down {
+		res.Warnings = append(res.Warnings, fmt.Sprintf("Voter %s cannot be reached, and misses this change. "+
+			"It still counts for the majority: start it, or remove it.", machine.NodeOf(s.ID)))
+	}
+	if res.Reachable < after.Majority() {
+		const tooFewWith = "with %s there are %d voters, of which %d must be reachable and only %d are"
+		return res, peerOf(target).Refusal(errs.KeepsRole, tooFewWith, res.ID, len(after), after.Majority(), res.Reachable)
+	}
+	m.Log.Info("making a member a voter", "member", res.Member, "voters", res.VotersAfter)
+	return res, m.Writer.ChangeMembers(ctx, conf.Index, addVoter(target))
+}
+
+func addVoter(s raft.Server) writes.Change {
+	return writes.Change{Command: raft.AddVoter, ID: s.ID, Address: s.Address}
+}
+
+// demote makes a member a replica.
+func (m *Manager) demote(ctx context.Context, id string) (membership.Change, error) {
+	state := m.State()
+	target, err := find(state.Conf.Members, id)
+	if err != nil {
+		return membership.Change{}, err
+	}
+	res := changeOf(target, membership.OutcomeReplicaBefore)
+	if state.IsReplica(target) {
+		return res, nil
+	}
+	voters := state.Conf.Members.Voters()
+	left := voters.Without(res.Member)
+	if len(left) == 0 {
+		return res, errs.Refusal("", "%s is the last voter", res.ID)
+	}
+	res.Outcome = membership.OutcomeDemoted
+	res.VotersBefore, res.VotersAfter, res.Reachable = len(voters), len(left), len(left)-len(m.unreachable(ctx, left))
+	if res.Reachable < left.Majority() {
+		return res, peerOf(target).Refusal(errs.KeepsRole, tooFewWithout, res.ID, len(left), left.Majority(), res.Reachable)
+	}
+	if res.Member == m.Self {
+		return res, m.stepDown(ctx)
+	}
+	m.Log.Info("making a member a replica", "member", res.Member, "voters", res.VotersAfter)
+	if err := m.logRole(ctx, res.Member, true); err != nil {
+		return res, err
+	}
+	// A newcomer without a vote gets a new configuration too, so that a promotion that has just begun fails.
+	return res, m.Writer.ChangeMembers(ctx, state.Conf.Index, writes.Change{Command: raft.DemoteVoter, ID: target.ID})
+}
+
+// logRole logs whether a peer is a replica as soon as it is a member without a vote. The caller must have read the Raft
+// configuration before, and change it next: any other change would delete the role.
+func (m *Manager) logRole(ctx context.Context, member string, isReplica bool) error {
+	if m.State().HasReplicaRole(member) == isReplica {
+		return nil
+	}
+	if err := m.Levels.Check(ReplicaLevel, m.Raft.Members()); err != nil {
+		return err
+	}
+	role := &clusterpb.Role{Member: member, Replica: isReplica}
+	e, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_ROLE}, role)
+	if err == nil {
+		_, _, err = m.Writer.Commit(ctx, e)
+	}
+	return err
+}
