@@ -155,3 +155,36 @@ func (n *Node) IsReplica() bool { return n.machine.Now().Replicas().Has(n.Member
 
 // ReplicaIDs returns the member IDs of the replicas, as far as this peer has applied the log.
 func (n *Node) ReplicaIDs() []string { return n.machine.Now().Replicas().IDs() }
+
+// Formed waits until this peer belongs to a cluster and has applied the first command of this cluster.
+func (n *Node) Formed(ctx context.Context) error {
+	for {
+		s, changed := n.machine.CurrentState()
+		if s.Cluster != "" {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-n.ctx.Done():
+			return ErrStopped
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// IsAlone reports whether this peer has been unable to get current tables for so long that reads and commands fail
+// immediately with [ErrNoLeader]. [Status].Alone names the cause.
+func (n *Node) IsAlone() bool { return n.health.IsAlone() }
+
+// FindWaiting returns the unreachable members at whose addresses a peer with the same node ID runs with an empty data
+// directory. The result contains the address that this peer advertises, by member ID.
+func (n *Node) FindWaiting(ctx context.Context, all []membership.Member) map[string]string {
+	return n.discovery.Bootstrap.FindWaiting(ctx, all)
+}
+
+// LostDirectory reports whether this peer belongs to no cluster, while a peer in Config.Join has a member with the same
+// node ID. It also returns the request with which an admin replaces that member.
+func (n *Node) LostDirectory(ctx context.Context) (replace membership.JoinRequest, lost bool) {
+	return n.discovery.Bootstrap.LostDirectory(ctx)
+}

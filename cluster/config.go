@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"math"
 	"net"
-	"slices"
 	"strings"
 	"time"
 
@@ -126,9 +125,6 @@ func (c *Config) notStartedError() error {
 	const text = "this peer waits to join a cluster"
 	return &Error{Kind: ErrNoLeader, Reason: NotAdmitted, Node: c.NodeID, Address: c.Advertise, Text: text}
 }
-
-// founders returns the sorted addresses of all peers that form a new cluster together.
-func (c *Config) founders() []string { return slices.Sorted(slices.Values(c.Join)) }
 
 // explain combines several errors into one log message. It adds the advice from Config.Advise to each of them.
 func (c *Config) explain(errs ...error) string {

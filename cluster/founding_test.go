@@ -47,8 +47,7 @@ func foundingProblem(t *testing.T, nodes []*testNode) string {
 
 // problemAt returns the reasons why the given peer does not belong to a cluster yet.
 func problemAt(n *testNode) string {
-	_, problems := (&founding{node: n.Node}).check()
-	return n.Node.cfg.explain(problems...)
+	return n.Node.cfg.explain(n.discovery.Bootstrap.Problems()...)
 }
 
 func TestFormingIsRefused(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/checksum"
+	"namesrv/cluster/internal/discovery"
 	"namesrv/cluster/internal/failover"
 	"namesrv/cluster/internal/health"
 	"namesrv/cluster/internal/members"
@@ -46,9 +47,6 @@ type Node struct {
 	// wasMember is set if this peer was a member already when Open was called.
 	wasMember bool
 
-	joining sync.Mutex // this mutex is held while this peer becomes a member; taken before any other lock
-	joined  chan struct{}
-
 	state    *raftState
 	stopper  *stopper
 	peers    *rpc.Client
@@ -64,6 +62,7 @@ type Node struct {
 	checksums *checksum.Verifier
 	failover  *failover.Failover
 	members   *members.Manager
+	discovery *discovery.Discovery
 
 	levels   *featureLevels
 	leases   lease.Grantor
@@ -86,7 +85,7 @@ func Open(cfg Config) (*Node, error) {
 		return nil, errors.Join(err, cfg.Listener.Close())
 	}
 	if id := dir.Identity(); id.Removed {
-		return nil, errors.Join(removedError(id, cfg.DataDir), cfg.Listener.Close(), dir.Close())
+		return nil, errors.Join(discovery.RemovedError(id, cfg.DataDir), cfg.Listener.Close(), dir.Close())
 	}
 	if id := dir.Identity(); id.Retired != nil {
 		return nil, errors.Join(retiredError(id.Retired, &cfg), cfg.Listener.Close(), dir.Close())
@@ -102,7 +101,7 @@ func Open(cfg Config) (*Node, error) {
 func newNode(cfg Config, dir *disk.Dir) *Node {
 	id := dir.Identity()
 	n := &Node{cfg: cfg, limits: cfg.Profile.limits(), log: cfg.Logger, dir: dir, metrics: newCounters(),
-		clock: awake.NewSimulatedClock(cfg.IsPaused), joined: make(chan struct{})}
+		clock: awake.NewSimulatedClock(cfg.IsPaused)}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.wg.Go(func() { n.clock.Run(n.ctx) })
 	n.network = peer.New(peer.Config{
@@ -158,6 +157,13 @@ func newNode(cfg Config, dir *disk.Dir) *Node {
 		Statuses: n.statuses, Leadership: n.failover.Transfer, Levels: n.levels, Health: n.health, Log: n.log,
 		State: n.machine.Now, Identity: dir.Identity, ReadIndex: n.reads.ReadIndex, NewAddress: n.network.NewAddress,
 	}
+	n.discovery = discovery.New(n.ctx, discovery.Config{
+		Self: id.MemberID, NodeID: cfg.NodeID, Advertise: cfg.Advertise, DataDir: cfg.DataDir, Expect: cfg.Expect, Join: cfg.Join,
+		Settings: cfg.BootstrapSettings, KnownLevel: n.levels.own, Limits: n.limits,
+		Dir: dir, Machine: n.machine, Network: n.network, Raft: n.state, Statuses: n.statuses, Stopper: n.stopper, Health: n.health, Log: n.log,
+		Introduce: n.peers.Introduce, StartRaft: n.startRaft, Init: cfg.Init, Explain: n.cfg.explain,
+		ProbeRead: n.reads.Probe, ProbeLinks: n.links.Probe, Removed: cfg.Removed,
+	})
 	n.wg.Go(func() { n.health.Run(n.reads.CatchUp) })
 	return n
 }
@@ -170,11 +176,9 @@ func (n *Node) start() error {
 	case id.UUID != "":
 		return n.startAsMember(id)
 	case n.cfg.Single:
-		f := founding{node: n}
-		c, _ := f.check() // ignore the problem that this peer does not belong to a cluster yet, because it now forms one alone
-		return f.enter(c)
+		return n.discovery.Bootstrap.CreateSingle()
 	}
-	n.wg.Go((&founding{node: n}).run)
+	n.wg.Go(n.discovery.Bootstrap.Run)
 	return nil
 }
 
@@ -187,17 +191,6 @@ func (n *Node) startAsMember(id disk.Identity) error {
 		return err
 	}
 	return n.startRaft(nil)
-}
-
-// enterCluster makes this peer a member of a cluster, unless it already belongs to one. For a new cluster, the caller also
-// passes the first log entries.
-func (n *Node) enterCluster(cluster *clusterpb.Admit, first ...*raft.Log) error {
-	n.joining.Lock()
-	defer n.joining.Unlock()
-	if n.dir.Identity().UUID != "" {
-		return nil
-	}
-	return n.startRaft(cluster, first...)
 }
 
 // startRaft opens the Raft log and runs Raft. If newCluster is not nil, this peer becomes a member of it. startRaft then writes
@@ -233,19 +226,25 @@ func (n *Node) startRaft(newCluster *clusterpb.Admit, first ...*raft.Log) error 
 	if id.Alone && len(n.state.Members()) == 1 && n.cfg.Expect > 1 {
 		return &Error{Kind: ErrOtherCluster, Reason: FormedAlone, Text: n.cfg.DataDir + " holds a cluster of one that was formed without other peers"}
 	}
-	close(n.joined)
 	n.wg.Go(func() { n.replay(rt) })
 	n.wg.Go(func() { n.saveApplied(rt) })
 	n.wg.Go(func() { n.watchLeadership(leaderships) })
 	n.wg.Go(func() { n.disk.RunProbes(rt.writeProbe) })
 	n.failover.Start()
 	n.wg.Go(n.announceSelf)
-	n.wg.Go(n.watchMembership)
+	n.wg.Go(n.discovery.Removal.Run)
 	n.wg.Go(func() { store.Run(n.ctx, rt.raft) })
 	if len(first) > 0 || n.state.isSoleVoter() {
 		n.wg.Go(func() { rt.transport.StartElection(n.ctx) })
 	}
-	return n.findPeers()
+	if n.wasMember {
+		if err := n.discovery.Finder.Find(); err != nil {
+			return err
+		}
+		n.writes.Enable()
+	}
+	n.wg.Go(n.discovery.Finder.Run)
+	return nil
 }
 
 // runRaft starts Raft on an open log.

@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/disk"
-	"namesrv/internal/loglimit"
 )
 
 // removeUnchecked removes a member from the Raft configuration without the checks of Node.Remove.
@@ -98,7 +97,7 @@ func TestRemovalNeedsAMajority(t *testing.T) {
 		st, err := back.statuses.Of(soon(t), raft.Server{ID: raft.ServerID(last.MemberID()), Address: raft.ServerAddress(last.cfg.Advertise)}, 0)
 		return err == nil && !slices.Contains(st.Members, back.MemberID())
 	})
-	if index := back.confirmRemoval(back.Node.machine.Now().Conf, new(loglimit.Limit)); index != 0 || back.health.IsRemoved() {
+	if index := back.discovery.Removal.Confirm(back.Node.machine.Now().Conf); index != 0 || back.health.IsRemoved() {
 		t.Error("it believes one of two members")
 	}
 }
@@ -110,7 +109,7 @@ func TestUnreachableIsNotRemoved(t *testing.T) {
 	nodes[0].Close()
 	nodes[1].Close()
 	eventually(t, "nobody answers", func() bool { _, err := nodes[2].ReadIndex(soon(t)); return errors.Is(err, ErrNoLeader) })
-	if n := nodes[2].confirmRemoval(nodes[2].Node.machine.Now().Conf, new(loglimit.Limit)); n != 0 {
+	if n := nodes[2].discovery.Removal.Confirm(nodes[2].Node.machine.Now().Conf); n != 0 {
 		t.Errorf("takes silence for entry %d", n)
 	}
 	reopen(t, nodes[0])

@@ -47,9 +47,9 @@ func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
 	n := l.node
 	switch req.Kind {
 	case peer.KindIntroduce:
-		return n.serveIntroduce()
+		return n.discovery.Bootstrap.ServeIntroduce()
 	case peer.KindAdmit:
-		return n.serveAdmit(req)
+		return n.discovery.Bootstrap.ServeAdmit(req)
 	case peer.KindTerm:
 		return peer.Response{Payload: binary.BigEndian.AppendUint64(nil, n.state.Term())}
 	case peer.KindStatus:

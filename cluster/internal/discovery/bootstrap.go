@@ -1,0 +1,206 @@
+package discovery
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/disk"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/machine"
+)
+
+const (
+	bootstrapInterval = 250 * time.Millisecond
+	reminderInterval  = 15 * time.Second // after which the same problem is logged again
+)
+
+// Bootstrap forms a new cluster with the peers in Config.Join.
+//
+// The peer with the lowest address writes the first log entries, once all others have the same Config.Join, an empty data
+// directory and no conflicting settings. The first entry makes all of them voters, and they start Raft when they learn of it.
+//
+// Later, only an administrator can add members. Otherwise, a member that has lost its disk could rejoin by itself, because
+// its command line still lists the other peers.
+type Bootstrap struct {
+	*env
+	joining sync.Mutex    // held while this peer becomes a member; taken before any other lock
+	joined  chan struct{} // closed when it has become one
+}
+
+// plan is a cluster that the peers in Config.Join can form, or have formed.
+type plan struct {
+	uuid     string // empty if the cluster is not formed yet
+	voters   []raft.Server
+	settings map[string]string // of all voters
+}
+
+// Run returns when this peer belongs to a cluster. If Config.Expect is 0, it waits until an administrator adds this peer.
+// Peers cannot join an existing cluster by themselves, because every member can read all data and vote.
+func (b *Bootstrap) Run() {
+	var logged string
+	var loggedAt time.Time
+	for {
+		p, problems := b.check()
+		if mayCreate := len(problems) == 0 && b.Join[0] == b.Advertise; mayCreate || p.uuid != "" {
+			if err := b.carryOut(p); err != nil {
+				b.Stopper.Fail(err)
+			}
+			return
+		}
+		if len(problems) == 0 {
+			problems = []error{fmt.Errorf("waiting for %s to form it", b.Join[0])}
+		}
+		if because := b.Explain(problems...); because != logged || time.Since(loggedAt) > reminderFor(problems) {
+			b.Log.Warn("not in a cluster yet", "because", because)
+			logged, loggedAt = because, time.Now()
+		}
+		select {
+		case <-time.After(bootstrapInterval):
+		case <-b.joined:
+			return
+		case <-b.ctx.Done():
+			return
+		}
+	}
+}
+
+// reminderFor returns the time after which the same problems are logged again. An old peer stays until somebody upgrades
+// it, so it is logged only once a minute, as in package peer.
+func reminderFor(problems []error) time.Duration {
+	for _, err := range problems {
+		if problem, ok := errors.AsType[*errs.Error](err); ok && problem.Reason == errs.OldRelease {
+			return time.Minute
+		}
+	}
+	return reminderInterval
+}
+
+// CreateSingle forms a cluster whose only member is this peer.
+func (b *Bootstrap) CreateSingle() error { return b.carryOut(b.ownPlan()) }
+
+// Problems returns what prevents the cluster from forming.
+func (b *Bootstrap) Problems() []error {
+	_, problems := b.check()
+	return problems
+}
+
+func (b *Bootstrap) ownPlan() plan {
+	self := raft.Server{ID: raft.ServerID(b.Self), Address: raft.ServerAddress(b.Advertise)}
+	return plan{voters: []raft.Server{self}, settings: maps.Clone(b.Settings)}
+}
+
+// carryOut makes this peer a member. If the cluster is not formed yet, it also writes the first log entries: the voters,
+// and the first command of the state machine.
+func (b *Bootstrap) carryOut(p plan) error {
+	if p.uuid != "" {
+		return b.enter(&clusterpb.Admit{Cluster: p.uuid})
+	}
+	init := &clusterpb.Init{Cluster: disk.NewUUID(), Payload: b.Init(p.settings)}
+	first, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_INIT}, init)
+	if err == nil {
+		err = b.Machine.Validate(first.Envelope)
+	}
+	if err != nil {
+		return fmt.Errorf("first command of the cluster: %w", err)
+	}
+	voters := raft.EncodeConfiguration(raft.Configuration{Servers: p.voters})
+	return b.enter(&clusterpb.Admit{Cluster: init.Cluster},
+		&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: voters},
+		&raft.Log{Index: 2, Term: 1, Type: raft.LogCommand, Data: first.Raw, AppendedAt: time.Now()})
+}
+
+// enter starts Raft as a member of a cluster, unless this peer already belongs to one.
+func (b *Bootstrap) enter(cluster *clusterpb.Admit, first ...*raft.Log) error {
+	b.joining.Lock()
+	defer b.joining.Unlock()
+	if b.Dir.Identity().UUID != "" {
+		return nil
+	}
+	if err := b.StartRaft(cluster, first...); err != nil {
+		return err
+	}
+	close(b.joined)
+	return nil
+}
+
+// check asks the other peers in Config.Join. If they have already formed a cluster with this peer, it returns that
+// cluster. Otherwise, it returns the cluster that they are going to form, and the problems that still prevent it.
+func (b *Bootstrap) check() (p plan, problems []error) {
+	p = b.ownPlan()
+	if b.Expect == 0 {
+		const text = "this peer waits to join a cluster"
+		return p, []error{&errs.Error{Reason: errs.NotAdmitted, Node: b.NodeID, Address: b.Advertise, Text: text}}
+	}
+	replies, failures := b.introduceAll(b.ctx, b.Join)
+	for i, addr := range b.Join {
+		other, err := replies[i], failures[i]
+		switch {
+		case addr == b.Advertise:
+			continue
+		case err != nil:
+		case slices.Contains(other.Members, b.Self):
+			return plan{uuid: other.Cluster}, nil
+		default:
+			err = b.checkPeer(addr, other, p)
+		}
+		if err != nil {
+			problems = append(problems, err)
+			continue
+		}
+		p.settings = mergeSettings(p.settings, other.Settings)
+		p.voters = append(p.voters, raft.Server{ID: raft.ServerID(other.Member), Address: raft.ServerAddress(addr)})
+	}
+	return p, problems
+}
+
+// checkPeer returns an error if the peer at an address does not fit into a plan.
+func (b *Bootstrap) checkPeer(addr string, other *clusterpb.Introduction, p plan) error {
+	problem := func(reason errs.Reason, format string, args ...any) error {
+		return &errs.Error{Reason: reason, Node: other.Node, Address: addr, Text: fmt.Sprintf(format, args...)}
+	}
+	namesake, isTaken := machine.Members(p.voters).First(func(s raft.Server) bool { return machine.NodeOf(s.ID) == other.Node })
+	switch {
+	case other.Cluster != "" && len(other.Members) == 0:
+		return fmt.Errorf("peer %s is starting", addr) // it does not know the members of its cluster yet
+	case other.Cluster != "":
+		text := fmt.Sprintf("peer %s belongs to cluster %s already and the data directory of this peer is empty", addr, other.Cluster)
+		return &errs.Error{Reason: errs.LostDirectory, Node: b.NodeID, Address: b.Advertise, Text: text}
+	case isTaken:
+		return problem(errs.SameNode, "%s and %s have the same node ID %s", namesake.Address, addr, other.Node)
+	case other.Address != addr:
+		return problem(errs.OtherAddress, "peer %s calls itself %s", addr, other.Address)
+	case !slices.Equal(other.Join, b.Join):
+		return problem(errs.OtherJoinList, "peer %s expects other peers (%s)", addr, strings.Join(other.Join, ","))
+	}
+	if keys := differentSettings(p.settings, other.Settings); len(keys) > 0 {
+		return fmt.Errorf("peer %s has other values of %s: these must be the same at every peer that forms the cluster",
+			addr, strings.Join(keys, ", "))
+	}
+	return nil
+}
+
+// mergeSettings returns all settings of two maps. If both contain a setting, the first one wins.
+func mergeSettings(a, b map[string]string) map[string]string {
+	out := make(map[string]string, len(a)+len(b))
+	maps.Copy(out, b)
+	maps.Copy(out, a)
+	return out
+}
+
+// differentSettings returns the names of the settings that have different values in a and b.
+func differentSettings(a, b map[string]string) (keys []string) {
+	for _, k := range slices.Sorted(maps.Keys(a)) {
+		if v, ok := b[k]; ok && v != a[k] {
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}

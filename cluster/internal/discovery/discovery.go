@@ -1,0 +1,100 @@
+package discovery
+
+import (
+	"context"
+	"slices"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/disk"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/timing"
+	"namesrv/cluster/machine"
+	"namesrv/cluster/peer"
+	"namesrv/internal/fanout"
+)
+
+// Raft is this member's Raft instance.
+type Raft interface {
+	Members() machine.Members
+	Leader() string
+}
+
+// Statuses gets the status of members.
+type Statuses interface {
+	Of(ctx context.Context, s raft.Server, atLeast uint64) (*clusterpb.StatusReply, error)
+	OfAll(ctx context.Context, all machine.Members) []*clusterpb.StatusReply
+}
+
+// Stopper stops this member.
+type Stopper interface {
+	Fail(err error)
+	Retire(reason errs.Reason, format string, args ...any) error
+}
+
+// Config holds the settings and the dependencies of this package. See cluster.Config for the settings.
+type Config struct {
+	Self       string // member ID
+	NodeID     string
+	Advertise  string
+	DataDir    string
+	Expect     int
+	Join       []string
+	Settings   map[string]string
+	KnownLevel uint32 // the highest feature level of this binary
+	Limits     timing.Limits
+
+	Dir      *disk.Dir
+	Machine  *machine.Machine
+	Network  *peer.Network
+	Raft     Raft
+	Statuses Statuses
+	Stopper  Stopper
+	Health   *health.Monitor
+	Log      hclog.Logger
+
+	Introduce  func(ctx context.Context, addr string) (*clusterpb.Introduction, error)
+	StartRaft  func(cluster *clusterpb.Admit, first ...*raft.Log) error
+	Init       func(settings map[string]string) []byte
+	Explain    func(...error) string
+	ProbeRead  func()
+	ProbeLinks func()
+	Removed    func()
+}
+
+// env is what the three parts have in common.
+type env struct {
+	Config
+	ctx context.Context
+}
+
+// Discovery holds the parts of this package.
+type Discovery struct {
+	Bootstrap *Bootstrap
+	Finder    *Finder
+	Removal   *Removal
+}
+
+// New returns a Discovery that works until ctx ends.
+func New(ctx context.Context, cfg Config) *Discovery {
+	cfg.Join = slices.Sorted(slices.Values(cfg.Join))
+	e := &env{cfg, ctx}
+	return &Discovery{
+		Bootstrap: &Bootstrap{env: e, joined: make(chan struct{})},
+		Finder:    &Finder{env: e, memberAt: make(map[string]string)},
+		Removal:   &Removal{env: e},
+	}
+}
+
+// introduceAll asks the peers at several addresses who they are. Both results are nil for this peer's own address.
+func (e *env) introduceAll(ctx context.Context, addrs []string) ([]*clusterpb.Introduction, []error) {
+	return fanout.MapErr(addrs, func(addr string) (*clusterpb.Introduction, error) {
+		if addr == e.Advertise {
+			return nil, nil
+		}
+		return e.Introduce(ctx, addr)
+	})
+}

@@ -1,0 +1,78 @@
+package discovery
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/internal/rpc"
+	"namesrv/cluster/machine"
+	"namesrv/cluster/peer"
+	"namesrv/internal/membership"
+)
+
+// ServeIntroduce tells another peer who this one is. If this peer is just joining a cluster, it responds afterwards.
+// Otherwise, the response could contain the UUID of the cluster, but not its members.
+func (b *Bootstrap) ServeIntroduce() peer.Response {
+	b.joining.Lock()
+	defer b.joining.Unlock()
+	id := b.Dir.Identity()
+	return rpc.Success(&clusterpb.Introduction{
+		Member: id.MemberID, Node: id.NodeID, Address: b.Advertise, Cluster: id.UUID, Former: id.Former,
+		Join: b.Join, Settings: b.Settings,
+		MemberSince: id.Since, Members: b.Raft.Members().IDs(), KnownLevel: b.KnownLevel,
+	})
+}
+
+// ServeAdmit makes this peer a member of the cluster in the request. It changes nothing if this peer already is one.
+func (b *Bootstrap) ServeAdmit(req peer.Request) peer.Response {
+	var in clusterpb.Admit
+	if err := proto.Unmarshal(req.Payload, &in); err != nil || in.Cluster == "" {
+		return rpc.Failure(fmt.Errorf("no cluster was named (%v)", err), peer.StatusError)
+	}
+	if err := b.enter(&in); err != nil {
+		b.Stopper.Fail(err)
+		return rpc.Failure(err, peer.StatusError)
+	}
+	if own := b.Dir.Identity().UUID; own != in.Cluster {
+		return rpc.Failure(fmt.Errorf("this peer belongs to cluster %s", own), peer.StatusError)
+	}
+	b.Log.Info("admitted", "cluster", in.Cluster)
+	return peer.Response{}
+}
+
+// FindWaiting implements cluster.Node.FindWaiting.
+func (b *Bootstrap) FindWaiting(ctx context.Context, all []membership.Member) map[string]string {
+	var addrs []string
+	for _, m := range all {
+		if !m.Reachable {
+			addrs = append(addrs, m.Peer)
+		}
+	}
+	replies, _ := b.introduceAll(ctx, addrs)
+	waiting := make(map[string]string)
+	for _, m := range all {
+		for _, p := range replies {
+			if p != nil && p.Cluster == "" && p.Node == m.ID {
+				waiting[m.Member] = p.Address
+			}
+		}
+	}
+	return waiting
+}
+
+// LostDirectory implements cluster.Node.LostDirectory.
+func (b *Bootstrap) LostDirectory(ctx context.Context) (replace membership.JoinRequest, lost bool) {
+	if b.Dir.Identity().UUID != "" {
+		return replace, false
+	}
+	isPredecessor := func(member string) bool { return member != b.Self && machine.NodeOf(member) == b.NodeID }
+	replies, _ := b.introduceAll(ctx, b.Join)
+	for _, p := range replies {
+		lost = lost || slices.ContainsFunc(p.GetMembers(), isPredecessor)
+	}
+	return membership.JoinRequest{ID: b.NodeID, Address: b.Advertise, Replace: true}, lost
+}

@@ -1,0 +1,124 @@
+package discovery
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"namesrv/cluster/disk"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/machine"
+	"namesrv/internal/loglimit"
+	"namesrv/internal/wait"
+)
+
+const (
+	removalInterval = 500 * time.Millisecond
+	removalGrace    = time.Second // a removed member keeps running this long, so that its clients can be sent elsewhere
+)
+
+// RemovedError returns the error of a peer whose data directory belongs to a removed member.
+func RemovedError(id disk.Identity, dir string) error {
+	text := fmt.Sprintf("%s holds member %s, which cluster %s does not have any more", dir, id.MemberID, id.UUID)
+	return &errs.Error{Kind: errs.ErrRemoved, Node: id.NodeID, Text: text}
+}
+
+// Removal stops this member when the cluster has removed it.
+//
+// The member's own log may never contain the removal, because the leader stops sending it entries before the removal is
+// committed. While no leader responds, it therefore asks the other members.
+type Removal struct {
+	*env
+	warnings loglimit.Limit
+}
+
+// Run returns when this member is removed or the node stops.
+func (r *Removal) Run() {
+	t := time.NewTicker(removalInterval)
+	defer t.Stop()
+	for {
+		s, changed := r.Machine.CurrentState()
+		if err := r.storeMembership(s.Conf); err != nil && r.warnings.Allow("identity") {
+			r.Log.Warn("the membership of this peer is stored when the disk works again", "error", err)
+		}
+		if s.Conf.HasRemoved(r.Self) {
+			r.stop(s.Conf.Index)
+			return
+		}
+		select {
+		case <-r.ctx.Done():
+			return
+		case <-changed:
+			continue
+		case <-t.C:
+		}
+		if r.Raft.Leader() != "" && !r.Health.IsFailing() {
+			continue
+		}
+		if r.Health.HasCaughtUp() && !r.Health.IsFailing() {
+			r.ProbeRead()
+		}
+		r.ProbeLinks()
+		if index := r.Confirm(s.Conf); index > 0 {
+			r.stop(index)
+			return
+		}
+	}
+}
+
+// storeMembership stores in the identity file what the next start must know before it reads the log: that this peer is
+// a member, and at which address the others know it.
+func (r *Removal) storeMembership(conf machine.Configuration) error {
+	old := r.Dir.Identity()
+	address := old.Address
+	if self, isMember := conf.Members.Find(old.MemberID); isMember {
+		address = string(self.Address)
+	}
+	lost := old.Lost
+	if len(conf.Members) > 1 {
+		lost = nil
+	}
+	if old.Since == conf.MemberSince && old.Address == address && len(lost) == len(old.Lost) {
+		return nil
+	}
+	return r.Dir.ChangeIdentity(func(id *disk.Identity) { id.Since, id.Address, id.Lost = conf.MemberSince, address, lost })
+}
+
+// stop takes the log index of a configuration that no longer contains this member.
+func (r *Removal) stop(index uint64) {
+	r.Health.MarkRemoved()
+	r.Removed() // before the disk write, during which clients would get only errors
+	if err := r.Dir.ChangeIdentity(func(id *disk.Identity) { id.Removed = true }); err != nil {
+		r.Log.Error("write down that this peer was removed", "error", err)
+	}
+	r.Log.Warn("removed from the cluster: this peer stops", "member", r.Self, "index", index)
+	if wait.Sleep(r.ctx, removalGrace) {
+		r.Stopper.Fail(RemovedError(r.Dir.Identity(), r.DataDir))
+	}
+}
+
+// Confirm asks the other voters for their committed configurations. If those of a majority do not contain this member,
+// it returns the newest of their log indexes, and otherwise 0. A minority is not enough, because a removed member can
+// never use its data directory again.
+func (r *Removal) Confirm(conf machine.Configuration) (index uint64) {
+	if conf.MemberSince == 0 {
+		return 0 // this peer is not a member yet
+	}
+	others := r.Raft.Members().Voters().Without(r.Self)
+	var claimedBy []string
+	for i, st := range r.Statuses.OfAll(r.ctx, others) {
+		if st.GetConfigurationIndex() > conf.MemberSince && !slices.Contains(st.Members, r.Self) {
+			index = max(index, st.ConfigurationIndex)
+			claimedBy = append(claimedBy, string(others[i].ID))
+		}
+	}
+	if len(claimedBy) >= others.Majority() {
+		return index
+	}
+	if len(claimedBy) > 0 && r.warnings.Allow("removal") {
+		r.Log.Warn("a minority claims that this peer was removed: it keeps its data",
+			"claimed_by", strings.Join(claimedBy, ","), "index", index)
+	}
+	return 0
+}
