@@ -7,7 +7,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
+	"namesrv/internal/awake"
 )
 
 // Election describes how this node became the leader.
@@ -20,24 +22,16 @@ type Election struct {
 	Index    uint64 // index of the last log entry before the election
 }
 
-// foundingEntries is the number of log entries with which a new cluster begins, before it has a leader.
-const foundingEntries = 2
+// bootstrapEntries is the number of log entries with which a new cluster begins, before it has a leader.
+const bootstrapEntries = 2
 
 // IsFirst reports whether the cluster has never had a working leader before this election.
-func (e Election) IsFirst() bool { return e.Index <= foundingEntries }
-
-// Election returns the last election that this node has won. It is meant for Config.Lead.
-func (n *Node) Election() Election {
-	w := n.events.elections
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.won
-}
+func (e Election) IsFirst() bool { return e.Index <= bootstrapEntries }
 
 // electionWatch follows the changes of the leader, to describe the elections that this member wins.
 type electionWatch struct {
 	self     raft.ServerID
-	lastSign func(wasSelf bool) time.Time // see Node.lastSignOfLeader
+	lastSign func(wasSelf bool) time.Time // see lastSignOfLeader
 
 	mu     sync.Mutex    // this mutex guards the fields below
 	leader raft.ServerID // present leader; "" = none
@@ -45,8 +39,15 @@ type electionWatch struct {
 	won    Election
 }
 
-func (n *Node) newElectionWatch() *electionWatch {
-	return &electionWatch{self: raft.ServerID(n.MemberID()), lastSign: n.lastSignOfLeader}
+func newElectionWatch(state *raftState, p Profile, clock *awake.Clock) *electionWatch {
+	lastSign := func(wasSelf bool) time.Time { return lastSignOfLeader(state.raft(), p, clock, wasSelf) }
+	return &electionWatch{self: raft.ServerID(state.self), lastSign: lastSign}
+}
+
+func (w *electionWatch) lastWon() Election {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.won
 }
 
 // leaderChanged must be called when Raft has a new leader, or none. index is the last entry in this member's log. A
@@ -57,30 +58,29 @@ func (w *electionWatch) leaderChanged(leader raft.ServerID, index uint64) {
 	switch {
 	case leader == "" && w.leader != "":
 		if sign := w.lastSign(w.leader == w.self); !sign.IsZero() {
-			w.lost = Election{Previous: nodeOf(string(w.leader)), LastSign: sign}
+			w.lost = Election{Previous: machine.NodeOf(w.leader), LastSign: sign}
 		}
 	case leader == w.self:
 		w.won = w.lost
-		w.won.Node, w.won.Index = nodeOf(string(leader)), index
+		w.won.Node, w.won.Index = machine.NodeOf(leader), index
 	}
 	w.leader = leader
 }
 
 // lastSignOfLeader returns a time at which the leader that this member has just lost was still working, or the zero
 // time. It must be called immediately, because Raft also counts a later vote as contact.
-func (n *Node) lastSignOfLeader(wasSelf bool) time.Time {
-	r := n.state.raft()
+func lastSignOfLeader(r *raft.Raft, p Profile, clock *awake.Clock, wasSelf bool) time.Time {
 	if r == nil {
 		return time.Time{}
 	}
 	sign := r.LastContact()
 	if wasSelf {
-		sign = time.Now().Add(-2 * n.cfg.Profile.Lease) // a leader notices within two leases that it has lost its majority
+		sign = time.Now().Add(-2 * p.Lease) // a leader notices within two leases that it has lost its majority
 	}
 	// After a pause, a process reads old heartbeats, or still believes that it leads. Neither shows that there was a leader.
-	if length, ago := n.clock.LastPause(); length > 0 {
+	if length, ago := clock.LastPause(); length > 0 {
 		resumed := time.Now().Add(-ago)
-		if paused := resumed.Add(-length); sign.After(paused) && sign.Before(resumed.Add(n.cfg.Profile.Heartbeat)) {
+		if paused := resumed.Add(-length); sign.After(paused) && sign.Before(resumed.Add(p.Heartbeat)) {
 			return paused
 		}
 	}
@@ -92,9 +92,9 @@ func (n *Node) lastSignOfLeader(wasSelf bool) time.Time {
 // A member becomes a candidate only if it is a voter in its own log. If this log is newer than ours, our configuration
 // may be outdated, and must not exclude the candidate. It then gets the ID of any voter that we know. All other
 // candidates keep their ID, so that a removed member with an old log cannot raise the term.
-func (n *Node) voterFor(c peer.Candidate) raft.ServerID {
-	voters := n.state.Members().Voters()
-	if len(voters) == 0 || voters.Has(string(c.ID)) || !hasNewerLog(c, n.state.raft()) {
+func voterFor(state *raftState, c peer.Candidate) raft.ServerID {
+	voters := state.Members().Voters()
+	if len(voters) == 0 || voters.Has(string(c.ID)) || !hasNewerLog(c, state.raft()) {
 		return c.ID
 	}
 	return voters[0].ID

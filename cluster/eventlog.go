@@ -3,6 +3,8 @@ package cluster
 import (
 	"sync"
 
+	"namesrv/cluster/machine"
+
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
@@ -20,8 +22,12 @@ type eventLog struct {
 	silent map[raft.ServerID]bool // members that do not answer Raft heartbeats
 }
 
-func (n *Node) newEventLog() *eventLog {
-	return &eventLog{log: n.log, last: func() (uint64, uint64) { return n.state.Term(), n.state.LastIndex() }, level: n.leaderLevel, elections: n.newElectionWatch(), silent: make(map[raft.ServerID]bool)}
+func newEventLog(log hclog.Logger, state *raftState, elections *electionWatch) *eventLog {
+	return &eventLog{
+		log: log, elections: elections, silent: make(map[raft.ServerID]bool),
+		last:  func() (term, index uint64) { return state.Term(), state.LastIndex() },
+		level: func() hclog.Level { return leaderLogLevel(state) },
+	}
 }
 
 // observe logs changes of the leader. It is a raft.FilterFn, and Raft waits until it returns.
@@ -39,15 +45,15 @@ func (g *eventLog) observe(event *raft.Observation) bool {
 	if o.LeaderID == "" {
 		g.log.Log(level, "no leader is known", "term", term, "index", index)
 	} else {
-		g.log.Log(level, "leader is known", "leader", nodeOf(string(o.LeaderID)), "member", o.LeaderID, "peer", o.LeaderAddr, "term", term, "index", index)
+		g.log.Log(level, "leader is known", "leader", machine.NodeOf(o.LeaderID), "member", o.LeaderID, "peer", o.LeaderAddr, "term", term, "index", index)
 	}
 	return false
 }
 
-// leaderLevel returns the log level for lines about the leader. It is Debug if this node is the only member of its
+// leaderLogLevel returns the log level for lines about the leader. It is Debug if this node is the only member of its
 // cluster: the node is then always the leader, and its operator does not need these lines.
-func (n *Node) leaderLevel() hclog.Level {
-	if len(n.state.Members()) == 1 {
+func leaderLogLevel(state *raftState) hclog.Level {
+	if len(state.Members()) == 1 {
 		return hclog.Debug
 	}
 	return hclog.Info
@@ -63,10 +69,10 @@ func (g *eventLog) heartbeatDone(id raft.ServerID, answered bool) {
 	g.silent[id] = !answered
 	_, index := g.last()
 	if answered {
-		g.log.Info("a member answers heartbeats again", "node", nodeOf(string(id)), "member", id, "index", index)
+		g.log.Info("a member answers heartbeats again", "node", machine.NodeOf(id), "member", id, "index", index)
 		return
 	}
-	g.log.Warn("a member does not answer heartbeats", "node", nodeOf(string(id)), "member", id, "index", index)
+	g.log.Warn("a member does not answer heartbeats", "node", machine.NodeOf(id), "member", id, "index", index)
 }
 
 // raftLogger returns a logger for the Raft library. Its lines only appear if the log level is debug, because Raft logs

@@ -2,111 +2,111 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
-	"time"
 
-	"google.golang.org/protobuf/proto"
+	"github.com/hashicorp/go-hclog"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/disk"
+	"namesrv/cluster/internal/failover"
+	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/members"
+	"namesrv/cluster/internal/writes"
 	"namesrv/cluster/machine"
+	"namesrv/internal/wait"
 )
 
-// IsLeader reports whether this node is the leader and has applied all entries of earlier terms.
-func (n *Node) IsLeader() bool { return n.state.IsLeader() }
+// leaderLoop runs the work of a leader while this member is one.
+type leaderLoop struct {
+	log      hclog.Logger
+	dir      *disk.Dir
+	machine  *machine.Machine
+	state    *raftState
+	disk     *health.Disk
+	levels   *featureLevels
+	stopper  *stopper
+	writes   *writes.Writer
+	failover *failover.Failover
+	members  *members.Manager
 
-// watchLeadership calls Node.lead whenever this node becomes the leader, or is still the leader after a suspension. Raft
-// waits until watchLeadership has received a change of the leadership from the channel. Therefore, lead runs in another
-// goroutine.
-func (n *Node) watchLeadership(changes <-chan bool) {
+	countChange func()
+	lead        func(ctx context.Context, term uint64) // the application's part
+}
+
+// run calls serveTerm whenever this member becomes the leader, or is still the leader after a suspension. Raft waits until
+// run has received each change of the leadership, so serveTerm gets a goroutine of its own.
+func (l *leaderLoop) run(ctx context.Context, changes <-chan bool) {
 	stop := func() {}
 	ended := make(chan struct{})
 	close(ended)
 	defer func() { stop(); <-ended }()
 	for isLeader := false; ; {
 		select {
-		case <-n.ctx.Done():
+		case <-ctx.Done():
 			return
 		case isLeader = <-changes:
-			n.metrics.leadership.Inc()
-			n.failover.Timeouts.Adjust()
-		case <-n.disk.Changed():
+			l.countChange()
+			l.failover.Timeouts.Adjust()
+		case <-l.disk.Changed():
 		}
 		stop()
-		if !isLeader || n.disk.IsSuspended() {
+		if !isLeader || l.disk.IsSuspended() {
 			continue
 		}
-		ctx, cancel := context.WithCancel(n.ctx)
+		termCtx, cancel := context.WithCancel(ctx)
 		stop = cancel
 		previous, now := ended, make(chan struct{})
 		ended = now
 		go func() {
 			defer close(now)
-			n.lead(ctx, previous)
+			l.serveTerm(termCtx, previous)
 		}()
 	}
 }
 
-// lead does the work of a leader until ctx ends. It first waits until its previous call has ended. Otherwise,
-// Config.Lead could run twice at the same time.
-func (n *Node) lead(ctx context.Context, previous <-chan struct{}) {
+// serveTerm returns when ctx ends. It waits for its previous call, so that Config.Lead never runs twice at the same time.
+func (l *leaderLoop) serveTerm(ctx context.Context, previous <-chan struct{}) {
 	defer func() { <-previous }()
-	term, err := n.failover.Transfer.CommitNoop(ctx)
+	term, err := l.failover.Transfer.CommitNoop(ctx)
 	if err != nil {
 		return
 	}
-	n.writes.RefreshMembers()
-	if own, logged := n.dir.Identity().UUID, n.machine.Now().Cluster; logged != own { // the cluster UUIDs in the identity file and in the log only differ if a recovery was interrupted
-		n.stopper.Fail(fmt.Errorf("the Raft log belongs to cluster %s, but the identity of the data directory names cluster %s", logged, own))
+	l.writes.RefreshMembers()
+	if own, logged := l.dir.Identity().UUID, l.machine.Now().Cluster; logged != own { // a recovery was interrupted
+		const format = "the Raft log belongs to cluster %s, but the identity of the data directory names cluster %s"
+		l.stopper.Fail(fmt.Errorf(format, logged, own))
 		return
 	}
 	<-previous
-	n.log.Log(n.leaderLevel(), "leading", "term", term, "member", n.MemberID())
+	l.log.Log(leaderLogLevel(l.state), "leading", "term", term, "member", l.state.self)
 	var background sync.WaitGroup
 	defer background.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	background.Go(func() { n.members.Run(ctx) })
-	background.Go(func() { n.raiseLevel(ctx, term) })
-	n.cfg.Lead(ctx, Leadership{Node: n, Term: term})
+	background.Go(func() { l.members.Run(ctx) })
+	background.Go(func() { l.raiseLevel(ctx, term) })
+	l.lead(ctx, term)
 }
 
-// announceSelf writes this member's addresses and version to the log, unless the log already contains them.
-func (n *Node) announceSelf() {
-	id := n.dir.Identity()
-	me := &clusterpb.Peer{Member: id.MemberID, Node: id.NodeID, Client: n.cfg.ClientAddr, Admin: n.cfg.AdminAddr, Version: n.cfg.Version}
-	for _, l := range n.cfg.Listeners {
-		me.Listeners = append(me.Listeners, &clusterpb.Listener{Name: l.Name, Host: l.Host, Port: uint32(l.Port)})
-	}
+// raiseLevel raises the feature level of the cluster as soon as the binaries of all members support a higher one.
+func (l *leaderLoop) raiseLevel(ctx context.Context, term uint64) {
 	for {
-		s, changed := n.machine.CurrentState()
-		announced := s.Peers[id.MemberID]
-		switch {
-		case s.Cluster == "":
-		case n.state.Members().Has(id.MemberID) && !proto.Equal(announced, me):
-			if err := n.proposePeer(me); err != nil && !errors.Is(err, ErrNoLeader) {
-				n.log.Debug("announce addresses", "error", err)
+		if to := l.levels.CommonTo(l.state.Members()); to > l.levels.clusterLevel() {
+			envelope := &clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_LEVEL, Term: term}
+			e, err := machine.NewEntryWith(envelope, &clusterpb.Level{Level: to})
+			if err == nil {
+				_, _, err = l.writes.Commit(ctx, e)
 			}
-		case announced != nil:
-			return
+			switch {
+			case err == nil:
+				l.log.Log(leaderLogLevel(l.state), "feature level raised: older binaries can no longer take part", "level", to)
+			case ctx.Err() == nil:
+				l.log.Warn("the feature level could not be raised", "level", to, "error", err)
+			}
 		}
-		select {
-		case <-changed:
-		case <-time.After(500 * time.Millisecond):
-		case <-n.ctx.Done():
+		if !wait.Sleep(ctx, levelPause) {
 			return
 		}
 	}
-}
-
-func (n *Node) proposePeer(p *clusterpb.Peer) error {
-	e, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_PEER}, p)
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(n.ctx, 5*time.Second)
-	defer cancel()
-	_, err = n.writes.ProposeEntry(ctx, e)
-	return err
 }

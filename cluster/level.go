@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"sync"
@@ -11,9 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/machine"
-	"namesrv/internal/wait"
 )
 
 // The feature level decides which log entries a cluster can contain. In each handshake, a peer names the newest level
@@ -73,7 +70,7 @@ func (f *featureLevels) Check(needs uint32, all machine.Members) error {
 	var old []string
 	for _, s := range all {
 		if f.knownBy(s.ID) < needs {
-			old = append(old, nodeOf(s.ID))
+			old = append(old, machine.NodeOf(s.ID))
 		}
 	}
 	advice := ""
@@ -103,29 +100,3 @@ func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
 	f.known[member] = max(known, machine.FirstLevel)
 	return nil
 }
-
-// raiseLevel runs at the leader. When the binaries of all members support a higher feature level, it raises the level of
-// the cluster.
-func (n *Node) raiseLevel(ctx context.Context, term uint64) {
-	for {
-		to := n.levels.CommonTo(n.state.Members())
-		if to > n.levels.clusterLevel() {
-			e, err := machine.NewEntryWith(&clusterpb.Envelope{Kind: clusterpb.Envelope_KIND_LEVEL, Term: term}, &clusterpb.Level{Level: to})
-			if err == nil {
-				_, _, err = n.writes.Commit(ctx, e)
-			}
-			switch {
-			case err == nil:
-				n.log.Log(n.leaderLevel(), "feature level raised: older binaries can no longer take part", "level", to)
-			case ctx.Err() == nil:
-				n.log.Warn("the feature level could not be raised", "level", to, "error", err)
-			}
-		}
-		if !wait.Sleep(ctx, levelPause) {
-			return
-		}
-	}
-}
-
-// FeatureLevel returns the feature level of the cluster, as far as this member has applied the log.
-func (n *Node) FeatureLevel() uint32 { return n.levels.clusterLevel() }

@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"namesrv/cluster/internal/checksum"
+
 	"math"
 
 	"github.com/hashicorp/raft"
@@ -171,15 +173,12 @@ func (c *counters) countWrite(op string, took time.Duration) {
 	c.writes.WithLabelValues(op).Observe(took.Seconds())
 }
 
-// Collector returns the metrics of this node, so that the caller can add them to its own registry.
-func (n *Node) Collector() prometheus.Collector { return n.metrics.registry }
-
 // addGauges adds metrics that show the status of the node at the time of a scrape.
-func (n *Node) addGauges() {
-	metrics := promauto.With(prometheus.WrapRegistererWithPrefix(metricsPrefix, n.metrics.registry))
+func (c *counters) addGauges(status func() Status, comparison func() checksum.Result) {
+	metrics := promauto.With(prometheus.WrapRegistererWithPrefix(metricsPrefix, c.registry))
 	add := func(name, help string, value func(s *Status) float64) {
 		metrics.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 {
-			s := n.Status()
+			s := status()
 			return value(&s)
 		})
 	}
@@ -202,13 +201,13 @@ func (n *Node) addGauges() {
 	add("feature_level", "Feature level of the group: log entries that need a higher one are refused.", func(s *Status) float64 { return float64(s.FeatureLevel) })
 	add("alone", "1 while this peer cannot get current tables, and answers from its last known ones; else 0.", func(s *Status) float64 { return oneIf(s.Alone != nil) })
 	add("linearizable", "1 while a leader can be reached, else 0: answers then come from the last known state.", func(s *Status) float64 { return oneIf(s.Linearizable) })
-	n.addComparisonGauges(metrics)
+	addComparisonGauges(metrics, comparison)
 }
 
 // addComparisonGauges adds metrics that show the result of [Node.Comparison].
-func (n *Node) addComparisonGauges(metrics promauto.Factory) {
+func addComparisonGauges(metrics promauto.Factory, comparison func() checksum.Result) {
 	add := func(name, help string, value func(Comparison) float64) {
-		metrics.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return value(n.Comparison()) })
+		metrics.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 { return value(Comparison(comparison())) })
 	}
 	add("tables_differ", "1 while members are known to have different tables at the same log index, else 0.", func(c Comparison) float64 { return oneIf(c.Disputed || len(c.Outvoted) > 0) })
 	add("tables_not_compared", "Members whose tables were not part of the last comparison.", func(c Comparison) float64 { return float64(c.NotCompared) })

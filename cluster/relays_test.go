@@ -180,7 +180,7 @@ func (rs *relays) serve(from net.Conn, target string) {
 		return
 	}
 	c := &relayed{rs: rs, from: from, to: to, kinds: map[uint64]peer.Kind{},
-		packet: packet{from: nodeOf(hello.From), to: nodeOf(reply.Member), raft: kind[0] == connRaft}}
+		packet: packet{from: NodeID(hello.From), to: NodeID(reply.Member), raft: kind[0] == connRaft}}
 	if !c.packet.raft {
 		rs.mu.Lock()
 		rs.dialed[c.packet.from+c.packet.to] = append(rs.dialed[c.packet.from+c.packet.to], from)

@@ -1,12 +1,15 @@
 package cluster
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/disk"
+	"namesrv/cluster/internal/health"
+	"namesrv/cluster/machine"
 	"namesrv/internal/wait"
 )
 
@@ -20,32 +23,38 @@ import (
 // saveInterval is the time between two checks whether the stored applied index is outdated.
 const saveInterval = 500 * time.Millisecond
 
-// replayResult is what has become of the stored applied index at the start.
-type replayResult struct {
+// replayer stores the applied index, and replays the log up to it at the next start.
+type replayer struct {
+	cfg     *Config
+	dir     *disk.Dir
+	machine *machine.Machine
+	state   *raftState
+	health  *health.Monitor
+
 	done    atomic.Bool               // the state includes all entries that the data directory shows to be committed
 	contact atomic.Pointer[time.Time] // when Raft got the stored index, which it takes for a message from a leader
 }
 
-// replay tells Raft which entries were committed before the start, and waits until they are applied. Raft gets no
+// restore tells Raft which entries were committed before the start, and waits until they are applied. Raft gets no
 // messages of other members before that.
-func (n *Node) replay(rt *raftParts) {
-	last, err := n.dir.Applied()
+func (r *replayer) restore(ctx context.Context, rt *raftParts) {
+	last, err := r.dir.Applied()
 	if err != nil {
-		n.log.Info("until it finds a leader, this peer knows only its snapshot", "because", err)
+		r.cfg.Logger.Info("until it finds a leader, this peer knows only its snapshot", "because", err)
 	}
-	if n.state.isSoleVoter() { // nobody else can lead, so its whole log will be committed
+	if r.state.isSoleVoter() { // nobody else can lead, so its whole log will be committed
 		last = lastToApply(rt)
 	}
-	if last.Index <= n.machine.Applied.Get() {
+	if last.Index <= r.machine.Applied.Get() {
 		last = disk.Position{}
 	}
-	if !rt.transport.Resume(n.ctx, last.Index, last.Term) {
-		n.replayed.done.Store(true)
+	if !rt.transport.Resume(ctx, last.Index, last.Term) {
+		r.done.Store(true)
 		return
 	}
 	contact := rt.raft.LastContact()
-	n.replayed.contact.Store(&contact)
-	n.wg.Go(func() { n.replayed.done.Store(n.machine.Applied.Wait(n.ctx, last.Index) == nil) })
+	r.contact.Store(&contact)
+	r.done.Store(r.machine.Applied.Wait(ctx, last.Index) == nil)
 }
 
 // lastToApply returns the position of the newest log entry that Raft passes to the state machine, or the zero Position.
@@ -59,29 +68,22 @@ func lastToApply(rt *raftParts) disk.Position {
 	return disk.Position{}
 }
 
-// HasLastKnownState reports whether the state of this peer is worth reading while there is no leader. That is so if the
-// peer has been current since its start, or has applied everything that its data directory shows to be committed. In the
-// second case, the state can be older than the one before the restart.
-func (n *Node) HasLastKnownState() bool {
-	return n.HasBeenCurrent() || n.wasMember && n.replayed.done.Load() && n.machine.Now().Cluster != "" && !n.health.IsRemoved()
-}
-
-// saveApplied keeps the stored applied index up to date until this member stops. A failed write is only logged, because
+// keepSaving keeps the stored applied index up to date until this member stops. A failed write is only logged, because
 // an old index is still correct.
-func (n *Node) saveApplied(rt *raftParts) {
-	saved, _ := n.dir.Applied() // replay reports the error
+func (r *replayer) keepSaving(ctx context.Context, rt *raftParts) {
+	saved, _ := r.dir.Applied() // restore reports the error
 	warned := false
 	for running := true; running; {
-		running = wait.Sleep(n.ctx, saveInterval)
-		now, found := n.lastApplied(rt)
+		running = wait.Sleep(ctx, saveInterval)
+		now, found := r.lastApplied(rt)
 		if !found || now == saved {
 			continue
 		}
-		err := n.cfg.Disk.Write(func() error { return n.dir.SaveApplied(now) })
+		err := r.cfg.Disk.Write(func() error { return r.dir.SaveApplied(now) })
 		if err == nil {
 			saved = now
 		} else if !warned {
-			n.log.Warn("after a restart without a leader, this peer would answer from older data", "error", err)
+			r.cfg.Logger.Warn("after a restart without a leader, this peer would answer from older data", "error", err)
 		}
 		warned = err != nil
 	}
@@ -89,12 +91,12 @@ func (n *Node) saveApplied(rt *raftParts) {
 
 // lastApplied returns the position of the newest applied entry that is known to be in this member's log. It returns false
 // while this member is catching up for the first time, because its state can be arbitrarily old then.
-func (n *Node) lastApplied(rt *raftParts) (disk.Position, bool) {
+func (r *replayer) lastApplied(rt *raftParts) (disk.Position, bool) {
 	// Just after a snapshot from the leader, the log can still have an uncommitted entry at the applied index. Raft's
 	// commit index does not move until the log matches that of the leader.
-	index := min(n.machine.Applied.Get(), rt.raft.CommitIndex())
+	index := min(r.machine.Applied.Get(), rt.raft.CommitIndex())
 	var entry raft.Log
-	if !n.health.HasCaughtUp() || rt.store.GetLog(index, &entry) != nil {
+	if !r.health.HasCaughtUp() || rt.store.GetLog(index, &entry) != nil {
 		return disk.Position{}, false
 	}
 	return disk.Position{Index: index, Term: entry.Term}, true

@@ -5,80 +5,100 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"namesrv/cluster/disk"
+	"namesrv/cluster/internal/checksum"
+	"namesrv/cluster/internal/discovery"
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/failover"
+	"namesrv/cluster/internal/members"
+	"namesrv/cluster/internal/messages"
+	"namesrv/cluster/internal/reads"
 	"namesrv/cluster/internal/rpc"
+	"namesrv/cluster/internal/writes"
 	"namesrv/cluster/peer"
 )
 
-// local implements peer.Local, through which package peer calls the Node.
-type local struct{ node *Node }
-
-var _ peer.Local = local{}
+// peerServer implements peer.Local. It routes the requests of other peers to the components.
+type peerServer struct {
+	wasMember bool
+	dir       *disk.Dir
+	state     *raftState
+	levels    *featureLevels
+	stopper   *stopper
+	statuses  *statusExchange
+	reads     *reads.Reader
+	writes    *writes.Writer
+	messenger *messages.Messenger
+	checksums *checksum.Verifier
+	failover  *failover.Failover
+	members   *members.Manager
+	bootstrap *discovery.Bootstrap
+}
 
 // Identity implements peer.Local.
-func (l local) Identity() (member, cluster string) {
-	id := l.node.dir.Identity()
+func (s *peerServer) Identity() (member, cluster string) {
+	id := s.dir.Identity()
 	return id.MemberID, id.UUID
 }
 
 // Levels implements peer.Local.
-func (l local) Levels() (known, cluster uint32) {
-	return l.node.levels.own, l.node.levels.clusterLevel()
+func (s *peerServer) Levels() (known, cluster uint32) {
+	return s.levels.own, s.levels.clusterLevel()
 }
 
 // CheckLevels implements peer.Local.
-func (l local) CheckLevels(member string, known, cluster uint32) error {
-	return l.node.levels.checkPeer(member, known, cluster)
+func (s *peerServer) CheckLevels(member string, known, cluster uint32) error {
+	return s.levels.checkPeer(member, known, cluster)
 }
 
 // Address implements peer.Local.
-func (l local) Address(member string) (addr string, ok bool) {
-	s, ok := l.node.state.Members().Find(member)
-	return string(s.Address), ok
+func (s *peerServer) Address(member string) (addr string, ok bool) {
+	found, ok := s.state.Members().Find(member)
+	return string(found.Address), ok
 }
 
 // Duplicated implements peer.Local.
-func (l local) Duplicated(err *peer.DuplicateError) { l.node.stopper.Fail(err) }
+func (s *peerServer) Duplicated(err *peer.DuplicateError) { s.stopper.Fail(err) }
 
 // Disconnected implements peer.Local.
-func (l local) Disconnected(member string) { l.node.failover.Crashes.Disconnected(member) }
+func (s *peerServer) Disconnected(member string) { s.failover.Crashes.Disconnected(member) }
 
 // Serve implements peer.Local.
-func (l local) Serve(ctx context.Context, req peer.Request) peer.Response {
-	n := l.node
+func (s *peerServer) Serve(ctx context.Context, req peer.Request) peer.Response {
 	switch req.Kind {
 	case peer.KindIntroduce:
-		return n.discovery.Bootstrap.ServeIntroduce()
+		return s.bootstrap.ServeIntroduce()
 	case peer.KindAdmit:
-		return n.discovery.Bootstrap.ServeAdmit(req)
+		return s.bootstrap.ServeAdmit(req)
 	case peer.KindTerm:
-		return peer.Response{Payload: binary.BigEndian.AppendUint64(nil, n.state.Term())}
+		return peer.Response{Payload: binary.BigEndian.AppendUint64(nil, s.state.Term())}
 	case peer.KindStatus:
-		return n.statuses.serve(ctx, req)
+		return s.statuses.serve(ctx, req)
 	case peer.KindEcho:
-		return n.failover.Progress.ServeEcho(req)
+		return s.failover.Progress.ServeEcho(req)
 	case peer.KindTrial:
-		return n.failover.Progress.ServeTrial(ctx)
+		return s.failover.Progress.ServeTrial(ctx)
 	case peer.KindMessage:
-		return n.messenger.Serve(ctx, req)
+		return s.messenger.Serve(ctx, req)
 	}
-	if !n.state.Members().Has(req.From) {
-		return rpc.Failure(fmt.Errorf("%w for %s, which is no member", ErrNoLeader, req.From), peer.StatusNoLeader)
+	if !s.state.Members().Has(req.From) {
+		return rpc.Failure(fmt.Errorf("%w for %s, which is no member", errs.ErrNoLeader, req.From), peer.StatusNoLeader)
 	}
 	switch req.Kind {
 	case peer.KindReadIndex:
-		return n.reads.Serve(ctx, req)
+		return s.reads.Serve(ctx, req)
 	case peer.KindPropose:
-		return n.writes.Serve(ctx, req)
+		return s.writes.Serve(ctx, req)
 	case peer.KindRefused:
-		return n.failover.Crashes.ServeRefused(ctx, req)
+		return s.failover.Crashes.ServeRefused(ctx, req)
 	case peer.KindChange:
-		return n.members.Serve(ctx, req)
+		return s.members.Serve(ctx, req)
 	case peer.KindConnect:
-		return n.failover.Transfer.ServeConnect(ctx)
+		return s.failover.Transfer.ServeConnect(ctx)
 	case peer.KindChecksum:
-		return n.checksums.ServeChecksum(ctx, req)
+		return s.checksums.ServeChecksum(ctx, req)
 	case peer.KindComparison:
-		return n.checksums.ServeResult(req)
+		return s.checksums.ServeResult(req)
 	}
 	return rpc.Failure(fmt.Errorf("unknown kind of request: %d", req.Kind), peer.StatusForbidden)
 }

@@ -8,8 +8,9 @@ import (
 func TestIdleMemberNoticesThatItsDiskHasRecovered(t *testing.T) {
 	n := single(t)
 	for range 3 {
-		n.wrote("append", time.Second)
+		n.disk.RecordWrite(time.Second)
 	}
+	n.failover.Timeouts.Adjust()
 	eventually(t, "the timeouts of the profile", func() bool {
 		return n.WriteTime() < time.Second && n.raft().ReloadableConfig().ElectionTimeout == LAN.Election
 	})

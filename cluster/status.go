@@ -10,8 +10,12 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/disk"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/reads"
+	"namesrv/cluster/internal/timing"
+	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
 )
 
@@ -42,21 +46,37 @@ type Status struct {
 	applyQueue int    // batches of committed entries that wait to be applied
 }
 
-// Members asks all members for their status, and returns them sorted by node ID. The field Reachable is false for
-// members that do not answer in time.
-func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
-	if n.state.raft() == nil {
-		return nil, n.state.NoLeader()
+// reporter describes this peer and its cluster for operators.
+type reporter struct {
+	limits   timing.Limits
+	dir      *disk.Dir
+	machine  *machine.Machine
+	state    *raftState
+	statuses *statusExchange
+	health   *health.Monitor
+	disk     *health.Disk
+	levels   *featureLevels
+	replay   *replayer
+	reads    *reads.Reader
+}
+
+// members implements [Node.Members].
+func (p *reporter) members(ctx context.Context) ([]membership.Member, error) {
+	if p.state.raft() == nil {
+		return nil, p.state.NoLeader()
 	}
-	all := n.state.Members()
+	all := p.state.Members()
 	out := make([]membership.Member, len(all))
-	leader, state := raft.ServerID(n.state.Leader()), n.machine.Now()
-	answers, failures := n.statuses.collect(ctx, all)
+	leader, state := p.state.Leader(), p.machine.Now()
+	answers, failures := p.statuses.collect(ctx, all)
 	for i, s := range all {
 		m := &out[i]
-		*m = membership.Member{ID: nodeOf(string(s.ID)), Member: string(s.ID), Peer: string(s.Address), Voter: s.Suffrage == raft.Voter, Replica: state.IsReplica(s), Leader: s.ID == leader}
-		if p := state.Peers[m.Member]; p != nil {
-			m.ID, m.Client, m.Admin, m.Version = p.Node, p.Client, p.Admin, p.Version
+		*m = membership.Member{
+			ID: machine.NodeOf(s.ID), Member: string(s.ID), Peer: string(s.Address),
+			Voter: s.Suffrage == raft.Voter, Replica: state.IsReplica(s), Leader: string(s.ID) == leader,
+		}
+		if announced := state.Peers[m.Member]; announced != nil {
+			m.ID, m.Client, m.Admin, m.Version = announced.Node, announced.Client, announced.Admin, announced.Version
 		}
 		m.Suspended = errors.Is(failures[i], errs.ErrSuspended)
 		if st := answers[i]; st != nil {
@@ -76,36 +96,36 @@ func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
 	return out, nil
 }
 
-// Status returns the status of this peer without waiting for other peers.
-func (n *Node) Status() Status {
-	id, state := n.dir.Identity(), n.machine.Now()
-	s := Status{ID: id.NodeID, Member: id.MemberID, UUID: id.UUID, State: "Waiting", LastContact: -time.Millisecond, Applied: n.machine.Applied.Get(),
-		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: n.levels.own, LogBytes: n.dir.Usage().Log, Alone: n.health.Alone()}
-	r := n.state.raft()
+// status implements [Node.Status].
+func (p *reporter) status() Status {
+	id, state := p.dir.Identity(), p.machine.Now()
+	s := Status{ID: id.NodeID, Member: id.MemberID, UUID: id.UUID, State: "Waiting", LastContact: -time.Millisecond, Applied: p.machine.Applied.Get(),
+		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: p.levels.own, LogBytes: p.dir.Usage().Log, Alone: p.health.Alone()}
+	r := p.state.raft()
 	if r == nil {
 		return s
 	}
-	if leader := raft.ServerID(n.state.Leader()); leader != "" {
-		s.Leader = nodeOf(string(leader))
+	if leader := p.state.Leader(); leader != "" {
+		s.Leader = machine.NodeOf(leader)
 	}
 	s.State, s.Term, s.Commit, s.LastIndex = r.State().String(), r.CurrentTerm(), r.CommitIndex(), r.LastIndex()
-	if n.disk.IsSuspended() {
+	if p.disk.IsSuspended() {
 		s.State = "Suspended"
 	}
-	s.isLeader = n.IsLeader()
-	all := n.state.Members()
+	s.isLeader = p.state.IsLeader()
+	all := p.state.Members()
 	s.Members, s.Voters = len(all), len(all.Voters())
 	replicas := all.Only(state.IsReplica)
 	s.Replicas, s.IsReplica = len(replicas), replicas.Has(id.MemberID)
 	for _, replica := range replicas {
-		if logged := n.state.running.Load().transport.LastLogged(replica.ID); s.isLeader && logged < s.LastIndex {
+		if logged := p.state.running.Load().transport.LastLogged(replica.ID); s.isLeader && logged < s.LastIndex {
 			s.replicaLag = max(s.replicaLag, s.LastIndex-logged)
 		}
 	}
-	s.Linearizable = n.health.HasCaughtUp() && s.Alone == nil
+	s.Linearizable = p.health.HasCaughtUp() && s.Alone == nil
 	if last := r.LastContact(); s.State == raft.Leader.String() {
 		s.LastContact = 0
-	} else if replay := n.replayed.contact.Load(); !last.IsZero() && (replay == nil || last.After(*replay)) {
+	} else if replay := p.replay.contact.Load(); !last.IsZero() && (replay == nil || last.After(*replay)) {
 		s.LastContact = time.Since(last)
 	}
 	stats := r.Stats() // Raft has no other source for the snapshot index and the queue length
@@ -114,53 +134,18 @@ func (n *Node) Status() Status {
 	return s
 }
 
-// DiskSpace returns the free bytes and the size of the file system with the data directory; 0 if they are unknown. It does
-// not wait for a disk that hangs.
-func (n *Node) DiskSpace() (free, size uint64) {
-	u := n.dir.Usage()
-	return u.Free, u.Size
-}
-
-// SnapshotTrouble returns why the last snapshot could not be written, or "". It also reports whether the file system syncs no folders.
-func (n *Node) SnapshotTrouble() (failure string, isUnsynced bool) {
-	rt := n.state.running.Load()
-	if rt == nil {
-		return "", false
-	}
-	if err := rt.store.SnapshotFailure(); err != nil {
-		failure = err.Err.Error()
-	}
-	return failure, rt.store.SyncsNoFolders()
-}
-
-// PeerAddresses returns the addresses of the other members by their node IDs.
-func (n *Node) PeerAddresses() map[string]string {
-	addrs := make(map[string]string)
-	for _, s := range n.state.Members().Without(n.MemberID()) {
-		addrs[nodeOf(s.ID)] = string(s.Address)
-	}
-	return addrs
-}
-
-// UUID returns the UUID of the cluster, or "" if this peer does not belong to one yet.
-func (n *Node) UUID() string { return n.dir.Identity().UUID }
-
-// LostMembers returns the peer addresses of the other members before the recovery of this one, by node ID.
-func (n *Node) LostMembers() map[string]string { return n.dir.Identity().Lost }
-
-// MemberIDs returns the member IDs in the newest Raft configuration in this peer's log, committed or not.
-func (n *Node) MemberIDs() []string { return n.state.Members().IDs() }
-
-// KnownMembers returns the members in the newest Raft configuration that this peer has applied. It sends no requests to
-// them. Therefore, it sets only the fields ID, Member, Client, Listeners, Voter, Replica and Leader.
-func (n *Node) KnownMembers() []membership.Member {
-	if n.state.raft() == nil {
+// knownMembers implements [Node.KnownMembers].
+func (p *reporter) knownMembers() []membership.Member {
+	if p.state.raft() == nil {
 		return nil
 	}
-	leader, s := raft.ServerID(n.state.Leader()), n.machine.Now()
+	leader, s := p.state.Leader(), p.machine.Now()
 	known := make([]membership.Member, len(s.Conf.Members))
 	for i, m := range s.Conf.Members {
-		known[i] = membership.Member{ID: nodeOf(string(m.ID)), Member: string(m.ID), Client: s.Peers[string(m.ID)].GetClient(), Voter: m.Suffrage == raft.Voter, Replica: s.IsReplica(m), Leader: m.ID == leader}
+		known[i] = membership.Member{
+			ID: machine.NodeOf(m.ID), Member: string(m.ID), Client: s.Peers[string(m.ID)].GetClient(),
+			Voter: m.Suffrage == raft.Voter, Replica: s.IsReplica(m), Leader: string(m.ID) == leader,
+		}
 		for _, l := range s.Peers[string(m.ID)].GetListeners() {
 			known[i].Listeners = append(known[i].Listeners, membership.Listener{Name: l.Name, Host: l.Host, Port: int(l.Port)})
 		}
@@ -168,32 +153,24 @@ func (n *Node) KnownMembers() []membership.Member {
 	return known
 }
 
-// Applied returns the index of the newest log entry that this peer has applied.
-func (n *Node) Applied() uint64 { return n.machine.Applied.Get() }
-
-// WasMember reports whether this peer was a member already when [Open] was called. If so, its state can be outdated
-// until it has caught up with the other members.
-func (n *Node) WasMember() bool { return n.wasMember }
-
-// NotReady returns the reasons why clients should use other peers; the result is empty if this peer has caught up with
-// a leader.
-func (n *Node) NotReady() []string {
-	limit := n.limits.Ready
-	if n.IsReplica() {
+// notReady implements [Node.NotReady].
+func (p *reporter) notReady(ctx context.Context) []string {
+	limit := p.limits.Ready
+	if p.machine.Now().Replicas().Has(p.state.self) {
 		limit *= 3 // a replica can be far away, and a read index takes two round trips if another one is under way
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, limit)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if n.state.raft() == nil {
+	if p.state.raft() == nil {
 		return []string{"not in a cluster yet"}
 	}
-	if err := n.levels.tooOld.Load(); err != nil {
+	if err := p.levels.tooOld.Load(); err != nil {
 		return []string{(*err).Error()}
 	}
-	if failure := n.disk.Failure(); failure != nil {
+	if failure := p.disk.Failure(); failure != nil {
 		return []string{"alone, because " + health.CauseOf(failure).Clause()}
 	}
-	if _, err := n.ReadIndex(ctx); errors.Is(err, context.DeadlineExceeded) {
+	if _, err := p.reads.ReadIndex(ctx); errors.Is(err, context.DeadlineExceeded) {
 		return []string{"not caught up with a leader: no answer in time"}
 	} else if err != nil {
 		return []string{"not caught up with a leader: " + err.Error()}

@@ -32,24 +32,23 @@ func differ(a, b *clusterpb.Position) bool {
 }
 
 // Committed implements peer.Local.
-func (l local) Committed() (*clusterpb.Position, bool) {
-	rt := l.node.state.running.Load()
+func (s *peerServer) Committed() (*clusterpb.Position, bool) {
+	rt := s.state.running.Load()
 	if rt == nil {
-		return nil, !l.node.wasMember
+		return nil, !s.wasMember
 	}
 	return rt.positionAt(rt.committed()), true
 }
 
 // Contradicts implements peer.Local.
-func (l local) Contradicts(p *clusterpb.Position) bool {
-	rt := l.node.state.running.Load()
+func (s *peerServer) Contradicts(p *clusterpb.Position) bool {
+	rt := s.state.running.Load()
 	return rt != nil && p.GetIndex() <= rt.committed() && differ(p, rt.positionAt(p.GetIndex()))
 }
 
 // checkEntries retires this member if the leader would replace a committed entry, or has another one with the same term, which
 // Raft would take for the same.
-func (n *Node) checkEntries(req *raft.AppendEntriesRequest) error {
-	rt := n.state.running.Load()
+func checkEntries(rt *raftParts, req *raft.AppendEntriesRequest, stop *stopper) error {
 	if rt == nil {
 		return nil // a new member, whose log is empty
 	}
@@ -63,7 +62,7 @@ func (n *Node) checkEntries(req *raft.AppendEntriesRequest) error {
 			break
 		}
 		if differ(own, positionOf(entry)) && (entry.Index <= committed || entry.Term == own.Term) {
-			return n.stopper.Retire(Contradicted, "the leader has another log entry %d, as after a restore of volumes", entry.Index)
+			return stop.Retire(Contradicted, "the leader has another log entry %d, as after a restore of volumes", entry.Index)
 		}
 	}
 	return nil

@@ -1,0 +1,127 @@
+package cluster
+
+import (
+	"context"
+
+	"namesrv/cluster/internal/members"
+	"namesrv/cluster/machine"
+	"namesrv/internal/membership"
+)
+
+// Formed waits until this peer belongs to a cluster and has applied the first command of this cluster.
+func (n *Node) Formed(ctx context.Context) error {
+	for {
+		s, changed := n.machine.CurrentState()
+		if s.Cluster != "" {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-n.ctx.Done():
+			return ErrStopped
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// Join makes a new peer a member, or gives a member a new address. It returns when the peer is a member.
+// Unless it is a replica, the peer gets its vote later, when it has caught up with the leader. [Node.Members] shows
+// whether it has a vote. Join never changes the role of a member.
+func (n *Node) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
+	return n.members.Change(ctx, members.Request{Join: &req})
+}
+
+// Remove removes a member from the cluster. The given ID is the name that the operator gave the member (its node ID),
+// or its ID in the Raft configuration (its member ID). Unless force is set, Remove refuses to remove a voter if a
+// majority of the remaining voters cannot be reached. It never removes the last voter. If the leader itself is to be
+// removed, it first hands over its leadership.
+func (n *Node) Remove(ctx context.Context, id string, force bool) (membership.Change, error) {
+	return n.members.Change(ctx, members.Request{Remove: id, Force: force})
+}
+
+// Promote gives a replica a vote. The given ID is its node ID or its member ID. Promote refuses a member that does not
+// answer or has not caught up, because the majority may need it from then on. The result has a warning for each
+// voter that cannot be reached.
+func (n *Node) Promote(ctx context.Context, id string) (membership.Change, error) {
+	return n.members.Change(ctx, members.Request{Promote: id})
+}
+
+// Demote makes a member a replica. The given ID is its node ID or its member ID. Demote refuses if a majority of the
+// remaining voters cannot be reached. If the leader itself is to become a replica, it first hands over its leadership.
+func (n *Node) Demote(ctx context.Context, id string) (membership.Change, error) {
+	return n.members.Change(ctx, members.Request{Demote: id})
+}
+
+// Transfer hands over the leadership to a voter. The given ID is the name that the operator gave the voter (its node
+// ID), or its ID in the Raft configuration (its member ID). If the ID is empty, the voter with the longest log becomes
+// the leader.
+func (n *Node) Transfer(ctx context.Context, id string) (membership.Change, error) {
+	return n.members.Change(ctx, members.Request{Transfer: &id})
+}
+
+// HandOver hands over the leadership to another voter. It does nothing if this node is not the leader or if there is no
+// other voter.
+func (n *Node) HandOver(ctx context.Context) error { return n.failover.Transfer.ToBest(ctx) }
+
+// IsLeader reports whether this node is the leader and has applied all entries of earlier terms.
+func (n *Node) IsLeader() bool { return n.state.IsLeader() }
+
+// Election returns the last election that this node has won. It is meant for Config.Lead.
+func (n *Node) Election() Election { return n.events.elections.lastWon() }
+
+// MemberID returns the ID of this peer in the Raft configuration.
+func (n *Node) MemberID() string { return n.dir.Identity().MemberID }
+
+// NodeID returns the node ID in a member ID.
+func NodeID(member string) string { return machine.NodeOf(member) }
+
+// UUID returns the UUID of the cluster, or "" if this peer does not belong to one yet.
+func (n *Node) UUID() string { return n.dir.Identity().UUID }
+
+// WasMember reports whether this peer was a member already when [Open] was called. If so, its state can be outdated
+// until it has caught up with the other members.
+func (n *Node) WasMember() bool { return n.wasMember }
+
+// IsReplica reports whether this peer is a replica, as far as it has applied the log.
+func (n *Node) IsReplica() bool { return n.machine.Now().Replicas().Has(n.MemberID()) }
+
+// ReplicaIDs returns the member IDs of the replicas, as far as this peer has applied the log.
+func (n *Node) ReplicaIDs() []string { return n.machine.Now().Replicas().IDs() }
+
+// MemberIDs returns the member IDs in the newest Raft configuration in this peer's log, committed or not.
+func (n *Node) MemberIDs() []string { return n.state.Members().IDs() }
+
+// KnownMembers returns the members in the newest Raft configuration that this peer has applied. It sends no requests to
+// them. Therefore, it sets only the fields ID, Member, Client, Listeners, Voter, Replica and Leader.
+func (n *Node) KnownMembers() []membership.Member { return n.reporter.knownMembers() }
+
+// Members asks all members for their status, and returns them sorted by node ID. The field Reachable is false for
+// members that do not answer in time.
+func (n *Node) Members(ctx context.Context) ([]membership.Member, error) {
+	return n.reporter.members(ctx)
+}
+
+// PeerAddresses returns the addresses of the other members by their node IDs.
+func (n *Node) PeerAddresses() map[string]string {
+	addrs := make(map[string]string)
+	for _, s := range n.state.Members().Without(n.MemberID()) {
+		addrs[machine.NodeOf(s.ID)] = string(s.Address)
+	}
+	return addrs
+}
+
+// LostMembers returns the peer addresses of the other members before the recovery of this one, by node ID.
+func (n *Node) LostMembers() map[string]string { return n.dir.Identity().Lost }
+
+// FindWaiting returns the unreachable members at whose addresses a peer with the same node ID runs with an empty data
+// directory. The result contains the address that this peer advertises, by member ID.
+func (n *Node) FindWaiting(ctx context.Context, all []membership.Member) map[string]string {
+	return n.discovery.Bootstrap.FindWaiting(ctx, all)
+}
+
+// LostDirectory reports whether this peer belongs to no cluster, while a peer in Config.Join has a member with the same
+// node ID. It also returns the request with which an admin replaces that member.
+func (n *Node) LostDirectory(ctx context.Context) (replace membership.JoinRequest, lost bool) {
+	return n.discovery.Bootstrap.LostDirectory(ctx)
+}

@@ -1,0 +1,33 @@
+package cluster
+
+import (
+	"context"
+
+	"github.com/hashicorp/raft"
+)
+
+// raftControl implements failover.Elections with the Raft instance and its transport.
+type raftControl struct{ state *raftState }
+
+func (c raftControl) Connect(ctx context.Context, to raft.Server) bool {
+	return c.state.running.Load().transport.Connect(ctx, to)
+}
+
+func (c raftControl) TransferLeadership(to raft.Server) raft.Future {
+	return c.state.raft().LeadershipTransferToServer(to.ID, to.Address)
+}
+
+func (c raftControl) RequestElection(at raft.Server) error {
+	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+	return c.state.running.Load().transport.TimeoutNow(at.ID, at.Address, req, new(raft.TimeoutNowResponse))
+}
+
+func (c raftControl) StartElection(ctx context.Context) {
+	c.state.running.Load().transport.StartElection(ctx)
+}
+
+func (c raftControl) Timeouts() raft.ReloadableConfig { return c.state.raft().ReloadableConfig() }
+
+func (c raftControl) SetTimeouts(rc raft.ReloadableConfig) error {
+	return c.state.raft().ReloadConfig(rc)
+}
