@@ -92,6 +92,7 @@ func TestNewcomersGetTheirVote(t *testing.T) {
 		want                       string
 	}{
 		{"after two seconds", "a b?", "", "", 3 * time.Second, "AddVoter b-1"},
+		{"two in one pass", "a b? c?", "", "", 2100 * time.Millisecond, "AddVoter b-1, AddVoter c-1"},
 		{"not earlier", "a b?", "", "", 1900 * time.Millisecond, ""},
 		{"not while it is down", "a b?", "b", "", time.Minute, ""},
 		{"never a replica", "a b?", "", "b-1", time.Minute, "KIND_ROLE"},

@@ -20,17 +20,18 @@ const (
 // Run does the leader's own membership changes until ctx ends. It gives a vote to each newcomer that has kept up with the
 // log for two seconds, but never to a replica, and stores the new addresses of members that have moved.
 func (m *Manager) Run(ctx context.Context) {
-	passed := make(map[raft.ServerID]int) // consecutive checks in which a member had caught up
+	passed := make(map[string]int) // consecutive checks in which a member had caught up
 	for wait.Sleep(ctx, checkInterval) {
-		state := m.State()
-		m.storeNewAddress(ctx, state.Conf)
-		for _, s := range state.Conf.Members {
-			isNewcomer := s.Suffrage != raft.Voter && !state.IsReplica(s)
+		m.storeNewAddress(ctx, m.State().Conf)
+		for _, id := range m.State().Conf.Members.IDs() {
+			state := m.State() // the previous iteration may have changed the configuration
+			s, isMember := state.Conf.Members.Find(id)
+			isNewcomer := isMember && s.Suffrage != raft.Voter && !state.IsReplica(s)
 			if !isNewcomer || !m.hasCaughtUp(ctx, s) {
-				delete(passed, s.ID)
+				delete(passed, id)
 				continue
 			}
-			if passed[s.ID]++; passed[s.ID] >= checksUntilVote {
+			if passed[id]++; passed[id] >= checksUntilVote {
 				m.giveVote(ctx, state.Conf, s)
 			}
 		}
