@@ -2,13 +2,13 @@ package failover
 
 import (
 	"context"
-	"sync"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/tasks"
 	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
@@ -76,7 +76,7 @@ type Config struct {
 type env struct {
 	Config
 	ctx   context.Context
-	tasks sync.WaitGroup
+	tasks tasks.Group
 }
 
 func (e *env) otherVoters() machine.Members { return e.Raft.Members().Voters().Without(e.Self) }

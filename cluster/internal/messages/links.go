@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/internal/tasks"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/wait"
@@ -22,7 +23,7 @@ const probeInterval = time.Second
 type Links struct {
 	m      *Messenger
 	ctx    context.Context
-	probes sync.WaitGroup
+	probes tasks.Group
 
 	mu      sync.Mutex        // guards the fields below
 	probing map[string]bool   // by member ID
