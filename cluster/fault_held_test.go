@@ -40,7 +40,7 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 		return pass
 	})
 	first := make(chan error, 1)
-	go func() { first <- old.reads.CatchUp() }()
+	go func() { first <- readIndexOnce(old) }()
 	for _, n := range rest {
 		eventually(t, "answers of "+n.cfg.NodeID+" held", func() bool {
 			id := n.cfg.NodeID
@@ -81,7 +81,7 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 	// delayed answers to its earlier requests.
 	asked := rs.countPackets(drop, packet{from: "n1", to: "n2", msg: peer.KindTerm})
 	second := make(chan error, 1)
-	go func() { second <- old.reads.CatchUp() }()
+	go func() { second <- readIndexOnce(old) }()
 	eventually(t, "the question is under way", func() bool {
 		return rs.countPackets(drop, packet{from: "n1", to: "n2", msg: peer.KindTerm}) > asked
 	})

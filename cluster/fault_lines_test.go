@@ -113,7 +113,7 @@ func TestNonVotersConfirmNothing(t *testing.T) {
 		}
 		return drop
 	})
-	if err := old.reads.CatchUp(); err == nil {
+	if err := readIndexOnce(old); err == nil {
 		t.Error("a read index from a member without a vote")
 	}
 }

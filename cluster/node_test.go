@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"namesrv/cluster/internal/timing"
 	"namesrv/internal/membership"
 
 	"github.com/google/go-cmp/cmp"
@@ -161,5 +162,14 @@ func TestTooLargeIsRefusedBeforeItIsSent(t *testing.T) {
 	_, err := n.Propose(soon(t), command)
 	if !errors.Is(err, ErrTooLarge) {
 		t.Errorf("%v, want ErrTooLarge", err)
+	}
+}
+
+// The unit tests of the components assume these values.
+func TestLimitsOfTheLANProfile(t *testing.T) {
+	const half = 500 * time.Millisecond
+	want := timing.Profile{Heartbeat: half, Election: half, Lease: half, RoundTrip: half / 2}
+	if got := LAN.limits(); got.Profile != want || got.Alone != 2*time.Second {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -16,6 +16,7 @@ import (
 // startRaft opens the Raft log, runs Raft, and starts the components that need it. If newCluster is not nil, this peer
 // becomes a member of it.
 func (n *Node) startRaft(newCluster *clusterpb.Admit, first ...*raft.Log) error {
+	wasFormedAlone := n.dir.Identity().Alone
 	store, err := n.openStore(newCluster, first)
 	if err != nil {
 		return err
@@ -28,7 +29,7 @@ func (n *Node) startRaft(newCluster *clusterpb.Admit, first ...*raft.Log) error 
 	}
 	n.network.LearnAddress(n.MemberID(), n.cfg.Advertise)
 	n.state.running.Store(rt)
-	if wasFormedAlone := n.dir.Identity().Alone && len(n.state.Members()) == 1; wasFormedAlone && n.cfg.Expect > 1 {
+	if wasFormedAlone && len(n.state.Members()) == 1 && n.cfg.Expect > 1 {
 		text := n.cfg.DataDir + " holds a cluster of one that was formed without other peers"
 		return &Error{Kind: ErrOtherCluster, Reason: FormedAlone, Text: text}
 	}

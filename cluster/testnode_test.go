@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.uber.org/goleak"
 
+	"namesrv/cluster/internal/health"
 	"namesrv/cluster/machine"
 	"namesrv/internal/testutil/rocketmq"
 	"namesrv/internal/testutil/testmachine"
@@ -225,4 +226,12 @@ func propose(t *testing.T, n *testNode, c string) {
 	if want := "done " + c; string(res) != want {
 		t.Fatalf("result %q, want %q", res, want)
 	}
+}
+
+// readIndexOnce makes one attempt to get a read index. It fails only if the node gets none.
+func readIndexOnce(n *testNode) error {
+	if err := n.reads.CatchUp(); !errors.Is(err, health.ErrBehind) {
+		return err
+	}
+	return nil
 }

@@ -23,7 +23,7 @@ func TestChangesKeepTheQuorum(t *testing.T) {
 		{"remove a dead voter", "a b c", "c", Request{Remove: "c"}, "RemoveServer c-1"},
 		{"remove a live voter beside a dead one", "a b c", "c", Request{Remove: "b"}, "no majority"},
 		{"force that", "a b c", "c", Request{Remove: "b", Force: true}, "RemoveServer b-1"},
-		{"remove the leader", "a b c", "", Request{Remove: "a"}, "Transfer, no leader"},
+		{"remove the leader", "a b c", "", Request{Remove: "a"}, "Transfer, no leader: the leader has handed over, and the next one can make the change"},
 		{"remove the last voter", "a b?", "", Request{Remove: "a", Force: true}, "refused: a is the last voter"},
 		{"remove a stranger", "a b", "", Request{Remove: "x"}, `refused: no member is called "x": there are a, b`},
 		{"demote", "a b c", "", Request{Demote: "c"}, "KIND_ROLE, DemoteVoter c-1"},
@@ -35,7 +35,7 @@ func TestChangesKeepTheQuorum(t *testing.T) {
 		m, f := newCluster(t, tt.nodes)
 		f.down = strings.Fields(tt.down)
 		_, err := m.changeAsLeader(t.Context(), tt.req)
-		if got := f.outcome(err); !strings.HasPrefix(got, tt.want) {
+		if got := f.outcome(err); got != tt.want {
 			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
 		}
 	}

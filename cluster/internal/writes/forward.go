@@ -26,6 +26,9 @@ func (w *Writer) forward(ctx context.Context, e machine.Entry) (uint64, []byte, 
 	}
 	defer release()
 	term := w.Raft.Term() // before CallLeader looks up the leader, whose term is then the same or later
+	if term == 0 {        // Raft has not started, and the leader would not check this term
+		return 0, nil, w.Raft.NoLeader()
+	}
 	raw, err := e.InTerm(term)
 	if err != nil {
 		return 0, nil, err

@@ -24,6 +24,7 @@ type Raft interface {
 	Role() raft.RaftState
 	IsRaftLeader() bool
 	IsLeader() bool
+	NoLeader() error
 	Term() uint64
 	CommitIndex() uint64
 	Members() machine.Members
