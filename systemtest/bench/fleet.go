@@ -184,7 +184,7 @@ type play struct {
 	tables    []table
 	intervals float64 // length of the run
 	begin     time.Time
-	rounds    int // of registrations before begin
+	rounds    []int // of each broker's registrations before begin
 
 	running                sync.WaitGroup // brokers, clients and probes; they leave their connections open until the context ends
 	registrations, queries tally
@@ -220,7 +220,7 @@ func (p *play) runBroker(ctx context.Context, i int, links ...*link) {
 	}
 	for n := float64(i) / float64(p.brokers); n < p.intervals && idle(p.at(n)); n++ {
 		begin := time.Now()
-		if err := p.register(ctx, i, p.rounds+int(n), links...); ctx.Err() == nil {
+		if err := p.register(ctx, i, p.rounds[i]+int(n), links...); ctx.Err() == nil {
 			p.registrations.request(begin, err)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -23,7 +24,8 @@ const (
 	dialers     = 128 // number of clients that connect at the same time
 	registrants = 2   // number of brokers that register for the first time at the same time
 
-	settlingRounds = 3 // of split registrations before a measurement; a peer has then compared every part
+	keepAlive      = time.Minute // between the registrations of a broker that waits for the others
+	settlingRounds = 3           // of split registrations before a measurement; a peer has then compared every part
 )
 
 // The parts of one run of a fleet.
@@ -132,18 +134,8 @@ func (p *play) start(ctx context.Context, s site, length time.Duration) (kill fu
 			links[i] = append(links[i], brokerLink(i, addr))
 		}
 	}
-	if p.rounds = 1; p.split != (split{}) {
-		p.rounds = settlingRounds
-	}
-	for round := range p.rounds {
-		var first errgroup.Group
-		first.SetLimit(registrants)
-		for i := range links {
-			first.Go(func() error { return p.register(lifeOf(i), i, round, links[i]...) })
-		}
-		if err := first.Wait(); err != nil {
-			return kill, fmt.Errorf("register a broker: %w", err)
-		}
+	if err := p.settle(links, lifeOf); err != nil {
+		return kill, fmt.Errorf("register a broker: %w", err)
 	}
 	clients := p.connectClients(ctx, s, nil)
 	p.begin, p.intervals = time.Now(), float64(length)/float64(p.interval)
@@ -154,6 +146,42 @@ func (p *play) start(ctx context.Context, s site, length time.Duration) (kill fu
 		p.running.Go(func() { p.runClient(ctx, i, c, 0) })
 	}
 	return kill, nil
+}
+
+// settle registers all brokers. That can take minutes, so those that are done keep registering: the servers would
+// otherwise close their connections as idle.
+func (p *play) settle(links [][]*link, lifeOf func(broker int) context.Context) error {
+	needed := 1
+	if p.split != (split{}) {
+		needed = settlingRounds
+	}
+	p.rounds = make([]int, len(links))
+	brokers, running := errgroup.WithContext(context.Background())
+	unsettled, finish := context.WithCancel(running)
+	defer finish()
+	var settled atomic.Int64
+	turns := make(chan struct{}, registrants)
+	for i := range links {
+		brokers.Go(func() error {
+			register := func() error {
+				p.rounds[i]++
+				return p.register(lifeOf(i), i, p.rounds[i]-1, links[i]...)
+			}
+			turns <- struct{}{}
+			err := context.Cause(running)
+			for err == nil && p.rounds[i] < needed {
+				err = register()
+			}
+			if <-turns; settled.Add(1) == int64(len(links)) {
+				finish()
+			}
+			for err == nil && sleepUntil(unsettled, time.Now().Add(keepAlive)) {
+				err = register()
+			}
+			return err
+		})
+	}
+	return brokers.Wait()
 }
 
 // connectClients returns the clients of the fleet. Each has asked for one route.
