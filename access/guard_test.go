@@ -197,3 +197,10 @@ func TestSuggestLeavesOutRemovedKeys(t *testing.T) {
 		t.Error(policy)
 	}
 }
+
+func TestCommentAfterAKey(t *testing.T) {
+	keys, err := ParseKeys("a secret # for the brokers\nb #secret #another\n")
+	if err != nil || len(keys) != 2 || keys["a"] != "secret" || keys["b"] != "#secret" {
+		t.Errorf("got %v, %v", keys, err)
+	}
+}

@@ -29,11 +29,14 @@ func ParseKeys(text string) (Keys, error) {
 		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
 			continue
 		}
-		if !utf8.ValidString(line) {
+		if hasComment := len(words) > 2 && strings.HasPrefix(words[2], "#"); hasComment { // a secret may itself begin with #
+			words = words[:2]
+		}
+		if !utf8.ValidString(strings.Join(words, " ")) {
 			return nil, fmt.Errorf("line %d is not valid UTF-8, in which RocketMQ programs use a secret: convert the file", i+1)
 		}
 		if len(words) != 2 {
-			return nil, fmt.Errorf("line %d: expected a name and a secret, with a blank between them", i+1)
+			return nil, fmt.Errorf("line %d: expected a name and a secret, separated by a space and optionally followed by a # comment", i+1)
 		}
 		if err := CheckName(words[0]); err != nil {
 			return nil, fmt.Errorf("line %d: %w", i+1, err)

@@ -4,11 +4,15 @@
 
 drop_in_containers=()
 
-# stand_in_shell builds an image with a shell from the busybox of this machine, and sets SHELL_IMAGE to its name.
+# stand_in_shell builds an image like the public bash image from the busybox and bash of this machine, and sets SHELL_IMAGE
+# to its name.
 stand_in_shell() {
-  busybox_root "$dir/shell-root"
+  local root=$dir/shell-root file
+  busybox_root "$root"
+  install -D "$(command -v bash)" "$root/usr/local/bin/bash"
+  for file in $(ldd "$(command -v bash)" | grep -o '/[^ ]*'); do install -D "$file" "$root$file"; done
   SHELL_IMAGE=namesrv-shell:local
-  tar -c -C "$dir/shell-root" . | docker import -c 'ENV PATH=/bin' - "$SHELL_IMAGE" >/dev/null
+  tar -c -C "$root" . | docker import -c 'ENV PATH=/usr/local/bin:/bin' - "$SHELL_IMAGE" >/dev/null
 }
 
 # serves starts a container with the given arguments of "docker run", and waits until its name server is ready. Then it
@@ -27,6 +31,59 @@ serves() {
     die "$what: the name server did not stop by itself: $(tail -n 5 "$dir/drop-in.log")"
   docker rm "$container" >/dev/null
   say "the drop-in image starts and stops like $what"
+}
+
+# check_health_checks starts a Compose project in which a service waits for four name servers, each with another of the
+# health checks that are common for apache/rocketmq.
+check_health_checks() {
+  local file=$dir/health.yml name check
+  local project=("${compose[@]}" -p "$COMPOSE_PROJECT_NAME-health" -f "$file")
+  echo 'services:' >"$file"
+  while read -r name check; do
+    printf '  %s: {image: "%s", network_mode: none, command: sh mqnamesrv, healthcheck: {interval: 1s, retries: 60, test: %s}}\n' \
+      "$name" "$1" "$check" >>"$file"
+  done <<'CHECKS'
+tcp [CMD, bash, -c, "echo > /dev/tcp/127.0.0.1/9876"]
+clusters [CMD, sh, mqadmin, clusterList, -n, "localhost:9876"]
+topics [CMD-SHELL, "</dev/tcp/localhost/9876 && sh mqadmin topicList -n localhost:9876"]
+log [CMD-SHELL, "grep -q 'The Name Server boot success' ~/logs/rocketmqlogs/namesrv.log"]
+CHECKS
+  cat >>"$file" <<SERVICE
+  broker:
+    image: "$1"
+    network_mode: none
+    command: [sh, -c, "! sh mqadmin clusterList && ! sh mqadmin updateTopic && echo has waited"]
+    depends_on:
+$(printf '      %s: {condition: service_healthy}\n' tcp clusters topics log)
+SERVICE
+  timeout 120 "${project[@]}" run -T --rm broker >"$dir/health.log" 2>&1 </dev/null || true
+  "${project[@]}" down -t 30 >/dev/null 2>&1
+  grep -q 'has waited' "$dir/health.log" || die "a service that waits for the health checks has not run: $(tail "$dir/health.log")"
+  grep -q 'Run the real mqadmin' "$dir/health.log" || die "mqadmin does not say where the real tool is"
+  say "a service that waits for the usual health checks starts"
+}
+
+# refuses runs a container that must exit with an error about its data directory.
+refuses() {
+  local what=$1
+  shift
+  if timeout 60 docker run --rm "$@" >"$dir/drop-in.log" 2>&1 || ! grep -q 'not writable' "$dir/drop-in.log"; then
+    die "$what: the name server does not refuse to start: $(tail -n 5 "$dir/drop-in.log")"
+  fi
+  say "the drop-in image refuses to start as $what"
+}
+
+# check_storage tests volumes and file systems that the user of the image cannot write to.
+check_storage() {
+  local volume=(-v "$dir/volume:/home/rocketmq/namesrv")
+  local as_root=(docker run --rm -u 0 "${volume[@]}" "$1")
+  install -d -m 555 "$dir/volume"
+  serves "a server whose volume belongs to root" "namesrv doctor | grep 'temporary directory'" "${volume[@]}" "$1"
+  serves "a server with a read-only root file system" "namesrv doctor | grep 'temporary directory'" --read-only "$1"
+  refuses "a cluster member without a writable volume" -e NAMESRV_BOOTSTRAP_EXPECT=0 -e NAMESRV_PEER_NETWORK_TRUSTED=true "${volume[@]}" "$1"
+  "${as_root[@]}" mkdir -m 700 /home/rocketmq/namesrv/raft
+  refuses "a server that cannot read its data" "${volume[@]}" "$1"
+  "${as_root[@]}" rmdir /home/rocketmq/namesrv/raft
 }
 
 # test_drop_in runs the start commands of several other projects, with the users, variables and volumes of these
@@ -58,4 +115,8 @@ test_drop_in() {
   # This command uses a path that contains the version of another image. The user has no name, as on OpenShift.
   serves "a chart with fixed paths" "" -u 1000660000:0 --cap-drop ALL --entrypoint bash "$image" -c \
     "cd /home/rocketmq/rocketmq-4.9.4/bin && ./mqnamesrv"
+
+  serves "a file with a broker's setting as an argument" "" "$image" sh mqnamesrv autoCreateTopicEnable=true
+  check_storage "$image"
+  check_health_checks "$image"
 }

@@ -33,6 +33,12 @@ func Run(ctx context.Context, cfg *config.Config) error {
 	defer stopLookups()
 	own := *cfg // the start can choose other ports and another directory
 	cfg = &own
+	removeTempDir, err := useTempDir(cfg)
+	if err != nil {
+		slow.Stop()
+		return err
+	}
+	defer removeTempDir()
 	names := system.NewNames(lookups, cfg.Network)
 	cfg.Network = names
 	p, err := openInDataDir(cfg, names)

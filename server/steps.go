@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"namesrv/internal/settings"
+	"namesrv/server/config"
 )
 
 // ErrRemoved is the result of Run after the cluster has removed the running peer. Run has logged this already.
@@ -63,6 +64,7 @@ func (p *runningPeer) serveClients(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	p.reportNewCluster()
 	p.reportSettings()
 	p.reportPolicy()
 	p.listening.Store(true)
@@ -87,6 +89,20 @@ func (p *runningPeer) serveClients(ctx context.Context) error {
 		return ErrRemoved
 	case err := <-p.served:
 		return err
+	}
+}
+
+// reportNewCluster logs that a standalone server has created its own cluster, which it can never merge with another.
+func (p *runningPeer) reportNewCluster() {
+	cfg := p.cfg
+	if p.node.WasMember() || cfg.BootstrapExpect != config.Standalone {
+		return
+	}
+	cfg.Logger.Info("created a new single-node cluster", "cluster", p.node.UUID(), "dir", cfg.DataDir)
+	hasPeerSecurity := cfg.PeerSecretFile != "" || cfg.PeerCA != "" || cfg.PeerNetworkTrusted
+	if hasPeerSecurity || cfg.PeerAdvertiseGiven {
+		cfg.Logger.Warn("peer flags are set, but --bootstrap-expect is not. If this peer was meant to join a cluster, stop it, "+
+			"empty its data directory, and start it with --bootstrap-expect 0", "dir", cfg.DataDir)
 	}
 }
 

@@ -3,6 +3,8 @@ package server
 import (
 	"net"
 	"strings"
+
+	"namesrv/server/config"
 )
 
 // DefaultAdminURL is the URL of the HTTP API of a server on this machine with default settings. Commands use it unless
@@ -28,10 +30,14 @@ func (p *runningPeer) welcomeText(clients net.Listener) string {
 	if cfg.AdminTokenFile != "" {
 		next += " --token-file " + cfg.AdminTokenFile
 	}
+	data := cfg.DataDir
+	if cfg.Storage == config.Temporary || cfg.StorageProblem != "" {
+		data += " (temporary, removed on exit)"
+	}
 	return strings.Join([]string{
 		"  brokers and clients: " + withPort(cfg.Advertise, clients).String(),
 		"  commands, metrics:   " + url,
-		"  data:                " + cfg.DataDir,
+		"  data:                " + data,
 		"  next command:        " + next + "\n",
 	}, "\n")
 }

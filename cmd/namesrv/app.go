@@ -25,7 +25,7 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 			serve.Command(programVersion(), programCommit()),
 			statusCommand(), doctorCommand(), eventsCommand(), clusterCommand(), kvCommand(), topicCommand(), brokerCommand(), clientCommand(),
 			controllerCommand(), accessCommand(), viewCommand(), configCommand(), snapshotCommand(), recoverCommand(), tokenCommand(), tlsCommand(), healthcheckCommand(),
-			completionCommand(), versionCommand(), helpCommand(), suggestCommand(), inventoryCommand(),
+			completionCommand(), versionCommand(), helpCommand(), suggestCommand(), inventoryCommand(), mqadminCommand(),
 		},
 		Flags:                     []cli.Flag{cli.HelpFlag}, // the cli library adds --help only together with its own help command
 		DisableSliceFlagSeparator: true,                     // kit.ListOf splits lists
@@ -51,7 +51,7 @@ func prepare(command *cli.Command) {
 		command.Action = helpOrUnknown
 	} else if !command.Hidden {
 		command.Action = func(c *cli.Context) error {
-			if err := cmp.Or(checkArguments(c), kit.CheckOutput(c)); err != nil {
+			if err := cmp.Or(checkArguments(c), kit.CheckOutput(c), kit.ExpandPaths(c)); err != nil {
 				return err
 			}
 			return action(c)
@@ -68,10 +68,11 @@ func helpOrUnknown(c *cli.Context) error {
 	if !c.Args().Present() {
 		return cli.ShowSubcommandHelp(c)
 	}
-	if asked := c.Args().Slice(); helpCommand().HasName(asked[0]) {
-		return showHelp(c, append(strings.Fields(c.Command.HelpName)[1:], asked[1:]...)) // [1:] skips the name of the program
+	path, asked := strings.Fields(c.Command.HelpName)[1:], c.Args().Slice() // [1:] skips the name of the program
+	if helpCommand().HasName(asked[0]) {
+		return showHelp(c, append(path, asked[1:]...))
 	}
-	return kit.Usagef(c, "unknown command %q%s", c.Args().First(), kit.SimilarTo(c.Args().First(), c.Command.Subcommands))
+	return kit.UnknownCommand(c, append(path, asked...), len(path), c.Command.Subcommands)
 }
 
 // argValue stands for the new value of a KV entry in the usage text of a command. Only this argument can be an empty
@@ -86,7 +87,7 @@ func checkArguments(c *cli.Context) error {
 			names = append(names, names[last]) // the last argument may be repeated
 		}
 	}
-	if len(given) > len(names) {
+	if len(given) > len(names) && !serve.IgnoresArguments(c) {
 		return kit.Usagef(c, "unexpected argument %q", given[len(names)])
 	}
 	for i, name := range names {

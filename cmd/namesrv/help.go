@@ -27,10 +27,10 @@ func showHelp(c *cli.Context, names []string) error {
 		return cli.ShowAppHelp(c)
 	}
 	commands := c.App.Commands
-	for _, name := range names {
+	for i, name := range names {
 		at := slices.IndexFunc(commands, func(command *cli.Command) bool { return command.HasName(name) })
 		if at < 0 {
-			return kit.Usagef(c, "unknown command %q%s", name, kit.SimilarTo(name, commands))
+			return kit.UnknownCommand(c, names, i, commands)
 		}
 		commands = commands[at].Subcommands
 	}

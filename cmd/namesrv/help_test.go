@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
 
@@ -38,11 +39,13 @@ func TestEveryHelpTextIsComplete(t *testing.T) {
 			if !strings.Contains(examples, "namesrv "+strings.Join(path, " ")) || !strings.Contains(got.stdout, "Example") {
 				t.Errorf("no example of it:\n%s", got.stdout)
 			}
+			checkWidth(t, got.stdout)
 			for _, flag := range command.Flags {
 				checkFlag(t, flag)
 			}
 		})
 	})
+	checkWidth(t, runProgram(t).stdout)
 	if got := runProgram(t); got.code != kit.ExitDone || !strings.Contains(got.stdout, "namesrv server") || !strings.Contains(got.stdout, "Exit codes:") {
 		t.Errorf("without arguments: %+v", got)
 	}
@@ -84,4 +87,48 @@ func TestOnlyCommonFlagsHaveVariables(t *testing.T) {
 			}
 		}
 	})
+}
+
+func checkWidth(t *testing.T, help string) {
+	t.Helper()
+	for line := range strings.SplitSeq(help, "\n") {
+		if utf8.RuneCountInString(line) > 100 {
+			t.Errorf("line is longer than 100 columns: %s", line)
+		}
+	}
+}
+
+func TestServerFlagsAreGrouped(t *testing.T) {
+	help := runProgram(t, "server", "--help").stdout
+	_, cluster, _ := strings.Cut(help, "\nCLUSTER OPTIONS:\n")
+	cluster, _, _ = strings.Cut(cluster, "\n\n")
+	if !strings.Contains(cluster, "   --bootstrap-expect N\n") || strings.Contains(cluster, "--log-level") {
+		t.Errorf("got:\n%s", help)
+	}
+	for _, flag := range newApp(nil, nil, nil).Command(kit.ServerName).VisibleFlags() {
+		if !strings.Contains(help, "-"+flag.Names()[0]) {
+			t.Errorf("%s is in no group", flag.Names()[0])
+		}
+	}
+}
+
+func TestMistakesGetASuggestion(t *testing.T) {
+	for typed, meant := range map[string]string{
+		"server --boostrap-expect 3":  "--bootstrap-expect",
+		"server --data x":             "--data-dir",
+		"server --initial-cluster x":  "--join",
+		"status --endpoints x":        "--admin",
+		"member list":                 "namesrv cluster members",
+		"member add n4":               "namesrv cluster join",
+		"operator raft list-peers":    "namesrv cluster members",
+		"operator raft remove-peer x": "namesrv cluster remove",
+		"cluster list":                "namesrv cluster members",
+		"help member remove":          "namesrv cluster remove",
+		"cluster membres":             "members",
+	} {
+		got := runProgram(t, strings.Fields(typed)...)
+		if got.code == kit.ExitDone || !strings.Contains(got.stderr, kit.DidYouMean(meant)) {
+			t.Errorf("%s: want %q in %+v", typed, meant, got)
+		}
+	}
 }

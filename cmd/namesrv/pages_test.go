@@ -149,40 +149,13 @@ func writeFlags(page *strings.Builder, flags []cli.Flag) {
 		if !ok {
 			continue
 		}
-		placeholder, usage := splitUsage(documented.GetUsage())
-		var names []string
-		for _, name := range f.Names() {
-			names = append(names, withDashes(name))
-		}
-		written := strings.Join(names, ", ")
-		if documented.TakesValue() {
-			written += " " + placeholder
-		}
+		_, usage := splitUsage(documented.GetUsage())
 		var variables []string
 		for _, variable := range documented.GetEnvVars() {
 			variables = append(variables, "`"+variable+"`")
 		}
-		fmt.Fprintf(page, "| `%s` | %s | %s | %s |\n", written, cellText(usage), cellText(defaultOf(documented)), strings.Join(variables, ", "))
+		fmt.Fprintf(page, "| `%s` | %s | %s | %s |\n", synopsisOf(documented), cellText(usage), cellText(defaultOf(documented)), strings.Join(variables, ", "))
 	}
-}
-
-func defaultOf(flag cli.DocGenerationFlag) string {
-	text := strings.Trim(flag.GetDefaultText(), `"`)
-	if !flag.TakesValue() && text == "false" {
-		return ""
-	}
-	return text
-}
-
-// splitUsage returns the word in backquotes from a flag's description, such as FILE, and the whole description without
-// the backquotes. The word says what the value of the flag is.
-func splitUsage(usage string) (placeholder, text string) {
-	before, rest, found := strings.Cut(usage, "`")
-	word, after, closed := strings.Cut(rest, "`")
-	if !found || !closed {
-		return "VALUE", usage
-	}
-	return word, before + word + after
 }
 
 // splitExamples separates the examples at the end of a command's description from the text before

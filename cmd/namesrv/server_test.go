@@ -77,10 +77,6 @@ func TestServerRefusesItsEnvironment(t *testing.T) {
 		t.Setenv("ROCKETMQ_SERIALIZE_TYPE", "XML")
 		runProgram(t, "server").oneLine(t, kit.ExitFailed, "ROCKETMQ_SERIALIZE_TYPE", "JSON, ROCKETMQ")
 	})
-	t.Run("no home", func(t *testing.T) {
-		t.Setenv("HOME", "")
-		runProgram(t, "server").oneLine(t, kit.ExitFailed, "--data-dir")
-	})
 }
 
 func TestPrintConfig(t *testing.T) {

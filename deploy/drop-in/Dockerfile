@@ -4,9 +4,10 @@
 #   docker build -t namesrv .
 #   docker build -t namesrv:rocketmq deploy/drop-in
 #
-# This image has a shell, because existing start commands need one. For a new installation, use the image without it.
+# This image has bash, because existing start commands and health checks need it. For a new installation, use the image
+# without a shell.
 ARG NAMESRV_IMAGE=namesrv
-ARG SHELL_IMAGE=busybox:1.37-musl
+ARG SHELL_IMAGE=bash:5.2
 FROM ${NAMESRV_IMAGE} AS namesrv
 
 FROM ${SHELL_IMAGE}
@@ -17,7 +18,9 @@ ENV ROCKETMQ_VERSION=5.5.0 ROCKETMQ_HOME=/home/rocketmq/rocketmq-5.5.0
 WORKDIR ${ROCKETMQ_HOME}/bin
 COPY --from=namesrv /namesrv /bin/namesrv
 COPY bin .
-RUN ln -s "$PWD/java" "$PWD/bash" /bin/ && mkdir -p /opt && ln -s "$ROCKETMQ_HOME" /opt/ && \
+# sh is bash too, as in the older Apache images: their health checks use /dev/tcp with either name.
+RUN ln -sf "$(command -v bash)" /bin/bash && ln -sf bash /bin/sh
+RUN ln -s "$PWD/java" "$PWD/mqadmin" /bin/ && mkdir -p /opt && ln -s "$ROCKETMQ_HOME" /opt/ && \
     for version in $OTHER_VERSIONS; do \
       ln -s "$ROCKETMQ_HOME" "/home/rocketmq/rocketmq-$version" && ln -s "$ROCKETMQ_HOME" "/opt/rocketmq-$version"; \
     done

@@ -63,6 +63,7 @@ const (
 const (
 	NodeID          = "nodeId"
 	DataDir         = "dataDir"
+	Listen          = "listen"
 	Advertise       = "advertise"
 	PeerListen      = "peerListen"
 	PeerAdvertise   = "peerAdvertise"
@@ -238,7 +239,7 @@ func limitKeys() []Key {
 // ownKeys returns the settings that are also flags of "namesrv server", and the TLS settings. They are shown only if they have a value,
 // and the client port cannot change them. All have the type text, because the code that uses them checks the values.
 func ownKeys() []Key {
-	plain := []string{NodeID, DataDir, Advertise, PeerListen, PeerAdvertise, AdminListen, ControlListen, BootstrapExpect, Join,
+	plain := []string{NodeID, DataDir, Listen, Advertise, PeerListen, PeerAdvertise, AdminListen, ControlListen, BootstrapExpect, Join,
 		LogLevel, LogJSON, RaftProfile, ReadConsistency, OnNoLeader, MaxConnections}
 	guarding := []string{PeerCA, PeerCert, PeerKey, AdminCert, AdminKey, AdminTokenFile, ChangesFrom, PeerSecretFile, TrustedNetwork,
 		AccessKeys, BrokerAccessKey, AccessPolicy, AccessIgnore,
@@ -250,6 +251,14 @@ func ownKeys() []Key {
 		keys = append(keys, Key{Name: name, Kind: Text, Own: true, Live: name == LogLevel, Secret: secret, Guards: i >= len(plain)})
 	}
 	return keys
+}
+
+// IsPath reports whether a setting names a file or a directory.
+func IsPath(name string) bool {
+	return slices.Contains([]string{
+		KVConfigPath, DataDir, PeerSecretFile, PeerCA, PeerCert, PeerKey, AdminCert, AdminKey, AdminTokenFile, AccessKeys, AccessPolicy,
+		TLSConfigFile, TLSServerKey, TLSServerCert, TLSServerTrust, TLSClientKey, TLSClientCert, TLSClientTrust,
+	}, name)
 }
 
 // LogLevels returns the values of the setting logLevel.

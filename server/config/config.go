@@ -17,6 +17,16 @@ import (
 // other members.
 const Standalone = -1
 
+// Storage says where a peer keeps its data.
+type Storage int
+
+// The kinds of storage. A temporary directory is removed when the server stops.
+const (
+	Persistent           Storage = iota // in DataDir
+	PersistentIfPossible                // in a temporary directory if DataDir is empty and cannot be written
+	Temporary
+)
+
 // Config contains everything that a peer needs to run. The caller must also fill in the default
 // values.
 type Config struct {
@@ -27,6 +37,9 @@ type Config struct {
 	NodeID      string
 	NodeIDGiven bool // whether the user has chosen NodeID; otherwise it is the host name, and a node ID stored in DataDir takes precedence
 	DataDir     string
+	Storage     Storage
+	// StorageProblem is set by the server: why it has fallen back to a temporary directory.
+	StorageProblem string
 
 	Listen hostport.Addr // address of the port for clients and brokers
 	// ControllerListen is the address of a second port for clients and brokers. It can be the old address of an Apache
@@ -38,6 +51,8 @@ type Config struct {
 	PeerAdvertise    hostport.Addr // address that other peers use to reach PeerListen; port 0 if PeerListen has port 0
 	AdminListen      hostport.Addr
 	AdminAdvertise   hostport.Addr // address that other peers use to reach AdminListen; port 0 if AdminListen has port 0
+
+	PeerAdvertiseGiven bool // the user has chosen PeerAdvertise
 
 	// NotGiven contains the flags that have their defaults. FlagPeerListen, FlagAdminListen and FlagDataDir then give way to
 	// another server on this machine.

@@ -27,7 +27,7 @@ func (c *Config) validateIdentity() error {
 	if !ValidNodeID(c.NodeID) {
 		return fmt.Errorf("--node-id %q: use 1 to 64 letters, digits, dots, hyphens and underscores, the first a letter or digit", c.NodeID)
 	}
-	if c.DataDir == "" {
+	if c.DataDir == "" && c.Storage == Persistent {
 		return errors.New("--data-dir is required, because this user has no home directory")
 	}
 	return nil

@@ -38,10 +38,10 @@ type ExitCode struct {
 func ExitCodes() []ExitCode {
 	return []ExitCode{
 		{ExitDone, "success"},
-		{ExitFailed, "failed or refused: standard error says why, and what to do next; namesrv server also uses it for wrong usage, like the stock server"},
-		{ExitUsage, "wrong usage: no server was contacted"},
+		{ExitFailed, "failed or refused; for namesrv server, also invalid usage"},
+		{ExitUsage, "invalid usage: no server was contacted"},
 		{ExitNoLeader, "no leader: nothing was changed"},
-		{ExitTimeout, "timeout: a change may have been made anyway"},
+		{ExitTimeout, "timeout: a write may still have taken effect"},
 	}
 }
 
@@ -95,7 +95,9 @@ func OnUsageError(c *cli.Context, err error, _ bool) error {
 			name = "-" + name // the cli library reports --name as -name
 		}
 		reason = "unknown flag " + name
-		if c.Command.HelpName == "namesrv" || c.Command.HelpName == "" {
+		if hint := similarFlag(c.Command, strings.TrimLeft(name, "-")); hint != "" {
+			reason += hint
+		} else if c.Command.HelpName == "namesrv" || c.Command.HelpName == "" {
 			reason += ` (flags of the server follow the word "server")`
 		} else if c.Command.ArgsUsage != "" {
 			reason += ` (write -- before a name that begins with "-")`

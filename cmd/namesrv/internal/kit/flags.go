@@ -1,6 +1,7 @@
 package kit
 
 import (
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -10,6 +11,22 @@ import (
 
 // ListOf returns the elements of all values of a cli.StringSliceFlag.
 func ListOf(c *cli.Context, flag string) []string { return input.List(c.StringSlice(flag)...) }
+
+// ExpandPaths expands a leading ~ in all flags of a command whose value is a FILE or a DIR.
+func ExpandPaths(c *cli.Context) error {
+	for _, flag := range c.Command.Flags {
+		f, ok := flag.(*cli.StringFlag)
+		if isPath := ok && (strings.Contains(f.Usage, "`FILE`") || strings.Contains(f.Usage, "`DIR`")); !isPath {
+			continue
+		}
+		if path := input.ExpandHome(c.String(f.Name)); path != c.String(f.Name) {
+			if err := c.Set(f.Name, path); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
 
 // DurationFlag returns a flag for a duration, which cli.Context.Duration reads. Unlike cli.DurationFlag, it accepts days.
 func DurationFlag(name, usage string, def time.Duration) *cli.GenericFlag {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,7 +15,6 @@ import (
 
 	"namesrv/access"
 	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/internal/hostport"
 	"namesrv/internal/input"
 	"namesrv/internal/properties"
 	"namesrv/internal/settings"
@@ -44,22 +42,20 @@ func loadConfig(c *cli.Context, version, commit string) (*config.Config, error) 
 	l := &loader{c: c, lines: make(map[string]int), inFile: make(map[string]string), values: make(map[string]string), origins: make(map[string]string)}
 	l.cfg = &config.Config{ConfigFile: strings.TrimSpace(c.String(flagConfigFile)), Stdout: c.App.Writer,
 		Version: version, Commit: commit}
-	home, _ := os.UserHomeDir() // if there is no home directory, config.Config.Validate asks for --data-dir
+	home := input.Home()
 	if err := l.readFile(home); err != nil {
 		return nil, err
 	}
 	if err := l.addProperties(); err != nil {
 		return nil, err
 	}
-	var err error
-	if l.host, err = os.Hostname(); err != nil {
-		return nil, fmt.Errorf("find this machine's name (give --node-id and the --advertise flags): %w", err)
-	}
+	l.host, _ = os.Hostname() // the defaults do not depend on it
 	l.problems = append(l.problems, unknownVariables(os.Environ(), c.App.Commands)...)
 	l.resolve(home)
 	l.setValues()
 	l.setAddresses()
-	l.cfg.ByFlag = overridingFlags(c)
+	l.chooseStorage()
+	l.cfg.ByFlag = l.overridingFlags()
 	warnings := l.sortProblems()
 	if err := errors.Join(l.errs...); err != nil {
 		return nil, err
@@ -103,7 +99,10 @@ func (l *loader) readFile(home string) error {
 		}
 		src.Lines = file.Lines
 	}
-	for _, line := range src.Lines {
+	for i, line := range src.Lines {
+		if settings.IsPath(line.Key) {
+			src.Lines[i].Value = input.ExpandHome(line.Value)
+		}
 		l.lines[line.Key], l.inFile[line.Key] = line.Number, input.Trim(line.Value)
 	}
 	l.cfg.Settings, l.problems = settings.Load(src)
@@ -121,7 +120,7 @@ func (l *loader) resolve(home string) {
 		switch {
 		case given:
 		case s.setting == settings.NodeID:
-			value = l.host
+			value = defaultNodeID(l.host)
 		case s.setting == settings.DataDir && home != "":
 			value = filepath.Join(home, "namesrv", "raft")
 		default:
@@ -220,99 +219,6 @@ func (l *loader) setValues() {
 	}
 }
 
-// setAddresses fills in the addresses on which the server listens, and the addresses that it advertises to clients and
-// other peers.
-func (l *loader) setAddresses() {
-	cfg, values := l.cfg, l.values
-	if values[settings.PeerListen] == "" {
-		values[settings.PeerListen] = "0.0.0.0:9875"
-		if cfg.BootstrapExpect == config.Standalone {
-			values[settings.PeerListen] = "127.0.0.1:9875"
-		}
-	}
-	cfg.Listen = hostport.Addr{Host: cfg.Settings.Text(settings.BindAddress), Port: cfg.Settings.Int(settings.ListenPort)}
-	l.setListeners()
-	if cfg.Listen.Host == "" {
-		cfg.Listen.Host = "0.0.0.0"
-	}
-	cfg.PeerListen = l.address("peer-listen", values[settings.PeerListen])
-	if second := values[settings.ControlListen]; second != "" {
-		cfg.ControllerListen = l.address("controller-listen", second)
-	}
-	cfg.AdminListen = l.address("admin-listen", values[settings.AdminListen])
-	l.listenAsController()
-	resolveListeners(cfg)
-	l.avoidClientPorts()
-	cfg.Advertise = l.advertisedAddr("advertise", values[settings.Advertise], cfg.Listen)
-	cfg.PeerAdvertise = l.advertisedAddr("peer-advertise", values[settings.PeerAdvertise], cfg.PeerListen)
-	cfg.AdminAdvertise = l.advertisedAddr("", "", cfg.AdminListen)
-	if cfg.AdminTokenFile == "" && !cfg.AdminListen.Loopback() { // without a token, the HTTP port refuses requests to other host names
-		cfg.AdminAdvertise = cfg.Resolved(cfg.AdminListen)
-	}
-	for _, entry := range input.List(values[settings.Join]) {
-		cfg.Join = append(cfg.Join, l.address("join", entry))
-	}
-}
-
-// listenFlags returns the values of --listen by the name of the listener. Of several with one name, the last counts.
-func listenFlags(c *cli.Context) map[string]string {
-	byName := make(map[string]string)
-	for _, list := range c.StringSlice(flagListen) {
-		for _, value := range input.List(list) {
-			if name, addr, isNamed := strings.Cut(value, "="); isNamed {
-				byName[name] = addr
-			} else {
-				byName[access.DefaultListener] = value
-			}
-		}
-	}
-	return byName
-}
-
-func (l *loader) setListeners() {
-	for _, list := range l.c.StringSlice(flagListen) {
-		if unnamed := slices.DeleteFunc(input.List(list), func(value string) bool { return strings.Contains(value, "=") }); len(unnamed) > 1 {
-			l.problems = append(l.problems, settings.Problem{Severity: settings.Mistake,
-				Text: fmt.Sprintf("--listen %q: only the last address counts: give the others a name, as in NAME=HOST:PORT", list)})
-		}
-	}
-	given := listenFlags(l.c)
-	for _, name := range slices.Sorted(maps.Keys(given)) {
-		addr := l.address(flagListen, given[name])
-		if err := access.CheckName(name); err != nil {
-			l.refuse(flagListen, name+"="+given[name], err.Error())
-		}
-		if name == access.DefaultListener {
-			l.cfg.Listen = addr
-			continue
-		}
-		if l.cfg.NamedListeners == nil {
-			l.cfg.NamedListeners = make(map[string]hostport.Addr)
-		}
-		l.cfg.NamedListeners[name] = addr
-	}
-}
-
-func (l *loader) address(flag, value string) hostport.Addr {
-	addr, err := hostport.Parse(value)
-	if err != nil {
-		l.errs = append(l.errs, fmt.Errorf("--%s%s: %w", flag, l.origins[flag], err))
-	}
-	return addr
-}
-
-// advertisedAddr returns the address at which others can connect to a listener. By default this is the
-// listener's own address, or the machine's host name if it listens on all interfaces.
-func (l *loader) advertisedAddr(flag, value string, listen hostport.Addr) hostport.Addr {
-	switch {
-	case value != "":
-		return l.address(flag, value)
-	case listen.Unspecified():
-		return hostport.Addr{Host: strings.ToLower(l.host), Port: listen.Port}
-	}
-	return listen
-}
-
 // showInSettings copies the values of flags, environment variables and defaults into the settings, so that "namesrv
 // config get" shows what the server uses. These values are never written to the property file, because the server may
 // be started with other flags next time.
@@ -320,6 +226,10 @@ func (l *loader) showInSettings() error {
 	cfg := l.cfg
 	l.values[settings.BindAddress] = cfg.Listen.Host
 	l.values[settings.ListenPort] = strconv.Itoa(cfg.Listen.Port)
+	l.values[settings.Listen] = strings.Join(input.List(l.listenValues()...), ",")
+	if l.inFile[settings.Listen] == "" {
+		l.values[settings.Listen] = "" // bindAddress and listenPort show the flag
+	}
 	l.values[settings.Advertise] = cfg.Advertise.String()
 	l.values[settings.PeerAdvertise] = cfg.PeerAdvertise.String()
 	if !cfg.IgnorePolicy {

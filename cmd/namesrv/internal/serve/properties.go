@@ -30,8 +30,8 @@ func (r *repeated) Set(value string) error {
 func (r *repeated) String() string { return "" }
 
 func propertyFlag() cli.Flag {
-	return &cli.GenericFlag{Name: flagProperty, Value: new(repeated),
-		Usage: "`KEY=VALUE` sets a stock TLS setting of the client port, as in -D tls.server.mode=enforcing; may be repeated; the file of -c accepts the same keys"}
+	return &cli.GenericFlag{Name: flagProperty, Value: new(repeated), Category: groupSecurity,
+		Usage: "`KEY=VALUE` of an Apache TLS setting for the client port, as in -D tls.server.mode=enforcing; may be repeated"}
 }
 
 // addProperties applies the settings of the flag -D, which take precedence over the property file.
@@ -50,7 +50,9 @@ func (l *loader) addProperties() error {
 		if _, known := settings.Lookup(name); !known || !strings.HasPrefix(name, "tls.") {
 			return fmt.Errorf("-D %q is not a TLS setting", name)
 		}
-		changes[name] = value
+		if changes[name] = value; settings.IsPath(name) {
+			changes[name] = input.ExpandHome(value)
+		}
 	}
 	changed, err := l.cfg.Settings.With(changes)
 	l.cfg.Settings = changed
@@ -58,12 +60,12 @@ func (l *loader) addProperties() error {
 }
 
 // overridingFlags returns the flags that have priority over saved settings, by the name of the setting.
-func overridingFlags(c *cli.Context) map[string]string {
+func (l *loader) overridingFlags() map[string]string {
 	flags := make(map[string]string)
-	if _, given := listenFlags(c)[access.DefaultListener]; given {
+	if _, given := l.listeners()[access.DefaultListener]; given {
 		flags[settings.BindAddress], flags[settings.ListenPort] = "--"+flagListen, "--"+flagListen
 	}
-	if given, ok := c.Generic(flagProperty).(*repeated); ok {
+	if given, ok := l.c.Generic(flagProperty).(*repeated); ok {
 		for _, property := range *given {
 			name, _, _ := strings.Cut(property, "=")
 			name = input.Trim(name)

@@ -1,0 +1,52 @@
+package serve
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/internal/input"
+	"namesrv/server/config"
+)
+
+// IgnoresArguments reports whether the server was started by the drop-in image. Like the Apache NameServer, it then
+// ignores arguments that are not flags.
+func IgnoresArguments(c *cli.Context) bool { return c.Bool(flagDropIn) }
+
+// imitateApache does what start commands and health checks for the image apache/rocketmq rely on.
+func imitateApache(c *cli.Context, cfg *config.Config) {
+	for _, arg := range c.Args().Slice() {
+		cfg.Logger.Warn("ignoring an argument, as the Apache NameServer does: settings belong in the file of -c", "argument", arg)
+	}
+	cfg.Stdout = &bootLog{cfg: cfg, stdout: cfg.Stdout}
+}
+
+// bootLog copies standard output, which has only the startup messages, to Apache's log file. Health checks search that
+// file for "boot success".
+type bootLog struct {
+	cfg    *config.Config
+	stdout io.Writer
+}
+
+func (b *bootLog) Write(text []byte) (int, error) {
+	path := filepath.Join(input.Home(), "logs", "rocketmqlogs", "namesrv.log")
+	if err := appendToFile(path, text); err != nil {
+		b.cfg.Logger.Warn("cannot write the startup message to the log file, so health checks that read it will fail", "error", err)
+	}
+	return b.stdout.Write(text)
+}
+
+func appendToFile(path string, text []byte) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(text)
+	return errors.Join(err, file.Close())
+}

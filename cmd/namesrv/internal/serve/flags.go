@@ -1,0 +1,165 @@
+package serve
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/internal/settings"
+)
+
+// The groups of flags in the help text.
+const (
+	groupGeneral  = "General"
+	groupNode     = "Node"
+	groupClients  = "Client"
+	groupCluster  = "Cluster"
+	groupAdmin    = "HTTP API"
+	groupSecurity = "Security"
+)
+
+// FlagGroups returns the groups in the order in which the help text shows them.
+func FlagGroups() []string {
+	return []string{groupGeneral, groupNode, groupClients, groupCluster, groupAdmin, groupSecurity}
+}
+
+const flagListen = "listen"
+
+// serverSetting is a flag of "namesrv server" that is also a key of the properties file.
+type serverSetting struct {
+	flag    string
+	setting string // its name in the properties file
+	group   string
+	def     string   // default value; "" if the default depends on the machine or on other flags
+	defText string   // description of the default in the help text, if the default itself is not suitable
+	choices []string // allowed values; nil if any text is allowed
+	isList  bool     // the flag may be repeated
+	usage   string
+}
+
+// isSwitch reports whether a flag is boolean and therefore needs no value.
+func (s serverSetting) isSwitch() bool { return s.def == "false" }
+
+func serverSettings() (all []serverSetting) {
+	for _, group := range FlagGroups() {
+		for _, s := range settingGroups[group] {
+			s.group = group
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+var onOff = []string{"true", "false"}
+
+var settingGroups = map[string][]serverSetting{
+	groupNode: {
+		{flag: "node-id", setting: settings.NodeID, defText: "the ID stored in --data-dir, or the host name",
+			usage: "`NAME` of this peer, unique in its cluster"},
+		{flag: "data-dir", setting: settings.DataDir, defText: "~/namesrv/raft",
+			usage: "`DIR` for the Raft log, snapshots and the identity of this peer"},
+		{flag: "log-level", setting: settings.LogLevel, def: "info", choices: settings.LogLevels(),
+			usage: "log `LEVEL`: trace, debug, info, warn, error or off"},
+		{flag: "log-json", setting: settings.LogJSON, def: "false", choices: onOff,
+			usage: "write the log as JSON, one object per line"},
+	},
+	groupClients: {
+		{flag: flagListen, setting: settings.Listen, isList: true, defText: "bindAddress and listenPort, or 0.0.0.0:9876",
+			usage: "`HOST:PORT` to listen on for clients and brokers; NAME=HOST:PORT adds a named listener, " +
+				"which serves the view NAME and can be used in the access policy"},
+		{flag: "advertise", setting: settings.Advertise, defText: "the host of --listen, or the host name",
+			usage: "`HOST:PORT` at which clients and brokers reach this peer"},
+		{flag: "controller-listen", setting: settings.ControlListen, defText: "none",
+			usage: "second `HOST:PORT` to listen on, for brokers whose controllerAddr has another port"},
+		{flag: "read-consistency", setting: settings.ReadConsistency, def: "linearizable", choices: []string{"linearizable", "local"},
+			usage: "`MODE` for route queries: linearizable, or local, which is faster but can be slightly stale"},
+		{flag: "on-no-leader", setting: settings.OnNoLeader, def: "routes", choices: []string{"routes", "serve", "refuse"},
+			usage: "`MODE` without a leader: routes keeps serving routes and accepting registrations, " +
+				"serve also returns the last known KV entries, refuse returns errors"},
+		{flag: "max-connections", setting: settings.MaxConnections, defText: "one per 48 KiB of the memory limit",
+			usage: "maximum `NUMBER` of client connections; above it, a new connection replaces an idle one"},
+	},
+	groupCluster: {
+		{flag: "bootstrap-expect", setting: settings.BootstrapExpect, defText: "run as a single-node cluster",
+			usage: "bootstrap a new cluster from the `N` peers in --join; 0 waits for namesrv cluster join"},
+		{flag: "join", setting: settings.Join, isList: true,
+			usage: "peer addresses (`HOST:PORT,...`) of all initial peers, the same list on each; " +
+				"also used to find peers whose addresses have changed"},
+		{flag: "peer-listen", setting: settings.PeerListen, defText: "0.0.0.0:9875, or 127.0.0.1:9875 without --bootstrap-expect",
+			usage: "`HOST:PORT` to listen on for other peers"},
+		{flag: "peer-advertise", setting: settings.PeerAdvertise, defText: "the host of --peer-listen, or the host name",
+			usage: "`HOST:PORT` at which other peers reach this one"},
+		{flag: "raft-profile", setting: settings.RaftProfile, def: "lan", choices: []string{"lan", "wan"},
+			usage: "Raft timing `PROFILE`: lan, or wan for round trips above 250 ms, which makes failover ten times slower"},
+	},
+	groupAdmin: {
+		{flag: "admin-listen", setting: settings.AdminListen, def: "127.0.0.1:9874",
+			usage: "`HOST:PORT` to listen on for commands, the web UI, health checks and metrics"},
+		{flag: "admin-token-file", setting: settings.AdminTokenFile,
+			usage: "`FILE` with the token for the HTTP API, required unless --admin-listen is a loopback address; " +
+				"created if it is missing and in --data-dir"},
+		{flag: "admin-cert", setting: settings.AdminCert,
+			usage: "`FILE` with the certificate of the HTTP API, which then accepts only HTTPS"},
+		{flag: "admin-key", setting: settings.AdminKey, usage: "`FILE` with the key of --admin-cert"},
+	},
+	groupSecurity: {
+		{flag: "peer-secret-file", setting: settings.PeerSecretFile,
+			usage: "`FILE` with the secret that all peers share, from namesrv cluster secret; " +
+				"this or --peer-ca is required unless --peer-listen is a loopback address"},
+		{flag: "peer-network-trusted", setting: settings.TrustedNetwork, def: "false", choices: onOff,
+			usage: "accept peers without a secret or a certificate, if only peers can reach --peer-listen"},
+		{flag: "peer-ca", setting: settings.PeerCA,
+			usage: "`FILE` with the CA certificates for verifying other peers, instead of a secret"},
+		{flag: "peer-cert", setting: settings.PeerCert, usage: "`FILE` with the certificate of this peer"},
+		{flag: "peer-key", setting: settings.PeerKey, usage: "`FILE` with the key of --peer-cert"},
+		{flag: "changes-from", setting: settings.ChangesFrom, isList: true,
+			usage: "`NETWORKS` that may write, for example 10.1.0.0/16,10.2.0.7; " +
+				"all other clients are read-only, regardless of the access policy"},
+		{flag: FlagKeysFile, setting: settings.AccessKeys,
+			usage: "`FILE` with the keys that the access policy refers to, from namesrv access key; reloaded when it changes"},
+		{flag: "broker-access-key", setting: settings.BrokerAccessKey,
+			usage: "`NAME` of the key in --access-keys-file that signs this peer's requests to brokers with ACLs"},
+		{flag: "access-policy-file", setting: settings.AccessPolicy,
+			usage: "`FILE` with the initial access policy of a new cluster; change it later with namesrv access apply"},
+		{flag: "access-ignore-policy", setting: settings.AccessIgnore, def: "false", choices: onOff,
+			usage: "disable access control on this peer; for emergencies in which namesrv access off fails for lack of a leader"},
+	},
+}
+
+func serverFlags() []cli.Flag {
+	flags := []cli.Flag{
+		&cli.StringFlag{Name: flagConfigFile, Aliases: []string{"c"}, Category: groupGeneral, Usage: "Java properties `FILE` with settings"},
+		&cli.BoolFlag{Name: flagCheck, Category: groupGeneral,
+			Usage: "validate the settings and the files they refer to, and exit; opens no port and writes nothing"},
+		&cli.BoolFlag{Name: flagPrintConfig, Aliases: []string{"p"}, Category: groupGeneral, Usage: "print the effective settings and exit"},
+		&cli.StringFlag{Name: flagNamesrvAddr, Aliases: []string{"n"}, Category: groupGeneral,
+			Usage: "`ADDRESS` is accepted and ignored, as in the Apache NameServer"},
+	}
+	for _, s := range serverSettings() {
+		switch {
+		case s.isSwitch():
+			flags = append(flags, &cli.BoolFlag{Name: s.flag, Usage: s.usage, Category: s.group})
+		case s.isList:
+			flags = append(flags, &cli.StringSliceFlag{Name: s.flag, Usage: s.usage, Category: s.group, DefaultText: s.defText})
+		default:
+			flags = append(flags, &cli.StringFlag{Name: s.flag, Usage: s.usage, Category: s.group, DefaultText: cmp.Or(s.defText, s.def)})
+		}
+	}
+	// These have no environment variables: a forgotten one could make a production server discard its data.
+	dev := &cli.BoolFlag{Name: flagDev, Category: groupGeneral,
+		Usage: "run a single server for development: loopback only, with temporary data that is removed on exit"}
+	dropIn := &cli.BoolFlag{Name: flagDropIn, Hidden: true, Usage: "behave like the server in the image apache/rocketmq"}
+	return append(append([]cli.Flag{dev}, kit.WithEnvironment(flags)...), propertyFlag(), dropIn)
+}
+
+// Choices returns the values that a flag of the server accepts, or nil if it accepts any text.
+func Choices(name string) []string {
+	for _, s := range serverSettings() {
+		if s.flag == name {
+			return slices.Clone(s.choices)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,108 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/internal/input"
+	"namesrv/remoting"
+	"namesrv/remoting/protocol"
+)
+
+// mqadminCommand implements the mqadmin of the drop-in image: the two subcommands that health checks use. Like the real
+// tool, they query the client port.
+func mqadminCommand() *cli.Command {
+	query := func(name string, code protocol.Code, print func(io.Writer, []byte) error) *cli.Command {
+		return &cli.Command{
+			Name: name, Usage: "query the client port, like mqadmin " + name,
+			Description: "Example:\n  namesrv __mqadmin " + name + " -n localhost:9876",
+			Flags: []cli.Flag{&cli.StringFlag{
+				Name: "namesrvAddr", Aliases: []string{"n"}, Usage: "`ADDRESSES` of name servers, separated by semicolons",
+			}},
+			Action: func(c *cli.Context) error {
+				body, err := askAny(c.Context, input.List(cmp.Or(c.String("namesrvAddr"), "127.0.0.1:9876")), code)
+				if err != nil {
+					return err
+				}
+				return print(c.App.Writer, body)
+			},
+		}
+	}
+	return &cli.Command{
+		Name: "__mqadmin", Hidden: true, Usage: "run a health check of the drop-in image",
+		Description: "Example:\n  namesrv __mqadmin clusterList",
+		Subcommands: []*cli.Command{
+			query("clusterList", protocol.GetBrokerClusterInfo, printClusterList),
+			query("topicList", protocol.GetAllTopicList, printTopicList),
+		},
+	}
+}
+
+// askAny returns the body of the first successful response.
+func askAny(ctx context.Context, addrs []string, code protocol.Code) ([]byte, error) {
+	client := remoting.NewClient(remoting.ClientConfig{})
+	defer client.Close()
+	failures := []error{errors.New("no name server has responded")}
+	for _, addr := range addrs {
+		res, err := client.InvokeSync(ctx, addr, &protocol.Command{Code: code, Language: protocol.Java, Version: protocol.Version})
+		if err == nil && res.Code == protocol.Success {
+			return res.Body, nil
+		}
+		if err == nil {
+			err = errors.New(res.Remark)
+		}
+		failures = append(failures, fmt.Errorf("%s: %w", addr, err))
+	}
+	return nil, errors.Join(failures...)
+}
+
+// stringOrIntegerKey matches a JSON string, or the unquoted keys that RocketMQ uses for broker IDs.
+var stringOrIntegerKey = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|-?\d+:`)
+
+func printClusterList(w io.Writer, body []byte) error {
+	body = stringOrIntegerKey.ReplaceAllFunc(body, func(match []byte) []byte {
+		if match[0] == '"' {
+			return match
+		}
+		return fmt.Appendf(nil, `"%s":`, match[:len(match)-1])
+	})
+	var info struct {
+		BrokerAddrTable map[string]struct {
+			Cluster     string
+			BrokerAddrs map[int64]string
+		}
+	}
+	if err := json.Unmarshal(body, &info); err != nil {
+		return fmt.Errorf("read the list of brokers: %w", err)
+	}
+	const format = "%-22s  %-22s  %-4v  %s\n"
+	fmt.Fprintf(w, format, "#Cluster Name", "#Broker Name", "#BID", "#Addr")
+	for _, name := range slices.Sorted(maps.Keys(info.BrokerAddrTable)) {
+		group := info.BrokerAddrTable[name]
+		for _, id := range slices.Sorted(maps.Keys(group.BrokerAddrs)) {
+			fmt.Fprintf(w, format, kit.Cell(group.Cluster), kit.Cell(name), id, kit.Cell(group.BrokerAddrs[id]))
+		}
+	}
+	return nil
+}
+
+func printTopicList(w io.Writer, body []byte) error {
+	var list struct{ TopicList []string }
+	if err := json.Unmarshal(body, &list); err != nil {
+		return fmt.Errorf("read the list of topics: %w", err)
+	}
+	for _, topic := range list.TopicList {
+		fmt.Fprintln(w, kit.Cell(topic))
+	}
+	return nil
+}

@@ -1,0 +1,69 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"syscall"
+
+	"namesrv/internal/settings"
+	"namesrv/server/config"
+)
+
+// tempSnapshotBytes keeps the Raft log of a temporary directory short, because Docker gives /dev/shm only 64 MiB.
+const tempSnapshotBytes = 4 << 20
+
+// useTempDir replaces the data directory with a temporary one if Config.Storage calls for that. The caller must call
+// remove when the server has stopped.
+func useTempDir(cfg *config.Config) (remove func(), err error) {
+	var cause error
+	if cfg.Storage == config.PersistentIfPossible {
+		cause = whyTemporary(cfg)
+	}
+	if cause == nil && cfg.Storage != config.Temporary {
+		return func() {}, nil
+	}
+	dir, err := os.MkdirTemp("", "namesrv-")
+	if err != nil {
+		if dir, _ = os.MkdirTemp("/dev/shm", "namesrv-"); dir == "" { // writable even if the root file system is not
+			return nil, errors.Join(cause, fmt.Errorf("create a temporary data directory: %w", err))
+		}
+	}
+	if cause != nil {
+		cfg.StorageProblem = cause.Error()
+		cfg.Logger.Warn("using a temporary data directory: KV entries and settings are lost when this server stops",
+			"dir", dir, "because", cause)
+	}
+	cfg.DataDir, cfg.SnapshotBytes = dir, tempSnapshotBytes
+	cfg.NotGiven = slices.DeleteFunc(slices.Clone(cfg.NotGiven), func(flag string) bool { return flag == config.FlagDataDir })
+	cfg.Show(settings.DataDir, dir)
+	if cfg.ConfigFile == "" {
+		cfg.Show(settings.ConfigStorePath, filepath.Join(dir, "namesrv.properties"))
+	}
+	return func() { _ = os.RemoveAll(dir) }, nil // the system cleans up what is left
+}
+
+// whyTemporary returns why the data directory cannot be created. It returns nil if it can, or if it may hold data: a
+// server must never start empty beside its own data.
+func whyTemporary(cfg *config.Config) error {
+	if cfg.DataDir == "" {
+		return errors.New("this user has no home directory: choose a directory with --data-dir")
+	}
+	if !isKnownEmpty(cfg.DataDir) || !isKnownEmpty(cfg.DataDir+"-"+strconv.Itoa(cfg.Listen.Port)) { // see openInDataDir
+		return nil
+	}
+	return createDataDir(cfg.DataDir)
+}
+
+// isKnownEmpty reports whether a directory is missing or empty. It returns false if it cannot be read.
+func isKnownEmpty(dir string) bool {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
+	}
+	return !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" })
+}
