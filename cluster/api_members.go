@@ -125,3 +125,18 @@ func (n *Node) FindWaiting(ctx context.Context, all []membership.Member) map[str
 func (n *Node) LostDirectory(ctx context.Context) (replace membership.JoinRequest, lost bool) {
 	return n.discovery.Bootstrap.LostDirectory(ctx)
 }
+
+// ExpectedPeer is an address in Config.Join, as seen by a peer that is waiting to bootstrap.
+type ExpectedPeer struct {
+	Address, Node string // Node is empty if the peer has not responded
+	Problem       error  // nil if the peer is ready
+}
+
+// ExpectedPeers returns the result of the last attempt to bootstrap, sorted by address. It is empty once this peer belongs
+// to a cluster, and if it waits to be added to one.
+func (n *Node) ExpectedPeers() (all []ExpectedPeer) {
+	for _, p := range n.discovery.Bootstrap.Expected() {
+		all = append(all, ExpectedPeer(p))
+	}
+	return all
+}

@@ -119,8 +119,7 @@ func (p Profile) limits() timing.Limits { return timing.For(timing.Profile(p)) }
 // notStartedError returns the error for requests to a peer that does not belong to a cluster yet.
 func (c *Config) notStartedError() error {
 	if c.Expect > 0 {
-		return &Error{Kind: ErrNoLeader, Text: "this peer waits for the others to form a cluster: its log says for which. " +
-			"If they have formed one already, run namesrv doctor at one of them"}
+		return &Error{Kind: ErrNoLeader, Text: "this peer waits for the others to form a cluster: namesrv doctor shows why"}
 	}
 	const text = "this peer waits to join a cluster"
 	return &Error{Kind: ErrNoLeader, Reason: NotAdmitted, Node: c.NodeID, Address: c.Advertise, Text: text}

@@ -20,6 +20,9 @@ type Election struct {
 	// the zero time if Previous is "".
 	LastSign time.Time
 	Index    uint64 // index of the last log entry before the election
+
+	WasAlone      bool // this node had lost contact with the quorum
+	AfterRecovery bool // the election is the first of a recovered cluster
 }
 
 // bootstrapEntries is the number of log entries with which a new cluster begins, before it has a leader.
@@ -32,16 +35,18 @@ func (e Election) IsFirst() bool { return e.Index <= bootstrapEntries }
 type electionWatch struct {
 	self     raft.ServerID
 	lastSign func(wasSelf bool) time.Time // see lastSignOfLeader
+	wasAlone func() bool
 
-	mu     sync.Mutex    // this mutex guards the fields below
-	leader raft.ServerID // present leader; "" = none
-	lost   Election      // Previous and LastSign for the next election
-	won    Election
+	mu          sync.Mutex    // this mutex guards the fields below
+	leader      raft.ServerID // present leader; "" = none
+	lost        Election      // Previous and LastSign for the next election
+	won         Election
+	isRecovered bool // the data directory comes from a recovery, and no leader has been seen yet
 }
 
-func newElectionWatch(state *raftState, p Profile, clock *awake.Clock) *electionWatch {
+func newElectionWatch(state *raftState, p Profile, clock *awake.Clock, wasAlone func() bool) *electionWatch {
 	lastSign := func(wasSelf bool) time.Time { return lastSignOfLeader(state.raft(), p, clock, wasSelf) }
-	return &electionWatch{self: raft.ServerID(state.self), lastSign: lastSign}
+	return &electionWatch{self: raft.ServerID(state.self), lastSign: lastSign, wasAlone: wasAlone}
 }
 
 func (w *electionWatch) lastWon() Election {
@@ -63,7 +68,9 @@ func (w *electionWatch) leaderChanged(leader raft.ServerID, index uint64) {
 	case leader == w.self:
 		w.won = w.lost
 		w.won.Node, w.won.Index = machine.NodeOf(leader), index
+		w.won.WasAlone, w.won.AfterRecovery = w.wasAlone(), w.isRecovered
 	}
+	w.isRecovered = w.isRecovered && leader == ""
 	w.leader = leader
 }
 

@@ -83,6 +83,8 @@ const (
 	OtherNode       = errs.OtherNode       // the peer at the given address has another node ID
 	OtherAddress    = errs.OtherAddress    // the peer at the given address says that it has another address
 	OtherJoinList   = errs.OtherJoinList   // the peer at the given address wants to form a cluster with other peers
+	SameAddress     = errs.SameAddress     // the peer at the given address advertises that of another peer
+	NotAMember      = errs.NotAMember      // the expected peers have a cluster that does not contain this peer's node ID
 	SameNode        = errs.SameNode        // two peers that want to form a cluster have the same node ID
 	WasRemoved      = errs.WasRemoved      // the peer at the given address was removed from this cluster
 	NodeInUse       = errs.NodeInUse       // a member with another data directory has the same node ID
@@ -100,5 +102,6 @@ const (
 )
 
 // Error describes a problem, but not what the operator can do about it. Programs can use its field Reason to add advice
-// that names their own commands and settings. The fields Node and Address identify the peer that has the problem.
+// that names their own commands and settings. The fields Node and Address identify the peer that has the problem,
+// Text describes it, and Kind is the error that errors.Is finds, such as [ErrRefused].
 type Error = errs.Error

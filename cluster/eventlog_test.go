@@ -26,7 +26,7 @@ func TestChangesAreLoggedOnce(t *testing.T) {
 	const member = raft.ServerID("n-2-ab")
 	var text bytes.Buffer
 	g := &eventLog{log: hclog.New(&hclog.LoggerOptions{Output: &text}), last: func() (term, index uint64) { return 3, 42 }, level: func() hclog.Level { return hclog.Info }, silent: make(map[raft.ServerID]bool)}
-	g.elections = &electionWatch{lastSign: func(bool) time.Time { return time.Time{} }}
+	g.elections = &electionWatch{wasAlone: func() bool { return false }, lastSign: func(bool) time.Time { return time.Time{} }}
 	late, answered := func() { g.heartbeatDone(member, false) }, func() { g.heartbeatDone(member, true) }
 	leader := func(o raft.LeaderObservation) func() {
 		return func() {

@@ -37,7 +37,7 @@ func (x *statusExchange) Own() (*clusterpb.StatusReply, error) {
 		Applied: x.machine.Applied.Get(), LastIndex: x.state.LastIndex(),
 		ConfigurationIndex: conf.Index, Members: conf.Members.IDs(),
 		UsualWriteNanos: int64(writes.Usual), NewestWriteNanos: int64(writes.Newest),
-		Troubled: x.health.IsTroubled(), Alone: x.health.IsAlone(),
+		Troubled: x.health.IsTroubled(), Alone: x.health.IsAlone(), WasAlone: x.health.WasAlone(),
 	}, nil
 }
 

@@ -81,6 +81,7 @@ func (p *reporter) members(ctx context.Context) ([]membership.Member, error) {
 		m.Suspended = errors.Is(failures[i], errs.ErrSuspended)
 		if st := answers[i]; st != nil {
 			m.Reachable, m.LastIndex, m.Version, m.Alone = true, st.LastIndex, st.Version, st.Alone
+			m.WasAlone = st.WasAlone
 		}
 	}
 	var longest uint64

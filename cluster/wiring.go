@@ -67,7 +67,9 @@ func (n *Node) wireState() {
 		version: cfg.Version, state: n.state, machine: n.machine, health: n.health, disk: n.disk, peers: n.peers,
 	}
 	n.levels = &featureLevels{member: id.MemberID, own: cfg.Machine.Knows(), machine: n.machine, log: cfg.Logger}
-	n.events = newEventLog(cfg.Logger, n.state, newElectionWatch(n.state, cfg.Profile, n.clock))
+	elections := newElectionWatch(n.state, cfg.Profile, n.clock, n.health.WasAlone)
+	elections.isRecovered = len(id.Former) > 0 && id.Since == 0 // a recovery resets Since
+	n.events = newEventLog(cfg.Logger, n.state, elections)
 	n.replay = &replayer{cfg: cfg, dir: n.dir, machine: n.machine, state: n.state, health: n.health}
 }
 

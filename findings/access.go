@@ -107,8 +107,9 @@ func ignoredPolicies(s *Snapshot) []Finding {
 		Title:   "The client port is open, because --access-policy-file counts only for a new cluster",
 		Affects: "Callers that the file would refuse can register brokers and change data.",
 		About:   about(kindPeer, ids...),
-		Fix: byHand("run this at peer %s. If the port is to stay open, restart the peers without --access-policy-file instead", ids[len(ids)-1]) +
-			"\n" + Command("namesrv access apply", file),
+		Fix: byHand("to enforce the policy, which locks out all other callers, run on peer %s: %s",
+			ids[len(ids)-1], Command("namesrv access apply", file)) + "\n" +
+			byHand("to leave access control off, restart the peers without --access-policy-file"),
 	}}
 }
 

@@ -104,4 +104,4 @@ func (s *Snapshot) markWaiting(f Finding) Finding {
 }
 
 // needsLeader matches the commands in fixes that change brokers, topics, KV entries or views, or remove a member.
-var needsLeader = regexp.MustCompile(`(?m)^namesrv (broker|topic|kv|view|cluster remove) `)
+var needsLeader = regexp.MustCompile(`(?m)(^|: )namesrv (broker|topic|kv|view|cluster remove) `)

@@ -31,7 +31,7 @@ func differentClocks(s *Snapshot) (found []Finding) {
 			Title:   fmt.Sprintf("The clock of peer %s is %s %s the others", p.ID, ahead, way),
 			Affects: "Times in its log and in the history are wrong, and certificates may seem to be invalid.",
 			About:   about(kindPeer, p.ID),
-			Fix:     "chronyc makestep  " + byHand("on %s", p.ID),
+			Fix:     byHand("synchronize the clock of %s, for example with: chronyc makestep", p.ID),
 		})
 	}
 	return found

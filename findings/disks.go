@@ -70,3 +70,20 @@ func unsafeSnapshots(s *Snapshot) (found []Finding) {
 	}
 	return found
 }
+
+// temporaryData finds a standalone server that could not use its data directory.
+func temporaryData(s *Snapshot) (found []Finding) {
+	for _, p := range s.answeredPeers() {
+		if p.StorageProblem == "" {
+			continue
+		}
+		found = append(found, Finding{
+			Title:   fmt.Sprintf("Peer %s keeps its data in a temporary directory", p.ID),
+			Affects: "KV entries, settings, views and the access policy are lost when it stops. Brokers register again by themselves.",
+			About:   about(kindPeer, p.ID),
+			Fix: byHand("%s", p.StorageProblem) + "\n" +
+				byHand("then restart the server. To keep the current data, see docs/backup.md"),
+		})
+	}
+	return found
+}

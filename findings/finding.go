@@ -17,7 +17,7 @@ type Finding struct {
 	Since   time.Time `json:"since"`   // when a peer first noticed the problem
 	Affects string    `json:"affects"` // what does not work, or may soon fail
 	About   []Object  `json:"about"`   // the objects with the problem, the most important one first; at most 20
-	Fix     string    `json:"fix"`     // shell commands that fix the problem; text after # tells what to do by hand
+	Fix     string    `json:"fix"`     // shell commands that are safe to paste; manual and irreversible steps follow a #
 	Blocks  bool      `json:"blocks"`  // clients cannot use the first object in About: a broker for the named topics, or a peer that refuses them
 	Follows string    `json:"follows"` // rule of the finding of which this one is only an effect, or ""
 
@@ -34,7 +34,7 @@ type Finding struct {
 	commands int    // number of calls of add
 }
 
-// Object names a broker group, topic, peer or setting that has a problem, so that web pages can link to it.
+// Object names a broker group, topic, peer, setting or address that has a problem, so that web pages can link to it.
 type Object struct {
 	Kind string `json:"kind"` // broker (the name of a broker group), topic, peer or setting
 	Name string `json:"name"`
@@ -46,6 +46,7 @@ const (
 	kindTopic   = "topic"
 	kindPeer    = "peer"
 	kindSetting = "setting"
+	kindAddress = "address" // of a peer that is not a member yet
 )
 
 // ID identifies the problem, so that it can be recognised in the next snapshot and at other peers. It is a hash, because names
@@ -104,6 +105,7 @@ func Rules() []Rule {
 	return []Rule{
 		// These rules come first, because their problems can cause others, or keep other fixes from working.
 		{Name: "loopback-port", Find: loopbackPorts},
+		{Name: "bootstrap-blocked", Broken: true, Find: blockedBootstrap},
 		{Name: "large-packets-lost", Broken: true, Find: narrowLinks},
 		{Name: "majority-lost", Broken: true, Find: lostMajority},
 		{Name: "link-broken", Broken: true, Find: brokenLinks},
@@ -132,6 +134,7 @@ func Rules() []Rule {
 
 		// These rules find problems of the peers.
 		{Name: "member-down", Broken: true, Find: downMembers},
+		{Name: "temporary-data", Find: temporaryData},
 		{Name: "disk-full", Find: fullDisks},
 		{Name: "disk-slow", Lasting: 10 * time.Second, Find: slowDisks},
 		{Name: "snapshots-unsafe", Find: unsafeSnapshots},

@@ -1,6 +1,10 @@
 package findings
 
-import "testing"
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
 
 func TestTopicsAreReadOnlyAfterAChange(t *testing.T) {
 	var h History
@@ -22,4 +26,18 @@ func TestTopicsAreReadOnlyAfterAChange(t *testing.T) {
 	}
 }
 
-func find(s *Snapshot) []Finding { return new(History).findLocked(s) }
+func find(s *Snapshot) []Finding {
+	found := new(History).findLocked(s)
+	for _, f := range found {
+		for line := range strings.Lines(f.Fix) {
+			if !safeToPaste.MatchString(line) {
+				panic("the fix of " + f.Rule + " has a command that is not known to be safe: " + line)
+			}
+		}
+	}
+	return found
+}
+
+// safeToPaste matches comments, and the commands that cannot do irreversible harm. All others belong in a comment.
+var safeToPaste = regexp.MustCompile(`^(# |mqadmin updateTopic |namesrv (broker drain|cluster transfer|config set|view set) |` +
+	`namesrv topic restore (--( |$)|[^-])|namesrv cluster join \S+ \S+\n?$|namesrv cluster transfer\n?$)`)

@@ -87,15 +87,18 @@ func downMembers(s *Snapshot) (found []Finding) {
 		case p.WaitsAt != "":
 			f.Title = fmt.Sprintf("Peer %s runs with an empty data directory and waits to be added", p.ID)
 			f.Affects, f.Follows = "It answers no clients and does not vote.", ""
-			f.Fix = byHand("if its old directory still exists, start %s with that, unless it has refused it. Otherwise, run at another peer:", p.ID) + "\n"
+			condition := "only if that directory is lost"
 			if s.hasNoLeader() {
-				f.Fix += byHand("when the cluster has a majority again") + ": "
+				condition += ", and the cluster has a quorum again"
 			}
-			f.Fix += replaceCommand(p, p.WaitsAt)
+			f.Fix = byHand("if its old directory still exists, start %s with it, unless the peer has refused it", p.ID) + "\n" +
+				byHand("%s, run on another peer: %s", condition, replaceCommand(p, p.WaitsAt))
 		case s.hasNoLeader():
 			f.Fix = byHand("start namesrv on %s again", p.ID)
 		default:
-			f.Fix = byHand("start namesrv on %s again. If its data is lost, or its log says that it must not serve it, replace it as docs/upgrade.md#replace-a-peer says. To go on with one peer less:", p.ID) + "\n" + Command("namesrv cluster remove", p.ID)
+			f.Fix = byHand("start namesrv on %s again", p.ID) + "\n" +
+				byHand("if its data is lost, or its log says that it must not serve it, see docs/upgrade.md#replace-a-peer") + "\n" +
+				byHand("only if it is gone for good, because this cannot be undone: %s", Command("namesrv cluster remove", p.ID))
 		}
 		found = append(found, f)
 	}

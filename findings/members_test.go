@@ -67,7 +67,7 @@ func TestWaitingMember(t *testing.T) {
 	all := peers("n1", "n2", "n3")
 	all[2].Answered, all[2].WaitsAt = false, "n3:9875"
 	found := downMembers(&Snapshot{Peers: all})
-	if len(found) != 1 || !strings.HasSuffix(found[0].Fix, "\nnamesrv cluster join n3 n3:9875 --replace") {
+	if len(found) != 1 || !strings.HasSuffix(found[0].Fix, ": namesrv cluster join n3 n3:9875 --replace") {
 		t.Errorf("%+v", found)
 	}
 }

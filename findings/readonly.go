@@ -14,9 +14,9 @@ func readOnlyBrokers(s *Snapshot) (found []Finding) {
 		if len(topics) == 0 || !g.hasMaster() {
 			continue
 		}
-		state, fix := "read only", byHand("unless somebody wants %s to be read only:", g.Name)+"\n"+Command("namesrv broker add-write", g.Name)
+		state, fix := "read only", byHand("unless %s is read-only on purpose: %s", g.Name, Command("namesrv broker add-write", g.Name))
 		if g.Drained {
-			state, fix = "drained", byHand("when the maintenance of %s is over:", g.Name)+"\n"+Command("namesrv broker undrain", g.Name)
+			state, fix = "drained", byHand("when the maintenance of %s is over: %s", g.Name, Command("namesrv broker undrain", g.Name))
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s is %s: nobody can send to %s", g.Name, state, joinNames(topics)),

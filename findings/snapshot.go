@@ -17,6 +17,8 @@ type Snapshot struct {
 	Died   []Died  // broker groups that have died and not registered again
 	Stuck  []StuckGroup
 
+	Expected []ExpectedPeer // sorted by address; empty unless this peer is waiting to bootstrap
+
 	// HasLeader is set if a leader has just confirmed a read. The cluster then has its majority, even if peers were too
 	// busy to answer.
 	HasLeader bool
@@ -81,6 +83,7 @@ type Peer struct {
 	SnapshotError  string            // why the last snapshot could not be written; "" if it could
 	SyncsNoFolders bool              // whether the file system of DataDir refuses to sync folders
 	DataDir        string
+	StorageProblem string        // why DataDir is a temporary directory; "" if it is not
 	DiskFree       uint64        // bytes that are free in the file system of DataDir
 	DiskSize       uint64        // size of the file system of DataDir in bytes; 0 if unknown
 	WriteTime      time.Duration // how long a write to the Raft log takes; 0 if unknown

@@ -45,6 +45,6 @@ func replaceSteps(s *Snapshot, p Peer) string {
 		steps = append(steps, transfer)
 	}
 	return strings.Join(append(steps,
-		byHand("stop %s, move its data directory aside for a bug report, and start it with an empty one. Then run at another peer:", p.ID),
-		replaceCommand(p, p.Address)), "\n")
+		byHand("stop %s, move its data directory aside for a bug report, and start it with an empty one. Then run on another peer: %s",
+			p.ID, replaceCommand(p, p.Address))), "\n")
 }

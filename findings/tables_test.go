@@ -23,7 +23,7 @@ func TestOutvotedLeaderHandsOverFirst(t *testing.T) {
 	for _, leads := range []bool{false, true} {
 		all[0].Leader = leads
 		fix := differentTables(&Snapshot{Peers: all})[0].Fix
-		if strings.HasPrefix(fix, "namesrv cluster transfer n4\n") != leads || !strings.HasSuffix(fix, "\nnamesrv cluster join n1 n1:9875 --replace") {
+		if strings.HasPrefix(fix, "namesrv cluster transfer n4\n") != leads || !strings.HasSuffix(fix, ": namesrv cluster join n1 n1:9875 --replace") {
 			t.Errorf("leader %v:\n%s", leads, fix)
 		}
 	}

@@ -13,13 +13,24 @@ type LeaderChange struct {
 	Node             string // node ID of the new leader
 	Previous         string // node ID of the last leader that the new one has seen; "" if it has seen none since its start
 	LeaderlessMillis int64  // upper bound of the time without a leader; 0 or less if it is unknown
+
+	EndsQuorumLoss bool // needs OutageLevel
+	EndsRecovery   bool // needs OutageLevel
 }
 
 // EncodeLeaderChange returns a command that adds an election to the history of changes. The command does not change the
 // tables. It needs feature level 2.
 func EncodeLeaderChange(c LeaderChange) []byte {
-	m := &fsmpb.LeaderChange{Node: c.Node, Previous: c.Previous, LeaderlessMillis: uint64(max(c.LeaderlessMillis, 0))}
-	return marshal(&fsmpb.Command{Version: leaderChangeVersion, Kind: &fsmpb.Command_LeaderChange{LeaderChange: m}})
+	m := &fsmpb.LeaderChange{Node: c.Node, Previous: c.Previous, LeaderlessMillis: uint64(max(c.LeaderlessMillis, 0)),
+		EndsQuorumLoss: c.EndsQuorumLoss, EndsRecovery: c.EndsRecovery}
+	return marshal(&fsmpb.Command{Version: versionOfLeaderChange(m), Kind: &fsmpb.Command_LeaderChange{LeaderChange: m}})
+}
+
+func versionOfLeaderChange(m *fsmpb.LeaderChange) uint32 {
+	if m.EndsQuorumLoss || m.EndsRecovery {
+		return OutageLevel
+	}
+	return leaderChangeVersion
 }
 
 type leaderCommand struct{ *fsmpb.LeaderChange }
@@ -27,7 +38,7 @@ type leaderCommand struct{ *fsmpb.LeaderChange }
 // loadLeaderChange refuses a command that claims an older version. The leader would log it while older binaries are
 // members, and these would stop.
 func loadLeaderChange(m *fsmpb.LeaderChange, version uint32) (command, error) {
-	if version < leaderChangeVersion {
+	if version < versionOfLeaderChange(m) {
 		return nil, fmt.Errorf("%w: leader_change does not exist in version %d", ErrBadCommand, version)
 	}
 	return leaderCommand{m}, nil
@@ -38,8 +49,15 @@ func (leaderCommand) apply(s *State, _ uint64) (*State, Result) {
 }
 
 func (c leaderCommand) events(effect) []*history.Event {
+	if c.EndsRecovery {
+		return []*history.Event{{Kind: history.Member, Member: c.Node, Title: "the cluster was recovered from the data of " + short(c.Node),
+			Detail: "writes that this peer had not received are lost", Why: "an operator ran namesrv recover"}}
+	}
 	e := &history.Event{Kind: history.Leader, Member: c.Node, Title: short(c.Node) + " became the leader",
 		Detail: "no leader for an unknown time", Cause: history.Cause{Host: history.ElectionHost}}
+	if c.EndsQuorumLoss {
+		e.Title = "the quorum was restored, and " + e.Title
+	}
 	switch c.Previous {
 	case "":
 		e.Why = "it was elected after a restart"

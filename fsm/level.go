@@ -18,6 +18,9 @@ const (
 	// SkipLevel is the version of a registration with the field Skipped.
 	SkipLevel = 6
 
+	// OutageLevel is the version of a [LeaderChange] that ends a quorum loss or a recovery.
+	OutageLevel = 6
+
 	// JournalLevel is the version of the command that [EncodeJournal] returns, and of the deletions and restores that overtake it.
 	JournalLevel = 5
 

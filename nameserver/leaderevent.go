@@ -3,11 +3,13 @@ package nameserver
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"namesrv/cluster"
 	"namesrv/fsm"
 	"namesrv/fsm/history"
+	"namesrv/internal/membership"
 )
 
 // A new leader tries this often, and with this pause, to add its election to the history. It may be just about to raise
@@ -18,15 +20,15 @@ const (
 )
 
 // recordElection adds the election of this peer to the history of changes. It leaves the event out at a server without
-// other members, which is elected at each start, and while the feature level is too low for the command.
+// other members, which is elected at each start, except after a recovery. It also does so while the feature level is too low for the command.
 func (l *LeaderTasks) recordElection(ctx context.Context, lead cluster.Leadership) {
-	if lead.Node.IsSoleMember() {
+	election, isSole := lead.Node.Election(), lead.Node.IsSoleMember()
+	change, ok := leaderChangeOf(election, l.tables.State().History(), time.Now())
+	change.EndsRecovery = isSole && election.AfterRecovery
+	if !change.EndsRecovery && (isSole || !ok) {
 		return
 	}
-	change, ok := leaderChangeOf(lead.Node.Election(), l.tables.State().History(), time.Now())
-	if !ok {
-		return
-	}
+	change.EndsQuorumLoss = lead.Node.FeatureLevel() >= fsm.OutageLevel && endsQuorumLoss(ctx, lead.Node, election)
 	for range electionAttempts {
 		_, err := lead.Node.ProposeInTerm(ctx, lead.Term, fsm.EncodeLeaderChange(change))
 		if err != nil {
@@ -41,6 +43,16 @@ func (l *LeaderTasks) recordElection(ctx context.Context, lead cluster.Leadershi
 			return
 		}
 	}
+}
+
+// endsQuorumLoss reports whether the cluster was without a quorum before an election. A peer that has just started cannot
+// know that, so it asks the others.
+func endsQuorumLoss(ctx context.Context, node *cluster.Node, e cluster.Election) bool {
+	if e.WasAlone || e.Previous != "" {
+		return e.WasAlone
+	}
+	members, _ := node.Members(ctx) // a leader is a member, so this cannot fail
+	return slices.ContainsFunc(members, func(m membership.Member) bool { return m.Voter && m.WasAlone })
 }
 
 // leaderChangeOf describes an election for the history. The result is false for the first leader of a cluster.

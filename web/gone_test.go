@@ -70,10 +70,10 @@ func TestExplanations(t *testing.T) {
 	for path, want := range map[string][]string{
 		"/topics/payments":  {"payments has no route</h3>", "since <time", "lost its master", `Start <a class="name" href="/brokers/broker-b">`},
 		"/topics/refunds":   {"refunds has no route</h3>", "since <time", "a program deleted the topic", "mqadmin updateTopic"},
-		"/topics/letters":   {"Producers cannot send", "since <time", "removed the write permission", "<code>namesrv broker add-write broker-c</code>"},
+		"/topics/letters":   {"Producers cannot send", "since <time", "removed the write permission", "<code class=\"command\">namesrv broker add-write broker-c</code>"},
 		"/topics/stock":     {"can use stock on broker-a", "on only one broker", "-t stock"},
 		"/brokers/broker-b": {"is gone</h3>", "since <time", "/topics/payments"},
-		"/brokers/broker-c": {"since <time", "<code>namesrv broker add-write broker-c</code>"},
+		"/brokers/broker-c": {"since <time", "<code class=\"command\">namesrv broker add-write broker-c</code>"},
 	} {
 		_, text := load(t, server, path)
 		mustContain(t, text, want...)

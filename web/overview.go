@@ -18,6 +18,7 @@ type overviewData struct {
 	Findings         []findings.Finding
 	More             int // number of problems that are not shown
 	Peers            []peerRow
+	Expected         []findings.ExpectedPeer // until the cluster has bootstrapped
 	Brokers          *table[brokerRow]
 	Groups, Gone     int         // numbers of all broker groups, and of the dead ones among them
 	Topics, Unrouted int         // numbers of all topics of the user, and of those without a route among them
@@ -26,7 +27,7 @@ type overviewData struct {
 }
 
 func (v *visit) overview() (*content, error) {
-	d := overviewData{Verdict: v.clusterCondition(), Findings: v.Check.Findings, Peers: v.peerRows(),
+	d := overviewData{Verdict: v.clusterCondition(), Findings: v.Check.Findings, Peers: v.peerRows(), Expected: v.Check.Snapshot.Expected,
 		Changes: v.recent(v.changesOf(api.EventFilter{Limit: recentChanges}))}
 	if d.More = len(d.Findings) - maxShownFindings; d.More > 0 {
 		d.Findings = d.Findings[:maxShownFindings]
@@ -44,7 +45,7 @@ func (v *visit) overview() (*content, error) {
 	saysAlone := slices.ContainsFunc(d.Findings, func(f findings.Finding) bool {
 		return f.Isolates(v.Status.ID)
 	})
-	return &content{Title: "Overview", Section: "/", Data: d, SaysAlone: saysAlone}, nil
+	return &content{Title: "Overview", Section: "/", Data: d, SaysAlone: saysAlone || !v.Status.Formed}, nil
 }
 
 // clusterCondition says in one sentence whether the cluster works.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"namesrv/admin/api"
+	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/fsm/history"
@@ -200,4 +201,23 @@ func TestLiveUpdates(t *testing.T) {
 		}
 	}
 	t.Error("no event after a change")
+}
+
+func TestSurvivorIsNotShownAsAHealthyFollower(t *testing.T) {
+	v := &visit{Check: new(Check)}
+	survivor := Peer{Member: membership.Member{Voter: true}, Report: findings.Peer{Answered: true, Alone: new(membership.Alone)}}
+	if got := v.peerCondition(survivor); got.Color != "bad" || strings.Contains(got.Word, "follower") {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestOverviewListsTheExpectedPeers(t *testing.T) {
+	f := newFixture(0)
+	f.snapshot.Expected = []findings.ExpectedPeer{{Address: "ns1:9875", ID: "ns1"}, {Address: "ns2:9875", Problem: "<no DNS>"}}
+	f.found = new(findings.History).Check(&f.snapshot)
+	_, text := load(t, f.serve(t, ""), "/")
+	mustContain(t, text, "Cannot bootstrap: &lt;no DNS&gt;", "<code>ns1:9875</code>", "<code>ns2:9875</code>", "not ready")
+	if strings.Contains(text, "0 of 0") {
+		t.Errorf("the page counts members:\n%s", text)
+	}
 }

@@ -42,11 +42,21 @@ func (v *visit) peerCondition(p Peer) condition {
 		return condition{"bad", "does not answer"}
 	case p.Report.IsSuspended():
 		return condition{"bad", "alone, " + p.Report.Alone.Cause.Clause()}
+	case p.Report.Alone != nil:
+		return condition{"bad", "isolated"}
 	}
 	if _, problem := v.problemsOf("peer", p.Member.ID); problem.Color != "" {
 		return condition{problem.Color, role + ", " + problem.Word}
 	}
 	return condition{"good", role}
+}
+
+// readinessOf returns the condition of a peer that is expected in a new cluster.
+func readinessOf(p findings.ExpectedPeer) condition {
+	if p.Problem != "" {
+		return condition{"bad", "not ready"}
+	}
+	return condition{"good", "ready"}
 }
 
 // state returns the condition of a peer without the number of its problems.

@@ -90,9 +90,10 @@ var layouts = sync.OnceValue(parseLayouts)
 
 func parseLayouts() map[string]*template.Template {
 	common := template.Must(template.New("").Funcs(template.FuncMap{
-		"sections": func() []link { return navigation },
-		"static":   func(file string) string { return staticPath + file },
-		"topic":    func(n string) link { return linkTo("topics", n) }, "broker": func(n string) link { return linkTo("brokers", n) },
+		"readiness": readinessOf,
+		"sections":  func() []link { return navigation },
+		"static":    func(file string) string { return staticPath + file },
+		"topic":     func(n string) link { return linkTo("topics", n) }, "broker": func(n string) link { return linkTo("brokers", n) },
 		"peer": func(n string) link { return linkTo("peers", n) }, "namespace": func(n string) link { return linkTo("kv", n) },
 		"object": objectLink, "name": name, "text": text, "value": func(v string) string { return cut(v, maxValue) }, "linked": linkObjects,
 		"changed": changedObjects, "cause": causeText, "past": timeAgo, "ago": func(millis int64) string { return formatDuration(time.Duration(millis) * time.Millisecond) }, "hash": hash,

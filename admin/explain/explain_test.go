@@ -172,3 +172,16 @@ func TestForeignNamesAreQuoted(t *testing.T) {
 		t.Errorf("%v, got:\n%s\nwant:\n%s", err, got, want)
 	}
 }
+
+// A topic that is missing after a restore was not lost through an earlier event, and usually returns by itself.
+func TestTopicThatIsNotInARestoredBackup(t *testing.T) {
+	created := api.Event{Event: history.Event{Index: 1, Kind: history.Topic, Title: "T was created", Topics: []string{"T"}}}
+	for age, wantsCreate := range map[time.Duration]bool{time.Second: false, time.Hour: true} {
+		restore := api.Event{Time: time.Now().Add(-age), Event: history.Event{Index: 2, Kind: history.Table, Title: "restored"}}
+		answer, _ := Topic("T", nil, factsOf(created, restore))
+		checkAnswer(t, answer.String(), "Change: restored", "not in the backup")
+		if strings.Contains(answer.String(), "updateTopic") != wantsCreate {
+			t.Errorf("after %v:\n%s", age, answer)
+		}
+	}
+}

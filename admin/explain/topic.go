@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"namesrv/admin/api"
 	"namesrv/findings"
@@ -95,10 +96,13 @@ func (f Facts) createCommand(topic string) string {
 
 func (f Facts) missingTopic(topic string) Explanation {
 	last := f.last(func(e api.Event) bool { return e.Kind != history.KV && slices.Contains(e.Topics, topic) })
+	restore := f.last(func(e api.Event) bool { return e.Kind == history.Table })
 	title := findings.Word(topic) + " has no route"
 	switch {
 	case f.blocksAny("broker"):
 		return f.explanation(title + ".")
+	case last == nil && restore != nil && time.Since(restore.Time) < registrationTime:
+		return f.explanation("", f.notInBackup(topic, restore))
 	case last == nil && slices.ContainsFunc(f.Events, func(e api.Event) bool { return e.MoreTopics > 0 }):
 		return f.explanation(title + ". One of the changes below may be the reason: the history names only some topics of brokers with many.")
 	case last == nil:
@@ -110,6 +114,9 @@ func (f Facts) missingTopic(topic string) Explanation {
 			gone = append(gone, e.Broker)
 		}
 	}
+	if len(gone) == 0 && restore != nil && restore.Index > last.Index {
+		return f.explanation("", f.notInBackup(topic, restore))
+	}
 	n := Note{Title: title, Broker: last.Broker, Change: last}
 	switch names := joinNames(gone); len(gone) {
 	case 0:
@@ -120,6 +127,21 @@ func (f Facts) missingTopic(topic string) Explanation {
 		n.Advice = fmt.Sprintf("It was on %s. Start them: the topic returns as soon as one of them registers.", names)
 	}
 	return f.explanation("", n)
+}
+
+// registrationTime is longer than the interval at which brokers register.
+const registrationTime = 65 * time.Second
+
+// notInBackup explains a topic whose last change was the restore of a backup.
+func (f Facts) notInBackup(topic string, restore *api.Event) Note {
+	n := Note{Title: findings.Word(topic) + " has no route", Change: restore}
+	if time.Since(restore.Time) < registrationTime {
+		n.Advice = "It is not in the backup. If a broker has the topic, it returns with that broker's next registration, within a minute."
+	} else {
+		n.Advice = "It is not in the backup, and no broker has registered it since. If no stopped broker has it, create it with:"
+		n.Command = f.createCommand(topic)
+	}
+	return n
 }
 
 // joinNames quotes the names of brokers, and joins them for a sentence, such as "a, b and c". Of a long list, it returns

@@ -9,12 +9,11 @@
 package clusterpb
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -782,7 +781,8 @@ type StatusReply struct {
 	CommitNanos        int64                  `protobuf:"varint,9,opt,name=commit_nanos,json=commitNanos" json:"commit_nanos,omitempty"`                      // only after a trial: time in which the member could commit a large entry as the leader
 	Troubled           bool                   `protobuf:"varint,10,opt,name=troubled" json:"troubled,omitempty"`                                              // a read or a command has lately had to wait for a leader
 	Alone              bool                   `protobuf:"varint,11,opt,name=alone" json:"alone,omitempty"`
-	Term               uint64                 `protobuf:"varint,12,opt,name=term" json:"term,omitempty"` // only after a trial
+	Term               uint64                 `protobuf:"varint,12,opt,name=term" json:"term,omitempty"`                         // only after a trial
+	WasAlone           bool                   `protobuf:"varint,13,opt,name=was_alone,json=wasAlone" json:"was_alone,omitempty"` // the member is alone, or was until a moment ago
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -899,6 +899,13 @@ func (x *StatusReply) GetTerm() uint64 {
 		return x.Term
 	}
 	return 0
+}
+
+func (x *StatusReply) GetWasAlone() bool {
+	if x != nil {
+		return x.WasAlone
+	}
+	return false
 }
 
 // ChecksumRequest asks a member for a checksum of its state before the first log entry that was logged at or after a time.
@@ -1773,7 +1780,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\fR\x06result\"*\n" +
 	"\rStatusRequest\x12\x19\n" +
-	"\bat_least\x18\x01 \x01(\x04R\aatLeast\"\x86\x03\n" +
+	"\bat_least\x18\x01 \x01(\x04R\aatLeast\"\xa3\x03\n" +
 	"\vStatusReply\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x1d\n" +
 	"\n" +
@@ -1788,7 +1795,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\btroubled\x18\n" +
 	" \x01(\bR\btroubled\x12\x14\n" +
 	"\x05alone\x18\v \x01(\bR\x05alone\x12\x12\n" +
-	"\x04term\x18\f \x01(\x04R\x04term\"W\n" +
+	"\x04term\x18\f \x01(\x04R\x04term\x12\x1b\n" +
+	"\twas_alone\x18\r \x01(\bR\bwasAlone\"W\n" +
 	"\x0fChecksumRequest\x12#\n" +
 	"\rbefore_millis\x18\x01 \x01(\x03R\fbeforeMillis\x12\x1f\n" +
 	"\vwait_millis\x18\x02 \x01(\rR\n" +

@@ -121,7 +121,7 @@ func clusterJoin(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if joined.Outcome == membership.OutcomeAdded && voteTimeout(c) > 0 {
+	if voteTimeout(c) > 0 { // also for a member, which an interrupted command may just have added
 		if err := awaitVote(c, joined); err != nil {
 			return err
 		}

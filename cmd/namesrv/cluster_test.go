@@ -80,6 +80,13 @@ func TestJoinThatTakesTooLong(t *testing.T) {
 	runProgram(t, "cluster", "join", "n4", "ns4:9875", "--vote-timeout", "10ms").oneLine(t, kit.ExitTimeout, "not a voter after 10ms", "namesrv cluster members")
 }
 
+// A command that is repeated after Ctrl+C finds the peer a member already, but still has to wait for its vote.
+func TestRepeatedJoinWaitsForTheVote(t *testing.T) {
+	p := servePeer(t, "")
+	p.slowVote, p.wasMember = true, true
+	runProgram(t, "cluster", "join", "n4", "ns4:9875", "--vote-timeout", "10ms").oneLine(t, kit.ExitTimeout, "not a voter after 10ms")
+}
+
 func TestClusterHealth(t *testing.T) {
 	p := servePeer(t, "")
 	p.leader = "n1"

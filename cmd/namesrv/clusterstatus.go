@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"namesrv/admin/api"
@@ -22,6 +23,7 @@ func memberList(w io.Writer, members []membership.Member) {
 }
 
 func memberTable(w io.Writer, members []membership.Member) {
+	hasLeader := slices.ContainsFunc(members, func(m membership.Member) bool { return m.Leader })
 	rows := make([][]string, 0, len(members))
 	for _, m := range members {
 		lag := "" // this column stays empty if the member cannot be reached
@@ -32,10 +34,21 @@ func memberTable(w io.Writer, members []membership.Member) {
 		if m.Suspended {
 			reachable = "suspended"
 		}
-		rows = append(rows, []string{m.ID, m.Role(), reachable, lag, m.Peer, m.Client, m.Version})
+		rows = append(rows, []string{m.ID, shownRole(m, hasLeader), reachable, lag, m.Peer, m.Client, m.Version})
 	}
 	heading, rows := kit.WithoutRepetition([]string{"ID", "ROLE", "REACHABLE", "LAG", "PEER", "CLIENT", "VERSION"}, rows, "VERSION")
 	kit.PrintColumns(w, heading, rows)
+}
+
+// shownRole does not call a voter a follower if it is down, or has no leader to follow.
+func shownRole(m membership.Member, hasLeader bool) string {
+	switch {
+	case m.Voter && !m.Reachable:
+		return ""
+	case m.Voter && !hasLeader:
+		return "leaderless"
+	}
+	return m.Role()
 }
 
 func statusTable(w io.Writer, s api.Status) {

@@ -24,10 +24,10 @@ func TestCommandsPrint(t *testing.T) {
 	}{
 		{
 			name: "members", args: []string{"cluster", "members"},
-			want: "ID  ROLE      REACHABLE  LAG  PEER      CLIENT\n" +
-				"n1  leader    yes        0    ns1:9875  ns1:9876\n" +
-				"n2  follower  no         -    ns2:9875  -\n" +
-				"n3  joining   no         -    ns3:9875  -\n",
+			want: "ID  ROLE     REACHABLE  LAG  PEER      CLIENT\n" +
+				"n1  leader   yes        0    ns1:9875  ns1:9876\n" +
+				"n2  -        no         -    ns2:9875  -\n" +
+				"n3  joining  no         -    ns3:9875  -\n",
 		},
 		{name: "kv get", args: []string{"kv", "get", "NS", "k"}, want: "v\n", json: `{"namespace":"NS","key":"k","value":"v"}`},
 		{name: "kv list", args: []string{"kv", "list", "NS"}, want: "KEY  VALUE\na    1\nk    v\n", json: `{"a":"1","k":"v"}`},

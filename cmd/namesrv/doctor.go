@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -17,9 +18,10 @@ func doctorCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "doctor",
 		Usage: "find problems of the cluster and show how to fix them",
-		Description: "Every peer can be asked. It looks at brokers, topics and all peers. Exit code 1 means that there are problems.\n\n" +
-			"Each problem is shown with the time at which a peer first noticed it, with what it affects, and with the command\n" +
-			"that fixes it. Text after # says what to do by hand.\n\n" +
+		Description: "Any peer checks the brokers, the topics and all peers. The exit code is 1 if there are problems, and 3 if the\n" +
+			"cluster has not bootstrapped.\n\n" +
+			"Each problem comes with its start time, its impact and a fix. The fix is safe to paste into a shell: manual and\n" +
+			"irreversible steps are comments that begin with #.\n\n" +
 			"Examples:\n  namesrv doctor\n  namesrv doctor -o json",
 		Flags: kit.ClientFlags(), Action: doctor,
 	}
@@ -34,10 +36,14 @@ func doctor(c *cli.Context) error {
 		if err := kit.Show(c, found, func(w io.Writer) { findingsText(w, found) }); err != nil {
 			return err
 		}
-		if len(found) > 0 {
-			return &kit.ExitError{Code: kit.ExitFailed, Err: fmt.Errorf("found %s", kit.Quantity(len(findings.Problems(found)), "problem", "problems"))}
+		if len(found) == 0 {
+			return nil
 		}
-		return nil
+		code := kit.ExitFailed
+		if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == findings.BootstrapBlocked }) {
+			code = kit.ExitNoLeader // like every command at a peer without a cluster
+		}
+		return &kit.ExitError{Code: code, Err: fmt.Errorf("found %s", kit.Quantity(len(findings.Problems(found)), "problem", "problems"))}
 	})
 }
 

@@ -33,10 +33,11 @@ type fakePeer struct {
 
 	unconfirmed bool // pretend that there is no leader when a command reads data
 
-	joined   string              // ID of the node that Join added; it becomes a voter when the members are listed again
-	slowVote bool                // the added node never becomes a voter
-	members  []membership.Member // result of Members; nil for three default members
-	uuid     string              // cluster UUID in the result of Status
+	joined    string              // ID of the node that Join added; it becomes a voter when the members are listed again
+	wasMember bool                // Join finds the node a member already
+	slowVote  bool                // the added node never becomes a voter
+	members   []membership.Member // result of Members; nil for three default members
+	uuid      string              // cluster UUID in the result of Status
 
 	set                map[string]string
 	snapshot, restored []byte
@@ -92,6 +93,9 @@ func (p *fakePeer) ServesLastKnownState() bool { return false }
 
 func (p *fakePeer) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
 	p.joined = req.ID
+	if p.wasMember {
+		return membership.Change{ID: req.ID, Member: req.ID + "-6c", Outcome: membership.OutcomeMember}, nil
+	}
 	return membership.Change{ID: req.ID, Member: req.ID + "-6c", Replica: req.Replica, Outcome: membership.OutcomeAdded, VotersBefore: 3, VotersAfter: 4, MajorityBefore: 2, MajorityAfter: 3}, p.fail(ctx)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os/exec"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -25,6 +26,7 @@ const scriptLimit = 30 * time.Second
 //	ready                            waits until the server of $NAMESRV_ADMIN is ready
 //	answering ADDR                   waits until the HTTP API at this address answers, even if the server is not ready
 //	leaderless                       waits until the server of $NAMESRV_ADMIN knows no leader
+//	eventually PATTERN PROGRAM ARG…  repeats a program until its standard output matches
 //	exits CODE PROGRAM ARG...        runs a program that must fail with this code
 //	broker ADDR NAME TOPIC TOPIC...  registers a broker and keeps its connection until the script ends
 //	ask ADDR TOPIC                   asks for the route of a topic like a client
@@ -34,7 +36,8 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
-			"ports": scriptPorts, "ready": scriptReady, "answering": scriptAnswering, "leaderless": scriptLeaderless, "exits": scriptExits, "broker": scriptBroker, "ask": scriptAsk, "saysonce": scriptSaysOnce,
+			"eventually": scriptEventually,
+			"ports":      scriptPorts, "ready": scriptReady, "answering": scriptAnswering, "leaderless": scriptLeaderless, "exits": scriptExits, "broker": scriptBroker, "ask": scriptAsk, "saysonce": scriptSaysOnce,
 		},
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
@@ -127,3 +130,14 @@ type scriptT struct{ ts *testscript.TestScript }
 
 func (s scriptT) Helper()                           {}
 func (s scriptT) Errorf(format string, args ...any) { s.ts.Fatalf(format, args...) }
+
+func scriptEventually(ts *testscript.TestScript, _ bool, args []string) {
+	pattern := regexp.MustCompile(args[0])
+	for end := time.Now().Add(scriptLimit); time.Now().Before(end); {
+		_ = ts.Exec(args[1], args[2:]...) // only the output matters
+		if pattern.MatchString(ts.ReadFile("stdout")) {
+			return
+		}
+	}
+	ts.Fatalf("no output matches %q", pattern)
+}

@@ -120,7 +120,7 @@ func overviewTable(w io.Writer, o overview) {
 		brokerTable(w, o.Brokers)
 		fmt.Fprintf(w, "\n%s: see namesrv topic list\n", kit.Quantity(o.Topics, "topic", "topics"))
 	}
-	if notice := o.Access.Notice(); notice != "" {
+	if notice := o.Access.Notice(); notice != "" && o.Alone == nil {
 		fmt.Fprintf(w, "\n%s\n", notice)
 	}
 	problemList(w, problems)

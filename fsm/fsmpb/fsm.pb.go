@@ -641,6 +641,8 @@ type LeaderChange struct {
 	Node             string                 `protobuf:"bytes,1,opt,name=node" json:"node,omitempty"`                                                  // node ID of the new leader
 	Previous         string                 `protobuf:"bytes,2,opt,name=previous" json:"previous,omitempty"`                                          // node ID of the last leader that the new one has seen; empty if it has seen none since its start
 	LeaderlessMillis uint64                 `protobuf:"varint,3,opt,name=leaderless_millis,json=leaderlessMillis" json:"leaderless_millis,omitempty"` // upper bound of the time without a leader; 0 = unknown
+	EndsQuorumLoss   bool                   `protobuf:"varint,4,opt,name=ends_quorum_loss,json=endsQuorumLoss" json:"ends_quorum_loss,omitempty"`     // from version 6
+	EndsRecovery     bool                   `protobuf:"varint,5,opt,name=ends_recovery,json=endsRecovery" json:"ends_recovery,omitempty"`             // first election after namesrv recover; from version 6
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -694,6 +696,20 @@ func (x *LeaderChange) GetLeaderlessMillis() uint64 {
 		return x.LeaderlessMillis
 	}
 	return 0
+}
+
+func (x *LeaderChange) GetEndsQuorumLoss() bool {
+	if x != nil {
+		return x.EndsQuorumLoss
+	}
+	return false
+}
+
+func (x *LeaderChange) GetEndsRecovery() bool {
+	if x != nil {
+		return x.EndsRecovery
+	}
+	return false
 }
 
 // Deflated is another message, compressed with DEFLATE.
@@ -4276,11 +4292,13 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04peer\x18\x04 \x01(\tR\x04peer\":\n" +
 	"\fMemberChange\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
-	"\x06change\x18\x02 \x01(\tR\x06change\"k\n" +
+	"\x06change\x18\x02 \x01(\tR\x06change\"\xba\x01\n" +
 	"\fLeaderChange\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\tR\bprevious\x12+\n" +
-	"\x11leaderless_millis\x18\x03 \x01(\x04R\x10leaderlessMillis\"2\n" +
+	"\x11leaderless_millis\x18\x03 \x01(\x04R\x10leaderlessMillis\x12(\n" +
+	"\x10ends_quorum_loss\x18\x04 \x01(\bR\x0eendsQuorumLoss\x12#\n" +
+	"\rends_recovery\x18\x05 \x01(\bR\fendsRecovery\"2\n" +
 	"\bDeflated\x12\x12\n" +
 	"\x04size\x18\x01 \x01(\rR\x04size\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\"j\n" +

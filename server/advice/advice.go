@@ -62,8 +62,10 @@ func For(err error) string {
 // cannot form a cluster. In each text, the words NODE and ADDRESS are replaced by the fields Node and Address of the
 // error.
 var reasonAdvice = map[cluster.Reason]string{
-	cluster.NotAdmitted:     "run this on a member of the cluster, with --replace in the place of a lost member, or with --replica for a replica: namesrv cluster join NODE ADDRESS",
+	cluster.NotAdmitted:     "run on a member of the cluster, with --replica for a replica: namesrv cluster join NODE ADDRESS",
 	cluster.LostDirectory:   "if this peer lost its directory, run on a member: namesrv cluster join NODE ADDRESS --replace",
+	cluster.NotAMember:      "run on a member of that cluster: namesrv cluster join NODE ADDRESS",
+	cluster.SameAddress:     "give each peer its own address: start that one with --peer-advertise ADDRESS",
 	cluster.FormedAlone:     "start it without --bootstrap-expect and --join and let the others join it, or move the directory aside",
 	cluster.BadAddress:      "give the HOST:PORT of its --peer-advertise",
 	cluster.UnknownHost:     "check that name, and the DNS of this host",

@@ -49,7 +49,7 @@ func TestAdvice(t *testing.T) {
 // TestEachReasonHasAdvice checks that an operator gets advice for every error reason in the source
 // of package cluster.
 func TestEachReasonHasAdvice(t *testing.T) {
-	file, err := parser.ParseFile(token.NewFileSet(), "../../cluster/errors.go", nil, parser.SkipObjectResolution)
+	file, err := parser.ParseFile(token.NewFileSet(), "../../cluster/internal/errs/reason.go", nil, parser.SkipObjectResolution)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,7 +34,7 @@ func (v *pageView) KV(ctx context.Context) (*fsm.State, error) {
 const maxCheckAge = 2 * time.Second
 
 func (v *clusterView) Check(ctx context.Context) *web.Check {
-	if last := v.peer.Doctor.Latest(maxCheckAge); last != nil {
+	if last := v.peer.Doctor.Latest(maxCheckAge); last != nil && len(last.Peers) > 0 { // a bootstrap can end at any moment
 		return last
 	}
 	_, _ = v.peer.Doctor.Check(ctx) // fails if this peer is not a member yet; the pages say so

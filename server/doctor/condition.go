@@ -29,6 +29,7 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 	report.BrokenLinks, report.NarrowLinks, report.Lookups = d.peer.Node.BrokenLinks(), d.peer.Node.NarrowLinks(), d.lookups()
 	report.SnapshotError, report.SyncsNoFolders = d.peer.Node.SnapshotTrouble()
 	report.DiskFree, report.DiskSize = d.peer.Node.DiskSpace()
+	report.StorageProblem = d.peer.Config.StorageProblem
 	report.WriteTime = d.peer.Node.WriteTime()
 	c := &peerpb.Condition{ClockMillis: time.Now().UnixMilli(), Findings: make(map[uint64]int64)}
 	for id, since := range d.history.Since() {

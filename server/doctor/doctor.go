@@ -134,22 +134,12 @@ func (d *Doctor) Check(ctx context.Context) ([]findings.Finding, error) {
 	}
 	next, err := d.checkNow(ctx)
 	if err != nil {
-		return d.checkNonMember(ctx, err)
+		if next, err = d.checkNonMember(ctx, err); err != nil {
+			return nil, err
+		}
 	}
 	d.last.Store(next)
 	return next.Findings, nil
-}
-
-// checkNonMember returns the only problem that a peer can find before it is a member: it has lost its data directory, and
-// waits to replace its former self. In all other cases, it returns the given error.
-func (d *Doctor) checkNonMember(ctx context.Context, notMember error) ([]findings.Finding, error) {
-	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
-	defer cancel()
-	self, lost := d.peer.Node.LostDirectory(ctx)
-	if !lost {
-		return nil, notMember
-	}
-	return d.history.Check(&findings.Snapshot{Now: time.Now(), Peers: []findings.Peer{{ID: self.ID, Learner: true, WaitsAt: self.Address}}}), nil
 }
 
 func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {

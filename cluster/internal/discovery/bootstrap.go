@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -33,6 +34,22 @@ type Bootstrap struct {
 	*env
 	joining sync.Mutex    // held while this peer becomes a member; taken before any other lock
 	joined  chan struct{} // closed when it has become one
+
+	expected atomic.Pointer[[]Expected] // result of the last check
+}
+
+// Expected has the same fields as cluster.ExpectedPeer.
+type Expected struct {
+	Address, Node string
+	Problem       error
+}
+
+// Expected implements cluster.Node.ExpectedPeers.
+func (b *Bootstrap) Expected() []Expected {
+	if last := b.expected.Load(); last != nil && b.Dir.Identity().UUID == "" {
+		return *last
+	}
+	return nil
 }
 
 // plan is a cluster that the peers in Config.Join can form, or have formed.
@@ -140,10 +157,12 @@ func (b *Bootstrap) check() (p plan, problems []error) {
 		return p, []error{&errs.Error{Reason: errs.NotAdmitted, Node: b.NodeID, Address: b.Advertise, Text: text}}
 	}
 	replies, failures := b.introduceAll(b.ctx, b.Join)
+	expected := make([]Expected, len(b.Join))
 	for i, addr := range b.Join {
 		other, err := replies[i], failures[i]
 		switch {
 		case addr == b.Advertise:
+			expected[i] = Expected{Address: addr, Node: b.NodeID}
 			continue
 		case err != nil:
 		case slices.Contains(other.Members, b.Self):
@@ -151,13 +170,14 @@ func (b *Bootstrap) check() (p plan, problems []error) {
 		default:
 			err = b.checkPeer(addr, other, p)
 		}
-		if err != nil {
+		if expected[i] = (Expected{addr, other.GetNode(), err}); err != nil {
 			problems = append(problems, err)
 			continue
 		}
 		p.settings = mergeSettings(p.settings, other.Settings)
 		p.voters = append(p.voters, raft.Server{ID: raft.ServerID(other.Member), Address: raft.ServerAddress(addr)})
 	}
+	b.expected.Store(&expected)
 	return p, problems
 }
 
@@ -171,12 +191,13 @@ func (b *Bootstrap) checkPeer(addr string, other *clusterpb.Introduction, p plan
 	case other.Cluster != "" && len(other.Members) == 0:
 		return fmt.Errorf("peer %s is starting", addr) // it does not know the members of its cluster yet
 	case other.Cluster != "":
-		text := fmt.Sprintf("peer %s belongs to cluster %s already and the data directory of this peer is empty", addr, other.Cluster)
-		return &errs.Error{Reason: errs.LostDirectory, Node: b.NodeID, Address: b.Advertise, Text: text}
-	case isTaken:
-		return problem(errs.SameNode, "%s and %s have the same node ID %s", namesake.Address, addr, other.Node)
+		return b.excludedFrom(addr, other)
+	case other.Address != addr && slices.Contains(b.Join, other.Address):
+		return problem(errs.SameAddress, "the peer at %s advertises %s, which is the address of another peer", addr, other.Address)
 	case other.Address != addr:
 		return problem(errs.OtherAddress, "peer %s calls itself %s", addr, other.Address)
+	case isTaken:
+		return problem(errs.SameNode, "%s and %s have the same node ID %s", namesake.Address, addr, other.Node)
 	case !slices.Equal(other.Join, b.Join):
 		return problem(errs.OtherJoinList, "peer %s expects other peers (%s)", addr, strings.Join(other.Join, ","))
 	}
@@ -185,6 +206,21 @@ func (b *Bootstrap) checkPeer(addr string, other *clusterpb.Introduction, p plan
 			addr, strings.Join(keys, ", "))
 	}
 	return nil
+}
+
+// excludedFrom describes the cluster of an expected peer, which has formed without this data directory.
+func (b *Bootstrap) excludedFrom(addr string, other *clusterpb.Introduction) error {
+	err := &errs.Error{Reason: errs.LostDirectory, Node: b.NodeID, Address: b.Advertise}
+	err.Text = fmt.Sprintf("peer %s belongs to cluster %s already and the data directory of this peer is empty", addr, other.Cluster)
+	if !slices.ContainsFunc(other.Members, b.isPredecessor) { // as after a recovery
+		err.Reason = errs.NotAMember
+	}
+	return err
+}
+
+// isPredecessor reports whether a member had this peer's node ID with another data directory.
+func (b *Bootstrap) isPredecessor(member string) bool {
+	return member != b.Self && machine.NodeOf(member) == b.NodeID
 }
 
 // mergeSettings returns all settings of two maps. If both contain a setting, the first one wins.

@@ -9,7 +9,6 @@ import (
 
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/rpc"
-	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/membership"
 )
@@ -69,10 +68,9 @@ func (b *Bootstrap) LostDirectory(ctx context.Context) (replace membership.JoinR
 	if b.Dir.Identity().UUID != "" {
 		return replace, false
 	}
-	isPredecessor := func(member string) bool { return member != b.Self && machine.NodeOf(member) == b.NodeID }
 	replies, _ := b.introduceAll(ctx, b.Join)
 	for _, p := range replies {
-		lost = lost || slices.ContainsFunc(p.GetMembers(), isPredecessor)
+		lost = lost || slices.ContainsFunc(p.GetMembers(), b.isPredecessor)
 	}
 	return membership.JoinRequest{ID: b.NodeID, Address: b.Advertise, Replace: true}, lost
 }

@@ -19,6 +19,8 @@ const (
 	OtherNode       Reason = "other node"
 	OtherAddress    Reason = "other address"
 	OtherJoinList   Reason = "other join list"
+	SameAddress     Reason = "same address"
+	NotAMember      Reason = "not a member"
 	SameNode        Reason = "same node"
 	WasRemoved      Reason = "was removed"
 	NodeInUse       Reason = "node in use"

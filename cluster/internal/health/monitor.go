@@ -49,12 +49,13 @@ type Monitor struct {
 	retry       chan struct{} // wakes Run
 	removed     chan struct{} // closed when the cluster has removed this member
 
-	mu        sync.Mutex    // guards the fields below, and all changes of failing
-	since     time.Time     // start of the first attempt that has failed
-	aloneAt   time.Duration // time of the clock from which this peer is alone
-	failedAt  time.Time     // when an attempt last failed
-	last      error         // why it failed
-	recovered chan struct{} // closed and replaced when an attempt succeeds again
+	mu         sync.Mutex    // guards the fields below, and all changes of failing
+	since      time.Time     // start of the first attempt that has failed
+	aloneAt    time.Duration // time of the clock from which this peer is alone
+	failedAt   time.Time     // when an attempt last failed
+	aloneUntil time.Time     // when this peer last ceased to be alone, other than at its start
+	last       error         // why it failed
+	recovered  chan struct{} // closed and replaced when an attempt succeeds again
 }
 
 // NewMonitor returns a Monitor that works until ctx ends.
@@ -110,6 +111,8 @@ func (m *Monitor) Succeeded() {
 	defer m.mu.Unlock()
 	if !m.hasCaughtUp.Swap(true) {
 		m.failedAt = time.Time{} // attempts fail at every start until there is a leader, which is no sign of trouble
+	} else if m.failing.Load() && m.cfg.Clock.Now() >= m.aloneAt {
+		m.aloneUntil = time.Now()
 	}
 	if m.failing.CompareAndSwap(true, false) {
 		close(m.recovered)
@@ -173,6 +176,17 @@ func (m *Monitor) IsAlone() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.failing.Load() && m.cfg.Clock.Now() >= m.aloneAt
+}
+
+// WasAlone reports whether this peer has lost contact with the quorum since its start, and has not been back for longer
+// than the limit.
+func (m *Monitor) WasAlone() bool {
+	if m.HasCaughtUp() && m.IsAlone() {
+		return true
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return time.Since(m.aloneUntil) < m.cfg.Limit
 }
 
 // Alone returns since when and why this peer is alone, or nil if it is not.
