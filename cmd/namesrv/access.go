@@ -32,39 +32,50 @@ const flagMode = "mode"
 
 func accessCommand() *cli.Command {
 	return &cli.Command{
-		Name: "access", Usage: "decide who may use the client port",
-		Description: "A policy gives the roles read, broker and admin to networks, listeners, certificates and keys. Without a policy,\n" +
-			"everybody has every role. See docs/access.md.\n\nExample:\n  namesrv access show",
+		Name: "access", Usage: "manage access control for the client port",
+		Description: "An access policy grants the roles read, broker and admin to callers, which it identifies by\n" +
+			"network, listener, certificate or key. Without a policy, every caller has every role. See docs/access.md.\n\n" +
+			"Example:\n  namesrv access show",
 		Subcommands: []*cli.Command{
 			{
-				Name: "suggest", Usage: "print a policy that fits the brokers and admin tools that the peers have seen",
-				Description: "The peers watch from their start. Comments in the policy say for how long, and what you should check.\n\n" +
+				Name: "suggest", Usage: "generate a policy from the brokers and admin tools that the peers have seen",
+				Description: "Each peer records its callers from the time it starts. Comments in the generated policy\n" +
+					"show how long the peers have been recording and what to review before you apply it.\n\n" +
 					"Example:\n  namesrv access suggest > policy.yaml",
-				Flags:  kit.ClientFlags(&cli.StringFlag{Name: flagMode, Value: string(access.Report), Usage: "`MODE` of the policy: report or enforce"}),
+				Flags: kit.ClientFlags(&cli.StringFlag{Name: flagMode, Value: string(access.Report),
+					Usage: "policy `MODE`: report or enforce"}),
 				Action: kit.PrintAction(kit.RunQuery, suggestPolicy, func(w io.Writer, s access.Suggestion) { fmt.Fprint(w, s.Policy) }),
 			},
 			{
-				Name: "apply", Usage: "replace the policy of the cluster", ArgsUsage: "FILE",
-				Description: "The policy takes effect without a restart, also for open connections. The command refuses a policy that would lock out\n" +
-					"a registered broker, or that names a key or listener which a peer lacks. It also refuses a file without rules that\n" +
-					"would remove the present ones: use namesrv access off for that. At a terminal, it asks before it enforces a policy\n" +
-					"without the role read. FILE - is the standard input.\n\n" +
-					"A file with views replaces all views. A file without views keeps them, and a file with only views keeps the rules.\n\n" +
+				Name: "apply", Usage: "replace the cluster's access policy", ArgsUsage: "FILE",
+				Description: "The policy takes effect without a restart and also applies to open connections. If FILE\n" +
+					"is -, the policy is read from standard input.\n\n" +
+					"The command rejects a policy that would lock out a registered broker, or that refers to a key or\n" +
+					"listener that is missing on any peer. It also rejects a file without rules if applying it would\n" +
+					"remove the existing rules; use namesrv access off for that. In a terminal, it asks for\n" +
+					"confirmation before enforcing a policy that grants nobody the read role.\n\n" +
+					"The file can also define address views, which then replace all existing views. A file without\n" +
+					"views leaves the views unchanged, and a file that contains only views leaves the rules unchanged.\n\n" +
 					"Example:\n  namesrv access apply policy.yaml",
-				Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagForce, Usage: "apply the policy even if it locks out brokers, or removes all rules"},
-					&cli.BoolFlag{Name: flagYes, Usage: "do not ask at a terminal"}),
+				Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagForce,
+					Usage: "apply the policy even if it locks out brokers or removes all rules"},
+					&cli.BoolFlag{Name: flagYes, Usage: "skip the confirmation prompt"}),
 				Action: applyPolicy,
 			},
 			{
-				Name: "show", Usage: "print the policy, the views, and the callers that the policy refuses",
-				Description: "The refusals are YAML comments, so you can edit the output and apply it.\n\nExample:\n  namesrv access show",
-				Flags:       kit.ClientFlags(), Action: kit.ListAction((*client.Client).Access, accessText),
+				Name: "show", Usage: "show the access policy, the address views and the callers that the policy denies",
+				Description: "Denied callers are listed as YAML comments, so you can edit the output and apply it\n" +
+					"again.\n\n" +
+					"Example:\n  namesrv access show",
+				Flags: kit.ClientFlags(), Action: kit.ListAction((*client.Client).Access, accessText),
 			},
 			accessTestCommand(),
 			{
-				Name: "off", Usage: "remove the policy, so that everybody has every role",
-				Description: "The views stay, and the flag --changes-from of each peer still applies.\n\nExample:\n  namesrv access off",
-				Flags:       kit.ClientFlags(),
+				Name: "off", Usage: "disable access control by removing the policy",
+				Description: "Every caller then has every role. Address views are kept, and each peer's --changes-from\n" +
+					"flag still applies.\n\n" +
+					"Example:\n  namesrv access off",
+				Flags: kit.ClientFlags(),
 				Action: kit.ChangeAction("", func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
 					return map[string]string{"policy": ""}, "there is no access policy now: everybody has every role", client.RemovePolicy(ctx)
 				}),
@@ -180,11 +191,13 @@ func accessText(w io.Writer, o access.Overview) {
 
 func accessKeyCommand() *cli.Command {
 	return &cli.Command{
-		Name: "key", Usage: "create a key with which brokers or tools sign their requests", ArgsUsage: "NAME",
-		Description: "The command prints a line for the --access-keys-file of the peers: the name and a random secret. With that flag, it also\n" +
-			"adds the line to the file. Every peer needs the same file. No server is contacted.\n\n" +
+		Name: "key", Usage: "create a key that brokers or tools use to sign their requests", ArgsUsage: "NAME",
+		Description: "Prints the key's name and a random secret as one line, in the format of the peers'\n" +
+			"--access-keys-file. If you pass that flag, the line is also appended to the file. All peers need the same\n" +
+			"file. This command does not contact a server.\n\n" +
 			"Example:\n  namesrv access key brokers --access-keys-file access.keys",
-		Flags:  []cli.Flag{&cli.StringFlag{Name: serve.FlagKeysFile, Usage: "`FILE` to which the key is added; a missing one is created"}, kit.OutputFlag()},
+		Flags: []cli.Flag{&cli.StringFlag{Name: serve.FlagKeysFile,
+			Usage: "append the key to this `FILE`, creating it if necessary"}, kit.OutputFlag()},
 		Action: createKey,
 	}
 }
@@ -241,18 +254,23 @@ var callerFlags = []string{"role", "from", "key", "certificate", "listener", "na
 
 func accessTestCommand() *cli.Command {
 	return &cli.Command{
-		Name: "test", Usage: "say whom a policy would refuse, without applying it", ArgsUsage: "[FILE]",
-		Description: "The command checks FILE, or the policy of the cluster, as if its mode were enforce. It compares the policy with the\n" +
-			"brokers and tools that the peers have seen. With --role, it checks only the caller that the flags describe; with FILE,\n" +
-			"this needs no server. The exit code is 1 if apply would refuse the policy, or if the caller lacks the role.\n\n" +
-			"Examples:\n  namesrv access test policy.yaml\n  namesrv access test --role broker --from 10.0.4.7 --key brokers --name broker-a",
+		Name: "test", Usage: "check which callers a policy would deny, without applying it", ArgsUsage: "[FILE]",
+		Description: "Evaluates FILE, or the cluster's current policy, as if it were in enforce mode. By default, the\n" +
+			"policy is checked against the brokers and tools that the peers have seen. With --role, it is checked only\n" +
+			"against the caller that the flags describe; if you also pass FILE, no server is needed.\n\n" +
+			"The exit code is 1 if namesrv access apply would reject the policy, or if the caller does not have the\n" +
+			"role.\n\n" +
+			"Examples:\n" +
+			"  namesrv access test policy.yaml\n" +
+			"  namesrv access test --role broker --from 10.0.4.7 --key brokers --name broker-a",
 		Flags: kit.ClientFlags(
 			&cli.StringFlag{Name: "role", Usage: "`ROLE` that the caller needs: read, broker or admin"},
 			&cli.StringFlag{Name: "from", Usage: "`IP` address of the caller"},
-			&cli.StringFlag{Name: "key", Usage: "`NAME` of the key with which the caller signs"},
-			&cli.StringFlag{Name: "certificate", Usage: "common `NAME` in the certificate of the caller"},
-			&cli.StringFlag{Name: "listener", Value: access.DefaultListener, Usage: "`NAME` of the listener to which the caller connects"},
-			&cli.StringFlag{Name: "name", Usage: "`NAME` of the broker, for the role broker"}),
+			&cli.StringFlag{Name: "key", Usage: "`NAME` of the key that the caller signs requests with"},
+			&cli.StringFlag{Name: "certificate", Usage: "common `NAME` in the caller's certificate"},
+			&cli.StringFlag{Name: "listener", Value: access.DefaultListener,
+				Usage: "`NAME` of the listener that the caller connects to"},
+			&cli.StringFlag{Name: "name", Usage: "broker `NAME` to check, with --role broker"}),
 		Action: testPolicy,
 	}
 }

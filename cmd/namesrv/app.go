@@ -16,10 +16,12 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 		Name:    "namesrv",
 		Usage:   "a name server for Apache RocketMQ, replicated with Raft",
 		Version: programVersion(),
-		Description: "Without any flag, namesrv server serves clients and brokers on port 9876 and stores its state on disk.\n" +
-			"Commands that print data accept -o json. An error is one line on standard error.\n" +
-			"Without a leader, commands cannot read KV. They show what the peer knows about everything else, with a warning on\n" +
-			"standard error.\n\n" +
+		Description: "With no flags, namesrv server serves clients and brokers on port 9876 and stores its state on\n" +
+			"disk. Commands that print data accept -o json. Errors are printed as a single line on standard error.\n\n" +
+			"When the cluster has no leader, KV reads fail. Other read commands show the peer's local data, which may\n" +
+			"be stale, and print a warning on standard error.\n\n" +
+			"Paths such as docs/recover.md refer to the manual, which the deb and rpm packages install in\n" +
+			"/usr/share/doc/namesrv and which is also included in the release archive.\n\n" +
 			kit.ExitCodeText() + "\n\nExamples:\n  namesrv server\n  namesrv status",
 		Commands: []*cli.Command{
 			serve.Command(programVersion(), programCommit()),

@@ -21,44 +21,54 @@ type permissionChange func(client *client.Client, ctx context.Context, broker st
 func brokerCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "broker",
-		Usage: "list and explain brokers, stop or allow writing to them, and evict wrong ones",
-		Description: "Before you stop a broker for maintenance, drain it. Undrain it afterwards.\n\n" +
-			"Examples:\n  namesrv broker list\n  namesrv broker drain broker-a --wait\n  namesrv broker undrain broker-a",
+		Usage: "list, diagnose, drain and evict brokers",
+		Description: "Drain a broker before you stop it for maintenance, and undrain it afterwards.\n\n" +
+			"Examples:\n" +
+			"  namesrv broker list\n" +
+			"  namesrv broker drain broker-a --wait\n" +
+			"  namesrv broker undrain broker-a",
 		Subcommands: []*cli.Command{
 			{
-				Name: "list", Usage: "print every registered broker address",
-				Description: "There is one line per address. TOPICS includes the system topics, except the one that only lists the group's members.\n" +
-					"PEERS are the peers to which the broker is connected. HEARTBEAT is the time since one\n" +
-					"of them last heard from the broker, and CONNECTED how long the broker has been connected to that peer. WRITE is \"no\"\n" +
-					"after wipe-write or drain.\n\n" +
-					"The table leaves out the cluster, the zone, the timeout and the acting master if they are the same for all brokers.\n\n" +
+				Name: "list", Usage: "list all registered broker addresses",
+				Description: "Prints one row per address. TOPICS is the number of topics, including system topics\n" +
+					"other than the one that only lists the group's members. WRITE is \"no\" after wipe-write or drain.\n" +
+					"PEERS lists the peers that the broker is connected to. HEARTBEAT is the time since any of them\n" +
+					"last received a heartbeat from the broker, and CONNECTED is how long the broker has been\n" +
+					"connected to that peer.\n\n" +
+					"The CLUSTER, ZONE, ACTING MASTER and TIMEOUT columns are each omitted if all brokers have the\n" +
+					"same value.\n\n" +
 					"Example:\n  namesrv broker list",
 				Flags: kit.ClientFlags(), Action: kit.ListAction((*client.Client).Brokers, brokerTable),
 			},
 			brokerDrainCommand(),
 			{
-				Name: "undrain", Usage: "let producers write to a drained broker again", ArgsUsage: "NAME",
-				Description: "All permissions are the same as before the broker was drained.\n\nExample:\n  namesrv broker undrain broker-a",
-				Flags:       kit.ClientFlags(), Action: kit.ChangeAction("namesrv broker list", brokerUndrain),
+				Name: "undrain", Usage: "allow producers to write to a drained broker again", ArgsUsage: "NAME",
+				Description: "Restores the permissions that the broker had before it was drained.\n\n" +
+					"Example:\n  namesrv broker undrain broker-a",
+				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv broker list", brokerUndrain),
 			},
 			{
-				Name: "wipe-write", Usage: "take the write permission from a broker's queues", ArgsUsage: "NAME",
-				Description: "Producers avoid the broker from then on, and consumers continue. Unlike drain, this ends for topics that change on the\n" +
-					"broker, and has no effect on new topics.\n\nExample:\n  namesrv broker wipe-write broker-a",
+				Name: "wipe-write", Usage: "revoke write permission on a broker's queues", ArgsUsage: "NAME",
+				Description: "Producers stop sending to the broker, while consumers keep reading from it. Unlike\n" +
+					"drain, this does not apply to topics created later, and a topic regains its write permission when\n" +
+					"it is changed on the broker.\n\n" +
+					"Example:\n  namesrv broker wipe-write broker-a",
 				Flags: kit.ClientFlags(), Action: changePermission((*client.Client).WipeWrite),
 			},
 			{
-				Name: "add-write", Usage: "give the write permission back", ArgsUsage: "NAME",
-				Description: "All queues of the broker become readable and writable.\n\nExample:\n  namesrv broker add-write broker-a",
-				Flags:       kit.ClientFlags(), Action: changePermission((*client.Client).AddWrite),
+				Name: "add-write", Usage: "restore write permission on a broker's queues", ArgsUsage: "NAME",
+				Description: "Makes all of the broker's queues readable and writable.\n\n" +
+					"Example:\n  namesrv broker add-write broker-a",
+				Flags: kit.ClientFlags(), Action: changePermission((*client.Client).AddWrite),
 			},
 			{
 				Name: "evict", Usage: "remove the registration of a broker address", ArgsUsage: "ADDRESS",
-				Description: "Use this if a broker runs with the name and ID of another one. The log then says \"two live addresses claim one\n" +
-					"broker id\". ADDRESS is the HOST:PORT that broker list prints. The right broker returns with its next registration,\n" +
-					"after 30 s by default and at most a minute.\n\n" +
-					"Stop the wrong broker first, or block it with a firewall, because it can register again at any time. The same\n" +
-					"line of the log names its connection.\n\n" +
+				Description: "Use this when a misconfigured broker has registered with another broker's name and ID.\n" +
+					"The server log reports this as \"two live addresses claim one broker id\". ADDRESS is the HOST:PORT\n" +
+					"shown by namesrv broker list. The correct broker reappears with its next registration, which\n" +
+					"takes up to 30 s by default and never more than a minute.\n\n" +
+					"Stop the misconfigured broker first, or block it with a firewall, because it can register again\n" +
+					"at any time. The same log line identifies its connection.\n\n" +
 					"Example:\n  namesrv broker evict 10.0.0.9:10911 --broker broker-a",
 				Flags:  kit.ClientFlags(&cli.StringFlag{Name: "broker", Usage: "remove only the registration under this broker `NAME`"}),
 				Action: kit.PrintAction(kit.RunChange, brokerEvict, evictedText),

@@ -16,18 +16,21 @@ import (
 func clientCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "client",
-		Usage:       "list the clients that ask for routes",
+		Usage:       "list the clients that query routes",
 		Description: "Examples:\n  namesrv client list\n  namesrv client list --topic TopicA",
 		Subcommands: []*cli.Command{{
-			Name: "list", Usage: "print the clients of all peers with their topics",
-			Description: "Clients are all programs that ask for the routes of topics: producers, consumers, proxies, tools and some brokers.\n" +
-				"LAST REQUEST is the time since the client last asked for one of its topics. Usual clients do this every 30 s.\n" +
-				"Clients that have disconnected have \"no\" under CONNECTED. Programs on one host with the same language and version\n" +
-				"then share a line.\n\n" +
-				"Peers keep this list in memory only. After a restart, they have to watch for a while before it is complete.\n\n" +
+			Name: "list", Usage: "list the clients of all peers and the topics that they query",
+			Description: "A client is any program that queries topic routes: producers, consumers, proxies, tools and\n" +
+				"some brokers. LAST REQUEST is the time since the client last queried one of its topics; most clients\n" +
+				"do so every 30 s. CONNECTED is \"no\" for clients that have disconnected. Disconnected clients with the\n" +
+				"same host, language and version are merged into one row.\n\n" +
+				"Peers keep this list in memory only. After a restart, it is incomplete until the clients have queried\n" +
+				"their routes again.\n\n" +
 				"Examples:\n  namesrv client list --topic TopicA\n  namesrv client list --unknown",
-			Flags: kit.ClientFlags(&cli.StringFlag{Name: "topic", Usage: "print only the clients that have asked for this topic `NAME`"},
-				&cli.BoolFlag{Name: "unknown", Usage: "print only clients that have asked for topics that do not exist, and these topics"}),
+			Flags: kit.ClientFlags(&cli.StringFlag{Name: "topic",
+				Usage: "list only clients that have queried the topic `NAME`"},
+				&cli.BoolFlag{Name: "unknown",
+					Usage: "list only clients that have queried nonexistent topics, and those topics"}),
 			Action: kit.PrintAction(kit.RunQuery, clientList, clientTable),
 		}},
 	}

@@ -18,27 +18,32 @@ import (
 func clusterCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "cluster",
-		Usage: "show the peers of the cluster, add and remove peers",
-		Description: "You can use any peer: it forwards to the leader what only the leader can do.\n\n" +
+		Usage: "inspect the cluster and manage its membership",
+		Description: "You can send these commands to any peer. Operations that require the leader are forwarded to it.\n\n" +
 			"Examples:\n  namesrv cluster members\n  namesrv cluster health --admin http://ns2:9874",
 		Subcommands: append([]*cli.Command{
 			secretCommand(),
 			{
 				Name:  "members",
-				Usage: "list the peers with their roles and how far they are behind",
-				Description: "ROLE is leader, follower, replica, or joining for a new member that has no vote yet. The leader and the followers vote.\n" +
-					"LAG is the number of log entries that a peer is behind. PEER and CLIENT are its addresses for other peers and for\n" +
-					"clients. REACHABLE is yes, no, or suspended for a peer that runs but cannot write to its disk.\n" +
-					"The table shows versions only if they differ. -o json prints more.\n\nExample:\n  namesrv cluster members -o json",
+				Usage: "list the peers with their roles and replication lag",
+				Description: "ROLE is leader, follower, replica or joining. The leader and the followers are the\n" +
+					"voters. A replica never votes, and a joining peer is a new member that has not become a voter\n" +
+					"yet.\n\n" +
+					"LAG is the number of log entries by which a peer is behind. PEER is the address that other peers\n" +
+					"connect to, and CLIENT is the address for clients. REACHABLE is yes, no or suspended; a suspended\n" +
+					"peer is running but cannot write to its disk. Versions are shown only if they differ between\n" +
+					"peers. Use -o json for more details.\n\n" +
+					"Example:\n  namesrv cluster members -o json",
 				Flags:  kit.ClientFlags(),
 				Action: kit.ListAction((*client.Client).Members, memberList),
 			},
 			{
-				Name:        "status",
-				Usage:       "show the state of one peer",
-				Description: "This also works without a leader.\n\nExample:\n  namesrv cluster status --admin http://ns2:9874",
-				Flags:       kit.ClientFlags(),
-				Action:      kit.ListAction((*client.Client).Status, statusTable),
+				Name:  "status",
+				Usage: "show the status of a single peer",
+				Description: "This command works even when the cluster has no leader.\n\n" +
+					"Example:\n  namesrv cluster status --admin http://ns2:9874",
+				Flags:  kit.ClientFlags(),
+				Action: kit.ListAction((*client.Client).Status, statusTable),
 			},
 		}, membershipCommands()...),
 	}
@@ -62,48 +67,64 @@ func membershipCommands() []*cli.Command {
 	return []*cli.Command{
 		{
 			Name: "join", Usage: "add a peer to the cluster", ArgsUsage: "ID PEER_ADDR",
-			Description: "Start the peer first, with --bootstrap-expect 0 and an empty --data-dir. ID is its --node-id, and PEER_ADDR is its\n" +
-				"--peer-advertise. The command waits until the peer has caught up and become a voter. If the peer is a member\n" +
-				"already, it only gets a new address. With --replace, it replaces the member of the same ID, whose data is lost.\n" +
-				"With --replica, the peer never votes, and the command waits until it has caught up.\n\n" +
-				"While the name in PEER_ADDR does not resolve or its port does not answer, the command tries again within --timeout.\n\n" +
-				"Examples:\n  namesrv cluster join n4 ns4:9875\n  namesrv cluster join n2 ns2:9875 --replace\n  namesrv cluster join r1 far1:9875 --replica",
+			Description: "Start the new peer first, with --bootstrap-expect 0 and an empty --data-dir. ID is its\n" +
+				"--node-id, and PEER_ADDR is its --peer-advertise address. The command waits until the peer has caught\n" +
+				"up and become a voter. If the peer is already a member, only its address is updated.\n\n" +
+				"Use --replace to replace a member that has lost its data with a new peer that has the same ID. Use\n" +
+				"--replica to add a non-voting peer; the command then waits only until it has caught up.\n\n" +
+				"If the host name in PEER_ADDR does not resolve or its port is unreachable, the command retries until\n" +
+				"--timeout expires.\n\n" +
+				"Examples:\n" +
+				"  namesrv cluster join n4 ns4:9875\n" +
+				"  namesrv cluster join n2 ns2:9875 --replace\n" +
+				"  namesrv cluster join r1 far1:9875 --replica",
 			Flags: kit.ClientFlagsWithin(membershipTimeout,
-				&cli.BoolFlag{Name: flagReplace, Usage: "replace the member with the same ID"},
-				&cli.BoolFlag{Name: flagReplica, Usage: "add a replica: a peer that answers clients, but never votes"},
-				kit.DurationFlag(flagVoteTimeout, "`DURATION` to wait until the peer is a voter, as in 30s or 5m; 0 does not wait", defaultWait),
+				&cli.BoolFlag{Name: flagReplace, Usage: "replace the existing member that has the same ID"},
+				&cli.BoolFlag{Name: flagReplica, Usage: "add the peer as a replica, which serves clients but never votes"},
+				kit.DurationFlag(flagVoteTimeout,
+					"maximum `DURATION` to wait for the peer to become a voter, as in 30s or 5m; 0 disables waiting", defaultWait),
 				oldWaitFlag()),
 			Action: clusterJoin,
 		},
 		{
 			Name: "remove", Usage: "remove a peer from the cluster", ArgsUsage: "ID",
-			Description: "The removal is refused if the remaining voters that can be reached are not a majority, and for the last peer. A\n" +
-				"leader transfers leadership first. The command waits until the removed peer has stopped by itself. Its data directory\n" +
-				"cannot be used again.\n\n" +
+			Description: "The command refuses to remove the last peer, or to remove a peer if too few of the remaining\n" +
+				"voters are reachable to form a quorum. If the peer is the leader, it transfers leadership first. The\n" +
+				"removed peer shuts itself down, and the command waits until it has stopped. Its data directory cannot\n" +
+				"be reused.\n\n" +
 				"Example:\n  namesrv cluster remove n4",
-			Flags:  kit.ClientFlagsWithin(membershipTimeout, &cli.BoolFlag{Name: flagForce, Usage: "remove the peer even if the cluster has no majority afterwards"}),
+			Flags: kit.ClientFlagsWithin(membershipTimeout, &cli.BoolFlag{Name: flagForce,
+				Usage: "remove the peer even if the cluster loses its quorum as a result"}),
 			Action: kit.PrintAction(kit.RunChange, clusterRemove, removedText),
 		},
 		{
-			Name: "promote", Usage: "make a replica a voter", ArgsUsage: "ID",
-			Description: "This is refused if the replica does not answer or has not caught up.\n\nExample:\n  namesrv cluster promote r1",
-			Flags:       kit.ClientFlagsWithin(membershipTimeout), Action: kit.PrintAction(kit.RunChange, clusterPromote, roleText),
+			Name: "promote", Usage: "promote a replica to a voter", ArgsUsage: "ID",
+			Description: "The replica must be reachable and must have caught up with the leader.\n\n" +
+				"Example:\n  namesrv cluster promote r1",
+			Flags:  kit.ClientFlagsWithin(membershipTimeout),
+			Action: kit.PrintAction(kit.RunChange, clusterPromote, roleText),
 		},
 		{
-			Name: "demote", Usage: "make a voter a replica", ArgsUsage: "ID",
-			Description: "This is refused if the remaining voters that can be reached are not a majority, and for the last voter. A leader\n" +
-				"transfers leadership first.\n\nExample:\n  namesrv cluster demote n4",
+			Name: "demote", Usage: "demote a voter to a non-voting replica", ArgsUsage: "ID",
+			Description: "The command refuses to demote the last voter, or to demote a voter if too few of the\n" +
+				"remaining voters are reachable to form a quorum. If the peer is the leader, it transfers leadership\n" +
+				"first.\n\n" +
+				"Example:\n  namesrv cluster demote n4",
 			Flags: kit.ClientFlagsWithin(membershipTimeout), Action: kit.PrintAction(kit.RunChange, clusterDemote, roleText),
 		},
 		{
 			Name: "transfer", Usage: "transfer leadership to another peer", ArgsUsage: "[ID]",
-			Description: "Without ID, the most up-to-date peer becomes the leader.\n\nExample:\n  namesrv cluster transfer n2",
-			Flags:       kit.ClientFlagsWithin(membershipTimeout), Action: kit.PrintAction(kit.RunChange, clusterTransfer, transferredText),
+			Description: "If you omit ID, the most up-to-date peer becomes the leader.\n\n" +
+				"Example:\n  namesrv cluster transfer n2",
+			Flags:  kit.ClientFlagsWithin(membershipTimeout),
+			Action: kit.PrintAction(kit.RunChange, clusterTransfer, transferredText),
 		},
 		{
-			Name: "health", Usage: "check that the cluster works and survives the loss of a peer",
-			Description: "The exit code is 0 for a healthy cluster, 3 without a leader, and 1 for any other problem.\n\nExample:\n  namesrv cluster health -o json",
-			Flags:       kit.ClientFlags(), Action: clusterHealth,
+			Name: "health", Usage: "check that the cluster is healthy and can tolerate the loss of a peer",
+			Description: "The exit code is 0 if the cluster is healthy, 3 if it has no leader, and 1 for any other\n" +
+				"problem.\n\n" +
+				"Example:\n  namesrv cluster health -o json",
+			Flags: kit.ClientFlags(), Action: clusterHealth,
 		},
 	}
 }
@@ -323,7 +344,7 @@ func unhealthyError(c *cli.Context, health api.Health) error {
 }
 
 func oldWaitFlag() cli.Flag {
-	flag := kit.DurationFlag(kit.FlagOldWait, "`DURATION` to wait, as in 30s or 5m; the same as --vote-timeout", 0)
+	flag := kit.DurationFlag(kit.FlagOldWait, "maximum `DURATION` to wait, as in 30s or 5m; alias for --vote-timeout", 0)
 	flag.Hidden = true
 	return flag
 }

@@ -20,11 +20,13 @@ const flagIfMissing = "if-missing"
 // secretCommand returns the command that creates a secret file for the flag --peer-secret-file.
 func secretCommand() *cli.Command {
 	return &cli.Command{
-		Name: "secret", Usage: "create the secret with which the peers of a cluster authenticate each other", ArgsUsage: "FILE",
-		Description: "Copy FILE to every peer, and start each with --peer-secret-file FILE. Use a different secret for each cluster. Only\n" +
-			"the owner can read FILE, and an existing FILE is never replaced. No server is contacted.\n\n" +
+		Name: "secret", Usage: "create the shared secret that peers use to authenticate each other", ArgsUsage: "FILE",
+		Description: "Copy FILE to every peer and start each peer with --peer-secret-file FILE. Use a different secret\n" +
+			"for each cluster. FILE is readable only by its owner, and an existing file is never overwritten. This\n" +
+			"command does not contact a server.\n\n" +
 			"Example:\n  namesrv cluster secret peer.secret",
-		Flags:  []cli.Flag{&cli.BoolFlag{Name: flagIfMissing, Usage: "do nothing if FILE exists"}, kit.OutputFlag()},
+		Flags: []cli.Flag{&cli.BoolFlag{Name: flagIfMissing, Usage: "succeed without changes if FILE already exists"},
+			kit.OutputFlag()},
 		Action: clusterSecret,
 	}
 }

@@ -46,9 +46,12 @@ complete -c namesrv -a '(set -l typed (commandline -opc); $typed[1] ` + suggestN
 func completionCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "completion",
-		Usage: "print a script for completion of commands and flags in a shell",
-		Description: "The shell itself completes file names and other arguments.\n\n" +
-			"Examples:\n  eval \"$(namesrv completion bash)\"\n  namesrv completion fish > ~/.config/fish/completions/namesrv.fish",
+		Usage: "generate a shell completion script",
+		Description: "The script completes commands and flags. File names and other arguments are left to the shell's\n" +
+			"default completion.\n\n" +
+			"Examples:\n" +
+			"  eval \"$(namesrv completion bash)\"\n" +
+			"  namesrv completion fish > ~/.config/fish/completions/namesrv.fish",
 		Subcommands: []*cli.Command{
 			shellCommand("bash", bashCompletion, "eval \"$(namesrv completion bash)\""),
 			shellCommand("zsh", zshCompletion, "source <(namesrv completion zsh)"),
@@ -59,7 +62,7 @@ func completionCommand() *cli.Command {
 
 func shellCommand(shell, script, example string) *cli.Command {
 	return &cli.Command{
-		Name: shell, Usage: "print the script for " + shell, Description: "Example:\n  " + example,
+		Name: shell, Usage: "generate the completion script for " + shell, Description: "Example:\n  " + example,
 		Action: func(c *cli.Context) error {
 			_, err := io.WriteString(c.App.Writer, script)
 			return err
@@ -72,7 +75,8 @@ func shellCommand(shell, script, example string) *cli.Command {
 // typed before.
 func suggestCommand() *cli.Command {
 	return &cli.Command{
-		Name: suggestName, Hidden: true, Usage: "print the completions of the last word of a command line", ArgsUsage: "-- WORD...",
+		Name: suggestName, Hidden: true, Usage: "print completions for the last word of a command line",
+		ArgsUsage:   "-- WORD...",
 		Description: "Example:\n  namesrv " + suggestName + " -- kv ge",
 		Action: func(c *cli.Context) error {
 			for _, found := range suggest(c.App.Commands, c.Args().Slice()) {

@@ -20,24 +20,29 @@ func configCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "config",
 		Usage: "show and change the settings of a running peer",
-		Description: "Settings have their stock names. Those that exist only here limit topics, brokers, KV and the history of changes.\n" +
-			"docs/reference/settings.md lists all of them. Settings that are flags of the server, such as addresses, change only\n" +
-			"with a restart. The exception is logLevel, whose change lasts until the next start.\n\n" +
+		Description: "Settings have the same names as in the Apache NameServer. Additional settings, such as the\n" +
+			"limits on topics, brokers, KV entries and the event history, exist only in namesrv. See\n" +
+			"docs/reference/settings.md for the full list.\n\n" +
+			"Settings that are also server flags, such as addresses, take effect only after a restart. The exception\n" +
+			"is logLevel, which changes immediately and keeps its new value until the next restart.\n\n" +
 			"Examples:\n  namesrv config get\n  namesrv config set orderMessageEnable=true",
 		Subcommands: []*cli.Command{
 			{
-				Name: "get", Usage: "print all settings of a peer, or some of them", ArgsUsage: "[KEY...]",
-				Description: "Settings with the scope \"cluster\" are the same at every peer. AFTER RESTART shows values that were changed but\n" +
-					"need a restart of the peer.\n\nExamples:\n  namesrv config get\n  namesrv config get orderMessageEnable -o json",
+				Name: "get", Usage: "show all of a peer's settings, or only the given ones", ArgsUsage: "[KEY...]",
+				Description: "Settings with the scope \"cluster\" have the same value on every peer. AFTER RESTART shows\n" +
+					"new values that take effect when the peer is restarted.\n\n" +
+					"Examples:\n  namesrv config get\n  namesrv config get orderMessageEnable -o json",
 				Flags: kit.ClientFlags(), Action: configGet,
 			},
 			{
-				Name: "set", Usage: "change all of the given settings, or none", ArgsUsage: "KEY=VALUE...",
-				Description: "A setting of the cluster changes at every peer. Any other setting changes only at the peer of --admin, which also\n" +
-					"saves it to the file of -c. The old file is kept as FILE.bak. After a restart, flags\n" +
-					"and environment variables take precedence over that file.\n\n" +
-					"If the file cannot be written, or the cluster refuses a change, nothing changes. If the cluster does not answer\n" +
-					"in time, its settings may have changed, and the error says so.\n\n" +
+				Name: "set", Usage: "change one or more settings, all or nothing", ArgsUsage: "KEY=VALUE...",
+				Description: "A cluster-wide setting changes on every peer. Any other setting changes only on the peer\n" +
+					"selected by --admin, which also saves it to its configuration file (-c) and keeps the previous\n" +
+					"file as FILE.bak. After a restart, flags and environment variables take precedence over that\n" +
+					"file.\n\n" +
+					"If the file cannot be written or the cluster rejects a value, no setting is changed. If the\n" +
+					"cluster does not respond in time, the cluster-wide settings may still have changed, and the error\n" +
+					"message says so.\n\n" +
 					"Example:\n  namesrv config set orderMessageEnable=true",
 				Flags: kit.ClientFlags(), Action: configSet,
 			},

@@ -19,34 +19,41 @@ import (
 func controllerCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "controller",
-		Usage: "show and choose the masters of brokers with enableControllerMode=true",
-		Description: "The name server replaces the master of a broker group when it is gone. Turn this on with\n" +
-			"namesrv config set enableControllerInNamesrv=true.\n\n" +
+		Usage: "manage the masters of brokers that run with enableControllerMode=true",
+		Description: "The built-in controller elects a new master when the master of a broker group fails. To enable\n" +
+			"it, run namesrv config set enableControllerInNamesrv=true.\n\n" +
 			"Examples:\n  namesrv controller list\n  namesrv controller elect broker-a 2",
 		Subcommands: []*cli.Command{
 			{
-				Name: "list", Usage: "print the master of every broker group",
-				Description: "IN SYNC are the IDs of the brokers that the master last reported as caught up. One of them becomes the next master.\n" +
-					"These IDs never change. In routes, the master has the ID 0.\n\nExample:\n  namesrv controller list",
+				Name: "list", Usage: "list the broker groups and their masters",
+				Description: "IN SYNC lists the IDs of the brokers that the master last reported as caught up. The\n" +
+					"next master is elected from these brokers. The IDs shown here never change, whereas routes always\n" +
+					"list the current master with ID 0.\n\n" +
+					"Example:\n  namesrv controller list",
 				Flags: kit.ClientFlags(), Action: kit.ListAction((*client.Client).ReplicaGroups, groupTable),
 			},
 			{
-				Name: "show", Usage: "print the brokers of one group", ArgsUsage: "NAME",
+				Name: "show", Usage: "show the brokers in a group", ArgsUsage: "NAME",
 				Description: "Example:\n  namesrv controller show broker-a",
 				Flags:       kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, controllerShow, replicaTable),
 			},
 			{
 				Name: "elect", Usage: "make a broker the master of its group", ArgsUsage: "NAME ID",
-				Description: "The broker must be alive and in sync. controller show prints the IDs. The old master steps down, and the broker is\n" +
-					"elected only if it has the old master's whole log. Otherwise the old master stays: the command tries up to four\n" +
-					"times, and then fails. If the old master hangs or dies meanwhile, or a peer runs a release before 1.1.0, the\n" +
-					"command goes on, and warns that messages may have been lost.\n\nExample:\n  namesrv controller elect broker-a 2",
+				Description: "The broker must be alive and in sync. Use namesrv controller show to find its ID.\n\n" +
+					"The current master steps down first, and the chosen broker is elected only if it has the master's\n" +
+					"entire log. Otherwise, the current master keeps its role. The command makes up to four attempts\n" +
+					"before it fails.\n\n" +
+					"If the current master hangs or crashes during the switch, or if any peer runs a release older\n" +
+					"than 1.1.0, the election goes ahead and the command warns that messages may have been lost.\n\n" +
+					"Example:\n  namesrv controller elect broker-a 2",
 				Flags: kit.ClientFlagsWithin(time.Minute), Action: kit.ChangeAction("namesrv controller list", controllerElect),
 			},
 			{
-				Name: "clean", Usage: "delete brokers that will not return", ArgsUsage: "NAME [ID...]",
-				Description: "Without an ID, the command deletes the whole group. It refuses to delete brokers that are alive. If no broker in sync\n" +
-					"remains, the one with the longest log becomes master, so messages can be missing.\n\nExample:\n  namesrv controller clean broker-a 3",
+				Name: "clean", Usage: "delete permanently retired brokers from the controller", ArgsUsage: "NAME [ID...]",
+				Description: "If you give no ID, the whole group is deleted. Brokers that are alive cannot be deleted.\n" +
+					"If no in-sync broker remains, the broker with the longest log becomes the master, which can lose\n" +
+					"messages.\n\n" +
+					"Example:\n  namesrv controller clean broker-a 3",
 				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv controller list", controllerClean),
 			},
 		},

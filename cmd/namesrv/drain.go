@@ -32,19 +32,23 @@ const (
 
 func brokerDrainCommand() *cli.Command {
 	return &cli.Command{
-		Name: "drain", Usage: "stop new messages to a broker before maintenance", ArgsUsage: "NAME",
-		Description: "Producers write to other brokers, and consumers continue to read from this one. This lasts until undrain, also when the\n" +
-			"broker restarts or gets new topics.\n\n" +
-			"The command first names the topics for which no other broker accepts messages, and static topics, whose producers\n" +
-			"ignore a drain. If there are any, it asks at a terminal whether to continue. In a script, it warns and continues.\n\n" +
-			"With --wait, the command returns when every client of the name servers has a new route. Clients usually ask\n" +
-			"for routes every 30 s. If a client has stopped asking, this takes up to five minutes.\n\n" +
-			"--wait does not see clients behind a RocketMQ proxy, which can keep sending for another 30 s. If you use a\n" +
+		Name: "drain", Usage: "stop producers from writing to a broker before maintenance", ArgsUsage: "NAME",
+		Description: "Producers switch to other brokers, while consumers keep reading from this one. The broker stays\n" +
+			"drained until you undrain it, even if it restarts or gets new topics.\n\n" +
+			"Before draining, the command lists topics that have no other writable broker, and static topics, whose\n" +
+			"producers ignore a drain. If it finds any, it asks for confirmation in a terminal. In a script, it prints\n" +
+			"a warning and continues.\n\n" +
+			"With --wait, the command returns once every client of the name servers has fetched the updated routes.\n" +
+			"Most clients refresh their routes every 30 s. If a client has stopped querying, the wait can take up to\n" +
+			"five minutes.\n\n" +
+			"--wait cannot see clients behind a RocketMQ proxy, which may keep sending for another 30 s. If you use a\n" +
 			"proxy, also wait until commitLogMaxOffset in \"mqadmin brokerStatus\" has not changed for a minute.\n\n" +
 			"Examples:\n  namesrv broker drain broker-a --dry-run\n  namesrv broker drain broker-a --wait",
-		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWait, Usage: "wait until all direct clients have a new route"},
-			&cli.BoolFlag{Name: kit.FlagDryRun, Usage: "only name the topics whose producers would fail, and change nothing"},
-			&cli.BoolFlag{Name: flagYes, Usage: "do not ask at a terminal"}),
+		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWait,
+			Usage: "wait until all directly connected clients have fetched the updated routes"},
+			&cli.BoolFlag{Name: kit.FlagDryRun,
+				Usage: "list the topics whose producers would fail, without draining the broker"},
+			&cli.BoolFlag{Name: flagYes, Usage: "skip the confirmation prompt"}),
 		Action: brokerDrain,
 	}
 }

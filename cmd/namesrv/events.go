@@ -24,17 +24,18 @@ const newestEvents = 100
 func eventsCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "events",
-		Usage: "show what changed, when, why, and who asked for it",
-		Description: "The history contains all changes of brokers, topics, permissions, KV and settings, and the elections of the leader.\n" +
-			"Every peer has the same history. Without --since, the newest 100 changes are shown.\n\n" +
-			"--follow also shows new changes as they happen, until Ctrl+C. With -o json, it prints one line for each change. If the\n" +
-			"peer stops or hangs, it continues at another one of --admin.\n\n" +
+		Usage: "show the event history: what changed, when, why and who requested it",
+		Description: "The history records every change to brokers, topics, permissions, KV entries and settings, as\n" +
+			"well as leader elections. It is the same on every peer. Without --since, the command shows the latest 100\n" +
+			"events.\n\n" +
+			"With --follow, the command keeps printing new events until you press Ctrl+C; with -o json, it prints one\n" +
+			"line per event. If the peer stops or hangs, the command resumes from another peer listed in --admin.\n\n" +
 			"Examples:\n  namesrv events --since 2h\n  namesrv events --topic TopicA --follow",
 		Flags: kit.ClientFlags(
-			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "wait for new changes"},
-			&cli.StringFlag{Name: "topic", Usage: "only changes of the topic `NAME`"},
-			&cli.StringFlag{Name: "broker", Usage: "only changes of the broker `NAME`"},
-			kit.DurationFlag("since", "only changes in the last `DURATION`, as in 30m, 2h or 7d", 0),
+			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "keep printing new events as they occur"},
+			&cli.StringFlag{Name: "topic", Usage: "show only events for the topic `NAME`"},
+			&cli.StringFlag{Name: "broker", Usage: "show only events for the broker `NAME`"},
+			kit.DurationFlag("since", "show only events from the last `DURATION`, as in 30m, 2h or 7d", 0),
 		),
 		Action: events,
 	}

@@ -13,8 +13,9 @@ import (
 func healthcheckCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "healthcheck",
-		Usage: "exit with 0 if a peer is ready, otherwise with 1",
-		Description: "A peer is ready if its client port is open and it has caught up with a leader.\n\n" +
+		Usage: "check whether a peer is ready",
+		Description: "A peer is ready when its client port is open and it has caught up with a leader. The exit code\n" +
+			"is 0 if the peer is ready and 1 if it is not.\n\n" +
 			"Example:\n  namesrv healthcheck --timeout 2s",
 		Flags:  kit.ConnectionFlags(kit.DefaultTimeout),
 		Action: healthcheck,

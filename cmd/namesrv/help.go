@@ -15,7 +15,7 @@ import (
 // subcommands and has other exit codes.
 func helpCommand() *cli.Command {
 	return &cli.Command{
-		Name: "help", Aliases: []string{"h"}, Usage: "print the help text of a command", ArgsUsage: "[COMMAND...]",
+		Name: "help", Aliases: []string{"h"}, Usage: "show help for a command", ArgsUsage: "[COMMAND...]",
 		Description: "Examples:\n  namesrv help cluster\n  namesrv help cluster join",
 		Action:      func(c *cli.Context) error { return showHelp(c, c.Args().Slice()) },
 	}

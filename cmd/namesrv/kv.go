@@ -25,28 +25,29 @@ import (
 func kvCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "kv",
-		Usage: "read and change keys, such as the configuration of ordered topics",
-		Description: "All peers have the same keys.\n\n" +
+		Usage: "read and write KV entries, such as the configuration of ordered topics",
+		Description: "KV entries are replicated to all peers.\n\n" +
 			"Examples:\n  namesrv kv list ORDER_TOPIC_CONFIG\n  namesrv kv put ORDER_TOPIC_CONFIG TopicA broker-a:8",
 		Subcommands: append([]*cli.Command{
 			{
-				Name: "get", Usage: "print one value", ArgsUsage: "NAMESPACE KEY",
+				Name: "get", Usage: "print the value of a key", ArgsUsage: "NAMESPACE KEY",
 				Description: "Example:\n  namesrv kv get ORDER_TOPIC_CONFIG TopicA",
 				Flags:       kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, kvGet, func(w io.Writer, kv api.KV) { kit.PrintValue(w, kv.Value) }),
 			},
 			{
-				Name: "put", Usage: "store a value", ArgsUsage: "NAMESPACE KEY VALUE",
-				Description: "Write \"--\" in front of a value that begins with two hyphens.\n\n" +
+				Name: "put", Usage: "set the value of a key", ArgsUsage: "NAMESPACE KEY VALUE",
+				Description: "If the value begins with two hyphens, put \"--\" before it so that it is not parsed as a\n" +
+					"flag.\n\n" +
 					"Example:\n  namesrv kv put ORDER_TOPIC_CONFIG TopicA broker-a:8",
 				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv kv list", kvPut),
 			},
 			{
-				Name: "delete", Usage: "remove a key", ArgsUsage: "NAMESPACE KEY",
+				Name: "delete", Usage: "delete a key", ArgsUsage: "NAMESPACE KEY",
 				Description: "The exit code is 1 if the key does not exist.\n\nExample:\n  namesrv kv delete ORDER_TOPIC_CONFIG TopicA",
 				Flags:       kit.ClientFlags(), Action: kvDelete,
 			},
 			{
-				Name: "list", Usage: "print all namespaces, or all keys of one", ArgsUsage: "[NAMESPACE]",
+				Name: "list", Usage: "list all namespaces, or all keys in a namespace", ArgsUsage: "[NAMESPACE]",
 				Description: "Examples:\n  namesrv kv list\n  namesrv kv list ORDER_TOPIC_CONFIG -o json",
 				Flags:       kit.ClientFlags(), Action: kvList,
 			},
@@ -113,15 +114,17 @@ func countedKeys(keys, namespaces int) string {
 func kvFileCommands() []*cli.Command {
 	return []*cli.Command{
 		{
-			Name: "import", Usage: "store all keys of a stock kvConfig.json", ArgsUsage: "FILE",
-			Description: "Stored keys that are not in the file stay. If one key of the file cannot be stored, nothing is imported.\n\n" +
+			Name: "import", Usage: "import keys from an Apache NameServer kvConfig.json file", ArgsUsage: "FILE",
+			Description: "Existing keys that are not in the file are kept. The whole file is validated first: if any\n" +
+				"entry is invalid, nothing is imported.\n\n" +
 				"Example:\n  namesrv kv import kvConfig.json",
 			Flags: kit.ClientFlags(), Action: kvImport,
 		},
 		{
-			Name: "export", Usage: "write all keys to a file in the format of the stock kvConfig.json", ArgsUsage: "FILE",
-			Description: "An existing FILE is replaced if it is a regular file.\n\nExample:\n  namesrv kv export kvConfig.json",
-			Flags:       kit.ClientFlags(), Action: kvExport,
+			Name: "export", Usage: "export all keys in the Apache NameServer's kvConfig.json format", ArgsUsage: "FILE",
+			Description: "If FILE already exists, it must be a regular file, and it is overwritten.\n\n" +
+				"Example:\n  namesrv kv export kvConfig.json",
+			Flags: kit.ClientFlags(), Action: kvExport,
 		},
 	}
 }

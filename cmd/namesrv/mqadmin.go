@@ -27,7 +27,7 @@ func mqadminCommand() *cli.Command {
 			Name: name, Usage: "query the client port, like mqadmin " + name,
 			Description: "Example:\n  namesrv __mqadmin " + name + " -n localhost:9876",
 			Flags: []cli.Flag{&cli.StringFlag{
-				Name: "namesrvAddr", Aliases: []string{"n"}, Usage: "`ADDRESSES` of name servers, separated by semicolons",
+				Name: "namesrvAddr", Aliases: []string{"n"}, Usage: "semicolon-separated name server `ADDRESSES`",
 			}},
 			Action: func(c *cli.Context) error {
 				body, err := askAny(c.Context, input.List(cmp.Or(c.String("namesrvAddr"), "127.0.0.1:9876")), code)
@@ -39,7 +39,7 @@ func mqadminCommand() *cli.Command {
 		}
 	}
 	return &cli.Command{
-		Name: "__mqadmin", Hidden: true, Usage: "run a health check of the drop-in image",
+		Name: "__mqadmin", Hidden: true, Usage: "run a health check in the drop-in image",
 		Description: "Example:\n  namesrv __mqadmin clusterList",
 		Subcommands: []*cli.Command{
 			query("clusterList", protocol.GetBrokerClusterInfo, printClusterList),

@@ -31,20 +31,26 @@ const (
 func recoverCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "recover",
-		Usage: "rebuild a cluster that has lost most of its peers, from the data of one that is left",
-		Description: "Stop the peer first. Without --yes, the command only shows the content of the directory. Do that for each remaining\n" +
-			"peer. Choose the one with the highest last term, or with the highest last index if the terms are equal. With --yes,\n" +
-			"that peer becomes a new cluster by itself, with all topics, brokers, KV and settings. The other peers must start\n" +
-			"with an empty directory and join again.\n\n" +
-			"If peers fail at every start because of one log entry, --skip removes that entry. Without --yes, the command shows\n" +
-			"the entry.\n\n" +
-			"Examples:\n  namesrv recover --data-dir /var/lib/namesrv\n  namesrv recover --data-dir /var/lib/namesrv --yes\n" +
+		Usage: "rebuild a cluster from a surviving peer after permanent loss of quorum",
+		Description: "Stop the peer first. Without --yes, the command only inspects the data directory and changes\n" +
+			"nothing. Run it that way on every surviving peer, and choose the peer with the highest last term. If the\n" +
+			"terms are equal, choose the one with the highest last index.\n\n" +
+			"Then run the command with --yes on the chosen peer. It becomes a new single-node cluster that keeps all\n" +
+			"of its topics, brokers, KV entries and settings. The other peers must start with an empty data directory\n" +
+			"and join the new cluster.\n\n" +
+			"If one log entry makes the peers fail on every start, use --skip to remove it. Without --yes, --skip only\n" +
+			"shows the entry.\n\n" +
+			"Examples:\n" +
+			"  namesrv recover --data-dir /var/lib/namesrv\n" +
+			"  namesrv recover --data-dir /var/lib/namesrv --yes\n" +
 			"  namesrv recover --data-dir /var/lib/namesrv --skip 1234 --yes",
 		Flags: append(kit.WithEnvironment([]cli.Flag{
-			&cli.StringFlag{Name: flagDataDir, Usage: "`DIR` with the data of the remaining peer"},
-			&cli.StringFlag{Name: flagPeerAdvertise, Usage: "`HOST:PORT` at which other peers reach this one", DefaultText: "as before"},
+			&cli.StringFlag{Name: flagDataDir, Usage: "data directory (`DIR`) of the surviving peer"},
+			&cli.StringFlag{Name: flagPeerAdvertise, Usage: "`HOST:PORT` that other peers use to reach this peer",
+				DefaultText: "the previous address"},
 		}), &cli.StringSliceFlag{Name: flagSkip, Usage: "remove the log entry at `INDEX`; may be repeated"},
-			&cli.BoolFlag{Name: flagYes, Usage: "rebuild the cluster"}, kit.OutputFlag()),
+			&cli.BoolFlag{Name: flagYes, Usage: "rebuild the cluster instead of only inspecting the data directory"},
+			kit.OutputFlag()),
 		Action: recoverGroup,
 	}
 }
@@ -111,7 +117,7 @@ func surveyTable(w io.Writer, s repair.Survey) {
 	kit.PrintColumns(w, nil, rows)
 	if s.NewCluster == "" && slices.ContainsFunc(s.Entries, repair.Entry.IsDamaged) {
 		fmt.Fprint(w, "\nThis directory is damaged. Use it only if no other peer has an intact one: the change in a damaged entry is lost,\n"+
-			"so an older value can come back. If the other peers work, replace this one as docs/upgrade.md#replace-a-peer says.\n")
+			"so an older value can come back. If the other peers work, replace this one as docs/membership.md#replace-a-peer says.\n")
 	}
 	if s.NewCluster == "" {
 		fmt.Fprintf(w, "\nNothing was changed. Compare the last term and the last index with those of every other remaining peer of the same cluster.\n"+

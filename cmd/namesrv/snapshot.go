@@ -30,43 +30,62 @@ func snapshotCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "snapshot",
 		Usage: "save, inspect and restore backups",
-		Description: "A backup holds topics, brokers, KV, the settings that all peers share, and a checksum.\n\n" +
-			"Examples:\n  namesrv snapshot save /var/backups/namesrv.save\n  namesrv snapshot inspect /var/backups/namesrv.save",
+		Description: "A backup contains the topics, brokers, KV entries and cluster-wide settings, and a checksum.\n\n" +
+			"Examples:\n" +
+			"  namesrv snapshot save /var/backups/namesrv.save\n" +
+			"  namesrv snapshot inspect /var/backups/namesrv.save",
 		Subcommands: []*cli.Command{
 			{
-				Name: "save", Usage: "save topics, brokers, KV and shared settings to a file", ArgsUsage: "FILE",
-				Description: "Any peer can be asked. The backup includes everything that was committed before. An existing file of\n" +
-					"that name is replaced. Anything else than a regular file is refused. If FILE is -, the backup goes to standard\n" +
-					"output, and its description to standard error.\n\n" +
-					"With --keep, FILE is an existing directory. The backup gets a name such as namesrv-2026-01-31T020000Z.save, with the\n" +
-					"time in UTC. When it is complete, the oldest files with such names are deleted.\n\n" +
-					"Examples:\n  namesrv snapshot save /var/backups/namesrv.save\n  namesrv snapshot save - > namesrv.save\n  namesrv snapshot save /var/backups/namesrv --keep 14",
+				Name: "save", Usage: "back up topics, brokers, KV entries and cluster-wide settings to a file",
+				ArgsUsage: "FILE",
+				Description: "You can take a backup from any peer. It includes every write that was committed before\n" +
+					"the command started. If FILE already exists, it must be a regular file, and it is overwritten. If\n" +
+					"FILE is -, the backup is written to standard output and its summary to standard error.\n\n" +
+					"With --keep N, FILE must be an existing directory. The backup is saved there under a name with a\n" +
+					"UTC timestamp, such as namesrv-2026-01-31T020000Z.save. Once it is complete, the oldest files\n" +
+					"with such names are deleted so that N backups remain.\n\n" +
+					"Examples:\n" +
+					"  namesrv snapshot save /var/backups/namesrv.save\n" +
+					"  namesrv snapshot save - > namesrv.save\n" +
+					"  namesrv snapshot save /var/backups/namesrv --keep 14",
 				Flags: kit.ClientFlagsWithin(snapshotTimeout,
-					&cli.IntFlag{Name: flagKeep, Usage: "save into a directory, and keep the newest `N` backups there", DefaultText: "none"}),
+					&cli.IntFlag{Name: flagKeep,
+						Usage: "treat FILE as a directory and keep the latest `N` backups in it", DefaultText: "none"}),
 				Action: snapshotSave,
 			},
 			{
-				Name: "inspect", Usage: "check a backup and print what is in it; needs no server", ArgsUsage: "FILE",
-				Description: "If FILE is -, the backup comes from standard input.\n\nExample:\n  namesrv snapshot inspect /var/backups/namesrv.save",
-				Flags:       []cli.Flag{kit.OutputFlag()}, Action: snapshotInspect,
+				Name: "inspect", Usage: "verify a backup and summarize its contents, without contacting a server",
+				ArgsUsage: "FILE",
+				Description: "If FILE is -, the backup is read from standard input.\n\n" +
+					"Example:\n  namesrv snapshot inspect /var/backups/namesrv.save",
+				Flags: []cli.Flag{kit.OutputFlag()}, Action: snapshotInspect,
 			},
 			{
-				Name: "restore", Usage: "replace topics, brokers, KV and shared settings by those of a backup", ArgsUsage: "FILE",
-				Description: "Shows what is lost, changed and added, and does not ask. To see that beforehand, use --dry-run.\n" +
-					"If FILE is -, the backup comes from standard input.\n\n" +
-					"The members of the cluster, the access policy and the settings of single peers stay. Running brokers register again\n" +
-					"what has changed since the backup. Brokers that are gone expire after their timeout and a minute. Exit code 4\n" +
-					"means that the outcome is unknown: run the same command again.\n\n" +
-					"Examples:\n  namesrv snapshot restore /var/backups/namesrv.save --dry-run\n  namesrv snapshot restore /var/backups/namesrv.save",
+				Name: "restore", Usage: "restore topics, brokers, KV entries and cluster-wide settings from a backup",
+				ArgsUsage: "FILE",
+				Description: "Replaces the cluster's data with the backup and prints what is lost, changed and added.\n" +
+					"The command does not ask for confirmation, so preview the changes with --dry-run first. If FILE\n" +
+					"is -, the backup is read from standard input.\n\n" +
+					"Cluster membership, the access policy and per-peer settings are not affected. Running brokers\n" +
+					"re-register anything that has changed since the backup was taken. Brokers that no longer exist\n" +
+					"expire after their timeout plus one minute.\n\n" +
+					"Exit code 4 means that the outcome is unknown. In that case, run the same command again.\n\n" +
+					"Examples:\n" +
+					"  namesrv snapshot restore /var/backups/namesrv.save --dry-run\n" +
+					"  namesrv snapshot restore /var/backups/namesrv.save",
 				Flags: kit.ClientFlagsWithin(snapshotTimeout,
-					&cli.BoolFlag{Name: flagForce, Usage: "restore a backup of another cluster too"},
-					&cli.BoolFlag{Name: kit.FlagDryRun, Usage: "only show what would be lost, changed and added"}),
+					&cli.BoolFlag{Name: flagForce, Usage: "allow restoring a backup taken from a different cluster"},
+					&cli.BoolFlag{Name: kit.FlagDryRun,
+						Usage: "show what would be lost, changed and added, without restoring"}),
 				Action: snapshotRestore,
 			},
 			{
-				Name: "status", Hidden: true, Usage: "show which restore took effect last, and which one the peer is working on",
-				Description: "The last restore comes from the history of changes, so every peer knows it until the history is full. A KV table\n" +
-					"that is too large for one log entry follows key by key, and can be incomplete if that restore has failed.\n\nExample:\n  namesrv snapshot status",
+				Name: "status", Hidden: true,
+				Usage: "show the last restore that took effect and any restore in progress on the peer",
+				Description: "The last restore is read from the event history, so every peer reports it until it is\n" +
+					"dropped from the history. A KV table that is too large for one log entry is restored key by key,\n" +
+					"and may be incomplete if that restore failed.\n\n" +
+					"Example:\n  namesrv snapshot status",
 				Flags: kit.ClientFlags(), Action: snapshotStatus,
 			},
 		},

@@ -34,27 +34,35 @@ const (
 func tlsCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "tls",
-		Usage: "create certificates for peers and for clients",
-		Description: "Use a separate CA for peers: anyone with a certificate of that CA can pose as a peer. Existing files are never\n" +
-			"replaced. Only the owner can read them, except the certificate of a CA. Keys are ECDSA P-256 in PKCS#8. No server\n" +
-			"is contacted.\n\n" +
+		Usage: "create TLS certificates for peers and clients",
+		Description: "Use a dedicated certificate authority (CA) for peers, because anyone who holds a certificate\n" +
+			"from that CA can impersonate a peer.\n\n" +
+			"Existing files are never overwritten. New files are readable only by their owner, except for the CA\n" +
+			"certificate. Keys are ECDSA P-256 in PKCS#8 format. These commands do not contact a server.\n\n" +
 			"Examples:\n  namesrv tls ca --dir peers\n  namesrv tls cert ns1 --dir peers --host ns1 --host 10.0.0.1",
 		Subcommands: []*cli.Command{
 			{
-				Name: "ca", Usage: "create a CA: DIR/ca.pem, which you distribute, and DIR/ca-key.pem, which you keep secret",
-				Description: "DIR is created if it does not exist.\n\nExample:\n  namesrv tls ca --dir peers",
+				Name: "ca", Usage: "create a certificate authority (CA)",
+				Description: "Writes the CA certificate to DIR/ca.pem and its private key to DIR/ca-key.pem.\n" +
+					"Distribute the certificate and keep the key secret. DIR is created if it does not exist.\n\n" +
+					"Example:\n  namesrv tls ca --dir peers",
 				Flags: []cli.Flag{dirFlag(), daysFlag(caDays),
-					&cli.StringFlag{Name: flagName, Usage: "`NAME` in the certificate", Value: "namesrv CA"}, kit.OutputFlag()},
+					&cli.StringFlag{Name: flagName, Usage: "common `NAME` of the CA certificate", Value: "namesrv CA"},
+					kit.OutputFlag()},
 				Action: tlsCA,
 			},
 			{
-				Name: "cert", Usage: "create a certificate for a peer or a client: DIR/NAME.pem and DIR/NAME-key.pem", ArgsUsage: "NAME",
-				Description: "The hosts of a peer must include the one in its --peer-advertise. A certificate with --client is only valid for\n" +
-					"clients, so neither a server nor a peer can use it.\n\n" +
-					"Examples:\n  namesrv tls cert ns1 --dir peers --host ns1 --host 10.0.0.1\n  namesrv tls cert broker-a --dir clients --client",
+				Name: "cert", Usage: "create a certificate for a peer or a client", ArgsUsage: "NAME",
+				Description: "Writes the certificate to DIR/NAME.pem and its private key to DIR/NAME-key.pem. For a\n" +
+					"peer, the hosts must include the host of its --peer-advertise address. A certificate created with\n" +
+					"--client is valid only for client authentication, so it cannot be used by a server or a peer.\n\n" +
+					"Examples:\n" +
+					"  namesrv tls cert ns1 --dir peers --host ns1 --host 10.0.0.1\n" +
+					"  namesrv tls cert broker-a --dir clients --client",
 				Flags: []cli.Flag{dirFlag(), daysFlag(certDays),
 					&cli.StringSliceFlag{Name: flagHost, Usage: "`HOST` name or IP address of the peer; may be repeated", DefaultText: "NAME"},
-					&cli.BoolFlag{Name: flagClient, Usage: "create a certificate for a client only"}, kit.OutputFlag()},
+					&cli.BoolFlag{Name: flagClient, Usage: "create a certificate for client authentication only"},
+					kit.OutputFlag()},
 				Action: tlsCert,
 			},
 		},
@@ -62,11 +70,13 @@ func tlsCommand() *cli.Command {
 }
 
 func dirFlag() cli.Flag {
-	return &cli.StringFlag{Name: flagDir, Usage: "`DIR` of the CA, where the files are created", Value: "."}
+	return &cli.StringFlag{Name: flagDir, Usage: "directory (`DIR`) that holds the CA and receives the new files",
+		Value: "."}
 }
 
 func daysFlag(days int) cli.Flag {
-	return &cli.StringFlag{Name: flagDays, Usage: "`DAYS` for which the certificate is valid", Value: strconv.Itoa(days), DefaultText: strconv.Itoa(days)}
+	return &cli.StringFlag{Name: flagDays, Usage: "validity period of the certificate in `DAYS`",
+		Value: strconv.Itoa(days), DefaultText: strconv.Itoa(days)}
 }
 
 // createdPair is the JSON output of "namesrv tls ca" and "namesrv tls cert".

@@ -12,9 +12,11 @@ import (
 func tokenCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "token",
-		Usage: "print the token that the web page asks for",
-		Description: "The command reads the token file of a server on this machine. It does not connect to the server.\n\n" +
-			"Examples:\n  namesrv token --token-file /var/lib/namesrv/admin-token\n  docker-compose exec ns1 namesrv token",
+		Usage: "print the admin token for signing in to the web UI",
+		Description: "Reads the token file of a server on this machine. This command does not contact the server.\n\n" +
+			"Examples:\n" +
+			"  namesrv token --token-file /var/lib/namesrv/admin-token\n" +
+			"  docker-compose exec ns1 namesrv token",
 		Flags: kit.ConnectionFlags(kit.DefaultTimeout),
 		Action: func(c *cli.Context) error {
 			file := c.String(kit.FlagTokenFile)

@@ -23,30 +23,38 @@ const flagHideSystem = "hide-system"
 func topicCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "topic",
-		Usage: "list topics, explain their state, show and delete their routes",
-		Description: "Brokers create topics. Use mqadmin updateTopic for that.\n\n" +
+		Usage: "list, diagnose and restore topics, and show or delete their routes",
+		Description: "Topics are created on the brokers. To create one, use mqadmin updateTopic.\n\n" +
 			"Examples:\n  namesrv topic list\n  namesrv topic route TopicA",
 		Subcommands: []*cli.Command{
 			{
-				Name: "list", Usage: "print the names of all topics",
-				Description: "--hide-system leaves out the topics that RocketMQ creates for its own use, for retries and for dead letters.\n\n" +
-					"With --unused 7d, the command prints the topics of users for whose routes no client has asked in the last seven days. It\n" +
-					"fails if a peer has not watched its clients for so long. Dashboards that ask for all topics make them appear used.\n\n" +
+				Name: "list", Usage: "list all topics",
+				Description: "--hide-system omits the topics that RocketMQ creates itself, including retry and\n" +
+					"dead-letter topics.\n\n" +
+					"--unused 7d lists the user topics whose routes no client has queried in the last seven days. It\n" +
+					"fails if any peer has been tracking its clients for less than that period. A dashboard that\n" +
+					"queries every topic makes all topics appear to be in use.\n\n" +
 					"Examples:\n  namesrv topic list --hide-system\n  namesrv topic list --unused 7d",
-				Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagHideSystem, Usage: "print only the topics of users"},
-					&cli.StringFlag{Name: flagUnused, Usage: "print only topics that no client has used for this `PERIOD`, as in 12h or 7d"}),
+				Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagHideSystem, Usage: "list only user topics"},
+					&cli.StringFlag{Name: flagUnused,
+						Usage: "list only topics that no client has queried within this `PERIOD`, as in 12h or 7d"}),
 				Action: topicList,
 			},
 			{
-				Name: "route", Usage: "print the brokers and queues of a topic", ArgsUsage: "TOPIC",
-				Description: "With -o json, the output is what clients get.\n\nExample:\n  namesrv topic route TopicA -o json",
-				Flags:       kit.ClientFlags(viewFlag()), Action: kit.PrintAction(kit.RunQuery, topicRoute, routeTable),
+				Name: "route", Usage: "show a topic's route: its brokers and queues", ArgsUsage: "TOPIC",
+				Description: "With -o json, the command prints the route as clients receive it.\n\n" +
+					"Example:\n  namesrv topic route TopicA -o json",
+				Flags: kit.ClientFlags(viewFlag()), Action: kit.PrintAction(kit.RunQuery, topicRoute, routeTable),
 			},
 			{
-				Name: "delete", Usage: "delete the routes of a topic", ArgsUsage: "TOPIC",
-				Description: "Delete the topic at its brokers first, or use mqadmin deleteTopic, which does both. Otherwise, the brokers add the\n" +
-					"routes again with their next registration.\n\nExample:\n  namesrv topic delete TopicA --cluster DefaultCluster",
-				Flags: kit.ClientFlags(&cli.StringFlag{Name: "cluster", Usage: "delete only the routes of this broker cluster `NAME`"}), Action: kit.ChangeAction("namesrv topic list", topicDelete),
+				Name: "delete", Usage: "delete a topic's routes", ArgsUsage: "TOPIC",
+				Description: "Delete the topic on its brokers first; otherwise, they add the routes back with their\n" +
+					"next registration. Alternatively, use mqadmin deleteTopic, which deletes both the topic and its\n" +
+					"routes.\n\n" +
+					"Example:\n  namesrv topic delete TopicA --cluster DefaultCluster",
+				Flags: kit.ClientFlags(&cli.StringFlag{Name: "cluster",
+					Usage: "delete only the routes in the broker cluster `NAME`"}),
+				Action: kit.ChangeAction("namesrv topic list", topicDelete),
 			},
 			topicRestoreCommand(), topicExplainCommand(),
 		},
@@ -199,15 +207,18 @@ const restoreTopicsTimeout = 20 * time.Second
 
 func topicRestoreCommand() *cli.Command {
 	return &cli.Command{
-		Name: "restore", Usage: "create the topics that a broker has lost", ArgsUsage: "BROKER",
-		Description: "Use this for a broker that came back with an empty disk; namesrv doctor finds it. The name server remembers the topics\n" +
-			"that the broker had before. This command creates them on the master of BROKER, with the same queues and permissions.\n" +
-			"It cannot restore messages and consumer offsets, or attributes such as message.type.\n" +
-			"If the broker requires client certificates, the name servers need tls.client.certPath and tls.client.keyPath.\n\n" +
-			"If the topics were deleted on purpose, or if the broker does not return, --forget removes them and their routes.\n" +
-			"namesrv doctor then no longer says that the broker is gone.\n\n" +
+		Name: "restore", Usage: "recreate the topics that a broker has lost", ArgsUsage: "BROKER",
+		Description: "Use this when a broker has restarted with an empty disk, which namesrv doctor detects. The name\n" +
+			"server remembers the broker's previous topics, and this command recreates them on the master of BROKER\n" +
+			"with the same queues and permissions. It cannot restore messages, consumer offsets or topic attributes\n" +
+			"such as message.type.\n\n" +
+			"If the broker requires client certificates, set tls.client.certPath and tls.client.keyPath on the name\n" +
+			"servers.\n\n" +
+			"If the topics were deleted on purpose, or the broker is not coming back, use --forget to discard the\n" +
+			"remembered topics and their routes. After that, namesrv doctor no longer reports the broker as missing.\n\n" +
 			"Examples:\n  namesrv topic restore broker-a\n  namesrv topic restore broker-a --forget",
-		Flags:  kit.ClientFlagsWithin(restoreTopicsTimeout, &cli.BoolFlag{Name: flagForget, Usage: "create no topics, and forget which ones the broker has lost"}),
+		Flags: kit.ClientFlagsWithin(restoreTopicsTimeout, &cli.BoolFlag{Name: flagForget,
+			Usage: "forget the broker's lost topics instead of recreating them"}),
 		Action: topicRestore,
 	}
 }

@@ -58,10 +58,11 @@ func buildSetting(key string) string {
 
 func versionCommand() *cli.Command {
 	return &cli.Command{
-		Name:        "version",
-		Usage:       "print the version of this program, its Git commit and the date of that commit",
-		Description: "Use namesrv cluster members for the versions of running peers.\n\nExample:\n  namesrv version -o json",
-		Flags:       []cli.Flag{kit.OutputFlag()},
+		Name:  "version",
+		Usage: "print the version, Git commit and commit date of this binary",
+		Description: "To see the versions of running peers, use namesrv cluster members.\n\n" +
+			"Example:\n  namesrv version -o json",
+		Flags: []cli.Flag{kit.OutputFlag()},
 		Action: func(c *cli.Context) error {
 			shown := map[string]string{
 				"version": programVersion(),

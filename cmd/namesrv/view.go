@@ -21,33 +21,45 @@ import (
 const flagView = "view"
 
 func viewFlag() cli.Flag {
-	return &cli.StringFlag{Name: flagView, Usage: "show the addresses that clients of this `VIEW` get"}
+	return &cli.StringFlag{Name: flagView, Usage: "show the addresses that clients of this `VIEW` receive"}
 }
 
 func viewCommand() *cli.Command {
 	return &cli.Command{
-		Name: "view", Usage: "give clients in other networks other broker addresses",
-		Description: "Clients of the listener --listen NAME=HOST:PORT get the broker addresses of the view NAME. See docs/views.md.\n\n" +
+		Name: "view", Usage: "manage address views, which map broker addresses for clients in other networks",
+		Description: "An address view replaces the addresses that brokers register with addresses that clients in\n" +
+			"another network can reach. Clients that connect to the listener defined by --listen NAME=HOST:PORT\n" +
+			"receive the broker addresses of the view NAME. See docs/views.md.\n\n" +
 			"Examples:\n  namesrv view set outside 10.0.4.10:10911 mq.example.com:30911\n  namesrv view list",
 		Subcommands: []*cli.Command{
 			{
-				Name: "list", Usage: "print each view with its entries and the addresses of the brokers",
-				Description: "SOURCE says where an address comes from: an entry, a pattern, or the broker, which has declared it. With the source\n" +
-					"registered, the view has no address for the broker.\n\nExample:\n  namesrv view list",
+				Name: "list", Usage: "list the views with their entries and the resulting broker addresses",
+				Description: "SOURCE shows where each address comes from: an entry, a pattern, or a declaration by the\n" +
+					"broker itself. The source \"registered\" means that the view has no mapping for the broker, so\n" +
+					"clients receive its registered address.\n\n" +
+					"Example:\n  namesrv view list",
 				Flags: kit.ClientFlags(), Action: kit.ListAction((*client.Client).Views, viewsText),
 			},
 			{
-				Name: "set", Usage: "add or change one entry of a view", ArgsUsage: "VIEW REGISTERED ADDRESS",
-				Description: "Clients of VIEW get ADDRESS for the broker that has registered as REGISTERED. In a pattern, the host has one *, or the\n" +
-					"port is *, or both. With the word from and a list of networks, the clients in these networks get the view at the\n" +
-					"default listener, too. The list replaces the earlier one.\n\nExamples:\n  namesrv view set outside 10.0.4.10:10911 mq.example.com:30911\n" +
-					"  namesrv view set outside '*.brokers.mq.svc:10911' '*.mq.example.com:10911'\n  namesrv view set outside from 192.168.0.0/16",
+				Name: "set", Usage: "add or update an entry in a view", ArgsUsage: "VIEW REGISTERED ADDRESS",
+				Description: "Clients of VIEW receive ADDRESS in place of the broker address REGISTERED. To map many\n" +
+					"brokers with one entry, use a pattern: one * in the host, * as the port, or both.\n\n" +
+					"To assign the view by client address, pass the word \"from\" as REGISTERED and a list of networks\n" +
+					"as ADDRESS. Clients in those networks then get the view on the default listener too. The list\n" +
+					"replaces any previous list.\n\n" +
+					"Examples:\n" +
+					"  namesrv view set outside 10.0.4.10:10911 mq.example.com:30911\n" +
+					"  namesrv view set outside '*.brokers.mq.svc:10911' '*.mq.example.com:10911'\n" +
+					"  namesrv view set outside from 192.168.0.0/16",
 				Flags: kit.ClientFlags(), Action: setViewEntry,
 			},
 			{
-				Name: "remove", Usage: "remove one entry of a view, or all", ArgsUsage: "VIEW [REGISTERED]",
-				Description: "Addresses that brokers have declared stay.\n\nExamples:\n  namesrv view remove outside 10.0.4.10:10911\n" +
-					"  namesrv view remove outside from\n  namesrv view remove outside",
+				Name: "remove", Usage: "remove one entry or all entries from a view", ArgsUsage: "VIEW [REGISTERED]",
+				Description: "Addresses that the brokers declare themselves are not affected.\n\n" +
+					"Examples:\n" +
+					"  namesrv view remove outside 10.0.4.10:10911\n" +
+					"  namesrv view remove outside from\n" +
+					"  namesrv view remove outside",
 				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv view list", removeFromView),
 			},
 		},

@@ -44,11 +44,14 @@ func ClientFlagsWithin(timeout time.Duration, own ...cli.Flag) []cli.Flag {
 // ConnectionFlags returns the flags that select a server and authenticate the user.
 func ConnectionFlags(timeout time.Duration) []cli.Flag {
 	return WithEnvironment([]cli.Flag{
-		&cli.StringSliceFlag{Name: FlagAdmin, Usage: "`URL,...` of the HTTP API of one or more peers; the first that answers is used", Value: cli.NewStringSlice(server.DefaultAdminURL)},
-		&cli.StringFlag{Name: FlagAdminCA, Usage: "`FILE` with the CA certificates for an https URL", DefaultText: "those of the system"},
-		&cli.StringFlag{Name: FlagTokenFile, Usage: "`FILE` with the token of the HTTP API, if it requires one",
+		&cli.StringSliceFlag{Name: FlagAdmin,
+			Usage: "HTTP API addresses (`URL,...`) of one or more peers; the first peer that responds is used",
+			Value: cli.NewStringSlice(server.DefaultAdminURL)},
+		&cli.StringFlag{Name: FlagAdminCA, Usage: "`FILE` containing the CA certificates used to verify an https URL",
+			DefaultText: "system CA certificates"},
+		&cli.StringFlag{Name: FlagTokenFile, Usage: "`FILE` containing the admin token, if the HTTP API requires one",
 			EnvVars: []string{Variable("admin-token-file")}}, // the server reads the same environment variable, so commands in its container find the token
-		DurationFlag(FlagTimeout, "`DURATION` to wait for a response, as in 500ms, 10s or 2m", timeout),
+		DurationFlag(FlagTimeout, "maximum `DURATION` to wait for a response, as in 500ms, 10s or 2m", timeout),
 	})
 }
 

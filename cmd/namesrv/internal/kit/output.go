@@ -27,7 +27,8 @@ const (
 // OutputFlag returns the flag --output.
 func OutputFlag() cli.Flag {
 	return WithEnvironment([]cli.Flag{
-		&cli.StringFlag{Name: FlagOutput, Aliases: []string{"o"}, Usage: "`FORMAT` of the output: table, or json for scripts", Value: OutputTable},
+		&cli.StringFlag{Name: FlagOutput, Aliases: []string{"o"}, Usage: "output `FORMAT`: table, or json for scripts",
+			Value: OutputTable},
 	})[0]
 }
 
