@@ -1,5 +1,5 @@
 # A cluster of three name servers on one host. It cannot span hosts: the peer port is not published, and each host would
-# create its own secret. docs/kubernetes.md#docker-compose explains the profiles and variables.
+# create its own secret. docs/compose.md explains the profiles and variables.
 #
 #   docker-compose build
 #   docker-compose up -d
@@ -142,7 +142,7 @@ services:
     environment:
       BROKER_ADDRESS: ${BROKER_ADDRESS:-}
       BROKER_PORT: ${BROKER_PORT:-10911}
-      NAMESRV_ADDR: ns1:9876;ns2:9876;ns3:9876
+      NAMESRV_ADDR: ${BROKER_NAMESRV_ADDR:-ns1:9876;ns2:9876;ns3:9876}
       JAVA_OPT_EXT: -Xms512m -Xmx512m -Xmn256m
     depends_on:
       ns1: {condition: service_healthy}

@@ -45,7 +45,7 @@ outside:
   annotations: {} # of the service, for example to ask for an internal load balancer
   sourceRanges: [] # networks that a load balancer admits, for example [192.0.2.0/24]; [] admits all
 
-# Read "Larger volumes" in README.md before you change this for a cluster that exists.
+# Read "Expand volumes" in README.md before you change this for a cluster that exists.
 storage:
   size: 5Gi
   class: "" # storage class; "" is the default of the Kubernetes cluster

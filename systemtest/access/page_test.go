@@ -15,14 +15,14 @@ import (
 
 var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
-// runBlockOfPage runs one of the shell blocks under "Close a running cluster" in docs/access.md, and returns its output.
+// runBlockOfPage runs one of the shell blocks under "Enable access control" in docs/access.md, and returns its output.
 func runBlockOfPage(t *testing.T, at *harness.Node, dir string, block int) string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/access.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(page), "## Close a running cluster")
+	_, section, _ := strings.Cut(string(page), "## Enable access control")
 	blocks := shellBlock.FindAllStringSubmatch(section, -1)
 	if block >= len(blocks) {
 		t.Fatalf("the section has only %d shell blocks", len(blocks))

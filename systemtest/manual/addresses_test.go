@@ -43,7 +43,7 @@ func TestViewsPage(t *testing.T) {
 func TestAddressServerPage(t *testing.T) {
 	harness.Parallel(t)
 	p := openPage(t, "views.md#The address server", "ns1", "app")
-	p.add(t, "reference/views.md#The list for outside clients")
+	p.add(t, "reference/views.md#Address list for external clients")
 	p.run(t, "namesrv server")
 	p.await(t, "curl -s http://ns1:9874/rocketmq/anything", p.clientPort("ns1"))
 	if got := p.run(t, "/rocketmq/nsaddr"); got != p.clientPort("ns1") {

@@ -19,7 +19,7 @@ import (
 func TestGrowPage(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)
-	p := openPage(t, "upgrade.md#From one server to three", "ns1", "ns2", "ns3")
+	p := openPage(t, "membership.md#From one server to three", "ns1", "ns2", "ns3")
 	hosts, blocks := p.hosts, p.blocks
 	p.runBlock(t, blocks[0]) // the first code block of the page starts a single server
 	ns1 := hosts["ns1"].Address + ":9876"

@@ -13,7 +13,7 @@ import (
 // another one to a new host. Both new peers get all data.
 func TestReplacePeerPage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "upgrade.md#Replace a peer#Add or remove a peer", "ns1", "ns2", "ns3", "ns4")
+	p := openPage(t, "membership.md#Replace a peer#Add or remove a peer", "ns1", "ns2", "ns3", "ns4")
 	p.startCluster(t, "ns2", "ns3")
 	harness.Put(t, p.clientPort("ns1"), "before", "kept")
 	p.hosts["ns2"].Kill()

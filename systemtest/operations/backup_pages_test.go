@@ -58,7 +58,6 @@ func newHosts(t *testing.T, names ...string) map[string]*hostedPeer {
 		n := harness.PrepareNode(t, name)
 		hosts[name] = &hostedPeer{Node: n}
 		join = append(join, n.Peer)
-		common = append(common, strings.ToUpper(name)+"_PEER="+n.Peer)
 		t.Cleanup(func() { hosts[name].kill(t) })
 	}
 	common = append(common, "PATH="+bin+":"+filepath.Dir(binary)+":"+os.Getenv("PATH"))
@@ -149,9 +148,10 @@ func TestRecoverPage(t *testing.T) {
 		}
 		return nil
 	})
+	addresses := strings.NewReplacer("ns2:9875", hosts["ns2"].Peer, "ns3:9875", hosts["ns3"].Peer)
 	for i, block := range harness.PageBlocks(t, "recover.md#Recover from one peer", "sh") {
 		for _, name := range block.Hosts {
-			out := hosts[name].runCommands(t, block.Text)
+			out := hosts[name].runCommands(t, addresses.Replace(block.Text))
 			for _, word := range []string{"last term", "last index", "recover --data-dir", "--yes"} {
 				if i == 0 && !strings.Contains(out, word) {
 					t.Errorf("the first command does not print %q", word)
@@ -253,7 +253,6 @@ func TestBackupPage(t *testing.T) {
 	hosts, dir := newHosts(t, "ns1"), t.TempDir()
 	hosts["new1"] = newHosts(t, "new1")["new1"]
 	for _, h := range hosts {
-		h.env = append(h.env, "BACKUPS="+dir)
 		h.runCommands(t, "systemctl start namesrv")
 		harness.AwaitReady(t, h.Node)
 	}
@@ -268,7 +267,7 @@ func TestBackupPage(t *testing.T) {
 				harness.Put(t, n.Client, "mistake", fmt.Sprint(restored)) // the restore must remove this key
 				restored++
 			}
-			hosts[name].runCommands(t, block.Text)
+			hosts[name].runCommands(t, strings.ReplaceAll(block.Text, "/var/backups/namesrv", dir))
 			if got := digest(t, n); strings.Contains(block.Text, "snapshot restore") && got != want {
 				t.Errorf("digest of %s after the restore %s, want %s", name, got, want)
 			}

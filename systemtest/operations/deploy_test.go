@@ -107,7 +107,7 @@ func TestKubernetesManifests(t *testing.T) {
 // about installation and deployment exist.
 func TestDeployPages(t *testing.T) {
 	var page string
-	for _, name := range []string{"install.md", "deploy.md", "kubernetes.md", "reference/hosts.md"} {
+	for _, name := range []string{"install.md", "deploy.md", "compose.md", "kubernetes.md", "reference/hosts.md"} {
 		page += readFile(t, filepath.Join("..", "..", "docs", name))
 	}
 	for _, c := range regexp.MustCompile(`(?m)\bnamesrv ((?:cluster|server|snapshot)(?: [a-z]+)?)`).FindAllStringSubmatch(page, -1) {

@@ -58,7 +58,8 @@ func TestPackage(t *testing.T) {
 		t.Fatalf("nfpm: %v\n%s", err, out)
 	}
 	content := outputOf(t, "dpkg-deb", "--contents", file)
-	for _, want := range []string{"/usr/bin/namesrv", "/usr/lib/systemd/system/namesrv.service", "/usr/share/doc/namesrv/copyright"} {
+	for _, want := range []string{"/usr/bin/namesrv", "/usr/lib/systemd/system/namesrv.service", "/usr/share/doc/namesrv/copyright",
+		"/usr/share/doc/namesrv/docs/recover.md"} {
 		if !strings.Contains(content, want+"\n") {
 			t.Errorf("the package lacks %s:\n%s", want, content)
 		}

@@ -27,6 +27,6 @@ Also refuses to drop a pod that is ready. It is still a member, because a peer t
   {{- end }}
   {{- $storage := dig "metadata" "annotations" "namesrv/storage" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) }}
   {{- if and $storage (ne $storage (include "namesrv.storage" .)) }}
-    {{- fail (printf "Kubernetes cannot change the volumes of a StatefulSet, which has %s. Keep these values, or see \"Larger volumes\" in the README of the chart" $storage) }}
+    {{- fail (printf "Kubernetes cannot change the volumes of a StatefulSet, which has %s. Keep these values, or see \"Expand volumes\" in the README of the chart" $storage) }}
   {{- end }}
 {{- end }}

@@ -122,8 +122,8 @@ func TestTranslationsHaveTheSameCommands(t *testing.T) {
 		return map[string][]string{"commands": codeBlock.FindAllString(text, -1), "figures": found(figure, text), "links": slices.Compact(links)}
 	}
 	originals := map[string]string{"README.zh-CN.md": "README.md"}
-	for _, page := range []string{"install.md", "deploy.md", "migrate.md", "recover.md", "troubleshooting.md"} {
-		originals["docs/zh-CN/"+page] = "docs/" + page
+	for _, page := range strings.Fields("install deploy migrate membership backup recover troubleshooting") {
+		originals["docs/zh-CN/"+page+".md"] = "docs/" + page + ".md"
 	}
 	for translation, original := range originals {
 		if diff := cmp.Diff(contentOf(original), contentOf(translation)); diff != "" {
