@@ -30,13 +30,13 @@ func (h *handler) health(r *http.Request) (any, error) {
 	}
 	health := healthOf(status, members)
 	if err != nil {
-		health.complain("the members are not known here: %v", err)
+		health.complain("this peer cannot list the members: %v", err)
 	}
 	if hasOwnFault(status) { // healthOf has named the reason why this peer is not ready
 		return health, nil
 	}
 	for _, reason := range h.Cluster.NotReady() {
-		health.complain("%s, the peer that was asked, is not ready: %s", status.ID, reason)
+		health.complain("%s (the queried peer) is not ready: %s", status.ID, reason)
 	}
 	return health, nil
 }
@@ -59,7 +59,7 @@ func (h *healthReport) warn(format string, args ...any) {
 func healthOf(status api.Status, members []membership.Member) healthReport {
 	h := healthReport{Healthy: true, Leader: status.Leader, Reasons: []string{}, Warnings: []string{}}
 	if hasOwnFault(status) {
-		h.complain("%s is alone, because %s", status.ID, status.Alone.Cause.Clause())
+		h.complain("%s is isolated because %s", status.ID, status.Alone.Cause.Clause())
 	} else if status.Leader == "" {
 		h.complain("no leader is known to %s", status.ID)
 	}
@@ -73,13 +73,13 @@ func healthOf(status api.Status, members []membership.Member) healthReport {
 	h.Majority = h.Voters/2 + 1
 	count := "%d of %d voters can be reached and %d are needed: "
 	if slices.ContainsFunc(members, func(m membership.Member) bool { return m.Voter && m.Suspended }) {
-		count = "%d of %d voters work and %d are needed: "
+		count = "%d of %d voters are operational and %d are needed: "
 	}
 	switch {
 	case h.Voters > 0 && h.Reachable < h.Majority:
-		h.complain(count+"nothing can be stored", h.Reachable, h.Voters, h.Majority)
+		h.complain(count+"writes are unavailable", h.Reachable, h.Voters, h.Majority)
 	case h.Voters > 1 && h.Reachable == h.Majority:
-		h.complain(count+"if one more fails, no change can be stored", h.Reachable, h.Voters, h.Majority)
+		h.complain(count+"if one more fails, the cluster loses its quorum", h.Reachable, h.Voters, h.Majority)
 	case h.Voters > 2 && h.Voters%2 == 0:
 		h.Warnings = append(h.Warnings, sizeWarnings(h.Voters)...)
 	case h.Voters == 1:
@@ -98,7 +98,7 @@ func sizeWarnings(voters int) []string {
 	case voters == 2:
 		return []string{"A cluster of two loses its quorum if either peer fails: add a third."}
 	case voters > 0 && voters%2 == 0:
-		return []string{fmt.Sprintf("%d voters survive the loss of %d, no more than %d would: an odd number is better", voters, voters/2-1, voters-1)}
+		return []string{fmt.Sprintf("%d voters tolerate the loss of %d, the same as %d voters: use an odd number", voters, voters/2-1, voters-1)}
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (h *healthReport) addMember(from string, m membership.Member) {
 	case !m.Reachable:
 		h.complain("%s (%s) cannot be reached from %s", m.ID, m.Peer, from)
 	case m.Voter && m.Alone && m.ID != from:
-		h.complain("%s is alone: see namesrv doctor", m.ID)
+		h.complain("%s is isolated: see namesrv doctor", m.ID)
 	case !m.Voter:
 		h.warn("%s has no vote yet: it is %d log entries behind", m.ID, m.Lag)
 	case m.Lag > lagLimit:

@@ -8,7 +8,7 @@ import (
 )
 
 func TestSizeWarnings(t *testing.T) {
-	for voters, want := range map[int]string{1: "", 2: "cluster of two", 3: "", 4: "survive the loss of 1, no more than 3 would", 5: "", 6: "loss of 2"} {
+	for voters, want := range map[int]string{1: "", 2: "cluster of two", 3: "", 4: "tolerate the loss of 1, the same as 3 voters", 5: "", 6: "loss of 2"} {
 		if got := strings.Join(sizeWarnings(voters), " "); (want == "") != (got == "") || !strings.Contains(got, want) {
 			t.Errorf("%d voters: %q", voters, got)
 		}

@@ -42,7 +42,7 @@ func policiesWithoutReaders(s *Snapshot) []Finding {
 	}
 	return []Finding{{
 		Title:   "The access policy has no rule for producers and consumers",
-		Affects: "Clients get no routes, unless they happen to fit a rule for brokers or administrators.",
+		Affects: "Clients get no routes unless they happen to match a rule for brokers or administrators.",
 		About:   about(kindPeer, ids...),
 		Fix: byHand("add the rule \"- role: read\" to the policy that namesrv access show prints, and apply it with namesrv access apply") + "\n" +
 			byHand("the rule can be as narrow as you like, such as {role: read, from: 10.0.0.0/8}"),
@@ -67,18 +67,18 @@ func deniedCallers(s *Snapshot) (found []Finding) {
 	}
 	for _, d := range order {
 		f := Finding{About: about(kindPeer, peers[d]...), Fix: byHand("if you know this caller, %s", d.Remedy), detail: d.Caller + " " + d.Why,
-			Affects: "Its requests fail, and its own program may not show why."}
+			Affects: "Its requests fail, and its own logs may not show why."}
 		verb := "is refused"
 		if d.Broker != "" {
 			f.About = append(about(kindBroker, d.Broker), f.About...)
 			f.Affects = "While this caller is refused, it cannot register, and clients get no route to it."
 			if s.group(d.Broker) != nil {
-				f.Affects = "If this caller is the registered broker, that broker leaves the routes after its timeout."
+				f.Affects = "If this caller is the registered broker, that broker is removed from the routes when it times out."
 			}
 		}
 		switch {
 		case !d.Enforced:
-			verb, f.Affects = "would be refused", "Nothing yet, because the policy has the mode report."
+			verb, f.Affects = "would be refused", "Nothing yet, because the policy is in report mode."
 		case d.Broker != "":
 			f.Blocks = s.group(d.Broker) == nil // a stranger can use the name of a broker that works
 		case d.IsClient:
@@ -104,7 +104,7 @@ func ignoredPolicies(s *Snapshot) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Title:   "The client port is open, because --access-policy-file counts only for a new cluster",
+		Title:   "Access control is off, because --access-policy-file applies only to a new cluster",
 		Affects: "Callers that the file would refuse can register brokers and change data.",
 		About:   about(kindPeer, ids...),
 		Fix: byHand("to enforce the policy, which locks out all other callers, run on peer %s: %s",
@@ -119,10 +119,10 @@ func differentKeys(s *Snapshot) (found []Finding) {
 	_, others := mostFrequent(peers, func(p *Peer) string { return p.AccessKeys })
 	for _, p := range others {
 		found = append(found, Finding{
-			Title:   fmt.Sprintf("Peer %s has other access keys than the other peers", p.ID),
-			Affects: "A broker or tool with a key can be refused, depending on the peer that it asks.",
+			Title:   fmt.Sprintf("Peer %s has different access keys from the other peers", p.ID),
+			Affects: "A broker or tool with a key can be refused, depending on which peer it connects to.",
 			About:   about(kindPeer, p.ID),
-			Fix:     byHand("give all peers the same --access-keys-file; a peer notices a change of its file within a second"),
+			Fix:     byHand("give all peers the same --access-keys-file; each peer reloads the file within a second"),
 		})
 	}
 	return found

@@ -48,13 +48,13 @@ func (s *Snapshot) whyUnreachable(b Broker) string {
 	case !ok:
 		return ""
 	case ip.IsUnspecified():
-		return "is no address of a machine"
+		return "does not identify a host"
 	case slices.ContainsFunc(s.servedViews(), func(view string) bool { return b.InViews[view] != "" }):
 		return ""
 	case ip.IsLoopback() && s.isRemote():
-		return "means the machine of the client itself"
+		return "is a loopback address"
 	case inContainer(ip) && slices.ContainsFunc(b.Sources, isOutside):
-		return "belongs to a network of containers"
+		return "belongs to a container network"
 	}
 	return ""
 }

@@ -33,7 +33,7 @@ func alonePeers(s *Snapshot) (found []Finding) {
 			continue
 		}
 		f := Finding{
-			Title:   fmt.Sprintf("Peer %s is alone, because %s", p.ID, p.Alone.Cause.Clause()),
+			Title:   fmt.Sprintf("Peer %s is isolated because %s", p.ID, p.Alone.Cause.Clause()),
 			Since:   p.aloneSince(),
 			Affects: p.Alone.Effect(),
 			About:   append(about(kindPeer, p.ID), about(kindBroker, p.Alone.Differing...)...),
@@ -60,7 +60,7 @@ func (s *Snapshot) suspensionSentence(p *Peer) string {
 	case p.Learner || len(s.Peers) == 1:
 		return ""
 	case up <= voters/2:
-		return " Too few voters are left for a majority, so no other peer can store anything either."
+		return " Too few voters are left for a quorum, so writes are unavailable on all peers."
 	}
 	return " " + survivorSentence(voters, up)
 }
@@ -72,23 +72,23 @@ func (s *Snapshot) aloneFix(p *Peer) string {
 	case membership.CauseNoLeader:
 		step = byHand("check the network between %s (%s) and the other peers, in both directions", p.ID, p.Address)
 		if s.hasLostMajority() {
-			step = byHand("bring back a majority of the voters. Do not restart %s: it would forget what it has learned alone", p.ID)
+			step = byHand("bring back a majority of the voters. Do not restart %s: it would lose the registrations that it has accepted while isolated", p.ID)
 		}
 	case membership.CauseBehind:
-		step = byHand("check the disk (%s), the processor and the network of %s", p.DataDir, p.ID)
+		step = byHand("check the disk (%s), CPU and network of %s", p.DataDir, p.ID)
 	case membership.CauseDiskFull:
-		step = byHand("free some space on %s, in the file system of %s. Delete nothing in that directory", p.ID, p.DataDir)
+		step = byHand("free some space on %s, in the file system of %s. Do not delete anything in that directory", p.ID, p.DataDir)
 	case membership.CauseDiskReadOnly:
-		step = byHand("make the file system of %s on %s writable again. If it needs fsck, stop the peer for that", p.DataDir, p.ID)
+		step = byHand("make the file system of %s on %s writable again. If it needs fsck, stop the peer first", p.DataDir, p.ID)
 	case membership.CauseDiskHangs:
 		step = byHand("repair the storage of %s on %s, or the connection to it", p.DataDir, p.ID)
 	default:
-		step = byHand("read the logs of %s and of its kernel, and repair the disk of %s. If it needs fsck, stop the peer for that", p.ID, p.DataDir)
+		step = byHand("read the logs of %s and of its kernel, and repair the disk of %s. If it needs fsck, stop the peer first", p.ID, p.DataDir)
 	}
 	if !p.IsSuspended() && !s.hasLostMajority() && p.WriteTime >= membership.SlowWrite { // it also learns late of a new leader
-		step = byHand("a write to the disk of %s takes %v: take load off the storage of %s", p.ID, p.WriteTime.Round(10*time.Millisecond), p.DataDir)
+		step = byHand("a write to the disk of %s takes %v: reduce the I/O load on the storage of %s", p.ID, p.WriteTime.Round(10*time.Millisecond), p.DataDir)
 	}
-	steps := []string{step, byHand("the peer then comes back by itself, and needs no restart")}
+	steps := []string{step, byHand("the peer then rejoins automatically, without a restart")}
 	if p.Alone.Detail != "" {
 		steps = append(steps, byHand("its error is: %s", p.Alone.Detail))
 	}
@@ -98,7 +98,7 @@ func (s *Snapshot) aloneFix(p *Peer) string {
 // markWaiting adds a first step to a fix whose commands need a leader, if the snapshot comes from a peer that is alone.
 func (s *Snapshot) markWaiting(f Finding) Finding {
 	if s.IsAlone && needsLeader.MatchString(f.Fix) {
-		f.Fix = byHand("this peer is alone, so the namesrv commands below can change nothing here until that is over") + "\n" + f.Fix
+		f.Fix = byHand("this peer is isolated, so the namesrv commands below fail here until it rejoins the cluster") + "\n" + f.Fix
 	}
 	return f
 }

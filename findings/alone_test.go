@@ -26,7 +26,7 @@ func TestAlonePeers(t *testing.T) {
 		p.Alone.Since, p.Clock = now.Add(clock-age), clock
 		return Snapshot{HasLeader: true, Peers: append(peers("n1", "n2"), p)}
 	}
-	const is = "Peer n3 is alone, because "
+	const is = "Peer n3 is isolated because "
 	testRule(t, alonePeers, []ruleTest{
 		{"nobody", Snapshot{Peers: peers("n1")}, nil},
 		{"full", one(membership.CauseDiskFull, 0, 0), []string{is + "its disk is full: /data"}},
@@ -59,7 +59,7 @@ func TestAloneAmongOtherFindings(t *testing.T) {
 		{"two disks", []Peer{waits, full("n2"), full("n3")}, "alone n2, alone n3", "Too few voters", false},
 		{"all disks", []Peer{full("n1"), full("n2"), full("n3")}, "alone n1, alone n2, alone n3", "Too few voters", false},
 		{"a disk and a process", []Peer{waits, full("n2"), down("n3")}, "majority-lost n3, alone n2, member-down n3", "n2 cannot write", false},
-		{"two processes", []Peer{waits, down("n2"), down("n3")}, "majority-lost n2, member-down n2, member-down n3", "and 1 does", true},
+		{"two processes", []Peer{waits, down("n2"), down("n3")}, "majority-lost n2, member-down n2, member-down n3", "but 1 is reachable", true},
 		{"the survivor answers", []Peer{waits, down("n2")}, "majority-lost n2, member-down n2", "Clients still get routes from n1", true},
 		{"brokers differ", []Peer{learned, down("n2")}, "majority-lost n2, alone n1, member-down n2", "stored tables: a, b.\n# bring back a majority", true},
 		{"no election", []Peer{waits, alonePeer("n2", membership.CauseNoLeader), down("n3")}, "no-leader n1, member-down n3", "start the missing voters (n3)", true},
@@ -92,8 +92,8 @@ func TestAdviceAtAPeerThatIsAlone(t *testing.T) {
 		says     string
 	}{
 		{Snapshot{Died: []Died{{Name: "a", Unrouted: []string{"T"}}}}, "Clients get the stored route, or an error."},
-		{Snapshot{Groups: []Group{{Name: "a", Elected: true, Brokers: slave}}}, "the election of a master needs a leader"},
-		{Snapshot{Groups: []Group{{Name: "a", Lost: []string{"T"}, Brokers: master}}}, "until that is over\nnamesrv topic restore a"},
+		{Snapshot{Groups: []Group{{Name: "a", Elected: true, Brokers: slave}}}, "electing a master requires a Raft leader"},
+		{Snapshot{Groups: []Group{{Name: "a", Lost: []string{"T"}, Brokers: master}}}, "until it rejoins the cluster\nnamesrv topic restore a"},
 	} {
 		for _, isAlone := range []bool{false, true} {
 			s, text := tt.snapshot, ""

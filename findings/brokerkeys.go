@@ -44,12 +44,12 @@ func refusingBrokers(s *Snapshot) (found []Finding) {
 		}
 		f := Finding{
 			Title:   replaceHidden(fmt.Sprintf("Broker %s at %s refuses requests of %s: %s", g.Name, first.Address, joinNames(peers), first.Remark)),
-			Affects: "namesrv topic restore can fail, and a slave can learn late that it must act as master.",
+			Affects: "namesrv topic restore can fail, and a slave may be slow to take over as acting master.",
 			About:   append(about(kindBroker, g.Name), about(kindPeer, peers...)...),
 			Fix:     first.fix(),
 		}
 		if g.Elected {
-			f.Affects = "A planned change of the master can lose acknowledged messages, a fail-over takes up to 5 s longer, and namesrv topic restore can fail."
+			f.Affects = "A planned master switch can lose acknowledged messages, a failover takes up to 5 s longer, and namesrv topic restore can fail."
 		}
 		found = append(found, f)
 	}
@@ -61,7 +61,7 @@ func (r BrokerRefusal) fix() string {
 	case r.Key == "":
 		return byHand("create a key for the peers and a user for it at the broker, and start all peers with --broker-access-key NAME: see docs/reference/access.md")
 	case r.LacksRight:
-		return byHand("give the user %s the right for request %d at the broker: see docs/reference/access.md. This finding ends when such a request succeeds, or after an hour", r.Key, r.Code)
+		return byHand("give the user %s permission for request %d on the broker: see docs/reference/access.md. This finding clears when such a request succeeds, or after an hour", r.Key, r.Code)
 	}
-	return byHand("give the broker a user %s with the secret from --access-keys-file: see docs/reference/access.md. The peers try again each minute", r.Key)
+	return byHand("give the broker a user %s with the secret from --access-keys-file: see docs/reference/access.md. The peers retry every minute", r.Key)
 }

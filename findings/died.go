@@ -15,9 +15,9 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 		case len(s.Groups) == 0:
 			affects = "No broker is left, so clients find no routes."
 		case len(d.Topics) == 0:
-			affects = "The name server knows no topics of this broker, apart from system topics."
+			affects = "This broker had no known topics other than system topics."
 		}
-		first := byHand("start %s again; if it runs, check whether it reaches the name servers", d.Name)
+		first := byHand("start %s again; if it is running, check that it can reach the name servers", d.Name)
 		if denied := s.denialOf(d.Name); denied != nil {
 			first += "\n" + byHand("%s was refused under this name. If you know this caller, %s", denied.Caller, denied.Remedy)
 		}
@@ -30,7 +30,7 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 			Fix: first + "\n" +
 				// This command makes the name server forget the topics of the broker, which is wrong if the broker can
 				// return. It is in a shell comment, so that nobody runs it by copying all lines into a shell.
-				byHand("only if it never returns, end this message and forget which topics the broker had: %s", Command("namesrv topic restore --forget", d.Name)),
+				byHand("only if it will never return, clear this finding and forget which topics the broker had: %s", Command("namesrv topic restore --forget", d.Name)),
 		})
 	}
 	return found

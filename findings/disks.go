@@ -19,7 +19,7 @@ func fullDisks(s *Snapshot) (found []Finding) {
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("The disk of peer %s is nearly full: %d MiB are free", p.ID, p.DiskFree>>20),
-			Affects: fmt.Sprintf("When the disk is full, peer %s stores nothing and does not vote, and its routes can differ from those of other peers.", p.ID),
+			Affects: fmt.Sprintf("When the disk is full, peer %s cannot commit writes or vote, and its routes can differ from those of other peers.", p.ID),
 			About:   about(kindPeer, p.ID),
 			Fix:     byHand("free some space on %s, in the file system of %s", p.ID, p.DataDir),
 		})
@@ -35,13 +35,13 @@ func slowDisks(s *Snapshot) (found []Finding) {
 		}
 		f := Finding{
 			Title:   fmt.Sprintf("The disk of peer %s is slow: a write takes %v", p.ID, p.WriteTime.Round(10*time.Millisecond)),
-			Affects: fmt.Sprintf("Changes and elections that need %s are slow or fail, and so are its answers after a change.", p.ID),
+			Affects: fmt.Sprintf("Writes and elections that depend on %s are slow or fail, as do its responses to queries right after a write.", p.ID),
 			About:   about(kindPeer, p.ID),
-			Fix: byHand("take other load off the storage of %s on %s, or raise its limit of operations per second", p.DataDir, p.ID) + "\n" +
+			Fix: byHand("reduce other I/O on the storage of %s on %s, or raise its IOPS limit", p.DataDir, p.ID) + "\n" +
 				byHand("or stop %s, move that directory to a faster disk, and start the peer with the new --data-dir", p.ID),
 		}
 		if p.Leader {
-			f.Affects = fmt.Sprintf("%s leads, so all changes wait for this disk, and can fail.", p.ID)
+			f.Affects = fmt.Sprintf("%s is the leader, so all writes wait for this disk and can fail.", p.ID)
 		}
 		found = append(found, f)
 	}
@@ -61,7 +61,7 @@ func unsafeSnapshots(s *Snapshot) (found []Finding) {
 			f.Fix = byHand("repair the storage of %s on %s. The error is: %s", p.DataDir, p.ID, p.SnapshotError)
 		case p.SyncsNoFolders:
 			f.Title = fmt.Sprintf("The file system of peer %s cannot sync directories, like some network shares", p.ID)
-			f.Affects = "Snapshots work, but a loss of power can damage the data directory."
+			f.Affects = "Snapshots work, but a power failure can corrupt the data directory."
 			f.Fix = byHand("stop %s, move %s to a local disk, and start the peer with the new --data-dir", p.ID, p.DataDir)
 		default:
 			continue
@@ -79,7 +79,7 @@ func temporaryData(s *Snapshot) (found []Finding) {
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Peer %s keeps its data in a temporary directory", p.ID),
-			Affects: "KV entries, settings, views and the access policy are lost when it stops. Brokers register again by themselves.",
+			Affects: "KV entries, settings, views and the access policy are lost when it stops. Brokers register again automatically.",
 			About:   about(kindPeer, p.ID),
 			Fix: byHand("%s", p.StorageProblem) + "\n" +
 				byHand("then restart the server. To keep the current data, see docs/backup.md"),

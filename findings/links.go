@@ -37,8 +37,8 @@ func (p *Peer) reachesNoLeader() bool {
 func (s *Snapshot) linkFinding(from, to *Peer) Finding {
 	ids := []string{min(from.ID, to.ID), max(from.ID, to.ID)}
 	f := Finding{
-		Title:   fmt.Sprintf("The link between %s and %s is broken, although both run", ids[0], ids[1]),
-		Affects: "While one of them leads, the other can store nothing.",
+		Title:   fmt.Sprintf("The link between %s and %s is broken, although both are running", ids[0], ids[1]),
+		Affects: "While one of them is the leader, the other cannot commit writes.",
 		About:   about(kindPeer, ids...),
 		detail:  strings.Join(ids, " "),
 	}
@@ -46,11 +46,11 @@ func (s *Snapshot) linkFinding(from, to *Peer) Finding {
 		f.Affects += " They cannot vote for each other."
 	}
 	steps := []string{
-		byHand("let packets pass between %s (%s) and %s (%s), in both directions: check firewalls and routes", from.ID, from.Address, to.ID, to.Address),
+		byHand("allow traffic between %s (%s) and %s (%s), in both directions: check firewalls and routes", from.ID, from.Address, to.ID, to.Address),
 		byHand("the error at %s is: %s", from.ID, from.BrokenLinks[to.ID]),
 	}
 	if hub := s.voterWithAllLinks(); hub != nil && (from.reachesNoLeader() || to.reachesNoLeader()) && !s.hasNoLeader() {
-		steps = append(steps, byHand("until then, let %s lead, which reaches all peers. Run at %s:", hub.ID, hub.ID), Command("namesrv cluster transfer", hub.ID))
+		steps = append(steps, byHand("until then, transfer leadership to %s, which can reach all peers. Run on %s:", hub.ID, hub.ID), Command("namesrv cluster transfer", hub.ID))
 	}
 	f.Fix = strings.Join(steps, "\n")
 	return f
@@ -88,9 +88,9 @@ func narrowLinks(s *Snapshot) []Finding {
 	ids := slices.SortedFunc(maps.Keys(count), func(a, b string) int { return cmp.Or(count[b]-count[a], strings.Compare(a, b)) })
 	return []Finding{{
 		Title:   "Large packets are lost between " + strings.Join(pairs, ", and between "),
-		Affects: "Heartbeats pass, but changes do not. A peer behind such a link is alone, and can seem to be down.",
+		Affects: "Heartbeats get through, but writes do not. A peer behind such a link is isolated and can appear to be down.",
 		About:   about(kindPeer, ids...),
-		Fix:     byHand("compare the MTU of the interfaces, tunnels and switches on the way, beginning at %s, and let ICMP pass. Try: ping -M do -s 1472 HOST", ids[0]),
+		Fix:     byHand("compare the MTU of the interfaces, tunnels and switches along the path, starting at %s, and allow ICMP. Try: ping -M do -s 1472 HOST", ids[0]),
 		detail:  "mtu",
 	}}
 }
@@ -105,9 +105,9 @@ func failingLookups(s *Snapshot) (found []Finding) {
 		if at >= 0 {
 			found = append(found, Finding{
 				Title:   fmt.Sprintf("DNS is slow or fails at peer %s: %s", p.ID, p.Lookups[s.Peers[at].ID].Problem),
-				Affects: "It uses the addresses that worked last. It finds no peer that has moved, and none after its own restart, until a lookup succeeds.",
+				Affects: "It uses the last known addresses. Until a lookup succeeds, it cannot find a peer that has moved, or any peer after its own restart.",
 				About:   about(kindPeer, p.ID),
-				Fix:     byHand("check each server in /etc/resolv.conf on %s. Do not restart the peer meanwhile", p.ID),
+				Fix:     byHand("check each server in /etc/resolv.conf on %s. Do not restart the peer until DNS works", p.ID),
 			})
 		}
 	}

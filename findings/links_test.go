@@ -18,7 +18,7 @@ func withBrokenLinks(p Peer, others ...string) Peer {
 
 func TestBrokenLinks(t *testing.T) {
 	p := peers("n1", "n2", "n3")
-	want := []string{"The link between n1 and n2 is broken, although both run"}
+	want := []string{"The link between n1 and n2 is broken, although both are running"}
 	testRule(t, brokenLinks, []ruleTest{
 		{"none", Snapshot{Peers: p}, nil},
 		{"both ends notice it", Snapshot{Peers: []Peer{withBrokenLinks(p[0], "n2"), withBrokenLinks(p[1], "n1"), p[2]}}, want},

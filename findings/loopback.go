@@ -25,7 +25,7 @@ func loopbackPorts(s *Snapshot) (found []Finding) {
 				Affects: port.Notice + ".",
 				About:   about(kindPeer, p.ID),
 				detail:  p.ID + " " + port.Flag,
-				Fix:     byHand("on %s, correct /etc/hosts, or give 0.0.0.0 or an IP address of the machine with %s. Then restart the peer", p.ID, port.Flag),
+				Fix:     byHand("on %s, correct /etc/hosts, or pass 0.0.0.0 or an IP address of the machine to %s. Then restart the peer", p.ID, port.Flag),
 			})
 		}
 	}

@@ -13,7 +13,7 @@ func lostTopics(s *Snapshot) (found []Finding) {
 			Affects: fmt.Sprintf("Clients cannot use %s on this broker.", joinNames(g.Lost)),
 			About:   append(about(kindBroker, g.Name), about(kindTopic, g.Lost...)...),
 			Fix: Command("namesrv topic restore", g.Name) + "\n" +
-				byHand("only after a deletion on purpose, end this message instead: %s", Command("namesrv topic restore --forget", g.Name)),
+				byHand("only if the topics were deleted on purpose, clear this finding instead: %s", Command("namesrv topic restore --forget", g.Name)),
 			Blocks: true, topics: g.Lost,
 		})
 	}

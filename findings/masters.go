@@ -11,7 +11,7 @@ func groupsWithoutMaster(s *Snapshot) (found []Finding) {
 		fix := byHand("start the master of %s, with brokerId=0", g.Name)
 		switch {
 		case g.Elected && s.IsAlone:
-			fix = byHand("end the cause for which this peer is alone: the election of a master needs a leader, and %s may have one elsewhere", g.Name)
+			fix = byHand("fix this peer's isolation first: electing a master requires a Raft leader, and other peers may already list a master for %s", g.Name)
 		case g.Elected:
 			fix = byHand("start a broker of %s that namesrv controller list shows as in sync", g.Name)
 		}

@@ -32,21 +32,21 @@ func lostMajority(s *Snapshot) []Finding {
 		return nil
 	}
 	voters, up := s.countVoters()
-	title := fmt.Sprintf("The majority is lost: %d of %d voters must answer, and %s", voters/2+1, voters, withNoun(up, "does", "do"))
+	title := fmt.Sprintf("Quorum lost: %d of %d voters are required, but %s", voters/2+1, voters, withNoun(up, "is reachable", "are reachable"))
 	steps := []string{byHand("start the missing voters (%s) with their data directories. If they are running, check the network.", joinNames(missing))}
 	if len(suspended) > 0 {
-		title = fmt.Sprintf("The majority is lost: %d of %d voters must work, but %s cannot write to disk, and %s answer", voters/2+1, voters,
-			joinNames(suspended), sentenceStart(missing, len(missing), "%s does not", "%s do not"))
-		steps = append(steps, byHand("A voter whose disk has failed (%s) counts again as soon as the disk works.", joinNames(suspended)))
+		title = fmt.Sprintf("Quorum lost: %d of %d voters are required, but %s cannot write to disk, and %s unreachable", voters/2+1, voters,
+			joinNames(suspended), sentenceStart(missing, len(missing), "%s is", "%s are"))
+		steps = append(steps, byHand("A voter whose disk has failed (%s) rejoins as soon as the disk works again.", joinNames(suspended)))
 	}
-	steps = append(steps, byHand("Do not restart the peers that run: they would forget what brokers have told them meanwhile."))
+	steps = append(steps, byHand("Do not restart the running peers: they would lose the registrations that they have accepted during the outage."))
 	if voters-len(missing) <= voters/2 { // otherwise, the peers that answer have the directories of a majority
 		steps = append(steps, byHand("Only if the missing voters cannot return: follow docs/recover.md."))
 	}
 	return []Finding{{
 		Follows: follows,
 		Title:   title,
-		Affects: s.remainingSentence() + "Without a quorum, nothing can be stored, no master is elected, and the members cannot be changed.",
+		Affects: s.remainingSentence() + "Without a quorum, writes, master elections and membership changes are unavailable.",
 		About:   about(kindPeer, missing...),
 		Fix:     strings.Join(steps, "\n"),
 		detail:  "majority",
@@ -65,7 +65,7 @@ func (s *Snapshot) remainingSentence() string {
 	if len(following) == 0 {
 		return ""
 	}
-	return sentenceStart(following, len(following), "Clients still get routes from %s, which follows the brokers that talk to it. ", "Clients still get routes from %s, which follow the brokers that talk to them. ")
+	return sentenceStart(following, len(following), "Clients still get routes from %s, which keeps accepting broker registrations in memory. ", "Clients still get routes from %s, which keep accepting broker registrations in memory. ")
 }
 
 // downMembers finds members of the cluster that did not answer when the snapshot was collected. Without a leader, the
@@ -75,18 +75,18 @@ func downMembers(s *Snapshot) (found []Finding) {
 		if p.Answered {
 			continue
 		}
-		f := Finding{Title: fmt.Sprintf("Peer %s does not answer", p.ID), Affects: survivorSentence(s.countVoters()), About: about(kindPeer, p.ID),
+		f := Finding{Title: fmt.Sprintf("Peer %s is unreachable", p.ID), Affects: survivorSentence(s.countVoters()), About: about(kindPeer, p.ID),
 			Follows: s.causeOfAbsence(&p)}
 		if s.hasNoLeader() && !s.hasLostMajority() {
 			f.Affects = "The other voters have not elected a leader without it."
 		}
 		if p.Replica {
-			f.Title, f.Affects = fmt.Sprintf("Replica %s does not answer", p.ID), "Its clients need another peer. The majority does not depend on it."
+			f.Title, f.Affects = fmt.Sprintf("Replica %s is unreachable", p.ID), "Its clients must use another peer. The quorum is not affected."
 		}
 		switch {
 		case p.WaitsAt != "":
-			f.Title = fmt.Sprintf("Peer %s runs with an empty data directory and waits to be added", p.ID)
-			f.Affects, f.Follows = "It answers no clients and does not vote.", ""
+			f.Title = fmt.Sprintf("Peer %s is running with an empty data directory and waiting to be added", p.ID)
+			f.Affects, f.Follows = "It does not serve clients or vote.", ""
 			condition := "only if that directory is lost"
 			if s.hasNoLeader() {
 				condition += ", and the cluster has a quorum again"
@@ -97,8 +97,8 @@ func downMembers(s *Snapshot) (found []Finding) {
 			f.Fix = byHand("start namesrv on %s again", p.ID)
 		default:
 			f.Fix = byHand("start namesrv on %s again", p.ID) + "\n" +
-				byHand("if its data is lost, or its log says that it must not serve it, see docs/upgrade.md#replace-a-peer") + "\n" +
-				byHand("only if it is gone for good, because this cannot be undone: %s", Command("namesrv cluster remove", p.ID))
+				byHand("if its data is lost, or its log says that the data must not be served, see docs/membership.md#replace-a-peer") + "\n" +
+				byHand("only if it is permanently lost, because this cannot be undone: %s", Command("namesrv cluster remove", p.ID))
 		}
 		found = append(found, f)
 	}
@@ -122,11 +122,11 @@ func survivorSentence(voters, up int) string {
 	majority := voters/2 + 1
 	switch spare := up - majority; {
 	case spare < 0:
-		return "Nothing can be stored: too many peers are down."
+		return "Writes are unavailable: too many peers are down."
 	case spare == 0:
-		return "If one more peer fails, nothing can be changed."
+		return "If one more peer fails, the cluster loses its quorum."
 	default:
-		return fmt.Sprintf("The cluster still works if %s.", withNoun(spare, "more peer fails", "more peers fail"))
+		return fmt.Sprintf("The cluster keeps its quorum if %s.", withNoun(spare, "more peer fails", "more peers fail"))
 	}
 }
 
@@ -139,15 +139,15 @@ func slowMembers(s *Snapshot) (found []Finding) {
 		if p.Lag <= maxLag || s.isReportedAlone(p) {
 			continue
 		}
-		affects := "Its answers take longer, and it cannot replace another peer that fails."
+		affects := "Its responses are slower, and it cannot stand in for another peer that fails."
 		if p.Replica {
-			affects = "The answers of this replica take longer, or are outdated."
+			affects = "Responses from this replica are slower or stale."
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Peer %s is %d log entries behind", p.ID, p.Lag),
 			Affects: affects,
 			About:   about(kindPeer, p.ID),
-			Fix:     byHand("check the disk, the processor and the network of %s", p.ID),
+			Fix:     byHand("check the disk, CPU and network of %s", p.ID),
 		})
 	}
 	return found

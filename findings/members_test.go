@@ -10,7 +10,7 @@ func TestDownMembers(t *testing.T) {
 	down[1].Answered = false
 	testRule(t, downMembers, []ruleTest{
 		{"all up", Snapshot{Peers: peers("n1", "n2")}, nil},
-		{"one down", Snapshot{Peers: down}, []string{"Peer n2 does not answer"}},
+		{"one down", Snapshot{Peers: down}, []string{"Peer n2 is unreachable"}},
 	})
 }
 
@@ -19,9 +19,9 @@ func TestSurvivors(t *testing.T) {
 		members, up int
 		want        string
 	}{
-		{3, 1, "Nothing can be stored: too many peers are down."},
-		{3, 2, "If one more peer fails, nothing can be changed."},
-		{5, 4, "The cluster still works if 1 more peer fails."},
+		{3, 1, "Writes are unavailable: too many peers are down."},
+		{3, 2, "If one more peer fails, the cluster loses its quorum."},
+		{5, 4, "The cluster keeps its quorum if 1 more peer fails."},
 	} {
 		if got := survivorSentence(tt.members, tt.up); got != tt.want {
 			t.Errorf("%d of %d are up: %q, want %q", tt.up, tt.members, got, tt.want)
@@ -47,8 +47,8 @@ func TestLostMajority(t *testing.T) {
 	learners[1], learners[2] = Peer{ID: "n2", Learner: true}, Peer{ID: "n3", Learner: true}
 	testRule(t, lostMajority, []ruleTest{
 		{"all up", Snapshot{Peers: peers("n1", "n2", "n3")}, nil},
-		{"one of three", Snapshot{Peers: lost}, []string{"The majority is lost: 2 of 3 voters must answer, and 1 does"}},
-		{"one of two", Snapshot{Peers: half}, []string{"The majority is lost: 2 of 2 voters must answer, and 1 does"}},
+		{"one of three", Snapshot{Peers: lost}, []string{"Quorum lost: 2 of 3 voters are required, but 1 is reachable"}},
+		{"one of two", Snapshot{Peers: half}, []string{"Quorum lost: 2 of 2 voters are required, but 1 is reachable"}},
 		{"too busy to answer", Snapshot{Peers: lost, HasLeader: true}, nil},
 		{"learners are down", Snapshot{Peers: learners}, nil},
 	})

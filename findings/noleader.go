@@ -37,12 +37,12 @@ func failedElections(s *Snapshot) []Finding {
 		steps = append(steps, byHand("start the missing voters (%s) with their data directories", joinNames(missing)),
 			byHand("if a voter runs an older version, restart it with the newest: older versions do not vote for a peer whose promotion they have missed"))
 	}
-	steps = append(steps, byHand("check the network between the voters in both directions, and whether their disks or processors are overloaded"),
+	steps = append(steps, byHand("check the network between the voters in both directions, and whether their disks or CPUs are overloaded"),
 		byHand("Only if nothing else helps: stop all peers, and follow docs/recover.md"))
 	voters, up := s.countVoters()
 	return []Finding{{
-		Title:   fmt.Sprintf("No leader is elected, although %d of %d voters run", up, voters),
-		Affects: s.remainingSentence() + "Nothing can be stored, no master is elected, and the members cannot be changed.",
+		Title:   fmt.Sprintf("No leader is elected, although %d of %d voters are running", up, voters),
+		Affects: s.remainingSentence() + "Writes, master elections and membership changes are unavailable.",
 		About:   about(kindPeer, s.votersWithoutLeader()...),
 		Fix:     strings.Join(steps, "\n"),
 		detail:  "election",

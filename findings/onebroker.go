@@ -43,7 +43,7 @@ func topicsOnOneBroker(s *Snapshot) (found []Finding) {
 			}
 			delete(spread, &t.Queues[0])
 			if alone[cluster] == nil {
-				alone[cluster] = &Finding{Affects: "If the only broker of a topic fails, nobody can send to the topic.", detail: cluster}
+				alone[cluster] = &Finding{Affects: "If the only broker of a topic fails, producers cannot send to the topic.", detail: cluster}
 			}
 			if f := alone[cluster]; len(f.About) == maxAbout {
 				f.commands++ // only count further topics, because all clusters together can have millions

@@ -31,11 +31,11 @@ func wrongOrders(s *Snapshot) (found []Finding) {
 			fix = Command("namesrv kv delete", OrderNamespace, o.Topic)
 		}
 		found = append(found, Finding{
-			Title:   fmt.Sprintf("The order configuration of topic %s names %s, which is not registered", o.Topic, joinNames(missing)),
+			Title:   fmt.Sprintf("The order configuration of topic %s lists %s, which is not registered", o.Topic, joinNames(missing)),
 			Affects: "Producers that send to this topic in order get errors for some messages.",
 			About:   append(about(kindTopic, o.Topic), about(kindBroker, missing...)...),
 			Fix: byHand("start %s", joinNames(missing)) + "\n" +
-				byHand("only if it never returns, remove it from the configuration, which reorders messages: %s", fix),
+				byHand("only if it will never return, remove it from the configuration, which reorders messages: %s", fix),
 		})
 	}
 	return found

@@ -10,11 +10,11 @@ func TestWrongOrders(t *testing.T) {
 	testRule(t, wrongOrders, []ruleTest{
 		{"all registered", order("a:4;b:4"), nil},
 		{"empty", order(""), nil},
-		{"one missing", order("a:4;x:4"), []string{"The order configuration of topic t names x, which is not registered"}},
+		{"one missing", order("a:4;x:4"), []string{"The order configuration of topic t lists x, which is not registered"}},
 	})
 	for value, want := range map[string]string{
-		"a:4;x:4": "# start x\n# only if it never returns, remove it from the configuration, which reorders messages: namesrv kv put ORDER_TOPIC_CONFIG t a:4",
-		"x:4":     "# start x\n# only if it never returns, remove it from the configuration, which reorders messages: namesrv kv delete ORDER_TOPIC_CONFIG t",
+		"a:4;x:4": "# start x\n# only if it will never return, remove it from the configuration, which reorders messages: namesrv kv put ORDER_TOPIC_CONFIG t a:4",
+		"x:4":     "# start x\n# only if it will never return, remove it from the configuration, which reorders messages: namesrv kv delete ORDER_TOPIC_CONFIG t",
 	} {
 		s := order(value)
 		if got := wrongOrders(&s)[0].Fix; got != want {

@@ -19,7 +19,7 @@ func readOnlyBrokers(s *Snapshot) (found []Finding) {
 			state, fix = "drained", byHand("when the maintenance of %s is over: %s", g.Name, Command("namesrv broker undrain", g.Name))
 		}
 		found = append(found, Finding{
-			Title:   fmt.Sprintf("Broker %s is %s: nobody can send to %s", g.Name, state, joinNames(topics)),
+			Title:   fmt.Sprintf("Broker %s is %s: producers cannot send to %s", g.Name, state, joinNames(topics)),
 			Since:   g.Stop.Time,
 			Affects: fmt.Sprintf("Producers get errors: no other broker accepts messages for %s.%s", withNoun(len(topics), "topic", "topics"), g.Stop.causeSentence()),
 			About:   append(about(kindBroker, g.Name), about(kindTopic, topics...)...),

@@ -18,12 +18,12 @@ func TestReadOnlyBrokers(t *testing.T) {
 	testRule(t, readOnlyBrokers, []ruleTest{
 		{"another broker accepts messages", with(readOnly("t", Queue{Group: "b", Writable: true})), nil},
 		{"the broker itself forbids messages", with(Topic{Name: "t", Queues: []Queue{{Group: "a"}}}), nil},
-		{"no other broker", with(readOnly("t"), readOnly("u")), []string{"Broker a is read only: nobody can send to t and u"}},
+		{"no other broker", with(readOnly("t"), readOnly("u")), []string{"Broker a is read only: producers cannot send to t and u"}},
 		{"the other broker has no master", with(readOnly("t", Queue{Group: "headless", Writable: true})),
-			[]string{"Broker a is read only: nobody can send to t"}},
+			[]string{"Broker a is read only: producers cannot send to t"}},
 		{"both are read only", with(readOnly("t", Queue{Group: "b", Stopped: true})),
-			[]string{"Broker a is read only: nobody can send to t", "Broker b is read only: nobody can send to t"}},
-		{"drained", drained, []string{"Broker a is drained: nobody can send to t"}},
+			[]string{"Broker a is read only: producers cannot send to t", "Broker b is read only: producers cannot send to t"}},
+		{"drained", drained, []string{"Broker a is drained: producers cannot send to t"}},
 	})
 	s := with(readOnly("t"))
 	s.Groups[0].Stop = Change{Time: now, Why: "a program (from h:9)"}

@@ -28,7 +28,7 @@ func sameIDs(s *Snapshot) (found []Finding) {
 			Affects: "They replace each other in the routes, so producers and consumers may use different ones. Other findings about this broker can be wrong.",
 			About:   about(kindBroker, d.Broker),
 			detail:  fmt.Sprint(d),
-			Fix:     byHand("stop the wrong one, and give it another brokerName or brokerId; this message ends a few minutes later"),
+			Fix:     byHand("stop the misconfigured broker, and give it another brokerName or brokerId; this finding clears a few minutes later"),
 		})
 	}
 	return found

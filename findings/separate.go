@@ -17,9 +17,9 @@ func separateServers(s *Snapshot) []Finding {
 	self := s.Peers[0].ID
 	f := Finding{
 		Title:   fmt.Sprintf("Brokers use the name servers %s, but these do not share data", joinNames(s.NameServers)),
-		Affects: "KV entries, the order of topics and removed write permissions exist on one server only, so clients get different answers.",
+		Affects: "KV entries, ordered-topic configuration and revoked write permissions exist on one server only, so clients get inconsistent responses.",
 		About:   about(kindPeer, self),
-		Fix: byHand("to make them one cluster with the data of %s, follow docs/upgrade.md#from-one-server-to-three. Other name servers: remove them from namesrvAddr of the brokers", self) +
+		Fix: byHand("to make them one cluster with the data of %s, follow docs/membership.md#from-one-server-to-three. Other name servers: remove them from namesrvAddr of the brokers", self) +
 			"\n" + byHand("only if no server has data to keep: start each with a new --data-dir and these variables. HOST is its own name, and FILE a copy of the same secret from: namesrv cluster secret FILE") +
 			"\n" + byHand("%s", joinSettings(s.NameServers)),
 	}

@@ -31,11 +31,11 @@ func differentSettings(s *Snapshot) (found []Finding) {
 		for _, p := range others {
 			fix := changeSetting(p, name, usual)
 			if replicaSettings[name] == p.Settings[name] && replicaSettings[name] != "" {
-				fix += "\n" + byHand("or, if it is meant to be a distant replica, run: %s", Command("namesrv cluster demote", p.ID))
+				fix += "\n" + byHand("or, if it is meant to be a cross-region replica, run: %s", Command("namesrv cluster demote", p.ID))
 			}
 			found = append(found, Finding{
 				Title:   fmt.Sprintf("Peer %s has %s=%s, and others have %s", p.ID, name, p.Settings[name], cmp.Or(usual, "no value")),
-				Affects: "Clients get different answers, depending on the peer that they ask.",
+				Affects: "Clients get different responses depending on which peer they query.",
 				About:   append(about(kindPeer, p.ID), about(kindSetting, name)...),
 				Fix:     fix,
 				detail:  p.ID + " " + name,
@@ -47,7 +47,7 @@ func differentSettings(s *Snapshot) (found []Finding) {
 
 func changeSetting(p *Peer, name, value string) string {
 	if key, _ := settings.Lookup(name); !key.Live || p.Admin == "" {
-		return byHand("start %s again with the setting %s=%s, like the others", p.ID, name, value)
+		return byHand("restart %s with the setting %s=%s, like the others", p.ID, name, value)
 	}
 	command := fmt.Sprintf("namesrv config set %s --admin %s", Word(name+"="+value), Word(p.Admin))
 	if ip, ok := ipOf(p.Admin); ok && ip.IsLoopback() { // a loopback address works only on the peer's own machine

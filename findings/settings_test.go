@@ -21,7 +21,7 @@ func TestDifferentSettings(t *testing.T) {
 	})
 	for name, want := range map[string]string{
 		settings.NeedWaitForService: "namesrv config set needWaitForService=true --admin n2:9874",
-		settings.ReadConsistency:    "# start n2 again",
+		settings.ReadConsistency:    "# restart n2 with the setting",
 	} {
 		s := values(name, "true", "false", "true")
 		if got := differentSettings(&s)[0].Fix; !strings.HasPrefix(got, want) {

@@ -16,10 +16,10 @@ func fullTables(s *Snapshot) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Title:   fmt.Sprintf("The tables are nearly full: they take %d %% of %s", s.TableBytes*100/s.MaxTableBytes, settings.MaxTableBytes),
+		Title:   fmt.Sprintf("The tables are nearly full: they use %d %% of %s", s.TableBytes*100/s.MaxTableBytes, settings.MaxTableBytes),
 		Affects: "From 90 %, new KV entries are refused. At 100 %, new topics and brokers get no routes.",
 		About:   about(kindSetting, settings.MaxTableBytes),
-		Fix: byHand("delete topics and KV entries that nobody needs. Or, if every peer has the memory (see docs/reference/limits.md), raise the limit:") + "\n" +
+		Fix: byHand("delete unused topics and KV entries. Or, if every peer has the memory (see docs/reference/limits.md), raise the limit:") + "\n" +
 			fmt.Sprintf("namesrv config set %s=%dMiB", settings.MaxTableBytes, max(s.TableBytes, s.MaxTableBytes)*3/2>>20+1),
 	}}
 }

@@ -23,7 +23,7 @@ func brokersAtSomePeers(s *Snapshot) (found []Finding) {
 				i = len(found)
 				at[key] = i
 				found = append(found, Finding{
-					Affects: "If the other peers fail, routes and messages to these brokers fail, too.",
+					Affects: "If the other peers fail, these brokers drop out of the routes and receive no messages.",
 					About:   about(kindPeer, missing...),
 					detail:  key,
 				})

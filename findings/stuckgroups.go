@@ -27,7 +27,7 @@ func stuckGroups(s *Snapshot) (found []Finding) {
 				"A broker whose store was deleted gets a new ID.", joinNames(g.Waiting), joinNames(ids)),
 			About: about(kindBroker, g.Name),
 			Fix: byHand("if the store of broker ID %s still exists, start a broker with it", joinNames(ids)) + "\n" +
-				byHand("only if that store is gone for good, elect a running broker, and lose all messages that it lacks: %s", clean),
+				byHand("only if that store is permanently lost, elect a running broker, which loses all messages that are missing from it: %s", clean),
 			Blocks: true,
 		})
 	}

@@ -14,8 +14,8 @@ func differentTables(s *Snapshot) (found []Finding) {
 		all = append(all, p.ID)
 		if p.Outvoted {
 			found = append(found, Finding{
-				Title:   fmt.Sprintf("Peer %s has other tables than the majority of the voters", p.ID),
-				Affects: "Its clients may have got wrong answers. It stops by itself, unless it runs a release before 1.1.0.",
+				Title:   fmt.Sprintf("Peer %s has diverged: its tables differ from those of the majority of voters", p.ID),
+				Affects: "Its clients may have received incorrect responses. It shuts down automatically unless it runs a release before 1.1.0.",
 				About:   about(kindPeer, p.ID),
 				Fix:     replaceSteps(s, p),
 			})
@@ -24,9 +24,9 @@ func differentTables(s *Snapshot) (found []Finding) {
 	if s.Disputed {
 		found = append(found, Finding{
 			Title:   "The peers have different tables, and no majority has decided which are right",
-			Affects: "Answers depend on the peer that a client asks.",
+			Affects: "Responses depend on which peer a client queries.",
 			About:   about(kindPeer, all...),
-			Fix: byHand("start the voters that are down, so that the next comparison can decide.") + "\n" +
+			Fix: byHand("start the voters that are down, so that the next checksum verification can decide.") + "\n" +
 				byHand("If all are running, see docs/reference/damage.md#peers-have-different-tables"),
 			detail: "no majority",
 		})

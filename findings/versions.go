@@ -10,7 +10,7 @@ func differentVersions(s *Snapshot) (found []Finding) {
 			Title:   fmt.Sprintf("Peer %s runs version %s, and others run %s", p.ID, p.Version, usual),
 			Affects: "New features are available only when all peers run the newer version.",
 			About:   about(kindPeer, p.ID),
-			Fix:     byHand("install the newer version on all peers, one after the other"),
+			Fix:     byHand("finish the rolling upgrade: install the newer version on the remaining peers, one at a time"),
 		})
 	}
 	return found

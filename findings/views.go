@@ -55,7 +55,7 @@ func viewsWithoutListeners(s *Snapshot) (found []Finding) {
 			f.Title = fmt.Sprintf("The listener %s is missing at %s", v.Name, joinNames(lack))
 			f.Affects = "Clients of the view get its addresses only from the other peers."
 		case len(have) == 0 && !v.HasNetworks && len(s.answeredPeers()) == len(s.Peers):
-			f.Title = fmt.Sprintf("No client gets the view %s, because no peer has a listener with this name", v.Name)
+			f.Title = fmt.Sprintf("No client uses the view %s, because no peer has a listener with this name", v.Name)
 			f.Affects = "Its addresses have no effect."
 			f.Fix += "\n" + byHand("or, if the name is mistyped, %s", s.viewRemedy(v))
 		default:
@@ -130,7 +130,7 @@ func sameAddressesInViews(s *Snapshot) (found []Finding) {
 				Affects: "Clients of the view reach only one of them, and send it the messages for the others, too.",
 				About:   about(kindBroker, slices.Compact(names)...),
 				detail:  view + " " + addr,
-				Fix:     byHand("forward a port of its own to each broker, and run: %s HOST:PORT", Command("namesrv view set", view, users[addr][1].registered)),
+				Fix:     byHand("forward a separate port to each broker, and run: %s HOST:PORT", Command("namesrv view set", view, users[addr][1].registered)),
 			})
 		}
 	}
@@ -145,7 +145,7 @@ func brokersUsingViews(s *Snapshot) (found []Finding) {
 	}
 	slices.SortStableFunc(all, func(a, b BrokerInView) int { return strings.Compare(a.Broker, b.Broker) })
 	for _, view := range s.servedViews() {
-		f := Finding{detail: "view " + view, Affects: "Brokers ask for routes like clients, and may not reach each other at these addresses. Messages that one broker passes to another can fail."}
+		f := Finding{detail: "view " + view, Affects: "Brokers query routes like clients, and may not reach each other at these addresses. Messages that one broker passes to another can fail."}
 		for _, b := range all {
 			if b.View == view && s.isRegistered(b.Broker, b.Address) && !slices.Contains(f.About, Object{kindBroker, b.Broker}) {
 				f.add(Object{kindBroker, b.Broker}, b.fix)
@@ -161,7 +161,7 @@ func brokersUsingViews(s *Snapshot) (found []Finding) {
 
 func (b BrokerInView) fix() string {
 	if b.ByNetwork {
-		return byHand("leave out the network of %s: %s NETWORKS", b.Broker, Command("namesrv view set", b.View, "from"))
+		return byHand("exclude the network of %s: %s NETWORKS", b.Broker, Command("namesrv view set", b.View, "from"))
 	}
 	return byHand("give %s the port of the default listener in namesrvAddr, and restart it", b.Broker)
 }

@@ -30,7 +30,7 @@ func TestViewsWithoutListeners(t *testing.T) {
 		{"only the replica", listening(2), nil},
 		{"by network", viewed(), nil},
 		{"one voter", listening(0), []string{"The listener outside is missing at n2"}},
-		{"nobody", listening(), []string{"No client gets the view outside, because no peer has a listener with this name"}},
+		{"nobody", listening(), []string{"No client uses the view outside, because no peer has a listener with this name"}},
 	})
 }
 

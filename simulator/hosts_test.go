@@ -63,7 +63,7 @@ func TestLeaderLosesLargePackets(t *testing.T) {
 		}
 		s.within(10, "cluster health fails", func() bool {
 			text, _ := s.peers[1].http("GET", "/v1/health", "")
-			return bytes.Contains(text, []byte("n0 is alone"))
+			return bytes.Contains(text, []byte("n0 is isolated"))
 		})
 	})
 }

@@ -76,7 +76,7 @@ func (v *visit) brokerCondition(g *fsm.BrokerGroup) condition {
 	case problem.Color != "":
 		return condition{problem.Color, "has problems"}
 	}
-	return condition{"good", "works"}
+	return condition{"good", "healthy"}
 }
 
 var brokerTable = tableSpec[brokerRow]{sort: "state",
@@ -88,7 +88,7 @@ var brokerTable = tableSpec[brokerRow]{sort: "state",
 		textColumn("Name", func(r brokerRow) string { return r.Name }),
 		stateColumn(func(r brokerRow) condition { return r.Condition }), {title: "Addresses"},
 		numberColumn("Topics", func(r brokerRow) int { return r.Topics }),
-		numberColumn("Heard", func(r brokerRow) int64 { return -r.lastHeard.UnixMilli() }),
+		numberColumn("Last seen", func(r brokerRow) int64 { return -r.lastHeard.UnixMilli() }),
 	}}
 
 // brokerRows returns all broker groups: first those that have died, then the registered ones.
@@ -149,7 +149,7 @@ func (d *brokerData) addressTable() tableSpec[addressRow] {
 	return tableSpec[addressRow]{prefix: "address-", columns: append(columns,
 		textColumn("Role", func(r addressRow) string { return d.Role(r.ID, r.Addr) }),
 		textColumn("Version", func(r addressRow) string { return r.Contact.Version }), column[addressRow]{title: "Connected to"},
-		numberColumn("Heard", func(r addressRow) int64 { return -r.Contact.Heard.UnixMilli() }))}
+		numberColumn("Last seen", func(r addressRow) int64 { return -r.Contact.Heard.UnixMilli() }))}
 }
 
 // withMissing adds the brokers of the group that are not registered. Viewers need to see them, because a broker that is

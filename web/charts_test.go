@@ -16,7 +16,7 @@ func TestCharts(t *testing.T) {
 	for path, want := range map[string][]string{
 		"/peers/ns1": {"1 min ago", "<b>1\u202f500</b>", "from 0 to 2\u202f000", `d="M0.0 45.0V45.0H150.0V15.0H300.0"`, "is-bad", "<b>2</b>", "<b>7</b>", "<b>3</b>"},
 		"/peers/ns2": {"60 min ago", `d="M75.0 60.0V60.0H300.0"`},
-		"/peers/ns3": {"No figures yet"},
+		"/peers/ns3": {"No data yet"},
 		"/peers":     {"1 min ago", "60 min ago"},
 		"/":          {"1\u202f500 route queries per second"},
 	} {

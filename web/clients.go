@@ -34,7 +34,7 @@ func (d *clientsData) spec(size int) tableSpec[clientRow] {
 		columns: []column[clientRow]{
 			textColumn("Client", func(r clientRow) string { return r.Address }),
 			stateColumn(func(r clientRow) condition { return r.Condition }),
-			textColumn("Speaks", func(r clientRow) string { return r.Language + " " + r.Version }),
+			textColumn("SDK", func(r clientRow) string { return r.Language + " " + r.Version }),
 		}}
 	if size == rowsPerPage {
 		s.matches = func(r clientRow, text string) bool {
@@ -47,8 +47,8 @@ func (d *clientsData) spec(size int) tableSpec[clientRow] {
 	if d.Listeners {
 		s.columns = append(s.columns, textColumn("Listener", func(r clientRow) string { return r.Listener }))
 	}
-	s.columns = append(s.columns, textColumn("At", func(r clientRow) string { return r.Peer }),
-		numberColumn("Asked", func(r clientRow) int64 { return r.LastRequestMS }))
+	s.columns = append(s.columns, textColumn("Peer", func(r clientRow) string { return r.Peer }),
+		numberColumn("Last query", func(r clientRow) int64 { return r.LastRequestMS }))
 	return s
 }
 
@@ -75,9 +75,9 @@ func (v *visit) clientsOf(topic string, rows int) (*clientsData, error) {
 		case topic != "":
 			all[i].Condition = condition{"good", "connected"}
 		case slices.ContainsFunc(c.Topics, v.isUnknownTopic):
-			all[i].Condition = condition{"warn", "misses a topic"}
+			all[i].Condition = condition{"warn", "route missing"}
 		default:
-			all[i].Condition = condition{"good", "gets its routes"}
+			all[i].Condition = condition{"good", "routes found"}
 		}
 		d.Listeners = d.Listeners || c.Listener != "" && c.Listener != access.DefaultListener
 	}

@@ -107,7 +107,7 @@ func TestUnknownTopic(t *testing.T) {
 	f.register("shop", "broker-a", "10.0.0.1:1", 0, append(makeNames("account", 500), "payments", "Payment", "stock")...)
 	f.asking.Clients = []api.RouteClient{{Address: "10.0.5.5:4711", Peer: "ns1", Connected: true, Topics: append(makeNames("account", 5), "paymnt")}}
 	server := f.serve(t, "")
-	_, text := load(t, server, "/clients?state=misses+a+topic")
+	_, text := load(t, server, "/clients?state=route+missing")
 	mustContain(t, text, `paymnt</a> <span class="missing">(no route)`)
 	_, text = load(t, server, "/topics/paymnt")
 	mustContain(t, text, "10.0.5.5:4711", `"/topics/Payment">Payment</a> <a class="name" href="/topics/payments">payments</a> </p>`)

@@ -103,11 +103,11 @@ func (p *Pages) page(s section) http.Handler {
 func (p *Pages) build(ctx context.Context, s section, r *http.Request, state *fsm.State) rendered {
 	v, err := p.newVisit(ctx, r, state)
 	if err != nil {
-		return render(statusOf(err), message("This cannot be shown now", err.Error()))
+		return render(statusOf(err), message("This page is currently unavailable", err.Error()))
 	}
 	c, err := s.build(v)
 	if c == nil {
-		c = message("This cannot be shown now", err.Error())
+		c = message("This page is currently unavailable", err.Error())
 	}
 	if c.redirect != "" {
 		return rendered{status: http.StatusSeeOther, location: c.redirect}

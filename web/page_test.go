@@ -37,13 +37,13 @@ func TestEveryPageEscapesNames(t *testing.T) {
 		"/topics":                "orders",
 		"/topics/t" + escaped:    "can use",
 		"/changes":               "was deleted",
-		"/clients":               "Speaks",
+		"/clients":               ">SDK<",
 		"/peers":                 "ns2",
 		"/peers/ns1":             "/var/lib/namesrv",
 		"/kv":                    "1 namespace",
 		"/kv/" + escaped:         "1 key",
 		"/search?q=alert":        "broker",
-		"/search?q=nothing-here": "Nothing has this text",
+		"/search?q=nothing-here": "No name matches this search",
 	} {
 		status, text := load(t, server, path)
 		if status != http.StatusOK || strings.Contains(text, "<script>") {
@@ -139,7 +139,7 @@ func TestEveryPageSaysThatThePeerIsAlone(t *testing.T) {
 	server := f.serve(t, "")
 	for path, says := range map[string]string{"/": "Producers cannot send to 2 topics", "/topics/orders": "its stored route", "/brokers": "gone", "/kv": "no leader"} {
 		_, text := load(t, server, path)
-		mustContain(t, text, says, "This peer is alone, because it reaches no leader", `href="/brokers/broker-a"`, "&lt;b&gt;</a> and 3 more.")
+		mustContain(t, text, says, "This peer is isolated because it reaches no leader", `href="/brokers/broker-a"`, "&lt;b&gt;</a> and 3 more.")
 	}
 }
 

@@ -37,11 +37,11 @@ func (v *visit) peerCondition(p Peer) condition {
 	role := p.Member.Role()
 	switch {
 	case !p.Report.Answered && p.Member.Replica:
-		return condition{"bad", "replica, does not answer"}
+		return condition{"bad", "replica, unreachable"}
 	case !p.Report.Answered:
-		return condition{"bad", "does not answer"}
+		return condition{"bad", "unreachable"}
 	case p.Report.IsSuspended():
-		return condition{"bad", "alone, " + p.Report.Alone.Cause.Clause()}
+		return condition{"bad", "isolated, " + p.Report.Alone.Cause.Clause()}
 	case p.Report.Alone != nil:
 		return condition{"bad", "isolated"}
 	}
@@ -62,7 +62,7 @@ func readinessOf(p findings.ExpectedPeer) condition {
 // state returns the condition of a peer without the number of its problems.
 func (r peerRow) state() condition {
 	if !r.Report.Answered {
-		return condition{"bad", "does not answer"}
+		return condition{"bad", "unreachable"}
 	}
 	role, _, _ := strings.Cut(r.Condition.Word, ",")
 	return condition{r.Condition.Color, role}
@@ -70,9 +70,9 @@ func (r peerRow) state() condition {
 
 var peerTable = tableSpec[peerRow]{sort: "name", state: peerRow.state, columns: []column[peerRow]{
 	textColumn("Name", peerRow.ID), stateColumn(peerRow.state),
-	textColumn("For clients", func(r peerRow) string { return r.Member.Client }),
+	textColumn("Client address", func(r peerRow) string { return r.Member.Client }),
 	textColumn("Version", func(r peerRow) string { return r.Member.Version }),
-	numberColumn("Behind", func(r peerRow) uint64 { return r.Member.Lag }),
+	numberColumn("Lag", func(r peerRow) uint64 { return r.Member.Lag }),
 	numberColumn("Broker addresses", func(r peerRow) int { return r.Brokers }),
 	numberColumn("Free disk", func(r peerRow) float64 { return float64(r.Report.DiskFree) / float64(max(r.Report.DiskSize, 1)) }),
 }}

@@ -36,10 +36,10 @@ type settingRow struct {
 }
 
 var accessConditions = map[access.State]condition{
-	access.StateOpen:        {"warn", "open to everybody"},
+	access.StateOpen:        {"warn", "open to everyone"},
 	access.StateLocal:       {"good", "no policy, and only this machine can connect"},
 	access.StateChangesFrom: {"good", "no policy, and changes are limited to some networks"},
-	access.StateReport:      {"warn", "the policy only reports"},
+	access.StateReport:      {"warn", "the policy is in report mode"},
 	access.StateEnforce:     {"good", "the policy is enforced"},
 	access.StateIgnored:     {"bad", "this peer ignores the policy"},
 }

@@ -37,22 +37,22 @@ func TestSortAndFilter(t *testing.T) {
 		first, last string
 		text        string
 	}{
-		"/":                                           {3, "c", "a", `3 brokers</a> (1 gone) · <a href="/topics">291 topics</a> (60 without a route)`},
-		"/topics":                                     {50, "lost000", "lost049", `Topics <span class="quiet">291<`},
-		"/topics?sort=-name":                          {50, "zebra", "t181", `aria-sort="descending"`},
-		"/topics?sort=-name&page=2":                   {50, "t180", "t131", `href="?page=3&amp;sort=-name"`},
-		"/topics?sort=-queues":                        {50, "t229", "t048", "1–50 of 291"},
-		"/topics?sort=name&system=1&page=99":          {43, "t190", "TBW102", "251–293 of 293"},
-		"/topics?state=no+route&page=2":               {10, "lost050", "lost059", `no route <span class="quiet">60<`},
-		"/topics?state=read+only":                     {1, "zebra", "zebra", `<input type="hidden" name="state" value="read only">`},
-		"/topics?q=T22&sort=nonsense&page=-1":         {10, "t220", "t229", `Topics <span class="quiet">10<`},
-		"/brokers?sort=-topics":                       {3, "a", "b", `data-label="Topics">230<`},
-		"/brokers?state=gone":                         {1, "c", "c", `all <span class="quiet">3<`},
-		"/brokers/a?page=5":                           {31, "10.0.0.1:1", "t229", `Topics <span class="quiet">230<`},
-		"/brokers/c?page=2":                           {10, "lost050", "lost059", `Topics that it had <span class="quiet">60<`},
-		"/peers?state=follower&sort=-name":            {2, "ns3", "ns2", `Peers <span class="quiet">2<`},
-		"/clients?sort=-asked":                        {2, "y", "x", `disconnected <span class="quiet">1<`},
-		"/clients?state=gets+its+routes&sort=-client": {1, "x", "x", `Clients <span class="quiet">1<`},
+		"/":                                        {3, "c", "a", `3 brokers</a> (1 gone) · <a href="/topics">291 topics</a> (60 without a route)`},
+		"/topics":                                  {50, "lost000", "lost049", `Topics <span class="quiet">291<`},
+		"/topics?sort=-name":                       {50, "zebra", "t181", `aria-sort="descending"`},
+		"/topics?sort=-name&page=2":                {50, "t180", "t131", `href="?page=3&amp;sort=-name"`},
+		"/topics?sort=-queues":                     {50, "t229", "t048", "1–50 of 291"},
+		"/topics?sort=name&system=1&page=99":       {43, "t190", "TBW102", "251–293 of 293"},
+		"/topics?state=no+route&page=2":            {10, "lost050", "lost059", `no route <span class="quiet">60<`},
+		"/topics?state=read+only":                  {1, "zebra", "zebra", `<input type="hidden" name="state" value="read only">`},
+		"/topics?q=T22&sort=nonsense&page=-1":      {10, "t220", "t229", `Topics <span class="quiet">10<`},
+		"/brokers?sort=-topics":                    {3, "a", "b", `data-label="Topics">230<`},
+		"/brokers?state=gone":                      {1, "c", "c", `all <span class="quiet">3<`},
+		"/brokers/a?page=5":                        {31, "10.0.0.1:1", "t229", `Topics <span class="quiet">230<`},
+		"/brokers/c?page=2":                        {10, "lost050", "lost059", `Former topics <span class="quiet">60<`},
+		"/peers?state=follower&sort=-name":         {2, "ns3", "ns2", `Peers <span class="quiet">2<`},
+		"/clients?sort=-last-query":                {2, "y", "x", `disconnected <span class="quiet">1<`},
+		"/clients?state=routes+found&sort=-client": {1, "x", "x", `Clients <span class="quiet">1<`},
 	} {
 		_, text := load(t, server, path)
 		if rows := rowsOf(text); len(rows) != want.rows || rows[0] != want.first || rows[len(rows)-1] != want.last {

@@ -84,7 +84,7 @@ func (v *visit) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic])
 }
 
 func (v *visit) topicRow(t *fsm.Topic) topicRow {
-	row := topicRow{Topic: t, IsSystem: v.isSystemTopic(t.Name), Condition: condition{"bad", "cannot be used"}}
+	row := topicRow{Topic: t, IsSystem: v.isSystemTopic(t.Name), Condition: condition{"bad", "unavailable"}}
 	for _, q := range t.Queues {
 		row.Write += q.Settings.Write
 		if row.Condition.Color == "good" {

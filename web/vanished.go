@@ -21,11 +21,11 @@ type vanishedData struct {
 func (v *visit) vanishedTopic(topic string) (*content, error) {
 	changes := v.changesOf(api.EventFilter{Topic: topic, Limit: explainedEvents})
 	d := vanishedData{Section: "topics", Explanation: v.explainTopic(topic, changes), Changes: v.recent(changes),
-		Text: "No broker has this topic. Producers and consumers get the answer \"No route info of this topic\".", Similar: v.similarTopics(topic)}
+		Text: "No broker has this topic. Producers and consumers get the error \"No route info of this topic\".", Similar: v.similarTopics(topic)}
 	if v.Status.Alone != nil {
 		d.Text = "This peer knows no live broker with this topic. Producers and consumers get its stored route, or an error."
 		if len(changes) == 0 {
-			d.Explanation.Answer = "Other peers may know this topic. Ask them, or wait until this peer has a leader."
+			d.Explanation.Answer = "Other peers may know this topic. Query them, or wait until this peer has a leader."
 		}
 	}
 	d.Clients, _ = v.clientsOf(topic, maxAskers) // ignore the error, because the page is useful without the list of clients, too

@@ -15,7 +15,7 @@ func Alone(status api.Status) string {
 	if a == nil {
 		return ""
 	}
-	text := fmt.Sprintf("Peer %s has been alone since %s, because %s.\n%s", status.ID, a.Since.Local().Format(time.DateTime), a.Cause.Clause(), a.Effect())
+	text := fmt.Sprintf("Peer %s has been isolated since %s, because %s.\n%s", status.ID, a.Since.Local().Format(time.DateTime), a.Cause.Clause(), a.Effect())
 	if differences := a.Differences(); differences != "" {
 		text += "\n" + visible.Text(differences)
 	}

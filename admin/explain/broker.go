@@ -29,13 +29,13 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 	case master.WriteTopics == 0 && master.Topics > 0:
 		return f.explanation("", f.readOnly(name, "", history.Permission))
 	case master.HeartbeatMS < 0:
-		return f.explanation(fmt.Sprintf("%s is in the routes, but its master %s is connected to no peer that answers. Check whether it runs.", quoted, findings.Word(master.Address)))
+		return f.explanation(fmt.Sprintf("%s is in the routes, but its master %s is not connected to any reachable peer. Check that it is running.", quoted, findings.Word(master.Address)))
 	case f.isBlocked(name) || f.has("access-refused") || f.has("no-readers"):
 		return f.explanation(fmt.Sprintf("%s is in the routes, and its master is %s.", quoted, findings.Word(master.Address)))
 	case master.WriteTopics < master.Topics:
 		usable = fmt.Sprintf("%d of its %d topics", master.WriteTopics, master.Topics)
 	}
-	return f.explanation(fmt.Sprintf("%s works: its master is %s, and producers can send to %s.", quoted, findings.Word(master.Address), usable))
+	return f.explanation(fmt.Sprintf("%s is healthy: its master is %s, and producers can send to %s.", quoted, findings.Word(master.Address), usable))
 }
 
 // Probes returns a line for each broker that some peers cannot probe, or "" if there is none.
@@ -50,7 +50,7 @@ func Probes(group []api.Broker) string {
 			peers = append(peers, u.Peer)
 		}
 		fmt.Fprintf(&text, "\n%s cannot be probed from %s (%s). A firewall, NAT or TLS is the usual cause. "+
-			"If this broker falls silent, it stays in the routes for its whole timeout of %d s.",
+			"If this broker stops sending heartbeats, it stays in the routes for its full timeout of %d s.",
 			findings.Word(b.Address), strings.Join(peers, ", "), b.Unreachable[0].Reason, b.TimeoutMS/1000)
 	}
 	return text.String()

@@ -79,7 +79,7 @@ func (f Facts) last(isWanted func(api.Event) bool) *api.Event {
 
 // gone describes a broker group that is not registered.
 func (f Facts) gone(broker string) Note {
-	return Note{Title: findings.Word(broker) + " is gone", Broker: broker, Advice: "Start it again. If it runs, check whether it reaches the name servers.",
+	return Note{Title: findings.Word(broker) + " is gone", Broker: broker, Advice: "Start it again. If it is running, check that it can reach the name servers.",
 		Change: f.last(func(e api.Event) bool { return e.Broker == broker && e.Kind == history.Broker })}
 }
 
@@ -106,7 +106,7 @@ func (e Explanation) String() string {
 		parts = append(parts, Finding(f))
 	}
 	if e.More > 0 {
-		parts = append(parts, fmt.Sprintf("%d more are left out.", e.More))
+		parts = append(parts, fmt.Sprintf("%d more are not shown.", e.More))
 	}
 	return strings.Join(parts, "\n\n")
 }

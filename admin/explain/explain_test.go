@@ -59,14 +59,14 @@ func TestReturnedBrokerIsNotStarted(t *testing.T) {
 }
 
 func TestAlone(t *testing.T) {
-	const first = "Peer n1 has been alone since 2026-01-31 15:04:05, because it reaches no leader.\n"
+	const first = "Peer n1 has been isolated since 2026-01-31 15:04:05, because it reaches no leader.\n"
 	for _, tt := range []struct {
 		name, differing string
 		refuses         bool
 		end             string
 	}{
-		{"no difference", "", false, "other peers can give other routes."},
-		{"refuse", "", true, "answers no routes, because of --on-no-leader refuse."},
+		{"no difference", "", false, "Its routes may differ from those of other peers."},
+		{"refuse", "", true, "serves no routes because of --on-no-leader refuse."},
 		{"two brokers", "a b", false, "\nBrokers that differ from its stored tables: a, b."},
 		{"a site", "a b c d e f g h i j k l", false, ": a, b, c, d, e, f, g, h, i, j and 2 more."},
 	} {
@@ -99,7 +99,7 @@ func TestExplainTopic(t *testing.T) {
 		{"write permission removed", strings.ReplaceAll(route, `"perm":6`, `"perm":4`), []api.Event{readOnly, left}, []string{
 			"Producers cannot send to T.\n", "Change: T changed on a\n", "namesrv broker add-write a"}},
 		{"no queues", strings.Replace(route, `"writeQueueNums":8`, `"writeQueueNums":0`, 1), []api.Event{readOnly}, []string{
-			"Producers cannot send to T.\n", "a has no queues for messages to this topic since 2026", "mqadmin updateTopic -b h:1 -t T -r 8 -w 8"}},
+			"Producers cannot send to T.\n", "a has no write queues for this topic since 2026", "mqadmin updateTopic -b h:1 -t T -r 8 -w 8"}},
 		{"ordered on a dead broker", `{"orderTopicConf":"nobody:1",` + route[1:], []api.Event{ordered, left}, []string{"cannot send to T, because its order configuration"}},
 		{"ordered on a live broker", `{"orderTopicConf":"b:1;a:1",` + route[1:], nil, []string{"Producers and consumers can use T on a."}},
 		{"broker gone", "", []api.Event{left, other}, []string{"T has no route since 2026-01-31 15:04:05.\n", "Reason: silent for 120 s\n", "It was on b. Start b: "}},
@@ -134,8 +134,8 @@ func TestExplainBroker(t *testing.T) {
 		events  []api.Event
 		want    []string
 	}{
-		{"works", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 3}}, events, []string{"b works: its master is h:1", "can send to all its topics"}},
-		{"not connected", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 3, HeartbeatMS: -1}}, events, []string{"its master h:1 is connected to no peer"}},
+		{"works", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 3}}, events, []string{"b is healthy: its master is h:1", "can send to all its topics"}},
+		{"not connected", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 3, HeartbeatMS: -1}}, events, []string{"its master h:1 is not connected to any reachable peer"}},
 		{"partly read only", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, WriteTopics: 2}}, events, []string{"can send to 2 of its 3 topics"}},
 		{"read only", []api.Broker{{Name: "b", Address: "h:1", Topics: 3}}, events, []string{"b accepts no messages since", "Reason: a program removed", "namesrv broker add-write b"}},
 		{"drained", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, Drained: true}}, []api.Event{readOnly, drained}, []string{"Change: b was drained\n", "namesrv broker undrain b"}},

@@ -43,7 +43,7 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 	case len(usable) == 0:
 		answer = fmt.Sprintf("Producers cannot send to %s.", name)
 	case r.Order != "" && !slices.ContainsFunc(usable, func(broker string) bool { return strings.Contains(";"+r.Order, ";"+broker+":") }):
-		answer = fmt.Sprintf("Producers cannot send to %s, because its order configuration names no broker that accepts its messages.", name)
+		answer = fmt.Sprintf("Producers cannot send to %s, because its order configuration lists no broker that accepts its messages.", name)
 	case f.has("no-readers"):
 		answer = fmt.Sprintf("%s has a route on %s, but the access policy has no rule for its clients.", name, joinNames(usable))
 	case f.blocksAny("peer"):
@@ -68,7 +68,7 @@ func (f Facts) usableBrokers(topic string, r *topicRoute) (usable []string, note
 		case masters[q.Broker] == "": // the findings can be a moment older than the route
 			notes = append(notes, Note{Title: findings.Word(q.Broker) + " has no master", Broker: q.Broker, Change: f.gone(q.Broker).Change, Advice: "For the fix, run:", Command: "namesrv doctor"})
 		case q.Write <= 0:
-			notes = append(notes, Note{Title: findings.Word(q.Broker) + " has no queues for messages to this topic", Broker: q.Broker,
+			notes = append(notes, Note{Title: findings.Word(q.Broker) + " has no write queues for this topic", Broker: q.Broker,
 				Change: f.last(func(e api.Event) bool { return e.Broker == q.Broker && e.Kind != history.Broker }), Advice: "To create 8 queues, run:",
 				Command: fmt.Sprintf("mqadmin updateTopic %s %s -r 8 -w 8", findings.Option("-b", masters[q.Broker]), findings.Option("-t", topic))})
 		case q.Perm&2 == 0:
@@ -104,7 +104,7 @@ func (f Facts) missingTopic(topic string) Explanation {
 	case last == nil && restore != nil && time.Since(restore.Time) < registrationTime:
 		return f.explanation("", f.notInBackup(topic, restore))
 	case last == nil && slices.ContainsFunc(f.Events, func(e api.Event) bool { return e.MoreTopics > 0 }):
-		return f.explanation(title + ". One of the changes below may be the reason: the history names only some topics of brokers with many.")
+		return f.explanation(title + ". One of the changes below may be the reason: for brokers with many topics, the history records only some of them.")
 	case last == nil:
 		return f.explanation(title + ", and the history does not contain the topic. Check its name, or create it with: " + f.createCommand(topic))
 	}

@@ -17,13 +17,13 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 	isClosed := slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == "no-readers" && f.Broken })
 	switch alone := status.Alone; {
 	case alone != nil && alone.Cause != membership.CauseNoLeader && (status.Formed || alone.Cause.IsDisk()):
-		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is alone, because "+alone.Cause.Clause(), status, state, isClosed)}
+		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is isolated because "+alone.Cause.Clause(), " on this peer", status, state, isClosed)}
 	case !status.Formed:
-		return api.Verdict{Level: api.Warn, Text: "Waiting to become part of a cluster"}
+		return api.Verdict{Level: api.Warn, Text: "Waiting to join a cluster"}
 	case !status.Linearizable && disks != "":
-		return api.Verdict{Level: api.Bad, Text: outage("No leader, and "+disks, status, state, isClosed)}
+		return api.Verdict{Level: api.Bad, Text: outage(leaderless(status)+" ("+disks+")", "", status, state, isClosed)}
 	case !status.Linearizable:
-		return api.Verdict{Level: api.Bad, Text: outage("No leader", status, state, isClosed)}
+		return api.Verdict{Level: api.Bad, Text: outage(leaderless(status), "", status, state, isClosed)}
 	}
 	level := api.Warn
 	if slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Broken }) {
@@ -43,24 +43,24 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 	case stopped > 1:
 		return api.Verdict{Level: level, Text: strconv.Itoa(stopped) + " topics have no route, because their brokers were stopped"}
 	case problems == 1:
-		return api.Verdict{Level: level, Text: "Serving, one thing to look at"}
+		return api.Verdict{Level: level, Text: "Serving, but 1 problem needs attention"}
 	case problems > 1:
-		return api.Verdict{Level: level, Text: "Serving, " + inWords(problems) + " things to look at"}
+		return api.Verdict{Level: level, Text: "Serving, but " + strconv.Itoa(problems) + " problems need attention"}
 	case state.Counts().Brokers == 0:
 		return api.Verdict{Level: api.Warn, Text: "Serving, but no broker is registered"}
 	}
-	return api.Verdict{Level: api.Good, Text: "Serving, all is well"}
+	return api.Verdict{Level: api.Good, Text: "Serving, no problems found"}
 }
 
 // outage is the verdict of a peer without current tables. It begins with what operators ask first.
-func outage(cause string, status api.Status, state *fsm.State, isClosed bool) string {
+func outage(cause, where string, status api.Status, state *fsm.State, isClosed bool) string {
 	if status.Alone == nil { // the first moments without a leader
 		return cause + ": requests wait for an election"
 	}
 	if status.Alone.Refuses || !status.Formed || isClosed {
-		return "Clients get no routes here. " + cause + ": this peer stores nothing"
+		return cause + ": routes are not served, and writes are unavailable" + where
 	}
-	clause := "Clients still get routes. " + cause + ": this peer stores nothing"
+	clause := cause + ": routes are still served, but writes are unavailable" + where
 	switch blocked := countBlocked(state); {
 	case blocked == 1:
 		return clause + ". Producers cannot send to 1 topic"
@@ -68,6 +68,15 @@ func outage(cause string, status api.Status, state *fsm.State, isClosed bool) st
 		return clause + ". Producers cannot send to " + strconv.Itoa(blocked) + " topics"
 	}
 	return clause
+}
+
+// leaderless names the state of a peer without a leader. An ordinary election ends before the peer is isolated, and is not
+// a loss of quorum.
+func leaderless(status api.Status) string {
+	if status.Alone == nil {
+		return "No leader"
+	}
+	return "Quorum lost"
 }
 
 // failedDisks says what is wrong with the disks of the other peers, as in "the disk of n2 is full". It ignores the peer
@@ -80,13 +89,4 @@ func failedDisks(found []findings.Finding, self string) string {
 		}
 	}
 	return strings.Join(clauses, " and ")
-}
-
-// inWords returns a small number as a word.
-func inWords(n int) string {
-	words := []string{"no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve"}
-	if n < len(words) {
-		return words[n]
-	}
-	return strconv.Itoa(n)
 }

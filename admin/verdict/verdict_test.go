@@ -64,7 +64,7 @@ func TestDrain(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			commands := append([][]byte{master("a")}, tc.others...)
-			topics, text := []string{}, "Serving, all is well"
+			topics, text := []string{}, "Serving, no problems found"
 			if tc.unwritable {
 				topics, text = []string{"T"}, "Producers cannot send to 1 topic"
 			}
@@ -92,12 +92,12 @@ func TestDrainOfSpecialTopics(t *testing.T) {
 func TestOf(t *testing.T) {
 	working := stateOf(t, master("a"))
 	for want, got := range map[string]api.Verdict{
-		"warn Waiting to become part of a cluster":     Of(api.Status{}, working, nil),
+		"warn Waiting to join a cluster":               Of(api.Status{}, working, nil),
 		"bad No leader: requests wait for an election": Of(api.Status{Formed: true}, working, nil),
 		"warn Serving, but no broker is registered":    Of(serving, stateOf(t), nil),
-		"warn Serving, one thing to look at":           Of(serving, working, []findings.Finding{{}}),
-		"bad Serving, two things to look at":           Of(serving, working, []findings.Finding{{}, {Broken: true}}),
-		"good Serving, all is well":                    Of(serving, working, nil),
+		"warn Serving, but 1 problem needs attention":  Of(serving, working, []findings.Finding{{}}),
+		"bad Serving, but 2 problems need attention":   Of(serving, working, []findings.Finding{{}, {Broken: true}}),
+		"good Serving, no problems found":              Of(serving, working, nil),
 	} {
 		if got.Level+" "+got.Text != want {
 			t.Errorf("%+v, want %s", got, want)
@@ -112,7 +112,7 @@ func TestOfPeersThatAreAlone(t *testing.T) {
 	other := func(id string, cause membership.Cause) findings.Finding {
 		return findings.Finding{Broken: true, Cause: cause, About: []findings.Object{{Name: id}}}
 	}
-	const follows = ": this peer stores nothing"
+	const serves, refuses = ": routes are still served, but writes are unavailable", ": routes are not served, and writes are unavailable"
 	well := api.Status{ID: "n1", Formed: true, Linearizable: true}
 	disks := []findings.Finding{other("n2", membership.CauseDiskFull), other("n3", membership.CauseDiskHangs)}
 	for _, tt := range []struct {
@@ -120,15 +120,15 @@ func TestOfPeersThatAreAlone(t *testing.T) {
 		found  []findings.Finding
 		want   string
 	}{
-		{own(membership.CauseDiskFull, true), disks, "bad Clients still get routes. Peer n1 is alone, because its disk is full" + follows},
-		{own(membership.CauseDiskReadOnly, false), nil, "bad Clients get no routes here. Peer n1 is alone, because its disk is read-only" + follows},
-		{own(membership.CauseBehind, true), nil, "bad Clients still get routes. Peer n1 is alone, because it cannot keep up with the leader" + follows},
-		{own(membership.CauseNoLeader, false), nil, "warn Waiting to become part of a cluster"},
-		{own(membership.CauseNoLeader, true), nil, "bad Clients still get routes. No leader" + follows},
-		{own(membership.CauseNoLeader, true), disks, "bad Clients still get routes. No leader, and the disk of n2 is full and the disk of n3 hangs" + follows},
-		{api.Status{Formed: true, Alone: &membership.Alone{Cause: membership.CauseNoLeader, Refuses: true}}, nil, "bad Clients get no routes here. No leader: this peer stores nothing"},
+		{own(membership.CauseDiskFull, true), disks, "bad Peer n1 is isolated because its disk is full" + serves + " on this peer"},
+		{own(membership.CauseDiskReadOnly, false), nil, "bad Peer n1 is isolated because its disk is read-only" + refuses + " on this peer"},
+		{own(membership.CauseBehind, true), nil, "bad Peer n1 is isolated because it cannot keep up with the leader" + serves + " on this peer"},
+		{own(membership.CauseNoLeader, false), nil, "warn Waiting to join a cluster"},
+		{own(membership.CauseNoLeader, true), nil, "bad Quorum lost" + serves},
+		{own(membership.CauseNoLeader, true), disks, "bad Quorum lost (the disk of n2 is full and the disk of n3 hangs)" + serves},
+		{api.Status{Formed: true, Alone: &membership.Alone{Cause: membership.CauseNoLeader, Refuses: true}}, nil, "bad Quorum lost" + refuses},
 		{well, disks[:1], "bad Serving, but the disk of n2 is full"},
-		{well, []findings.Finding{other("n2", membership.CauseBehind)}, "bad Serving, one thing to look at"},
+		{well, []findings.Finding{other("n2", membership.CauseBehind)}, "bad Serving, but 1 problem needs attention"},
 	} {
 		if got := Of(tt.status, stateOf(t, master("a")), tt.found); got.Level+" "+got.Text != tt.want {
 			t.Errorf("%+v, want %s", got, tt.want)
@@ -140,7 +140,7 @@ func TestTopicOfAStoppedBroker(t *testing.T) {
 	stop := fsm.WithCause(fsm.EncodeRemove([]fsm.Removal{{Key: fsm.Key("C", "a", "a:1"), Registered: 1}}), history.Cause{Client: "a:2", Peer: "n1"})
 	for want, commands := range map[string][][]byte{
 		"1 topic has no route, because its broker was stopped": {master("a"), stop},
-		"Serving, all is well":                                 {master("a"), stop, master("b")},
+		"Serving, no problems found":                           {master("a"), stop, master("b")},
 		"Serving, but no broker is registered":                 {master("a"), stop, fsm.EncodeForgetLost("a")},
 	} {
 		if got := Of(serving, stateOf(t, commands...), nil); got.Text != want {

@@ -19,13 +19,13 @@ func TestMembershipCommandsPrint(t *testing.T) {
 	}{
 		{
 			name: "join", args: []string{"cluster", "join", "n4", "ns4:9875"},
-			want: "n4 is a voter\nvoters: 3 before, of which 2 must be reachable; 4 now, of which 3 must be\nWarning: 4 voters survive the loss of 1, no more than 3 would: an odd number is better\n",
-			json: `{"id":"n4","member":"n4-6c","outcome":"added","voters_before":3,"voters_after":4,"majority_before":2,"majority_after":3,"reachable":0,"warnings":["4 voters survive the loss of 1, no more than 3 would: an odd number is better"]}`,
+			want: "n4 is a voter\nvoters: 3 before, of which 2 must be reachable; 4 now, of which 3 must be\nWarning: 4 voters tolerate the loss of 1, the same as 3 voters: use an odd number\n",
+			json: `{"id":"n4","member":"n4-6c","outcome":"added","voters_before":3,"voters_after":4,"majority_before":2,"majority_after":3,"reachable":0,"warnings":["4 voters tolerate the loss of 1, the same as 3 voters: use an odd number"]}`,
 		},
 		{
 			name: "join without waiting", args: []string{"cluster", "join", "n4", "ns4:9875", "--vote-timeout", "0s", "--replace"},
 			want: "n4 is a member and becomes a voter when it has caught up; see: namesrv cluster members\n" +
-				"voters: 3 before, of which 2 must be reachable; 4 now, of which 3 must be\nWarning: 4 voters survive the loss of 1, no more than 3 would: an odd number is better\n",
+				"voters: 3 before, of which 2 must be reachable; 4 now, of which 3 must be\nWarning: 4 voters tolerate the loss of 1, the same as 3 voters: use an odd number\n",
 		},
 		{
 			name: "remove", args: []string{"cluster", "remove", "n3"},
@@ -90,7 +90,7 @@ func TestRepeatedJoinWaitsForTheVote(t *testing.T) {
 func TestClusterHealth(t *testing.T) {
 	p := servePeer(t, "")
 	p.leader = "n1"
-	runProgram(t, "cluster", "health").oneLine(t, kit.ExitFailed, "n2 (ns2:9875) cannot be reached", "nothing can be stored")
+	runProgram(t, "cluster", "health").oneLine(t, kit.ExitFailed, "n2 (ns2:9875) cannot be reached", "writes are unavailable")
 	got := runProgram(t, "cluster", "health", "-o", "json")
 	if health, ok := decoded(t, got.stdout).(map[string]any); !ok || health["healthy"] != false || got.code != kit.ExitFailed {
 		t.Errorf("in json: %+v", got)
@@ -122,8 +122,8 @@ func TestClusterHealthOfOtherGroups(t *testing.T) {
 	}{
 		{"one lags", group(3, func(m []membership.Member) { m[2].Lag = 5000 }), kit.ExitFailed, "n3 is 5000 log entries behind"},
 		{"one of five is away", group(5, func(m []membership.Member) { m[4].Reachable = false }), kit.ExitFailed, "n5 (n5:9875) cannot be reached from n1"},
-		{"two", group(2, nil), kit.ExitFailed, "if one more fails, no change can be stored"},
-		{"four", group(4, nil), kit.ExitDone, "healthy: n1 leads, 4 of 4 voters can be reached\nWarning: 4 voters survive the loss of 1, no more than 3 would: an odd number is better\n"},
+		{"two", group(2, nil), kit.ExitFailed, "if one more fails, the cluster loses its quorum"},
+		{"four", group(4, nil), kit.ExitDone, "healthy: n1 leads, 4 of 4 voters can be reached\nWarning: 4 voters tolerate the loss of 1, the same as 3 voters: use an odd number\n"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {

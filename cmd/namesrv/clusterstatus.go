@@ -111,9 +111,9 @@ func aloneText(alone *membership.Alone) string {
 func lastContact(s api.Status) string {
 	switch {
 	case s.State == "leader":
-		return "this peer leads"
+		return "this peer is the leader"
 	case s.LastContact < 0:
-		return "never with a leader"
+		return "no contact with a leader yet"
 	}
 	return fmt.Sprintf("with the leader %d ms ago", s.LastContact)
 }
@@ -122,7 +122,7 @@ func linearizable(s api.Status) string {
 	if s.Unconfirmed == 0 {
 		return kit.YesNo(s.Linearizable)
 	}
-	return fmt.Sprintf("%s; %d responses since the start were not confirmed by a leader", kit.YesNo(s.Linearizable), s.Unconfirmed)
+	return fmt.Sprintf("%s; %d responses since startup were not confirmed by a leader", kit.YesNo(s.Linearizable), s.Unconfirmed)
 }
 
 // featureLevel formats the feature level of the cluster, which is the highest version of Raft log commands that all

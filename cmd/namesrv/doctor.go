@@ -17,8 +17,8 @@ import (
 func doctorCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "doctor",
-		Usage: "find problems of the cluster and show how to fix them",
-		Description: "Any peer checks the brokers, the topics and all peers. The exit code is 1 if there are problems, and 3 if the\n" +
+		Usage: "diagnose cluster problems and show how to fix them",
+		Description: "The queried peer checks all brokers, topics and peers. The exit code is 1 if there are problems, and 3 if the\n" +
 			"cluster has not bootstrapped.\n\n" +
 			"Each problem comes with its start time, its impact and a fix. The fix is safe to paste into a shell: manual and\n" +
 			"irreversible steps are comments that begin with #.\n\n" +

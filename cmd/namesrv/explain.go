@@ -48,9 +48,9 @@ type explanation struct {
 
 func topicExplainCommand() *cli.Command {
 	return &cli.Command{
-		Name: "explain", Usage: "say whether a topic works, and if not, why and since when", ArgsUsage: "TOPIC",
-		Description: "The answer is followed by the route of the topic and its last 20 changes. \"namesrv events --topic\" shows older ones.\n" +
-			"For a topic without a route, the command names the clients that have asked for it.\n\n" +
+		Name: "explain", Usage: "show whether a topic is usable, and if not, why and since when", ArgsUsage: "TOPIC",
+		Description: "The diagnosis is followed by the topic's route and its last 20 changes. \"namesrv events --topic\" shows older ones.\n" +
+			"For a topic without a route, the command lists the clients that have queried it.\n\n" +
 			"Example:\n  namesrv topic explain TopicA",
 		Flags: kit.ClientFlags(viewFlag()), Action: kit.PrintAction(kit.RunQuery, explainTopic, explanationText),
 	}
@@ -58,8 +58,8 @@ func topicExplainCommand() *cli.Command {
 
 func brokerExplainCommand() *cli.Command {
 	return &cli.Command{
-		Name: "explain", Usage: "say whether a broker works, and if not, why and since when", ArgsUsage: "NAME",
-		Description: "The answer is followed by the addresses of the broker and its last 20 changes. \"namesrv events --broker\" shows older ones.\n\n" +
+		Name: "explain", Usage: "show whether a broker is usable, and if not, why and since when", ArgsUsage: "NAME",
+		Description: "The diagnosis is followed by the broker's addresses and its last 20 changes. \"namesrv events --broker\" shows older ones.\n\n" +
 			"Example:\n  namesrv broker explain broker-a",
 		Flags: kit.ClientFlags(), Action: kit.PrintAction(kit.RunQuery, explainBroker, explanationText),
 	}
@@ -122,7 +122,7 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 		e.Similar, e.topic = settings.Closest(topic, topics), topic
 		e.Clients = append(e.Clients, clientsOf(ctx, client, topic)...)
 	} else if errors.Is(err, api.ErrNoLeader) && e.isAlone {
-		return e, fmt.Errorf("this peer is alone and knows no route for %s, but other peers may: %w", findings.Word(topic), err)
+		return e, fmt.Errorf("this peer is isolated and has no route for %s, but other peers may: %w", findings.Word(topic), err)
 	} else if err != nil {
 		return e, err
 	}
@@ -180,7 +180,7 @@ func explanationText(w io.Writer, e explanation) {
 		fmt.Fprintf(w, "A similar name exists: %s\n", kit.Cell(e.Similar))
 	}
 	if len(e.Clients) > 0 {
-		fmt.Fprintln(w, "\nThese clients have asked for it:")
+		fmt.Fprintln(w, "\nThese clients have queried it:")
 		clientRows(w, e.Clients[:min(len(e.Clients), explainedClients)])
 	}
 	if more := len(e.Clients) - explainedClients; more > 0 {
@@ -195,7 +195,7 @@ func explanationText(w io.Writer, e explanation) {
 		brokerTable(w, e.Brokers)
 	}
 	if len(e.Events) > 0 {
-		fmt.Fprintln(w, "\nLast changes:")
+		fmt.Fprintln(w, "\nRecent changes:")
 		eventsText(w, e.Events)
 	}
 }

@@ -218,7 +218,7 @@ func (p *fakePeer) UnusedTopics(ctx context.Context, period time.Duration) (api.
 }
 
 func (p *fakePeer) Verdict(context.Context) (api.Verdict, error) {
-	return api.Verdict{Level: api.Good, Text: "Serving, all is well"}, p.err
+	return api.Verdict{Level: api.Good, Text: "Serving, no problems found"}, p.err
 }
 
 func (p *fakePeer) DrainEffect(ctx context.Context, _ string) (api.DrainEffect, error) {

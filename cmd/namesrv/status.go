@@ -30,10 +30,10 @@ func statusCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "status",
 		Usage: "show peers, brokers, topics and problems at a glance",
-		Description: "The first line says whether producers can send, and whether there are problems. The web page begins with the same line.\n" +
-			"The exit code is 0 whenever a member of a cluster answers. For scripts, use namesrv cluster health.\n\n" +
+		Description: "The first line says whether producers can send, and whether there are problems. The web UI shows the same line.\n" +
+			"The exit code is 0 whenever a cluster member responds. For scripts, use namesrv cluster health.\n\n" +
 			"Examples:\n  namesrv status --watch\n  namesrv status --admin http://ns1:9874,http://ns2:9874",
-		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWatch, Aliases: []string{"w"}, Usage: "repeat every two seconds until Ctrl+C"}),
+		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWatch, Aliases: []string{"w"}, Usage: "refresh every two seconds until Ctrl+C"}),
 		Action: func(c *cli.Context) error {
 			if c.Bool(flagWatch) {
 				return watchStatus(c)
@@ -81,7 +81,7 @@ func fetchOverview(client *client.Client, ctx context.Context) (o overview, err 
 		return o, err
 	}
 	if o.Verdict, err = client.Verdict(ctx); api.IsUnknownCall(err) {
-		o.Verdict = api.Verdict{Level: api.Warn, Text: "This peer is too old to give a verdict: see the problems below, if there are any"}
+		o.Verdict = api.Verdict{Level: api.Warn, Text: "This peer's version is too old to report a summary: see below for any problems"}
 	} else if err != nil {
 		return o, err
 	}

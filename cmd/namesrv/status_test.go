@@ -17,14 +17,14 @@ func TestStatusTable(t *testing.T) {
 		status api.Status
 		want   string // expected line of the output
 	}{
-		{"a leader", api.Status{State: "leader"}, "last contact   this peer leads\n"},
+		{"a leader", api.Status{State: "leader"}, "last contact   this peer is the leader\n"},
 		{"a follower", api.Status{State: "follower", LastContact: 312}, "last contact   with the leader 312 ms ago\n"},
 		{"a replica", api.Status{State: "follower", Role: "replica"}, "state          replica\n"},
-		{"before any leader", api.Status{State: "candidate", LastContact: -1}, "last contact   never with a leader\n"},
+		{"before any leader", api.Status{State: "candidate", LastContact: -1}, "last contact   no contact with a leader yet\n"},
 		{"brokers", api.Status{Brokers: 7, Sessions: 5}, "brokers        7 addresses, 5 of them connected here\n"},
 		{"the disk", api.Status{LogBytes: 4096, Snapshot: 9}, "log            4096 bytes, snapshot at index 9\n"},
 		{"newest tables", api.Status{Linearizable: true}, "linearizable   yes\n"},
-		{"old answers", api.Status{Unconfirmed: 3}, "linearizable   no; 3 responses since the start were not confirmed by a leader\n"},
+		{"old answers", api.Status{Unconfirmed: 3}, "linearizable   no; 3 responses since startup were not confirmed by a leader\n"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
@@ -43,7 +43,7 @@ func TestOverview(t *testing.T) {
 	p.findings = make([]findings.Finding, 12)
 	p.findings[0].Title = "Peer n1 refuses a client"
 	got := runProgram(t, "--admin", "127.0.0.1:1,"+p.url, "status")
-	for _, part := range []string{"Serving, all is well\n\nID ", "n1  leader  yes ", "broker-a  0   h:1 ", "0 topics", "12 problems: see namesrv doctor\n  Peer n1 refuses a client\n", "and 2 more\n"} {
+	for _, part := range []string{"Serving, no problems found\n\nID ", "n1  leader  yes ", "broker-a  0   h:1 ", "0 topics", "12 problems: see namesrv doctor\n  Peer n1 refuses a client\n", "and 2 more\n"} {
 		if !strings.Contains(got.stdout, part) {
 			t.Errorf("the status lacks %q: %+v", part, got)
 		}

@@ -30,9 +30,9 @@ func (a *Alone) SetDiffering(names []string) {
 // Effect says what clients get from the peer, in a sentence that begins with "It".
 func (a *Alone) Effect() string {
 	if a.Refuses {
-		return "It stores nothing, and answers no routes, because of --on-no-leader refuse."
+		return "It cannot commit writes, and it serves no routes because of --on-no-leader refuse."
 	}
-	return "It follows the brokers that talk to it, but stores nothing, and other peers can give other routes."
+	return "It keeps accepting broker registrations in memory, but cannot commit writes. Its routes may differ from those of other peers."
 }
 
 // Differences names the broker groups that differ from the stored tables, in a sentence. It is "" if none differs.

@@ -34,7 +34,7 @@ func TestAdviceForATopicWithoutQueues(t *testing.T) {
 		})
 		return out
 	}
-	out := explainAfter("mqadmin updateTopic -b "+b.Addr+" -t-orders -r 0 -w 0 -p 4", "has no queues")
+	out := explainAfter("mqadmin updateTopic -b "+b.Addr+" -t-orders -r 0 -w 0 -p 4", "has no write queues")
 	if strings.Contains(out, "add-write") {
 		t.Errorf("add-write cannot help:\n%s", out)
 	}

@@ -116,7 +116,7 @@ func TestDNSDiesWithTheLeader(t *testing.T) {
 }
 
 func TestLeaderLosesLargePackets(t *testing.T) {
-	t.Run("plain", func(t *testing.T) { loseLargePackets(t, newSite(t), " is alone") })
+	t.Run("plain", func(t *testing.T) { loseLargePackets(t, newSite(t), " is isolated") })
 	t.Run("TLS", func(t *testing.T) {
 		s := newSite(t)
 		s.security = strings.Join(harness.SecretFlags(t), " ")

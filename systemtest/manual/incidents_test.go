@@ -80,7 +80,7 @@ var incidents = []incident{
 	{name: "an ordered topic names a former broker", cause: func(s *scene) {
 		s.run("config set orderMessageEnable=true")
 		s.run("kv put ORDER_TOPIC_CONFIG orders former:4")
-	}, rule: "order-config", title: "names former", verdict: "cannot send to 1 topic", topic: "orders", broker: "former", answer: "cannot send to orders",
+	}, rule: "order-config", title: "lists former", verdict: "cannot send to 1 topic", topic: "orders", broker: "former", answer: "cannot send to orders",
 		command: "namesrv kv delete ORDER_TOPIC_CONFIG orders"},
 	{name: "the policy forgets the clients", cause: func(s *scene) {
 		s.apply("{role: broker, from: 10.0.4.0/24}", "--force")
@@ -90,16 +90,16 @@ var incidents = []incident{
 	{name: "the policy refuses a new broker", cause: func(s *scene) {
 		s.apply("{role: broker, from: 127.0.0.1, names: [broker-a, broker-b]}, {role: read}")
 		harness.Ask(s.T, s.peers[0].Client, rocketmq.Registration{Cluster: "A", Broker: "broker-c", Addr: "239.0.4.13:10911", Topics: s.a.Topics}.Frame())
-	}, rule: "access-refused", title: "lacks the role broker for broker-c", verdict: "to look at", broker: "broker-c", never: "Check its name",
+	}, rule: "access-refused", title: "lacks the role broker for broker-c", verdict: "attention", broker: "broker-c", never: "Check its name",
 		then: func(s *scene) { s.apply("{role: broker, from: 127.0.0.1}, {role: read}") }},
 	{name: "a new broker has no topics", cause: func(s *scene) { s.register(newBroker("broker-c", "TBW102")) },
-		rule: "broker-without-topics", title: "broker-c has none of the topics of cluster A", verdict: "to look at", broker: "broker-c",
+		rule: "broker-without-topics", title: "broker-c has none of the topics of cluster A", verdict: "attention", broker: "broker-c",
 		command: "namesrv broker drain broker-c", then: func(s *scene) {
 			s.register(newBroker("broker-c", "TBW102", "orders"))
 			s.run("broker undrain broker-c")
 		}},
 	{name: "the majority is lost", peers: 3, cause: func(s *scene) { s.peers[1].Kill(); s.peers[2].Kill() },
-		rule: "majority-lost", title: "The majority is lost", verdict: "No leader", topic: "orders", broker: "broker-a", answer: "can use orders", never: "up to date",
+		rule: "majority-lost", title: "Quorum lost: 2 of 3 voters are required", verdict: "Quorum lost: routes are still served, but writes are unavailable", topic: "orders", broker: "broker-a", answer: "can use orders", never: "up to date",
 		then: func(s *scene) { harness.Start(s.T, s.peers[1]) }},
 }
 

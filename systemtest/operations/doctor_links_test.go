@@ -36,7 +36,7 @@ func TestDoctorWithBrokenLink(t *testing.T) {
 	link, fix := "link-broken "+min(leader.ID, cut.ID), ""
 	for _, n := range []*harness.Node{cut, leader, third} {
 		fix = awaitFindingsWith(t, n, []string{token}, link, "alone "+cut.ID)[0].Fix
-		harness.CheckWords(t, fix, leader.Peer, cut.Peer, "Run at "+third.ID)
+		harness.CheckWords(t, fix, leader.Peer, cut.Peer, "Run on "+third.ID)
 	}
 	t.Log(fix)
 	runFixLine(t, third, harness.LastLine(fix)+" "+token)

@@ -49,11 +49,11 @@ func TestJoinRefused(t *testing.T) {
 	harness.CheckNotMember(t, duplicate)
 
 	out := harness.MustCommand(t, followers[0], "cluster", "join", "n4", newcomer.Peer)
-	harness.CheckWords(t, out, "n4 is a voter", "voters: 3 before, of which 2 must be reachable; 4 now, of which 3 must be", "Warning: 4 voters survive the loss of 1, no more than 3 would")
+	harness.CheckWords(t, out, "n4 is a voter", "voters: 3 before, of which 2 must be reachable; 4 now, of which 3 must be", "Warning: 4 voters tolerate the loss of 1, the same as 3 voters")
 	out = harness.MustCommand(t, followers[1], "cluster", "join", "n4", newcomer.Peer)
 	harness.CheckWords(t, out, "n4 is a member already: nothing was changed")
 	out = harness.MustCommand(t, leader, "cluster", "health")
-	harness.CheckWords(t, out, "healthy", "4 of 4", "an odd number is better")
+	harness.CheckWords(t, out, "healthy", "4 of 4", "use an odd number")
 	harness.CheckWords(t, harness.MustCommand(t, leader, "events"), "n4 joined the cluster\n", "an operator changed the members (from 127.0.0.1:")
 }
 
@@ -72,7 +72,7 @@ func TestRemoveRefused(t *testing.T) {
 	harness.FailingCommand(t, followers[1], 1, []string{"of which 2 must be reachable and only 1", "--force"}, "cluster", "remove", followers[1].ID)
 	harness.FailingCommand(t, leader, 1, []string{"of which 2 must be reachable and only 1"}, "cluster", "remove", leader.ID)
 	harness.AwaitVoters(t, leader, c.Nodes...)
-	harness.FailingCommand(t, leader, 1, []string{followers[0].ID, "cannot be reached", "if one more fails, no change can be stored"}, "cluster", "health")
+	harness.FailingCommand(t, leader, 1, []string{followers[0].ID, "cannot be reached", "if one more fails, the cluster loses its quorum"}, "cluster", "health")
 
 	out := harness.MustCommand(t, followers[1], "cluster", "remove", followers[0].ID)
 	harness.CheckWords(t, out, "voters: 3 before, of which 2 must be reachable; 2 now, of which 2 must be; 2 can be reached now", "Warning: A cluster of two loses its quorum if either peer fails: add a third.")

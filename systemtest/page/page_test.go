@@ -54,7 +54,7 @@ func (b *browser) followLinks(root string) {
 		}
 		seen[path] = true
 		b.open(root + path)
-		if title := eval[string](b, "document.querySelector('main h1').textContent"); title == "" || strings.Contains(title, "cannot be shown") {
+		if title := eval[string](b, "document.querySelector('main h1').textContent"); title == "" || strings.Contains(title, "currently unavailable") {
 			b.t.Errorf("%s has the title %q", path, title)
 		}
 		next = append(next, eval[[]string](b, "[...document.querySelectorAll('a')].map(a => a.pathname)")...)

@@ -23,7 +23,7 @@ func TestOldVoterThatMissedPromotions(t *testing.T) {
 	for _, n := range promoted {
 		harness.Eventually(t, 30*time.Second, "the finding at "+n.ID, func() error {
 			_, text, _ := harness.Command(t, n, "doctor")
-			if !strings.Contains(text, "No leader is elected, although 3 of 5 voters run") || !strings.Contains(text, "older version") || strings.Contains(text, "cluster remove") {
+			if !strings.Contains(text, "No leader is elected, although 3 of 5 voters are running") || !strings.Contains(text, "older version") || strings.Contains(text, "cluster remove") {
 				return fmt.Errorf("doctor says: %s", text)
 			}
 			t.Log(text)
