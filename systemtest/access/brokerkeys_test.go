@@ -46,7 +46,7 @@ func TestBrokersCheckKeys(t *testing.T) {
 	checkRefused(unsigned, "--broker-access-key NAME")
 	checkRefused(signed, "give the broker a user peers")
 	atAllBrokers(t, signed, "createUser", "-u", key.Name, "-p", key.Secret)
-	checkRefused(signed, "give the user peers the right")
+	checkRefused(signed, "give the user peers permission for request")
 	atAllBrokers(t, signed, "createAcl", "-s", "User:peers", "-r", "Cluster:DefaultCluster", "-a", "Update", "-d", "Allow", "-i", "127.0.0.0/8")
 	atAllBrokers(t, signed, "createAcl", "-s", "User:peers", "-r", "Topic:*", "-a", "Create", "-d", "Allow", "-i", "127.0.0.0/8")
 
