@@ -3,6 +3,7 @@ package findings
 import (
 	"cmp"
 	"fmt"
+	"slices"
 )
 
 // BootstrapBlocked is the rule that reports why a new cluster has not formed.
@@ -14,6 +15,8 @@ type ExpectedPeer struct {
 	ID      string // empty if the peer has not responded
 	Problem string // empty if the peer is ready
 	Advice  string
+	// HasCluster is set if the peer already belongs to a cluster without this one, as after a recovery.
+	HasCluster bool
 }
 
 // blockedBootstrap has one finding for each expected peer with a problem.
@@ -30,6 +33,11 @@ func blockedBootstrap(s *Snapshot) (found []Finding) {
 			Title: title, Affects: affects, Fix: byHand("%s", advice),
 			About: about(kindAddress, p.Address), reach: everything,
 		})
+	}
+	if i := slices.IndexFunc(s.Expected, func(p ExpectedPeer) bool { return p.HasCluster }); i >= 0 {
+		affects = "This peer serves no clients until it has joined."
+		add(s.Expected[i], "This peer must join the existing cluster: "+s.Expected[i].Problem, s.Expected[i].Advice)
+		return found
 	}
 	for _, p := range s.Expected {
 		if p.Problem != "" {

@@ -15,6 +15,7 @@ import (
 // opens no port and changes no file, so it can run beside a server with the same configuration.
 func Check(cfg *config.Config) error {
 	warnAboutLoopback(cfg)
+	warnAboutTempDir(cfg)
 	tlsErr := tlsconf.Check(cfg)
 	_, kvErr := bootstrapSettings(cfg)
 	_, tokenErr := adminToken(cfg, func(*config.Config) (string, error) { return "", nil })

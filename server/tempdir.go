@@ -22,7 +22,7 @@ const tempSnapshotBytes = 4 << 20
 func useTempDir(cfg *config.Config) (remove func(), err error) {
 	var cause error
 	if cfg.Storage == config.PersistentIfPossible {
-		cause = whyTemporary(cfg)
+		cause = whyTemporary(cfg, createDataDir)
 	}
 	if cause == nil && cfg.Storage != config.Temporary {
 		return func() {}, nil
@@ -49,21 +49,49 @@ func useTempDir(cfg *config.Config) (remove func(), err error) {
 
 // whyTemporary returns why the data directory cannot be created. It returns nil if it can, or if it may hold data: a
 // server must never start empty beside its own data.
-func whyTemporary(cfg *config.Config) error {
+func whyTemporary(cfg *config.Config, create func(dir string) error) error {
 	if cfg.DataDir == "" {
 		return errors.New("this user has no home directory: choose a directory with --data-dir")
 	}
 	if !isKnownEmpty(cfg.DataDir) || !isKnownEmpty(cfg.DataDir+"-"+strconv.Itoa(cfg.Listen.Port)) { // see openInDataDir
 		return nil
 	}
-	return createDataDir(cfg.DataDir)
+	return create(cfg.DataDir)
 }
 
 // isKnownEmpty reports whether a directory is missing or empty. It returns false if it cannot be read.
 func isKnownEmpty(dir string) bool {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
+		isMissing := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
+		_, err = os.Stat(nearestExisting(dir)) // fails for a link to a volume that is not mounted
+		return isMissing && err == nil
 	}
 	return !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" })
+}
+
+// nearestExisting returns path, or its nearest parent that exists. A dangling symbolic link counts as existing.
+func nearestExisting(path string) string {
+	for {
+		if _, err := os.Lstat(path); err == nil || path == filepath.Dir(path) {
+			return path
+		}
+		path = filepath.Dir(path)
+	}
+}
+
+// warnAboutTempDir predicts, without creating anything, whether the server would fall back to a temporary directory.
+func warnAboutTempDir(cfg *config.Config) {
+	if cfg.Storage != config.PersistentIfPossible {
+		return
+	}
+	cause := whyTemporary(cfg, func(dir string) error {
+		if err := syscall.Access(nearestExisting(dir), accessWrite); err != nil {
+			return unusableDataDir(dir, err)
+		}
+		return nil
+	})
+	if cause != nil {
+		cfg.Logger.Warn("the server would use a temporary data directory, and lose its data when it stops", "because", cause)
+	}
 }

@@ -23,7 +23,13 @@ func TestOnlyAnEmptyDirectoryIsKnownToHoldNoData(t *testing.T) {
 	if err := os.Symlink("unreadable", filepath.Join(root, "unreadable")); err != nil { // a loop, which even root cannot read
 		t.Fatal(err)
 	}
-	for dir, want := range map[string]bool{"missing": true, "empty": true, "volume": true, "used": false, "unreadable": false} {
+	if err := os.Symlink("nowhere", filepath.Join(root, "unmounted")); err != nil {
+		t.Fatal(err)
+	}
+	for dir, want := range map[string]bool{
+		"missing": true, "missing/raft": true, "empty": true, "volume": true,
+		"used": false, "unreadable": false, "unmounted": false, "unmounted/raft": false,
+	} {
 		if got := isKnownEmpty(filepath.Join(root, dir)); got != want {
 			t.Errorf("%s: got %t, want %t", dir, got, want)
 		}
@@ -32,7 +38,12 @@ func TestOnlyAnEmptyDirectoryIsKnownToHoldNoData(t *testing.T) {
 
 func TestUserWithoutAHomeGetsATemporaryDirectory(t *testing.T) {
 	loaded, _ := settings.Load(settings.Source{})
-	cfg := &config.Config{Settings: loaded, Storage: config.PersistentIfPossible, Logger: hclog.NewNullLogger()}
+	cfg := &config.Config{Settings: loaded, Storage: config.PersistentIfPossible}
+	var log strings.Builder
+	cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: &log})
+	if warnAboutTempDir(cfg); !strings.Contains(log.String(), "would use a temporary data directory") {
+		t.Errorf("--check logs %q", log.String())
+	}
 	remove, err := useTempDir(cfg)
 	if err != nil {
 		t.Fatal(err)

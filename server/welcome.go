@@ -3,8 +3,6 @@ package server
 import (
 	"net"
 	"strings"
-
-	"namesrv/server/config"
 )
 
 // DefaultAdminURL is the URL of the HTTP API of a server on this machine with default settings. Commands use it unless
@@ -31,7 +29,7 @@ func (p *runningPeer) welcomeText(clients net.Listener) string {
 		next += " --token-file " + cfg.AdminTokenFile
 	}
 	data := cfg.DataDir
-	if cfg.Storage == config.Temporary || cfg.StorageProblem != "" {
+	if cfg.IsTemporary() {
 		data += " (temporary, removed on exit)"
 	}
 	return strings.Join([]string{

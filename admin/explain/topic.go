@@ -136,7 +136,8 @@ const registrationTime = 65 * time.Second
 func (f Facts) notInBackup(topic string, restore *api.Event) Note {
 	n := Note{Title: findings.Word(topic) + " has no route", Change: restore}
 	if time.Since(restore.Time) < registrationTime {
-		n.Advice = "It is not in the backup. If a broker has the topic, it returns with that broker's next registration, within a minute."
+		n.Advice = "It is not in the backup. If a broker has the topic, it returns with that broker's next registration, " +
+			"within a minute. Otherwise, check its name."
 	} else {
 		n.Advice = "It is not in the backup, and no broker has registered it since. If no stopped broker has it, create it with:"
 		n.Command = f.createCommand(topic)

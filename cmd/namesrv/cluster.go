@@ -141,6 +141,9 @@ func joinOutcome(w io.Writer, c *cli.Context, joined membership.Change) {
 	switch {
 	case joined.Outcome == membership.OutcomeMember:
 		fmt.Fprintf(w, "%s is a member already: nothing was changed\n", kit.Cell(joined.ID))
+		if voteTimeout(c) > 0 && !joined.Replica {
+			fmt.Fprintf(w, "%s is a voter\n", kit.Cell(joined.ID))
+		}
 	case joined.Outcome == membership.OutcomeMoved:
 		fmt.Fprintf(w, "%s has a new address\n", kit.Cell(joined.ID))
 	case joined.Replica:

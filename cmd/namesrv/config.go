@@ -152,7 +152,8 @@ func configSet(c *cli.Context) error {
 }
 
 // keepHint says how to start a server so that it keeps changed settings after a restart.
-const keepHint = "To keep settings of this peer after a restart, start it with -c, and without flags for the same settings.\n"
+const keepHint = "To keep this peer's settings after a restart, start it with -c, and remove what overrides them:\n" +
+	"flags, environment variables, and lines in that file such as listen=.\n"
 
 // changedTable prints the new values of changed settings. If one of them applies to a single peer, it also prints
 // keepHint. Settings of the whole cluster need no hint, because a restart never resets them.

@@ -6,10 +6,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -22,19 +22,20 @@ import (
 // mqadminCommand implements the mqadmin of the drop-in image: the two subcommands that health checks use. Like the real
 // tool, they query the client port.
 func mqadminCommand() *cli.Command {
-	query := func(name string, code protocol.Code, print func(io.Writer, []byte) error) *cli.Command {
+	query := func(name string, code protocol.Code, print func(*cli.Context, []byte) error, flags ...cli.Flag) *cli.Command {
 		return &cli.Command{
-			Name: name, Usage: "query the client port, like mqadmin " + name,
+			Name: name, Aliases: []string{strings.ToLower(name)}, Usage: "query the client port, like mqadmin " + name,
 			Description: "Example:\n  namesrv __mqadmin " + name + " -n localhost:9876",
-			Flags: []cli.Flag{&cli.StringFlag{
-				Name: "namesrvAddr", Aliases: []string{"n"}, Usage: "`ADDRESSES` of name servers, separated by semicolons",
-			}},
+			Flags: append(flags, &cli.StringFlag{
+				Name: "namesrvAddr", Aliases: []string{"n"}, EnvVars: []string{"NAMESRV_ADDR"},
+				Usage: "`ADDRESSES` of name servers, separated by semicolons",
+			}),
 			Action: func(c *cli.Context) error {
 				body, err := askAny(c.Context, input.List(cmp.Or(c.String("namesrvAddr"), "127.0.0.1:9876")), code)
 				if err != nil {
 					return err
 				}
-				return print(c.App.Writer, body)
+				return print(c, body)
 			},
 		}
 	}
@@ -42,8 +43,11 @@ func mqadminCommand() *cli.Command {
 		Name: "__mqadmin", Hidden: true, Usage: "run a health check of the drop-in image",
 		Description: "Example:\n  namesrv __mqadmin clusterList",
 		Subcommands: []*cli.Command{
-			query("clusterList", protocol.GetBrokerClusterInfo, printClusterList),
-			query("topicList", protocol.GetAllTopicList, printTopicList),
+			query("clusterList", protocol.GetBrokerClusterInfo, printClusterList,
+				&cli.StringFlag{Name: "clusterName", Aliases: []string{"c"}, Usage: "list only the brokers of `CLUSTER`"},
+				&cli.BoolFlag{Name: "moreStats", Aliases: []string{"m"}, Usage: "ignored"}),
+			query("topicList", protocol.GetAllTopicList, printTopicList,
+				&cli.BoolFlag{Name: "clusterModel", Aliases: []string{"c"}, Usage: "ignored"}),
 		},
 	}
 }
@@ -69,7 +73,7 @@ func askAny(ctx context.Context, addrs []string, code protocol.Code) ([]byte, er
 // stringOrIntegerKey matches a JSON string, or the unquoted keys that RocketMQ uses for broker IDs.
 var stringOrIntegerKey = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|-?\d+:`)
 
-func printClusterList(w io.Writer, body []byte) error {
+func printClusterList(c *cli.Context, body []byte) error {
 	body = stringOrIntegerKey.ReplaceAllFunc(body, func(match []byte) []byte {
 		if match[0] == '"' {
 			return match
@@ -86,23 +90,26 @@ func printClusterList(w io.Writer, body []byte) error {
 		return fmt.Errorf("read the list of brokers: %w", err)
 	}
 	const format = "%-22s  %-22s  %-4v  %s\n"
-	fmt.Fprintf(w, format, "#Cluster Name", "#Broker Name", "#BID", "#Addr")
+	fmt.Fprintf(c.App.Writer, format, "#Cluster Name", "#Broker Name", "#BID", "#Addr")
 	for _, name := range slices.Sorted(maps.Keys(info.BrokerAddrTable)) {
 		group := info.BrokerAddrTable[name]
+		if only := c.String("clusterName"); only != "" && only != group.Cluster {
+			continue
+		}
 		for _, id := range slices.Sorted(maps.Keys(group.BrokerAddrs)) {
-			fmt.Fprintf(w, format, kit.Cell(group.Cluster), kit.Cell(name), id, kit.Cell(group.BrokerAddrs[id]))
+			fmt.Fprintf(c.App.Writer, format, kit.Cell(group.Cluster), kit.Cell(name), id, kit.Cell(group.BrokerAddrs[id]))
 		}
 	}
 	return nil
 }
 
-func printTopicList(w io.Writer, body []byte) error {
+func printTopicList(c *cli.Context, body []byte) error {
 	var list struct{ TopicList []string }
 	if err := json.Unmarshal(body, &list); err != nil {
 		return fmt.Errorf("read the list of topics: %w", err)
 	}
 	for _, topic := range list.TopicList {
-		fmt.Fprintln(w, kit.Cell(topic))
+		fmt.Fprintln(c.App.Writer, kit.Cell(topic))
 	}
 	return nil
 }

@@ -120,6 +120,11 @@ func (v *clusterView) ServesLastKnownState() bool {
 }
 
 func (v *clusterView) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
+	if v.peer.Config.IsTemporary() { // a restart would cost the cluster its quorum
+		const text = "this server keeps its data in a temporary directory, so it cannot be part of a cluster: " +
+			"restart it with a writable --data-dir"
+		return membership.Change{}, &cluster.Error{Kind: cluster.ErrRefused, Text: text}
+	}
 	done, err := v.peer.Node.Join(ctx, req)
 	if err == nil && done.Outcome == membership.OutcomeAdded {
 		change := "joined the cluster"

@@ -101,3 +101,6 @@ type Config struct {
 	Logger hclog.Logger
 	Stdout io.Writer // receives the line "boot success", from which scripts of the Apache name server see that the server is ready
 }
+
+// IsTemporary reports whether the running server keeps its data in a directory that it removes on exit.
+func (c *Config) IsTemporary() bool { return c.Storage == Temporary || c.StorageProblem != "" }

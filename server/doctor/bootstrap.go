@@ -49,6 +49,9 @@ func describeExpected(p cluster.ExpectedPeer, cfg *config.Config) findings.Expec
 		described.Advice = "check that this is its peer port (--peer-listen), not its client port, and that all peers have the same secret"
 	case p.Problem != nil:
 		described.Problem, described.Advice = p.Problem.Error(), advice.For(p.Problem)
+		if e, ok := errors.AsType[*cluster.Error](p.Problem); ok {
+			described.HasCluster = e.Reason == cluster.NotAMember
+		}
 	}
 	return described
 }

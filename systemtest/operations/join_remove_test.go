@@ -51,7 +51,7 @@ func TestJoinRefused(t *testing.T) {
 	out := harness.MustCommand(t, followers[0], "cluster", "join", "n4", newcomer.Peer)
 	harness.CheckWords(t, out, "n4 is a voter", "voters: 3 before, of which 2 must be reachable; 4 now, of which 3 must be", "Warning: 4 voters survive the loss of 1, no more than 3 would")
 	out = harness.MustCommand(t, followers[1], "cluster", "join", "n4", newcomer.Peer)
-	harness.CheckWords(t, out, "n4 is a member already: nothing was changed")
+	harness.CheckWords(t, out, "n4 is a member already: nothing was changed", "n4 is a voter")
 	out = harness.MustCommand(t, leader, "cluster", "health")
 	harness.CheckWords(t, out, "healthy", "4 of 4", "an odd number is better")
 	harness.CheckWords(t, harness.MustCommand(t, leader, "events"), "n4 joined the cluster\n", "an operator changed the members (from 127.0.0.1:")
