@@ -23,7 +23,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "name server {{ $labels.instance }} does not answer"
+          summary: "name server {{ $labels.instance }} is unreachable"
           do: "run namesrv cluster health at another peer, then read the log of this one"
 
       # All alerts that rest on the metrics of the peers end when no peer answers.
@@ -54,7 +54,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is alone, because it gets no current tables from a leader or its disk has failed: it stores nothing, and its routes can differ from those of other peers"
+          summary: "{{ $labels.instance }} is isolated because it cannot get up-to-date data from a leader or its disk has failed: writes are unavailable there, and its routes can differ from those of other peers"
           do: "run namesrv doctor at this peer: it shows the cause and the fix"
 
       # Peers keep the result in memory. The five minutes bridge a restart of all peers until their next comparison.

@@ -43,7 +43,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: namesrv, instance: ns3}
             exp_annotations:
-              summary: "name server ns3 does not answer"
+              summary: "name server ns3 is unreachable"
               do: "run namesrv cluster health at another peer, then read the log of this one"
       - eval_time: 10m
         alertname: NamesrvNoSpare
@@ -118,15 +118,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: namesrv, instance: ns1}
             exp_annotations:
-              summary: "ns1 is alone, because it gets no current tables from a leader or its disk has failed: it stores nothing, and its routes can differ from those of other peers"
+              summary: "ns1 is isolated because it cannot get up-to-date data from a leader or its disk has failed: writes are unavailable there, and its routes can differ from those of other peers"
               do: "run namesrv doctor at this peer: it shows the cause and the fix"
           - exp_labels: {severity: critical, job: namesrv, instance: ns2}
             exp_annotations:
-              summary: "ns2 is alone, because it gets no current tables from a leader or its disk has failed: it stores nothing, and its routes can differ from those of other peers"
+              summary: "ns2 is isolated because it cannot get up-to-date data from a leader or its disk has failed: writes are unavailable there, and its routes can differ from those of other peers"
               do: "run namesrv doctor at this peer: it shows the cause and the fix"
           - exp_labels: {severity: critical, job: namesrv, instance: ns3}
             exp_annotations:
-              summary: "ns3 is alone, because it gets no current tables from a leader or its disk has failed: it stores nothing, and its routes can differ from those of other peers"
+              summary: "ns3 is isolated because it cannot get up-to-date data from a leader or its disk has failed: writes are unavailable there, and its routes can differ from those of other peers"
               do: "run namesrv doctor at this peer: it shows the cause and the fix"
       - {eval_time: 12m, alertname: NamesrvNoLeader}
 
@@ -238,7 +238,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: namesrv, instance: ns2}
             exp_annotations:
-              summary: "ns2 is alone, because it gets no current tables from a leader or its disk has failed: it stores nothing, and its routes can differ from those of other peers"
+              summary: "ns2 is isolated because it cannot get up-to-date data from a leader or its disk has failed: writes are unavailable there, and its routes can differ from those of other peers"
               do: "run namesrv doctor at this peer: it shows the cause and the fix"
       - eval_time: 15m
         alertname: NamesrvBehind
