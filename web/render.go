@@ -91,6 +91,7 @@ var layouts = sync.OnceValue(parseLayouts)
 func parseLayouts() map[string]*template.Template {
 	common := template.Must(template.New("").Funcs(template.FuncMap{
 		"readiness": readinessOf,
+		"contains":  strings.Contains,
 		"sections":  func() []link { return navigation },
 		"static":    func(file string) string { return staticPath + file },
 		"topic":     func(n string) link { return linkTo("topics", n) }, "broker": func(n string) link { return linkTo("brokers", n) },

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -47,11 +48,17 @@ func doctor(c *cli.Context) error {
 	})
 }
 
+// manualHint tells users of the packages where to find the pages that fixes refer to.
+const manualHint = "The docs/ pages are in /usr/share/doc/namesrv, in the release archive and in the source repository."
+
 func findingsText(w io.Writer, found []findings.Finding) {
 	if len(found) == 0 {
 		fmt.Fprintln(w, "no problems found")
 	}
 	for _, p := range findings.Problems(found) {
 		fmt.Fprintf(w, "%s\n\n", explain.Problem(p))
+	}
+	if slices.ContainsFunc(found, func(f findings.Finding) bool { return strings.Contains(f.Fix, "docs/") }) {
+		fmt.Fprintln(w, manualHint)
 	}
 }

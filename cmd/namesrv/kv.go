@@ -153,11 +153,11 @@ func readKVFile(file string) (tables map[string]map[string]string, entries []api
 	tables, err = server.ReadKVFile(file)
 	switch {
 	case errors.Is(err, protocol.ErrBody):
-		return nil, nil, fmt.Errorf("it is not a stock kvConfig.json: %w", err)
+		return nil, nil, fmt.Errorf("it is not a kvConfig.json in Apache format: %w", err)
 	case err != nil:
 		return nil, nil, err
 	case tables == nil:
-		return nil, nil, errors.New(`it is not a stock kvConfig.json: it has no object "configTable"`)
+		return nil, nil, errors.New(`it is not a kvConfig.json in Apache format: it has no object "configTable"`)
 	}
 	for _, namespace := range slices.Sorted(maps.Keys(tables)) {
 		for _, key := range slices.Sorted(maps.Keys(tables[namespace])) {

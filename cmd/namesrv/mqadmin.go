@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,11 +28,11 @@ func mqadminCommand() *cli.Command {
 			Name: name, Aliases: []string{strings.ToLower(name)}, Usage: "query the client port, like mqadmin " + name,
 			Description: "Example:\n  namesrv __mqadmin " + name + " -n localhost:9876",
 			Flags: append(flags, &cli.StringFlag{
-				Name: "namesrvAddr", Aliases: []string{"n"}, EnvVars: []string{"NAMESRV_ADDR"},
-				Usage: "`ADDRESSES` of name servers, separated by semicolons",
+				Name: "namesrvAddr", Aliases: []string{"n"}, Usage: "semicolon-separated name server `ADDRESSES`",
 			}),
 			Action: func(c *cli.Context) error {
-				body, err := askAny(c.Context, input.List(cmp.Or(c.String("namesrvAddr"), "127.0.0.1:9876")), code)
+				addrs := cmp.Or(c.String("namesrvAddr"), os.Getenv("NAMESRV_ADDR"), "127.0.0.1:9876")
+				body, err := askAny(c.Context, input.List(addrs), code)
 				if err != nil {
 					return err
 				}
@@ -46,8 +47,7 @@ func mqadminCommand() *cli.Command {
 			query("clusterList", protocol.GetBrokerClusterInfo, printClusterList,
 				&cli.StringFlag{Name: "clusterName", Aliases: []string{"c"}, Usage: "list only the brokers of `CLUSTER`"},
 				&cli.BoolFlag{Name: "moreStats", Aliases: []string{"m"}, Usage: "ignored"}),
-			query("topicList", protocol.GetAllTopicList, printTopicList,
-				&cli.BoolFlag{Name: "clusterModel", Aliases: []string{"c"}, Usage: "ignored"}),
+			query("topicList", protocol.GetAllTopicList, printTopicList),
 		},
 	}
 }

@@ -251,7 +251,7 @@ func TestKVFiles(t *testing.T) {
 	if diff := cmp.Diff(map[string]map[string]string{"NS": {"k": "v", "a": "1"}}, p.kv); diff != "" {
 		t.Error(diff)
 	}
-	runProgram(t, "kv", "import", writeFile(t, `{"configTable":{"NS":{"k":`)).oneLine(t, kit.ExitFailed, "not a stock kvConfig.json", "nothing was changed")
+	runProgram(t, "kv", "import", writeFile(t, `{"configTable":{"NS":{"k":`)).oneLine(t, kit.ExitFailed, "not a kvConfig.json in Apache format", "nothing was changed")
 	runProgram(t, "kv", "import", "/nonexistent").oneLine(t, kit.ExitFailed, "/nonexistent")
 	p.err = api.ErrNoLeader
 	runProgram(t, "kv", "import", file).oneLine(t, kit.ExitNoLeader, "0 of 2 keys are stored", "no leader")

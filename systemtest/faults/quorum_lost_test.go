@@ -42,7 +42,7 @@ func TestReadsWithoutQuorum(t *testing.T) {
 				t.Errorf("%s: a known key: %+v; the command line: code %d, %s", n.ID, value, code, stderr)
 			}
 		case serving:
-			if value.Fields["value"] != "value" || code != 0 || stdout != "value\n" || !strings.Contains(stderr, "answers alone") {
+			if value.Fields["value"] != "value" || code != 0 || stdout != "value\n" || !strings.Contains(stderr, "this peer is isolated") {
 				t.Errorf("%s: a known key: %+v; the command line: code %d, %s%s", n.ID, value, code, stdout, stderr)
 			}
 		}

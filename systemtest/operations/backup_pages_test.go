@@ -143,7 +143,7 @@ func TestRecoverPage(t *testing.T) {
 	first := harness.PageBlocks(t, "recover.md#", "sh")[0].Text
 	harness.Eventually(t, time.Minute, "one problem", func() error {
 		_, said, _ := hosts["ns1"].tryCommands(t, first)
-		if !strings.HasPrefix(said, "Clients still get routes.") || strings.Count(said, "related:  Peer") != 2 || strings.Contains(said, "Warning") {
+		if !strings.HasPrefix(said, "Quorum lost: routes are still served") || strings.Count(said, "related:  Peer") != 2 || strings.Contains(said, "Warning") {
 			return errors.New(said)
 		}
 		return nil

@@ -83,7 +83,7 @@ func StaleWarning(cause membership.Cause) string {
 	if cause != "" {
 		because = ", because " + visible.Text(cause.Clause())
 	}
-	return "namesrv: warning: the peer answers alone" + because + ", and other peers may know better; see: namesrv doctor\n"
+	return "namesrv: warning: this peer is isolated" + because + ", so its data may be stale; see: namesrv doctor\n"
 }
 
 // connect creates a client of the HTTP API for the server that the command line flags select, and calls useClient with

@@ -75,7 +75,7 @@ func keyTable(t *testing.T, heading string, belongs func(settings.Key) bool) str
 }
 
 func withoutEffect() string {
-	text := "\n## Settings without effect\n\nOnly the Apache name server uses these. They accept any value, so that you can keep its file.\n\n" +
+	text := "\n## Settings without effect\n\nOnly the Apache NameServer uses these. They accept any value, so that you can keep its file.\n\n" +
 		"| setting | default | effect here |\n|---|---|---|\n"
 	for _, k := range settings.All() {
 		if k.NoEffect {
