@@ -8,6 +8,10 @@ import (
 	"namesrv/fsm/history"
 )
 
+func electionOf(node, previous string, leaderlessMillis int64) LeaderChange {
+	return LeaderChange{Node: node, Previous: previous, LeaderlessMillis: leaderlessMillis}
+}
+
 func TestElectionChangesOnlyTheHistory(t *testing.T) {
 	w := newFilledWorld(t)
 	tables := snapshotOf(t, w.state().WithoutHistory(), 0)
@@ -15,12 +19,12 @@ func TestElectionChangesOnlyTheHistory(t *testing.T) {
 		change LeaderChange
 		want   string
 	}{
-		{LeaderChange{"n2", "n1", 1}, "n2 became the leader | no leader for at most 0.1 s | it was elected to replace n1"},
-		{LeaderChange{"n2", "n1", 1200}, "n2 became the leader | no leader for at most 1.2 s | it was elected to replace n1"},
-		{LeaderChange{"n2", "n2", 60_001}, "n2 became the leader | no leader for at most 61 s | it had lost the leadership, and was elected again"},
-		{LeaderChange{"n2", "n1", 72 * 3600_000}, "n2 became the leader | no leader for at most 72 h | it was elected to replace n1"},
-		{LeaderChange{"n3", "", 3600_000}, "n3 became the leader | no leader for at most 60 min, counted from the previous change | it was elected after a restart"},
-		{LeaderChange{"n3", "", -3600_000}, "n3 became the leader | no leader for an unknown time | it was elected after a restart"},
+		{electionOf("n2", "n1", 1), "n2 became the leader | no leader for at most 0.1 s | it was elected to replace n1"},
+		{electionOf("n2", "n1", 1200), "n2 became the leader | no leader for at most 1.2 s | it was elected to replace n1"},
+		{electionOf("n2", "n2", 60_001), "n2 became the leader | no leader for at most 61 s | it had lost the leadership, and was elected again"},
+		{electionOf("n2", "n1", 72 * 3600_000), "n2 became the leader | no leader for at most 72 h | it was elected to replace n1"},
+		{electionOf("n3", "", 3600_000), "n3 became the leader | no leader for at most 60 min, counted from the previous change | it was elected after a restart"},
+		{electionOf("n3", "", -3600_000), "n3 became the leader | no leader for an unknown time | it was elected after a restart"},
 	} {
 		w.apply(EncodeLeaderChange(tc.change))
 		if got := w.newEvents(); got != tc.want {
@@ -38,7 +42,7 @@ func TestElectionsCannotDisplaceOtherEvents(t *testing.T) {
 	const day = 24 * 3600_000
 	f := New()
 	f.Apply(1, 0, must(Decode(EncodeInit(nil, nil))))
-	election := must(Decode(EncodeLeaderChange(LeaderChange{"n2", "n1", 1000})))
+	election := must(Decode(EncodeLeaderChange(electionOf("n2", "n1", 1000))))
 	for index := uint64(2); index < 80000; index++ {
 		f.Apply(index, int64(index/20000)*100*day, election)
 	}

@@ -106,9 +106,9 @@ func TestVotersTakeTurnsAfterACrash(t *testing.T) {
 	c := &fake{self: "c", leader: "a", others: others{"a": crashed, "b": {seesCrash: true}}}
 	run(t, c, func(t *testing.T, f *Failover) {
 		f.Crashes.Disconnected("a")
-		time.Sleep(lan.RoundTrip - 1) // virtual time
+		time.Sleep(lan.RoundTrip - time.Nanosecond) // virtual time
 		c.wantActions(t, "during the turn of b")
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		c.wantActions(t, "after the turn of b", "election")
 	})
 }
