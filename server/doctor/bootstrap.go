@@ -37,10 +37,14 @@ func (d *Doctor) checkNonMember(ctx context.Context, notMember error) (*web.Chec
 func describeExpected(p cluster.ExpectedPeer, cfg *config.Config) findings.ExpectedPeer {
 	described := findings.ExpectedPeer{Address: p.Address, ID: p.Node}
 	isSelf, hasResponded := p.Address == cfg.PeerAdvertise.String(), p.Node != ""
+	loopback := cfg.LoopbackNotice(config.Listener{Flag: config.FlagPeerListen, Addr: cfg.PeerListen})
 	switch port := otherPortIn(p.Address, cfg); {
 	case port != "" && (isSelf || !hasResponded):
 		described.Problem = fmt.Sprintf("%s has the number of the %s, not of the peer port", p.Address, port)
 		described.Advice = fmt.Sprintf("use the port of --peer-listen (here %d) in --join and --peer-advertise", cfg.PeerListen.Port)
+	case isSelf && loopback != "":
+		described.Problem = loopback
+		described.Advice = "correct /etc/hosts, or pass 0.0.0.0 or an IP address of this machine to --peer-listen. Then restart the peer"
 	case errors.Is(p.Problem, syscall.ECONNREFUSED):
 		described.Problem = "peer " + p.Address + " refuses connections"
 		described.Advice = "start that peer. If it is running, check that this is its peer port (--peer-listen), not its client port"

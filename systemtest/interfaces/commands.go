@@ -13,6 +13,7 @@ var (
 	helpEntry   = regexp.MustCompile(`^   (\S.*?)(?:  |$)`)
 	flagName    = regexp.MustCompile(`(?:^|, )(--?[A-Za-z][\w-]*)`)
 	variable    = regexp.MustCompile(`\$(NAMESRV_\w+)`)
+	helpTopic   = regexp.MustCompile(`^namesrv h(elp)? `) // with --help, it ignores further names
 	exitCode    = regexp.MustCompile(`^ +(\d)  \S`)
 )
 
@@ -45,7 +46,7 @@ func (s items) addHelp(ctx context.Context, binary, command string) error {
 			section = line
 		case command == "namesrv" && exitCode.MatchString(line):
 			s.add("exit-code", exitCode.FindStringSubmatch(line)[1])
-		case entry != nil && section == "COMMANDS:":
+		case entry != nil && section == "COMMANDS:" && !helpTopic.MatchString(command):
 			names := strings.Split(entry[1], ", ")
 			for _, name := range names {
 				s.add("command", command, name)
@@ -53,9 +54,11 @@ func (s items) addHelp(ctx context.Context, binary, command string) error {
 			if err := s.addHelp(ctx, binary, command+" "+names[0]); err != nil {
 				return err
 			}
-		case entry != nil && strings.HasSuffix(section, "OPTIONS:"):
-			for _, m := range flagName.FindAllStringSubmatch(entry[1], -1) {
-				s.add("flag", command, m[1])
+		case strings.HasSuffix(section, "OPTIONS:"):
+			if entry != nil { // otherwise, the line continues the description of a flag
+				for _, m := range flagName.FindAllStringSubmatch(entry[1], -1) {
+					s.add("flag", command, m[1])
+				}
 			}
 			for _, m := range variable.FindAllStringSubmatch(line, -1) {
 				s.add("variable", command, m[1])

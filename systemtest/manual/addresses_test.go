@@ -13,7 +13,7 @@ import (
 // TestViewsPage promises that the commands and the file in docs/views.md give outside clients other addresses.
 func TestViewsPage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "views.md#", "ns1")
+	p := openPage(t, "views.md#Address views", "ns1")
 	p.add(t, "reference/views.md#Choose the view by network")
 	ns1 := p.hosts["ns1"]
 	const inner, outer = "10.0.4.10:10911", "mq.example.com:30911"

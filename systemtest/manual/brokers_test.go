@@ -53,7 +53,7 @@ func TestNoRoutePage(t *testing.T) {
 // watches the clients of a new peer.
 func TestMaintenancePage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "maintenance.md##When a broker dies#The broker has lost its topics#A wrong broker has registered", "ns1")
+	p := openPage(t, "maintenance.md#Drain a broker#When a broker dies#The broker has lost its topics#A wrong broker has registered", "ns1")
 	ns1 := p.hosts["ns1"]
 	ns1.Serve(t, "namesrv server")
 	port, created := acceptTopics(t, p.clientPort("ns1"))

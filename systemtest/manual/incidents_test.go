@@ -181,9 +181,13 @@ func (s *scene) apply(rules string, flags ...string) {
 	harness.MustCommand(s.T, s.peers[0], append([]string{"access", "apply", file}, flags...)...)
 }
 
-// runFix runs the namesrv commands of a fix, which must be the expected ones.
+// runFix runs the namesrv commands of a fix, which must be the expected ones. A command that the operator must decide on
+// is at the end of a comment, and runs only if it is expected.
 func (s *scene) runFix(fix, want string) {
 	commands := regexp.MustCompile(`(?m)^namesrv .*`).FindAllString(fix, -1)
+	if len(commands) == 0 && want != "" && strings.Contains(fix+"\n", ": "+want+"\n") {
+		commands = []string{want}
+	}
 	if strings.Join(commands, "\n") != want {
 		s.Fatalf("want the command %q in:\n%s", want, fix)
 	}
