@@ -78,7 +78,7 @@ func TestDoctorWithEmptyDisk(t *testing.T) {
 	want := "namesrv cluster join " + wiped.ID + " " + wiped.Peer + " --replace"
 	for _, n := range c.Nodes {
 		harness.Eventually(t, 30*time.Second, "the command at "+n.ID, func() error {
-			if found := findings(t, n); len(found) != 1 || harness.LastLine(found[0].Fix) != want {
+			if found := findings(t, n); len(found) != 1 || !strings.HasSuffix(found[0].Fix, ": "+want) {
 				return fmt.Errorf("%+v", found)
 			}
 			return nil

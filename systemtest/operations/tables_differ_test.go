@@ -42,13 +42,12 @@ func TestDifferentTablesAreFound(t *testing.T) {
 					t.Fatalf("first problem at %s: %+v", n.ID, first)
 				}
 			}
-			for line := range strings.Lines(fix) {
-				if t.Log(strings.TrimSpace(line)); strings.HasPrefix(line, "#") {
-					restartEmpty(t, damaged)
-				} else {
-					runFixLine(t, other, line)
-				}
+			_, command, found := strings.Cut(fix, "start it with an empty one. Then run on another peer: ")
+			if !found {
+				t.Fatalf("the fix does not say how to replace the peer: %s", fix)
 			}
+			restartEmpty(t, damaged)
+			runFixLine(t, other, command)
 			awaitMetric(t, c, "namesrv_tables_not_compared", func(v float64) bool { return v == 0 })
 			awaitMetric(t, c, "namesrv_tables_differ", func(v float64) bool { return v == 0 })
 		})
