@@ -22,7 +22,7 @@ func TestElectionChangesOnlyTheHistory(t *testing.T) {
 		{electionOf("n2", "n1", 1), "n2 became the leader | no leader for at most 0.1 s | it was elected to replace n1"},
 		{electionOf("n2", "n1", 1200), "n2 became the leader | no leader for at most 1.2 s | it was elected to replace n1"},
 		{electionOf("n2", "n2", 60_001), "n2 became the leader | no leader for at most 61 s | it had lost the leadership, and was elected again"},
-		{electionOf("n2", "n1", 72 * 3600_000), "n2 became the leader | no leader for at most 72 h | it was elected to replace n1"},
+		{electionOf("n2", "n1", 72*3600_000), "n2 became the leader | no leader for at most 72 h | it was elected to replace n1"},
 		{electionOf("n3", "", 3600_000), "n3 became the leader | no leader for at most 60 min, counted from the previous change | it was elected after a restart"},
 		{electionOf("n3", "", -3600_000), "n3 became the leader | no leader for an unknown time | it was elected after a restart"},
 	} {
