@@ -7,7 +7,7 @@ import (
 	"namesrv/internal/testutil/rocketmq"
 )
 
-// The checks of guarantee 4, about groups in controller mode.
+// The checks of guarantee 5, about groups in controller mode.
 
 // checkOneMaster sees every answer and notice that names a master.
 func (w *world) checkOneMaster(g *group, e rocketmq.Elected) {

@@ -9,24 +9,24 @@ import (
 	"namesrv/internal/testutil/rocketmq"
 )
 
-// Promise names a check. docs/guarantees.md has the same promises with the same exceptions.
+// Promise names a check. Its number is that of a guarantee in docs/reference/guarantees.md.
 type Promise string
 
 const (
 	listsLive     Promise = "1 live brokers are listed"
-	keepsRunning  Promise = "1 a peer runs and answers"
+	keepsRunning  Promise = "7 a peer runs and answers"
 	dropsDead     Promise = "2 dead brokers leave"
 	staysDead     Promise = "2 dead brokers do not return"
-	dropsLost     Promise = "2 no route outlives its broker or topic after a full restart"
-	keepsChanges  Promise = "3 routes show acknowledged changes"
-	keepsValues   Promise = "3 KV is linearizable"
-	oneMaster     Promise = "4 one master in each epoch"
-	keepsMessages Promise = "4 an elected master has all acknowledged messages"
-	getsMaster    Promise = "4 a group gets a master"
-	leavesNoTrace Promise = "5 a fault leaves no trace"
-	takesWrites   Promise = "6 a healthy majority takes writes"
-	obeysAdmins   Promise = "6 a transfer or a move succeeds when nothing is broken"
-	doctorSpeaks  Promise = "6 doctor reports a peer that is alone"
+	dropsLost     Promise = "3 no route outlives its broker or topic after a full restart"
+	keepsChanges  Promise = "4 routes show acknowledged changes"
+	keepsValues   Promise = "4 KV is linearizable"
+	oneMaster     Promise = "5 one master in each epoch"
+	keepsMessages Promise = "5 an elected master has all acknowledged messages"
+	getsMaster    Promise = "5 a group gets a master"
+	leavesNoTrace Promise = "6 a fault leaves no trace"
+	takesWrites   Promise = "7 a healthy majority takes writes"
+	obeysAdmins   Promise = "7 a transfer or a move succeeds when nothing is broken"
+	doctorSpeaks  Promise = "7 doctor reports a peer that is alone"
 )
 
 // isUndoneByRestore reports whether a promise is about the data that the restore of a backup replaces.
