@@ -139,7 +139,7 @@ func (n *Node) close() (err error) {
 	n.links.Wait()
 	n.failover.Wait()
 	if rt := n.state.running.Load(); rt != nil {
-		err = errors.Join(rt.transport.Close(), rt.raft.Shutdown().Error())
+		err = rt.shutdown()
 	}
 	return errors.Join(err, n.dir.Close())
 }

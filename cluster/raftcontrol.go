@@ -14,7 +14,8 @@ func (c raftControl) Connect(ctx context.Context, to raft.Server) bool {
 }
 
 func (c raftControl) TransferLeadership(to raft.Server) raft.Future {
-	return c.state.raft().LeadershipTransferToServer(to.ID, to.Address)
+	rt := c.state.running.Load()
+	return failAtShutdown(rt.raft.LeadershipTransferToServer(to.ID, to.Address), rt.stopped)
 }
 
 func (c raftControl) RequestElection(at raft.Server) error {

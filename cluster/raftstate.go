@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -19,8 +20,15 @@ type raftParts struct {
 	raft      *raft.Raft
 	store     *disk.Store
 	transport *peer.Transport
+	stopped   chan struct{} // closed when Raft has shut down
 
 	committedBefore uint64 // index of the newest log entry that the data directory shows to be committed
+}
+
+// shutdown closes the connections, stops Raft and fails its pending futures.
+func (rt *raftParts) shutdown() error {
+	defer close(rt.stopped)
+	return errors.Join(rt.transport.Close(), rt.raft.Shutdown().Error())
 }
 
 // writeProbe writes a key that nobody reads, to measure the disk. Package disk takes a key below 8 bytes for damage.
@@ -148,12 +156,18 @@ func (s *raftState) SnapshotFailure() *disk.Failure { return s.running.Load().st
 
 // Apply passes a log entry to Raft.
 func (s *raftState) Apply(data []byte, timeout time.Duration) raft.ApplyFuture {
-	return s.raft().ApplyLog(raft.Log{Data: data}, timeout)
+	rt := s.running.Load()
+	return failAtShutdown(rt.raft.ApplyLog(raft.Log{Data: data}, timeout), rt.stopped)
 }
 
 // ChangeConfiguration starts a change that fails if the configuration is newer than the log index prev.
 func (s *raftState) ChangeConfiguration(c writes.Change, prev uint64) raft.IndexFuture {
-	switch r := s.raft(); c.Command {
+	rt := s.running.Load()
+	return failAtShutdown(requestChange(rt.raft, c, prev), rt.stopped)
+}
+
+func requestChange(r *raft.Raft, c writes.Change, prev uint64) raft.IndexFuture {
+	switch c.Command {
 	case raft.AddVoter:
 		return r.AddVoter(c.ID, c.Address, prev, 0)
 	case raft.AddNonvoter:

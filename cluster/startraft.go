@@ -99,7 +99,9 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 	for _, observe := range []raft.FilterFn{n.metrics.observe, n.events.observe} {
 		r.RegisterObserver(raft.NewObserver(nil, false, observe))
 	}
-	rt := &raftParts{raft: r, store: store, transport: transport, committedBefore: n.machine.Applied.Get()}
+	rt := &raftParts{
+		raft: r, store: store, transport: transport, stopped: make(chan struct{}), committedBefore: n.machine.Applied.Get(),
+	}
 	if saved, _ := n.dir.Applied(); rt.positionAt(saved.Index).GetTerm() == saved.Term { // the replayer reports the error
 		rt.committedBefore = max(rt.committedBefore, saved.Index)
 	}

@@ -21,9 +21,8 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// Ignore goroutines that wait for a future of Raft, because Raft never answers a future that is pending when Raft
-	// shuts down. Also ignore the transfer that TestStuckLeaderGivesUp makes hang inside Raft.
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"),
+	// Ignore the transfer that TestStuckLeaderGivesUp makes hang inside Raft.
+	goleak.VerifyTestMain(m,
 		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*Raft).leadershipTransfer"),
 		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*Raft).leaderLoop.func2"))
 }

@@ -8,8 +8,8 @@ import (
 	"namesrv/cluster/internal/errs"
 )
 
-// Await waits for a future of Raft until ctx ends or stop is closed, because Raft leaves some futures pending when it
-// shuts down. onDone runs when the future completes, possibly after Await has returned. It can be nil.
+// Await waits for a Raft future until ctx ends or stop is closed. onDone runs when the future completes, possibly after
+// Await has returned. It can be nil.
 func Await(ctx context.Context, stop <-chan struct{}, f raft.Future, onDone func()) error {
 	done := make(chan error, 1)
 	go func() {
