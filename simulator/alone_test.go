@@ -61,13 +61,22 @@ func TestOutages(t *testing.T) {
 	if os.Getenv("NAMESRV_LONG") != "" {
 		lengths, phases = 5, 5
 	}
-	layout := Layout{Voters: 3, Groups: append(slices.Clone(fleet.Groups[:6]), Group{Mode: Acting, Slaves: 1})}
 	for length := lengths; length <= 60; length += lengths {
 		for at := 110.0; at < 140 && !t.Failed(); at += phases {
-			result := play(t, layout, Outage().At(at).For(length), allListedWithLeader().At(at+length))
-			lacksLine(t, result, "liveness: broker removed")
+			playOutage(t, at, length)
 		}
 	}
+}
+
+// TestOutageEndsDuringAProbe ends an outage just before broker d closes a connection on which a registration has timed out.
+// Peer n2 rejoins the cluster while it probes d, and cancels the probe. That must not count as a failed probe.
+func TestOutageEndsDuringAProbe(t *testing.T) { playOutage(t, 125, 15) }
+
+func playOutage(t *testing.T, at, length float64) {
+	t.Helper()
+	layout := Layout{Voters: 3, Groups: append(slices.Clone(fleet.Groups[:6]), Group{Mode: Acting, Slaves: 1})}
+	result := play(t, layout, Outage().At(at).For(length), allListedWithLeader().At(at+length))
+	lacksLine(t, result, "liveness: broker removed")
 }
 
 // allListedWithLeader demands all brokers in the answers of each peer, from one second after it has a leader.

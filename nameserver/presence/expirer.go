@@ -184,7 +184,11 @@ func (e *Expirer) scan(ctx context.Context, lead leadership, t *Deadlines) (more
 	if len(due.Keys) == 0 {
 		return false
 	}
-	for i, seen := range askAll(ctx, lead.Node, due.Keys, due.Early...) {
+	sightings := askAll(ctx, lead.Node, due.Keys, due.Early...)
+	if ctx.Err() != nil {
+		return false // a canceled probe is no evidence that a broker is dead
+	}
+	for i, seen := range sightings {
 		t.Seen(due.Keys[i], seen)
 	}
 	ctx, cancel := context.WithTimeout(ctx, expireTimeout)
