@@ -1,9 +1,15 @@
 package presence
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"namesrv/fsm"
 	"namesrv/internal/awake"
@@ -68,4 +74,44 @@ func TestLoggedTimeoutThatOverflows(t *testing.T) {
 			}
 		}
 	}
+}
+
+// interruptedLeader is a cluster of one member that stops leading while it probes a broker. Like an isolated peer, it
+// confirms reads even with a canceled context.
+type interruptedLeader struct {
+	Leader
+	stopLeading context.CancelFunc
+}
+
+func (l interruptedLeader) Ask(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+	l.stopLeading()
+	return nil, ctx.Err()
+}
+
+func (interruptedLeader) MemberID() string                                   { return "n1" }
+func (interruptedLeader) MemberIDs() []string                                { return []string{"n1"} }
+func (interruptedLeader) ReplicaIDs() []string                               { return nil }
+func (interruptedLeader) RoundTrip() time.Duration                           { return time.Second }
+func (interruptedLeader) IsAlone() bool                                      { return true }
+func (interruptedLeader) HasAnsweredSince(string, time.Time) bool            { return false }
+func (interruptedLeader) ReadIndex(context.Context, ...string) (bool, error) { return false, nil }
+
+func TestCanceledProbeRemovesNoBroker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		table := newLeader(1, timeout)
+		table.Disconnected([]string{k00})
+		time.Sleep(2 * settleTime)
+
+		e := NewExpirer(table.tables, awake.NewClock(), time.Second, hclog.NewNullLogger())
+		e.Alone = func(_ context.Context, r fsm.Removal, _ bool) error {
+			t.Errorf("broker %q was removed: %s", r.Key, r.Why)
+			return errors.ErrUnsupported
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		e.scan(ctx, leadership{Node: interruptedLeader{stopLeading: cancel}}, table.Deadlines)
+		if ctx.Err() == nil {
+			t.Error("the broker was not probed")
+		}
+	})
 }
