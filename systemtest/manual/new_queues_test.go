@@ -77,7 +77,12 @@ func startTrials(t *testing.T, c *harness.Cluster, old, added *rocketmq.Broker) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(tr.clients.Kill)
+	t.Cleanup(func() {
+		tr.clients.Kill()
+		if t.Failed() {
+			t.Logf("sent: %v\n%s", tr.clients.Balance().Sent, tr.clients.Problems())
+		}
+	})
 	return tr
 }
 

@@ -106,6 +106,7 @@ type NewQueuesConfig struct {
 // the new broker, the producer sends to all writable queues of the topic before the consumer has chosen its offset.
 type NewQueues struct {
 	join string // path of the file that starts more consumers
+	log  string // path of the clients' log
 	proc *process.Process
 }
 
@@ -115,9 +116,10 @@ func StartNewQueues(ctx context.Context, cfg NewQueuesConfig) (*NewQueues, error
 	if err != nil {
 		return nil, err
 	}
-	q := &NewQueues{join: filepath.Join(cfg.Dir, "join")}
+	const name = "Java clients"
+	q := &NewQueues{join: filepath.Join(cfg.Dir, "join"), log: filepath.Join(cfg.Dir, name+".log")}
 	q.proc, err = program{
-		version: V550, name: "Java clients", dir: cfg.Dir, class: source, quiet: true, ready: "consumers ready",
+		version: V550, name: name, dir: cfg.Dir, class: source, quiet: true, ready: "consumers ready",
 		jvm:  append([]string{"-Drocketmq.client.rebalance.waitInterval=2000"}, shortJVM...), // the default is 20 s
 		args: append([]string{strings.Join(cfg.NameServers, ";"), cfg.NewBroker, q.join}, cfg.Topics...),
 	}.startService(ctx)
@@ -132,6 +134,12 @@ func (q *NewQueues) AddConsumers() error { return os.WriteFile(q.join, nil, 0o64
 
 // Balance compares the messages that were sent with those that were received.
 func (q *NewQueues) Balance() Balance { return balanceOf(q.proc.Stdout()) }
+
+// Problems returns the end of the clients' standard error and of their log, which has only warnings and errors.
+func (q *NewQueues) Problems() string {
+	log, _ := os.ReadFile(q.log) // a missing log has no problems to report
+	return tail(q.proc.Stderr(), 30) + "\n" + tail(string(log), 60)
+}
 
 // Kill ends the clients with SIGKILL.
 func (q *NewQueues) Kill() { q.proc.Kill() }
