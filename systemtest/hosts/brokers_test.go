@@ -3,6 +3,8 @@
 package hosts
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -51,9 +53,24 @@ func TestMachineWithActingMasterIsReset(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(master.Kill)
-	harness.Eventually(t, startLimit, "the removal of the former master", func() error { return harness.Contains([]byte(harness.Log(t, n)), "broker removed") })
-	isRegistered(master)
-	if t.Logf("registered after %v", harness.Since(began)); time.Since(began) > 25*time.Second {
-		t.Error("the master is late")
+	// The limit applies to the removal, because the start of the new master's JVM depends on the machine's load.
+	if took := awaitRemoval(t, n).Sub(began); took > 20*time.Second {
+		t.Errorf("the former master was removed after %v", took)
 	}
+	isRegistered(master)
+}
+
+// awaitRemoval returns the time at which a server has logged its first removal of a broker.
+func awaitRemoval(t *testing.T, n *harness.Node) (at time.Time) {
+	t.Helper()
+	harness.Eventually(t, startLimit, "the removal of a broker", func() (err error) {
+		for line := range strings.Lines(harness.Log(t, n)) {
+			if strings.Contains(line, "broker removed") {
+				at, err = time.Parse("2006-01-02T15:04:05.000Z0700", strings.Fields(line)[0])
+				return err
+			}
+		}
+		return errors.New("none is in the log")
+	})
+	return at
 }
