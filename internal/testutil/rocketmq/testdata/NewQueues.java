@@ -65,6 +65,8 @@ public class NewQueues implements RPCHook {
             // The consumer keeps the default starting point, CONSUME_FROM_LAST_OFFSET.
             DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(topic, this);
             consumer.setNamesrvAddr(nameServers);
+            // The client ID begins with an IP address. The default one changes when another test adds an interface.
+            consumer.setClientIP("127.0.0.1");
             consumer.setInstanceName(instance);
             consumer.setMqClientApiTimeout(TIMEOUT_MILLIS);
             consumer.setPollNameServerInterval(1000);
