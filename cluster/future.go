@@ -12,7 +12,7 @@ import (
 // Raft's futures have a field for this purpose, which Raft itself sets only for snapshots. Their types are not exported,
 // so this function needs reflection. Call it before any goroutine waits for the future.
 func failAtShutdown[F raft.Future](future F, stopped chan struct{}) F {
-	// A future that has failed immediately is not a pointer.
+	// The only future that is not a pointer is Raft's errorFuture, which never blocks.
 	if value := reflect.ValueOf(future); value.Kind() == reflect.Pointer {
 		value.Elem().FieldByName("ShutdownCh").Set(reflect.ValueOf(stopped))
 	}

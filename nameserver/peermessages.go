@@ -27,7 +27,11 @@ func (l *LeaderTasks) answerPeer(ctx context.Context, from string, payload []byt
 	}
 	switch {
 	case m.GetQuestion() != nil:
-		return proto.Marshal(l.sessions.brokers.AnswerPeer(ctx, m.GetQuestion()))
+		answer := l.sessions.brokers.AnswerPeer(ctx, m.GetQuestion())
+		if err := ctx.Err(); err != nil {
+			return nil, err // the answer would report canceled probes as failed
+		}
+		return proto.Marshal(answer)
 	case m.GetJournal() != nil:
 		receiver := l.journals.Load()
 		if receiver == nil {

@@ -57,6 +57,9 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 		}
 	}
 	doubted := r.doubt(ctx, deadlines, entries)
+	if err := ctx.Err(); err != nil {
+		return nil, err // a canceled probe is no evidence that a broker is dead
+	}
 	entries = slices.DeleteFunc(entries, func(l fsm.Late) bool { return slices.Contains(doubted, l.Key) })
 	var needed []fsm.Late
 	isMarked := make(map[string]bool) // before the tables are read, because the mark ends with the removal

@@ -1,0 +1,54 @@
+package alone
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/fsm"
+	"namesrv/internal/awake"
+	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/presence"
+)
+
+// probingLeader is a cluster of one member whose probes last until they are canceled.
+type probingLeader struct{ presence.Leader }
+
+func (probingLeader) Ask(ctx context.Context, _ string, _ []byte) ([]byte, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func (probingLeader) MemberID() string                                   { return "n1" }
+func (probingLeader) MemberIDs() []string                                { return []string{"n1"} }
+func (probingLeader) ReplicaIDs() []string                               { return nil }
+func (probingLeader) RoundTrip() time.Duration                           { return time.Second }
+func (probingLeader) IsAlone() bool                                      { return false }
+func (probingLeader) HasAnsweredSince(string, time.Time) bool            { return true }
+func (probingLeader) ReadIndex(context.Context, ...string) (bool, error) { return false, nil }
+func (probingLeader) FeatureLevel() uint32                               { return fsm.Level }
+func (probingLeader) Applied() uint64                                    { return 0 }
+
+// TestCanceledProbeReturnsNoReceipt checks that the sender keeps a registration if the leader's probe is canceled. After a
+// receipt, it would drop the registration from its journal, and a live broker would be missing from the routes.
+func TestCanceledProbeReturnsNoReceipt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &Receiver{Node: probingLeader{}, Term: 1, Tables: fsm.New()}
+		r.Expirer = presence.NewExpirer(r.Tables, awake.NewClock(), time.Hour, hclog.NewNullLogger())
+		go r.Expirer.Lead(t.Context(), r.Node, r.Term)
+		synctest.Wait()
+
+		command := fsm.EncodeRegister(&fsm.Registration{Cluster: "c", Broker: "b", Addr: "a:1", HasTable: true})
+		journal := &peerpb.Journal{Entries: []*peerpb.Journal_Entry{{Command: command, Policy: policySum("")}}}
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		time.AfterFunc(time.Millisecond, cancel)
+		if receipt, err := r.Receive(ctx, journal, command); !errors.Is(err, context.Canceled) {
+			t.Errorf("got receipt %v and error %v, want %v", receipt, err, context.Canceled)
+		}
+	})
+}
