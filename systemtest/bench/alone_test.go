@@ -25,7 +25,6 @@ func TestFleetAtAPeerThatIsAlone(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	p := &play{fleet: fleetA, tables: fleetA.encodeTables(), intervals: 13, begin: time.Now()}
 	late := &play{fleet: fleetA, tables: p.tables, intervals: p.intervals - 3, begin: p.at(3)}
-	p.rounds, late.rounds = make([]int, p.brokers), make([]int, p.brokers) // no broker has registered yet
 	defer func() { cancel(); p.running.Wait(); late.running.Wait() }()
 	for i := range p.brokers {
 		if i%4 == 3 {

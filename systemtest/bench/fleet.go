@@ -200,7 +200,7 @@ func (p *play) end() time.Time { return p.at(p.intervals) }
 // startBroker starts broker i, which registers at the given servers. Ending ctx has the effect of killing the broker.
 func (p *play) startBroker(ctx context.Context, i int, addrs []string) {
 	for _, addr := range addrs {
-		p.running.Go(func() { p.runBroker(ctx, i, brokerLink(i, addr)) })
+		p.running.Go(func() { p.runBroker(ctx, i, 0, brokerLink(i, addr)) })
 	}
 }
 
@@ -209,7 +209,7 @@ func brokerLink(i int, addr string) *link {
 }
 
 // runBroker registers broker i over the given links in each interval.
-func (p *play) runBroker(ctx context.Context, i int, links ...*link) {
+func (p *play) runBroker(ctx context.Context, i, firstRound int, links ...*link) {
 	idle := func(until time.Time) bool {
 		var waiting sync.WaitGroup
 		for _, l := range links {
@@ -220,7 +220,7 @@ func (p *play) runBroker(ctx context.Context, i int, links ...*link) {
 	}
 	for n := float64(i) / float64(p.brokers); n < p.intervals && idle(p.at(n)); n++ {
 		begin := time.Now()
-		if err := p.register(ctx, i, p.rounds[i]+int(n), links...); ctx.Err() == nil {
+		if err := p.register(ctx, i, firstRound+int(n), links...); ctx.Err() == nil {
 			p.registrations.request(begin, err)
 		}
 	}

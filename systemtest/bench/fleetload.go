@@ -140,7 +140,7 @@ func (p *play) start(ctx context.Context, s site, length time.Duration) (kill fu
 	clients := p.connectClients(ctx, s, nil)
 	p.begin, p.intervals = time.Now(), float64(length)/float64(p.interval)
 	for i := range links {
-		p.running.Go(func() { p.runBroker(lifeOf(i), i, links[i]...) })
+		p.running.Go(func() { p.runBroker(lifeOf(i), i, p.rounds[i], links[i]...) })
 	}
 	for i, c := range clients {
 		p.running.Go(func() { p.runClient(ctx, i, c, 0) })
