@@ -17,7 +17,7 @@ func TestFuturesFailAtShutdown(t *testing.T) {
 	}
 	requests := map[string]func() raft.Future{
 		"write":    func() raft.Future { return n.state.Apply([]byte("late"), time.Second) },
-		"transfer": func() raft.Future { return raftControl{n.state}.TransferLeadership(raft.Server{ID: "n2"}) },
+		"transfer": func() raft.Future { return raftControl{n.state}.TransferLeadership(t.Context(), raft.Server{ID: "n2"}) },
 	}
 	for name, request := range requests {
 		for range 30 {

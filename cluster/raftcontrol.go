@@ -13,8 +13,9 @@ func (c raftControl) Connect(ctx context.Context, to raft.Server) bool {
 	return c.state.running.Load().transport.Connect(ctx, to)
 }
 
-func (c raftControl) TransferLeadership(to raft.Server) raft.Future {
+func (c raftControl) TransferLeadership(ctx context.Context, to raft.Server) raft.Future {
 	rt := c.state.running.Load()
+	go rt.transport.SkipHolds(ctx)
 	return failAtShutdown(rt.raft.LeadershipTransferToServer(to.ID, to.Address), rt.stopped)
 }
 

@@ -27,17 +27,18 @@ func (s *Store) StoreLogs(logs []*raft.Log) error {
 	return s.LogStore.StoreLogs(logs)
 }
 
-// AwaitEntry returns when Raft begins to store an entry after the given index, or after the given time. It returns at once
-// unless this index is the last one that Raft has stored since the start.
-func (s *Store) AwaitEntry(after uint64, limit time.Duration) {
-	s.growth.await(after, limit)
+// AwaitEntry returns when Raft begins to store an entry after the given index, after the given time, or when it receives
+// from skip. It returns at once unless this index is the last one that Raft has stored since the start.
+func (s *Store) AwaitEntry(after uint64, limit time.Duration, skip <-chan struct{}) {
+	s.growth.await(after, limit, skip)
 }
 
-func (g *growth) await(after uint64, limit time.Duration) {
+func (g *growth) await(after uint64, limit time.Duration, skip <-chan struct{}) {
 	if end := g.end.Load(); end != nil && end.index == after {
 		select {
 		case <-end.passed:
 		case <-time.After(limit):
+		case <-skip:
 		}
 	}
 }

@@ -11,7 +11,7 @@ func TestNewEntryEndsTheWait(t *testing.T) {
 		var g growth
 		waits := func(after uint64) time.Duration {
 			began := time.Now()
-			g.await(after, time.Minute)
+			g.await(after, time.Minute, nil)
 			return time.Since(began)
 		}
 		g.reach(5)

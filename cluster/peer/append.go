@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -62,7 +63,9 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddr
 	if err != nil {
 		return nil, err
 	}
-	return newPipeline(inner, &t.cfg, func(resp *raft.AppendEntriesResponse) { t.noteLogged(id, resp) }), nil
+	p := newPipeline(inner, &t.cfg, func(resp *raft.AppendEntriesResponse) { t.noteLogged(id, resp) })
+	p.skipHold = t.skipHold
+	return p, nil
 }
 
 // pipeline sends AppendEntries requests to a follower without waiting for the answers. It uses the pipeline of
@@ -78,7 +81,8 @@ type pipeline struct {
 	answered chan raft.AppendFuture
 	closing  sync.Once
 	closed   chan struct{}
-	told     uint64 // commit index in the last request
+	skipHold <-chan struct{} // see Transport.SkipHolds
+	told     uint64          // commit index in the last request
 }
 
 func newPipeline(inner raft.AppendPipeline, cfg *TransportConfig, onAnswer func(*raft.AppendEntriesResponse)) *pipeline {
@@ -137,9 +141,21 @@ const repeatAfter = 200 * time.Millisecond
 // that after each CommitTimeout, which is short so that followers apply entries soon.
 func (p *pipeline) holdRepetition(req *raft.AppendEntriesRequest) {
 	if len(req.Entries) == 0 && req.PrevLogEntry == p.told && p.told > 0 {
-		p.cfg.AwaitEntry(p.told, repeatAfter)
+		p.cfg.AwaitEntry(p.told, repeatAfter, p.skipHold)
 	}
 	p.told = req.LeaderCommitIndex
+}
+
+// SkipHolds keeps holdRepetition from waiting, until ctx ends. During a leadership transfer, Raft repeats requests until
+// the target has acknowledged the last entry. It accepts no writes meanwhile, so each hold would delay them by repeatAfter.
+func (t *Transport) SkipHolds(ctx context.Context) {
+	for {
+		select {
+		case t.skipHold <- struct{}{}:
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // complete adds the data of large log entries to an AppendEntries request. To save memory, the log store gives such

@@ -126,7 +126,7 @@ func (openPipeline) AppendEntries(*raft.AppendEntriesRequest, *raft.AppendEntrie
 func TestOnlyRepetitionsAreHeldBack(t *testing.T) {
 	var held bool
 	p := &pipeline{AppendPipeline: openPipeline{}, cfg: &TransportConfig{
-		AwaitEntry: func(uint64, time.Duration) { held = true },
+		AwaitEntry: func(uint64, time.Duration, <-chan struct{}) { held = true },
 		Complete:   func(l *raft.Log) (*raft.Log, error) { return l, nil },
 	}}
 	for i, step := range []struct {

@@ -38,8 +38,9 @@ type TransportConfig struct {
 	Applied func() uint64
 	// HasBacklog reports whether Raft holds committed log entries that wait for the state machine.
 	HasBacklog func() bool
-	// AwaitEntry returns when the log of this member no longer ends at the given index, or after the given time.
-	AwaitEntry func(after uint64, limit time.Duration)
+	// AwaitEntry returns when the log of this member no longer ends at the given index, after the given time, or when
+	// it receives from skip.
+	AwaitEntry func(after uint64, limit time.Duration, skip <-chan struct{})
 	// CheckEntries returns an error if Raft must not get a request of the leader.
 	CheckEntries func(*raft.AppendEntriesRequest) error
 	// VoterFor returns the ID under which Raft gets a candidate's request for a vote. See admitCandidate.
@@ -57,6 +58,7 @@ type Transport struct {
 	terms    termCheck
 	messages chan raft.RPC
 	resumed  chan struct{} // closed by Resume
+	skipHold chan struct{} // see SkipHolds
 	wg       sync.WaitGroup
 	stop     context.CancelFunc
 
@@ -77,6 +79,7 @@ func (n *Network) NewTransport(cfg TransportConfig) *Transport {
 		}),
 		network: n, cfg: cfg, terms: termCheck{own: cfg.Term, warn: n.warn}, stop: stop,
 		messages: make(chan raft.RPC), resumed: make(chan struct{}), heartbeats: make(chan *raft.AppendEntriesRequest, 1),
+		skipHold: make(chan struct{}),
 	}
 	t.wg.Go(func() { t.receive(ctx) })
 	t.wg.Go(func() { t.passHeartbeats(ctx) })

@@ -115,7 +115,7 @@ type done struct{}
 
 func (done) Error() error { return nil }
 
-func (f *fake) TransferLeadership(to raft.Server) raft.Future {
+func (f *fake) TransferLeadership(_ context.Context, to raft.Server) raft.Future {
 	f.record("transfer to " + string(to.ID))
 	f.mu.Lock()
 	defer f.mu.Unlock()

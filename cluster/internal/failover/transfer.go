@@ -80,7 +80,9 @@ func (t *Transfer) transfer(ctx context.Context, to raft.Server) error {
 		return errs.ErrNotCaughtUp
 	}
 	t.connect(ctx, to)
-	err := rpc.Await(ctx, t.ctx.Done(), t.Elections.TransferLeadership(to), nil)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	err := rpc.Await(ctx, t.ctx.Done(), t.Elections.TransferLeadership(ctx, to), nil)
 	if errors.Is(err, raft.ErrNotLeader) {
 		return err
 	}
