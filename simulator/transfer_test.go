@@ -9,7 +9,7 @@ import (
 )
 
 // TestTransferBarelyDelaysWrites transfers leadership to a voter that has not yet acknowledged the last committed entry.
-// The leader rejects writes until it has, and must not hold back its requests to that voter meanwhile.
+// The leader rejects writes during the transfer, so it must not hold back its requests to that voter.
 func TestTransferBarelyDelaysWrites(t *testing.T) {
 	const limit = 200 * time.Millisecond // of simulated time; one held request takes this long
 	playStory(t, threePeers, 30, func(s story) {

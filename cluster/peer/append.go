@@ -146,8 +146,9 @@ func (p *pipeline) holdRepetition(req *raft.AppendEntriesRequest) {
 	p.told = req.LeaderCommitIndex
 }
 
-// SkipHolds keeps holdRepetition from waiting, until ctx ends. During a leadership transfer, Raft repeats requests until
-// the target has acknowledged the last entry. It accepts no writes meanwhile, so each hold would delay them by repeatAfter.
+// SkipHolds blocks until ctx ends. Meanwhile, holdRepetition delays no request to any follower. During a leadership
+// transfer, the leader rejects writes, and repeats requests until the target has acknowledged the last entry. Each hold
+// would therefore delay writes by repeatAfter.
 func (t *Transport) SkipHolds(ctx context.Context) {
 	for {
 		select {

@@ -32,7 +32,8 @@ type Raft interface {
 // Elections starts and tunes elections. It may be used only once Raft has started.
 type Elections interface {
 	Connect(ctx context.Context, to raft.Server) bool // opens a Raft connection
-	// TransferLeadership starts a transfer. The caller must cancel ctx when it stops waiting for the future.
+	// TransferLeadership starts a transfer. The caller must cancel ctx when it stops waiting for the future. That
+	// does not abort the transfer, but lets the transport hold back repeated requests again.
 	TransferLeadership(ctx context.Context, to raft.Server) raft.Future
 	RequestElection(at raft.Server) error // makes another voter a candidate, without this member's Raft
 	StartElection(ctx context.Context)    // makes this member a candidate
