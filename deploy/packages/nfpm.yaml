@@ -6,7 +6,6 @@ section: net
 maintainer: The namesrv authors
 description: Drop-in replacement for the Apache RocketMQ NameServer, replicated with Raft
 license: Apache-2.0
-umask: 0o022 # for the files of the manual
 rpm: {buildhost: localhost} # the same file on every machine
 # An installation does not start the service, because a member of a cluster needs its settings first.
 scripts:
@@ -16,6 +15,7 @@ contents:
   - {src: "${BINARY}", expand: true, dst: /usr/bin/namesrv, file_info: {mode: 0755}}
   - {src: deploy/systemd/namesrv.service, dst: /usr/lib/systemd/system/namesrv.service, file_info: {mode: 0644}}
   - {src: deploy/systemd/namesrv.env, dst: /usr/share/doc/namesrv/namesrv.env, file_info: {mode: 0644}}
-  - {src: docs, dst: /usr/share/doc/namesrv/docs, type: tree}
+  # "type: tree" would keep the modification times of the checkout, so two builds would differ.
+  - {src: docs/, dst: /usr/share/doc/namesrv/docs, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/doc/namesrv/copyright, file_info: {mode: 0644}}
   - {dst: /etc/namesrv, type: dir, file_info: {mode: 0755}}
