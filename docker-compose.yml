@@ -1,9 +1,9 @@
-# A cluster of three name servers on one host. It cannot span hosts: the peer port is not published, and each host would
-# create its own secret. docs/compose.md explains the profiles and variables.
+# The quick start: three name servers on one host. docs/compose.md explains the profiles and variables. For production,
+# run one peer per host with the file in deploy/compose: see docs/compose-cluster.md.
 #
-#   docker-compose build
-#   docker-compose up -d
-#   docker-compose exec ns1 namesrv cluster members
+#   docker compose build
+#   docker compose up -d
+#   docker compose exec ns1 namesrv cluster members
 #
 # Clients and brokers on this host use 127.0.0.1:9876;127.0.0.1:9877;127.0.0.1:9878. These ports lead to the listener
 # "outside", where clients get the published address of the broker. Containers use ns1:9876;ns2:9876;ns3:9876.
@@ -23,19 +23,19 @@ x-environment: &environment
   NAMESRV_LOG_JSON: ${NAMESRV_LOG_JSON:-false}
   GOMEMLIMIT: ${NAMESRV_GOMEMLIMIT:-800MiB} # the rest of mem_limit is for the buffers in the kernel
 
-x-image: &image
-  image: ${NAMESRV_IMAGE:-namesrv:local}
-  build:
-    context: .
-    args:
-      GO_IMAGE: ${GO_IMAGE:-golang:1.26}
-      GOPROXY: ${GOPROXY:-}
-      GOSUMDB: ${GOSUMDB:-}
-      GOFLAGS: ${GOFLAGS:-}
-      VERSION: ${VERSION:-}
+# No two services may build the same tag: Compose builds in parallel, and concurrent exports fail with "image already
+# exists". ns1 therefore builds the image for all peers.
+x-build: &build
+  context: .
+  args:
+    GO_IMAGE: ${GO_IMAGE:-docker.io/library/golang:1.26}
+    GOPROXY: ${GOPROXY:-}
+    GOSUMDB: ${GOSUMDB:-}
+    GOFLAGS: ${GOFLAGS:-}
+    VERSION: ${VERSION:-}
 
 x-peer: &peer
-  <<: *image
+  image: ${NAMESRV_IMAGE:-namesrv:local}
   depends_on:
     secret: {condition: service_completed_successfully}
   restart: unless-stopped
@@ -64,7 +64,9 @@ services:
   # Creates the secret of the cluster at the first start, and exits. It writes to /data, because only that folder of the
   # image belongs to the user of the container.
   secret:
-    <<: *image
+    # The same build under a second tag, because Compose v1 needs this service's image before it builds ns1.
+    image: ${NAMESRV_IMAGE:-namesrv:local-secret}
+    build: *build
     command: ["cluster", "secret", "/data/peer", "--if-missing"]
     healthcheck: {disable: true}
     network_mode: none
@@ -75,6 +77,7 @@ services:
 
   ns1:
     <<: *peer
+    build: *build
     hostname: ns1
     environment:
       <<: *environment
@@ -126,7 +129,7 @@ services:
   # set BROKER_ADDRESS=HOST:PORT. The messages are deleted together with the container.
   broker:
     profiles: ["broker"]
-    image: ${ROCKETMQ_IMAGE:-apache/rocketmq:5.5.0}
+    image: ${ROCKETMQ_IMAGE:-docker.io/apache/rocketmq:5.5.0}
     hostname: broker
     # BROKER_PORT can be PORT or HOST:PORT. If broker.conf sets brokerIP1, clients get that address instead.
     command:
@@ -156,7 +159,7 @@ services:
 
   prometheus:
     profiles: ["monitoring"]
-    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v2.53.4}
+    image: ${PROMETHEUS_IMAGE:-docker.io/prom/prometheus:v2.53.4}
     command: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus", "--storage.tsdb.retention.time=15d"]
     restart: unless-stopped
     mem_limit: 1g

@@ -3,6 +3,7 @@
 # lib.sh. The script must set $dir to a temporary folder, and call stop_engine when it exits.
 
 compose=(docker-compose)
+engine_options=()
 
 # programs installs Docker and Compose. The array compose contains the command that runs Compose.
 programs() {
@@ -11,14 +12,15 @@ programs() {
   have docker-compose || compose=(docker compose)
 }
 
-# engine uses the container engine that already runs. If there is none, root starts one.
+# engine uses the container engine that already runs. If there is none, root starts one, with the options in the array
+# engine_options.
 engine() {
   docker info >/dev/null 2>&1 && return
   [[ $(id -u) == 0 ]] || return 1
   have dockerd || apt_install docker.io || return 1
   export DOCKER_HOST=unix://$dir/docker.sock
   dockerd --host "$DOCKER_HOST" --data-root "$dir/data" --exec-root "$dir/exec" --pidfile "$dir/docker.pid" \
-    >"$dir/dockerd.log" 2>&1 </dev/null &
+    "${engine_options[@]}" >"$dir/dockerd.log" 2>&1 </dev/null &
   local pid=$! try
   for ((try = 0; try < 300; try++)); do
     docker info >/dev/null 2>&1 && return
@@ -51,7 +53,12 @@ test_project() {
   export NS1_PORT=127.0.0.1:${NS1_PORT:-19876} NS2_PORT=127.0.0.1:${NS2_PORT:-19877} NS3_PORT=127.0.0.1:${NS3_PORT:-19878}
   export NS1_HTTP_PORT=127.0.0.1:${NS1_HTTP_PORT:-19874}
   export NS4_PORT=127.0.0.1:${NS4_PORT:-19879} BROKER_PORT=127.0.0.1:${BROKER_PORT:-20911} PROMETHEUS_PORT=127.0.0.1:${PROMETHEUS_PORT:-19090}
-  NAMESRV_NOFILE=$(ulimit -Hn) # limit of open files; an engine that itself runs in a container cannot raise it
+  limit_open_files
+}
+
+# limit_open_files caps the peers' limit of open files at ours, which an engine inside a container cannot exceed.
+limit_open_files() {
+  NAMESRV_NOFILE=$(ulimit -Hn)
   if [[ $NAMESRV_NOFILE == unlimited ]] || ((NAMESRV_NOFILE > 65536)); then NAMESRV_NOFILE=65536; fi
   export NAMESRV_NOFILE
 }
@@ -70,7 +77,7 @@ build_namesrv() {
 # build_image sets GO_IMAGE, the image that contains Go: the one that the user chose, the public one, or a replacement.
 build_image() {
   [[ -z ${GO_IMAGE:-} ]] || return 0
-  local public=golang:1.26
+  local public=docker.io/library/golang:1.26
   if docker image inspect "$public" >/dev/null 2>&1 || pull "$public" >/dev/null 2>&1; then
     export GO_IMAGE=$public
     return
