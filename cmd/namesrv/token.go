@@ -16,7 +16,7 @@ func tokenCommand() *cli.Command {
 		Description: "Reads the token file of a server on this machine. This command does not contact the server.\n\n" +
 			"Examples:\n" +
 			"  namesrv token --token-file /var/lib/namesrv/admin-token\n" +
-			"  docker-compose exec ns1 namesrv token",
+			"  docker compose exec ns1 namesrv token",
 		Flags: kit.ConnectionFlags(kit.DefaultTimeout),
 		Action: func(c *cli.Context) error {
 			file := c.String(kit.FlagTokenFile)

@@ -17,8 +17,10 @@ import (
 // composeBlock matches the Compose commands in README.md. TestReadme in systemtest/operations runs the other blocks.
 var composeBlock = regexp.MustCompile("(?ms)^```shell\n(.*?)^```$")
 
-// composeFunction makes "docker-compose" run the installed version of Compose, without a terminal.
-const composeFunction = `docker-compose() {
+// composeFunction makes "docker compose" run the installed version of Compose, without a terminal.
+const composeFunction = `docker() {
+  if [[ $1 != compose ]]; then command docker "$@"; return; fi
+  shift
   if [[ $1 == exec ]]; then set -- exec -T "${@:2}"; fi
   command $COMPOSE_COMMAND "$@"
 }
@@ -44,11 +46,11 @@ func TestReadmeCluster(t *testing.T) {
 	}
 	start, startBroker, listBrokers, join, remove := blocks[0][1], blocks[1][1], blocks[2][1], blocks[3][1], blocks[4][1]
 	shell := func(commands string) string { return run(t, "bash", "-euc", composeFunction+commands) }
-	const listMembers = "docker-compose exec ns2 namesrv cluster members"
+	const listMembers = "docker compose exec ns2 namesrv cluster members"
 
 	harness.CheckWords(t, shell(start), "ns1", "ns2", "ns3", "leader")
 	shell(startBroker)
-	if got := shell("docker-compose exec broker sh -c 'echo \"[$NAMESRV_ADDR]\"'"); !strings.Contains(got, "[ns1:9876]") {
+	if got := shell("docker compose exec broker sh -c 'echo \"[$NAMESRV_ADDR]\"'"); !strings.Contains(got, "[ns1:9876]") {
 		t.Errorf("the broker registers with %s, want only ns1", got)
 	}
 	harness.Eventually(t, 3*time.Minute, "the broker on ns3", func() error {
