@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 
 	"namesrv/internal/input"
@@ -43,7 +44,7 @@ func readFile(path string) (string, error) {
 	}
 	text, err := input.ReadText(path, maxFile)
 	if errors.Is(err, fs.ErrPermission) {
-		err = fmt.Errorf("%w: give the file to the user that runs the server", err)
+		err = fmt.Errorf("%w: give the file to the user that runs the server (UID %d)", err, os.Geteuid())
 	}
 	return text, err
 }
@@ -74,4 +75,28 @@ func parse(text string) ([]string, error) {
 		return nil, fmt.Errorf("there are %d secrets in it: give one, or two while the secret is being changed", len(secrets))
 	}
 	return secrets, nil
+}
+
+// Check returns an error if the text is not a valid secret file.
+func Check(text string) error {
+	_, err := parse(text)
+	return err
+}
+
+// CheckRotation returns an error unless a peer with the next secret file and a peer with the current one accept each
+// other, so that the file can be replaced on one peer at a time.
+func CheckRotation(current, next string) error {
+	currentSecrets, err := parse(current)
+	if err != nil {
+		return err
+	}
+	nextSecrets, err := parse(next)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(nextSecrets, currentSecrets[0]) || !slices.Contains(currentSecrets, nextSecrets[0]) {
+		return errors.New("this peer could no longer connect to peers with the current file: " +
+			"add the new secret as a second line, then swap the lines, and then remove the old secret")
+	}
+	return nil
 }

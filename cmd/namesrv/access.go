@@ -1,31 +1,22 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"github.com/urfave/cli/v2"
 
 	"namesrv/access"
 	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
-	"namesrv/cmd/namesrv/internal/serve"
-	"namesrv/internal/files"
-	"namesrv/internal/input"
 	"namesrv/internal/visible"
-	"namesrv/server"
 )
 
 const flagMode = "mode"
@@ -81,6 +72,7 @@ func accessCommand() *cli.Command {
 				}),
 			},
 			accessKeyCommand(),
+			importKeysCommand(),
 		},
 	}
 }
@@ -96,24 +88,11 @@ func suggestPolicy(ctx context.Context, client *client.Client, c *cli.Context) (
 
 // readPolicy reads and checks the file that is the first argument.
 func readPolicy(c *cli.Context) (text string, file *access.File, err error) {
-	var raw []byte
-	name := c.Args().First()
-	if name == "-" {
-		name = "standard input"
-		raw, err = io.ReadAll(io.LimitReader(c.App.Reader, access.MaxPolicyBytes+1))
-	} else {
-		raw, err = files.Read(name, access.MaxPolicyBytes)
-	}
+	name, text, err := readTextArgument(c, access.MaxPolicyBytes)
 	if err != nil {
 		return "", nil, err
 	}
-	if len(raw) > access.MaxPolicyBytes {
-		return "", nil, fmt.Errorf("%s has more than the limit of %d bytes", name, access.MaxPolicyBytes)
-	}
-	if text, err = input.Text(raw); err == nil {
-		file, err = access.ParseFile(text)
-	}
-	if err != nil {
+	if file, err = access.ParseFile(text); err != nil {
 		return "", nil, fmt.Errorf("%s: %w; nothing was changed", name, err)
 	}
 	text, err = access.WithoutOddComments(text)
@@ -187,66 +166,6 @@ func accessText(w io.Writer, o access.Overview) {
 			printLines(w, "#     ", "To let it in, "+r.Remedy())
 		}
 	}
-}
-
-func accessKeyCommand() *cli.Command {
-	return &cli.Command{
-		Name: "key", Usage: "create a key that brokers or tools use to sign their requests", ArgsUsage: "NAME",
-		Description: "Prints the key's name and a random secret as one line, in the format of the peers'\n" +
-			"--access-keys-file. If you pass that flag, the line is also appended to the file. All peers need the same\n" +
-			"file. This command does not contact a server.\n\n" +
-			"Example:\n  namesrv access key brokers --access-keys-file access.keys",
-		Flags: []cli.Flag{&cli.StringFlag{Name: serve.FlagKeysFile,
-			Usage: "append the key to this `FILE`, creating it if necessary"}, kit.OutputFlag()},
-		Action: createKey,
-	}
-}
-
-// createdKey is the JSON output of "namesrv access key".
-type createdKey struct {
-	Name   string `json:"name"`
-	Secret string `json:"secret"`
-}
-
-func createKey(c *cli.Context) error {
-	key := createdKey{Name: c.Args().First(), Secret: rand.Text()}
-	if err := access.CheckName(key.Name); err != nil {
-		return kit.Usagef(c, "%q: %v", key.Name, err)
-	}
-	if file := c.String(serve.FlagKeysFile); file != "" {
-		if err := addKey(file, key); err != nil {
-			return err
-		}
-	}
-	return kit.Show(c, key, func(w io.Writer) { fmt.Fprintln(w, key.Name, key.Secret) })
-}
-
-func addKey(path string, key createdKey) error {
-	keys, err := server.ReadKeys(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if _, taken := keys[key.Name]; taken {
-		return fmt.Errorf("%s already has a key %s, which programs may be using: choose another name", path, key.Name)
-	}
-	line := key.Name + " " + key.Secret + "\n"
-	old, _ := os.ReadFile(path) // ReadKeys has checked the file
-	if len(old) > 0 && old[len(old)-1] != '\n' {
-		line = "\n" + line
-	}
-	if bytes.IndexByte(old, 0) >= 0 { // a line of UTF-8 cannot follow UTF-16
-		text, _ := input.Text(old)
-		return files.Replace(path, []byte(text+"\n"+strings.TrimLeft(line, "\n")), 0o600, renameio.WithExistingPermissions())
-	}
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = file.WriteString(line)
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	return files.Sync(path)
 }
 
 // callerFlags describe the caller for "namesrv access test".

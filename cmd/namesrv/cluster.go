@@ -22,7 +22,7 @@ func clusterCommand() *cli.Command {
 		Description: "You can send these commands to any peer. Operations that require the leader are forwarded to it.\n\n" +
 			"Examples:\n  namesrv cluster members\n  namesrv cluster health --admin http://ns2:9874",
 		Subcommands: append([]*cli.Command{
-			secretCommand(),
+			secretCommand(), importSecretCommand(),
 			{
 				Name:  "members",
 				Usage: "list the peers with their roles and replication lag",
@@ -70,8 +70,9 @@ func membershipCommands() []*cli.Command {
 			Description: "Start the new peer first, with --bootstrap-expect 0 and an empty --data-dir. ID is its\n" +
 				"--node-id, and PEER_ADDR is its --peer-advertise address. The command waits until the peer has caught\n" +
 				"up and become a voter. If the peer is already a member, only its address is updated.\n\n" +
-				"Use --replace to replace a member that has lost its data with a new peer that has the same ID. Use\n" +
-				"--replica to add a non-voting peer; the command then waits only until it has caught up.\n\n" +
+				"Use --replace to replace a member that has lost its data with a new peer that has the same ID or the\n" +
+				"same address. If both have changed, remove the old member and then add the new peer.\n\n" +
+				"Use --replica to add a non-voting peer; the command then waits only until it has caught up.\n\n" +
 				"If the host name in PEER_ADDR does not resolve or its port is unreachable, the command retries until\n" +
 				"--timeout expires.\n\n" +
 				"Examples:\n" +
@@ -79,7 +80,7 @@ func membershipCommands() []*cli.Command {
 				"  namesrv cluster join n2 ns2:9875 --replace\n" +
 				"  namesrv cluster join r1 far1:9875 --replica",
 			Flags: kit.ClientFlagsWithin(membershipTimeout,
-				&cli.BoolFlag{Name: flagReplace, Usage: "replace the existing member that has the same ID"},
+				&cli.BoolFlag{Name: flagReplace, Usage: "replace the existing member that has the same ID or address"},
 				&cli.BoolFlag{Name: flagReplica, Usage: "add the peer as a replica, which serves clients but never votes"},
 				kit.DurationFlag(flagVoteTimeout,
 					"maximum `DURATION` to wait for the peer to become a voter, as in 30s or 5m; 0 disables waiting", defaultWait),

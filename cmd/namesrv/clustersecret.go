@@ -15,15 +15,18 @@ import (
 	"namesrv/internal/files"
 )
 
-const flagIfMissing = "if-missing"
+const (
+	flagIfMissing  = "if-missing"
+	flagSecretFile = "peer-secret-file"
+)
 
 // secretCommand returns the command that creates a secret file for the flag --peer-secret-file.
 func secretCommand() *cli.Command {
 	return &cli.Command{
 		Name: "secret", Usage: "create the shared secret that peers use to authenticate each other", ArgsUsage: "FILE",
 		Description: "Copy FILE to every peer and start each peer with --peer-secret-file FILE. Use a different secret\n" +
-			"for each cluster. FILE is readable only by its owner, and an existing file is never overwritten. This\n" +
-			"command does not contact a server.\n\n" +
+			"for each cluster. FILE is readable only by its owner, and an existing file is never overwritten. If FILE\n" +
+			"is -, the secret is written to standard output. This command does not contact a server.\n\n" +
 			"Example:\n  namesrv cluster secret peer.secret",
 		Flags: []cli.Flag{&cli.BoolFlag{Name: flagIfMissing, Usage: "succeed without changes if FILE already exists"},
 			kit.OutputFlag()},
@@ -40,6 +43,10 @@ type createdSecret struct {
 
 func clusterSecret(c *cli.Context) error {
 	args := c.Args().Slice()
+	if args[0] == standardStream {
+		_, err := fmt.Fprintln(c.App.Writer, secret.New())
+		return err
+	}
 	made := createdSecret{File: args[0], Created: true}
 	err := writeSecret(made.File)
 	if errors.Is(err, fs.ErrExist) {
@@ -77,4 +84,18 @@ func writeSecret(path string) error {
 	}
 	_ = os.Remove(draft.Name()) // before the sync, so that a power failure leaves no second copy of the secret
 	return files.Sync(path)
+}
+
+func importSecretCommand() *cli.Command {
+	return &cli.Command{
+		Name: "import-secret", Usage: "install or rotate the shared secret on this peer", ArgsUsage: "FILE",
+		Description: "Validates FILE and copies it to --peer-secret-file, which a running peer uses for new connections.\n" +
+			"If FILE is -, it is read from standard input, which is how a secret gets into a container without a shell.\n" +
+			"Run the command on every peer, as the server's user. It does not contact a server.\n\n" +
+			"To rotate the secret, import three files, each on all peers before the next: the old secret followed by\n" +
+			"the new one, the same two lines swapped, and only the new secret. Skipping a step requires --force.\n\n" +
+			"Example:\n  namesrv cluster import-secret peer.secret --peer-secret-file /secrets/peer.secret",
+		Flags:  importFlags(flagSecretFile, "replace the secret even if peers with the current one can no longer connect"),
+		Action: func(c *cli.Context) error { return importFile(c, flagSecretFile, secret.Check, secret.CheckRotation) },
+	}
 }

@@ -117,6 +117,9 @@ var outputs = map[string]string{
 	"topic restore":     "b",
 	"topic explain":     "T",
 	"broker explain":    "b",
+
+	"cluster import-secret": "old.secret --peer-secret-file imported.secret",
+	"access import-keys":    "old.keys --access-keys-file imported.keys",
 }
 
 // prepareOutputs starts a fake peer and creates the files that the commands in outputs need.
@@ -142,7 +145,10 @@ func prepareOutputs(t *testing.T) *fakePeer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, args := range []string{"tls ca --dir with-ca", "snapshot save old.save"} {
+	for _, args := range []string{
+		"tls ca --dir with-ca", "snapshot save old.save", "cluster secret old.secret",
+		"access key ops --access-keys-file old.keys",
+	} {
 		if got := runProgram(t, strings.Fields(args)...); got.code != kit.ExitDone {
 			t.Fatalf("%s: %+v", args, got)
 		}
@@ -211,5 +217,7 @@ func TestFailuresPrintNoJSON(t *testing.T) {
 
 // worksOffline reports whether a command works without a server.
 func worksOffline(command string) bool {
-	return strings.HasPrefix(command, "tls ") || slices.Contains([]string{"recover", "version", "snapshot inspect", "cluster secret", "access key"}, command)
+	return strings.HasPrefix(command, "tls ") || slices.Contains([]string{
+		"recover", "version", "snapshot inspect", "cluster secret", "cluster import-secret", "access key", "access import-keys",
+	}, command)
 }
