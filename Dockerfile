@@ -4,7 +4,7 @@
 #   docker run -p 9876:9876 -v namesrv:/data namesrv
 #
 # To build with another Go image, for example from a mirror, set the argument GO_IMAGE.
-ARG GO_IMAGE=golang:1.26
+ARG GO_IMAGE=docker.io/library/golang:1.26
 FROM ${GO_IMAGE} AS build
 ARG GOPROXY
 ARG GOSUMDB
@@ -20,12 +20,14 @@ COPY . .
 # that scripts/release builds.
 RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "-s -w -X main.version=${VERSION} -X main.commit=${COMMIT} -X main.date=${DATE}" \
     -o /out/namesrv ./cmd/namesrv
-# Docker gives a new named volume the owner of this folder.
-RUN mkdir -p /out/data
+# Docker gives a new named volume the owner and the contents of the directory that it is mounted on. The empty keys file
+# lets a peer start with --access-keys-file before it has any keys, so that adding some needs no restart.
+RUN mkdir -p /out/data /out/secrets && touch /out/secrets/access.keys && chmod 600 /out/secrets/access.keys
 
 FROM scratch
 COPY --from=build /out/namesrv /namesrv
 COPY --from=build --chown=10001:10001 /out/data /data
+COPY --from=build --chown=10001:10001 /out/secrets /secrets
 USER 10001:10001
 # With this PATH, "docker exec CONTAINER namesrv ..." finds the program.
 ENV NAMESRV_DATA_DIR=/data HOME=/data PATH=/

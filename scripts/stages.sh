@@ -24,6 +24,8 @@ master-moved      | long    | $all              | planned moves of a real master
 long-tools        | long    | java mvn          | the tests' own protocol code against Apache's NameServer
 long-containers   | long    | $docker_programs  | the containers at their limits
 compose-broker    | long    | $docker_programs java mvn | a real broker in docker-compose.yml
+compose-readme    | long    | $docker_programs git | the README's Compose commands on a current engine
+three-hosts       | long    | $docker_programs git ip java mvn | docs/compose-cluster.md on separate engines
 kubernetes        | long    | git java mvn      | the manifests and the Helm chart in a real Kubernetes
 systemd           | long    | git               | the packages on hosts with a real systemd
 chaos             | long    | $all              | seeded fault schedules with real processes
@@ -61,6 +63,8 @@ run_stage() {
     master-moved) system_tests -v -tags long -run Move ./systemtest/faults ;;
     long-*) system_tests -v -tags long "./systemtest/${1#long-}" ;;
     compose-broker) scripts/compose-broker-test ;;
+    compose-readme) scripts/compose-readme-test ;;
+    three-hosts) scripts/three-hosts-test ;;
     kubernetes) scripts/kubernetes-test ;;
     systemd) scripts/systemd-test ;;
     chaos) system_tests -v -tags long -run '^TestChaos$' ./systemtest/chaos ;;

@@ -19,9 +19,11 @@ func TestVersionOfABuildFromAClone(t *testing.T) {
 
 func TestReleaseHasTheSameNumberEverywhere(t *testing.T) {
 	for file, newest := range map[string]string{
-		"CHANGELOG.md":               `(?m)^## (\d\S*)`,
-		"docs/reference/upgrades.md": `(?m)^\| (\d+\.\d+\.\d+) \|`,
-		"deploy/helm/Chart.yaml":     `(?m)^appVersion: "(.*)"`,
+		"CHANGELOG.md":                `(?m)^## (\d\S*)`,
+		"docs/reference/upgrades.md":  `(?m)^\| (\d+\.\d+\.\d+) \|`,
+		"deploy/helm/Chart.yaml":      `(?m)^appVersion: "(.*)"`,
+		"deploy/compose/compose.yaml": `localhost/namesrv:([\d.]+)`,
+		"docs/compose-cluster.md":     `localhost/namesrv:([\d.]+)`,
 	} {
 		text, err := os.ReadFile("../../" + file)
 		if err != nil {

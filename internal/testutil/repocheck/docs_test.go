@@ -122,7 +122,7 @@ func TestTranslationsHaveTheSameCommands(t *testing.T) {
 		return map[string][]string{"commands": codeBlock.FindAllString(text, -1), "figures": found(figure, text), "links": slices.Compact(links)}
 	}
 	originals := map[string]string{"README.zh-CN.md": "README.md"}
-	for _, page := range strings.Fields("install deploy migrate membership backup recover troubleshooting") {
+	for _, page := range strings.Fields("install deploy compose-cluster migrate membership backup recover troubleshooting") {
 		originals["docs/zh-CN/"+page+".md"] = "docs/" + page + ".md"
 	}
 	for translation, original := range originals {
