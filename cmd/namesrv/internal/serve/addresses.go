@@ -43,11 +43,32 @@ func (l *loader) setAddresses() {
 	cfg.PeerAdvertise = l.advertisedAddr("peer-advertise", values[settings.PeerAdvertise], cfg.PeerListen)
 	cfg.PeerAdvertiseGiven = values[settings.PeerAdvertise] != ""
 	cfg.AdminAdvertise = l.advertisedAddr("", "", cfg.AdminListen)
+	l.replaceContainerID()
 	if cfg.AdminTokenFile == "" && !cfg.AdminListen.Loopback() { // without a token, the HTTP port refuses requests to other host names
 		cfg.AdminAdvertise = cfg.Resolved(cfg.AdminListen)
 	}
 	for _, entry := range input.List(values[settings.Join]) {
 		cfg.Join = append(cfg.Join, l.address("join", entry))
+	}
+}
+
+// replaceContainerID keeps a container ID out of the default client and HTTP addresses, if the operator has given a
+// usable host. A real host name stays, because --peer-advertise may be on a network that clients cannot reach.
+func (l *loader) replaceContainerID() {
+	if !containerIDs.MatchString(l.host) {
+		return
+	}
+	cfg := l.cfg
+	given := []hostport.Addr{cfg.PeerAdvertise, cfg.Advertise}
+	i := slices.IndexFunc(given, func(a hostport.Addr) bool { return a.Host != l.host && !a.Loopback() && !a.Unspecified() })
+	if i < 0 {
+		return
+	}
+	if l.values[settings.Advertise] == "" && cfg.Listen.Unspecified() {
+		cfg.Advertise.Host = given[i].Host
+	}
+	if cfg.AdminListen.Unspecified() {
+		cfg.AdminAdvertise.Host = given[i].Host
 	}
 }
 

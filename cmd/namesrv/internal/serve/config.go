@@ -49,7 +49,7 @@ func loadConfig(c *cli.Context, version, commit string) (*config.Config, error) 
 	if err := l.addProperties(); err != nil {
 		return nil, err
 	}
-	l.host, _ = os.Hostname() // the defaults do not depend on it
+	l.host, _ = hostname() // the defaults do not depend on it
 	l.problems = append(l.problems, unknownVariables(os.Environ(), c.App.Commands)...)
 	l.resolve(home)
 	l.setValues()

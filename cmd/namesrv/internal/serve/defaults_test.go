@@ -106,3 +106,24 @@ func TestDevIsLoopbackOnly(t *testing.T) {
 		}
 	}
 }
+
+func TestContainerIDIsNotAdvertised(t *testing.T) {
+	const id = "43122da03fbf"
+	t.Cleanup(func() { hostname = os.Hostname })
+	for _, tt := range []struct{ host, flags, client, http string }{
+		{id, "--peer-advertise=ns1:1", "ns1:9876", "ns1:9874"},
+		{id, "--advertise=public:1", "public:1", "public:9874"},
+		{id, "--advertise=public:1 --peer-advertise=ns1:1", "public:1", "ns1:9874"},
+		{id, "--listen=127.0.0.1:1 --peer-advertise=ns1:1", "127.0.0.1:1", "ns1:9874"},
+		{id, "--peer-advertise=127.0.0.1:1", id + ":9876", id + ":9874"},
+		{id, "", id + ":9876", id + ":9874"},
+		{"ns1", "--peer-advertise=private:1", "ns1:9876", "ns1:9874"},
+	} {
+		hostname = func() (string, error) { return tt.host, nil }
+		const common = "--admin-listen=0.0.0.0:9874 --admin-token-file=token --peer-listen=0.0.0.0:9875 --peer-network-trusted "
+		cfg := mustConfig(t, strings.Fields(common+tt.flags)...)
+		if cfg.Advertise.String() != tt.client || cfg.AdminAdvertise.String() != tt.http {
+			t.Errorf("%+v: got %s and %s", tt, cfg.Advertise, cfg.AdminAdvertise)
+		}
+	}
+}

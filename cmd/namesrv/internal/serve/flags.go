@@ -69,8 +69,9 @@ var settingGroups = map[string][]serverSetting{
 		{flag: flagListen, setting: settings.Listen, isList: true, defText: "bindAddress and listenPort, or 0.0.0.0:9876",
 			usage: "`HOST:PORT` to listen on for clients and brokers; NAME=HOST:PORT adds a named listener, " +
 				"which serves the view NAME and can be used in the access policy"},
-		{flag: "advertise", setting: settings.Advertise, defText: "the host of --listen, or the host name",
-			usage: "`HOST:PORT` at which clients and brokers reach this peer"},
+		{flag: "advertise", setting: settings.Advertise,
+			defText: "the host of --listen, or the host name; the host of --peer-advertise replaces a container ID",
+			usage:   "`HOST:PORT` at which clients and brokers reach this peer"},
 		{flag: "controller-listen", setting: settings.ControlListen, defText: "none",
 			usage: "second `HOST:PORT` to listen on, for brokers whose controllerAddr has another port"},
 		{flag: "read-consistency", setting: settings.ReadConsistency, def: "linearizable", choices: []string{"linearizable", "local"},

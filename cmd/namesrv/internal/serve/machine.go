@@ -3,6 +3,7 @@ package serve
 import (
 	"cmp"
 	"net"
+	"os"
 	"regexp"
 	"strings"
 
@@ -14,6 +15,10 @@ import (
 var (
 	notInNames = regexp.MustCompile(`[^A-Za-z0-9._-]`)
 	hostNames  = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
+
+	containerIDs = regexp.MustCompile(`^[0-9a-f]{12}$`) // the default host names of Docker and Podman
+
+	hostname = os.Hostname // replaced in tests
 )
 
 // defaultNodeID turns a host name into a valid node ID.
