@@ -88,6 +88,8 @@ const (
 	SameNode        = errs.SameNode        // two peers that want to form a cluster have the same node ID
 	WasRemoved      = errs.WasRemoved      // the peer at the given address was removed from this cluster
 	NodeInUse       = errs.NodeInUse       // a member with another data directory has the same node ID
+	NewNodeID       = errs.NewNodeID       // a new peer with another node ID runs at the address of an unreachable member
+	UnrelatedPeer   = errs.UnrelatedPeer   // a replacement has neither the node ID nor the address of the member
 	AddressInUse    = errs.AddressInUse    // another member has the same address
 	LoopbackAddress = errs.LoopbackAddress // a member has an address that other machines cannot reach, such as 127.0.0.1
 	MembersChanged  = errs.MembersChanged  // somebody else has changed the members at the same time

@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -86,6 +87,9 @@ func downMembers(s *Snapshot) (found []Finding) {
 		switch {
 		case p.WaitsAt != "":
 			f.Title = fmt.Sprintf("Peer %s is running with an empty data directory and waiting to be added", p.ID)
+			if p.WaitsAs != "" && p.WaitsAs != p.ID {
+				f.Title += " under the new node ID " + p.WaitsAs
+			}
 			f.Affects, f.Follows = "It does not serve clients or vote.", ""
 			condition := "only if that directory is lost"
 			if s.hasNoLeader() {
@@ -105,9 +109,9 @@ func downMembers(s *Snapshot) (found []Finding) {
 	return found
 }
 
-// replaceCommand returns the command that replaces a member by a peer with the same ID and an empty data directory.
+// replaceCommand returns the command that replaces a member by a peer with an empty data directory.
 func replaceCommand(p Peer, address string) string {
-	id, options := p.ID, " --replace"
+	id, options := cmp.Or(p.WaitsAs, p.ID), " --replace"
 	if p.Replica {
 		options += " --replica"
 	}

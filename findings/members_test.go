@@ -71,3 +71,12 @@ func TestWaitingMember(t *testing.T) {
 		t.Errorf("%+v", found)
 	}
 }
+
+func TestWaitingMemberWithNewNodeID(t *testing.T) {
+	all := peers("n1", "n2", "n3")
+	all[2].Answered, all[2].WaitsAt, all[2].WaitsAs = false, "n3:9875", "43122da03fbf"
+	found := downMembers(&Snapshot{Peers: all})
+	if len(found) != 1 || !strings.HasSuffix(found[0].Fix, ": namesrv cluster join 43122da03fbf n3:9875 --replace") {
+		t.Errorf("%+v", found)
+	}
+}

@@ -71,6 +71,7 @@ type Peer struct {
 	Replica  bool   // whether the peer is a read replica; Learner is then set, too
 	Outvoted bool   // whether the tables of the peer differ from those of a majority of the voters
 	WaitsAt  string // HOST:PORT at which the peer runs with an empty data directory and waits to be added; "" if it does not
+	WaitsAs  string // node ID of the peer at WaitsAt; "" means ID
 
 	Answered       bool              // whether the peer has answered all requests for the data below
 	Clock          time.Duration     // how far the clock of the peer is ahead of the clock of the peer that made the snapshot

@@ -62,7 +62,7 @@ func (m Member) MarshalJSON() ([]byte, error) {
 type JoinRequest struct {
 	ID      string `json:"id"`                // node ID of the new peer
 	Address string `json:"address"`           // HOST:PORT at which other peers reach the new peer
-	Replace bool   `json:"replace,omitempty"` // whether to replace the current member with the same node ID
+	Replace bool   `json:"replace,omitempty"` // whether to replace the member with the same node ID or address
 	Replica bool   `json:"replica,omitempty"` // whether the new peer is to be a replica, which does not vote
 }
 

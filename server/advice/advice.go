@@ -15,6 +15,12 @@ const (
 	sameSecretAdvice = "start all peers with the same --peer-secret-file, or with --peer-ca"
 	startAdvice      = "is it running? A new peer needs an empty --data-dir, --bootstrap-expect 0, this address as its --peer-advertise, and the same --peer-secret-file as the others"
 	newPeerAdvice    = "if its data is not needed, start it with an empty --data-dir and --bootstrap-expect 0, then join it again"
+
+	// A container's name resolves only while it runs, so both a DNS error and a closed port can have this cause.
+	exitsAdvice   = "If it keeps exiting, see its log: a removed peer cannot start until its data directory or volume is deleted"
+	removedAdvice = "its data cannot be reused. To add this peer again, stop it, empty the directory (for a container, " +
+		"delete the container and its data volume), start it with --bootstrap-expect 0, and run on a member: " +
+		"namesrv cluster join NODE HOST:PORT"
 )
 
 // Add adds advice for operators to an error of package cluster.
@@ -59,16 +65,16 @@ func For(err error) string {
 }
 
 // reasonAdvice says what an operator can do if the cluster refuses a membership change, or if a peer cannot start or
-// cannot form a cluster. In each text, the words NODE and ADDRESS are replaced by the fields Node and Address of the
-// error.
+// cannot form a cluster. In each text, the words NODE, ADDRESS and OLD are replaced by the fields Node, Address and
+// OldNode of the error.
 var reasonAdvice = map[cluster.Reason]string{
 	cluster.NotAdmitted:     "run on a member of the cluster, with --replica for a replica: namesrv cluster join NODE ADDRESS",
 	cluster.LostDirectory:   "if this peer lost its directory, run on a member: namesrv cluster join NODE ADDRESS --replace",
-	cluster.NotAMember:      "run on a member of that cluster: namesrv cluster join NODE ADDRESS",
+	cluster.NotAMember:      "run on a member of that cluster, with --replace if this peer took over a member's address: namesrv cluster join NODE ADDRESS",
 	cluster.SameAddress:     "give each peer its own address: start that one with --peer-advertise ADDRESS",
 	cluster.FormedAlone:     "start it without --bootstrap-expect and --join and let the others join it, or move the directory aside",
 	cluster.BadAddress:      "give the HOST:PORT of its --peer-advertise",
-	cluster.UnknownHost:     "check that name, and the DNS of this host",
+	cluster.UnknownHost:     "is it running? A container's name resolves only while it runs. Otherwise, check that name and the DNS of this host",
 	cluster.Unreachable:     startAdvice,
 	cluster.NotAPeer:        startAdvice,
 	cluster.OtherSecret:     sameSecretAdvice,
@@ -80,6 +86,8 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.SameNode:        "give each peer a --node-id of its own",
 	cluster.WasRemoved:      newPeerAdvice,
 	cluster.NodeInUse:       "if that one is lost, say --replace, or first: namesrv cluster remove NODE",
+	cluster.NewNodeID:       "if the data of OLD is lost, replace it: namesrv cluster join NODE ADDRESS --replace",
+	cluster.UnrelatedPeer:   "to replace OLD with this peer, run: namesrv cluster remove OLD && namesrv cluster join NODE ADDRESS",
 	cluster.AddressInUse:    "give the new peer another --peer-advertise, or first: namesrv cluster remove NODE",
 	cluster.LoopbackAddress: "restart it with --peer-listen and --peer-advertise HOST:PORT, then run: namesrv cluster join NODE HOST:PORT",
 	cluster.MembersChanged:  "look at namesrv cluster members, then try again",
@@ -98,11 +106,15 @@ func adviseOn(e *cluster.Error) string {
 	text := reasonAdvice[e.Reason]
 	switch {
 	case errors.Is(e, cluster.ErrRemoved):
-		text = "to let this peer join again, empty the directory, start it with --bootstrap-expect 0, and on a member run: namesrv cluster join NODE HOST:PORT"
+		text = removedAdvice
+	case (e.Reason == cluster.UnknownHost || e.Reason == cluster.Unreachable) && errors.Is(e, cluster.ErrRefused):
+		text += ". " + exitsAdvice
+	case e.Replica:
+		text += " --replica"
 	case e.Reason == cluster.OtherCluster && errors.Is(e, cluster.ErrRefused):
 		text = newPeerAdvice
 	}
-	return strings.NewReplacer("NODE", e.Node, "ADDRESS", e.Address).Replace(text)
+	return strings.NewReplacer("NODE", e.Node, "ADDRESS", e.Address, "OLD", e.OldNode).Replace(text)
 }
 
 // AddOnCertificate adds advice to the error of a request to a broker, if the broker requires a client certificate and

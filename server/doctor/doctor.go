@@ -151,7 +151,7 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 		began       = time.Now()
 		asking      sync.WaitGroup
 		members     []membership.Member
-		waiting     map[string]string
+		waiting     map[string]membership.JoinRequest
 		err         error
 		readErr     error
 		conditions  map[string]nameserver.Checkup
@@ -159,7 +159,7 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 		stuck       []findings.StuckGroup
 	)
 	node, tables := d.peer.Node, d.peer.Tables
-	asking.Go(func() { members, err = node.Members(ctx); waiting = node.FindWaiting(ctx, members) })
+	asking.Go(func() { members, err = node.Members(ctx); waiting = node.FindReplacements(ctx, members) })
 	asking.Go(func() { conditions = nameserver.AskConditions(ctx, node) })
 	asking.Go(func() { connections = presence.AskConnections(ctx, node, keysOf(tables.Copy.State())) })
 	asking.Go(func() { _, readErr = node.ReadIndex(reading) }) // brings the replicated data up to date; without a leader, the private copy is checked
@@ -183,14 +183,15 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 }
 
 // addPeers adds the members to a snapshot. It returns when each of them first noticed its problems.
-func (d *Doctor) addPeers(s *findings.Snapshot, members []membership.Member, conditions map[string]nameserver.Checkup, waiting map[string]string) (since []map[uint64]time.Time) {
+func (d *Doctor) addPeers(s *findings.Snapshot, members []membership.Member, conditions map[string]nameserver.Checkup, waiting map[string]membership.JoinRequest) (since []map[uint64]time.Time) {
 	node := d.peer.Node
 	compared := node.Comparison()
 	s.Disputed = compared.Disputed
 	for _, m := range members {
 		c, answered := conditions[m.Member]
 		p := peerOf(m, c, answered)
-		p.WaitsAt, p.Outvoted = waiting[m.Member], slices.Contains(compared.Outvoted, m.Member)
+		p.WaitsAt, p.WaitsAs = waiting[m.Member].Address, waiting[m.Member].ID
+		p.Outvoted = slices.Contains(compared.Outvoted, m.Member)
 		if m.Member == node.MemberID() && p.Answered { // this peer may have become alone while the check waited
 			p.Alone = DescribeAlone(node.Status().Alone, d.peer.Config, d.peer.Tables)
 		}

@@ -43,8 +43,8 @@ func (b *Bootstrap) ServeAdmit(req peer.Request) peer.Response {
 	return peer.Response{}
 }
 
-// FindWaiting implements cluster.Node.FindWaiting.
-func (b *Bootstrap) FindWaiting(ctx context.Context, all []membership.Member) map[string]string {
+// FindReplacements implements cluster.Node.FindReplacements.
+func (b *Bootstrap) FindReplacements(ctx context.Context, all []membership.Member) map[string]membership.JoinRequest {
 	var addrs []string
 	for _, m := range all {
 		if !m.Reachable {
@@ -52,11 +52,15 @@ func (b *Bootstrap) FindWaiting(ctx context.Context, all []membership.Member) ma
 		}
 	}
 	replies, _ := b.introduceAll(ctx, addrs)
-	waiting := make(map[string]string)
+	waiting := make(map[string]membership.JoinRequest)
 	for _, m := range all {
 		for _, p := range replies {
-			if p != nil && p.Cluster == "" && p.Node == m.ID {
-				waiting[m.Member] = p.Address
+			if p == nil || p.Cluster != "" {
+				continue
+			}
+			hasNewID := !slices.ContainsFunc(all, func(other membership.Member) bool { return other.ID == p.Node })
+			if p.Node == m.ID || hasNewID && p.Address == m.Peer {
+				waiting[m.Member] = membership.JoinRequest{ID: p.Node, Address: p.Address, Replace: true, Replica: m.Replica}
 			}
 		}
 	}

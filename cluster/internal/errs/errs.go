@@ -38,6 +38,9 @@ type Error struct {
 	Node    string `json:"node,omitempty"`    // node ID of the peer with the problem
 	Address string `json:"address,omitempty"` // HOST:PORT of the peer with the problem
 	Text    string `json:"text"`
+
+	OldNode string `json:"old_node,omitempty"` // node ID of the member that the peer would replace
+	Replica bool   `json:"replica,omitempty"`  // whether that member is a replica
 }
 
 func (e *Error) Error() string {

@@ -24,6 +24,8 @@ const (
 	SameNode        Reason = "same node"
 	WasRemoved      Reason = "was removed"
 	NodeInUse       Reason = "node in use"
+	NewNodeID       Reason = "new node ID"
+	UnrelatedPeer   Reason = "unrelated peer"
 	AddressInUse    Reason = "address in use"
 	LoopbackAddress Reason = "loopback address"
 	MembersChanged  Reason = "members changed"

@@ -57,7 +57,7 @@ func (a *admission) introduce(ctx context.Context) (err error) {
 	if a.peer, err = a.m.Peers.Introduce(ctx, a.req.Address); err != nil {
 		return a.refuse(reasonOf(err), "%v, asked by the leader, %s", err, machine.NodeOf(a.m.Self))
 	}
-	return a.checkPeer()
+	return a.checkPeer(ctx)
 }
 
 // reasonOf classifies a failed introduction.
@@ -75,7 +75,7 @@ func reasonOf(err error) errs.Reason {
 }
 
 // checkPeer returns an error if the introduction shows that the peer cannot be a member of this cluster.
-func (a *admission) checkPeer() error {
+func (a *admission) checkPeer(ctx context.Context) error {
 	p := a.peer
 	refuse := func(reason errs.Reason, format string, args ...any) error {
 		return a.refuse(reason, "the peer at %s %s", a.req.Address, fmt.Sprintf(format, args...))
@@ -84,7 +84,7 @@ func (a *admission) checkPeer() error {
 	case p.Cluster != "" && p.Cluster != a.m.Identity().UUID:
 		return refuse(errs.OtherCluster, "belongs to another cluster, %s", p.Cluster)
 	case p.Node != a.req.ID:
-		return refuse(errs.OtherNode, "is node %s, not %s", p.Node, a.req.ID)
+		return a.refuseNodeID(ctx)
 	case p.Address != a.req.Address:
 		return refuse(errs.OtherAddress, "calls itself %s", p.Address)
 	}
@@ -95,6 +95,51 @@ func (a *admission) checkPeer() error {
 		return refuse(errs.WasRemoved, "was removed from this cluster")
 	}
 	return nil
+}
+
+// refuseNodeID returns the error for a peer whose node ID is not the requested one. If the request names a lost member,
+// the operator probably wants the peer to replace it.
+func (a *admission) refuseNodeID(ctx context.Context) error {
+	text := fmt.Sprintf("the peer at %s is node %s, not %s", a.req.Address, a.peer.Node, a.req.ID)
+	old, isMember := a.conf.Members.First(hasNodeID(a.req.ID))
+	_, isTaken := a.conf.Members.First(hasNodeID(a.peer.Node))
+	switch {
+	case !isMember || isTaken || !a.isDown(ctx, old):
+		return a.refuse(errs.OtherNode, "%s", text)
+	case string(old.Address) == a.peer.Address:
+		return a.refuseReplacement(errs.NewNodeID, old, text)
+	}
+	return a.refuseReplacement(errs.UnrelatedPeer, old, text)
+}
+
+// refuseReplacement returns an error with everything that is needed to advise how the peer can replace a member.
+func (a *admission) refuseReplacement(reason errs.Reason, old raft.Server, text string) error {
+	err := errs.Peer{Node: a.peer.Node, Address: a.peer.Address}.Refusal(reason, "%s", text)
+	err.OldNode, err.Replica = machine.NodeOf(old.ID), a.m.State().IsReplica(old)
+	return err
+}
+
+func (a *admission) isDown(ctx context.Context, s raft.Server) bool {
+	return len(a.m.unreachable(ctx, machine.Members{s})) > 0
+}
+
+// predecessor returns the member that the peer replaces: the one with its node ID, or else an unreachable one with its
+// address. It fails if there is such a member and the request does not ask to replace it.
+func (a *admission) predecessor(ctx context.Context) (old raft.Server, found bool, err error) {
+	if old, found = a.conf.Members.First(hasNodeID(a.req.ID)); found {
+		if !a.req.Replace {
+			return old, true, a.refuse(errs.NodeInUse, "node %s is a member with another data directory (%s)", a.req.ID, old.ID)
+		}
+		return old, true, a.checkAddressIsFree()
+	}
+	// A member that still responds has moved, and is about to store its new address.
+	if old, found = a.conf.Members.WithAddress(a.req.Address); !found || !a.isDown(ctx, old) {
+		return raft.Server{}, false, a.checkAddressIsFree()
+	}
+	if !a.req.Replace {
+		err = a.refuseReplacement(errs.NewNodeID, old, fmt.Sprintf("%s is the address of member %s", a.req.Address, old.ID))
+	}
+	return old, true, err
 }
 
 // changeAddress gives a member a new address.
@@ -116,18 +161,15 @@ func (a *admission) commit(ctx context.Context, command raft.ConfigurationChange
 	return a.m.Writer.ChangeMembers(ctx, a.conf.Index, change)
 }
 
-// admit adds the peer without a vote. If it replaces a member with the same node ID, the old member is removed first: it
-// has usually lost its data and will never respond again, but would still count towards the quorum.
+// admit adds the peer without a vote. If it replaces a member, the old member is removed first: it has usually lost
+// its data and will never respond again, but would still count towards the quorum.
 func (a *admission) admit(ctx context.Context) (membership.Change, error) {
 	res := membership.Change{
 		Member: a.peer.Member, ID: a.req.ID, Outcome: membership.OutcomeAdded, Replica: a.req.Replica,
 		VotersBefore: len(a.conf.Members.Voters()),
 	}
-	old, replaces := a.conf.Members.First(hasNodeID(a.req.ID))
-	if replaces && !a.req.Replace {
-		return res, a.refuse(errs.NodeInUse, "node %s is a member with another data directory (%s)", a.req.ID, old.ID)
-	}
-	if err := a.checkAddressIsFree(); err != nil {
+	old, replaces, err := a.predecessor(ctx)
+	if err != nil {
 		return res, err
 	}
 	if err := a.checkLoopback(); err != nil {
@@ -138,6 +180,7 @@ func (a *admission) admit(ctx context.Context) (membership.Change, error) {
 			return res, err
 		}
 	}
+	res.Warnings = a.replacementWarnings(old, replaces)
 	if res.VotersAfter = len(a.conf.Members.Voters()); !res.Replica {
 		res.VotersAfter++
 	}
@@ -152,9 +195,22 @@ func (a *admission) admit(ctx context.Context) (membership.Change, error) {
 	return res, a.commit(ctx, raft.AddNonvoter)
 }
 
+// replacementWarnings reports a replacement that did not remove a member with the requested node ID.
+func (a *admission) replacementWarnings(old raft.Server, replaced bool) []string {
+	switch {
+	case a.req.Replace && !replaced:
+		return []string{"No member had this node ID or address, so none was replaced. " +
+			"If the old peer is still a member, run: namesrv cluster remove OLD_ID"}
+	case replaced && machine.NodeOf(old.ID) != a.req.ID:
+		return []string{fmt.Sprintf("Member %s had the same address and was removed.", machine.NodeOf(old.ID))}
+	}
+	return nil
+}
+
 func (a *admission) removeOld(ctx context.Context, old raft.Server) error {
 	if a.m.State().IsReplica(old) && !a.req.Replica {
-		return errs.Refusal("", "%s is a replica: replace it with a replica, and promote that if it is to vote", a.req.ID)
+		const format = "%s is a replica: replace it with a replica, and promote that if it is to vote"
+		return errs.Refusal("", format, machine.NodeOf(old.ID))
 	}
 	_, err := a.m.remove(ctx, string(old.ID), false)
 	a.conf = a.m.State().Conf

@@ -71,6 +71,31 @@ func TestJoin(t *testing.T) {
 	}
 }
 
+func TestReplaceWithNewNodeID(t *testing.T) {
+	for _, tt := range []struct {
+		name, down, id, address string // the peer at the address is always d
+		replace                 bool
+		want, warning           string
+	}{
+		{"the new ID", "c", "d", "c:1", true, "RemoveServer c-1, Admit c:1, AddNonvoter d-1", "Member c"},
+		{"without replace", "c", "d", "c:1", false, "new node ID", ""},
+		{"the old ID", "c", "c", "c:1", true, "new node ID", ""},
+		{"the old ID at a new address", "c", "c", "d:1", true, "unrelated peer", ""},
+		{"the new ID at a new address", "c", "d", "d:1", true, "Admit d:1, AddNonvoter d-1", "cluster remove"},
+		{"the address of a live member", "", "d", "c:1", true, "address in use", ""},
+		{"the ID of a live member", "", "c", "d:1", true, "other node", ""},
+		{"no quorum afterwards", "b c", "d", "c:1", true, "no majority", ""},
+	} {
+		m, f := newCluster(t, "a b c")
+		f.down = strings.Fields(tt.down)
+		f.waiting = &clusterpb.Introduction{Member: "d-1", Node: "d", Address: tt.address, KnownLevel: ReplicaLevel}
+		res, err := m.join(t.Context(), membership.JoinRequest{ID: tt.id, Address: tt.address, Replace: tt.replace})
+		if got := f.outcome(err); got != tt.want || !strings.Contains(strings.Join(res.Warnings, ""), tt.warning) {
+			t.Errorf("%s: got %q and %q, want %q and %q", tt.name, got, res.Warnings, tt.want, tt.warning)
+		}
+	}
+}
+
 // A leader that was restarted with a public address just before the join has not stored it yet. Change then retries.
 func TestJoinAtALeaderWithALoopbackAddress(t *testing.T) {
 	for advertise, want := range map[string]errs.Reason{"127.0.0.1:1": errs.LoopbackAddress, "a:1": errs.MembersChanged} {
