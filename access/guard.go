@@ -25,6 +25,9 @@ type Config struct {
 	Keys        func() Keys    // returns the keys of this peer; may be nil
 	ChangesFrom []netip.Prefix // if not empty, changes must come from these networks, in addition to the policy
 	OnRefusal   func(Refusal)  // called for each request that is refused, or would be in the mode Enforce; may be nil
+
+	// ContainerNetworks returns the peer's Docker and Podman networks. They affect only suggested rules. It may be nil.
+	ContainerNetworks func() []netip.Prefix
 }
 
 // Guard checks the requests of one peer, and remembers their senders.
@@ -44,6 +47,9 @@ type parsedPolicy struct {
 func NewGuard(cfg Config) *Guard {
 	if cfg.Keys == nil {
 		cfg.Keys = func() Keys { return nil }
+	}
+	if cfg.ContainerNetworks == nil {
+		cfg.ContainerNetworks = func() []netip.Prefix { return nil }
 	}
 	g := &Guard{cfg: cfg, seen: newWatch(time.Now())}
 	g.parsed.Store(&parsedPolicy{Policy: new(Policy)})
@@ -248,6 +254,9 @@ func (r Refusal) Remedy() string {
 		remedy = "add this rule, with the role admin if the caller is a tool, to the policy: - "
 	}
 	remedy += rule.inOneLine()
+	if others := r.alsoAdmitted(); others != "" {
+		remedy += " # admits " + others
+	}
 	if r.KeyWanted != "" && r.Key != "" && r.Role == Admin { // a rule could make the key of the brokers an admin key
 		return "give it the key " + r.KeyWanted + " instead of " + r.Key
 	}

@@ -31,7 +31,7 @@ func Suggest(o Overview, mode Mode) Suggestion {
 	for _, s := range callers {
 		r := narrowRule(s.Sighting)
 		if s.Key == "" && s.Certificate == "" {
-			if isDedicated(s, callers, shared) {
+			if isDedicated(s, callers, shared) && !s.isGateway() { // the gateway shows that the port is published
 				r.From = nil
 			} else {
 				byAddress = append(byAddress, s)
@@ -55,7 +55,8 @@ func Suggest(o Overview, mode Mode) Suggestion {
 }
 
 // narrowRule returns a rule that lets a caller in, and few others. A key is combined with the network of the caller,
-// because signatures can be reused. A caller without key and certificate gets only its own address.
+// because signatures can be reused. A caller without key and certificate gets only its own address, unless it is a
+// container, whose address changes when it is recreated.
 func narrowRule(s Sighting) Rule {
 	r := Rule{Role: s.Role.likely(), Key: s.Key, Certificate: s.Certificate}
 	if s.Listener != DefaultListener {
@@ -63,6 +64,8 @@ func narrowRule(s Sighting) Rule {
 	}
 	switch {
 	case s.Certificate != "":
+	case s.Key == "" && s.isContainer():
+		r.Listener, r.From = s.Listener, s.containerRanges()
 	case s.Key == "":
 		r.From = []netip.Prefix{single(s.From)}
 	case s.From.Is4():
@@ -105,13 +108,23 @@ func gaps(o Overview, p Policy) (found []string) {
 func addressWarnings(callers []Admitted) (found []string) {
 	for _, role := range []Role{Broker, Admin} {
 		var all, withClients []netip.Addr
+		groups := make(map[string]bool)
 		for _, s := range callers {
-			if s.Role == role {
-				all = append(all, s.From)
-				if s.Clients {
-					withClients = append(withClients, s.From)
-				}
+			if s.Role != role {
+				continue
 			}
+			if others := s.alsoAdmitted(); others != "" {
+				groups[others] = true
+			} else {
+				all = append(all, s.From)
+			}
+			if s.Clients {
+				withClients = append(withClients, s.From)
+			}
+		}
+		for _, group := range slices.Sorted(maps.Keys(groups)) {
+			const advice = "use a key or a certificate to narrow this, and keep the network's subnet fixed"
+			found = append(found, fmt.Sprintf("the role %s goes to %s: %s", role, group, advice))
 		}
 		if len(all) > 0 {
 			found = append(found, fmt.Sprintf("the role %s goes to single addresses (%s): a program that moves is refused, so use a key, a certificate or a network", role, some(all)))

@@ -15,6 +15,9 @@ type Sighting struct {
 	Broker  string `json:"broker"`  // broker name in the requests, for the role Broker
 	Address string `json:"address"` // broker address in the requests; "" if they name none
 
+	// ContainerNetwork is the peer's Docker or Podman network that contains From, if there is one.
+	ContainerNetwork netip.Prefix `json:"container_network"`
+
 	Requests int       `json:"requests"`
 	First    time.Time `json:"first"` // by the clock of the peer
 	Last     time.Time `json:"last"`
@@ -149,9 +152,11 @@ func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
 func (g *Guard) Report() Peer {
 	w := g.seen
 	p := Peer{Answered: true, WatchedSeconds: int64(time.Since(w.since).Seconds()), Keys: g.cfg.Keys().Names(), Refused: g.Refusals()}
+	networks := g.cfg.ContainerNetworks()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, r := range newestFirst(w.passed) {
+		r.Locate(networks)
 		p.Seen = append(p.Seen, Admitted{r.Sighting, w.clients[r.From] > 0})
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.listeners)) {
@@ -164,7 +169,18 @@ func (g *Guard) Report() Peer {
 
 // Refusals returns the callers that the guard has refused or reported, the latest first. It leaves out those that the
 // present policy lets in, and those that have come back with a key or a certificate.
-func (g *Guard) Refusals() (all []Refusal) {
+func (g *Guard) Refusals() []Refusal {
+	all := g.currentRefusals()
+	if len(all) > 0 {
+		networks := g.cfg.ContainerNetworks()
+		for i := range all {
+			all[i].Locate(networks)
+		}
+	}
+	return all
+}
+
+func (g *Guard) currentRefusals() (all []Refusal) {
 	w, policy := g.seen, g.Policy()
 	w.mu.Lock()
 	defer w.mu.Unlock()
