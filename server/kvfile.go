@@ -27,6 +27,14 @@ func ReadKVFile(path string) (tables map[string]map[string]string, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if tables, err = ParseKVFile(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return tables, nil
+}
+
+// ParseKVFile is like [ReadKVFile] for the text of a file.
+func ParseKVFile(text string) (tables map[string]map[string]string, err error) {
 	if err = input.CheckUTF8(text); input.Trim(text) == "" {
 		err = ErrEmptyKVFile
 	}
@@ -37,7 +45,7 @@ func ReadKVFile(path string) (tables map[string]map[string]string, err error) {
 		err = errors.New(`an escape from \ud800 to \udfff lacks its other half, and is no character`)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, err
 	}
 	return tables, nil
 }

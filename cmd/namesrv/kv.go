@@ -17,6 +17,7 @@ import (
 	"namesrv/findings"
 	"namesrv/fsm"
 	"namesrv/internal/files"
+	"namesrv/internal/input"
 	"namesrv/remoting/protocol"
 	"namesrv/server"
 )
@@ -116,13 +117,14 @@ func kvFileCommands() []*cli.Command {
 		{
 			Name: "import", Usage: "import keys from an Apache NameServer kvConfig.json file", ArgsUsage: "FILE",
 			Description: "Existing keys that are not in the file are kept. The whole file is validated first: if any\n" +
-				"entry is invalid, nothing is imported.\n\n" +
+				"entry is invalid, nothing is imported. If FILE is -, it is read from standard input.\n\n" +
 				"Example:\n  namesrv kv import kvConfig.json",
 			Flags: kit.ClientFlags(), Action: kvImport,
 		},
 		{
 			Name: "export", Usage: "export all keys in the Apache NameServer's kvConfig.json format", ArgsUsage: "FILE",
-			Description: "If FILE already exists, it must be a regular file, and it is overwritten.\n\n" +
+			Description: "If FILE already exists, it must be a regular file, and it is overwritten. If FILE is -,\n" +
+				"the keys are written to standard output and the summary to standard error.\n\n" +
 				"Example:\n  namesrv kv export kvConfig.json",
 			Flags: kit.ClientFlags(), Action: kvExport,
 		},
@@ -131,7 +133,10 @@ func kvFileCommands() []*cli.Command {
 
 func kvImport(c *cli.Context) error {
 	args := c.Args().Slice()
-	tables, entries, err := readKVFile(args[0])
+	if args[0] == standardStream && kit.ReadsTerminal(c) {
+		return kit.Usagef(c, "FILE is -, but standard input is a terminal: redirect it from a file")
+	}
+	tables, entries, err := readKVFile(args[0], c.App.Reader)
 	if err != nil {
 		return fmt.Errorf("%s: nothing was changed: %w", args[0], err)
 	}
@@ -149,8 +154,12 @@ func kvImport(c *cli.Context) error {
 
 // readKVFile reads a kvConfig.json of the Apache name server. It returns an error if any entry is invalid, because an
 // import that stops halfway would leave a mixture of old and new values. It sorts the entries by namespace and key.
-func readKVFile(file string) (tables map[string]map[string]string, entries []api.KV, err error) {
-	tables, err = server.ReadKVFile(file)
+func readKVFile(file string, stdin io.Reader) (tables map[string]map[string]string, entries []api.KV, err error) {
+	if file == standardStream {
+		tables, err = readKVStream(stdin)
+	} else {
+		tables, err = server.ReadKVFile(file)
+	}
 	switch {
 	case errors.Is(err, protocol.ErrBody):
 		return nil, nil, fmt.Errorf("it is not a kvConfig.json in Apache format: %w", err)
@@ -169,6 +178,21 @@ func readKVFile(file string) (tables map[string]map[string]string, entries []api
 		}
 	}
 	return tables, entries, nil
+}
+
+func readKVStream(stdin io.Reader) (map[string]map[string]string, error) {
+	raw, err := files.ReadAll(stdin, server.MaxKVFile)
+	if err != nil {
+		return nil, err
+	}
+	if len(raw) == 0 {
+		return nil, errors.New("standard input is empty (kubectl exec and docker exec need -i)")
+	}
+	text, err := input.Text(raw)
+	if err != nil {
+		return nil, err
+	}
+	return server.ParseKVFile(text)
 }
 
 // checkKV returns an error if a server would refuse to store this KV entry.
@@ -214,7 +238,7 @@ func kvExport(c *cli.Context) error {
 		if err != nil {
 			return fmt.Errorf("encode: %w", err)
 		}
-		if err := files.Replace(file, append(text, '\n'), 0o644); err != nil {
+		if err := writeOutput(c, file, append(text, '\n'), 0o644); err != nil {
 			return fmt.Errorf("write the export: %w", err)
 		}
 		keys := 0

@@ -33,13 +33,7 @@ func snapshotSave(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		if file == standardStream {
-			_, err = c.App.Writer.Write(data)
-			c.App.Writer = c.App.ErrWriter // the description must not become a part of the backup
-		} else {
-			err = files.Replace(file, data, 0o600)
-		}
-		if err != nil {
+		if err := writeOutput(c, file, data, 0o600); err != nil {
 			return fmt.Errorf("write the backup: %w", err)
 		}
 		if c.IsSet(flagKeep) {
@@ -51,7 +45,18 @@ func snapshotSave(c *cli.Context) error {
 	})
 }
 
-// saveTarget returns the path of the new backup, or standardStream.
+// writeOutput writes data to a file or to standard output. In the latter case, the rest of the command's output goes to
+// standard error, so that it does not become part of the data.
+func writeOutput(c *cli.Context, file string, data []byte, mode os.FileMode) error {
+	if file != standardStream {
+		return files.Replace(file, data, mode)
+	}
+	_, err := c.App.Writer.Write(data)
+	c.App.Writer = c.App.ErrWriter
+	return err
+}
+
+// saveTarget returns the path of the new backup, or standardStream. With --keep, it creates a missing directory.
 func saveTarget(c *cli.Context) (string, error) {
 	path := c.Args().First()
 	switch {
@@ -59,8 +64,11 @@ func saveTarget(c *cli.Context) (string, error) {
 		if c.Int(flagKeep) < 1 {
 			return "", kit.Usagef(c, "--keep %d: it must be at least 1", c.Int(flagKeep))
 		}
-		if info, err := os.Stat(path); path == standardStream || err != nil || !info.IsDir() {
-			return "", kit.Usagef(c, "--keep needs an existing directory, and %s is none", path)
+		if info, err := os.Stat(path); path == standardStream || path == "" || err == nil && !info.IsDir() {
+			return "", kit.Usagef(c, "--keep: %q is not a directory", path)
+		}
+		if err := files.MkdirAll(path, 0o700); err != nil {
+			return "", fmt.Errorf("create the backup directory: %w", err)
 		}
 		return filepath.Join(path, time.Now().UTC().Format(datedBackup)), nil
 	case path != standardStream:

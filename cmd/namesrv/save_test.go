@@ -59,7 +59,7 @@ func TestSaveKeepsTheNewestBackups(t *testing.T) {
 	}
 	before := left()
 	runProgram(t, "snapshot", "save", dir, "--keep", "0").oneLine(t, kit.ExitUsage, "at least 1")
-	runProgram(t, "snapshot", "save", filepath.Join(dir, "none"), "--keep", "2").oneLine(t, kit.ExitUsage, "existing directory")
+	runProgram(t, "snapshot", "save", filepath.Join(dir, foreign[0]), "--keep", "2").oneLine(t, kit.ExitUsage, "not a directory")
 	p.err = api.ErrNoLeader
 	runProgram(t, "snapshot", "save", dir, "--keep", "1").oneLine(t, kit.ExitNoLeader, "no leader")
 	if !slices.Equal(left(), before) {
@@ -76,5 +76,30 @@ func TestSaveKeepsTheNewestBackups(t *testing.T) {
 	}
 	if slices.Sort(want); !slices.Equal(left(), want) {
 		t.Errorf("left %q, want %q", left(), want)
+	}
+}
+
+func TestSaveCreatesTheDirectory(t *testing.T) {
+	p := servePeer(t, "")
+	p.uuid, p.snapshot = "u-1", tablesOf(t)
+	dir := filepath.Join(t.TempDir(), "backups", "nightly")
+	got := runProgram(t, "snapshot", "save", dir, "--keep", "2")
+	if saved, err := os.ReadDir(dir); got.code != kit.ExitDone || len(saved) != 1 {
+		t.Errorf("%+v, files %v (%v)", got, saved, err)
+	}
+}
+
+func TestKVThroughStandardStreams(t *testing.T) {
+	p := servePeer(t, "")
+	export := runProgram(t, "kv", "export", "-")
+	if export.code != kit.ExitDone || export.stderr != "wrote 2 keys of 1 namespace\n" {
+		t.Fatalf("%+v", export)
+	}
+	p.kv = map[string]map[string]string{}
+	runProgram(t, "kv", "import", "-").oneLine(t, kit.ExitFailed, "standard input is empty", "nothing was changed")
+	var out bytes.Buffer
+	code := run(t.Context(), []string{"namesrv", "kv", "import", "-"}, strings.NewReader(export.stdout), &out, &out)
+	if code != kit.ExitDone || len(p.kv["NS"]) != 2 {
+		t.Errorf("exit code %d, keys %v: %s", code, p.kv, &out)
 	}
 }

@@ -41,7 +41,7 @@ func snapshotCommand() *cli.Command {
 				Description: "You can take a backup from any peer. It includes every write that was committed before\n" +
 					"the command started. If FILE already exists, it must be a regular file, and it is overwritten. If\n" +
 					"FILE is -, the backup is written to standard output and its summary to standard error.\n\n" +
-					"With --keep N, FILE must be an existing directory. The backup is saved there under a name with a\n" +
+					"With --keep N, FILE is a directory, which is created if needed. The backup gets a name with a\n" +
 					"UTC timestamp, such as namesrv-2026-01-31T020000Z.save. Once it is complete, the oldest files\n" +
 					"with such names are deleted so that N backups remain.\n\n" +
 					"Examples:\n" +

@@ -146,14 +146,15 @@ func Cell(text string) string {
 }
 
 // OutputArgument returns the only argument of a command, which is the path of the file to write. If the command cannot
-// write there, OutputArgument returns an error, so that the command fails before it contacts a server.
+// write there, OutputArgument returns an error, so that the command fails before it contacts a server. The
+// argument "-" means standard output.
 func OutputArgument(c *cli.Context) (string, error) {
 	path := c.Args().First()
 	if path == "-" {
-		return "", Usagef(c, "FILE is -, but this command does not write to standard output: give the name of a file, or ./- for a file with that name")
+		return path, nil
 	}
 	if isStandardOutput(path) { // if standard output is a file, replacing this file would delete the output of other commands
-		return "", Usagef(c, "%s is the standard output of this command, which does not write there: give the name of a file", path)
+		return "", Usagef(c, "%s is the standard output of this command, which cannot be replaced: give the name of a file, or -", path)
 	}
 	_, err := files.Target(path)
 	return path, err
