@@ -1,0 +1,97 @@
+#!/usr/bin/env bash
+# Hosts with separate Docker engines, in a network without a route to the outside. See README.md.
+#
+#   export LAB=$(mktemp -d)          each lab has its own directory, so several can run at once
+#   engines.sh up [HOSTS]            boots the workstation and four hosts, 10.0.0.1 to 10.0.0.4
+#   engines.sh on HOST 'COMMANDS'    runs shell commands in the host's home directory, and stops at the first error
+#   engines.sh run COMMAND...        runs a program outside the engines, at 10.0.0.200: a broker, a client or curl
+#   engines.sh unplug HOST           takes the host's link down and kills all its processes
+#   engines.sh boot HOST             starts an unplugged host again, or a new one
+#   engines.sh erase HOST            unplugs the host and deletes its disk
+#   engines.sh down                  stops everything and deletes $LAB
+#
+# HOST is an address or "workstation". The workstation has a clone of the last commit in ~/namesrv, and a stand-in for
+# the Go image. scp copies between home directories, which are $LAB/HOST/home. All other paths are those of this
+# machine, so do not write to them.
+set -euo pipefail
+shopt -s inherit_errexit
+. "$(dirname "$0")/lib.sh"
+REPO=${SELF%/scripts/lab/*}
+. "$REPO/scripts/lib.sh"
+. "$REPO/scripts/engine.sh"
+. "$REPO/scripts/current-engine.sh"
+. "$REPO/scripts/lab/go-image.sh"
+
+up() {
+  local n
+  need_boxes
+  cd "$REPO"
+  current_engine_programs
+  mkdir "$LAB/stand-ins" && cp scripts/lab/stand-ins/* "$LAB/stand-ins"
+  save_environment
+  start_box hub _hub
+  for n in $(seq "${1:-4}"); do boot "10.0.0.$n"; done
+  boot workstation
+  git clone -q . "$LAB/workstation/home/namesrv"
+  cd "$LAB/workstation/home/namesrv"
+  go_image_files "$LAB/go-image" | on workstation "docker import -c 'ENV $GO_IMAGE_ENV' - golang:1.26" >/dev/null
+}
+
+# save_environment records the variables of all commands on the hosts.
+save_environment() {
+  local files
+  files=$(ulimit -Hn) # an engine that itself runs in a container cannot raise this limit
+  {
+    echo "LAB=$LAB"
+    echo "PATH=$LAB/stand-ins:$PATH"
+    echo "DOCKER_CONFIG=${DOCKER_CONFIG:-}"
+    [[ $files == unlimited ]] || ((files >= 65536)) || echo "PEER_NOFILE=$files"
+  } >"$LAB/environment"
+}
+
+_hub() { bridge 10.0.0.200 && sleep inf; }
+
+boot() {
+  [[ ! -e $LAB/$1/pid ]] || die "$1 is already running"
+  mkdir -p "$LAB/$1/home"
+  PATH=$(sed -n 's/^PATH=//p' "$LAB/environment") start_box "$1" _host "$1"
+  plug "$1" "${1/workstation/10.0.0.100}"
+  await 120 on "$1" 'docker info' || { tail "$LAB/$1/log" >&2 && return 1; }
+}
+
+# _host runs the engine, whose socket is in the box's private /run. The shell remains PID 1 to reap orphans.
+_host() {
+  hostname "${1/10.0.0./host}"
+  await 30 ip route get 10.0.0.200
+  echo '{"features": {"containerd-snapshotter": true}}' >/run/daemon.json
+  dockerd --config-file /run/daemon.json --data-root "$LAB/$1/data" &
+  wait
+}
+
+on() {
+  local variables
+  [[ -e $LAB/$1/pid ]] || die "$1 is not running"
+  mapfile -t variables <"$LAB/environment"
+  (cd "$LAB/$1/home" && inside "$1" env -i "${variables[@]}" HOME="$PWD" bash -e -o pipefail -c "${*:2}")
+}
+
+# run enters only the network of the hub, so that the program can itself call this script.
+run() { nsenter -t "$(<"$LAB/hub/pid")" --net "$@"; }
+
+# unplug removes the link first, so that the other hosts see silence instead of closed connections.
+unplug() {
+  [[ -e $LAB/$1/pid ]] || return 0
+  run ip link delete "$1"
+  stop_box "$1"
+}
+
+erase() { unplug "$1" && rm -rf "${LAB:?}/${1:?}"; }
+
+down() {
+  local box
+  [[ -d $LAB/stand-ins ]] || return 0 # not our directory
+  for box in "$LAB"/10.0.0.* workstation hub; do stop_box "${box##*/}"; done
+  rm -rf "$LAB"
+}
+
+"${@:?see the top of this script}"
