@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 	"sync"
@@ -95,7 +96,11 @@ func connect(c *cli.Context, cfg client.Config, useClient func(ctx context.Conte
 	}
 	var err error
 	if file := c.String(FlagTokenFile); file != "" {
-		if cfg.Token, err = server.ReadToken(file); err != nil {
+		cfg.Token, err = server.ReadToken(file)
+		if errors.Is(err, fs.ErrNotExist) {
+			return Usagef(c, "--token-file: %v; if the server creates this file, check its log for a failed start", err)
+		}
+		if err != nil {
 			return Usagef(c, "--token-file: %v", err)
 		}
 	}
