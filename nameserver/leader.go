@@ -13,6 +13,7 @@ import (
 	"namesrv/nameserver/alone"
 	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/controller"
+	"namesrv/nameserver/notify"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/presence"
 	"namesrv/nameserver/store"
@@ -25,7 +26,7 @@ type LeaderTasks struct {
 	tables    *store.Tables
 	sessions  *Sessions
 	expirer   *presence.Expirer
-	notifier  *presence.Notifier
+	notifier  *notify.Notifier
 	elector   *controller.Elector
 	condition func() (*peerpb.Condition, error)
 	access    func() ([]byte, error)
@@ -53,7 +54,7 @@ func NewLeaderTasks(cfg LeaderConfig, tables *store.Tables, sessions *Sessions) 
 		tables:    tables,
 		sessions:  sessions,
 		expirer:   presence.NewExpirer(tables, sessions.clock, cfg.Interval, cfg.Logger),
-		notifier:  presence.NewNotifier(tables, cfg.Sender, cfg.Logger),
+		notifier:  notify.NewNotifier(tables, cfg.Sender, cfg.Logger),
 		elector:   controller.NewElector(tables, sessions.heartbeats, cfg.Sender, cfg.Logger.ResetNamed("namesrv.controller")),
 		condition: cfg.Condition,
 		access:    cfg.Access,

@@ -9,7 +9,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/internal/awake"
-	"namesrv/nameserver/presence"
+	"namesrv/nameserver/byconn"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -46,7 +46,7 @@ type Heartbeats struct {
 
 	mu       sync.Mutex // this mutex guards the fields below
 	byMember map[member]*heartbeat
-	byConn   presence.ByConn[member]
+	byConn   byconn.Index[member]
 	reports  map[member]map[string]report // what read replicas have reported, by their member IDs
 }
 
@@ -88,7 +88,7 @@ var defaultSign = sign{timeout: defaultTimeout, priority: math.MaxInt32}
 // only correct while this method runs.
 func NewHeartbeats(tables Tables, clock *awake.Clock) *Heartbeats {
 	return &Heartbeats{tables: tables, clock: clock, wake: make(chan struct{}, 1), others: make(chan sender, maxOthers),
-		byMember: make(map[member]*heartbeat), byConn: make(presence.ByConn[member]), reports: make(map[member]map[string]report)}
+		byMember: make(map[member]*heartbeat), byConn: make(byconn.Index[member]), reports: make(map[member]map[string]report)}
 }
 
 // connection is the part of a remoting.Conn that Heartbeats needs.

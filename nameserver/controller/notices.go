@@ -6,7 +6,7 @@ import (
 
 	"namesrv/fsm/elections"
 	"namesrv/nameserver/brokerclient"
-	"namesrv/nameserver/presence"
+	"namesrv/nameserver/notify"
 	"namesrv/remoting/protocol"
 )
 
@@ -17,12 +17,12 @@ const maxNotices = 256
 // notices tells brokers who has become master.
 type notices struct {
 	brokers *brokerclient.Client
-	masters *presence.Sender // notices to new masters, which must not be dropped for those to other brokers
-	others  *presence.Sender
+	masters *notify.Sender // notices to new masters, which must not be dropped for those to other brokers
+	others  *notify.Sender
 }
 
 func newNotices(brokers *brokerclient.Client) *notices {
-	return &notices{brokers: brokers, masters: presence.NewSender(brokers, maxNotices), others: presence.NewSender(brokers, maxNotices)}
+	return &notices{brokers: brokers, masters: notify.NewSender(brokers, maxNotices), others: notify.NewSender(brokers, maxNotices)}
 }
 
 // send tells brokers of a group who their new master is: all living ones, and the former master. The former master may
@@ -44,7 +44,7 @@ func (n *notices) send(set *elections.Set, known map[int64]Status, former int64)
 		if m.ID == set.Master {
 			sender = n.masters
 		}
-		sender.SendOrDrop(context.Background(), presence.Notice{To: to, Command: cmd, Unless: isStranger})
+		sender.SendOrDrop(context.Background(), notify.Notice{To: to, Command: cmd, Unless: isStranger})
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"namesrv/internal/awake"
 	"namesrv/nameserver/answer"
 	"namesrv/nameserver/brokerclient"
+	"namesrv/nameserver/byconn"
 	"namesrv/nameserver/store"
 	"namesrv/remoting"
 )
@@ -49,7 +50,7 @@ type Sessions struct {
 
 	mu              sync.Mutex // this mutex guards the fields below
 	byBroker        map[string]*session
-	byConn          ByConn[*session]
+	byConn          byconn.Index[*session]
 	reachableBefore map[string]bool // see AssumeReachable
 	spared          int             // number of brokers that have been spared since watchSilence last logged this
 
@@ -88,7 +89,7 @@ type brokerConn struct {
 func NewSessions(tables *store.Tables, clock *awake.Clock, client *brokerclient.Client) *Sessions {
 	s := &Sessions{
 		tables: tables, clock: clock, client: client, ended: make(chan struct{}, 1),
-		byBroker: make(map[string]*session), byConn: make(ByConn[*session]),
+		byBroker: make(map[string]*session), byConn: make(byconn.Index[*session]),
 	}
 	s.tests.SetLimit(maxTests)
 	return s

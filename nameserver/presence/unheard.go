@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"namesrv/nameserver/interval"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
 )
@@ -15,10 +16,8 @@ import (
 // since its start, long before its guessed deadline. Both times count from when all members answer, because a missing one
 // may be the only one that the broker knows.
 const (
-	// probeUnheardAfter is the default registration interval. A broker is then removed if a probe shows that it is gone.
-	probeUnheardAfter = 30 * time.Second
-	// dropUnheardAfter is the longest registration interval, and the time that a broker needs to connect.
-	dropUnheardAfter = 65 * time.Second
+	probeUnheardAfter = interval.Default // a broker is then removed if a probe shows that it is gone
+	dropUnheardAfter  = interval.MaxWait // it is then removed in any case
 
 	unheardPoll = 2 * time.Second
 	maxProbed   = 256 // brokers at the same time; more would use up the connections of the client

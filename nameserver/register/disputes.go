@@ -4,10 +4,12 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	"namesrv/nameserver/interval"
 )
 
 const (
-	disputeMemory = 150 * time.Second // brokers register every 60 s at most
+	disputeMemory = 2*interval.Max + interval.Default // two registrations, with a margin
 	maxDisputes   = 100
 )
 

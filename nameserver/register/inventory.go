@@ -9,6 +9,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/fsm/table"
 	"namesrv/nameserver/answer"
+	"namesrv/nameserver/interval"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -29,7 +30,7 @@ const (
 	partGap    = 5 * time.Second // longest time between two parts, unless a peer hangs
 	// inventoryLife is the time after the last registration in which an inventory counts. The broker may have created a
 	// missing topic again, and have told only other peers.
-	inventoryLife = 65 * time.Second
+	inventoryLife = interval.MaxWait
 )
 
 // builtInTopics are in the topic table of every broker, and in no incremental registration.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"namesrv/fsm"
+	"namesrv/nameserver/interval"
 	"namesrv/remoting/protocol"
 )
 
@@ -17,7 +18,7 @@ import (
 // the counter has advanced by exactly one, so the peer has missed nothing. See also [fsm.Skipped].
 
 const (
-	partMemory = 2 * time.Minute // a part stays known at least this long; brokers register every 60 s at the latest
+	partMemory = 2 * interval.Max // a part stays known at least this long
 
 	// A broker gets room for spareParts, and one more for each topicsPerPart stored topics. The default part has 800.
 	spareParts    = 16

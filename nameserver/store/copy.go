@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"namesrv/fsm"
+	"namesrv/nameserver/interval"
 	"namesrv/remoting/protocol"
 )
 
@@ -16,7 +17,7 @@ import (
 type Source interface{ State() *fsm.State }
 
 // repeatTime is the time in which a broker repeats all its topics, even if one round fails.
-const repeatTime = 2 * time.Minute
+const repeatTime = 2 * interval.Max
 
 // Copy is what clients get: the stored tables with the journal applied. The journal has what brokers have said to this peer and the
 // log has not settled yet. Neither reaches a snapshot or a checksum.

@@ -1,11 +1,11 @@
-package presence
+package byconn
 
-// ByConn contains the brokers that use each open connection, by the ID of the connection. B identifies a broker. The
+// Index contains the brokers that use each open connection, by the ID of the connection. B identifies a broker. The
 // owner must guard it with a mutex.
-type ByConn[B comparable] map[uint64]map[B]bool
+type Index[B comparable] map[uint64]map[B]bool
 
 // Add records that a broker uses a connection.
-func (index ByConn[B]) Add(conn uint64, broker B) {
+func (index Index[B]) Add(conn uint64, broker B) {
 	if index[conn] == nil {
 		index[conn] = make(map[B]bool)
 	}
@@ -13,7 +13,7 @@ func (index ByConn[B]) Add(conn uint64, broker B) {
 }
 
 // Remove records that a broker no longer uses a connection.
-func (index ByConn[B]) Remove(conn uint64, broker B) {
+func (index Index[B]) Remove(conn uint64, broker B) {
 	if delete(index[conn], broker); len(index[conn]) == 0 {
 		delete(index, conn)
 	}

@@ -1,0 +1,2 @@
+// Package byconn indexes brokers by connection, because a BrokerContainer uses one connection for several brokers.
+package byconn

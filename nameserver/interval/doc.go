@@ -1,0 +1,2 @@
+// Package interval states how often brokers register. Timers that wait for a registration derive from it.
+package interval

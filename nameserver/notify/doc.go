@@ -1,0 +1,2 @@
+// Package notify sends notifications to brokers in the background.
+package notify
