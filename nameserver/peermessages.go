@@ -27,11 +27,7 @@ func (l *LeaderTasks) answerPeer(ctx context.Context, from string, payload []byt
 	}
 	switch {
 	case m.GetQuestion() != nil:
-		answer := l.sessions.brokers.AnswerPeer(ctx, m.GetQuestion())
-		if err := ctx.Err(); err != nil {
-			return nil, err // the answer would report canceled probes as failed
-		}
-		return proto.Marshal(answer)
+		return proto.Marshal(l.sessions.brokers.AnswerPeer(ctx, m.GetQuestion()))
 	case m.GetJournal() != nil:
 		receiver := l.journals.Load()
 		if receiver == nil {

@@ -13,8 +13,7 @@ import (
 	"namesrv/nameserver/store"
 )
 
-// TestCanceledProbeIsNotReported checks that a peer returns an error if its probe is canceled. A normal response would tell
-// the other peer that the broker is unreachable.
+// TestCanceledProbeIsNotReported checks that no release can take a canceled probe for a failed one.
 func TestCanceledProbeIsNotReported(t *testing.T) {
 	tables := store.NewTables()
 	sessions := NewSessions(tables, runClock(t), clientOf(noBrokers{}))
@@ -26,12 +25,16 @@ func TestCanceledProbeIsNotReported(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	ctx, cancel := context.WithCancel(t.Context())
-	if _, err := tasks.HandlePeerMessage(ctx, "n2", payload); err != nil {
-		t.Errorf("failed probe: got %v, want a response", err)
-	}
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := tasks.HandlePeerMessage(ctx, "n2", payload); !errors.Is(err, context.Canceled) {
-		t.Errorf("canceled probe: got %v, want %v", err, context.Canceled)
+	for isCanceled, ctx := range map[bool]context.Context{false: t.Context(), true: canceled} {
+		var answer peerpb.Answer
+		raw, err := tasks.HandlePeerMessage(ctx, "n2", payload)
+		if err := errors.Join(err, proto.Unmarshal(raw, &answer)); err != nil {
+			t.Fatal(err)
+		}
+		if b := answer.Brokers[0]; b.Inconclusive != isCanceled || b.Answers != isCanceled {
+			t.Errorf("canceled %t: got %v", isCanceled, b)
+		}
 	}
 }

@@ -35,7 +35,7 @@ type ClientConfig struct {
 	Timeout     time.Duration // time limit for each call, and for establishing a connection; 0 means 3 s
 	IdleTimeout time.Duration // time after which an unused connection is closed; must be longer than Timeout; 0 means 120 s
 	MaxFrame    int           // largest answer in bytes; 0 means 16 MiB
-	NoReuse     bool          // close a connection as soon as no call uses it
+	NoReuse     bool          // give each call its own connection, and close it afterwards
 }
 
 // Client sends requests. It has one connection to each address, which the first call to the address establishes. If the
@@ -48,7 +48,13 @@ type Client struct {
 	wg         sync.WaitGroup // waits for the goroutines of all connections
 
 	mu    sync.Mutex // this mutex guards links
-	links map[string]*link
+	links map[linkKey]*link
+}
+
+// linkKey identifies the calls that share a connection.
+type linkKey struct {
+	addr   string
+	opaque int32 // of the only call, with NoReuse
 }
 
 // NewClient returns a client without connections.
@@ -59,7 +65,7 @@ func NewClient(cfg ClientConfig) *Client {
 	if cfg.Dial == nil {
 		cfg.Dial = system.OrKernel(nil).Dial
 	}
-	c := &Client{cfg: cfg, links: map[string]*link{}}
+	c := &Client{cfg: cfg, links: map[linkKey]*link{}}
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
 	return c
 }
@@ -83,12 +89,16 @@ func (c *Client) InvokeOneway(ctx context.Context, addr string, cmd *protocol.Co
 func (c *Client) invoke(ctx context.Context, addr string, request protocol.Command) (answer *protocol.Command, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	defer cancel()
-	l, err := c.acquire(addr)
+	request.Opaque = c.lastOpaque.Add(1)
+	key := linkKey{addr: addr}
+	if c.cfg.NoReuse {
+		key.opaque = request.Opaque
+	}
+	l, err := c.acquire(key)
 	if err != nil {
 		return nil, err
 	}
 	defer c.release(l)
-	request.Opaque = c.lastOpaque.Add(1)
 	select {
 	case <-l.ready:
 		answer, err = l.invoke(ctx, &request)
@@ -103,15 +113,15 @@ func (c *Client) invoke(ctx context.Context, addr string, request protocol.Comma
 	return answer, nil
 }
 
-// acquire returns the connection to addr. If there is none, it returns a new one that is not established yet. When the
+// acquire returns the connection for a key. If there is none, it returns a new one that is not established yet. When the
 // caller has received the answer to its request, or has given up, it must pass the connection to release.
-func (c *Client) acquire(addr string) (*link, error) {
+func (c *Client) acquire(key linkKey) (*link, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.ctx.Err() != nil {
 		return nil, ErrClientClosed
 	}
-	l := c.links[addr]
+	l := c.links[key]
 	if l != nil && l.isSilentFor(c.cfg.Timeout) {
 		l.end(errSilent)
 	}
@@ -121,10 +131,10 @@ func (c *Client) acquire(addr string) (*link, error) {
 		}
 		l = &link{ready: make(chan struct{})}
 		l.ctx, l.end = context.WithCancelCause(c.ctx)
-		c.links[addr] = l
+		c.links[key] = l
 		c.wg.Go(func() {
-			l.end(l.run(&c.cfg, addr))
-			c.forget(addr, l)
+			l.end(l.run(&c.cfg, key.addr))
+			c.forget(key, l)
 		})
 	}
 	l.users++
@@ -142,10 +152,10 @@ func (c *Client) release(l *link) {
 
 // closeUnusedLocked closes one connection on which no call is running. It returns false if there is none.
 func (c *Client) closeUnusedLocked() bool {
-	for addr, l := range c.links {
+	for key, l := range c.links {
 		if l.users == 0 {
 			l.end(nil)
-			delete(c.links, addr)
+			delete(c.links, key)
 			return true
 		}
 	}
@@ -153,11 +163,11 @@ func (c *Client) closeUnusedLocked() bool {
 }
 
 // forget removes a closed connection from the client, so that the next call to its address establishes a new one.
-func (c *Client) forget(addr string, l *link) {
+func (c *Client) forget(key linkKey, l *link) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.links[addr] == l {
-		delete(c.links, addr)
+	if c.links[key] == l {
+		delete(c.links, key)
 	}
 }
 

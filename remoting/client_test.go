@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -257,7 +258,7 @@ func TestDialOnce(t *testing.T) {
 	eventually(t, "all calls under way", func() bool {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		return c.links["a:1"] != nil && c.links["a:1"].users == 10 && dials.Load() == 1
+		return c.links[linkKey{addr: "a:1"}] != nil && c.links[linkKey{addr: "a:1"}].users == 10 && dials.Load() == 1
 	})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -342,7 +343,7 @@ func TestBusyConnectionsAreLimited(t *testing.T) {
 	}})
 	defer c.Close()
 	for i := range maxLinks + 1 {
-		if _, err := c.acquire(strconv.Itoa(i)); errors.Is(err, ErrClientBusy) != (i == maxLinks) {
+		if _, err := c.acquire(linkKey{addr: strconv.Itoa(i)}); errors.Is(err, ErrClientBusy) != (i == maxLinks) {
 			t.Fatalf("connection %d: %v", i+1, err)
 		}
 	}
@@ -363,4 +364,24 @@ func TestIPv6AddressWithoutBrackets(t *testing.T) {
 			t.Errorf("%s: dialed %s with the error %v, want %s", addr, got, err, want)
 		}
 	}
+}
+
+// TestNoReuseSharesNoConnection checks that a call cannot inherit the stalled connection of an overlapping one.
+func TestNoReuseSharesNoConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var dials atomic.Int32
+		client := NewClient(ClientConfig{NoReuse: true, Dial: func(ctx context.Context, _ string) (net.Conn, error) {
+			dials.Add(1)
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}})
+		defer client.Close()
+		for range 2 {
+			go client.InvokeSync(t.Context(), "broker:1", new(protocol.Command))
+		}
+		synctest.Wait()
+		if got := dials.Load(); got != 2 {
+			t.Errorf("two calls opened %d connections", got)
+		}
+	})
 }

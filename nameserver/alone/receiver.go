@@ -1,6 +1,7 @@
 package alone
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/fsm"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/presence"
 	"namesrv/nameserver/store"
@@ -56,9 +58,9 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 			entries[i].Since = r.Node.Applied() // doubt checks whether the broker is gone now
 		}
 	}
-	doubted := r.doubt(ctx, deadlines, entries)
-	if err := ctx.Err(); err != nil {
-		return nil, err // a canceled probe is no evidence that a broker is dead
+	doubted, err := r.doubt(ctx, deadlines, entries)
+	if err != nil {
+		return nil, err
 	}
 	entries = slices.DeleteFunc(entries, func(l fsm.Late) bool { return slices.Contains(doubted, l.Key) })
 	var needed []fsm.Late
@@ -80,8 +82,11 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 	return &peerpb.Receipt{Index: r.Node.Applied(), Doubted: doubted}, nil
 }
 
+var errProbeNotSent = errors.New("this peer or another one is too busy to probe a broker")
+
 // doubt returns the brokers that would enter the routes but do not answer, or would leave them but answer.
-func (r *Receiver) doubt(ctx context.Context, deadlines *presence.Deadlines, entries []fsm.Late) (keys []string) {
+func (r *Receiver) doubt(ctx context.Context, deadlines *presence.Deadlines, entries []fsm.Late) (doubted []string, err error) {
+	var keys []string
 	before := r.Tables.State()
 	after := before.PreviewJournal(entries, func(fsm.Late, fsm.Result) {})
 	for _, l := range entries {
@@ -93,6 +98,14 @@ func (r *Receiver) doubt(ctx context.Context, deadlines *presence.Deadlines, ent
 			deadlines.Mark(l.Key, stored.Registered) // if it starts after the question, its registration overtakes the end
 		}
 	}
-	answering := presence.Answering(ctx, r.Node, keys)
-	return slices.DeleteFunc(keys, func(key string) bool { return answering[key] == (after.LiveByKey(key) != nil) })
+	for i, liveness := range presence.ProbeEverywhere(ctx, r.Node, keys) {
+		if liveness == brokerclient.Unknown {
+			return nil, cmp.Or(ctx.Err(), errProbeNotSent) // the sender retries
+		}
+		isAlive, enters := liveness == brokerclient.Alive, after.LiveByKey(keys[i]) != nil
+		if isAlive != enters {
+			doubted = append(doubted, keys[i])
+		}
+	}
+	return doubted, nil
 }

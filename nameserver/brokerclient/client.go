@@ -63,9 +63,14 @@ func (c *Client) Query(ctx context.Context, b Broker, code protocol.Code, timeou
 }
 
 // Probe is like Query, but uses a new connection: an old one can stay silent because a proxy has dropped it. It
-// requests the configuration, which identifies the broker in every release.
+// requests the configuration, which identifies the broker in every release. A probe that ctx cuts short is Canceled,
+// even if the cause is a deadline.
 func (c *Client) Probe(ctx context.Context, b Broker, timeout time.Duration) Result {
-	return c.query(ctx, c.cfg.Fresh, b, protocol.GetBrokerConfig, c.Timeout(b, timeout))
+	r := c.query(ctx, c.cfg.Fresh, b, protocol.GetBrokerConfig, c.Timeout(b, timeout))
+	if r.Outcome == NoResponse && ctx.Err() != nil {
+		r.Outcome = Canceled
+	}
+	return r
 }
 
 func (c *Client) query(ctx context.Context, t Transport, b Broker, code protocol.Code, timeout time.Duration) Result {
@@ -78,11 +83,11 @@ func (c *Client) query(ctx context.Context, t Transport, b Broker, code protocol
 // latency with a second probe, so that one pause of the JVM does not slow down a later failover.
 func (c *Client) Measure(ctx context.Context, b Broker) Result {
 	r, latency := c.timedProbe(ctx, b)
-	if !r.HasResponded() {
+	if r.Liveness() != Alive {
 		return r
 	}
 	if latency > lowLatency {
-		if again, second := c.timedProbe(ctx, b); again.HasResponded() {
+		if again, second := c.timedProbe(ctx, b); again.Liveness() == Alive {
 			latency = min(latency, second)
 		}
 	}

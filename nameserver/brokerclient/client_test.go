@@ -31,6 +31,7 @@ func TestClassify(t *testing.T) {
 		"ACL 1.0":             {response: protocol.NewResponse(protocol.SystemError, oldACL), want: Rejected, isDenied: true},
 		"busy broker":         {response: protocol.NewResponse(protocol.SystemBusy, ""), want: Rejected},
 		"timeout":             {err: context.DeadlineExceeded, want: NoResponse},
+		"canceled":            {err: context.Canceled, want: Canceled},
 		"busy peer":           {err: remoting.ErrClientBusy, want: NotSent},
 	} {
 		r := Classify(broker, tc.request, tc.response, tc.err)
@@ -90,4 +91,20 @@ func TestOnePauseLengthensNoTimeout(t *testing.T) {
 			t.Errorf("timeout %v, want %v", c.Timeout(broker, nearby), nearby)
 		}
 	})
+}
+
+func TestProbeLiveness(t *testing.T) {
+	for want, tc := range map[Liveness]struct{ latency, deadline time.Duration }{
+		Alive:   {latency: time.Millisecond, deadline: time.Minute},
+		Absent:  {latency: time.Hour, deadline: time.Minute},
+		Unknown: {latency: time.Hour, deadline: time.Millisecond},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), tc.deadline)
+			defer cancel()
+			if got := New(Config{Pooled: slowBroker(tc.latency)}).Probe(ctx, broker, time.Second).Liveness(); got != want {
+				t.Errorf("%+v: got %d, want %d", tc, got, want)
+			}
+		})
+	}
 }

@@ -2,6 +2,7 @@ package brokerclient
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -16,6 +17,8 @@ type Outcome int
 const (
 	// NotSent means that this peer was too busy to send the request, or is stopping. It says nothing about the broker.
 	NotSent Outcome = iota
+	// Canceled means that the caller stopped waiting early. It says nothing about the broker either.
+	Canceled
 	// NoResponse means that the connection failed or the request timed out. The broker may still have executed it.
 	NoResponse
 	// OtherBroker means that a broker of another group responded, for example because it took over a pod's IP address.
@@ -33,7 +36,7 @@ var ErrDenied = errors.New("refuses the requests of the name servers")
 // Result is the result of one request.
 type Result struct {
 	Outcome  Outcome
-	Response *protocol.Command // nil for NotSent and NoResponse
+	Response *protocol.Command // nil for NotSent, Canceled and NoResponse
 
 	broker Broker
 	cause  error  // why there is no response
@@ -46,6 +49,8 @@ func Classify(b Broker, request protocol.Code, response *protocol.Command, err e
 	switch {
 	case errors.Is(err, remoting.ErrClientBusy), errors.Is(err, remoting.ErrClientClosed):
 		r.Outcome, r.cause = NotSent, err
+	case errors.Is(err, context.Canceled):
+		r.Outcome, r.cause = Canceled, context.Canceled
 	case err != nil:
 		r.Outcome, r.cause = NoResponse, cmp.Or(errors.Unwrap(err), err) // without the transport's prefix
 	case response.Code != protocol.Success:
@@ -69,13 +74,29 @@ func responder(request protocol.Code, body []byte) string {
 	return ""
 }
 
-// HasResponded reports whether the broker has shown that it is alive. Any response does, unless it identifies a
-// different broker.
-func (r Result) HasResponded() bool { return r.Outcome == Answered || r.Outcome == Rejected }
+// Liveness is what a request has shown about a broker.
+type Liveness int
 
-// IsAbsent reports whether the request was sent and the broker has not responded. That is evidence of a dead broker
-// only if the request could have reached a live one.
-func (r Result) IsAbsent() bool { return r.Outcome == NoResponse || r.Outcome == OtherBroker }
+const (
+	// Unknown means that the request was canceled or not sent.
+	Unknown Liveness = iota
+	// Alive means that the broker has responded, even if with an error.
+	Alive
+	// Absent means that nobody has responded in time, or a different broker has. That is evidence of a dead broker only
+	// if the request could have reached a live one.
+	Absent
+)
+
+// Liveness interprets the outcome.
+func (r Result) Liveness() Liveness {
+	switch r.Outcome {
+	case Answered, Rejected:
+		return Alive
+	case NoResponse, OtherBroker:
+		return Absent
+	}
+	return Unknown
+}
 
 // IsDenied reports whether the broker's access control has rejected the request. ACL 2.0 has a response code for this.
 // ACL 1.0, in 4.9 and early 5.x, returns a system error with the name of its exception.
@@ -94,6 +115,8 @@ func (r Result) Err() error {
 		return nil
 	case r.Outcome == NotSent:
 		return fmt.Errorf("%s was not contacted: %w", addr, r.cause)
+	case r.Outcome == Canceled:
+		return fmt.Errorf("%s had not responded yet: %w", addr, r.cause)
 	case r.Outcome == NoResponse:
 		return fmt.Errorf("%s does not answer: %w", addr, r.cause)
 	case r.Outcome == OtherBroker:

@@ -60,7 +60,7 @@ func (h *Heartbeats) masterAnswers(ctx context.Context, brokers *brokerclient.Cl
 	if (routed == nil || routed.Addr != set.MasterAddr()) && !stopping {
 		return false
 	}
-	return !brokers.Query(ctx, masterOf(set), protocol.GetBrokerEpochCache, queryTimeout).IsAbsent()
+	return brokers.Query(ctx, masterOf(set), protocol.GetBrokerEpochCache, queryTimeout).Liveness() != brokerclient.Absent
 }
 
 // isMasterAlive reports whether the master of a group sends heartbeats, or answers a request.

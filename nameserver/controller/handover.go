@@ -130,7 +130,7 @@ func (l *leader) askMaster(ctx context.Context, set *elections.Set, request func
 	ctx, cancel := context.WithTimeout(ctx, l.notices.brokers.Timeout(masterOf(set), stepDownLimit))
 	defer cancel()
 	result := request(ctx)
-	if result.IsAbsent() {
+	if result.Liveness() == brokerclient.Absent {
 		<-ctx.Done()
 		return result, silentMaster{result.Err()}
 	}

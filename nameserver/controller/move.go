@@ -11,6 +11,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/fsm/elections"
 	"namesrv/internal/wait"
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
 	"namesrv/remoting/protocol"
@@ -109,7 +110,7 @@ func (h *Handlers) checkSuccessor(ctx context.Context, set *elections.Set, to in
 	if why == nil {
 		return nil
 	}
-	if !h.notices.identify(ctx, masterOf(set)).HasResponded() {
+	if h.notices.identify(ctx, masterOf(set)).Liveness() != brokerclient.Alive {
 		return nil
 	}
 	return notMoved{set, why}

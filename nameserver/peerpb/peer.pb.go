@@ -1555,9 +1555,10 @@ type Answer_Broker struct {
 	RequestAgoMillis   uint64  `protobuf:"varint,8,opt,name=request_ago_millis,json=requestAgoMillis" json:"request_ago_millis,omitempty"`       // time since the peer has read the last request of the broker, for operators
 	Gone               bool    `protobuf:"varint,9,opt,name=gone" json:"gone,omitempty"`                                                         // the broker has closed its last connection or is mute, and has not been found at another peer
 	Mute               bool    `protobuf:"varint,10,opt,name=mute" json:"mute,omitempty"`                                                        // the broker has not answered a question
-	Answers            bool    `protobuf:"varint,11,opt,name=answers" json:"answers,omitempty"`                                                  // the broker has just answered a probe
+	Answers            bool    `protobuf:"varint,11,opt,name=answers" json:"answers,omitempty"`                                                  // the broker was probed, and the probe has not failed
 	Unreachable        string  `protobuf:"bytes,12,opt,name=unreachable" json:"unreachable,omitempty"`                                           // why probes of this peer cannot reach the broker; empty if they can, or if that is unknown
 	ProvenGone         bool    `protobuf:"varint,13,opt,name=proven_gone,json=provenGone" json:"proven_gone,omitempty"`                          // for probe_unheard: a probe has failed that would have succeeded
+	Inconclusive       bool    `protobuf:"varint,14,opt,name=inconclusive" json:"inconclusive,omitempty"`                                        // the probe was canceled or not sent; answers is set too
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1672,6 +1673,13 @@ func (x *Answer_Broker) GetUnreachable() string {
 func (x *Answer_Broker) GetProvenGone() bool {
 	if x != nil {
 		return x.ProvenGone
+	}
+	return false
+}
+
+func (x *Answer_Broker) GetInconclusive() bool {
+	if x != nil {
+		return x.Inconclusive
 	}
 	return false
 }
@@ -1861,9 +1869,9 @@ const file_peer_proto_rawDesc = "" +
 	"\adecides\x18\x02 \x01(\bR\adecides\x12\x14\n" +
 	"\x05probe\x18\x03 \x03(\tR\x05probe\x12\x16\n" +
 	"\x06insist\x18\x04 \x01(\bR\x06insist\x12#\n" +
-	"\rprobe_unheard\x18\x05 \x01(\bR\fprobeUnheard\"\xd9\x03\n" +
+	"\rprobe_unheard\x18\x05 \x01(\bR\fprobeUnheard\"\xfd\x03\n" +
 	"\x06Answer\x128\n" +
-	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\x94\x03\n" +
+	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xb8\x03\n" +
 	"\x06Broker\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12/\n" +
 	"\x10heard_ago_millis\x18\x02 \x01(\x04B\x05\xaa\x01\x02\b\x01R\x0eheardAgoMillis\x12\x16\n" +
@@ -1880,7 +1888,8 @@ const file_peer_proto_rawDesc = "" +
 	"\aanswers\x18\v \x01(\bR\aanswers\x12 \n" +
 	"\vunreachable\x18\f \x01(\tR\vunreachable\x12\x1f\n" +
 	"\vproven_gone\x18\r \x01(\bR\n" +
-	"provenGoneJ\x04\b\a\x10\b\">\n" +
+	"provenGone\x12\"\n" +
+	"\finconclusive\x18\x0e \x01(\bR\finconclusiveJ\x04\b\a\x10\b\">\n" +
 	"\x04Mark\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x1e\n" +
 	"\n" +

@@ -1,3 +1,6 @@
-// Package presence keeps the registered brokers in step with those that are really there. Each peer records the connections of
-// brokers and asks those that are overdue, and the leader removes those that are gone and tells their groups.
+// Package presence detects broker failures and removes dead brokers from the routes.
+//
+// Each peer has [Sessions], which track the brokers that send requests to it. state.go has the states of a session and
+// all transitions between them. The leader has an [Expirer], which combines what the peers know and proposes removals.
+// nameserver/DESIGN.md has the state diagram, the timers and the reasons for the rules.
 package presence

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"namesrv/nameserver/brokerclient"
 )
 
 // minRound is the number of registrations that may always be removed together. With more than 40 brokers, a quarter of them may be.
@@ -31,13 +33,13 @@ func (d *Deadlines) Due() Candidates {
 	d.syncLocked(false)
 	now := d.clock.Now()
 	d.scanned = now
-	var due, silent []suspect
+	var due, silent []candidate
 	for id, e := range d.entries {
 		switch {
 		case d.isDisconnected(e, now):
-			due = append(due, suspect{id, e.disconnected})
+			due = append(due, candidate{id, e.disconnected})
 		case now > e.deadline:
-			silent = append(silent, suspect{id, e.deadline})
+			silent = append(silent, candidate{id, e.deadline})
 		}
 	}
 	postponed := 0
@@ -45,7 +47,9 @@ func (d *Deadlines) Due() Candidates {
 		silent, postponed = d.postponeLocked(silent, now)
 	}
 	due = append(due, silent...)
-	slices.SortFunc(due, func(a, b suspect) int { return cmp.Or(cmp.Compare(a.deadSince, b.deadSince), cmp.Compare(a.id, b.id)) })
+	slices.SortFunc(due, func(a, b candidate) int {
+		return cmp.Or(cmp.Compare(a.deadSince, b.deadSince), cmp.Compare(a.id, b.id))
+	})
 	due = due[:min(len(due), maxDue)]
 	c := Candidates{Keys: make([]string, len(due)), Postponed: postponed}
 	for i := range due {
@@ -84,9 +88,9 @@ func (d *Deadlines) untilSettled() time.Duration {
 	return wait
 }
 
-// suspect is the registration of a broker that seems to be dead. The field deadSince is the time at which it closed its
+// candidate is the registration of a broker that seems to be dead. The field deadSince is the time at which it closed its
 // last connection to some peer, or at which its deadline passed.
-type suspect struct {
+type candidate struct {
 	id        string
 	deadSince time.Duration
 }
@@ -105,7 +109,7 @@ func (e *entry) hasExpired(now time.Duration) bool {
 // postponeLocked gives each silent broker a second timeout in which to send a request. It is called when most brokers
 // are silent, because the cause is then more likely the network than a failure of so many brokers. The first result
 // contains the brokers that had their second timeout before.
-func (d *Deadlines) postponeLocked(silent []suspect, now time.Duration) (rest []suspect, postponed int) {
+func (d *Deadlines) postponeLocked(silent []candidate, now time.Duration) (rest []candidate, postponed int) {
 	for _, s := range silent {
 		e := d.entries[s.id]
 		if e.extended {
@@ -144,7 +148,7 @@ func (d *Deadlines) MarkDue(keys []string) []Marked {
 	for _, id := range keys {
 		e := d.entryLocked(id, now)
 		disconnected := e != nil && !e.last.PeerBusy && d.isDisconnected(e, d.scanned)
-		if e == nil || !e.hasExpired(d.scanned) && !disconnected {
+		if e == nil || e.last.liveness() == brokerclient.Unknown || !e.hasExpired(d.scanned) && !disconnected {
 			continue
 		}
 		if len(marked) == most {

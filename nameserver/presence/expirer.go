@@ -184,11 +184,7 @@ func (e *Expirer) scan(ctx context.Context, lead leadership, t *Deadlines) (more
 	if len(due.Keys) == 0 {
 		return false
 	}
-	sightings := askAll(ctx, lead.Node, due.Keys, due.Early...)
-	if ctx.Err() != nil {
-		return false // a canceled probe is no evidence that a broker is dead
-	}
-	for i, seen := range sightings {
+	for i, seen := range askAll(ctx, lead.Node, due.Keys, due.Early...) {
 		t.Seen(due.Keys[i], seen)
 	}
 	ctx, cancel := context.WithTimeout(ctx, expireTimeout)
@@ -292,7 +288,7 @@ func whyRemoved(k Marked) string {
 		return "did not register after the name servers restarted"
 	}
 	if k.Mute {
-		return fmt.Sprintf("overdue, and did not answer within %.0f s", muteAfter.Seconds())
+		return fmt.Sprintf("overdue, and did not answer within %.0f s", pingTimeout.Seconds())
 	}
 	return fmt.Sprintf("silent for %.0f s", k.Timeout.Seconds())
 }

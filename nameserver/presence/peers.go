@@ -65,8 +65,8 @@ func (s *Sessions) forgetMoved(ctx context.Context, members peers.Members, keys 
 	askConnected(ctx, members, keys, func(key string) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if e := s.byBroker[key]; e != nil && e.ended <= before {
-			e.ended = 0
+		if e := s.byBroker[key]; e != nil && e.goneAt <= before {
+			s.transitionLocked(e, foundElsewhere, s.clock.Now())
 		}
 	})
 }
@@ -104,8 +104,8 @@ func (s *Sessions) AnswerQuestion(q *peerpb.Question) *peerpb.Answer {
 		a.Brokers[i] = new(peerpb.Answer_Broker)
 		if e := s.byBroker[key]; e != nil {
 			l := s.live(key)
-			gone := e.isGone() && l != nil && l.Registered == e.left // otherwise, it has registered elsewhere since
-			a.Brokers[i].Connected, a.Brokers[i].Gone, a.Brokers[i].Mute = e.isConnected(), gone, gone && e.isAt(mute)
+			gone := e.state.isGone() && l != nil && l.Registered == e.goneIndex // otherwise, it has registered elsewhere since
+			a.Brokers[i].Connected, a.Brokers[i].Gone, a.Brokers[i].Mute = e.isConnected(), gone, gone && e.state == unresponsive
 			a.Brokers[i].Registered = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return c.registered })
 			a.Brokers[i].Unreachable = e.whyUnreachable()
 			if len(e.conns) > 0 {

@@ -12,16 +12,15 @@ import (
 	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
-	"namesrv/remoting"
 )
 
-// Silence is not death. A proxy can forget a connection, and after an outage, TCP can stay silent for about as long as the outage
-// lasted. So before a broker is removed early, every voter probes it: it asks at the registered address, over a new connection.
+// A silent connection does not prove that a broker is down: a proxy may have dropped it, and after an outage, TCP can
+// stay silent for about as long as the outage lasted. So every voter probes a broker before it is removed early.
 
 const (
 	// probeTimeout is for a nearby broker. It is less than briefWait, because each removal of a dead machine waits this long.
 	probeTimeout = 400 * time.Millisecond
-	// patientProbeTimeout is for an overdue broker, and fits between witnessAfter and muteAfter.
+	// patientProbeTimeout is for an overdue broker, and fits between probeAfter and pingTimeout.
 	patientProbeTimeout = 2500 * time.Millisecond
 	insistTrips         = 4 // round trips to wait on a broker's own connections, see Question.Insist
 
@@ -38,11 +37,11 @@ func (s *Sessions) SetCutOff(is bool) {
 	case is && s.cutOff == 0:
 		s.cutOff = now
 	case !is && s.cutOff != 0:
-		s.returned, s.backOff, s.cutOff = now, min(now-s.cutOff+muteAfter, maxBackOff), 0
+		s.returned, s.backOff, s.cutOff = now, min(now-s.cutOff+pingTimeout, maxBackOff), 0
 		for _, e := range s.byBroker {
-			if e.question != nil && !e.isAt(asWitness) {
-				e.ended = 0
-				s.askOverdueLocked(e, now)
+			if e.state.isSilent() {
+				e.ping = s.pingLocked(e, now)
+				s.transitionLocked(e, peerRejoined, now)
 			}
 		}
 	}
@@ -50,10 +49,12 @@ func (s *Sessions) SetCutOff(is bool) {
 
 // AnswerItself is like AnswerQuestion, but probes the brokers first for which the question asks this.
 func (s *Sessions) AnswerItself(ctx context.Context, q *peerpb.Question) *peerpb.Answer {
-	answering := s.probeAll(ctx, q.Probe, q.Insist)
+	results := s.probeAll(ctx, q.Probe, q.Insist)
 	a := s.AnswerQuestion(q)
 	for i, key := range q.Brokers {
-		a.Brokers[i].Answers = slices.Contains(answering, key)
+		if liveness, wasProbed := results[key]; wasProbed {
+			setProbeResult(a.Brokers[i], liveness)
+		}
 	}
 	if q.ProbeUnheard {
 		s.probeUnheard(ctx, q.Brokers, a)
@@ -69,7 +70,7 @@ func (s *Sessions) AnswerPeer(ctx context.Context, q *peerpb.Question) *peerpb.A
 	excused, isCutOff := s.silentSinceOutage(q.Brokers)
 	a := s.AnswerItself(ctx, &peerpb.Question{Brokers: q.Brokers, Probe: slices.Concat(q.Probe, excused)})
 	for i, b := range a.Brokers {
-		if b.Answers && slices.Contains(excused, q.Brokers[i]) {
+		if hasResponded(b) && slices.Contains(excused, q.Brokers[i]) {
 			b.HeardAgoMillis = proto.Uint64(0)
 		}
 		if b.Mute && isCutOff {
@@ -91,92 +92,90 @@ func (s *Sessions) silentSinceOutage(keys []string) (silent []string, isCutOff b
 	return silent, s.cutOff != 0
 }
 
-// Probe returns those of the given brokers that answer over a new connection. They keep their whole timeouts.
-func (s *Sessions) Probe(ctx context.Context, keys []string) []string {
-	return s.probeAll(ctx, keys, false)
+// Probe returns those of the given brokers that respond over a new connection. They keep their full timeouts.
+func (s *Sessions) Probe(ctx context.Context, keys []string) (responding []string) {
+	for key, liveness := range s.probeAll(ctx, keys, false) {
+		if liveness == brokerclient.Alive {
+			responding = append(responding, key)
+		}
+	}
+	return responding
 }
 
-func (s *Sessions) probeAll(ctx context.Context, keys []string, insists bool) (answering []string) {
-	var asking sync.WaitGroup
-	for _, key := range keys {
-		asking.Go(func() {
-			isAbsent := s.client.Probe(ctx, brokerOf(key), probeTimeout).IsAbsent()
-			if isAbsent && !(insists && s.answersOnItsConns(ctx, key)) {
-				return
+// probeAll probes brokers concurrently. With insists, it also pings those that are absent.
+func (s *Sessions) probeAll(ctx context.Context, keys []string, insists bool) map[string]brokerclient.Liveness {
+	results := make(map[string]brokerclient.Liveness) // guarded by s.mu
+	var running sync.WaitGroup
+	for _, key := range slices.Compact(slices.Sorted(slices.Values(keys))) {
+		running.Go(func() {
+			liveness := s.client.Probe(ctx, brokerOf(key), probeTimeout).Liveness()
+			if liveness == brokerclient.Absent && insists {
+				liveness = s.awaitPing(ctx, key)
 			}
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			if e := s.byBroker[key]; e != nil {
-				if e.ended = 0; e.isAt(mute) {
-					e.question.stage = spared
-				}
+			results[key] = liveness
+			if e := s.byBroker[key]; e != nil && liveness == brokerclient.Alive {
+				s.transitionLocked(e, foundAlive, s.clock.Now())
 			}
-			answering = append(answering, key)
 		})
 	}
-	asking.Wait()
-	return answering
+	running.Wait()
+	return results
 }
 
-// probeOverdueLocked probes a broker that has not answered on its own connections. The broker keeps its whole timeout
-// unless the probe fails.
-func (s *Sessions) probeOverdueLocked(ctx context.Context, e *session) {
-	q := e.question
-	q.isProbing = true
-	s.probes.Go(func() {
-		result := s.client.Probe(ctx, brokerOf(e.key), patientProbeTimeout)
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if q.isProbing = false; !result.IsAbsent() {
-			q.stage = spared
-		}
-	})
+// setProbeResult encodes the result of a probe for another peer. Releases before 1.3.0 read only Answers, and must not
+// remove a broker whose liveness is unknown.
+func setProbeResult(b *peerpb.Answer_Broker, liveness brokerclient.Liveness) {
+	b.Answers, b.Inconclusive = liveness != brokerclient.Absent, liveness == brokerclient.Unknown
 }
+
+func hasResponded(b *peerpb.Answer_Broker) bool { return b.Answers && !b.Inconclusive }
 
 func brokerOf(key string) brokerclient.Broker {
 	name, addr := fsm.SplitKey(key)
 	return brokerclient.Broker{Name: name, Addr: addr}
 }
 
-// answersOnItsConns is for a broker whose address no peer can reach.
-func (s *Sessions) answersOnItsConns(ctx context.Context, key string) bool {
-	ctx, cancel := context.WithTimeout(ctx, insistTrips*s.client.RoundTrip())
-	defer cancel()
-	var sent []remoting.Question
+// awaitPing pings a broker and waits for the response. It is for brokers whose ports the peers cannot reach.
+func (s *Sessions) awaitPing(ctx context.Context, key string) brokerclient.Liveness {
+	var p *ping
 	s.mu.Lock()
 	if e := s.byBroker[key]; e != nil && len(e.conns) > 0 {
-		sent = s.sendQuestionsLocked(e)
+		p = s.pingLocked(e, s.clock.Now())
 	}
 	s.mu.Unlock()
-	for len(sent) > 0 && !slices.ContainsFunc(sent, remoting.Question.IsAnswered) {
+	if p == nil {
+		return brokerclient.Absent
+	}
+	timeout := time.After(insistTrips * s.client.RoundTrip())
+	for !p.isAnswered() {
 		select {
 		case <-time.After(10 * time.Millisecond):
+		case <-timeout:
+			return brokerclient.Absent
 		case <-ctx.Done():
-			return false
+			return brokerclient.Unknown
 		}
 	}
-	return len(sent) > 0
+	return brokerclient.Alive
 }
 
-// Answering returns which of a few brokers answer any member now, at their addresses or over their own connections.
-func Answering(ctx context.Context, members peers.Members, keys []string) map[string]bool {
-	if len(keys) == 0 {
-		return nil
-	}
-	ctx, cancel := context.WithCancel(ctx)
+// ProbeEverywhere has all members probe and ping a few brokers, and returns their liveness in the same order. One
+// response makes a broker alive.
+func ProbeEverywhere(ctx context.Context, members peers.Members, keys []string) []brokerclient.Liveness {
+	asking, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answering := make(map[string]bool)
 	answers := peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
-		brokers, err := ask(ctx, members, member, &peerpb.Question{Brokers: part, Probe: part, Insist: true})
-		if err == nil && !slices.ContainsFunc(brokers, func(b *peerpb.Answer_Broker) bool { return !b.Answers }) {
+		brokers, err := ask(asking, members, member, &peerpb.Question{Brokers: part, Probe: part, Insist: true})
+		if err == nil && !slices.ContainsFunc(brokers, func(b *peerpb.Answer_Broker) bool { return !hasResponded(b) }) {
 			cancel() // the other members can add nothing
 		}
 		return brokers, err
 	})
-	for _, brokers := range answers {
-		for i, b := range brokers {
-			answering[keys[i]] = answering[keys[i]] || b.Answers
-		}
+	results := make([]brokerclient.Liveness, len(keys))
+	for i, seen := range combine(ctx, answers, len(keys)) {
+		results[i] = seen.liveness()
 	}
-	return answering
+	return results
 }

@@ -49,7 +49,7 @@ func (e *session) whyUnreachable() string {
 // startTestsLocked tests the ports of the brokers that have just sent a request, and whose test is due.
 func (s *Sessions) startTestsLocked(ctx context.Context, now time.Duration) {
 	for _, e := range s.byBroker {
-		isEstablished := e.rhythm.last-e.rhythm.first >= firstTestAfter
+		isEstablished := e.cadence.last-e.cadence.first >= firstTestAfter
 		if !isEstablished || e.heard < e.port.next || now-e.heard > oneRound {
 			continue
 		}
@@ -71,10 +71,10 @@ func (s *Sessions) testPort(ctx context.Context, e *session) {
 }
 
 func (r *reachability) record(result brokerclient.Result, now time.Duration) {
-	switch {
-	case result.HasResponded():
+	switch result.Liveness() {
+	case brokerclient.Alive:
 		r.outcome, r.failure = result.Outcome, nil
-	case result.IsAbsent():
+	case brokerclient.Absent:
 		r.failure, r.failedAt = result.Err(), now
 	default:
 		return

@@ -40,9 +40,9 @@ const (
 type Sessions struct {
 	tables *store.Tables
 	clock  *awake.Clock
-	ended  chan struct{} // holds an element when a broker has closed its last connection, or has become mute
+	ended  chan struct{} // holds an element when a broker has closed its last connection, or has become unresponsive
 
-	Questions atomic.Uint64 // number of questions to brokers
+	Questions atomic.Uint64 // number of pings to brokers
 
 	client *brokerclient.Client
 	tests  errgroup.Group // of the brokers' ports
@@ -52,7 +52,6 @@ type Sessions struct {
 	byBroker        map[string]*session
 	byConn          byconn.Index[*session]
 	reachableBefore map[string]bool // see AssumeReachable
-	spared          int             // number of brokers that have been spared since watchSilence last logged this
 
 	cutOff            time.Duration // since when this peer reaches no leader; 0 if it does
 	returned, backOff time.Duration // when that ended last, and for how long afterwards old connections may stay silent
@@ -63,14 +62,16 @@ type session struct {
 	key    string        // key of the broker in the tables
 	conns  []brokerConn  // open connections of the broker, oldest first
 	heard  time.Duration // time of the last request that this peer has received from the broker
-	ended  time.Duration // when the broker closed its last connection to this peer, or became mute; 0 if it has not, or has moved to another peer
-	left   uint64        // log index of the registration of the broker at that time
 	closed bool          // the broker has closed a connection over which it had registered, but has others that are still open
 
-	hasOwnTimeout bool // the broker has chosen its timeout, and is never asked
-	rhythm        rhythm
-	alive         time.Duration // time of the last request or answer of the broker
-	question      *question     // nil unless the broker owes an answer
+	state     state
+	ping      *ping         // nil unless state.awaitsPing
+	aliveAt   time.Duration // time of the broker's last request or response to a ping
+	goneAt    time.Duration // since when state.isGone
+	goneIndex uint64        // log index of the broker's registration at that time
+
+	hasOwnTimeout bool // the broker has chosen its timeout, and is never pinged
+	cadence       cadence
 	port          reachability
 }
 
@@ -147,11 +148,11 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 	defer s.mu.Unlock()
 	e := s.getLocked(key)
 	e.heard, e.hasOwnTimeout = max(s.clock.Now(), 1), TimeoutOf(live.TimeoutMillis) != TimeoutOf(0)
-	if e.question != nil && !e.isAt(asWitness) {
-		e.rhythm.last = e.heard // a pause is no part of the rhythm
+	if e.state.isSilent() {
+		e.cadence.last = e.heard // a pause must not lengthen the estimated interval
 	}
-	e.rhythm.add(e.heard)
-	e.isAlive(e.heard)
+	e.cadence.add(e.heard)
+	s.transitionLocked(e, signOfLife, e.heard)
 	if known := e.find(c.ID()); known != nil {
 		known.used, known.registered = e.heard, known.registered || isRegistration
 		return
@@ -198,19 +199,19 @@ func (s *Sessions) ConnectionEnded(conn uint64, byBroker bool) (gone []string) {
 			s.dropAbandonedLocked(e, c)
 		}
 		if e.closed = byBroker && (e.closed || c.registered); e.closed && len(e.conns) == 0 {
-			e.closed, e.question = false, nil
-			s.endLocked(e, now)
+			e.closed = false
+			s.transitionLocked(e, closedByBroker, now)
 			gone = append(gone, e.key)
 		}
 	}
 	return gone
 }
 
-// endLocked notes that a broker has left this peer, and makes Run tell the leader.
-func (s *Sessions) endLocked(e *session, now time.Duration) {
-	e.ended = now
+// reportGoneLocked notes that a broker has left this peer, and makes Run tell the leader.
+func (s *Sessions) reportGoneLocked(e *session, now time.Duration) {
+	e.goneAt = now
 	if l := s.live(e.key); l != nil {
-		e.left = l.Registered
+		e.goneIndex = l.Registered
 	}
 	select {
 	case s.ended <- struct{}{}:
@@ -245,15 +246,12 @@ func (e *session) find(conn uint64) *brokerConn {
 func (s *Sessions) disconnectLocked(e *session, conn uint64) {
 	s.byConn.Remove(conn, e)
 	e.conns = slices.DeleteFunc(e.conns, func(c brokerConn) bool { return c.ID() == conn })
-	if len(e.conns) == 0 && (e.isAt(asWitness) || e.isAt(spared)) { // an overdue broker stays under suspicion, and is asked at its address
-		e.question = nil
+	if len(e.conns) == 0 {
+		s.transitionLocked(e, connectionsLost, s.clock.Now())
 	}
 }
 
-func (e *session) isConnected() bool { return len(e.conns) > 0 && !e.isAt(mute) }
-
-// isGone reports whether the broker has closed its last connection to this peer or is mute, and has sent nothing since then.
-func (e *session) isGone() bool { return !e.isConnected() && e.ended > 0 && e.heard <= e.ended }
+func (e *session) isConnected() bool { return len(e.conns) > 0 && !e.state.in(unresponsive, moved) }
 
 // RecentlyGone returns registered brokers that have closed their last connection to this peer during the last ten
 // seconds, and have sent nothing since then. If there are more than MaxGone, each call returns a random selection.
@@ -261,7 +259,7 @@ func (s *Sessions) RecentlyGone() (keys []string) {
 	s.mu.Lock()
 	now := s.clock.Now()
 	for key, e := range s.byBroker { // the order is random, so that each call chooses other brokers
-		if e.isGone() && now-e.ended < returnTime {
+		if e.state.isGone() && now-e.goneAt < returnTime {
 			keys = append(keys, key)
 		}
 	}
@@ -292,7 +290,7 @@ func (s *Sessions) WasAliveWithin(key string, d time.Duration) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.byBroker[key]
-	return e != nil && s.clock.Now()-e.alive <= d
+	return e != nil && s.clock.Now()-e.aliveAt <= d
 }
 
 // HasBroker reports whether a registered broker uses a connection.
@@ -307,7 +305,7 @@ func (s *Sessions) HasClosed(key string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.byBroker[key]
-	return e != nil && e.isGone()
+	return e != nil && e.state.isGone()
 }
 
 // CountConnected returns how many broker addresses have a connection to this peer.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
 )
@@ -19,6 +20,9 @@ type Sighting struct {
 	Mute    bool // the broker has not answered the question of some peer
 	Watched bool // some peer gets the registrations of the broker, or did so until it left
 
+	Responded    bool // the broker has responded to some peer's probe
+	Inconclusive bool // a probe or the whole query was canceled or not sent, so the broker may be alive
+
 	// Incomplete means that one peer has not answered, and that the broker has not registered at
 	// some other peer. The heartbeats may then go only to the missing peer, for example through a load balancer.
 	Incomplete bool
@@ -30,11 +34,35 @@ type Sighting struct {
 
 // add takes the answer of one peer into account.
 func (s *Sighting) add(b *peerpb.Answer_Broker) {
-	s.Connected, s.Gone, s.Mute = s.Connected || b.Connected || b.Answers, s.Gone || b.Gone, s.Mute || b.Mute
+	s.Connected, s.Gone, s.Mute = s.Connected || b.Connected || hasResponded(b), s.Gone || b.Gone, s.Mute || b.Mute
+	s.Responded, s.Inconclusive = s.Responded || hasResponded(b), s.Inconclusive || b.Inconclusive
 	s.Watched = s.Watched || b.Connected && b.Registered || b.Gone
 	if ago := peers.FromMillis(b.GetHeardAgoMillis()); b.HeardAgoMillis != nil && (!s.Heard || ago < s.Ago) {
 		s.Heard, s.Ago = true, ago
 	}
+}
+
+// liveness is the combined result of the peers' probes.
+func (s Sighting) liveness() brokerclient.Liveness {
+	switch {
+	case s.Responded:
+		return brokerclient.Alive
+	case s.Inconclusive:
+		return brokerclient.Unknown
+	}
+	return brokerclient.Absent
+}
+
+// combine merges the members' answers about n brokers. ctx is that of the query.
+func combine(ctx context.Context, answers map[string][]*peerpb.Answer_Broker, n int) []Sighting {
+	seen := make([]Sighting, n)
+	for i := range seen {
+		seen[i].Inconclusive = ctx.Err() != nil
+		for _, brokers := range answers {
+			seen[i].add(brokers[i])
+		}
+	}
+	return seen
 }
 
 // Members sends messages to the members, and knows which of them answer Raft heartbeats. cluster.Node implements it.
@@ -58,7 +86,7 @@ func briefWait(members peers.Members) time.Duration { return 2 * members.RoundTr
 // has last sent them a request. It combines the answers: a broker is connected if it is connected to any member, and its
 // newest request to any member counts. The members first probe the brokers in the last list.
 func askAll(ctx context.Context, members Members, keys []string, probe ...string) []Sighting {
-	seen, asked := make([]Sighting, len(keys)), time.Now()
+	asked := time.Now()
 	awaited := peers.Awaited(members)
 	brief, cancel := context.WithTimeout(ctx, briefWait(members))
 	defer cancel()
@@ -73,9 +101,9 @@ func askAll(ctx context.Context, members Members, keys []string, probe ...string
 	isBusy := slices.ContainsFunc(awaited.MemberIDs(), func(id string) bool {
 		return answers[id] == nil && members.HasAnsweredSince(id, asked.Add(busyAfter))
 	})
+	seen := combine(ctx, answers, len(keys))
 	for _, brokers := range answers {
 		for i, b := range brokers {
-			seen[i].add(b)
 			seen[i].PeerBusy = isBusy
 			seen[i].Incomplete = seen[i].Incomplete || missing && !b.Registered && !b.Gone
 		}

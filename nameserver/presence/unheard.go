@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/interval"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
@@ -77,7 +78,7 @@ func askUnheard(ctx context.Context, members Members, keys []string, probes bool
 				continue
 			}
 			unheard = append(unheard, key)
-			if isGone && !seen.Connected {
+			if isGone && seen.liveness() == brokerclient.Absent {
 				absent = append(absent, key)
 			}
 		}
@@ -87,19 +88,19 @@ func askUnheard(ctx context.Context, members Members, keys []string, probes bool
 
 // probeUnheard adds the results of probes to the answer about brokers that this peer has not heard from since its start.
 func (s *Sessions) probeUnheard(ctx context.Context, keys []string, a *peerpb.Answer) {
-	var probing sync.WaitGroup
+	var running sync.WaitGroup
 	for i, key := range keys {
 		b := a.Brokers[i]
 		if b.HeardAgoMillis != nil {
 			continue
 		}
-		probing.Go(func() {
-			result := s.client.Probe(ctx, brokerOf(key), patientProbeTimeout)
-			b.Answers = !result.IsAbsent()
-			b.ProvenGone = result.IsAbsent() && s.wasReachable(key)
+		running.Go(func() {
+			liveness := s.client.Probe(ctx, brokerOf(key), patientProbeTimeout).Liveness()
+			setProbeResult(b, liveness)
+			b.ProvenGone = liveness == brokerclient.Absent && s.wasReachable(key)
 		})
 	}
-	probing.Wait()
+	running.Wait()
 }
 
 // Guessed returns those of the brokers whose deadlines are still guessed. It leaves out those that have asked for more than

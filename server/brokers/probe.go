@@ -59,7 +59,8 @@ func (c *Client) probeAll(ctx context.Context, probes map[string]*probe, now tim
 		probing.Go(func() error {
 			request := &protocol.Command{Code: protocol.GetBrokerEpochCache, Version: protocol.Version}
 			response, err := c.InvokeSync(ctx, addr, request)
-			next.answered = brokerclient.Classify(brokerclient.Broker{Addr: addr}, request.Code, response, err).HasResponded()
+			result := brokerclient.Classify(brokerclient.Broker{Addr: addr}, request.Code, response, err)
+			next.answered = result.Liveness() == brokerclient.Alive
 			return nil
 		})
 	}

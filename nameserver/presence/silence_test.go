@@ -13,7 +13,7 @@ import (
 	"namesrv/nameserver/store"
 )
 
-func TestRhythm(t *testing.T) {
+func TestCadence(t *testing.T) {
 	const s, earliest = time.Second, 33 * time.Second
 	for name, tc := range map[string]struct {
 		requests []time.Duration
@@ -27,11 +27,11 @@ func TestRhythm(t *testing.T) {
 		"often":                   {[]time.Duration{0, 10 * s, 20 * s, 30 * s, 40 * s}, 33 * s},
 		"some time after a pause": {[]time.Duration{0, 90 * s, 120 * s, 150 * s, 180 * s, 210 * s}, 33 * s},
 	} {
-		var r rhythm
+		var r cadence
 		for _, at := range tc.requests {
 			r.add(time.Hour + at)
 		}
-		if got := r.patience(earliest); got != tc.want {
+		if got := r.maxSilence(earliest); got != tc.want {
 			t.Errorf("%s: asked after %v, want %v", name, got, tc.want)
 		}
 	}
@@ -51,7 +51,7 @@ func newSilentFleet(t *testing.T, timeouts ...int64) *silentFleet {
 		f.keys = append(f.keys, fsm.Key(r.Cluster, r.Broker, r.Addr))
 		f.RecordRegistration(f.keys[i], c, 0)
 		e := f.byBroker[f.keys[i]]
-		e.rhythm.first, e.rhythm.gaps[0] = -time.Hour, 30*time.Second
+		e.cadence.first, e.cadence.gaps[0] = -time.Hour, 30*time.Second
 		e.port = reachability{outcome: brokerclient.Answered, next: time.Hour}
 	}
 	return f
@@ -61,9 +61,9 @@ func newSilentFleet(t *testing.T, timeouts ...int64) *silentFleet {
 func (f *silentFleet) pass(seconds int) {
 	for range seconds {
 		for _, e := range f.byBroker {
-			e.alive, e.heard = e.alive-time.Second, e.heard-time.Second
-			if e.question != nil {
-				e.question.asked -= time.Second
+			e.aliveAt, e.heard = e.aliveAt-time.Second, e.heard-time.Second
+			if e.ping != nil {
+				e.ping.sent -= time.Second
 			}
 		}
 		f.checkSilence(context.Background())
@@ -73,7 +73,7 @@ func (f *silentFleet) pass(seconds int) {
 
 func (f *silentFleet) answer(brokers ...int) {
 	for _, i := range brokers {
-		f.byBroker[f.keys[i]].isAlive(f.clock.Now())
+		f.transitionLocked(f.byBroker[f.keys[i]], signOfLife, f.clock.Now())
 	}
 }
 
@@ -158,13 +158,13 @@ func TestBrokerThatReturnedElsewhereIsNotGone(t *testing.T) {
 	}
 }
 
-func TestPauseIsNoPartOfTheRhythm(t *testing.T) {
+func TestPauseIsNoPartOfTheCadence(t *testing.T) {
 	f := newSilentFleet(t, 0)
 	e := f.byBroker[f.keys[0]]
 	f.pass(90)
-	e.rhythm.last -= 90 * time.Second
+	e.cadence.last -= 90 * time.Second
 	f.RecordRegistration(e.key, e.conns[0].Conn, 0)
-	if got := f.patienceOf(e); got != 33*time.Second {
+	if got := f.maxSilenceOf(e); got != 33*time.Second {
 		t.Errorf("asked after %v", got)
 	}
 }

@@ -1,0 +1,36 @@
+package presence
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	overdueAfter = 3 * time.Second // how late a request may be
+	shortestGap  = time.Second     // requests that follow each other more closely count as one
+)
+
+// cadence estimates a broker's registration interval from the times of its requests.
+type cadence struct {
+	first, last time.Duration    // times of the first and the last request that count; 0 before the first one
+	gaps        [4]time.Duration // times between the last requests, the newest first
+}
+
+func (c *cadence) add(now time.Duration) {
+	switch {
+	case c.first == 0:
+		c.first, c.last = now, now
+	case now-c.last >= shortestGap:
+		copy(c.gaps[1:], c.gaps[:])
+		c.gaps[0], c.last = now-c.last, now
+	}
+}
+
+// maxSilence returns the silence after which the broker is overdue, which is at least earliest. The result is 0 until
+// the broker has sent requests for that long: a program that has registered only once has no interval.
+func (c *cadence) maxSilence(earliest time.Duration) time.Duration {
+	if c.last-c.first < earliest {
+		return 0
+	}
+	return max(earliest, slices.Max(c.gaps[:])+overdueAfter)
+}

@@ -1,0 +1,196 @@
+package presence
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/nameserver/brokerclient"
+	"namesrv/remoting"
+	"namesrv/remoting/protocol"
+)
+
+// No connection closes when a broker's host dies or its process hangs, so a peer pings brokers that are overdue. Each
+// ping writes an error to the broker's log, so none is sent while all brokers register on time.
+
+// pingCode is a request that RocketMQ does not have. A broker responds "not supported" from its network thread.
+const pingCode protocol.Code = 9876
+
+const (
+	probeAfter  = 2 * time.Second // from the ping until the probe, and the pings to witnesses
+	pingTimeout = 5 * time.Second // from the ping until the broker counts as unresponsive
+
+	// enoughEvidence is how many brokers it takes to judge the network. In a large fleet, that many register anyway.
+	enoughEvidence = 8
+
+	silenceCheck = time.Second // longest time between two calls of checkSilence
+)
+
+// ping is a request on each of a broker's connections.
+type ping struct {
+	requests []remoting.Question
+	sent     time.Duration
+}
+
+func (p *ping) isAnswered() bool {
+	return slices.ContainsFunc(p.requests, remoting.Question.IsAnswered)
+}
+
+func (s *Sessions) pingLocked(e *session, now time.Duration) *ping {
+	p := &ping{sent: now}
+	for _, c := range e.conns {
+		p.requests = append(p.requests, c.Ask(pingCode))
+	}
+	s.Questions.Add(1)
+	return p
+}
+
+// watchSilence pings overdue brokers until ctx ends.
+func (s *Sessions) watchSilence(ctx context.Context, logger hclog.Logger) {
+	next := time.NewTimer(silenceCheck)
+	defer next.Stop()
+	defer s.probes.Wait()
+	defer s.tests.Wait()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-next.C:
+		}
+		wait, silent := s.checkSilence(ctx)
+		if silent > 0 {
+			logger.Warn("more than half of the brokers at this peer do not answer, which looks like a network failure: they keep their timeouts", "silent", silent)
+		}
+		next.Reset(wait)
+	}
+}
+
+// checkSilence advances the sessions whose timers have expired. It returns the time until the next timer, and how many
+// brokers it has spared because most are silent.
+func (s *Sessions) checkSilence(ctx context.Context) (wait time.Duration, excused int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.clock.Now()
+	for _, e := range s.byBroker {
+		if e.state.awaitsPing() && e.ping.isAnswered() {
+			s.transitionLocked(e, signOfLife, now)
+		}
+	}
+	s.startTestsLocked(ctx, now)
+	wait = silenceCheck
+	for _, e := range s.byBroker {
+		if due, ok := s.timerOf(e); ok && due <= now {
+			switch e.state {
+			case alive, witness:
+				e.ping = s.pingLocked(e, now)
+				s.transitionLocked(e, intervalMissed, now)
+			case overdue:
+				s.transitionLocked(e, pingUnanswered, now)
+				s.pingWitnessesLocked(e, now)
+				s.probeOverdueLocked(ctx, e)
+			case suspect:
+				excused += s.judgeLocked(e, now)
+			}
+		}
+		if due, ok := s.timerOf(e); ok {
+			wait = min(wait, due-now)
+		}
+	}
+	return wait, excused
+}
+
+// timerOf returns when a session leaves its state if the broker stays silent. ok is false if the broker's timeout decides.
+func (s *Sessions) timerOf(e *session) (due time.Duration, ok bool) {
+	if !e.isReachable() {
+		return 0, false // without probes, a dead broker looks like a dropped connection
+	}
+	switch e.state {
+	case alive, witness:
+		silence := s.maxSilenceOf(e)
+		due = e.aliveAt + silence
+		return due, len(e.conns) > 0 && silence > 0 && due < e.heard+TimeoutOf(0)
+	case overdue:
+		return e.ping.sent + probeAfter, true
+	case suspect:
+		return e.ping.sent + pingTimeout, true
+	}
+	return 0, false
+}
+
+// maxSilenceOf returns the silence after which a broker is overdue, or 0 if it is never pinged.
+func (s *Sessions) maxSilenceOf(e *session) time.Duration {
+	earliest := time.Duration(s.tables.State().Options().AskSilentBrokerAfterMillis) * time.Millisecond
+	if earliest == 0 || e.hasOwnTimeout {
+		return 0
+	}
+	return e.cadence.maxSilence(earliest)
+}
+
+// probeOverdueLocked probes a broker in the background. The broker keeps its full timeout unless the probe fails.
+func (s *Sessions) probeOverdueLocked(ctx context.Context, e *session) {
+	cause := e.ping
+	s.probes.Go(func() {
+		ev := silenceExcused
+		if s.client.Probe(ctx, brokerOf(e.key), patientProbeTimeout).Liveness() == brokerclient.Absent {
+			ev = probeFailed
+		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if e.ping == cause {
+			s.transitionLocked(e, ev, s.clock.Now())
+		}
+	})
+}
+
+// evidenceLocked returns the brokers with an outstanding ping, and counts those with a sign of life since a given time.
+func (s *Sessions) evidenceLocked(since time.Duration) (silent []*session, heard int) {
+	for _, e := range s.byBroker {
+		switch {
+		case e.state == moved:
+		case e.state.awaitsPing():
+			silent = append(silent, e)
+		case e.aliveAt >= since:
+			heard++
+		}
+	}
+	return silent, heard
+}
+
+// pingWitnessesLocked pings some brokers that have sent nothing since a late one was pinged. After a network failure,
+// brokers become overdue one at a time, and the first ones would be removed before this peer noticed the cause.
+func (s *Sessions) pingWitnessesLocked(late *session, now time.Duration) {
+	silent, heard := s.evidenceLocked(late.ping.sent)
+	missing := enoughEvidence - len(silent) - heard
+	for _, e := range s.byBroker { // the order is random
+		if missing <= 0 {
+			return
+		}
+		silence := s.maxSilenceOf(e)
+		isComparable := silence > 0 && silence <= 2*s.maxSilenceOf(late) // a much slower sender may not be a broker
+		if e.state == alive && len(e.conns) > 0 && e.aliveAt < late.ping.sent && isComparable {
+			e.ping = s.pingLocked(e, now)
+			s.transitionLocked(e, chosenAsWitness, now)
+			missing--
+		}
+	}
+}
+
+// judgeLocked declares a suspect unresponsive, unless more than half of the brokers are silent. In that case it spares
+// them all, and returns their number. A partitioned peer may have lost a whole site, so one live broker is enough for it.
+func (s *Sessions) judgeLocked(e *session, now time.Duration) (excused int) {
+	silent, heard := s.evidenceLocked(e.ping.sent)
+	networkWorks := len(silent) <= heard || heard > 0 && s.cutOff != 0
+	if networkWorks {
+		s.transitionLocked(e, pingTimedOut, now)
+		return 0
+	}
+	for _, other := range silent {
+		s.transitionLocked(other, silenceExcused, now)
+		if other.state == spared {
+			excused++
+		}
+	}
+	return excused
+}
