@@ -607,6 +607,7 @@ type Question struct {
 	Probe         []string               `protobuf:"bytes,3,rep,name=probe" json:"probe,omitempty"`                                    // ask these of the brokers over a new connection first
 	Insist        bool                   `protobuf:"varint,4,opt,name=insist" json:"insist,omitempty"`                                 // if that fails, ask over their own connections
 	ProbeUnheard  bool                   `protobuf:"varint,5,opt,name=probe_unheard,json=probeUnheard" json:"probe_unheard,omitempty"` // probe the brokers that the receiver has not heard from since its start
+	Verify        bool                   `protobuf:"varint,6,opt,name=verify" json:"verify,omitempty"`                                 // probe all the brokers, and compare their responses with their registrations
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -672,6 +673,13 @@ func (x *Question) GetInsist() bool {
 func (x *Question) GetProbeUnheard() bool {
 	if x != nil {
 		return x.ProbeUnheard
+	}
+	return false
+}
+
+func (x *Question) GetVerify() bool {
+	if x != nil {
+		return x.Verify
 	}
 	return false
 }
@@ -1557,10 +1565,12 @@ type Answer_Broker struct {
 	Mute               bool    `protobuf:"varint,10,opt,name=mute" json:"mute,omitempty"`                                                        // the broker has not answered a question
 	Answers            bool    `protobuf:"varint,11,opt,name=answers" json:"answers,omitempty"`                                                  // the broker was probed, and the probe has not failed
 	Unreachable        string  `protobuf:"bytes,12,opt,name=unreachable" json:"unreachable,omitempty"`                                           // why probes of this peer cannot reach the broker; empty if they can, or if that is unknown
-	ProvenGone         bool    `protobuf:"varint,13,opt,name=proven_gone,json=provenGone" json:"proven_gone,omitempty"`                          // for probe_unheard: a probe has failed that would have succeeded
+	ProvenGone         bool    `protobuf:"varint,13,opt,name=proven_gone,json=provenGone" json:"proven_gone,omitempty"`                          // for probe_unheard: a probe has failed that would have succeeded; for verify: the identity has changed
 	Inconclusive       bool    `protobuf:"varint,14,opt,name=inconclusive" json:"inconclusive,omitempty"`                                        // the probe was canceled or not sent; answers is set too
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// verified_ago_millis is the time since the last successful probe for verify. It is absent without a recent one.
+	VerifiedAgoMillis *uint64 `protobuf:"varint,15,opt,name=verified_ago_millis,json=verifiedAgoMillis" json:"verified_ago_millis,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Answer_Broker) Reset() {
@@ -1682,6 +1692,13 @@ func (x *Answer_Broker) GetInconclusive() bool {
 		return x.Inconclusive
 	}
 	return false
+}
+
+func (x *Answer_Broker) GetVerifiedAgoMillis() uint64 {
+	if x != nil && x.VerifiedAgoMillis != nil {
+		return *x.VerifiedAgoMillis
+	}
+	return 0
 }
 
 type GroupAnswer_Member struct {
@@ -1863,15 +1880,16 @@ const file_peer_proto_rawDesc = "" +
 	"\x06Broker\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12;\n" +
 	"\x06member\x18\x02 \x01(\v2#.namesrv.peer.v1.GroupAnswer.MemberR\x06member\x12%\n" +
-	"\x0etimeout_millis\x18\x03 \x01(\x04R\rtimeoutMillis\"\x91\x01\n" +
+	"\x0etimeout_millis\x18\x03 \x01(\x04R\rtimeoutMillis\"\xa9\x01\n" +
 	"\bQuestion\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\tR\abrokers\x12\x18\n" +
 	"\adecides\x18\x02 \x01(\bR\adecides\x12\x14\n" +
 	"\x05probe\x18\x03 \x03(\tR\x05probe\x12\x16\n" +
 	"\x06insist\x18\x04 \x01(\bR\x06insist\x12#\n" +
-	"\rprobe_unheard\x18\x05 \x01(\bR\fprobeUnheard\"\xfd\x03\n" +
+	"\rprobe_unheard\x18\x05 \x01(\bR\fprobeUnheard\x12\x16\n" +
+	"\x06verify\x18\x06 \x01(\bR\x06verify\"\xb4\x04\n" +
 	"\x06Answer\x128\n" +
-	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xb8\x03\n" +
+	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xef\x03\n" +
 	"\x06Broker\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12/\n" +
 	"\x10heard_ago_millis\x18\x02 \x01(\x04B\x05\xaa\x01\x02\b\x01R\x0eheardAgoMillis\x12\x16\n" +
@@ -1889,7 +1907,8 @@ const file_peer_proto_rawDesc = "" +
 	"\vunreachable\x18\f \x01(\tR\vunreachable\x12\x1f\n" +
 	"\vproven_gone\x18\r \x01(\bR\n" +
 	"provenGone\x12\"\n" +
-	"\finconclusive\x18\x0e \x01(\bR\finconclusiveJ\x04\b\a\x10\b\">\n" +
+	"\finconclusive\x18\x0e \x01(\bR\finconclusive\x125\n" +
+	"\x13verified_ago_millis\x18\x0f \x01(\x04B\x05\xaa\x01\x02\b\x01R\x11verifiedAgoMillisJ\x04\b\a\x10\b\">\n" +
 	"\x04Mark\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x1e\n" +
 	"\n" +

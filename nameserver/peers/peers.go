@@ -47,6 +47,9 @@ func Awaited(members Members) Members {
 // Replicas returns the members that are read replicas.
 func Replicas(members Members) Members { return only{members, members.ReplicaIDs()} }
 
+// Only returns the members with the given IDs.
+func Only(members Members, ids []string) Members { return only{members, ids} }
+
 // only is a part of the members.
 type only struct {
 	Members

@@ -45,6 +45,7 @@ type entry struct {
 	guessed      bool          // the deadline includes graceTime, and the next request of the broker replaces it
 	extended     bool          // the deadline was extended because most brokers were silent; this happens only once until the broker sends a request
 	isUnheard    bool          // the guessed deadline has ended early, see ExpireUnheard
+	isDeadOrphan bool          // the broker is due whatever its deadline, see expireOrphan
 	last         Sighting      // what the peers have answered last
 	disconnected time.Duration // when the leader learned that the broker has closed its last connection to a peer; 0 if the broker is connected, as far as the leader knows
 	marked       time.Duration // the registration is marked for removal until this time; 0 = it is not marked
@@ -123,6 +124,7 @@ func (e *entry) heardLast(at time.Duration) {
 	if e.guessed {
 		e.deadline, e.guessed, e.extended, e.isUnheard = at+e.timeout, false, false, false
 	}
+	e.isDeadOrphan = false
 	e.heardAt(at)
 }
 
@@ -189,6 +191,7 @@ func (d *Deadlines) Seen(key string, s Sighting) {
 		}
 		if s.Heard {
 			e.heardAt(now - s.Ago)
+			e.isDeadOrphan = e.isDeadOrphan && s.Ago >= orphanTimeout
 		} else if d.alone {
 			e.heardAt(now)
 		}
@@ -204,6 +207,9 @@ func (d *Deadlines) Inherit(key string, s Sighting) (left bool) {
 		}
 		if s.Watched && !s.PeerBusy {
 			e.heardLast(now - s.Ago)
+		}
+		if s.Verified {
+			e.verifiedAt(now - s.VerifiedAgo)
 		}
 	}, key)
 	return left

@@ -38,7 +38,7 @@ func (d *Deadlines) Due() Candidates {
 		switch {
 		case d.isDisconnected(e, now):
 			due = append(due, candidate{id, e.disconnected})
-		case now > e.deadline:
+		case now > e.deadline || e.isDeadOrphan:
 			silent = append(silent, candidate{id, e.deadline})
 		}
 	}
@@ -100,6 +100,9 @@ func (d *Deadlines) isDisconnected(e *entry, now time.Duration) bool {
 }
 
 func (e *entry) hasExpired(now time.Duration) bool {
+	if e.isDeadOrphan {
+		return true
+	}
 	if e.last.Incomplete || e.last.PeerBusy {
 		return now > e.deadline+max(0, incompleteTimeout-e.timeout)
 	}
@@ -116,7 +119,7 @@ func (d *Deadlines) postponeLocked(silent []candidate, now time.Duration) (rest 
 			rest = append(rest, s)
 			continue
 		}
-		e.extended, e.deadline = true, now+e.timeout
+		e.extended, e.deadline, e.isDeadOrphan = true, now+e.timeout, false
 		postponed++
 	}
 	return rest, postponed
@@ -129,8 +132,9 @@ type Marked struct {
 	Timeout    time.Duration
 
 	// Closed is set if the broker has closed its last connection to some peer, and Mute if it has not answered a question.
-	// Unheard is set if it has sent no request since all peers restarted. Otherwise, it has sent none for its timeout.
-	Closed, Mute, Unheard bool
+	// Unheard is set if it has sent no request since all peers restarted, and Orphan if only probes had kept it.
+	// Otherwise, it has sent no request for its timeout.
+	Closed, Mute, Unheard, Orphan bool
 }
 
 // MarkDue checks again which of the given brokers seem to be dead, and marks their registrations for removal. It marks
@@ -156,7 +160,7 @@ func (d *Deadlines) MarkDue(keys []string) []Marked {
 		}
 		e.marked = now + markTime
 		marked = append(marked, Marked{ID: id, Registered: e.registered, Timeout: e.timeout,
-			Closed: disconnected && !e.last.Mute, Mute: disconnected && e.last.Mute, Unheard: e.isUnheard})
+			Closed: disconnected && !e.last.Mute, Mute: disconnected && e.last.Mute, Unheard: e.isUnheard, Orphan: e.isDeadOrphan})
 	}
 	return marked
 }

@@ -78,6 +78,7 @@ func (e *Expirer) Lead(ctx context.Context, node Leader, term uint64) {
 	asking.Go(func() { e.inherit(ctx, lead.Node, deadlines) })
 	if e.Alone == nil {
 		asking.Go(func() { e.dropUnheard(ctx, lead.Node, deadlines) })
+		asking.Go(func() { e.keepOrphans(ctx, lead.Node, deadlines) })
 	}
 	tick := time.NewTimer(e.interval)
 	defer tick.Stop()
@@ -277,6 +278,9 @@ func explainRemoval(k Marked) string {
 	if k.Unheard {
 		return whyRemoved(k) + ": it is down, or has another name now"
 	}
+	if k.Orphan {
+		return whyRemoved(k) + ": it is down, or its name or role has changed"
+	}
 	return whyRemoved(k) + ": the process hangs, or its machine or network has failed"
 }
 
@@ -286,6 +290,9 @@ func whyRemoved(k Marked) string {
 	}
 	if k.Unheard {
 		return "did not register after the name servers restarted"
+	}
+	if k.Orphan {
+		return "registered with no reachable peer, and probes began to fail"
 	}
 	if k.Mute {
 		return fmt.Sprintf("overdue, and did not answer within %.0f s", pingTimeout.Seconds())

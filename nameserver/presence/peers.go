@@ -102,6 +102,9 @@ func (s *Sessions) AnswerQuestion(q *peerpb.Question) *peerpb.Answer {
 	a := &peerpb.Answer{Brokers: make([]*peerpb.Answer_Broker, len(q.Brokers))}
 	for i, key := range q.Brokers {
 		a.Brokers[i] = new(peerpb.Answer_Broker)
+		if at, ok := s.verified[key]; ok {
+			a.Brokers[i].VerifiedAgoMillis = proto.Uint64(uint64((now - at).Milliseconds()))
+		}
 		if e := s.byBroker[key]; e != nil {
 			l := s.live(key)
 			gone := e.state.isGone() && l != nil && l.Registered == e.goneIndex // otherwise, it has registered elsewhere since

@@ -56,6 +56,9 @@ func (s *Sessions) AnswerItself(ctx context.Context, q *peerpb.Question) *peerpb
 			setProbeResult(a.Brokers[i], liveness)
 		}
 	}
+	if q.Verify {
+		s.verifyAll(ctx, q.Brokers, a)
+	}
 	if q.ProbeUnheard {
 		s.probeUnheard(ctx, q.Brokers, a)
 	}

@@ -2,6 +2,7 @@ package presence
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -51,7 +52,8 @@ type Sessions struct {
 	mu              sync.Mutex // this mutex guards the fields below
 	byBroker        map[string]*session
 	byConn          byconn.Index[*session]
-	reachableBefore map[string]bool // see AssumeReachable
+	reachableBefore map[string]bool          // see AssumeReachable
+	verified        map[string]time.Duration // when each orphan was last verified; a new leader needs to know
 
 	cutOff            time.Duration // since when this peer reaches no leader; 0 if it does
 	returned, backOff time.Duration // when that ended last, and for how long afterwards old connections may stay silent
@@ -90,7 +92,7 @@ type brokerConn struct {
 func NewSessions(tables *store.Tables, clock *awake.Clock, client *brokerclient.Client) *Sessions {
 	s := &Sessions{
 		tables: tables, clock: clock, client: client, ended: make(chan struct{}, 1),
-		byBroker: make(map[string]*session), byConn: make(byconn.Index[*session]),
+		byBroker: make(map[string]*session), byConn: make(byconn.Index[*session]), verified: make(map[string]time.Duration),
 	}
 	s.tests.SetLimit(maxTests)
 	return s
@@ -114,10 +116,11 @@ func (s *Sessions) getLocked(key string) *session {
 	return e
 }
 
-// Clean forgets brokers that the tables no longer contain.
+// Clean forgets brokers that the tables no longer contain, and old probes of orphans.
 func (s *Sessions) Clean() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	maps.DeleteFunc(s.verified, func(_ string, at time.Duration) bool { return s.clock.Now()-at > TimeoutOf(0) })
 	for key, e := range s.byBroker {
 		if s.live(key) != nil {
 			continue

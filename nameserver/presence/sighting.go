@@ -22,6 +22,10 @@ type Sighting struct {
 
 	Responded    bool // the broker has responded to some peer's probe
 	Inconclusive bool // a probe or the whole query was canceled or not sent, so the broker may be alive
+	ProvenGone   bool // some peer's probe has shown that the broker is no longer at its address, or no longer in its role
+
+	Verified    bool          // some peer has recently verified the broker as an orphan
+	VerifiedAgo time.Duration // only set if Verified is true
 
 	// Incomplete means that one peer has not answered, and that the broker has not registered at
 	// some other peer. The heartbeats may then go only to the missing peer, for example through a load balancer.
@@ -37,6 +41,10 @@ func (s *Sighting) add(b *peerpb.Answer_Broker) {
 	s.Connected, s.Gone, s.Mute = s.Connected || b.Connected || hasResponded(b), s.Gone || b.Gone, s.Mute || b.Mute
 	s.Responded, s.Inconclusive = s.Responded || hasResponded(b), s.Inconclusive || b.Inconclusive
 	s.Watched = s.Watched || b.Connected && b.Registered || b.Gone
+	s.ProvenGone = s.ProvenGone || b.ProvenGone
+	if ago := peers.FromMillis(b.GetVerifiedAgoMillis()); b.VerifiedAgoMillis != nil && (!s.Verified || ago < s.VerifiedAgo) {
+		s.Verified, s.VerifiedAgo = true, ago
+	}
 	if ago := peers.FromMillis(b.GetHeardAgoMillis()); b.HeardAgoMillis != nil && (!s.Heard || ago < s.Ago) {
 		s.Heard, s.Ago = true, ago
 	}

@@ -67,19 +67,13 @@ func askUnheard(ctx context.Context, members Members, keys []string, probes bool
 			return ask(ctx, members, member, q)
 		})
 		isComplete = isComplete && len(answers) == len(members.MemberIDs())
-		for i, key := range part {
-			var seen Sighting
-			isGone := false
-			for _, brokers := range answers {
-				seen.add(brokers[i])
-				isGone = isGone || brokers[i].ProvenGone
-			}
+		for i, seen := range combine(ctx, answers, len(part)) {
 			if seen.Heard {
 				continue
 			}
-			unheard = append(unheard, key)
-			if isGone && seen.liveness() == brokerclient.Absent {
-				absent = append(absent, key)
+			unheard = append(unheard, part[i])
+			if seen.ProvenGone && seen.liveness() == brokerclient.Absent {
+				absent = append(absent, part[i])
 			}
 		}
 	}

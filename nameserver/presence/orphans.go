@@ -1,0 +1,154 @@
+package presence
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"namesrv/internal/wait"
+	"namesrv/nameserver/brokerclient"
+	"namesrv/nameserver/interval"
+	"namesrv/nameserver/peerpb"
+	"namesrv/nameserver/peers"
+)
+
+// While a member is unreachable, an orphan is a broker that no other member hears from. It may know only that member,
+// so the leader keeps it for as long as it responds to probes. A removed orphan cannot register again, which is why it
+// gets much longer to respond than a broker that is merely overdue.
+
+const (
+	orphanPoll     = time.Second      // pause between two rounds
+	verifyInterval = 10 * time.Second // between two probes of an orphan, unless it has a short timeout
+	orphanTimeout  = 40 * time.Second // from an orphan's last sign of life until failed probes remove it
+
+	// confirmAfter is how long probes must keep failing, so that the first one after an outage removes nobody.
+	confirmAfter = 5 * time.Second
+
+	missingTrips = 8   // round trips without a Raft heartbeat after which a member may be unreachable
+	maxVerified  = 128 // brokers at the same time, which leaves connections for other probes
+)
+
+// orphanKeeper keeps the orphans during one term of the leader. Only one goroutine uses it.
+type orphanKeeper struct {
+	*Expirer
+	members   Members
+	deadlines *Deadlines
+
+	// activeUntil is one registration interval after a member was last unreachable, so that its brokers can reconnect.
+	activeUntil time.Duration
+	checks      map[string]*orphanCheck
+}
+
+// orphanCheck schedules the checks of one broker, which may or may not be an orphan.
+type orphanCheck struct {
+	next         time.Duration
+	failingSince time.Duration // 0 unless the last probe has failed
+}
+
+// keepOrphans runs until ctx ends. It sends nothing while all members are reachable.
+func (e *Expirer) keepOrphans(ctx context.Context, members Members, deadlines *Deadlines) {
+	k := &orphanKeeper{Expirer: e, members: members, deadlines: deadlines, checks: make(map[string]*orphanCheck)}
+	for wait.Sleep(ctx, orphanPoll) {
+		if !k.isActive() && !slices.ContainsFunc(members.MemberIDs(), k.missesHeartbeats) {
+			clear(k.checks)
+			continue
+		}
+		orphans, reachable := k.findOrphans(ctx, k.due())
+		for part := range slices.Chunk(orphans, maxVerified) {
+			k.verify(ctx, reachable, part)
+		}
+	}
+}
+
+func (k *orphanKeeper) isActive() bool { return k.clock.Now() < k.activeUntil }
+
+func (k *orphanKeeper) missesHeartbeats(member string) bool {
+	since := time.Now().Add(-missingTrips * k.members.RoundTrip())
+	return member != k.members.MemberID() && !k.members.HasAnsweredSince(member, since)
+}
+
+// due returns the brokers to check now, and schedules their next check.
+func (k *orphanKeeper) due() (keys []string) {
+	tables, now := k.tables.State(), k.clock.Now()
+	maps.DeleteFunc(k.checks, func(key string, _ *orphanCheck) bool { return tables.LiveByKey(key) == nil })
+	for key, live := range tables.Lives() {
+		if k.checks[key] == nil {
+			k.checks[key] = new(orphanCheck)
+		}
+		if c := k.checks[key]; now >= c.next || c.failingSince != 0 {
+			c.next = now + min(verifyInterval, TimeoutOf(live.TimeoutMillis)/3)
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// findOrphans returns the orphans among some brokers, and the members that have responded. A member that misses Raft
+// heartbeats can still respond through another one.
+func (k *orphanKeeper) findOrphans(ctx context.Context, keys []string) (orphans []string, reachable peers.Members) {
+	brief, cancel := context.WithTimeout(ctx, briefWait(k.members))
+	defer cancel()
+	answers := peers.AboutBrokers(k.members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
+		if k.missesHeartbeats(member) {
+			return ask(brief, k.members, member, &peerpb.Question{Brokers: part})
+		}
+		return ask(ctx, k.members, member, &peerpb.Question{Brokers: part})
+	})
+	if len(answers) < len(k.members.MemberIDs()) {
+		k.activeUntil = k.clock.Now() + interval.MaxWait
+	}
+	for i, seen := range combine(ctx, answers, len(keys)) {
+		isHeard := seen.Connected && seen.Ago < interval.MaxWait
+		if k.isActive() && !isHeard {
+			orphans = append(orphans, keys[i])
+		} else {
+			k.checks[keys[i]].failingSince = 0
+		}
+	}
+	return orphans, peers.Only(k.members, slices.Collect(maps.Keys(answers)))
+}
+
+// verify has some members probe orphans, and extends or ends their registrations.
+func (k *orphanKeeper) verify(ctx context.Context, members peers.Members, keys []string) {
+	answers := peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
+		return ask(ctx, members, member, &peerpb.Question{Brokers: part, Verify: true})
+	})
+	now := k.clock.Now()
+	for i, seen := range combine(ctx, answers, len(keys)) {
+		switch c := k.checks[keys[i]]; {
+		case seen.liveness() == brokerclient.Alive:
+			c.failingSince = 0
+			k.deadlines.keepOrphan(keys[i])
+		case seen.liveness() == brokerclient.Unknown:
+			c.next = now
+		case !seen.Verified: // probes may never have been able to reach it, so its timeout decides
+			c.failingSince = 0
+		case c.failingSince == 0:
+			c.failingSince = now
+		case now-c.failingSince >= confirmAfter && k.deadlines.expireOrphan(keys[i], seen):
+			k.scanSoon()
+		}
+	}
+}
+
+// keepOrphan gives an orphan that has responded to a probe a new timeout.
+func (d *Deadlines) keepOrphan(key string) { d.update((*entry).verifiedAt, key) }
+
+// verifiedAt extends the deadline. A guessed one stays guessed, because a probe does not show that a broker registers.
+func (e *entry) verifiedAt(at time.Duration) {
+	if !e.isUnheard {
+		e.deadline, e.extended, e.isDeadOrphan = max(e.deadline, at+e.timeout), false, false
+	}
+}
+
+// expireOrphan makes an orphan whose probes fail due for removal, unless it has recently shown a sign of life.
+func (d *Deadlines) expireOrphan(key string, seen Sighting) (isDue bool) {
+	d.update(func(e *entry, now time.Duration) {
+		wasRenewed := !e.guessed && now-(e.deadline-e.timeout) < orphanTimeout
+		hasTimedOut := seen.VerifiedAgo >= orphanTimeout && !wasRenewed && !e.extended
+		isDue = hasTimedOut || seen.ProvenGone
+		e.isDeadOrphan = isDue
+	}, key)
+	return isDue
+}
