@@ -37,16 +37,20 @@ func (m Stored) String() string {
 	return fmt.Sprintf("%s (topic %s, broker %s, queue %d, offset %d)", m.Body, m.Topic, m.Broker, m.Queue, m.Offset)
 }
 
+// LedgerFromFirstOffset is a JVM option for [StartLedger]. Without it, the consumer has RocketMQ's default, and can skip
+// messages that were sent to a queue before the consumer chose its initial offset.
+const LedgerFromFirstOffset = "-Dledger.fromFirstOffset=true"
+
 // StartLedger starts a [Ledger] for an existing topic, and waits until it has received a message.
-func StartLedger(ctx context.Context, dir, nameServer, topic, group string) (*Ledger, error) {
+func StartLedger(ctx context.Context, dir, nameServer, topic, group string, options ...string) (*Ledger, error) {
 	source, err := writeSource(dir, "Ledger.java")
 	if err != nil {
 		return nil, err
 	}
 	l := &Ledger{stop: filepath.Join(dir, "stop")}
 	l.proc, err = program{
-		version: V550, name: "Java ledger", dir: dir, class: source, quiet: true, jvm: shortJVM, ready: "received ",
-		args: []string{nameServer, topic, group, l.stop},
+		version: V550, name: "Java ledger", dir: dir, class: source, quiet: true, ready: "received ",
+		jvm: append(options, shortJVM...), args: []string{nameServer, topic, group, l.stop},
 	}.startService(ctx)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,61 @@
+//go:build long
+
+package threehosts
+
+import (
+	"bytes"
+	"os/exec"
+	"syscall"
+	"testing"
+	"time"
+
+	"namesrv/systemtest/harness"
+)
+
+const (
+	workstation = "workstation"
+	host1       = "10.0.0.1"
+	host2       = "10.0.0.2"
+	host3       = "10.0.0.3"
+	host4       = "10.0.0.4"
+	outside     = "10.0.0.200" // this process, the broker and the clients
+
+	limit = 5 * time.Minute // for one command or one wait, on a busy machine
+)
+
+var hosts = []string{host1, host2, host3}
+
+// lab runs a command of scripts/lab/engines.sh, and returns its standard output and standard error.
+func lab(t *testing.T, args ...string) (stdout, stderr string) {
+	t.Helper()
+	var out, errs bytes.Buffer
+	cmd := exec.CommandContext(harness.Context(t, limit), "../../scripts/lab/engines.sh", args...)
+	cmd.Stdout, cmd.Stderr = &out, &errs
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.WaitDelay = 10 * time.Second
+	if err := cmd.Run(); err != nil {
+		t.Fatalf("%s: %v\n%s%s", args, err, &out, &errs)
+	}
+	return out.String(), errs.String()
+}
+
+// on runs shell commands in the directory that the page prescribes for the host, and returns their standard output.
+func on(t *testing.T, host, commands string) string {
+	t.Helper()
+	dir := "namesrv-peer"
+	if host == workstation {
+		dir = "namesrv"
+	}
+	stdout, stderr := lab(t, "on", host, "cd "+dir+"\n"+commands)
+	t.Logf("%s$ %s\n%s%s", host, commands, stdout, stderr)
+	return stdout
+}
+
+// clientAddrs returns the addresses at which the hosts serve brokers and clients.
+func clientAddrs(hosts ...string) (addrs []string) {
+	for _, host := range hosts {
+		addrs = append(addrs, host+":9876")
+	}
+	return addrs
+}
