@@ -46,6 +46,7 @@ type entry struct {
 	extended     bool          // the deadline was extended because most brokers were silent; this happens only once until the broker sends a request
 	isUnheard    bool          // the guessed deadline has ended early, see ExpireUnheard
 	isDeadOrphan bool          // the broker is due whatever its deadline, see expireOrphan
+	keptUntil    time.Duration // orphanTimeout after the last successful probe, even if the peer that sent it is gone
 	last         Sighting      // what the peers have answered last
 	disconnected time.Duration // when the leader learned that the broker has closed its last connection to a peer; 0 if the broker is connected, as far as the leader knows
 	marked       time.Duration // the registration is marked for removal until this time; 0 = it is not marked

@@ -43,7 +43,7 @@ func (d *Deadlines) Due() Candidates {
 		}
 	}
 	postponed := 0
-	if !d.alone && len(silent) >= minRound && 2*len(silent) > len(d.entries) {
+	if !d.alone && isMassFailure(len(silent), len(d.entries)) {
 		silent, postponed = d.postponeLocked(silent, now)
 	}
 	due = append(due, silent...)
@@ -59,6 +59,9 @@ func (d *Deadlines) Due() Candidates {
 	}
 	return c
 }
+
+// isMassFailure reports whether so many brokers are silent that the network is the more likely cause.
+func isMassFailure(silent, all int) bool { return silent >= minRound && 2*silent > all }
 
 // untilNext returns the time until the next deadline of a broker with the default timeout, or limit if that is earlier.
 // Other brokers send heartbeats, of which the leader learns only when it asks, so their deadlines pass all the time.
@@ -100,7 +103,7 @@ func (d *Deadlines) isDisconnected(e *entry, now time.Duration) bool {
 }
 
 func (e *entry) hasExpired(now time.Duration) bool {
-	if e.isDeadOrphan {
+	if e.isDeadOrphan && !e.last.PeerBusy {
 		return true
 	}
 	if e.last.Incomplete || e.last.PeerBusy {

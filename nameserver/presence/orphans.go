@@ -37,6 +37,8 @@ type orphanKeeper struct {
 
 	// activeUntil is one registration interval after a member was last unreachable, so that its brokers can reconnect.
 	activeUntil time.Duration
+	// sparedUntil is orphanTimeout after the probes of most brokers were last failing, so that all of them can recover.
+	sparedUntil time.Duration
 	checks      map[string]*orphanCheck
 }
 
@@ -115,6 +117,9 @@ func (k *orphanKeeper) verify(ctx context.Context, members peers.Members, keys [
 		return ask(ctx, members, member, &peerpb.Question{Brokers: part, Verify: true})
 	})
 	now := k.clock.Now()
+	if k.areMostFailing() {
+		k.sparedUntil = now + orphanTimeout
+	}
 	for i, seen := range combine(ctx, answers, len(keys)) {
 		switch c := k.checks[keys[i]]; {
 		case seen.liveness() == brokerclient.Alive:
@@ -126,10 +131,23 @@ func (k *orphanKeeper) verify(ctx context.Context, members peers.Members, keys [
 			c.failingSince = 0
 		case c.failingSince == 0:
 			c.failingSince = now
+		case now < k.sparedUntil && !seen.ProvenGone: // its timeout decides
 		case now-c.failingSince >= confirmAfter && k.deadlines.expireOrphan(keys[i], seen):
 			k.scanSoon()
 		}
 	}
+}
+
+// areMostFailing reports whether the failed probes suggest a network failure. Deadlines.Due cannot tell, because
+// orphans become due one batch at a time.
+func (k *orphanKeeper) areMostFailing() bool {
+	failing := 0
+	for _, c := range k.checks {
+		if c.failingSince != 0 {
+			failing++
+		}
+	}
+	return isMassFailure(failing, len(k.checks))
 }
 
 // keepOrphan gives an orphan that has responded to a probe a new timeout.
@@ -139,6 +157,7 @@ func (d *Deadlines) keepOrphan(key string) { d.update((*entry).verifiedAt, key) 
 func (e *entry) verifiedAt(at time.Duration) {
 	if !e.isUnheard {
 		e.deadline, e.extended, e.isDeadOrphan = max(e.deadline, at+e.timeout), false, false
+		e.keptUntil = max(e.keptUntil, at+orphanTimeout)
 	}
 }
 
@@ -146,7 +165,7 @@ func (e *entry) verifiedAt(at time.Duration) {
 func (d *Deadlines) expireOrphan(key string, seen Sighting) (isDue bool) {
 	d.update(func(e *entry, now time.Duration) {
 		wasRenewed := !e.guessed && now-(e.deadline-e.timeout) < orphanTimeout
-		hasTimedOut := seen.VerifiedAgo >= orphanTimeout && !wasRenewed && !e.extended
+		hasTimedOut := seen.VerifiedAgo >= orphanTimeout && now >= e.keptUntil && !wasRenewed && !e.extended
 		isDue = hasTimedOut || seen.ProvenGone
 		e.isDeadOrphan = isDue
 	}, key)

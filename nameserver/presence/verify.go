@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"namesrv/fsm"
+	"namesrv/fsm/elections"
 	"namesrv/nameserver/brokerclient"
 	"namesrv/nameserver/peerpb"
 )
@@ -34,7 +35,7 @@ func (s *Sessions) verify(ctx context.Context, key string, b *peerpb.Answer_Brok
 	}
 	liveness, hasChanged := result.Liveness(), contradicts(result, live)
 	hidesRole := result.Outcome == brokerclient.Rejected
-	if hasChanged || hidesRole && mayBeReplaced(tables, live) {
+	if hasChanged || isReplaced(tables, live) || hidesRole && mayBeReplaced(tables, live) {
 		liveness = brokerclient.Absent
 	}
 	setProbeResult(b, liveness)
@@ -62,15 +63,36 @@ func contradicts(result brokerclient.Result, live *fsm.Live) bool {
 	return isDemoted || differs("brokerClusterName", live.Cluster) || differs("brokerId", strconv.FormatInt(live.ID, 10))
 }
 
+// isReplaced reports whether the peers have elected a successor to a master, which may not have learned of it. The
+// election leaves such a master in the routes if it is the group's only registered broker.
+func isReplaced(tables *fsm.State, live *fsm.Live) bool {
+	set, epoch := electionGroupOf(tables, live), live.DataVersion.StateVersion
+	if live.ID != 0 || set == nil {
+		return false
+	}
+	hasSuccessor := set.MasterAddr() != "" && set.MasterAddr() != live.Addr
+	return hasSuccessor && epoch > 0 && epoch < int64(set.MasterEpoch)
+}
+
+// electionGroupOf returns the controller's record of a broker's group, or nil unless the peers are its controller.
+func electionGroupOf(tables *fsm.State, live *fsm.Live) *elections.Set {
+	set := tables.ElectionGroup(live.Broker)
+	if set == nil || !set.HasVerified(live.Addr) || !tables.Options().EnableControllerInNamesrv {
+		return nil
+	}
+	return set
+}
+
 // mayBeReplaced reports whether a broker is a master that another controller or DLedger could have replaced without
 // the tables showing it.
 func mayBeReplaced(tables *fsm.State, live *fsm.Live) bool {
 	if live.ID != 0 {
 		return false
 	}
-	if set := tables.ElectionGroup(live.Broker); set != nil && tables.Options().EnableControllerInNamesrv {
+	if set := electionGroupOf(tables, live); set != nil {
 		return set.MasterAddr() != live.Addr
 	}
 	hasController := live.DataVersion.StateVersion != 0
-	return hasController || len(tables.Broker(live.Broker).Addrs) >= dledgerSize
+	group := tables.Broker(live.Broker)
+	return hasController || group == nil || len(group.Addrs) >= dledgerSize
 }

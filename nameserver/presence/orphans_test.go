@@ -1,0 +1,37 @@
+package presence
+
+import (
+	"testing"
+	"time"
+)
+
+// The peer that sent the last successful probe is missing from the sighting.
+func TestLeaderRemembersLastProbeOfOrphan(t *testing.T) {
+	check(t, func(t *testing.T) {
+		table, stale := newLeader(1, timeout), Sighting{Verified: true, VerifiedAgo: time.Minute}
+		table.keepOrphan(k00)
+		elapse(table, orphanTimeout-time.Second)
+		table.expireOrphan(k00, stale)
+		wantDue(t, table)
+		elapse(table, time.Second)
+		table.expireOrphan(k00, stale)
+		wantDue(t, table, k00)
+	})
+}
+
+func TestLastQueryAboutDeadOrphan(t *testing.T) {
+	for seen, want := range map[Sighting]int{
+		{Incomplete: true}:              1,
+		{PeerBusy: true}:                0,
+		{Inconclusive: true}:            0,
+		{Heard: true, Ago: time.Second}: 0,
+	} {
+		table := newLeader(1, timeout)
+		table.expireOrphan(k00, Sighting{Verified: true, VerifiedAgo: orphanTimeout})
+		due := table.Due().Keys
+		table.Seen(k00, seen)
+		if got := len(table.MarkDue(due)); got != want {
+			t.Errorf("%+v: marked %d brokers, want %d", seen, got, want)
+		}
+	}
+}

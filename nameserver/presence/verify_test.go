@@ -1,0 +1,38 @@
+package presence
+
+import (
+	"testing"
+
+	"namesrv/fsm"
+	"namesrv/fsm/elections"
+)
+
+// The successor never registers, so the election leaves the old master in the routes.
+func TestReplacedMaster(t *testing.T) {
+	table, index := newLeader(0, timeout), uint64(0)
+	apply := func(command []byte) { index++; table.apply(index, command) }
+	change := func(c elections.Change) { apply(fsm.EncodeElectionChange("x", c)) }
+	want := func(when string, is, mayBe bool) {
+		t.Helper()
+		tables := table.tables.State()
+		live := tables.LiveByKey(fsm.Key("c", "x", "a:1"))
+		if gotIs, gotMayBe := isReplaced(tables, live), mayBeReplaced(tables, live); gotIs != is || gotMayBe != mayBe {
+			t.Errorf("%s: isReplaced = %t, mayBeReplaced = %t; want %t, %t", when, gotIs, gotMayBe, is, mayBe)
+		}
+	}
+	master := &fsm.Registration{Cluster: "c", Broker: "x", Addr: "a:1"}
+	master.DataVersion.StateVersion = 1
+	apply(fsm.EncodeRegister(master))
+	want("with an external controller", false, true)
+
+	apply(fsm.EncodeSetOptions(map[string]string{"enableControllerInNamesrv": "true"}))
+	for i, addr := range []string{"a:1", "b:1"} {
+		change(elections.Claim{Cluster: "c", Member: elections.Member{ID: int64(i) + 1, Addr: addr, CheckCode: addr}})
+	}
+	change(elections.Elect{Winner: 1})
+	want("after its election", false, false)
+
+	change(elections.Sync{Master: 1, MasterEpoch: 1, SyncEpoch: 1, InSync: []int64{1, 2}})
+	change(elections.Elect{Winner: 2, MasterEpoch: 1, SyncEpoch: 2})
+	want("after the next election", true, true)
+}
