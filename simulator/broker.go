@@ -71,6 +71,7 @@ type brokerRun struct {
 	copiesFrom  string // address of the master in the first answer to the last registration
 	replica
 	brokerTruth
+	orphanTruth
 }
 
 func (w *world) addGroup(name string, spec Group) *group {

@@ -53,6 +53,6 @@ func (r *brokerRun) config() []byte {
 	for i, p := range r.group.knows {
 		servers[i] = p.addr(clientPort).String()
 	}
-	const format = "brokerName=%s\nbrokerRole=%s\nnamesrvAddr=%s\n%s"
-	return fmt.Appendf(nil, format, r.group, role, strings.Join(servers, ";"), otherSettings)
+	const format = "brokerClusterName=%s\nbrokerName=%s\nbrokerId=%d\nbrokerRole=%s\nnamesrvAddr=%s\n%s"
+	return fmt.Appendf(nil, format, cluster, r.group, r.role, role, strings.Join(servers, ";"), otherSettings)
 }

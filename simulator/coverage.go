@@ -12,10 +12,12 @@ const (
 	snapshotTaken       = "peers that took or installed a snapshot"
 	logTruncated        = "peers with a truncated log"
 	staleMasterRejected = "registrations of stale masters rejected"
+	orphanKept          = "routes with a broker whose only peer had been down for two minutes"
+	orphanRemoved       = "routes without a broker that died while its only peer was down"
 )
 
 // RarePaths lists the keys of Result.Reached. A long search that misses one of them has lost coverage.
-var RarePaths = []string{snapshotTaken, logTruncated, staleMasterRejected}
+var RarePaths = []string{snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved}
 
 // countCompactions looks at the data directories of the stopped peers.
 func (w *world) countCompactions() {

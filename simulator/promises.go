@@ -57,6 +57,7 @@ func (w *world) checkAnswered(r reply) {
 func (w *world) checkRoute(r route) {
 	for _, b := range w.brokers {
 		w.checkListed(r, b.run)
+		w.checkOrphan(r, b.run)
 	}
 	for _, g := range w.groups {
 		w.checkChanges(r, g)
@@ -66,6 +67,7 @@ func (w *world) checkRoute(r route) {
 	for _, b := range w.occupants {
 		if r.topic == sharedTopic && !b.ended.IsZero() {
 			w.checkDead(r, b)
+			w.checkDeadOrphan(r, b)
 		}
 	}
 }

@@ -40,6 +40,9 @@ func Random(seed uint64) Schedule {
 		if d.Groups[d.focus].Mode == Controlled && d.oneIn(2) { // a master that hangs this long registers in its old role
 			s.Steps = append(s.Steps, Hang(d.broker()).At(at).For(35))
 		}
+		if d.Groups[d.focus].Knows != "" && d.Voters >= 3 && !d.oneIn(3) {
+			s.Steps, end = append(s.Steps, d.loseOnlyPeer(at)...), max(end, at+onlyPeerDowntime)
+		}
 		if d.IntN(3) == 0 { // a wipe is checked only if the group was at rest
 			s.Steps = append(s.Steps, Wipe(groupName(d.focus)).At(at-1))
 		}
@@ -137,6 +140,19 @@ func (d *dice) changes() []kind {
 		on(CreateTopic, d.group), on(CreateTopic, d.group), on(DeleteTopic, d.group), on(Wipe, d.group), on(Wipe, d.group), on(AddWrite, d.group),
 		on(Drain, d.group), on(Undrain, d.group), on(Elect, d.group), restart(Stop), restart(Stop), restart(Crash),
 		on(Transfer, d.peer), one(func() Step { return TransferAndDrain(d.peer(), d.group()) }), on(ChangeRole, d.peer), on(Replace, d.peer),
+	}
+}
+
+// onlyPeerDowntime is enough seconds for the longest timeout of a broker, and then for the removal of a dead one.
+const onlyPeerDowntime = 280
+
+// loseOnlyPeer ends the only peer of the group in focus, and later one of the group's brokers.
+func (d *dice) loseOnlyPeer(at float64) []Step {
+	endPeer := pick(d.Rand, []func(string) Step{Crash, Stop, PowerOff, Pause})
+	endBroker := pick(d.Rand, []func(string) Step{Crash, Stop, PowerOff, Hang})
+	return []Step{
+		endPeer(d.Groups[d.focus].Knows).At(at).For(onlyPeerDowntime),
+		endBroker(groupName(d.focus) + "0").At(at + d.seconds(170, 205)).For(75),
 	}
 }
 

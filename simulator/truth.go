@@ -186,6 +186,7 @@ func (w *world) observe() {
 	}
 	for _, b := range w.brokers {
 		b.run.observe(leaders)
+		b.run.observeOrphan()
 	}
 }
 

@@ -1,0 +1,76 @@
+package simulator
+
+import "time"
+
+// An orphan is a broker whose only peer is down. The other peers keep it for as long as it responds to their probes.
+
+const (
+	adoptionTime   = 20 * time.Second // for a healthy majority to elect a leader and probe an orphan
+	orphanDeadline = time.Minute      // from the death of an orphan until its removal
+	massFailure    = 10               // so many silent brokers can look like a network failure
+)
+
+// orphanTruth is what is known about a broker process as an orphan.
+type orphanTruth struct {
+	unprotected time.Time // it ran, but isProtectedOrphan was false
+	adopted     time.Time // a linearizable response listed it after the peers had had the time to probe it
+}
+
+// isProtectedOrphan reports whether the only peer of a live broker is down, and all running peers can verify the broker.
+func (r *brokerRun) isProtectedOrphan() bool {
+	w, g := r.w, r.group
+	isOrphan := g.Knows != "" && !g.knows[0].isActive() && w.memberChanges == 0
+	isPartitioned := count(w.peers, func(p *peer) bool { return p.isActive() && !w.net.Linked(p.host, r.host) }) > 0
+	rejectsProbes := g.HasOldACL || g.ChecksKeys && !w.HasKey
+	mayBeReplaced := rejectsProbes && r.role == 0 && g.Mode != Controlled && len(g.brokers) >= 3
+	return isOrphan && r.isAlive() && !isPartitioned && !g.Firewalled && !mayBeReplaced && r.epoch == g.epoch
+}
+
+func (r *brokerRun) observeOrphan() {
+	if r.ended.IsZero() && (r.w.restores > 0 || !r.isProtectedOrphan()) {
+		r.unprotected = time.Now()
+	}
+}
+
+// protectedSince returns since when nothing has happened that may cost an orphan its routes.
+func (r *brokerRun) protectedSince() time.Time { return latest(r.unprotected, r.started, r.w.setBack) }
+
+// checkOrphan: an orphan stays in the routes, whatever happens to the other peers.
+func (w *world) checkOrphan(r route, b *brokerRun) {
+	if r.topic != sharedTopic || !r.isCurrent() || !b.isProtectedOrphan() {
+		return
+	}
+	id, isListed := r.ids[b.addr]
+	since := b.protectedSince()
+	if b.group.Mode == Controlled {
+		since = latest(since, b.group.changed)
+	}
+	if b.adopted.After(since) {
+		w.expect(listsLive, isListed, b.group.name, "%s lacks %s, which responds to probes while its peer is down", &r, b)
+		if r.asked.Sub(since) > 2*time.Minute {
+			w.result.Reached[orphanKept]++
+		}
+		return
+	}
+	hasItsRole := id == b.role || b.group.Mode != Controlled
+	if isListed && hasItsRole && w.isSteadySince(r.asked.Add(-adoptionTime)) && r.asked.Sub(since) > adoptionTime {
+		b.adopted = r.asked
+	}
+}
+
+// isSteadySince reports whether there has been a healthy majority, and no fault has begun or ended.
+func (w *world) isSteadySince(t time.Time) bool { return latest(w.majoritySince, w.shaken).Before(t) }
+
+// checkDeadOrphan: an orphan that dies leaves within a minute, unless there is another fault.
+func (w *world) checkDeadOrphan(r route, b *brokerRun) {
+	wasKept := b.adopted.After(b.protectedSince()) && w.isSteadySince(b.ended.Add(-adoptionTime))
+	if !wasKept || !r.isCurrent() || r.asked.Sub(b.ended) < orphanDeadline+w.latencyOf(b.group) {
+		return
+	}
+	isSilent := func(other *broker) bool { return !other.isAlive() || other.run.unreached[r.from].After(b.ended) }
+	if count(w.brokers, isSilent) < massFailure {
+		_, isListed := r.ids[b.addr]
+		w.expect(dropsDead, !isListed, b.group.name, "%s lists %s, which died a minute ago while its peer was down", &r, b)
+		w.result.Reached[orphanRemoved]++
+	}
+}

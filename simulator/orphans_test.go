@@ -1,0 +1,164 @@
+package simulator
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"testing"
+
+	"namesrv/internal/testutil/rocketmq"
+	"namesrv/simulator/network"
+)
+
+// TestOrphansOutliveTheirPeer keeps brokers beyond every timeout, and then lets two of them die.
+func TestOrphansOutliveTheirPeer(t *testing.T) {
+	for name, c := range map[string]struct {
+		peer  string
+		fault Step
+	}{
+		"leader":      {"n0", Crash("n0")},
+		"follower":    {"n1", Stop("n1")},
+		"replica":     {"n3", PowerOff("n3")},
+		"partitioned": {"n1", Cut("n1", "*")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			groups := []Group{{Knows: c.peer, Slaves: 1}, {Knows: c.peer, Mode: Acting}, {Knows: c.peer, Mode: Controlled}}
+			playStory(t, Layout{Voters: 3, Replicas: 1, Groups: groups}, 60, func(s story) {
+				s.begin(c.fault)
+				s.wait(200)
+				s.seeNow(s.peers[2:3], s.layoutListed()...)
+				s.begin(Crash("a0"), PowerOff("a1"))
+				s.see(60, s.peers[2:3], unlisted(s.broker("a0").run.addr), unlisted(s.broker("a1").run.addr))
+				s.end()
+			})
+		})
+	}
+}
+
+// crashLeader kills the leader, and restarts it after the election.
+func (s story) crashLeader() {
+	at := slices.IndexFunc(s.peers, func(p *peer) bool { return p.isActive() && s.metric(p, "namesrv_raft_is_leader") == 1 })
+	s.check(at >= 0, "there is no leader")
+	defer s.begin(Crash(peerName(max(at, 0))))()
+	s.wait(5)
+}
+
+func TestOrphansAcrossLeaderChanges(t *testing.T) {
+	groups := []Group{{Knows: "n3"}, {Knows: "n3", Mode: Acting}}
+	playStory(t, Layout{Voters: 3, Replicas: 1, Groups: groups}, 60, func(s story) {
+		s.begin(Crash("n3"))
+		for _, seconds := range []float64{20, 200} {
+			s.crashLeader()
+			s.wait(seconds)
+		}
+		s.seeNow(s.peers[:3], s.layoutListed()...)
+		s.begin(PowerOff("a0"))
+		s.wait(30)
+		s.crashLeader()
+		s.see(25, s.peers[:3], unlisted(s.broker("a0").run.addr))
+		s.end()
+	})
+}
+
+// TestOrphansRegisterAgain also replaces the leader, so that the new one has never seen a member unreachable.
+func TestOrphansRegisterAgain(t *testing.T) {
+	layout := Layout{Voters: 3, Groups: []Group{{Knows: "n0"}, {Knows: "n0", Mode: Acting}}}
+	steps := []Step{Crash("n0").At(45).For(200), Cut("a0", "n0").At(240).For(35)}
+	lacksLine(t, playUntil(t, 330, layout, steps...), removedLine)
+	lacksLine(t, playUntil(t, 330, layout, append(steps, Transfer("n0").At(258))...), removedLine)
+}
+
+// TestOrphansBehindACLsAndFirewalls expects the usual timeout for c0, which could be a replaced DLedger master, and for d0.
+func TestOrphansBehindACLsAndFirewalls(t *testing.T) {
+	groups := []Group{{ChecksKeys: true}, {HasOldACL: true}, {ChecksKeys: true, Slaves: 2}, {Firewalled: true}}
+	for i := range groups {
+		groups[i].Knows = "n1"
+	}
+	playStory(t, Layout{Voters: 3, Groups: groups}, 80, func(s story) {
+		s.begin(Crash("n1"))
+		s.wait(85)
+		s.seeNow(s.peers[:1], s.layoutListed()...)
+		s.wait(45)
+		s.seeNow(s.peers[:1], unlisted(s.broker("c0").run.addr), unlisted(s.broker("d0").run.addr))
+		for _, name := range []string{"a0", "b0", "c1"} {
+			s.seeNow(s.peers[:1], listed(s.broker(name).run.registration())...)
+		}
+		s.end()
+	})
+}
+
+// TestOrphanProbesKeepShortTimeouts allows the timeout of 10 s and one scan, as when all members are reachable.
+func TestOrphanProbesKeepShortTimeouts(t *testing.T) {
+	for down, knows := range map[string]string{"n1": "", "n3": "n3"} {
+		groups := []Group{{Mode: Acting, Slaves: 1, Knows: knows}}
+		playStory(t, Layout{Voters: 3, Replicas: 1, Groups: groups}, 60, func(s story) {
+			s.begin(Crash(down))
+			s.wait(30)
+			s.seeNow(s.peers[:1], s.layoutListed()...)
+			s.begin(Hang("a0"))
+			s.see(16, s.peers[:1], unlisted(s.broker("a0").run.addr))
+			s.end()
+		})
+	}
+}
+
+// probedBroker is an invented broker that responds to probes.
+type probedBroker struct {
+	rocketmq.Registration
+	config string
+}
+
+// inventOrphans registers brokers with n1, and then kills n1.
+func (s story) inventOrphans(n int) (all []*probedBroker) {
+	l := s.dial(s.peer("n1"))
+	for i := range n {
+		b := &probedBroker{Registration: invent(i, 0)}
+		b.Addr, b.config = fmt.Sprint(s.host.IP, ":", 10000+i), "brokerName="+b.Broker
+		port, err := l.Listen(net.ListenConfig{}, b.Addr)
+		must(err)
+		serve := func(*rocketmq.Frame) *rocketmq.Frame { return &rocketmq.Frame{Body: []byte(b.config)} }
+		go func() {
+			for nc, err := port.Accept(); err == nil; nc, err = port.Accept() {
+				s.spawn(func() { l.read(&conn{Conn: nc.(*network.Conn)}, serve) })
+			}
+		}()
+		l.send(b.Frame())
+		all = append(all, b)
+	}
+	s.begin(Crash("n1"))
+	return all
+}
+
+func TestOrphanChangesItsIdentity(t *testing.T) {
+	configs := []string{"brokerName=other", "brokerClusterName=other", "brokerId=1", "brokerRole=SLAVE"}
+	playStory(t, threePeers, 20, func(s story) {
+		orphans := s.inventOrphans(len(configs) + 2)
+		unchanged, neverVerified := orphans[len(configs)], orphans[len(configs)+1]
+		neverVerified.config = configs[0]
+		s.wait(20)
+		var removed []sight
+		for i, config := range configs {
+			orphans[i].config, removed = config, append(removed, unlisted(orphans[i].Addr))
+		}
+		s.see(22, s.peers[:1], removed...)
+		s.seeNow(s.peers[:1], listed(neverVerified.Registration)...)
+		s.wait(105)
+		s.seeNow(s.peers[:1], append(listed(unchanged.Registration), unlisted(neverVerified.Addr))...)
+		s.end()
+	})
+}
+
+// TestOrphansInALargeFleet includes a network failure that lasts longer than a single dead orphan stays.
+func TestOrphansInALargeFleet(t *testing.T) {
+	result := playStory(t, threePeers, 20, func(s story) {
+		orphans := s.inventOrphans(400)
+		s.wait(20)
+		heal := s.net.Cut(func(from, to *network.Host) bool { return from == s.host || to == s.host })
+		s.wait(70)
+		heal()
+		s.wait(170) // beyond the second timeout that a silent fleet gets
+		s.seeNow(s.peers[:1], listed(orphans[0].Registration, orphans[399].Registration)...)
+		s.end()
+	})
+	lacksLine(t, result, removedLine)
+}
