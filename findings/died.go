@@ -1,6 +1,9 @@
 package findings
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // deadBrokers finds broker groups whose last broker has died and not come back. Brokers that were shut down properly
 // unregister themselves, and are not reported.
@@ -18,13 +21,19 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 			affects = "This broker had no known topics other than system topics."
 		}
 		first := byHand("start %s again; if it is running, check that it can reach the name servers", d.Name)
+		cause := d.Why
+		if symptom, ok := d.unheardSymptom(); ok && len(s.downPeers()) > 0 {
+			cause = fmt.Sprintf("%s. It may be running but unable to register, because %s", symptom, s.downClause())
+			first = byHand("bring back %s, or give %s all peers (start it first if it is down):", joinNames(s.downPeers()), d.Name) +
+				"\n" + s.repointCommand(Option("-b", d.Address))
+		}
 		if denied := s.denialOf(d.Name); denied != nil {
 			first += "\n" + byHand("%s was refused under this name. If you know this caller, %s", denied.Caller, denied.Remedy)
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s at %s is gone", d.Name, d.Address),
 			Since:   d.Time,
-			Affects: fmt.Sprintf("%s Cause: %s.", affects, d.Why),
+			Affects: fmt.Sprintf("%s Cause: %s.", affects, cause),
 			About:   append(about(kindBroker, d.Name), about(kindTopic, d.Unrouted...)...),
 			Blocks:  true, topics: d.Topics,
 			Fix: first + "\n" +
@@ -34,4 +43,16 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 		})
 	}
 	return found
+}
+
+// unheardSymptom returns d.Why without its guess at the cause, if the broker was removed because no peer heard from it.
+// The history stores the reason only as text.
+func (d Died) unheardSymptom() (symptom string, ok bool) {
+	symptom, _, _ = strings.Cut(d.Why, ": ")
+	for _, prefix := range []string{"silent for", "did not register", "registered with no reachable peer"} {
+		if strings.HasPrefix(symptom, prefix) {
+			return symptom, true
+		}
+	}
+	return "", false
 }

@@ -30,6 +30,9 @@ type Finding struct {
 	objects []Object // About before it was cut
 	topics  []string // all topics that the problem concerns, sorted; nil if objects contains them
 
+	// forBroker, if not nil, narrows a finding about many broker groups to one of them.
+	forBroker func(name string) (title, fix string)
+
 	detail   string // distinguishes this problem from others that the same rule finds; if it is "", the name of the first object in About distinguishes them
 	commands int    // number of calls of add
 }
@@ -112,6 +115,7 @@ func Rules() []Rule {
 		{Name: "no-leader", Broken: true, Find: failedElections},
 		{Name: "alone", Broken: true, Find: alonePeers},
 		{Name: "tables-differ", Broken: true, Find: differentTables},
+		{Name: "member-down", Broken: true, Find: downMembers},
 
 		// These rules find problems that cause errors or wrong answers for clients.
 		{Name: "no-readers", Find: policiesWithoutReaders},
@@ -121,6 +125,7 @@ func Rules() []Rule {
 		{Name: "broker-read-only", Broken: true, ReadsTopics: true, Find: readOnlyBrokers},
 		{Name: "no-master", Broken: true, ReadsTopics: true, Find: groupsWithoutMaster},
 		{Name: "lost-topics", Broken: true, ReadsTopics: true, Find: lostTopics},
+		{Name: "broker-orphaned", Find: orphanedBrokers},
 		{Name: "unreachable-address", Find: unreachableAddresses},
 		{Name: "same-address", Find: sameAddresses},
 		{Name: "view-lacks-listener", Find: viewsWithoutListeners},
@@ -133,7 +138,6 @@ func Rules() []Rule {
 		{Name: "separate-servers", Find: separateServers},
 
 		// These rules find problems of the peers.
-		{Name: "member-down", Broken: true, Find: downMembers},
 		{Name: "temporary-data", Find: temporaryData},
 		{Name: "disk-full", Find: fullDisks},
 		{Name: "disk-slow", Lasting: 10 * time.Second, Find: slowDisks},

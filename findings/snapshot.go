@@ -153,6 +153,8 @@ type Broker struct {
 	Peers      []string // IDs of the peers to which the broker is connected
 	Sources    []string // IP addresses from which the broker connects to the peers
 
+	Verified time.Time // when it last responded to a probe for orphaned brokers; zero if it has not
+
 	InViews  map[string]string // address of the broker in each view that has one
 	Declared map[string]string // what the broker has declared for each view, which may be no valid address
 }

@@ -4,7 +4,13 @@ import "slices"
 
 // OfBroker returns the findings that concern a broker group. The findings must come from History.Check.
 func OfBroker(found []Finding, name string) []Finding {
-	return choose(found, func(f *Finding) bool { return f.reach == everything || f.isAbout(kindBroker, name) })
+	chosen := choose(found, func(f *Finding) bool { return f.reach == everything || f.isAbout(kindBroker, name) })
+	for i, f := range chosen {
+		if f.forBroker != nil {
+			chosen[i].Title, chosen[i].Fix = f.forBroker(name)
+		}
+	}
+	return chosen
 }
 
 // OfTopic returns the findings that concern a topic: those that name it, those about its broker groups as a whole, and those

@@ -28,9 +28,12 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 	switch {
 	case master.WriteTopics == 0 && master.Topics > 0:
 		return f.explanation("", f.readOnly(name, "", history.Permission))
+	case master.HeartbeatMS < 0 && f.has("broker-orphaned"):
+		return f.explanation(fmt.Sprintf("%s is in the routes, but its master %s is not connected to any reachable peer.",
+			quoted, findings.Word(master.Address)))
 	case master.HeartbeatMS < 0:
 		return f.explanation(fmt.Sprintf("%s is in the routes, but its master %s is not connected to any reachable peer. Check that it is running.", quoted, findings.Word(master.Address)))
-	case f.isBlocked(name) || f.has("access-refused") || f.has("no-readers"):
+	case f.isBlocked(name) || f.has("access-refused") || f.has("no-readers") || f.has("broker-orphaned"):
 		return f.explanation(fmt.Sprintf("%s is in the routes, and its master is %s.", quoted, findings.Word(master.Address)))
 	case master.WriteTopics < master.Topics:
 		usable = fmt.Sprintf("%d of its %d topics", master.WriteTopics, master.Topics)

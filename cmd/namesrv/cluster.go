@@ -93,10 +93,14 @@ func membershipCommands() []*cli.Command {
 				"voters are reachable to form a quorum. If the peer is the leader, it transfers leadership first. The\n" +
 				"removed peer shuts itself down, and the command waits until it has stopped. Its data directory cannot\n" +
 				"be reused.\n\n" +
-				"Example:\n  namesrv cluster remove n4",
+				"If brokers depend on this peer alone, the command lists them, prints the mqadmin command that gives\n" +
+				"them the remaining peers, and asks for confirmation when run in a terminal.\n\n" +
+				"Examples:\n  namesrv cluster remove n4 --dry-run\n  namesrv cluster remove n4",
 			Flags: kit.ClientFlagsWithin(membershipTimeout, &cli.BoolFlag{Name: flagForce,
-				Usage: "remove the peer even if the cluster loses its quorum as a result"}),
-			Action: kit.PrintAction(kit.RunChange, clusterRemove, removedText),
+				Usage: "remove the peer even if the cluster loses its quorum as a result"},
+				&cli.BoolFlag{Name: kit.FlagDryRun, Usage: "list the brokers that depend on the peer, without removing it"},
+				&cli.BoolFlag{Name: flagYes, Usage: "skip the confirmation prompt"}),
+			Action: clusterRemove,
 		},
 		{
 			Name: "promote", Usage: "promote a replica to a voter", ArgsUsage: "ID",
@@ -254,15 +258,6 @@ func (p *progress) end() {
 	if p.wrote {
 		fmt.Fprint(p.w, "\r\x1b[K")
 	}
-}
-
-func clusterRemove(ctx context.Context, client *client.Client, c *cli.Context) (membership.Change, error) {
-	return client.Remove(ctx, c.Args().First(), c.Bool(flagForce))
-}
-
-func removedText(w io.Writer, removed membership.Change) {
-	fmt.Fprintf(w, "removed %s (%s)\n", kit.Cell(removed.ID), kit.Cell(removed.Member))
-	printMajorities(w, removed)
 }
 
 // printMajorities prints how many voters the cluster needs for a quorum before and after a membership

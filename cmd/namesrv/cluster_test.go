@@ -35,9 +35,9 @@ func TestMembershipCommandsPrint(t *testing.T) {
 		{name: "transfer", args: []string{"cluster", "transfer", "n2"}, want: "n2 leads\n"},
 		{name: "transfer to anybody", args: []string{"cluster", "transfer"}, want: "leadership was transferred; see: namesrv cluster members\n"},
 	}
-	servePeer(t, "")
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
+			servePeer(t, "")
 			if got := runProgram(t, tc.args...); got != (result{stdout: tc.want}) {
 				t.Errorf("got %+v, want %q", got, tc.want)
 			}

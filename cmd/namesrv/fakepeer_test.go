@@ -39,6 +39,10 @@ type fakePeer struct {
 	members   []membership.Member // result of Members; nil for three default members
 	uuid      string              // cluster UUID in the result of Status
 
+	brokers    []api.Broker // result of Brokers; nil for one default broker
+	brokersErr error        // returned with brokers
+	removals   atomic.Int32 // number of calls of Remove
+
 	set                map[string]string
 	snapshot, restored []byte
 	largeTopics        bool   // pretend that a restored backup has too many topics, so that the routes are missing
@@ -100,6 +104,7 @@ func (p *fakePeer) Join(ctx context.Context, req membership.JoinRequest) (member
 }
 
 func (p *fakePeer) Remove(ctx context.Context, id string, force bool) (membership.Change, error) {
+	p.removals.Add(1)
 	return membership.Change{ID: id, Member: id + "-3f", Outcome: membership.OutcomeRemoved, VotersBefore: 3, VotersAfter: 2, MajorityBefore: 2, MajorityAfter: 2, Reachable: 2}, p.fail(ctx)
 }
 
@@ -182,6 +187,9 @@ func fakeBroker(name, address string) api.Broker {
 }
 
 func (p *fakePeer) Brokers(ctx context.Context) ([]api.Broker, error) {
+	if p.brokers != nil {
+		return p.brokers, p.brokersErr
+	}
 	return []api.Broker{fakeBroker("broker-a", "h:1")}, p.fail(ctx)
 }
 

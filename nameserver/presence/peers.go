@@ -160,11 +160,28 @@ const maxConnections = 10_000
 // in the tables, see fsm.Key. The result contains the connections of each broker by its key, sorted by the member ID of
 // the peer. If a peer does not answer before ctx ends, its connections are missing.
 func AskConnections(ctx context.Context, members peers.Members, keys []string) map[string][]Connection {
+	return AskContacts(ctx, members, keys).Connections
+}
+
+// Contacts is what the reachable peers know about some brokers, by the keys of the brokers.
+type Contacts struct {
+	Connections map[string][]Connection
+	Verified    map[string]time.Time // when an orphan last responded to a probe from any peer
+}
+
+// AskContacts is like AskConnections, and also reports the probes of orphans.
+func AskContacts(ctx context.Context, members peers.Members, keys []string) Contacts {
 	keys = keys[:min(len(keys), maxConnections)]
+	verified, asked := make(map[string]time.Time), time.Now()
 	found := make(map[string][]Connection, len(keys))
 	answers := askEach(ctx, members, keys)
 	for _, member := range slices.Sorted(slices.Values(members.MemberIDs())) {
 		for i, b := range answers[member] {
+			if b.VerifiedAgoMillis != nil {
+				if at := asked.Add(-peers.FromMillis(*b.VerifiedAgoMillis)); at.After(verified[keys[i]]) {
+					verified[keys[i]] = at
+				}
+			}
 			if b.Connected {
 				host, _, _ := net.SplitHostPort(b.Source)
 				found[keys[i]] = append(found[keys[i]], Connection{
@@ -174,5 +191,5 @@ func AskConnections(ctx context.Context, members peers.Members, keys []string) m
 			}
 		}
 	}
-	return found
+	return Contacts{Connections: found, Verified: verified}
 }

@@ -148,20 +148,20 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
 	defer cancel()
 	var (
-		began       = time.Now()
-		asking      sync.WaitGroup
-		members     []membership.Member
-		waiting     map[string]membership.JoinRequest
-		err         error
-		readErr     error
-		conditions  map[string]nameserver.Checkup
-		connections map[string][]presence.Connection
-		stuck       []findings.StuckGroup
+		began      = time.Now()
+		asking     sync.WaitGroup
+		members    []membership.Member
+		waiting    map[string]membership.JoinRequest
+		err        error
+		readErr    error
+		conditions map[string]nameserver.Checkup
+		contacts   presence.Contacts
+		stuck      []findings.StuckGroup
 	)
 	node, tables := d.peer.Node, d.peer.Tables
 	asking.Go(func() { members, err = node.Members(ctx); waiting = node.FindReplacements(ctx, members) })
 	asking.Go(func() { conditions = nameserver.AskConditions(ctx, node) })
-	asking.Go(func() { connections = presence.AskConnections(ctx, node, keysOf(tables.Copy.State())) })
+	asking.Go(func() { contacts = presence.AskContacts(ctx, node, keysOf(tables.Copy.State())) })
 	asking.Go(func() { _, readErr = node.ReadIndex(reading) }) // brings the replicated data up to date; without a leader, the private copy is checked
 	asking.Go(func() { d.findNameServers(ctx) })
 	asking.Go(func() { stuck = d.findStuckGroups(ctx) })
@@ -175,11 +175,11 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 	s := &findings.Snapshot{Now: time.Now(), NameServers: d.nameServers, LostMembers: node.LostMembers(), HasLeader: readErr == nil, IsAlone: node.IsAlone()}
 	s.Stuck = stuck
 	others := d.addPeers(s, members, conditions, waiting)
-	addTables(s, tables.Copy.State(), tables.State(), connections)
+	addTables(s, tables.Copy.State(), tables.State(), contacts)
 	found := d.history.Check(s, others...)
 	s.Topics = nil // the iterator would keep this version of the tables in memory until the next check has ended
 	return &web.Check{Began: began, Findings: found, Snapshot: *s, Peers: pagePeers(members, s.Peers, conditions),
-		Contacts: contactsOf(connections, s.Now)}, nil
+		Contacts: contactsOf(contacts.Connections, s.Now)}, nil
 }
 
 // addPeers adds the members to a snapshot. It returns when each of them first noticed its problems.

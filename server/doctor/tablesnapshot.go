@@ -31,7 +31,7 @@ const traceTopic = "RMQ_SYS_TRACE_TOPIC"
 
 // addTables adds brokers, topics and order configurations to a snapshot, which package findings checks for problems.
 // state is what clients get. Only the stored tables know which groups elect their master.
-func addTables(s *findings.Snapshot, state, stored *fsm.State, connections map[string][]presence.Connection) {
+func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence.Contacts) {
 	stops := state.WriteStops()
 	names, sole, traces := state.ViewNames(), state.BrokersWithSoleLoss(), state.Topic(traceTopic)
 	for _, name := range names {
@@ -45,8 +45,9 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, connections map[s
 			group.Stop = findings.Change{Time: time.UnixMilli(e.Millis), Why: api.Event{Event: *e}.Reason()}
 		}
 		for l := range state.LivesOf(g) {
-			b := findings.Broker{ID: l.ID, Address: l.Addr, Registered: l.Registered}
-			for _, c := range connections[fsm.Key(l.Cluster, l.Broker, l.Addr)] {
+			key := fsm.Key(l.Cluster, l.Broker, l.Addr)
+			b := findings.Broker{ID: l.ID, Address: l.Addr, Registered: l.Registered, Verified: contacts.Verified[key]}
+			for _, c := range contacts.Connections[key] {
 				b.Peers, b.Sources = append(b.Peers, cluster.NodeID(c.Member)), append(b.Sources, c.Source)
 			}
 			if len(names) > 0 {

@@ -9,10 +9,12 @@ import (
 	"html"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -102,8 +104,8 @@ func TestDoctor(t *testing.T) {
 	c.Nodes[3].Kill()
 
 	want := []string{
-		"broker-died dead", "broker-read-only frozen", "no-master headless", "lost-topics emptied", "unreachable-address container",
-		"same-address old", "refused-clients n1", "order-config ordered", "member-down n4", "disk-full n2", "some-peers-only n2",
+		"member-down n4", "broker-died dead", "broker-read-only frozen", "no-master headless", "lost-topics emptied", "unreachable-address container",
+		"same-address old", "refused-clients n1", "order-config ordered", "disk-full n2", "some-peers-only n2",
 		"certificate-expires n1", "clocks-differ n2", "settings-differ n3", "versions-differ n3", "one-broker-only alone",
 	}
 	var first []finding
@@ -186,8 +188,11 @@ func brokersWithProblems(t *testing.T, c *harness.Cluster) {
 		{Cluster: "c7", Broker: "full", Addr: "239.9.0.7:10911", Topics: append(topics, "alone"), Counter: 1},
 		{Cluster: "c7", Broker: "half", Addr: "239.9.0.8:10911", Topics: topics, Counter: 1},
 	}, time.Second, all...)
-	// This one registers only once, so that no peer probes its address.
-	container := rocketmq.Registration{Cluster: "c3", Broker: "container", Addr: "172.18.0.3:10911", Topics: topics, Counter: 1,
+	// Peers probe this address while a member is down, so it must lead to a port of the test.
+	port := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(port.Close)
+	wildcard := strings.Replace(port.Listener.Addr().String(), "127.0.0.1", "0.0.0.0", 1)
+	container := rocketmq.Registration{Cluster: "c3", Broker: "container", Addr: wildcard, Topics: topics, Counter: 1,
 		TimeoutMS: time.Hour.Milliseconds()}
 	harness.StartFleet(t, c, []rocketmq.Registration{container}, time.Hour, all...)
 	harness.StartFleet(t, c, []rocketmq.Registration{{Cluster: "c5", Broker: "renamed", Addr: "239.9.0.4:10911", Topics: topics, Counter: 1}}, time.Second, all...)

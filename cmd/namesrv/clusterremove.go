@@ -1,0 +1,167 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/findings"
+	"namesrv/internal/membership"
+)
+
+const (
+	dependentsTimeout  = 15 * time.Second // a lookup that hangs must not hold up a removal
+	maxDependentsShown = 20
+)
+
+// dependents are the brokers that have no peer to register with after a removal.
+type dependents struct {
+	Brokers []findings.BrokerRef `json:"dependent_brokers"`
+	Fix     string               `json:"fix"`
+
+	peer membership.Member
+}
+
+// removal is the output of "cluster remove".
+type removal struct {
+	membership.Change
+	dependents
+}
+
+func clusterRemove(c *cli.Context) error {
+	found := dependents{Brokers: []findings.BrokerRef{}}
+	call := kit.RunChange // prints no warning about stale data, because the removal reports a missing leader itself
+	if c.Bool(kit.FlagDryRun) {
+		call = kit.RunQuery
+	}
+	lookupErr := call(c, func(ctx context.Context, client *client.Client) error {
+		return found.lookUp(ctx, client, c.Args().First())
+	})
+	if c.Bool(kit.FlagDryRun) {
+		if lookupErr != nil {
+			return lookupErr
+		}
+		change := membership.Change{ID: found.peer.ID, Member: found.peer.Member, Outcome: "dry-run", Warnings: []string{}}
+		return kit.Show(c, removal{change, found}, found.printDryRun)
+	}
+	if err := found.confirm(c); err != nil {
+		return err
+	}
+	return kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
+		change, err := client.Remove(ctx, c.Args().First(), c.Bool(flagForce))
+		if err != nil {
+			return err
+		}
+		if lookupErr != nil {
+			change.Warnings = append(change.Warnings, "Could not check which brokers depended on this peer. "+
+				"Look for brokers without peers in: namesrv broker list")
+		}
+		return kit.Show(c, removal{change, found}, func(w io.Writer) {
+			fmt.Fprintf(w, "removed %s (%s)\n", kit.Cell(change.ID), kit.Cell(change.Member))
+			printMajorities(w, change)
+		})
+	})
+}
+
+// lookUp finds the dependents of a member. It uses only calls that older servers support too.
+func (d *dependents) lookUp(ctx context.Context, client *client.Client, id string) error {
+	ctx, cancel := context.WithTimeout(ctx, dependentsTimeout)
+	defer cancel()
+	members, err := client.Members(ctx)
+	if err != nil {
+		return err
+	}
+	if d.peer, err = findMember(members, id); err != nil {
+		return err
+	}
+	members = slices.DeleteFunc(members, func(m membership.Member) bool { return m.Member == d.peer.Member })
+	if !slices.ContainsFunc(members, func(m membership.Member) bool { return m.Voter }) {
+		return fmt.Errorf("%s is the last voter and cannot be removed", d.peer.ID)
+	}
+	brokers, err := client.Brokers(ctx)
+	if err != nil {
+		return err
+	}
+	for _, b := range brokers {
+		if d.includes(b) {
+			d.Brokers = append(d.Brokers, findings.BrokerRef{Cluster: b.Cluster, Name: b.Name, ID: b.ID, Address: b.Address})
+		}
+	}
+	var rest findings.Snapshot
+	for _, m := range members {
+		rest.Peers = append(rest.Peers, findings.Peer{Client: m.Client, Replica: m.Replica, Answered: m.Reachable})
+	}
+	d.Fix = rest.RepointCommands(d.Brokers)
+	return nil
+}
+
+// findMember accepts a member ID or a unique node ID, as the server does.
+func findMember(members []membership.Member, id string) (membership.Member, error) {
+	var matches []membership.Member
+	var known []string
+	for _, m := range members {
+		switch id {
+		case m.Member:
+			return m, nil
+		case m.ID:
+			matches = append(matches, m)
+		}
+		known = append(known, m.Member)
+	}
+	if len(matches) != 1 {
+		return membership.Member{}, fmt.Errorf("unknown or ambiguous member %q (members: %s)", id, strings.Join(known, ", "))
+	}
+	return matches[0], nil
+}
+
+func (d *dependents) isPeerDown() bool { return !d.peer.Reachable && !d.peer.Suspended }
+
+func (d *dependents) includes(b api.Broker) bool {
+	if d.isPeerDown() { // it cannot report its connections
+		return len(b.Peers) == 0
+	}
+	return slices.Equal(b.Peers, []string{d.peer.ID})
+}
+
+func (d *dependents) confirm(c *cli.Context) error {
+	if len(d.Brokers) == 0 {
+		return nil
+	}
+	d.print(c.App.ErrWriter)
+	if c.Bool(flagYes) {
+		return nil
+	}
+	return kit.Confirm(c, fmt.Sprintf("Remove %s anyway?", kit.Cell(d.peer.ID)))
+}
+
+func (d *dependents) print(w io.Writer) {
+	heading := "Warning: these brokers are connected only to %s, and lose their routes after its removal:\n"
+	if d.isPeerDown() {
+		heading = "Warning: %s is down. These brokers are connected to no other peer, and lose their routes after its removal:\n"
+	}
+	fmt.Fprintf(w, heading, kit.Cell(d.peer.ID))
+	for _, b := range d.Brokers[:min(len(d.Brokers), maxDependentsShown)] {
+		fmt.Fprintf(w, "  %s (%s)\n", kit.Cell(b.Name), kit.Cell(b.Address))
+	}
+	if more := len(d.Brokers) - maxDependentsShown; more > 0 {
+		fmt.Fprintf(w, "  and %d more; -o json lists all\n", more)
+	}
+	fmt.Fprintf(w, "Give them the remaining peers:\n  %s\n", strings.ReplaceAll(d.Fix, "\n", "\n  "))
+}
+
+func (d *dependents) printDryRun(w io.Writer) {
+	if len(d.Brokers) == 0 {
+		fmt.Fprintf(w, "No registered broker depends on %s alone.\n", kit.Cell(d.peer.ID))
+	} else {
+		d.print(w)
+	}
+	fmt.Fprintln(w, "Dry run: nothing was changed, and the quorum was not checked.")
+}

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/internal/membership"
+)
+
+// serveDependents starts a fake peer at which broker a depends on n1, and broker b on n3, which is down.
+func serveDependents(t *testing.T) *fakePeer {
+	p := servePeer(t, "")
+	for _, id := range []string{"n1", "n2", "n3"} {
+		p.members = append(p.members,
+			membership.Member{ID: id, Member: id + "-3f", Client: id + ":9876", Voter: true, Reachable: id != "n3"})
+	}
+	p.brokers = []api.Broker{
+		{Name: "a", Address: "h:1", Peers: []string{"n1"}}, {Name: "b", Address: "h:2"}, fakeBroker("c", "h:3"),
+	}
+	return p
+}
+
+func TestRemoveListsDependents(t *testing.T) {
+	for _, tc := range []struct {
+		args, want string
+		lookupErr  error
+		code       int
+		removals   int32
+	}{
+		{args: "n1", want: "-n n2:9876 -b h:1 -k namesrvAddr -v 'n2:9876;n3:9876'", removals: 1},
+		{args: "n3", want: ":\n  b (h:2)\nGive", removals: 1},
+		{args: "n1-3f --dry-run --yes --force", want: ":\n  a (h:1)\nGive"},
+		{args: "n1 --dry-run -o json", want: `"address": "h:1"`},
+		{args: "n2 --dry-run", want: "No registered broker"},
+		{args: "n9 --dry-run", want: "unknown", code: kit.ExitFailed},
+		{args: "n1", lookupErr: api.ErrNoLeader, want: "Could not check", removals: 1},
+		{args: "n1 --dry-run", lookupErr: api.ErrNoLeader, want: "no leader", code: kit.ExitNoLeader},
+	} {
+		p := serveDependents(t)
+		p.brokersErr = tc.lookupErr
+		got := runProgram(t, strings.Fields("cluster remove "+tc.args)...)
+		if got.code != tc.code || p.removals.Load() != tc.removals || !strings.Contains(got.stdout+got.stderr, tc.want) {
+			t.Errorf("%s: %d removals, %+v", tc.args, p.removals.Load(), got)
+		}
+	}
+}

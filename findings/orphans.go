@@ -1,0 +1,97 @@
+package findings
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// probesFailAfter is the age at which a successful probe shows that the next two, 10 s apart, have failed.
+const probesFailAfter = 25 * time.Second
+
+// What happens to the routes of an orphaned broker.
+const (
+	probesFail   = "Probes have started to fail, so the routes will be removed within a minute."
+	neverProbed  = "No probe has succeeded yet. Unless one does, the routes time out, by default after 2 to 3 minutes."
+	keptByProbes = "Probes succeed, and the existing routes stay for as long as they do."
+	unverified   = "Without a leader, the stored routes are not verified by probes."
+)
+
+// orphanedBrokers finds brokers that are connected to no reachable peer while a member is down. Brokers whose routes
+// have the same outlook share a finding.
+func orphanedBrokers(s *Snapshot) (found []Finding) {
+	if len(s.downPeers()) == 0 {
+		return nil
+	}
+	orphans := make(map[string][]BrokerRef)
+	for _, g := range s.Groups {
+		for _, b := range g.Brokers {
+			if len(b.Peers) == 0 {
+				outlook := s.outlookOf(b)
+				orphans[outlook] = append(orphans[outlook], BrokerRef{g.Cluster, g.Name, b.ID, b.Address})
+			}
+		}
+	}
+	for _, outlook := range []string{probesFail, neverProbed, keptByProbes, unverified} {
+		if brokers := orphans[outlook]; len(brokers) > 0 {
+			found = append(found, s.orphanFinding(brokers, outlook))
+		}
+	}
+	return found
+}
+
+func (s *Snapshot) outlookOf(b Broker) string {
+	switch {
+	case s.IsAlone || s.hasNoLeader():
+		return unverified
+	case b.Verified.IsZero():
+		return neverProbed
+	case s.Now.Sub(b.Verified) >= probesFailAfter:
+		return probesFail
+	}
+	return keptByProbes
+}
+
+func (s *Snapshot) orphanFinding(brokers []BrokerRef, outlook string) Finding {
+	f := Finding{
+		Affects: "New topics and other changes on these brokers cannot reach the name servers. " + outlook,
+		Broken:  outlook == probesFail || outlook == neverProbed,
+		detail:  outlook,
+	}
+	if s.hasLostMajority() {
+		f.Follows = "majority-lost"
+	}
+	for _, b := range brokers {
+		f.About = append(f.About, Object{Kind: kindBroker, Name: b.Name})
+	}
+	f.About = append(slices.Compact(f.About), about(kindPeer, s.downPeers()...)...)
+	names := f.names(kindBroker)
+	f.Title = fmt.Sprintf("%s cannot register, because %s",
+		sentenceStart(names, len(names), "Broker %s", "Brokers %s"), s.downClause())
+	f.Fix = byHand("bring back %s, or give the brokers all peers:", joinNames(s.downPeers())) + "\n" +
+		s.RepointCommands(brokers)
+	if f.Broken {
+		f.Fix += "\n" + byHand("also check that the brokers are running, and that the peers can reach their ports")
+	}
+	f.forBroker = func(name string) (title, fix string) {
+		own := slices.DeleteFunc(slices.Clone(brokers), func(b BrokerRef) bool { return b.Name != name })
+		narrowed := s.orphanFinding(own, outlook)
+		return narrowed.Title, narrowed.Fix
+	}
+	return f
+}
+
+// downPeers returns the IDs of the members that have not answered.
+func (s *Snapshot) downPeers() (ids []string) {
+	for _, p := range s.Peers {
+		if !p.Answered {
+			ids = append(ids, p.ID)
+		}
+	}
+	return ids
+}
+
+func (s *Snapshot) downClause() string {
+	down := s.downPeers()
+	return sentenceStart(down, len(down), "peer %s is unreachable", "peers %s are unreachable")
+}

@@ -1,0 +1,74 @@
+package findings
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+func withFirstPeerDown(groups ...Group) *Snapshot {
+	s := &Snapshot{Now: now, HasLeader: true, Peers: peers("n1", "n2", "n3"), Groups: groups}
+	s.Peers[0].Answered = false
+	return s
+}
+
+func wantParts(t *testing.T, f Finding, parts ...string) {
+	t.Helper()
+	text := f.Title + "\n" + f.Affects + "\n" + f.Fix
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is missing from:\n%s", part, text)
+		}
+	}
+}
+
+func TestOrphanedBrokers(t *testing.T) {
+	testRule(t, orphanedBrokers, []ruleTest{
+		{"all peers are up", Snapshot{Peers: peers("n1"), Groups: []Group{group("b", "h:1")}}, nil},
+		{"connected elsewhere", *withFirstPeerDown(group("b", "h:1", "n2")), nil},
+		{"orphans", *withFirstPeerDown(group("a", "h:1"), group("b", "h:2")),
+			[]string{"Brokers a and b cannot register, because peer n1 is unreachable"}},
+	})
+}
+
+func TestOrphanOutlook(t *testing.T) {
+	for outlook, verified := range map[string]time.Time{
+		neverProbed: {}, keptByProbes: now.Add(-11 * time.Second), probesFail: now.Add(-30 * time.Second),
+	} {
+		s := withFirstPeerDown(group("b", "$(h):1"))
+		s.Groups[0].Brokers[0].Verified = verified
+		wantParts(t, orphanedBrokers(s)[0], outlook,
+			"mqadmin updateBrokerConfig -n n2:9876 -b '$(h):1' -k namesrvAddr -v 'n1:9876;n2:9876;n3:9876'")
+		s.IsAlone = true
+		wantParts(t, orphanedBrokers(s)[0], unverified)
+	}
+}
+
+func TestManyOrphans(t *testing.T) {
+	s := withFirstPeerDown()
+	for i := range 400 {
+		s.Groups = append(s.Groups, group(fmt.Sprintf("b%03d", i), fmt.Sprint("h:", i)))
+	}
+	s.Groups[0].Brokers = append(s.Groups[0].Brokers, Broker{ID: 1, Address: "slave:1"})
+	found := new(History).Check(s)
+	if len(found) != 2 || found[0].Rule != "member-down" || strings.Count(found[1].Fix, "mqadmin") != 2 {
+		t.Fatalf("%+v", found)
+	}
+	wantParts(t, OfBroker(found, "b399")[0], "Broker b399 cannot", "-b h:399 ")
+	wantParts(t, found[1], "397 more", "-c c ", "-b slave:1 ")
+}
+
+func TestOrphanThatTimedOut(t *testing.T) {
+	s := withFirstPeerDown()
+	s.Died = []Died{
+		{Name: "a", Address: "h:1", Why: "silent for 120 s: the process hangs, or its machine or network has failed"},
+		{Name: "b", Address: "h:2", Why: "last connection closed: its process has probably ended"},
+	}
+	found := new(History).Check(s)
+	wantParts(t, found[0], "Peer n1 is unreachable")
+	wantParts(t, found[1], "peer n1 is unreachable", "-b h:1 ")
+	if strings.Contains(found[1].Affects, "hangs") || strings.Contains(found[2].Affects, "n1") {
+		t.Errorf("wrong causes: %+v", found)
+	}
+}
