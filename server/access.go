@@ -43,7 +43,7 @@ func (p *runningPeer) newGuard() (*access.Guard, prometheus.Collector) {
 	}
 	log, limit := p.cfg.Logger.Named("access"), new(loglimit.Limit)
 	cfg := access.Config{Keys: p.keys.get, ChangesFrom: p.cfg.ChangesFrom, Policy: func() string { return p.tables.State().AccessPolicy() }}
-	cfg.ContainerNetworks = p.containerNetworks
+	cfg.ContainerNetworks = system.ContainerNetworks
 	if p.cfg.IgnorePolicy {
 		cfg.Policy = func() string { return "" }
 	}
@@ -56,17 +56,10 @@ func (p *runningPeer) newGuard() (*access.Guard, prometheus.Collector) {
 		if !r.Enforced {
 			message = "would refuse a request in the mode enforce"
 		}
-		r.Locate(p.containerNetworks())
+		r.Locate(system.ContainerNetworks())
 		log.Warn(message, "who", r.Caller.String(), "code", r.Code, "why", r.Why(), "advice", r.Remedy())
 	}
 	return access.NewGuard(cfg), counter
-}
-
-func (p *runningPeer) containerNetworks() []netip.Prefix {
-	if p.cfg.Network != nil { // callers do not arrive through this machine's interfaces
-		return nil
-	}
-	return system.ContainerNetworks()
 }
 
 // accessState says how well the client port of this peer is protected.

@@ -58,6 +58,19 @@ func TestBrokerProfile(t *testing.T) {
 		awaitRoute(t, peers, own, b.Addr)
 		exchange(t, peers, own)
 	})
+	t.Run("suggested policy survives new containers", func(t *testing.T) {
+		const namesrv, later = "docker compose exec ns1 namesrv ", "after-recreating"
+		t.Log(run(t, "bash", "-euc", composeFunction+namesrv+"access suggest --mode enforce | tee /dev/stderr | "+
+			namesrv+"access apply -"))
+		compose(t, "--profile", "broker", "down", "-t", "5")
+		compose(t, "--profile", "four", "up", "-d") // ns4 takes the broker's former address
+		compose(t, "--profile", "broker", "up", "-d")
+		defer compose(t, "--profile", "four", "rm", "-sf", "ns4")
+		harness.Eventually(t, 3*time.Minute, "a topic on the new broker", func() error {
+			return rocketmq.CreateTopic(harness.Context(t, time.Minute), published, later)
+		})
+		awaitRoute(t, peers, later, "broker-a")
+	})
 }
 
 // buildBrokerImage adds the jar files of RocketMQ to the image with the JDK.
