@@ -212,6 +212,9 @@ func (d *Deadlines) Inherit(key string, s Sighting) (left bool) {
 		if s.Verified {
 			e.verifiedAt(now - s.VerifiedAgo)
 		}
+		if s.VerifiedAgo > orphanTimeout+verifyInterval { // it has outlived that probe, so it may have registered since
+			e.keptUntil = now + orphanTimeout
+		}
 	}, key)
 	return left
 }

@@ -35,3 +35,12 @@ func TestLastQueryAboutDeadOrphan(t *testing.T) {
 		}
 	}
 }
+
+// The broker's only peer has returned, led the cluster, and failed again.
+func TestProbeFromEarlierOutageShortensNoTimeout(t *testing.T) {
+	table, stale := newLeader(1, timeout), Sighting{Verified: true, VerifiedAgo: time.Minute}
+	table.Inherit(k00, stale)
+	if table.expireOrphan(k00, stale) {
+		t.Error("the first failed probes of the new leader remove the broker")
+	}
+}
