@@ -62,4 +62,5 @@ func TestReadmeCluster(t *testing.T) {
 	if members := shell(listMembers); strings.Contains(members, "ns4") {
 		t.Errorf("ns4 is still a member:\n%s", members)
 	}
+	t.Run("the broker's only peer stops", testOnlyPeerStops)
 }
