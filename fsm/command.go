@@ -42,6 +42,9 @@ func EncodeRegister(r *Registration) []byte {
 	if m.SkippedTo != nil {
 		version = SkipLevel
 	}
+	if r.Level7 {
+		version = CycleLevel
+	}
 	if proto.Size(m) < deflateFrom {
 		return marshal(&fsmpb.Command{Version: version, Kind: &fsmpb.Command_Register{Register: m}})
 	}

@@ -62,7 +62,7 @@ func Decode(encoded []byte) (Command, error) {
 	cause := loadCause(m.Cause)
 	switch known := c.(type) {
 	case registerCommand:
-		known.r.Host, known.r.Level1 = cause.Host, IsLevel1(m.Version)
+		known.r.Host, known.r.Level1, known.r.Level7 = cause.Host, IsLevel1(m.Version), m.Version >= CycleLevel
 	case registerTopicCommand:
 		known.host, known.level1, known.findsLost = cause.Host, IsLevel1(m.Version), m.Version >= DropLevel
 		c = known

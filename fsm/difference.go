@@ -31,7 +31,7 @@ func (s *State) Difference(r *Registration, applied uint64) *Registration {
 // NeedsAllTopics reports whether the effect of a registration also depends on its unchanged topics.
 func (s *State) NeedsAllTopics(r *Registration) bool {
 	known := s.Live(r.Cluster, r.Broker, r.Addr)
-	if known == nil || !r.HasTable || s.options.DeleteTopicWithBrokerRegistration || r.topicCount() > s.options.MaxTopicsPerRegistration {
+	if known == nil || !r.HasTable || s.deletesTopics(r) || r.topicCount() > s.options.MaxTopicsPerRegistration {
 		return true
 	}
 	_, hasLost := s.lost.Get(r.Broker)
@@ -70,8 +70,8 @@ func declaredTopics(broker string, topics []protocol.TopicConfig, stored *table.
 }
 
 // isComparedWithThis reports whether the broker group and its topics are unchanged since [State.Difference] shortened
-// the registration, and deleteTopicWithBrokerRegistration is off, because that option needs the complete topic table.
+// the registration, and it deletes no topics, which would need the complete topic table.
 func (g *registering) isComparedWithThis() bool {
 	of, _ := g.s.index.Get(g.r.Broker)
-	return g.known != nil && g.known.Registered <= g.r.Compared && of.changed <= g.r.Compared && !g.s.options.DeleteTopicWithBrokerRegistration
+	return g.known != nil && g.known.Registered <= g.r.Compared && of.changed <= g.r.Compared && !g.s.deletesTopics(g.r)
 }

@@ -10,15 +10,28 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// A registration never says that it contains all topics of its broker, so by default it removes none. A peer that has seen a complete
-// round of registrations can tell which topics are missing, and proposes a Drop.
+// A registration never says that it contains all topics of its broker, so it removes none. A peer that has seen a complete
+// cycle of registrations can tell which topics are missing, and proposes a Drop.
 
 // Drop names topics that the master of a group no longer has.
 type Drop struct {
 	Key     string               // of the master, see [Key]
 	Version protocol.DataVersion // of its topic table. The drop has no effect once it has registered another version
 	Topics  []string             // sorted
+	Reason  DropReason
 }
+
+// DropReason says whose complete topic table a peer has seen. The values are stored in the log.
+type DropReason uint32
+
+const (
+	// MasterLacks drops topics that the master no longer has.
+	MasterLacks DropReason = iota
+	// ActingMasterLacks is the same for a slave that acts as the master, and is named by [Drop.Key].
+	ActingMasterLacks
+	// SlavesLack removes topics for which [State.IsLeftToSlaves] holds, because no slave has them either.
+	SlavesLack
+)
 
 // TopicNamesAt returns the topics that have queues or a static mapping on a broker group.
 func (s *State) TopicNamesAt(broker string) table.NameSet {
@@ -32,11 +45,17 @@ func (s *State) NeedsDrop(broker, topic string) bool {
 	if g == nil || t == nil {
 		return false
 	}
-	if !s.leavesToSlaves(g) {
-		return t.names(broker)
+	return t.names(broker) && !(s.leavesToSlaves(g) && s.IsLeftToSlaves(broker, topic))
+}
+
+// IsLeftToSlaves reports whether a group's part of a route is as a [Drop] leaves it: read-only, and registered by no master.
+func (s *State) IsLeftToSlaves(broker, topic string) bool {
+	t := s.Topic(topic)
+	if t == nil || !t.names(broker) {
+		return false
 	}
 	e, _ := t.entryOf(broker, 0)
-	return e != nil && (e.Declared != QueueSettings{} || e.Settings.Perm&permWrite != 0)
+	return e == nil || e.Declared == QueueSettings{} && e.Settings.Perm&permWrite == 0
 }
 
 // leavesToSlaves reports whether the topics that a master no longer has stay readable.
@@ -46,28 +65,50 @@ func (s *State) leavesToSlaves(g *BrokerGroup) bool {
 
 // EncodeDrop returns the command that removes the routes of topics, and remembers the topics as lost. While the group has a
 // slave, which may still have their messages, the topics only become read-only. With deleteTopicWithBrokerRegistration,
-// they count as deleted on purpose, and are just removed. The command needs [DropLevel].
+// they count as deleted on purpose, and are just removed. The command needs [DropLevel], or [CycleLevel].
 func EncodeDrop(d Drop) []byte {
-	m := &fsmpb.DropTopics{Key: d.Key, DataVersion: storeDataVersion(d.Version), Topics: d.Topics}
-	return marshal(&fsmpb.Command{Version: DropLevel, Kind: &fsmpb.Command_DropTopics{DropTopics: m}})
+	m := &fsmpb.DropTopics{Key: d.Key, DataVersion: storeDataVersion(d.Version), Topics: d.Topics, Reason: uint32(d.Reason)}
+	return marshal(&fsmpb.Command{Version: d.Level(), Kind: &fsmpb.Command_DropTopics{DropTopics: m}})
+}
+
+// Level returns the feature level that the drop needs.
+func (d Drop) Level() uint32 {
+	if d.Reason == MasterLacks {
+		return DropLevel
+	}
+	return CycleLevel
 }
 
 type dropCommand Drop
 
 func loadDrop(m *fsmpb.DropTopics, version uint32) (command, error) {
-	if version < DropLevel {
-		return nil, fmt.Errorf("%w: version %d cannot drop topics", ErrBadCommand, version)
+	d := Drop{Key: m.Key, Version: loadDataVersion(m.DataVersion), Reason: DropReason(m.Reason)}
+	if version < d.Level() || d.Reason > SlavesLack {
+		return nil, fmt.Errorf("%w: version %d cannot drop topics for reason %d", ErrBadCommand, version, d.Reason)
 	}
-	topics := slices.Compact(slices.Sorted(slices.Values(m.Topics)))
-	return dropCommand{Key: m.Key, Version: loadDataVersion(m.DataVersion), Topics: topics}, nil
+	d.Topics = slices.Compact(slices.Sorted(slices.Values(m.Topics)))
+	return dropCommand(d), nil
+}
+
+// holdsFor reports whether the broker still has the role and the table on which the drop is based.
+func (c dropCommand) holdsFor(s *State, l *Live) bool {
+	role := int64(masterID)
+	if c.Reason == ActingMasterLacks {
+		role = s.Broker(l.Broker).MinID()
+	}
+	return l.ID == role && l.DataVersion == c.Version
 }
 
 func (c dropCommand) apply(s *State, _ uint64) (*State, Result) {
 	master := s.LiveByKey(c.Key)
-	if master == nil || master.ID != masterID || master.DataVersion != c.Version {
+	if master == nil || !c.holdsFor(s, master) {
 		return s, Result{Code: protocol.Success}
 	}
 	d, g := s.edit(), s.Broker(master.Broker)
+	if c.Reason == SlavesLack {
+		d.removeRoutes(g.Name, remaining(c.Topics, func(topic string) bool { return !s.IsLeftToSlaves(g.Name, topic) }))
+		return d.commit(), Result{Code: protocol.Success, Changed: d.dirty()}
+	}
 	if !s.options.DeleteTopicWithBrokerRegistration {
 		d.lose(g, slices.Values(c.Topics))
 	}
@@ -81,6 +122,9 @@ func (c dropCommand) apply(s *State, _ uint64) (*State, Result) {
 
 func (c dropCommand) events(done effect) []*history.Event {
 	broker, _ := SplitKey(c.Key)
+	if c.Reason == SlavesLack {
+		return done.topicsOf(broker, "neither the master nor a slave has them")
+	}
 	return done.topicsOf(broker, "the master no longer has them")
 }
 

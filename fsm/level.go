@@ -9,7 +9,10 @@ import (
 const (
 	// Level is the feature level of this binary: the highest command version that it can
 	// apply. Increase it by one for each change that older binaries cannot apply.
-	Level = 6
+	Level = 7
+
+	// CycleLevel is the version of a [Registration] with Level7, and of a [Drop] with a reason other than [MasterLacks].
+	CycleLevel = 7
 
 	// DropLevel is the version of the command that [EncodeDrop] returns. From this version on, forgetting lost topics removes
 	// their routes, a topic that is registered singly is no longer lost, and a journaled registration survives deletions.

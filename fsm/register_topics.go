@@ -42,7 +42,7 @@ func (g *registering) registerTopics() {
 	}
 	g.forgetForeign()
 	keepsSettings := g.keepsConverted(isNew)
-	if g.s.options.DeleteTopicWithBrokerRegistration {
+	if g.s.deletesTopics(g.r) {
 		g.dropDeleted(isFirst || g.known.DataVersion != g.r.DataVersion, nil) // it has not seen skipped parts
 	}
 	g.putTopics(isNew, keepsSettings)
@@ -102,75 +102,6 @@ func (g *registering) isReadOnly() bool {
 
 func settingsOf(c *protocol.TopicConfig) QueueSettings {
 	return QueueSettings{Read: c.ReadQueueNums, Write: c.WriteQueueNums, Perm: c.Perm, SysFlag: c.SysFlag}
-}
-
-// maxRequests is the maximum number of request hashes that dropDeleted stores for a broker. A broker sends a separate
-// request to each peer, and real clusters have fewer than 16 peers.
-const maxRequests = 16
-
-// dropDeleted removes the topics that a broker has deleted. It is used if the option deleteTopicWithBrokerRegistration
-// is on.
-//
-// A topic that is missing in a registration may still exist: after a change, a broker sends only the changed topics,
-// and it can split a long topic table into several registrations. All these registrations have the same DataVersion.
-// Every 30 seconds, the broker sends its whole table again. Therefore dropDeleted waits until a peer has received the
-// same registration twice, and no registration in between has added a topic that was missing before. The peers then
-// know the whole table, and dropDeleted removes all topics that are still missing.
-//
-// The names in added are removed at the same time, without being listed in brokerIndex.undeclared. Only commands of
-// version 1 have such names.
-func (g *registering) dropDeleted(isNew bool, added table.NameSet) {
-	of, _ := g.d.index.Get(g.after.Name)
-	before := of.undeclared
-	if isNew = isNew || of.requests == nil; isNew {
-		before = of.topics.With(removalsOf(added))
-	}
-	if !isNew && len(before)+len(added) == 0 {
-		return
-	}
-	of.undeclared = before.With(g.removals())
-	switch {
-	case isNew || of.undeclared.Len() < before.Len():
-		of.requests = []uint64{g.r.Request}
-	case !slices.Contains(of.requests, g.r.Request):
-		if g.r.Request == 0 || len(of.requests) == maxRequests {
-			return
-		}
-		of.requests = append(slices.Clone(of.requests), g.r.Request)
-	case g.r.Request == 0 || len(g.r.Topics) <= 1: // a registration with only one topic is incremental, so it does not show which topics were deleted
-		return
-	default:
-		lists := make(queueLists)
-		for _, missing := range []table.NameSet{of.undeclared, added.With(g.removals())} {
-			for name := range missing.All() {
-				t := g.d.topic(name)
-				g.d.replaceTopic(t, t.without(g.isThis, lists))
-			}
-		}
-		of.undeclared = nil
-	}
-	of.version = table.NewVersion()
-	g.d.index.Put(g.after.Name, of)
-}
-
-// removals returns the changes that remove all topics of the registration from a NameSet.
-func (g *registering) removals() []table.NameChange {
-	changes := make([]table.NameChange, 0, len(g.r.Topics)+len(g.r.Mappings))
-	for i := range g.r.Topics {
-		changes = append(changes, table.NameChange{Name: g.r.Topics[i].Name})
-	}
-	for i := range g.r.Mappings {
-		changes = append(changes, table.NameChange{Name: g.r.Mappings[i].Topic})
-	}
-	return changes
-}
-
-// removalsOf returns the changes that remove all names of a set from another NameSet.
-func removalsOf(names table.NameSet) (changes []table.NameChange) {
-	for name := range names.All() {
-		changes = append(changes, table.NameChange{Name: name})
-	}
-	return changes
 }
 
 // putMappings stores the static topic mappings of the broker. An older mapping never replaces a newer one. Mappings

@@ -2,8 +2,8 @@ package fsm
 
 import "namesrv/remoting/protocol"
 
-// Since RocketMQ 5.5.1, a broker with enableSplitRegistration increments its data version for every part of its topic
-// table. Peers do not log parts that change nothing else, so the stored version falls behind. The peer that logs the
+// In RocketMQ 5.1.4 to 5.3.3 and 5.5.1, a broker with enableSplitRegistration increments its data version for every part
+// of its table. Peers do not log parts that change nothing else, so the stored version falls behind. The peer that logs the
 // next registration adds the version that it has skipped to, and the registration then has its usual effect.
 
 // Skipped is a data version that a peer has accepted without logging it. The zero value means that there is none.

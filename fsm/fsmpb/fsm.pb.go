@@ -2190,6 +2190,7 @@ type DropTopics struct {
 	Key           string                 `protobuf:"bytes,1,opt,name=key" json:"key,omitempty"`
 	DataVersion   *DataVersion           `protobuf:"bytes,2,opt,name=data_version,json=dataVersion" json:"data_version,omitempty"`
 	Topics        []string               `protobuf:"bytes,3,rep,name=topics" json:"topics,omitempty"`
+	Reason        uint32                 `protobuf:"varint,4,opt,name=reason" json:"reason,omitempty"` // an fsm.DropReason; anything but 0 needs version 7
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2243,6 +2244,13 @@ func (x *DropTopics) GetTopics() []string {
 		return x.Topics
 	}
 	return nil
+}
+
+func (x *DropTopics) GetReason() uint32 {
+	if x != nil {
+		return x.Reason
+	}
+	return 0
 }
 
 // ForgetLost forgets the topics that a broker has lost. From version 6 on, it also removes their routes.
@@ -4419,12 +4427,13 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\aRestore\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\fR\bsnapshot\x12\x17\n" +
 	"\akeep_kv\x18\x02 \x01(\bR\x06keepKv\x12\x18\n" +
-	"\asummary\x18\x03 \x01(\tR\asummary\"s\n" +
+	"\asummary\x18\x03 \x01(\tR\asummary\"\x8b\x01\n" +
 	"\n" +
 	"DropTopics\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12;\n" +
 	"\fdata_version\x18\x02 \x01(\v2\x18.namesrv.fsm.DataVersionR\vdataVersion\x12\x16\n" +
-	"\x06topics\x18\x03 \x03(\tR\x06topics\"$\n" +
+	"\x06topics\x18\x03 \x03(\tR\x06topics\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\rR\x06reason\"$\n" +
 	"\n" +
 	"ForgetLost\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\"\xe0\x02\n" +

@@ -2,12 +2,16 @@ package register
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"namesrv/fsm"
+	"namesrv/fsm/table"
 	"namesrv/nameserver/answer"
 	"namesrv/nameserver/presence"
+	"namesrv/remoting"
 )
 
 const (
@@ -18,7 +22,7 @@ const (
 // TopicCreated must be called when a broker group registers a single topic with request 217.
 func (h *Handlers) TopicCreated(broker, topic string) { h.inventories.created(broker, topic) }
 
-// DropMissingTopics removes the routes of topics that their masters no longer have, until ctx ends. See inventory.go.
+// DropMissingTopics removes the routes of topics that their brokers no longer have, until ctx ends. See inventory.go.
 func (h *Handlers) DropMissingTopics(ctx context.Context) {
 	tick := time.NewTicker(dropInterval)
 	defer tick.Stop()
@@ -29,42 +33,125 @@ func (h *Handlers) DropMissingTopics(ctx context.Context) {
 		case <-tick.C:
 		}
 		var dropping sync.WaitGroup
-		for _, f := range h.inventories.shortfalls(h.State()) {
-			if h.Group.FeatureLevel() >= fsm.DropLevel && !h.Group.IsAlone() {
-				dropping.Go(func() { h.drop(ctx, f) }) // in a queue, a result would become outdated
+		for _, d := range h.inventories.review() {
+			if h.Group.FeatureLevel() >= d.Level() && !h.Group.IsAlone() {
+				dropping.Go(func() { h.drop(ctx, d) }) // in a queue, a result would become outdated
 			}
 		}
 		dropping.Wait()
 	}
 }
 
-// drop proposes the removal of missing topics. The next tick takes those that are left, or tries again after a failure.
-func (h *Handlers) drop(ctx context.Context, f shortfall) {
-	master, topics := routedPart(h.State(), f)
-	if len(topics) == 0 {
-		return
-	}
+// drop proposes a removal. The next tick takes the topics that are left, or tries again after a failure.
+func (h *Handlers) drop(ctx context.Context, d fsm.Drop) {
 	ctx, cancel := context.WithTimeout(ctx, answer.RegistrationLimit)
 	defer cancel()
-	res, err := h.Change(ctx, fsm.EncodeDrop(fsm.Drop{Key: f.master, Version: f.version, Topics: topics}), nil)
-	if err == nil && res.Changed {
+	res, err := h.Change(ctx, fsm.EncodeDrop(d), nil)
+	h.inventories.dropped(d)
+	if master := h.State().LiveByKey(d.Key); err == nil && res.Changed && master != nil && d.Reason != fsm.SlavesLack {
 		h.log.Warn("a master no longer has some of its topics, so they are no longer routed to it",
-			append(presence.BrokerFields(master), "topics", len(topics), "index", h.Group.Applied())...)
+			append(presence.BrokerFields(master), "topics", len(d.Topics), "index", h.Group.Applied())...)
 	}
 }
 
-// routedPart returns up to maxDropped missing topics that are still routed to their master.
-func routedPart(state *fsm.State, f shortfall) (master *fsm.Live, topics []string) {
-	master = state.LiveByKey(f.master)
-	if master == nil || master.ID != 0 || master.DataVersion != f.version {
-		return nil, nil
-	}
-	for name := range f.missing.All() {
-		if state.NeedsDrop(master.Broker, name) {
-			if topics = append(topics, name); len(topics) == maxDropped {
-				break
+// review returns the drops that the inventories justify. It also forgets brokers and connections that are gone.
+func (in *inventories) review() (drops []fsm.Drop) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	state := in.state()
+	for name, g := range in.byGroup {
+		g.forgetGone(state)
+		group := state.Broker(name)
+		if group == nil {
+			if len(g.byBroker) == 0 {
+				delete(in.byGroup, name)
 			}
+			continue
+		}
+		first := state.LiveOf(group, group.Addrs[0].Addr) // the master, if there is one
+		d := fsm.Drop{Key: keyOf(first), Version: first.DataVersion}
+		if first.ID != 0 {
+			d.Reason = fsm.ActingMasterLacks
+		}
+		if d.Topics = g.missingAt(first, state); len(d.Topics) == 0 && first.ID == 0 {
+			d.Reason, d.Topics = fsm.SlavesLack, g.missingAtSlaves(group, state)
+		}
+		if len(d.Topics) > 0 {
+			d.Topics = d.Topics[:min(len(d.Topics), maxDropped)]
+			drops = append(drops, d)
 		}
 	}
-	return master, topics
+	return drops
+}
+
+// dropped must be called right after a drop, so that a topic that is recreated at once is not dropped again.
+func (in *inventories) dropped(d fsm.Drop) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	name, _ := fsm.SplitKey(d.Key)
+	if g, v := in.getLocked(d.Key); d.Reason != fsm.SlavesLack {
+		g.settle(v, name, in.state())
+	}
+}
+
+func (g *groupInventory) forgetGone(state *fsm.State) {
+	for key, v := range g.byBroker {
+		maps.DeleteFunc(v.tables, func(c *remoting.Conn, _ sentTable) bool { return !c.IsOpen() })
+		if state.LiveByKey(key) == nil && time.Since(v.stream.last) > answer.RegistrationLimit {
+			delete(g.byBroker, key)
+		}
+	}
+}
+
+// missingAt returns the topics to drop because the group's first broker lacks them.
+func (g *groupInventory) missingAt(first *fsm.Live, state *fsm.State) []string {
+	isMaster := first.ID == 0
+	decides := isMaster && !g.isChecked
+	if state.Options().DeleteTopicWithBrokerRegistration {
+		decides = isMaster || state.Broker(first.Broker).Acting
+	}
+	v := g.byBroker[keyOf(first)]
+	if !decides || !v.describes(first) {
+		return nil
+	}
+	g.settle(v, first.Broker, state)
+	g.isChecked = v.missing.Len() == 0
+	return slices.Collect(v.missing.All())
+}
+
+// settle takes the topics that have been dropped out of the master's result, so that one cycle drops a topic only once.
+func (g *groupInventory) settle(master *inventory, group string, state *fsm.State) {
+	var dropped []table.NameChange
+	for name := range master.missing.All() {
+		if !state.NeedsDrop(group, name) {
+			dropped = append(dropped, table.NameChange{Name: name, Add: true})
+		}
+	}
+	g.leftovers = g.leftovers.With(dropped)
+	master.missing = without(master.missing, func(name string) bool { return !state.NeedsDrop(group, name) })
+}
+
+// missingAtSlaves returns the leftovers that no slave registers. A slave that registers only with other peers keeps all.
+func (g *groupInventory) missingAtSlaves(group *fsm.BrokerGroup, state *fsm.State) (topics []string) {
+	stored := state.TopicNamesAt(group.Name)
+	g.leftovers = without(g.leftovers, func(name string) bool { return !stored.Has(name) })
+	for name := range g.leftovers.All() {
+		if !state.IsLeftToSlaves(group.Name, name) {
+			// It was recreated, or an administrator has made all topics writable. Only a new inventory can tell which.
+			*g = groupInventory{byBroker: make(map[string]*inventory)}
+			return nil
+		}
+		topics = append(topics, name)
+	}
+	for slave := range state.LivesOf(group) {
+		if slave.ID == 0 {
+			continue
+		}
+		v := g.byBroker[keyOf(slave)]
+		if !v.describes(slave) {
+			return nil
+		}
+		topics = slices.DeleteFunc(topics, func(name string) bool { return !v.missing.Has(name) })
+	}
+	return topics
 }

@@ -32,8 +32,8 @@ func (h *Handlers) HeartbeatInline(c *remoting.Conn, req *protocol.Command) (*pr
 // busy server may refuse the request, or handle it only after the broker's timeout.
 func (h *Handlers) RecordArrival(c *remoting.Conn, req *protocol.Command) {
 	key, err := brokerKeyOf(req)
-	if err == nil && req.Code == protocol.RegisterBroker && req.ExtFields["brokerId"] == "0" {
-		h.inventories.arrived(c, key, h.Tables.State()) // even if it is refused, because that leaves a gap
+	if err == nil && req.Code == protocol.RegisterBroker {
+		h.inventories.arrived(key, c, req.Opaque)
 	}
 	if h.admission.IsLate(answer.RequestLimit) {
 		return
@@ -101,7 +101,8 @@ func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, re
 	}
 	version := h.repeats.skippedBy(key).VersionOf(live)
 	c.Body = version.AppendJSON(nil)
-	if !mustLog && given && version == asked {
+	needsTable := given && h.inventories.requestsTable(key, conn, asked)
+	if !mustLog && !needsTable && given && version == asked {
 		c.ExtFields["changed"] = "false"
 	}
 	return c

@@ -1,194 +1,173 @@
 package register
 
 import (
-	"hash/maphash"
-	"slices"
 	"sync"
 	"time"
 
 	"namesrv/fsm"
 	"namesrv/fsm/table"
-	"namesrv/nameserver/answer"
-	"namesrv/nameserver/interval"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
 
-// Apache's server forgets all topics when it restarts. Ours are stored, so after its start, a peer takes one inventory of each
-// broker group: it ticks off the stored topics until it has seen the master's whole table. The rest is missing at the broker.
-//
-// No registration says whether it is whole, incremental, or one part of a split table. Two signs show that the whole table
-// has arrived:
-//
-//   - A built-in topic has come round again. Nothing in between was skipped, because one connection keeps the order. If its
-//     part has other topics than before, the broker may have reordered the table, so the topic must come round once more.
-//   - A very small registration has all built-in topics, and no further part has followed. That ends the inventory after a
-//     single round in the usual case of a broker with an empty store.
+// The Apache NameServer forgets all topics when it restarts. Ours are stored, so a peer takes an inventory instead: it
+// ticks off a group's stored topics until a broker has sent a complete cycle. It does so once after it starts, and with
+// deleteTopicWithBrokerRegistration after each change. drop.go acts on the result.
 
-const (
-	smallTable = 100             // topics; an eighth of the default splitRegistrationSize
-	partGap    = 5 * time.Second // longest time between two parts, unless a peer hangs
-	// inventoryLife is the time after the last registration in which an inventory counts. The broker may have created a
-	// missing topic again, and have told only other peers.
-	inventoryLife = interval.MaxWait
-)
-
-// builtInTopics are in the topic table of every broker, and in no incremental registration.
-var builtInTopics = []string{"OFFSET_MOVED_EVENT", "SCHEDULE_TOPIC_XXXX", "SELF_TEST_TOPIC"}
-
-// inventory compares the stored topics of a group with the registrations of its master.
+// inventory compares the stored topics of a group with the registrations of one of its brokers.
 type inventory struct {
-	unseen table.NameSet // stored topics that no master has registered so far. Once it is empty, the inventory is over
-	round  round
+	stream stream
+	cycle  cycle
+	unseen table.NameSet // stored topics that the running cycle has not listed yet; empty if none is running
 
-	isOutdated  bool // topics may have been deleted since it began, so another one must follow
-	isRestarted bool // it may have begun at the last part of a split table, which can look like a whole one
+	hasResult bool
+	missing   table.NameSet // topics that the last complete cycle lacked, and that have not been registered since
+
+	isOutdated bool                 // the table or the role may have changed since the last cycle began
+	role       int64                // broker ID in the last registration
+	version    protocol.DataVersion // in the last registration
+
+	tables map[*remoting.Conn]sentTable // for open connections
 }
 
-// round is a gapless sequence of registrations over one connection.
-type round struct {
-	conn    *remoting.Conn
-	master  string               // see fsm.Key
-	version protocol.DataVersion // in the tables after the last registration
-	last    time.Time            // when that arrived
-
-	isPending  bool   // it has not been accepted yet
-	aside      int    // registrations over the master's other connections that have not been accepted yet
-	laps       int    // registrations with the first built-in topic
-	lapPart    uint64 // hash of the topic names in the last of them
-	isRepeated bool
-	looksWhole bool
+// sentTable is the last topic table that a broker has sent on one connection.
+type sentTable struct {
+	version     *protocol.DataVersion // nil if there is none
+	isRequested bool                  // this peer has asked for another one
 }
 
-// isComplete reports whether the round has contained the whole table, and is recent.
-func (r *round) isComplete() bool {
-	age := time.Since(r.last)
-	return !r.hasGap() && age < inventoryLife && (r.isRepeated || r.looksWhole && age > partGap)
-}
+func (v *inventory) isRunning() bool { return v.unseen.Len() > 0 }
 
-// hasGap reports whether a registration was not accepted, for example because this peer was too busy.
-func (r *round) hasGap() bool { return r.isPending || r.aside > 0 }
-
-// endsWith reports whether a registration that has just arrived must begin a new round.
-func (r *round) endsWith(c *remoting.Conn, master string) bool {
-	switch {
-	case r.conn == nil || r.master != master:
-		return true
-	case r.conn == c:
-		return r.hasGap()
-	}
-	return !r.conn.IsOpen() || time.Since(r.last) > inventoryLife // a broker may use two connections at once
-}
-
-// inventories holds the inventory of each registered group.
-type inventories struct {
-	mu      sync.Mutex // guards the field below, and the inventories in it
-	byGroup map[string]*inventory
-}
-
-// arrived must be called when a registration of a master is read.
-func (in *inventories) arrived(c *remoting.Conn, master string, state *fsm.State) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	group, _ := fsm.SplitKey(master)
-	v := in.byGroup[group]
-	if v == nil {
-		v = &inventory{unseen: state.TopicNamesAt(group), round: round{last: time.Now()}}
-		in.byGroup[group] = v
-	}
-	if v.unseen.Len() == 0 && v.isOutdated {
-		*v = inventory{unseen: state.TopicNamesAt(group), round: round{last: time.Now()}, isRestarted: true}
-	}
-	if v.unseen.Len() == 0 {
+// add ticks off a decoded registration. Only those in the stream advance the cycle.
+func (v *inventory) add(reg *fsm.Registration, isInStream bool) {
+	if !v.isRunning() && v.missing.Len() == 0 {
 		return
 	}
-	if v.round.endsWith(c, master) {
-		v.round = round{conn: c, master: master}
-	}
-	if v.round.conn == c {
-		v.round.isPending, v.round.last = true, time.Now()
-	} else {
-		v.round.aside++
+	v.tickOff(removalsOf(reg))
+	if v.isRunning() && isInStream && v.cycle.add(reg.Topics) {
+		v.missing, v.unseen, v.hasResult = without(v.unseen, protocol.IsUnlistedTopic), nil, true
 	}
 }
 
-// repeat asks for another inventory of a group. A running one finishes first, or a busy broker would never complete any.
-func (in *inventories) repeat(group string) {
+func (v *inventory) tickOff(names []table.NameChange) {
+	wasRunning := v.isRunning()
+	v.unseen, v.missing = v.unseen.With(names), v.missing.With(names)
+	v.hasResult = v.hasResult || wasRunning && !v.isRunning()
+}
+
+// describes reports whether the result is up to date for a registered broker. v may be nil.
+func (v *inventory) describes(l *fsm.Live) bool {
+	return v != nil && v.hasResult && v.stream.isActive() && !v.stream.hasGap() && v.stream.version == l.DataVersion
+}
+
+// groupInventory has the inventories of one broker group.
+type groupInventory struct {
+	byBroker  map[string]*inventory // see fsm.Key
+	isChecked bool                  // this peer has acted on an inventory of the master
+	leftovers table.NameSet         // topics that stay readable because a slave may still have them
+}
+
+// isDue reports whether a broker's next registration must begin a cycle. A running one finishes first, or a broker whose
+// table keeps changing would never complete any.
+func (g *groupInventory) isDue(v *inventory, state *fsm.State) bool {
+	isNeeded := !g.isChecked || g.leftovers.Len() > 0 || state.Options().DeleteTopicWithBrokerRegistration
+	return isNeeded && v.isOutdated && !v.isRunning()
+}
+
+// inventories holds the inventories of the brokers that register with this peer.
+type inventories struct {
+	state func() *fsm.State // the replicated tables
+
+	mu      sync.Mutex // guards the field below, and everything in it
+	byGroup map[string]*groupInventory
+}
+
+func (in *inventories) getLocked(key string) (*groupInventory, *inventory) {
+	name, _ := fsm.SplitKey(key)
+	g := in.byGroup[name]
+	if g == nil {
+		g = &groupInventory{byBroker: make(map[string]*inventory)}
+		in.byGroup[name] = g
+	}
+	if g.byBroker[key] == nil {
+		g.byBroker[key] = &inventory{isOutdated: true, tables: make(map[*remoting.Conn]sentTable)}
+	}
+	return g, g.byBroker[key]
+}
+
+// arrived must be called when a registration is read, even if it is then refused, because that leaves a gap.
+func (in *inventories) arrived(key string, c *remoting.Conn, opaque int32) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if v := in.byGroup[group]; v != nil {
-		v.isOutdated = true
+	_, v := in.getLocked(key)
+	if !v.stream.arrived(c, opaque) {
+		return
 	}
-}
-
-// runningLocked returns the inventory of a master's group, or nil if it is over.
-func (in *inventories) runningLocked(r *registration) *inventory {
-	if v := in.byGroup[r.who.broker]; v != nil && r.who.id == 0 && v.unseen.Len() > 0 {
-		return v
+	v.cycle = cycle{}
+	if v.missing.Len() > 0 { // the broker may have registered them in the gap
+		v.missing, v.hasResult, v.isOutdated = nil, false, true
 	}
-	return nil
 }
 
 // needsTopics reports whether a registration must be decoded, even if it is known to change nothing.
 func (in *inventories) needsTopics(r *registration) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	v := in.runningLocked(r)
-	return v != nil && !v.round.isRepeated
+	g, v := in.getLocked(r.who.key())
+	return v.tables[r.from].isRequested || v.isRunning() || g.isDue(v, in.state())
 }
 
 // accepted must be called when a registration has been accepted.
-func (in *inventories) accepted(r *registration) {
+func (in *inventories) accepted(r *registration, isJournaled bool) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	v := in.runningLocked(r)
-	if v == nil {
+	g, v := in.getLocked(r.who.key())
+	isInStream := v.stream.accepted(r)
+	hasNewVersion := r.version != v.version && r.skipped == (fsm.Skipped{})
+	v.isOutdated = v.isOutdated || r.isFirstSight || hasNewVersion || r.who.id != v.role
+	v.role, v.version = r.who.id, r.version
+	if r.reg == nil {
+		v.cycle = cycle{} // one may have begun on another connection since needsTopics
 		return
 	}
-	if r.reg != nil {
-		v.tickOff(removalsOf(r.reg))
+	if state := in.state(); g.isDue(v, state) {
+		v.unseen, v.cycle, v.isOutdated = state.TopicNamesAt(r.who.broker), cycle{}, false
+		v.hasResult = v.hasResult || !v.isRunning()
 	}
-	switch {
-	case v.round.master != r.who.key():
-	case v.round.conn != r.from:
-		v.round.aside = max(0, v.round.aside-1) // it may have arrived before the round began
-	default:
-		v.round.add(r.reg)
-		v.round.version = r.storedVersion()
-		v.round.looksWhole = v.round.looksWhole && !v.isRestarted
+	v.add(r.reg, isInStream)
+	if !isJournaled && markerIn(r.reg.Topics) != "" {
+		v.tables[r.from] = sentTable{version: new(r.version)}
 	}
 }
 
-func (v *inventory) tickOff(names []table.NameChange) {
-	if v.unseen = v.unseen.With(names); v.unseen.Len() == 0 {
-		*v = inventory{isOutdated: v.isOutdated} // frees the connection
+// requestsTable reports whether a broker that asks about its data version must send its table. The stored version does
+// not tell, because an incremental registration carries the version of the whole table. Brokers that ask never split it.
+func (in *inventories) requestsTable(key string, c *remoting.Conn, asked protocol.DataVersion) bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	g, v := in.getLocked(key)
+	sent := v.tables[c]
+	hasTable := sent.version != nil && *sent.version == asked
+	if !hasTable || v.isRunning() || g.isDue(v, in.state()) {
+		v.tables[c] = sentTable{version: sent.version, isRequested: true}
+		return true
 	}
+	if v.stream.conn == c {
+		v.stream.last = time.Now()
+	}
+	return false
 }
 
-func (r *round) add(next *fsm.Registration) {
-	if r.isPending = false; next == nil {
-		return
+// created must be called when a broker group registers a single topic with request 217, which names no address.
+func (in *inventories) created(group, topic string) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if g := in.byGroup[group]; g != nil {
+		for _, v := range g.byBroker {
+			v.tickOff([]table.NameChange{{Name: topic}})
+		}
+		g.leftovers = g.leftovers.With([]table.NameChange{{Name: topic}})
 	}
-	r.looksWhole = r.looksWhole || looksWhole(next.Topics)
-	if !r.isRepeated && len(next.Topics) > 1 && hasTopic(next.Topics, builtInTopics[0]) {
-		part := hashOfNames(next.Topics)
-		r.laps++
-		r.isRepeated, r.lapPart = r.laps == 2 && part == r.lapPart || r.laps > 2, part
-	}
-}
-
-// hashOfNames ignores the order and the settings of the topics.
-func hashOfNames(topics []protocol.TopicConfig) (sum uint64) {
-	for _, t := range topics {
-		sum += maphash.String(nameSeed, t.Name)
-	}
-	return sum
-}
-
-var nameSeed = maphash.MakeSeed()
-
-func hasTopic(topics []protocol.TopicConfig, name string) bool {
-	return slices.ContainsFunc(topics, func(t protocol.TopicConfig) bool { return t.Name == name })
 }
 
 func removalsOf(r *fsm.Registration) []table.NameChange {
@@ -202,49 +181,13 @@ func removalsOf(r *fsm.Registration) []table.NameChange {
 	return changes
 }
 
-func looksWhole(topics []protocol.TopicConfig) bool {
-	isMissing := func(name string) bool { return !hasTopic(topics, name) }
-	return len(topics) < smallTable && !slices.ContainsFunc(builtInTopics, isMissing)
-}
-
-// created must be called when a broker group registers a single topic with request 217.
-func (in *inventories) created(group, topic string) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	if v := in.byGroup[group]; v != nil && v.unseen.Has(topic) {
-		v.tickOff([]table.NameChange{{Name: topic}})
-	}
-}
-
-// shortfall is the result of a complete inventory.
-type shortfall struct {
-	master  string
-	version protocol.DataVersion
-	missing table.NameSet
-}
-
-// shortfalls returns the masters that lack stored topics. It also forgets the groups and topics that have left the tables.
-func (in *inventories) shortfalls(state *fsm.State) (found []shortfall) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	for group, v := range in.byGroup {
-		if state.Broker(group) == nil && time.Since(v.round.last) > answer.RegistrationLimit {
-			delete(in.byGroup, group)
-			continue
-		}
-		if !v.round.isComplete() {
-			continue
-		}
-		var gone []table.NameChange
-		stored := state.TopicNamesAt(group)
-		for name := range v.unseen.All() {
-			if !stored.Has(name) {
-				gone = append(gone, table.NameChange{Name: name})
-			}
-		}
-		if v.tickOff(gone); v.unseen.Len() > 0 {
-			found = append(found, shortfall{v.round.master, v.round.version, v.unseen})
+// without returns the names that do not match.
+func without(names table.NameSet, matches func(string) bool) table.NameSet {
+	var removed []table.NameChange
+	for name := range names.All() {
+		if matches(name) {
+			removed = append(removed, table.NameChange{Name: name})
 		}
 	}
-	return found
+	return names.With(removed)
 }

@@ -15,19 +15,21 @@ func TestRefusedPartOnAnotherConnectionLeavesAGap(t *testing.T) {
 	main, aside := new(remoting.Conn), new(remoting.Conn)
 	for _, isRefused := range []bool{false, true} {
 		v := &inventory{unseen: table.NameSet{}.With([]table.NameChange{{Name: "deleted", Add: true}})}
-		in := inventories{byGroup: map[string]*inventory{who.broker: v}}
+		v.tables = make(map[*remoting.Conn]sentTable)
+		g := &groupInventory{byBroker: map[string]*inventory{who.key(): v}}
+		in := inventories{state: fsm.New().State, byGroup: map[string]*groupInventory{who.broker: g}}
 		send := func(c *remoting.Conn, topic string) {
 			reg := &fsm.Registration{Topics: []protocol.TopicConfig{{Name: topic}, {Name: "other"}}}
-			in.arrived(c, who.key(), nil)
+			in.arrived(who.key(), c, 0)
 			if c == main || !isRefused {
-				in.accepted(&registration{who: who, from: c, reg: reg})
+				in.accepted(&registration{req: new(protocol.Command), who: who, from: c, reg: reg}, false)
 			}
 		}
 		send(main, builtInTopics[0])
 		send(aside, "aside")
 		send(main, builtInTopics[0])
-		if v.round.isComplete() == isRefused {
-			t.Errorf("part refused: %t, round complete: %t", isRefused, v.round.isComplete())
+		if isComplete := v.missing.Has("deleted"); isComplete == isRefused {
+			t.Errorf("part refused: %t, cycle complete: %t", isRefused, isComplete)
 		}
 	}
 }

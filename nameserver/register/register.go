@@ -51,7 +51,7 @@ type common struct {
 func NewHandlers(data *store.Store, a *answer.Admission, sessions *presence.Sessions, elections *controller.Handlers, logger hclog.Logger) *Handlers {
 	return &Handlers{data, &common{
 		admission: a, sessions: sessions, elections: elections, Decoder: newRegistrationDecoder(data.Tables), log: logger, hashSeed: maphash.MakeSeed(),
-		inventories: inventories{byGroup: make(map[string]*inventory)},
+		inventories: inventories{state: data.Tables.State, byGroup: make(map[string]*groupInventory)},
 	}}
 }
 
@@ -102,7 +102,7 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 	} else {
 		h.sessions.RecordRegistration(r.who.key(), c, req.Version)
 		h.repeats.accepted(r, h.State(), h.IsCopy())
-		h.inventories.accepted(r)
+		h.inventories.accepted(r, h.IsCopy())
 		h.awaitNewMaster(ctx, r.who)
 	}
 	return h.registerAnswer(r.who, outcome.Conflict)
@@ -141,6 +141,7 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	r.isFirstSight = !h.repeats.isKnown(r)
 	level := h.Group.FeatureLevel() // after the read index, the level is current
 	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), fsm.IsLevel1(level)
+	reg.Level7 = level >= fsm.CycleLevel
 	h.splitZone(reg, level)
 	if !mustLog && h.skipVersion(r) {
 		h.Unchanged.Add(1)

@@ -101,11 +101,7 @@ func (h *Handlers) skipVersion(r *registration) bool {
 		return false
 	}
 	r.skip(live)
-	// The tables delete missing topics only after a repeated data version, and this broker repeats none.
-	isNew := h.repeats.remember(r, r.part, onlyVersion, state)
-	if isNew && state.Options().DeleteTopicWithBrokerRegistration && r.who.id == 0 {
-		h.inventories.repeat(r.who.broker)
-	}
+	h.repeats.remember(r, r.part, onlyVersion, state)
 	return true
 }
 

@@ -165,19 +165,17 @@ func (rs *repeats) maySkip(r *registration, live *fsm.Live) bool {
 	return s != nil && live != nil && s.maySkip(r, live)
 }
 
-// remember stores the verdict on a part, and reports whether it is new.
-func (rs *repeats) remember(r *registration, id uint64, v verdict, state *fsm.State) (isNew bool) {
+// remember stores the verdict on a part.
+func (rs *repeats) remember(r *registration, id uint64, v verdict, state *fsm.State) {
 	basis := r.basisIn(state)
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	s := rs.senderLocked(r.who.key(), state)
-	isNew = s.verdictOn(id, basis) != v
 	if s.basis != basis {
 		s.basis = basis
 		s.basisCount++
 	}
 	s.store(id, part{v, s.basisCount}, state.TopicsAt(r.who.broker))
-	return isNew
 }
 
 // isKnown reports whether the broker has sent a part before.

@@ -32,3 +32,7 @@ func IsSystemTopic(name string) bool {
 func AreSystemTopics(first, last string) bool {
 	return slices.ContainsFunc(systemPrefixes, func(prefix string) bool { return strings.HasPrefix(first, prefix) && strings.HasPrefix(last, prefix) })
 }
+
+// IsUnlistedTopic reports whether brokers serve a topic without having it in their topic table. They register a light
+// message queue (LMQ) only once, when it is created.
+func IsUnlistedTopic(name string) bool { return strings.HasPrefix(name, "%LMQ%") }
