@@ -100,7 +100,11 @@ func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, re
 		return c
 	}
 	version := h.repeats.skippedBy(key).VersionOf(live)
-	c.Body = version.AppendJSON(nil)
+	shown := version
+	if given && asked.StateVersion == 0 && h.State().ElectionGroup(live.Broker) != nil {
+		asked.StateVersion, shown.StateVersion = version.StateVersion, 0 // the broker does not know of fillEpoch
+	}
+	c.Body = shown.AppendJSON(nil)
 	needsTable := given && h.inventories.requestsTable(key, conn, asked)
 	if !mustLog && !needsTable && given && version == asked {
 		c.ExtFields["changed"] = "false"

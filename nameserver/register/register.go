@@ -115,6 +115,7 @@ type invalidBody struct{ error }
 // registrations need no log entry and are not even decoded, because brokers send the same one every 30 s.
 func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.RegisterOutcome, error) {
 	isRecognized := func() bool { return !h.inventories.needsTopics(r) && h.repeats.recognize(r, h.State()) }
+	h.keepEpoch(r)
 	if !h.IsCopy() && h.repeats.continuesRound(r) && isRecognized() {
 		h.Unchanged.Add(1)
 		return fsm.RegisterOutcome{}, nil
@@ -127,6 +128,7 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	if !mustLog {
 		r.confirmed = asked
 	}
+	h.fillEpoch(ctx, r)
 	if !mustLog && isRecognized() {
 		h.Unchanged.Add(1)
 		return fsm.RegisterOutcome{}, nil
@@ -138,6 +140,10 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	}
 	defer memory.release()
 	r.setBody(reg)
+	if !r.hasVersion { // only decoding has revealed the version
+		h.fillEpoch(ctx, r)
+		reg.DataVersion = r.version
+	}
 	r.isFirstSight = !h.repeats.isKnown(r)
 	level := h.Group.FeatureLevel() // after the read index, the level is current
 	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), fsm.IsLevel1(level)

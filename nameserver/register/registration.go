@@ -26,6 +26,7 @@ type registration struct {
 
 	version      protocol.DataVersion
 	hasVersion   bool        // the version could be read without decoding the body, and is not in the digest
+	lacksEpoch   bool        // the broker has sent the state version 0; see fillEpoch
 	part         uint64      // identifies the topics, whatever the version
 	isFirstSight bool        // this peer has not seen the part before
 	skipped      fsm.Skipped // set if the version is new, but is not logged
@@ -54,13 +55,17 @@ func (h *Handlers) newRegistration(c *remoting.Conn, req *protocol.Command) (*re
 	digest, version := digestOf(req, r.level, h.hashSeed)
 	r.digest, r.part = digest, digest
 	if version != nil {
-		r.version, r.hasVersion = *version, true
+		r.version, r.hasVersion, r.lacksEpoch = *version, true, version.StateVersion == 0
 	}
 	return r, nil
 }
 
 // setBody stores the decoded body.
 func (r *registration) setBody(reg *fsm.Registration) {
+	r.lacksEpoch = reg.DataVersion.StateVersion == 0
+	if r.hasVersion && r.needsEpoch() {
+		reg.DataVersion.StateVersion = r.version.StateVersion // already filled in
+	}
 	if !r.hasVersion || r.version != reg.DataVersion { // the body is compressed, for example
 		r.hasVersion, r.part = false, hashOfNames(reg.Topics)
 	}

@@ -1,0 +1,67 @@
+package controller
+
+import (
+	"context"
+	"slices"
+
+	"namesrv/fsm"
+	"namesrv/fsm/elections"
+)
+
+// Registrant is a broker that registers with the state version 0.
+type Registrant struct {
+	Broker, Addr string
+	IsMaster     bool // it registers with the broker ID 0
+}
+
+// EpochOf returns the state version that a broker should have sent, or 0 if it does not use this controller. It prefers
+// the election record to the epoch in the heartbeats, which lags behind a role change and can differ between peers.
+// An isolated peer queries no other peers, and allows for elections that it has missed.
+func (h *Handlers) EpochOf(ctx context.Context, who Registrant, isIsolated bool) int64 {
+	state := h.Store.State()
+	set := state.ElectionGroup(who.Broker)
+	if !state.Options().EnableControllerInNamesrv || set == nil || !set.HasVerified(who.Addr) {
+		return 0
+	}
+	known := h.Heartbeats.of(set)
+	if !statusAt(set, known, who.Addr).Alive && !isIsolated && hasEpochs(state, who.Broker) {
+		known = askAll(ctx, h.Group, []string{set.Name})[0] // controllerAddr may not list this peer
+	}
+	own, epoch := statusAt(set, known, who.Addr), int64(set.MasterEpoch)
+	isElected := who.Addr == set.MasterAddr()
+	hasLiveRival := who.IsMaster && known[set.Master].Alive // a paused master can register before its next heartbeat
+	switch {
+	case !own.Alive && !hasLiveRival:
+		return 0
+	case own.End.Epoch > set.MasterEpoch: // the record is behind; see Contradicts
+		return int64(own.End.Epoch)
+	case who.IsMaster == isElected:
+		return epoch
+	case isIsolated && own.End.Epoch == set.MasterEpoch: // its role may come from a later election
+		return 0
+	case who.IsMaster: // its role predates the election
+		return max(epoch-1, 1)
+	}
+	return max(epoch-1, 0)
+}
+
+// statusAt returns the status of the live member at an address, or the zero value.
+func statusAt(set *elections.Set, known map[int64]Status, addr string) Status {
+	at := slices.IndexFunc(set.Members, func(m elections.Member) bool { return m.Addr == addr && known[m.ID].Alive })
+	if at < 0 {
+		return Status{}
+	}
+	return known[set.Members[at].ID]
+}
+
+// hasEpochs reports whether any broker of a group is registered with a state version.
+func hasEpochs(state *fsm.State, broker string) bool {
+	if g := state.Broker(broker); g != nil {
+		for l := range state.LivesOf(g) {
+			if l.DataVersion.StateVersion != 0 {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,29 @@
+package register
+
+import (
+	"context"
+
+	"namesrv/fsm"
+	"namesrv/nameserver/controller"
+)
+
+// In the tables, the state version 0 means that a broker uses no controller. But RocketMQ 5.1.4 to 5.3.3 also resets it
+// to 0 in each part of a split registration. A peer therefore fills in the epoch before it compares or logs the part.
+
+// needsEpoch is false until all peers fill in epochs, because they would otherwise overwrite each other's versions.
+func (r *registration) needsEpoch() bool { return r.lacksEpoch && r.level >= fsm.CycleLevel }
+
+// fillEpoch replaces the state version 0 of a broker that uses this controller. Call it after the read index.
+func (h *Handlers) fillEpoch(ctx context.Context, r *registration) {
+	if r.needsEpoch() {
+		who := controller.Registrant{Broker: r.who.broker, Addr: r.who.addr, IsMaster: r.who.id == 0}
+		r.version.StateVersion = h.elections.EpochOf(ctx, who, h.IsCopy())
+	}
+}
+
+// keepEpoch gives a further part of a table the epoch that was stored for the first part.
+func (h *Handlers) keepEpoch(r *registration) {
+	if live := h.State().LiveByKey(r.who.key()); live != nil && r.needsEpoch() {
+		r.version.StateVersion = live.DataVersion.StateVersion
+	}
+}

@@ -1,0 +1,75 @@
+package nameserver
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"namesrv/fsm"
+	"namesrv/fsm/elections"
+	"namesrv/remoting/protocol"
+)
+
+// withoutEpoch returns a registration with the state version 0 from a member of the group "g".
+func withoutEpoch(member, id int, counter int64) broker {
+	return broker{cluster: "c", name: "g", addr: fmt.Sprint("host:", member), id: id, counter: counter,
+		topics: []string{"t", "OFFSET_MOVED_EVENT"}}
+}
+
+func TestStateVersionZeroFailover(t *testing.T) {
+	t.Parallel()
+	r := newControllerRig(t, 2)
+	c := r.dial()
+	wantMaster := func(when, addr string) {
+		t.Helper()
+		if l := r.tables.State().MasterOf("c", "g"); l == nil || l.Addr != addr {
+			t.Fatalf("%s: the master is %+v, want %s", when, l, addr)
+		}
+	}
+	c.register(withoutEpoch(1, 0, 1))
+	c.register(withoutEpoch(2, 2, 1))
+
+	set := r.tables.State().ElectionGroup("g")
+	elect := elections.Elect{Winner: 2, MasterEpoch: set.MasterEpoch, SyncEpoch: set.SyncEpoch}
+	if _, err := r.group.Propose(t.Context(), fsm.EncodeElectionChange("g", elect)); err != nil {
+		t.Fatal(err)
+	}
+	wantMaster("after the election", "host:2")
+
+	c.register(withoutEpoch(2, 0, 2))
+	c.register(withoutEpoch(1, 0, 2))
+	wantMaster("after the old master has registered", "host:2")
+
+	r.brokers[0].Close()
+	r.brokers[0] = r.dial()
+	r.eventually("the old master is silent", func() bool { return strings.Contains(r.shown(), `"alive":false`) })
+	c.register(withoutEpoch(1, 0, 3))
+	wantMaster("after it has registered without heartbeats", "host:2")
+
+	r.killAll()
+	c.register(withoutEpoch(1, 0, 4))
+	wantMaster("after the group has left controller mode", "host:1")
+}
+
+func TestStateVersionZeroSteadyState(t *testing.T) {
+	t.Parallel()
+	r := newControllerRig(t, 2)
+	c := r.dial()
+	for counter := range int64(5) {
+		c.register(withoutEpoch(1, 0, 1+counter))
+	}
+	before := r.group.entries()
+	for counter := range int64(5) {
+		c.register(withoutEpoch(1, 0, 6+counter))
+	}
+	if n := r.group.entries() - before; n != 0 {
+		t.Errorf("an unchanged table caused %d log entries", n)
+	}
+
+	b, version := withoutEpoch(1, 0, 10), protocol.DataVersion{Timestamp: 5, Counter: 10}.AppendJSON(nil)
+	r.eventually("the broker need not send its table", func() bool {
+		c.register(b)
+		res := c.want(protocol.Success, protocol.QueryDataVersion, b.unregister(), version...)
+		return res.ExtFields["changed"] == "false" && string(res.Body) == string(version)
+	})
+}
