@@ -80,3 +80,15 @@ func TestDropNeedsItsVersion(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestDropAtSlavesRemovesOnlyLeftovers(t *testing.T) {
+	w, master := newWorld(t), reg("a", 0, "A")
+	w.register(master)
+	w.register(reg("a", 1, "S"))
+	w.apply(dropOf(master, "t1"))
+	key := Key(master.Cluster, master.Broker, master.Addr)
+	w.apply(EncodeDrop(Drop{Key: key, Version: master.DataVersion, Topics: []string{"t1", "t2"}, Reason: SlavesLack}))
+	if s := w.state(); s.Topic("t1") != nil || s.Topic("t2") == nil || len(s.Lost("a")) != 1 {
+		t.Errorf("t1: %v, t2: %v, lost: %v; want only t1 removed, and restorable", s.Topic("t1"), s.Topic("t2"), s.Lost("a"))
+	}
+}

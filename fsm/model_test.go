@@ -171,7 +171,7 @@ func (m *model) registerTopics(r *Registration, g *modelGroup, isNew, prime bool
 		}
 		named[t.Name] = e
 	}
-	if m.Options.DeleteTopicWithBrokerRegistration {
+	if m.Options.DeleteTopicWithBrokerRegistration && !r.Level7 {
 		m.dropDeleted(r, g, isNew || g.Requests == nil)
 	}
 	for topic, e := range named {
@@ -254,16 +254,27 @@ func (m *model) lose(broker string) {
 }
 
 func (m *model) drop(key modelKey, d Drop) {
-	if l, ok := m.Lives[key]; !ok || l.ID != 0 || l.DataVersion != d.Version {
+	l, ok := m.Lives[key]
+	if !ok || l.DataVersion != d.Version {
+		return
+	}
+	var role int64
+	if d.Reason == ActingMasterLacks {
+		role = slices.Min(slices.Collect(maps.Keys(m.Groups[key.Broker].Addrs)))
+	}
+	if l.ID != role {
 		return
 	}
 	isDeletion := m.Options.DeleteTopicWithBrokerRegistration
 	for _, topic := range d.Topics {
 		e, isRouted := m.Topics[topic][key.Broker]
+		if d.Reason == SlavesLack && (e.Declared != QueueSettings{} || e.Settings.Perm&2 != 0) {
+			continue
+		}
 		if e.Declared != (QueueSettings{}) && !isDeletion {
 			put(m.Lost, key.Broker, topic, e.Declared)
 		}
-		if len(m.Groups[key.Broker].Addrs) == 1 || isDeletion {
+		if len(m.Groups[key.Broker].Addrs) == 1 || isDeletion || d.Reason == SlavesLack {
 			delete(m.Topics[topic], key.Broker)
 			delete(m.Mappings[topic], key.Broker)
 		} else if isRouted {

@@ -59,6 +59,7 @@ func drawRegistration(t *rapid.T) *Registration {
 		Filters:       rapid.SliceOfN(drawText, 0, 2).Draw(t, "filters"),
 		HasFilters:    rapid.Bool().Draw(t, "has filters"),
 		Request:       rapid.Uint64Range(0, 2).Draw(t, "request"),
+		Level7:        rapid.Bool().Draw(t, "level 7"),
 	}
 	for _, name := range rapid.SliceOfNDistinct(drawTopic, 0, 4, rapid.ID).Draw(t, "topics") {
 		r.Topics = append(r.Topics, protocol.TopicConfig{Name: name, ReadQueueNums: 8, WriteQueueNums: 4, Perm: drawPerm.Draw(t, "perm")})
@@ -122,6 +123,7 @@ func drawStep(t *rapid.T, s *State, past []*Registration) step {
 func drawDrop(t *rapid.T, s *State) step {
 	r := drawRegistration(t)
 	drop := Drop{Key: Key(r.Cluster, r.Broker, r.Addr), Topics: rapid.SliceOfN(drawTopic, 0, 3).Draw(t, "topics")}
+	drop.Reason = rapid.SampledFrom([]DropReason{MasterLacks, ActingMasterLacks, SlavesLack}).Draw(t, "reason")
 	key := modelKey{r.Cluster, r.Broker, r.Addr}
 	for k, l := range s.Lives() {
 		if rapid.Bool().Draw(t, "registered") {

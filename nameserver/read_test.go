@@ -203,9 +203,8 @@ func TestHeartbeatOfAnUnknownBrokerHasNoEffect(t *testing.T) {
 	}
 }
 
-// TestVersionOfBrokerThatRegisteredElsewhere promises that a broker need not register again if it has just registered
-// at another peer. This peer may not have applied that registration yet when the broker sends QUERY_DATA_VERSION. It
-// must then bring its tables up to date before it answers.
+// TestVersionOfBrokerThatRegisteredElsewhere covers a registration at another peer that this one has not applied yet.
+// The response has that version, but still asks for the table, which this connection has not carried.
 func TestVersionOfBrokerThatRegisteredElsewhere(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -219,7 +218,7 @@ func TestVersionOfBrokerThatRegisteredElsewhere(t *testing.T) {
 	})
 	asked := fields{"clusterName": "c", "brokerName": "b", "brokerAddr": "127.0.0.1:1"}
 	res := r.dial().want(0, protocol.QueryDataVersion, asked, []byte(`{"counter":0,"stateVersion":0,"timestamp":0}`)...)
-	if res.ExtFields["changed"] != "false" || len(r.group.heard) != 1 {
+	if res.ExtFields["changed"] != "true" || res.Body == nil || len(r.group.heard) != 1 {
 		t.Errorf("%v, deadlines extended: %q", res.ExtFields, r.group.heard)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"namesrv/cluster"
@@ -50,6 +51,9 @@ func TestTopicDeletedAtBroker(t *testing.T) {
 		t.Fatal(err)
 	}
 	c, lines := r.dial(), bytes.Split(recorded, []byte("\n"))
+	var dropping sync.WaitGroup
+	t.Cleanup(dropping.Wait)
+	dropping.Go(func() { r.service.DropMissingTopics(t.Context()) })
 	for i, exists := range []bool{true, true, false} {
 		header, body := lines[2*i], lines[2*i+1]
 		req := new(protocol.Command)
@@ -59,9 +63,9 @@ func TestTopicDeletedAtBroker(t *testing.T) {
 		if res := c.send(req); res.Code != protocol.Success {
 			t.Fatalf("registration %d: %d %q", i+1, res.Code, res.Remark)
 		}
-		if got := r.tables.State().Topic("two") != nil; got != exists {
-			t.Errorf("registration %d: the topic exists: %t, want %t", i+1, got, exists)
-		}
+		r.eventually(fmt.Sprint("the route after registration ", i+1), func() bool {
+			return (r.tables.State().Topic("two") != nil) == exists
+		})
 	}
 }
 
