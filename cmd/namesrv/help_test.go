@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/cmd/namesrv/internal/serve"
 )
 
 // everyCommand calls a function for each command of the program, including hidden ones. The function gets the command
@@ -73,7 +74,11 @@ func checkFlag(t *testing.T, flag cli.Flag) {
 // --yes. A variable that somebody set for one command would affect others.
 func TestOnlyCommonFlagsHaveVariables(t *testing.T) {
 	common := []string{kit.FlagAdmin, kit.FlagAdminCA, kit.FlagTokenFile, kit.FlagTimeout, kit.FlagOutput}
-	more := map[string][]string{"recover": {flagDataDir, flagPeerAdvertise}}
+	more := map[string][]string{
+		"recover":               {flagDataDir, flagPeerAdvertise},
+		"cluster import-secret": {flagSecretFile},
+		"access import-keys":    {serve.FlagKeysFile},
+	}
 	everyCommand(func(command *cli.Command, path []string) {
 		if command.Name == kit.ServerName {
 			return

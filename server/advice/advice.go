@@ -70,7 +70,7 @@ func For(err error) string {
 var reasonAdvice = map[cluster.Reason]string{
 	cluster.NotAdmitted:     "run on a member of the cluster, with --replica for a replica: namesrv cluster join NODE ADDRESS",
 	cluster.LostDirectory:   "if this peer lost its directory, run on a member: namesrv cluster join NODE ADDRESS --replace",
-	cluster.NotAMember:      "run on a member of that cluster, with --replace if this peer took over a member's address: namesrv cluster join NODE ADDRESS",
+	cluster.NotAMember:      "run on a member of that cluster: namesrv cluster join NODE ADDRESS",
 	cluster.SameAddress:     "give each peer its own address: start that one with --peer-advertise ADDRESS",
 	cluster.FormedAlone:     "start it without --bootstrap-expect and --join and let the others join it, or move the directory aside",
 	cluster.BadAddress:      "give the HOST:PORT of its --peer-advertise",
