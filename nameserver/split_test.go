@@ -67,7 +67,8 @@ func TestUnchangedPartsAreNotLogged(t *testing.T) {
 func TestQueryDataVersionKnowsSkippedVersions(t *testing.T) {
 	s := newSplitter(t)
 	s.rounds(2)
-	s.parts = s.parts[:1] // "unchanged" needs a built-in topic in the last registration
+	s.want(protocol.Success, protocol.QueryDataVersion, s.unregister(), []byte(`{"counter":0}`)...) // requests a table
+	s.parts = s.parts[:1]
 	s.rounds(1)
 	latest := fmt.Sprintf(`{"counter":%d,"stateVersion":0,"timestamp":5}`, s.counter)
 	stored := s.r.tables.State().LiveByKey(s.key()).DataVersion.AppendJSON(nil)
