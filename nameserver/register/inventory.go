@@ -124,7 +124,10 @@ func (in *inventories) accepted(r *registration, isJournaled bool) {
 	g, v := in.getLocked(r.who.key())
 	isInStream := v.stream.accepted(r)
 	hasNewVersion := r.version != v.version && r.skipped == (fsm.Skipped{})
-	v.isOutdated = v.isOutdated || r.isFirstSight || hasNewVersion || r.who.id != v.role
+	v.isOutdated = v.isOutdated || r.isFirstSight || hasNewVersion
+	if r.who.id != v.role { // a slave copies topics without registering them, so it may have more than it has listed
+		v.unseen, v.missing, v.hasResult, v.isOutdated = nil, nil, false, true
+	}
 	v.role, v.version = r.who.id, r.version
 	if r.reg == nil {
 		v.cycle = cycle{} // one may have begun on another connection since needsTopics
