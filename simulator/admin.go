@@ -16,15 +16,6 @@ import (
 	"namesrv/internal/testutil/rocketmq"
 )
 
-// CreateTopic creates a new topic at the master of a group.
-func CreateTopic(name string) Step {
-	return changeGroup("CreateTopic", name, func(_ *world, g *group) {
-		if master := g.master(); master != nil {
-			master.createTopic()
-		}
-	})
-}
-
 // DeleteTopic deletes the oldest topic of CreateTopic like mqadmin: at the brokers, and then at a peer.
 func DeleteTopic(name string) Step {
 	return changeGroup("DeleteTopic", name, func(w *world, g *group) {

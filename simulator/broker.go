@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"slices"
@@ -36,23 +37,26 @@ type group struct {
 	knows   []*peer
 	topics  []string
 	created int           // number of topics so far
+	queues  int           // of the topic with the name of the group; 0 means defaultQueues
 	store   int64         // number of times that the master has lost its store
 	version int64         // counter of the data version
 	admin   chan struct{} // puts the changes of administrators in order
 	groupTruth
+	topicTruth
 }
 
 // broker is a broker with its files.
 type broker struct {
-	w     *world
-	name  string
-	group *group
-	host  *network.Host
-	port  int
-	log   logEnd
-	id    int        // configured, or given by the controller
-	halts int        // number of faults that keep the broker down
-	run   *brokerRun // the last one, which may have ended
+	w        *world
+	name     string
+	group    *group
+	host     *network.Host
+	port     int
+	settings Settings
+	log      logEnd
+	id       int        // configured, or given by the controller
+	halts    int        // number of faults that keep the broker down
+	run      *brokerRun // the last one, which may have ended
 }
 
 // brokerRun is one process of a broker.
@@ -67,6 +71,7 @@ type brokerRun struct {
 	chosen      int           // index of the peer that gets the requests for any name server
 	registering chan struct{} // Java sends one registration at a time
 	threads     threadPool
+	tablesSent  int
 	partsSent   int64  // each advances the data version, which the broker does not store
 	copiesFrom  string // address of the master in the first answer to the last registration
 	replica
@@ -77,11 +82,15 @@ type brokerRun struct {
 func (w *world) addGroup(name string, spec Group) *group {
 	g := &group{Group: spec, name: name, knows: w.peers, topics: []string{sharedTopic, name}, admin: make(chan struct{}, 1)}
 	g.masters, g.deleted = make(map[int]int), make(map[string]*fact)
+	g.edited = make(map[string]time.Time)
 	if g.Knows != "" {
 		g.knows = []*peer{w.peer(g.Knows)}
 	}
 	for i := range 1 + g.Slaves {
 		b := &broker{w: w, name: fmt.Sprint(name, i), group: g, port: 10911 + 10*len(w.brokers), id: i}
+		if i < len(g.Settings) {
+			b.settings = g.Settings[i]
+		}
 		if g.Mode == Controlled {
 			b.id = 0
 		}
@@ -157,7 +166,7 @@ func (r *brokerRun) boot() {
 	r.isOnline = true
 	r.note("is online at %s", r.addr)
 	r.w.spawn(r.register)
-	r.every(10*time.Second, registerPeriod, r.register)
+	r.every(10*time.Second, r.settings.period(), r.register)
 	r.every(10*time.Second, 5*time.Second, func() { r.askAny(rocketmq.ClusterInfo()) })
 	if r.group.Mode == Acting {
 		r.every(time.Second, time.Second, r.sendHeartbeat)
@@ -238,6 +247,8 @@ func (r *brokerRun) registration() rocketmq.Registration {
 		Topics: slices.Concat(g.topics, builtInTopics), Counter: g.version, LaterMS: g.store*1000 + g.version, Epoch: r.epoch}
 	if g.Splits {
 		reg.Topics = slices.Concat(builtInTopics[:1], g.topics, builtInTopics[1:]) // no part has all built-in topics
+	}
+	if g.Splits && g.Release != keepsDataVersion {
 		reg.Counter, reg.LaterMS = g.version+r.partsSent, time.Since(r.w.began).Milliseconds()
 	}
 	if g.Mode == Acting {
@@ -248,12 +259,17 @@ func (r *brokerRun) registration() rocketmq.Registration {
 }
 
 func (r *brokerRun) frameOf(reg rocketmq.Registration) *rocketmq.Frame {
+	reg.Changed, reg.Queues = slices.Index(reg.Topics, r.group.name), r.group.queues
+	reg.Compressed = r.settings.Compresses
+	if r.group.Release == resetsStateVersion {
+		reg.Epoch = 0
+	}
 	f := reg.Frame()
 	f.Fields["enableActingMaster"] = strconv.FormatBool(r.group.Mode == Acting)
 	return f
 }
 
-// register sends the whole table of topics.
+// register sends the whole table of topics, unless the broker asks first and no peer needs it.
 func (r *brokerRun) register() {
 	r.w.inTurn(r.registering, func() {
 		if !r.runs() || !r.isOnline {
@@ -261,16 +277,35 @@ func (r *brokerRun) register() {
 		}
 		if reg := r.registration(); r.group.Splits {
 			r.registerInParts(reg)
-		} else {
+		} else if !r.settings.AsksFirst || r.tablesSent == 0 || r.needsToRegister(reg) {
+			r.tablesSent++
 			r.sendRegistration(reg, func(answer reply) { r.registered(reg, answer) })
 		}
 	})
 }
 
+// needsToRegister sends request 322 to all peers. As in Java, no response counts as "changed", and an error does not.
+func (r *brokerRun) needsToRegister(reg rocketmq.Registration) (isChanged bool) {
+	r.askAll(r.settings.registerTimeout(), reg.QueryDataVersion(), func(answer reply) {
+		if answer.Frame == nil || answer.Fields["changed"] == "true" {
+			isChanged = true
+		} else if answer.isOK() {
+			r.note("need not register at %s", answer.from)
+			r.registered(reg, answer) // the peer claims to have this table, so the same checks apply
+		}
+	})
+	return isChanged && r.runs() && r.isOnline
+}
+
 // registerInParts sends each part to all peers, and waits for them before it sends the next.
 func (r *brokerRun) registerInParts(whole rocketmq.Registration) {
 	accepted := make(map[*conn][]string) // topics by connection
-	for topics := range slices.Chunk(whole.Topics, partSize) {
+	size := cmp.Or(r.settings.PartSize, partSize)
+	parts := slices.Collect(slices.Chunk(whole.Topics, size))
+	if len(whole.Topics)%size == 0 {
+		parts = append(parts, nil) // Java sends the remainder even if it is empty
+	}
+	for _, topics := range parts {
 		if !r.runs() || !r.isOnline {
 			return
 		}
@@ -291,7 +326,7 @@ func (r *brokerRun) registerInParts(whole rocketmq.Registration) {
 // sendRegistration sends a registration to all peers. A slave uses the first successful response.
 func (r *brokerRun) sendRegistration(reg rocketmq.Registration, each func(reply)) {
 	var first *rocketmq.Frame
-	r.askAll(registerLimit, r.frameOf(reg), func(answer reply) {
+	r.askAll(r.settings.registerTimeout(), r.frameOf(reg), func(answer reply) {
 		if each(answer); first == nil && answer.isOK() {
 			first = answer.Frame
 		}
@@ -299,28 +334,6 @@ func (r *brokerRun) sendRegistration(reg rocketmq.Registration, each func(reply)
 	if first != nil && first.Fields["masterAddr"] != "" {
 		r.copiesFrom = first.Fields["masterAddr"]
 	}
-}
-
-// createTopic adds a topic, and registers only this one.
-func (r *brokerRun) createTopic() {
-	g := r.group
-	g.version++
-	r.w.observe()
-	g.created++
-	topic := fmt.Sprint(g.name, "-", g.created)
-	g.topics = append(g.topics, topic)
-	r.note("creates the topic %s", topic)
-	r.w.inTurn(r.registering, func() {
-		reg := r.registration()
-		reg.Topics = []string{topic}
-		f, limit := r.frameOf(reg), registerLimit
-		if g.Uses217 {
-			f, limit = rocketmq.RegisterTopic(topic, g.name, 8), callLimit
-		}
-		if r.runs() && r.isOnline {
-			r.askAll(limit, f, func(answer reply) { r.registeredTopic(topic, answer) })
-		}
-	})
 }
 
 func (b *broker) halt(how ending) (restart func()) {

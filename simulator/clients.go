@@ -25,6 +25,7 @@ type routeBody struct {
 	ids      map[string]int  // by the address of the broker
 	writable map[string]bool // by the name of the group
 	masters  map[string]string
+	queues   map[string][2]int // read and write queues
 }
 
 // isCurrent reports whether the peer gives the answer as linearizable.
@@ -36,7 +37,11 @@ func (p *peer) askRoutes() {
 	for w.sleep(w.ctx, askPause/2+w.upTo(askPause)) {
 		p.askRoute(sharedTopic)
 		g := pick(w.rng, w.groups)
-		if own := slices.Concat(g.topics[2:], g.reset.lost, slices.Sorted(maps.Keys(g.deleted))); len(own) > 0 {
+		own := slices.Concat(g.topics[1:], g.reset.lost, slices.Sorted(maps.Keys(g.deleted)))
+		if !g.lmq.IsZero() {
+			own = append(own, g.lmqTopic())
+		}
+		if len(own) > 1 || g.queues != 0 {
 			p.askRoute(pick(w.rng, own))
 		}
 	}
@@ -88,12 +93,13 @@ func (w *world) parseRoute(body []byte) *routeBody {
 			BrokerAddrs map[int]string
 		}
 		QueueDatas []struct {
-			BrokerName string
-			Perm       int
+			BrokerName                    string
+			Perm                          int
+			ReadQueueNums, WriteQueueNums int
 		}
 	}
 	_ = json.Unmarshal(body, &parsed) // an answer that cannot be read lists no broker
-	r := &routeBody{make(map[string]int), make(map[string]bool), make(map[string]string)}
+	r := &routeBody{make(map[string]int), make(map[string]bool), make(map[string]string), make(map[string][2]int)}
 	for _, g := range parsed.BrokerDatas {
 		r.masters[g.BrokerName] = g.BrokerAddrs[0]
 		for id, addr := range g.BrokerAddrs {
@@ -102,6 +108,7 @@ func (w *world) parseRoute(body []byte) *routeBody {
 	}
 	for _, q := range parsed.QueueDatas {
 		r.writable[q.BrokerName] = q.Perm&2 != 0
+		r.queues[q.BrokerName] = [2]int{q.ReadQueueNums, q.WriteQueueNums}
 	}
 	w.bodies[string(body)] = r
 	return r

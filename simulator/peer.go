@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -122,7 +123,10 @@ func (p *peer) start() {
 
 func (p *peer) config(r *peerRun) *config.Config {
 	defaults, _ := settings.Load(settings.Source{Home: p.dir}) // without a file, there are no problems
-	values, err := defaults.With(map[string]string{settings.EnableController: "true"})
+	values, err := defaults.With(map[string]string{
+		settings.EnableController:           "true",
+		"deleteTopicWithBrokerRegistration": strconv.FormatBool(p.w.DeletesTopics),
+	})
 	must(err)
 	cfg := &config.Config{
 		Settings: values, NodeID: p.name, NodeIDGiven: true, DataDir: p.dir, PeerNetworkTrusted: true,

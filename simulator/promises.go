@@ -14,6 +14,7 @@ type Promise string
 
 const (
 	listsLive     Promise = "1 live brokers are listed"
+	routesTopics  Promise = "1 live topics are routed with their current queues"
 	keepsRunning  Promise = "7 a peer runs and answers"
 	dropsDead     Promise = "2 dead brokers leave"
 	staysDead     Promise = "2 dead brokers do not return"
@@ -31,7 +32,7 @@ const (
 
 // isUndoneByRestore reports whether a promise is about the data that the restore of a backup replaces.
 func (p Promise) isUndoneByRestore() bool {
-	return slices.Contains([]Promise{listsLive, dropsDead, staysDead, keepsChanges, keepsValues}, p)
+	return slices.Contains([]Promise{listsLive, routesTopics, dropsDead, staysDead, keepsChanges, keepsValues}, p)
 }
 
 const (
@@ -61,6 +62,7 @@ func (w *world) checkRoute(r route) {
 	}
 	for _, g := range w.groups {
 		w.checkChanges(r, g)
+		w.checkTopic(r, g)
 		w.checkReset(r, g)
 		w.checkNoTrace(r, g)
 	}
@@ -149,7 +151,8 @@ func (w *world) checkDead(r route, b *brokerRun) {
 
 // deadline returns from when an answer must lack a dead broker, or zero.
 func (w *world) deadline(r route, b *brokerRun) time.Time {
-	isCalm := w.faulty.Before(b.ended.Add(-75*time.Second)) && b.started.Before(b.ended.Add(-75*time.Second)) && !b.wasBusy
+	learning := b.ended.Add(-75*time.Second - 2*b.group.extraPeriod()) // peers need two intervals to measure them
+	isCalm := latest(w.faulty, b.started).Before(learning) && !b.wasBusy
 	switch {
 	case !r.isCurrent() && !w.hasOtherGroup(r.from, b.group):
 		return time.Time{} // a peer that is alone gives the stored route of a topic that would have none
@@ -162,7 +165,7 @@ func (w *world) deadline(r route, b *brokerRun) time.Time {
 	case isCalm && b.how == killed:
 		return b.ended.Add(2*time.Second + w.latencyOf(b.group))
 	case isCalm && w.mostAnswer(b) && !b.group.Firewalled:
-		return b.ended.Add(40*time.Second + w.latencyOf(b.group))
+		return b.ended.Add(40*time.Second + b.group.extraPeriod() + w.latencyOf(b.group))
 	case isCalm:
 		return b.ended.Add(b.group.timeout() + 7*time.Second + w.latencyOf(b.group))
 	}
@@ -213,7 +216,7 @@ func (w *world) checkValue(least int, r reply) {
 // checkNoTrace: 35 s after the last fault, every peer gives linearizable answers, with each live broker in its role. The other
 // checks then decide about dead brokers and permissions.
 func (w *world) checkNoTrace(r route, g *group) {
-	if calm := r.asked.Sub(latest(w.faulty, g.changed)); calm < calmTime || calm < followTime && g.wasAhead.After(w.faulty) {
+	if !g.isSettled(r.asked) {
 		return
 	}
 	w.expect(leavesNoTrace, r.isCurrent(), r.from.name, "%s is not current", &r)
@@ -225,6 +228,13 @@ func (w *world) checkNoTrace(r route, g *group) {
 	if !slices.ContainsFunc(g.brokers, func(b *broker) bool { return !b.run.ended.IsZero() || b.run.started.IsZero() }) {
 		w.expect(leavesNoTrace, g.master() != nil, g.name, "all brokers of %s run, but none is master", g)
 	}
+}
+
+// isSettled reports whether the routes have had time to recover from the last fault, and the last change of a broker.
+func (g *group) isSettled(at time.Time) bool {
+	faulty := g.brokers[0].w.faulty
+	calm := at.Sub(latest(faulty, g.changed)) - g.extraPeriod()
+	return calm >= followTime || calm >= calmTime && !g.wasAhead.After(faulty)
 }
 
 // checkWrite: a healthy majority takes writes, whatever the other peers do.

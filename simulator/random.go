@@ -17,6 +17,9 @@ func Random(seed uint64) Schedule {
 	if d.oneIn(2) { // these must succeed, because nothing is broken yet
 		s.Steps = append(s.Steps, Transfer(d.peer()).At(36), Elect(d.group()).At(85))
 	}
+	if d.oneIn(2) {
+		s.Steps = append(s.Steps, CreateLMQ(d.group()).At(80))
+	}
 	for storm := range 4 {
 		d.focus = d.IntN(len(s.Groups))
 		length, began, end := d.seconds(20, 120), at, at
@@ -83,11 +86,11 @@ func (d *dice) layout() Layout {
 	if d.oneIn(2) {
 		d.SnapshotBytes = pick(d.Rand, []int64{8_000, 50_000})
 	}
+	d.DeletesTopics = d.oneIn(3)
 	hasFirewall := d.oneIn(4)
 	for left := pick(d.Rand, []int{8, 8, 8, 8, 14}); left > 0; {
 		g := Group{Mode: pick(d.Rand, modes), Slaves: d.IntN(2), ChecksKeys: d.oneIn(4), Uses217: d.oneIn(3)}
 		g.Firewalled = hasFirewall && !d.oneIn(4)
-		g.Splits = d.oneIn(5)
 		g.Uses904 = g.Mode == Acting && d.oneIn(3)
 		g.HasOldACL = g.Mode == Plain && d.oneIn(6)
 		if g.Mode == Plain && d.oneIn(8) {
@@ -103,6 +106,7 @@ func (d *dice) layout() Layout {
 			g.Knows = d.peer()
 		}
 		g.Slaves = min(g.Slaves, left-1)
+		d.chooseSettings(&g)
 		d.Groups, left = append(d.Groups, g), left-1-g.Slaves
 	}
 	return d.Layout
@@ -138,6 +142,7 @@ func (d *dice) changes() []kind {
 	}
 	return []kind{
 		on(CreateTopic, d.group), on(CreateTopic, d.group), on(DeleteTopic, d.group), on(Wipe, d.group), on(Wipe, d.group), on(AddWrite, d.group),
+		on(ChangeQueues, d.group), on(ChangeQueues, d.group), on(CreateLMQ, d.group),
 		on(Drain, d.group), on(Undrain, d.group), on(Elect, d.group), restart(Stop), restart(Stop), restart(Crash),
 		on(Transfer, d.peer), one(func() Step { return TransferAndDrain(d.peer(), d.group()) }), on(ChangeRole, d.peer), on(Replace, d.peer),
 	}

@@ -11,7 +11,7 @@ import (
 // reset is the last time that a group lost its store or its name while all peers were down.
 type reset struct {
 	ended     time.Time     // when the programs started again; zero if no check applies
-	limit     time.Duration // after which the old routes must be gone
+	limit     time.Duration // after which the old routes of a renamed group must be gone
 	lost      []string      // topics
 	isRenamed bool
 }
@@ -21,8 +21,8 @@ type reset struct {
 func LoseStore(name string) Step {
 	return resetStep("LoseStore", name, func(w *world, g *group) (restart func()) {
 		restart = g.brokers[0].halt(killed)
-		g.reset = reset{limit: 45 * time.Second, lost: slices.Concat(g.reset.lost, g.topics[2:])}
-		g.topics, g.version = g.topics[:2:2], 0
+		g.reset = reset{lost: slices.Concat(g.reset.lost, g.topics[2:])}
+		g.topics, g.version, g.queues = g.topics[:2:2], 0, 0
 		g.store++
 		return restart
 	})
@@ -72,11 +72,11 @@ func resetStep(kind, name string, change func(*world, *group) (restart func()), 
 	}, append([]any{name}, args...)...)
 }
 
-// checkReset: after a full restart, no route has a broker under its old name, or a topic that its master no longer has. While
-// the group has a slave, such a topic stays readable.
+// checkReset: after a full restart, no route has a broker under its old name, or a topic that its master no longer has. Such a
+// topic stays readable while the route has a dead slave, which cannot report that it lacks the topic too.
 func (w *world) checkReset(r route, g *group) {
 	since := latest(g.reset.ended, w.faulty, g.changed)
-	if g.reset.ended.IsZero() || !r.isCurrent() || r.asked.Before(since.Add(g.reset.limit+w.latencyOf(g)+w.electionTime())) {
+	if g.reset.ended.IsZero() || !r.isCurrent() || r.asked.Before(since.Add(g.resetLimit()+w.latencyOf(g)+w.electionTime())) {
 		return
 	}
 	isWritable, isListed := r.writable[g.name]
@@ -84,9 +84,21 @@ func (w *world) checkReset(r route, g *group) {
 	case g.reset.isRenamed:
 		w.expect(dropsLost, !isListed, g.name, "%s has %s, which has another name now", &r, g)
 	case g.master() != nil && slices.Contains(g.reset.lost, r.topic):
-		hasSlave := len(r.ids) > 1
-		w.expect(dropsLost, !isListed || hasSlave && !isWritable, g.name, "%s exists, but %s has lost the topic", &r, g)
+		hasDeadSlave := len(r.ids) > count(g.brokers, (*broker).isAlive)
+		w.expect(dropsLost, !isListed || hasDeadSlave && !isWritable, g.name, "%s exists, but %s has lost the topic", &r, g)
 	}
+}
+
+// resetLimit is how long the old routes may stay. Lost topics get two intervals, or three if the table has changed since.
+func (g *group) resetLimit() time.Duration {
+	if g.reset.isRenamed {
+		return g.reset.limit
+	}
+	period := registerPeriod + g.extraPeriod()
+	if g.version > 0 {
+		return 3*period + 5*time.Second
+	}
+	return 2*period + 5*time.Second
 }
 
 // electionTime is how much longer than on a LAN it takes restarted peers to elect a leader.

@@ -17,23 +17,10 @@ func checked(t *testing.T, result Result, promise Promise) {
 
 func TestLostStoreLeavesNoRoutes(t *testing.T) {
 	for _, voters := range []int{1, 3} {
-		layout := Layout{Voters: voters, Groups: []Group{{}, {Uses217: true, Firewalled: true}}}
-		checked(t, playUntil(t, 125, layout, CreateTopic("a").At(40), CreateTopic("b").At(40),
+		layout := Layout{Voters: voters, Groups: []Group{{Slaves: 1}, {Uses217: true, Firewalled: true}}}
+		checked(t, playUntil(t, 170, layout, CreateTopic("a").At(40), CreateTopic("b").At(40),
 			LoseStore("a").At(50).For(5), LoseStore("b").At(50).For(5), CreateTopic("b").At(61)), dropsLost)
 	}
-}
-
-func TestSlaveKeepsLostTopicsReadable(t *testing.T) {
-	playStory(t, Layout{Voters: 3, Groups: []Group{{Slaves: 1}}}, 40, func(s story) {
-		s.begin(CreateTopic("a"))
-		s.wait(1)
-		s.begin(LoseStore("a"))()
-		s.wait(45)
-		s.seeNow(s.peers, sight{topic: "a-1", has: s.broker("a1").run.addr, lacks: `"perm":6`})
-		s.begin(Stop("a1"))
-		s.see(5, s.peers, sight{topic: "a-1", lacks: "queueDatas"})
-		s.end()
-	})
 }
 
 func TestOldNameLeavesTheRoutes(t *testing.T) {

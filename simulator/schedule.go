@@ -13,6 +13,7 @@ type Layout struct {
 	Voters, Replicas int
 	Sites            int  // peers and the brokers of a group are spread over them in turn; 0 means 1
 	HasKey           bool // the peers sign their requests to brokers
+	DeletesTopics    bool // deleteTopicWithBrokerRegistration
 	Groups           []Group
 
 	RoundTripMS   int   // latency between sites
@@ -28,11 +29,14 @@ type Group struct {
 	Knows      string // the only peer that the brokers know; "" means all
 	ChecksKeys bool   // the brokers refuse requests without a signature
 	Uses217    bool   // enableSingleTopicRegister
-	Splits     bool   // enableSplitRegistration, with a new data version for each part as in RocketMQ 5.5.1
+	Splits     bool   // enableSplitRegistration
+	Release    string // of RocketMQ, which decides the data versions of split parts; "" means 5.5.1
 	Uses904    bool   // compatibleWithOldNameSrv=false, for the mode Acting
 	HasOldACL  bool   // the brokers reject every request with code 1, like ACL 1.0 with an unknown key
 	Firewalled bool   // other hosts cannot connect to the brokers
 	DelayMS    int    // time that the brokers take for each request
+
+	Settings []Settings // by broker; those without an entry have the defaults
 }
 
 // Mode says how a group deals with the loss of its master.
@@ -93,12 +97,12 @@ func (s Step) String() string {
 }
 
 // zeroField matches a struct field with its zero value in Go syntax.
-var zeroField = regexp.MustCompile(`\w+:(0\b|""|false)(, )?`)
+var zeroField = regexp.MustCompile(`\w+:(0\b|""|false|\[\][\w.]+\(nil\))(, )?`)
 
 // String returns the layout as Go code, without the fields that have their zero values.
 func (l Layout) String() string {
 	return strings.NewReplacer(
-		"[]simulator.", "[]", "simulator.Group", "", "simulator.", "",
+		"[]simulator.", "[]", "simulator.Group", "", "simulator.Settings", "", "simulator.", "",
 		"Mode:1", "Mode:Acting", "Mode:2", "Mode:Controlled", ", }", "}",
 	).Replace(zeroField.ReplaceAllString(fmt.Sprintf("%#v", l), ""))
 }

@@ -154,6 +154,7 @@ func (w *world) observe() {
 		w.membersChanged = now
 	}
 	for _, g := range w.groups {
+		w.observeLMQ(g)
 		if g.isAhead {
 			g.wasAhead = now
 			if m, since := g.master(), now.Add(-calmTime); m != nil && latest(w.setBack, w.shaken, m.started).Before(since) && m.reachesMajority(since) {
