@@ -55,7 +55,7 @@ func TestExplainNamesEveryCause(t *testing.T) {
 		{"broker", "read-only", []string{"Broker read-only is read only", "permission 6 (read and write) → 4 (read only)",
 			"Cause: a program removed the write permission", byTool, "JAVA 5.5.0, at peer " + asked.ID}},
 		{"topic", "deleted", []string{"deleted has no route since ", byTool, "JAVA 5.5.0"}},
-		{"topic", "lost", []string{"lost has no route since ", "the broker registered a new topic table", byTool}},
+		{"topic", "lost", []string{"lost has no route since ", "the master no longer has them"}},
 		{"broker", "killed", []string{"Broker killed at " + killed.Addr + " is gone", "Cause: last connection closed"}},
 		{"broker", "stopped", []string{"stopped is gone since ", stopped.Addr, "Reason: unregistered", byTool}},
 		{"broker", "silent", []string{"Broker silent at " + silent.Addr + " is gone", "Cause: silent for 3 s"}},
@@ -71,6 +71,7 @@ func TestExplainNamesEveryCause(t *testing.T) {
 // registrations. It keeps the topic after the first, because a broker may send its topics in several registrations.
 func loseTopic(t *testing.T, at *harness.Node, b rocketmq.Registration) {
 	t.Helper()
+	b.Topics = append(b.Topics, rocketmq.BuiltInTopic)
 	conn := harness.Dial(t, at.Client)
 	harness.MustCall(t, conn, b.Frame())
 	b.Topics, b.Counter = b.Topics[1:], b.Counter+1

@@ -9,7 +9,10 @@ import (
 	"fmt"
 	"hash/crc32"
 	"regexp"
+	"slices"
 	"strconv"
+
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // version is a RocketMQ DataVersion, which a broker increases when its topics change.
@@ -75,6 +78,11 @@ func (b broker) withActing(value string) broker {
 	return b.change(func(b *broker) { b.acting = value })
 }
 func (b broker) inZone(zone string) broker { return b.change(func(b *broker) { b.zone = zone }) }
+
+// withBuiltIn adds a built-in topic, as in a real broker's table. Request 322 and the removal of topics depend on it.
+func (b broker) withBuiltIn() broker {
+	return b.having(slices.Concat(b.topics, plainTopics(rocketmq.BuiltInTopic))...)
+}
 
 // This method returns a copy of the broker with another broker ID and address. The copy belongs to the same broker
 // group. With an ID greater than 0, it is a slave.

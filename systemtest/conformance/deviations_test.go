@@ -145,6 +145,11 @@ var deviations = []deviation{
 		reason: "a request applies as a whole or not at all, on every peer",
 	},
 	{
+		key: "322-without-table", label: `question over another connection|322 after an increment`,
+		stock: `"changed":"false"`, ours: `"changed":"true"`, only: `"changed":`,
+		reason: "an incremental registration carries the version of the whole table, so an equal version proves nothing",
+	},
+	{
 		key: "322-other-name", scenario: "query", label: `without brokerName|another name|heartbeat without a name`, stock: `^code 0,`,
 		ours:   `^code 1, remark "clusterName, brokerName and brokerAddr are needed"|"changed":"true"`,
 		reason: "brokers with different names can have the same address, so the name must fit, too",

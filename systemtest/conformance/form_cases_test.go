@@ -44,11 +44,11 @@ var formCases = []scenario{
 func everyForm(r *run) {
 	for i, f := range forms {
 		b := r.master(f.String()).change(func(b *broker) {
-			b.ordinal, b.binary, b.filters = f.version, f.binary, []string{"10.9.9.9:30000"}
+			b.ordinal, b.binary, b.filters = f.version, f.binary, []string{"239.9.9.9:30000"}
 			b.addr = r.addr(i * 2)
 			b.topics = []topic{{r.name("t-" + f.String()), 3, 4, 6, 1}, {r.name("u-" + f.String()), 5, 6, 4, 0}}
 			b.statics = []staticTopic{{r.name("t-" + f.String()), 2, map[string]int{"0": 0, "3": 1}}}
-		})
+		}).withBuiltIn()
 		slave := b.as(1, r.addr(i*2+1))
 		slave.filters = nil // the order of two filter servers depends on a hash table in the Apache name server
 		label := func(s string) string { return f.String() + ": " + s }
@@ -76,10 +76,10 @@ func packedForms(r *run) {
 	for i, version := range versions[1:] {
 		b := r.master(fmt.Sprint("v", version)).change(func(b *broker) {
 			b.ordinal, b.compressed, b.addr = version, true, r.addr(i*3+10)
-			b.filters = []string{"10.9.9.9:30000", "10.9.9.8:30000"}
+			b.filters = []string{"239.9.9.9:30000", "239.9.9.8:30000"}
 			b.topics = []topic{{r.name(fmt.Sprint("t", version)), 3, 4, 6, 0}, {r.name(fmt.Sprint("u", version)), 5, 6, 2, 0}}
 			b.statics = []staticTopic{{r.name(fmt.Sprint("t", version)), 2, map[string]int{"0": 0, "10": 3}}}
-		})
+		}).withBuiltIn()
 		label := func(s string) string { return fmt.Sprint(version, ": ", s) }
 		r.ask(label("compressed"), b.register())
 		r.ask(label("its route"), route(b.topics[0].name).as(version, false))
@@ -138,7 +138,7 @@ func packedBad(r *run) {
 }
 
 func checksums(r *run) {
-	b := r.master("b")
+	b := r.master("b").withBuiltIn()
 	q := b.register()
 	r.ask("wrong", q.with("bodyCrc32", "1"))
 	r.ask("wrong: no trace", ask(clusterInfo))
@@ -160,7 +160,7 @@ func checksums(r *run) {
 // routeTexts compares how the servers write topic and broker names with unusual characters in JSON.
 func routeTexts(r *run) {
 	for i, text := range []string{"über/中文", `a"b\c`, "a<b>&'c'", "%RETRY%group", "🚀", "dot.dash-under_score|bar"} {
-		b := r.master(text).change(func(b *broker) { b.addr, b.zone = fmt.Sprintf("[2001:db8::%d]:10911", i), "z/"+text })
+		b := r.master(text).change(func(b *broker) { b.addr, b.zone = fmt.Sprintf("[ff01::%d]:10911", i), "z/"+text })
 		b.topics = []topic{{name: r.name(text), read: 1, write: 1, perm: 6}, {name: r.name(text + "2"), read: 1, write: 1, perm: 6}}
 		r.ask("103 "+text, b.register())
 		r.ask("105 "+text, route(r.name(text)))

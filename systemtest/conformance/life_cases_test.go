@@ -20,7 +20,7 @@ var lifeCases = []scenario{
 }
 
 func leaving(r *run) {
-	m := r.master("b").withActing("true")
+	m := r.master("b").withActing("true").withBuiltIn()
 	s := m.as(1, r.addr(2))
 	look := func(label string) {
 		r.ask(label+": group", m.group())
@@ -90,7 +90,7 @@ func leavingFields(r *run) {
 }
 
 func closedConnections(r *run) {
-	b := r.master("b")
+	b := r.master("b").withBuiltIn()
 	first := r.dial()
 	r.askOn(first, "103", b.register())
 	r.ask("there", b.group())
@@ -242,9 +242,11 @@ const quietTime = 200 * time.Millisecond
 
 // sendPipelined sends many requests on one connection before it reads the first answer.
 func sendPipelined(r *run) {
-	b := r.master("b")
+	b := r.master("b").withBuiltIn()
 	r.ask("103", b.register())
 	c := r.dialTo(r.read)
+	r.askOn(c, "question over another connection", b.query(v(1))) // a broker queries first, and then sends its table
+	r.askOn(c, "103 on the pipelined connection", b.register())
 	var raw []byte
 	asked := map[int32]request{}
 	for i := range 60 {

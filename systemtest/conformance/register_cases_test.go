@@ -26,6 +26,7 @@ func registerFields(r *run) {
 	try := func(label string, change func(q request) request) {
 		n++
 		b := r.master(fmt.Sprint(n, "-b")).change(func(b *broker) { b.cluster, b.addr = r.name(fmt.Sprint(n, "-c")), r.addr(n) })
+		b = b.withBuiltIn()
 		r.scope = r.name(fmt.Sprint(n))
 		r.ask(label, change(b.register()))
 		r.ask(label+": 901", b.group())
@@ -134,7 +135,7 @@ func singleTopicGuard(r *run) {
 }
 
 func stateConflict(r *run) {
-	first := r.master("b").at(elected(2, 1))
+	first := r.master("b").at(elected(2, 1)).withBuiltIn()
 	second := first.as(0, r.addr(2))
 	r.ask("elected", first.register())
 	r.ask("lower state", second.at(elected(1, 9)).register(), rawHeader)
@@ -217,7 +218,7 @@ func dataVersions(r *run) {
 }
 
 func versionQueries(r *run) {
-	b := r.master("b").at(elected(7, 3))
+	b := r.master("b").at(elected(7, 3)).withBuiltIn()
 	r.ask("of nobody", b.query(elected(7, 3)), rawHeader)
 	r.ask("of nobody, without a body", ask(queryVersion, b.query(v(1)).pairs()...), rawHeader)
 	r.ask("register", b.register())
@@ -251,7 +252,7 @@ func versionQueries(r *run) {
 // single topics, each in a registration with a newer data version.
 func splitRegistration(r *run) {
 	b := r.master("b").at(v(5))
-	r.ask("part 1", b.having(r.names("a1", "a2")...).register())
+	r.ask("part 1", b.having(r.names("a1", "a2")...).withBuiltIn().register())
 	r.ask("part 2", b.having(r.names("b1", "b2", "b3")...).register())
 	last := b.having(r.names("c1")...)
 	last.statics = []staticTopic{{r.name("c1"), 1, map[string]int{"0": 0, "1": 1}}}
@@ -261,11 +262,12 @@ func splitRegistration(r *run) {
 	}
 	r.ask("an increment", b.at(v(6)).having(r.names("d1")...).register())
 	r.ask("route of the increment", route(r.name("d1")))
-	r.ask("its version", b.query(v(6)))
+	r.ask("322 after an increment", b.query(v(6)))
 	changed := topic{name: r.name("a1"), read: 16, write: 16, perm: 4, sys: 2}
 	r.ask("a changed topic", b.at(v(7)).having(changed).register())
 	r.ask("route of the changed", route(r.name("a1")))
-	r.ask("all of it, next version", b.at(v(8)).having(append(r.names("a2", "b1", "b2", "b3", "c1", "d1"), changed)...).register())
+	whole := b.at(v(8)).having(append(r.names("a2", "b1", "b2", "b3", "c1", "d1"), changed)...).withBuiltIn()
+	r.ask("all of it, next version", whole.register())
 	r.ask("topics of the cluster", ask(topicsByCluster, "cluster", b.cluster))
 }
 
@@ -288,7 +290,7 @@ func otherNames(r *run) {
 	r.ask("901 of the old name", elsewhere.group())
 	r.ask("901 of the new name", renamed.group())
 	r.ask("route of two names", route(r.name("e1")))
-	upper := r.master("UPPER").change(func(b *broker) { b.addr = "HOST.example:10911" })
+	upper := r.master("UPPER").change(func(b *broker) { b.addr = "LOCALHOST:0" }) // nothing can listen on port 0
 	r.ask("a host name in capitals", upper.register())
 	r.ask("901 keeps it", upper.group())
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"namesrv/systemtest/harness"
 )
@@ -133,10 +134,10 @@ func laterPartsChange(p *peers, b broker) {
 // partsDeleteTopics promises that a broker keeps all its topics if it sends them in several registrations
 // (enableSplitRegistration=true) to a name server that deletes missing topics
 // (deleteTopicWithBrokerRegistration=true). A topic that the broker has deleted disappears when the broker has sent
-// all its remaining topics twice.
+// a complete cycle of its table without it.
 func partsDeleteTopics(p *peers, b broker) {
 	p.send(configure("deleteTopicWithBrokerRegistration=true"))
-	first, last := b.having(plainTopics("first1", "first2")...), b.having(plainTopics("last1", "last2")...)
+	first, last := b.having(plainTopics("first1", "first2")...).withBuiltIn(), b.having(plainTopics("last1", "last2")...)
 	for turn := range 3 {
 		data := v(int64(turn/2 + 1)) // the second iteration sends the same registrations as the first one
 		for _, part := range []broker{first, last} {
@@ -149,9 +150,12 @@ func partsDeleteTopics(p *peers, b broker) {
 			}
 		}
 	}
-	for range 2 {
-		p.send(first.at(v(3)).having(first.topics[0]).register(), last.at(v(3)).register())
+	for range 3 { // the cycle that was running at the deletion finishes first
+		p.send(first.at(v(3)).having(first.topics[0]).withBuiltIn().register(), last.at(v(3)).register())
 	}
+	harness.Eventually(p.t, 30*time.Second, "the removal of first2", func() error {
+		return harness.Lacks(p.conns[0].call(route("first2")).body, b.addr)
+	})
 	p.checkRouteFunc("first2", func(route []byte) error { return harness.Lacks(route, b.addr) })
 	for _, name := range []string{"first1", "last1", "last2"} {
 		p.checkRoute(name, b.addr)

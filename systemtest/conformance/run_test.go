@@ -114,7 +114,7 @@ func (r *run) connFor(code int) *conn {
 		}
 		return r.elector
 	}
-	if changesData(code) {
+	if changesData(code) || code == queryVersion { // a broker queries on the connection that it registers on
 		if r.writer == nil {
 			r.writer = r.dial()
 		}

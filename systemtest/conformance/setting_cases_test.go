@@ -170,14 +170,14 @@ func listSwitches(r *run) {
 }
 
 func deleteWithRegistration(r *run) {
-	b := r.master("b").change(func(b *broker) { b.topics = r.names("t1", "t2", "t3") })
-	other := r.master("o").change(func(b *broker) { b.addr, b.topics = r.addr(2), r.names("t3", "t4") })
+	b := r.master("b").change(func(b *broker) { b.topics = r.names("t1", "t2", "t3") }).withBuiltIn()
+	other := r.master("o").change(func(b *broker) { b.addr, b.topics = r.addr(2), r.names("t3", "t4") }).withBuiltIn()
 	look := func(label string) {
 		for _, topic := range []string{"t1", "t2", "t3", "t4"} {
 			r.ask(label+": "+topic, route(r.name(topic)))
 		}
 	}
-	// Register twice, because this name server deletes a topic only after two registrations without it.
+	// Register twice, because this name server deletes a topic only after a complete cycle without it.
 	twice := func(label string, b broker) {
 		r.ask(label, b.register())
 		r.ask(label+", repeated", b.register())
@@ -186,23 +186,25 @@ func deleteWithRegistration(r *run) {
 	r.ask("103 of another", other.register())
 	r.ask("on", configure("deleteTopicWithBrokerRegistration=true"))
 	look("before")
-	twice("fewer topics, equal version", b.having(r.names("t1", "t2")...))
+	twice("fewer topics, equal version", b.having(r.names("t1", "t2")...).withBuiltIn())
+	r.askUntil("t3 is dropped", route(r.name("t3")), lacks(b.addr))
 	look("equal version")
-	r.ask("a slave's", b.as(1, r.addr(3)).having(r.names("t2", "t4")...).register())
+	r.ask("a slave's", b.as(1, r.addr(3)).having(r.names("t2", "t4")...).withBuiltIn().register())
 	look("a slave's")
 	twice("one topic", b.at(v(2)).having(r.names("t1")...))
 	look("one topic")
-	static := b.at(v(3)).having(r.names("t2", "t3")...)
+	static := b.at(v(3)).having(r.names("t2", "t3")...).withBuiltIn()
 	static.statics = []staticTopic{{r.name("t2"), 1, map[string]int{"0": 0}}}
 	r.ask("with a static topic", static.register())
 	look("with a static topic")
-	twice("the other without t3", other.at(v(2)).having(r.names("t4", "t5")...))
+	twice("the other without t3", other.at(v(2)).having(r.names("t4", "t5")...).withBuiltIn())
+	r.askUntil("t3 of the other is dropped", route(r.name("t3")), lacks(other.addr))
 	look("the other without t3")
 	twice("no topics", b.at(v(4)).having())
 	look("no topics")
 	r.ask("off", configure("deleteTopicWithBrokerRegistration=false"))
 	r.ask("all topics", b.at(v(5)).register())
-	r.ask("fewer again", b.at(v(6)).having(r.names("t1", "t2")...).register())
+	r.ask("fewer again", b.at(v(6)).having(r.names("t1", "t2")...).withBuiltIn().register())
 	look("off")
 }
 

@@ -63,7 +63,7 @@ func TestProxyProtocolPage(t *testing.T) {
 	harness.Parallel(t)
 	p := openPage(t, "views.md#Load balancers", "ns1")
 	p.hosts["ns1"].Serve(t, "namesrv server")
-	p.register(t, broker("broker-a", "10.0.4.10:10911", "TopicA"))
+	p.register(t, broker("broker-a", "239.0.4.10:10911", "TopicA"))
 	askBehind := func(header string) error {
 		nc := harness.DialTCP(t, p.clientPort("ns1"))
 		if _, err := io.WriteString(nc, header); err != nil {

@@ -25,7 +25,7 @@ func oversizedEntry(t *testing.T) []byte {
 	var compressed bytes.Buffer
 	w, err := flate.NewWriter(&compressed, flate.BestSpeed)
 	if err == nil {
-		_, err = w.Write(text(text(text(nil, 1, []byte("oversized")), 2, []byte("10.4.4.6:10911")), 3, []byte("bad")))
+		_, err = w.Write(text(text(text(nil, 1, []byte("oversized")), 2, []byte("239.4.4.6:10911")), 3, []byte("bad")))
 	}
 	if err == nil {
 		err = w.Close()
@@ -65,7 +65,7 @@ func TestRecoverPageSkipsAnEntry(t *testing.T) {
 			shown += host.runCommands(t, block.Text)
 		}
 	}
-	harness.CheckWords(t, shown, "register_deflated", "oversized", "10.4.4.6:10911", "above", fmt.Sprintf("--skip %d --yes", index))
+	harness.CheckWords(t, shown, "register_deflated", "oversized", "239.4.4.6:10911", "above", fmt.Sprintf("--skip %d --yes", index))
 	harness.CheckKept(t, host.Node, "before")
 	harness.Put(t, host.Client, "after", "kept")
 }

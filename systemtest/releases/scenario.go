@@ -64,7 +64,7 @@ func (s *scenario) begin() {
 func (s *scenario) play(round string) {
 	s.round, s.rounds = round, s.rounds+1
 	for _, part := range []func(){
-		s.keys, s.brokers, s.permissions, s.lostTopics, s.deletedTopics, s.droppedTopics,
+		s.keys, s.brokers, s.permissions, s.lostTopics, s.deletedTopics, s.droppedTopics, s.actingMasterTopics,
 		s.foreignRegistrations, s.replacedHosts, s.singleTopics, s.topicLimits,
 		s.elections, s.verifiedMembers, s.pendingMembers, s.policies, s.views, s.fullTables,
 	} {

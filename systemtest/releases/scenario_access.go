@@ -13,6 +13,7 @@ const (
 	policyLevel = 2 // an access policy
 	viewsLevel  = 3 // address views and read replicas
 	dropLevel   = 6 // removal of the topics that a master lacks
+	cycleLevel  = 7 // removal of the topics that slaves or an acting master lack
 )
 
 // viewName is the name of the address view in the scenario.

@@ -104,12 +104,48 @@ func (s *scenario) droppedTopics() {
 	s.register(ownHost, slave, "a", "b")
 	missing := topicOf(master, "missing")
 	s.must(ownHost, rocketmq.RegisterTopic(missing, master.Broker, 2))
-	master.Topics = []string{topicOf(master, "a"), topicOf(master, "b"), "OFFSET_MOVED_EVENT"}
+	master.Topics = []string{topicOf(master, "a"), topicOf(master, "b"), rocketmq.BuiltInTopic}
 	s.must(ownHost, master.Frame())
 	s.must(ownHost, master.Frame())
 	s.await(func() error {
 		if route := s.must(ownHost, rocketmq.RouteOf(missing)); !bytes.Contains(route.Body, []byte(`"perm":4`)) {
 			return fmt.Errorf("%s is still writable: %s", missing, route.Body)
+		}
+		return nil
+	})
+	if s.hasLevel(cycleLevel) {
+		slave.Topics, slave.Counter = master.Topics, slave.Counter+1
+		s.repeatUntilDropped(slave.Frame(), missing)
+	}
+}
+
+// actingMasterTopics deletes a topic on a slave that acts as the master.
+func (s *scenario) actingMasterTopics() {
+	if !s.hasLevel(cycleLevel) {
+		return
+	}
+	s.set("deleteTopicWithBrokerRegistration=true")
+	b := s.broker("acting", ownHost)
+	b.ID = 1
+	table := func(topics ...string) *rocketmq.Frame {
+		b.Topics, b.Counter = append(topics, rocketmq.BuiltInTopic), b.Counter+1
+		f := b.Frame()
+		f.Fields["enableActingMaster"] = "true"
+		return f
+	}
+	kept, deleted := topicOf(b, "a"), topicOf(b, "deleted")
+	s.must(ownHost, table(kept, deleted))
+	s.must(ownHost, rocketmq.RouteOf(deleted))
+	s.repeatUntilDropped(table(kept), deleted)
+	s.set("deleteTopicWithBrokerRegistration=false")
+}
+
+// repeatUntilDropped sends a registration until a topic has no route.
+func (s *scenario) repeatUntilDropped(registration *rocketmq.Frame, topic string) {
+	s.await(func() error {
+		s.must(ownHost, registration)
+		if route := s.try(ownHost, rocketmq.RouteOf(topic)); route.Code != rocketmq.TopicNotExist {
+			return cmp.Or(s.err, fmt.Errorf("%s still has a route: %s", topic, route.Body))
 		}
 		return nil
 	})

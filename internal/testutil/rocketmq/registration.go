@@ -32,6 +32,10 @@ type Registration struct {
 	Static map[string]int // epochs of the queue mappings of static topics, by topic name; not sent if Compressed is set
 }
 
+// BuiltInTopic is in the topic table of every real broker. A peer needs it to tell a table from an incremental
+// registration.
+const BuiltInTopic = "OFFSET_MOVED_EVENT"
+
 // MQVersion numbers, which identify a RocketMQ release in requests.
 const (
 	v550Ordinal   = 513 // RocketMQ 5.5.0

@@ -59,13 +59,13 @@ func TestAgainstStock(t *testing.T) {
 		}
 		defer c.Close()
 		for i, compressed := range []bool{false, true} {
-			r := rocketmq.Registration{Cluster: "c", Broker: "b", Addr: "10.0.0.1:1091", Topics: []string{"t1", "t2"}, Counter: int64(i), Compressed: compressed}
+			r := rocketmq.Registration{Cluster: "c", Broker: "b", Addr: "239.0.0.1:1091", Topics: []string{"t1", "t2"}, Counter: int64(i), Compressed: compressed}
 			answer, err := c.Call(withDeadline(t, 5*time.Second), r.Frame())
 			if err != nil || answer.Code != rocketmq.Success {
 				t.Fatalf("compressed %v: %+v, %v", compressed, answer, err)
 			}
 		}
-		if route := ask(t, rocketmq.RouteOf("t2")); !strings.Contains(string(route.Body), `"0":"10.0.0.1:1091"`) {
+		if route := ask(t, rocketmq.RouteOf("t2")); !strings.Contains(string(route.Body), `"0":"239.0.0.1:1091"`) {
 			t.Errorf("route %d %s", route.Code, route.Body)
 		}
 		if route := ask(t, rocketmq.RouteOf("t3")); route.Code != rocketmq.TopicNotExist {
