@@ -32,6 +32,7 @@ func storeRegistration(r *Registration) *fsmpb.Register {
 		DataVersion:   storeDataVersion(r.DataVersion),
 		HasTable:      r.HasTable,
 		Queues:        newRows(len(r.Topics)),
+		Traits:        storeTraits(r.Topics, r.traitsOf),
 		Filters:       r.Filters,
 		HasFilters:    r.HasFilters,
 		Request:       r.Request,
@@ -81,6 +82,9 @@ func loadRegistration(m *fsmpb.Register) (*Registration, error) {
 	if rows != len(m.Topics) {
 		return nil, errRowCount
 	}
+	if err := checkTraits(m.Traits, rows); err != nil {
+		return nil, err
+	}
 	if err := restorePrefixes(m.Topics, m.SharedPrefixes); err != nil {
 		return nil, err
 	}
@@ -89,6 +93,7 @@ func loadRegistration(m *fsmpb.Register) (*Registration, error) {
 		q := row(m.Queues, i)
 		r.Topics[i] = protocol.TopicConfig{
 			Name: m.Topics[i], ReadQueueNums: q.Read, WriteQueueNums: q.Write, Perm: q.Perm, SysFlag: q.SysFlag,
+			Traits: traitsAt(m.Traits, i),
 		}
 	}
 	r.Mappings, err = loadMappings(m.Mappings)

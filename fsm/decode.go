@@ -89,6 +89,9 @@ func loadKnown(m *fsmpb.Command) (command, error) {
 	if err := checkOptionsVersion(c, m.Version); err != nil {
 		return nil, err
 	}
+	if err := checkTraitsVersion(c, m.Version); err != nil {
+		return nil, err
+	}
 	return c, checkViewsVersion(c, m.Version)
 }
 

@@ -21,7 +21,8 @@ func (s *State) Difference(r *Registration, applied uint64) *Registration {
 	changes := *r
 	changes.Compared, changes.Topics = applied, nil
 	for t := range declaredTopics(r.Broker, r.Topics, s.topics.Cursor()) {
-		if want := settingsOf(t.config); t.entry == nil || t.entry.Declared != want || t.entry.Settings != want {
+		want, e := settingsOf(t.config), t.entry
+		if e == nil || e.Declared != want || e.Settings != want || e.Traits != s.traitsAfter(r, t) {
 			changes.Topics = append(changes.Topics, *t.config)
 		}
 	}

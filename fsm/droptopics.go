@@ -146,7 +146,8 @@ func (d *draft) leaveToSlaves(broker string, topics []string) {
 		if at, found := t.find(broker, 0); found && d.base.NeedsDrop(broker, name) {
 			settings := t.Queues[at].Settings
 			settings.Perm = withoutWrite(settings.Perm)
-			d.replaceTopic(t, t.withQueue(at, true, entries.get(QueueSettings{}, settings), entries.lists))
+			readOnly := entries.get(QueueSettings{}, settings, t.Queues[at].Traits)
+			d.replaceTopic(t, t.withQueue(at, true, readOnly, entries.lists))
 		}
 	}
 	entries.keep()

@@ -49,8 +49,8 @@ func (d *draft) entriesOf(broker string) *entrySource {
 
 // get returns the queue entry with the given settings. All topics of the broker with these settings share this entry.
 // get also marks the topics of the broker as changed, because its callers store the entry in a topic.
-func (es *entrySource) get(declared, settings QueueSettings) *QueueEntry {
-	if e := es.last; e != nil && e.Declared == declared && e.Settings == settings {
+func (es *entrySource) get(declared, settings QueueSettings, traits protocol.TopicTraits) *QueueEntry {
+	if e := es.last; e != nil && e.Declared == declared && e.Settings == settings && e.Traits == traits {
 		return e
 	}
 	if es.known == nil {
@@ -60,7 +60,7 @@ func (es *entrySource) get(declared, settings QueueSettings) *QueueEntry {
 			es.known[*e] = e
 		}
 	}
-	want := QueueEntry{Broker: es.broker, Declared: declared, Settings: settings}
+	want := QueueEntry{Broker: es.broker, Declared: declared, Settings: settings, Traits: traits}
 	e, ok := es.known[want]
 	if !ok {
 		e = new(want)

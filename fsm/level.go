@@ -14,6 +14,9 @@ const (
 	// CycleLevel is the version of a [Registration] with Level7, and of a [Drop] with a reason other than [MasterLacks].
 	CycleLevel = 7
 
+	// TraitsLevel is the version of the registrations and restores that contain message types or order flags.
+	TraitsLevel = 7
+
 	// DropLevel is the version of the command that [EncodeDrop] returns. From this version on, forgetting lost topics removes
 	// their routes, a topic that is registered singly is no longer lost, and a journaled registration survives deletions.
 	DropLevel = 6

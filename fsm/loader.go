@@ -220,7 +220,10 @@ func (l *loader) loadQueues(m *fsmpb.Topic) ([]*QueueEntry, error) {
 	if rows != len(m.Brokers) || declared != rows {
 		return nil, errRowCount
 	}
-	content := string(marshal(&fsmpb.Topic{Brokers: m.Brokers, Queues: m.Queues, Declared: m.Declared}))
+	if err := checkTraits(m.Traits, rows); err != nil {
+		return nil, err
+	}
+	content := string(marshal(&fsmpb.Topic{Brokers: m.Brokers, Queues: m.Queues, Declared: m.Declared, Traits: m.Traits}))
 	if queues, known := l.lists[content]; known {
 		return queues, nil
 	}
@@ -229,7 +232,7 @@ func (l *loader) loadQueues(m *fsmpb.Topic) ([]*QueueEntry, error) {
 		if int(pos) >= len(l.entries) || i > 0 && pos <= m.Brokers[i-1] {
 			return nil, errOrder
 		}
-		queues[i] = l.entries[pos].get(row(m.Declared, i), row(m.Queues, i))
+		queues[i] = l.entries[pos].get(row(m.Declared, i), row(m.Queues, i), traitsAt(m.Traits, i))
 		l.entries[pos].trim()
 	}
 	if l.listBytes += listOverhead + len(content); l.listBytes > maxListBytes {

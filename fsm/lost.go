@@ -20,6 +20,7 @@ import (
 type LostTopic struct {
 	Name     string
 	Declared QueueSettings
+	Traits   protocol.TopicTraits
 }
 
 // lostTopics are the topics that one broker group registered before the last restart of its master, but not since.
@@ -102,8 +103,12 @@ func (s *State) BrokersWithSoleLoss() []string {
 }
 
 func (l lostTopics) has(topic string) bool {
-	_, found := slices.BinarySearchFunc(l.topics, topic, func(t LostTopic, name string) int { return strings.Compare(t.Name, name) })
+	_, found := l.find(topic)
 	return found
+}
+
+func (l lostTopics) find(topic string) (at int, found bool) {
+	return slices.BinarySearchFunc(l.topics, topic, func(t LostTopic, name string) int { return strings.Compare(t.Name, name) })
 }
 
 // loseTopics marks the topics of a broker group as lost, until the broker registers them again. It leaves out topics
@@ -127,7 +132,7 @@ func (d *draft) lose(g *BrokerGroup, names iter.Seq[string]) {
 			continue
 		}
 		if !of.foreign.Has(name) && !protocol.IsSystemTopic(name) && name != g.Name && name != g.Cluster {
-			declared = append(declared, LostTopic{Name: t.Name, Declared: e.Declared})
+			declared = append(declared, LostTopic{Name: t.Name, Declared: e.Declared, Traits: e.Traits})
 		}
 	}
 	next := lostTopics{index: d.base.applying, topics: mergeLost(lost.topics, declared)}
@@ -268,6 +273,7 @@ func (c forgetLostCommand) apply(s *State, _ uint64) (*State, Result) {
 func (sw *snapshotWriter) lost(s *State) {
 	for broker, l := range s.lost.Pairs() {
 		m := &fsmpb.Lost{Broker: broker, Index: l.index, Host: l.host, Queues: new(fsmpb.Queues)}
+		m.Traits = storeTraits(l.topics, func(t LostTopic) protocol.TopicTraits { return t.Traits })
 		for _, t := range l.topics {
 			m.Topics = append(m.Topics, t.Name)
 			appendRow(m.Queues, t.Declared)
@@ -286,9 +292,12 @@ func (l *loader) addLost(m *fsmpb.Lost) error {
 	if err != nil || rows != len(m.Topics) || rows == 0 {
 		return fmt.Errorf("lost topics of %q: %w", m.Broker, errRowCount)
 	}
+	if err := checkTraits(m.Traits, rows); err != nil {
+		return fmt.Errorf("lost topics of %q: %w", m.Broker, err)
+	}
 	next := lostTopics{index: m.Index, host: m.Host, topics: make([]LostTopic, rows)}
 	for i, name := range m.Topics {
-		next.topics[i] = LostTopic{Name: name, Declared: row(m.Queues, i)}
+		next.topics[i] = LostTopic{Name: name, Declared: row(m.Queues, i), Traits: traitsAt(m.Traits, i)}
 		if i > 0 && next.topics[i].Name <= next.topics[i-1].Name {
 			return fmt.Errorf("broker %q: %w", m.Broker, errLost)
 		}

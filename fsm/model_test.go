@@ -15,7 +15,7 @@ type model struct {
 	Mappings map[string]map[string]protocol.QueueMapping
 	Groups   map[string]*modelGroup
 	Lives    map[modelKey]Live
-	Lost     map[string]map[string]QueueSettings // settings of lost topics, by broker name and topic
+	Lost     map[string]map[string]LostTopic // lost topics, by broker name and topic
 	KV       map[string]map[string]string
 	Options  Options
 	Init     bool
@@ -40,7 +40,7 @@ func newModel() *model {
 		Mappings: map[string]map[string]protocol.QueueMapping{},
 		Groups:   map[string]*modelGroup{},
 		Lives:    map[modelKey]Live{},
-		Lost:     map[string]map[string]QueueSettings{},
+		Lost:     map[string]map[string]LostTopic{},
 		KV:       map[string]map[string]string{},
 		Options:  DefaultOptions(),
 		Replicas: map[string]*elections.Set{},
@@ -75,7 +75,7 @@ func modelOf(s *State) *model {
 	}
 	for broker, l := range s.lost.Pairs() {
 		for _, t := range l.topics {
-			put(m.Lost, broker, t.Name, t.Declared)
+			put(m.Lost, broker, t.Name, t)
 		}
 	}
 	for ns := range s.Namespaces() {
@@ -149,9 +149,6 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 		if existed && r.ID == 0 && (!wasLive || r.DataVersion.Counter < known.DataVersion.Counter) {
 			m.lose(r.Broker)
 		}
-		for _, t := range r.Topics {
-			delete(m.Lost[r.Broker], t.Name)
-		}
 		m.registerTopics(r, g, isNew, prime)
 	}
 	m.enter(r, index, known, wasLive)
@@ -166,6 +163,15 @@ func (m *model) registerTopics(r *Registration, g *modelGroup, isNew, prime bool
 	for _, t := range r.Topics {
 		q := QueueSettings{Read: t.ReadQueueNums, Write: t.WriteQueueNums, Perm: t.Perm, SysFlag: t.SysFlag}
 		e := QueueEntry{Broker: r.Broker, Declared: q, Settings: q}
+		if r.Level7 {
+			e.Traits = t.Traits
+		}
+		if old, ok := m.Topics[t.Name][r.Broker]; ok {
+			e.Traits = e.Traits.Or(old.Traits)
+		} else {
+			e.Traits = e.Traits.Or(m.Lost[r.Broker][t.Name].Traits)
+		}
+		delete(m.Lost[r.Broker], t.Name)
 		if prime && g.Acting && g.Addrs[0] == "" {
 			e.Settings.Perm &^= permWrite
 		}
@@ -179,9 +185,10 @@ func (m *model) registerTopics(r *Registration, g *modelGroup, isNew, prime bool
 		if !ok {
 			delete(m.Mappings[topic], r.Broker)
 		}
-		if !ok || isNew || old.Declared != e.Declared {
-			put(m.Topics, topic, r.Broker, e)
+		if ok && !isNew && old.Declared == e.Declared {
+			e.Settings = old.Settings
 		}
+		put(m.Topics, topic, r.Broker, e)
 	}
 	for _, x := range r.Mappings {
 		if old, ok := m.Mappings[x.Topic][r.Broker]; r.ID >= 0 && x.BrokerName == r.Broker && (!ok || x.Epoch >= old.Epoch) {
@@ -248,7 +255,7 @@ func (m *model) enter(r *Registration, index uint64, known Live, wasLive bool) {
 func (m *model) lose(broker string) {
 	for topic, queues := range m.Topics {
 		if e := queues[broker]; e.Declared != (QueueSettings{}) {
-			put(m.Lost, broker, topic, e.Declared)
+			put(m.Lost, broker, topic, LostTopic{topic, e.Declared, e.Traits})
 		}
 	}
 }
@@ -272,7 +279,7 @@ func (m *model) drop(key modelKey, d Drop) {
 			continue
 		}
 		if e.Declared != (QueueSettings{}) && !isDeletion {
-			put(m.Lost, key.Broker, topic, e.Declared)
+			put(m.Lost, key.Broker, topic, LostTopic{topic, e.Declared, e.Traits})
 		}
 		if len(m.Groups[key.Broker].Addrs) == 1 || isDeletion || d.Reason == SlavesLack {
 			delete(m.Topics[topic], key.Broker)
@@ -370,7 +377,7 @@ func (m *model) tidy() {
 			return !hasQueue && !hasMapping
 		})
 	}
-	maps.DeleteFunc(m.Lost, func(_ string, topics map[string]QueueSettings) bool { return len(topics) == 0 })
+	maps.DeleteFunc(m.Lost, func(_ string, topics map[string]LostTopic) bool { return len(topics) == 0 })
 	maps.DeleteFunc(m.Topics, func(_ string, q map[string]QueueEntry) bool { return len(q) == 0 })
 	maps.DeleteFunc(m.Mappings, func(_ string, q map[string]protocol.QueueMapping) bool { return len(q) == 0 })
 }

@@ -62,7 +62,8 @@ func drawRegistration(t *rapid.T) *Registration {
 		Level7:        rapid.Bool().Draw(t, "level 7"),
 	}
 	for _, name := range rapid.SliceOfNDistinct(drawTopic, 0, 4, rapid.ID).Draw(t, "topics") {
-		r.Topics = append(r.Topics, protocol.TopicConfig{Name: name, ReadQueueNums: 8, WriteQueueNums: 4, Perm: drawPerm.Draw(t, "perm")})
+		r.Topics = append(r.Topics, protocol.TopicConfig{Name: name, ReadQueueNums: 8, WriteQueueNums: 4, Perm: drawPerm.Draw(t, "perm"),
+			Traits: rapid.SampledFrom([]protocol.TopicTraits{{}, {Type: protocol.TypeDelay}, fifo}).Draw(t, "traits")})
 	}
 	for range rapid.IntRange(0, 1).Draw(t, "mappings") {
 		r.Mappings = append(r.Mappings, mapping(drawTopic.Draw(t, "topic"), drawBroker.Draw(t, "bname"), rapid.Int64Range(0, 1).Draw(t, "epoch")))

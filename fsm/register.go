@@ -70,7 +70,8 @@ type Registration struct {
 	// Level1 says that the command has version 1, so that its effect depends on Host. See [IsLevel1] and level1.go.
 	Level1 bool
 
-	// Level7 says that the command has at least version 7. It then removes no topics, because only a [Drop] does.
+	// Level7 says that the command has at least version 7. It then stores the traits of its topics, and removes no
+	// topics, because only a [Drop] does.
 	Level7 bool
 
 	// AtAddr says that the host name in Addr stands for the IP address in Host. Only release 21dde2af has set it.

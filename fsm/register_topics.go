@@ -67,10 +67,12 @@ func (g *registering) putTopics(isNew, keepsSettings bool) {
 			settings.Perm &^= permWrite
 		}
 		topic, found := t.stored, t.entry != nil
-		if found && t.entry.Declared == declared && (!isNew || t.entry.Settings == settings) {
+		traits := g.s.traitsAfter(g.r, t)
+		isRepeated := found && t.entry.Declared == declared && (!isNew || t.entry.Settings == settings)
+		if isRepeated && t.entry.Traits == traits {
 			continue
 		}
-		if found && keepsSettings {
+		if isRepeated || found && keepsSettings { // learning the traits must not end a wipe
 			settings = t.entry.Settings
 		}
 		if topic == nil {
@@ -83,7 +85,7 @@ func (g *registering) putTopics(isNew, keepsSettings bool) {
 		if _, isMapped := topic.findMapping(g.after.Name); !found && !isMapped {
 			added = append(added, table.NameChange{Name: topic.Name, Add: true})
 		}
-		g.d.store(topic, next.withQueue(t.at, found, entries.get(declared, settings), entries.lists))
+		g.d.store(topic, next.withQueue(t.at, found, entries.get(declared, settings, traits), entries.lists))
 	}
 	if len(added) > 0 {
 		g.d.moved[g.after.Name] = added

@@ -110,7 +110,7 @@ func readOnlyQueues(queues []*QueueEntry, sources map[string]*entrySource) (chan
 		}
 		settings := e.Settings
 		settings.Perm = withoutWrite(settings.Perm)
-		changed[i] = sources[e.Broker].get(e.Declared, settings)
+		changed[i] = sources[e.Broker].get(e.Declared, settings, e.Traits)
 	}
 	return changed
 }

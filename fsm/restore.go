@@ -82,6 +82,9 @@ func encodeSnapshot(s *State, keepKV bool) ([]byte, error) {
 	if s.needsViewsLevel() {
 		m.Version = ViewsLevel
 	}
+	if s.withoutLost().hasTraits() {
+		m.Version = TraitsLevel
+	}
 	m.Version = max(m.Version, optionsVersion(s.options.Stored()))
 	return marshal(m), nil
 }

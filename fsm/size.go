@@ -166,7 +166,7 @@ func (r *Registration) CheckSize() error {
 const (
 	textSize    = 6
 	fixedSize   = 200 // all fields of a registration that are not lists
-	topicSize   = textSize + 1 + 4*5
+	topicSize   = textSize + 2 + 4*5
 	mappingSize = 4*textSize + 3*11
 	idPairSize  = 2 * 5
 )

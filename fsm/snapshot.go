@@ -15,6 +15,7 @@ import (
 
 	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/history"
+	"namesrv/remoting/protocol"
 )
 
 const (
@@ -175,6 +176,7 @@ func (sw *snapshotWriter) storeTopic(m *fsmpb.Topic, name string, t *Topic) *fsm
 	m.Name, m.Brokers, m.Mappings = name, m.Brokers[:0], nil
 	clearRows(m.Queues)
 	clearRows(m.Declared)
+	m.Traits = storeTraits(t.Queues, func(e *QueueEntry) protocol.TopicTraits { return e.Traits })
 	for _, e := range t.Queues {
 		m.Brokers = append(m.Brokers, sw.pos[e.Broker])
 		appendRow(m.Queues, e.Settings)

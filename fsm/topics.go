@@ -60,15 +60,15 @@ func (c registerTopicCommand) setQueues(d *draft) (changed []*QueueEntry) {
 			continue // if a broker is listed twice, the last one counts
 		}
 		want := QueueSettings{Read: q.Read, Write: q.Write, Perm: q.Perm, SysFlag: q.SysFlag}
-		var declared QueueSettings
+		var before QueueEntry
 		if at, found := t.find(q.BrokerName, 0); found {
 			if t.Queues[at].Settings == want {
 				continue
 			}
-			declared = t.Queues[at].Declared
+			before = *t.Queues[at]
 		}
 		entries := d.entriesOf(d.base.Broker(q.BrokerName).Name)
-		changed = append(changed, entries.get(declared, want))
+		changed = append(changed, entries.get(before.Declared, want, before.Traits))
 		entries.keep()
 	}
 	if len(changed) > 0 {
@@ -135,7 +135,7 @@ func (t *Topic) withPerm(entries *entrySource, change func(*QueueEntry) int32) *
 	if want == now.Settings {
 		return t
 	}
-	return t.withQueue(at, true, entries.get(now.Declared, want), entries.lists)
+	return t.withQueue(at, true, entries.get(now.Declared, want, now.Traits), entries.lists)
 }
 
 const whyWriteRemoved = "a program removed the write permission of the broker"

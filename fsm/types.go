@@ -28,8 +28,9 @@ type QueueSettings struct {
 // settings on a broker share one queue entry.
 type QueueEntry struct {
 	Broker   string
-	Declared QueueSettings // settings in the broker's registration; zero if the broker has not registered the topic
-	Settings QueueSettings // settings in effect: those declared, or those that an administrator has set since
+	Declared QueueSettings        // settings in the broker's registration; zero if the broker has not registered the topic
+	Settings QueueSettings        // settings in effect: those declared, or those that an administrator has set since
+	Traits   protocol.TopicTraits // as the broker has last registered them
 }
 
 // Topic is a topic with its queues on all brokers. Both lists contain pointers, because one registration can copy the

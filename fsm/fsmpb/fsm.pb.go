@@ -1018,6 +1018,7 @@ type Register struct {
 	Declared       string                 `protobuf:"bytes,21,opt,name=declared" json:"declared,omitempty"`                                   // see views.Declarations; needs version 3
 	SkippedFrom    *DataVersion           `protobuf:"bytes,22,opt,name=skipped_from,json=skippedFrom" json:"skipped_from,omitempty"`          // see fsm.Skipped; both need version 6
 	SkippedTo      *DataVersion           `protobuf:"bytes,23,opt,name=skipped_to,json=skippedTo" json:"skipped_to,omitempty"`
+	Traits         []byte                 `protobuf:"bytes,24,opt,name=traits" json:"traits,omitempty"` // empty, or one byte for each topic, see fsm/traits.go; needs version 7
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1202,6 +1203,13 @@ func (x *Register) GetSkippedFrom() *DataVersion {
 func (x *Register) GetSkippedTo() *DataVersion {
 	if x != nil {
 		return x.SkippedTo
+	}
+	return nil
+}
+
+func (x *Register) GetTraits() []byte {
+	if x != nil {
+		return x.Traits
 	}
 	return nil
 }
@@ -3756,6 +3764,7 @@ type Topic struct {
 	Queues        *Queues                `protobuf:"bytes,3,opt,name=queues" json:"queues,omitempty"`           // settings in effect, one row for each broker
 	Mappings      []*Mapping             `protobuf:"bytes,4,rep,name=mappings" json:"mappings,omitempty"`
 	Declared      *Queues                `protobuf:"bytes,5,opt,name=declared" json:"declared,omitempty"` // settings that the broker declared, one row for each broker
+	Traits        []byte                 `protobuf:"bytes,6,opt,name=traits" json:"traits,omitempty"`     // empty, or one byte for each broker, as in Register
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3825,6 +3834,13 @@ func (x *Topic) GetDeclared() *Queues {
 	return nil
 }
 
+func (x *Topic) GetTraits() []byte {
+	if x != nil {
+		return x.Traits
+	}
+	return nil
+}
+
 // Lost contains topics that a broker had and has not registered since it started last.
 type Lost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3833,6 +3849,7 @@ type Lost struct {
 	Topics        []string               `protobuf:"bytes,3,rep,name=topics" json:"topics,omitempty"` // sorted
 	Queues        *Queues                `protobuf:"bytes,4,opt,name=queues" json:"queues,omitempty"` // declared settings, one row for each topic
 	Host          string                 `protobuf:"bytes,5,opt,name=host" json:"host,omitempty"`     // host that had registered the broker
+	Traits        []byte                 `protobuf:"bytes,6,opt,name=traits" json:"traits,omitempty"` // as in Register
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3900,6 +3917,13 @@ func (x *Lost) GetHost() string {
 		return x.Host
 	}
 	return ""
+}
+
+func (x *Lost) GetTraits() []byte {
+	if x != nil {
+		return x.Traits
+	}
+	return nil
 }
 
 // Event is one change in the history. See package history.
@@ -4327,7 +4351,7 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05epoch\x18\x05 \x01(\x12R\x05epoch\x12\x14\n" +
 	"\x05dirty\x18\x06 \x01(\bR\x05dirty\x12\x14\n" +
 	"\x05logic\x18\a \x03(\x11R\x05logic\x12\x12\n" +
-	"\x04phys\x18\b \x03(\x11R\x04phys\"\x84\x06\n" +
+	"\x04phys\x18\b \x03(\x11R\x04phys\"\x9c\x06\n" +
 	"\bRegister\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x12\n" +
 	"\x04addr\x18\x02 \x01(\tR\x04addr\x12\x18\n" +
@@ -4353,7 +4377,8 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\bdeclared\x18\x15 \x01(\tR\bdeclared\x12;\n" +
 	"\fskipped_from\x18\x16 \x01(\v2\x18.namesrv.fsm.DataVersionR\vskippedFrom\x127\n" +
 	"\n" +
-	"skipped_to\x18\x17 \x01(\v2\x18.namesrv.fsm.DataVersionR\tskippedTo\"N\n" +
+	"skipped_to\x18\x17 \x01(\v2\x18.namesrv.fsm.DataVersionR\tskippedTo\x12\x16\n" +
+	"\x06traits\x18\x18 \x01(\fR\x06traits\"N\n" +
 	"\x06Remove\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\tR\x04keys\x12\x1e\n" +
 	"\n" +
@@ -4561,19 +4586,21 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\afilters\x18\n" +
 	" \x03(\tR\afilters\x12\x12\n" +
 	"\x04host\x18\v \x01(\tR\x04host\x12\x1a\n" +
-	"\bdeclared\x18\f \x01(\tR\bdeclared\"\xc5\x01\n" +
+	"\bdeclared\x18\f \x01(\tR\bdeclared\"\xdd\x01\n" +
 	"\x05Topic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\abrokers\x18\x02 \x03(\rR\abrokers\x12+\n" +
 	"\x06queues\x18\x03 \x01(\v2\x13.namesrv.fsm.QueuesR\x06queues\x120\n" +
 	"\bmappings\x18\x04 \x03(\v2\x14.namesrv.fsm.MappingR\bmappings\x12/\n" +
-	"\bdeclared\x18\x05 \x01(\v2\x13.namesrv.fsm.QueuesR\bdeclared\"\x8d\x01\n" +
+	"\bdeclared\x18\x05 \x01(\v2\x13.namesrv.fsm.QueuesR\bdeclared\x12\x16\n" +
+	"\x06traits\x18\x06 \x01(\fR\x06traits\"\xa5\x01\n" +
 	"\x04Lost\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06topics\x18\x03 \x03(\tR\x06topics\x12+\n" +
 	"\x06queues\x18\x04 \x01(\v2\x13.namesrv.fsm.QueuesR\x06queues\x12\x12\n" +
-	"\x04host\x18\x05 \x01(\tR\x04host\"\xa7\x03\n" +
+	"\x04host\x18\x05 \x01(\tR\x04host\x12\x16\n" +
+	"\x06traits\x18\x06 \x01(\fR\x06traits\"\xa7\x03\n" +
 	"\x05Event\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06millis\x18\x02 \x01(\x12R\x06millis\x12\x12\n" +

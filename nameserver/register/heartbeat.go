@@ -105,7 +105,7 @@ func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, re
 		asked.StateVersion, shown.StateVersion = version.StateVersion, 0 // the broker does not know of fillEpoch
 	}
 	c.Body = shown.AppendJSON(nil)
-	needsTable := given && h.inventories.requestsTable(key, conn, asked)
+	needsTable := given && h.inventories.requestsTable(key, conn, asked, h.Group.FeatureLevel())
 	if !mustLog && !needsTable && given && version == asked {
 		c.ExtFields["changed"] = "false"
 	}

@@ -33,6 +33,7 @@ type inventory struct {
 // sentTable is the last topic table that a broker has sent on one connection.
 type sentTable struct {
 	version     *protocol.DataVersion // nil if there is none
+	level       uint32                // feature level at that time; a higher one may store more of the table
 	isRequested bool                  // this peer has asked for another one
 }
 
@@ -139,20 +140,21 @@ func (in *inventories) accepted(r *registration, isJournaled bool) {
 	}
 	v.add(r.reg, isInStream)
 	if !isJournaled && markerIn(r.reg.Topics) != "" {
-		v.tables[r.from] = sentTable{version: new(r.version)}
+		v.tables[r.from] = sentTable{version: new(r.version), level: r.level}
 	}
 }
 
 // requestsTable reports whether a broker that asks about its data version must send its table. The stored version does
 // not tell, because an incremental registration carries the version of the whole table. Brokers that ask never split it.
-func (in *inventories) requestsTable(key string, c *remoting.Conn, asked protocol.DataVersion) bool {
+func (in *inventories) requestsTable(key string, c *remoting.Conn, asked protocol.DataVersion, level uint32) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	g, v := in.getLocked(key)
 	sent := v.tables[c]
-	hasTable := sent.version != nil && *sent.version == asked
+	hasTable := sent.version != nil && *sent.version == asked && sent.level == level
 	if !hasTable || v.isRunning() || g.isDue(v, in.state()) {
-		v.tables[c] = sentTable{version: sent.version, isRequested: true}
+		sent.isRequested = true
+		v.tables[c] = sent
 		return true
 	}
 	if v.stream.conn == c {

@@ -20,7 +20,7 @@ type budget struct{ entries, bytes int }
 const (
 	textBytes    = 16
 	idPairBytes  = 8
-	topicBytes   = 32
+	topicBytes   = 40
 	mappingBytes = 96
 	queueBytes   = 32
 )

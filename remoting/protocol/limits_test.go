@@ -27,8 +27,8 @@ func TestRegisterLimits(t *testing.T) {
 	}{
 		{"one topic again and again", string(compress(t, dv, 200_000, repeated)), true, RegisterLimits{Topics: 100_000}, ErrTooManyTopics},
 		{"topics in JSON", table(`"a":{"topicName":"a"},"b":{"topicName":"b"}`), false, RegisterLimits{Topics: 1}, ErrTooManyTopics},
-		{"as many topics as allowed", table(`"a":{"topicName":"a"},"b":{"topicName":"b"}`), false, RegisterLimits{Topics: 2, Bytes: 66}, nil},
-		{"long names", table(`"a":{"topicName":"a"},"b":{"topicName":"b"}`), false, RegisterLimits{Bytes: 65}, ErrTooMuchMemory},
+		{"as many topics as allowed", table(`"a":{"topicName":"a"},"b":{"topicName":"b"}`), false, RegisterLimits{Topics: 2, Bytes: 2*topicBytes + 2}, nil},
+		{"long names", table(`"a":{"topicName":"a"},"b":{"topicName":"b"}`), false, RegisterLimits{Bytes: 2*topicBytes + 1}, ErrTooMuchMemory},
 		{"filter servers in JSON", outer(`"filterServerList":[` + strings.Repeat(`"",`, 999) + `""]`), false, RegisterLimits{Bytes: 1000}, ErrTooMuchMemory},
 		{"filter servers", string(compress(t, dv, 0, "["+strings.Repeat(`"",`, 999)+`""]`)), true, RegisterLimits{Bytes: 1000}, ErrTooMuchMemory},
 		{"queue ids of a static topic", string(compress(t, dv, 0, "[]", 1, mapping)), true, RegisterLimits{Bytes: 1000}, ErrTooMuchMemory},

@@ -11,6 +11,7 @@ import (
 type TopicConfig struct {
 	Name                                         string
 	ReadQueueNums, WriteQueueNums, Perm, SysFlag int32
+	Traits                                       TopicTraits
 }
 
 // QueueMapping maps the logical queues of a static topic to the physical queues of one broker
@@ -80,6 +81,7 @@ func DecodeRegisterBody(body []byte, version int32, compressed bool, limits Regi
 	if err != nil {
 		return nil, fmt.Errorf("%w: registration: %w", ErrBody, err)
 	}
+	clearMaskedTraits(b.Topics)
 	return b, nil
 }
 

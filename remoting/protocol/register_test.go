@@ -14,11 +14,11 @@ import (
 
 // javaBody returns a registration from a Java broker in decoded form. The folder testdata contains the body of this
 // registration, once as JSON and once compressed.
-func javaBody() *RegisterBody {
+func javaBody(order Order) *RegisterBody {
 	return &RegisterBody{
 		DataVersion: DataVersion{StateVersion: 2, Timestamp: 1796020097050, Counter: 1},
 		HasTable:    true,
-		Topics:      []TopicConfig{{Name: "TopicA", ReadQueueNums: 8, WriteQueueNums: 8, Perm: 6}},
+		Topics:      []TopicConfig{{"TopicA", 8, 8, 6, 0, TopicTraits{TypeNormal, order}}},
 		Mappings: []QueueMapping{{
 			Topic: "ST", Scope: "__global__", TotalQueues: 2, BrokerName: "broker-a", Epoch: 5, CurrIDs: []IDPair{{0, 0}, {3, 1}},
 		}},
@@ -28,6 +28,7 @@ func javaBody() *RegisterBody {
 
 func TestDecodeRegisterBody(t *testing.T) {
 	wrapped := func(inner string) string { return `{"topicConfigSerializeWrapper":` + inner + `}` }
+	untyped := TopicTraits{TypeNone, Unordered}
 	empty := func() *RegisterBody { return &RegisterBody{HasTable: true, HasFilters: true} }
 	tests := []struct {
 		name    string
@@ -35,7 +36,7 @@ func TestDecodeRegisterBody(t *testing.T) {
 		version int32
 		want    *RegisterBody // expected result; nil means ErrBody
 	}{
-		{"as a 5.x broker sends it", string(readFile(t, "register_body.json")), 479, javaBody()},
+		{"as a 5.x broker sends it", string(readFile(t, "register_body.json")), 479, javaBody(Unordered)},
 		{"no body", "", 479, empty()},
 		{"no body, old", "", 36, &RegisterBody{HasTable: true}},
 		{"empty object", "{}", 479, empty()},
@@ -49,16 +50,16 @@ func TestDecodeRegisterBody(t *testing.T) {
 		{"other nulls", wrapped(`{"topicConfigTable":{},"dataVersion":null,"topicQueueMappingInfoMap":null}`), 479, empty()},
 		{
 			"defaults, and a name other than the key", wrapped(`{"topicConfigTable":{"key":{"topicName":"name"}}}`), 479,
-			&RegisterBody{HasTable: true, HasFilters: true, Topics: []TopicConfig{{"name", 16, 16, 6, 0}}},
+			&RegisterBody{HasTable: true, HasFilters: true, Topics: []TopicConfig{{"name", 16, 16, 6, 0, untyped}}},
 		},
 		{
 			"numbers as strings, nulls, unknown members",
 			wrapped(`{"topicConfigTable":{"t":{"$ref":"..","topicName":"t","perm":"4","readQueueNums":null,"writeQueueNums":3,"topicSysFlag":2,"attributes":{"a":"b"}}}}`), 479,
-			&RegisterBody{HasTable: true, HasFilters: true, Topics: []TopicConfig{{"t", 16, 3, 4, 2}}},
+			&RegisterBody{HasTable: true, HasFilters: true, Topics: []TopicConfig{{"t", 16, 3, 4, 2, TopicTraits{}}}},
 		},
 		{
 			"an escaped name", wrapped(`{"topicConfigTable":{"t":{"topicName":"\u4E3B\/\n"}}}`), 479,
-			&RegisterBody{HasTable: true, HasFilters: true, Topics: []TopicConfig{{"主/\n", 16, 16, 6, 0}}},
+			&RegisterBody{HasTable: true, HasFilters: true, Topics: []TopicConfig{{"主/\n", 16, 16, 6, 0, untyped}}},
 		},
 		{
 			"static topics", wrapped(`{"topicQueueMappingInfoMap":{"key":{"bname":"b","currIdMap":{3:1,"0":"5",3:2},"dirty":true,"epoch":1700000000000},"k2":{"bname":"c","scope":"s","topic":"t2","currIdMap":null}}}`), 479,
@@ -69,17 +70,17 @@ func TestDecodeRegisterBody(t *testing.T) {
 		},
 		{
 			"below 3.0.11 the table is bare", `{"dataVersion":{"counter":1,"timestamp":2},"topicConfigTable":{"OldT":{"topicName":"OldT"}}}`, 36,
-			&RegisterBody{DataVersion: DataVersion{0, 2, 1}, HasTable: true, Topics: []TopicConfig{{"OldT", 16, 16, 6, 0}}},
+			&RegisterBody{DataVersion: DataVersion{0, 2, 1}, HasTable: true, Topics: []TopicConfig{{"OldT", 16, 16, 6, 0, untyped}}},
 		},
-		{"a current body without a version", string(readFile(t, "register_body.json")), 0, javaBody()},
-		{"a current body with an old version", string(readFile(t, "register_body.json")), 36, javaBody()},
+		{"a current body without a version", string(readFile(t, "register_body.json")), 0, javaBody(Unordered)},
+		{"a current body with an old version", string(readFile(t, "register_body.json")), 36, javaBody(Unordered)},
 		{
 			"a bare table with a current version", `{"topicConfigTable":{"t":{"topicName":"t"}}}`, 479,
-			&RegisterBody{HasTable: true, HasFilters: true, Topics: []TopicConfig{{"t", 16, 16, 6, 0}}},
+			&RegisterBody{HasTable: true, HasFilters: true, Topics: []TopicConfig{{"t", 16, 16, 6, 0, untyped}}},
 		},
 		{
 			"the key is the name of a topic without one", wrapped(`{"topicConfigTable":{"t\u0031":{"perm":4},"t2":{"topicName":null}}}`), 479,
-			&RegisterBody{HasTable: true, HasFilters: true, Topics: []TopicConfig{{"t1", 16, 16, 4, 0}, {"t2", 16, 16, 6, 0}}},
+			&RegisterBody{HasTable: true, HasFilters: true, Topics: []TopicConfig{{"t1", 16, 16, 4, 0, untyped}, {"t2", 16, 16, 6, 0, untyped}}},
 		},
 		{"topic without a name and a key", wrapped(`{"topicConfigTable":{"":{"perm":6}}}`), 479, nil},
 		{"null topic", wrapped(`{"topicConfigTable":{"t":null}}`), 479, nil},
@@ -148,7 +149,8 @@ func TestDecodeCompressedBody(t *testing.T) {
 	one := func(topics ...TopicConfig) *RegisterBody {
 		return &RegisterBody{DataVersion: DataVersion{0, 2, 1}, HasTable: true, HasFilters: true, Topics: topics}
 	}
-	ctTopic := TopicConfig{"CT", 3, 5, 6, 0}
+	typed := func(t MessageType) TopicConfig { return TopicConfig{"CT", 3, 5, 6, 0, TopicTraits{Type: t}} }
+	ctTopic := typed(TypeNone)
 	long := strings.Repeat("n", MaxTopicName)
 	damaged := bytes.Clone(java)
 	damaged[len(damaged)-1] ^= 1
@@ -158,14 +160,14 @@ func TestDecodeCompressedBody(t *testing.T) {
 		version int32
 		want    *RegisterBody // expected result; nil means ErrBody
 	}{
-		{"as Java writes it", java, 479, javaBody()},
+		{"as Java writes it", java, 479, javaBody(OrderUnknown)},
 		{"5.x with nothing", compress(t, dv, 0, "[]", 0), 413, one()},
 		{"5.x without its last section", compress(t, dv, 1, ct, "[]"), 413, nil},
 		{"4.x", compress(t, dv, 1, ct, "[]"), 401, one(ctTopic)},
 		{"4.x with something behind", compress(t, dv, 1, ct, "[]", []byte("garbage")), 401, one(ctTopic)},
-		{"attributes", compress(t, dv, 1, ct+` {"a b":"c d"}`, "[]"), 401, one(ctTopic)},
-		{"attributes that do not parse", compress(t, dv, 1, "CT 3 5 6 MULTI_TAG {x", "[]"), 401, one(ctTopic)},
-		{"a text longer than the buffer", compress(t, dv, 2, long+" 1 1 7 SINGLE_TAG "+strings.Repeat("a", 40000), ct, "[]"), 401, one(ctTopic, TopicConfig{long, 1, 1, 7, 0})},
+		{"attributes", compress(t, dv, 1, ct+` {"a b":"c d","message.type":"FIFO"}`, "[]"), 401, one(typed(TypeFIFO))},
+		{"attributes that do not parse", compress(t, dv, 1, "CT 3 5 6 MULTI_TAG {x", "[]"), 401, one(typed(TypeUnknown))},
+		{"a text longer than the buffer", compress(t, dv, 2, long+" 1 1 7 SINGLE_TAG "+strings.Repeat("a", 40000), ct, "[]"), 401, one(ctTopic, TopicConfig{long, 1, 1, 7, 0, TopicTraits{}})},
 		{"a topic name above the limit", compress(t, dv, 1, long+"n 1 1 7 SINGLE_TAG", "[]"), 401, nil},
 		{"a topic name that grows above the limit", compress(t, dv, 1, long[1:]+"\xff 1 1 7 SINGLE_TAG", "[]"), 401, nil},
 		{"a static topic with a long name", compress(t, dv, 0, "[]", 1, `{"bname":"b","topic":"`+long+`n"}`), 479, nil},
@@ -207,7 +209,7 @@ func TestCompressedBodyIsRecognised(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(javaBody(), got); diff != "" {
+	if diff := cmp.Diff(javaBody(OrderUnknown), got); diff != "" {
 		t.Errorf("body (-want +got):\n%s", diff)
 	}
 }

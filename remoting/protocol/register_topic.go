@@ -34,6 +34,7 @@ func (s *scanner) likeLast(last *topicText) (t TopicConfig, same bool) {
 // it.
 func (s *scanner) topic(last *topicText) TopicConfig {
 	t := TopicConfig{ReadQueueNums: defaultQueueNums, WriteQueueNums: defaultQueueNums, Perm: defaultPerm}
+	t.Traits = TopicTraits{Type: TypeNone, Order: Unordered}
 	begin, nameBegin, nameEnd := s.pos, 0, 0
 	for m := s.object(); m.next(); {
 		switch string(m.key) {
@@ -50,6 +51,12 @@ func (s *scanner) topic(last *topicText) TopicConfig {
 			t.Perm = s.int32(defaultPerm)
 		case "topicSysFlag":
 			t.SysFlag = s.int32(0)
+		case "attributes":
+			t.Traits.Type = s.messageType()
+		case "order":
+			if s.bool() {
+				t.Traits.Order = Ordered
+			}
 		default:
 			s.skip()
 		}

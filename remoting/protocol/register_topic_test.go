@@ -12,7 +12,7 @@ func TestTopicAfterSimilarTopic(t *testing.T) {
 		`{"perm":6,"topicName":"a","writeQueueNums":4}`,
 		`{"perm":6,"topicName":"bb","writeQueueNums":4}`,
 		`{"perm":6,"topicName":"a","writeQueueNums":5}`,
-		`{"perm":4,"topicName":"a","writeQueueNums":4}`,
+		`{"perm":7,"topicName":"a","writeQueueNums":4}`,
 		`{"perm":6,"topicName":"a\"","writeQueueNums":4}`,
 		`{"perm":6,"topicName":"\u0061","writeQueueNums":4}`,
 		`{"perm":6,"topicName":"","writeQueueNums":4}`,

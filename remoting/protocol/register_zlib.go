@@ -106,7 +106,7 @@ func (r *textReader) text() []byte {
 }
 
 // topic reads a topic in the format of RocketMQ's TopicConfig.encode: "name readQueueNums writeQueueNums perm filterType
-// [attributes]". It ignores the attributes.
+// [attributes]". Malformed attributes are not an error.
 func (r *textReader) topic() TopicConfig {
 	text := r.text()
 	fields := bytes.SplitN(text, []byte{' '}, 6)
@@ -125,6 +125,11 @@ func (r *textReader) topic() TopicConfig {
 			r.fail(fmt.Errorf("topic text %.80q: no number in %.20q", text, fields[i+1]))
 		}
 		*n = int32(v)
+	}
+	t.Traits.Type = TypeNone
+	if len(fields) > 5 {
+		attributes := newScanner(fields[5])
+		t.Traits.Type = attributes.messageType()
 	}
 	r.fail(r.budget.take(1, topicBytes+len(t.Name)))
 	return t

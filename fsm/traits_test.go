@@ -1,0 +1,69 @@
+package fsm
+
+import (
+	"errors"
+	"testing"
+
+	"namesrv/fsm/fsmpb"
+	"namesrv/remoting/protocol"
+)
+
+var fifo = protocol.TopicTraits{Type: protocol.TypeFIFO, Order: protocol.Ordered}
+
+// typed returns a registration of broker a in which all topics have the given traits.
+func typed(traits protocol.TopicTraits) *Registration {
+	r := reg("a", 0, "A")
+	r.Level7 = true
+	for i := range r.Topics {
+		r.Topics[i].Traits = traits
+	}
+	return r
+}
+
+func traitsIn(s *State) protocol.TopicTraits { return s.Topic("t1").Queues[0].Traits }
+
+func TestLearningTraitsKeepsAWipeAndRecordsNoEvent(t *testing.T) {
+	w, old := newWorld(t), typed(fifo)
+	old.Level7 = false
+	if w.register(old); w.state().hasTraits() || !w.state().Preview(old).IsUnchanged() {
+		t.Fatal("traits count below their feature level")
+	}
+	w.apply(EncodeWipeWrite("a"))
+	lastEvent := w.state().history.Last()
+	w.register(w.state().Difference(typed(fifo), lastEvent))
+	if s := w.state(); traitsIn(s) != fifo || w.perm("t1", "a") != 4 || s.history.Last() != lastEvent {
+		t.Errorf("traits %v, permission %d, new events %v", traitsIn(s), w.perm("t1", "a"), s.history.After(lastEvent))
+	}
+}
+
+// A broker with brokerPermission=4 registers no traits.
+func TestUnknownTraitsReplaceNothing(t *testing.T) {
+	w, masked, key := newWorld(t), typed(protocol.TopicTraits{}), Key(typed(fifo).Cluster, "a", "A")
+	w.register(typed(fifo))
+	w.register(masked)
+	w.apply(EncodeRemove([]Removal{{Key: key, Registered: w.state().LiveByKey(key).Registered}}))
+	if lost := w.state().Lost("a"); lost[0].Traits != fifo {
+		t.Errorf("lost %v, want the traits %v", lost, fifo)
+	}
+	if w.register(masked); traitsIn(w.state()) != fifo {
+		t.Errorf("after a restart: got %v, want %v", traitsIn(w.state()), fifo)
+	}
+}
+
+func TestTraitsNeedTheirVersion(t *testing.T) {
+	w, restored := newWorld(t), newWorld(t)
+	w.register(typed(fifo))
+	restore, err := EncodeRestore(w.state())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if restored.apply(restore.Command); traitsIn(restored.state()) != fifo {
+		t.Errorf("restored %v, want %v", traitsIn(restored.state()), fifo)
+	}
+	for _, command := range [][]byte{EncodeRegister(typed(fifo)), restore.Command} {
+		older := append(command, marshal(&fsmpb.Command{Version: TraitsLevel - 1})...)
+		if _, err := Decode(older); !errors.Is(err, ErrBadCommand) {
+			t.Errorf("got %v, want %v", err, ErrBadCommand)
+		}
+	}
+}
