@@ -30,6 +30,7 @@ type fleet struct {
 	brokers, topics, clients int // topics is the number of topics of each broker
 	interval                 time.Duration
 	split                    split
+	isTyped                  bool // a fifth of the topics have a message type other than NORMAL
 }
 
 // split says how brokers with enableSplitRegistration send their tables. The zero value stands for whole tables.
@@ -55,6 +56,20 @@ var (
 func (f fleet) inParts(size int, countsParts bool) fleet {
 	f.split = split{size, countsParts}
 	return f
+}
+
+func (f fleet) typed() fleet {
+	f.isTyped = true
+	return f
+}
+
+// typeOf scatters the types over the table, because runs of equal topics are cheaper to decode and store.
+func (f fleet) typeOf(topic string) string {
+	types := []string{"FIFO", "DELAY", "TRANSACTION"}
+	if i := int(crc32.ChecksumIEEE([]byte(topic))) % (5 * len(types)); f.isTyped && i < len(types) {
+		return types[i]
+	}
+	return ""
 }
 
 func (f fleet) String() string {
@@ -85,7 +100,7 @@ func (f fleet) encodeTables() []table {
 			topics = slices.Insert(topics, 0, "OFFSET_MOVED_EVENT")
 		}
 		for part := range slices.Chunk(topics, cmp.Or(f.split.size, f.topics)) {
-			body := rocketmq.Registration{Topics: part}.Frame().Body
+			body := rocketmq.Registration{Topics: part, Type: f.typeOf}.Frame().Body
 			tables[c] = append(tables[c], body[bytes.Index(body, []byte(`"topicConfigTable"`)):])
 		}
 	}

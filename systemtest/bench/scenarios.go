@@ -45,6 +45,7 @@ func (o options) scenarios() []scenario {
 		{"fleet-a-restless", fleetA, nil, unrest{hasTool: true, changes: 2}.playFleet, true},
 		{"fleet-a-changing", fleetA, []string{"stock3", "leader", "other-leader"}, unrest{hasTool: true, changes: 50}.playFleet, true},
 		{"fleet-b", fleetB, nil, unrest{}.playFleet, true},
+		{"fleet-typed", fleetB.typed(), nil, unrest{}.playFleet, true},
 		{"fleet-split-5.5.1", fleetB.inParts(800, true), nil, unrest{}.playFleet, true},
 		{"fleet-split-5.5.0", fleetB.inParts(800, false), nil, unrest{}.playFleet, true},
 		{"fleet-parts-13", growing(30, 10000, 300).inParts(800, true), nil, unrest{}.playFleet, true},

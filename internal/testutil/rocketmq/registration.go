@@ -30,6 +30,8 @@ type Registration struct {
 	TimeoutMS  int64    // time without a request, in ms, after which a name server removes the broker (heartbeatTimeoutMillis); 0 means the default of 120 s
 
 	Static map[string]int // epochs of the queue mappings of static topics, by topic name; not sent if Compressed is set
+
+	Type func(topic string) string // returns the attribute message.type, or ""; may be nil
 }
 
 // BuiltInTopic is in the topic table of every real broker. A peer needs it to tell a table from an incremental
@@ -126,6 +128,13 @@ func (r Registration) queues(topic int) int {
 	return 8
 }
 
+func (r Registration) attributes(topic string) map[string]string {
+	if r.Type == nil || r.Type(topic) == "" {
+		return map[string]string{}
+	}
+	return map[string]string{"message.type": r.Type(topic)}
+}
+
 func (r Registration) plainBody() []byte {
 	return mustJSON(map[string]any{"filterServerList": []string{}, "topicConfigSerializeWrapper": r.topicTable()})
 }
@@ -135,7 +144,7 @@ func (r Registration) topicTable() map[string]any {
 	topics := make(javaTable, len(r.Topics))
 	for i, name := range r.Topics {
 		n := r.queues(i)
-		topics[name] = topicConfig{Attributes: map[string]string{}, Perm: 6, Read: n, Filter: "SINGLE_TAG", Name: name, Write: n}
+		topics[name] = topicConfig{Attributes: r.attributes(name), Perm: 6, Read: n, Filter: "SINGLE_TAG", Name: name, Write: n}
 	}
 	mappings := map[string]any{}
 	for name, epoch := range r.Static {
@@ -157,7 +166,7 @@ func (r Registration) compressedBody() []byte {
 	text(mustJSON(r.dataVersion()))
 	raw = binary.BigEndian.AppendUint32(raw, uint32(len(r.Topics)))
 	for i, name := range r.Topics {
-		text(fmt.Appendf(nil, "%s %d %d 6 SINGLE_TAG {}", name, r.queues(i), r.queues(i)))
+		text(fmt.Appendf(nil, "%s %d %d 6 SINGLE_TAG %s", name, r.queues(i), r.queues(i), mustJSON(r.attributes(name))))
 	}
 	text([]byte("[]"))                          // empty list of filter servers
 	raw = binary.BigEndian.AppendUint32(raw, 0) // number of topics with static queue mappings
