@@ -36,19 +36,16 @@ func emptyBrokers(s *Snapshot) (found []Finding) {
 // addBrokerFix returns the steps that give a new broker group its topics. The undrain is a comment, so that pasting all
 // lines cannot let producers reach the new queues before consumers do.
 func (s *Snapshot) addBrokerFix(g Group, example Topic) string {
+	create := s.topicUpdate(&g, example.Name, example.Queues[0])
+	create.Queue.Perm = 0 // the source may be read-only
 	return strings.Join([]string{
 		byHand("drain it first, or consumers can skip messages; see docs/maintenance.md#add-a-broker"),
 		Command("namesrv broker drain", g.Name),
-		byHand("unless it is a spare, create each topic that it should serve. For example:"),
-		s.updateTopicCommand(g.Brokers[0].Address, example.Name, example.Queues[0]),
-		byHand("when all consumer groups have the new queues: %s", Command("namesrv broker undrain", g.Name)),
+		byHand("unless it is a spare, create each topic that it should serve, with its own type. For example:"),
+		create.step(),
+		keyWarningLine(s.survey().keyed[g.Cluster]) +
+			byHand("when all consumer groups have the new queues: %s", Command("namesrv broker undrain", g.Name)),
 	}, "\n")
-}
-
-// updateTopicCommand returns the command that creates a topic on the broker at an address, with as many queues as q.
-func (s *Snapshot) updateTopicCommand(address, topic string, q Queue) string {
-	return fmt.Sprintf("mqadmin updateTopic -n %s %s %s -r %d -w %d",
-		Word(s.ClientAddresses()), Option("-b", address), Option("-t", topic), q.Read, q.Write)
 }
 
 // exampleTopics returns a topic of each cluster that could be spread over more brokers. Its Queues are those of one
@@ -57,12 +54,12 @@ func (s *Snapshot) exampleTopics() map[string]Topic {
 	examples, skip := make(map[string]Topic), s.exemptTopics()
 	var last *Queue // many topics share one list of queues
 	for t := range s.topics() {
-		if len(t.Queues) == 0 || &t.Queues[0] == last || skip[t.Name] {
+		if len(t.Queues) == 0 || &t.Queues[0] == last || skip[t.Name] || t.isPinned() {
 			continue
 		}
 		last = &t.Queues[0]
 		for _, q := range t.Queues {
-			if g := s.group(q.Group); g != nil && q.Write > 0 && examples[g.Cluster].Queues == nil {
+			if g := s.group(q.Group); g != nil && q.Write > 0 && !q.isOrdered() && examples[g.Cluster].Queues == nil {
 				examples[g.Cluster] = Topic{Name: t.Name, Queues: []Queue{q}}
 			}
 		}

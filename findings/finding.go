@@ -125,6 +125,8 @@ func Rules() []Rule {
 		{Name: "broker-read-only", Broken: true, ReadsTopics: true, Find: readOnlyBrokers},
 		{Name: "no-master", Broken: true, ReadsTopics: true, Find: groupsWithoutMaster},
 		{Name: "lost-topics", Broken: true, ReadsTopics: true, Find: lostTopics},
+		{Name: "topic-types-differ", Broken: true, ReadsTopics: true, Find: differentTypes},
+		{Name: "topics-read-only", ReadsTopics: true, Find: readOnlyTopics},
 		{Name: "broker-orphaned", Find: orphanedBrokers},
 		{Name: "unreachable-address", Find: unreachableAddresses},
 		{Name: "same-address", Find: sameAddresses},
@@ -135,6 +137,8 @@ func Rules() []Rule {
 		{Name: "refused-clients", Find: refusedClients},
 		{Name: "access-refused", Find: deniedCallers},
 		{Name: "order-config", Find: wrongOrders},
+		// mqadmin updates the brokers first, and then the order configuration.
+		{Name: "order-mismatch", Lasting: 10 * time.Second, ReadsTopics: true, Find: mismatchedOrders},
 		{Name: "separate-servers", Find: separateServers},
 
 		// These rules find problems of the peers.

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"namesrv/remoting/protocol"
 )
 
 var now = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -55,7 +57,8 @@ func group(name, address string, connected ...string) Group {
 func topic(name string, groups ...string) Topic {
 	t := Topic{Name: name}
 	for _, g := range groups {
-		t.Queues = append(t.Queues, Queue{Group: g, Read: 8, Write: 4})
+		t.Queues = append(t.Queues, Queue{Group: g, Read: 8, Write: 4, Perm: 6,
+			Traits: protocol.TopicTraits{Type: protocol.TypeNormal, Order: protocol.Unordered}})
 	}
 	return t
 }

@@ -12,7 +12,7 @@ func lostTopics(s *Snapshot) (found []Finding) {
 			Title:   fmt.Sprintf("Broker %s came back without %s", g.Name, withNoun(len(g.Lost), "topic", "topics")),
 			Affects: fmt.Sprintf("Clients cannot use %s on this broker.", joinNames(g.Lost)),
 			About:   append(about(kindBroker, g.Name), about(kindTopic, g.Lost...)...),
-			Fix: Command("namesrv topic restore", g.Name) + "\n" +
+			Fix: keyWarningLine(sample{g.LostKeyed, len(g.LostKeyed)}) + Command("namesrv topic restore", g.Name) + "\n" +
 				byHand("only if the topics were deleted on purpose, clear this finding instead: %s", Command("namesrv topic restore --forget", g.Name)),
 			Blocks: true, topics: g.Lost,
 		})

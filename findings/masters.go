@@ -14,6 +14,10 @@ func groupsWithoutMaster(s *Snapshot) (found []Finding) {
 			fix = byHand("fix this peer's isolation first: electing a master requires a Raft leader, and other peers may already list a master for %s", g.Name)
 		case g.Elected:
 			fix = byHand("start a broker of %s that namesrv controller list shows as in sync", g.Name)
+			if len(g.InSync) > 0 { // a broker that has lost its store returns as a slave with a new ID
+				fix += "\n" + byHand("only if the stores of all those brokers are permanently lost, elect a running broker, "+
+					"which loses all messages that are missing from it: %s", cleanCommand(g.Name, g.InSync))
+			}
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s has no master", g.Name),

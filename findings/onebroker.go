@@ -3,6 +3,8 @@ package findings
 import (
 	"maps"
 	"slices"
+
+	"namesrv/remoting/protocol"
 )
 
 const oneBrokerOnly = "one-broker-only"
@@ -25,7 +27,7 @@ func topicsOnOneBroker(s *Snapshot) (found []Finding) {
 	hosting := make(map[string]int, 16) // number of broker groups that have the current topic, by cluster
 	spread := make(map[*Queue]bool)     // lists of queues in which no broker group is alone; many topics share one list
 	for t := range s.topics() {
-		if len(t.Queues) == 0 || spread[&t.Queues[0]] || skip[t.Name] {
+		if len(t.Queues) == 0 || spread[&t.Queues[0]] || skip[t.Name] || t.isPinned() {
 			continue
 		}
 		if len(spread) == maxSpread {
@@ -38,7 +40,8 @@ func topicsOnOneBroker(s *Snapshot) (found []Finding) {
 		}
 		for _, q := range t.Queues {
 			cluster := clusters[q.Group]
-			if hosting[cluster] > 1 || groups[cluster] <= 1 || q.Write <= 0 { // a topic without queues is not worth spreading
+			isWorthSpreading := q.Write > 0 && !q.isOrdered()
+			if hosting[cluster] > 1 || groups[cluster] <= 1 || !isWorthSpreading {
 				continue
 			}
 			delete(spread, &t.Queues[0])
@@ -60,6 +63,10 @@ func topicsOnOneBroker(s *Snapshot) (found []Finding) {
 	return found
 }
 
+// isPinned reports whether updateTopic cannot spread the topic: a static topic needs a new mapping, and a light
+// message queue exists wherever its parent topic receives messages.
+func (t Topic) isPinned() bool { return t.IsStatic || protocol.IsUnlistedTopic(t.Name) }
+
 // extendTopicFix returns the steps that add a topic, whose only queues are q, to a second broker group. The new queues
 // are read-only at first, because consumers can skip messages that arrive before they have taken a queue.
 func (s *Snapshot) extendTopicFix(topic string, q Queue) string {
@@ -68,15 +75,22 @@ func (s *Snapshot) extendTopicFix(topic string, q Queue) string {
 	at := slices.IndexFunc(s.Groups, func(g Group) bool {
 		isNeighbor := own != nil && g.Cluster == own.Cluster && g.Name != own.Name
 		isServing := len(g.Brokers) > 0 && g.hasMaster() && !g.Drained
-		return isNeighbor && isServing && s.countTopics(g.Name) > 0
+		losesType := q.Traits.Type > protocol.TypeNormal && s.survey().groups[g.Name].isUntyped
+		return isNeighbor && isServing && !losesType && s.countTopics(g.Name) > 0
 	})
 	if at < 0 {
-		return byHand("when another broker accepts messages, add %s to it; see %s", Word(topic), guide)
+		return byHand("when another broker accepts messages of its type, add %s to it; see %s", Word(topic), guide)
 	}
-	create := s.updateTopicCommand(s.Groups[at].Brokers[0].Address, topic, q)
+	create := s.topicUpdate(&s.Groups[at], topic, q)
+	open := create
+	create.Queue.Perm, open.Queue.Perm = permRead, permRead|permWrite
+	var keyed sample
+	if q.isKeyed() {
+		keyed.add(1, topic)
+	}
 	return byHand("create the queues read-only first, or consumers can skip messages; see %s", guide) + "\n" +
-		create + " -p 4\n" +
-		byHand("when all consumer groups have the new queues: %s -p 6", create)
+		create.step() + "\n" + keyWarningLine(keyed) +
+		byHand("when all consumer groups have the new queues: %s", open.Command())
 }
 
 // exemptTopics returns the topics that topicsOnOneBroker must not report. For ordered topics, somebody has chosen the

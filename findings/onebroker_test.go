@@ -31,7 +31,7 @@ func TestTopicsOnOneBroker(t *testing.T) {
 		{"its broker is read only", with(Topic{Name: "t", Queues: []Queue{{Group: "a", Write: 8, Stopped: true}}}), nil},
 	})
 	s := with(topic("t", "a"))
-	const create = "mqadmin updateTopic -n n1:9876 -b h:2 -t t -r 8 -w 4"
+	const create = "mqadmin updateTopic -n n1:9876 -b h:2 -t t -r 8 -w 4 -a +message.type=NORMAL -o false"
 	checkSteps(t, topicsOnOneBroker(&s)[0].Fix, []string{create + " -p 4"}, create+" -p 6")
 	s.Groups = slices.Clone(groups)
 	s.Groups[1].Drained = true

@@ -26,10 +26,7 @@ func wrongOrders(s *Snapshot) (found []Finding) {
 		if len(missing) == 0 {
 			continue
 		}
-		fix := Command("namesrv kv put", OrderNamespace, o.Topic, strings.Join(rest, ";"))
-		if len(rest) == 0 {
-			fix = Command("namesrv kv delete", OrderNamespace, o.Topic)
-		}
+		fix := orderCommand(o.Topic, rest)
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("The order configuration of topic %s lists %s, which is not registered", o.Topic, joinNames(missing)),
 			Affects: "Producers that send to this topic in order get errors for some messages.",
@@ -39,4 +36,12 @@ func wrongOrders(s *Snapshot) (found []Finding) {
 		})
 	}
 	return found
+}
+
+// orderCommand returns the command that replaces the entries of a topic's order configuration.
+func orderCommand(topic string, entries []string) string {
+	if len(entries) == 0 {
+		return Command("namesrv kv delete", OrderNamespace, topic)
+	}
+	return Command("namesrv kv put", OrderNamespace, topic, strings.Join(entries, ";"))
 }

@@ -23,7 +23,7 @@ func readOnlyBrokers(s *Snapshot) (found []Finding) {
 			Since:   g.Stop.Time,
 			Affects: fmt.Sprintf("Producers get errors: no other broker accepts messages for %s.%s", withNoun(len(topics), "topic", "topics"), g.Stop.causeSentence()),
 			About:   append(about(kindBroker, g.Name), about(kindTopic, topics...)...),
-			Fix:     fix,
+			Fix:     keyWarningLine(s.survey().groups[g.Name].keyed) + fix,
 			Blocks:  true, topics: topics,
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"namesrv/internal/membership"
+	"namesrv/remoting/protocol"
 )
 
 // Snapshot contains all data about a cluster in which the rules look for problems.
@@ -30,12 +31,15 @@ type Snapshot struct {
 	// Topics iterates over all topics except those that brokers create by themselves, sorted by name. Topics with
 	// equal queues can share one list, which must not change. If Topics is nil, there are no topics.
 	Topics iter.Seq[Topic]
+	// LookUp, if not nil, returns the element of Topics with a name. The result has no queues if there is none.
+	LookUp func(name string) Topic
 
 	TableBytes, MaxTableBytes int64 // estimated memory of the tables, and its limit; 0 if unknown
 
 	Views []View // address views, sorted by name
 
-	Orders []Order // configurations of ordered topics, sorted by topic
+	Orders       []Order // configurations of ordered topics, sorted by topic
+	ServesOrders bool    // whether routes contain them, which requires orderMessageEnable
 
 	// Tables identifies the version of the tables that Groups, Died, Topics and Orders come from. It must be comparable. As
 	// long as it stays the same, History does not look at the topics again. nil means that the version is unknown.
@@ -52,8 +56,8 @@ type Snapshot struct {
 
 // topicSums contains results for which a Snapshot has looked at all topics.
 type topicSums struct {
-	counts  map[string]int      // result of countTopics for each broker group; nil before its first call
-	stopped map[string][]string // result of stoppedTopics; nil before its first call
+	surveyed *survey             // result of survey; nil before its first call
+	stopped  map[string][]string // result of stoppedTopics; nil before its first call
 }
 
 // Peer is one member of the name server cluster. If Answered is false, the field Clock and all fields below it are
@@ -128,7 +132,9 @@ type Group struct {
 	Cluster   string
 	Brokers   []Broker // brokers of the group, sorted by ID
 	Elected   bool     // whether the name servers elect the master
+	InSync    []int64  // controller IDs of the brokers that can be elected
 	Lost      []string // topics that the master no longer had after a restart, sorted by name
+	LostKeyed []string // the FIFO and ordered topics in Lost that other groups still have
 	LostSole  bool     // whether Lost contains a topic that no other group has, or had when it left
 	HasTraces bool     // whether the group has the system topic for message traces
 	Drained   bool     // whether an administrator has drained the group, so that it gets no messages
@@ -144,6 +150,16 @@ type Change struct {
 // hasMaster reports whether producers can send to the group. It also returns true for a DLedger broker that is not yet
 // master or slave. Such a broker has the ID -1, and can still become the master.
 func (g *Group) hasMaster() bool { return len(g.Brokers) == 0 || g.Brokers[0].ID <= 0 }
+
+// hasRegisteredMaster reports whether the group exists, and Brokers[0] is its master.
+func (g *Group) hasRegisteredMaster() bool {
+	return g != nil && len(g.Brokers) > 0 && g.Brokers[0].ID == 0
+}
+
+func (g *Group) hasLost(topic string) bool {
+	_, found := slices.BinarySearch(g.Lost, topic)
+	return found
+}
 
 // Broker is one registered broker address.
 type Broker struct {
@@ -171,8 +187,19 @@ type Died struct {
 
 // Topic is a topic with its queues.
 type Topic struct {
-	Name   string
-	Queues []Queue
+	Name     string
+	Queues   []Queue
+	IsStatic bool // whether it has a static queue mapping
+}
+
+// queueOn returns the topic's queues on a broker group, or nil.
+func (t Topic) queueOn(group string) *Queue {
+	for i := range t.Queues {
+		if t.Queues[i].Group == group {
+			return &t.Queues[i]
+		}
+	}
+	return nil
 }
 
 // Queue describes the queues that one broker group has for a topic.
@@ -181,6 +208,9 @@ type Queue struct {
 	Read, Write int32  // number of queues
 	Writable    bool   // whether the route allows producers to write
 	Stopped     bool   // whether the name server forbids writes that the broker allows
+	Perm        int32  // permission that the broker has registered; 0 if it has not
+	SysFlag     int32
+	Traits      protocol.TopicTraits
 }
 
 // Order is the configuration of an ordered topic: the broker groups that have queues for it.
@@ -195,6 +225,13 @@ func (s *Snapshot) topics() iter.Seq[Topic] {
 		return func(func(Topic) bool) {}
 	}
 	return s.Topics
+}
+
+func (s *Snapshot) lookUp(name string) Topic {
+	if s.LookUp == nil {
+		return Topic{Name: name}
+	}
+	return s.LookUp(name)
 }
 
 // group returns the broker group with the given name, or nil if there is none.
@@ -240,45 +277,3 @@ func (s *Snapshot) ClientAddresses() string {
 	}
 	return strings.Join(addrs, ";")
 }
-
-// countTopics returns how many topics a broker group has. It does not count topics that the master has lost in a
-// restart, although clients can still get a route to them.
-func (s *Snapshot) countTopics(group string) int {
-	if s.counts == nil {
-		s.counts = s.topicCounts()
-	}
-	return s.counts[group]
-}
-
-func (s *Snapshot) topicCounts() map[string]int {
-	counts, lost := make(map[string]int, len(s.Groups)), make(map[string][]string)
-	for _, g := range s.Groups {
-		if len(g.Lost) > 0 {
-			lost[g.Name] = g.Lost
-		}
-	}
-	// Consecutive topics often share their list of queues. Such a run is counted at once.
-	var queues []Queue
-	run := 0
-	endRun := func() {
-		for _, q := range queues {
-			counts[q.Group] += run
-		}
-	}
-	for t := range s.topics() {
-		if !isSameList(t.Queues, queues) {
-			endRun()
-			queues, run = t.Queues, 0
-		}
-		run++
-		for i := 0; i < len(queues) && len(lost) > 0; i++ {
-			if _, isLost := slices.BinarySearch(lost[queues[i].Group], t.Name); isLost {
-				counts[queues[i].Group]--
-			}
-		}
-	}
-	endRun()
-	return counts
-}
-
-func isSameList(a, b []Queue) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }

@@ -16,11 +16,7 @@ type StuckGroup struct {
 // and the controller waits for the old one. Only an operator can know that it will not return.
 func stuckGroups(s *Snapshot) (found []Finding) {
 	for _, g := range s.Stuck {
-		var ids []string
-		for _, id := range g.Awaited {
-			ids = append(ids, strconv.FormatInt(id, 10))
-		}
-		clean := Command("namesrv controller clean", append([]string{g.Name}, ids...)...)
+		ids, clean := formatIDs(g.Awaited), cleanCommand(g.Name, g.Awaited)
 		found = append(found, Finding{
 			Title: fmt.Sprintf("Broker %s cannot start, because no in-sync replica is running", g.Name),
 			Affects: fmt.Sprintf("Clients cannot use it. It runs at %s, but only broker ID %s has all acknowledged messages. "+
@@ -32,4 +28,15 @@ func stuckGroups(s *Snapshot) (found []Finding) {
 		})
 	}
 	return found
+}
+
+func cleanCommand(group string, ids []int64) string {
+	return Command("namesrv controller clean", append([]string{group}, formatIDs(ids)...)...)
+}
+
+func formatIDs(ids []int64) (texts []string) {
+	for _, id := range ids {
+		texts = append(texts, strconv.FormatInt(id, 10))
+	}
+	return texts
 }

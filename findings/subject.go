@@ -48,6 +48,9 @@ func (s *Snapshot) oneBrokerOnly(found []Finding, t Topic) []Finding {
 	if at < 0 {
 		return chosen
 	}
+	if s.LookUp != nil {
+		t = s.LookUp(t.Name) // the command needs all settings of the topic
+	}
 	only := *s // the finding about all topics has commands for other topics
 	only.Topics = slices.Values([]Topic{t})
 	for _, f := range topicsOnOneBroker(&only) {

@@ -177,7 +177,8 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 	others := d.addPeers(s, members, conditions, waiting)
 	addTables(s, tables.Copy.State(), tables.State(), contacts)
 	found := d.history.Check(s, others...)
-	s.Topics = nil // the iterator would keep this version of the tables in memory until the next check has ended
+	// The result must not keep this version of the tables in memory until the next check has ended.
+	s.Topics, s.LookUp = nil, func(name string) findings.Topic { return userTopic(tables.Copy.State(), name) }
 	return &web.Check{Began: began, Findings: found, Snapshot: *s, Peers: pagePeers(members, s.Peers, conditions),
 		Contacts: contactsOf(contacts.Connections, s.Now)}, nil
 }

@@ -41,6 +41,9 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Options().EnableControllerInNamesrv && stored.ElectionGroup(g.Name) != nil,
 			Drained: state.IsDrained(g.Name), LostSole: slices.Contains(sole, g.Name),
 			HasTraces: traces != nil && slices.ContainsFunc(traces.Queues, func(q *fsm.QueueEntry) bool { return q.Broker == g.Name })}
+		if group.Elected {
+			group.InSync = stored.ElectionGroup(g.Name).InSync
+		}
 		if e := stops[g.Name]; e != nil {
 			group.Stop = findings.Change{Time: time.UnixMilli(e.Millis), Why: api.Event{Event: *e}.Reason()}
 		}
@@ -58,6 +61,9 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 		for _, t := range state.Lost(g.Name) {
 			if len(t.Name) <= maxTopicName {
 				group.Lost = append(group.Lost, t.Name)
+				if restoreMovesKeys(state, t) {
+					group.LostKeyed = append(group.LostKeyed, t.Name)
+				}
 			}
 		}
 		s.Groups = append(s.Groups, group)
@@ -67,6 +73,13 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 	}
 	s.TableBytes, s.MaxTableBytes = state.Bytes(), state.Options().MaxTableBytes
 	s.Topics, s.Orders, s.Tables = userTopics(state), ordersOf(state), weak.Make(state)
+	s.LookUp = func(name string) findings.Topic { return userTopic(state, name) }
+	s.ServesOrders = state.Options().OrderMessageEnable
+}
+
+// restoreMovesKeys reports whether a lost topic is FIFO or ordered, and its keys have moved to other brokers.
+func restoreMovesKeys(state *fsm.State, t fsm.LostTopic) bool {
+	return (t.Traits.Type == protocol.TypeFIFO || t.Traits.Order == protocol.Ordered) && state.IsServed(t.Name)
 }
 
 // diedBroker describes a broker group that has no live broker any more. e is the event in which its last broker was
@@ -127,22 +140,37 @@ func userTopics(state *fsm.State) iter.Seq[findings.Topic] {
 				if len(lists) == maxSharedLists {
 					clear(lists)
 				}
-				queues = make([]findings.Queue, len(t.Queues))
-				for i, q := range t.Queues {
-					queues[i] = queueOf(state, q)
-				}
+				queues = queuesOf(state, t)
 				lists[&t.Queues[0]] = queues
 			}
-			if !yield(findings.Topic{Name: t.Name, Queues: queues}) {
+			if !yield(findings.Topic{Name: t.Name, Queues: queues, IsStatic: len(t.Mappings) > 0}) {
 				return
 			}
 		}
 	}
 }
 
+// userTopic returns one element of userTopics, or a topic without queues.
+func userTopic(state *fsm.State, name string) findings.Topic {
+	t := state.Topic(name)
+	if t == nil || state.IsInternal(t) {
+		return findings.Topic{Name: name}
+	}
+	return findings.Topic{Name: name, Queues: queuesOf(state, t), IsStatic: len(t.Mappings) > 0}
+}
+
+func queuesOf(state *fsm.State, t *fsm.Topic) []findings.Queue {
+	queues := make([]findings.Queue, len(t.Queues))
+	for i, q := range t.Queues {
+		queues[i] = queueOf(state, q)
+	}
+	return queues
+}
+
 func queueOf(state *fsm.State, q *fsm.QueueEntry) findings.Queue {
 	const permWrite = 2
 	isWritable := q.Settings.Perm&permWrite != 0 && q.Settings.Write > 0 && !state.IsDrained(q.Broker)
 	return findings.Queue{Group: q.Broker, Read: q.Settings.Read, Write: q.Settings.Write,
+		Perm: q.Declared.Perm, SysFlag: q.Settings.SysFlag, Traits: q.Traits,
 		Writable: isWritable, Stopped: !isWritable && q.Settings.Write > 0 && q.Declared.Perm&permWrite != 0}
 }

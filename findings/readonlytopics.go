@@ -1,0 +1,39 @@
+package findings
+
+import "fmt"
+
+func (q Queue) isDeclaredReadOnly() bool { return q.Perm != 0 && q.Perm&permWrite == 0 && q.Write > 0 }
+
+// readOnlyTopics finds masters that register all their topics read-only. A drain shows that this is intended.
+func readOnlyTopics(s *Snapshot) (found []Finding) {
+	for _, g := range s.Groups {
+		topics := s.survey().groups[g.Name]
+		if topics.count == 0 || topics.readOnly.count < topics.count || g.Drained || !g.hasRegisteredMaster() {
+			continue
+		}
+		found = append(found, Finding{
+			Title: fmt.Sprintf("Broker %s registers all its topics read-only", g.Name),
+			Affects: fmt.Sprintf("Producers cannot send to %s on this broker.",
+				joinFirst(topics.readOnly.first, topics.readOnly.count)),
+			About: about(kindBroker, g.Name),
+			Fix:   keyWarningLine(topics.keyed) + s.allowWritesFix(&g, topics.readOnly.first[0]),
+		})
+	}
+	return found
+}
+
+// allowWritesFix covers both causes, because a registration does not show whether brokerPermission has masked a topic.
+func (s *Snapshot) allowWritesFix(g *Group, example string) string {
+	fix := byHand("if its brokerPermission is not 6: %s", BrokerPermissionCommand(g.Brokers[0].Address)) + "\n"
+	if q := s.lookUp(example).queueOn(g.Name); q != nil {
+		update := s.topicUpdate(g, example, *q)
+		update.Queue.Perm |= permRead | permWrite
+		fix += update.manualStep("otherwise, update each topic on the broker, for example") + "\n"
+	}
+	return fix + byHand("if it is read-only on purpose, clear this finding: %s", Command("namesrv broker drain", g.Name))
+}
+
+// BrokerPermissionCommand returns the command that lifts the brokerPermission of the broker at an address.
+func BrokerPermissionCommand(address string) string {
+	return fmt.Sprintf("mqadmin updateBrokerConfig %s -k brokerPermission -v 6", Option("-b", address))
+}

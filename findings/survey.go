@@ -1,0 +1,129 @@
+package findings
+
+import (
+	"slices"
+
+	"namesrv/remoting/protocol"
+)
+
+// survey is the result of one pass over all topics, which several rules share.
+type survey struct {
+	groups    map[string]groupTopics
+	keyed     map[string]sample // FIFO and ordered topics, by cluster
+	conflicts []Topic           // the first topics whose type differs between brokers
+}
+
+// groupTopics summarizes the topics of a broker group.
+type groupTopics struct {
+	count     int    // without lost topics
+	readOnly  sample // topics that the broker itself registers read-only
+	keyed     sample // FIFO and ordered topics that are also on other groups
+	isUntyped bool   // whether the broker is too old for message types
+}
+
+// sample counts names, and keeps enough of them for a sentence.
+type sample struct {
+	first []string
+	count int
+}
+
+func (s *sample) add(count int, names ...string) {
+	const kept = 3
+	s.first = append(s.first, names[:min(len(names), kept-len(s.first))]...)
+	s.count += count
+}
+
+// batch contains topics that share a list of queues, so that the list is examined only once.
+type batch struct {
+	sample
+	queues      []Queue
+	hasConflict bool
+	isKeyed     bool
+}
+
+// maxBatches limits the memory of a survey if few topics share their lists.
+const maxBatches = 1024
+
+// countTopics returns how many topics a broker group has. It does not count topics that the master has lost in a
+// restart, although clients can still get a route to them.
+func (s *Snapshot) countTopics(group string) int { return s.survey().groups[group].count }
+
+func (s *Snapshot) survey() *survey {
+	if s.surveyed != nil {
+		return s.surveyed
+	}
+	v := &survey{groups: make(map[string]groupTopics), keyed: make(map[string]sample)}
+	s.surveyed = v
+	type key struct {
+		list      *Queue
+		hasConfig bool
+	}
+	var batches []batch // in the order of their first topics, so that all peers show the same names
+	positions := make(map[key]int)
+	withLost := slices.DeleteFunc(slices.Clone(s.Groups), func(g Group) bool { return len(g.Lost) == 0 })
+	for t := range s.topics() {
+		if len(t.Queues) == 0 {
+			continue
+		}
+		k := key{&t.Queues[0], s.hasOrderConfig(t.Name)}
+		at, found := positions[k]
+		if !found {
+			if len(batches) == maxBatches {
+				v.add(s, batches)
+				batches = batches[:0]
+				clear(positions)
+			}
+			at, positions[k] = len(batches), len(batches)
+			batches = append(batches, batch{queues: t.Queues, hasConflict: hasTypeConflict(t.Queues),
+				isKeyed: k.hasConfig || slices.ContainsFunc(t.Queues, Queue.isKeyed)})
+		}
+		batches[at].add(1, t.Name)
+		if batches[at].hasConflict && len(v.conflicts) < maxPerRule {
+			v.conflicts = append(v.conflicts, t)
+		}
+		v.subtractLost(t, withLost)
+	}
+	v.add(s, batches)
+	return v
+}
+
+func (v *survey) add(s *Snapshot, batches []batch) {
+	for _, b := range batches {
+		for _, q := range b.queues {
+			g := v.groups[q.Group]
+			g.count += b.count
+			g.isUntyped = g.isUntyped || q.Traits.Type == protocol.TypeNone
+			if q.isDeclaredReadOnly() {
+				g.readOnly.add(b.count, b.first...)
+			}
+			if b.isKeyed && len(b.queues) > 1 {
+				g.keyed.add(b.count, b.first...)
+			}
+			v.groups[q.Group] = g
+		}
+		if b.isKeyed {
+			v.addToClusters(s, b)
+		}
+	}
+}
+
+func (v *survey) addToClusters(s *Snapshot, b batch) {
+	var done []string
+	for _, q := range b.queues {
+		if g := s.group(q.Group); g != nil && !slices.Contains(done, g.Cluster) {
+			keyed := v.keyed[g.Cluster]
+			keyed.add(b.count, b.first...)
+			v.keyed[g.Cluster], done = keyed, append(done, g.Cluster)
+		}
+	}
+}
+
+func (v *survey) subtractLost(t Topic, groups []Group) {
+	for i := range groups {
+		if g := &groups[i]; t.queueOn(g.Name) != nil && g.hasLost(t.Name) {
+			topics := v.groups[g.Name]
+			topics.count--
+			v.groups[g.Name] = topics
+		}
+	}
+}

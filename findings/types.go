@@ -1,0 +1,72 @@
+package findings
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"namesrv/remoting/protocol"
+)
+
+// differentTypes finds topics whose message type differs between brokers.
+func differentTypes(s *Snapshot) (found []Finding) {
+	for _, t := range s.survey().conflicts {
+		groups := make(map[protocol.MessageType][]string)
+		for _, q := range t.Queues {
+			if q.Traits.Type.IsSet() {
+				groups[q.Traits.Type] = append(groups[q.Traits.Type], q.Group)
+			}
+		}
+		var parts []string
+		var likely protocol.MessageType // never NORMAL, which is what a forgotten attribute results in
+		objects := about(kindTopic, t.Name)
+		for _, typ := range slices.Sorted(maps.Keys(groups)) {
+			parts = append(parts, fmt.Sprintf("%s on %s", typ, joinNames(groups[typ])))
+			objects = append(objects, about(kindBroker, groups[typ]...)...)
+			if typ != protocol.TypeNormal && len(groups[typ]) > len(groups[likely]) {
+				likely = typ
+			}
+		}
+		found = append(found, Finding{
+			Title:   fmt.Sprintf("Topic %s has different message types: %s", t.Name, strings.Join(parts, "; ")),
+			Affects: "Sends through a proxy fail intermittently: it takes the type from a random broker and caches it for 20 s.",
+			About:   objects,
+			Fix:     s.setTypeFix(t, likely),
+		})
+	}
+	return found
+}
+
+// hasTypeConflict ignores unknown types, and brokers that have no types.
+func hasTypeConflict(queues []Queue) bool {
+	var seen protocol.MessageType
+	for _, q := range queues {
+		if t := q.Traits.Type; t.IsSet() {
+			if seen.IsSet() && t != seen {
+				return true
+			}
+			seen = t
+		}
+	}
+	return false
+}
+
+// setTypeFix returns comments only, because only the operator knows what the producers send.
+func (s *Snapshot) setTypeFix(t Topic, want protocol.MessageType) string {
+	steps := []string{byHand("give %s the type that its producers send, on every master", Word(t.Name))}
+	for _, q := range t.Queues {
+		g := s.group(q.Group)
+		isWrong := q.Traits.Type.IsSet() && q.Traits.Type != want
+		if !isWrong || !g.hasRegisteredMaster() || q.Perm == 0 {
+			continue
+		}
+		if len(steps) > maxCommands {
+			steps = append(steps, byHand("more commands follow when these are done"))
+			break
+		}
+		q.Traits.Type = want
+		steps = append(steps, s.topicUpdate(g, t.Name, q).manualStep("if that is "+want.String()))
+	}
+	return strings.Join(steps, "\n")
+}

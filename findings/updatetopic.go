@@ -1,0 +1,93 @@
+package findings
+
+import (
+	"fmt"
+	"strings"
+
+	"namesrv/remoting/protocol"
+)
+
+// TopicUpdate is a suggested "mqadmin updateTopic" for one broker. The command resets every setting that it omits,
+// except for the attributes of a topic that the broker already has.
+type TopicUpdate struct {
+	NameServers string
+	Address     string // of the master
+	Topic       string
+	Queue       Queue // the settings to apply; if Perm is 0, mqadmin makes the topic readable and writable
+}
+
+// Bits of a topic's permission and system flag.
+const (
+	permWrite, permRead   = 2, 4
+	flagUnit, flagUnitSub = 1, 2
+)
+
+// Command returns the shell command. It belongs in a comment if Caveat returns a text.
+func (u TopicUpdate) Command() string {
+	q := u.Queue
+	command := fmt.Sprintf("mqadmin updateTopic %s %s %s -r %d -w %d",
+		Option("-n", u.NameServers), Option("-b", u.Address), Option("-t", u.Topic), q.Read, q.Write)
+	switch t := q.Traits.Type; {
+	case t == protocol.TypeUnknown:
+		command += " -a +message.type=TYPE"
+	case t.IsSet(): // mqadmin 4.9 has no such option
+		command += " -a +message.type=" + t.String()
+	}
+	if q.Traits.Order == protocol.OrderUnknown {
+		command += " -o ORDER"
+	} else {
+		command += fmt.Sprintf(" -o %t", q.isOrdered())
+	}
+	if q.SysFlag&flagUnit != 0 {
+		command += " -u true"
+	}
+	if q.SysFlag&flagUnitSub != 0 {
+		command += " -s true"
+	}
+	if q.Perm != 0 {
+		command += fmt.Sprintf(" -p %d", q.Perm)
+	}
+	return command
+}
+
+// Caveat says why the command must not be pasted as it is, or returns "".
+func (u TopicUpdate) Caveat() string {
+	var unknown, caveats []string
+	if u.Queue.Traits.Type == protocol.TypeUnknown {
+		unknown = append(unknown, "message type (TYPE)")
+	}
+	if u.Queue.Traits.Order == protocol.OrderUnknown {
+		unknown = append(unknown, "order flag (ORDER)")
+	}
+	if len(unknown) > 0 {
+		caveats = append(caveats, fmt.Sprintf("%s has an unknown %s: see config/topics.json on a broker that has it",
+			Word(u.Topic), joinNames(unknown)))
+	}
+	if u.Queue.isOrdered() {
+		caveats = append(caveats, fmt.Sprintf(
+			"-o true also rewrites the order configuration of %s, which can move keys to other queues", Word(u.Topic)))
+	}
+	return strings.Join(caveats, "; ")
+}
+
+// step returns the command for Finding.Fix, as a comment unless it is safe to paste.
+func (u TopicUpdate) step() string {
+	if u.Caveat() == "" {
+		return u.Command()
+	}
+	return u.manualStep("then run")
+}
+
+// manualStep returns the command as a comment, after the condition under which to run it.
+func (u TopicUpdate) manualStep(condition string) string {
+	step := byHand("%s: %s", condition, u.Command())
+	if caveat := u.Caveat(); caveat != "" {
+		return byHand("%s", caveat) + "\n" + step
+	}
+	return step
+}
+
+// topicUpdate returns the update that gives a topic the settings q on the master of g.
+func (s *Snapshot) topicUpdate(g *Group, topic string, q Queue) TopicUpdate {
+	return TopicUpdate{NameServers: s.ClientAddresses(), Address: g.Brokers[0].Address, Topic: topic, Queue: q}
+}
