@@ -64,8 +64,8 @@ func topicsOnOneBroker(s *Snapshot) (found []Finding) {
 }
 
 // isPinned reports whether updateTopic cannot spread the topic: a static topic needs a new mapping, and a light
-// message queue exists wherever its parent topic receives messages.
-func (t Topic) isPinned() bool { return t.IsStatic || protocol.IsUnlistedTopic(t.Name) }
+// message queue exists wherever its parent topic receives messages. Brokers spread internal topics themselves.
+func (t Topic) isPinned() bool { return t.IsStatic || t.IsInternal || protocol.IsUnlistedTopic(t.Name) }
 
 // extendTopicFix returns the steps that add a topic, whose only queues are q, to a second broker group. The new queues
 // are read-only at first, because consumers can skip messages that arrive before they have taken a queue.

@@ -24,7 +24,7 @@ func readOnlyTopics(s *Snapshot) (found []Finding) {
 
 // allowWritesFix covers both causes, because a registration does not show whether brokerPermission has masked a topic.
 func (s *Snapshot) allowWritesFix(g *Group, example string) string {
-	fix := byHand("if its brokerPermission is not 6: %s", BrokerPermissionCommand(g.Brokers[0].Address)) + "\n"
+	fix := byHand("if its brokerPermission is not 6: %s", brokerPermissionCommand(g.Brokers[0].Address)) + "\n"
 	if q := s.lookUp(example).queueOn(g.Name); q != nil {
 		update := s.topicUpdate(g, example, *q)
 		update.Queue.Perm |= permRead | permWrite
@@ -33,7 +33,7 @@ func (s *Snapshot) allowWritesFix(g *Group, example string) string {
 	return fix + byHand("if it is read-only on purpose, clear this finding: %s", Command("namesrv broker drain", g.Name))
 }
 
-// BrokerPermissionCommand returns the command that lifts the brokerPermission of the broker at an address.
-func BrokerPermissionCommand(address string) string {
+// brokerPermissionCommand returns the command that lifts the brokerPermission of the broker at an address.
+func brokerPermissionCommand(address string) string {
 	return fmt.Sprintf("mqadmin updateBrokerConfig %s -k brokerPermission -v 6", Option("-b", address))
 }

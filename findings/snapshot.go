@@ -31,7 +31,7 @@ type Snapshot struct {
 	// Topics iterates over all topics except those that brokers create by themselves, sorted by name. Topics with
 	// equal queues can share one list, which must not change. If Topics is nil, there are no topics.
 	Topics iter.Seq[Topic]
-	// LookUp, if not nil, returns the element of Topics with a name. The result has no queues if there is none.
+	// LookUp, if not nil, returns a topic, even an internal one. The result has no queues if there is none.
 	LookUp func(name string) Topic
 
 	TableBytes, MaxTableBytes int64 // estimated memory of the tables, and its limit; 0 if unknown
@@ -187,9 +187,10 @@ type Died struct {
 
 // Topic is a topic with its queues.
 type Topic struct {
-	Name     string
-	Queues   []Queue
-	IsStatic bool // whether it has a static queue mapping
+	Name       string
+	Queues     []Queue
+	IsStatic   bool // whether it has a static queue mapping
+	IsInternal bool // whether brokers create it by themselves
 }
 
 // queueOn returns the topic's queues on a broker group, or nil.

@@ -32,6 +32,7 @@ func (s *Snapshot) OfTopic(found []Finding, t Topic, former []string) []Finding 
 		return f.reach == everything || f.Rule != oneBrokerOnly && f.isAbout(kindTopic, t.Name) ||
 			f.hasOnlyWholeBrokers() && slices.ContainsFunc(f.objects, func(o Object) bool { return o.Kind == kindBroker && groups[o.Name] })
 	})
+	chosen = append(chosen, s.unwritableQueues(s.lookUp(t.Name))...)
 	if len(chosen) == 0 && len(former) == 0 { // a single broker is only a risk, and would distract from a problem
 		chosen = s.oneBrokerOnly(found, t)
 	}

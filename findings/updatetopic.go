@@ -7,9 +7,9 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-// TopicUpdate is a suggested "mqadmin updateTopic" for one broker. The command resets every setting that it omits,
+// topicUpdate is a suggested "mqadmin updateTopic" for one broker. The command resets every setting that it omits,
 // except for the attributes of a topic that the broker already has.
-type TopicUpdate struct {
+type topicUpdate struct {
 	NameServers string
 	Address     string // of the master
 	Topic       string
@@ -22,8 +22,8 @@ const (
 	flagUnit, flagUnitSub = 1, 2
 )
 
-// Command returns the shell command. It belongs in a comment if Caveat returns a text.
-func (u TopicUpdate) Command() string {
+// Command returns the shell command. It belongs in a comment if caveat returns a text.
+func (u topicUpdate) Command() string {
 	q := u.Queue
 	command := fmt.Sprintf("mqadmin updateTopic %s %s %s -r %d -w %d",
 		Option("-n", u.NameServers), Option("-b", u.Address), Option("-t", u.Topic), q.Read, q.Write)
@@ -50,8 +50,8 @@ func (u TopicUpdate) Command() string {
 	return command
 }
 
-// Caveat says why the command must not be pasted as it is, or returns "".
-func (u TopicUpdate) Caveat() string {
+// caveat says why the command must not be pasted as it is, or returns "".
+func (u topicUpdate) caveat() string {
 	var unknown, caveats []string
 	if u.Queue.Traits.Type == protocol.TypeUnknown {
 		unknown = append(unknown, "message type (TYPE)")
@@ -60,7 +60,7 @@ func (u TopicUpdate) Caveat() string {
 		unknown = append(unknown, "order flag (ORDER)")
 	}
 	if len(unknown) > 0 {
-		caveats = append(caveats, fmt.Sprintf("%s has an unknown %s: see config/topics.json on a broker that has it",
+		caveats = append(caveats, fmt.Sprintf("topic %s has an unknown %s: see config/topics.json on a broker that has it",
 			Word(u.Topic), joinNames(unknown)))
 	}
 	if u.Queue.isOrdered() {
@@ -71,23 +71,23 @@ func (u TopicUpdate) Caveat() string {
 }
 
 // step returns the command for Finding.Fix, as a comment unless it is safe to paste.
-func (u TopicUpdate) step() string {
-	if u.Caveat() == "" {
+func (u topicUpdate) step() string {
+	if u.caveat() == "" {
 		return u.Command()
 	}
 	return u.manualStep("then run")
 }
 
 // manualStep returns the command as a comment, after the condition under which to run it.
-func (u TopicUpdate) manualStep(condition string) string {
+func (u topicUpdate) manualStep(condition string) string {
 	step := byHand("%s: %s", condition, u.Command())
-	if caveat := u.Caveat(); caveat != "" {
+	if caveat := u.caveat(); caveat != "" {
 		return byHand("%s", caveat) + "\n" + step
 	}
 	return step
 }
 
 // topicUpdate returns the update that gives a topic the settings q on the master of g.
-func (s *Snapshot) topicUpdate(g *Group, topic string, q Queue) TopicUpdate {
-	return TopicUpdate{NameServers: s.ClientAddresses(), Address: g.Brokers[0].Address, Topic: topic, Queue: q}
+func (s *Snapshot) topicUpdate(g *Group, topic string, q Queue) topicUpdate {
+	return topicUpdate{NameServers: s.ClientAddresses(), Address: g.Brokers[0].Address, Topic: topic, Queue: q}
 }

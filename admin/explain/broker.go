@@ -15,7 +15,7 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 	quoted := findings.Word(name)
 	at := slices.IndexFunc(group, func(b api.Broker) bool { return b.ID == 0 })
 	switch {
-	case at < 0 && f.isBlocked(name), f.has("broker-read-only"):
+	case at < 0 && f.isBlocked(name), f.has("broker-read-only"), f.has("topics-read-only"):
 		return f.explanation("")
 	case len(group) == 0 && f.gone(name).Change == nil:
 		return f.explanation(quoted + " is not registered, and the history does not contain it. Check its name, the setting namesrvAddr of the broker, and the refused callers in namesrv access show.")

@@ -42,9 +42,12 @@ type Facts struct {
 	IsDrained, IsGone func(broker string) bool
 	// Fleet, if not nil, returns the list of the name servers, and the cluster of each broker.
 	Fleet func() (nameServers string, clusters []string)
+	// KeyMoves, if not nil, returns the topics that an operation would reorder.
+	KeyMoves func(api.Operation) api.KeyMoves
 }
 
 func (f Facts) explanation(answer string, notes ...Note) Explanation {
+	f.Findings = slices.DeleteFunc(slices.Clone(f.Findings), isNote)
 	e := Explanation{Answer: answer, Findings: f.Findings[:min(len(f.Findings), maxShown)], Notes: notes[:min(len(notes), maxShown)]}
 	e.More = len(f.Findings) + len(notes) - len(e.Findings) - len(e.Notes)
 	return e
@@ -85,12 +88,14 @@ func (f Facts) gone(broker string) Note {
 
 // readOnly describes a broker group that accepts no messages. A drain can be older than the events.
 func (f Facts) readOnly(broker, what string, causes ...string) Note {
-	command := "namesrv broker add-write"
+	action := api.ActionAddWrite
 	if f.IsDrained(broker) {
-		command, causes = "namesrv broker undrain", []string{history.Drain}
+		action, causes = api.ActionUndrain, []string{history.Drain}
 	}
-	return Note{Title: findings.Word(broker) + " accepts no messages" + what, Broker: broker, Advice: "To allow them again, run:", Command: findings.Command(command, broker),
-		Change: f.last(func(e api.Event) bool { return e.Broker == broker && slices.Contains(causes, e.Kind) })}
+	return Note{Title: findings.Word(broker) + " accepts no messages" + what, Broker: broker,
+		Advice:  f.keyWarning(api.Operation{Action: action, Name: broker}) + "To allow them again, run:",
+		Command: findings.Command("namesrv broker "+string(action), broker),
+		Change:  f.last(func(e api.Event) bool { return e.Broker == broker && slices.Contains(causes, e.Kind) })}
 }
 
 // String returns the explanation as lines for a terminal.

@@ -99,7 +99,7 @@ func TestExplainTopic(t *testing.T) {
 		{"write permission removed", strings.ReplaceAll(route, `"perm":6`, `"perm":4`), []api.Event{readOnly, left}, []string{
 			"Producers cannot send to T.\n", "Change: T changed on a\n", "namesrv broker add-write a"}},
 		{"no queues", strings.Replace(route, `"writeQueueNums":8`, `"writeQueueNums":0`, 1), []api.Event{readOnly}, []string{
-			"Producers cannot send to T.\n", "a has no write queues for this topic since 2026", "mqadmin updateTopic -b h:1 -t T -r 8 -w 8"}},
+			"Producers cannot send to T.\n", "a has no write queues for this topic since 2026", "type and order flag are unknown"}},
 		{"ordered on a dead broker", `{"orderTopicConf":"nobody:1",` + route[1:], []api.Event{ordered, left}, []string{"cannot send to T, because its order configuration"}},
 		{"ordered on a live broker", `{"orderTopicConf":"b:1;a:1",` + route[1:], nil, []string{"Producers and consumers can use T on a."}},
 		{"broker gone", "", []api.Event{left, other}, []string{"T has no route since 2026-01-31 15:04:05.\n", "Reason: silent for 120 s\n", "It was on b. Start b: "}},

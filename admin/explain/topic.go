@@ -37,7 +37,7 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 	if err := json.Unmarshal(route, &r); err != nil {
 		return Explanation{}, fmt.Errorf("read the route: %w", err)
 	}
-	usable, notes := f.usableBrokers(topic, &r)
+	usable, notes := f.usableBrokers(&r)
 	name, answer := findings.Word(topic), ""
 	switch {
 	case len(usable) == 0:
@@ -46,6 +46,8 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 		answer = fmt.Sprintf("Producers cannot send to %s, because its order configuration lists no broker that accepts its messages.", name)
 	case f.has("no-readers"):
 		answer = fmt.Sprintf("%s has a route on %s, but the access policy has no rule for its clients.", name, joinNames(usable))
+	case f.has("topic-types-differ"):
+		answer = fmt.Sprintf("%s has a route on %s, but sends through a proxy can fail.", name, joinNames(usable))
 	case f.blocksAny("peer"):
 		answer = fmt.Sprintf("Producers and consumers can use %s on %s, except those that the name servers refuse.", name, joinNames(usable))
 	default:
@@ -55,7 +57,7 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 }
 
 // usableBrokers returns the brokers of a route that accept messages, and notes about the others.
-func (f Facts) usableBrokers(topic string, r *topicRoute) (usable []string, notes []Note) {
+func (f Facts) usableBrokers(r *topicRoute) (usable []string, notes []Note) {
 	masters := make(map[string]string) // addresses, by the name of the broker group
 	for _, b := range r.Brokers {
 		masters[b.Name] = b.Addrs["0"]
@@ -68,11 +70,9 @@ func (f Facts) usableBrokers(topic string, r *topicRoute) (usable []string, note
 		case masters[q.Broker] == "": // the findings can be a moment older than the route
 			notes = append(notes, Note{Title: findings.Word(q.Broker) + " has no master", Broker: q.Broker, Change: f.gone(q.Broker).Change, Advice: "For the fix, run:", Command: "namesrv doctor"})
 		case q.Write <= 0:
-			notes = append(notes, Note{Title: findings.Word(q.Broker) + " has no write queues for this topic", Broker: q.Broker,
-				Change: f.last(func(e api.Event) bool { return e.Broker == q.Broker && e.Kind != history.Broker }), Advice: "To create 8 queues, run:",
-				Command: fmt.Sprintf("mqadmin updateTopic %s %s -r 8 -w 8", findings.Option("-b", masters[q.Broker]), findings.Option("-t", topic))})
+			notes = append(notes, f.withBrokerFix(f.noWriteQueues(q.Broker)))
 		case q.Perm&2 == 0:
-			notes = append(notes, f.readOnly(q.Broker, " for this topic", history.Permission, history.Topic))
+			notes = append(notes, f.withBrokerFix(f.readOnly(q.Broker, " for this topic", history.Permission, history.Topic)))
 		default:
 			usable = append(usable, q.Broker)
 		}
@@ -80,17 +80,20 @@ func (f Facts) usableBrokers(topic string, r *topicRoute) (usable []string, note
 	return usable, notes
 }
 
+// createCommand has a placeholder that brokers reject, so that pasting it cannot create a topic of the wrong type.
 func (f Facts) createCommand(topic string) string {
-	var nameServers, note string
+	note := " # the type is unknown: use NORMAL, FIFO, DELAY or TRANSACTION (4.9: omit -a); add -o true if it is ordered"
+	var nameServers string
 	var clusters []string
 	if f.Fleet != nil {
 		nameServers, clusters = f.Fleet()
 	}
 	slices.Sort(clusters)
 	if clusters = slices.Compact(clusters); len(clusters) > 1 {
-		note = " # or another cluster of namesrv broker list"
+		note += "; for other clusters, see namesrv broker list"
 	}
-	return fmt.Sprintf("mqadmin updateTopic %s %s %s%s", findings.Option("-n", cmp.Or(nameServers, "NAMESRV_ADDR")),
+	return fmt.Sprintf("mqadmin updateTopic %s %s %s -a +message.type=TYPE%s",
+		findings.Option("-n", cmp.Or(nameServers, "NAMESRV_ADDR")),
 		findings.Option("-c", append(clusters, "DefaultCluster")[0]), findings.Option("-t", topic), note)
 }
 

@@ -36,6 +36,8 @@ const selectsFindings = 4
 // explanation is the output of the commands "topic explain" and "broker explain".
 type explanation struct {
 	Answer   string             `json:"answer"`
+	Type     string             `json:"type"` // as in api.TopicType; "" for a broker, or a topic without a route
+	Ordered  bool               `json:"ordered"`
 	Similar  string             `json:"similar"` // similar existing name, if the given name does not exist; otherwise ""
 	Findings []findings.Finding `json:"findings"`
 	Events   []api.Event        `json:"events"`
@@ -96,6 +98,10 @@ func (e *explanation) facts(ctx context.Context, client *client.Client, brokers 
 			peers, _ := client.Members(ctx)
 			return clientAddresses(peers), clusters
 		},
+		KeyMoves: func(op api.Operation) api.KeyMoves {
+			moves, _ := client.KeyMoves(ctx, op) // older peers do not have this call
+			return moves
+		},
 		IsDrained: func(name string) bool {
 			all, _ := brokers()
 			return slices.ContainsFunc(all, func(b api.Broker) bool { return b.Name == name && b.Drained })
@@ -126,6 +132,10 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 	} else if err != nil {
 		return e, err
 	}
+	if e.Route != nil {
+		t := lookUpType(ctx, client, topic)
+		e.Type, e.Ordered = t.Type, t.Ordered
+	}
 	answer, err := explain.Topic(topic, e.Route, e.facts(ctx, client, sync.OnceValues(func() ([]api.Broker, error) { return client.Brokers(ctx) })))
 	e.Answer += answer.String()
 	if err == nil && view != "" && e.Route != nil {
@@ -134,6 +144,15 @@ func explainTopic(ctx context.Context, client *client.Client, c *cli.Context) (e
 		e.Answer += gaps
 	}
 	return e, err
+}
+
+// lookUpType returns a topic's type. It is unknown after an error, because older peers do not have this call.
+func lookUpType(ctx context.Context, client *client.Client, topic string) api.TopicType {
+	all, _ := client.TopicTypes(ctx)
+	if at := slices.IndexFunc(all, func(t api.TopicType) bool { return t.Name == topic }); at >= 0 {
+		return all[at]
+	}
+	return api.TopicType{Name: topic, Type: api.Unknown}
 }
 
 // clientsTimeout limits the wait for the list of clients, because a peer that hangs must not hold up the explanation.
@@ -187,7 +206,7 @@ func explanationText(w io.Writer, e explanation) {
 		fmt.Fprintf(w, "and %d more: namesrv client list --topic %s\n", more, findings.Word(e.topic))
 	}
 	if e.Route != nil {
-		fmt.Fprintln(w)
+		fmt.Fprintf(w, "\n%s\n\n", visible.Text(explain.Type(api.TopicType{Type: e.Type, Ordered: e.Ordered})))
 		routeTable(w, e.Route)
 	}
 	if len(e.Brokers) > 0 {

@@ -73,7 +73,7 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 	}
 	s.TableBytes, s.MaxTableBytes = state.Bytes(), state.Options().MaxTableBytes
 	s.Topics, s.Orders, s.Tables = userTopics(state), ordersOf(state), weak.Make(state)
-	s.LookUp = func(name string) findings.Topic { return userTopic(state, name) }
+	s.LookUp = func(name string) findings.Topic { return lookUpTopic(state, name) }
 	s.ServesOrders = state.Options().OrderMessageEnable
 }
 
@@ -150,13 +150,14 @@ func userTopics(state *fsm.State) iter.Seq[findings.Topic] {
 	}
 }
 
-// userTopic returns one element of userTopics, or a topic without queues.
-func userTopic(state *fsm.State, name string) findings.Topic {
+// lookUpTopic returns a topic, which has no queues if it does not exist.
+func lookUpTopic(state *fsm.State, name string) findings.Topic {
 	t := state.Topic(name)
-	if t == nil || state.IsInternal(t) {
+	if t == nil {
 		return findings.Topic{Name: name}
 	}
-	return findings.Topic{Name: name, Queues: queuesOf(state, t), IsStatic: len(t.Mappings) > 0}
+	return findings.Topic{Name: name, Queues: queuesOf(state, t),
+		IsStatic: len(t.Mappings) > 0, IsInternal: state.IsInternal(t)}
 }
 
 func queuesOf(state *fsm.State, t *fsm.Topic) []findings.Queue {

@@ -22,7 +22,8 @@ func TestAdviceForATopicWithoutQueues(t *testing.T) {
 	b := harness.StartBroker(t, rocketmq.BrokerConfig{Name: "broker-a", Dir: t.TempDir(), NameServers: c.Clients()})
 	explainAfter := func(command, want string) (out string) {
 		t.Helper()
-		said, err := rocketmq.MQAdmin(harness.Context(t, time.Minute), rocketmq.V550, strings.Fields(command)[1:]...)
+		args := strings.Fields(strings.ReplaceAll(command, "'", ""))[1:]
+		said, err := rocketmq.MQAdmin(harness.Context(t, time.Minute), rocketmq.V550, args...)
 		if err != nil {
 			t.Fatalf("%s: %v: %s", command, err, said)
 		}

@@ -1,0 +1,58 @@
+package explain
+
+import (
+	"slices"
+	"strings"
+
+	"namesrv/admin/api"
+	"namesrv/findings"
+	"namesrv/fsm/history"
+)
+
+// isNote reports whether a finding is shown as a note, which adds the cause from the history.
+func isNote(f findings.Finding) bool { return f.Rule == findings.TopicNotWritable }
+
+// noWriteQueues has no command of its own, because the route does not show the settings that the command must keep.
+func (f Facts) noWriteQueues(broker string) Note {
+	return Note{Title: findings.Word(broker) + " has no write queues for this topic", Broker: broker,
+		Change: f.last(func(e api.Event) bool { return e.Broker == broker && e.Kind != history.Broker }),
+		Advice: "Its type and order flag are unknown here. Keep both when you add queues with mqadmin updateTopic."}
+}
+
+// withBrokerFix replaces the advice of a note if the cause is the broker's own configuration.
+func (f Facts) withBrokerFix(n Note) Note {
+	at := slices.IndexFunc(f.Findings, func(f findings.Finding) bool { return isNote(f) && f.About[0].Name == n.Broker })
+	if at < 0 {
+		return n
+	}
+	lines := strings.Split(f.Findings[at].Fix, "\n")
+	n.Advice, n.Command = "", lines[len(lines)-1]
+	for _, line := range lines[:len(lines)-1] {
+		n.Advice += sentence(strings.TrimPrefix(line, "# "))
+	}
+	n.Advice += "To allow writes:"
+	return n
+}
+
+// keyWarning names the FIFO and ordered topics that an operation reorders, or returns "".
+func (f Facts) keyWarning(op api.Operation) string {
+	if f.KeyMoves == nil {
+		return ""
+	}
+	var topics []string
+	for _, topic := range f.KeyMoves(op).Ordered {
+		topics = append(topics, findings.Word(topic))
+	}
+	if len(topics) == 0 {
+		return ""
+	}
+	return sentence(findings.KeyWarning(topics, len(topics)))
+}
+
+// sentence turns a clause into a sentence that another one can follow.
+func sentence(clause string) string {
+	if clause == "" {
+		return ""
+	}
+	return strings.ToUpper(clause[:1]) + clause[1:] + ". "
+}

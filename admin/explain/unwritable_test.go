@@ -1,0 +1,40 @@
+package explain
+
+import (
+	"strings"
+	"testing"
+
+	"namesrv/admin/api"
+	"namesrv/findings"
+)
+
+func TestAdviceForReadOnlyTopic(t *testing.T) {
+	byBroker := findings.Finding{Rule: findings.TopicNotWritable, About: []findings.Object{{Kind: "broker", Name: "a"}},
+		Fix: "# check this\nmqadmin updateTopic"}
+	for _, tt := range []struct {
+		found       []findings.Finding
+		want, never string
+	}{
+		{[]findings.Finding{byBroker}, "Check this. To allow writes: mqadmin updateTopic", "add-write"},
+		{nil, "moves keys of FIFO or ordered topic T", "updateTopic"},
+	} {
+		f := factsOf()
+		f.Findings = tt.found
+		f.KeyMoves = func(api.Operation) api.KeyMoves { return api.KeyMoves{Ordered: []string{"T"}} }
+		e, _ := Topic("T", []byte(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), f)
+		if checkAnswer(t, e.String(), tt.want); strings.Contains(e.String(), tt.never) || len(e.Findings)+e.More > 0 {
+			t.Errorf("unexpected advice:\n%s", e)
+		}
+	}
+}
+
+func TestType(t *testing.T) {
+	for want, topic := range map[string]api.TopicType{
+		"FIFO, ordered":   {Type: "FIFO", Ordered: true},
+		"differs":         {Type: "FIFO,NORMAL"},
+		"before 5.0":      {Type: "none"},
+		"no registration": {Type: api.Unknown},
+	} {
+		checkAnswer(t, Type(topic), want)
+	}
+}

@@ -1,0 +1,66 @@
+package findings
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
+
+// TopicNotWritable is the rule for a broker whose own configuration keeps producers from a topic. That is often
+// intended, so only OfTopic reports it. About[0] is the broker, and only the last line of Fix can be a command.
+const TopicNotWritable = "topic-not-writable"
+
+func (s *Snapshot) unwritableQueues(t Topic) (found []Finding) {
+	if t.IsInternal && !t.isOfConsumerGroup() { // brokers manage their system topics
+		return nil
+	}
+	for _, q := range t.Queues {
+		g := s.group(q.Group)
+		if q.Writable || !g.hasRegisteredMaster() || g.hasLost(t.Name) {
+			continue
+		}
+		f := Finding{Rule: TopicNotWritable, Since: s.Now, Affects: "Producers send no messages to this broker.",
+			About: append(about(kindBroker, g.Name), about(kindTopic, t.Name)...)}
+		switch {
+		case q.Write <= 0:
+			f.Title, f.Fix = fmt.Sprintf("%s has no write queues for %s", g.Name, t.Name), s.addQueuesFix(g, t, q)
+		case q.isDeclaredReadOnly() && !g.Drained:
+			f.Title = fmt.Sprintf("%s registers %s read-only", g.Name, t.Name)
+			f.Fix = byHand("the broker itself registers the topic read-only") + "\n" +
+				byHand("if its brokerPermission is not 6, correct that setting instead of the topic") + "\n" +
+				s.openQueuesFix(g, t, q)
+		default:
+			continue
+		}
+		found = append(found, f)
+	}
+	return found
+}
+
+func (t Topic) isOfConsumerGroup() bool {
+	return strings.HasPrefix(t.Name, "%RETRY%") || strings.HasPrefix(t.Name, "%DLQ%")
+}
+
+// addQueuesFix keeps the number of read queues, because they may still have messages.
+func (s *Snapshot) addQueuesFix(g *Group, t Topic, q Queue) string {
+	if t.IsStatic {
+		return byHand("%s is a static topic: assign its queues with mqadmin remappingStaticTopic", Word(t.Name))
+	}
+	usual := int32(8)
+	if t.isOfConsumerGroup() {
+		usual = 1
+	}
+	q.Read = cmp.Or(max(q.Read, 0), usual)
+	q.Write = q.Read
+	return s.openQueuesFix(g, t, q)
+}
+
+// openQueuesFix returns the steps that make the queues q writable on the broker.
+func (s *Snapshot) openQueuesFix(g *Group, t Topic, q Queue) string {
+	q.Perm |= permRead | permWrite
+	update := s.topicUpdate(g, t.Name, q)
+	if q.isKeyed() && len(t.Queues) > 1 && !t.IsStatic {
+		return keyWarningLine(sample{[]string{t.Name}, 1}) + update.manualStep("then run")
+	}
+	return update.step()
+}
