@@ -82,6 +82,10 @@ type KVEntries interface {
 type Routes interface {
 	// Topics returns the sorted names of all topics.
 	Topics(ctx context.Context) ([]string, error)
+	// TopicTypes returns all topics with their message types, sorted by name.
+	TopicTypes(ctx context.Context) ([]api.TopicType, error)
+	// KeyMoves returns the topics whose keys an operation would move to other queues.
+	KeyMoves(ctx context.Context, op api.Operation) (api.KeyMoves, error)
 	// Route returns the route of a topic as standard JSON, unlike the responses to RocketMQ clients before 4.9.4.
 	Route(ctx context.Context, topic string) (route json.RawMessage, found bool, err error)
 	// DeleteTopic removes a topic from one RocketMQ cluster, or from all if no cluster is given.
@@ -112,7 +116,10 @@ type Brokers interface {
 	Evict(ctx context.Context, address, broker string) ([]api.Broker, error)
 	// RestoreTopics repairs a broker group whose master was restarted with an empty disk: it creates the former topics on
 	// the master again. It stops after some seconds, and can be called again for the remaining topics.
-	RestoreTopics(ctx context.Context, broker string) (created, left int, err error)
+	// If perm is not 0, it replaces each topic's permission.
+	RestoreTopics(ctx context.Context, broker string, perm int32) (created, left int, err error)
+	// RestorePlan returns the topics that RestoreTopics would create.
+	RestorePlan(ctx context.Context, broker string, perm int32) (api.RestorePlan, error)
 	// ForgetLostTopics deletes the list of topics that RestoreTopics would create, and returns their number.
 	ForgetLostTopics(ctx context.Context, broker string) (int, error)
 

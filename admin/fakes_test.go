@@ -168,7 +168,7 @@ func (f *fakeTables) Brokers(ctx context.Context) ([]api.Broker, error) {
 	return f.brokers, f.fail(ctx)
 }
 
-func (f *fakeTables) RestoreTopics(ctx context.Context, broker string) (created, left int, err error) {
+func (f *fakeTables) RestoreTopics(ctx context.Context, broker string, _ int32) (created, left int, err error) {
 	return len(broker), 1, f.fail(ctx)
 }
 
@@ -354,4 +354,16 @@ func (f *fakeCluster) Verdict(context.Context) (api.Verdict, error) { return api
 
 func (f *fakeTables) DrainEffect(ctx context.Context, _ string) (api.DrainEffect, error) {
 	return api.DrainEffect{}, f.fail(ctx)
+}
+
+func (f *fakeTables) RestorePlan(ctx context.Context, _ string, _ int32) (api.RestorePlan, error) {
+	return api.RestorePlan{}, f.fail(ctx)
+}
+
+func (f *fakeTables) TopicTypes(ctx context.Context) ([]api.TopicType, error) {
+	return []api.TopicType{{Name: "TopicA", Type: "FIFO"}}, f.fail(ctx)
+}
+
+func (f *fakeTables) KeyMoves(ctx context.Context, _ api.Operation) (api.KeyMoves, error) {
+	return api.KeyMoves{}, f.fail(ctx)
 }

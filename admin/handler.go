@@ -103,6 +103,8 @@ func (h *handler) api() http.Handler {
 	mux.Handle("GET /v1/topics", h.fewAtATime(h.readShared(listCall(h.Tables.Topics))))
 	mux.Handle("GET /v1/topics/{topic}/route", h.readShared(h.route))
 	mux.Handle("DELETE /v1/topics/{topic}", h.changeHandler("delete topic", h.deleteTopic))
+	mux.Handle("GET /v1/topic-types", h.fewAtATime(h.readShared(listCall(h.Tables.TopicTypes))))
+	mux.Handle("GET /v1/key-moves", h.fewAtATime(h.readShared(h.keyMoves)))
 	mux.Handle("GET /v1/unknown-topics", h.readShared(h.unknownTopics))
 	mux.Handle("GET /v1/unused-topics", h.readShared(h.unusedTopics))
 	mux.Handle("GET /v1/clients", h.readShared(h.clients))
@@ -115,6 +117,9 @@ func (h *handler) api() http.Handler {
 	mux.Handle("POST /v1/brokers/{name}/undrain", h.changeHandler("undrain broker", h.undrain))
 	mux.Handle("GET /v1/brokers/{name}/writers", h.readHandler(h.writers))
 	mux.Handle("POST /v1/brokers/{name}/restore-topics", h.changeWithin(restoreTimeout, "restore topics", h.restoreTopics))
+	mux.Handle("POST /v1/brokers/{name}/restore-topics/perm/{perm}",
+		h.changeWithin(restoreTimeout, "restore topics", h.restoreTopics))
+	mux.Handle("GET /v1/brokers/{name}/restore-topics", h.fewAtATime(h.readHandler(h.restorePlan)))
 	mux.Handle("POST /v1/brokers/{name}/forget-topics", h.changeHandler("forget lost topics", countCall(h.Tables.ForgetLostTopics)))
 	mux.Handle("GET /v1/replicas", h.fewAtATime(h.readHandler(listCall(h.Tables.ReplicaGroups))))
 	mux.Handle("POST /v1/replicas/{name}/master/{id}", h.changeWithin(electTimeout, "elect master", h.electMaster))

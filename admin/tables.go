@@ -80,9 +80,11 @@ func (h *handler) brokers(r *http.Request) (any, error) {
 	return brokers, err
 }
 
-func (h *handler) restoreTopics(r *http.Request) (any, error) {
-	created, left, err := h.Tables.RestoreTopics(r.Context(), r.PathValue("name"))
-	return api.RestoredTopics{Created: created, Left: left}, err
+func (h *handler) keyMoves(r *http.Request) (any, error) {
+	query := r.URL.Query()
+	op := api.Operation{Action: api.Action(query.Get("action")), Name: query.Get("name"), Value: query.Get("value")}
+	moves, err := h.Tables.KeyMoves(r.Context(), op)
+	return api.KeyMoves{Ordered: orEmpty(moves.Ordered), Unknown: orEmpty(moves.Unknown)}, err
 }
 
 func (h *handler) evict(r *http.Request) (any, error) {

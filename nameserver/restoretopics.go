@@ -21,25 +21,21 @@ const restoreTime = 10 * time.Second
 // RestoreTopics creates the lost topics of a broker group again, on the master of the group. A topic is lost if the
 // broker has registered it in the past, but not since the broker last started, for example because a disk was replaced.
 //
-// RestoreTopics returns how many topics it has created, and how many are left for the next call. The error is ErrAbsent
-// if the group or its master is not registered.
-func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string) (created, left int, err error) {
+// RestoreTopics returns how many topics it has created, and how many are left for the next call. See [PlanRestore]
+// for perm and the errors.
+func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string, perm int32) (created, left int, err error) {
 	v, err := h.ReadIndexed(ctx)
 	if err != nil {
 		return 0, 0, err
 	}
-	g := v.Broker(broker)
-	if g == nil {
-		return 0, 0, fmt.Errorf("no broker %q: %w", broker, ErrAbsent)
+	plan, err := PlanRestore(v.State, broker, perm)
+	if err != nil {
+		return 0, 0, err
 	}
-	master, found := g.Addr(0)
-	if !found {
-		return 0, 0, fmt.Errorf("broker %q has no master: %w", broker, ErrAbsent)
-	}
-	lost := v.Lost(broker)
+	lost := plan.Topics
 	end := time.Now().Add(restoreTime)
 	for created < len(lost) && time.Now().Before(end) {
-		if err := h.createTopic(ctx, brokerclient.Broker{Name: broker, Addr: master}, lost[created]); err != nil {
+		if err := h.createTopic(ctx, brokerclient.Broker{Name: broker, Addr: plan.Master}, lost[created]); err != nil {
 			return created, len(lost) - created, err
 		}
 		created++
@@ -50,10 +46,17 @@ func (h *brokerHandlers) RestoreTopics(ctx context.Context, broker string) (crea
 // createTopic sends UPDATE_AND_CREATE_TOPIC to a broker, like mqadmin updateTopic. The broker then registers the topic.
 func (h *brokerHandlers) createTopic(ctx context.Context, at brokerclient.Broker, t fsm.LostTopic) error {
 	text := func(n int32) string { return strconv.Itoa(int(n)) }
-	result := h.brokers.Send(ctx, at, &protocol.Command{Code: protocol.UpdateAndCreateTopic, Version: protocol.Version, ExtFields: map[string]string{
-		"topic": t.Name, "defaultTopic": "TBW102", "readQueueNums": text(t.Declared.Read), "writeQueueNums": text(t.Declared.Write), "perm": text(t.Declared.Perm),
-		"topicFilterType": "SINGLE_TAG", "topicSysFlag": text(t.Declared.SysFlag), "order": "false",
-	}})
+	fields := map[string]string{
+		"topic": t.Name, "defaultTopic": "TBW102", "topicFilterType": "SINGLE_TAG",
+		"readQueueNums": text(t.Declared.Read), "writeQueueNums": text(t.Declared.Write),
+		"perm": text(t.Declared.Perm), "topicSysFlag": text(t.Declared.SysFlag),
+		"order": strconv.FormatBool(t.Traits.Order == protocol.Ordered),
+	}
+	if t.Traits.Type.IsSet() {
+		fields["attributes"] = "+message.type=" + t.Traits.Type.String()
+	}
+	request := &protocol.Command{Code: protocol.UpdateAndCreateTopic, Version: protocol.Version, ExtFields: fields}
+	result := h.brokers.Send(ctx, at, request)
 	switch result.Outcome {
 	case brokerclient.Answered:
 		return nil

@@ -36,14 +36,14 @@ func TestRestoreTopics(t *testing.T) {
 	b := master("t1", "t2", "t3")
 	r.dial().register(b)
 	r.dial().want(protocol.Success, protocol.UnregisterBroker, b.unregister())
-	if _, _, err := r.service.RestoreTopics(t.Context(), b.name); !errors.Is(err, ErrAbsent) {
+	if _, _, err := r.service.RestoreTopics(t.Context(), b.name, 0); !errors.Is(err, ErrAbsent) {
 		t.Errorf("without the broker: %v", err)
 	}
 	if n, err := r.service.ForgetLostTopics(t.Context(), "unknown"); n != 0 || !errors.Is(err, ErrAbsent) {
 		t.Errorf("of an unknown broker: %d forgotten, %v", n, err)
 	}
 	r.dial().register(master("t3", "TBW102"))
-	created, left, err := r.service.RestoreTopics(t.Context(), b.name)
+	created, left, err := r.service.RestoreTopics(t.Context(), b.name, 0)
 	if created != 2 || left != 0 || err != nil {
 		t.Errorf("%d created, %d left, %v", created, left, err)
 	}
@@ -51,7 +51,7 @@ func TestRestoreTopics(t *testing.T) {
 		t.Errorf("created topics (-want +got):\n%s", diff)
 	}
 	broker.refused = "t2"
-	created, left, err = r.service.RestoreTopics(t.Context(), b.name)
+	created, left, err = r.service.RestoreTopics(t.Context(), b.name, 0)
 	if created != 1 || left != 1 || !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), "no permission") {
 		t.Errorf("with a refusal: %d created, %d left, %v", created, left, err)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/explain"
+	"namesrv/admin/keymoves"
 	"namesrv/admin/verdict"
 	"namesrv/findings"
 	"namesrv/fsm"
@@ -76,6 +77,10 @@ func (v *visit) facts(found []findings.Finding, changes []api.Event) explain.Fac
 	changes = slices.Clone(changes)
 	slices.Reverse(changes)
 	return explain.Facts{Findings: found, Events: changes, IsDrained: v.State.IsDrained, IsGone: func(name string) bool { return v.State.Broker(name) == nil },
+		KeyMoves: func(op api.Operation) api.KeyMoves {
+			moves, _ := keymoves.Of(v.State, op) // fails only for an invalid operation
+			return moves
+		},
 		Fleet: func() (nameServers string, clusters []string) {
 			for g := range v.State.Brokers() {
 				clusters = append(clusters, g.Cluster)

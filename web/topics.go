@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"namesrv/admin/api"
+	"namesrv/admin/verdict"
 	"namesrv/fsm"
 )
 
@@ -22,6 +23,7 @@ type topicList struct {
 // topicRow is a topic in a list.
 type topicRow struct {
 	*fsm.Topic
+	Type      string // see typeLabel
 	Condition condition
 	Write     int32          // number of write queues on all brokers
 	IsSystem  bool           // whether brokers have created the topic by themselves
@@ -35,6 +37,7 @@ var topicTable = tableSpec[topicRow]{sort: "state",
 	columns: []column[topicRow]{
 		textColumn("Name", func(r topicRow) string { return r.Name }),
 		stateColumn(func(r topicRow) condition { return r.Condition }),
+		textColumn("Type", func(r topicRow) string { return r.Type }),
 		{title: "Brokers", compare: func(a, b topicRow) int { return cmp.Compare(len(a.Queues), len(b.Queues)) }},
 		numberColumn("Queues", func(r topicRow) int32 { return r.Write }),
 	}}
@@ -84,7 +87,7 @@ func (v *visit) topicList(unrouted []unroutedTopic, routed iter.Seq[*fsm.Topic])
 }
 
 func (v *visit) topicRow(t *fsm.Topic) topicRow {
-	row := topicRow{Topic: t, IsSystem: v.isSystemTopic(t.Name), Condition: condition{"bad", "unavailable"}}
+	row := topicRow{Topic: t, Type: v.typeLabel(t), IsSystem: v.isSystemTopic(t.Name), Condition: condition{"bad", "unavailable"}}
 	for _, q := range t.Queues {
 		row.Write += q.Settings.Write
 		if row.Condition.Color == "good" {
@@ -98,6 +101,15 @@ func (v *visit) topicRow(t *fsm.Topic) topicRow {
 		}
 	}
 	return row
+}
+
+// typeLabel returns a topic's message type, and says whether the topic is ordered.
+func (v *visit) typeLabel(t *fsm.Topic) string {
+	label := strings.ReplaceAll(verdict.TypeOf(t), ",", " / ")
+	if verdict.IsOrdered(v.State, t) {
+		label += ", ordered"
+	}
+	return label
 }
 
 // queueCondition says what clients can do with the queues of a topic on one broker.
@@ -120,6 +132,7 @@ func (v *visit) queueCondition(q *fsm.QueueEntry) condition {
 
 type topicData struct {
 	Name        string
+	Type        string // see typeLabel
 	Explanation explanation
 	Route       []routeCard
 	Groups      int // number of broker groups that have the topic
@@ -152,7 +165,7 @@ func (v *visit) topic() (*content, error) {
 		return v.vanishedTopic(object)
 	}
 	changes := v.changesOf(api.EventFilter{Topic: object, Limit: explainedEvents})
-	d := topicData{Name: t.Name, AllGroups: v.State.Counts().Brokers, Changes: v.recent(changes)}
+	d := topicData{Name: t.Name, Type: v.typeLabel(t), AllGroups: v.State.Counts().Brokers, Changes: v.recent(changes)}
 	d.Clients, _ = v.clientsOf(object, maxAskers) // ignore the error, because the page is useful without the list of clients, too
 	d.addRoute(v, t)
 	d.Explanation = v.explainTopic(t.Name, changes)

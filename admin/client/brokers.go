@@ -33,6 +33,25 @@ func (c *Client) RestoreTopics(ctx context.Context, broker string) (api.Restored
 	return fetch[api.RestoredTopics](ctx, c, request{method: http.MethodPost, path: path("brokers", broker, "restore-topics")})
 }
 
+// RestoreTopicsWithPerm is like RestoreTopics, but gives every topic the permission perm, unless it is 0. A peer that
+// does not support this changes nothing, see [api.IsUnknownCall].
+func (c *Client) RestoreTopicsWithPerm(ctx context.Context, broker string, perm int) (api.RestoredTopics, error) {
+	if perm == 0 {
+		return c.RestoreTopics(ctx, broker)
+	}
+	target := path("brokers", broker, "restore-topics", "perm", strconv.Itoa(perm))
+	return fetch[api.RestoredTopics](ctx, c, request{method: http.MethodPost, path: target})
+}
+
+// RestorePlan returns the topics that RestoreTopicsWithPerm would create. It changes nothing.
+func (c *Client) RestorePlan(ctx context.Context, broker string, perm int) (api.RestorePlan, error) {
+	target := path("brokers", broker, "restore-topics")
+	if perm != 0 {
+		target += "?perm=" + strconv.Itoa(perm)
+	}
+	return fetch[api.RestorePlan](ctx, c, request{method: http.MethodGet, path: target})
+}
+
 // ForgetLostTopics deletes the list of topics that RestoreTopics would create, and returns their number. The error has
 // KindNotFound if the broker is unknown.
 func (c *Client) ForgetLostTopics(ctx context.Context, broker string) (int, error) {

@@ -46,3 +46,14 @@ func (c *Client) UnusedTopics(ctx context.Context, period time.Duration) (api.Un
 func (c *Client) Clients(ctx context.Context, topic string) (api.ClientList, error) {
 	return fetch[api.ClientList](ctx, c, request{method: http.MethodGet, path: path("clients") + "?topic=" + url.QueryEscape(topic)})
 }
+
+// TopicTypes returns all topics with their message types, sorted by name.
+func (c *Client) TopicTypes(ctx context.Context) ([]api.TopicType, error) {
+	return get[[]api.TopicType](ctx, c, "topic-types")
+}
+
+// KeyMoves returns the topics whose keys an operation would move to other queues. It changes nothing.
+func (c *Client) KeyMoves(ctx context.Context, op api.Operation) (api.KeyMoves, error) {
+	query := url.Values{"action": {string(op.Action)}, "name": {op.Name}, "value": {op.Value}}
+	return fetch[api.KeyMoves](ctx, c, request{method: http.MethodGet, path: path("key-moves") + "?" + query.Encode()})
+}

@@ -23,6 +23,8 @@ func brokerCommand() *cli.Command {
 		Name:  "broker",
 		Usage: "list, diagnose, drain and evict brokers",
 		Description: "Drain a broker before you stop it for maintenance, and undrain it afterwards.\n\n" +
+			"A command that moves the keys of FIFO or ordered topics to other queues lists those topics first. In a\n" +
+			"terminal, it asks for confirmation. In a script, it prints a warning and continues.\n\n" +
 			"Examples:\n" +
 			"  namesrv broker list\n" +
 			"  namesrv broker drain broker-a --wait\n" +
@@ -45,7 +47,8 @@ func brokerCommand() *cli.Command {
 				Name: "undrain", Usage: "allow producers to write to a drained broker again", ArgsUsage: "NAME",
 				Description: "Restores the permissions that the broker had before it was drained.\n\n" +
 					"Example:\n  namesrv broker undrain broker-a",
-				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv broker list", brokerUndrain),
+				Flags:  kit.ClientFlags(yesFlag()),
+				Action: withOrderCheck(api.ActionUndrain, "", kit.ChangeAction("namesrv broker list", brokerUndrain)),
 			},
 			{
 				Name: "wipe-write", Usage: "revoke write permission on a broker's queues", ArgsUsage: "NAME",
@@ -53,13 +56,15 @@ func brokerCommand() *cli.Command {
 					"drain, this does not apply to topics created later, and a topic regains its write permission when\n" +
 					"it is changed on the broker.\n\n" +
 					"Example:\n  namesrv broker wipe-write broker-a",
-				Flags: kit.ClientFlags(), Action: changePermission((*client.Client).WipeWrite),
+				Flags:  kit.ClientFlags(yesFlag()),
+				Action: withOrderCheck(api.ActionWipeWrite, "", changePermission((*client.Client).WipeWrite)),
 			},
 			{
 				Name: "add-write", Usage: "restore write permission on a broker's queues", ArgsUsage: "NAME",
 				Description: "Makes all of the broker's queues readable and writable.\n\n" +
 					"Example:\n  namesrv broker add-write broker-a",
-				Flags: kit.ClientFlags(), Action: changePermission((*client.Client).AddWrite),
+				Flags:  kit.ClientFlags(yesFlag()),
+				Action: withOrderCheck(api.ActionAddWrite, "", changePermission((*client.Client).AddWrite)),
 			},
 			{
 				Name: "evict", Usage: "remove the registration of a broker address", ArgsUsage: "ADDRESS",
@@ -70,8 +75,9 @@ func brokerCommand() *cli.Command {
 					"Stop the misconfigured broker first, or block it with a firewall, because it can register again\n" +
 					"at any time. The same log line identifies its connection.\n\n" +
 					"Example:\n  namesrv broker evict 10.0.0.9:10911 --broker broker-a",
-				Flags:  kit.ClientFlags(&cli.StringFlag{Name: "broker", Usage: "remove only the registration under this broker `NAME`"}),
-				Action: kit.PrintAction(kit.RunChange, brokerEvict, evictedText),
+				Flags: kit.ClientFlags(&cli.StringFlag{Name: "broker",
+					Usage: "remove only the registration under this broker `NAME`"}, yesFlag()),
+				Action: withOrderCheck(api.ActionEvict, "broker", kit.PrintAction(kit.RunChange, brokerEvict, evictedText)),
 			},
 			brokerExplainCommand(),
 		},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/input"
@@ -44,7 +45,7 @@ func configCommand() *cli.Command {
 					"cluster does not respond in time, the cluster-wide settings may still have changed, and the error\n" +
 					"message says so.\n\n" +
 					"Example:\n  namesrv config set orderMessageEnable=true",
-				Flags: kit.ClientFlags(), Action: configSet,
+				Flags: kit.ClientFlags(yesFlag()), Action: configSet,
 			},
 		},
 	}
@@ -140,6 +141,14 @@ func configSet(c *cli.Context) error {
 		}
 		changes[name] = value
 	}
+	var order orderCheck
+	if value, found := changes["orderMessageEnable"]; found {
+		order = checkOrder(c, api.Operation{Action: api.ActionEnableOrder, Value: value})
+	}
+	return order.run(c, func(c *cli.Context) error { return setSettings(c, changes) })
+}
+
+func setSettings(c *cli.Context, changes map[string]string) error {
 	return kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
 		if err := client.SetSettings(ctx, changes); err != nil {
 			return err

@@ -16,7 +16,6 @@ import (
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/findings"
-	"namesrv/internal/visible"
 )
 
 const flagWait = "wait"
@@ -35,9 +34,9 @@ func brokerDrainCommand() *cli.Command {
 		Name: "drain", Usage: "stop producers from writing to a broker before maintenance", ArgsUsage: "NAME",
 		Description: "Producers switch to other brokers, while consumers keep reading from this one. The broker stays\n" +
 			"drained until you undrain it, even if it restarts or gets new topics.\n\n" +
-			"Before draining, the command lists topics that have no other writable broker, and static topics, whose\n" +
-			"producers ignore a drain. If it finds any, it asks for confirmation in a terminal. In a script, it prints\n" +
-			"a warning and continues.\n\n" +
+			"Before draining, the command lists topics that have no other writable broker, static topics, whose\n" +
+			"producers ignore a drain, and FIFO and ordered topics whose keys move to other queues. If it finds any,\n" +
+			"it asks for confirmation in a terminal. In a script, it prints a warning and continues.\n\n" +
 			"With --wait, the command returns once every client of the name servers has fetched the updated routes.\n" +
 			"Most clients refresh their routes every 30 s. If a client has stopped querying, the wait can take up to\n" +
 			"five minutes.\n\n" +
@@ -47,8 +46,8 @@ func brokerDrainCommand() *cli.Command {
 		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWait,
 			Usage: "wait until all directly connected clients have fetched the updated routes"},
 			&cli.BoolFlag{Name: kit.FlagDryRun,
-				Usage: "list the topics whose producers would fail, without draining the broker"},
-			&cli.BoolFlag{Name: flagYes, Usage: "skip the confirmation prompt"}),
+				Usage: "list the affected topics, without draining the broker"},
+			yesFlag()),
 		Action: brokerDrain,
 	}
 }
@@ -61,6 +60,7 @@ type drainedBroker struct {
 	Unsure  []string `json:"unsure_peers"`
 	Drained bool     `json:"drained"`
 	api.DrainEffect
+	KeyMoves *api.KeyMoves `json:"key_moves,omitempty"` // only with --dry-run
 }
 
 func brokerDrain(c *cli.Context) error {
@@ -72,10 +72,13 @@ func brokerDrain(c *cli.Context) error {
 		return errors.New("this peer is too old for --dry-run: upgrade it, or name another one with --admin")
 	case !isChecked && !api.IsUnknownCall(err):
 		return kit.SuggestList(err, "namesrv broker list")
-	case c.Bool(kit.FlagDryRun):
+	}
+	order := checkOrder(c, api.Operation{Action: api.ActionDrain, Name: result.Broker})
+	if c.Bool(kit.FlagDryRun) {
+		result.KeyMoves = order.dryRun(c)
 		return kit.Show(c, result, result.printDryRun)
 	}
-	if err := result.confirm(c); err != nil {
+	if err := result.confirm(c, order); err != nil {
 		return err
 	}
 	var index uint64
@@ -87,6 +90,7 @@ func brokerDrain(c *cli.Context) error {
 		return err
 	}
 	result.Drained = true
+	order.warnIfFailed(c)
 	if !isChecked {
 		fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: this peer is too old to say whether other brokers accept messages for all topics")
 	}
@@ -117,9 +121,9 @@ const maxNamedTopics = 10
 // harms returns a sentence for each kind of topic that suffers from the drain. Each names at most limit topics.
 func (d *drainedBroker) harms(limit int) (lines []string) {
 	names := func(topics []string) string {
-		text := visible.Text(strings.Join(topics[:min(len(topics), limit)], ", "))
-		if more := len(topics) - limit; more > 0 {
-			text += fmt.Sprintf(" and %d more (--dry-run names all)", more)
+		text := joinTopics(topics, limit)
+		if len(topics) > limit {
+			text += " (--dry-run names all)"
 		}
 		return text
 	}
@@ -134,12 +138,13 @@ func (d *drainedBroker) harms(limit int) (lines []string) {
 }
 
 // confirm warns about the topics that suffer from the drain. It returns an error if a person then decides against it.
-func (d *drainedBroker) confirm(c *cli.Context) error {
+func (d *drainedBroker) confirm(c *cli.Context, order orderCheck) error {
 	harms := d.harms(maxNamedTopics)
 	for _, harm := range harms {
 		fmt.Fprintf(c.App.ErrWriter, "namesrv: warning: %s\n", harm)
 	}
-	if len(harms) == 0 || c.Bool(flagYes) {
+	order.warn(c)
+	if len(harms)+len(order.Ordered) == 0 || c.Bool(flagYes) {
 		return nil
 	}
 	return kit.Confirm(c, fmt.Sprintf("Drain %s anyway?", kit.Cell(d.Broker)))

@@ -52,6 +52,9 @@ type fakePeer struct {
 	effect             api.DrainEffect
 	drains             atomic.Int32 // number of calls of Drain
 	lost               int          // number of topics that RestoreTopics can still create; each call creates two
+	perm               int32        // of the last call of RestoreTopics
+	plan               api.RestorePlan
+	moves              map[api.Operation]api.KeyMoves
 }
 
 // reading implements admin.Config.Reading, which the HTTP API calls before a command reads replicated data. If
@@ -204,7 +207,8 @@ func (p *fakePeer) Clients(ctx context.Context, topic string) (api.ClientList, e
 	}, p.fail(ctx)
 }
 
-func (p *fakePeer) RestoreTopics(ctx context.Context, _ string) (created, left int, err error) {
+func (p *fakePeer) RestoreTopics(ctx context.Context, _ string, perm int32) (created, left int, err error) {
+	p.perm = perm
 	created = min(p.lost, 2)
 	p.lost -= created
 	return created, p.lost, p.fail(ctx)
@@ -313,4 +317,16 @@ func servePeer(t *testing.T, token string) *fakePeer {
 	p.url = server.URL
 	t.Setenv("NAMESRV_ADMIN", p.url)
 	return p
+}
+
+func (p *fakePeer) RestorePlan(ctx context.Context, _ string, _ int32) (api.RestorePlan, error) {
+	return p.plan, p.fail(ctx)
+}
+
+func (p *fakePeer) TopicTypes(ctx context.Context) ([]api.TopicType, error) {
+	return []api.TopicType{{Name: "TopicA", Type: "FIFO"}}, p.fail(ctx)
+}
+
+func (p *fakePeer) KeyMoves(ctx context.Context, op api.Operation) (api.KeyMoves, error) {
+	return p.moves[op], p.fail(ctx)
 }

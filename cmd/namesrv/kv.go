@@ -40,12 +40,12 @@ func kvCommand() *cli.Command {
 				Description: "If the value begins with two hyphens, put \"--\" before it so that it is not parsed as a\n" +
 					"flag.\n\n" +
 					"Example:\n  namesrv kv put ORDER_TOPIC_CONFIG TopicA broker-a:8",
-				Flags: kit.ClientFlags(), Action: kit.ChangeAction("namesrv kv list", kvPut),
+				Flags: kit.ClientFlags(yesFlag()), Action: withKVOrderCheck(kit.ChangeAction("namesrv kv list", kvPut)),
 			},
 			{
 				Name: "delete", Usage: "delete a key", ArgsUsage: "NAMESPACE KEY",
 				Description: "The exit code is 1 if the key does not exist.\n\nExample:\n  namesrv kv delete ORDER_TOPIC_CONFIG TopicA",
-				Flags:       kit.ClientFlags(), Action: kvDelete,
+				Flags:       kit.ClientFlags(yesFlag()), Action: withKVOrderCheck(kvDelete),
 			},
 			{
 				Name: "list", Usage: "list all namespaces, or all keys in a namespace", ArgsUsage: "[NAMESPACE]",
@@ -119,7 +119,7 @@ func kvFileCommands() []*cli.Command {
 			Description: "Existing keys that are not in the file are kept. The whole file is validated first: if any\n" +
 				"entry is invalid, nothing is imported. If FILE is -, it is read from standard input.\n\n" +
 				"Example:\n  namesrv kv import kvConfig.json",
-			Flags: kit.ClientFlags(), Action: kvImport,
+			Flags: kit.ClientFlags(yesFlag()), Action: kvImport,
 		},
 		{
 			Name: "export", Usage: "export all keys in the Apache NameServer's kvConfig.json format", ArgsUsage: "FILE",
@@ -140,6 +140,10 @@ func kvImport(c *cli.Context) error {
 	if err != nil {
 		return fmt.Errorf("%s: nothing was changed: %w", args[0], err)
 	}
+	return checkKVOrder(c, entries...).run(c, func(c *cli.Context) error { return putEntries(c, entries, len(tables)) })
+}
+
+func putEntries(c *cli.Context, entries []api.KV, namespaces int) error {
 	for stored, e := range entries {
 		err := kit.RunChange(c, func(ctx context.Context, client *client.Client) error { // --timeout applies to each key, not to the whole import
 			return client.PutKV(ctx, e.Namespace, e.Key, e.Value)
@@ -148,8 +152,8 @@ func kvImport(c *cli.Context) error {
 			return importStopped(stored, entries, err)
 		}
 	}
-	shown := map[string]any{"file": args[0], "keys": len(entries), "namespaces": len(tables)}
-	return kit.Show(c, shown, func(w io.Writer) { fmt.Fprintf(w, "stored %s\n", countedKeys(len(entries), len(tables))) })
+	shown := map[string]any{"file": c.Args().First(), "keys": len(entries), "namespaces": namespaces}
+	return kit.Show(c, shown, func(w io.Writer) { fmt.Fprintf(w, "stored %s\n", countedKeys(len(entries), namespaces)) })
 }
 
 // readKVFile reads a kvConfig.json of the Apache name server. It returns an error if any entry is invalid, because an

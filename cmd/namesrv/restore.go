@@ -12,6 +12,7 @@ import (
 
 	"namesrv/admin/api"
 	"namesrv/admin/client"
+	"namesrv/admin/keymoves"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/format1"
 	"namesrv/fsm"
@@ -31,6 +32,8 @@ type restoreReport struct {
 	RoutesLeftOut bool             `json:"routes_left_out"`
 	Compared      bool             `json:"compared"` // whether Changes is known
 	Changes       []preview.Change `json:"changes"`
+
+	order orderCheck
 }
 
 func snapshotRestore(c *cli.Context) error {
@@ -46,6 +49,7 @@ func snapshotRestore(c *cli.Context) error {
 	if notCompared != nil && c.Bool(kit.FlagDryRun) {
 		return fmt.Errorf("%w; nothing was changed", notCompared)
 	}
+	r.order.warn(c)
 	if c.Bool(kit.FlagDryRun) {
 		return kit.Show(c, r, func(w io.Writer) {
 			r.printChanges(w)
@@ -86,6 +90,7 @@ func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *bac
 	if err != nil {
 		return err
 	}
+	r.order.KeyMoves = keymoves.Between(now, saved)
 	r.Compared, r.Changes, r.RoutesLeftOut = true, preview.Restore(now, saved), command.RoutesLeftOut
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/input"
@@ -29,13 +30,17 @@ func topicCommand() *cli.Command {
 		Subcommands: []*cli.Command{
 			{
 				Name: "list", Usage: "list all topics",
-				Description: "--hide-system omits the topics that RocketMQ creates itself, including retry and\n" +
+				Description: "In a terminal, the list shows each topic's message type and whether it is ordered. Piped\n" +
+					"and JSON output contain only the names, unless you add --types. The type is \"none\" on brokers\n" +
+					"before 5.0. If a topic's brokers disagree, all their types are listed.\n\n" +
+					"--hide-system omits the topics that RocketMQ creates itself, including retry and\n" +
 					"dead-letter topics.\n\n" +
 					"--unused 7d lists the user topics whose routes no client has queried in the last seven days. It\n" +
 					"fails if any peer has been tracking its clients for less than that period. A dashboard that\n" +
 					"queries every topic makes all topics appear to be in use.\n\n" +
 					"Examples:\n  namesrv topic list --hide-system\n  namesrv topic list --unused 7d",
 				Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagHideSystem, Usage: "list only user topics"},
+					&cli.BoolFlag{Name: flagTypes, Usage: "include message types, even in piped and JSON output"},
 					&cli.StringFlag{Name: flagUnused,
 						Usage: "list only topics that no client has queried within this `PERIOD`, as in 12h or 7d"}),
 				Action: topicList,
@@ -53,8 +58,8 @@ func topicCommand() *cli.Command {
 					"routes.\n\n" +
 					"Example:\n  namesrv topic delete TopicA --cluster DefaultCluster",
 				Flags: kit.ClientFlags(&cli.StringFlag{Name: "cluster",
-					Usage: "delete only the routes in the broker cluster `NAME`"}),
-				Action: kit.ChangeAction("namesrv topic list", topicDelete),
+					Usage: "delete only the routes in the broker cluster `NAME`"}, yesFlag()),
+				Action: withOrderCheck(api.ActionDeleteTopic, "cluster", kit.ChangeAction("namesrv topic list", topicDelete)),
 			},
 			topicRestoreCommand(), topicExplainCommand(),
 		},
@@ -74,6 +79,9 @@ func topicList(c *cli.Context) error {
 		get = func(client *client.Client, ctx context.Context) ([]string, error) {
 			return unusedTopics(ctx, client, period)
 		}
+	}
+	if showsTypes(c) {
+		return listWithTypes(c, get)
 	}
 	return kit.ListAction(get, topicTable)(c)
 }
@@ -197,78 +205,4 @@ func unusedTopics(ctx context.Context, client *client.Client, period time.Durati
 		_, found := slices.BinarySearch(unused.Topics, topic)
 		return !found
 	}), err
-}
-
-const flagForget = "forget"
-
-// restoreTopicsTimeout is the default of the flag --timeout for "namesrv topic restore". A server can take ten seconds
-// to answer, because it first creates topics on the broker.
-const restoreTopicsTimeout = 20 * time.Second
-
-func topicRestoreCommand() *cli.Command {
-	return &cli.Command{
-		Name: "restore", Usage: "recreate the topics that a broker has lost", ArgsUsage: "BROKER",
-		Description: "Use this when a broker has restarted with an empty disk, which namesrv doctor detects. The name\n" +
-			"server remembers the broker's previous topics, and this command recreates them on the master of BROKER\n" +
-			"with the same queues and permissions. It cannot restore messages, consumer offsets or topic attributes\n" +
-			"such as message.type.\n\n" +
-			"If the broker requires client certificates, set tls.client.certPath and tls.client.keyPath on the name\n" +
-			"servers.\n\n" +
-			"If the topics were deleted on purpose, or the broker is not coming back, use --forget to discard the\n" +
-			"remembered topics and their routes. After that, namesrv doctor no longer reports the broker as missing.\n\n" +
-			"Examples:\n  namesrv topic restore broker-a\n  namesrv topic restore broker-a --forget",
-		Flags: kit.ClientFlagsWithin(restoreTopicsTimeout, &cli.BoolFlag{Name: flagForget,
-			Usage: "forget the broker's lost topics instead of recreating them"}),
-		Action: topicRestore,
-	}
-}
-
-// restoredTopics is the output of "namesrv topic restore" with -o json.
-type restoredTopics struct {
-	Broker    string `json:"broker"`
-	Created   int    `json:"created"`
-	Forgotten int    `json:"forgotten"`
-}
-
-func topicRestore(c *cli.Context) error {
-	args := c.Args().Slice()
-	result := restoredTopics{Broker: args[0]}
-	var err error
-	if c.Bool(flagForget) {
-		err = kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
-			result.Forgotten, err = client.ForgetLostTopics(ctx, args[0])
-			return kit.SuggestList(err, "namesrv broker list")
-		})
-	} else {
-		result.Created, err = restoreAll(c, args[0])
-	}
-	if err != nil {
-		return err
-	}
-	return kit.Show(c, result, func(w io.Writer) {
-		switch {
-		case c.Bool(flagForget):
-			fmt.Fprintf(w, "forgot %s of %s\n", kit.Quantity(result.Forgotten, "lost topic", "lost topics"), kit.Cell(args[0]))
-		case result.Created == 0:
-			fmt.Fprintf(w, "%s has lost no topics: nothing was changed\n", kit.Cell(args[0]))
-		default:
-			fmt.Fprintf(w, "created %s on %s\n", kit.Quantity(result.Created, "topic", "topics"), kit.Cell(args[0]))
-		}
-	})
-}
-
-// restoreAll creates the topics that a broker had registered before its master restarted, but has not registered since
-// then. One request to the server creates only some of them, so restoreAll sends requests until none are left.
-func restoreAll(c *cli.Context, broker string) (created int, err error) {
-	progress := newProgress(c.App.ErrWriter)
-	defer progress.end()
-	for left := 1; left > 0 && err == nil; {
-		err = kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
-			done, err := client.RestoreTopics(ctx, broker)
-			created, left = created+done.Created, done.Left
-			return kit.SuggestList(err, "namesrv broker list")
-		})
-		progress.say("%s created, %d left", kit.Quantity(created, "topic", "topics"), left)
-	}
-	return created, err
 }

@@ -78,8 +78,8 @@ func (v *tablesView) Evict(ctx context.Context, address, broker string) ([]api.B
 	return v.shownBrokers(evicted), err
 }
 
-func (v *tablesView) RestoreTopics(ctx context.Context, broker string) (created, left int, err error) {
-	created, left, err = v.Service.RestoreTopics(ctx, broker)
+func (v *tablesView) RestoreTopics(ctx context.Context, broker string, perm int32) (created, left int, err error) {
+	created, left, err = v.Service.RestoreTopics(ctx, broker, perm)
 	return created, left, advice.AddOnCertificate(err)
 }
 

@@ -1,0 +1,32 @@
+package api
+
+// Unknown is the value of a message type or an order flag that no registration has shown.
+const Unknown = "unknown"
+
+// TopicType is a topic with its message type.
+type TopicType struct {
+	Name string `json:"name"`
+	// Type is a RocketMQ type such as "FIFO", "none" for brokers before 5.0, or Unknown. If the brokers disagree, it
+	// lists their types, separated by commas.
+	Type    string `json:"type"`
+	Ordered bool   `json:"ordered"` // the topic has the order flag or an entry in ORDER_TOPIC_CONFIG
+}
+
+// RestorePlan lists the lost topics of a broker, sorted by name.
+type RestorePlan struct {
+	Topics []PlannedTopic `json:"topics"`
+	Static []string       `json:"static_topics"` // skipped, because their queue mappings cannot be restored
+}
+
+// PlannedTopic is a lost topic, with the settings that a restore gives it.
+type PlannedTopic struct {
+	Name  string `json:"name"`
+	Type  string `json:"type"`  // a RocketMQ type, "none" or Unknown
+	Order string `json:"order"` // "true", "false" or Unknown
+	Read  int32  `json:"read_queues"`
+	Write int32  `json:"write_queues"`
+	Perm  int32  `json:"perm"`
+}
+
+// IsPermission reports whether topics can be restored with a permission: 2 (write), 4 (read) or 6 (both).
+func IsPermission(perm int) bool { return perm == 2 || perm == 4 || perm == 6 }

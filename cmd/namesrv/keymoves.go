@@ -1,0 +1,107 @@
+package main
+
+import (
+	"context"
+	"math"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/fsm"
+	"namesrv/internal/visible"
+)
+
+func yesFlag() cli.Flag { return &cli.BoolFlag{Name: flagYes, Usage: "skip the confirmation prompt"} }
+
+// orderCheck is the effect of a command on FIFO and ordered topics. A failed check never fails the command.
+type orderCheck struct {
+	api.KeyMoves
+	err error
+}
+
+func checkOrder(c *cli.Context, ops ...api.Operation) (check orderCheck) {
+	for _, op := range ops {
+		// RunQuery would add a warning about stale data to the error of the write that follows.
+		_ = kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
+			var moves api.KeyMoves
+			moves, check.err = client.KeyMoves(ctx, op)
+			check.Ordered = append(check.Ordered, moves.Ordered...)
+			check.Unknown = append(check.Unknown, moves.Unknown...)
+			return nil
+		})
+		if check.err != nil {
+			break
+		}
+	}
+	return check
+}
+
+// warn names the affected topics on standard error.
+func (o orderCheck) warn(c *cli.Context) {
+	if n := len(o.Ordered); n > 0 {
+		warnf(c, "this moves the keys of %s to other queues: %s\n"+
+			"To keep messages in order, first pause the producers until the consumers have caught up.",
+			kit.Quantity(n, "FIFO or ordered topic", "FIFO or ordered topics"), joinTopics(o.Ordered, math.MaxInt))
+	}
+	warnAboutTopics(c, "this moves the keys of %s of unknown type (possibly FIFO) to other queues", o.Unknown)
+}
+
+func (o orderCheck) warnIfFailed(c *cli.Context) {
+	switch {
+	case api.IsUnknownCall(o.err):
+		warnf(c, "this peer is too old to check the effect on FIFO and ordered topics")
+	case o.err != nil:
+		warnf(c, "failed to check the effect on FIFO and ordered topics: %s", visible.Text(o.err.Error()))
+	}
+}
+
+// dryRun prints the warnings of a dry run, and returns the value for its JSON output, or nil if the check failed.
+func (o orderCheck) dryRun(c *cli.Context) *api.KeyMoves {
+	o.warn(c)
+	if o.warnIfFailed(c); o.err != nil {
+		return nil
+	}
+	return &api.KeyMoves{Ordered: append([]string{}, o.Ordered...), Unknown: append([]string{}, o.Unknown...)}
+}
+
+// run names the affected topics, asks for confirmation in a terminal, and then runs the action.
+func (o orderCheck) run(c *cli.Context, action cli.ActionFunc) error {
+	o.warn(c)
+	if len(o.Ordered) > 0 && !c.Bool(flagYes) {
+		if err := kit.Confirm(c, "Continue?"); err != nil {
+			return err
+		}
+	}
+	if err := action(c); err != nil {
+		return err
+	}
+	o.warnIfFailed(c)
+	return nil
+}
+
+// withOrderCheck wraps a command whose first argument is the operation's name. valueFlag is the flag that holds the
+// operation's value, or "".
+func withOrderCheck(kind api.Action, valueFlag string, action cli.ActionFunc) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		return checkOrder(c, api.Operation{Action: kind, Name: c.Args().First(), Value: c.String(valueFlag)}).run(c, action)
+	}
+}
+
+// withKVOrderCheck wraps a command with the arguments NAMESPACE KEY [VALUE].
+func withKVOrderCheck(action cli.ActionFunc) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		return checkKVOrder(c, api.KV{Namespace: c.Args().Get(0), Key: c.Args().Get(1), Value: c.Args().Get(2)}).run(c, action)
+	}
+}
+
+func checkKVOrder(c *cli.Context, entries ...api.KV) orderCheck {
+	var ops []api.Operation
+	for _, e := range entries {
+		if e.Namespace == fsm.OrderNamespace {
+			ops = append(ops, api.Operation{Action: api.ActionSetOrder, Name: e.Key, Value: e.Value})
+		}
+	}
+	return checkOrder(c, ops...)
+}

@@ -1,0 +1,36 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/kit"
+)
+
+func TestCommandsNameOrderedTopics(t *testing.T) {
+	p := servePeer(t, "")
+	for line, op := range map[string]api.Operation{
+		"broker drain b":                      {Action: api.ActionDrain, Name: "b"},
+		"broker drain b --dry-run":            {Action: api.ActionDrain, Name: "b"},
+		"broker undrain b":                    {Action: api.ActionUndrain, Name: "b"},
+		"broker wipe-write b":                 {Action: api.ActionWipeWrite, Name: "b"},
+		"broker add-write b":                  {Action: api.ActionAddWrite, Name: "b"},
+		"broker evict h:1 --broker b":         {Action: api.ActionEvict, Name: "h:1", Value: "b"},
+		"topic restore b --perm 6":            {Action: api.ActionRestoreTopics, Name: "b", Value: "6"},
+		"topic restore b --dry-run":           {Action: api.ActionRestoreTopics, Name: "b"},
+		"topic restore b --forget":            {Action: api.ActionForgetTopics, Name: "b"},
+		"topic delete T --cluster C":          {Action: api.ActionDeleteTopic, Name: "T", Value: "C"},
+		"kv put ORDER_TOPIC_CONFIG T a:4;b:4": {Action: api.ActionSetOrder, Name: "T", Value: "a:4;b:4"},
+		"kv delete ORDER_TOPIC_CONFIG T":      {Action: api.ActionSetOrder, Name: "T"},
+		"config set orderMessageEnable=true":  {Action: api.ActionEnableOrder, Value: "true"},
+	} {
+		p.moves = nil
+		quiet := runProgram(t, strings.Fields(line)...)
+		p.moves = map[api.Operation]api.KeyMoves{op: {Ordered: []string{"ledger"}}}
+		got := runProgram(t, strings.Fields(line)...)
+		if quiet.stderr != "" || got.code != kit.ExitDone || got.stdout != quiet.stdout || !strings.Contains(got.stderr, "ledger") {
+			t.Errorf("%s: %+v; without ordered topics: %+v", line, got, quiet)
+		}
+	}
+}

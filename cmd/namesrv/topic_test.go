@@ -1,0 +1,61 @@
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"testing"
+
+	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/kit"
+)
+
+func TestTopicListTypes(t *testing.T) {
+	servePeer(t, "")
+	if got := runProgram(t, "topic", "list", "--types"); got.stdout != "TOPIC   TYPE  ORDERED\nTopicA  FIFO  no\n" {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestTopicRestoreOptions(t *testing.T) {
+	p := servePeer(t, "")
+	p.lost = 1
+	p.plan = api.RestorePlan{Topics: []api.PlannedTopic{{Name: "T", Type: api.Unknown, Perm: 4}}, Static: []string{"S"}}
+	got := runProgram(t, "topic", "restore", "b", "--dry-run")
+	for _, want := range []string{"1 topic will be read-only", "NORMAL: T", "restored: S", "would create 1 topic"} {
+		if !strings.Contains(got.stderr+got.stdout, want) {
+			t.Errorf("want %q: %+v", want, got)
+		}
+	}
+	for _, flags := range []string{"--perm 0", "--perm rw", "--forget --dry-run", "--forget --perm 6"} {
+		if got := runProgram(t, strings.Fields("topic restore b "+flags)...); got.code != kit.ExitUsage || p.lost != 1 {
+			t.Errorf("%s: %d left, %+v", flags, p.lost, got)
+		}
+	}
+	if got := runProgram(t, "topic", "restore", "b", "--perm", "6"); p.perm != 6 || p.lost != 0 {
+		t.Errorf("permission %d, %d left, %+v", p.perm, p.lost, got)
+	}
+}
+
+func TestTopicRestoreAtOlderPeer(t *testing.T) {
+	p := servePeer(t, "")
+	p.lost = 1
+	target, _ := url.Parse(p.url)
+	old := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(target)
+		if r.In.Method != http.MethodPost || !strings.HasSuffix(r.In.URL.Path, "/restore-topics") {
+			r.Out.URL.Path = "/v1/unknown"
+		}
+	}})
+	defer old.Close()
+	t.Setenv("NAMESRV_ADMIN", old.URL)
+	for _, flag := range []string{"--dry-run", "--perm=6"} {
+		runProgram(t, "topic", "restore", "b", flag).oneLine(t, kit.ExitFailed, "too old")
+	}
+	got := runProgram(t, "topic", "restore", "b")
+	if got.stdout != "created 1 topic on b\n" || !strings.Contains(got.stderr, "too old to restore message types") {
+		t.Errorf("%+v", got)
+	}
+}

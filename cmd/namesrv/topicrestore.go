@@ -1,0 +1,166 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
+)
+
+const (
+	flagForget = "forget"
+	flagPerm   = "perm"
+)
+
+// restoreTopicsTimeout is the default of the flag --timeout for "namesrv topic restore". A server can take ten seconds
+// to answer, because it first creates topics on the broker.
+const restoreTopicsTimeout = 20 * time.Second
+
+func topicRestoreCommand() *cli.Command {
+	return &cli.Command{
+		Name: "restore", Usage: "recreate the topics that a broker has lost", ArgsUsage: "BROKER",
+		Description: "Use this when a broker has restarted with an empty disk, which namesrv doctor detects. The name\n" +
+			"server remembers the broker's previous topics, and this command recreates them on the master of BROKER\n" +
+			"with the same queues, permissions, message types and order flags. It cannot restore messages, consumer\n" +
+			"offsets, other topic attributes or static topics.\n\n" +
+			"The command first lists the topics that will be read-only, those whose type is unknown, and the FIFO and\n" +
+			"ordered topics whose keys will move to other queues. If the broker ran with brokerPermission=4, all its\n" +
+			"topics are remembered as read-only: use --perm 6 to make them writable.\n\n" +
+			"If the broker requires client certificates, set tls.client.certPath and tls.client.keyPath on the name\n" +
+			"servers.\n\n" +
+			"If the topics were deleted on purpose, or the broker is not coming back, use --forget to discard the\n" +
+			"remembered topics and their routes. After that, namesrv doctor no longer reports the broker as missing.\n\n" +
+			"Examples:\n  namesrv topic restore broker-a --dry-run\n  namesrv topic restore broker-a\n" +
+			"  namesrv topic restore broker-a --perm 6\n  namesrv topic restore broker-a --forget",
+		Flags: kit.ClientFlagsWithin(restoreTopicsTimeout, &cli.BoolFlag{Name: flagForget,
+			Usage: "forget the broker's lost topics instead of recreating them"},
+			&cli.BoolFlag{Name: kit.FlagDryRun, Usage: "list the topics and their settings, without creating them"},
+			&cli.StringFlag{Name: flagPerm, DefaultText: "each topic's previous permission",
+				Usage: "create all topics with permission `N`: 2 (write), 4 (read) or 6 (both)"},
+			yesFlag()),
+		Action: topicRestore,
+	}
+}
+
+// restoredTopics is the output of "namesrv topic restore" with -o json.
+type restoredTopics struct {
+	Broker    string `json:"broker"`
+	Created   int    `json:"created"`
+	Forgotten int    `json:"forgotten"`
+
+	*api.RestorePlan               // only with --dry-run
+	KeyMoves         *api.KeyMoves `json:"key_moves,omitempty"` // only with --dry-run
+}
+
+func topicRestore(c *cli.Context) error {
+	perm, _ := strconv.Atoi(c.String(flagPerm))
+	needsPlan := c.IsSet(flagPerm) || c.Bool(kit.FlagDryRun)
+	switch {
+	case c.Bool(flagForget) && needsPlan:
+		return kit.Usagef(c, "--forget cannot be combined with --dry-run or --perm")
+	case c.Bool(flagForget):
+		return withOrderCheck(api.ActionForgetTopics, "", kit.ChangeAction("namesrv broker list", forgetTopics))(c)
+	case c.IsSet(flagPerm) && !api.IsPermission(perm):
+		return kit.Usagef(c, "--perm %q: use 2 (write), 4 (read) or 6 (both)", c.String(flagPerm))
+	}
+	broker := c.Args().First()
+	var plan api.RestorePlan
+	err := kit.RunQuery(c, func(ctx context.Context, client *client.Client) (err error) {
+		plan, err = client.RestorePlan(ctx, broker, perm)
+		return err
+	})
+	switch {
+	case api.IsUnknownCall(err) && needsPlan:
+		return errors.New("this peer is too old for --dry-run and --perm: upgrade it, or select another one with --admin")
+	case api.IsUnknownCall(err):
+		warnf(c, "this peer is too old to restore message types and order flags")
+	case err != nil:
+		return kit.SuggestList(err, "namesrv broker list")
+	}
+	warnAboutPlan(c, plan)
+	order := checkOrder(c, api.Operation{Action: api.ActionRestoreTopics, Name: broker, Value: c.String(flagPerm)})
+	if c.Bool(kit.FlagDryRun) {
+		result := restoredTopics{Broker: broker, RestorePlan: &plan, KeyMoves: order.dryRun(c)}
+		return kit.Show(c, result, result.printPlan)
+	}
+	return order.run(c, func(c *cli.Context) error { return createTopics(c, plan, perm) })
+}
+
+func forgetTopics(ctx context.Context, client *client.Client, c *cli.Context) (any, string, error) {
+	broker := c.Args().First()
+	n, err := client.ForgetLostTopics(ctx, broker)
+	sentence := fmt.Sprintf("forgot %s of %s", kit.Quantity(n, "lost topic", "lost topics"), kit.Cell(broker))
+	return restoredTopics{Broker: broker, Forgotten: n}, sentence, err
+}
+
+// warnAboutPlan names the topics that may not work as they did before.
+func warnAboutPlan(c *cli.Context, plan api.RestorePlan) {
+	const permWrite = 2
+	var readOnly, unknownType, unknownOrder []string
+	for _, t := range plan.Topics {
+		if t.Perm&permWrite == 0 {
+			readOnly = append(readOnly, t.Name)
+		}
+		if t.Type == api.Unknown {
+			unknownType = append(unknownType, t.Name)
+		}
+		if t.Order == api.Unknown {
+			unknownOrder = append(unknownOrder, t.Name)
+		}
+	}
+	warnAboutTopics(c, "%s will be read-only (--perm 6 creates writable topics)", readOnly)
+	warnAboutTopics(c, "the message type of %s is unknown, and defaults to NORMAL", unknownType)
+	warnAboutTopics(c, "the order flag of %s is unknown, and defaults to false", unknownOrder)
+	warnAboutTopics(c, "skipping %s with a static queue mapping, which cannot be restored", plan.Static)
+}
+
+func (r restoredTopics) printPlan(w io.Writer) {
+	var rows [][]string
+	for _, t := range r.Topics {
+		rows = append(rows, []string{t.Name, t.Type, t.Order, kit.Number(t.Read), kit.Number(t.Write), formatPermission(t.Perm)})
+	}
+	if len(rows) > 0 {
+		kit.PrintColumns(w, []string{"TOPIC", "TYPE", "ORDER", "READ QUEUES", "WRITE QUEUES", "PERMISSION"}, rows)
+	}
+	fmt.Fprintf(w, "would create %s on %s\n", kit.Quantity(len(rows), "topic", "topics"), kit.Cell(r.Broker))
+	fmt.Fprintln(w, "nothing was changed")
+}
+
+func createTopics(c *cli.Context, plan api.RestorePlan, perm int) error {
+	broker := c.Args().First()
+	created, err := restoreAll(c, broker, perm)
+	if err != nil {
+		return err
+	}
+	return kit.Show(c, restoredTopics{Broker: broker, Created: created}, func(w io.Writer) {
+		if created == 0 && len(plan.Static) == 0 {
+			fmt.Fprintf(w, "%s has lost no topics: nothing was changed\n", kit.Cell(broker))
+			return
+		}
+		fmt.Fprintf(w, "created %s on %s\n", kit.Quantity(created, "topic", "topics"), kit.Cell(broker))
+	})
+}
+
+// restoreAll creates the topics that a broker had registered before its master restarted, but has not registered since
+// then. One request to the server creates only some of them, so restoreAll sends requests until none are left.
+func restoreAll(c *cli.Context, broker string, perm int) (created int, err error) {
+	progress := newProgress(c.App.ErrWriter)
+	defer progress.end()
+	for left := 1; left > 0 && err == nil; {
+		err = kit.RunChange(c, func(ctx context.Context, client *client.Client) error {
+			done, err := client.RestoreTopicsWithPerm(ctx, broker, perm)
+			created, left = created+done.Created, done.Left
+			return kit.SuggestList(err, "namesrv broker list")
+		})
+		progress.say("%s created, %d left", kit.Quantity(created, "topic", "topics"), left)
+	}
+	return created, err
+}

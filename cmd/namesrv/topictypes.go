@@ -1,0 +1,56 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/admin/api"
+	"namesrv/admin/client"
+	"namesrv/cmd/namesrv/internal/kit"
+)
+
+const flagTypes = "types"
+
+// showsTypes reports whether "topic list" includes types. Scripts get only names unless they ask for more.
+func showsTypes(c *cli.Context) bool {
+	if c.IsSet(flagTypes) {
+		return c.Bool(flagTypes)
+	}
+	return c.String(kit.FlagOutput) != kit.OutputJSON && kit.IsTerminal(c.App.Writer)
+}
+
+// listWithTypes prints the topics whose sorted names getNames returns.
+func listWithTypes(c *cli.Context, getNames func(*client.Client, context.Context) ([]string, error)) error {
+	return kit.RunQuery(c, func(ctx context.Context, client *client.Client) error {
+		names, err := getNames(client, ctx)
+		if err != nil {
+			return err
+		}
+		topics, err := client.TopicTypes(ctx)
+		switch {
+		case api.IsUnknownCall(err) && c.Bool(flagTypes):
+			return errors.New("this peer is too old for --types: upgrade it, or select another one with --admin")
+		case api.IsUnknownCall(err):
+			return kit.Show(c, names, func(w io.Writer) { topicTable(w, names) })
+		case err != nil:
+			return err
+		}
+		topics = slices.DeleteFunc(topics, func(t api.TopicType) bool {
+			_, found := slices.BinarySearch(names, t.Name)
+			return !found
+		})
+		return kit.Show(c, topics, func(w io.Writer) { topicTypeTable(w, topics) })
+	})
+}
+
+func topicTypeTable(w io.Writer, topics []api.TopicType) {
+	rows := make([][]string, len(topics))
+	for i, t := range topics {
+		rows[i] = []string{t.Name, t.Type, kit.YesNo(t.Ordered)}
+	}
+	kit.PrintColumns(w, []string{"TOPIC", "TYPE", "ORDERED"}, rows)
+}

@@ -1,0 +1,66 @@
+package nameserver
+
+import (
+	"cmp"
+	"fmt"
+
+	"namesrv/fsm"
+	"namesrv/remoting/protocol"
+)
+
+// RestorePlan describes how RestoreTopics recreates the lost topics of a broker group.
+type RestorePlan struct {
+	Master string          // address of the broker that gets the topics
+	Topics []fsm.LostTopic // with the settings to send, sorted by name
+	Static []string        // skipped: without its queue mapping, a static topic would become a plain one
+}
+
+// PlanRestore returns the plan for a broker group. If perm is not 0, it replaces each topic's permission. The error is
+// ErrAbsent if the group or its master is not registered.
+func PlanRestore(state *fsm.State, broker string, perm int32) (RestorePlan, error) {
+	g := state.Broker(broker)
+	if g == nil {
+		return RestorePlan{}, fmt.Errorf("no broker %q: %w", broker, ErrAbsent)
+	}
+	master, found := g.Addr(0)
+	if !found {
+		return RestorePlan{}, fmt.Errorf("broker %q has no master: %w", broker, ErrAbsent)
+	}
+	plan := RestorePlan{Master: master}
+	for _, lost := range state.Lost(broker) {
+		lost.Declared.Perm = cmp.Or(perm, lost.Declared.Perm)
+		switch routed := state.Topic(lost.Name); {
+		case protocol.IsUnlistedTopic(lost.Name): // brokers store no settings for an LMQ
+			lost.Traits = protocol.TopicTraits{Type: protocol.TypeNone, Order: protocol.Unordered}
+		case routed != nil && len(routed.Mappings) > 0:
+			plan.Static = append(plan.Static, lost.Name)
+			continue
+		case routed != nil:
+			lost.Traits = completeTraits(lost.Traits, routed.Queues)
+		}
+		plan.Topics = append(plan.Topics, lost)
+	}
+	return plan, nil
+}
+
+// completeTraits fills in missing traits with the values that a topic's brokers agree on. This includes the type of a
+// topic from a 4.9 broker, whose replacement may run 5.x.
+func completeTraits(own protocol.TopicTraits, queues []*fsm.QueueEntry) protocol.TopicTraits {
+	var agreed protocol.TopicTraits
+	types, orders := make(map[protocol.MessageType]bool), make(map[protocol.Order]bool)
+	for _, q := range queues {
+		if q.Traits.Type.IsSet() {
+			agreed.Type, types[q.Traits.Type] = q.Traits.Type, true
+		}
+		if q.Traits.Order != protocol.OrderUnknown {
+			agreed.Order, orders[q.Traits.Order] = q.Traits.Order, true
+		}
+	}
+	if !own.Type.IsSet() && len(types) == 1 {
+		own.Type = agreed.Type
+	}
+	if own.Order == protocol.OrderUnknown && len(orders) == 1 {
+		own.Order = agreed.Order
+	}
+	return own
+}

@@ -1,0 +1,65 @@
+package nameserver
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"namesrv/fsm"
+	"namesrv/nameserver/brokerclient"
+	"namesrv/remoting/protocol"
+)
+
+// traitRecorder is a broker that records the traits and permissions of the topics that it creates.
+type traitRecorder []string
+
+func (r *traitRecorder) InvokeSync(_ context.Context, _ string, cmd *protocol.Command) (*protocol.Command, error) {
+	f := cmd.ExtFields
+	*r = append(*r, strings.Join([]string{f["topic"], f["attributes"], f["order"], f["perm"]}, ","))
+	return protocol.NewResponse(protocol.Success, ""), nil
+}
+
+func TestRestoreKeepsTraits(t *testing.T) {
+	type topics map[string]protocol.TopicTraits
+	register := func(name string, list topics) []byte {
+		r := &fsm.Registration{Cluster: "C", Broker: name, Addr: "239.0.0.1:1", HasTable: true, Level7: true}
+		for topic, traits := range list {
+			r.Topics = append(r.Topics, protocol.TopicConfig{Name: topic, Perm: 4, Traits: traits})
+		}
+		if _, found := list["static"]; found {
+			r.Mappings = []protocol.QueueMapping{{Topic: "static", BrokerName: name}}
+		}
+		return fsm.EncodeRegister(r)
+	}
+	fifo := protocol.TopicTraits{Type: protocol.TypeFIFO, Order: protocol.Ordered}
+	delay := protocol.TopicTraits{Type: protocol.TypeDelay, Order: protocol.Unordered}
+	tables := fsm.New()
+	for i, command := range [][]byte{
+		register("a", topics{"agreed": {}, "disputed": {}, "own": delay, "static": {}}),
+		register("b", topics{"agreed": fifo, "disputed": fifo, "own": fifo, "static": {}}),
+		register("c", topics{"agreed": {Type: protocol.TypeNone}, "disputed": delay}),
+		fsm.EncodeDrop(fsm.Drop{Key: fsm.Key("C", "a", "239.0.0.1:1"), Topics: []string{"agreed", "disputed", "own", "static"}}),
+	} {
+		decoded, err := fsm.Decode(command)
+		if err != nil {
+			t.Fatal(err)
+		}
+		tables.Apply(uint64(i+1), 1, decoded)
+	}
+	plan, err := PlanRestore(tables.State(), "a", 6)
+	if err != nil || !slices.Equal(plan.Static, []string{"static"}) {
+		t.Fatalf("%+v, %v", plan, err)
+	}
+	var got traitRecorder
+	h := &brokerHandlers{brokers: clientOf(&got)}
+	for _, topic := range plan.Topics {
+		if err := h.createTopic(t.Context(), brokerclient.Broker{Name: "a", Addr: plan.Master}, topic); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want := traitRecorder{"agreed,+message.type=FIFO,true,6", "disputed,,false,6", "own,+message.type=DELAY,false,6"}
+	if !slices.Equal(got, want) {
+		t.Errorf("created %q, want %q", got, want)
+	}
+}

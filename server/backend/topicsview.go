@@ -1,0 +1,50 @@
+package backend
+
+import (
+	"context"
+	"strconv"
+
+	"namesrv/admin/api"
+	"namesrv/admin/keymoves"
+	"namesrv/admin/verdict"
+	"namesrv/nameserver"
+	"namesrv/remoting/protocol"
+)
+
+func (v *tablesView) TopicTypes(ctx context.Context) ([]api.TopicType, error) {
+	view, err := v.Service.Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list := []api.TopicType{}
+	for t := range view.Topics() {
+		list = append(list, api.TopicType{Name: t.Name, Type: verdict.TypeOf(t), Ordered: verdict.IsOrdered(view.State, t)})
+	}
+	return list, nil
+}
+
+func (v *tablesView) KeyMoves(ctx context.Context, op api.Operation) (api.KeyMoves, error) {
+	view, err := v.Service.Read(ctx)
+	if err != nil {
+		return api.KeyMoves{}, err
+	}
+	return keymoves.Of(view.State, op)
+}
+
+func (v *tablesView) RestorePlan(ctx context.Context, broker string, perm int32) (api.RestorePlan, error) {
+	view, err := v.Service.ReadIndexed(ctx)
+	if err != nil {
+		return api.RestorePlan{}, err
+	}
+	plan, err := nameserver.PlanRestore(view.State, broker, perm)
+	shown := api.RestorePlan{Static: plan.Static}
+	for _, t := range plan.Topics {
+		order := api.Unknown
+		if t.Traits.Order != protocol.OrderUnknown {
+			order = strconv.FormatBool(t.Traits.Order == protocol.Ordered)
+		}
+		shown.Topics = append(shown.Topics, api.PlannedTopic{Name: t.Name, Type: t.Traits.Type.String(), Order: order,
+			Read: t.Declared.Read, Write: t.Declared.Write, Perm: t.Declared.Perm})
+	}
+	return shown, err
+}
