@@ -174,3 +174,10 @@ func TestReplacedBrokerStaysAway(t *testing.T) {
 		s.wait(5)
 	})
 }
+
+// TestDoctorOnLaggingReplacement covers a new peer whose snapshot still lists its predecessor instead of itself.
+func TestDoctorOnLaggingReplacement(t *testing.T) {
+	playUntil(t, 150, Layout{Voters: 3, Groups: []Group{{}}, SnapshotBytes: 8000},
+		DiskSlow("n1", 6).At(100), Replace("n1").At(110),
+		shows("n1", "/v1/findings", `"alone"`, "member-down").At(124))
+}

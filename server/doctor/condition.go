@@ -95,3 +95,17 @@ func peerOf(m membership.Member, c nameserver.Checkup, answered bool) findings.P
 	p.Address, p.Leader, p.Learner, p.Replica = m.Peer, m.Leader, !m.Voter, m.Replica
 	return p
 }
+
+// withSelf adds this peer to the members and their conditions if it is missing. Until a new member has caught up, it
+// knows only an older configuration, which can list the member that it has replaced.
+func (d *Doctor) withSelf(members []membership.Member, conditions map[string]nameserver.Checkup) []membership.Member {
+	status := d.peer.Node.Status()
+	self := membership.Member{ID: status.ID, Member: d.peer.Node.MemberID(), Peer: d.peer.Config.PeerAdvertise.String()}
+	if slices.ContainsFunc(members, func(m membership.Member) bool { return m.Member == self.Member }) {
+		return members
+	}
+	if own, err := d.OwnCondition(); err == nil {
+		conditions[self.Member] = nameserver.Checkup{Condition: own}
+	}
+	return append(slices.DeleteFunc(members, func(m membership.Member) bool { return m.ID == self.ID }), self)
+}

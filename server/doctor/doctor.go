@@ -172,6 +172,7 @@ func (d *Doctor) checkNow(ctx context.Context) (*web.Check, error) {
 	if err != nil {
 		return nil, err
 	}
+	members = d.withSelf(members, conditions)
 	s := &findings.Snapshot{Now: time.Now(), NameServers: d.nameServers, LostMembers: node.LostMembers(), HasLeader: readErr == nil, IsAlone: node.IsAlone()}
 	s.Stuck = stuck
 	others := d.addPeers(s, members, conditions, waiting)
