@@ -166,7 +166,9 @@ func Replace(peer string) Step {
 
 // join adds a peer to the cluster, and reports whether it has its role.
 func (p *peer) join() bool {
-	if !p.w.post("/v1/members", fmt.Sprintf(`{"id":%q,"address":%q,"replace":true,"replica":%t}`, p, p.peerAddr(), !p.isVoter)) {
+	request := fmt.Sprintf(`{"id":%q,"address":%q,"replace":true,"replica":%t}`, p, p.peerAddr(), !p.isVoter)
+	others := slices.DeleteFunc(slices.Clone(p.w.peers), func(other *peer) bool { return other == p }) // it cannot add itself
+	if !p.w.postAt(p.w.someoneOf(others), "/v1/members", request) {
 		return false
 	}
 	var members []membership.Member
@@ -185,10 +187,12 @@ func (w *world) changeMembers(try func() bool) {
 }
 
 // someone returns the peer that an administrator uses: one that has just given a current answer, if there is one.
-func (w *world) someone() *peer {
-	working := slices.DeleteFunc(slices.Clone(w.peers), func(p *peer) bool { return time.Since(p.wasCurrent) > 2*askPause })
+func (w *world) someone() *peer { return w.someoneOf(w.peers) }
+
+func (w *world) someoneOf(peers []*peer) *peer {
+	working := slices.DeleteFunc(slices.Clone(peers), func(p *peer) bool { return time.Since(p.wasCurrent) > 2*askPause })
 	if len(working) == 0 {
-		working = w.peers
+		working = peers
 	}
 	return pick(w.rng, working)
 }
