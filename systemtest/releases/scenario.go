@@ -53,7 +53,9 @@ func (s *scenario) begin() {
 	s.round = "first"
 	// With the default of historyAddressDays, the recorded history would change after a month. This is the maximum.
 	s.set("historyAddressDays=3650", "maxTopicsPerRegistration="+strconv.Itoa(maxTopics), "enableControllerInNamesrv=true")
-	s.register(ownHost, s.broker("restored", natHost), "a", "b")
+	restored := s.broker("restored", natHost)
+	restored.Type = typeInName
+	s.register(ownHost, restored, "a", "b", "FIFO")
 	s.must(ownHost, rocketmq.PutKV("first", "restored", "in the backup"))
 	backup := s.admin(http.MethodGet, "/v1/snapshot", "")
 	s.must(ownHost, rocketmq.PutKV("first", "restored", "after the backup"))
@@ -65,7 +67,7 @@ func (s *scenario) play(round string) {
 	s.round, s.rounds = round, s.rounds+1
 	for _, part := range []func(){
 		s.keys, s.brokers, s.permissions, s.lostTopics, s.deletedTopics, s.droppedTopics, s.actingMasterTopics,
-		s.foreignRegistrations, s.replacedHosts, s.singleTopics, s.topicLimits,
+		s.foreignRegistrations, s.replacedHosts, s.singleTopics, s.typedTopics, s.topicLimits,
 		s.elections, s.verifiedMembers, s.pendingMembers, s.policies, s.views, s.fullTables,
 	} {
 		part()

@@ -1,6 +1,7 @@
 package rocketmq
 
 import (
+	"crypto/rand"
 	"strconv"
 	"time"
 )
@@ -18,6 +19,24 @@ func SendMessage(topic, body string) *Frame {
 		"producerGroup": "test", "topic": topic, "defaultTopic": "TBW102", "defaultTopicQueueNums": "8", "queueId": "0", "sysFlag": "0",
 		"bornTimestamp": strconv.FormatInt(time.Now().UnixMilli(), 10), "flag": "0",
 	}}
+}
+
+// SendTypedMessage returns a request that sends a NORMAL, FIFO, DELAY or TRANSACTION message through a [Proxy] to the
+// named broker group. A transactional message is only prepared, not committed.
+func SendTypedMessage(broker, topic, messageType string) *Frame {
+	f := SendMessage(topic, messageType)
+	properties := "UNIQ_KEY\x01" + rand.Text() + "\x02"
+	switch messageType {
+	case "FIFO":
+		properties += "__SHARDINGKEY\x01key\x02"
+	case "DELAY":
+		properties += "DELAY\x011\x02"
+	case "TRANSACTION":
+		properties += "TRAN_MSG\x01true\x02PGROUP\x01test\x02"
+		f.Fields["sysFlag"] = "4" // TRANSACTION_PREPARED_TYPE
+	}
+	f.Fields["bname"], f.Fields["properties"] = broker, properties
+	return f
 }
 
 // ViewMessage returns a request for a stored message. The body of the answer contains the body of the message. A

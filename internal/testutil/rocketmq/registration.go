@@ -230,11 +230,19 @@ func KVList(namespace string) *Frame {
 // CreateTopic creates a topic with 8 queues at the broker with the address addr, like "mqadmin updateTopic" but without
 // starting a JVM. The broker registers the topic at its name servers before it answers.
 func CreateTopic(ctx context.Context, addr, topic string) error {
-	answer, err := Ask(ctx, addr, &Frame{Code: CodeUpdateTopic, Version: v550Ordinal, Fields: map[string]string{
+	return CreateTypedTopic(ctx, addr, topic, "")
+}
+
+// CreateTypedTopic is like [CreateTopic], but also sets the attribute message.type unless messageType is empty.
+func CreateTypedTopic(ctx context.Context, addr, topic, messageType string) error {
+	f := &Frame{Code: CodeUpdateTopic, Version: v550Ordinal, Fields: map[string]string{
 		"topic": topic, "defaultTopic": "TBW102", "readQueueNums": "8", "writeQueueNums": "8", "perm": "6",
 		"topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false",
-	}})
-	if err = ErrorOf(answer, err); err != nil {
+	}}
+	if messageType != "" {
+		f.Fields["attributes"] = "+message.type=" + messageType
+	}
+	if err := ErrorOf(Ask(ctx, addr, f)); err != nil {
 		return fmt.Errorf("create topic %s: %w", topic, err)
 	}
 	return nil
@@ -251,7 +259,12 @@ func UpdateBroker(ctx context.Context, addr string, settings ...string) error {
 // KnowsTopic returns an error if the broker with the address addr does not have a topic. A slave can lack a new topic
 // for some seconds, because it copies the list of topics from its master only every ten seconds.
 func KnowsTopic(ctx context.Context, addr, topic string) error {
-	return ErrorOf(Ask(ctx, addr, &Frame{Code: CodeTopicConfig, Version: v550Ordinal, Fields: map[string]string{"topic": topic}}))
+	return ErrorOf(Ask(ctx, addr, TopicConfigOf(topic)))
+}
+
+// TopicConfigOf returns a request for a broker's own settings of a topic.
+func TopicConfigOf(topic string) *Frame {
+	return &Frame{Code: CodeTopicConfig, Version: v550Ordinal, Fields: map[string]string{"topic": topic}}
 }
 
 // MaxOffset returns how many messages the broker with the address addr has stored in a queue. The broker may be a
