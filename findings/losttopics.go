@@ -12,12 +12,23 @@ func lostTopics(s *Snapshot) (found []Finding) {
 			Title:   fmt.Sprintf("Broker %s came back without %s", g.Name, withNoun(len(g.Lost), "topic", "topics")),
 			Affects: fmt.Sprintf("Clients cannot use %s on this broker.", joinNames(g.Lost)),
 			About:   append(about(kindBroker, g.Name), about(kindTopic, g.Lost...)...),
-			Fix: keyWarningLine(sample{g.LostKeyed, len(g.LostKeyed)}) + Command("namesrv topic restore", g.Name) + "\n" +
+			Fix: keyWarningLine(sample{g.LostKeyed, len(g.LostKeyed)}) + restoreSteps(&g) + "\n" +
 				byHand("only if the topics were deleted on purpose, clear this finding instead: %s", Command("namesrv topic restore --forget", g.Name)),
 			Blocks: true, topics: g.Lost,
 		})
 	}
 	return found
+}
+
+// restoreSteps leaves the permission to the operator if brokerPermission may have masked it. A restore cannot be repeated.
+func restoreSteps(g *Group) string {
+	restore := Command("namesrv topic restore", g.Name)
+	if g.LostReadOnly < len(g.Lost) {
+		return restore
+	}
+	return byHand("these topics were registered as read-only, possibly because of brokerPermission") + "\n" +
+		byHand("to restore them as writable: %s", Command("namesrv topic restore --perm 6", g.Name)) + "\n" +
+		byHand("to keep them read-only: %s", restore)
 }
 
 // hasLostTopics reports whether a broker group has lost a topic that no other group has, or more than half of its topics. Otherwise,

@@ -128,17 +128,18 @@ type Certificate struct {
 
 // Group is a broker group: a master and its slaves, which share one name.
 type Group struct {
-	Name      string
-	Cluster   string
-	Brokers   []Broker // brokers of the group, sorted by ID
-	Elected   bool     // whether the name servers elect the master
-	InSync    []int64  // controller IDs of the brokers that can be elected
-	Lost      []string // topics that the master no longer had after a restart, sorted by name
-	LostKeyed []string // the FIFO and ordered topics in Lost that other groups still have
-	LostSole  bool     // whether Lost contains a topic that no other group has, or had when it left
-	HasTraces bool     // whether the group has the system topic for message traces
-	Drained   bool     // whether an administrator has drained the group, so that it gets no messages
-	Stop      Change   // latest change that stopped all writes to the group
+	Name         string
+	Cluster      string
+	Brokers      []Broker // brokers of the group, sorted by ID
+	Elected      bool     // whether the name servers elect the master
+	InSync       []int64  // controller IDs of the brokers that can be elected
+	Lost         []string // topics that the master no longer had after a restart, sorted by name
+	LostKeyed    []string // the FIFO and ordered topics in Lost that other groups still have
+	LostSole     bool     // whether Lost contains a topic that no other group has, or had when it left
+	LostReadOnly int      // number of topics in Lost that were registered without write permission
+	HasTraces    bool     // whether the group has the system topic for message traces
+	Drained      bool     // whether an administrator has drained the group, so that it gets no messages
+	Stop         Change   // latest change that stopped all writes to the group
 }
 
 // Change says when and why something was changed. The zero value means that this is unknown.

@@ -120,9 +120,9 @@ const routesLeftOut = "The topics are too large to restore. Brokers that are run
 
 func (r *restoreReport) printChanges(w io.Writer) {
 	if len(r.Changes) == 0 {
-		fmt.Fprintf(w, "%s has the same brokers, topics, KV entries and settings as the cluster.\n", kit.Cell(r.File))
+		fmt.Fprintf(w, "%s has the same brokers, topics, KV entries and settings as the cluster.\n", backupName(r.File))
 	} else {
-		fmt.Fprintf(w, "What a restore of %s does:\n", kit.Cell(r.File))
+		fmt.Fprintf(w, "What a restore of %s does:\n", backupName(r.File))
 	}
 	for _, change := range r.Changes {
 		fmt.Fprintf(w, "  %-7s  %s\n", change.Effect, visible.Text(change.Text(5)))
@@ -133,7 +133,7 @@ func (r *restoreReport) printChanges(w io.Writer) {
 }
 
 func (r *restoreReport) printResult(w io.Writer) {
-	fmt.Fprintf(w, "restored %s: %s, %s, %s\n", kit.Cell(r.File), kit.Quantity(r.Topics, "topic", "topics"),
+	fmt.Fprintf(w, "restored %s: %s, %s, %s\n", backupName(r.File), kit.Quantity(r.Topics, "topic", "topics"),
 		kit.Quantity(r.Addresses, "broker address", "broker addresses"), countedKeys(r.Keys, r.Namespaces))
 	if r.RoutesLeftOut {
 		fmt.Fprintln(w, routesLeftOut)
@@ -152,4 +152,11 @@ func explainRestore(id string, err error) error {
 	// %v instead of %w hides the type of err. Otherwise, the caller would add its usual advice for this type, which is
 	// wrong for a restore.
 	return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("it is not known whether the restore took effect (%v): run the same command again; this restore has the ID %s", err, id)}
+}
+
+func backupName(file string) string {
+	if file == standardStream {
+		return "the backup"
+	}
+	return kit.Cell(file)
 }

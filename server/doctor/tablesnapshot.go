@@ -17,6 +17,8 @@ import (
 	"namesrv/remoting/protocol"
 )
 
+const permWrite = 2
+
 // keysOf returns the keys of all broker registrations in the replicated data. fsm.Key forms such a key from the
 // cluster, the name and the address of a broker.
 func keysOf(state *fsm.State) (keys []string) {
@@ -61,6 +63,9 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 		for _, t := range state.Lost(g.Name) {
 			if len(t.Name) <= maxTopicName {
 				group.Lost = append(group.Lost, t.Name)
+				if t.Declared.Perm&permWrite == 0 {
+					group.LostReadOnly++
+				}
 				if restoreMovesKeys(state, t) {
 					group.LostKeyed = append(group.LostKeyed, t.Name)
 				}
@@ -169,7 +174,6 @@ func queuesOf(state *fsm.State, t *fsm.Topic) []findings.Queue {
 }
 
 func queueOf(state *fsm.State, q *fsm.QueueEntry) findings.Queue {
-	const permWrite = 2
 	isWritable := q.Settings.Perm&permWrite != 0 && q.Settings.Write > 0 && !state.IsDrained(q.Broker)
 	return findings.Queue{Group: q.Broker, Read: q.Settings.Read, Write: q.Settings.Write,
 		Perm: q.Declared.Perm, SysFlag: q.Settings.SysFlag, Traits: q.Traits,
