@@ -38,7 +38,10 @@ type registerTopicCommand struct {
 	findsLost bool // from [DropLevel] on, the topic no longer counts as lost
 }
 
-type setPermCommand struct{ *fsmpb.SetPerm }
+type setPermCommand struct {
+	*fsmpb.SetPerm
+	version uint32
+}
 
 type putKVCommand struct{ *fsmpb.PutKV }
 

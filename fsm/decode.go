@@ -121,7 +121,7 @@ func loadCommand(m *fsmpb.Command) (command, error) {
 		return loadRegisterTopic(kind.RegisterTopic)
 	case *fsmpb.Command_SetPerm:
 		kind.SetPerm.AsDeclared = kind.SetPerm.AsDeclared && m.Version >= JournalLevel
-		return setPermCommand{kind.SetPerm}, nil
+		return setPermCommand{kind.SetPerm, m.Version}, nil
 	case *fsmpb.Command_PutKv:
 		return putKVCommand{kind.PutKv}, nil
 	case *fsmpb.Command_PutKvBatch:

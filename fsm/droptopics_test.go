@@ -92,3 +92,13 @@ func TestDropAtSlavesRemovesOnlyLeftovers(t *testing.T) {
 		t.Errorf("t1: %v, t2: %v, lost: %v; want only t1 removed, and restorable", s.Topic("t1"), s.Topic("t2"), s.Lost("a"))
 	}
 }
+
+func TestEndOfWipeKeepsLeftoversReadable(t *testing.T) {
+	w, master := newWorld(t), reg("a", 0, "A")
+	w.register(master)
+	w.register(reg("a", 1, "S"))
+	w.apply(dropOf(master, "t1"))
+	if w.apply(AtLevel(EncodeEndWipe("a"), CycleLevel)); w.perm("t1", "a") != 4 {
+		t.Errorf("permission %d, want 4", w.perm("t1", "a"))
+	}
+}

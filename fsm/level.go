@@ -12,6 +12,7 @@ const (
 	Level = 7
 
 	// CycleLevel is the version of a [Registration] with Level7, and of a [Drop] with a reason other than [MasterLacks].
+	// From this version on, [EncodeEndWipe] skips topics without declared settings.
 	CycleLevel = 7
 
 	// TraitsLevel is the version of the registrations and restores that contain message types or order flags.
@@ -76,12 +77,14 @@ const fieldVersion = 1
 // AtLevel returns an encoded command for a cluster at the given feature level. From [EventsLevel] on, it raises the
 // version of the command, which changes only its events. A registration that was made for level 1 keeps its version,
 // which also selects the rules for hosts. From [JournalLevel] on, the tables remember deletions and restores, and
-// [DropLevel] changes the rules that it names.
+// [DropLevel] and [CycleLevel] change the rules that they name.
 func AtLevel(command []byte, level uint32) []byte {
 	const register, registerDeflated, registerTopic = 2, 3, 8 // protobuf field numbers
-	const deleteTopic, restore, forgetLost, journal = 7, 14, 16, 23
+	const deleteTopic, setPerm, restore, forgetLost, journal = 7, 9, 14, 16, 23
 	needs, version := Needs(command), uint32(EventsLevel)
 	switch {
+	case level >= CycleLevel && hasField(command, setPerm):
+		version = CycleLevel
 	case level >= DropLevel && hasField(command, deleteTopic, restore, forgetLost, journal, registerTopic):
 		version = DropLevel
 	case level >= JournalLevel && hasField(command, deleteTopic, restore):

@@ -46,6 +46,9 @@ func (g *registering) registerTopics() {
 		g.dropDeleted(isFirst || g.known.DataVersion != g.r.DataVersion, nil) // it has not seen skipped parts
 	}
 	g.putTopics(isNew, keepsSettings)
+	if g.r.Level7 && isFirst && g.r.ID == masterID {
+		g.reopenUnlisted()
+	}
 	if g.r.ID >= masterID {
 		g.putMappings()
 	}
@@ -89,6 +92,20 @@ func (g *registering) putTopics(isNew, keepsSettings bool) {
 	}
 	if len(added) > 0 {
 		g.d.moved[g.after.Name] = added
+	}
+	entries.keep()
+}
+
+// reopenUnlisted restores the permissions of the topics that a returning master serves without registering them. After a
+// wipe, or after a slave has acted as the master, they would otherwise stay read-only for good.
+func (g *registering) reopenUnlisted() {
+	entries := g.d.entriesOf(g.after.Name)
+	declared := func(e *QueueEntry) int32 { return cmp.Or(e.Declared.Perm, permReadWrite) } // request 217 declares none
+	for name := range g.s.TopicNamesAt(g.after.Name).All() {
+		if protocol.IsUnlistedTopic(name) {
+			t := g.d.topic(name)
+			g.d.replaceTopic(t, t.withPerm(entries, declared))
+		}
 	}
 	entries.keep()
 }

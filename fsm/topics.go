@@ -96,6 +96,8 @@ func (c setPermCommand) apply(s *State, _ uint64) (*State, Result) {
 
 func (c setPermCommand) permOf(e *QueueEntry) int32 {
 	switch {
+	case c.AsDeclared && c.version >= CycleLevel && e.Declared == QueueSettings{}:
+		return e.Settings.Perm // no table has listed the topic, and permission 0 would lock out its consumers
 	case c.AsDeclared:
 		return e.Declared.Perm
 	case c.AddWrite:

@@ -175,3 +175,10 @@ func TestUnchangedFleetIsIdle(t *testing.T) {
 		})
 	}
 }
+
+func TestReturningMasterReopensLMQ(t *testing.T) {
+	for _, uses217 := range []bool{false, true} {
+		playUntil(t, 160, Layout{Voters: 1, Groups: []Group{{Mode: Acting, Slaves: 1, Uses217: uses217}}},
+			CreateLMQ("a").At(20), Stop("a0").At(30).For(10), CreateLMQ("a").At(90))
+	}
+}
