@@ -125,6 +125,9 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 	plain := func(h remoting.Handler) remoting.Processor {
 		return remoting.Processor{Handle: s.admission.WithTimeLimit(answer.RequestLimit, store.WithClientName(h)), Pool: pools.Default}
 	}
+	awaited := func(h remoting.Handler) remoting.Processor {
+		return remoting.Processor{Handle: s.admission.WhileAwaited(answer.RequestLimit, store.WithClientName(h)), Pool: pools.Default}
+	}
 	list := func(h remoting.Handler) remoting.Processor {
 		return remoting.Processor{Handle: s.admission.WithTimeLimit(answer.RequestLimit, ifAlone(remarkOutdated, h)), Pool: pools.Lists}
 	}
@@ -164,7 +167,7 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 		protocol.UnregisterBroker:       {theBroker, ordered(s.admission.WithTimeLimit(answer.RequestLimit, s.registrations.Unregister))},
 		protocol.BrokerHeartbeat:        {theBroker, signOfLife(inline(s.registrations.HeartbeatInline, s.registrations.Heartbeat))},
 		protocol.QueryDataVersion:       {theBroker, signOfLife(plain(s.registrations.QueryDataVersion))},
-		protocol.RegisterTopicInNamesrv: {theBrokersOfQueues, plain(ifAlone(remarkNotStored, s.registerTopic))},
+		protocol.RegisterTopicInNamesrv: {theBrokersOfQueues, awaited(ifAlone(remarkNotStored, s.registerTopic))},
 
 		protocol.PutKVConfig:           {anAdmin, plain(s.putKV)},
 		protocol.DeleteKVConfig:        {anAdmin, plain(s.deleteKV)},

@@ -134,3 +134,9 @@ func TestRestartedPeerCatchesUpFirst(t *testing.T) {
 		s.wait(20)
 	})
 }
+
+// TestRegistrationRightAfterAPause restarts a broker at the moment when its only peer resumes.
+func TestRegistrationRightAfterAPause(t *testing.T) {
+	playUntil(t, 360, Layout{Voters: 3, Groups: []Group{{}, {Knows: "n2", Firewalled: true}}},
+		Pause("n2").At(50).For(280), Stop("b0").At(252).For(75))
+}

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"namesrv/internal/awake"
+	"namesrv/internal/wait"
 	"namesrv/remoting"
 	"namesrv/remoting/protocol"
 )
@@ -47,6 +48,43 @@ func (a *Admission) WithTimeLimit(limit time.Duration, h remoting.Handler) remot
 		}
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
+		return h(ctx, c, req)
+	}
+}
+
+// PingCode is a request that RocketMQ does not have. A broker responds "not supported" from its network thread.
+const PingCode protocol.Code = 9876
+
+// pingPoll gives a connection that the broker has closed the time to be reset by a ping.
+const pingPoll = 100 * time.Millisecond
+
+// IsAbandoned is like IsLate for a broker's registration, whose refusal would cost routes. A broker closes its connection
+// when it stops waiting, so the request is still valid if the broker responds to a ping on that connection.
+func (a *Admission) IsAbandoned(ctx context.Context, c *remoting.Conn, req *protocol.Command, limit time.Duration) bool {
+	if !a.IsLate(limit) {
+		return false
+	}
+	if req.OneWay() || !c.ClientIsThere() {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, backlogTime)
+	defer cancel()
+	for ping := c.Ask(PingCode); wait.Sleep(ctx, pingPoll); {
+		if ping.IsAnswered() {
+			return !c.ClientIsThere()
+		}
+	}
+	return true
+}
+
+// WhileAwaited is like WithTimeLimit, but refuses only the requests for which IsAbandoned holds.
+func (a *Admission) WhileAwaited(limit time.Duration, h remoting.Handler) remoting.Handler {
+	return func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		if a.IsAbandoned(ctx, c, req, limit) {
+			return Failure(RemarkStale)
+		}
 		return h(ctx, c, req)
 	}
 }

@@ -7,16 +7,13 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/nameserver/answer"
 	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting"
-	"namesrv/remoting/protocol"
 )
 
 // No connection closes when a broker's host dies or its process hangs, so a peer pings brokers that are overdue. Each
 // ping writes an error to the broker's log, so none is sent while all brokers register on time.
-
-// pingCode is a request that RocketMQ does not have. A broker responds "not supported" from its network thread.
-const pingCode protocol.Code = 9876
 
 const (
 	probeAfter  = 2 * time.Second // from the ping until the probe, and the pings to witnesses
@@ -41,7 +38,7 @@ func (p *ping) isAnswered() bool {
 func (s *Sessions) pingLocked(e *session, now time.Duration) *ping {
 	p := &ping{sent: now}
 	for _, c := range e.conns {
-		p.requests = append(p.requests, c.Ask(pingCode))
+		p.requests = append(p.requests, c.Ask(answer.PingCode))
 	}
 	s.Questions.Add(1)
 	return p

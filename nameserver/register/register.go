@@ -64,7 +64,7 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 	if req.Version < protocol.V5_0_0 {
 		limit = answer.OldRegistrationLimit
 	}
-	if h.admission.IsLate(limit) {
+	if h.admission.IsAbandoned(ctx, c, req, limit) {
 		return answer.Failure(answer.RemarkStale)
 	}
 	ctx, cancel := context.WithDeadline(ctx, c.OrderedArrival().Add(limit))
