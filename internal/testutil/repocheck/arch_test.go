@@ -63,7 +63,7 @@ var rules = []rule{
 		why: "it decides who may do what from its arguments alone, and knows no connection, file or table",
 	},
 	{
-		dir: "findings", rooms: []string{"internal/settings", "internal/membership"}, forbidden: []string{"os", "log", "syscall"}, noGo: true,
+		dir: "findings", rooms: []string{"internal/settings", "internal/membership", "remoting/protocol"}, forbidden: []string{"os", "log", "syscall"}, noGo: true,
 		why: "its rules are pure functions of a snapshot, so that each can be tested with a few lines",
 	},
 	{
