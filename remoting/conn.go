@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"namesrv/internal/quiet"
 	"namesrv/remoting/protocol"
 )
 
@@ -195,7 +196,7 @@ func (c *Conn) freeBuffers() {
 // connection must be closed.
 func (c *Conn) open() bool {
 	limitUnsent(c.raw)
-	c.nc = quiet(c.raw)
+	c.nc = quiet.Conn(c.raw)
 	if c.srv.cfg.Wrap != nil && !c.wrap() {
 		return false
 	}

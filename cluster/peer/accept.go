@@ -6,6 +6,7 @@ import (
 	"net"
 	"time"
 
+	"namesrv/internal/quiet"
 	"namesrv/internal/tlslimit"
 	"namesrv/internal/wait"
 )
@@ -32,7 +33,7 @@ func (n *Network) accept() {
 			}
 			continue
 		}
-		t, err := n.track(c)
+		t, err := n.track(quiet.Conn(c))
 		if err != nil {
 			return
 		}

@@ -8,6 +8,7 @@ import (
 	"net"
 	"time"
 
+	"namesrv/internal/quiet"
 	"namesrv/internal/system"
 	"namesrv/internal/tlslimit"
 )
@@ -58,6 +59,7 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.limits.dial)
 	defer cancel()
+	c = quiet.Conn(c)
 	raw := c
 	for _, done := range []context.Context{n.ctx, ctx} {
 		stop := context.AfterFunc(done, func() { raw.Close() })

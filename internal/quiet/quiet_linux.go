@@ -1,6 +1,6 @@
 //go:build !race
 
-package remoting
+package quiet
 
 import (
 	"io"
@@ -14,7 +14,7 @@ import (
 // never blocks: the network poller still does the waiting.
 //
 // A name server mostly sleeps between short requests. The first ordinary system call after each sleep wakes the runtime's
-// monitor thread, which then polls for a while. For a large fleet, that takes an eighth of the processor time.
+// monitor thread, which then polls for a while. For a large fleet, that takes an eighth of the CPU time.
 type quietConn struct {
 	*net.TCPConn
 	raw     syscall.RawConn
@@ -30,9 +30,9 @@ type transfer struct {
 	try   func(fd uintptr) bool // the method tryOnce, stored so that a transfer allocates nothing
 }
 
-// quiet returns a connection that needs less processor time than nc. Only one goroutine may read at a time, and only one
+// Conn returns a connection that needs less CPU time than nc. Only one goroutine may read at a time, and only one
 // may write.
-func quiet(nc net.Conn) net.Conn {
+func Conn(nc net.Conn) net.Conn {
 	tcp, ok := nc.(*net.TCPConn)
 	if !ok {
 		return nc

@@ -1,9 +1,0 @@
-//go:build !linux || race
-
-package remoting
-
-import "net"
-
-// quiet returns nc. Only Linux has a cheaper connection, and the race detector must see the ordinary system calls, because
-// they order the goroutines at both ends.
-func quiet(nc net.Conn) net.Conn { return nc }
