@@ -4,8 +4,10 @@ import (
 	"context"
 
 	"namesrv/cluster/internal/members"
+	"namesrv/cluster/lease"
 	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
+	"namesrv/internal/wait"
 )
 
 // Formed waits until this peer belongs to a cluster and has applied the first command of this cluster.
@@ -60,9 +62,16 @@ func (n *Node) Transfer(ctx context.Context, id string) (membership.Change, erro
 	return n.members.Change(ctx, members.Request{Transfer: &id})
 }
 
-// HandOver hands over the leadership to another voter. It does nothing if this node is not the leader or if there is no
-// other voter.
-func (n *Node) HandOver(ctx context.Context) error { return n.failover.Transfer.ToBest(ctx) }
+// HandOver transfers the leadership to another voter before a shutdown. It does nothing if this node is not the leader
+// or if there is no other voter.
+func (n *Node) HandOver(ctx context.Context) error {
+	wasLeader := n.state.IsRaftLeader()
+	err := n.failover.Transfer.ToBest(ctx)
+	if wasLeader && !n.state.IsRaftLeader() {
+		wait.Sleep(ctx, lease.MaxWait) // the successor's first write waits unless this member acknowledges a revocation
+	}
+	return err
+}
 
 // IsLeader reports whether this node is the leader and has applied all entries of earlier terms.
 func (n *Node) IsLeader() bool { return n.state.IsLeader() }

@@ -72,6 +72,9 @@ func (s *peerServer) Serve(ctx context.Context, req peer.Request) peer.Response 
 		return s.bootstrap.ServeAdmit(req)
 	case peer.KindTerm:
 		return peer.Response{Payload: binary.BigEndian.AppendUint64(nil, s.state.Term())}
+	case peer.KindRevoke:
+		s.reads.RevokeLease()
+		return peer.Response{}
 	case peer.KindStatus:
 		return s.statuses.serve(ctx, req)
 	case peer.KindEcho:

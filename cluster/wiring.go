@@ -13,7 +13,6 @@ import (
 	"namesrv/cluster/internal/reads"
 	"namesrv/cluster/internal/rpc"
 	"namesrv/cluster/internal/writes"
-	"namesrv/cluster/lease"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/awake"
@@ -76,7 +75,7 @@ func (n *Node) wireState() {
 // wireRequests creates the components that serve the application.
 func (n *Node) wireRequests() {
 	cfg, self, limits := &n.cfg, n.MemberID(), n.cfg.Profile.limits()
-	leases := &lease.Grantor{Term: n.state.electedTerm}
+	leases := n.newGrantor()
 	n.reads = reads.New(n.ctx, reads.Config{
 		Self: self, Limits: limits, Clock: n.clock, Raft: n.state, Applied: &n.machine.Applied, Peers: n.peers,
 		Health: n.health, Leases: leases, Metrics: n.metrics, FeatureLevel: n.levels.clusterLevel, Retire: n.stopper.Retire,

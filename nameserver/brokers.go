@@ -27,7 +27,7 @@ type brokerHandlers struct {
 
 // clusterInfo answers GET_BROKER_CLUSTER_INFO.
 func (h *brokerHandlers) clusterInfo(ctx context.Context, c *remoting.Conn, _ *protocol.Command) *protocol.Command {
-	v, err := h.Read(ctx)
+	v, err := h.ReadLeased(ctx)
 	if err != nil {
 		return store.ReadFailure(err)
 	}

@@ -236,7 +236,7 @@ func TestIdleTimeIsLiveForNewConnections(t *testing.T) {
 	}
 }
 
-// TestWhatALeaseAnswers promises that a clock decides only about answers that a peer also gives while it is alone.
+// TestWhatALeaseAnswers checks that KV reads, group membership and --on-no-leader refuse do not depend on a clock.
 func TestWhatALeaseAnswers(t *testing.T) {
 	t.Parallel()
 	for mode, known := range map[store.LeaderlessReads]protocol.Code{store.AnswerRoutes: protocol.Success, store.AnswerNothing: protocol.SystemError} {
@@ -246,7 +246,13 @@ func TestWhatALeaseAnswers(t *testing.T) {
 		c.want(protocol.Success, protocol.PutKVConfig, fields{"namespace": "n", "key": "k", "value": "v"})
 		r.group.set(func(g *fakeGroup) { g.leased, g.confirm = true, context.DeadlineExceeded })
 		c.want(known, protocol.GetRouteInfoByTopic, fields{"topic": "t1"})
-		c.want(protocol.SystemError, protocol.GetRouteInfoByTopic, fields{"topic": "none"})
+		missing := protocol.TopicNotExist
+		if mode == store.AnswerNothing {
+			missing = protocol.SystemError
+		}
+		c.want(missing, protocol.GetRouteInfoByTopic, fields{"topic": "none"})
+		c.want(known, protocol.GetBrokerClusterInfo, nil)
+		c.want(protocol.SystemError, protocol.GetBrokerMemberGroup, fields{"clusterName": "c", "brokerName": "b"})
 		c.want(protocol.SystemError, protocol.GetKVConfig, fields{"namespace": "n", "key": "k"})
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 		if res, err := c.InvokeSync(ctx, r.addr, &protocol.Command{Code: protocol.GetRouteInfoByTopic, ExtFields: fields{"topic": protocol.SyncTopicPrefix + "b"}}); err == nil && res.Code == protocol.Success {

@@ -546,7 +546,7 @@ type ReadIndexRequest struct {
 	// renew contains the keys of clients whose deadlines the leader extends, because they have sent a request.
 	Renew         []string `protobuf:"bytes,1,rep,name=renew" json:"renew,omitempty"`
 	Term          uint64   `protobuf:"varint,2,opt,name=term" json:"term,omitempty"` // term of the sender. If it is that of the leader, the leader need not ask the sender for it
-	WantsLease    bool     `protobuf:"varint,3,opt,name=wants_lease,json=wantsLease" json:"wants_lease,omitempty"`
+	WantsLease    bool     `protobuf:"varint,4,opt,name=wants_lease,json=wantsLease" json:"wants_lease,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -607,8 +607,8 @@ type ReadIndexReply struct {
 	Index uint64                 `protobuf:"varint,1,opt,name=index" json:"index,omitempty"`
 	// not_renewed contains the keys of clients that the leader does not know or is about to remove.
 	NotRenewed    []string `protobuf:"bytes,2,rep,name=not_renewed,json=notRenewed" json:"not_renewed,omitempty"`
-	HasLease      bool     `protobuf:"varint,3,opt,name=has_lease,json=hasLease" json:"has_lease,omitempty"` // the leader logs nothing for lease.Time
 	Term          uint64   `protobuf:"varint,4,opt,name=term" json:"term,omitempty"`                         // of the log entry at index; 0 before 1.1.0
+	HasLease      bool     `protobuf:"varint,5,opt,name=has_lease,json=hasLease" json:"has_lease,omitempty"` // see package lease
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -657,18 +657,18 @@ func (x *ReadIndexReply) GetNotRenewed() []string {
 	return nil
 }
 
-func (x *ReadIndexReply) GetHasLease() bool {
-	if x != nil {
-		return x.HasLease
-	}
-	return false
-}
-
 func (x *ReadIndexReply) GetTerm() uint64 {
 	if x != nil {
 		return x.Term
 	}
 	return 0
+}
+
+func (x *ReadIndexReply) GetHasLease() bool {
+	if x != nil {
+		return x.HasLease
+	}
+	return false
 }
 
 type ProposeReply struct {
@@ -1764,18 +1764,18 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"9\n" +
 	"\x05Admit\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x16\n" +
-	"\x06former\x18\x02 \x03(\tR\x06former\"d\n" +
+	"\x06former\x18\x02 \x03(\tR\x06former\"j\n" +
 	"\x10ReadIndexRequest\x12\x1b\n" +
 	"\x05renew\x18\x01 \x03(\tB\x05\xaa\x01\x02 \x03R\x05renew\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x1f\n" +
-	"\vwants_lease\x18\x03 \x01(\bR\n" +
-	"wantsLease\"\x7f\n" +
+	"\vwants_lease\x18\x04 \x01(\bR\n" +
+	"wantsLeaseJ\x04\b\x03\x10\x04\"\x85\x01\n" +
 	"\x0eReadIndexReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12&\n" +
 	"\vnot_renewed\x18\x02 \x03(\tB\x05\xaa\x01\x02 \x03R\n" +
-	"notRenewed\x12\x1b\n" +
-	"\thas_lease\x18\x03 \x01(\bR\bhasLease\x12\x12\n" +
-	"\x04term\x18\x04 \x01(\x04R\x04term\"<\n" +
+	"notRenewed\x12\x12\n" +
+	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x1b\n" +
+	"\thas_lease\x18\x05 \x01(\bR\bhasLeaseJ\x04\b\x03\x10\x04\"<\n" +
 	"\fProposeReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\fR\x06result\"*\n" +

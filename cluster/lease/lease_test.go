@@ -1,88 +1,181 @@
 package lease
 
 import (
+	"context"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
-// change returns how long a change waits.
-func change(g *Grantor) time.Duration {
-	defer g.Suspend()()
-	began := time.Now()
-	g.Await()
-	return time.Since(began)
+const trip = time.Millisecond
+
+// leader is the Grantor of member "a". Member "b" acknowledges revocations after a delay.
+type leader struct {
+	Grantor
+	t     *testing.T
+	term  uint64
+	delay atomic.Int64 // negative if the connection is refused
 }
 
-func TestChangesWaitForLeases(t *testing.T) {
+func withLeader(t *testing.T, test func(*testing.T, *leader)) {
 	synctest.Test(t, func(t *testing.T) {
-		term := uint64(1)
-		g := &Grantor{Term: func() uint64 { return term }}
-		want := func(what string, wait time.Duration) {
-			t.Helper()
-			if got := change(g); got != wait {
-				t.Errorf("%s waits %v, want %v", what, got, wait)
-			}
-		}
-		want("a new leader", Time+drift)
-		time.Sleep(time.Second)
-		want("a change in a quiet cluster", 0)
-		time.Sleep(quietTime)
-		if !g.Grant() {
-			t.Error("no lease in a quiet cluster")
-		}
-		want("a change after a lease", Time+drift)
-		if g.Grant() {
-			t.Error("a lease right after a change")
-		}
-		want("the next change of a stream", 0)
-		term = 3
-		want("a leader that was elected again", Time+drift)
-		resume := g.Suspend()
-		if time.Sleep(time.Second); g.Grant() {
-			t.Error("a lease during a change")
-		}
-		resume()
+		l := &leader{t: t, term: 1}
+		l.Term = func() uint64 { return l.term }
+		l.Members = func() []string { return []string{"a", "b"} }
+		l.Revoke = l.revoke
+		l.delay.Store(int64(trip))
+		l.wantWait("the first write of a term", trip)
+		test(t, l)
 	})
+}
+
+func (l *leader) revoke(ctx context.Context, member string) bool {
+	if member == "a" {
+		return true
+	}
+	delay := time.Duration(l.delay.Load())
+	select {
+	case <-time.After(delay):
+		return delay >= 0
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// wantWait checks how long a write waits, and lets the quiet time pass.
+func (l *leader) wantWait(what string, want time.Duration) {
+	l.t.Helper()
+	resume, began := l.Suspend(), time.Now()
+	if leads := l.Await(); !leads || time.Since(began) != want {
+		l.t.Errorf("%s waited %v (leads: %t), want %v", what, time.Since(began), leads, want)
+	}
+	resume()
+	time.Sleep(quietTime)
+}
+
+func (l *leader) wantGrant(when, member string, want bool) {
+	l.t.Helper()
+	if got := l.Grant(member); got != want {
+		l.t.Errorf("%s: Grant(%s) = %t, want %t", when, member, got, want)
+	}
+}
+
+func TestWritesRevokeLeases(t *testing.T) {
+	withLeader(t, func(t *testing.T, l *leader) {
+		l.wantWait("a write without leases", 0)
+		l.wantGrant("in a quiet cluster", "b", true)
+		l.wantWait("a write after a grant", trip)
+		l.wantWait("the next write", 0)
+		l.wantGrant("after the writes", "b", true)
+		time.Sleep(MaxWait)
+		l.wantWait("a write after the lease has expired", 0)
+	})
+}
+
+func TestRefusedGrants(t *testing.T) {
+	withLeader(t, func(t *testing.T, l *leader) {
+		l.wantGrant("after its removal", "c", false)
+		resume := l.Suspend()
+		time.Sleep(time.Second)
+		l.wantGrant("during a write", "b", false)
+		resume()
+		l.wantGrant("right after a write", "b", false)
+	})
+}
+
+func TestNewLeaderWaitsOnlyForSilentMembers(t *testing.T) {
+	withLeader(t, func(t *testing.T, l *leader) {
+		l.term = 3
+		l.wantWait("a leader that was elected again", trip)
+		l.term = 5
+		l.delay.Store(-1)
+		l.wantWait("the successor of a dead leader", MaxWait)
+		l.wantWait("its second write", 0)
+		if l.term = 0; l.Await() {
+			t.Error("a follower may write")
+		}
+	})
+}
+
+func TestSlowHolderDelaysOneWrite(t *testing.T) {
+	for delay, wait := range map[time.Duration]time.Duration{
+		-1: MaxWait, time.Hour: MaxWait, 2 * slowRevocation: 2 * slowRevocation,
+	} {
+		withLeader(t, func(t *testing.T, l *leader) {
+			l.delay.Store(int64(delay))
+			l.wantGrant("at first", "b", true)
+			l.wantWait("the first write", wait)
+			for range 60 {
+				l.wantGrant("while it is slow", "b", false)
+				l.wantGrant("while another member is slow", "a", true)
+				l.wantWait("a later write", 0)
+				time.Sleep(time.Second)
+			}
+			l.delay.Store(int64(trip))
+			time.Sleep(retestInterval)
+			l.wantGrant("before the retest", "b", false)
+			time.Sleep(slowRevocation)
+			l.wantGrant("after the retest", "b", true)
+		})
+	}
 }
 
 func TestWhoAsksForALease(t *testing.T) {
 	for name, c := range map[string]struct {
 		pause, trip time.Duration // between two queries, and for a read index
-		hasLease    bool
+		want        bool
 	}{
-		"a busy peer":    {time.Millisecond, time.Millisecond, true},
-		"a quiet peer":   {10 * time.Millisecond, time.Millisecond, false},
-		"a distant peer": {time.Millisecond, longestTrip + 1, false},
+		"a busy peer":    {Time / 2, trip, true},
+		"a quiet peer":   {Time, trip, false},
+		"a distant peer": {Time / 2, longestTrip + 1, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			var asked atomic.Int32
-			h := &Holder{Ask: func(done func(bool)) { asked.Add(1); time.AfterFunc(c.trip, func() { done(true) }) }}
+			var h Holder
 			h.Measured(c.trip)
-			for i := range 200 {
-				if has := h.Use(); i > 20 && has != c.hasLease {
-					t.Fatalf("%s, query %d: has a lease: %v", name, i, has)
-				}
-				time.Sleep(c.pause)
+			h.Use()
+			time.Sleep(c.pause)
+			h.Use()
+			if _, got := h.Request(); got != c.want {
+				t.Errorf("%s wants a lease: %t", name, got)
 			}
-			if time.Sleep(Time); asked.Load() > 0 != c.hasLease || h.Use() {
-				t.Errorf("%s has asked %d times, or its lease does not end", name, asked.Load())
-			}
-			time.Sleep(Time)
 		})
 	}
 }
 
-func TestLeaseCountsFromTheRequest(t *testing.T) {
+func TestLeaseCountsFromTheRequestAndIsRenewedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := &Holder{Ask: func(done func(bool)) { time.AfterFunc(Time, func() { done(true) }) }}
-		for range busyQueries {
-			h.Use()
+		renewals := 0
+		h := Holder{Renew: func() { renewals++ }}
+		r, _ := h.Request()
+		time.Sleep(Time / 2)
+		h.Granted(r)
+		for age := Time / 2; age < 2*Time; age += time.Millisecond {
+			if got := h.Use(); got != (age < Time) {
+				t.Fatalf("has a lease %v after the request: %t", age, got)
+			}
+			time.Sleep(time.Millisecond)
 		}
-		time.Sleep(Time)
-		if synctest.Wait(); h.Use() {
-			t.Error("a late answer gives a lease")
+		if renewals != 1 {
+			t.Errorf("got %d renewals, want 1", renewals)
+		}
+	})
+}
+
+func TestRevocationVoidsEarlierRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var h Holder
+		before, _ := h.Request()
+		h.Granted(before)
+		if h.Revoke(); h.Use() {
+			t.Error("the lease survived its revocation")
+		}
+		if h.Granted(before); h.Use() {
+			t.Error("a grant that arrived after its revocation is valid")
+		}
+		after, _ := h.Request()
+		if h.Granted(after); !h.Use() {
+			t.Error("a lease that was requested after the revocation is not valid")
 		}
 	})
 }

@@ -26,6 +26,7 @@ const (
 	KindEcho       Kind = 12 // carries any bytes, and gets them back after the time of the newest write, in 8 bytes
 	KindTrial      Kind = 13 // asks a voter for its status, with the time in which it could commit
 	KindConnect    Kind = 14 // asks a voter to open Raft connections to the other voters; the response is empty
+	KindRevoke     Kind = 15 // revokes a member's read lease; the request and the response are empty
 )
 
 // Status tells how a request ended.
@@ -85,7 +86,7 @@ type Local interface {
 	Contradicts(p *clusterpb.Position) bool
 	// Address returns the HOST:PORT of a member in the newest Raft configuration on this peer.
 	Address(member string) (addr string, ok bool)
-	// Serve answers a request from another peer. It must answer a request of KindTerm without waiting, because this
+	// Serve answers a request from another peer. It must answer KindTerm and KindRevoke without waiting, because this
 	// peer reads no other request from the same connection in the meantime.
 	Serve(ctx context.Context, req Request) Response
 	// Disconnected is called when a Raft connection from another member to this one has ended. It must return without

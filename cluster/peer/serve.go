@@ -53,7 +53,7 @@ func (n *Network) serve(c net.Conn, from sender) {
 		if err != nil {
 			return
 		}
-		if Kind(f.kind) == KindTerm { // answer a request for the Raft term immediately, because a read-index round waits for it
+		if kind := Kind(f.kind); kind == KindTerm || kind == KindRevoke { // all reads or all writes wait for these
 			s.respond(f, s.dispatch(ctx, f))
 			continue
 		}

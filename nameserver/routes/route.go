@@ -27,14 +27,14 @@ func NewHandlers(data *store.Store, record *clients.Record, isWarmingUp func() b
 	return &Handlers{Store: data, clients: record, cache: newRouteCache(routeCacheBytes), isWarmingUp: isWarmingUp}
 }
 
-// Leased answers GET_ROUTEINFO_BY_TOPIC from a lease. A lease depends on clocks, so it gives only what this peer would also give
-// while it is alone: it never denies a topic, and tells no broker who is in its group.
+// Leased answers GET_ROUTEINFO_BY_TOPIC under a lease. A lease depends on clocks, so it never tells a broker who is in
+// its group.
 func (h *Handlers) Leased(conn *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
-	if h.WithoutLeader == store.AnswerNothing || strings.HasPrefix(answer.TextOf(req, "topic"), protocol.SyncTopicPrefix) || !h.Group.UseLease() {
+	asksForGroup := strings.HasPrefix(answer.TextOf(req, "topic"), protocol.SyncTopicPrefix)
+	if asksForGroup || !h.UseLease() {
 		return nil, false
 	}
-	c, done := h.Inline(conn, req)
-	return c, done && c.Code == protocol.Success
+	return h.Inline(conn, req)
 }
 
 // Inline answers GET_ROUTEINFO_BY_TOPIC from this peer's tables if they are up to date, or if Config.LocalReads

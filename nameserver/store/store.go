@@ -167,6 +167,20 @@ func (s *Store) Read(ctx context.Context) (View, error) {
 	return viewOf(s.Tables.Copy, false), nil
 }
 
+// UseLease counts a query, and reports whether a lease guarantees that the tables are up to date. A peer that must
+// never serve stale data uses no leases, because they depend on clocks. A peer that serves local reads needs none.
+func (s *Store) UseLease() bool {
+	return s.WithoutLeader != AnswerNothing && !s.LocalReads && s.Group.UseLease()
+}
+
+// ReadLeased is like Read, but needs no read index while this peer has a lease.
+func (s *Store) ReadLeased(ctx context.Context) (View, error) {
+	if s.UseLease() && !s.Tables.Copy.IsInUse() {
+		return viewOf(s.source, true), nil
+	}
+	return s.Read(ctx)
+}
+
 // readInTime is like ReadStored, but returns possibly stale tables at the deadline of ctx. A restarted peer that is still
 // catching up does not, because clients may have got newer routes from it before.
 func (s *Store) readInTime(ctx context.Context) (View, error) {

@@ -80,7 +80,7 @@ type Reader struct {
 // New returns a Reader that works until ctx ends.
 func New(ctx context.Context, cfg Config) *Reader {
 	r := &Reader{Config: cfg, ctx: ctx}
-	r.rounds.clock, r.rounds.run, r.lease.Ask = cfg.Clock, r.runRound, r.askForLease
+	r.rounds.clock, r.rounds.run, r.lease.Renew = cfg.Clock, r.runRound, r.Probe
 	return r
 }
 
@@ -88,7 +88,7 @@ func New(ctx context.Context, cfg Config) *Reader {
 func (r *Reader) ReadIndex(ctx context.Context, renew ...string) (expiring bool, err error) {
 	ended := make(chan error, 1)
 	var refused []string
-	r.rounds.add(renew, false, func(res *clusterpb.ReadIndexReply, err error) {
+	r.rounds.add(renew, func(res *clusterpb.ReadIndexReply, err error) {
 		refused = res.GetNotRenewed()
 		ended <- err
 	})
@@ -102,7 +102,7 @@ func (r *Reader) ReadIndex(ctx context.Context, renew ...string) (expiring bool,
 
 // AfterReadIndex returns immediately, and calls done when ReadIndex would return. done must not block.
 func (r *Reader) AfterReadIndex(done func(error)) {
-	r.rounds.add(nil, false, func(_ *clusterpb.ReadIndexReply, err error) { done(err) })
+	r.rounds.add(nil, func(_ *clusterpb.ReadIndexReply, err error) { done(err) })
 }
 
 // Probe starts a read that nobody waits for. Without requests, a peer would never notice that it is alone.
@@ -111,9 +111,8 @@ func (r *Reader) Probe() { r.AfterReadIndex(func(error) {}) }
 // UseLease counts a query, and reports whether this peer has a lease.
 func (r *Reader) UseLease() bool { return r.lease.Use() }
 
-func (r *Reader) askForLease(done func(granted bool)) {
-	r.rounds.add(nil, true, func(res *clusterpb.ReadIndexReply, err error) { done(err == nil && res.HasLease) })
-}
+// RevokeLease ends this peer's lease.
+func (r *Reader) RevokeLease() { r.lease.Revoke() }
 
 // CatchUp makes a single attempt to get a read index and to apply the log up to it, even while this peer is alone.
 func (r *Reader) CatchUp() error {
@@ -128,14 +127,19 @@ func (r *Reader) CatchUp() error {
 // runRound returns when the read index is known. The next round can then begin while this peer still applies the log.
 func (r *Reader) runRound(rd *round) {
 	res, err := r.awaitReadIndex(rd)
-	go func() {
+	finish := func() {
 		if err == nil {
 			err = r.finishRound(res, rd)
 		}
 		for _, done := range rd.reads {
 			done(res, err)
 		}
-	}()
+	}
+	if mustWait := min(r.Applied.Get(), r.Raft.CommitIndex()) < res.GetIndex(); mustWait {
+		go finish()
+		return
+	}
+	finish()
 }
 
 // awaitReadIndex retries until it has a read index or this peer is alone.
@@ -162,6 +166,9 @@ func (r *Reader) finishRound(res *clusterpb.ReadIndexReply, rd *round) error {
 	if err := r.awaitApplied(res.Index, rd); err != nil {
 		r.Health.Failed(rd.began, err)
 		return cmp.Or(r.Health.Unavailable(), errs.ErrNoLeader)
+	}
+	if res.HasLease {
+		r.lease.Granted(rd.lease)
 	}
 	r.Health.Succeeded()
 	return nil
@@ -200,7 +207,9 @@ func (r *Reader) readIndexOnce(rd *round) (res *clusterpb.ReadIndexReply, err er
 	ctx, cancel := context.WithTimeout(r.ctx, min(r.Limits.Request, r.timeLeft(rd)))
 	defer cancel()
 	began := time.Now()
-	req := &clusterpb.ReadIndexRequest{Term: r.Raft.Term(), Renew: rd.renew, WantsLease: rd.wantsLease}
+	req := &clusterpb.ReadIndexRequest{Renew: rd.renew}
+	rd.lease, req.WantsLease = r.lease.Request()
+	req.Term = r.Raft.Term() // confirms the leadership, so it must not be older than the lease
 	isLeader := r.Raft.Role() == raft.Leader
 	if isLeader {
 		res, err = r.confirm(ctx, r.Self, req)

@@ -207,3 +207,15 @@ func TestFollowerAheadOfTheLeaderRetires(t *testing.T) {
 		}
 	})
 }
+
+func TestLeasesNeedTheirFeatureLevel(t *testing.T) {
+	for level, want := range map[uint32]bool{6: false, 7: true} {
+		run(t, raft.Leader, func(t *testing.T, r *Reader, f *fake) {
+			r.Leases.Members, r.FeatureLevel = f.Members().IDs, func() uint32 { return level }
+			res, err := r.confirm(t.Context(), "b", &clusterpb.ReadIndexRequest{Term: term, WantsLease: true})
+			if err != nil || res.HasLease != want {
+				t.Errorf("at level %d: got %v, %v", level, res, err)
+			}
+		})
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"namesrv/cluster/clusterpb"
+	"namesrv/cluster/lease"
 	"namesrv/internal/awake"
 )
 
@@ -25,7 +26,7 @@ type round struct {
 	renew []string      // keys of clients whose deadlines the leader extends
 	reads []roundDone
 
-	wantsLease bool
+	lease lease.Request // of the last attempt to get the read index
 }
 
 // roundDone gets the result of a read-index round. There is no error if this peer has applied everything that was committed
@@ -34,7 +35,7 @@ type roundDone func(*clusterpb.ReadIndexReply, error)
 
 // add makes a read wait for the next read-index round, and returns immediately. When the round has ended, it calls the
 // given function, which must not block.
-func (r *rounds) add(renew []string, wantsLease bool, done roundDone) {
+func (r *rounds) add(renew []string, done roundDone) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.next == nil {
@@ -42,7 +43,6 @@ func (r *rounds) add(renew []string, wantsLease bool, done roundDone) {
 	}
 	r.next.renew = append(r.next.renew, renew...)
 	r.next.reads = append(r.next.reads, done)
-	r.next.wantsLease = r.next.wantsLease || wantsLease
 	if !r.running {
 		r.running = true
 		go r.runAll()

@@ -14,7 +14,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"namesrv/cluster/internal/errs"
-	"namesrv/cluster/lease"
 	"namesrv/cluster/machine"
 )
 
@@ -38,7 +37,7 @@ const maxGather = 5 * time.Millisecond
 // size. On the leader, it also passes them to Raft in batches.
 type inFlight struct {
 	bytes  *semaphore.Weighted
-	leases *lease.Grantor
+	leases Leases
 	stop   context.Context // this context ends when this peer stops; all calls of admit then return
 
 	batchSize int // maximum number of entries in the next batch; only the goroutine of commitBatches uses it
@@ -50,7 +49,7 @@ type inFlight struct {
 	enough  chan struct{} // this channel is closed when that many entries wait; nil unless gather is waiting
 }
 
-func newInFlight(stop context.Context, leases *lease.Grantor) *inFlight {
+func newInFlight(stop context.Context, leases Leases) *inFlight {
 	return &inFlight{bytes: semaphore.NewWeighted(maxInFlight), leases: leases, stop: stop, batchSize: maxBatch}
 }
 
@@ -86,6 +85,7 @@ type proposal struct {
 
 	done   chan struct{}    // closed when the entry is applied or has finally failed
 	future raft.ApplyFuture // nil if Raft has not got the entry
+	err    error            // result of future.Error, whose second call can fail after a shutdown although the first succeeded
 }
 
 // commit writes an entry to the leader's log, and returns its index and result when the leader has applied it.
@@ -140,7 +140,7 @@ func (f *inFlight) commitBatches() {
 		}
 		applied, took := 0, time.Duration(0)
 		for _, p := range batch {
-			if p.future != nil && p.future.Error() == nil { // Error waits for Raft; the goroutine that proposed the entry handles the error
+			if p.awaitRaft() {
 				applied, took = applied+1, took+p.future.Response().(machine.Result).Took
 			}
 			p.release()
@@ -203,6 +203,15 @@ func (p *proposal) submit() {
 	}
 }
 
+// awaitRaft waits for the outcome of the entry, and reports whether it was applied.
+func (p *proposal) awaitRaft() bool {
+	if p.future == nil {
+		return false
+	}
+	p.err = p.future.Error()
+	return p.err == nil
+}
+
 func (p *proposal) result() (index uint64, res []byte, err error) {
 	if p.future == nil && p.raft.Role() != raft.Leader {
 		return 0, nil, errs.ErrNoLeader
@@ -210,8 +219,8 @@ func (p *proposal) result() (index uint64, res []byte, err error) {
 	if p.future == nil {
 		return 0, nil, errTooSlow(cmp.Or(p.ctx.Err(), context.DeadlineExceeded))
 	}
-	if err := p.future.Error(); err != nil {
-		return 0, nil, errs.FromRaft(err)
+	if p.err != nil {
+		return 0, nil, errs.FromRaft(p.err)
 	}
 	applied := p.future.Response().(machine.Result)
 	return p.future.Index(), applied.Value, applied.Err

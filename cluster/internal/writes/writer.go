@@ -13,7 +13,6 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/health"
-	"namesrv/cluster/lease"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/awake"
@@ -38,6 +37,18 @@ type Peers interface {
 	CallLeader(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error)
 }
 
+// Leases are the read leases that must end before a write. lease.Grantor implements it.
+type Leases interface {
+	Suspend() (resume func())
+	Await() (leads bool)
+}
+
+// ignoreLeases is for entries that no reader can observe.
+type ignoreLeases struct{}
+
+func (ignoreLeases) Suspend() (resume func()) { return func() {} }
+func (ignoreLeases) Await() (leads bool)      { return true }
+
 // Metrics counts writes.
 type Metrics interface {
 	ObserveProposal(began time.Time, err error)
@@ -53,7 +64,7 @@ type Config struct {
 	Peers   Peers
 	Health  *health.Monitor
 	Disk    *health.Disk
-	Leases  *lease.Grantor
+	Leases  Leases
 	Metrics Metrics
 	Log     hclog.Logger
 
@@ -66,6 +77,7 @@ type Writer struct {
 	Config
 	ctx       context.Context
 	inFlight  *inFlight
+	noops     *inFlight // all reads wait for the first entry of a term, so it must not wait for a dead leader's lease
 	isEnabled atomic.Bool
 
 	// The only member of a cluster is its leader, so nobody else can add members. isSole is therefore correct, except
@@ -76,7 +88,7 @@ type Writer struct {
 
 // New returns a Writer that works until ctx ends. It logs nothing as the leader before [Writer.Enable].
 func New(ctx context.Context, cfg Config) *Writer {
-	return &Writer{Config: cfg, ctx: ctx, inFlight: newInFlight(ctx, cfg.Leases)}
+	return &Writer{Config: cfg, ctx: ctx, inFlight: newInFlight(ctx, cfg.Leases), noops: newInFlight(ctx, ignoreLeases{})}
 }
 
 // Enable must be called once it is known that no recovery has replaced this peer's cluster.
@@ -157,7 +169,11 @@ func (w *Writer) Commit(ctx context.Context, e machine.Entry) (index uint64, res
 	if err := w.checkLevel(e.Envelope); err != nil {
 		return 0, nil, err
 	}
-	release, err := w.inFlight.admit(ctx, len(e.Raw))
+	queue := w.inFlight
+	if e.Envelope.Kind == clusterpb.Envelope_KIND_NOOP {
+		queue = w.noops
+	}
+	release, err := queue.admit(ctx, len(e.Raw))
 	if err != nil {
 		return 0, nil, err
 	}
@@ -166,7 +182,7 @@ func (w *Writer) Commit(ctx context.Context, e machine.Entry) (index uint64, res
 		return 0, nil, fmt.Errorf("%w: %w", errs.ErrInvalidEntry, err)
 	}
 	defer w.Machine.ForgetChecked(e)
-	return w.inFlight.commit(&proposal{
+	return queue.commit(&proposal{
 		ctx: ctx, suspended: w.Disk.Working().Done(), raft: w.Raft,
 		data: e.Raw, release: release, isSoleMember: w.IsSoleMember(),
 	})

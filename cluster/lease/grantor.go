@@ -1,0 +1,153 @@
+package lease
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+// Time is how long a lease lasts. It is part of the protocol between peers: raising it requires a new feature level.
+const Time = 250 * time.Millisecond
+
+// MaxWait is how long the leader waits for a holder that does not respond. It allows for a leader's clock that runs 5%
+// faster than the holder's.
+const MaxWait = Time + Time/20
+
+const (
+	quietTime      = 10 * time.Millisecond // without grants after a write, so that a burst of writes revokes only once
+	slowRevocation = 50 * time.Millisecond // a member that takes longer to acknowledge gets no more leases
+	retestInterval = 10 * time.Second      // between two tests of whether such a member is still slow
+)
+
+// Grantor is the leader's side of the leases.
+type Grantor struct {
+	// Term returns the term in which this peer leads, or 0.
+	Term func() uint64
+	// Members returns the IDs in the newest Raft configuration.
+	Members func() []string
+	// Revoke calls [Holder.Revoke] at a member, and reports whether the member acknowledged that before ctx ended.
+	Revoke func(ctx context.Context, member string) bool
+
+	mu        sync.Mutex           // guards the fields below
+	term      uint64               // the term for which holders includes the leases of earlier leaders
+	holders   map[string]time.Time // when each member's lease expires
+	slow      map[string]time.Time // when each slow member may be tested again
+	writes    int                  // calls of Suspend that have not been resumed
+	lastWrite time.Time            // when the last one was resumed
+}
+
+// Grant reports whether a member may have a lease. The caller must then read the commit index and confirm its
+// leadership, in that order.
+func (g *Grantor) Grant(member string) bool {
+	// The next leader revokes only the leases of members. The check comes second, because the member may have been
+	// removed since its request arrived, whereas any later removal revokes the recorded lease first.
+	return g.record(member) && slices.Contains(g.Members(), member)
+}
+
+func (g *Grantor) record(member string) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	now := time.Now()
+	if g.writes > 0 || now.Sub(g.lastWrite) < quietTime {
+		return false
+	}
+	if retestAt, isSlow := g.slow[member]; isSlow {
+		if now.After(retestAt) {
+			g.slow[member] = now.Add(retestInterval)
+			go g.timeRevocation(member, now.Add(slowRevocation)) // no write waits for this one
+		}
+		return false
+	}
+	g.addHolderLocked(member)
+	return true
+}
+
+func (g *Grantor) addHolderLocked(member string) {
+	if g.holders == nil {
+		g.holders, g.slow = map[string]time.Time{}, map[string]time.Time{}
+	}
+	g.holders[member] = time.Now().Add(MaxWait)
+}
+
+// Suspend grants no leases until its result is called. In between, the caller can [Grantor.Await] and commit entries.
+func (g *Grantor) Suspend() (resume func()) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.writes++
+	return func() {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.writes, g.lastWrite = g.writes-1, time.Now()
+	}
+}
+
+// Await revokes all leases, whichever leader granted them, and waits until each revocation is acknowledged or its lease
+// has expired. It returns false if this peer is not the leader. Grants must be suspended.
+func (g *Grantor) Await() (leads bool) {
+	for {
+		term := g.Term()
+		if term == 0 {
+			return false
+		}
+		holders := g.holdersIn(term)
+		if len(holders) == 0 {
+			return true
+		}
+		var revoking sync.WaitGroup
+		for member, expiry := range holders {
+			revoking.Go(func() { g.end(member, expiry) })
+		}
+		revoking.Wait()
+	}
+}
+
+// holdersIn returns the leases that may be outstanding. Earlier leaders confirmed their last leases before this one
+// was elected, so those expire within MaxWait of the first call in a term.
+func (g *Grantor) holdersIn(term uint64) map[string]time.Time {
+	members := g.Members()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if term != g.term {
+		g.term = term
+		clear(g.slow)
+		for _, member := range members {
+			g.addHolderLocked(member)
+		}
+	}
+	return maps.Clone(g.holders)
+}
+
+// end returns when a lease is revoked or has expired.
+func (g *Grantor) end(member string, expiry time.Time) {
+	if time.Now().Before(expiry) && !g.timeRevocation(member, expiry) {
+		time.Sleep(time.Until(expiry))
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.holders[member].Equal(expiry) { // a concurrent Await may have begun another term
+		delete(g.holders, member)
+	}
+}
+
+// timeRevocation revokes a member's lease, and records whether the member was slow to acknowledge.
+func (g *Grantor) timeRevocation(member string, deadline time.Time) (isAcknowledged bool) {
+	ctx, cancel := context.WithDeadline(context.Background(), deadline)
+	defer cancel()
+	began := time.Now()
+	isAcknowledged = g.Revoke(ctx, member)
+	delay := deadline.Sub(began)
+	if isAcknowledged {
+		delay = time.Since(began)
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	switch {
+	case delay > slowRevocation:
+		g.slow[member] = time.Now().Add(retestInterval)
+	case isAcknowledged:
+		delete(g.slow, member)
+	}
+	return isAcknowledged
+}
