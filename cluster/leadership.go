@@ -105,7 +105,7 @@ func (l *leaderLoop) raiseLevel(ctx context.Context, term uint64) {
 				l.log.Warn("the feature level could not be raised", "level", to, "error", err)
 			}
 		}
-		if !wait.Sleep(ctx, levelPause) {
+		if !wait.Tick(ctx, levelPause) {
 			return
 		}
 	}

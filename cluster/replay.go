@@ -74,7 +74,7 @@ func (r *replayer) keepSaving(ctx context.Context, rt *raftParts) {
 	saved, _ := r.dir.Applied() // restore reports the error
 	warned := false
 	for running := true; running; {
-		running = wait.Sleep(ctx, saveInterval)
+		running = wait.Tick(ctx, saveInterval)
 		now, found := r.lastApplied(rt)
 		if !found || now == saved {
 			continue

@@ -252,12 +252,15 @@ func TestWhatALeaseAnswers(t *testing.T) {
 		}
 		c.want(missing, protocol.GetRouteInfoByTopic, fields{"topic": "none"})
 		c.want(known, protocol.GetBrokerClusterInfo, nil)
-		c.want(protocol.SystemError, protocol.GetBrokerMemberGroup, fields{"clusterName": "c", "brokerName": "b"})
 		c.want(protocol.SystemError, protocol.GetKVConfig, fields{"namespace": "n", "key": "k"})
-		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-		if res, err := c.InvokeSync(ctx, r.addr, &protocol.Command{Code: protocol.GetRouteInfoByTopic, ExtFields: fields{"topic": protocol.SyncTopicPrefix + "b"}}); err == nil && res.Code == protocol.Success {
-			t.Error("a broker learns its group from a lease")
+		group := fields{"topic": protocol.SyncTopicPrefix + "b", "clusterName": "c", "brokerName": "b"}
+		for _, code := range []protocol.Code{protocol.GetRouteInfoByTopic, protocol.GetBrokerMemberGroup} {
+			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+			res, err := c.InvokeSync(ctx, r.addr, &protocol.Command{Code: code, ExtFields: group})
+			if err == nil && res.Code == protocol.Success {
+				t.Errorf("request %v tells a broker its group under a lease", code)
+			}
+			cancel()
 		}
-		cancel()
 	}
 }

@@ -146,6 +146,8 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 	}
 	route := query(s.routes.Inline, ifAlone(remarkOutdated, s.routes.Query), pools.Routes)
 	route.Query, route.Early = !s.LocalReads, s.routes.Leased
+	dataVersion := plain(s.registrations.QueryDataVersion)
+	dataVersion.Inline = s.registrations.QueryDataVersionInline
 	controls := s.Controller.All()
 	table := map[protocol.Code]struct {
 		need
@@ -166,7 +168,7 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 		protocol.RegisterBroker:         {theBroker, signOfLife(ordered(s.registrations.Register))},
 		protocol.UnregisterBroker:       {theBroker, ordered(s.admission.WithTimeLimit(answer.RequestLimit, s.registrations.Unregister))},
 		protocol.BrokerHeartbeat:        {theBroker, signOfLife(inline(s.registrations.HeartbeatInline, s.registrations.Heartbeat))},
-		protocol.QueryDataVersion:       {theBroker, signOfLife(plain(s.registrations.QueryDataVersion))},
+		protocol.QueryDataVersion:       {theBroker, signOfLife(dataVersion)},
 		protocol.RegisterTopicInNamesrv: {theBrokersOfQueues, awaited(ifAlone(remarkNotStored, s.registerTopic))},
 
 		protocol.PutKVConfig:           {anAdmin, plain(s.putKV)},

@@ -7,6 +7,8 @@ import (
 	"runtime/debug"
 	runtimemetrics "runtime/metrics"
 	"time"
+
+	"namesrv/internal/wait"
 )
 
 const (
@@ -25,14 +27,7 @@ func tuneGarbageCollector(ctx context.Context) {
 	}
 	ballast := make([]byte, ballastBytes) // counts as data in use, but takes no physical memory, because nothing writes to it
 	defer runtime.KeepAlive(ballast)
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for load := new(burstDetector); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for load := new(burstDetector); wait.Tick(ctx, time.Second); {
 		if load.hasEnded(heapBytes()) {
 			runtime.GC() // the buffers in a sync.Pool survive one garbage collection, and the next line runs a second one
 			debug.FreeOSMemory()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"namesrv/internal/files"
+	"namesrv/internal/wait"
 )
 
 // reachableFile lists the brokers whose ports this peer can reach. After a restart, it shows whether a failed probe means
@@ -26,14 +27,7 @@ func (p *runningPeer) rememberReachable(ctx context.Context) {
 	if text, err := files.Read(path, maxReachableBytes); err == nil && json.Unmarshal(text, &saved) == nil {
 		p.sessions.AssumeReachable(saved)
 	}
-	tick := time.NewTicker(reachableInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for wait.Tick(ctx, reachableInterval) {
 		if keys := p.sessions.Reachable(); p.node.HasBeenCurrent() && !slices.Equal(keys, saved) {
 			text, _ := json.Marshal(keys) // strings always encode
 			_ = p.cfg.Disk.Write(func() error { return files.Replace(path, text, 0o600) })

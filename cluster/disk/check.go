@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"namesrv/internal/wait"
+
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
@@ -154,14 +156,7 @@ func (s *Store) ExplainStart(err error) error {
 
 // watchFile reports a failure when the log file has been removed or replaced.
 func (s *Store) watchFile(ctx context.Context) {
-	tick := time.NewTicker(fileCheckInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	for wait.Tick(ctx, fileCheckInterval) {
 		if err := s.db.checkPath(); errors.Is(err, ErrDamaged) {
 			s.failed(err)
 			return

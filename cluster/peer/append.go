@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"namesrv/internal/wait"
+
 	"github.com/hashicorp/raft"
 )
 
@@ -134,21 +136,21 @@ func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.Appe
 	return p.AppendPipeline.AppendEntries(req, resp)
 }
 
-// repeatAfter is how long the leader holds back a request that tells a follower nothing new.
-const repeatAfter = 200 * time.Millisecond
+// repeatAfter is the longest time for which the leader holds back a request that tells a follower nothing new.
+const repeatAfter = 250 * time.Millisecond
 
 // holdRepetition waits for the next log entry if the follower has been told that all entries are committed. Raft would repeat
 // that after each CommitTimeout, which is short so that followers apply entries soon.
 func (p *pipeline) holdRepetition(req *raft.AppendEntriesRequest) {
 	if len(req.Entries) == 0 && req.PrevLogEntry == p.told && p.told > 0 {
-		p.cfg.AwaitEntry(p.told, repeatAfter, p.skipHold)
+		p.cfg.AwaitEntry(p.told, wait.UntilTick(repeatAfter), p.skipHold)
 	}
 	p.told = req.LeaderCommitIndex
 }
 
 // SkipHolds blocks until ctx ends. Meanwhile, holdRepetition delays no request to any follower. During a leadership
 // transfer, the leader rejects writes, and repeats requests until the target has acknowledged the last entry. Each hold
-// would therefore delay writes by repeatAfter.
+// would therefore delay writes by up to repeatAfter.
 func (t *Transport) SkipHolds(ctx context.Context) {
 	for {
 		select {

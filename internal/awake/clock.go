@@ -4,12 +4,14 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"namesrv/internal/wait"
 )
 
 const (
-	tick = 100 * time.Millisecond
+	tick = 250 * time.Millisecond
 
-	// minPause is the shortest pause of the process that a Clock notices. The clock is updated every 100 ms. On a busy
+	// minPause is the shortest pause of the process that a Clock notices. The clock is updated at every tick. On a busy
 	// machine, an update can be late, but not by as much as minPause.
 	minPause = time.Second
 )
@@ -38,15 +40,9 @@ func NewSimulatedClock(isPaused func() bool) *Clock {
 
 // Run updates the clock regularly until ctx ends.
 func (c *Clock) Run(ctx context.Context) {
-	t := time.NewTicker(tick)
-	defer t.Stop()
-	for {
+	c.Now()
+	for wait.Tick(ctx, tick) {
 		c.Now()
-		select {
-		case <-ctx.Done():
-			return
-		case <-t.C:
-		}
 	}
 }
 

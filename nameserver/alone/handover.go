@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"namesrv/fsm"
+	"namesrv/internal/wait"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
 	"namesrv/nameserver/store"
@@ -31,7 +32,7 @@ func (k *Keeper) keepHandingOver(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-k.copy.Grown():
-		case <-time.After(2 * checkInterval):
+		case <-time.After(wait.UntilTick(2 * checkInterval)):
 		}
 		if !k.Store.Group.IsAlone() && !k.copy.IsInUse() {
 			continue

@@ -53,7 +53,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	var handing sync.WaitGroup
 	defer handing.Wait()
 	handing.Go(func() { k.keepHandingOver(ctx) })
-	for wait.Sleep(ctx, 2*checkInterval) {
+	for wait.Tick(ctx, 2*checkInterval) {
 		if len(k.Sessions.RecentlyGone()) > 0 {
 			_, _ = k.Store.Group.ReadIndex(ctx) // without requests, this peer would not know that it is alone
 		}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"namesrv/internal/wait"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
 )
@@ -39,14 +40,7 @@ func (r report) counts(own *heartbeat, now time.Duration) bool {
 func (h *Heartbeats) Report(ctx context.Context, members peers.Members) {
 	var sending sync.WaitGroup
 	defer sending.Wait()
-	tick := time.NewTicker(reportInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for wait.Tick(ctx, reportInterval) {
 		if !peers.IsReplica(members) {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/internal/wait"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
 )
@@ -25,15 +26,8 @@ const maxQueued = 64
 // reportHeard tells the leader regularly which brokers have sent a request to this peer, while it is a read replica. A
 // peer that is alone reports, too, because it may have been demoted without knowing it. reportHeard returns when ctx ends.
 func (s *Sessions) reportHeard(ctx context.Context, members peers.Members, logger hclog.Logger) {
-	tick := time.NewTicker(reportInterval)
-	defer tick.Stop()
 	var reported time.Duration // the leader knows of all requests before this time
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for wait.Tick(ctx, reportInterval) {
 		now := s.clock.Now()
 		if isReplica := peers.IsReplica(members); isReplica || members.IsAlone() {
 			if err := sendHeard(ctx, members, s.heardSince(reported)); err != nil && isReplica {

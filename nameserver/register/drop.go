@@ -9,6 +9,7 @@ import (
 
 	"namesrv/fsm"
 	"namesrv/fsm/table"
+	"namesrv/internal/wait"
 	"namesrv/nameserver/answer"
 	"namesrv/nameserver/presence"
 	"namesrv/remoting"
@@ -24,14 +25,7 @@ func (h *Handlers) TopicCreated(broker, topic string) { h.inventories.created(br
 
 // DropMissingTopics removes the routes of topics that their brokers no longer have, until ctx ends. See inventory.go.
 func (h *Handlers) DropMissingTopics(ctx context.Context) {
-	tick := time.NewTicker(dropInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for wait.Tick(ctx, dropInterval) {
 		var dropping sync.WaitGroup
 		for _, d := range h.inventories.review() {
 			if h.Group.FeatureLevel() >= d.Level() && !h.Group.IsAlone() {

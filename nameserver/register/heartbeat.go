@@ -70,6 +70,15 @@ func brokerKeyOf(req *protocol.Command) (string, error) {
 // maxDataVersion is the maximum size of the body of QUERY_DATA_VERSION, in bytes. Brokers send less than 100.
 const maxDataVersion = 4 << 10
 
+// QueryDataVersionInline handles the one-way form of QUERY_DATA_VERSION, which never waits. Brokers with
+// enableSlaveActingMaster send it to every peer once a second.
+func (h *Handlers) QueryDataVersionInline(c *remoting.Conn, req *protocol.Command) (*protocol.Command, bool) {
+	if !req.OneWay() {
+		return nil, false
+	}
+	return h.QueryDataVersion(context.Background(), c, req), true
+}
+
 // QueryDataVersion answers QUERY_DATA_VERSION, with which a broker asks whether it must register its topics again.
 func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, req *protocol.Command) *protocol.Command {
 	key, err := brokerKeyOf(req)

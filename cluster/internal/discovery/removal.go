@@ -35,7 +35,7 @@ type Removal struct {
 
 // Run returns when this member is removed or the node stops.
 func (r *Removal) Run() {
-	t := time.NewTicker(removalInterval)
+	t := time.NewTimer(removalInterval)
 	defer t.Stop()
 	for {
 		s, changed := r.Machine.CurrentState()
@@ -52,6 +52,7 @@ func (r *Removal) Run() {
 		case <-changed:
 			continue
 		case <-t.C:
+			t.Reset(wait.UntilTick(removalInterval))
 		}
 		if r.Raft.Leader() != "" && !r.Health.IsFailing() {
 			continue

@@ -61,7 +61,7 @@ func stretch(p timing.Profile, rc raft.ReloadableConfig, write time.Duration, is
 // run asks the voters for their write times while this member is a candidate. A candidate with a fast disk would
 // otherwise give up each election before a slow voter has stored its vote.
 func (t *Timeouts) run() {
-	for wait.Sleep(t.ctx, t.Limits.Election/2) {
+	for wait.Tick(t.ctx, t.Limits.Election/2) {
 		var majority time.Duration
 		switch {
 		case t.Raft.Leader() != "":

@@ -118,7 +118,7 @@ func (d *Disk) WriteTimes() WriteTimes {
 
 // RunProbes keeps the write times up to date while nothing else is written. It returns when the node stops.
 func (d *Disk) RunProbes(write func()) {
-	for wait.Sleep(d.monitor.ctx, ProbeInterval/6) {
+	for wait.Tick(d.monitor.ctx, ProbeInterval/6) {
 		times := d.WriteTimes()
 		if isDue := times.Newest >= doubtfulWrite && times.Age >= ProbeInterval; isDue && !d.IsSuspended() {
 			write()

@@ -21,7 +21,7 @@ const (
 // log for two seconds, but never to a replica, and stores the new addresses of members that have moved.
 func (m *Manager) Run(ctx context.Context) {
 	passed := make(map[string]int) // consecutive checks in which a member had caught up
-	for wait.Sleep(ctx, checkInterval) {
+	for wait.Tick(ctx, checkInterval) {
 		m.storeNewAddress(ctx, m.State().Conf)
 		for _, id := range m.State().Conf.Members.IDs() {
 			state := m.State() // the previous iteration may have changed the configuration

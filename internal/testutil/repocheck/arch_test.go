@@ -45,7 +45,7 @@ var rules = []rule{
 		why: "it is data only: frames, headers and bodies, without I/O, so that every other package can use and test it alone",
 	},
 	{
-		dir: "remoting", rooms: []string{"remoting/protocol", "internal/loglimit", "internal/files", "internal/input", "internal/pemfile", "internal/reread", "internal/system", "internal/tlslimit"},
+		dir: "remoting", rooms: []string{"remoting/protocol", "internal/loglimit", "internal/files", "internal/input", "internal/pemfile", "internal/quiet", "internal/reread", "internal/system", "internal/tlslimit"},
 		modules: []string{logging, metrics, "github.com/pires/go-proxyproto", "golang.org/x/sync/semaphore", "golang.org/x/sys/unix"},
 		why:     "it is the wire as a library and knows no word of a name server; its dependencies stay few and small",
 	},
@@ -68,13 +68,13 @@ var rules = []rule{
 	},
 	{
 		dir:       "cluster/disk",
-		rooms:     []string{"internal/files", "internal/system"},
+		rooms:     []string{"internal/files", "internal/system", "internal/wait"},
 		forbidden: []string{"net"},
 		modules:   []string{logging, "github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb", "go.etcd.io/bbolt", "github.com/google/renameio", "golang.org/x/sys"},
 		why:       "it is the data directory of one peer: it knows files, and no network, membership or command line",
 	},
 	{
-		dir: "cluster/peer", rooms: []string{"cluster/clusterpb", "internal/loglimit", "internal/system", "internal/tlslimit", "internal/wait"},
+		dir: "cluster/peer", rooms: []string{"cluster/clusterpb", "internal/loglimit", "internal/quiet", "internal/system", "internal/tlslimit", "internal/wait"},
 		modules: []string{logging, "github.com/hashicorp/raft", "google.golang.org/protobuf"},
 		why:     "it is the connections between members: it does not decide who is a member, and has no state on disk",
 	},
