@@ -31,6 +31,7 @@ type fleet struct {
 	interval                 time.Duration
 	split                    split
 	isTyped                  bool // a fifth of the topics have a message type other than NORMAL
+	hasFullMix               bool // brokers have enableSlaveActingMaster, and half the clients poll TBW102
 }
 
 // split says how brokers with enableSplitRegistration send their tables. The zero value stands for whole tables.
@@ -84,22 +85,42 @@ func (f fleet) clusters() int { return f.brokers / clusterSize }
 // fleetTopic returns a name of 16 bytes.
 func fleetTopic(cluster, i int) string { return fmt.Sprintf("topic-%03d-%06d", cluster, i) }
 
+func clusterOf(broker int) string { return fmt.Sprintf("cluster-%03d", broker/clusterSize) }
+
+func brokerName(i int) string { return fmt.Sprintf("broker-%04d", i) }
+
+func dataVersion(broker, counter int) []byte {
+	return fmt.Appendf(nil, `{"counter":%d,"stateVersion":0,"timestamp":%d}`,
+		counter, 1700000000000+int64(broker+counter))
+}
+
 func brokerAddr(i int) string { return hostOf(brokerNet, i).String() + ":10911" }
 
 func hasBroker(route []byte, i int) bool { return bytes.Contains(route, []byte(`"`+brokerAddr(i)+`"`)) }
 
-// encodeTables returns the table of each cluster.
+// brokersPerTable returns how many consecutive brokers send the same table.
+func (f fleet) brokersPerTable() int {
+	if f.hasFullMix {
+		return 1 // each has its own sync topic
+	}
+	return clusterSize
+}
+
+// encodeTables returns the distinct tables of the brokers.
 func (f fleet) encodeTables() []table {
-	tables := make([]table, f.clusters())
+	tables := make([]table, f.brokers/f.brokersPerTable())
 	for c := range tables {
 		topics := make([]string, f.topics)
 		for i := range topics {
-			topics[i] = fleetTopic(c, i)
+			topics[i] = fleetTopic(c*f.brokersPerTable()/clusterSize, i)
+		}
+		if f.hasFullMix {
+			topics = append(topics, rocketmq.BuiltInTopic, syncTopic(c))
 		}
 		if f.split.size > 0 { // a built-in topic shows that the parts are not incremental registrations
 			topics = slices.Insert(topics, 0, "OFFSET_MOVED_EVENT")
 		}
-		for part := range slices.Chunk(topics, cmp.Or(f.split.size, f.topics)) {
+		for part := range slices.Chunk(topics, cmp.Or(f.split.size, len(topics))) {
 			body := rocketmq.Registration{Topics: part, Type: f.typeOf}.Frame().Body
 			tables[c] = append(tables[c], body[bytes.Index(body, []byte(`"topicConfigTable"`)):])
 		}
@@ -110,7 +131,7 @@ func (f fleet) encodeTables() []table {
 // register sends the table of broker i for the given round. It sends each part over all links at once, and waits for
 // their responses. The first round is 0.
 func (p *play) register(ctx context.Context, i, round int, links ...*link) error {
-	parts := p.tables[i/clusterSize]
+	parts := p.tables[i/p.brokersPerTable()]
 	for k, part := range parts {
 		counter := 1
 		if p.split.countsParts {
@@ -118,7 +139,7 @@ func (p *play) register(ctx context.Context, i, round int, links ...*link) error
 		}
 		var sending errgroup.Group
 		for _, l := range links {
-			sending.Go(func() error { return registerPart(ctx, l, i, counter, part) })
+			sending.Go(func() error { return p.registerPart(ctx, l, i, counter, part) })
 		}
 		if err := sending.Wait(); err != nil {
 			return err
@@ -129,17 +150,21 @@ func (p *play) register(ctx context.Context, i, round int, links ...*link) error
 
 // registerPart sends one registration of broker i. Like a 5.x broker, it writes the current time into the field
 // mappingDataVersion, so that no two registrations have the same bytes.
-func registerPart(ctx context.Context, l *link, i, counter int, table []byte) error {
+func (f fleet) registerPart(ctx context.Context, l *link, i, counter int, table []byte) error {
 	head := fmt.Appendf(nil, `{"filterServerList":[],"topicConfigSerializeWrapper":{`+
-		`"dataVersion":{"counter":%d,"stateVersion":0,"timestamp":%d},`+
+		`"dataVersion":%s,`+
 		`"mappingDataVersion":{"counter":0,"stateVersion":0,"timestamp":%d},`,
-		counter, 1700000000000+int64(i+counter), time.Now().UnixMilli())
+		dataVersion(i, counter), time.Now().UnixMilli())
 	crc := crc32.Update(crc32.ChecksumIEEE(head), crc32.IEEETable, table)
-	fields, err := json.Marshal(map[string]string{
-		"clusterName": fmt.Sprintf("cluster-%03d", i/clusterSize), "brokerName": fmt.Sprintf("broker-%04d", i), "brokerId": "0",
+	header := map[string]string{
+		"clusterName": clusterOf(i), "brokerName": brokerName(i), "brokerId": "0",
 		"brokerAddr": brokerAddr(i), "haServerAddr": hostOf(brokerNet, i).String() + ":10912",
 		"enableActingMaster": "false", "compressed": "false", "bodyCrc32": strconv.Itoa(int(crc & 0x7fffffff)),
-	})
+	}
+	if f.hasFullMix {
+		header["enableActingMaster"], header["heartbeatTimeoutMillis"] = "true", "10000"
+	}
+	fields, err := json.Marshal(header)
 	if err == nil {
 		_, err = l.call(ctx, rocketmq.CodeRegisterBroker, fields, head, table)
 	}
@@ -199,10 +224,12 @@ type play struct {
 	tables    []table
 	intervals float64 // length of the run
 	begin     time.Time
-	rounds    []int // of each broker's registrations before begin
+	rounds    []int     // of each broker's registrations before begin
+	links     [][]*link // of each broker
 
 	running                sync.WaitGroup // brokers, clients and probes; they leave their connections open until the context ends
 	registrations, queries tally
+	beats                  tally // see sendBeat
 }
 
 // at returns the time at which the given number of intervals has passed.
@@ -268,6 +295,9 @@ func (p *play) ask(ctx context.Context, c *client, topics []string) {
 	for _, topic := range topics {
 		begin := time.Now()
 		_, err := c.route(ctx, topic)
+		if topic == autoCreateTopic && isNoRoute(err) {
+			err = nil
+		}
 		p.queries.request(begin, err)
 	}
 }
@@ -277,6 +307,9 @@ func (p *play) runClient(ctx context.Context, i int, c *client, first int) {
 	defer p.queries.finish(&c.link)
 	for n := first; p.turn(i, n).Before(p.end()) && c.idle(ctx, p.turn(i, n)); n++ {
 		p.ask(ctx, c, c.topics[:])
+		if p.hasFullMix && i%2 == 0 {
+			p.ask(ctx, c, []string{autoCreateTopic})
+		}
 	}
 	c.idle(ctx, p.end())
 }

@@ -3,15 +3,10 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
-
-	"namesrv/internal/testutil/rocketmq"
 )
 
 const (
@@ -121,11 +116,10 @@ func (p *failover) move(ctx context.Context, c *client, i int) {
 
 // watch asks a peer for one route of each cluster again and again, from shortly before the kill until the end.
 func (p *failover) watch(ctx context.Context, l *link) {
-	noRoute := fmt.Sprintf(`"code":%d,`, rocketmq.TopicNotExist)
 	for next := p.at(2); next.Before(p.end()) && sleepUntil(ctx, next); next = time.Now().Add(watchEvery) {
 		for c := range p.clusters() {
 			route, err := l.route(ctx, fleetTopic(c, 0))
-			if r, _ := errors.AsType[refusal](err); err != nil && !strings.Contains(string(r), noRoute) {
+			if err != nil && !isNoRoute(err) {
 				break // without an answer, a client keeps the route that it has
 			}
 			for i := c * clusterSize; i < (c+1)*clusterSize; i++ {

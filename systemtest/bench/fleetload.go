@@ -41,6 +41,10 @@ const (
 	rowFleetCPU      = "processor time of all servers (s a minute)"
 	rowFleetP99      = "99th percentile of queries (ms)"
 	rowFleetPeak     = "peak memory of a server since its start (MiB)"
+
+	rowBrokersClosed       = "connections of brokers closed by the server"
+	rowFailedRegistrations = "failed registrations"
+	rowWarmed              = "warmed for (s)"
 )
 
 // playFleet connects a fleet, and measures it while it does the same in each interval. Meanwhile a broker is killed and a
@@ -49,9 +53,6 @@ func (u unrest) playFleet(ctx context.Context, f fleet, tables []table, s site, 
 	ctx, cancel := context.WithCancel(ctx)
 	p := &play{fleet: f, unrest: u, tables: tables}
 	defer func() { cancel(); p.running.Wait() }()
-	if err := awaitNoBrokers(ctx, s.addrs); err != nil {
-		return err
-	}
 	window := f.interval
 	kill, err := p.start(ctx, s, leadIn+window+toolTime)
 	if err != nil {
@@ -87,15 +88,25 @@ func (u unrest) playFleet(ctx context.Context, f fleet, tables []table, s site, 
 		return err
 	}
 	add(rowClientsClosed, float64(p.queries.closed))
-	add("connections of brokers closed by the server", float64(p.registrations.closed))
+	add(rowBrokersClosed, float64(p.registrations.closed))
 	add(rowFailedQueries, float64(p.queries.failed))
-	add("failed registrations", float64(p.registrations.failed))
+	add(rowFailedRegistrations, float64(p.registrations.failed))
 	add("failed KV writes, of one", countFailure("the KV write", kvErr))
 	add("broker not routed before it was killed", countFailure("the route before the kill", routedErr))
 	if routedErr == nil {
 		add(fmt.Sprintf("killed broker stays routed (ms, up to %d)", routedLimit.Milliseconds()), routed.Seconds()*1000)
 	}
-	return nil
+	return p.removeBrokers(ctx, s)
+}
+
+// removeBrokers disconnects the brokers of a finished run, and waits for their removal, so that it does not overlap
+// with the next system's run. The clients must still be connected: when thousands of connections close at once, the
+// Apache NameServer can miss those of brokers, and then keeps them for two minutes.
+func (p *play) removeBrokers(ctx context.Context, s site) error {
+	for _, l := range slices.Concat(p.links...) {
+		l.disconnect()
+	}
+	return awaitNoBrokers(ctx, s.addrs)
 }
 
 // awaitNoBrokers waits until the servers have removed the brokers of the run before. A late removal would make a broker's next
@@ -121,6 +132,9 @@ func awaitNoBrokers(ctx context.Context, addrs []string) error {
 // start registers all brokers and connects all clients as fast as possible, and then lets them run for the given time. It
 // returns a function that kills broker 0.
 func (p *play) start(ctx context.Context, s site, length time.Duration) (kill func(), err error) {
+	if err := awaitNoBrokers(ctx, s.addrs); err != nil {
+		return nil, err
+	}
 	victim, kill := context.WithCancel(ctx)
 	lifeOf := func(broker int) context.Context {
 		if broker == 0 {
@@ -134,13 +148,18 @@ func (p *play) start(ctx context.Context, s site, length time.Duration) (kill fu
 			links[i] = append(links[i], brokerLink(i, addr))
 		}
 	}
+	p.links = links
 	if err := p.settle(links, lifeOf); err != nil {
 		return kill, fmt.Errorf("register a broker: %w", err)
 	}
 	clients := p.connectClients(ctx, s, nil)
 	p.begin, p.intervals = time.Now(), float64(length)/float64(p.interval)
+	runBroker := p.runBroker
+	if p.hasFullMix {
+		runBroker = p.runActingBroker
+	}
 	for i := range links {
-		p.running.Go(func() { p.runBroker(lifeOf(i), i, p.rounds[i], links[i]...) })
+		p.running.Go(func() { runBroker(lifeOf(i), i, p.rounds[i], links[i]...) })
 	}
 	for i, c := range clients {
 		p.running.Go(func() { p.runClient(ctx, i, c, 0) })
@@ -152,7 +171,7 @@ func (p *play) start(ctx context.Context, s site, length time.Duration) (kill fu
 // otherwise close their connections as idle.
 func (p *play) settle(links [][]*link, lifeOf func(broker int) context.Context) error {
 	needed := 1
-	if p.split != (split{}) {
+	if p.split != (split{}) || p.hasFullMix {
 		needed = settlingRounds
 	}
 	p.rounds = make([]int, len(links))

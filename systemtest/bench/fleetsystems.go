@@ -16,6 +16,8 @@ type setup struct {
 	rival  string // key of the setup with which this one is compared, unless there is another build
 }
 
+func (s setup) isStock() bool { return s.starts == stock || s.starts == threeStock }
+
 // spread means that each server has an equal share of the clients.
 const spread = -1
 

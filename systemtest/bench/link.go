@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -74,6 +75,18 @@ func (l *link) disconnect() {
 // call sends a request with the header that Java writes, and returns the body of a successful answer. The body is valid
 // until the next call. The argument fields is a JSON object.
 func (l *link) call(ctx context.Context, code int, fields []byte, body ...[]byte) ([]byte, error) {
+	return l.send(ctx, code, 0, fields, body)
+}
+
+// oneWay is the flag of a request that gets no response.
+const oneWay = 2
+
+func (l *link) sendOneWay(ctx context.Context, code int, fields []byte, body ...[]byte) error {
+	_, err := l.send(ctx, code, oneWay, fields, body)
+	return err
+}
+
+func (l *link) send(ctx context.Context, code, flag int, fields []byte, body [][]byte) ([]byte, error) {
 	deadline := time.Now().Add(l.timeout)
 	if l.nc == nil {
 		if err := l.connect(ctx, deadline); err != nil {
@@ -82,15 +95,16 @@ func (l *link) call(ctx context.Context, code int, fields []byte, body ...[]byte
 	}
 	l.opaque++
 	l.buf = fmt.Appendf(append(l.buf[:0], make([]byte, 8)...),
-		`{"code":%d,"extFields":%s,"flag":0,"language":"JAVA","opaque":%d,"serializeTypeCurrentRPC":"JSON","version":513}`,
-		code, fields, l.opaque)
+		`{"code":%d,"extFields":%s,"flag":%d,"language":"JAVA",`+
+			`"opaque":%d,"serializeTypeCurrentRPC":"JSON","version":513}`,
+		code, fields, flag, l.opaque)
 	total := len(l.buf) - 4
 	for _, part := range body {
 		total += len(part)
 	}
 	binary.BigEndian.PutUint32(l.buf, uint32(total))
 	binary.BigEndian.PutUint32(l.buf[4:], uint32(len(l.buf)-8))
-	header, answer, err := l.exchange(append(net.Buffers{l.buf}, body...), deadline)
+	header, answer, err := l.exchange(append(net.Buffers{l.buf}, body...), flag, deadline)
 	if err != nil {
 		if ctx.Err() == nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 			l.closed++
@@ -98,7 +112,7 @@ func (l *link) call(ctx context.Context, code int, fields []byte, body ...[]byte
 		l.disconnect()
 		return nil, err
 	}
-	if !bytes.Contains(header, []byte(`"code":0,`)) {
+	if flag != oneWay && !bytes.Contains(header, []byte(`"code":0,`)) {
 		return nil, refusal(header)
 	}
 	return answer, nil
@@ -109,11 +123,17 @@ type refusal string
 
 func (r refusal) Error() string { return string(r) }
 
-func (l *link) exchange(request net.Buffers, deadline time.Time) (header, body []byte, err error) {
+// isNoRoute reports whether err is the response for a topic that does not exist.
+func isNoRoute(err error) bool {
+	r, _ := errors.AsType[refusal](err)
+	return strings.Contains(string(r), fmt.Sprintf(`"code":%d,`, rocketmq.TopicNotExist))
+}
+
+func (l *link) exchange(request net.Buffers, flag int, deadline time.Time) (header, body []byte, err error) {
 	if err := l.nc.SetDeadline(deadline); err != nil {
 		return nil, nil, err
 	}
-	if _, err := request.WriteTo(l.nc); err != nil {
+	if _, err := request.WriteTo(l.nc); err != nil || flag == oneWay {
 		return nil, nil, err
 	}
 	got, err := io.ReadAtLeast(l.nc, l.buf[:cap(l.buf)], 8)

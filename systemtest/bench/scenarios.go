@@ -41,6 +41,7 @@ func (o options) scenarios() []scenario {
 		return fleet{brokers: brokers, topics: topics, clients: clients, interval: 15 * time.Second}
 	}
 	all := []scenario{
+		{"fleet-medium", fleetMedium, []string{"stock3-spread", "spread", "other-spread"}, playSteady, true},
 		{"fleet-a", fleetA, nil, unrest{}.playFleet, true},
 		{"fleet-a-restless", fleetA, nil, unrest{hasTool: true, changes: 2}.playFleet, true},
 		{"fleet-a-changing", fleetA, []string{"stock3", "leader", "other-leader"}, unrest{hasTool: true, changes: 50}.playFleet, true},
@@ -72,7 +73,22 @@ func (o options) sized(f fleet) fleet {
 	return f
 }
 
-// runFleets measures the scenarios whose name begins with the text of the flag --only.
+// selectedScenarios returns the scenarios that --only lists. A complete name selects one scenario, and any other text
+// selects those whose names begin with it.
+func (o options) selectedScenarios() (selected []scenario) {
+	all := o.scenarios()
+	for text := range strings.SplitSeq(o.only, ",") {
+		isExact := slices.ContainsFunc(all, func(sc scenario) bool { return sc.name == text })
+		for _, sc := range all {
+			if sc.name == text || !isExact && text != "" && strings.HasPrefix(sc.name, text) {
+				selected = append(selected, sc)
+			}
+		}
+	}
+	return selected
+}
+
+// runFleets measures the selected scenarios.
 func runFleets(ctx context.Context, o options) error {
 	chosen, err := o.fleetSetups()
 	if err != nil {
@@ -89,9 +105,9 @@ func runFleets(ctx context.Context, o options) error {
 	var outcomes []error
 	servers := &running{o: o, dir: dir, systems: map[string]*system{}}
 	defer servers.stop()
-	for _, sc := range o.scenarios() {
+	for _, sc := range o.selectedScenarios() {
 		columns := slices.DeleteFunc(slices.Clone(chosen), func(s setup) bool { return sc.keys != nil && !slices.Contains(sc.keys, s.key) })
-		if strings.HasPrefix(sc.name, o.only) && len(columns) > 0 && ctx.Err() == nil {
+		if len(columns) > 0 && ctx.Err() == nil {
 			if !sc.steady || sc.fleet != servers.warmFor {
 				servers.stop()
 			}
@@ -141,19 +157,23 @@ func (r *fleetRun) measureAll(ctx context.Context, o options, columns []setup) e
 // warm plays the fleet until the processor time of a setup has stopped falling.
 func (r *fleetRun) warm(ctx context.Context, o options, s setup) error {
 	w := warmUp{isOver: !r.steady || o.quick || r.servers.warmFor == r.fleet}
-	if s.starts == stock || s.starts == threeStock {
+	if r.fleet.hasFullMix && !w.isOver {
+		return r.warmFast(ctx, s)
+	}
+	if s.isStock() {
 		w.least = stockWarmFleet
 	}
 	for !w.isOver {
-		begin, figures := time.Now(), map[string]float64{}
+		figures := map[string]float64{}
 		if err := r.once(ctx, s, func(row string, value float64) { figures[row] = value }); err != nil {
 			return err
 		}
-		w.add(time.Duration(figures[rowFleetCPU]*float64(time.Second)), time.Since(begin))
+		w.add(time.Duration(figures[rowFleetCPU]*float64(time.Second)), leadIn+r.fleet.interval+toolTime)
+		w.isOver = w.isOver || !s.isStock() // without a JIT compiler, one run is enough
 		progress("%s, warming %s for %.0f s: %.1f s of processor time a minute, 99 %% of the queries within %.1f ms",
 			r.name, s.key, w.spent.Seconds(), figures[rowFleetCPU], figures[rowFleetP99])
 	}
-	r.results.add("warmed for (s)", s.key, w.spent.Round(time.Second).Seconds())
+	r.results.add(rowWarmed, s.key, w.spent.Round(time.Second).Seconds())
 	return nil
 }
 
