@@ -13,7 +13,6 @@ import (
 
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/health"
-	"namesrv/cluster/lease"
 	"namesrv/cluster/machine"
 	"namesrv/internal/awake"
 	"namesrv/internal/testutil/testmachine"
@@ -58,7 +57,7 @@ func newWriter(t *testing.T) (*Writer, *soleLeader) {
 	monitor := health.NewMonitor(t.Context(), health.Config{Limit: time.Hour, Clock: clock})
 	w := New(t.Context(), Config{
 		Self: "a", Clock: clock, Raft: leader, Machine: leader.machine, Metrics: leader, Needs: app.Needs,
-		Health: monitor, Disk: health.NewDisk(monitor, nil), Leases: &lease.Grantor{Term: func() uint64 { return 1 }},
+		Health: monitor, Disk: health.NewDisk(monitor, nil), Leases: ignoreLeases{},
 	})
 	w.Enable()
 	return w, leader
