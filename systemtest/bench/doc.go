@@ -11,6 +11,7 @@
 // With --only fleet, the command instead simulates large fleets of brokers and clients, see scenarios.go, and divides
 // medians. Closed connections and failed requests are figures in its tables. It fails only if it cannot make a measurement.
 //
+// The workloads idle-cluster, failover and cold-start are scenarios too, see idle.go, writepause.go and coldstart.go.
 // With --only replicas, it measures the response times in a cluster with distant read replicas, see replicas.go.
 // With --only churn, it shows memory and disk space while brokers, topics and clients come and go, see churn.go.
 package main

@@ -74,6 +74,9 @@ func (f fleet) typeOf(topic string) string {
 }
 
 func (f fleet) String() string {
+	if f.brokers == 0 {
+		return fmt.Sprintf("no brokers or clients, for %v", f.interval)
+	}
 	if f.interval == 0 {
 		return fmt.Sprintf("%d clients that have asked once", f.clients)
 	}
@@ -88,6 +91,12 @@ func fleetTopic(cluster, i int) string { return fmt.Sprintf("topic-%03d-%06d", c
 func clusterOf(broker int) string { return fmt.Sprintf("cluster-%03d", broker/clusterSize) }
 
 func brokerName(i int) string { return fmt.Sprintf("broker-%04d", i) }
+
+// brokerFields returns the header fields that identify broker i.
+func brokerFields(i int) []byte {
+	return fmt.Appendf(nil, `{"clusterName":%q,"brokerName":%q,"brokerId":"0","brokerAddr":%q}`,
+		clusterOf(i), brokerName(i), brokerAddr(i))
+}
 
 func dataVersion(broker, counter int) []byte {
 	return fmt.Appendf(nil, `{"counter":%d,"stateVersion":0,"timestamp":%d}`,
@@ -275,14 +284,16 @@ func (p *play) runBroker(ctx context.Context, i, firstRound int, links ...*link)
 // client is a simulated client with topics from all over the fleet, which are the same in each run.
 type client struct {
 	link
-	topics [routesPerClient]string
+	topics   [routesPerClient]string
+	clusters [routesPerClient]int // of each topic
 }
 
 func (f fleet) newClient(i int, addr string) *client {
 	c := &client{link: link{from: hostOf(clientNet, i), to: addr, timeout: queryTimeout}}
 	random := rand.New(rand.NewPCG(uint64(i), 0))
 	for k := range c.topics {
-		c.topics[k] = fleetTopic(random.IntN(f.clusters()), random.IntN(f.topics))
+		c.clusters[k] = random.IntN(f.clusters())
+		c.topics[k] = fleetTopic(c.clusters[k], random.IntN(f.topics))
 	}
 	return c
 }

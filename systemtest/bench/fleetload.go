@@ -99,12 +99,16 @@ func (u unrest) playFleet(ctx context.Context, f fleet, tables []table, s site, 
 	return p.removeBrokers(ctx, s)
 }
 
-// removeBrokers disconnects the brokers of a finished run, and waits for their removal, so that it does not overlap
+// removeBrokers unregisters the brokers of a finished run, and waits for their removal, so that it does not overlap
 // with the next system's run. The clients must still be connected: when thousands of connections close at once, the
 // Apache NameServer can miss those of brokers, and then keeps them for two minutes.
 func (p *play) removeBrokers(ctx context.Context, s site) error {
-	for _, l := range slices.Concat(p.links...) {
-		l.disconnect()
+	for i, links := range p.links {
+		for _, l := range links {
+			// If this fails, the closed connection removes the broker a few seconds later.
+			_, _ = l.call(ctx, rocketmq.CodeUnregister, brokerFields(i))
+			l.disconnect()
+		}
 	}
 	return awaitNoBrokers(ctx, s.addrs)
 }
@@ -236,20 +240,25 @@ func (p *play) measureCost(ctx context.Context, s site, window time.Duration, ad
 	if err != nil {
 		return err
 	}
-	minutes, all, busiest := time.Since(begin).Minutes(), 0.0, 0.0
-	for i := range after {
-		used := (after[i] - before[i]).Seconds() / minutes
-		all, busiest = all+used, max(busiest, used)
-	}
+	addCPU(before, after, time.Since(begin), add)
 	times := slices.Sorted(slices.Values(p.queries.timesSoFar()[earlier:]))
-	add(rowFleetCPU, all)
-	add("of the busiest server", busiest)
 	add("median of queries (ms)", quantile(times, 0.5).Seconds()*1000)
 	add(rowFleetP99, quantile(times, 0.99).Seconds()*1000)
 	add(rowFleetPeak, float64(peak)/(1<<20))
 	logged, err := s.loggedRegistrations(ctx)
 	add("registrations written to the log", logged-loggedBefore)
 	return err
+}
+
+// addCPU adds the CPU time per minute between two results of usage.
+func addCPU(before, after []time.Duration, elapsed time.Duration, add addFunc) {
+	minutes, all, busiest := elapsed.Minutes(), 0.0, 0.0
+	for i := range after {
+		used := (after[i] - before[i]).Seconds() / minutes
+		all, busiest = all+used, max(busiest, used)
+	}
+	add(rowFleetCPU, all)
+	add("of the busiest server", busiest)
 }
 
 // askLikeATool asks for one route after another on a new connection until the fleet ends, as a dashboard does. It returns the

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"time"
 
 	"namesrv/internal/testutil/rocketmq"
@@ -99,8 +98,7 @@ func (p *play) runActingBroker(ctx context.Context, i, firstRound int, links ...
 
 // sendBeat sends what broker i sends every second, and returns the first error.
 func sendBeat(ctx context.Context, i, beat int, links []*link) (first error) {
-	fields := fmt.Appendf(nil, `{"clusterName":%q,"brokerName":%q,"brokerId":"0","brokerAddr":%q}`,
-		clusterOf(i), brokerName(i), brokerAddr(i))
+	fields := brokerFields(i)
 	for _, l := range links {
 		first = cmp.Or(first, l.sendOneWay(ctx, rocketmq.CodeQueryDataVersion, fields, dataVersion(i, 1)))
 	}

@@ -56,7 +56,7 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if strings.HasPrefix(o.only, "fleet") {
+	if strings.HasPrefix(o.only, "fleet") || len(o.selectedScenarios()) > 0 {
 		fail(runFleets(ctx, o))
 		return
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"text/tabwriter"
 	"time"
 )
@@ -35,13 +36,14 @@ type scenario struct {
 
 func (o options) scenarios() []scenario {
 	single := []string{"stock", "ours", "other"}
+	three, peers := []string{"stock3-spread", "spread", "other-spread"}, []string{"spread", "other-spread"}
 	// Like the Java client by default, the clients accept the certificate that a server creates for itself.
 	javaTLS := &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}}
 	growing := func(brokers, topics, clients int) fleet {
 		return fleet{brokers: brokers, topics: topics, clients: clients, interval: 15 * time.Second}
 	}
 	all := []scenario{
-		{"fleet-medium", fleetMedium, []string{"stock3-spread", "spread", "other-spread"}, playSteady, true},
+		{"fleet-medium", fleetMedium, three, playSteady, true},
 		{"fleet-a", fleetA, nil, unrest{}.playFleet, true},
 		{"fleet-a-restless", fleetA, nil, unrest{hasTool: true, changes: 2}.playFleet, true},
 		{"fleet-a-changing", fleetA, []string{"stock3", "leader", "other-leader"}, unrest{hasTool: true, changes: 50}.playFleet, true},
@@ -57,11 +59,19 @@ func (o options) scenarios() []scenario {
 		{"fleet-growth-clients", growing(30, 1000, 15000), single, unrest{}.playFleet, true},
 		{"fleet-growth-brokers", growing(300, 1000, 1500), single, unrest{}.playFleet, true},
 		{"fleet-failover", fleetA, []string{"leader", "other-leader"}, playFailover, false},
+		{"idle-cluster", fleet{interval: 15 * time.Second}, peers, measureIdle, false},
+		{"cold-start", fleetB.inParts(800, true), three, playColdStart(1), false},
+		{"cold-start-burst", fleetB.inParts(800, true), three, playColdStart(0), false},
 	}
 	for i := range all {
 		all[i].fleet = o.sized(all[i].fleet)
 	}
-	return all
+	readers := fleet{brokers: clusterSize, topics: 100, clients: 3 * readersPerPeer, interval: readPause}
+	return append(all,
+		scenario{"failover-leader-stopped", readers, peers, outage{true, syscall.SIGTERM}.measurePause, false},
+		scenario{"failover-leader-killed", readers, peers, outage{true, syscall.SIGKILL}.measurePause, false},
+		scenario{"failover-follower-killed", readers, peers, outage{false, syscall.SIGKILL}.measurePause, false},
+	)
 }
 
 // sized applies the flags --quick and --interval to a fleet.

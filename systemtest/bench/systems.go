@@ -93,7 +93,7 @@ func startStock(ctx context.Context, dir string, count int) (*system, error) {
 			s.stop()
 			return nil, err
 		}
-		s.addrs, s.pids, stops = append(s.addrs, server.Addr), append(s.pids, server.Pid()), append(stops, server.Stop)
+		s.addrs, s.pids, stops = append(s.addrs, server.Addr), append(s.pids, server.Pid()), append(stops, server.Kill)
 	}
 	return s, nil
 }
@@ -130,7 +130,7 @@ func (o options) startThree(ctx context.Context, names []string, binary, dir str
 		c.Kill()
 		return nil, err
 	}
-	s := &system{names: names, stop: c.Stop, peers: c.Nodes, outside: outside}
+	s := &system{names: names, stop: c.Kill, peers: c.Nodes, outside: outside}
 	if err := s.putLeaderFirst(ctx); err != nil {
 		c.Kill()
 		return nil, err
