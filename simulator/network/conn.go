@@ -26,6 +26,7 @@ type Conn struct {
 	owner     *Process
 	port      uint16
 	other     *Conn
+	isDialed  bool  // by this end
 	forgotten bool  // no packet passes any more
 	closed    bool  // by the program; the kernel still sends what is left
 	err       error // why the kernel has dropped the socket
@@ -82,6 +83,7 @@ func (c *Conn) Read(b []byte) (int, error) {
 		case c.owner.resumed != nil:
 		case !c.deadline.IsZero() && !now.Before(c.deadline):
 			return 0, os.ErrDeadlineExceeded
+		case c.in.Len() > 0 && c.isDialed && c.owner.delaysResponses:
 		case c.in.Len() > 0:
 			return c.in.Read(b)
 		case c.eof:

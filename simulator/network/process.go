@@ -17,6 +17,9 @@ type Process struct {
 	killed  bool
 	resumed chan struct{} // nil unless the process is paused
 	held    []*Conn       // have data or a FIN to send after the pause
+
+	delaysResponses bool
+	rejects         bool // connections from other hosts
 }
 
 // Start returns a new process on the host.
@@ -90,6 +93,34 @@ func (p *Process) AwaitResume() {
 	p.host.net.mu.Unlock()
 	if resumed != nil {
 		<-resumed
+	}
+}
+
+// DelayResponses holds back incoming data on the connections that the process has dialed, until release is called.
+// Requests from other processes still arrive, and so overtake the responses to its own.
+func (p *Process) DelayResponses() (release func()) {
+	set := func(delays bool) {
+		p.host.net.mu.Lock()
+		defer p.host.net.mu.Unlock()
+		p.delaysResponses = delays
+		for c := range p.conns {
+			c.readable.Broadcast()
+		}
+	}
+	set(true)
+	return func() { set(false) }
+}
+
+// Reject makes a firewall reset the connections that other hosts have opened to the process, and refuse new ones.
+// The process does not notice.
+func (p *Process) Reject() {
+	p.host.net.mu.Lock()
+	defer p.host.net.mu.Unlock()
+	p.rejects = true
+	for c := range p.conns {
+		if !c.isDialed && c.other.owner.host != p.host {
+			c.other.fail(syscall.ECONNRESET)
+		}
 	}
 }
 
@@ -175,14 +206,14 @@ func (p *Process) connect(to *Host, port uint16) (*Conn, error) {
 		return nil, nil
 	case to != p.host && slices.Contains(to.blocked, port):
 		return nil, nil
-	case l == nil:
+	case l == nil, to != p.host && l.owner.rejects:
 		return nil, syscall.ECONNREFUSED
 	case len(l.backlog) == cap(l.backlog):
 		return nil, nil
 	}
 	n.port = max(n.port+1, 32768)
 	ours, theirs := newConn(p, n.port), newConn(l.owner, port)
-	ours.other, theirs.other = theirs, ours
+	ours.other, theirs.other, ours.isDialed = theirs, ours, true
 	ours.keepAlive()
 	if l.keepsAlive {
 		theirs.keepAlive()
