@@ -62,14 +62,15 @@ func (n *Node) Transfer(ctx context.Context, id string) (membership.Change, erro
 	return n.members.Change(ctx, members.Request{Transfer: &id})
 }
 
-// HandOver transfers the leadership to another voter before a shutdown. It does nothing if this node is not the leader
-// or if there is no other voter.
+// HandOver prepares a shutdown that does not delay writes. A leader transfers the leadership to another voter, if there
+// is one. Any node stops using read leases, and waits while the leader may still need it to acknowledge a revocation.
 func (n *Node) HandOver(ctx context.Context) error {
-	wasLeader := n.state.IsRaftLeader()
+	linger, wasLeader := n.reads.StopLeases(), n.state.IsRaftLeader()
 	err := n.failover.Transfer.ToBest(ctx)
 	if wasLeader && !n.state.IsRaftLeader() {
-		wait.Sleep(ctx, lease.MaxWait) // the successor's first write waits unless this member acknowledges a revocation
+		linger = lease.MaxWait // the successor treats every member as a holder
 	}
+	wait.Sleep(ctx, linger)
 	return err
 }
 

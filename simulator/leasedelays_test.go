@@ -49,6 +49,14 @@ func TestLeaderShutdownWaitsOutNoLease(t *testing.T) {
 	})
 }
 
+func TestFollowerShutdownWaitsOutNoLease(t *testing.T) {
+	playLeases(t, func(s leaseStory) {
+		s.acquireLease(s.holder)
+		s.stopPeer(s.holder)
+		s.writeWithin(promptWrite, s.leader)
+	})
+}
+
 // TestKilledLeaseHolderPausesWritesBriefly kills a peer at the start of its lease.
 func TestKilledLeaseHolderPausesWritesBriefly(t *testing.T) {
 	const limit = 400 * time.Millisecond

@@ -20,8 +20,10 @@ type Holder struct {
 	began       time.Time    // of the newest lease; zero if it was revoked
 	renewed     time.Time    // began of the last lease for which Renew was called
 	queries     [2]time.Time // of the last two queries, the older one first
+	requested   time.Time    // when a lease was last requested
 	revocations uint64
 	isFar       bool
+	isStopped   bool
 }
 
 // Request identifies one request for a lease.
@@ -55,7 +57,18 @@ func (h *Holder) Request() (r Request, isWanted bool) {
 	defer h.mu.Unlock()
 	now := time.Now()
 	isBusy := now.Sub(h.queries[0]) < Time
-	return Request{sent: now, revocations: h.revocations}, isBusy && !h.isFar
+	if isWanted = isBusy && !h.isFar && !h.isStopped; isWanted {
+		h.requested = now
+	}
+	return Request{sent: now, revocations: h.revocations}, isWanted
+}
+
+// Stop requests no further leases. It returns for about how long the leader may still want to revoke one.
+func (h *Holder) Stop() time.Duration {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.isStopped = true
+	return max(0, time.Until(h.requested.Add(MaxWait)))
 }
 
 // Granted begins a lease, unless a revocation has overtaken it. This peer must have applied the log up to the read

@@ -111,6 +111,9 @@ func (r *Reader) Probe() { r.AfterReadIndex(func(error) {}) }
 // UseLease counts a query, and reports whether this peer has a lease.
 func (r *Reader) UseLease() bool { return r.lease.Use() }
 
+// StopLeases implements [lease.Holder.Stop].
+func (r *Reader) StopLeases() time.Duration { return r.lease.Stop() }
+
 // RevokeLease ends this peer's lease.
 func (r *Reader) RevokeLease() { r.lease.Revoke() }
 
