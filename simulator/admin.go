@@ -83,8 +83,8 @@ func Elect(name string) Step {
 func changeGroup(kind, name string, do func(*world, *group)) Step {
 	return action(kind, func(w *world) {
 		w.inTurn(w.group(name).admin, func() {
-			if w.rng.IntN(3) == 0 {
-				defer w.rush(pick(w.rng, w.peers))()
+			if w.rng.IntN(3) > 0 {
+				defer w.rush(w.peers...)()
 			}
 			do(w, w.group(name))
 		})
@@ -106,12 +106,18 @@ func Transfer(peer string) Step {
 // becomesLeader reports whether a peer leads within a few seconds.
 func (p *peer) becomesLeader() bool {
 	for range 20 {
-		if text, _ := p.http(http.MethodGet, "/metrics", ""); bytes.Contains(text, []byte("\nnamesrv_raft_is_leader 1")) {
+		if p.isLeader() {
 			return true
 		}
 		p.w.sleep(p.w.ctx, 200*time.Millisecond)
 	}
 	return false
+}
+
+// isLeader reports whether a peer considers itself the leader.
+func (p *peer) isLeader() bool {
+	text, _ := p.http(http.MethodGet, "/metrics", "")
+	return bytes.Contains(text, []byte("\nnamesrv_raft_is_leader 1"))
 }
 
 // watchCalm returns a function that reports whether there has been no fault from calmTime before this call, besides the
@@ -130,11 +136,16 @@ func TransferAndDrain(peer, name string) Step {
 			defer w.rush(w.peers...)()
 			w.spawn(func() { w.post("/v1/leader", fmt.Sprintf(`{"to":%q}`, peer)) })
 			w.sleep(w.ctx, w.upTo(20*time.Millisecond))
-			drained := !g.drained.surely(true, time.Now())
-			verb := map[bool]string{true: "drain", false: "undrain"}[drained]
-			g.drained.change(drained, func() bool { return w.postAt(p, "/v1/brokers/"+name+"/"+verb, "") })
+			p.toggleDrain(g)
 		})
 	}, peer, name)
+}
+
+// toggleDrain changes a group's routes through this peer. The caller must have the group's admin turn.
+func (p *peer) toggleDrain(g *group) {
+	drained := !g.drained.surely(true, time.Now())
+	verb := map[bool]string{true: "drain", false: "undrain"}[drained]
+	g.drained.change(drained, func() bool { return p.w.postAt(p, "/v1/brokers/"+g.name+"/"+verb, "") })
 }
 
 // ChangeRole promotes a replica, or demotes one of at least three voters.

@@ -47,28 +47,50 @@ func (p *peer) askRoutes() {
 	}
 }
 
-// longestRush limits rush, because its queries cost more than a minute of all other traffic.
-const longestRush = 300 * time.Millisecond
+const (
+	rushPause   = 50 * time.Millisecond // average time between two queries; short enough to renew a lease in time
+	longestRush = time.Second           // limits the cost of a write that hangs
+)
 
-// rush makes peers so busy that they use leases. They stay busy until a lease after its result is called.
+// rush keeps peers busy enough to hold read leases. Its result must be called right after a write: it queries each
+// peer once more, when a lease that was not revoked would give a stale response.
 func (w *world) rush(peers ...*peer) (end func()) {
-	const lease = 20 * time.Millisecond
 	until := time.Now().Add(longestRush)
 	for _, p := range peers {
 		w.spawn(func() {
-			for time.Now().Before(until) && w.sleep(w.ctx, 2*time.Millisecond) {
+			p.askRoute(sharedTopic) // the second query requests the lease
+			for w.ctx.Err() == nil && time.Now().Before(until) {
+				p.askRoute(sharedTopic)
+				w.sleep(w.ctx, rushPause/2+w.upTo(rushPause))
+			}
+		})
+	}
+	w.sleep(w.ctx, w.upTo(2*rushPause)) // sometimes so short that the write races with the grants
+	return func() {
+		until = time.Now()
+		w.askAtOnce(peers)
+	}
+}
+
+// askAtOnce queries peers in the background.
+func (w *world) askAtOnce(peers []*peer) {
+	for _, p := range peers {
+		w.spawn(func() {
+			if w.sleep(w.ctx, time.Microsecond) { // the checks ignore a write of the same instant
 				p.askRoute(sharedTopic)
 			}
 		})
 	}
-	w.sleep(w.ctx, 2*lease+w.upTo(lease))
-	return func() { until = time.Now().Add(lease) }
 }
 
 func (p *peer) askRoute(topic string) {
 	run, stored := p.run, p.w.stored
 	answer := p.client.call(p, rocketmq.RouteOf(topic))
-	if run == nil || run != p.run || p.paused.After(answer.asked.Add(-sampleTime)) {
+	if run == nil || run != p.run {
+		return
+	}
+	if p.paused.After(answer.asked.Add(-sampleTime)) {
+		p.w.checkAfterPause(answer, topic)
 		return
 	}
 	p.w.checkAnswered(answer)
@@ -145,11 +167,23 @@ func (w *world) writeValues() {
 		if !w.failingSince.IsZero() && len(w.majority) > 0 {
 			p = w.majority[turn%len(w.majority)]
 		}
-		w.written++
-		answer := p.client.call(p, rocketmq.PutKV(cluster, "counter", strconv.Itoa(w.written)+padding))
-		if w.checkWrite(answer); answer.isOK() && w.written > w.lostUpTo {
-			w.stored = w.written
+		isStored := false
+		w.inTurn(w.counterTurn, func() { isStored = p.writeValue() })
+		if isStored {
 			pick(w.rng, w.peers).readValue()
 		}
 	}
+}
+
+// writeValue increments the KV counter, and reports whether reads must return the new value. The caller must have
+// the counter's turn.
+func (p *peer) writeValue() bool {
+	w := p.w
+	w.written++
+	answer := p.client.call(p, rocketmq.PutKV(cluster, "counter", strconv.Itoa(w.written)+padding))
+	if w.checkWrite(answer); !answer.isOK() || w.written <= w.lostUpTo {
+		return false
+	}
+	w.stored = w.written
+	return true
 }

@@ -14,10 +14,11 @@ const (
 	staleMasterRejected = "registrations of stale masters rejected"
 	orphanKept          = "routes with a broker whose only peer had been down for two minutes"
 	orphanRemoved       = "routes without a broker that died while its only peer was down"
+	deposedLeaderRead   = "reads at a deposed leader after a write through its successor"
 )
 
 // RarePaths lists the keys of Result.Reached. A long search that misses one of them has lost coverage.
-var RarePaths = []string{snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved}
+var RarePaths = []string{snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved, deposedLeaderRead}
 
 // countCompactions looks at the data directories of the stopped peers.
 func (w *world) countCompactions() {

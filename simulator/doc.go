@@ -2,6 +2,7 @@
 // the product against what it knows to be true. CONTRIBUTING.md says how to use it.
 //
 //	schedule.go, faults.go, admin.go   what can happen, as steps of a schedule
+//	depose.go                          reads at a leader that does not know yet that it has been replaced
 //	volumes.go                         restored volumes and backups, recoveries, and what they may lose
 //	reset.go                           brokers that lose their store or their name while all peers are down
 //	random.go                          the schedule of a seed

@@ -32,6 +32,7 @@ type peer struct {
 	founds  bool // it starts with --bootstrap-expect
 	dir     string
 	disk    atomic.Pointer[diskFault] // nil while the disk works
+	writing chan struct{}             // wakes awaitDiskWrite
 	halts   int                       // number of faults that keep the peer down
 	run     *peerRun                  // nil while it is down
 	leaving *peerRun                  // the last run, which may still be stopping
@@ -60,7 +61,7 @@ type diskFault struct {
 func (w *world) newPeer(i int) *peer {
 	p := &peer{w: w, name: peerName(i), isVoter: i < w.Voters, founds: i < w.Voters, dir: w.newDir()}
 	p.host = w.net.AddHost(p.name, i%w.Sites)
-	p.client = w.newProcess(p.host)
+	p.client, p.writing = w.newProcess(p.host), make(chan struct{})
 	return p
 }
 
@@ -157,6 +158,10 @@ func (w *world) file(text string) string {
 
 // write implements system.Disk. It runs without the lock of the world.
 func (p *peer) write(r *peerRun, write func() error) error {
+	select {
+	case p.writing <- struct{}{}:
+	default:
+	}
 	time.Sleep(time.Millisecond)
 	r.AwaitResume()
 	fault := p.disk.Load()

@@ -74,6 +74,18 @@ func (w *world) checkRoute(r route) {
 	}
 }
 
+// checkAfterPause: a paused peer may respond late or never, but a linearizable response shows all earlier writes.
+func (w *world) checkAfterPause(answer reply, topic string) {
+	if answer.Frame == nil {
+		return
+	}
+	if r := (route{answer, topic, w.parseRoute(answer.Body)}); r.isCurrent() {
+		for _, g := range w.groups {
+			w.checkChanges(r, g)
+		}
+	}
+}
+
 // checkListed: no answer lacks a live broker that an Apache server in the peer's place would list. A linearizable answer also has
 // those that have registered at other peers.
 func (w *world) checkListed(r route, b *brokerRun) {

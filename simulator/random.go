@@ -20,9 +20,11 @@ func Random(seed uint64) Schedule {
 	if d.oneIn(2) {
 		s.Steps = append(s.Steps, CreateLMQ(d.group()).At(80))
 	}
+	var starts []float64
 	for storm := range 4 {
 		d.focus = d.IntN(len(s.Groups))
 		length, began, end := d.seconds(20, 120), at, at
+		starts = append(starts, began)
 		kinds := faults
 		if storm == 0 && d.IntN(4) == 0 { // the deadlines of dead brokers are tight only while nothing else fails
 			kinds = []kind{on(Crash, d.broker), on(Hang, d.broker), on(PowerOff, d.broker)}
@@ -57,7 +59,24 @@ func Random(seed uint64) Schedule {
 			s.Steps, at = append(s.Steps, d.restore(began, end)...), at+60
 		}
 	}
+	s.Steps = append(s.Steps, d.depositions(starts[1:])...)
 	return s
+}
+
+// depositions replaces the leader in each way once, early in two of the storms that begin at the given times. The
+// cluster is usually healthy then. The others are spared, because some deadlines apply only while no peer fails.
+func (d *dice) depositions(storms []float64) (steps []Step) {
+	if d.Voters < 3 {
+		return nil
+	}
+	ways, order := []func(string) Step{DeposeStalled, DeposePaused, DeposeInTransfer}, d.Perm(len(storms))
+	times := []float64{storms[order[0]], storms[order[1]], storms[order[1]] + 10}
+	for i, way := range d.Perm(len(ways)) {
+		group := groupName(d.IntN(len(d.Groups)))
+		// A group that stayed drained would hide lost wipes.
+		steps = append(steps, ways[way](group).At(times[i]), Undrain(group).At(times[i]+8))
+	}
+	return steps
 }
 
 // dice makes the choices for one schedule.

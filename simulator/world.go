@@ -27,6 +27,8 @@ type world struct {
 	began    time.Time
 	timeline timeline
 
+	counterTurn chan struct{} // see inTurn; the KV counter has one writer at a time
+
 	mu      sync.Mutex // this mutex guards the fields below, and all peers, groups and brokers
 	rng     *rand.Rand
 	peers   []*peer
@@ -79,6 +81,7 @@ func newWorld(s Schedule, dir string) *world {
 	w.result.Steps, w.result.Checks, w.result.Reached = make(Counts), make(Counts), make(Counts)
 	w.net.SetRoundTrip(w.roundTrip())
 	w.timeline.began = w.began
+	w.counterTurn = make(chan struct{}, 1)
 	w.bodies, w.occupants = make(map[string]*routeBody), make(map[string]*brokerRun)
 	for i := range s.Voters + s.Replicas {
 		w.peers = append(w.peers, w.newPeer(i))
