@@ -86,8 +86,8 @@ func (r *requestReader) reserveMemory() {
 	if r.frames.size > largeRequest && r.waited == 0 {
 		c.answers.flush()
 		r.waited = c.srv.now()
-		r.turn = c.srv.uploads.await(r.frames.size, c.ended)
-		r.frames.whole = r.turn == int64(r.frames.size)
+		r.turn = c.srv.uploads.await(roundUp(r.frames.size), c.ended) // the size that the memory budget counts
+		r.frames.whole = r.turn >= int64(r.frames.size)
 		c.touch() // restart the timeouts, because the server did not read meanwhile
 		r.partial = c.srv.now()
 	}
@@ -157,6 +157,7 @@ func (r *requestReader) handleFrame(frame, memory []byte) error {
 	j := job{proc: proc, req: req, memory: memory, size: sizeOfRequest(req, frame), turn: turn, queued: waited}
 	switch {
 	case memory != nil: // large requests run in a pool, because they could delay small requests on this goroutine
+		r.conn.srv.uploads.arrived(turn)
 		r.conn.dispatcher.enqueue(j)
 	case proc.Query && !r.conn.srv.cfg.IsCurrent():
 		if proc.Early != nil && r.conn.answerInline(j, proc.Early, r.arrived) {

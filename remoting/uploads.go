@@ -13,7 +13,7 @@ const (
 	largeRequest = 64 << 10
 
 	// stalledTime is the time in which the requests with a turn must get on, by a quarter of their room. Otherwise,
-	// the others stop waiting.
+	// the others stop waiting, unless the server is the bottleneck: it could only refuse further requests.
 	stalledTime = 2 * time.Second
 )
 
@@ -26,6 +26,7 @@ type uploads struct {
 	size    int64
 	stalled time.Duration // stalledTime, except in tests
 	room    *semaphore.Weighted
+	read    atomic.Int64 // bytes of the requests that had a turn and have arrived completely, including those in done
 	done    atomic.Int64 // bytes of the requests that had a turn and are done
 }
 
@@ -62,11 +63,16 @@ func (u *uploads) awaitStall(ctx context.Context, ended <-chan struct{}) {
 		case <-ctx.Done():
 			return
 		}
-		if u.done.Load()-before < u.size/4 {
+		done := u.done.Load()
+		hasProgressed, isServerBusy := done-before >= u.size/4, u.read.Load()-done >= u.size/2
+		if !hasProgressed && !isServerBusy {
 			return
 		}
 	}
 }
+
+// arrived records that a request with a turn no longer depends on its sender.
+func (u *uploads) arrived(reserved int64) { u.read.Add(reserved) }
 
 // release ends a turn. The argument wasComplete is false if the connection has ended in the middle of the request.
 func (u *uploads) release(reserved int64, wasComplete bool) {

@@ -59,6 +59,23 @@ func TestStalledUploadsBlockNobody(t *testing.T) {
 	})
 }
 
+// TestUploadsWaitForABusyServer covers a fleet that registers with an empty cluster. Requests that were read without a
+// turn would exceed the memory budget, and be refused.
+func TestUploadsWaitForABusyServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := newUploads(100)
+		u.arrived(u.await(100, nil))
+		time.AfterFunc(3*stalledTime, func() { u.release(10, true) })
+		if turn := u.await(10, nil); turn != 10 {
+			t.Errorf("got turn %d, want 10", turn)
+		}
+		began := time.Now()
+		if turn := u.await(10, nil); turn != 0 || time.Since(began) != clientTimeout {
+			t.Errorf("turn %d after %v, want none after %v", turn, time.Since(began), clientTimeout)
+		}
+	})
+}
+
 // TestTurnsAreReturned covers the ways in which a large frame can end.
 func TestTurnsAreReturned(t *testing.T) {
 	request := protocol.AppendFrame(nil, &protocol.Command{Code: codeLarge, Body: make([]byte, 2*largeRequest)})
