@@ -21,6 +21,7 @@ import (
 	"namesrv/nameserver/store"
 	"namesrv/remoting"
 	"namesrv/remoting/gate"
+	"namesrv/server/backups"
 	"namesrv/server/brokers"
 	"namesrv/server/config"
 	"namesrv/server/doctor"
@@ -53,7 +54,8 @@ type runningPeer struct {
 	clients  *remoting.Server // server of the client port
 	admin    *http.Server
 	doctor   *doctor.Doctor
-	trend    trend.Recorder // figures of the last hour, for the web page
+	backups  *backups.Scheduler // nil without --backup-dir
+	trend    trend.Recorder     // figures of the last hour, for the web page
 
 	filePolicy atomic.Pointer[access.Policy] // policy in --access-policy-file at the start; nil if there is none
 
