@@ -83,13 +83,13 @@ apt_unpack() {
   (cd "$into" && retry apt-get download -qq -o APT::Sandbox::User=root "$package" >&2 && dpkg-deb -x "$package"_*.deb . && rm -f "$package"_*.deb)
 }
 
-# need_promtool installs promtool, which checks files of Prometheus.
-need_promtool() {
+# need_prometheus installs the programs prometheus and promtool, but no service.
+need_prometheus() {
   local folder code=0
-  have promtool && return
+  have prometheus && have promtool && return
   folder=$(mktemp -d)
   if apt_unpack prometheus "$folder"; then
-    install -m 755 "$folder/usr/bin/promtool" /usr/local/bin/
+    install -m 755 "$folder/usr/bin/prometheus" "$folder/usr/bin/promtool" /usr/local/bin/
   else
     code=1
   fi

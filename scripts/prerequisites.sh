@@ -13,7 +13,7 @@ packages_of() {
     mkfs.ext4) echo e2fsprogs ;;
     mvn) echo maven ;;
     npm) echo nodejs npm ;;
-    promtool) echo prometheus ;;
+    prometheus | promtool) echo prometheus ;;
     systemd-analyze) echo systemd ;;
     *) die "no Debian package is known for $1" ;;
   esac
@@ -38,8 +38,8 @@ install_prerequisites() {
   local program packages=
   if can_install; then
     for program in $(missing_prerequisites "$1"); do
-      if [[ $program == promtool ]]; then
-        need_promtool || true # reported below; installing its package would start a Prometheus server
+      if [[ $program == prometheus || $program == promtool ]]; then
+        need_prometheus || true # reported below; installing its package would start a Prometheus server
       else
         packages="$packages $(packages_of "$program")"
       fi

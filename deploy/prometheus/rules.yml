@@ -18,6 +18,17 @@ groups:
           sum by (job) (namesrv:up) or 0 * max by (job) (last_over_time(namesrv:up{job="namesrv"}[1d]))
           or on () 0 * namesrv:up:sum or on () 0 * absent(namesrv:up{job="namesrv"})
 
+      # Exists while a majority of the voters is connected to all brokers, so that every quorum hears from every broker.
+      # The remaining voters, such as the tiebreaker of a two-site cluster, then need no brokers.
+      - record: namesrv:voters_with_all_brokers:majority
+        expr: |
+          count by (job) (namesrv_broker_sessions >= namesrv_broker_addresses unless namesrv_raft_is_replica == 1)
+            > max by (job) (namesrv_raft_voters) / 2
+
+      # The usual time to confirm a read. The latency alerts allow for it, because distant peers are always slow.
+      - record: namesrv:read_index_round_seconds:median1d
+        expr: histogram_quantile(0.5, sum by (job, instance, le) (rate(namesrv_read_index_round_seconds_bucket[1d])))
+
       - alert: NamesrvDown
         expr: namesrv:up == 0
         for: 1m
@@ -104,7 +115,10 @@ groups:
           do: "move --data-dir to a disk that no other program writes to. If a write takes 10 s, the peer leaves Raft until the disk works again"
 
       - alert: NamesrvSlowReadIndex
-        expr: histogram_quantile(0.99, sum by (job, instance, by, le) (rate(namesrv_read_index_round_seconds_bucket[5m]))) > 0.1 unless on (job, instance) namesrv_raft_is_replica == 1
+        expr: |
+          histogram_quantile(0.99, sum by (job, instance, by, le) (rate(namesrv_read_index_round_seconds_bucket[5m]))) > 0.1
+            > on (job, instance) group_left () 5 * namesrv:read_index_round_seconds:median1d
+          unless on (job, instance) namesrv_raft_is_replica == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -112,7 +126,9 @@ groups:
           do: "check the network between the peers"
 
       - alert: NamesrvSlowRoutes
-        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(namesrv_request_seconds_bucket{code="105"}[5m]))) > 0.25
+        expr: |
+          histogram_quantile(0.99, sum by (job, instance, le) (rate(namesrv_request_seconds_bucket{code="105"}[5m]))) > 0.25
+            > on (job, instance) (10 * namesrv:read_index_round_seconds:median1d > 0 or on (job, instance) 0 * namesrv:up)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -142,7 +158,10 @@ groups:
           do: "check the network between brokers and name servers at once"
 
       - alert: NamesrvBrokersElsewhere
-        expr: namesrv_broker_sessions < on (job) group_left () 0.5 * max by (job) (namesrv_broker_addresses) unless on (job, instance) namesrv_raft_is_replica == 1
+        expr: |
+          namesrv_broker_sessions < on (job) group_left () 0.5 * max by (job) (namesrv_broker_addresses)
+          unless on (job, instance) namesrv_raft_is_replica == 1
+          unless on (job) namesrv:voters_with_all_brokers:majority
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -165,8 +184,19 @@ groups:
           summary: "the name servers run {{ $value }} different versions"
           do: "finish the upgrade"
 
+      - alert: NamesrvBackupOverdue
+        expr: namesrv_backup_overdue == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "the scheduled backups of {{ $labels.instance }} are overdue"
+          do: "run namesrv doctor, which shows why the last backup failed"
+
+      # Overdue backups have their own alert.
       - alert: NamesrvFinding
-        expr: max by (job, rule) (namesrv_findings) > 0
+        expr: |
+          max by (job, rule) (namesrv_findings{rule!="backup-overdue"}) > 0
+          unless on (job, rule) (namesrv_findings{rule="some-peers-only"} and on (job) namesrv:voters_with_all_brokers:majority)
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -298,3 +298,52 @@ tests:
             exp_annotations:
               summary: "namesrv doctor reports no-master"
               do: "run namesrv doctor: for each problem, it shows the command that fixes it"
+
+  - name: a distant tiebreaker causes no alerts, until a broker is left with one peer
+    interval: 1m
+    input_series:
+      - {series: 'namesrv_broker_sessions{job="namesrv", instance="ns1"}', values: "10x30"}
+      - {series: 'namesrv_broker_addresses{job="namesrv", instance="ns1"}', values: "10x30"}
+      - {series: 'namesrv_broker_sessions{job="namesrv", instance="ns2"}', values: "10x15 9x14"}
+      - {series: 'namesrv_broker_addresses{job="namesrv", instance="ns2"}', values: "10x30"}
+      - {series: 'namesrv_broker_sessions{job="namesrv", instance="ns3"}', values: "0x30"}
+      - {series: 'namesrv_broker_addresses{job="namesrv", instance="ns3"}', values: "10x30"}
+      - {series: 'namesrv_raft_voters{job="namesrv", instance="ns1"}', values: "3x30"}
+      - {series: 'namesrv_findings{job="namesrv", instance="ns1", rule="some-peers-only"}', values: "1x30"}
+      - {series: 'namesrv_read_index_round_seconds_bucket{job="namesrv", instance="ns3", le="0.15"}', values: "0x30"}
+      - {series: 'namesrv_read_index_round_seconds_bucket{job="namesrv", instance="ns3", le="0.38"}', values: "0+100x30"}
+      - {series: 'namesrv_read_index_round_seconds_bucket{job="namesrv", instance="ns3", le="+Inf"}', values: "0+100x30"}
+      - {series: 'namesrv_request_seconds_bucket{job="namesrv", instance="ns3", code="105", le="0.15"}', values: "0x30"}
+      - {series: 'namesrv_request_seconds_bucket{job="namesrv", instance="ns3", code="105", le="0.38"}', values: "0+100x30"}
+      - {series: 'namesrv_request_seconds_bucket{job="namesrv", instance="ns3", code="105", le="+Inf"}', values: "0+100x30"}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: NamesrvBrokersElsewhere}
+      - {eval_time: 15m, alertname: NamesrvFinding}
+      - {eval_time: 15m, alertname: NamesrvSlowReadIndex}
+      - {eval_time: 15m, alertname: NamesrvSlowRoutes}
+    promql_expr_test:
+      - eval_time: 30m
+        expr: count by (alertname) (ALERTS{alertstate="firing", severity="warning"})
+        exp_samples:
+          - {labels: '{alertname="NamesrvBrokersElsewhere"}', value: 1}
+          - {labels: '{alertname="NamesrvFinding"}', value: 1}
+
+  - name: unusually slow reads, a slow single server and overdue backups
+    interval: 1m
+    input_series:
+      - {series: 'namesrv_read_index_round_seconds_bucket{job="namesrv", instance="ns1", le="0.001"}', values: "0+90x30"}
+      - {series: 'namesrv_read_index_round_seconds_bucket{job="namesrv", instance="ns1", le="0.38"}', values: "0+100x30"}
+      - {series: 'namesrv_read_index_round_seconds_bucket{job="namesrv", instance="ns1", le="+Inf"}', values: "0+100x30"}
+      - {series: 'up{job="namesrv", instance="single"}', values: "1x30"}
+      - {series: 'namesrv_request_seconds_bucket{job="namesrv", instance="single", code="105", le="0.15"}', values: "0x30"}
+      - {series: 'namesrv_request_seconds_bucket{job="namesrv", instance="single", code="105", le="0.38"}', values: "0+100x30"}
+      - {series: 'namesrv_request_seconds_bucket{job="namesrv", instance="single", code="105", le="+Inf"}', values: "0+100x30"}
+      - {series: 'namesrv_backup_overdue{job="namesrv", instance="ns1"}', values: "1x30"}
+      - {series: 'namesrv_findings{job="namesrv", instance="ns1", rule="backup-overdue"}', values: "1x30"}
+    promql_expr_test:
+      - eval_time: 15m
+        expr: count by (alertname) (ALERTS{alertstate="firing", severity="warning"})
+        exp_samples:
+          - {labels: '{alertname="NamesrvBackupOverdue"}', value: 1}
+          - {labels: '{alertname="NamesrvSlowReadIndex"}', value: 1}
+          - {labels: '{alertname="NamesrvSlowRoutes"}', value: 1}

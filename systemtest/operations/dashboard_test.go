@@ -33,7 +33,7 @@ func TestDashboard(t *testing.T) {
 	}
 	rules := "groups: [{name: dashboard, rules: [\n"
 	for _, expr := range dashboardExpressions(t) {
-		expr = strings.NewReplacer("$__rate_interval", "1m", "$job", "namesrv").Replace(expr)
+		expr = grafanaVariables.Replace(expr)
 		names := metricName.FindAllString(expr, -1)
 		if len(names) == 0 {
 			t.Errorf("no metric in %s", expr)
@@ -54,19 +54,33 @@ func TestDashboard(t *testing.T) {
 	promtool(t, nil, "check", "rules", "--lint=none", harness.WriteFile(t, "rules.yml", rules+"]}]\n"))
 }
 
-func dashboardExpressions(t *testing.T) (all []string) {
+type panel struct {
+	Type, Title string
+	Targets     []struct {
+		Expr    string
+		Instant bool
+	}
+}
+
+// grafanaVariables replaces the variables in the dashboard's queries.
+var grafanaVariables = strings.NewReplacer("$__rate_interval", "1m", "$job", "namesrv")
+
+func dashboardPanels(t *testing.T) []panel {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("..", "..", "deploy", "grafana", "namesrv.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	var dashboard struct {
-		Panels []struct{ Targets []struct{ Expr string } }
-	}
+	var dashboard struct{ Panels []panel }
 	if err := json.Unmarshal(text, &dashboard); err != nil {
 		t.Fatal(err)
 	}
-	for _, p := range dashboard.Panels {
+	return dashboard.Panels
+}
+
+func dashboardExpressions(t *testing.T) (all []string) {
+	t.Helper()
+	for _, p := range dashboardPanels(t) {
 		for _, target := range p.Targets {
 			all = append(all, target.Expr)
 		}
