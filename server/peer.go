@@ -106,6 +106,8 @@ func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 	p.metrics = newMetrics(p.service.Codes(), buildInfo(cfg))
 	p.metrics.registry.MustRegister(p.node.Collector(), refused, droppedLogLines(cfg))
 	p.metrics.registry.MustRegister(p.service.Collectors()...)
+	p.backups = p.newBackups()
+	p.metrics.registry.MustRegister(p.backups.Collectors()...)
 	p.metrics.registry.MustRegister(p.leading.Collectors()...)
 	p.metrics.registry.MustRegister(p.doctor.Collectors()...)
 	p.refusals = newRefusals(cfg.Logger.Named("tls"), p.metrics.registry)

@@ -98,6 +98,7 @@ func (p *runningPeer) run(ctx context.Context) error {
 	// Open the client port only when this peer's data is current. Clients that find the port closed
 	// try another peer. That is better than an answer from outdated data.
 	p.waitUntilCurrent(ctx)
+	go p.backups.Run(ctx) // not in tasks, because a hung backup directory must not block the shutdown
 	err := p.serveClients(ctx)
 	if p.failed.Err() != nil {
 		return nil // Run closes the ports and returns the reason for the failure

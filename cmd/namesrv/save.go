@@ -3,21 +3,18 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
-	"path/filepath"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/files"
+	"namesrv/server/backups"
 )
 
 const flagKeep = "keep"
-
-// datedBackup is the time layout for the names of backups in a directory. These names sort by age.
-const datedBackup = "namesrv-2006-01-02T150405Z.save"
 
 func snapshotSave(c *cli.Context) error {
 	file, err := saveTarget(c)
@@ -33,13 +30,12 @@ func snapshotSave(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := writeOutput(c, file, data, 0o600); err != nil {
-			return fmt.Errorf("write the backup: %w", err)
-		}
 		if c.IsSet(flagKeep) {
-			if err := deleteOldBackups(file, c.Int(flagKeep)); err != nil {
-				return fmt.Errorf("%s is saved, but older backups are left: %w", file, err)
+			if saved.File, err = saveAndRotate(file, saved, c.Int(flagKeep)); err != nil {
+				return err
 			}
+		} else if err := writeOutput(c, file, data, 0o600); err != nil {
+			return fmt.Errorf("write the backup: %w", err)
 		}
 		return kit.Show(c, saved, saved.table)
 	})
@@ -56,7 +52,8 @@ func writeOutput(c *cli.Context, file string, data []byte, mode os.FileMode) err
 	return err
 }
 
-// saveTarget returns the path of the new backup, or standardStream. With --keep, it creates a missing directory.
+// saveTarget returns the path of the new backup, or standardStream. With --keep, it returns the directory, which
+// it creates if needed.
 func saveTarget(c *cli.Context) (string, error) {
 	path := c.Args().First()
 	switch {
@@ -70,7 +67,7 @@ func saveTarget(c *cli.Context) (string, error) {
 		if err := files.MkdirAll(path, 0o700); err != nil {
 			return "", fmt.Errorf("create the backup directory: %w", err)
 		}
-		return filepath.Join(path, time.Now().UTC().Format(datedBackup)), nil
+		return path, nil
 	case path != standardStream:
 		return kit.OutputArgument(c)
 	case kit.IsTerminal(c.App.Writer):
@@ -79,26 +76,18 @@ func saveTarget(c *cli.Context) (string, error) {
 	return path, nil
 }
 
-// deleteOldBackups deletes dated backups beside the one that was just saved, until keep are left. That one always
-// stays, even if a wrong clock has given later names to others.
-func deleteOldBackups(saved string, keep int) error {
-	dir := filepath.Dir(saved)
-	entries, err := os.ReadDir(dir) // sorted by name
-	if err != nil {
+// saveAndRotate adds a backup to a directory, deletes its cluster's oldest ones, and returns the path of the new file.
+func saveAndRotate(path string, b *backup, keep int) (string, error) {
+	dir := backups.Dir{Path: path, Cluster: b.Cluster}
+	at, err := dir.Save(func(to io.Writer) error {
+		_, err := to.Write(b.data)
 		return err
+	})
+	if err != nil {
+		return "", fmt.Errorf("write the backup: %w", err)
 	}
-	var others []string
-	for _, entry := range entries {
-		name := entry.Name()
-		at, err := time.Parse(datedBackup, name) // Parse also accepts other forms, such as fractions of a second
-		if err == nil && at.Format(datedBackup) == name && entry.Type().IsRegular() && name != filepath.Base(saved) {
-			others = append(others, name)
-		}
+	if err := dir.Rotate(at, keep); err != nil {
+		return "", fmt.Errorf("%s is saved, but older backups are left: %w", dir.File(at), err)
 	}
-	for _, name := range others[:max(0, len(others)-(keep-1))] {
-		if err := os.Remove(filepath.Join(dir, name)); err != nil {
-			return err
-		}
-	}
-	return nil
+	return dir.File(at), nil
 }

@@ -47,9 +47,18 @@ func TestSaveKeepsTheNewestBackups(t *testing.T) {
 	p.uuid, p.snapshot = "u-1", tablesOf(t)
 	dir := t.TempDir()
 	foreign := []string{"2001-01-01T000000Z.save", "namesrv-2001-01-01T000000.5Z.save", "namesrv-2001-01-01T000000Z.save.gz", "namesrv-old.save"}
-	dated := []string{"namesrv-2001-01-01T000000Z.save", "namesrv-2998-01-01T000000Z.save", "namesrv-2999-01-01T000000Z.save"}
+	dated := []string{"namesrv-2001-01-01T000000Z.save", "namesrv-2002-01-01T000000Z.save", "namesrv-2999-01-01T000000Z.save"}
 	for _, name := range slices.Concat(foreign, dated) {
-		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), p.snapshot, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, data := range map[string][]byte{
+		"namesrv-2000-01-01T000000Z.save": bytes.Replace(p.snapshot, []byte("u-1"), []byte("u-2"), 1),
+		"namesrv-2003-01-01T000000Z.save": []byte("of an unknown cluster"),
+	} {
+		foreign = append(foreign, name)
+		if err := os.WriteFile(filepath.Join(dir, name), data, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -71,7 +80,7 @@ func TestSaveKeepsTheNewestBackups(t *testing.T) {
 		t.Fatalf("%+v", got)
 	}
 	want := []string{strings.Fields(got.stdout)[1]} // the new backup
-	for _, name := range append(foreign, dated[2]) {
+	for _, name := range append(foreign, dated[1:]...) {
 		want = append(want, filepath.Join(dir, name))
 	}
 	if slices.Sort(want); !slices.Equal(left(), want) {

@@ -43,7 +43,7 @@ func snapshotCommand() *cli.Command {
 					"FILE is -, the backup is written to standard output and its summary to standard error.\n\n" +
 					"With --keep N, FILE is a directory, which is created if needed. The backup gets a name with a\n" +
 					"UTC timestamp, such as namesrv-2026-01-31T020000Z.save. Once it is complete, the oldest files\n" +
-					"with such names are deleted so that N backups remain.\n\n" +
+					"with such names are deleted so that N backups remain. Backups of other clusters are never deleted.\n\n" +
 					"Examples:\n" +
 					"  namesrv snapshot save /var/backups/namesrv.save\n" +
 					"  namesrv snapshot save - > namesrv.save\n" +

@@ -63,6 +63,9 @@ const (
 const (
 	NodeID          = "nodeId"
 	DataDir         = "dataDir"
+	BackupDir       = "backupDir"
+	BackupInterval  = "backupInterval"
+	BackupKeep      = "backupKeep"
 	Listen          = "listen"
 	Advertise       = "advertise"
 	PeerListen      = "peerListen"
@@ -240,7 +243,7 @@ func limitKeys() []Key {
 // and the client port cannot change them. All have the type text, because the code that uses them checks the values.
 func ownKeys() []Key {
 	plain := []string{NodeID, DataDir, Listen, Advertise, PeerListen, PeerAdvertise, AdminListen, ControlListen, BootstrapExpect, Join,
-		LogLevel, LogJSON, RaftProfile, ReadConsistency, OnNoLeader, MaxConnections}
+		LogLevel, LogJSON, RaftProfile, ReadConsistency, OnNoLeader, MaxConnections, BackupDir, BackupInterval, BackupKeep}
 	guarding := []string{PeerCA, PeerCert, PeerKey, AdminCert, AdminKey, AdminTokenFile, ChangesFrom, PeerSecretFile, TrustedNetwork,
 		AccessKeys, BrokerAccessKey, AccessPolicy, AccessIgnore,
 		TLSServerMode, TLSConfigFile, TLSTestMode, TLSEnable, TLSServerKey, TLSServerPassword, TLSServerCert, TLSServerClientAuth,
@@ -258,6 +261,7 @@ func IsPath(name string) bool {
 	return slices.Contains([]string{
 		KVConfigPath, DataDir, PeerSecretFile, PeerCA, PeerCert, PeerKey, AdminCert, AdminKey, AdminTokenFile, AccessKeys, AccessPolicy,
 		TLSConfigFile, TLSServerKey, TLSServerCert, TLSServerTrust, TLSClientKey, TLSClientCert, TLSClientTrust,
+		BackupDir,
 	}, name)
 }
 

@@ -12,8 +12,30 @@ type Status struct {
 	IsOverdue   bool
 }
 
-// Scheduler takes backups at an interval. A nil Scheduler stands for disabled backups.
-type Scheduler struct{}
+const (
+	maxDelay      = time.Hour       // how late a backup may be before it is overdue
+	maxFirstDelay = 5 * time.Minute // the same if there is none yet; short, because each restart resets it
+	hungAfter     = 3 * quorumTimeout
+)
 
 // Status returns the current status. It never blocks, and s may be nil.
-func (s *Scheduler) Status() Status { return Status{} }
+func (s *Scheduler) Status() Status {
+	if s == nil {
+		return Status{}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	interval := s.cfg.Interval
+	st := Status{Enabled: true, Dir: s.cfg.Dir, Interval: interval, LastSuccess: s.lastSuccess, LastError: s.lastError}
+	if s.lastSuccess.IsZero() {
+		st.IsOverdue = isOlder(s.started, min(interval, maxFirstDelay))
+	} else {
+		st.IsOverdue = isOlder(s.lastSuccess.Add(interval), min(interval, maxDelay))
+	}
+	if isOlder(s.busySince, hungAfter) {
+		st.LastError = "the backup directory is slow or not responding"
+	}
+	return st
+}
+
+func isOlder(at time.Time, age time.Duration) bool { return !at.IsZero() && time.Since(at) > age }

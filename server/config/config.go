@@ -3,6 +3,7 @@ package config
 import (
 	"io"
 	"net/netip"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -40,6 +41,10 @@ type Config struct {
 	Storage     Storage
 	// StorageProblem is set by the server: why it has fallen back to a temporary directory.
 	StorageProblem string
+
+	BackupDir      string // directory for scheduled backups; "" disables them
+	BackupInterval time.Duration
+	BackupKeep     int // number of backups that rotation keeps
 
 	Listen hostport.Addr // address of the port for clients and brokers
 	// ControllerListen is the address of a second port for clients and brokers. It can be the old address of an Apache

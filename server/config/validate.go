@@ -20,7 +20,8 @@ func ValidNodeID(id string) bool { return nodeIDs.MatchString(id) }
 // Validate returns an error if a value in the configuration cannot work. The messages name the flags of "namesrv
 // server", because users set the values there.
 func (c *Config) Validate() error {
-	return errors.Join(c.validateIdentity(), c.validateAddresses(), c.validateCluster(), c.validateSecurity())
+	return errors.Join(c.validateIdentity(), c.validateAddresses(), c.validateCluster(), c.validateSecurity(),
+		c.validateBackups())
 }
 
 func (c *Config) validateIdentity() error {

@@ -31,7 +31,11 @@ const removeDisk = `trap '' INT TERM HUP; read -r _; mountpoint -q "$0" || exit;
 // NewDisk gives a server that has never run a disk of the given size. Only what is written takes up real space. The
 // error is [ErrUnable] if the machine or the user cannot mount such a disk.
 func NewDisk(n *Node, mib int) (*Disk, error) {
-	d, image := &Disk{dir: n.DataDir()}, filepath.Join(n.Dir, "disk.img")
+	return newDisk(n.DataDir(), filepath.Join(n.Dir, "disk.img"), mib)
+}
+
+func newDisk(dir, image string, mib int) (*Disk, error) {
+	d := &Disk{dir: dir}
 	if err := os.MkdirAll(d.dir, 0o755); err != nil {
 		return nil, err
 	}
@@ -55,7 +59,14 @@ func NewDisk(n *Node, mib int) (*Disk, error) {
 // MountDisk is like [NewDisk], and closes the disk when the test ends.
 func MountDisk(t *testing.T, n *Node, mib int) *Disk {
 	t.Helper()
-	d, err := NewDisk(n, mib)
+	return MountDiskAt(t, n.DataDir(), mib)
+}
+
+// MountDiskAt is like [MountDisk] for any directory of the test. Call it after preparing the servers that use the
+// disk, so that it is thawed before they are killed.
+func MountDiskAt(t *testing.T, dir string, mib int) *Disk {
+	t.Helper()
+	d, err := newDisk(dir, dir+".img", mib)
 	NeedFault(t, err)
 	t.Cleanup(func() {
 		if err := d.Close(); err != nil {
