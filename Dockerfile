@@ -22,12 +22,14 @@ RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "-s -w -X main.ver
     -o /out/namesrv ./cmd/namesrv
 # Docker gives a new named volume the owner and the contents of the directory that it is mounted on. The empty keys file
 # lets a peer start with --access-keys-file before it has any keys, so that adding some needs no restart.
-RUN mkdir -p /out/data /out/secrets && touch /out/secrets/access.keys && chmod 600 /out/secrets/access.keys
+RUN mkdir -p /out/data /out/secrets /out/backups \
+    && touch /out/secrets/access.keys && chmod 600 /out/secrets/access.keys
 
 FROM scratch
 COPY --from=build /out/namesrv /namesrv
 COPY --from=build --chown=10001:10001 /out/data /data
 COPY --from=build --chown=10001:10001 /out/secrets /secrets
+COPY --from=build --chown=10001:10001 /out/backups /backups
 USER 10001:10001
 # With this PATH, "docker exec CONTAINER namesrv ..." finds the program.
 ENV NAMESRV_DATA_DIR=/data HOME=/data PATH=/

@@ -22,8 +22,9 @@ services:
       NAMESRV_ADMIN_TOKEN_FILE: /data/admin-token
       NAMESRV_PEER_SECRET_FILE: /secrets/peer.secret
       NAMESRV_ACCESS_KEYS_FILE: /secrets/access.keys
+      NAMESRV_BACKUP_DIR: ${NAMESRV_BACKUP_DIR-/backups} # an empty value in .env disables backups
       GOMEMLIMIT: ${PEER_GOMEMLIMIT:-800MiB} # the rest of mem_limit is for the kernel's socket buffers
-    volumes: ["data:/data", "secrets:/secrets"]
+    volumes: ["data:/data", "secrets:/secrets", "backups:/backups"]
     restart: unless-stopped
     stop_grace_period: 45s # longer than the slowest graceful shutdown
     healthcheck:
@@ -49,3 +50,4 @@ services:
 volumes:
   data:
   secrets:
+  backups: # "docker compose down -v" deletes these too

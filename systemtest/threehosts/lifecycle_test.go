@@ -41,7 +41,7 @@ func TestLifecycle(t *testing.T) {
 		{"Connect brokers", o.connectBroker, hosts},
 		{"Open the web UI", o.openWebUI, hosts},
 		{"Add a peer", func(section string) { o.run(section, 1, 2, 3) }, []string{host1, host2, host3, host4}},
-		{"Remove a peer", func(section string) { o.run(section, 1, 2) }, hosts},
+		{"Remove a peer", o.removePeer, hosts},
 		{"Replace a dead host", o.replaceLeader, hosts},
 		{"Upgrade", o.upgrade, hosts},
 		{"Back up and restore", o.backUpAndRestore, hosts},
@@ -66,6 +66,11 @@ func (o *operator) connectBroker(section string) {
 	signing := strings.ReplaceAll(o.block(accessSection, "properties", 1).Text, "SECRET", o.key("brokers").Secret)
 	o.traffic = startTraffic(o.t, o.block(section, "properties", 1).Text+signing, o.key("ops"))
 	harness.CheckWords(o.t, o.run(section, 1), brokerName)
+}
+
+func (o *operator) removePeer(section string) {
+	o.run(section, 1, 2)
+	on(o.t, host4, "docker volume inspect namesrv-peer_backups")
 }
 
 func (o *operator) replaceLeader(section string) {
@@ -101,9 +106,10 @@ func (o *operator) upgrade(section string) {
 func (o *operator) backUpAndRestore(section string) {
 	o.traffic.writer.stop()
 	on(o.t, host1, "./namesrv kv put backup written before")
-	o.run(section, 1)
-	on(o.t, host1, "./namesrv kv put backup written after")
+	harness.CheckWords(o.t, o.run(section, 1), "Z.save", "digest")
 	o.run(section, 2)
+	on(o.t, host1, "./namesrv kv put backup written after")
+	o.run(section, 3)
 	harness.CheckWords(o.t, on(o.t, host1, "./namesrv kv get backup written"), "before")
 	o.traffic.writer.start()
 }
