@@ -112,6 +112,7 @@ var outputs = map[string]string{
 	"tls cert":          "ns1 --dir with-ca",
 	"status":            "",
 	"version":           "",
+	"debug":             "--duration 0s",
 	"doctor":            "",
 	"events":            "",
 	"topic restore":     "b",
@@ -205,7 +206,7 @@ func TestFailuresPrintNoJSON(t *testing.T) {
 	p := prepareOutputs(t)
 	p.err = api.ErrNoLeader
 	for command, args := range outputs {
-		if worksOffline(command) || command == "cluster status" || command == "cluster health" {
+		if worksOffline(command) || command == "cluster status" || command == "cluster health" || command == "debug" {
 			continue
 		}
 		t.Run(command, func(t *testing.T) {

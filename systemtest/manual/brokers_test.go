@@ -19,6 +19,7 @@ func TestNoRoutePage(t *testing.T) {
 	ns1 := p.hosts["ns1"]
 	ns1.Serve(t, "namesrv server")
 	p.run(t, "doctor", "no problems")
+	p.run(t, "namesrv debug", "10 of 10 items")
 	explains := func(quotes ...string) {
 		t.Helper()
 		p.run(t, "topic explain", quotes...)

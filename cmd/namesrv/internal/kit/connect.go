@@ -90,6 +90,23 @@ func StaleWarning(cause membership.Cause) string {
 // connect creates a client of the HTTP API for the server that the command line flags select, and calls useClient with
 // it. The flag --timeout limits the time.
 func connect(c *cli.Context, cfg client.Config, useClient func(ctx context.Context, client *client.Client) error) error {
+	if err := configure(c, &cfg); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration(FlagTimeout))
+	defer cancel()
+	peer, err := client.FirstAnswering(ctx, adminURLs(c), cfg)
+	switch {
+	case errors.Is(err, client.ErrUnreachable):
+		return err
+	case err != nil:
+		return Usagef(c, "--admin: %v", err)
+	}
+	return useClient(ctx, peer)
+}
+
+// configure validates the connection flags, and loads the token and the CA certificates into cfg.
+func configure(c *cli.Context, cfg *client.Config) error {
 	timeout := c.Duration(FlagTimeout)
 	if timeout <= 0 {
 		return Usagef(c, "--timeout %s: it must be longer than 0s", timeout)
@@ -109,16 +126,32 @@ func connect(c *cli.Context, cfg client.Config, useClient func(ctx context.Conte
 			return Usagef(c, "--admin-ca: %v", err)
 		}
 	}
-	ctx, cancel := context.WithTimeout(c.Context, timeout)
-	defer cancel()
-	peer, err := client.FirstAnswering(ctx, adminURLs(c), cfg)
-	switch {
-	case errors.Is(err, client.ErrUnreachable):
-		return err
-	case err != nil:
-		return Usagef(c, "--admin: %v", err)
+	return nil
+}
+
+// AllPeers returns a client for each distinct URL in --admin, without contacting the peers.
+func AllPeers(c *cli.Context) ([]*client.Client, error) {
+	var cfg client.Config
+	if err := configure(c, &cfg); err != nil {
+		return nil, err
 	}
-	return useClient(ctx, peer)
+	var peers []*client.Client
+	urls := adminURLs(c)
+	for i, url := range urls {
+		if slices.Contains(urls[:i], url) {
+			continue
+		}
+		cfg.URL = url
+		peer, err := client.New(cfg)
+		if err != nil {
+			return nil, Usagef(c, "--admin: %v", err)
+		}
+		peers = append(peers, peer)
+	}
+	if len(peers) == 0 {
+		return nil, Usagef(c, "--admin is empty")
+	}
+	return peers, nil
 }
 
 // PreferNextPeer moves the first URL of --admin to the end of the list.

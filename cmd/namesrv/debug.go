@@ -1,0 +1,106 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log"
+	"os"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/internal/visible"
+)
+
+const flagProfileDuration = "duration"
+
+func debugCommand() *cli.Command {
+	flags := kit.ClientFlagsWithin(15*time.Second,
+		kit.DurationFlag(flagProfileDuration, "`DURATION` of the CPU profile, up to 2m; 0s skips it", 10*time.Second))
+	for _, flag := range flags {
+		if list, ok := flag.(*cli.StringSliceFlag); ok && list.Name == kit.FlagAdmin {
+			list.Usage = "HTTP API addresses (`URL,...`) of all peers to collect from"
+		}
+	}
+	return &cli.Command{
+		Name:      "debug",
+		Usage:     "collect diagnostics and profiles into an archive for a bug report",
+		ArgsUsage: "[FILE]",
+		Description: "Collects versions, settings, status, findings, recent events, metrics, and goroutine, heap\n" +
+			"and CPU profiles from every peer in --admin. It works without a quorum, and lists what it could not\n" +
+			"collect. The exit code is 0 if an archive was written, even a partial one.\n\n" +
+			"FILE must not exist, and defaults to namesrv-debug-TIME.tar.gz. The archive reveals names and\n" +
+			"addresses, but no secrets or KV values: see docs/troubleshooting.md.\n\n" +
+			"Examples:\n  namesrv debug\n" +
+			"  namesrv debug report.tar.gz --admin ns1:9874,ns2:9874,ns3:9874 --token-file admin-token",
+		Flags: flags, Action: runDebug,
+	}
+}
+
+// debugResult is the output of namesrv debug.
+type debugResult struct {
+	File      string   `json:"file"`
+	Collected int      `json:"collected"`
+	Missing   []string `json:"missing"`
+}
+
+func runDebug(c *cli.Context) error {
+	duration := c.Duration(flagProfileDuration)
+	if duration < 0 || duration > api.MaxProfileSeconds*time.Second || duration%time.Second != 0 {
+		return kit.Usagef(c, "--duration %s: use whole seconds from 0s to %ds", duration, api.MaxProfileSeconds)
+	}
+	peers, err := kit.AllPeers(c)
+	if err != nil {
+		return err
+	}
+	started := time.Now().UTC().Truncate(time.Second)
+	file, err := createDebugFile(c, cmp.Or(c.Args().First(), started.Format(datedDebug)+".tar.gz"))
+	if err != nil {
+		return err
+	}
+	progress := log.New(c.App.ErrWriter, "", 0)
+	if c.String(kit.FlagOutput) == kit.OutputJSON {
+		progress.SetOutput(io.Discard)
+	}
+	collector := debugCollector{timeout: c.Duration(kit.FlagTimeout), duration: duration, progress: progress}
+	collected, missing, err := collector.collect(c.Context, peers)
+	if err == nil {
+		err = writeDebugArchive(file, started, collected, missing)
+	}
+	if err := cmp.Or(err, file.Close()); err != nil {
+		_ = os.Remove(file.Name()) // the first error is the one to report
+		return err
+	}
+	result := debugResult{File: file.Name(), Collected: len(collected), Missing: missing}
+	return kit.Show(c, result, result.text)
+}
+
+func createDebugFile(c *cli.Context, path string) (*os.File, error) {
+	if path == "-" {
+		return nil, kit.Usagef(c, "the archive cannot be written to standard output: give a file name")
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, fs.ErrExist) {
+		return nil, fmt.Errorf("%s already exists: choose another file name", path)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("create the archive: %w", err)
+	}
+	return file, nil
+}
+
+func (r debugResult) text(w io.Writer) {
+	if len(r.Missing) > 0 {
+		fmt.Fprintln(w, "Could not collect:")
+	}
+	for _, line := range r.Missing {
+		fmt.Fprintln(w, "  "+visible.Text(line))
+	}
+	fmt.Fprintf(w, "Wrote %s (%d of %d items). It reveals names and addresses, so review it before sharing.\n",
+		visible.Text(r.File), r.Collected, r.Collected+len(r.Missing))
+}

@@ -1,0 +1,41 @@
+package main
+
+import (
+	"encoding/json"
+	"regexp"
+
+	"namesrv/admin/api"
+	"namesrv/findings"
+)
+
+const redactedText = "(redacted)"
+
+// redactFindings removes the text that quotes order configurations, which are KV values. Redacting in the command
+// also covers peers that run an older version.
+func redactFindings(data []byte) ([]byte, error) {
+	var found []findings.Finding
+	if err := json.Unmarshal(data, &found); err != nil {
+		return nil, err
+	}
+	for i := range found {
+		if f := &found[i]; f.Rule == "order-config" || f.Rule == "order-mismatch" {
+			f.Title, f.Fix = redactedText, redactedText
+			f.About = f.About[:min(1, len(f.About))] // the topic; the brokers after it come from the value
+		}
+	}
+	return json.MarshalIndent(found, "", "  ")
+}
+
+var kvValueHash = regexp.MustCompile(` \(SHA-256 [0-9a-f]+\)`)
+
+// redactEvents removes the hashes of KV values, because a short value can be guessed from its hash.
+func redactEvents(data []byte) ([]byte, error) {
+	var recent api.Events
+	if err := json.Unmarshal(data, &recent); err != nil {
+		return nil, err
+	}
+	for i, event := range recent.Events {
+		recent.Events[i].Detail = kvValueHash.ReplaceAllString(event.Detail, "")
+	}
+	return json.MarshalIndent(recent, "", "  ")
+}
