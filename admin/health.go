@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -14,6 +15,12 @@ import (
 // lagLimit is how many log entries a healthy member may be behind the leader. Under load, every follower is always some
 // entries behind.
 const lagLimit = 1000
+
+// CertificateChecker is implemented by a Cluster whose health depends on certificates.
+type CertificateChecker interface {
+	// ExpiredPeers returns the node IDs of the members whose peer certificate, or its CA, has expired.
+	ExpiredPeers(context.Context) []string
+}
 
 // healthReport is an api.Health with the methods that fill it.
 type healthReport api.Health
@@ -32,6 +39,9 @@ func (h *handler) health(r *http.Request) (any, error) {
 	if err != nil {
 		health.complain("this peer cannot list the members: %v", err)
 	}
+	if c, ok := h.Cluster.(CertificateChecker); ok {
+		health.addExpired(members, c.ExpiredPeers(r.Context()))
+	}
 	if hasOwnFault(status) { // healthOf has named the reason why this peer is not ready
 		return health, nil
 	}
@@ -39,6 +49,20 @@ func (h *handler) health(r *http.Request) (any, error) {
 		health.complain("%s (the queried peer) is not ready: %s", status.ID, reason)
 	}
 	return health, nil
+}
+
+// addExpired reports the members that cannot reconnect, so that nobody begins a rolling restart.
+func (h *healthReport) addExpired(members []membership.Member, expired []string) {
+	const text = "the peer certificate of %s, or its CA, has expired: see namesrv doctor"
+	for _, m := range members {
+		switch {
+		case !slices.Contains(expired, m.ID):
+		case m.Replica:
+			h.warn(text, m.ID)
+		default:
+			h.complain(text, m.ID)
+		}
+	}
 }
 
 // hasOwnFault reports whether a peer is alone for another cause than a missing leader.

@@ -45,6 +45,16 @@ func (n *Node) OthersAreDown(ctx context.Context) bool { return n.failover.Crash
 // calls have the result.
 func (n *Node) BrokenLinks() map[string]string { return n.links.Broken() }
 
+// UntrustedLinks returns the members to which this one has recently failed to connect because either end rejected the
+// other's secret or certificate. The keys are node IDs, and the values are the errors.
+func (n *Node) UntrustedLinks() map[string]string {
+	links := make(map[string]string)
+	for member, text := range n.network.Rejections() {
+		links[NodeID(member)] = text
+	}
+	return links
+}
+
 // NarrowLinks returns the sorted node IDs of the voters to which small requests have lately passed, but large ones have not.
 func (n *Node) NarrowLinks() (nodes []string) { return n.failover.Progress.NarrowLinks() }
 

@@ -71,6 +71,9 @@ func (s *Snapshot) aloneFix(p *Peer) string {
 	switch p.Alone.Cause {
 	case membership.CauseNoLeader:
 		step = byHand("check the network between %s (%s) and the other peers, in both directions", p.ID, p.Address)
+		if s.isUntrusted(p) {
+			return authenticationStep(p.ID)
+		}
 		if s.hasLostMajority() {
 			step = byHand("bring back a majority of the voters. Do not restart %s: it would lose the registrations that it has accepted while isolated", p.ID)
 		}

@@ -2,6 +2,7 @@ package findings
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -10,23 +11,82 @@ const expiryWarning = 30 * 24 * time.Hour
 
 // oldCertificates finds certificates that expire soon, or have expired.
 func oldCertificates(s *Snapshot) (found []Finding) {
+	add := func(p *Peer, c Certificate, describe func(*Peer, Certificate) Finding) {
+		if c.Expires.Sub(s.Now) > expiryWarning {
+			return
+		}
+		f, verb := describe(p, c), " expires on "
+		if s.Now.After(c.Expires) {
+			verb, f.Broken = " expired on ", !c.IsCA || c.BlocksPeers
+		}
+		f.Title += verb + c.Expires.UTC().Format("2 January 2006")
+		f.Since, f.About = c.Expires.Add(-expiryWarning), about(kindPeer, p.ID)
+		f.detail = fmt.Sprintf("%q %q %d", f.detail, c.Subject, c.Expires.Unix())
+		if !slices.ContainsFunc(found, func(other Finding) bool { return other.detail == f.detail }) {
+			found = append(found, f)
+		}
+	}
 	for _, p := range s.answeredPeers() {
 		for _, c := range p.Certificates {
-			if c.Expires.Sub(s.Now) > expiryWarning {
-				continue
-			}
-			fix := byHand("replace %s on %s", c.File, p.ID)
-			if c.Restart {
-				fix += ", then restart this peer"
-			}
-			found = append(found, Finding{
-				Title:   fmt.Sprintf("A certificate of peer %s expires on %s", p.ID, c.Expires.UTC().Format("2 January 2006")),
-				Since:   c.Expires.Add(-expiryWarning),
-				Affects: fmt.Sprintf("From then on, TLS connections to %s fail.", p.ID),
-				About:   about(kindPeer, p.ID),
-				Fix:     fix,
-			})
+			add(p, c, loadedCertificate)
+		}
+		for _, c := range p.Presented {
+			add(p, c, presentedCertificate)
 		}
 	}
 	return found
+}
+
+func loadedCertificate(p *Peer, c Certificate) Finding {
+	f := Finding{
+		Title:   "A certificate of peer " + p.ID,
+		Affects: fmt.Sprintf("After that date, new TLS connections of %s that depend on it fail.", p.ID),
+		Fix:     renewalSteps(p, c),
+		detail:  p.ID + " " + c.File,
+	}
+	if c.IsCA {
+		f.Title = fmt.Sprintf("A CA that peer %s trusts", p.ID)
+	}
+	if c.BlocksPeers {
+		f.Affects = fmt.Sprintf("Established connections still work, but %s cannot reconnect to other peers. "+
+			"Replace the certificate before you restart any peer.", p.ID)
+	}
+	return f
+}
+
+func renewalSteps(p *Peer, c Certificate) string {
+	fix := byHand("replace %s on %s", c.File, p.ID)
+	if c.Restart {
+		fix += ", then restart this peer"
+	} else {
+		fix += ". The peer reloads it without a restart"
+	}
+	if c.Subject != "" {
+		fix += "\n" + byHand("the certificate's subject is %s", c.Subject)
+	}
+	if c.IsCA {
+		fix += "\n" + byHand("if the CA is unused, remove it. Otherwise, see docs/reference/tls.md#renew-certificates")
+	}
+	if c.ReloadError != "" {
+		fix += "\n" + byHand("the peer has rejected the current files, and still uses the old ones: %s", c.ReloadError)
+	}
+	return fix
+}
+
+func presentedCertificate(_ *Peer, c Certificate) Finding {
+	if c.IsBroker {
+		return Finding{
+			Title:   "The broker certificate " + replaceHidden(c.Subject),
+			Affects: "After that date, peers cannot connect to the brokers that use it.",
+			Fix:     byHand("replace tls.server.certPath on all brokers that use it, such as %s", c.From),
+			detail:  "broker",
+		}
+	}
+	return Finding{
+		Title:   "The client certificate " + replaceHidden(c.Subject),
+		Affects: "After that date, the brokers and clients that use it cannot reconnect to the peers.",
+		Fix: byHand("replace tls.client.certPath on all brokers and clients that use it, and restart them") + "\n" +
+			byHand("the latest connection with it came from %s", c.From),
+		detail: "client",
+	}
 }

@@ -109,6 +109,7 @@ func Rules() []Rule {
 		// These rules come first, because their problems can cause others, or keep other fixes from working.
 		{Name: "loopback-port", Find: loopbackPorts},
 		{Name: "bootstrap-blocked", Broken: true, Find: blockedBootstrap},
+		{Name: "peer-untrusted", Broken: true, Find: untrustedPeers},
 		{Name: "large-packets-lost", Broken: true, Find: narrowLinks},
 		{Name: "majority-lost", Broken: true, Find: lostMajority},
 		{Name: "link-broken", Broken: true, Find: brokenLinks},
@@ -154,6 +155,7 @@ func Rules() []Rule {
 		{Name: "tables-full", Find: fullTables},
 		{Name: "some-peers-only", Lasting: 75 * time.Second, Find: brokersAtSomePeers}, // brokers connect to a restarted peer within 60 s
 		{Name: "certificate-expires", Find: oldCertificates},
+		{Name: "backup-overdue", Find: overdueBackups},
 		{Name: "clocks-differ", Find: differentClocks},
 		{Name: "settings-differ", Find: differentSettings},
 		{Name: "broker-refuses-peers", Find: refusingBrokers},

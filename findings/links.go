@@ -45,6 +45,10 @@ func (s *Snapshot) linkFinding(from, to *Peer) Finding {
 	if !from.Learner && !to.Learner {
 		f.Affects += " They cannot vote for each other."
 	}
+	if from.failsToAuthenticate(to) || to.failsToAuthenticate(from) {
+		f.Follows, f.Fix = "peer-untrusted", authenticationStep(to.ID)
+		return f
+	}
 	steps := []string{
 		byHand("allow traffic between %s (%s) and %s (%s), in both directions: check firewalls and routes", from.ID, from.Address, to.ID, to.Address),
 		byHand("the error at %s is: %s", from.ID, from.BrokenLinks[to.ID]),

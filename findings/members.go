@@ -16,12 +16,15 @@ func (s *Snapshot) hasLostMajority() bool {
 // off, so the fix begins with the steps that lose no data. If all voters answer, only their disks are to blame, and the
 // rule "alone" reports these.
 func lostMajority(s *Snapshot) []Finding {
-	var missing, suspended []string
+	var missing, suspended, untrusted []string
 	follows := "large-packets-lost"
 	for _, p := range s.Peers {
 		switch {
 		case p.Learner:
 		case !p.Answered:
+			if s.isUntrusted(&p) {
+				untrusted = append(untrusted, p.ID)
+			}
 			if missing = append(missing, p.ID); s.causeOfAbsence(&p) != follows {
 				follows = ""
 			}
@@ -43,6 +46,12 @@ func lostMajority(s *Snapshot) []Finding {
 	steps = append(steps, byHand("Do not restart the running peers: they would lose the registrations that they have accepted during the outage."))
 	if voters-len(missing) <= voters/2 { // otherwise, the peers that answer have the directories of a majority
 		steps = append(steps, byHand("Only if the missing voters cannot return: follow docs/recover.md."))
+	}
+	if up+len(untrusted) > voters/2 { // enough voters are running
+		follows, steps = "peer-untrusted", nil
+	}
+	if len(untrusted) > 0 {
+		steps = append([]string{authenticationStep(untrusted...)}, steps...)
 	}
 	return []Finding{{
 		Follows: follows,
@@ -97,6 +106,8 @@ func downMembers(s *Snapshot) (found []Finding) {
 			}
 			f.Fix = byHand("if its old directory still exists, start %s with it, unless the peer has refused it", p.ID) + "\n" +
 				byHand("%s, run on another peer: %s", condition, replaceCommand(p, p.WaitsAt))
+		case s.isUntrusted(&p):
+			f.Fix = authenticationStep(p.ID)
 		case s.hasNoLeader():
 			f.Fix = byHand("start namesrv on %s again", p.ID)
 		default:

@@ -29,7 +29,9 @@ func failedElections(s *Snapshot) []Finding {
 	}
 	var missing, steps []string
 	for _, p := range s.Peers {
-		if !p.Learner && !p.Answered {
+		if !p.Learner && s.isUntrusted(&p) {
+			steps = append(steps, authenticationStep(p.ID))
+		} else if !p.Learner && !p.Answered {
 			missing = append(missing, p.ID)
 		}
 	}

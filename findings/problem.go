@@ -27,13 +27,16 @@ func Problems(found []Finding) (problems []Problem) {
 
 // Isolates reports whether the finding says why the given peer is alone.
 func (f Finding) Isolates(peer string) bool {
-	return slices.Contains([]string{"large-packets-lost", "majority-lost", "no-leader"}, f.Rule) || f.Rule == "alone" && f.About[0].Name == peer
+	causes := []string{"peer-untrusted", "large-packets-lost", "majority-lost", "no-leader"}
+	return slices.Contains(causes, f.Rule) || f.Rule == "alone" && f.About[0].Name == peer
 }
 
 // causeOfAbsence returns the rule that explains why a voter is silent or reaches no leader, or "". Its findings come earlier in Rules.
 func (s *Snapshot) causeOfAbsence(p *Peer) string {
 	isCutOff := func(other Peer) bool { return slices.Contains(other.NarrowLinks, p.ID) }
 	switch {
+	case s.isUntrusted(p):
+		return "peer-untrusted"
 	case len(p.NarrowLinks) > 0 || slices.ContainsFunc(s.Peers, isCutOff):
 		return "large-packets-lost"
 	case p.Learner && !p.Answered || !s.hasNoLeader():

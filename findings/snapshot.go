@@ -81,6 +81,9 @@ type Peer struct {
 	Clock          time.Duration     // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
 	Settings       map[string]string // settings that should be the same at all peers
 	Certificates   []Certificate
+	Presented      []Certificate     // verified certificates of clients and brokers
+	OverdueBackup  *Backup           // nil unless a scheduled backup is overdue
+	UntrustedLinks map[string]string // for each peer with which authentication fails: the error
 	Alone          *membership.Alone // nil unless the peer is alone; always nil from releases without this state
 	BrokenLinks    map[string]string // for each peer that answers this one only through a third peer: the error of direct requests
 	NarrowLinks    []string          // the peers between which and this one large packets are lost
@@ -124,6 +127,14 @@ type Certificate struct {
 	File    string
 	Expires time.Time
 	Restart bool // whether the peer reads the certificate file only when it starts
+
+	// Releases up to 1.2.0 do not send the fields below.
+	Subject     string // untrusted text
+	IsCA        bool   // whether File is a trust file
+	IsBroker    bool   // whether a broker presented it as a server
+	From        string // the address that presented it last; "" if it is from a file
+	ReloadError string // why the peer has rejected newer files
+	BlocksPeers bool   // whether it has expired, and new connections between peers fail as a result
 }
 
 // Group is a broker group: a master and its slaves, which share one name.

@@ -12,6 +12,7 @@ import (
 	"namesrv/cluster"
 	"namesrv/format1"
 	"namesrv/internal/awake"
+	"namesrv/internal/certwatch"
 	"namesrv/internal/settings"
 	"namesrv/internal/system"
 	"namesrv/internal/trend"
@@ -57,6 +58,8 @@ type runningPeer struct {
 	backups  *backups.Scheduler // nil without --backup-dir
 	trend    trend.Recorder     // figures of the last hour, for the web page
 
+	verifyBroker func(context.Context, string) (net.Conn, error) // see doctor.Peer
+
 	filePolicy atomic.Pointer[access.Policy] // policy in --access-policy-file at the start; nil if there is none
 
 	listening atomic.Bool // whether the client port is open for new connections
@@ -77,6 +80,7 @@ func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 	}
 	p := &runningPeer{cfg: cfg, names: names, doctor: doctor.New(), removed: make(chan struct{}), served: make(chan error, 1+len(cfg.ClientListeners()))}
 	p.failed, p.fail = context.WithCancelCause(context.Background())
+	cfg.Certificates = new(certwatch.Inventory)
 	if err := p.openClientTLS(); err != nil {
 		return nil, err
 	}
@@ -113,6 +117,7 @@ func open(cfg *config.Config, names *system.Names) (_ *runningPeer, err error) {
 	p.refusals = newRefusals(cfg.Logger.Named("tls"), p.metrics.registry)
 	p.doctor.Open(doctor.Peer{Config: cfg, Names: names, Node: p.node, Tables: p.tables, Brokers: p.brokers,
 		AcceptsQueries: p.sessions.AcceptsQueries, Controller: p.service.Controller,
+		Backups: func() backups.Status { return p.backups.Status() }, VerifyBroker: p.verifyBroker,
 		Report: p.ownReport, Access: p.ownAccess, Trend: p.trend.Series})
 	p.clients = p.newClientServer()
 	p.admin = p.newAdminServer(token)
@@ -148,6 +153,8 @@ func (p *runningPeer) openClientTLS() (err error) {
 	dial, err := tlsconf.BrokerDial(p.cfg, mode)
 	if dial == nil { // without TLS
 		dial = p.names.Dial
+	} else if tlsconf.VerifiesBrokers(p.cfg) {
+		p.verifyBroker = dial
 	}
 	client := remoting.ClientConfig{Dial: dial, MaxFrame: maxBrokerResponse, Timeout: peers.Timeout(p.profile().RoundTrip)}
 	p.outgoing = remoting.NewClient(client)

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -21,6 +22,7 @@ func (n *Network) dialMember(ctx context.Context, kind byte, member, configured 
 	}
 	addr := n.choose(member, configured)
 	c, who, err := n.dial(ctx, addr, kind, member)
+	n.rejections.record(member, err)
 	if err != nil {
 		n.dialFailed(member, addr)
 		return nil, who, err
@@ -42,7 +44,11 @@ func (n *Network) dialMember(ctx context.Context, kind byte, member, configured 
 func (n *Network) dial(ctx context.Context, addr string, kind byte, to string) (net.Conn, receiver, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*n.limits.dial)
 	defer cancel()
-	c, who, err := n.dialWith(ctx, n.cfg.TLS, addr, kind, to)
+	conf, err := n.currentTLS()
+	if err != nil {
+		return nil, receiver{}, err
+	}
+	c, who, err := n.dialWith(ctx, conf, addr, kind, to)
 	if err != nil && n.cfg.TLSOptional && !errors.Is(err, errRefused) { // try without TLS, because the other peer may not use it yet
 		if c, who, plainErr := n.dialWith(ctx, nil, addr, kind, to); plainErr == nil {
 			return c, who, nil
@@ -105,6 +111,15 @@ func (n *Network) HangsUpInTurn(ctx context.Context, addr string) bool {
 	}
 	_, err = io.Copy(io.Discard, io.LimitReader(c, 1<<10))
 	return err == nil
+}
+
+// currentTLS returns the configuration for an outgoing connection. Package tls has no callback for changing RootCAs.
+func (n *Network) currentTLS() (*tls.Config, error) {
+	if n.cfg.TLS == nil || n.cfg.TLS.GetConfigForClient == nil {
+		return n.cfg.TLS, nil
+	}
+	conf, err := n.cfg.TLS.GetConfigForClient(&tls.ClientHelloInfo{})
+	return cmp.Or(conf, n.cfg.TLS), err
 }
 
 // forHost returns a TLS configuration that checks the certificate of the host in addr.

@@ -20,7 +20,9 @@ type Config struct {
 	Listener  net.Listener   // listener of the peer port; the Network closes it
 	Advertise string         // HOST:PORT at which other peers reach Listener; names are resolved for each connection
 
-	TLS *tls.Config // TLS for incoming and outgoing connections; nil = no TLS
+	// TLS is for incoming and outgoing connections; nil = no TLS. Its GetConfigForClient, if any, applies to both, and
+	// gets an empty ClientHelloInfo for outgoing ones.
+	TLS *tls.Config
 	// TLSOptional also allows connections to peers without TLS. With it, the peers of a running
 	// cluster can be switched to TLS one after another.
 	TLSOptional bool
@@ -54,6 +56,8 @@ type Network struct {
 	serving  sync.WaitGroup
 	outgoing pool
 	redials  redialLimit
+
+	rejections rejections
 }
 
 // limits are time limits for connections. They are multiples of the round-trip time, so that they also fit slow

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/internal/certwatch"
 	"namesrv/internal/system"
 	"namesrv/internal/tlslimit"
 )
@@ -22,6 +23,8 @@ type ClientTLS struct {
 	// trusted authorities are those in TrustFile or, if it is empty, those that the operating system trusts.
 	VerifyServer bool
 	TrustFile    string // trusted certificates in PEM format
+
+	Inventory *certwatch.Inventory // lists these certificates and those of verified servers; may be nil
 }
 
 // NewDialer returns a function that connects to an address and completes the TLS handshake before ctx ends. NewDialer
@@ -32,7 +35,8 @@ func NewDialer(cfg ClientTLS, logger hclog.Logger) (func(ctx context.Context, ad
 	if !cfg.VerifyServer {
 		trust = ""
 	}
-	s := &source{files: cfg.Identity.files(trust), build: cfg.build, log: logger}
+	s := Files{Identity: cfg.Identity, TrustFile: trust, Build: cfg.build,
+		Use: certwatch.Brokers, Inventory: cfg.Inventory, Logger: logger}.source()
 	return func(ctx context.Context, addr string) (net.Conn, error) {
 		return cfg.dial(ctx, addr, s.config())
 	}, s.load()
@@ -49,6 +53,10 @@ func (t ClientTLS) dial(ctx context.Context, addr string, cfg *tls.Config) (net.
 	if err != nil {
 		_ = nc.Close()
 		return nil, err
+	}
+	if t.VerifyServer { // only now has the server proved that it holds the key
+		chains, _ := verifiedChains(secured.ConnectionState().PeerCertificates, cfg.RootCAs, x509.ExtKeyUsageServerAuth)
+		t.Inventory.SawBroker(addr, presented(chains, cfg.RootCAs))
 	}
 	return secured, nil
 }
@@ -68,6 +76,7 @@ func (t ClientTLS) build() (*tls.Config, error) {
 		if err != nil {
 			return nil, err
 		}
+		cfg.RootCAs = trusted
 		cfg.VerifyConnection = func(state tls.ConnectionState) error {
 			return Verify(state.PeerCertificates, trusted, x509.ExtKeyUsageServerAuth)
 		}

@@ -60,6 +60,13 @@ func (c *conn) RemoteAddr() net.Addr {
 type tlsConn struct {
 	*tls.Conn
 	client string
+	closed func() // tells the inventory that the connection has ended
+}
+
+// Close implements net.Conn.
+func (c *tlsConn) Close() error {
+	c.closed()
+	return c.Conn.Close()
 }
 
 // ClientName returns the common name in the client's certificate if Gate.NamesClients is true, and otherwise "".

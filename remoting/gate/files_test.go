@@ -124,7 +124,7 @@ type watchedFiles struct {
 func watch(t *testing.T, cfg ServerTLS) *watchedFiles {
 	t.Helper()
 	w := &watchedFiles{}
-	w.source = &source{files: cfg.files(), build: cfg.build,
+	w.source = &source{files: cfg.watched(nil, nil).source().files, build: cfg.build,
 		log: hclog.New(&hclog.LoggerOptions{Output: &w.log, Level: hclog.Info})}
 	if err := w.load(); err != nil {
 		t.Fatal(err)

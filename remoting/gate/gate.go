@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"runtime"
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/internal/certwatch"
 	"namesrv/internal/tlslimit"
 )
 
@@ -47,6 +49,8 @@ type Config struct {
 	Mode   Mode
 	TLS    ServerTLS    // TLS options; ignored if Mode is Disabled
 	Logger hclog.Logger // logger; nil means that nothing is logged
+
+	Inventory *certwatch.Inventory // lists the port's certificates and those of verified clients; may be nil
 }
 
 // Gate processes the beginning of accepted connections: it removes PROXY headers, and does the TLS handshake with
@@ -55,6 +59,8 @@ type Gate struct {
 	mode  Mode
 	files *source // certificate files; nil if TLS is disabled
 	names bool    // see NamesClients
+
+	inventory *certwatch.Inventory
 }
 
 // New returns a Gate. If it cannot use the certificate files, it returns an error in the mode Enforcing. Otherwise it
@@ -63,12 +69,12 @@ func New(cfg Config) (*Gate, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
-	g := &Gate{mode: cfg.Mode}
+	g := &Gate{mode: cfg.Mode, inventory: cfg.Inventory}
 	if cfg.Mode == Disabled {
 		return g, nil
 	}
 	g.names = !cfg.TLS.SelfSigned && cfg.TLS.refusesUntrusted() && cfg.TLS.TrustFile != ""
-	g.files = &source{files: cfg.TLS.files(), build: cfg.TLS.build, log: cfg.Logger}
+	g.files = cfg.TLS.watched(cfg.Inventory, cfg.Logger).source()
 	if err := g.files.load(); err != nil {
 		if cfg.Mode == Enforcing {
 			return nil, err
@@ -121,8 +127,15 @@ func (g *Gate) secure(c *conn) (net.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("TLS handshake: %w", err)
 	}
-	if chain := secured.ConnectionState().PeerCertificates; g.names && len(chain) > 0 {
-		return &tlsConn{secured, chain[0].Subject.CommonName}, nil
+	state := secured.ConnectionState()
+	host, _, _ := net.SplitHostPort(c.RemoteAddr().String())
+	wrapped := &tlsConn{Conn: secured}
+	wrapped.closed = g.inventory.SawClient(host, presented(state.VerifiedChains, cfg.ClientCAs))
+	if len(state.VerifiedChains) > 0 { // the caller may close only the underlying connection
+		runtime.AddCleanup(wrapped, func(closed func()) { closed() }, wrapped.closed)
 	}
-	return &tlsConn{Conn: secured}, nil
+	if g.names && len(state.PeerCertificates) > 0 {
+		wrapped.client = state.PeerCertificates[0].Subject.CommonName
+	}
+	return wrapped, nil
 }

@@ -59,17 +59,25 @@ func (id Identity) Load() (tls.Certificate, error) {
 // the other end. Verify does not check host names, because brokers are known by their IP addresses. If no trusted
 // certificates are given, those of the operating system are used.
 func Verify(chain []*x509.Certificate, trusted *x509.CertPool, usage x509.ExtKeyUsage) error {
+	_, err := verifiedChains(chain, trusted, usage)
+	return err
+}
+
+func verifiedChains(
+	chain []*x509.Certificate, trusted *x509.CertPool, usage x509.ExtKeyUsage,
+) ([][]*x509.Certificate, error) {
 	if len(chain) == 0 {
-		return errors.New("the other end has sent no certificate")
+		return nil, errors.New("the other end has sent no certificate")
 	}
 	options := x509.VerifyOptions{Roots: trusted, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{usage}}
 	for _, issuer := range chain[1:] {
 		options.Intermediates.AddCert(issuer)
 	}
-	if _, err := chain[0].Verify(options); err != nil {
-		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
+	chains, err := chain[0].Verify(options)
+	if err != nil {
+		return nil, &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
 	}
-	return nil
+	return chains, nil
 }
 
 // parseKey finds the first private key in a PEM file. It decrypts the key if necessary, and returns it in PEM format.

@@ -10,6 +10,10 @@ import (
 	"fmt"
 	"math/big"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"namesrv/internal/certwatch"
 )
 
 // ServerTLS configures TLS for incoming connections.
@@ -24,16 +28,17 @@ type ServerTLS struct {
 // refusesUntrusted reports whether the server refuses client certificates that no trusted authority has issued.
 func (t ServerTLS) refusesUntrusted() bool { return t.ClientAuth >= tls.VerifyClientCertIfGiven }
 
-// files returns the paths of the certificate and key files. If one of these files changes, the server must load them
-// again.
-func (t ServerTLS) files() []string {
-	switch {
-	case t.SelfSigned:
-		return nil
-	case t.refusesUntrusted():
-		return t.Identity.files(t.TrustFile)
+// watched returns the files from which the configuration is built.
+func (t ServerTLS) watched(inventory *certwatch.Inventory, log hclog.Logger) Files {
+	f := Files{Build: t.build, Use: certwatch.ClientPort, Logger: log}
+	if t.SelfSigned {
+		return f
 	}
-	return t.Identity.files("")
+	f.Identity, f.Inventory = t.Identity, inventory
+	if t.refusesUntrusted() {
+		f.TrustFile = t.TrustFile
+	}
+	return f
 }
 
 // build makes a TLS configuration with a new key for session tickets. Therefore, after a change of the certificate

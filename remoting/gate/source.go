@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/internal/certwatch"
 	"namesrv/internal/files"
 	"namesrv/internal/pemfile"
 	"namesrv/internal/reread"
@@ -24,10 +25,16 @@ type source struct {
 	build func() (*tls.Config, error)
 	log   hclog.Logger
 
+	checks   []func(*tls.Config) error                 // see Files.Checks
+	describe func(*tls.Config) []certwatch.Certificate // may be nil
+	loaded   atomic.Pointer[[]certwatch.Certificate]   // the certificates of current
+	failure  atomic.Value                              // string: why the files were rejected, or ""
+
 	current atomic.Pointer[tls.Config] // current TLS configuration; nil until the files are usable
 
 	reading reread.Runner
-	seen    string // content of the files when the configuration was last built from them; after load, only look uses it
+	pending *tls.Config // built from seen, but has failed a check; only look uses it
+	seen    string      // content of the files when the configuration was last built from them; after load, only look uses it
 
 	mu     sync.Mutex // this mutex guards looked; it is held while a goroutine waits for a check of the files
 	looked time.Time
@@ -48,6 +55,9 @@ func (s *source) config() *tls.Config {
 
 func (s *source) look() {
 	if s.content() == s.seen {
+		if s.pending != nil && s.adopt(s.pending) == nil {
+			s.log.Info("the TLS files have become valid: new connections use them", "files", s.files)
+		}
 		return
 	}
 	if err := s.rebuild(); err != nil {
@@ -67,10 +77,32 @@ func (s *source) load() error {
 func (s *source) rebuild() error {
 	s.seen = s.content() // remember the content before build reads the files, so that the next check notices a change in between
 	cfg, err := s.build()
-	if err == nil {
-		s.current.Store(cfg)
+	if err != nil {
+		s.pending = nil
+		s.failure.Store(err.Error())
+		return err
 	}
-	return err
+	return s.adopt(cfg)
+}
+
+// adopt makes cfg the current configuration, unless it fails a check that the current one passes.
+func (s *source) adopt(cfg *tls.Config) error {
+	old := s.current.Load()
+	for _, check := range s.checks {
+		if err := check(cfg); err != nil && old != nil && check(old) == nil {
+			s.pending = cfg // it may not be valid yet
+			s.failure.Store(err.Error())
+			return err
+		}
+	}
+	if s.describe != nil {
+		loaded := s.describe(cfg)
+		s.loaded.Store(&loaded)
+	}
+	s.pending = nil
+	s.failure.Store("")
+	s.current.Store(cfg)
+	return nil
 }
 
 // content returns the text of all certificate and key files. If a file cannot be read, the error takes the place of its

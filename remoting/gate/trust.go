@@ -22,6 +22,18 @@ func LoadTrusted(file string) (*x509.CertPool, error) {
 // It leaves out certificates that OpenSSL has marked as not trusted for one of the usages, and those that Java reads and
 // Go does not, such as old ones with a negative serial number. It returns the reasons as skipped.
 func ReadTrusted(file string, usages ...x509.ExtKeyUsage) (pool *x509.CertPool, skipped []error, err error) {
+	certs, skipped, err := readAuthorities(file, usages...)
+	if len(certs) == 0 {
+		return nil, nil, err
+	}
+	pool = x509.NewCertPool()
+	for _, cert := range certs {
+		pool.AddCert(cert)
+	}
+	return pool, skipped, nil
+}
+
+func readAuthorities(file string, usages ...x509.ExtKeyUsage) (certs []*x509.Certificate, skipped []error, err error) {
 	if file == "" {
 		return nil, nil, nil
 	}
@@ -29,7 +41,6 @@ func ReadTrusted(file string, usages ...x509.ExtKeyUsage) (pool *x509.CertPool, 
 	if err != nil {
 		return nil, nil, err
 	}
-	pool = x509.NewCertPool()
 	for i, block := range blocks {
 		der, uses := pemfile.Certificate(block)
 		if der == nil {
@@ -46,12 +57,12 @@ func ReadTrusted(file string, usages ...x509.ExtKeyUsage) (pool *x509.CertPool, 
 			skipped = append(skipped, fmt.Errorf("%s: PEM block %d: %w", file, i+1, err))
 			continue
 		}
-		pool.AddCert(cert)
+		certs = append(certs, cert)
 	}
-	if pool.Equal(x509.NewCertPool()) {
+	if len(certs) == 0 {
 		return nil, nil, errors.Join(fmt.Errorf("%s: no certificate in PEM form", file), errors.Join(skipped...))
 	}
-	return pool, skipped, nil
+	return certs, skipped, nil
 }
 
 var (

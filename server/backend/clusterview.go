@@ -69,6 +69,11 @@ func (v *clusterView) Findings(ctx context.Context, subject findings.Object) ([]
 	}
 }
 
+// ExpiredPeers implements admin.CertificateChecker.
+func (v *clusterView) ExpiredPeers(ctx context.Context) []string {
+	return v.peer.Doctor.ExpiredPeers(ctx)
+}
+
 func (v *clusterView) NotReady() []string {
 	if reasons := v.peer.Node.NotReady(); len(reasons) > 0 {
 		return reasons

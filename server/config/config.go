@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/internal/certwatch"
 	"namesrv/internal/hostport"
 	"namesrv/internal/settings"
 	"namesrv/internal/system"
@@ -102,6 +103,9 @@ type Config struct {
 	SnapshotBytes int64          // see cluster.Config
 
 	DroppedLogLines func() uint64 // number of lines that the output of Logger has lost; nil if it loses none
+
+	// Certificates is set by the server, and tracks the expiry of the certificates in use.
+	Certificates *certwatch.Inventory
 
 	Logger hclog.Logger
 	Stdout io.Writer // receives the line "boot success", from which scripts of the Apache name server see that the server is ready

@@ -12,7 +12,6 @@ import (
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/store"
 	"namesrv/server/config"
-	"namesrv/server/tlsconf"
 )
 
 // OwnCondition returns the data about this peer that other peers need when they check the cluster for problems: for
@@ -24,7 +23,9 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 		return nil, errStarting
 	}
 	report := d.peer.Report()
-	report.DataDir, report.Certificates = d.peer.Config.DataDir, slices.Concat(d.atStart, d.clientCertificate())
+	report.DataDir, report.OverdueBackup = d.peer.Config.DataDir, d.overdueBackup()
+	report.Certificates, report.Presented = d.certificates()
+	report.UntrustedLinks = d.peer.Node.UntrustedLinks()
 	report.Alone = DescribeAlone(d.peer.Node.Status().Alone, d.peer.Config, d.peer.Tables)
 	report.BrokenLinks, report.NarrowLinks, report.Lookups = d.peer.Node.BrokenLinks(), d.peer.Node.NarrowLinks(), d.lookups()
 	report.SnapshotError, report.SyncsNoFolders = d.peer.Node.SnapshotTrouble()
@@ -61,11 +62,15 @@ func DescribeAlone(alone *membership.Alone, cfg *config.Config, tables *store.Ta
 	return &described
 }
 
-// clientCertificate returns the certificate of the client port as it was read last, because its disk may hang.
-func (d *Doctor) clientCertificate() []findings.Certificate {
-	d.rereading.Do(func() { d.certificate.Store(tlsconf.ClientCertificate(d.peer.Config)) })
-	last, _ := d.certificate.Load().([]findings.Certificate)
-	return last
+func (d *Doctor) overdueBackup() *findings.Backup {
+	if d.peer.Backups == nil {
+		return nil
+	}
+	s := d.peer.Backups()
+	if !s.IsOverdue {
+		return nil
+	}
+	return &findings.Backup{Dir: s.Dir, Interval: s.Interval, LastSuccess: s.LastSuccess, LastError: s.LastError}
 }
 
 // reportWithTrend is what a peer reports about itself. Earlier releases neither send nor read Trend.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,7 +17,6 @@ import (
 	"namesrv/findings"
 	"namesrv/internal/membership"
 	"namesrv/internal/panics"
-	"namesrv/internal/reread"
 	"namesrv/internal/system"
 	"namesrv/internal/trend"
 	"namesrv/nameserver"
@@ -25,8 +25,8 @@ import (
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/presence"
 	"namesrv/nameserver/store"
+	"namesrv/server/backups"
 	"namesrv/server/config"
-	"namesrv/server/tlsconf"
 	"namesrv/web"
 )
 
@@ -53,17 +53,17 @@ type Peer struct {
 	Report func() findings.Peer
 	Access func() access.Peer  // returns what this peer knows about access to its client port
 	Trend  func() trend.Series // returns the figures of the last hour
+
+	Backups func() backups.Status
+	// VerifyBroker opens a TLS connection to a broker. It is nil unless this peer verifies brokers' certificates.
+	VerifyBroker func(ctx context.Context, addr string) (net.Conn, error)
 }
 
 // Doctor looks for problems in the whole cluster, such as full disks. Every peer has a doctor, which asks the other
 // peers for the necessary data.
 type Doctor struct {
-	opened  chan struct{} // this channel is closed when the fields peer and atStart are set
-	peer    Peer
-	atStart []findings.Certificate // certificates that are read only when the peer starts
-
-	rereading   reread.Runner
-	certificate atomic.Value // see clientCertificate
+	opened chan struct{} // this channel is closed when the field peer is set
+	peer   Peer
 
 	turn    chan struct{} // semaphore that allows only one check for problems at a time
 	wanted  chan struct{} // receives a value when Run should check for problems now
@@ -86,13 +86,18 @@ var errStarting = errors.New("this peer is still starting")
 // Open must be called when all parts of this peer exist, such as its Raft node. Until then, other peers that ask this
 // peer for its settings and disk space get an error.
 func (d *Doctor) Open(p Peer) {
-	d.peer, d.atStart = p, tlsconf.StartCertificates(p.Config)
+	d.peer = p
 	close(d.opened)
 }
 
 // Run checks the cluster for problems at regular intervals until ctx ends, even if nobody asks for the result. This
 // keeps the metrics up to date, and the peer knows since when a problem exists.
 func (d *Doctor) Run(ctx context.Context) {
+	if d.peer.VerifyBroker != nil {
+		var watching sync.WaitGroup
+		defer watching.Wait()
+		watching.Go(func() { d.watchBrokerCertificates(ctx) })
+	}
 	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
 	for {
@@ -195,6 +200,7 @@ func (d *Doctor) addPeers(s *findings.Snapshot, members []membership.Member, con
 		p.WaitsAt, p.WaitsAs = waiting[m.Member].Address, waiting[m.Member].ID
 		p.Outvoted = slices.Contains(compared.Outvoted, m.Member)
 		if m.Member == node.MemberID() && p.Answered { // this peer may have become alone while the check waited
+			p.UntrustedLinks = node.UntrustedLinks()
 			p.Alone = DescribeAlone(node.Status().Alone, d.peer.Config, d.peer.Tables)
 		}
 		s.Peers = append(s.Peers, p)
@@ -213,7 +219,8 @@ func sinceOf(c *peerpb.Condition) map[uint64]time.Time {
 	return since
 }
 
-// Collectors returns metrics with the number of problems that each rule has found in the latest check.
+// Collectors returns metrics with the number of problems that each rule has found in the latest check, and with
+// the expiry of certificates.
 func (d *Doctor) Collectors() (all []prometheus.Collector) {
 	for _, rule := range findings.Rules() {
 		all = append(all, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "namesrv", Name: "findings",
@@ -229,5 +236,5 @@ func (d *Doctor) Collectors() (all []prometheus.Collector) {
 			return float64(count)
 		}))
 	}
-	return all
+	return append(all, expiryCollector{d})
 }

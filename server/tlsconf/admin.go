@@ -7,18 +7,30 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"namesrv/internal/certwatch"
 	"namesrv/remoting/gate"
 	"namesrv/server/config"
 )
 
-// Admin returns the TLS configuration of the admin port. Config.AdminCert must be set.
+// Admin returns the TLS configuration of the admin port, which reloads its certificate when the files change.
+// Config.AdminCert must be set.
 func Admin(cfg *config.Config) (*tls.Config, error) {
-	pair, err := loadAdminCert(cfg)
+	current, err := gate.Files{
+		Identity: gate.Identity{CertFile: cfg.AdminCert, KeyFile: cfg.AdminKey},
+		Build: func() (*tls.Config, error) {
+			pair, err := loadAdminCert(cfg)
+			return &tls.Config{Certificates: []tls.Certificate{pair}}, err
+		},
+		Use: certwatch.AdminPort, Inventory: cfg.Certificates, Logger: cfg.Logger.Named("tls"),
+	}.Watch()
 	if err != nil {
 		return nil, err
 	}
-	warnOfExpiry(cfg.Logger, "--admin-cert", pair, time.Now())
-	return &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, NextProtos: []string{"http/1.1"}}, nil
+	warnOfExpiry(cfg.Logger, "--admin-cert", current().Certificates[0], time.Now())
+	return &tls.Config{
+		MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"},
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return &current().Certificates[0], nil },
+	}, nil
 }
 
 // loadAdminCert returns the certificate of the admin port, or an empty one if the port uses plain HTTP.
@@ -37,10 +49,9 @@ func loadAdminCert(cfg *config.Config) (tls.Certificate, error) {
 // when it starts.
 const expiryWarning = 30 * 24 * time.Hour
 
-// warnOfExpiry logs a warning if a certificate expires soon. The server reads the certificates of
-// the admin port and the peer port only when it starts, so a new certificate needs a restart.
+// warnOfExpiry logs a warning if a certificate expires soon.
 func warnOfExpiry(log hclog.Logger, flag string, pair tls.Certificate, now time.Time) {
 	if end := pair.Leaf.NotAfter; end.Sub(now) < expiryWarning {
-		log.Warn("a certificate expires soon: replace the file and restart this peer", "flag", flag, "expires", end.Format(time.DateOnly))
+		log.Warn("a certificate expires soon: replace the file", "flag", flag, "expires", end.Format(time.DateOnly))
 	}
 }

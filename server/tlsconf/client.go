@@ -104,7 +104,7 @@ func ClientGate(cfg *config.Config, mode gate.Mode) (*gate.Gate, error) {
 	if err != nil {
 		return nil, err
 	}
-	g, err := gate.New(gate.Config{Mode: mode, TLS: server, Logger: log})
+	g, err := gate.New(gate.Config{Mode: mode, TLS: server, Logger: log, Inventory: cfg.Certificates})
 	if errors.Is(err, gate.ErrNoFile) {
 		err = fmt.Errorf("%s and %s: %w", settings.TLSServerCert, settings.TLSServerKey, err)
 	}
@@ -176,6 +176,12 @@ func BrokerDial(cfg *config.Config, mode gate.Mode) (func(context.Context, strin
 	return func(context.Context, string) (net.Conn, error) { return nil, fmt.Errorf("TLS to brokers: %w", refusal) }, nil
 }
 
+// VerifiesBrokers reports whether TLS connections to brokers verify the broker's certificate.
+func VerifiesBrokers(cfg *config.Config) bool {
+	values, err := loadTLSSettings(cfg)
+	return err == nil && values.client().VerifyServer
+}
+
 // brokerDial returns a refusal for settings that cannot be honoured, and an error for files that cannot be used.
 func brokerDial(cfg *config.Config, mode gate.Mode) (dial dialFunc, refusal, err error) {
 	values, err := loadTLSSettings(cfg)
@@ -186,7 +192,7 @@ func brokerDial(cfg *config.Config, mode gate.Mode) (dial dialFunc, refusal, err
 		return nil, nil, err
 	}
 	client := values.client()
-	client.Network = cfg.Network
+	client.Network, client.Inventory = cfg.Network, cfg.Certificates
 	client.Limits, err = values.limits()
 	if refusal = errors.Join(err, values.auditClient()); refusal != nil {
 		return nil, refusal, nil

@@ -10,6 +10,7 @@ import (
 
 	"namesrv/cluster/secret"
 	"namesrv/findings"
+	"namesrv/internal/certwatch"
 	"namesrv/internal/settings"
 	"namesrv/remoting/gate"
 	"namesrv/server/config"
@@ -23,7 +24,7 @@ func Peer(cfg *config.Config) (*tls.Config, error) {
 	case cfg.PeerSecretFile != "":
 		return secretTLS(cfg)
 	case cfg.PeerCA != "":
-		return certificateTLS(cfg)
+		return reloadingTLS(cfg)
 	}
 	return nil, nil
 }
@@ -38,6 +39,27 @@ func secretTLS(cfg *config.Config) (*tls.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--peer-secret-file: %w", err)
 	}
+	return conf, nil
+}
+
+// reloadingTLS returns a configuration whose GetConfigForClient follows the files. Package peer calls that function
+// for outgoing connections, too.
+func reloadingTLS(cfg *config.Config) (*tls.Config, error) {
+	host := cfg.PeerAdvertise.Host
+	current, err := gate.Files{
+		Identity: gate.Identity{CertFile: cfg.PeerCert, KeyFile: cfg.PeerKey}, TrustFile: cfg.PeerCA,
+		Build: func() (*tls.Config, error) { return certificateTLS(cfg) },
+		Checks: []func(*tls.Config) error{
+			func(c *tls.Config) error { return checkPeer(gate.OwnChain(c), c.RootCAs) },
+			func(c *tls.Config) error { return c.Certificates[0].Leaf.VerifyHostname(host) },
+		},
+		Use: certwatch.PeerPort, Inventory: cfg.Certificates, Logger: cfg.Logger.Named("tls"),
+	}.Watch()
+	if err != nil {
+		return nil, err
+	}
+	conf := current().Clone()
+	conf.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return current(), nil }
 	return conf, nil
 }
 

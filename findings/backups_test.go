@@ -1,0 +1,13 @@
+package findings
+
+import (
+	"testing"
+)
+
+func TestOverdueBackups(t *testing.T) {
+	p := peers("n1", "n2")
+	p[1].OverdueBackup = &Backup{Dir: "/backups"}
+	testRule(t, overdueBackups, []ruleTest{
+		{"one of two", Snapshot{Peers: p}, []string{"The scheduled backup of peer n2 is overdue"}},
+	})
+}

@@ -1,0 +1,58 @@
+package findings
+
+import (
+	"slices"
+	"strings"
+)
+
+// failsToAuthenticate reports whether p cannot connect to another peer because of a secret or certificate. It ignores
+// the error once the link works, because the error remains until the next dial.
+func (p *Peer) failsToAuthenticate(to *Peer) bool {
+	isAffected := !to.Answered || p.cannotReach(to) || to.reachesNoLeader() || p.reachesNoLeader()
+	return p.UntrustedLinks[to.ID] != "" && isAffected
+}
+
+// isUntrusted reports whether a peer is at either end of a link on which authentication fails.
+func (s *Snapshot) isUntrusted(p *Peer) bool {
+	return slices.ContainsFunc(s.Peers, func(other Peer) bool {
+		return other.failsToAuthenticate(p) || p.failsToAuthenticate(&other)
+	})
+}
+
+// authenticationStep is the fix of findings that are effects of "peer-untrusted".
+func authenticationStep(ids ...string) string {
+	return byHand("correct the certificates or the secret, so that %s and the other peers accept each other",
+		joinNames(ids))
+}
+
+// untrustedPeers finds peers that run, but reject each other. The error does not always show which end is wrong.
+func untrustedPeers(s *Snapshot) []Finding {
+	var ids, steps []string
+	answered := s.answeredPeers()
+	for _, to := range s.Peers {
+		if i := slices.IndexFunc(answered, func(p *Peer) bool { return p.failsToAuthenticate(&to) }); i >= 0 {
+			ids = append(ids, to.ID)
+			steps = append(steps, byHand("the error at %s is: %s", answered[i].ID, answered[i].UntrustedLinks[to.ID]))
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	for _, p := range answered {
+		if i := slices.IndexFunc(p.Certificates, func(c Certificate) bool { return c.BlocksPeers }); i >= 0 {
+			steps = append(steps, renewalSteps(p, p.Certificates[i]))
+		}
+	}
+	steps = append(steps,
+		byHand("with certificates: replace each expired or wrong --peer-cert and --peer-ca, and check the clocks"),
+		byHand("with a secret: give all peers the same --peer-secret-file"),
+		byHand("peers reload these files. Restart only a peer whose flags change, that gets the files as systemd "+
+			"credentials, or that uses certificates with version 1.2.0 or older"))
+	return []Finding{{
+		Title:   "Connections to " + joinNames(ids) + " fail because of a certificate or the peer secret",
+		Affects: "The peers are running, but cannot replicate or vote until they accept each other.",
+		About:   about(kindPeer, ids...),
+		Fix:     strings.Join(steps, "\n"),
+		detail:  "authentication",
+	}}
+}
