@@ -184,6 +184,15 @@ groups:
           summary: "the name servers run {{ $value }} different versions"
           do: "finish the upgrade"
 
+      # NamesrvFinding warns 30 days ahead. CAs do not page, because a bundle can contain some that nobody uses.
+      - alert: NamesrvCertificateExpires
+        expr: min by (job, use, kind) (namesrv_certificate_expiry_timestamp_seconds{kind!="ca"}) - time() < 3 * 86400
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "a certificate for {{ $labels.use }} connections has expired, or expires within three days"
+          do: "run namesrv doctor, which names the certificate, and renew it"
+
       - alert: NamesrvBackupOverdue
         expr: namesrv_backup_overdue == 1
         for: 10m

@@ -347,3 +347,20 @@ tests:
           - {labels: '{alertname="NamesrvBackupOverdue"}', value: 1}
           - {labels: '{alertname="NamesrvSlowReadIndex"}', value: 1}
           - {labels: '{alertname="NamesrvSlowRoutes"}', value: 1}
+
+  - name: a client certificate expires in three days and ten minutes
+    interval: 1m
+    input_series:
+      - series: 'namesrv_certificate_expiry_timestamp_seconds{job="namesrv", use="client", kind="presented"}'
+        values: "259800x30"
+      - series: 'namesrv_certificate_expiry_timestamp_seconds{job="namesrv", use="client", kind="ca"}'
+        values: "259800x30"
+    alert_rule_test:
+      - {eval_time: 9m, alertname: NamesrvCertificateExpires}
+      - eval_time: 20m
+        alertname: NamesrvCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: critical, job: namesrv, use: client, kind: presented}
+            exp_annotations:
+              summary: "a certificate for client connections has expired, or expires within three days"
+              do: "run namesrv doctor, which names the certificate, and renew it"
