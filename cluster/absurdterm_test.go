@@ -42,7 +42,7 @@ func TestAbsurdTermIsRefused(t *testing.T) {
 			},
 		}
 		for kind, send := range sent {
-			if err := send(); err == nil || !strings.Contains(err.Error(), "too far above") {
+			if err := send(); err == nil || !strings.Contains(err.Error(), "too far ahead") {
 				t.Errorf("%s: %v, want a refusal", kind, err)
 			}
 		}

@@ -25,7 +25,7 @@ func announceSelf(ctx context.Context, cfg *Config, state *raftState, w *writes.
 		case s.Cluster == "":
 		case state.Members().Has(state.self) && !proto.Equal(announced, me):
 			if err := proposePeer(ctx, w, me); err != nil && !errors.Is(err, ErrNoLeader) {
-				cfg.Logger.Debug("announce addresses", "error", err)
+				cfg.Logger.Debug("failed to announce addresses", "error", err)
 			}
 		case announced != nil:
 			return

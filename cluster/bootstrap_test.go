@@ -151,7 +151,7 @@ func TestDirectoryFormedAloneIsNotServedAsOneOfSeveral(t *testing.T) {
 	other := listen(t)
 	defer other.Close()
 	cfg.Join = []string{cfg.Advertise, other.Addr().String()}
-	if _, err := Open(cfg); !errors.Is(err, ErrOtherCluster) || !strings.Contains(err.Error(), "formed without other peers") {
+	if _, err := Open(cfg); !errors.Is(err, ErrOtherCluster) || !strings.Contains(err.Error(), "bootstrapped without other peers") {
 		t.Errorf("%v, want ErrOtherCluster", err)
 	}
 }
@@ -166,7 +166,7 @@ func TestWaitingPeerIsNoMember(t *testing.T) {
 	_, proposed := n.Propose(soon(t), []byte("x"))
 	_, changed := n.Transfer(soon(t), "")
 	for what, err := range map[string]error{"read": read, "propose": proposed, "transfer": changed} {
-		if !errors.Is(err, ErrNoLeader) || !strings.Contains(err.Error(), "waits to join a cluster") || strings.Count(err.Error(), ErrNoLeader.Error()) != 1 {
+		if !errors.Is(err, ErrNoLeader) || !strings.Contains(err.Error(), "waiting to join a cluster") || strings.Count(err.Error(), ErrNoLeader.Error()) != 1 {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

@@ -119,9 +119,10 @@ func (p Profile) limits() timing.Limits { return timing.For(timing.Profile(p)) }
 // notStartedError returns the error for requests to a peer that does not belong to a cluster yet.
 func (c *Config) notStartedError() error {
 	if c.Expect > 0 {
-		return &Error{Kind: ErrNoLeader, Text: "this peer waits for the others to form a cluster: namesrv doctor shows why"}
+		return &Error{Kind: ErrNoLeader, Text: "this peer is waiting for the others to form a cluster: " +
+			"run namesrv doctor for details"}
 	}
-	const text = "this peer waits to join a cluster"
+	const text = "this peer is waiting to join a cluster"
 	return &Error{Kind: ErrNoLeader, Reason: NotAdmitted, Node: c.NodeID, Address: c.Advertise, Text: text}
 }
 

@@ -85,7 +85,7 @@ func TestTransferToADeadMember(t *testing.T) {
 	term := leader.raft().CurrentTerm()
 	for i := range 3 {
 		propose(t, leader, fmt.Sprint("before transfer ", i))
-		if _, err := leader.Transfer(soon(t), rest[0].cfg.NodeID); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "does not answer") {
+		if _, err := leader.Transfer(soon(t), rest[0].cfg.NodeID); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "is unreachable") {
 			t.Errorf("transfer %d: %v", i, err)
 		}
 	}

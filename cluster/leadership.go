@@ -74,7 +74,7 @@ func (l *leaderLoop) serveTerm(ctx context.Context, previous <-chan struct{}) {
 	}
 	l.writes.RefreshMembers()
 	if own, logged := l.dir.Identity().UUID, l.machine.Now().Cluster; logged != own { // a recovery was interrupted
-		const format = "the Raft log belongs to cluster %s, but the identity of the data directory names cluster %s"
+		const format = "the Raft log belongs to cluster %s, but the data directory's identity file specifies cluster %s"
 		l.stopper.Fail(fmt.Errorf(format, logged, own))
 		return
 	}
@@ -100,7 +100,8 @@ func (l *leaderLoop) raiseLevel(ctx context.Context, term uint64) {
 			}
 			switch {
 			case err == nil:
-				l.log.Log(leaderLogLevel(l.state), "feature level raised: older binaries can no longer take part", "level", to)
+				l.log.Log(leaderLogLevel(l.state), "feature level raised: older versions can no longer join the cluster",
+					"level", to)
 			case ctx.Err() == nil:
 				l.log.Warn("the feature level could not be raised", "level", to, "error", err)
 			}

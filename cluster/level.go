@@ -85,7 +85,7 @@ func (f *featureLevels) Check(needs uint32, all machine.Members) error {
 func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
 	if err := machine.CheckLevel(cluster, f.own); err != nil {
 		if f.tooOld.CompareAndSwap(nil, &err) { // log this only once, because only a restart with a newer binary can help
-			f.log.Error("this peer cannot take part in its cluster", "error", err)
+			f.log.Error("this peer cannot participate in its cluster", "error", err)
 		}
 		return err
 	}

@@ -97,7 +97,7 @@ func TestLevelOutlivesItsPeers(t *testing.T) {
 				err = <-tn.fatal
 				old.Close()
 			}
-			for _, want := range []string{"level is 3", "knows 2", "install a newer namesrv"} {
+			for _, want := range []string{"level is 3", "only up to 2", "install a newer namesrv"} {
 				if !strings.Contains(err.Error(), want) {
 					t.Errorf("the older binary ended with %q, which does not say %q", err, want)
 				}
@@ -150,7 +150,7 @@ func TestTooOldBinaryIsRefused(t *testing.T) {
 	st := n.Status()
 
 	t.Run("at the handshake", func(t *testing.T) {
-		for knows, want := range map[uint32]string{0: "knows 1", 1: "knows 1", 2: ""} {
+		for knows, want := range map[uint32]string{0: "only up to 1", 1: "only up to 1", 2: ""} {
 			reply, err := greetWith(t, n, connRequests, &clusterpb.Hello{Version: handshakeVersion, Cluster: st.UUID, To: st.Member, From: "n9-1", KnownLevel: knows})
 			if err != nil || !strings.Contains(reply.Error, want) || (want == "") != (reply.Error == "") {
 				t.Errorf("a binary that knows %d: %q, %v; want %q", knows, reply.GetError(), err, want)
@@ -159,7 +159,7 @@ func TestTooOldBinaryIsRefused(t *testing.T) {
 	})
 	t.Run("where it is the one that is asked", func(t *testing.T) {
 		reply, err := greetWith(t, n, connRaft, &clusterpb.Hello{Version: handshakeVersion, Cluster: st.UUID, To: st.Member, From: "n9-1", KnownLevel: 5, ClusterLevel: 3})
-		if err != nil || !strings.Contains(reply.Error, "level is 3, this binary knows 2") {
+		if err != nil || !strings.Contains(reply.Error, "level is 3, but this binary supports only up to 2") {
 			t.Errorf("%q, %v", reply.GetError(), err)
 		}
 	})

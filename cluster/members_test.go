@@ -197,7 +197,7 @@ func TestJoinIsRefused(t *testing.T) {
 		"another cluster":     {membership.JoinRequest{ID: "n1", Address: stranger.cfg.Advertise, Replace: true}, "another cluster"},
 		"another node":        {membership.JoinRequest{ID: "n6", Address: idle.cfg.Advertise}, "is node n4, not n6"},
 		"node id of a member": {membership.JoinRequest{ID: nodes[0].cfg.NodeID, Address: double.cfg.Advertise}, string(NodeInUse)},
-		"calls itself other":  {membership.JoinRequest{ID: "n7", Address: strings.Replace(elsewhere.cfg.Advertise, "localhost", "127.0.0.1", 1)}, "calls itself localhost"},
+		"calls itself other":  {membership.JoinRequest{ID: "n7", Address: strings.Replace(elsewhere.cfg.Advertise, "localhost", "127.0.0.1", 1)}, "different address, localhost"},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -306,9 +306,9 @@ func TestRemoveKeepsTheMajority(t *testing.T) {
 	// One of the three voters is stopped. The cluster must refuse to remove a running voter, because only one of the other
 	// two would still answer.
 	_, err := rest[1].Remove(soon(t), rest[1].cfg.NodeID, false)
-	wantRefused(t, err, "must be reachable", string(NoMajority))
+	wantRefused(t, err, "would lose quorum", string(NoMajority))
 	_, err = rest[1].Remove(soon(t), "nobody", false)
-	wantRefused(t, err, `no member is called "nobody"`, "n1, n2, n3")
+	wantRefused(t, err, `unknown member "nobody"`, "n1, n2, n3")
 	wantVoters(t, leader, nodes...)
 	if _, err := rest[1].Remove(soon(t), rest[0].cfg.NodeID, false); err != nil {
 		t.Errorf("removing the one that is down: %v", err)

@@ -81,26 +81,28 @@ func newCounters() *counters {
 	histograms := func(name, help, label string) *prometheus.HistogramVec {
 		return metrics.NewHistogramVec(prometheus.HistogramOpts{Name: name, Help: help, Buckets: waitBuckets}, []string{label})
 	}
-	c.leadership = counter("raft_leadership_changes_total", "Times this peer became or ceased to be the leader.")
-	c.leaders = counter("raft_leader_changes_total", "Times this peer found another leader than before, itself included.")
+	c.leadership = counter("raft_leadership_changes_total", "Times this peer gained or lost leadership.")
+	c.leaders = counter("raft_leader_changes_total", "Leader changes seen by this peer, including its own elections.")
 	c.elections = counter("raft_elections_total", "Times this peer was a candidate in an election.")
-	c.heartbeats = counter("raft_heartbeat_failures_total", "Heartbeats of this peer, as the leader, that a member did not answer.")
+	c.heartbeats = counter("raft_heartbeat_failures_total", "Failed heartbeats sent by this peer as the leader.")
 	c.forwarded = counter("forwarded_commands_total", "Commands that this peer forwarded to the leader.")
 	c.compared = counter("table_comparisons_total", "Completed comparisons of this peer's tables with those of at least one other peer.")
 
-	c.proposals = counters("proposals_total", "Changes that were requested at this peer, by result.", "result")
+	c.proposals = counters("proposals_total", "Writes proposed on this peer, by result.", "result")
 	for _, result := range []string{"done", "unknown", "no_leader", "too_large", "too_new", "other"} {
 		c.proposals.WithLabelValues(result) // monitoring sees 0 before the first change
 	}
-	c.proposalTime = histogram("proposal_seconds", "Time from the request of a change at this peer until this peer has applied it.", waitBuckets)
+	c.proposalTime = histogram("proposal_seconds", "Latency of writes on this peer, from proposal to local apply.",
+		waitBuckets)
 
 	for _, names := range [][3]string{
 		{"read_index_calls_total", "read_index_round_failures_total", "read_index_round_seconds"},
 		{"confirm_questions_total", "confirm_round_failures_total", "confirm_round_seconds"}, // for existing dashboards
 	} {
-		calls := counters(names[0], "Linearizable reads and renewals, by the role in which this peer got the read index.", "by")
+		calls := counters(names[0], "Linearizable reads and renewals, "+
+			"by this peer's role when it obtained the read index.", "by")
 		failures := counters(names[1], "Read-index rounds that failed.", "by")
-		durations := histograms(names[2], "Time of a read-index round, which all waiting calls share.", "by")
+		durations := histograms(names[2], "Duration of a read-index round. Concurrent reads share one round.", "by")
 		by := func(role string) roundSeries {
 			return roundSeries{calls.WithLabelValues(role), failures.WithLabelValues(role), durations.WithLabelValues(role)}
 		}
@@ -109,7 +111,7 @@ func newCounters() *counters {
 	c.applyWait = histogram("apply_wait_seconds", "Time that linearizable reads waited until this peer had applied the read index.", waitBuckets)
 
 	c.applied = histogram("apply_seconds", "Time to apply one log entry to the tables.", applyBuckets)
-	c.writes = histograms("log_write_seconds", "Time of one write to the Raft log file, fsync included.", "op")
+	c.writes = histograms("log_write_seconds", "Latency of writes to the Raft log file, including fsync.", "op")
 	for _, op := range []string{"append", "truncate", "state", "term"} {
 		c.writes.WithLabelValues(op)
 	}
@@ -187,20 +189,28 @@ func (c *counters) addGauges(status func() Status, comparison func() checksum.Re
 	add("raft_commit_index", "Index of the last entry known to be committed.", func(s *Status) float64 { return float64(s.Commit) })
 	add("raft_applied_index", "Index of the last entry that this peer has applied to its tables.", func(s *Status) float64 { return float64(s.Applied) })
 	add("raft_apply_lag", "Committed entries that this peer has not applied yet.", func(s *Status) float64 { return float64(s.Commit - min(s.Applied, s.Commit)) })
-	add("raft_apply_queue", "Batches of committed entries that wait to be applied.", func(s *Status) float64 { return float64(s.applyQueue) })
+	add("raft_apply_queue", "Batches of committed entries waiting to be applied.",
+		func(s *Status) float64 { return float64(s.applyQueue) })
 	add("raft_snapshot_index", "Index of the last entry in this peer's newest snapshot.", func(s *Status) float64 { return float64(s.Snapshot) })
 	add("raft_log_file_bytes", "Size of the Raft log file.", func(s *Status) float64 { return float64(s.LogBytes) })
-	add("raft_last_contact_seconds", "Time since the last message of the leader; 0 at the leader, NaN before the first message.", lastContactSeconds)
+	add("raft_last_contact_seconds",
+		"Time since the last message from the leader; 0 on the leader, NaN before the first message.", lastContactSeconds)
 	add("raft_is_leader", "1 while this peer is the leader, else 0.", func(s *Status) float64 { return oneIf(s.isLeader) })
 	add("raft_has_leader", "1 while this peer knows a leader, else 0.", func(s *Status) float64 { return oneIf(s.Leader != "") })
-	add("raft_members", "Members of the newest configuration, with and without a vote.", func(s *Status) float64 { return float64(s.Members) })
-	add("raft_voters", "Voting members of the newest configuration.", func(s *Status) float64 { return float64(s.Voters) })
+	add("raft_members", "Voting and non-voting members in the latest Raft configuration.",
+		func(s *Status) float64 { return float64(s.Members) })
+	add("raft_voters", "Voting members in the latest Raft configuration.",
+		func(s *Status) float64 { return float64(s.Voters) })
 	add("raft_replicas", "Members that are replicas.", func(s *Status) float64 { return float64(s.Replicas) })
 	add("raft_is_replica", "1 while this peer is a replica, else 0.", func(s *Status) float64 { return oneIf(s.IsReplica) })
-	add("raft_replica_lag", "Log entries that the slowest replica lacks; 0 unless this peer is the leader.", func(s *Status) float64 { return float64(s.replicaLag) })
-	add("feature_level", "Feature level of the group: log entries that need a higher one are refused.", func(s *Status) float64 { return float64(s.FeatureLevel) })
-	add("alone", "1 while this peer cannot get current tables, and answers from its last known ones; else 0.", func(s *Status) float64 { return oneIf(s.Alone != nil) })
-	add("linearizable", "1 while a leader can be reached, else 0: answers then come from the last known state.", func(s *Status) float64 { return oneIf(s.Linearizable) })
+	add("raft_replica_lag", "Lag of the slowest replica, in log entries; 0 unless this peer is the leader.",
+		func(s *Status) float64 { return float64(s.replicaLag) })
+	add("feature_level", "Feature level of the cluster. Log entries that require a higher level are rejected.",
+		func(s *Status) float64 { return float64(s.FeatureLevel) })
+	add("alone", "1 while this peer is isolated and its tables may be stale, else 0.",
+		func(s *Status) float64 { return oneIf(s.Alone != nil) })
+	add("linearizable", "1 while a leader is reachable; 0 while responses come from the last known state.",
+		func(s *Status) float64 { return oneIf(s.Linearizable) })
 	addComparisonGauges(metrics, comparison)
 }
 

@@ -126,7 +126,8 @@ func (n *Node) Close() error {
 		select {
 		case err = <-closed:
 		case <-time.After(shutdownLimit):
-			err = fmt.Errorf("stop Raft: not done within %v: the disk of %s may hang", shutdownLimit, n.cfg.DataDir)
+			err = fmt.Errorf("stop Raft: timed out after %v: the disk that holds %s may be unresponsive",
+				shutdownLimit, n.cfg.DataDir)
 		}
 	})
 	return err

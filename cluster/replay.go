@@ -40,7 +40,7 @@ type replayer struct {
 func (r *replayer) restore(ctx context.Context, rt *raftParts) {
 	last, err := r.dir.Applied()
 	if err != nil {
-		r.cfg.Logger.Info("until it finds a leader, this peer knows only its snapshot", "because", err)
+		r.cfg.Logger.Info("cannot replay the local log; using only the snapshot until a leader is found", "because", err)
 	}
 	if r.state.isSoleVoter() { // nobody else can lead, so its whole log will be committed
 		last = lastToApply(rt)
@@ -83,7 +83,8 @@ func (r *replayer) keepSaving(ctx context.Context, rt *raftParts) {
 		if err == nil {
 			saved = now
 		} else if !warned {
-			r.cfg.Logger.Warn("after a restart without a leader, this peer would answer from older data", "error", err)
+			r.cfg.Logger.Warn("failed to save the applied index; this peer may serve older data if it restarts without a leader",
+				"error", err)
 		}
 		warned = err != nil
 	}

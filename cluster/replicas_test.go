@@ -78,7 +78,7 @@ func TestLifeOfAReplica(t *testing.T) {
 	}
 	r1.Close()
 	_, err = rest[0].Promote(soon(t), "r1")
-	wantRefused(t, err, "does not answer")
+	wantRefused(t, err, "is unreachable")
 	next, _ := leaderOf(t, rest...)
 	propose(t, next, "without r1")
 	if next.Status().replicaLag == 0 {
@@ -91,7 +91,7 @@ func TestLifeOfAReplica(t *testing.T) {
 	eventually(t, "n4 votes", func() bool { return rest[0].members().Voters().Has(n4.MemberID()) })
 	wantReplicas(t, r1, r1, leader)
 	_, err = rest[0].Join(soon(t), request)
-	wantRefused(t, err, "no replica")
+	wantRefused(t, err, "demote it")
 
 	if res, err := r1.Promote(soon(t), "r1"); err != nil || res.VotersAfter != 4 {
 		t.Fatalf("promoted: %+v, %v", res, err)
@@ -103,7 +103,7 @@ func TestLifeOfAReplica(t *testing.T) {
 	n4.Close()
 	leaderOf(t, rest...)
 	_, err = rest[0].Demote(soon(t), rest[1].cfg.NodeID)
-	wantRefused(t, err, "only 1 are")
+	wantRefused(t, err, "reachable: 1)")
 }
 
 // TestRoleOfAFailedJoin promises that a peer becomes a voter if it joins as one, after an attempt to add it as a replica

@@ -85,7 +85,7 @@ func (s *peerServer) Serve(ctx context.Context, req peer.Request) peer.Response 
 		return s.messenger.Serve(ctx, req)
 	}
 	if !s.state.Members().Has(req.From) {
-		return rpc.Failure(fmt.Errorf("%w for %s, which is no member", errs.ErrNoLeader, req.From), peer.StatusNoLeader)
+		return rpc.Failure(fmt.Errorf("%w for %s, which is not a member", errs.ErrNoLeader, req.From), peer.StatusNoLeader)
 	}
 	switch req.Kind {
 	case peer.KindReadIndex:

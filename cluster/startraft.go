@@ -30,7 +30,7 @@ func (n *Node) startRaft(newCluster *clusterpb.Admit, first ...*raft.Log) error 
 	n.network.LearnAddress(n.MemberID(), n.cfg.Advertise)
 	n.state.running.Store(rt)
 	if wasFormedAlone && len(n.state.Members()) == 1 && n.cfg.Expect > 1 {
-		text := n.cfg.DataDir + " holds a cluster of one that was formed without other peers"
+		text := n.cfg.DataDir + " holds a single-node cluster that was bootstrapped without other peers"
 		return &Error{Kind: ErrOtherCluster, Reason: FormedAlone, Text: text}
 	}
 	n.startComponents(rt, leaderships)
@@ -68,7 +68,7 @@ func (n *Node) openStore(newCluster *clusterpb.Admit, first []*raft.Log) (*disk.
 		})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("enter a cluster: %w", err)
+		return nil, fmt.Errorf("bootstrap or join a cluster: %w", err)
 	}
 	return store, nil
 }

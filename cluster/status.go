@@ -169,10 +169,10 @@ func (p *reporter) notReady(ctx context.Context) []string {
 		return []string{(*err).Error()}
 	}
 	if failure := p.disk.Failure(); failure != nil {
-		return []string{"alone, because " + health.CauseOf(failure).Clause()}
+		return []string{"isolated because " + health.CauseOf(failure).Clause()}
 	}
 	if _, err := p.reads.ReadIndex(ctx); errors.Is(err, context.DeadlineExceeded) {
-		return []string{"not caught up with a leader: no answer in time"}
+		return []string{"not caught up with a leader: timed out waiting for a response"}
 	} else if err != nil {
 		return []string{"not caught up with a leader: " + err.Error()}
 	}

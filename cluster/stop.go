@@ -28,7 +28,7 @@ func (s *stopper) Fail(err error) {
 	s.once.Do(func() {
 		s.cancel()
 		if !errors.Is(err, ErrRemoved) { // an administrator has removed this member on purpose
-			s.cfg.Logger.Error("this member cannot go on", "error", s.cfg.explain(err))
+			s.cfg.Logger.Error("this member is stopping after a fatal error", "error", s.cfg.explain(err))
 		}
 		go func() { // Raft may be the caller, and must not wait
 			s.network.Stop()

@@ -139,7 +139,7 @@ func TestPeersThatDoNotTrustEachOther(t *testing.T) {
 	}{
 		{"another secret", []string{secret.New()}, " is not accepted: it does not have this cluster's secret", "bad certificate"},
 		{"accepted by the dialling side only", []string{secret.New(), ours}, " does not accept this peer's secret", "does not have this cluster's secret"},
-		{"no TLS", nil, "no peer answers there", "not look like a TLS handshake"},
+		{"no TLS", nil, "no namesrv peer responded", "not look like a TLS handshake"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {

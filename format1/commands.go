@@ -13,7 +13,7 @@ import (
 	"namesrv/fsm/fsmpb"
 )
 
-var errDamaged = errors.New("data of format 1 is damaged")
+var errDamaged = errors.New("format 1 data is damaged")
 
 // apply applies the command with the given log index.
 func (t *tables) apply(command []byte, index uint64) error {

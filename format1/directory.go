@@ -130,7 +130,7 @@ func open(path string, log hclog.Logger) (*directory, error) {
 func (d *directory) convert(skip []uint64, adjust func(path string) error) error {
 	t, err := replay(d.store, d.found.LastIndex, skip)
 	if err == nil && !t.initialized {
-		err = errors.New("the log does not contain the first command of a cluster")
+		err = errors.New("the log does not contain the cluster's bootstrap entry")
 	}
 	staging := filepath.Join(d.path, stagingDir)
 	if err == nil {
@@ -143,7 +143,8 @@ func (d *directory) convert(skip []uint64, adjust func(path string) error) error
 		err = adjust(staging)
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("convert %s from format 1, whose files stay as they are: %w", d.path, err), os.RemoveAll(staging))
+		return errors.Join(fmt.Errorf("convert %s from format 1 (the original files are unchanged): %w", d.path, err),
+			os.RemoveAll(staging))
 	}
 	return commit(d.path)
 }

@@ -39,7 +39,7 @@ func readRaftSnapshot(data []byte) (*tables, error) {
 func withoutChecksum(data []byte) ([]byte, error) {
 	end := len(data) - crc32.Size
 	if end < 0 || crc32.Checksum(data[:end], castagnoli) != binary.BigEndian.Uint32(data[end:]) {
-		return nil, fmt.Errorf("%w: it is cut short, or its checksum is wrong", errDamaged)
+		return nil, fmt.Errorf("%w: it is truncated or does not match its checksum", errDamaged)
 	}
 	return data[:end], nil
 }

@@ -62,5 +62,5 @@ func (d *Dir) Applied() (Position, error) {
 			return p, nil
 		}
 	}
-	return Position{}, fmt.Errorf("%s is from before a recovery, or does not match its checksum", path)
+	return Position{}, fmt.Errorf("%s predates a recovery or does not match its checksum", path)
 }

@@ -57,14 +57,15 @@ func compactLog(path string, log hclog.Logger) error {
 		return err
 	}
 	if err := copyLog(path, path+compactedSuffix); err != nil {
-		log.Warn("The Raft log file is mostly empty but could not be compacted. It is used as it is.", "file", path, "bytes", info.Size(), "error", err)
+		log.Warn("The Raft log file is mostly empty but could not be compacted. Continuing with the existing file.",
+			"file", path, "bytes", info.Size(), "error", err)
 		_ = os.RemoveAll(path + compactedSuffix) // the next start tries again
 		return nil
 	}
 	// If SyncDir fails, this peer must not start: after a power failure the old log file could
 	// come back, without the votes and entries written since.
 	if err := errors.Join(os.Rename(path+compactedSuffix, path), files.SyncDir(filepath.Dir(path))); err != nil {
-		return fmt.Errorf("replace the log file by the compacted one: %w", err)
+		return fmt.Errorf("replace the log file with the compacted one: %w", err)
 	}
 	log.Info("compacted the Raft log file", "file", path, "bytes_before", info.Size(), "content_bytes", used)
 	return nil

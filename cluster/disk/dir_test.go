@@ -134,7 +134,7 @@ func TestOpenExistingRefusesOthers(t *testing.T) {
 	closeDir(t, openDir(t, waiting))
 	missing := filepath.Join(t.TempDir(), "missing")
 	for name, path := range map[string]string{"missing": missing, "empty": t.TempDir(), "never in a cluster": waiting} {
-		if _, _, err := OpenExisting(path, hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), "no data of a cluster member") {
+		if _, _, err := OpenExisting(path, hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), "no cluster member data") {
 			t.Errorf("%s: %v, want ErrNotMember", name, err)
 		}
 	}

@@ -15,12 +15,12 @@ var (
 	// ErrNewerFormat is returned when a later release has written the data directory in a format that this one cannot read.
 	ErrNewerFormat = errors.New("data directory has a newer format")
 	// ErrNoMember is returned by [OpenExisting] for a directory without a log or without the identity of a member.
-	ErrNoMember = errors.New("no data of a cluster member")
+	ErrNoMember = errors.New("no cluster member data")
 	// ErrDamaged is returned when a file is damaged or missing, or older than the other files. The directory must not
 	// be used again, because the member could vote twice in the same term.
 	ErrDamaged = errors.New("data directory is damaged")
 	// ErrHangs is the cause of a [Failure] if a write has not returned yet.
-	ErrHangs = fmt.Errorf("a write takes more than %v", writeLimit)
+	ErrHangs = fmt.Errorf("a write took longer than %v", writeLimit)
 )
 
 // Failure says why a member cannot write to its disk.
@@ -29,7 +29,7 @@ type Failure struct {
 	Err error
 }
 
-func (f *Failure) Error() string { return fmt.Sprintf("disk of %s: %v", f.Dir, f.Err) }
+func (f *Failure) Error() string { return fmt.Sprintf("disk error in %s: %v", f.Dir, f.Err) }
 
 // Unwrap returns the error in the field Err, for errors.Is.
 func (f *Failure) Unwrap() error { return f.Err }

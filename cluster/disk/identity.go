@@ -100,7 +100,7 @@ func loadIdentity(dir, nodeID string) (Identity, error) {
 		return Identity{}, err
 	}
 	if id.NodeID == "" || id.MemberID == "" {
-		return Identity{}, fmt.Errorf("%w: %s has no node_id or no member_id", ErrDamaged, path)
+		return Identity{}, fmt.Errorf("%w: %s is missing node_id or member_id", ErrDamaged, path)
 	}
 	if id.NodeID != nodeID {
 		return Identity{}, fmt.Errorf("%w: %s belongs to %s, not to %s", ErrOtherNode, dir, id.NodeID, nodeID)

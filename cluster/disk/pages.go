@@ -28,7 +28,7 @@ const (
 
 var (
 	order     = binary.NativeEndian
-	errLayout = errors.New("its pages do not fit together")
+	errLayout = errors.New("database is corrupt: inconsistent pages")
 )
 
 // pageCheck follows all references in raft.db. bbolt has no checksums for its pages. Its own check cannot be used, because a
@@ -64,7 +64,7 @@ func (c *pageCheck) newestHead() (newest []byte, err error) {
 		sum := fnv.New64a()
 		sum.Write(head[headerBytes:headChecksum])
 		if sum.Sum64() != order.Uint64(head[headChecksum:]) {
-			return nil, fmt.Errorf("page %d has a wrong checksum", id)
+			return nil, fmt.Errorf("checksum mismatch on page %d", id)
 		}
 		if newest == nil || order.Uint64(head[headSequence:]) > order.Uint64(newest[headSequence:]) {
 			newest = head

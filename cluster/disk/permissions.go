@@ -33,7 +33,8 @@ func protect(dir string, log hclog.Logger) error {
 			if path == dir && isSafeToShare(dir, mode) {
 				continue
 			}
-			log.Warn("other users may look into the data directory, and this user cannot change that: give the directory to this user, with mode 0700",
+			log.Warn("other users may look into the data directory, and this user cannot change that: "+
+				"chown the directory to this user and set its mode to 0700",
 				"path", path, "mode", octal(mode), "error", err)
 			continue
 		}

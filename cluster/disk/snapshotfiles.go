@@ -176,7 +176,7 @@ func (s *snapshotFiles) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	sum := crc64.New(crc64.MakeTable(crc64.ECMA))
 	size, err := io.Copy(sum, f)
 	if err == nil && (size != meta.Size || !bytes.Equal(sum.Sum(nil), meta.CRC)) {
-		err = fmt.Errorf("%s has a wrong checksum, or meta.json names a wrong one", f.Name())
+		err = fmt.Errorf("%s does not match the checksum in meta.json", f.Name())
 	}
 	if err == nil {
 		_, err = f.Seek(0, io.SeekStart)

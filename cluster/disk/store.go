@@ -71,7 +71,7 @@ func (d *Dir) OpenStore(cfg StoreConfig) (*Store, error) {
 	s.db.onDamage = cfg.Failed
 	if d.Identity().Format == 0 {
 		if err := d.ChangeIdentity(func(id *Identity) { id.Format = Format }); err != nil {
-			d.log.Warn("the number of the format is stored at a later start", "error", err)
+			d.log.Warn("failed to record the data format version; will retry at the next start", "error", err)
 		}
 	}
 	guarded := &guard{turn: make(chan struct{}, 1), logAndStable: s.db, cfg: cfg, dir: d.path, reopen: func() error { return s.db.reopen(cfg.Stop) }}

@@ -130,7 +130,8 @@ const FirstLevel = 1
 // cluster, and the newest level that the binary knows.
 func CheckLevel(cluster, known uint32) error {
 	if known = max(known, FirstLevel); cluster > known {
-		return fmt.Errorf("%w: the cluster's feature level is %d, this binary knows %d: install a newer namesrv", errTooOld, cluster, known)
+		return fmt.Errorf("%w: the cluster's feature level is %d, but this binary supports only up to %d: "+
+			"install a newer namesrv", errTooOld, cluster, known)
 	}
 	return nil
 }

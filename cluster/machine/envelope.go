@@ -34,7 +34,7 @@ func NewEntry(e *clusterpb.Envelope) (Entry, error) {
 		return Entry{}, fmt.Errorf("encode log entry: %w", err)
 	}
 	if len(raw) > MaxCommand {
-		return Entry{}, fmt.Errorf("%w: %d bytes of at most %d", ErrTooLarge, len(raw), MaxCommand)
+		return Entry{}, fmt.Errorf("%w: %d bytes (limit: %d)", ErrTooLarge, len(raw), MaxCommand)
 	}
 	return Entry{Raw: raw, Envelope: e}, nil
 }

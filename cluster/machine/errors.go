@@ -15,7 +15,7 @@ var (
 
 // ErrNewerSnapshot must be wrapped by [StateMachine].Restore if a newer binary has written the snapshot. The member
 // then stops. Otherwise, Raft would try to restore the same snapshot again and again.
-var ErrNewerSnapshot = errors.New("snapshot of a newer version")
+var ErrNewerSnapshot = errors.New("snapshot was written by a newer version")
 
 // BadEntryError is returned if the log contains an entry that this binary cannot apply. The member
 // stops at this entry, also after each restart.
@@ -30,4 +30,4 @@ func (e *BadEntryError) Error() string { return fmt.Sprintf("log entry %d: %v", 
 func (e *BadEntryError) Unwrap() error { return e.Err }
 
 // errTooOld is wrapped by errors about a binary that is too old for the log entries of its cluster.
-var errTooOld = errors.New("too old a binary")
+var errTooOld = errors.New("binary is too old")

@@ -223,7 +223,7 @@ func (m *Machine) Restore(rc io.ReadCloser) error {
 		err = CheckLevel(st.Level, m.app.Knows())
 	}
 	if applied := m.Applied.Get(); err == nil && st.Applied < applied {
-		err = fmt.Errorf("it ends at log entry %d, but entry %d is applied already", st.Applied, applied)
+		err = fmt.Errorf("it ends at log entry %d, but entry %d has already been applied", st.Applied, applied)
 	}
 	if err == nil {
 		err = m.app.Restore(r)

@@ -27,7 +27,7 @@ func (n *Network) accept() {
 			return
 		}
 		if err != nil {
-			n.log.Warn("accept on the peer port", "error", err)
+			n.log.Warn("failed to accept a connection on the peer port", "error", err)
 			if !wait.Sleep(n.ctx, acceptPause) {
 				return
 			}
@@ -114,7 +114,9 @@ func (n *Network) refuse(c net.Conn, err error, warn bool) {
 	if errors.Is(err, ErrOldPeer) {
 		n.warn("old peer", "refused a connection to the peer port", err, "remote", c.RemoteAddr())
 	} else if warn {
-		n.warn("refused", "refused a connection to the peer port: it comes from a peer with another secret or certificate, or from a stranger", err, "remote", c.RemoteAddr())
+		n.warn("refused",
+			"refused a connection to the peer port: the caller has a different secret or certificate, or is not a peer",
+			err, "remote", c.RemoteAddr())
 	} else {
 		n.log.Debug("refused a connection to the peer port", "remote", c.RemoteAddr(), "error", err)
 	}

@@ -17,7 +17,8 @@ type DuplicateError struct {
 }
 
 func (e *DuplicateError) Error() string {
-	return fmt.Sprintf("another process runs as member %s, at %s: one of the two data directories is a copy", e.Member, e.Address)
+	return fmt.Sprintf("another process is running as member %s at %s: one of the two data directories is a copy",
+		e.Member, e.Address)
 }
 
 // FindDuplicate looks for another process that runs as this member, for example with a copy of its data directory. It
@@ -73,7 +74,8 @@ func (n *Network) refuseDuplicate(h *clusterpb.Hello) error {
 			c.Close()
 		}
 	default:
-		n.log.Warn("two processes run as one member: refused the one that is not at the configured address", "member", h.From, "refused", h.Address, "configured", configured)
+		n.log.Warn("two processes are running as the same member: refused the one that is not at the configured address",
+			"member", h.From, "refused", h.Address, "configured", configured)
 		return &DuplicateError{Member: h.From, Address: configured}
 	}
 	return nil

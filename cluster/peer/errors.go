@@ -19,14 +19,15 @@ var (
 	ErrClosed = errors.New("connections to peers are closed")
 	// ErrNoPeer is returned if the server at an address is no peer, or if it uses TLS and this peer
 	// does not.
-	ErrNoPeer = errors.New("no peer answers there")
+	ErrNoPeer = errors.New("no namesrv peer responded at this address")
 	// ErrPeerUsesTLS is logged if another peer connects with TLS and this one does not use it.
 	ErrPeerUsesTLS = errors.New("the other peer uses TLS and this one does not")
 	// ErrConnectionLost is returned if a connection ended before the response arrived. The next call
 	// opens a new connection.
 	ErrConnectionLost = errors.New("connection to peer lost")
 	// ErrOtherHistory is returned if two members have committed different log entries. They then exchange nothing.
-	ErrOtherHistory = errors.New("the two peers have committed different log entries, as after a restore of volumes")
+	ErrOtherHistory = errors.New("the two peers have committed different log entries, " +
+		"possibly because volumes were restored from a backup")
 
 	errRefused = errors.New("peer refused the connection")
 )

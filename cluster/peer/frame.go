@@ -51,7 +51,7 @@ func readFrame(r io.Reader, limit int) (frame, error) {
 	}
 	announced := binary.BigEndian.Uint32(head[:])
 	if announced < frameHead-4 || int64(announced) > int64(limit) {
-		return frame{}, fmt.Errorf("frame of %d bytes", announced)
+		return frame{}, fmt.Errorf("invalid frame size: %d bytes", announced)
 	}
 	size := int(announced) - (frameHead - 4)
 	payload := make([]byte, min(size, maxUntrustedFrame/2)) // allocate the rest only when this part has arrived, because anyone can announce a large frame

@@ -50,7 +50,7 @@ func (l *link) remoteDeadline(ctx context.Context) (time.Duration, error) {
 // received the request.
 func (l *link) call(ctx context.Context, kind Kind, payload []byte) (Response, error) {
 	if len(payload) > MaxPayload {
-		return Response{}, fmt.Errorf("%w: payload of %d bytes", ErrNotSent, len(payload))
+		return Response{}, fmt.Errorf("%w: payload too large (%d bytes)", ErrNotSent, len(payload))
 	}
 	id, ch, err := l.register()
 	if err != nil {
@@ -66,7 +66,7 @@ func (l *link) call(ctx context.Context, kind Kind, payload []byte) (Response, e
 			return Response{}, l.broken
 		}
 		if r.Status == StatusLate && ctx.Err() == nil {
-			l.closeWith(errors.New("the clock of the other peer is ahead of the one in its handshake"))
+			l.closeWith(errors.New("the other peer's clock has jumped ahead since the handshake"))
 		}
 		return r, nil
 	case <-ctx.Done():

@@ -19,7 +19,8 @@ import (
 // two kinds of peers cannot work together. This file only recognises an old peer, so that operators learn the reason.
 
 // ErrOldPeer is returned and logged if the other end of a connection has completed a message of the old handshake.
-var ErrOldPeer = errors.New("runs a release of format 1, which cannot be in one cluster with this release; see docs/upgrade.md")
+var ErrOldPeer = errors.New("runs an old release (data format 1) " +
+	"that cannot share a cluster with this release; see docs/upgrade.md")
 
 // oldLengthStart is the first byte of the length in the old handshake. A varint begins with this byte only if the
 // message is empty, and no peer sends an empty Hello.
@@ -33,7 +34,7 @@ func answerOldHello(c io.ReadWriter) error {
 		return fmt.Errorf("handshake: %w", err)
 	}
 	if hello.Version != 1 || hello.From == "" {
-		return errors.New("handshake: the first message is not that of a peer")
+		return errors.New("handshake: the first message is not a valid peer handshake")
 	}
 	refusal := &clusterpb.HelloReply{Version: 1, Error: "it runs a newer release of namesrv, which cannot be in one cluster with this release; see docs/upgrade.md"}
 	_ = writeOldMessage(c, nil, refusal) // the connection is closed next in any case
@@ -94,7 +95,7 @@ func readOldMessage(r io.Reader, begin []byte, m proto.Message) error {
 	}
 	size := binary.BigEndian.Uint32(length[:])
 	if size > maxHello {
-		return fmt.Errorf("message of %d bytes", size)
+		return fmt.Errorf("message too large (%d bytes)", size)
 	}
 	raw := make([]byte, size)
 	if _, err := io.ReadFull(r, raw); err != nil {

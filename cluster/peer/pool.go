@@ -28,7 +28,7 @@ func (n *Network) CallAddress(ctx context.Context, addr string, kind Kind, paylo
 	var reader sync.WaitGroup
 	reader.Go(l.read)
 	defer reader.Wait()
-	defer l.closeWith(errors.New("not needed any more"))
+	defer l.closeWith(errors.New("connection no longer needed"))
 	return l.call(ctx, kind, payload)
 }
 
@@ -125,7 +125,7 @@ func (n *Network) Connect(ctx context.Context, member, addr string) (call func(c
 	l := newLink(c, who.clock, n.limits)
 	var reader sync.WaitGroup
 	reader.Go(l.read)
-	return l.call, func() { l.closeWith(errors.New("not needed any more")); reader.Wait() }, nil
+	return l.call, func() { l.closeWith(errors.New("connection no longer needed")); reader.Wait() }, nil
 }
 
 // CloseRaft closes all connections for Raft's messages. Raft then opens new ones, if it can.

@@ -121,7 +121,7 @@ func (s *server) respond(request frame, r Response) {
 func (s *server) handleRequest(ctx context.Context, f frame) Response {
 	left := f.deadline - s.network.clock()
 	if left <= 0 {
-		return errorResponse(StatusLate, "arrived after its deadline; nothing was done")
+		return errorResponse(StatusLate, "the request arrived after its deadline and was not processed")
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(left, maxWait))
 	defer cancel()

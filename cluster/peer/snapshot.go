@@ -49,7 +49,7 @@ func (t *Transport) installSnapshot(ctx context.Context, rpc raft.RPC, snapshot 
 // does not tell which of them carries the snapshot.
 func (t *Transport) watchSnapshot(member string, data io.Reader, limit time.Duration) *watchedReader {
 	timer := time.AfterFunc(limit, func() {
-		t.network.log.Warn("gave up the transfer of a snapshot, because it makes no progress", "member", member, "waited", limit)
+		t.network.log.Warn("aborted a stalled snapshot transfer", "member", member, "waited", limit)
 		t.network.conns.closeRaft(member)
 	})
 	timer.Stop()

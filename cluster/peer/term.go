@@ -19,7 +19,7 @@ type TermError struct {
 }
 
 func (e *TermError) Error() string {
-	return fmt.Sprintf("term %d of member %s is too far above %d", e.Term, e.From, e.Own)
+	return fmt.Sprintf("term %d from member %s is too far ahead of the local term %d", e.Term, e.From, e.Own)
 }
 
 // termCheck refuses messages with an absurd term.

@@ -231,6 +231,6 @@ func (t *Transport) TimeoutNow(id raft.ServerID, addr raft.ServerAddress, req *r
 		*resp = *answer
 		return err
 	case <-ctx.Done():
-		return errors.New("no answer in time")
+		return errors.New("timed out waiting for a response")
 	}
 }

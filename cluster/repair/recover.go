@@ -110,7 +110,7 @@ func (r *recovery) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, err
 	}
 	if r.Now().Cluster == "" {
-		return nil, errors.New("nothing to recover: the log does not even contain the first command of a cluster")
+		return nil, errors.New("nothing to recover: the log does not contain the cluster's bootstrap entry")
 	}
 	r.Refound(r.uuid, r.conf, r.index)
 	return r.Machine.Snapshot()

@@ -125,7 +125,7 @@ func (e *Entry) decode(cfg *Config, l *raft.Log) {
 func (s *Survey) checkSkip(skip []uint64) error {
 	for _, index := range skip {
 		if index == 0 || index > s.LastIndex {
-			return fmt.Errorf("there is no log entry %d to leave out: the log ends at %d", index, s.LastIndex)
+			return fmt.Errorf("there is no log entry %d to skip: the log ends at %d", index, s.LastIndex)
 		}
 		if !slices.ContainsFunc(s.Entries, func(e Entry) bool { return e.Index == index }) {
 			s.Entries = append(s.Entries, Entry{Index: index, What: replacedBySnapshot, Skip: true})

@@ -40,11 +40,11 @@ func readFile(path string) (string, error) {
 	case err != nil:
 		return "", err
 	case !info.Mode().IsRegular():
-		return "", fmt.Errorf("%s is not a regular file: it is read again while the server runs", path)
+		return "", fmt.Errorf("%s is not a regular file: the server must be able to reread it while running", path)
 	}
 	text, err := input.ReadText(path, maxFile)
 	if errors.Is(err, fs.ErrPermission) {
-		err = fmt.Errorf("%w: give the file to the user that runs the server (UID %d)", err, os.Geteuid())
+		err = fmt.Errorf("%w: chown the file to the user that runs the server (UID %d)", err, os.Geteuid())
 	}
 	return text, err
 }
@@ -61,18 +61,20 @@ func parse(text string) ([]string, error) {
 			continue
 		}
 		if strings.ContainsFunc(line, func(r rune) bool { return r <= ' ' || r > '~' }) {
-			return nil, fmt.Errorf("line %d must be one word of letters, digits and signs", number)
+			return nil, fmt.Errorf("line %d must contain only printable ASCII characters, with no spaces", number)
 		}
 		if len(line) < minLength {
-			return nil, fmt.Errorf("the secret on line %d has %d characters and needs at least %d: make one with namesrv cluster secret", number, len(line), minLength)
+			return nil, fmt.Errorf("the secret on line %d has %d characters but needs at least %d: "+
+				"generate one with namesrv cluster secret", number, len(line), minLength)
 		}
 		secrets = append(secrets, line)
 	}
 	switch {
 	case len(secrets) == 0:
-		return nil, errors.New("there is no secret in it: copy that of the other peers, or for a new cluster make one with namesrv cluster secret")
+		return nil, errors.New("the file contains no secret: copy it from another peer or, " +
+			"for a new cluster, generate one with namesrv cluster secret")
 	case len(secrets) > maxSecrets:
-		return nil, fmt.Errorf("there are %d secrets in it: give one, or two while the secret is being changed", len(secrets))
+		return nil, fmt.Errorf("the file contains %d secrets: expected one, or two during rotation", len(secrets))
 	}
 	return secrets, nil
 }
@@ -95,7 +97,7 @@ func CheckRotation(current, next string) error {
 		return err
 	}
 	if !slices.Contains(nextSecrets, currentSecrets[0]) || !slices.Contains(currentSecrets, nextSecrets[0]) {
-		return errors.New("this peer could no longer connect to peers with the current file: " +
+		return errors.New("this change would prevent connections to peers that still use the previous file: " +
 			"add the new secret as a second line, then swap the lines, and then remove the old secret")
 	}
 	return nil

@@ -62,7 +62,7 @@ func selfSigned(key ed25519.PrivateKey) (tls.Certificate, error) {
 	}
 	der, err := x509.CreateCertificate(nil, template, template, key.Public(), key) // the source of random numbers is nil, because Ed25519 signs without them
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("make the certificate: %w", err)
+		return tls.Certificate{}, fmt.Errorf("create the certificate: %w", err)
 	}
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, nil
 }

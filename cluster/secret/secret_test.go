@@ -245,9 +245,9 @@ func TestFilesThatAreRefused(t *testing.T) {
 	}{
 		{"empty", "", "no secret"},
 		{"comments only", "# one\n\n  # two\n", "no secret"},
-		{"too short", "# old\nsesame\n", "line 2 has 6 characters and needs at least 32"},
+		{"too short", "# old\nsesame\n", "line 2 has 6 characters but needs at least 32"},
 		{"three secrets", good + "\n" + good + "\n" + good, "3 secrets"},
-		{"a comment behind a secret", good + " # new", "line 1 must be one word"},
+		{"a comment behind a secret", good + " # new", "line 1 must contain only printable"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {

@@ -30,7 +30,7 @@ func TLS(path string, log hclog.Logger) (*tls.Config, error) {
 	}
 	s.inUse.Store(id)
 	if openToAll(path) {
-		log.Warn("every user of this machine can use the secret file: chmod 600 FILE", "file", path)
+		log.Warn("the secret file is accessible to all users on this machine: restrict it with chmod 600", "file", path)
 	}
 	return &tls.Config{
 		MinVersion:           tls.VersionTLS13,
@@ -75,7 +75,7 @@ func (s *source) reload() {
 	if err != nil {
 		problem := err.Error()
 		if last := s.problem.Swap(&problem); last == nil || *last != problem {
-			s.log.Warn("the secret file cannot be used: the secrets read before stay in use", "error", err)
+			s.log.Warn("the secret file cannot be used: the previous secrets remain in use", "error", err)
 		}
 		return
 	}

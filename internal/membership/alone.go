@@ -69,7 +69,7 @@ func (c Cause) IsDisk() bool { return strings.HasPrefix(string(c), "disk-") }
 func (c Cause) Clause() string {
 	switch c {
 	case CauseNoLeader:
-		return "it reaches no leader"
+		return "it cannot reach a leader"
 	case CauseBehind:
 		return "it cannot keep up with the leader"
 	case CauseDiskFull:
@@ -77,9 +77,9 @@ func (c Cause) Clause() string {
 	case CauseDiskReadOnly:
 		return "its disk is read-only"
 	case CauseDiskHangs:
-		return "its disk hangs"
+		return "its disk is unresponsive"
 	case CauseDiskFails:
-		return "its disk fails"
+		return "its disk is failing"
 	}
 	return "of " + string(c) // a cause that a later release has added
 }

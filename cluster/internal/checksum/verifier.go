@@ -148,7 +148,7 @@ func (v *Verifier) collect(ctx context.Context, all machine.Members) checksums {
 	sums := make(checksums)
 	for i, id := range all.IDs() {
 		if failures[i] != nil {
-			v.Log.Debug("no checksum", "member", id, "error", failures[i])
+			v.Log.Debug("failed to get a member's checksum", "member", id, "error", failures[i])
 			continue
 		}
 		sums[id] = replies[i]

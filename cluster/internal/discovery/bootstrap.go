@@ -73,7 +73,7 @@ func (b *Bootstrap) Run() {
 			return
 		}
 		if len(problems) == 0 {
-			problems = []error{fmt.Errorf("waiting for %s to form it", b.Join[0])}
+			problems = []error{fmt.Errorf("waiting for %s to bootstrap the cluster", b.Join[0])}
 		}
 		if because := b.Explain(problems...); because != logged || time.Since(loggedAt) > reminderFor(problems) {
 			b.Log.Warn("not in a cluster yet", "because", because)
@@ -126,7 +126,7 @@ func (b *Bootstrap) carryOut(p plan) error {
 		err = b.Machine.Validate(first.Envelope)
 	}
 	if err != nil {
-		return fmt.Errorf("first command of the cluster: %w", err)
+		return fmt.Errorf("create the bootstrap entry: %w", err)
 	}
 	voters := raft.EncodeConfiguration(raft.Configuration{Servers: p.voters})
 	return b.enter(&clusterpb.Admit{Cluster: init.Cluster},
@@ -153,7 +153,7 @@ func (b *Bootstrap) enter(cluster *clusterpb.Admit, first ...*raft.Log) error {
 func (b *Bootstrap) check() (p plan, problems []error) {
 	p = b.ownPlan()
 	if b.Expect == 0 {
-		const text = "this peer waits to join a cluster"
+		const text = "this peer is waiting to join a cluster"
 		return p, []error{&errs.Error{Reason: errs.NotAdmitted, Node: b.NodeID, Address: b.Advertise, Text: text}}
 	}
 	replies, failures := b.introduceAll(b.ctx, b.Join)
@@ -195,14 +195,14 @@ func (b *Bootstrap) checkPeer(addr string, other *clusterpb.Introduction, p plan
 	case other.Address != addr && slices.Contains(b.Join, other.Address):
 		return problem(errs.SameAddress, "the peer at %s advertises %s, which is the address of another peer", addr, other.Address)
 	case other.Address != addr:
-		return problem(errs.OtherAddress, "peer %s calls itself %s", addr, other.Address)
+		return problem(errs.OtherAddress, "peer %s advertises a different address, %s", addr, other.Address)
 	case isTaken:
 		return problem(errs.SameNode, "%s and %s have the same node ID %s", namesake.Address, addr, other.Node)
 	case !slices.Equal(other.Join, b.Join):
-		return problem(errs.OtherJoinList, "peer %s expects other peers (%s)", addr, strings.Join(other.Join, ","))
+		return problem(errs.OtherJoinList, "peer %s has a different join list (%s)", addr, strings.Join(other.Join, ","))
 	}
 	if keys := differentSettings(p.settings, other.Settings); len(keys) > 0 {
-		return fmt.Errorf("peer %s has other values of %s: these must be the same at every peer that forms the cluster",
+		return fmt.Errorf("peer %s has different values for %s: these settings must match on all peers during bootstrap",
 			addr, strings.Join(keys, ", "))
 	}
 	return nil
@@ -211,7 +211,8 @@ func (b *Bootstrap) checkPeer(addr string, other *clusterpb.Introduction, p plan
 // excludedFrom describes the cluster of an expected peer, which has formed without this data directory.
 func (b *Bootstrap) excludedFrom(addr string, other *clusterpb.Introduction) error {
 	err := &errs.Error{Reason: errs.LostDirectory, Node: b.NodeID, Address: b.Advertise}
-	err.Text = fmt.Sprintf("peer %s belongs to cluster %s already and the data directory of this peer is empty", addr, other.Cluster)
+	err.Text = fmt.Sprintf("peer %s already belongs to cluster %s, but this peer's data directory is empty",
+		addr, other.Cluster)
 	if !slices.ContainsFunc(other.Members, b.isPredecessor) { // as after a recovery
 		err.Reason = errs.NotAMember
 	}

@@ -130,11 +130,12 @@ func (f *Finder) checkForeignPeer(addr string, p *clusterpb.Introduction) error 
 		return f.Stopper.Retire(errs.Replaced, format, id.UUID, p.Cluster, addr)
 	}
 	err := &errs.Error{Kind: errs.ErrOtherCluster, Reason: errs.OtherCluster, Address: addr,
-		Text: fmt.Sprintf("%s belongs to cluster %s, but peer %s to cluster %s", f.DataDir, id.UUID, addr, p.Cluster)}
+		Text: fmt.Sprintf("%s belongs to cluster %s, but peer %s belongs to cluster %s",
+			f.DataDir, id.UUID, addr, p.Cluster)}
 	switch {
 	case slices.Contains(id.Former, p.Cluster):
 		f.warnings.For(f.Log, addr).Warn(
-			"a peer runs in the cluster from which this one was recovered, which is right only in a rehearsal",
+			"a peer is still running in the pre-recovery cluster; this is expected only during a recovery rehearsal",
 			"peer", addr, "cluster", p.Cluster)
 	case f.hasFoundOwnCluster() || !slices.Contains(f.Join, addr):
 		f.warnings.For(f.Log, addr).Warn("a peer belongs to another cluster", "error", err)

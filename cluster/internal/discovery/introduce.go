@@ -30,7 +30,7 @@ func (b *Bootstrap) ServeIntroduce() peer.Response {
 func (b *Bootstrap) ServeAdmit(req peer.Request) peer.Response {
 	var in clusterpb.Admit
 	if err := proto.Unmarshal(req.Payload, &in); err != nil || in.Cluster == "" {
-		return rpc.Failure(fmt.Errorf("no cluster was named (%v)", err), peer.StatusError)
+		return rpc.Failure(fmt.Errorf("the request has no cluster ID (%v)", err), peer.StatusError)
 	}
 	if err := b.enter(&in); err != nil {
 		b.Stopper.Fail(err)

@@ -20,7 +20,7 @@ const (
 
 // RemovedError returns the error of a peer whose data directory belongs to a removed member.
 func RemovedError(id disk.Identity, dir string) error {
-	text := fmt.Sprintf("%s holds member %s, which cluster %s does not have any more", dir, id.MemberID, id.UUID)
+	text := fmt.Sprintf("%s belongs to member %s, which is no longer in cluster %s", dir, id.MemberID, id.UUID)
 	return &errs.Error{Kind: errs.ErrRemoved, Node: id.NodeID, Text: text}
 }
 
@@ -40,7 +40,7 @@ func (r *Removal) Run() {
 	for {
 		s, changed := r.Machine.CurrentState()
 		if err := r.storeMembership(s.Conf); err != nil && r.warnings.Allow("identity") {
-			r.Log.Warn("the membership of this peer is stored when the disk works again", "error", err)
+			r.Log.Warn("failed to record this peer's membership; will retry when the disk recovers", "error", err)
 		}
 		if s.Conf.HasRemoved(r.Self) {
 			r.stop(s.Conf.Index)
@@ -91,7 +91,7 @@ func (r *Removal) stop(index uint64) {
 	r.Health.MarkRemoved()
 	r.Removed() // before the disk write, during which clients would get only errors
 	if err := r.Dir.ChangeIdentity(func(id *disk.Identity) { id.Removed = true }); err != nil {
-		r.Log.Error("write down that this peer was removed", "error", err)
+		r.Log.Error("failed to record that this peer was removed", "error", err)
 	}
 	r.Log.Warn("removed from the cluster: this peer stops", "member", r.Self, "index", index)
 	if wait.Sleep(r.ctx, removalGrace) {

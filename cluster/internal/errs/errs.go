@@ -27,7 +27,7 @@ var (
 	// ErrSuspended is how a member responds to a status request while its disk is failing.
 	ErrSuspended = errors.New("the member has left Raft until its disk works again")
 	// ErrNotCaughtUp says why a member cannot get a vote or the leadership.
-	ErrNotCaughtUp = errors.New("it does not answer, or has not caught up with the log")
+	ErrNotCaughtUp = errors.New("it is unreachable or has not caught up with the log")
 )
 
 // Error describes a problem, but not what the operator can do about it. Programs can look at the field Reason to add

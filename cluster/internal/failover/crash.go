@@ -94,7 +94,7 @@ func (c *CrashDetector) isRefusedBy(ctx context.Context, member string) bool {
 // ServeRefused tells another voter whether the port of a member also refuses connections from this one.
 func (c *CrashDetector) ServeRefused(ctx context.Context, req peer.Request) peer.Response {
 	if !c.isRefusedBy(ctx, string(req.Payload)) {
-		return rpc.Failure(errors.New("the port does not refuse connections"), peer.StatusError)
+		return rpc.Failure(errors.New("the leader's port is not refusing connections"), peer.StatusError)
 	}
 	return peer.Response{}
 }

@@ -79,10 +79,10 @@ func (p *Progress) leaveIfSlow(term uint64) {
 	next, best := p.fasterVoter(own)
 	// A slow leader notices late that it has been replaced.
 	if best != nil && p.Raft.Term() == term && best.Term == term {
-		p.Log.Warn("handing over the leadership, because this peer commits much more slowly than another one could",
+		p.Log.Warn("transferring leadership because another voter could commit writes much faster",
 			"to", machine.NodeOf(next.ID), "commit", describeCommit(own))
 		if err := p.Elections.RequestElection(next); err != nil {
-			p.Log.Warn("no other voter takes over the leadership", "error", err)
+			p.Log.Warn("failed to transfer leadership to another voter", "error", err)
 		}
 	} else if own == never {
 		p.reconnectOnce()

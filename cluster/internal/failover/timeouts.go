@@ -36,7 +36,7 @@ func (t *Timeouts) Adjust() {
 		return
 	}
 	if err := t.Elections.SetTimeouts(next); err != nil {
-		t.Log.Warn("adjust the timeouts of Raft to the disks", "error", err)
+		t.Log.Warn("failed to adjust Raft timeouts for disk latency", "error", err)
 	}
 }
 

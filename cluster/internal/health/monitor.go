@@ -28,7 +28,7 @@ const (
 const TroubleTime = 20 * time.Second
 
 // ErrBehind is the failure of a peer that has a read index, but does not apply the log up to it in time.
-var ErrBehind = errors.New("committed log entries are not applied here in time")
+var ErrBehind = errors.New("timed out waiting for this peer to apply committed log entries")
 
 // Config configures a [Monitor].
 type Config struct {
@@ -229,7 +229,7 @@ func (m *Monitor) Unavailable() error {
 	case alone.Cause == membership.CauseNoLeader:
 		return m.cfg.NoLeader()
 	default:
-		return &errs.Error{Kind: errs.ErrNoLeader, Text: "this peer is alone, because " + alone.Cause.Clause()}
+		return &errs.Error{Kind: errs.ErrNoLeader, Text: "this peer is isolated because " + alone.Cause.Clause()}
 	}
 }
 

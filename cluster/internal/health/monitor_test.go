@@ -65,7 +65,7 @@ func TestLeaderThatIsReplacedAtOnceIsFoundAtOnce(t *testing.T) {
 		{"handed over", 20 * time.Millisecond, 40 * time.Millisecond, 3, false, nil},
 		{"killed", 700 * time.Millisecond, 810 * time.Millisecond, 12, false, nil},
 		{"no quorum", time.Hour, aloneAfter + 2*maxRetryDelay, 25, true, []string{
-			`[WARN]  this peer is alone: its answers may be outdated, and it can store nothing: because="it reaches no leader" error="no leader"`,
+			`[WARN]  this peer is alone: its answers may be outdated, and it can store nothing: because="it cannot reach a leader" error="no leader"`,
 			"[INFO]  this peer is no longer alone: after=1h0m0s",
 		}},
 	}

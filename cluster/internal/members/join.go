@@ -36,7 +36,7 @@ func (m *Manager) join(ctx context.Context, req membership.JoinRequest) (members
 	}
 	res := membership.Change{Member: a.peer.Member, ID: req.ID, Outcome: membership.OutcomeMember, Replica: m.State().IsReplica(s)}
 	if req.Replica && !res.Replica {
-		return res, errs.Refusal("", "%s is a member already, and no replica: demote it", req.ID)
+		return res, errs.Refusal("", "%s is already a member: to make it a replica, demote it", req.ID)
 	}
 	if string(s.Address) == req.Address {
 		return res, nil
@@ -52,10 +52,10 @@ func (a *admission) refuse(reason errs.Reason, format string, args ...any) error
 // introduce asks the new peer who it is, and checks whether it can be a member.
 func (a *admission) introduce(ctx context.Context) (err error) {
 	if addr, err := hostport.Parse(a.req.Address); err != nil || addr.CheckReachable() != nil {
-		return a.refuse(errs.BadAddress, "%q is no address of a peer", a.req.Address)
+		return a.refuse(errs.BadAddress, "%q is not a valid peer address", a.req.Address)
 	}
 	if a.peer, err = a.m.Peers.Introduce(ctx, a.req.Address); err != nil {
-		return a.refuse(reasonOf(err), "%v, asked by the leader, %s", err, machine.NodeOf(a.m.Self))
+		return a.refuse(reasonOf(err), "%v (checked from the leader, %s)", err, machine.NodeOf(a.m.Self))
 	}
 	return a.checkPeer(ctx)
 }
@@ -86,10 +86,10 @@ func (a *admission) checkPeer(ctx context.Context) error {
 	case p.Node != a.req.ID:
 		return a.refuseNodeID(ctx)
 	case p.Address != a.req.Address:
-		return refuse(errs.OtherAddress, "calls itself %s", p.Address)
+		return refuse(errs.OtherAddress, "advertises a different address, %s", p.Address)
 	}
 	if err := machine.CheckLevel(a.m.State().Level, p.KnownLevel); err != nil {
-		return refuse("", "has %v", err)
+		return refuse("", "cannot join: %v", err)
 	}
 	if p.MemberSince > 0 && !a.conf.Members.Has(p.Member) {
 		return refuse(errs.WasRemoved, "was removed from this cluster")
@@ -128,7 +128,8 @@ func (a *admission) isDown(ctx context.Context, s raft.Server) bool {
 func (a *admission) predecessor(ctx context.Context) (old raft.Server, found bool, err error) {
 	if old, found = a.conf.Members.First(hasNodeID(a.req.ID)); found {
 		if !a.req.Replace {
-			return old, true, a.refuse(errs.NodeInUse, "node %s is a member with another data directory (%s)", a.req.ID, old.ID)
+			return old, true, a.refuse(errs.NodeInUse, "node %s is already a member with a different data directory (%s)",
+				a.req.ID, old.ID)
 		}
 		return old, true, a.checkAddressIsFree()
 	}
@@ -209,7 +210,7 @@ func (a *admission) replacementWarnings(old raft.Server, replaced bool) []string
 
 func (a *admission) removeOld(ctx context.Context, old raft.Server) error {
 	if a.m.State().IsReplica(old) && !a.req.Replica {
-		const format = "%s is a replica: replace it with a replica, and promote that if it is to vote"
+		const format = "%s is a replica: add its replacement as a replica, then promote it if you need a voter"
 		return errs.Refusal("", format, machine.NodeOf(old.ID))
 	}
 	_, err := a.m.remove(ctx, string(old.ID), false)
@@ -237,7 +238,7 @@ func (a *admission) checkLoopback() error {
 		// The leader has just restarted with a new address and is about to store it. Manager.Change retries.
 		return errs.Refusal(errs.MembersChanged, "member %s has not yet stored its new address, %s", node, a.m.Advertise)
 	}
-	const format = "member %s is known as %s, where another machine cannot reach it"
+	const format = "member %s advertises %s, which other machines cannot reach"
 	return peerOf(s).Refusal(errs.LoopbackAddress, format, node, s.Address)
 }
 

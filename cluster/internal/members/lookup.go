@@ -24,10 +24,10 @@ func find(all machine.Members, id string) (raft.Server, error) {
 		for _, s := range all {
 			nodes = append(nodes, machine.NodeOf(s.ID))
 		}
-		return raft.Server{}, errs.Refusal("", "no member is called %q: there are %s", id, strings.Join(nodes, ", "))
+		return raft.Server{}, errs.Refusal("", "unknown member %q (members: %s)", id, strings.Join(nodes, ", "))
 	default:
 		ids := strings.Join(found.IDs(), ", ")
-		return raft.Server{}, errs.Refusal("", "%q is the node ID of several members: name one of %s", id, ids)
+		return raft.Server{}, errs.Refusal("", "node ID %q matches several members: specify one of %s", id, ids)
 	}
 }
 

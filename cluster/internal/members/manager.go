@@ -171,7 +171,8 @@ func (m *Manager) changeAsLeader(ctx context.Context, req Request) (membership.C
 	case req.Transfer != nil:
 		return m.transfer(ctx, *req.Transfer)
 	}
-	return membership.Change{}, errs.Refusal("", "the leader does not know this change: is it of an older version?")
+	return membership.Change{}, errs.Refusal("",
+		"the leader does not support this operation: it may be running an older version")
 }
 
 // transfer makes the voter with the given ID the leader, or chooses one if the ID is empty.
@@ -193,7 +194,7 @@ func (m *Manager) transfer(ctx context.Context, id string) (membership.Change, e
 	case m.State().IsReplica(target):
 		return res, peerOf(target).Refusal(errs.IsReplica, "%s is a replica", res.ID)
 	case target.Suffrage != raft.Voter:
-		return res, peerOf(target).Refusal(errs.NotVoter, "%s has no vote yet", res.ID)
+		return res, peerOf(target).Refusal(errs.NotVoter, "%s is not a voter yet", res.ID)
 	}
 	return res, m.Leadership.To(ctx, target)
 }

@@ -51,10 +51,10 @@ func (m *Manager) giveVote(ctx context.Context, conf machine.Configuration, s ra
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	if err := m.Writer.ChangeMembers(ctx, conf.Index, addVoter(s)); err != nil {
-		m.Log.Warn("give a newcomer its vote", "member", s.ID, "error", err)
+		m.Log.Warn("give a newcomer its vote", "member", s.ID, "result", "failed to promote peer", "error", err)
 		return
 	}
-	m.Log.Info("give a newcomer its vote", "member", s.ID, "peer", s.Address)
+	m.Log.Info("give a newcomer its vote", "member", s.ID, "peer", s.Address, "result", "promoted peer to voter")
 }
 
 // storeNewAddress updates the Raft configuration for at most one member that has moved, because that outdates conf.
@@ -67,7 +67,7 @@ func (m *Manager) storeNewAddress(ctx context.Context, conf machine.Configuratio
 			continue // the member that had the address must get its own new one first
 		}
 		if _, err := m.join(ctx, membership.JoinRequest{ID: machine.NodeOf(s.ID), Address: addr}); err != nil {
-			m.Log.Warn("the configuration keeps the old address of a member",
+			m.Log.Warn("failed to update a member's address in the Raft configuration",
 				"member", s.ID, "peer", addr, "configured", s.Address, "error", err)
 			continue
 		}

@@ -11,7 +11,7 @@ import (
 	"namesrv/internal/membership"
 )
 
-const tooFewWithout = "without %s there are %d voters, of which %d must be reachable and only %d are"
+const tooFewWithout = "the cluster would lose quorum without %s (voters: %d, quorum: %d, reachable: %d)"
 
 func (m *Manager) remove(ctx context.Context, id string, force bool) (membership.Change, error) {
 	conf := m.State().Conf
@@ -26,7 +26,8 @@ func (m *Manager) remove(ctx context.Context, id string, force bool) (membership
 		return membership.Change{}, errs.Refusal("", "%s is the last voter", res.ID)
 	}
 	if len(left) == 0 {
-		return membership.Change{}, errs.Refusal("", "%s is the last peer: to end the cluster, stop it", res.ID)
+		return membership.Change{}, errs.Refusal("",
+			"%s is the last peer and cannot be removed: stop it to shut down the cluster", res.ID)
 	}
 	res.VotersBefore, res.VotersAfter, res.Reachable = len(voters), len(left), len(left)-len(m.unreachable(ctx, left))
 	if losesQuorum := target.Suffrage == raft.Voter && res.Reachable < left.Majority(); losesQuorum && !force {
@@ -44,7 +45,7 @@ func (m *Manager) remove(ctx context.Context, id string, force bool) (membership
 // returns [errs.ErrNoLeader], so that the caller sends its request to that leader.
 func (m *Manager) stepDown(ctx context.Context) error {
 	if err := m.Leadership.ToBest(ctx); err != nil {
-		return errs.Refusal("", "the leader could not hand over: %v", err)
+		return errs.Refusal("", "failed to transfer leadership: %v", err)
 	}
-	return fmt.Errorf("%w: the leader has handed over, and the next one can make the change", errs.ErrNoLeader)
+	return fmt.Errorf("%w: leadership was transferred; retry once the new leader is elected", errs.ErrNoLeader)
 }

@@ -48,18 +48,18 @@ func (m *Manager) promote(ctx context.Context, id string) (membership.Change, er
 		return res, nil
 	}
 	if _, err := m.Statuses.Of(ctx, target, m.Raft.CommitIndex()); err != nil {
-		return res, peerOf(target).Refusal(errs.StaysReplica, "%s gets no vote: %v", res.ID, errs.ErrNotCaughtUp)
+		return res, peerOf(target).Refusal(errs.StaysReplica, "cannot promote %s: %v", res.ID, errs.ErrNotCaughtUp)
 	}
 	voters, after := conf.Members.Voters(), append(conf.Members.Voters(), target)
 	down := m.unreachable(ctx, voters)
 	res.Outcome = membership.OutcomePromoted
 	res.VotersBefore, res.VotersAfter, res.Reachable = len(voters), len(after), len(after)-len(down)
 	for _, s := range down {
-		res.Warnings = append(res.Warnings, fmt.Sprintf("Voter %s cannot be reached, and misses this change. "+
-			"It still counts for the majority: start it, or remove it.", machine.NodeOf(s.ID)))
+		res.Warnings = append(res.Warnings, fmt.Sprintf("Voter %s cannot be reached and has not received this change. "+
+			"It still counts toward the quorum: start it or remove it.", machine.NodeOf(s.ID)))
 	}
 	if res.Reachable < after.Majority() {
-		const tooFewWith = "with %s there are %d voters, of which %d must be reachable and only %d are"
+		const tooFewWith = "the cluster would lose quorum if %s were promoted (voters: %d, quorum: %d, reachable: %d)"
 		return res, peerOf(target).Refusal(errs.KeepsRole, tooFewWith, res.ID, len(after), after.Majority(), res.Reachable)
 	}
 	m.Log.Info("making a member a voter", "member", res.Member, "voters", res.VotersAfter)

@@ -90,7 +90,7 @@ func (l *Links) callDirectly(s raft.Server) error {
 	defer cancel()
 	_, err := l.m.Peers.Call(ctx, s, peer.KindTerm, nil)
 	if errors.Is(err, context.DeadlineExceeded) {
-		return errors.New("no answer in time")
+		return errors.New("timed out waiting for a response")
 	}
 	return err
 }

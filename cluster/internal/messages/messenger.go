@@ -112,7 +112,7 @@ func (m *Messenger) Serve(ctx context.Context, req peer.Request) peer.Response {
 		return rpc.Failure(err, peer.StatusError)
 	}
 	if !m.Raft.Members().Has(in.From) {
-		return rpc.Failure(fmt.Errorf("%s is no member", in.From), peer.StatusForbidden)
+		return rpc.Failure(fmt.Errorf("%s is not a member", in.From), peer.StatusForbidden)
 	}
 	if !m.isReceiver(in.To) {
 		receiver, ok := m.Raft.Members().Without(m.Self).Find(cmp.Or(in.To, m.Raft.Leader()))

@@ -75,7 +75,7 @@ func (c *Client) Introduce(ctx context.Context, addr string) (*clusterpb.Introdu
 	}
 	p := new(clusterpb.Introduction)
 	if err := proto.Unmarshal(r.Payload, p); err != nil || r.Status != peer.StatusOK || p.Member == "" {
-		return nil, fmt.Errorf("what answers at %s is no peer of this version", addr)
+		return nil, fmt.Errorf("the service at %s is not a compatible namesrv peer", addr)
 	}
 	return p, nil
 }

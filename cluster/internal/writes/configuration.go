@@ -39,7 +39,7 @@ func (w *Writer) ChangeMembers(ctx context.Context, prev uint64, change Change) 
 	case err == nil:
 		return w.awaitConfiguration(ctx, prev)
 	case strings.HasPrefix(err.Error(), "configuration changed since"): // hashicorp/raft has no error value for this
-		return errs.Refusal(errs.MembersChanged, "the members changed meanwhile")
+		return errs.Refusal(errs.MembersChanged, "cluster membership changed during the operation")
 	}
 	return errs.FromRaft(err)
 }

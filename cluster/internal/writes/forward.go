@@ -86,7 +86,7 @@ func (w *Writer) Serve(ctx context.Context, req peer.Request) peer.Response {
 		reply.Index, reply.Result, err = w.Commit(ctx, machine.Entry{Raw: req.Payload, Envelope: envelope})
 	}
 	if errors.Is(err, errs.ErrInvalidEntry) {
-		w.Log.Warn("refused a log entry of another member", "member", req.From, "because", err)
+		w.Log.Warn("rejected a log entry forwarded by another member", "member", req.From, "because", err)
 	}
 	if err != nil {
 		return rpc.Failure(err, peer.StatusUnknown)

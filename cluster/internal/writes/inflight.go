@@ -228,5 +228,5 @@ func (p *proposal) result() (index uint64, res []byte, err error) {
 
 // errTooSlow returns the error for a command that was not logged, because earlier commands took too long.
 func errTooSlow(cause error) error {
-	return fmt.Errorf("%w that stores changes fast enough: %w", errs.ErrNoLeader, cause)
+	return fmt.Errorf("%w is committing writes fast enough: %w", errs.ErrNoLeader, cause)
 }

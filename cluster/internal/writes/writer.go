@@ -102,7 +102,7 @@ func (w *Writer) Propose(ctx context.Context, command []byte) (res []byte, err e
 		res, err = w.ProposeEntry(ctx, e)
 	}
 	if failure := w.Disk.Failure(); failure != nil && errors.Is(err, errs.ErrUnknownOutcome) {
-		err = fmt.Errorf("%w; this peer is alone, because %s", errs.ErrUnknownOutcome, health.CauseOf(failure).Clause())
+		err = fmt.Errorf("%w; this peer is isolated because %s", errs.ErrUnknownOutcome, health.CauseOf(failure).Clause())
 	}
 	w.Metrics.ObserveProposal(began, err)
 	return res, err
@@ -128,7 +128,8 @@ func (w *Writer) ProposeEntry(ctx context.Context, e machine.Entry) ([]byte, err
 		index, res, err := w.proposeOnce(ctx, e)
 		if err == nil {
 			if err := w.awaitApplied(ctx, index); err != nil {
-				return nil, fmt.Errorf("%w: committed as log entry %d, not applied here in time", errs.ErrUnknownOutcome, index)
+				return nil, fmt.Errorf("%w: committed as log entry %d, but timed out waiting for this peer to apply it",
+					errs.ErrUnknownOutcome, index)
 			}
 			return res, nil
 		}
