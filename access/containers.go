@@ -53,7 +53,7 @@ func (s Sighting) alsoAdmitted() string {
 	switch {
 	case s.Key != "" || s.Certificate != "":
 	case s.isGateway():
-		return fmt.Sprintf("everyone who reaches a published port through the gateway %s", s.From)
+		return fmt.Sprintf("anyone who connects to a published port through the gateway %s", s.From)
 	case s.isContainer():
 		return fmt.Sprintf("every container in %s, but not the gateway %s", s.containerBlock(), s.gateway())
 	}

@@ -41,10 +41,10 @@ func TestRulesSurviveRecreatingContainers(t *testing.T) {
 func TestSuggestionDoesNotOpenPublishedPorts(t *testing.T) {
 	p := portInContainer("mode: report\nallow: [{role: read}]", "172.18.0.0/16")
 	_ = p.send(from("172.18.0.1").at("outside"), Admin, "")
-	checkWords(t, p.Refusals()[0].Remedy(), "everyone who reaches a published port")
+	checkWords(t, p.Refusals()[0].Remedy(), "anyone who connects to a published port")
 	_ = p.send(from("172.18.0.5"), Broker, "b")
 	text := Suggest(p.overview("b"), Enforce).Policy
-	checkWords(t, text, "admin goes to everyone who reaches a published port", "broker goes to every container")
+	checkWords(t, text, "admin is granted to anyone who connects to a published port", "broker is granted to every container")
 	policy := mustParse(t, text)
 	if policy.Allows(from("172.18.0.5").at("outside"), Broker, "b") || policy.Allows(from("10.0.0.7").at("outside"), Admin, "") {
 		t.Errorf("the published listener is open:\n%s", text)

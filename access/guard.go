@@ -227,7 +227,7 @@ func (s Sighting) Missing() string {
 // Why says in a sentence why the caller is refused.
 func (r Refusal) Why() string {
 	if r.Outside {
-		return "it needs " + r.Missing() + ", but is outside the networks of --changes-from"
+		return "it needs " + r.Missing() + ", but is outside the networks in --changes-from"
 	}
 	if r.policyProblem != "" {
 		return "this peer cannot read the access policy: " + r.policyProblem
@@ -244,14 +244,14 @@ func (r Refusal) Remedy() string {
 		return "add " + r.From.String() + " to --changes-from"
 	}
 	if r.policyProblem != "" {
-		return "install a newer namesrv at this peer, or replace the policy"
+		return "upgrade namesrv on this peer, or replace the policy"
 	}
 	rule, remedy := narrowRule(r.Sighting), "add this rule to the policy: - "
 	if r.Key != "" && r.Broker != "" { // the policy may limit this key to some names
 		rule.Names = []string{literal.Replace(r.Broker)}
 	}
 	if r.Role == BrokerOrAdmin {
-		remedy = "add this rule, with the role admin if the caller is a tool, to the policy: - "
+		remedy = "add this rule (with the role admin if the caller is a tool) to the policy: - "
 	}
 	remedy += rule.inOneLine()
 	if others := r.alsoAdmitted(); others != "" {

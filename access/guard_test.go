@@ -101,7 +101,7 @@ func TestUnreadablePolicyOnlyLetsRead(t *testing.T) {
 		if read, admin := allows(Read), allows(Admin); read != mayRead || admin {
 			t.Errorf("%s: read %v, admin %v", policy, read, admin)
 		}
-		checkWords(t, logged.Why()+logged.Remedy(), "cannot read the access policy", "newer namesrv")
+		checkWords(t, logged.Why()+logged.Remedy(), "cannot read the access policy", "upgrade namesrv")
 	}
 }
 
@@ -127,7 +127,8 @@ func TestSuggest(t *testing.T) {
 	_ = p.send(from("10.0.9.1"), Read, "")
 	o := p.overview("signed", "inside", "plain")
 	s := Suggest(o, Enforce)
-	checkWords(t, s.Policy, "# Peer n1 has watched for", "single addresses (10.0.6.1)", "plain clients have also come from 10.0.9.1, and would get the role admin", `
+	checkWords(t, s.Policy, "# Peer n1 has been recording callers for", "individual addresses (10.0.6.1)",
+		"ordinary clients have also connected from 10.0.9.1, and would get the role admin", `
 mode: enforce
 allow:
   - role: read
@@ -141,7 +142,7 @@ allow:
   - role: broker
     from: [10.0.6.1/32]
 `)
-	if strings.Contains(s.Policy, "come from 10.0.6.1") {
+	if strings.Contains(s.Policy, "connected from 10.0.6.1") {
 		t.Errorf("the route query of a broker counts as a client:\n%s", s.Policy)
 	}
 	if v := Review(mustParse(t, s.Policy), o); len(v.Obstacles)+len(v.Warnings) > 0 {
@@ -172,8 +173,8 @@ func TestReview(t *testing.T) {
 		t.Errorf("%q", v.Obstacles)
 	}
 	checkWords(t, strings.Join(v.Obstacles, "\n"), "line 8: peer n1 does not verify", `line 10: peer n1 has no listener "ops"`, `line 13: peer n1 has no key "typo"`,
-		"broker-a (broker-a:1) would be locked out", "{role: broker, key: brokers, from: [10.0.7.0/24]}", "from where broker broker-unseen")
-	checkWords(t, strings.Join(v.Warnings, "\n"), "line 13 asks for a key alone")
+		"broker-a (broker-a:1) would be locked out", "{role: broker, key: brokers, from: [10.0.7.0/24]}", "source address of broker broker-unseen")
+	checkWords(t, strings.Join(v.Warnings, "\n"), "line 13 requires only a key")
 	policy.Mode = Report
 	if v := Review(policy, o); len(v.Obstacles) != 0 || len(v.Warnings) != 6 {
 		t.Errorf("%+v", v)
@@ -185,7 +186,7 @@ func TestReviewKnowsTheListenerOfTheController(t *testing.T) {
 	_ = p.send(from("10.0.0.1").at("inner"), Broker, "b")
 	_ = p.Check(&Visit{Caller: from("10.0.0.1")}, Need{Role: Broker, Brokers: []string{"b"}}, &protocol.Command{Code: protocol.GetReplicaInfo})
 	v := Review(mustParse(t, "allow: [{role: broker, listener: inner}]"), p.overview("b"))
-	checkWords(t, strings.Join(v.Obstacles, "\n"), "would be locked out: it comes from 10.0.0.1 at listener default")
+	checkWords(t, strings.Join(v.Obstacles, "\n"), "would be locked out: it connects from 10.0.0.1 at listener default")
 }
 
 func TestSuggestLeavesOutRemovedKeys(t *testing.T) {

@@ -33,7 +33,8 @@ func ParseKeys(text string) (Keys, error) {
 			words = words[:2]
 		}
 		if !utf8.ValidString(strings.Join(words, " ")) {
-			return nil, fmt.Errorf("line %d is not valid UTF-8, in which RocketMQ programs use a secret: convert the file", i+1)
+			return nil, fmt.Errorf("line %d is not valid UTF-8: convert the file, "+
+				"because RocketMQ encodes secrets as UTF-8", i+1)
 		}
 		if len(words) != 2 {
 			return nil, fmt.Errorf("line %d: expected a name and a secret, separated by a space and optionally followed by a # comment", i+1)
@@ -42,7 +43,7 @@ func ParseKeys(text string) (Keys, error) {
 			return nil, fmt.Errorf("line %d: %w", i+1, err)
 		}
 		if _, taken := keys[words[0]]; taken {
-			return nil, fmt.Errorf("line %d: an earlier line has the same name", i+1)
+			return nil, fmt.Errorf("line %d: duplicate key name", i+1)
 		}
 		keys[words[0]] = words[1]
 	}
@@ -90,7 +91,7 @@ func (k Keys) signer(req *protocol.Command) (name, problem string) {
 			return name, ""
 		}
 	}
-	return "", "the request is signed with another secret than that of key " + name
+	return "", "the request is signed with the wrong secret for key " + name
 }
 
 func isSigned(req *protocol.Command, secret string, leftOut []string) bool {

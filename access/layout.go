@@ -64,8 +64,9 @@ func oddSpace(text string, failure error) error {
 			first = fmt.Errorf("line %d: column %d has the full-width character %c (%[3]U), which YAML does not understand: type %q instead",
 				i+1, 1+len([]rune(code[:at])), r, fullWidth[r])
 		} else if first == nil {
-			first = fmt.Errorf("line %d: column %d has a no-break or other special space (%U), which YAML does not take for a space: "+
-				"type the spaces of this line again", i+1, 1+len([]rune(code[:at])), []rune(code[at:])[0])
+			first = fmt.Errorf("line %d: column %d has a no-break or other special space (%U), "+
+				"which YAML does not treat as whitespace: "+
+				"retype the spaces on this line", i+1, 1+len([]rune(code[:at])), []rune(code[at:])[0])
 		}
 		lines[i] = plainText(line)
 	}
@@ -108,7 +109,8 @@ func wrongIndent(text string) error {
 		case tabbed.MatchString(line):
 			return fmt.Errorf("line %d is indented with a tab: YAML allows only spaces", f.line)
 		case beginsRule && dash.line > 0 && 1+len(parts[1]) != dash.column:
-			return fmt.Errorf(`line %d: the rule is wrongly indented: its "-" must be in column %d, like that in line %d`, f.line, dash.column, dash.line)
+			return fmt.Errorf(`line %d: the rule is wrongly indented: its "-" must be in column %d, `+
+				`like the one in line %d`, f.line, dash.column, dash.line)
 		case beginsRule:
 			dash = cmp.Or(dash, fieldAt{"-", f.line, 1 + len(parts[1])})
 			first = f // has no name after "- {", where the indentation is free

@@ -50,11 +50,11 @@ func parseFile(text string) (*File, error) {
 	in := yaml.NewDecoder(strings.NewReader(text))
 	err := in.Decode(&doc)
 	if errors.Is(err, io.EOF) {
-		return nil, errors.New("the policy is empty: to open the port, use namesrv access off")
+		return nil, errors.New("the policy is empty: to disable access control, use namesrv access off")
 	}
 	if err == nil {
 		if err = in.Decode(&second); err == nil {
-			return nil, mistake(&second, "a second YAML document begins, but a policy is one document")
+			return nil, mistake(&second, "found a second YAML document; a policy must be a single document")
 		}
 	}
 	if !errors.Is(err, io.EOF) {
@@ -97,7 +97,7 @@ func lowerChoices(n *yaml.Node) (changed bool) {
 func syntaxError(err error) error {
 	text := strings.TrimPrefix(err.Error(), "yaml: ")
 	if strings.Contains(text, "expected alphabetic") || strings.Contains(text, "unknown anchor") {
-		text += ": write a pattern that begins with * in quotation marks"
+		text += ": put patterns that begin with * in quotation marks"
 	}
 	if strings.Contains(text, "cannot start any token") {
 		text += ": indent with spaces, not with tabs"
@@ -107,7 +107,7 @@ func syntaxError(err error) error {
 
 func (p *Policy) readRules(list *yaml.Node) error {
 	if list.Kind != yaml.SequenceNode || len(list.Content) == 0 || len(list.Content) > maxRules {
-		return mistake(list, "allow needs a list of 1 to %d rules, such as \"- role: read\"", maxRules)
+		return mistake(list, `"allow" must be a list of 1 to %d rules, such as "- role: read"`, maxRules)
 	}
 	for _, n := range list.Content {
 		r, err := readRule(resolved(n))
@@ -135,7 +135,7 @@ func readRule(n *yaml.Node) (Rule, error) {
 	case r.Role == "":
 		return r, mistake(n, `the rule has no role: add one, or remove the "-" if the line belongs to the rule above`)
 	case r.Role != Broker && len(r.Names) > 0:
-		return r, mistake(n, "names limits only the role broker")
+		return r, mistake(n, `"names" applies only to the broker role`)
 	}
 	return r, nil
 }
@@ -153,7 +153,7 @@ func readFields(mapping *yaml.Node, what string, fields []field) error {
 	}
 	known := what + " has the fields " + strings.Join(names, ", ")
 	if mapping.Kind != yaml.MappingNode {
-		return mistake(mapping, "expected NAME: VALUE, because %s", known)
+		return mistake(mapping, "expected NAME: VALUE (%s)", known)
 	}
 	for pair := range slices.Chunk(mapping.Content, 2) {
 		name := pair[0]
@@ -162,7 +162,7 @@ func readFields(mapping *yaml.Node, what string, fields []field) error {
 			return mistake(name, "unknown field %q: %s", name.Value, known)
 		}
 		if slices.Contains(seen, name.Value) {
-			return mistake(name, "%s is given twice: does a new rule lack its \"-\"?", name.Value)
+			return mistake(name, "%s is given twice: is a new rule missing its \"-\"?", name.Value)
 		}
 		seen = append(seen, name.Value)
 		if err := fields[at].read(resolved(pair[1])); err != nil {
@@ -175,7 +175,7 @@ func readFields(mapping *yaml.Node, what string, fields []field) error {
 // readText refuses an empty value, because a condition that is left out lets more callers in.
 func readText(n *yaml.Node, into *string) error {
 	if n.Kind != yaml.ScalarNode || n.Value == "" || n.ShortTag() == "!!null" {
-		return mistake(n, "expected one value that is not empty")
+		return mistake(n, "expected a single non-empty value")
 	}
 	*into = n.Value
 	return nil
@@ -235,7 +235,7 @@ func single(ip netip.Addr) netip.Prefix { return netip.PrefixFrom(ip, ip.BitLen(
 
 func parsePattern(text string) (string, error) {
 	if _, err := path.Match(text, ""); err != nil {
-		return "", fmt.Errorf("%q is not a pattern such as broker-*", text)
+		return "", fmt.Errorf("%q is not a valid pattern (example: broker-*)", text)
 	}
 	return text, nil
 }
@@ -245,7 +245,8 @@ var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@-]{0,127}$`)
 // CheckName returns an error if a text cannot be the name of a key or of a listener.
 func CheckName(name string) error {
 	if !validName.MatchString(name) {
-		return errors.New("a name has up to 128 letters, digits and characters of ._@-, and begins with a letter or digit")
+		return errors.New("a name must start with a letter or digit and have at most 128 characters " +
+			"(letters, digits and ._@-)")
 	}
 	return nil
 }

@@ -32,7 +32,9 @@ func Review(p *Policy, o Overview) Verdict {
 	v := Verdict{Obstacles: []string{}, Warnings: orEmpty(weaknesses(p))}
 	if p.IsOpen() {
 		if hasRules(o.Policy) {
-			v.Obstacles = append(v.Obstacles, "the file has no rules, so it removes the present ones and leaves the port open: add an allow list, or use namesrv access off")
+			v.Obstacles = append(v.Obstacles,
+				"the file has no rules, so applying it would remove the current rules and disable access control: "+
+					"add an allow list, or use namesrv access off")
 		}
 		return v
 	}
@@ -45,7 +47,8 @@ func Review(p *Policy, o Overview) Verdict {
 	v.Warnings = append(v.Warnings, refusedAdmins(p, o.Peers)...)
 	for _, peer := range o.Peers {
 		if !peer.Answered {
-			v.Warnings = append(v.Warnings, fmt.Sprintf("peer %s does not answer, so its keys, listeners and callers were not checked", peer.ID))
+			v.Warnings = append(v.Warnings,
+				fmt.Sprintf("peer %s did not respond, so its keys, listeners and callers were not checked", peer.ID))
 		}
 	}
 	return v
@@ -75,7 +78,8 @@ func weaknesses(p *Policy) (found []string) {
 		case r.isForEverybody():
 			found = append(found, fmt.Sprintf("line %d gives the role %s to everybody", r.Line, r.Role))
 		case keyless.isForEverybody():
-			found = append(found, fmt.Sprintf("line %d asks for a key alone, but whoever listens on the network can reuse a signature: add from, listener or certificate", r.Line))
+			found = append(found, fmt.Sprintf("line %d requires only a key, "+
+				"but an eavesdropper can replay a signature: add a from, listener or certificate condition", r.Line))
 		}
 	}
 	if p.ForgetsClients() {
@@ -127,9 +131,11 @@ func lockedOut(p *Policy, o Overview) (found []string) {
 		seen = slices.Concat(seen, latest[Registered{Name: short(b.Name)}])
 		at := slices.IndexFunc(seen, func(s Sighting) bool { return !p.Allows(s.Caller, Broker, b.Name) })
 		if !isKnown {
-			found = append(found, fmt.Sprintf("no peer has seen from where broker %s (%s) comes: try again when it has registered, usually within 30 s", b.Name, b.Address))
+			found = append(found, fmt.Sprintf("no peer has seen the source address of broker %s (%s): "+
+				"try again after it registers, usually within 30 s", b.Name, b.Address))
 		} else if at >= 0 {
-			found = append(found, fmt.Sprintf("broker %s (%s) would be locked out: it comes from %s, and needs a rule such as %s",
+			found = append(found, fmt.Sprintf("broker %s (%s) would be locked out: it connects from %s, "+
+				"and needs a rule such as %s",
 				b.Name, b.Address, seen[at].Caller, narrowRule(seen[at]).inOneLine()))
 		}
 	}
@@ -139,7 +145,7 @@ func lockedOut(p *Policy, o Overview) (found []string) {
 func refusedAdmins(p *Policy, peers []Peer) (found []string) {
 	for _, s := range currentCallers(peers) {
 		if s.Role == Admin && !p.Allows(s.Caller, Admin, "") {
-			found = append(found, fmt.Sprintf("an admin tool has come from %s, and would be refused", s.Caller))
+			found = append(found, fmt.Sprintf("an admin tool that connected from %s would be refused", s.Caller))
 		}
 	}
 	slices.Sort(found)

@@ -87,18 +87,21 @@ func isDedicated(s Admitted, callers []Admitted, ofClients []string) bool {
 func gaps(o Overview, p Policy) (found []string) {
 	for _, peer := range o.Peers {
 		if !peer.Answered {
-			found = append(found, fmt.Sprintf("peer %s does not answer, so callers that use only this peer are missing", peer.ID))
+			found = append(found, fmt.Sprintf("peer %s did not respond, "+
+				"so callers that use only that peer are not included", peer.ID))
 		}
 	}
 	found = append(found, lockedOut(&p, o)...)
 	for _, role := range []Role{Broker, Admin} {
 		if !slices.ContainsFunc(p.Allow, func(r Rule) bool { return r.Role == role }) {
-			found = append(found, fmt.Sprintf("no peer has let in a caller that needs the role %s, so nobody gets it", role))
+			found = append(found, fmt.Sprintf("no peer has accepted a request that needs the role %s, "+
+				"so no rule grants it", role))
 		}
 	}
 	for _, r := range p.Allow {
 		if r.Listener != "" && r.Key == "" && r.Certificate == "" && len(r.From) == 0 {
-			found = append(found, fmt.Sprintf("whoever reaches the listener %s gets the role %s: close its port to others", r.Listener, r.Role))
+			found = append(found, fmt.Sprintf("anyone who can reach the listener %s gets the role %s: "+
+				"restrict access to its port", r.Listener, r.Role))
 		}
 	}
 	return found
@@ -124,13 +127,16 @@ func addressWarnings(callers []Admitted) (found []string) {
 		}
 		for _, group := range slices.Sorted(maps.Keys(groups)) {
 			const advice = "use a key or a certificate to narrow this, and keep the network's subnet fixed"
-			found = append(found, fmt.Sprintf("the role %s goes to %s: %s", role, group, advice))
+			found = append(found, fmt.Sprintf("the role %s is granted to %s: %s", role, group, advice))
 		}
 		if len(all) > 0 {
-			found = append(found, fmt.Sprintf("the role %s goes to single addresses (%s): a program that moves is refused, so use a key, a certificate or a network", role, some(all)))
+			found = append(found, fmt.Sprintf("the role %s is granted to individual addresses (%s): "+
+				"a caller whose address changes will be refused, so use a key, a certificate or a network", role,
+				some(all)))
 		}
 		if len(withClients) > 0 {
-			found = append(found, fmt.Sprintf("plain clients have also come from %s, and would get the role %s", some(withClients), role))
+			found = append(found, fmt.Sprintf("ordinary clients have also connected from %s, and would get the role %s",
+				some(withClients), role))
 		}
 	}
 	return found
@@ -162,10 +168,11 @@ func comments(peers []Peer, warnings []string) string {
 	}
 	for _, p := range peers {
 		if p.Answered {
-			comment(fmt.Sprintf("Peer %s has watched for %s.", p.ID, time.Duration(p.WatchedSeconds)*time.Second))
+			comment(fmt.Sprintf("Peer %s has been recording callers for %s.", p.ID,
+				time.Duration(p.WatchedSeconds)*time.Second))
 		}
 	}
-	comment("Programs that did not come in this time are missing.")
+	comment("Clients that did not connect during this period are not included.")
 	for _, w := range warnings {
 		comment("Warning: " + w)
 	}

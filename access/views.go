@@ -27,7 +27,7 @@ type File struct {
 func (f *File) readViews(all *yaml.Node) error {
 	f.HasViews = true
 	var entries []views.Entry
-	err := readPairs(all, "views needs the name of each view, or {} for none", func(name, view *yaml.Node) error {
+	err := readPairs(all, `"views" must be a map of named views, or {} for none`, func(name, view *yaml.Node) error {
 		if err := CheckView(name.Value); err != nil {
 			return mistake(name, "%v", err)
 		}
@@ -40,19 +40,20 @@ func (f *File) readViews(all *yaml.Node) error {
 		return err
 	})
 	if f.Views = f.Views.With(entries); err == nil && f.Views.Bytes() > views.MaxBytes {
-		return mistake(all, "the views have %d bytes and may have %d: use patterns", f.Views.Bytes(), views.MaxBytes)
+		return mistake(all, "the views are too large (%d bytes, limit %d): use patterns", f.Views.Bytes(), views.MaxBytes)
 	}
 	return err
 }
 
 func readAddresses(mapping *yaml.Node, view string, into *[]views.Entry) error {
-	return readPairs(mapping, `addresses needs lines such as "10.0.4.10:10911": "mq.example.com:30911"`, func(key, value *yaml.Node) error {
-		if err := views.CheckMapping(key.Value, value.Value); err != nil {
-			return mistake(key, "%v", err)
-		}
-		*into = append(*into, views.Entry{View: view, Key: key.Value, Value: value.Value})
-		return nil
-	})
+	return readPairs(mapping, `"addresses" must contain entries such as "10.0.4.10:10911": "mq.example.com:30911"`,
+		func(key, value *yaml.Node) error {
+			if err := views.CheckMapping(key.Value, value.Value); err != nil {
+				return mistake(key, "%v", err)
+			}
+			*into = append(*into, views.Entry{View: view, Key: key.Value, Value: value.Value})
+			return nil
+		})
 }
 
 // readPairs reads a mapping whose names the author chooses.
@@ -77,7 +78,8 @@ func readPairs(mapping *yaml.Node, expected string, read func(name, value *yaml.
 // CheckView returns an error if a text cannot be the name of a view.
 func CheckView(name string) error {
 	if name == DefaultListener {
-		return errors.New("a view cannot have the name default, because brokers need the registered addresses at the default listener")
+		return errors.New("the view name \"default\" is reserved: " +
+			"brokers need the registered addresses on the default listener")
 	}
 	if err := CheckName(name); err != nil {
 		return fmt.Errorf("view %q: %w", name, err)

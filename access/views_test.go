@@ -40,15 +40,15 @@ func TestFileWithOnePart(t *testing.T) {
 func TestMistakesInViewsNameTheirLine(t *testing.T) {
 	const begin = "views:\n  outside:\n    addresses:\n"
 	for text, want := range map[string]string{
-		"views:\n":                                 "line 1: views needs",
-		"views:\n  default: {}\n":                  "line 2: a view cannot have the name default",
+		"views:\n":                                 `line 1: "views" must be`,
+		"views:\n  default: {}\n":                  "line 2: the view name \"default\" is reserved",
 		"views:\n  a: {}\n  a: {}\n":               `line 3: "a" is given twice`,
 		"views:\n  a:\n    address: {}\n":          `line 3: unknown field "address"`,
 		"views:\n  a:\n    from: [office]\n":       `line 3: "office" is neither`,
-		begin + "      - a:1\n":                    "line 4: addresses needs",
+		begin + "      - a:1\n":                    `line 4: "addresses" must contain`,
 		begin + "      a:1: b\n":                   `line 4: "b" is not of the form HOST:PORT`,
 		begin + "      a:1: b:1\n      a:1: c:1\n": `line 5: "a:1" is given twice`,
-		begin + "      *.svc:1: b:1\n":             "line 4: did not find expected alphabetic or numeric character: write a pattern",
+		begin + "      *.svc:1: b:1\n":             "line 4: did not find expected alphabetic or numeric character: put patterns",
 		"views:\n  a:\n    from: &n [10.0.0.0/8]\nallow:\n  - {role: read, from: *n}\n": "line 1: the rules must not depend on the views",
 	} {
 		if _, err := ParseFile(text); err == nil || !strings.HasPrefix(err.Error(), want) {

@@ -14,9 +14,9 @@ import (
 
 var (
 	errOrder   = errors.New("records are not in order")
-	errNoMeta  = errors.New("the first record, and only that, must be the meta record")
+	errNoMeta  = errors.New("the meta record must come first and appear only once")
 	errNoKind  = errors.New("record without a kind")
-	errListing = errors.New("live entries and the addresses of brokers differ")
+	errListing = errors.New("live entries do not match the broker addresses")
 )
 
 // Kinds of records in a snapshot, in the order in which they are written.

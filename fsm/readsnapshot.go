@@ -19,10 +19,10 @@ import (
 // Errors of snapshots that cannot be read.
 var (
 	// ErrSnapshotVersion says that a newer binary wrote the snapshot.
-	ErrSnapshotVersion = errors.New("snapshot of a newer version: use a newer namesrv")
+	ErrSnapshotVersion = errors.New("snapshot was written by a newer version: use a newer namesrv")
 
 	// ErrNotSnapshot says that the data does not begin with the header of a snapshot.
-	ErrNotSnapshot = errors.New("not a snapshot of namesrv")
+	ErrNotSnapshot = errors.New("not a snapshot created by namesrv")
 
 	// ErrBadSnapshot says that a snapshot is damaged, cut short, followed by other
 	// data, or contradicts itself.
@@ -143,7 +143,7 @@ func (sr *snapshotReader) nextRecord() (*fsmpb.Record, error) {
 	}
 	switch _, err := sr.r.ReadByte(); {
 	case err == nil:
-		return nil, fmt.Errorf("%w: it goes on after its end", ErrBadSnapshot)
+		return nil, fmt.Errorf("%w: unexpected trailing data", ErrBadSnapshot)
 	case !errors.Is(err, io.EOF):
 		return nil, err
 	}

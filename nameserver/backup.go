@@ -68,7 +68,8 @@ func (s *Service) Restore(ctx context.Context, backup []byte) (Restored, error) 
 	}
 	if restore.KVLeftOut {
 		if err := s.restoreKV(ctx, saved); err != nil {
-			return Restored{}, fmt.Errorf("%w: only a part of the KV table is restored: %v", cluster.ErrUnknownOutcome, err)
+			return Restored{}, fmt.Errorf("%w: the KV table was only partially restored: %v", cluster.ErrUnknownOutcome,
+				err)
 		}
 	}
 	return Restored{Addresses: saved.Counts().Addresses, RoutesLeftOut: restore.RoutesLeftOut}, nil
@@ -88,6 +89,7 @@ func (s *Service) restoreKV(ctx context.Context, saved *fsm.State) error {
 // or was asked to leave. If this fails, the error is only logged.
 func (s *Service) RecordMember(ctx context.Context, node, change string) {
 	if _, err := s.ChangeOrFail(ctx, fsm.EncodeMemberChange(node, change), nil); err != nil {
-		s.log.Warn("the history lacks a change of the members", "node", node, "change", change, "error", err)
+		s.log.Warn("failed to record a membership change in the event history", "node", node, "change", change,
+			"error", err)
 	}
 }

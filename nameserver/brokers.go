@@ -194,7 +194,8 @@ func (h *brokerHandlers) Evict(ctx context.Context, addr, broker string) ([]Brok
 			return evicted, err
 		}
 		if h.Tables.State().LiveByKey(key) != nil {
-			return evicted, fmt.Errorf("%w: %s registered again at once: stop it or shut it out, then evict it again", store.ErrRefused, addr)
+			return evicted, fmt.Errorf("%w: %s registered again immediately: stop it or block its access, "+
+				"then evict it again", store.ErrRefused, addr)
 		}
 		evicted = append(evicted, brokerOf(state, l))
 	}

@@ -88,16 +88,21 @@ func (l *LeaderTasks) Renew(keys []string) (refused []string) {
 // registry.
 func (l *LeaderTasks) Collectors() []prometheus.Collector {
 	expired := func(reason string, n *atomic.Uint64) prometheus.Collector {
-		return counterOf("expired_addresses_total", "Broker addresses that this peer, as the leader, removed, by reason: silence, or the end of the last connection.",
+		return counterOf("expired_addresses_total",
+			"Broker addresses removed by this peer as leader, by reason: unresponsive, or last connection closed.",
 			prometheus.Labels{"reason": reason}, n)
 	}
 	return []prometheus.Collector{
 		expired("silence", &l.expirer.Silent),
 		expired("connection", &l.expirer.Closed),
-		counterOf("expiry_postponed_total", "Broker addresses that were given one timeout more because too many fell silent together.", nil, &l.expirer.Postponed),
-		counterOf("expiry_held_total", "Earlier name of namesrv_expiry_postponed_total.", nil, &l.expirer.Postponed),
-		prometheus.NewCounterFunc(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "masters_replaced_total", Help: "Masters that this peer, as the leader, replaced because they were gone."},
+		counterOf("expiry_postponed_total",
+			"Broker addresses whose expiry was postponed by one timeout because too many brokers went silent at once.",
+			nil, &l.expirer.Postponed),
+		counterOf("expiry_held_total", "Former name of namesrv_expiry_postponed_total.", nil, &l.expirer.Postponed),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "masters_replaced_total",
+			Help: "Failed masters replaced by this peer as leader."},
 			func() float64 { return float64(l.elector.Replaced()) }),
-		gaugeOf("groups_without_master", "Broker groups in which no broker can become master, at the leader.", func() float64 { return float64(l.elector.Masterless()) }),
+		gaugeOf("groups_without_master", "Broker groups in which no broker can become master. Reported by the leader.",
+			func() float64 { return float64(l.elector.Masterless()) }),
 	}
 }

@@ -32,7 +32,7 @@ func (l *LeaderTasks) recordElection(ctx context.Context, lead cluster.Leadershi
 	for range electionAttempts {
 		_, err := lead.Node.ProposeInTerm(ctx, lead.Term, fsm.EncodeLeaderChange(change))
 		if err != nil {
-			l.log.Debug("add the election to the history", "error", err)
+			l.log.Debug("failed to record the election in the event history", "error", err)
 		}
 		if !errors.Is(err, cluster.ErrTooNew) && !errors.Is(err, cluster.ErrNoLeader) {
 			return // after other errors, the command may be in the log

@@ -16,11 +16,14 @@ func (s *Service) Collectors() []prometheus.Collector {
 		return gaugeOf(name, help, func() float64 { return float64(value(s.Tables.State().Counts())) })
 	}
 	registrations := func(result string, n *atomic.Uint64) prometheus.Collector {
-		return counterOf("registrations_total", "Broker registrations at this peer: logged, unchanged (no log entry), refused.",
+		return counterOf("registrations_total",
+			"Broker registrations received by this peer, by outcome: logged, unchanged (no log entry), refused.",
 			prometheus.Labels{"result": result}, n)
 	}
 	conflicts := func(result string, n *atomic.Uint64) prometheus.Collector {
-		return counterOf("broker_id_conflicts_total", "Registrations at this peer for a broker id that another live address held: taken over by the new address, or ignored.",
+		return counterOf("broker_id_conflicts_total",
+			"Registrations on this peer that claimed the broker ID of another live address, by outcome: "+
+				"taken over by the new address, or ignored.",
 			prometheus.Labels{"result": result}, n)
 	}
 	return []prometheus.Collector{
@@ -30,14 +33,17 @@ func (s *Service) Collectors() []prometheus.Collector {
 		table("broker_addresses", "Registered broker addresses.", func(c fsm.Counts) int { return c.Addresses }),
 		table("kv_namespaces", "KV namespaces.", func(c fsm.Counts) int { return c.Namespaces }),
 		gaugeOf("broker_sessions", "Broker addresses that have a connection to this peer.", func() float64 { return float64(s.sessions.brokers.CountConnected()) }),
-		counterOf("broker_questions_total", "Times this peer asked a broker whether it is alive, because this or another broker was overdue.", nil, &s.sessions.brokers.Questions),
+		counterOf("broker_questions_total",
+			"Liveness probes that this peer sent to brokers because a heartbeat from any broker was overdue.", nil,
+			&s.sessions.brokers.Questions),
 		registrations("logged", &s.registrations.Logged),
 		registrations("unchanged", &s.registrations.Unchanged),
 		registrations("touched", new(atomic.Uint64)), // always 0: a new connection needs no log entry, but queries may name this series
 		registrations("refused", &s.registrations.Refused),
 		conflicts("taken", &s.registrations.Conflicts.Taken),
 		conflicts("ignored", &s.registrations.Conflicts.Ignored),
-		counterOf("unconfirmed_answers_total", "Answers given from the last known state because no leader could be reached.", nil, &s.Unconfirmed),
+		counterOf("unconfirmed_answers_total",
+			"Responses served from the last known state because no leader could be reached.", nil, &s.Unconfirmed),
 	}
 }
 

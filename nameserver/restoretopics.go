@@ -61,7 +61,7 @@ func (h *brokerHandlers) createTopic(ctx context.Context, at brokerclient.Broker
 	case brokerclient.Answered:
 		return nil
 	case brokerclient.Rejected:
-		return fmt.Errorf("%w: the broker at %s does not create topic %q: %s",
+		return fmt.Errorf("%w: the broker at %s failed to create topic %q: %s",
 			store.ErrRefused, at.Addr, t.Name, result.Response.Remark)
 	}
 	return fmt.Errorf("create topic %q: %w", t.Name, result.Err())

@@ -112,7 +112,7 @@ const maxChanges = 64 << 10
 
 func parseChanges(text []byte) (map[string]string, error) {
 	if len(text) > maxChanges {
-		return nil, fmt.Errorf("%d bytes of settings, at most %d are read", len(text), maxChanges)
+		return nil, fmt.Errorf("settings are too large (%d bytes, limit %d)", len(text), maxChanges)
 	}
 	return properties.Parse(text)
 }
@@ -140,7 +140,8 @@ func (h *settingHandlers) UpdateConfig(ctx context.Context, changes map[string]s
 	shared, _ := settings.Split(settings.Accepted(changes)) // values in the form that Options.Get returns
 	for _, problem := range settings.Unreadable(changes) {
 		if name, _, _ := strings.Cut(problem, ":"); h.warnings.Allow(name) {
-			h.log.Warn("a new value has the wrong type, so a number does not change, and a boolean becomes false", "setting", history.Cut(problem, answer.MaxEcho))
+			h.log.Warn("a new value has the wrong type: numeric settings keep their old value, "+
+				"and boolean settings become false", "setting", history.Cut(problem, answer.MaxEcho))
 		}
 	}
 	return h.live.applyChanges(changes, func() error {

@@ -53,11 +53,13 @@ func (h *settingHandlers) SetSettings(ctx context.Context, changes map[string]st
 		changes[name] = settings.Typed(name, changes[name])
 	}
 	if fixed := current.Fixed(names); len(fixed) > 0 {
-		return fmt.Errorf("%w: %s cannot be changed while the server runs: change the flag or the file of -c and start it again", store.ErrRefused, strings.Join(fixed, ", "))
+		return fmt.Errorf("%w: %s cannot be changed while the server runs: "+
+			"change the flag or the configuration file (-c) and restart", store.ErrRefused, strings.Join(fixed, ", "))
 	}
 	if level, isSet := changes[settings.LogLevel]; isSet {
 		if changes[settings.LogLevel] = strings.ToLower(level); !slices.Contains(settings.LogLevels(), changes[settings.LogLevel]) {
-			return fmt.Errorf("%w: %s: %q is none of %s", store.ErrRefused, settings.LogLevel, level, strings.Join(settings.LogLevels(), ", "))
+			return fmt.Errorf("%w: %s: %q is not one of %s", store.ErrRefused, settings.LogLevel, level,
+				strings.Join(settings.LogLevels(), ", "))
 		}
 	}
 	if bad := settings.Unreadable(changes); len(bad) > 0 {

@@ -22,7 +22,7 @@ func CheckAddress(addr string) error {
 		return errors.New("is not of the form HOST:PORT, with a port from 1 to 65535")
 	}
 	if ip, err := netip.ParseAddr(strings.Trim(host, "[]")); err == nil && ip.IsUnspecified() {
-		return errors.New("is no address of a machine")
+		return errors.New("is a wildcard address, which clients cannot connect to")
 	}
 	return nil
 }

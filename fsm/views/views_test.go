@@ -66,7 +66,7 @@ func TestMistakesInMappings(t *testing.T) {
 		{"a:1", "h:65536", "HOST:PORT"},
 		{"a:1", "h:1,g:2", "HOST:PORT"},
 		{"a:1", "tcp://h:1", "HOST:PORT"},
-		{"a:1", "0.0.0.0:1", "no address of a machine"},
+		{"a:1", "0.0.0.0:1", "is a wildcard address"},
 	} {
 		if err := CheckMapping(tt[0], tt[1]); err == nil || !strings.Contains(err.Error(), tt[2]) {
 			t.Errorf("%q: %v", tt, err)

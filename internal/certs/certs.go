@@ -79,7 +79,8 @@ func New(dir string, r Request) (Pair, error) {
 		return pair, err
 	}
 	if end := ca.Cert.NotAfter; template.NotAfter.After(end) {
-		return pair, fmt.Errorf("the CA %s expires on %s, before the %d days of --days: take fewer", ca.CertFile, end.Format(time.DateOnly), r.Days)
+		return pair, fmt.Errorf("the CA %s expires on %s, in less than the requested %d days: lower --days", ca.CertFile,
+			end.Format(time.DateOnly), r.Days)
 	}
 	template.KeyUsage = x509.KeyUsageDigitalSignature
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
@@ -156,7 +157,7 @@ func (p *Pair) signAndWrite(template, parent *x509.Certificate, signer *ecdsa.Pr
 }
 
 func existsError(path string) error {
-	return fmt.Errorf("%s exists and is not replaced: move it away, or choose another --dir", path)
+	return fmt.Errorf("%s already exists and will not be overwritten: move it away, or choose another --dir", path)
 }
 
 func writeNew(path, kind string, der []byte, mode fs.FileMode) error {

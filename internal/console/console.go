@@ -42,14 +42,14 @@ func (c *Console) ReportTo(log hclog.Logger, json bool) {
 	c.Stderr.setNotice(func(dropped uint64) []byte {
 		var line bytes.Buffer
 		visible.NewLogger(hclog.LoggerOptions{Name: log.Name(), Output: &line, JSONFormat: json}).
-			Warn("log lines were dropped, because standard error did not take them", "dropped", dropped)
+			Warn("log lines were dropped, because standard error was blocked or not writable", "dropped", dropped)
 		return line.Bytes()
 	})
 	c.tasks.Go(func() {
 		for {
 			select {
 			case <-c.hangups:
-				log.Info("SIGHUP is ignored: SIGTERM stops this server")
+				log.Info("SIGHUP is ignored: use SIGTERM to stop this server")
 			case <-c.closed:
 				return
 			}

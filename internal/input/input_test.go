@@ -20,7 +20,7 @@ func TestText(t *testing.T) {
 
 func TestOtherEncodingsAreNamed(t *testing.T) {
 	for raw, want := range map[string]string{"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32", "\xff\xfea": "UTF-16", "\xff\xfe\x00\xd8": "UTF-16",
-		"\xff\xfea\x00\n\x00b=1\n": "UTF-16", "a=1\nb\x00=\x001\x00": "line 2 contains zero bytes", "\ufffd\n\xb6\xa9": "line 2 is not valid UTF-8"} {
+		"\xff\xfea\x00\n\x00b=1\n": "UTF-16", "a=1\nb\x00=\x001\x00": "line 2 contains NUL bytes", "\ufffd\n\xb6\xa9": "line 2 is not valid UTF-8"} {
 		text, err := Text([]byte(raw))
 		if err == nil {
 			err = CheckUTF8(text)

@@ -62,12 +62,13 @@ func Decode(raw []byte) (text string, err error) {
 	text = lineEnd.ReplaceAllString(strings.TrimLeft(text, "\ufeff"), "\n")
 	text = strings.TrimRight(text, "\x00\x1a") // padding, and the end mark of DOS
 	if at := strings.IndexByte(text, 0); at >= 0 {
-		return "", fmt.Errorf("line %d contains zero bytes, so the file is binary or partly in UTF-16: save it as UTF-8", lineAt(text, at))
+		return "", fmt.Errorf("line %d contains NUL bytes, so the file is binary or partly in UTF-16: save it as UTF-8",
+			lineAt(text, at))
 	}
 	return text, nil
 }
 
-var errUTF16 = errors.New("the text begins like UTF-16, but does not go on like it: save it as UTF-8")
+var errUTF16 = errors.New("the text starts as UTF-16 but is not valid UTF-16: save it as UTF-8")
 
 func fromUTF16(raw []byte, order binary.ByteOrder) (string, error) {
 	units := make([]uint16, len(raw)/2)
@@ -87,7 +88,8 @@ func fromUTF16(raw []byte, order binary.ByteOrder) (string, error) {
 func CheckUTF8(text string) error {
 	for at, r := range text {
 		if r == utf8.RuneError && !strings.HasPrefix(text[at:], string(utf8.RuneError)) {
-			return fmt.Errorf("line %d is not valid UTF-8, but in an encoding such as GBK or Latin-1: convert the file, for example with iconv -f GBK -t UTF-8", lineAt(text, at))
+			return fmt.Errorf("line %d is not valid UTF-8 (it may be GBK or Latin-1): convert the file, "+
+				"for example with iconv -f GBK -t UTF-8", lineAt(text, at))
 		}
 	}
 	return nil

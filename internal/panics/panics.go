@@ -15,7 +15,8 @@ var Err = errors.New("internal error")
 func Catch(log hclog.Logger, task string, step func()) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			log.Error("a background task has failed and goes on with its next step: please report this", "task", task, "cause", cause, "stack", string(debug.Stack()))
+			log.Error("a background task panicked and will continue with its next step: please report this", "task", task,
+				"cause", cause, "stack", string(debug.Stack()))
 			err = Err
 		}
 	}()

@@ -57,10 +57,12 @@ func Load(src Source) (Settings, []Problem) {
 		case last[line.Key] == line:
 			p = s.load(key, line)
 		case last[line.Key].Value != line.Value:
-			p = Problem{Notice, fmt.Sprintf("%s is set again in line %d, and only that value counts", line.Key, last[line.Key].Number)}
+			p = Problem{Notice, fmt.Sprintf("%s is set again in line %d, which overrides this value", line.Key,
+				last[line.Key].Number)}
 		}
 		if lost, known := byName[line.Swallowed]; known {
-			p = Problem{lost.severity(), fmt.Sprintf("the backslash at its end makes the line of %s a part of its value: remove it", lost.Name)}
+			p = Problem{lost.severity(),
+				fmt.Sprintf("a trailing backslash makes the %s line part of this value: remove the backslash", lost.Name)}
 		}
 		if p.Text != "" {
 			problems = append(problems, Problem{p.Severity, fmt.Sprintf("line %d: %s", line.Number, p.Text)})
@@ -115,7 +117,7 @@ func (s Settings) load(k Key, line properties.Line) Problem {
 	case line.Latin1:
 		return Problem{Mistake, k.Name + " is not valid UTF-8, and was read as Latin-1: save the file as UTF-8"}
 	case ofShells.MatchString(value) && !k.Secret:
-		return Problem{Notice, k.Name + " is taken as it is written, with any quotation marks, ~, ${…} or # in it"}
+		return Problem{Notice, k.Name + " is taken literally, including any quotation marks, ~, ${…} or # in it"}
 	case line.Padded && k.Kind != Text && !k.Extra && value != "false":
 		return Problem{Notice, fmt.Sprintf("%s is %s here, but the Apache name server ignores it because of the space after the value", k.Name, value)}
 	}

@@ -41,7 +41,7 @@ func TestValuesOfAFile(t *testing.T) {
 		{"listenPort=1 # why", "9876", Mistake, "stays 9876"},
 		{"enableTopicList=yes", "false", Mistake, "neither true nor false"},
 		{"dataDir=/\xb6\xa9", "/¶©", Mistake, "not valid UTF-8"},
-		{"dataDir=~/data", "~/data", Notice, "as it is written"},
+		{"dataDir=~/data", "~/data", Notice, "taken literally"},
 		{"maxTableBytes=300", newTableBytes, Fatal, "must be from"},
 		{"changesFrom", "", Fatal, "no value"},
 		{"listenPort=70000", "9876", Fatal, "65535"},

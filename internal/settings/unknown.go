@@ -29,7 +29,7 @@ func UnknownKey(line properties.Line) Problem {
 	meant, severity := Meant(name)
 	switch {
 	case severity == Notice && !line.Assigns:
-		return Problem{Notice, "this is no setting, and is ignored"}
+		return Problem{Notice, "this is not a setting and is ignored"}
 	case severity == Notice:
 		meant = Closest(name, slices.Sorted(maps.Keys(byName)))
 	}

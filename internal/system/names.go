@@ -198,9 +198,9 @@ func (n *Names) Trouble(addr string) (text string, doesNotExist bool) {
 	case e.err != nil:
 		return e.err.Error(), isNotFound(e.err)
 	case e.took > slowLookup:
-		return fmt.Sprintf("the lookup of %s takes %v", host, e.took.Round(time.Second)), false
+		return fmt.Sprintf("the DNS lookup of %s took %v", host, e.took.Round(time.Second)), false
 	case e.done != nil && time.Since(e.began) > slowLookup:
-		return fmt.Sprintf("the lookup of %s gets no answer", host), false
+		return fmt.Sprintf("the DNS lookup of %s is not getting a response", host), false
 	}
 	return "", false
 }

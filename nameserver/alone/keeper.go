@@ -124,7 +124,7 @@ func (k *Keeper) hasSpoken(key string) bool {
 func (k *Keeper) reportGone(ctx context.Context, keys []string) {
 	for part := range slices.Chunk(keys, presence.MaxGone) {
 		if err := presence.ReportGone(ctx, k.Store.Group, part); err != nil {
-			k.Logger.Debug("the leader was not told about dead brokers", "error", err)
+			k.Logger.Debug("failed to report dead brokers to the leader", "error", err)
 		}
 	}
 }

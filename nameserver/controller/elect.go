@@ -54,7 +54,8 @@ func (h *Handlers) electMaster(ctx context.Context, c *remoting.Conn, req *proto
 		return h.refused(err, map[string]string{})
 	}
 	if !w.designated { // if designated is set, Audit has logged the election
-		h.logChange(c, "a broker has asked for a master, and one was elected", "broker", name, "master", set.MasterAddr(), "id", set.Master, "epoch", set.MasterEpoch, "connection", c.RemoteAddr())
+		h.logChange(c, "elected a master at a broker's request", "broker", name, "master", set.MasterAddr(),
+			"id", set.Master, "epoch", set.MasterEpoch, "connection", c.RemoteAddr())
 	}
 	res := answer(protocol.Success, elected.Warning, masterFields(set))
 	members := make([]protocol.BrokerAddr, len(set.Members))

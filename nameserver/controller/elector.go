@@ -198,7 +198,8 @@ func (l *leader) elect(ctx context.Context, set *elections.Set, known map[int64]
 	state, name := l.tables.State(), set.Name
 	winner, ok := choose(ctx, l.notices.brokers, state, set, electable(set, known, l.node.FeatureLevel()))
 	if !ok {
-		l.fail("a broker group has no master: none of the brokers that have all acknowledged messages is alive. Start one of them", "broker", name, "ids", set.InSync)
+		l.fail("a broker group has no master: all of its in-sync brokers are down. Start one of them", "broker", name,
+			"ids", set.InSync)
 		return false
 	}
 	l.install(ctx, set, known, electionOf(set, known, winner.ID))

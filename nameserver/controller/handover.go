@@ -54,7 +54,8 @@ func (l *leader) finishHandover(ctx context.Context, set *elections.Set) bool {
 		return true
 	}
 	if errors.As(obstacle, new(silentMaster)) && !known[now.Master].Beating || !l.heartbeats.isMasterAlive(ctx, l.notices.brokers, now, known) {
-		l.fail("the old master has not confirmed that it steps down: messages may be lost", "broker", now.Name, "master", now.MasterAddr())
+		l.fail("the old master did not confirm that it stepped down: messages may be lost", "broker", now.Name,
+			"master", now.MasterAddr())
 		return l.elect(ctx, now, known) // if no other broker runs either, the handover stays for the next scan
 	}
 	if obstacle == nil {

@@ -39,7 +39,7 @@ func (h *Heartbeats) Run(ctx context.Context, members peers.Members, log hclog.L
 		for part := range slices.Chunk(groups, maxSuspects) {
 			m := &peerpb.Message{Kind: &peerpb.Message_Suspects{Suspects: &peerpb.Suspects{Brokers: part}}}
 			if err := peers.Ask(ctx, members, "", m, nil); err != nil {
-				log.Debug("the leader was not told about brokers that are gone", "groups", len(part), "error", err)
+				log.Debug("failed to report lost brokers to the leader", "groups", len(part), "error", err)
 			}
 		}
 	}

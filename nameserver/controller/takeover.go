@@ -86,9 +86,12 @@ func (h *Handlers) join(ctx context.Context, who sender) (*elections.Set, error)
 	h.Heartbeats.alive(who.conn, member{set.Name, who.id}, who.sign)
 	switch {
 	case !known:
-		h.logChange(who.conn, "a broker keeps its id from another controller", "broker", who.broker, "id", who.id, "address", who.addr, "master", set.Master, "epoch", set.MasterEpoch, "connection", who.conn.RemoteAddr())
+		h.logChange(who.conn, "a broker keeps the ID that another controller assigned to it", "broker", who.broker,
+			"id", who.id, "address", who.addr, "master", set.Master, "epoch", set.MasterEpoch,
+			"connection", who.conn.RemoteAddr())
 	case m.Addr != who.addr:
-		h.logChange(who.conn, "a broker has another address", "broker", who.broker, "id", who.id, "address", who.addr, "before", m.Addr, "connection", who.conn.RemoteAddr())
+		h.logChange(who.conn, "a broker's address changed", "broker", who.broker, "id", who.id, "address", who.addr,
+			"before", m.Addr, "connection", who.conn.RemoteAddr())
 	}
 	return set, nil
 }

@@ -57,7 +57,8 @@ func (n *Notifier) sendAll(ctx context.Context, sending *Sender, notice fsm.MinI
 		to := brokerclient.Broker{Name: notice.Broker, Addr: addr}
 		sending.Send(ctx, Notice{To: to, Command: noticeCommand(notice), Failed: func(err error) {
 			if n.warnings.Allow("") {
-				n.log.Warn("could not notify a broker that the smallest id of its group has changed", "broker", notice.Broker, "address", addr, "error", err)
+				n.log.Warn("could not notify a broker that the lowest broker ID in its group has changed",
+					"broker", notice.Broker, "address", addr, "error", err)
 			}
 		}})
 	}

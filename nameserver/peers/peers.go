@@ -108,7 +108,7 @@ func AboutBrokers[T any](members Members, brokers []string, queryMember func(mem
 		for part := range slices.Chunk(brokers, maxAsked) {
 			answers, err := queryMember(member, part)
 			if err == nil && len(answers) != len(part) {
-				err = fmt.Errorf("%d answers to %d questions", len(answers), len(part))
+				err = fmt.Errorf("received %d responses to %d queries", len(answers), len(part))
 			}
 			if err != nil {
 				return nil, err

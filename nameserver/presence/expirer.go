@@ -179,7 +179,8 @@ func (e *Expirer) scan(ctx context.Context, lead leadership, t *Deadlines) (more
 	due := t.Due()
 	if due.Postponed > 0 {
 		e.Postponed.Add(uint64(due.Postponed))
-		e.log.Error("more than half of all brokers are silent at the same time, which looks like a network failure: they are removed only after another timeout",
+		e.log.Error("more than half of all brokers are silent at the same time, which looks like a network failure: "+
+			"postponing their removal by one timeout",
 			"silent", due.Postponed, "registered", t.Len())
 	}
 	if len(due.Keys) == 0 {

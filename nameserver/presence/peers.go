@@ -38,7 +38,7 @@ func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger
 		for keys := s.RecentlyGone(); len(keys) > 0 && ctx.Err() == nil; keys = s.RecentlyGone() {
 			now := s.clock.Now()
 			if err := ReportGone(ctx, members, keys); err != nil {
-				logger.Debug("the leader was not told about disconnected brokers", "brokers", len(keys), "error", err)
+				logger.Debug("failed to report disconnected brokers to the leader", "brokers", len(keys), "error", err)
 			}
 			select {
 			case <-ctx.Done():

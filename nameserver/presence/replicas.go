@@ -31,7 +31,7 @@ func (s *Sessions) reportHeard(ctx context.Context, members peers.Members, logge
 		now := s.clock.Now()
 		if isReplica := peers.IsReplica(members); isReplica || members.IsAlone() {
 			if err := sendHeard(ctx, members, s.heardSince(reported)); err != nil && isReplica {
-				logger.Debug("the leader was not told which brokers this replica hears", "error", err)
+				logger.Debug("failed to report this replica's live brokers to the leader", "error", err)
 				continue
 			}
 		}

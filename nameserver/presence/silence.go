@@ -58,7 +58,8 @@ func (s *Sessions) watchSilence(ctx context.Context, logger hclog.Logger) {
 		}
 		wait, silent := s.checkSilence(ctx)
 		if silent > 0 {
-			logger.Warn("more than half of the brokers at this peer do not answer, which looks like a network failure: they keep their timeouts", "silent", silent)
+			logger.Warn("more than half of the brokers at this peer do not answer, "+
+				"which looks like a network failure: they will not be removed until they time out", "silent", silent)
 		}
 		next.Reset(wait)
 	}

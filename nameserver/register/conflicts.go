@@ -82,7 +82,7 @@ func (h *Handlers) warnOfSameID(holder *fsm.Live, r *registration, res fsm.Resul
 func (h *Handlers) ignoreOtherMaster(r *registration) fsm.RegisterOutcome {
 	h.Conflicts.Ignored.Add(1)
 	log := h.Conflicts.warnings.For(h.log, "master "+r.who.broker+" "+r.who.addr)
-	log.Warn("a broker registers as master, but the controller has elected another one, which is alive: the registration is ignored",
+	log.Warn("ignored a broker's registration as master: the controller has elected another broker, which is still alive",
 		"broker", r.who.broker, "address", r.who.addr, "epoch", r.reg.DataVersion.StateVersion, "connection", r.from.RemoteAddr())
 	return fsm.RegisterOutcome{Conflict: true}
 }

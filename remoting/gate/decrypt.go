@@ -18,7 +18,7 @@ import (
 )
 
 // errEncryption is wrapped by all errors about a private key whose encryption is unsupported or malformed.
-var errEncryption = errors.New("encryption of the key")
+var errEncryption = errors.New("cannot decrypt the private key")
 
 // maxIterations limits the iterations that derive a key from a password. A damaged file could otherwise keep a
 // processor busy for minutes. The default of OpenSSL is 2,048, and recommendations for passwords are below a million.
@@ -41,7 +41,7 @@ var (
 func decryptKey(der []byte, password string) ([]byte, error) {
 	var encrypted encryptedKey
 	if rest, err := asn1.Unmarshal(der, &encrypted); err != nil || len(rest) > 0 {
-		return nil, fmt.Errorf("%w: not EncryptedPrivateKeyInfo", errEncryption)
+		return nil, fmt.Errorf("%w: not a valid EncryptedPrivateKeyInfo structure", errEncryption)
 	}
 	if !encrypted.Algorithm.Algorithm.Equal(oidPBES2) {
 		return decryptOld(encrypted, password)
@@ -58,7 +58,7 @@ func decryptKey(der []byte, password string) ([]byte, error) {
 func decryptBlocks(mode cipher.BlockMode, data []byte) ([]byte, error) {
 	size := mode.BlockSize()
 	if len(data) == 0 || len(data)%size != 0 {
-		return nil, fmt.Errorf("%w: %d bytes are not whole blocks", errEncryption, len(data))
+		return nil, fmt.Errorf("%w: length %d is not a positive multiple of the block size", errEncryption, len(data))
 	}
 	plain := make([]byte, len(data))
 	mode.CryptBlocks(plain, data)
@@ -77,7 +77,7 @@ func decryptBlocks(mode cipher.BlockMode, data []byte) ([]byte, error) {
 func pbes2(params []byte, password string) (cipher.BlockMode, error) {
 	var scheme struct{ Derivation, Encryption pkix.AlgorithmIdentifier }
 	if _, err := asn1.Unmarshal(params, &scheme); err != nil {
-		return nil, fmt.Errorf("%w: parameters of PBES2: %w", errEncryption, err)
+		return nil, fmt.Errorf("%w: invalid PBES2 parameters: %w", errEncryption, err)
 	}
 	if !scheme.Derivation.Algorithm.Equal(oidPBKDF2) {
 		return nil, fmt.Errorf("%w: key derivation %s is not supported", errEncryption, scheme.Derivation.Algorithm)
@@ -89,7 +89,7 @@ func pbes2(params []byte, password string) (cipher.BlockMode, error) {
 		PRF        pkix.AlgorithmIdentifier `asn1:"optional"`
 	}
 	if _, err := asn1.Unmarshal(scheme.Derivation.Parameters.FullBytes, &derivation); err != nil {
-		return nil, fmt.Errorf("%w: parameters of PBKDF2: %w", errEncryption, err)
+		return nil, fmt.Errorf("%w: invalid PBKDF2 parameters: %w", errEncryption, err)
 	}
 	prf := derivation.PRF.Algorithm
 	if len(prf) == 0 {
@@ -138,14 +138,14 @@ func cbc(newCipher func([]byte) (cipher.Block, error), key, iv []byte) (cipher.B
 		return nil, fmt.Errorf("%w: %w", errEncryption, err)
 	}
 	if len(iv) != block.BlockSize() {
-		return nil, fmt.Errorf("%w: an initialisation vector of %d bytes", errEncryption, len(iv))
+		return nil, fmt.Errorf("%w: invalid IV length of %d bytes", errEncryption, len(iv))
 	}
 	return cipher.NewCBCDecrypter(block, iv), nil
 }
 
 func checkIterations(n int) error {
 	if n < 1 || n > maxIterations {
-		return fmt.Errorf("%w: %d iterations", errEncryption, n)
+		return fmt.Errorf("%w: unsupported iteration count %d", errEncryption, n)
 	}
 	return nil
 }

@@ -40,8 +40,8 @@ func (m Mode) String() string { return [...]string{"permissive", "disabled", "en
 // Errors of Gate.Wrap, besides those of the network and of the TLS handshake.
 var (
 	ErrProxyHeader = errors.New("malformed PROXY header")
-	ErrPlainText   = errors.New("plain text, and only TLS is served")
-	ErrNoTLS       = errors.New("TLS, which is disabled or has no usable certificate")
+	ErrPlainText   = errors.New("the client used plain text, but TLS is required")
+	ErrNoTLS       = errors.New("the client used TLS, but TLS is disabled or has no usable certificate")
 )
 
 // Config configures a Gate.

@@ -15,7 +15,7 @@ import (
 var (
 	ErrNoFile      = errors.New("a certificate file and a key file are both needed")
 	ErrNoKey       = errors.New("no private key in PEM form")
-	ErrKeyPassword = errors.New("the key does not decrypt: the password is wrong or missing")
+	ErrKeyPassword = errors.New("cannot decrypt the private key: the password is wrong or missing")
 )
 
 // Identity is a certificate with its private key.
@@ -86,7 +86,7 @@ func parseKey(text []byte, password string) ([]byte, error) {
 		switch block.Type {
 		case "PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY":
 			if block.Headers["DEK-Info"] != "" {
-				return nil, errors.New(`a key encrypted in the old way of OpenSSL: convert it with "openssl pkcs8 -topk8"`)
+				return nil, errors.New(`the key uses legacy OpenSSL encryption: convert it with "openssl pkcs8 -topk8"`)
 			}
 			return pem.EncodeToMemory(block), nil
 		case "ENCRYPTED PRIVATE KEY":

@@ -66,7 +66,7 @@ func v1Size(b []byte) (int, error) {
 	case end >= 0:
 		return end + 1, nil
 	case len(b) >= maxV1:
-		return 0, fmt.Errorf("%w: no line end in %d bytes", ErrProxyHeader, maxV1)
+		return 0, fmt.Errorf("%w: no line ending in the first %d bytes", ErrProxyHeader, maxV1)
 	}
 	return len(b) + 1, nil
 }
@@ -77,7 +77,7 @@ func v2Size(b []byte) (int, error) {
 	}
 	size := minV2 + int(binary.BigEndian.Uint16(b[minV2-2:]))
 	if size > maxV2 {
-		return 0, fmt.Errorf("%w: %d bytes, more than %d", ErrProxyHeader, size, maxV2)
+		return 0, fmt.Errorf("%w: %d bytes exceeds the limit of %d", ErrProxyHeader, size, maxV2)
 	}
 	return size, nil
 }

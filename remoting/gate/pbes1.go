@@ -31,7 +31,7 @@ func decryptOld(key encryptedKey, password string) ([]byte, error) {
 		Iterations int
 	}
 	if _, err := asn1.Unmarshal(key.Algorithm.Parameters.FullBytes, &p); err != nil {
-		return nil, fmt.Errorf("%w: parameters: %w", errEncryption, err)
+		return nil, fmt.Errorf("%w: invalid parameters: %w", errEncryption, err)
 	}
 	if err := checkIterations(p.Iterations); err != nil {
 		return nil, err

@@ -83,7 +83,7 @@ func checkUses(der []byte, usages []x509.ExtKeyUsage) error {
 		Reject []asn1.ObjectIdentifier `asn1:"optional,tag:0"`
 	}
 	if _, err := asn1.Unmarshal(der, &marks); err != nil {
-		return fmt.Errorf("its trusted uses: %w", err)
+		return fmt.Errorf("invalid trust settings: %w", err)
 	}
 	for _, usage := range usages {
 		covers := func(oid asn1.ObjectIdentifier) bool { return oid.Equal(oidAnyUsage) || oid.Equal(oidOfUsage[usage]) }

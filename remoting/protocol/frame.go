@@ -63,7 +63,7 @@ func HeaderSize(frame []byte) int {
 // connection must then be closed, and c may only be used for the next Decode.
 func (c *Command) Decode(frame []byte) error {
 	if len(frame) < 4 {
-		return fmt.Errorf("%w: %d bytes have no room for a header length", ErrFrame, len(frame))
+		return fmt.Errorf("%w: %d bytes is too short to hold the header length", ErrFrame, len(frame))
 	}
 	n := HeaderSize(frame)
 	if n > len(frame)-4 {
