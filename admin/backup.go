@@ -58,7 +58,9 @@ func (b *backupServer) restore(ctx context.Context, body io.Reader, r *http.Requ
 		return api.Restored{}, err
 	}
 	if from := r.URL.Query().Get("cluster"); from != status.Cluster && !force {
-		return api.Restored{}, failure(api.KindRefused, "refused: the snapshot is of cluster %q, this one is %q: --force restores it all the same", from, status.Cluster)
+		return api.Restored{}, failure(api.KindRefused,
+			"refused: the snapshot belongs to cluster %q, but this is cluster %q: use --force to restore it anyway",
+			from, status.Cluster)
 	}
 	id, err := restoreID(r)
 	if err != nil {

@@ -111,7 +111,7 @@ func decode(r *http.Request, into any) error {
 		return badBody(err)
 	}
 	if _, err := body.Token(); !errors.Is(err, io.EOF) {
-		return failure(api.KindBadRequest, "the body holds more than one JSON value")
+		return failure(api.KindBadRequest, "the request body contains more than one JSON value")
 	}
 	return nil
 }
@@ -121,5 +121,5 @@ func badBody(err error) error {
 	if errors.As(err, &tooLarge) {
 		return err
 	}
-	return failure(api.KindBadRequest, "the body is not what this call takes: %v", err)
+	return failure(api.KindBadRequest, "invalid request body: %v", err)
 }

@@ -48,7 +48,8 @@ func KeepOpen(r *http.Request) (ctx context.Context, release func(), err error) 
 	defer l.mu.Unlock()
 	if l.streams == maxStreams {
 		cancel()
-		return nil, nil, failure(api.KindBusy, "this peer has %d subscribers already: ask another one", maxStreams)
+		return nil, nil, failure(api.KindBusy, "this peer has reached its limit of %d subscribers: try another peer",
+			maxStreams)
 	}
 	l.streams++
 	forget := context.AfterFunc(l.running, cancel)
@@ -95,7 +96,7 @@ func (l *connLimit) apply(server *http.Server) {
 			w.Header().Set("Connection", "close")                        // a client that does not read must not keep the connection
 			isSubscriber := r.URL.Path == "/v1/events" && wantsStream(r) // KeepOpen has a limit for subscribers
 			if r.URL.Path != "/livez" && r.URL.Path != "/readyz" && !isSubscriber {
-				fail(w, failure(api.KindBusy, "this peer has too many requests in progress: try again, or ask another one"))
+				fail(w, failure(api.KindBusy, "this peer has too many requests in progress: try again, or use another peer"))
 				return
 			}
 		}

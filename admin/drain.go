@@ -24,7 +24,7 @@ func (h *handler) undrain(r *http.Request) (any, error) {
 func (h *handler) writers(r *http.Request) (any, error) {
 	index, err := strconv.ParseUint(r.URL.Query().Get("drained"), 10, 64)
 	if err != nil {
-		return nil, failure(api.KindBadRequest, "drained must be the index from the answer that drained the broker")
+		return nil, failure(api.KindBadRequest, "the drained parameter must be the index returned by the drain request")
 	}
 	w, err := h.Tables.Writers(r.Context(), r.PathValue("name"), index)
 	w.Unsure = orEmpty(w.Unsure)

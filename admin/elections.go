@@ -27,7 +27,7 @@ func parseIDs(texts ...string) (ids []int64, err error) {
 	for _, text := range texts {
 		id, err := strconv.ParseInt(text, 10, 64)
 		if err != nil {
-			return nil, failure(api.KindBadRequest, "the broker ID %q is no number", text)
+			return nil, failure(api.KindBadRequest, "the broker ID %q is not a number", text)
 		}
 		ids = append(ids, id)
 	}

@@ -40,7 +40,7 @@ func asError(err error) *api.Error {
 	case errors.As(err, &tooLarge):
 		return failure(api.KindTooLarge, "the body is longer than %d bytes", tooLarge.Limit)
 	case errors.Is(err, context.DeadlineExceeded):
-		return failure(api.KindTimeout, "no answer in time: %v", err)
+		return failure(api.KindTimeout, "request timed out: %v", err)
 	}
 	return failure(api.KindInternal, "%v", err)
 }

@@ -30,17 +30,19 @@ func filterOf(query url.Values) (f api.EventFilter, err error) {
 		at := strings.LastIndexByte(after, ':')
 		f.Cluster = after[:max(at, 0)]
 		if f.After, err = strconv.ParseUint(after[at+1:], 10, 64); err != nil {
-			return f, failure(api.KindBadRequest, "after=%s is no position: use the one of an earlier answer", after)
+			return f, failure(api.KindBadRequest, "after=%s is not a valid position: use one from an earlier response",
+				after)
 		}
 	}
 	if since := query.Get("since"); since != "" {
 		if f.Since, err = time.Parse(time.RFC3339, since); err != nil {
-			return f, failure(api.KindBadRequest, "since=%s is no time like 2026-01-31T15:04:05Z", since)
+			return f, failure(api.KindBadRequest, "since=%s is not a valid timestamp: use the format 2026-01-31T15:04:05Z",
+				since)
 		}
 	}
 	if limit := query.Get("limit"); limit != "" {
 		if f.Limit, err = strconv.Atoi(limit); err != nil || f.Limit < 1 {
-			return f, failure(api.KindBadRequest, "limit=%s is no positive number", limit)
+			return f, failure(api.KindBadRequest, "limit=%s is not a positive integer", limit)
 		}
 	}
 	return f, nil

@@ -29,8 +29,8 @@ func (g *guard) localOnly(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !namesLoopback(r) {
 			g.deny(w, r, failure(api.KindForbidden,
-				"refused: the request is for host %q, and a server without a token answers only to localhost and 127.0.0.1: "+
-					"use one of them, or start the server with --admin-token-file", r.Host))
+				"refused: host %q is not allowed, because a server without an admin token accepts only localhost "+
+					"and 127.0.0.1: use one of them, or start the server with --admin-token-file", r.Host))
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -43,7 +43,7 @@ func (g *guard) protect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case fromOtherSite(r):
-			g.deny(w, r, failure(api.KindForbidden, "refused: the request comes from a page of another site"))
+			g.deny(w, r, failure(api.KindForbidden, "refused: cross-origin requests are not allowed"))
 		case !g.authorized(r):
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			g.deny(w, r, failure(api.KindUnauthorized, "the token is missing or wrong"))

@@ -20,7 +20,8 @@ func (c *calls) fewAtATime(next http.Handler) http.Handler {
 			defer func() { <-c.lists }()
 			next.ServeHTTP(w, r)
 		case <-time.After(c.Timeout):
-			fail(w, failure(api.KindBusy, "this peer is sending %d long lists already: try again, or ask another one", maxLists))
+			fail(w, failure(api.KindBusy, "this peer is already serving %d large list requests: try again, "+
+				"or use another peer", maxLists))
 		case <-r.Context().Done():
 		}
 	})

@@ -43,14 +43,14 @@ type addressServer struct {
 // call returns an error until the peer has been ready once, unless there is no leader from which it could get a newer list.
 func (a *addressServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !a.cluster.ServesLastKnownState() && !a.wasReady() {
-		plain(w, http.StatusServiceUnavailable, "this peer has not caught up since it was started: ask another one")
+		plain(w, http.StatusServiceUnavailable, "this peer has not caught up since it started: try another peer")
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), resolveLimit)
 	defer cancel()
 	addresses := a.addressesIn(ctx, a.viewOf(r))
 	if len(addresses) == 0 {
-		plain(w, http.StatusServiceUnavailable, "no member's client address is known here and resolves")
+		plain(w, http.StatusServiceUnavailable, "this peer has no resolvable client address for any member")
 		return
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -123,7 +123,8 @@ func (a *addressServer) resolve(ctx context.Context, address string) string {
 		// Log only the first error until the host name can be resolved again, because clients repeat their request every
 		// few seconds.
 		if _, logged := a.unresolved.LoadOrStore(address, true); !logged {
-			a.log.Warn("the name of a member does not resolve: clients do not get its address", "address", address, "error", err)
+			a.log.Warn("failed to resolve a member's host name; omitting it from the address list for clients",
+				"address", address, "error", err)
 		}
 		return ""
 	}

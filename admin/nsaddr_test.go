@@ -83,7 +83,7 @@ func TestUnresolvedMemberIsLoggedOnce(t *testing.T) {
 		resolves = now
 		ask(f, "GET", "/rocketmq/nsaddr", "localhost", nil)
 		want := 1 + i/3 // one log line each time the host name stops resolving
-		if got := strings.Count(f.log.String(), "does not resolve"); got != want {
+		if got := strings.Count(f.log.String(), "failed to resolve"); got != want {
 			t.Errorf("%d lines after question %d, want %d", got, i, want)
 		}
 	}

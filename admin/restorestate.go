@@ -24,7 +24,8 @@ func restoreID(r *http.Request) (string, error) {
 	case id == "":
 		return rand.Text(), nil
 	case len(id) > maxRestoreID || strings.ContainsFunc(id, func(c rune) bool { return c <= ' ' || c > '~' }):
-		return "", failure(api.KindBadRequest, "the id of a restore has at most %d visible ASCII characters", maxRestoreID)
+		return "", failure(api.KindBadRequest, "the restore ID must be at most %d printable ASCII characters, "+
+			"without spaces", maxRestoreID)
 	}
 	return id, nil
 }
@@ -48,7 +49,7 @@ func (b *backupServer) restoreState(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if stale.Load() {
-		return nil, failure(api.KindNoLeader, "no leader: this peer may not know the last restore")
+		return nil, failure(api.KindNoLeader, "no leader: this peer cannot confirm the status of the last restore")
 	}
 	for _, e := range found.Events {
 		state.Restored = "index-" + strconv.FormatUint(e.Index, 10) // some releases give no ID to a restore

@@ -125,7 +125,7 @@ func (h *handler) setSettings(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if len(changes) == 0 {
-		return nil, failure(api.KindBadRequest, "the body names no setting")
+		return nil, failure(api.KindBadRequest, "the request body contains no settings")
 	}
 	addAuditFields(r, "settings", strings.Join(slices.Sorted(maps.Keys(changes)), ","))
 	return nil, h.Tables.SetSettings(r.Context(), changes)

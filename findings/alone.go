@@ -82,11 +82,13 @@ func (s *Snapshot) aloneFix(p *Peer) string {
 	case membership.CauseDiskFull:
 		step = byHand("free some space on %s, in the file system of %s. Do not delete anything in that directory", p.ID, p.DataDir)
 	case membership.CauseDiskReadOnly:
-		step = byHand("make the file system of %s on %s writable again. If it needs fsck, stop the peer first", p.DataDir, p.ID)
+		step = byHand("make the file system that holds %s on %s writable again. If it needs fsck, stop the peer first",
+			p.DataDir, p.ID)
 	case membership.CauseDiskHangs:
 		step = byHand("repair the storage of %s on %s, or the connection to it", p.DataDir, p.ID)
 	default:
-		step = byHand("read the logs of %s and of its kernel, and repair the disk of %s. If it needs fsck, stop the peer first", p.ID, p.DataDir)
+		step = byHand("check the peer and kernel logs on %s, and repair the disk that holds %s. If it needs fsck, "+
+			"stop the peer first", p.ID, p.DataDir)
 	}
 	if !p.IsSuspended() && !s.hasLostMajority() && p.WriteTime >= membership.SlowWrite { // it also learns late of a new leader
 		step = byHand("a write to the disk of %s takes %v: reduce the I/O load on the storage of %s", p.ID, p.WriteTime.Round(10*time.Millisecond), p.DataDir)

@@ -43,7 +43,8 @@ func refusingBrokers(s *Snapshot) (found []Finding) {
 			}
 		}
 		f := Finding{
-			Title:   replaceHidden(fmt.Sprintf("Broker %s at %s refuses requests of %s: %s", g.Name, first.Address, joinNames(peers), first.Remark)),
+			Title: replaceHidden(fmt.Sprintf("Broker %s at %s refuses requests from %s: %s",
+				g.Name, first.Address, joinNames(peers), first.Remark)),
 			Affects: "namesrv topic restore can fail, and a slave may be slow to take over as acting master.",
 			About:   append(about(kindBroker, g.Name), about(kindPeer, peers...)...),
 			Fix:     first.fix(),

@@ -40,7 +40,7 @@ func oldCertificates(s *Snapshot) (found []Finding) {
 func loadedCertificate(p *Peer, c Certificate) Finding {
 	f := Finding{
 		Title:   "A certificate of peer " + p.ID,
-		Affects: fmt.Sprintf("After that date, new TLS connections of %s that depend on it fail.", p.ID),
+		Affects: fmt.Sprintf("After that date, new TLS connections to or from %s that depend on it fail.", p.ID),
 		Fix:     renewalSteps(p, c),
 		detail:  p.ID + " " + c.File,
 	}

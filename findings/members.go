@@ -104,7 +104,8 @@ func downMembers(s *Snapshot) (found []Finding) {
 			if s.hasNoLeader() {
 				condition += ", and the cluster has a quorum again"
 			}
-			f.Fix = byHand("if its old directory still exists, start %s with it, unless the peer has refused it", p.ID) + "\n" +
+			f.Fix = byHand("if its old directory still exists, start %s with it, unless the peer rejected it at startup",
+				p.ID) + "\n" +
 				byHand("%s, run on another peer: %s", condition, replaceCommand(p, p.WaitsAt))
 		case s.isUntrusted(&p):
 			f.Fix = authenticationStep(p.ID)

@@ -19,7 +19,9 @@ func separateServers(s *Snapshot) []Finding {
 		Title:   fmt.Sprintf("Brokers use the name servers %s, but these do not share data", joinNames(s.NameServers)),
 		Affects: "KV entries, ordered-topic configuration and revoked write permissions exist on one server only, so clients get inconsistent responses.",
 		About:   about(kindPeer, self),
-		Fix: byHand("to make them one cluster with the data of %s, follow docs/membership.md#from-one-server-to-three. Other name servers: remove them from namesrvAddr of the brokers", self) +
+		Fix: byHand("to make them one cluster with the data of %s, "+
+			"follow docs/membership.md#from-one-server-to-three. "+
+			"Remove any other name servers from the brokers' namesrvAddr", self) +
 			"\n" + byHand("only if no server has data to keep: start each with a new --data-dir and these variables. HOST is its own name, and FILE a copy of the same secret from: namesrv cluster secret FILE") +
 			"\n" + byHand("%s", joinSettings(s.NameServers)),
 	}

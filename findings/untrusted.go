@@ -46,8 +46,8 @@ func untrustedPeers(s *Snapshot) []Finding {
 	steps = append(steps,
 		byHand("with certificates: replace each expired or wrong --peer-cert and --peer-ca, and check the clocks"),
 		byHand("with a secret: give all peers the same --peer-secret-file"),
-		byHand("peers reload these files. Restart only a peer whose flags change, that gets the files as systemd "+
-			"credentials, or that uses certificates with version 1.2.0 or older"))
+		byHand("peers reload these files automatically. Restart a peer only if you change its flags, "+
+			"if it gets the files as systemd credentials, or if it uses certificates and runs version 1.2.0 or older"))
 	return []Finding{{
 		Title:   "Connections to " + joinNames(ids) + " fail because of a certificate or the peer secret",
 		Affects: "The peers are running, but cannot replicate or vote until they accept each other.",

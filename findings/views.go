@@ -100,7 +100,8 @@ func addressFix(view, name string, b Broker) string {
 	if text, isDeclared := b.Declared[view]; isDeclared {
 		return byHand("%s declares %q: write HOST:PORT after %s= in its variable ROCKETMQ_ZONE, and restart it", name, text, view)
 	}
-	return byHand("with the address at which these clients reach %s, run: %s HOST:PORT", name, Command("namesrv view set", view, b.Address))
+	return byHand("using an address at which these clients can reach %s, run: %s HOST:PORT",
+		name, Command("namesrv view set", view, b.Address))
 }
 
 // sameAddressesInViews finds brokers with different registered addresses that share their address in a view. Those with

@@ -35,7 +35,7 @@ func firstPolicy(cfg *config.Config) (string, error) {
 // newGuard returns the guard of the client port, and the counter of the requests that it refuses.
 func (p *runningPeer) newGuard() (*access.Guard, prometheus.Collector) {
 	counter := prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "access_refused_total",
-		Help: "Requests whose sender lacked a role. With enforced=false, the policy only reported them."}, []string{"role", "enforced"})
+		Help: "Requests from callers without the required role. With enforced=false, they were reported but allowed."}, []string{"role", "enforced"})
 	for _, role := range []access.Role{access.Read, access.Broker, access.Admin, access.BrokerOrAdmin} {
 		counter.WithLabelValues(string(role), "true") // create the counters, so that monitoring sees 0 before the first refusal
 		counter.WithLabelValues(string(role), "false")
@@ -81,8 +81,9 @@ func (p *runningPeer) accessState() access.State {
 // reportPolicy logs where the access policy is not what the flags of this peer suggest.
 func (p *runningPeer) reportPolicy() {
 	if s := p.accessState(); p.cfg.BrokerAccessKey != "" && len(p.cfg.ChangesFrom) == 0 && s != access.StateEnforce && s != access.StateLocal {
-		p.cfg.Logger.Warn("whoever reaches the client port can register as a broker, and so get signatures of --broker-access-key",
-			"advice", "enforce an access policy, or keep strangers out with a firewall")
+		p.cfg.Logger.Warn("whoever reaches the client port can register as a broker, "+
+			"and obtain requests signed with --broker-access-key",
+			"advice", "enforce an access policy, or restrict the port with a firewall")
 	}
 	if p.cfg.AccessPolicyFile == "" {
 		return
@@ -98,7 +99,8 @@ func (p *runningPeer) reportPolicy() {
 	state := p.tables.State()
 	stored, _ := input.Text([]byte(state.AccessPolicy())) // an earlier release has stored the file as it was
 	if err != nil || file.Policy != nil && file.Text != stored || file.HasViews && !file.Views.Equal(state.Views()) {
-		p.cfg.Logger.Warn("--access-policy-file is not in force, because it counts only for a new cluster: use namesrv access apply", "file", p.cfg.AccessPolicyFile)
+		p.cfg.Logger.Warn("--access-policy-file is ignored, because it applies only to a new cluster: "+
+			"use namesrv access apply", "file", p.cfg.AccessPolicyFile)
 	}
 }
 

@@ -59,7 +59,8 @@ func openKeysFile(cfg *config.Config) (f *keysFile, err error) {
 func (f *keysFile) load() (access.Keys, error) {
 	keys, err := ReadKeys(f.path)
 	if _, found := keys[f.needed]; err == nil && f.needed != "" && !found {
-		return nil, fmt.Errorf("--broker-access-key names no key of --access-keys-file %s, which has %q: give one of these names, or add the key with namesrv access key", f.path, keys.Names())
+		return nil, fmt.Errorf("--broker-access-key does not match any key in --access-keys-file %s (keys: %q): "+
+			"use one of these, or add the key with namesrv access key", f.path, keys.Names())
 	}
 	return keys, err
 }

@@ -33,18 +33,22 @@ func bootstrapSettings(cfg *config.Config) (map[string]string, error) {
 	tables, err := ReadKVFile(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) { // ENOTDIR means that a part of the path is a file instead of a directory
 		if filepath.Base(filepath.Dir(path)) != "namesrv" || !filepath.IsAbs(path) { // most servers have no file at the default path
-			cfg.Logger.Warn("a new cluster starts without keys, because there is no such file", settings.KVConfigPath, path)
+			cfg.Logger.Warn("KV config file not found; a new cluster will start with no KV entries",
+				settings.KVConfigPath, path)
 		}
 		return values, nil
 	}
 	var unreadable *fs.PathError
 	switch {
 	case errors.Is(err, ErrEmptyKVFile):
-		cfg.Logger.Warn("the server starts without keys; if there is a .bak beside the file, import it with namesrv kv import", "why", err)
+		cfg.Logger.Warn("starting with no KV entries; if the KV config file has a .bak copy, "+
+			"import it with namesrv kv import", "why", err)
 	case errors.As(err, &unreadable):
-		return nil, fmt.Errorf("%s: %w: make the file readable, or move it away to start without its keys", settings.KVConfigPath, err)
+		return nil, fmt.Errorf("%s: %w: make the file readable, or move it aside to start without its KV entries",
+			settings.KVConfigPath, err)
 	case err != nil:
-		return nil, fmt.Errorf("%w: it cannot be imported, and nothing was changed: repair it (there may be a .bak beside it), or move it away to start without its keys", err)
+		return nil, fmt.Errorf("%w: import failed, and nothing was changed: "+
+			"repair the file (check for a .bak copy), or move it aside to start without its KV entries", err)
 	}
 	for namespace, table := range tables {
 		values[fmt.Sprintf(kvFormat, namespace, "")] = ""

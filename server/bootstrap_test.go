@@ -71,7 +71,7 @@ func TestDamagedStockKVIsRefused(t *testing.T) {
 	for name, content := range map[string]string{"cut in half": `{"configTable":{"ORDER_TOPIC_CONFIG":{"Top`, "trailing garbage": `{"configTable":{}}}`} {
 		t.Run(name, func(t *testing.T) {
 			values, err := bootstrapOf(t, content)
-			if err == nil || !strings.Contains(err.Error(), "kvConfig.json: ") || !strings.Contains(err.Error(), "cannot be imported") {
+			if err == nil || !strings.Contains(err.Error(), "kvConfig.json: ") || !strings.Contains(err.Error(), "import failed") {
 				t.Errorf("%v, %v; want a refusal that names the file", values, err)
 			}
 		})

@@ -47,7 +47,7 @@ func unusableDataDir(dir string, err error) error {
 	case errors.Is(err, syscall.ENOSPC):
 		fix = "free some space"
 	case errors.Is(err, syscall.EROFS):
-		fix = "mount it for writing"
+		fix = "remount it read-write"
 	}
 	return fmt.Errorf("data directory %s is not writable: %w: %s, or choose another with --data-dir", dir, err, fix)
 }
@@ -68,14 +68,16 @@ func openInDataDir(cfg *config.Config, names *system.Names) (*runningPeer, error
 		if owner, _ := os.ReadFile(marker); err == nil && len(owner) == 0 {
 			_ = os.WriteFile(marker, []byte(port), 0o600) // without the file, a second server needs --data-dir
 		} else if err == nil && string(owner) != port {
-			cfg.Logger.Warn("the default data directory was used with another client port. If that is another server, stop this one and give it its own "+
-				"--data-dir. If the port has only changed, delete the file", "port", string(owner), "file", marker)
+			cfg.Logger.Warn("the default data directory was previously used with a different client port. "+
+				"If it belongs to another server, restart this one with its own --data-dir. "+
+				"If you only changed the port, delete the marker file", "port", string(owner), "file", marker)
 		}
 		if !errors.Is(err, disk.ErrInUse) || !namesOtherPort(marker, port) {
 			return p, err
 		}
 	}
-	cfg.Logger.Info("another server has the default data directory", config.FlagDataDir, own)
+	cfg.Logger.Info("the default data directory belongs to another server; using a separate directory",
+		config.FlagDataDir, own)
 	cfg.DataDir = own
 	cfg.Show(settings.DataDir, own)
 	return open(cfg, names)

@@ -27,7 +27,8 @@ func listenOrMove(cfg *config.Config, flag, setting string, addr, advertised *ho
 		*addr = withPort(*addr, l)
 		advertised.Port = addr.Port
 		cfg.Show(setting, addr.String())
-		cfg.Logger.Warn("the default port is in use, so a free one was chosen, which changes at each start", flag, addr.String())
+		cfg.Logger.Warn("the default port is in use; listening on a random port, which changes on every restart",
+			flag, addr.String())
 	}
 	return l, err
 }
@@ -38,7 +39,7 @@ func listenWith(cfg *config.Config, tcp net.ListenConfig, flag string, addr host
 	addr = cfg.Resolved(addr)
 	l, err := system.OrKernel(cfg.Network).Listen(tcp, addr.String())
 	if other := map[int]string{9874: config.FlagAdminListen, 9875: config.FlagPeerListen}[addr.Port]; errors.Is(err, syscall.EADDRINUSE) && other != "" && other != flag {
-		flag += "; another namesrv frees this port if you give it " + other
+		flag += "; if another namesrv is using this port, change its " + other
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on %s: %w: %s with %s", addr, err, listenAdvice(err), flag)
@@ -72,13 +73,13 @@ func listenAdvice(err error) string {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return "stop the program that uses the port, or choose another"
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		return "this machine does not have the address: give one that it has, or 0.0.0.0 for all,"
+		return "the address is not assigned to this machine: set a local address (or 0.0.0.0 for all interfaces)"
 	case errors.Is(err, syscall.EACCES):
-		return "this user may not open the port: give one above 1023"
+		return "this user cannot bind privileged ports: choose a port above 1023"
 	case errors.As(err, &unresolved):
-		return "the host is neither an IP address nor a name that resolves: give an address of this machine, or 0.0.0.0 for all,"
+		return "cannot resolve the host: set a local address (or 0.0.0.0 for all interfaces)"
 	}
-	return "give another address"
+	return "choose another address"
 }
 
 // listenAdmin opens the admin port. It uses TLS if a certificate for this port is configured.

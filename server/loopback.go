@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	loopbackAdvice = "give 0.0.0.0 or an IP address of this machine, or correct /etc/hosts"
+	loopbackAdvice = "listen on 0.0.0.0 or an IP address of this machine, or correct /etc/hosts"
 	// loopbackReminder is the time between two warnings of a peer that is not in a cluster yet.
 	loopbackReminder = 15 * time.Second
 )

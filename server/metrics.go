@@ -41,7 +41,8 @@ func newMetrics(codes []protocol.Code, info prometheus.Collector) *metrics {
 }
 
 func buildInfo(cfg *config.Config) prometheus.Collector {
-	info := prometheus.NewGauge(prometheus.GaugeOpts{Namespace: metricsNamespace, Name: "build_info", Help: "Always 1; the labels describe the program.",
+	info := prometheus.NewGauge(prometheus.GaugeOpts{Namespace: metricsNamespace, Name: "build_info", Help: "Always 1; " +
+		"the labels describe the build.",
 		ConstLabels: prometheus.Labels{"version": cfg.Version, "commit": cfg.Commit, "go": runtime.Version()}})
 	info.Set(1)
 	return info
@@ -67,9 +68,10 @@ type requestMetrics struct {
 
 func (m *metrics) registerRequests(codes []protocol.Code) {
 	m.requests = prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "requests_total",
-		Help: "Requests of brokers, clients and tools, by request code and response code."}, []string{"code", "result"})
+		Help: "Requests from brokers, clients and tools, by request code and response code."}, []string{"code", "result"})
 	took := prometheus.NewHistogramVec(prometheus.HistogramOpts{Namespace: metricsNamespace, Name: "request_seconds",
-		Help: "Time to process a request, without its wait for a worker; includes earlier requests that arrived with it.", Buckets: prometheus.ExponentialBuckets(5e-6, 4, 11)}, []string{"code"})
+		Help:    "Request processing time, excluding the wait for a worker. Includes earlier requests in the same batch.",
+		Buckets: prometheus.ExponentialBuckets(5e-6, 4, 11)}, []string{"code"})
 	m.registry.MustRegister(m.requests, took)
 	of := func(code string) *requestMetrics {
 		return &requestMetrics{code, took.WithLabelValues(code), m.requests.WithLabelValues(code, "0")} // the counter exists from now on, so that monitoring sees 0 before the first request
@@ -98,7 +100,8 @@ func (m *metrics) registerConnections() {
 	m.opened = prometheus.NewCounter(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "connections_opened_total",
 		Help: "Connections to the client port that were accepted, after the TLS handshake if there is one."})
 	ended := prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "connections_ended_total",
-		Help: "Connections to the client port that ended: closed by the client, abandoned by a client that waited for a response, errored, idle for too long, stopped with this server, or evicted to make room for others."}, []string{"how"})
+		Help: "Closed client connections, by cause: closed by the client, abandoned while awaiting a response, " +
+			"errored, idle for too long, stopped at server shutdown, or evicted to make room for others."}, []string{"how"})
 	m.registry.MustRegister(m.opened, ended)
 	m.ended = make(map[remoting.EventKind]prometheus.Counter)
 	for _, kind := range []remoting.EventKind{remoting.Closed, remoting.Abandoned, remoting.Errored, remoting.Idle, remoting.Stopped, remoting.Evicted} {
@@ -126,7 +129,7 @@ func (m *metrics) watch(server *remoting.Server, pools ...*remoting.Pool) {
 	gauge("wire_memory_bytes", "Bytes of requests and unsent responses on the client port.", nil, server.MemoryUsed)
 	for _, pool := range pools {
 		labels := prometheus.Labels{"pool": pool.Name()}
-		gauge("pool_busy", "Requests that a pool is processing.", labels, pool.Busy)
-		gauge("pool_queued", "Requests that wait in a pool's queue.", labels, pool.Queued)
+		gauge("pool_busy", "Requests being processed, by worker pool.", labels, pool.Busy)
+		gauge("pool_queued", "Queued requests, by worker pool.", labels, pool.Queued)
 	}
 }

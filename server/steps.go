@@ -109,12 +109,13 @@ func (p *runningPeer) reportNewCluster() {
 // reportSettings logs which settings of this peer have no effect, so that nobody relies on them.
 func (p *runningPeer) reportSettings() {
 	if names := p.cfg.Settings.WithoutEffect(); len(names) > 0 {
-		p.cfg.Logger.Info("settings without effect here", "names", names)
+		p.cfg.Logger.Info("ignoring settings that have no effect in namesrv", "names", names)
 	}
 	options := p.tables.State().Options()
 	for name, value := range p.cfg.Settings.ClusterOptions() {
 		if shared, _ := options.Get(name); shared != value {
-			p.cfg.Logger.Warn("this setting of the -c file is ignored, because the cluster has another value: change it with namesrv config set", "name", name, "file", value, "cluster", shared)
+			p.cfg.Logger.Warn("ignoring a setting in the -c file, because the cluster has a different value: "+
+				"change it with namesrv config set", "name", name, "file", value, "cluster", shared)
 		}
 	}
 }
@@ -153,7 +154,7 @@ func (p *runningPeer) awaitClients() {
 // connections.
 func (p *runningPeer) drainClients(ctx context.Context) {
 	if err := p.clients.Shutdown(ctx); err != nil {
-		p.cfg.Logger.Warn("some requests were not answered", "error", err)
+		p.cfg.Logger.Warn("some in-flight requests did not complete before shutdown", "error", err)
 	}
 }
 

@@ -25,7 +25,8 @@ func ReadToken(file string) (string, error) {
 	token := input.Trim(text)
 	invalid := strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' })
 	if token == "" || invalid {
-		return "", fmt.Errorf("%s must contain one word of at most %d letters, digits and signs", file, maxTokenFile)
+		return "", fmt.Errorf("%s must contain a single token of at most %d printable ASCII characters, without spaces",
+			file, maxTokenFile)
 	}
 	return token, nil
 }

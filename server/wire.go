@@ -148,7 +148,7 @@ func (p *runningPeer) newClientServer() *remoting.Server {
 	if limits.conns < p.cfg.MaxConnections {
 		p.cfg.Logger.Warn("--max-connections is above what the limit for open files allows: raise nofile", "connections", limits.conns)
 	}
-	p.cfg.Logger.Debug("limits of the client port", "connections", limits.conns, "bytes", limits.memory)
+	p.cfg.Logger.Debug("client port limits", "connections", limits.conns, "bytes", limits.memory)
 	server := remoting.NewServer(remoting.ServerConfig{
 		MaxConns: limits.conns, Memory: limits.memory,
 		Processors: processors, Default: p.service.Default(pools), Serialize: p.cfg.Serialize,

@@ -105,7 +105,7 @@ func baseURL(given string) (string, error) {
 	}
 	u, err := url.Parse(base)
 	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") || u.RawQuery != "" || u.Fragment != "" {
-		return "", fmt.Errorf("%q is no URL of the form http://HOST:PORT", given)
+		return "", fmt.Errorf("invalid URL %q: expected http://HOST:PORT", given)
 	}
 	return strings.TrimSuffix(base, "/"), nil
 }

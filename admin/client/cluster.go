@@ -49,7 +49,7 @@ func (c *Client) NotReady(ctx context.Context) (reasons []string, err error) {
 	case status == http.StatusServiceUnavailable:
 		return strings.Split(strings.TrimSpace(string(text)), "\n"), nil
 	}
-	return nil, fmt.Errorf("%s/readyz answered %d: is this the HTTP port of a namesrv?", c.base, status)
+	return nil, fmt.Errorf("%s/readyz returned %d: is this the HTTP port of a namesrv?", c.base, status)
 }
 
 // Join adds a new peer to the cluster, or changes the address of a member.
@@ -75,7 +75,7 @@ func (c *Client) Demote(ctx context.Context, id string) (membership.Change, erro
 // explainOldPeer adds the cause to the errors with which a peer of a release without replicas refuses a request about one.
 func explainOldPeer(c membership.Change, err error) (membership.Change, error) {
 	if err != nil && (strings.Contains(err.Error(), `unknown field "replica"`) || strings.Contains(err.Error(), api.NoSuchCall+": POST /v1/members/")) {
-		err = fmt.Errorf("the peer that was asked does not know replicas: install a newer namesrv at all members (%w)", err)
+		err = fmt.Errorf("the queried peer does not support replicas: upgrade all peers first (%w)", err)
 	}
 	return c, err
 }

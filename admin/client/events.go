@@ -74,7 +74,7 @@ func (c *Client) readEvents(ctx context.Context, stream io.Reader, onEvents func
 		}
 		var events api.Events
 		if err := json.Unmarshal([]byte(data), &events); err != nil {
-			return fmt.Errorf("%s sent events that cannot be read: %w", c.base, err)
+			return fmt.Errorf("cannot decode events from %s: %w", c.base, err)
 		}
 		if err := onEvents(events); err != nil {
 			return err

@@ -18,17 +18,18 @@ func CheckKV(namespace, key, value string) error {
 	case key == "":
 		return errors.New("the key is empty")
 	case !utf8.ValidString(namespace) || !utf8.ValidString(key) || !utf8.ValidString(value):
-		return errors.New("it is not valid UTF-8")
+		return errors.New("the entry is not valid UTF-8")
 	}
 	if sent := len(path("kv", namespace, key)); sent > api.MaxHeaderBytes {
-		return fmt.Errorf("namespace and key take %d bytes of a URL and may take %d", sent, api.MaxHeaderBytes)
+		return fmt.Errorf("the namespace and key are too long: %d bytes when URL-encoded (limit %d)",
+			sent, api.MaxHeaderBytes)
 	}
 	body, err := json.Marshal(api.PutBody{Value: &value})
 	if err != nil {
 		return fmt.Errorf("encode the value: %w", err)
 	}
 	if len(body) > api.MaxBody {
-		return fmt.Errorf("the value takes %d bytes of JSON and may take %d", len(body), api.MaxBody)
+		return fmt.Errorf("the value is too large: %d bytes as JSON (limit %d)", len(body), api.MaxBody)
 	}
 	return nil
 }

@@ -18,10 +18,10 @@ func TestCheckKV(t *testing.T) {
 		"namespace no UTF-8": {"\xff", "k", "v", "UTF-8"},
 		"key no UTF-8":       {"NS", "\xff", "v", "UTF-8"},
 		"value no UTF-8":     {"NS", "k", "\xff", "UTF-8"},
-		"long key":           {"NS", strings.Repeat("k", api.MaxHeaderBytes), "v", "of a URL"},
+		"long key":           {"NS", strings.Repeat("k", api.MaxHeaderBytes), "v", "URL-encoded"},
 		"longest value":      {"NS", "k", strings.Repeat("v", api.MaxBody-around), ""},
-		"longer value":       {"NS", "k", strings.Repeat("v", api.MaxBody-around+1), "of JSON"},
-		"escaped value":      {"NS", "k", strings.Repeat("\n", api.MaxBody/2), "of JSON"},
+		"longer value":       {"NS", "k", strings.Repeat("v", api.MaxBody-around+1), "as JSON"},
+		"escaped value":      {"NS", "k", strings.Repeat("\n", api.MaxBody/2), "as JSON"},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {

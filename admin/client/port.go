@@ -35,5 +35,6 @@ func (c *Client) withPortHint(err error) error {
 	default:
 		return err
 	}
-	return fmt.Errorf("%w (%s: use the HTTP port of the peer, which is %s unless its --admin-listen names another)", err, hint, httpPort)
+	return fmt.Errorf("%w (%s: use the peer's HTTP port, which is %s unless changed with --admin-listen)",
+		err, hint, httpPort)
 }

@@ -54,7 +54,8 @@ func (c *Client) call(ctx context.Context, req request, dest any) error {
 		return nil
 	}
 	if err := json.Unmarshal(text, dest); err != nil {
-		return c.withPortHint(fmt.Errorf("%s%s answered what cannot be read (%w): is this the HTTP port of a namesrv?", c.base, req.path, err))
+		return c.withPortHint(fmt.Errorf("%s%s returned an invalid response (%w): is this the HTTP port of a namesrv?",
+			c.base, req.path, err))
 	}
 	return nil
 }
@@ -69,7 +70,8 @@ func (c *Client) answeredError(status int, text []byte) error {
 	if strings.Contains(string(text), "HTTP request to an HTTPS server") { // how a Go server answers a plain HTTP request to its HTTPS port
 		return notTaken{errors.New("the port speaks HTTPS: begin the URL with https://")}
 	}
-	err := c.withPortHint(fmt.Errorf("%s answered %d %s: is this the HTTP port of a namesrv?", c.base, status, http.StatusText(status)))
+	err := c.withPortHint(fmt.Errorf("%s returned %d %s: is this the HTTP port of a namesrv?",
+		c.base, status, http.StatusText(status)))
 	if status < http.StatusInternalServerError {
 		return notTaken{err}
 	}
@@ -146,7 +148,7 @@ func (c *Client) readUpTo(ctx context.Context, answer *http.Response, limit int6
 	case err != nil:
 		return nil, c.unreachableError(ctx, err)
 	case int64(len(text)) > limit:
-		return nil, fmt.Errorf("%s answered more than %d bytes: is this the HTTP port of a namesrv?", c.base, limit)
+		return nil, fmt.Errorf("%s returned more than %d bytes: is this the HTTP port of a namesrv?", c.base, limit)
 	}
 	return text, nil
 }

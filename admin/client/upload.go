@@ -30,7 +30,7 @@ func newUpload(data []byte) *upload {
 	return &upload{size: int64(len(data)), left: bytes.NewReader(data)}
 }
 
-var errUploadEnded = errors.New("the request is over")
+var errUploadEnded = errors.New("the request has already ended")
 
 // Read implements io.Reader. After a call of stopReading, it returns only errors.
 func (u *upload) Read(p []byte) (int, error) {

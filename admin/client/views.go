@@ -41,7 +41,8 @@ func (c *Client) RemoveFromView(ctx context.Context, view, key string) error {
 // explainNoViews replaces the errors with which a peer of a release without views refuses a request about one.
 func explainNoViews(err error) error {
 	if api.IsUnknownCall(err) || err != nil && strings.Contains(err.Error(), `unknown field "views"`) {
-		return &api.Error{Kind: api.KindRefused, Message: "the peer that was asked does not know views: upgrade all peers first, see namesrv cluster members"}
+		return &api.Error{Kind: api.KindRefused, Message: "the queried peer does not support views: " +
+			"upgrade all peers first, see namesrv cluster members"}
 	}
 	return err
 }

@@ -78,7 +78,8 @@ func afterViews(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &api.Error{Kind: api.KindTimeout, Message: fmt.Sprintf("the views were replaced, but the change of the rules was not confirmed: %v", err)}
+	return &api.Error{Kind: api.KindTimeout, Message: fmt.Sprintf(
+		"the views were replaced, but the update to the access rules was not confirmed: %v", err)}
 }
 
 // setPolicy stores the text of a policy. Once all members can apply it, the command has a summary for the history.
@@ -108,7 +109,8 @@ func (v accessView) review(ctx context.Context, policy *access.Policy, force boo
 		return nil, err
 	}
 	if v.peer.Node.Status().FeatureLevel < fsm.Needs(fsm.EncodeSetPolicy("")) {
-		return nil, &api.Error{Kind: api.KindRefused, Message: "the policy must wait for the old peers: upgrade all peers first, see namesrv cluster members"}
+		return nil, &api.Error{Kind: api.KindRefused, Message: "some peers do not support access policies: " +
+			"upgrade all peers first, see namesrv cluster members"}
 	}
 	verdict := access.Review(policy, o)
 	if len(verdict.Obstacles) > 0 && !force {
@@ -123,7 +125,7 @@ func obstacleText(obstacles []string) string {
 	if more := len(obstacles) - most; more > 0 {
 		text += fmt.Sprintf("; namesrv access test lists %d more", more)
 	}
-	return text + "; nothing was changed (--force applies it all the same)"
+	return text + "; nothing was changed (--force applies it anyway)"
 }
 
 func (v accessView) Off(ctx context.Context) error {

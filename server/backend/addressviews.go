@@ -107,7 +107,8 @@ func (v addressViews) Known() *views.Set { return v.peer.Tables.State().Views() 
 // checkViewsLevel returns an error while a member does not know address views. The tables must be current.
 func (p *Peer) checkViewsLevel() error {
 	if p.Node.FeatureLevel() < fsm.ViewsLevel {
-		return &api.Error{Kind: api.KindRefused, Message: "views must wait for the old peers: upgrade all peers first, see namesrv cluster members"}
+		return &api.Error{Kind: api.KindRefused, Message: "some peers do not support views: " +
+			"upgrade all peers first, see namesrv cluster members"}
 	}
 	return nil
 }

@@ -173,7 +173,7 @@ func (v *clusterView) Remove(ctx context.Context, id string, force bool) (member
 	}
 	at := slices.IndexFunc(members, func(m membership.Member) bool { return m.Member == done.Member })
 	if at >= 0 && !awaitStop(ctx, system.OrKernel(v.peer.Config.Network), members[at].Peer) {
-		done.Warnings = append(done.Warnings, fmt.Sprintf("%s is removed but still runs: stop it.", done.ID))
+		done.Warnings = append(done.Warnings, fmt.Sprintf("%s was removed but is still running: stop it.", done.ID))
 	}
 	return done, nil
 }

@@ -16,7 +16,7 @@ func (v *tablesView) Settings(ctx context.Context) ([]settings.Setting, error) {
 			continue
 		}
 		if flag := v.cfg.ByFlag[s.Name]; flag != "" {
-			s.Note = "the server was started with " + flag + ", which has priority: change that flag"
+			s.Note = "the server was started with " + flag + ", which takes precedence: change that flag"
 		} else if v.cfg.ConfigFile == "" {
 			s.Note = "the server was started without -c, and does not read saved settings: start it with -c " + v.cfg.Settings.Text(settings.ConfigStorePath)
 		}

@@ -26,7 +26,8 @@ func (c *Config) Validate() error {
 
 func (c *Config) validateIdentity() error {
 	if !ValidNodeID(c.NodeID) {
-		return fmt.Errorf("--node-id %q: use 1 to 64 letters, digits, dots, hyphens and underscores, the first a letter or digit", c.NodeID)
+		return fmt.Errorf("--node-id %q: use 1 to 64 letters, digits, dots, hyphens and underscores, "+
+			"starting with a letter or digit", c.NodeID)
 	}
 	if c.DataDir == "" && c.Storage == Persistent {
 		return errors.New("--data-dir is required, because this user has no home directory")
@@ -59,7 +60,8 @@ func (c *Config) validatePorts() error {
 	for i, a := range listeners {
 		for _, b := range listeners[i+1:] {
 			if c.Overlap(a.Addr, b.Addr) {
-				return fmt.Errorf("%s %s and %s %s use the same port: give each its own", a.Flag, a.Addr, b.Flag, b.Addr)
+				return fmt.Errorf("%s %s and %s %s use the same port: choose different ports",
+					a.Flag, a.Addr, b.Flag, b.Addr)
 			}
 		}
 	}
@@ -80,9 +82,11 @@ func (c *Config) validateCluster() error {
 	case n == Standalone || n == 0 || n == 1 && len(c.Join) == 0:
 		return c.validateJoin()
 	case len(c.Join) != n:
-		return fmt.Errorf("--bootstrap-expect %d needs --join with exactly %d addresses, including this peer's own: there are %d", n, n, len(c.Join))
+		return fmt.Errorf("--bootstrap-expect %d needs --join with exactly %d addresses, including this peer's own (got %d)",
+			n, n, len(c.Join))
 	case !slices.Contains(c.Join, c.PeerAdvertise):
-		return fmt.Errorf("--join must contain this peer's own --peer-advertise, %s: it is %s", c.PeerAdvertise, joinAddrs(c.Join))
+		return fmt.Errorf("--join must contain this peer's own --peer-advertise, %s (got %s)",
+			c.PeerAdvertise, joinAddrs(c.Join))
 	}
 	return c.validateJoin()
 }
@@ -103,22 +107,27 @@ func (c *Config) validateSecurity() error {
 	files := []string{c.PeerCA, c.PeerCert, c.PeerKey}
 	given := len(slices.DeleteFunc(slices.Clone(files), func(file string) bool { return file == "" }))
 	if given != 0 && given != len(files) {
-		return errors.New("--peer-ca, --peer-cert and --peer-key go together: give all three, or --peer-secret-file instead")
+		return errors.New("--peer-ca, --peer-cert and --peer-key must be set together: set all three, " +
+			"or use --peer-secret-file instead")
 	}
 	if given != 0 && c.PeerSecretFile != "" {
-		return errors.New("--peer-secret-file and --peer-ca are two ways to authenticate peers: give one of them, the same at all peers")
+		return errors.New("--peer-secret-file and --peer-ca are mutually exclusive: " +
+			"use the same authentication method on all peers")
 	}
 	if !c.PeersAuthenticated() && !c.PeerNetworkTrusted {
-		return fmt.Errorf("other machines can connect to --peer-listen %s, and any of them could pose as a peer: add --peer-secret-file FILE, with the same FILE at all peers (namesrv cluster secret FILE creates it), or --peer-network-trusted if only peers can connect", c.describe(c.PeerListen))
+		return fmt.Errorf("other machines can connect to --peer-listen %s, and any of them could pose as a peer: "+
+			"add --peer-secret-file FILE, with the same FILE on all peers (namesrv cluster secret FILE creates it), "+
+			"or --peer-network-trusted if only peers can connect", c.describe(c.PeerListen))
 	}
 	if c.BrokerAccessKey != "" && c.AccessKeysFile == "" {
-		return errors.New("--broker-access-key names a key of --access-keys-file: give that file, too")
+		return errors.New("--broker-access-key requires --access-keys-file, which must contain that key")
 	}
 	if (c.AdminCert == "") != (c.AdminKey == "") {
-		return errors.New("--admin-cert and --admin-key go together: give both, or none for plain HTTP")
+		return errors.New("--admin-cert and --admin-key must be set together: set both, or neither for plain HTTP")
 	}
 	if !c.Resolved(c.AdminListen).Loopback() && c.AdminTokenFile == "" {
-		return fmt.Errorf("other machines can connect to --admin-listen %s: give --admin-token-file, or listen on 127.0.0.1", c.describe(c.AdminListen))
+		return fmt.Errorf("other machines can connect to --admin-listen %s: set --admin-token-file, or listen on 127.0.0.1",
+			c.describe(c.AdminListen))
 	}
 	return nil
 }

@@ -40,7 +40,7 @@ func describeExpected(p cluster.ExpectedPeer, cfg *config.Config) findings.Expec
 	loopback := cfg.LoopbackNotice(config.Listener{Flag: config.FlagPeerListen, Addr: cfg.PeerListen})
 	switch port := otherPortIn(p.Address, cfg); {
 	case port != "" && (isSelf || !hasResponded):
-		described.Problem = fmt.Sprintf("%s has the number of the %s, not of the peer port", p.Address, port)
+		described.Problem = fmt.Sprintf("%s appears to be the %s, not the peer port", p.Address, port)
 		described.Advice = fmt.Sprintf("use the port of --peer-listen (here %d) in --join and --peer-advertise", cfg.PeerListen.Port)
 	case isSelf && loopback != "":
 		described.Problem = loopback

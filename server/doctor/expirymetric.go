@@ -9,7 +9,7 @@ import (
 )
 
 var expiryMetric = prometheus.NewDesc("namesrv_certificate_expiry_timestamp_seconds",
-	"Unix time at which the first certificate of this use and kind expires.", []string{"use", "kind"}, nil)
+	"Earliest certificate expiry as a Unix timestamp, by use and kind.", []string{"use", "kind"}, nil)
 
 // expiryCollector exports no subjects, so that clients cannot add series.
 type expiryCollector struct{ doctor *Doctor }

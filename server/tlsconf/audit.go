@@ -38,7 +38,9 @@ func (s *tlsSettings) take(path string, lines []properties.Line) {
 			if strings.EqualFold(line.Value, s.text(key)) {
 				continue
 			}
-			s.warnings = append(s.warnings, fmt.Sprintf("%s: %s has no effect in this file, as in the Apache name server: set it with -D or in the file of -c", at, key))
+			s.warnings = append(s.warnings, fmt.Sprintf(
+				"%s: %s has no effect in this file, as in the Apache name server: set it with -D or in the -c file",
+				at, key))
 		default:
 			s.file[key] = line.Value
 		}
@@ -68,15 +70,19 @@ func (s tlsSettings) auditServer() error {
 	}
 	switch {
 	case s.testMode() && need == "require":
-		errs = append(errs, errors.New("tls.server.need.client.auth has no effect in the test mode: set tls.test.mode.enable=false"))
+		errs = append(errs, errors.New("tls.server.need.client.auth has no effect in test mode: "+
+			"set tls.test.mode.enable=false"))
 	case s.testMode() && (hasCert || hasTrust || verify || asks):
-		report(settings.TLSTestMode, "the test mode uses a self-signed certificate and checks no client: set tls.test.mode.enable=false")
+		report(settings.TLSTestMode, "test mode uses a self-signed certificate and does not verify clients: "+
+			"set tls.test.mode.enable=false")
 	case verify && !asks:
-		report(settings.TLSServerClientAuth, "clients need no certificate despite tls.server.authClient: set tls.server.need.client.auth=require")
+		report(settings.TLSServerClientAuth, "tls.server.authClient alone does not require client certificates: "+
+			"set tls.server.need.client.auth=require")
 	case !verify && hasTrust && asks:
 		report(settings.TLSServerVerify, "clients are not checked against tls.server.trustCertPath: set tls.server.authClient=true")
 	case !verify && (hasTrust || asks):
-		warnings = append(warnings, "clients are not checked: that needs tls.server.authClient=true and tls.server.need.client.auth=require")
+		warnings = append(warnings, "client certificates are not verified: "+
+			"set tls.server.authClient=true and tls.server.need.client.auth=require")
 	}
 	s.warn(warnings...)
 	return errors.Join(errs...)
@@ -162,10 +168,12 @@ func (s tlsSettings) limits() (gate.Limits, error) {
 		return limits, fmt.Errorf("%s and %s: %w", settings.TLSProtocols, settings.TLSCiphers, err)
 	}
 	if len(ignored) > 0 {
-		s.cfg.Logger.Warn("a TLS setting has no effect", "reason", "versions or suites are not supported", "names", ignored)
+		s.cfg.Logger.Warn("a TLS setting has no effect", "reason", "unsupported TLS versions or cipher suites",
+			"names", ignored)
 	}
 	if ciphers != "" && limits.Max == 0 {
-		s.cfg.Logger.Warn("a TLS setting has no effect", "reason", "tls.ciphers cannot choose among the suites of TLS 1.3: all three are allowed")
+		s.cfg.Logger.Warn("a TLS setting has no effect", "reason",
+			"tls.ciphers does not apply to TLS 1.3: all three of its cipher suites are enabled")
 	}
 	return limits, nil
 }

@@ -131,7 +131,7 @@ func TestClientPortWithOrdinaryInputs(t *testing.T) {
 		{lines: "tls.protocols=", flags: "tls.protocols=TLSv1.3", want: "plain 1.3"},
 		{lines: "tls.test.mode.enable=no\ntls.server.authClient=yes", want: asClean},
 		{lines: "tls.test.mode.enable=yes", want: "plain", logged: "use true or false", fails: true},
-		{lines: "tls.server.need.client.auth=false", want: "plain anonymous 1.2 1.3 other", logged: "clients need no certificate"},
+		{lines: "tls.server.need.client.auth=false", want: "plain anonymous 1.2 1.3 other", logged: "does not require client certificates"},
 		{flags: "tls.server.mode=Enforcing", want: "1.2 1.3"},
 		{lines: "tls.server.mode=enforcing", want: "1.2 1.3"},
 		{lines: "tls.server.mode=enforcing", flags: "tls.server.mode=permissive", want: asClean, logged: "no effect in this file"},

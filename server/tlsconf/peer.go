@@ -90,7 +90,7 @@ func checkPeer(chain []*x509.Certificate, pool *x509.CertPool) error {
 		return err
 	}
 	if err := gate.Verify(chain, pool, x509.ExtKeyUsageServerAuth); err != nil {
-		return fmt.Errorf("the certificate of a peer must also be valid for servers: %w", err)
+		return fmt.Errorf("the peer certificate must also be valid for server authentication: %w", err)
 	}
 	return nil
 }
@@ -105,7 +105,8 @@ func warnOfSharedCA(cfg *config.Config, own tls.Certificate) {
 	}
 	clientCAs, _, err := gate.ReadTrusted(trust, x509.ExtKeyUsageClientAuth)
 	if err == nil && gate.Verify([]*x509.Certificate{own.Leaf}, clientCAs, x509.ExtKeyUsageServerAuth) == nil {
-		cfg.Logger.Warn("one CA signs for peers and for clients, so a client's certificate may be accepted on the peer port: create another CA for the peers",
+		cfg.Logger.Warn("the same CA signs peer and client certificates, "+
+			"so a client's certificate may be accepted on the peer port: create another CA for the peers",
 			"--peer-ca", cfg.PeerCA, settings.TLSServerTrust, trust)
 	}
 }

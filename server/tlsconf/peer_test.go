@@ -128,7 +128,7 @@ func TestSharedCAIsReported(t *testing.T) {
 			cfg := withPeerCert(newConfig(t, map[string]string{tc.setting: tc.value}), peers, cert)
 			log := logInto(cfg)
 			warnOfSharedCA(cfg, own)
-			if warned := strings.Contains(log.String(), "[WARN]  one CA signs for peers and for clients"); warned != tc.warned || strings.Count(log.String(), "\n") > 1 {
+			if warned := strings.Contains(log.String(), "[WARN]  the same CA signs peer and client certificates"); warned != tc.warned || strings.Count(log.String(), "\n") > 1 {
 				t.Errorf("warned %v: %s", warned, log)
 			}
 		})
