@@ -68,7 +68,7 @@ func accessCommand() *cli.Command {
 					"Example:\n  namesrv access off",
 				Flags: kit.ClientFlags(),
 				Action: kit.ChangeAction("", func(ctx context.Context, client *client.Client, _ *cli.Context) (any, string, error) {
-					return map[string]string{"policy": ""}, "there is no access policy now: everybody has every role", client.RemovePolicy(ctx)
+					return map[string]string{"policy": ""}, "removed the access policy: every caller now has every role", client.RemovePolicy(ctx)
 				}),
 			},
 			accessKeyCommand(),
@@ -105,7 +105,8 @@ func applyPolicy(c *cli.Context) error {
 		return err
 	}
 	if p := file.Policy; p != nil && p.Mode == access.Enforce && p.ForgetsClients() && !c.Bool(flagYes) {
-		if err := kit.Confirm(c, "No rule has the role read, so producers and consumers will get no routes. Apply the policy anyway?"); err != nil {
+		if err := kit.Confirm(c, "No rule grants the read role, so producers and consumers will get no routes. "+
+			"Apply the policy anyway?"); err != nil {
 			return err
 		}
 	}
@@ -119,16 +120,17 @@ func applyPolicy(c *cli.Context) error {
 		}
 		policy := file.Policy
 		if policy == nil {
-			fmt.Fprintln(w, "The file has no rules, so access stays as it is.")
+			fmt.Fprintln(w, "The file has no rules, so the access policy is unchanged.")
 			return
 		}
 		if policy.IsOpen() {
-			fmt.Fprintln(w, "applied a policy without rules, which refuses nobody")
+			fmt.Fprintln(w, "applied a policy without rules: all callers are allowed")
 			return
 		}
-		fmt.Fprintf(w, "applied %s in the mode %s\n", kit.Quantity(len(policy.Allow), "rule", "rules"), policy.Mode)
+		fmt.Fprintf(w, "applied %s in %s mode\n", kit.Quantity(len(policy.Allow), "rule", "rules"), policy.Mode)
 		if policy.Mode == access.Report {
-			fmt.Fprintln(w, "Nobody is refused yet. When namesrv access show lists no caller that you need, apply the policy with mode: enforce")
+			fmt.Fprintln(w, "Nobody is refused yet. Once namesrv access show lists no legitimate callers, "+
+				"set mode: enforce and apply the policy again.")
 		}
 	})(c)
 }
@@ -146,24 +148,25 @@ const refusalHeading = "# ---- seen by the peers; not part of the policy ----"
 func accessText(w io.Writer, o access.Overview) {
 	policy, _, _ := strings.Cut(o.Policy, refusalHeading) // the operator may have applied an earlier output
 	if o.Policy == "" {
-		policy = "# There is no policy, so everybody has every role. To write one, begin with: namesrv access suggest"
+		policy = "# There is no policy, so every caller has every role. To generate one, run: namesrv access suggest"
 	}
 	fmt.Fprint(w, access.JoinFile(policy, o.Views))
 	fmt.Fprintf(w, "\n%s\n", refusalHeading)
 	for _, p := range o.Peers {
 		if !p.Answered {
-			printLines(w, "# ", p.ID+" does not answer.")
+			printLines(w, "# ", p.ID+" did not respond.")
 			continue
 		}
-		printLines(w, "# ", fmt.Sprintf("%s has watched for %s. Callers that lack a role: %d", p.ID, time.Duration(p.WatchedSeconds)*time.Second, len(p.Refused)))
+		printLines(w, "# ", fmt.Sprintf("%s has been recording for %s. Callers missing a required role: %d",
+			p.ID, time.Duration(p.WatchedSeconds)*time.Second, len(p.Refused)))
 		for _, r := range p.Refused {
 			verb := "would be refused"
 			if r.Enforced {
 				verb = "was refused"
 			}
-			printLines(w, "#   ", fmt.Sprintf("%s %s (%s, last code %d at %s): %s", r.Caller, verb,
+			printLines(w, "#   ", fmt.Sprintf("%s %s (%s, last request code %d at %s): %s", r.Caller, verb,
 				kit.Quantity(r.Requests, "request", "requests"), r.Code, r.Last.Local().Format(time.DateTime), r.Why()))
-			printLines(w, "#     ", "To let it in, "+r.Remedy())
+			printLines(w, "#     ", "To allow it, "+r.Remedy())
 		}
 	}
 }
@@ -224,7 +227,7 @@ func testPolicy(c *cli.Context) (err error) {
 		return err
 	}
 	policy.Mode = access.Enforce
-	result, success := testedPolicy{Verdict: access.Review(policy, o)}, "the policy locks out no registered broker"
+	result, success := testedPolicy{Verdict: access.Review(policy, o)}, "no registered broker would be locked out"
 	if isForCaller {
 		if result, success, err = testCaller(c, policy); err != nil {
 			return err
@@ -239,7 +242,7 @@ func testPolicy(c *cli.Context) (err error) {
 		}
 	})
 	if err == nil && !result.Passed {
-		return errors.New("the policy has not passed the test")
+		return errors.New("the policy failed the test")
 	}
 	return err
 }
@@ -260,13 +263,13 @@ func testCaller(c *cli.Context, policy *access.Policy) (testedPolicy, string, er
 	}
 	s.From = from.Unmap()
 	if policy.IsOpen() {
-		return result, "there are no rules, so everybody has every role", nil
+		return result, "there are no rules, so every caller has every role", nil
 	}
 	if rule := policy.RuleFor(s.Caller, s.Role, s.Broker); rule != nil {
 		result.Line = rule.Line
 	} else {
 		r := access.Refusal{Sighting: s}
-		result.Obstacles = []string{fmt.Sprintf("%s would be refused: %s. To let it in, %s", s.Caller, r.Why(), r.Remedy())}
+		result.Obstacles = []string{fmt.Sprintf("%s would be refused: %s. To allow it, %s", s.Caller, r.Why(), r.Remedy())}
 	}
-	return result, fmt.Sprintf("line %d gives %s to %s", result.Line, s.Missing(), s.Caller), nil
+	return result, fmt.Sprintf("line %d grants %s to %s", result.Line, s.Missing(), s.Caller), nil
 }

@@ -38,9 +38,9 @@ func TestAccessCommands(t *testing.T) {
 		code int
 		want string
 	}{
-		{[]string{"access", "test"}, kit.ExitDone, "locks out no registered broker"},
+		{[]string{"access", "test"}, kit.ExitDone, "no registered broker would be locked out"},
 		{[]string{"access", "test", closed}, kit.ExitFailed, "broker b (h:1) would be locked out"},
-		{[]string{"access", "test", "--role", "broker", "--from", "10.0.4.9"}, kit.ExitDone, "line 3 gives the role broker to 10.0.4.9"},
+		{[]string{"access", "test", "--role", "broker", "--from", "10.0.4.9"}, kit.ExitDone, "line 3 grants the role broker to 10.0.4.9"},
 		{[]string{"access", "test", "--role", "admin", "--from", "10.0.4.9"}, kit.ExitFailed, "{role: admin, from: [10.0.4.9/32]}"},
 		{[]string{"access", "show"}, kit.ExitDone, "10.0.5.1 at listener default was refused"},
 	} {

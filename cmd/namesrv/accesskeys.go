@@ -59,7 +59,7 @@ func addKey(path string, key createdKey) error {
 		return err
 	}
 	if _, taken := keys[key.Name]; taken {
-		return fmt.Errorf("%s already has a key %s, which programs may be using: choose another name", path, key.Name)
+		return fmt.Errorf("%s already has a key %s, which may be in use: choose another name", path, key.Name)
 	}
 	line := key.Name + " " + key.Secret + "\n"
 	old, _ := os.ReadFile(path) // ReadKeys has checked the file

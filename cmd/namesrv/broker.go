@@ -103,7 +103,8 @@ func brokerEvict(ctx context.Context, client *client.Client, c *cli.Context) ([]
 
 func evictedText(w io.Writer, evicted []api.Broker) {
 	for _, b := range evicted {
-		fmt.Fprintf(w, "evicted %s, which was %s with id %d in %s\n", kit.Cell(b.Address), kit.Cell(b.Name), b.ID, kit.Cell(b.Cluster))
+		fmt.Fprintf(w, "evicted %s (broker %s, ID %d, cluster %s)\n",
+			kit.Cell(b.Address), kit.Cell(b.Name), b.ID, kit.Cell(b.Cluster))
 	}
 }
 

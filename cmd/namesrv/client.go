@@ -57,14 +57,14 @@ func clientRows(w io.Writer, clients []api.RouteClient) {
 func clientTable(w io.Writer, list api.ClientList) {
 	clientRows(w, list.Clients)
 	if list.LeftOut > 0 {
-		fmt.Fprintf(w, "\n%s left out: use --topic\n", kit.Quantity(list.LeftOut, "more client is", "more clients are"))
+		fmt.Fprintf(w, "\n%s not shown: filter with --topic\n", kit.Quantity(list.LeftOut, "more client is", "more clients are"))
 	}
 	fmt.Fprintln(w)
 	for _, p := range list.Peers {
 		if p.Answered {
-			fmt.Fprintf(w, "%s has watched its clients since %s\n", kit.Cell(p.Peer), p.Since.Local().Format("2006-01-02 15:04:05"))
+			fmt.Fprintf(w, "%s has been tracking clients since %s\n", kit.Cell(p.Peer), p.Since.Local().Format("2006-01-02 15:04:05"))
 		} else {
-			fmt.Fprintf(w, "%s did not answer: its clients are missing\n", kit.Cell(p.Peer))
+			fmt.Fprintf(w, "%s did not respond, so its clients are not listed\n", kit.Cell(p.Peer))
 		}
 	}
 }

@@ -166,7 +166,7 @@ func voteTimeout(c *cli.Context) time.Duration {
 func joinOutcome(w io.Writer, c *cli.Context, joined membership.Change) {
 	switch {
 	case joined.Outcome == membership.OutcomeMember:
-		fmt.Fprintf(w, "%s is a member already: nothing was changed\n", kit.Cell(joined.ID))
+		fmt.Fprintf(w, "%s is already a member: nothing was changed\n", kit.Cell(joined.ID))
 		if voteTimeout(c) > 0 && !joined.Replica {
 			fmt.Fprintf(w, "%s is a voter\n", kit.Cell(joined.ID))
 		}
@@ -177,9 +177,10 @@ func joinOutcome(w io.Writer, c *cli.Context, joined membership.Change) {
 	case voteTimeout(c) > 0:
 		fmt.Fprintf(w, "%s is a voter\n", kit.Cell(joined.ID))
 	default:
-		fmt.Fprintf(w, "%s is a member and becomes a voter when it has caught up; see: namesrv cluster members\n", kit.Cell(joined.ID))
+		fmt.Fprintf(w, "%s has joined and will become a voter once it catches up; see: namesrv cluster members\n",
+			kit.Cell(joined.ID))
 	}
-	printMajorities(w, joined)
+	printMajorities(w, joined, voteTimeout(c) <= 0 && !joined.Replica)
 }
 
 // awaitVote waits until a new member has caught up and, unless it is a replica, become a voter. On a terminal, it
@@ -210,7 +211,8 @@ func awaitVote(c *cli.Context, joined membership.Change) error {
 			if joined.Replica {
 				return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("%s is a replica but has not caught up after %s; see: namesrv cluster members", joined.ID, voteTimeout(c))}
 			}
-			return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("%s is a member but not a voter after %s: it becomes one when it has caught up; see: namesrv cluster members", joined.ID, voteTimeout(c))}
+			return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("%s has joined but is still not a voter after %s: "+
+				"it will be promoted once it catches up; see: namesrv cluster members", joined.ID, voteTimeout(c))}
 		}
 	}
 }
@@ -260,16 +262,21 @@ func (p *progress) end() {
 	}
 }
 
-// printMajorities prints how many voters the cluster needs for a quorum before and after a membership
-// change.
-func printMajorities(w io.Writer, change membership.Change) {
+// printMajorities prints how many voters the cluster needs for a quorum after a membership change.
+// isPending means that the count includes a new member that may not have been promoted yet.
+func printMajorities(w io.Writer, change membership.Change, isPending bool) {
 	if change.VotersBefore > 0 {
 		reachable := ""
 		if change.Reachable > 0 {
-			reachable = fmt.Sprintf("; %d can be reached now", change.Reachable)
+			reachable = fmt.Sprintf("; %s reachable", kit.Quantity(change.Reachable, "is", "are"))
 		}
-		fmt.Fprintf(w, "voters: %d before, of which %d must be reachable; %d now, of which %d must be%s\n",
-			change.VotersBefore, change.MajorityBefore, change.VotersAfter, change.MajorityAfter, reachable)
+		format := "The cluster now has %s (previously %d) and tolerates %s. A quorum requires %s%s.\n"
+		if isPending {
+			format = "The cluster will have %s (previously %d) and tolerate %s. A quorum requires %s%s.\n"
+		}
+		fmt.Fprintf(w, format, kit.Quantity(change.VotersAfter, "voter", "voters"), change.VotersBefore,
+			kit.Quantity(change.VotersAfter-change.MajorityAfter, "failure", "failures"),
+			kit.Quantity(change.MajorityAfter, "voter", "voters"), reachable)
 	}
 	for _, warning := range change.Warnings {
 		fmt.Fprintf(w, "Warning: %s\n", kit.Cell(warning))
@@ -288,10 +295,10 @@ func roleText(w io.Writer, done membership.Change) {
 	fmt.Fprintln(w, kit.Cell(done.ID), map[string]string{
 		membership.OutcomePromoted:      "is a voter",
 		membership.OutcomeDemoted:       "is a replica",
-		membership.OutcomeVoterBefore:   "is a voter already: nothing was changed",
-		membership.OutcomeReplicaBefore: "is a replica already: nothing was changed",
+		membership.OutcomeVoterBefore:   "is already a voter: nothing was changed",
+		membership.OutcomeReplicaBefore: "is already a replica: nothing was changed",
 	}[done.Outcome])
-	printMajorities(w, done)
+	printMajorities(w, done, false)
 }
 
 func clusterTransfer(ctx context.Context, client *client.Client, c *cli.Context) (membership.Change, error) {
@@ -301,11 +308,11 @@ func clusterTransfer(ctx context.Context, client *client.Client, c *cli.Context)
 func transferredText(w io.Writer, done membership.Change) {
 	switch {
 	case done.Outcome == membership.OutcomeLedBefore:
-		fmt.Fprintf(w, "%s leads already: nothing was changed\n", kit.Cell(done.ID))
+		fmt.Fprintf(w, "%s is already the leader: nothing was changed\n", kit.Cell(done.ID))
 	case done.ID == "":
 		fmt.Fprintln(w, "leadership was transferred; see: namesrv cluster members")
 	default:
-		fmt.Fprintf(w, "%s leads\n", kit.Cell(done.ID))
+		fmt.Fprintf(w, "%s is now the leader\n", kit.Cell(done.ID))
 	}
 }
 
@@ -319,7 +326,8 @@ func clusterHealth(c *cli.Context) error {
 			return unhealthyError(c, health)
 		}
 		return kit.Show(c, health, func(w io.Writer) {
-			fmt.Fprintf(w, "healthy: %s leads, %d of %d voters can be reached\n", kit.Cell(health.Leader), health.Reachable, health.Voters)
+			fmt.Fprintf(w, "healthy: %s is the leader, %d of %d voters are reachable\n",
+				kit.Cell(health.Leader), health.Reachable, health.Voters)
 			for _, warning := range health.Warnings {
 				fmt.Fprintf(w, "Warning: %s\n", kit.Cell(warning))
 			}

@@ -19,20 +19,20 @@ func TestMembershipCommandsPrint(t *testing.T) {
 	}{
 		{
 			name: "join", args: []string{"cluster", "join", "n4", "ns4:9875"},
-			want: "n4 is a voter\nvoters: 3 before, of which 2 must be reachable; 4 now, of which 3 must be\nWarning: 4 voters tolerate the loss of 1, the same as 3 voters: use an odd number\n",
+			want: "n4 is a voter\nThe cluster now has 4 voters (previously 3) and tolerates 1 failure. A quorum requires 3 voters.\nWarning: 4 voters tolerate the loss of 1, the same as 3 voters: use an odd number\n",
 			json: `{"id":"n4","member":"n4-6c","outcome":"added","voters_before":3,"voters_after":4,"majority_before":2,"majority_after":3,"reachable":0,"warnings":["4 voters tolerate the loss of 1, the same as 3 voters: use an odd number"]}`,
 		},
 		{
 			name: "join without waiting", args: []string{"cluster", "join", "n4", "ns4:9875", "--vote-timeout", "0s", "--replace"},
-			want: "n4 is a member and becomes a voter when it has caught up; see: namesrv cluster members\n" +
-				"voters: 3 before, of which 2 must be reachable; 4 now, of which 3 must be\nWarning: 4 voters tolerate the loss of 1, the same as 3 voters: use an odd number\n",
+			want: "n4 has joined and will become a voter once it catches up; see: namesrv cluster members\n" +
+				"The cluster will have 4 voters (previously 3) and tolerate 1 failure. A quorum requires 3 voters.\nWarning: 4 voters tolerate the loss of 1, the same as 3 voters: use an odd number\n",
 		},
 		{
 			name: "remove", args: []string{"cluster", "remove", "n3"},
-			want: "removed n3 (n3-3f)\nvoters: 3 before, of which 2 must be reachable; 2 now, of which 2 must be; 2 can be reached now\n" +
+			want: "removed n3 (n3-3f)\nThe cluster now has 2 voters (previously 3) and tolerates 0 failures. A quorum requires 2 voters; 2 are reachable.\n" +
 				"Warning: A cluster of two loses its quorum if either peer fails: add a third.\n",
 		},
-		{name: "transfer", args: []string{"cluster", "transfer", "n2"}, want: "n2 leads\n"},
+		{name: "transfer", args: []string{"cluster", "transfer", "n2"}, want: "n2 is now the leader\n"},
 		{name: "transfer to anybody", args: []string{"cluster", "transfer"}, want: "leadership was transferred; see: namesrv cluster members\n"},
 	}
 	for _, tc := range tests {
@@ -96,7 +96,7 @@ func TestClusterHealth(t *testing.T) {
 		t.Errorf("in json: %+v", got)
 	}
 	p.joined = "n1"
-	if got := runProgram(t, "cluster", "health"); got.code != kit.ExitDone || !strings.HasPrefix(got.stdout, "healthy: n1 leads, 1 of 1 voters can be reached\nWarning: ") {
+	if got := runProgram(t, "cluster", "health"); got.code != kit.ExitDone || !strings.HasPrefix(got.stdout, "healthy: n1 is the leader, 1 of 1 voters are reachable\nWarning: ") {
 		t.Errorf("a healthy one: %+v", got)
 	}
 	p.leader = ""
@@ -123,7 +123,7 @@ func TestClusterHealthOfOtherGroups(t *testing.T) {
 		{"one lags", group(3, func(m []membership.Member) { m[2].Lag = 5000 }), kit.ExitFailed, "n3 is 5000 log entries behind"},
 		{"one of five is away", group(5, func(m []membership.Member) { m[4].Reachable = false }), kit.ExitFailed, "n5 (n5:9875) cannot be reached from n1"},
 		{"two", group(2, nil), kit.ExitFailed, "if one more fails, the cluster loses its quorum"},
-		{"four", group(4, nil), kit.ExitDone, "healthy: n1 leads, 4 of 4 voters can be reached\nWarning: 4 voters tolerate the loss of 1, the same as 3 voters: use an odd number\n"},
+		{"four", group(4, nil), kit.ExitDone, "healthy: n1 is the leader, 4 of 4 voters are reachable\nWarning: 4 voters tolerate the loss of 1, the same as 3 voters: use an odd number\n"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {

@@ -66,7 +66,7 @@ func clusterRemove(c *cli.Context) error {
 		}
 		return kit.Show(c, removal{change, found}, func(w io.Writer) {
 			fmt.Fprintf(w, "removed %s (%s)\n", kit.Cell(change.ID), kit.Cell(change.Member))
-			printMajorities(w, change)
+			printMajorities(w, change, false)
 		})
 	})
 }
@@ -143,9 +143,10 @@ func (d *dependents) confirm(c *cli.Context) error {
 }
 
 func (d *dependents) print(w io.Writer) {
-	heading := "Warning: these brokers are connected only to %s, and lose their routes after its removal:\n"
+	heading := "Warning: these brokers are connected only to %s and will lose their routes once it is removed:\n"
 	if d.isPeerDown() {
-		heading = "Warning: %s is down. These brokers are connected to no other peer, and lose their routes after its removal:\n"
+		heading = "Warning: %s is down. These brokers are connected to no other peer " +
+			"and will lose their routes once it is removed:\n"
 	}
 	fmt.Fprintf(w, heading, kit.Cell(d.peer.ID))
 	for _, b := range d.Brokers[:min(len(d.Brokers), maxDependentsShown)] {
@@ -154,7 +155,7 @@ func (d *dependents) print(w io.Writer) {
 	if more := len(d.Brokers) - maxDependentsShown; more > 0 {
 		fmt.Fprintf(w, "  and %d more; -o json lists all\n", more)
 	}
-	fmt.Fprintf(w, "Give them the remaining peers:\n  %s\n", strings.ReplaceAll(d.Fix, "\n", "\n  "))
+	fmt.Fprintf(w, "Point them at the remaining peers:\n  %s\n", strings.ReplaceAll(d.Fix, "\n", "\n  "))
 }
 
 func (d *dependents) printDryRun(w io.Writer) {

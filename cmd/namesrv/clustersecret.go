@@ -51,7 +51,7 @@ func clusterSecret(c *cli.Context) error {
 	err := writeSecret(made.File)
 	if errors.Is(err, fs.ErrExist) {
 		if !c.Bool(flagIfMissing) {
-			return fmt.Errorf("%s exists and is not replaced: peers may be using it", made.File)
+			return fmt.Errorf("%s already exists and was not overwritten: peers may be using it", made.File)
 		}
 		made.Created, err = false, nil
 	}

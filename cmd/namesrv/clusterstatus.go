@@ -130,7 +130,7 @@ func linearizable(s api.Status) string {
 // version.
 func featureLevel(s api.Status) string {
 	if s.KnownLevel > s.FeatureLevel {
-		return fmt.Sprintf("%d, %d once all members run this version", s.FeatureLevel, s.KnownLevel)
+		return fmt.Sprintf("%d (will be %d once all members run this version)", s.FeatureLevel, s.KnownLevel)
 	}
 	return fmt.Sprint(s.FeatureLevel)
 }

@@ -52,24 +52,24 @@ func TestCommandsPrint(t *testing.T) {
 			name: "client list", args: []string{"client", "list"},
 			want: "ADDRESS  LANGUAGE  VERSION  TOPICS                           LAST REQUEST  CONNECTED  PEER\n" +
 				"h:4242   JAVA      5.5.0    TopicA,TopicB,TopicC and 1 more  5s            yes        n1\n\n" +
-				"n1 has watched its clients since 2026-01-02 03:04:05\nn2 did not answer: its clients are missing\n",
+				"n1 has been tracking clients since 2026-01-02 03:04:05\nn2 did not respond, so its clients are not listed\n",
 		},
 		{name: "unused topics", args: []string{"topic", "list", "--unused", "30m"}, want: "TopicA\n", json: `["TopicA"]`},
 		{
 			name: "unknown topics", args: []string{"client", "list", "--unknown"},
 			want: "ADDRESS  LANGUAGE  VERSION  TOPICS  LAST REQUEST  CONNECTED  PEER\nh:4242   JAVA      5.5.0    Typo    5s            yes        n1\n\n" +
-				"n1 has watched its clients since 2026-01-02 03:04:05\nn2 did not answer: its clients are missing\n",
+				"n1 has been tracking clients since 2026-01-02 03:04:05\nn2 did not respond, so its clients are not listed\n",
 		},
 		{
 			name: "drain", args: []string{"broker", "drain", "b"},
-			want: "drained b: clients notice it when they next ask for routes, usually within 30 s\n",
+			want: "drained b: clients will notice at their next route refresh, usually within 30 s\n",
 			json: `{"broker":"b","clients":0,"seconds":0,"unsure_peers":[],"drained":true,"unwritable_topics":[],"static_topics":[]}`,
 		},
 		{name: "undrain", args: []string{"broker", "undrain", "b"}, want: "undrained b: producers may write to it again\n", json: `{"broker":"b"}`},
 		{name: "wipe-write", args: []string{"broker", "wipe-write", "b"}, want: "changed 3 topics of b\n", json: `{"broker":"b","count":3}`},
 		{name: "add-write", args: []string{"broker", "add-write", "b"}, want: "changed 4 topics of b\n", json: `{"broker":"b","count":4}`},
 		{
-			name: "evict", args: []string{"broker", "evict", "h:1", "--broker", "b"}, want: "evicted h:1, which was b with id 0 in C\n",
+			name: "evict", args: []string{"broker", "evict", "h:1", "--broker", "b"}, want: "evicted h:1 (broker b, ID 0, cluster C)\n",
 			json: `[{"name":"b","cluster":"C","zone":"","acting_master":false,"id":0,"address":"h:1","timeout_ms":120000,` +
 				`"data_version":{"state_version":0,"timestamp":0,"counter":0},"registered":42,"peers":["n1","n2"],` +
 				`"version":"5.5.0","topics":3,"write_topics":2,"drained":false,"last_heartbeat_ms":5000,"connected_ms":7200000}]`,
@@ -198,7 +198,7 @@ func TestCommandsFail(t *testing.T) {
 		{"no such key", nil, []string{"kv", "get", "NS", "none"}, kit.ExitFailed, []string{`"none"`, "see: namesrv kv list NS"}},
 		{"no such key to delete", func(p *fakePeer) { p.err = notFound }, []string{"kv", "delete", "NS", "none"}, kit.ExitFailed, []string{"nothing was changed", "see: namesrv kv list NS"}},
 		{"no such topic to delete", func(p *fakePeer) { p.err = notFound }, []string{"topic", "delete", "none"}, kit.ExitFailed, []string{"nothing was changed", "see: namesrv topic list"}},
-		{"topics of an unknown time", func(*fakePeer) {}, []string{"topic", "list", "--unused", "7d"}, kit.ExitFailed, []string{"n2 has watched its clients only for 60s"}},
+		{"topics of an unknown time", func(*fakePeer) {}, []string{"topic", "list", "--unused", "7d"}, kit.ExitFailed, []string{"n2 has been tracking clients for only 60s"}},
 		{"no such broker to wipe", func(p *fakePeer) { p.err = notFound }, []string{"broker", "wipe-write", "none"}, kit.ExitFailed, []string{"nothing was changed", "see: namesrv broker list"}},
 		{"another spelling of a topic", nil, []string{"topic", "route", "topica"}, kit.ExitFailed, []string{`did you mean "TopicA"?`}},
 		{"no such broker to evict", func(p *fakePeer) { p.err = notFound }, []string{"broker", "evict", "h:2"}, kit.ExitFailed, []string{"nothing was changed", "see: namesrv broker list"}},

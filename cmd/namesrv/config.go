@@ -86,13 +86,14 @@ func pick(list []settings.Setting, wanted []string) ([]settings.Setting, error) 
 		case key.NoEffect:
 			picked = append(picked, settings.Setting{Name: name, NoEffect: true})
 		case known && !key.Secret:
-			return nil, fmt.Errorf("%s is not set at this peer; docs/reference/settings.md has its default", name)
+			return nil, fmt.Errorf("%s is not set on this peer; see docs/reference/settings.md for its default", name)
 		default:
 			names := make([]string, len(list))
 			for i, s := range list {
 				names[i] = s.Name
 			}
-			return nil, fmt.Errorf("there is no setting %s, or it is a secret; see: namesrv config get%s", kit.Cell(name), kit.DidYouMean(settings.Closest(name, names)))
+			return nil, fmt.Errorf("setting %s is unknown or secret; see: namesrv config get%s",
+				kit.Cell(name), kit.DidYouMean(settings.Closest(name, names)))
 		}
 	}
 	return picked, nil
@@ -179,7 +180,7 @@ func changedTable(w io.Writer, changed []settings.Setting) {
 		}
 		fmt.Fprintf(w, "%s is %s", s.Name, kit.Cell(s.Value))
 		if s.Next != s.Value {
-			fmt.Fprintf(w, ", and %s after restart", kit.Cell(s.Next))
+			fmt.Fprintf(w, " and will be %s after restart", kit.Cell(s.Next))
 		}
 		fmt.Fprintln(w)
 	}

@@ -20,7 +20,7 @@ func TestTimeoutWarnsOfChanges(t *testing.T) {
 			servePeer(t, "").block = true
 			got := runProgram(t, append(strings.Fields(command), "--timeout", "50ms")...)
 			got.oneLine(t, kit.ExitTimeout, "--timeout")
-			if strings.Contains(got.stderr, "may have been made") != changes {
+			if strings.Contains(got.stderr, "may still have been applied") != changes {
 				t.Error(got.stderr)
 			}
 		})

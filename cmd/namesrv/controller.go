@@ -104,7 +104,7 @@ func replicaTable(w io.Writer, g api.ReplicaGroup) {
 	}
 	kit.PrintColumns(w, []string{"ID", "ADDRESS", "MASTER", "IN SYNC", "ALIVE"}, rows)
 	if slices.ContainsFunc(g.Replicas, func(r api.Replica) bool { return r.ID == g.Master && !r.Alive }) {
-		fmt.Fprintf(w, "\nBroker %d was the master. It is dead, and no other has been elected yet.\n", g.Master)
+		fmt.Fprintf(w, "\nThe master, broker %d, is dead. No new master has been elected yet.\n", g.Master)
 	}
 }
 

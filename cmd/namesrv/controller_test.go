@@ -13,7 +13,7 @@ func TestDeadMasterIsNoMaster(t *testing.T) {
 	var out strings.Builder
 	replicaTable(&out, g)
 	groupTable(&out, []api.ReplicaGroup{g})
-	if !regexp.MustCompile(`(?s)h:1 +no +yes +no\n.*Broker 1 was the master.*h:1 \(dead\)`).MatchString(out.String()) {
+	if !regexp.MustCompile(`(?s)h:1 +no +yes +no\n.*The master, broker 1, is dead.*h:1 \(dead\)`).MatchString(out.String()) {
 		t.Errorf("printed:\n%s", &out)
 	}
 }

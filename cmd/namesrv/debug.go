@@ -89,7 +89,7 @@ func createDebugFile(c *cli.Context, path string) (*os.File, error) {
 		return nil, fmt.Errorf("%s already exists: choose another file name", path)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("create the archive: %w", err)
+		return nil, fmt.Errorf("cannot create the archive: %w", err)
 	}
 	return file, nil
 }

@@ -69,7 +69,7 @@ func brokerDrain(c *cli.Context) error {
 	isChecked := err == nil
 	switch {
 	case api.IsUnknownCall(err) && c.Bool(kit.FlagDryRun):
-		return errors.New("this peer is too old for --dry-run: upgrade it, or name another one with --admin")
+		return errors.New("this peer is too old for --dry-run: upgrade it, or select another one with --admin")
 	case !isChecked && !api.IsUnknownCall(err):
 		return kit.SuggestList(err, "namesrv broker list")
 	}
@@ -92,7 +92,8 @@ func brokerDrain(c *cli.Context) error {
 	result.Drained = true
 	order.warnIfFailed(c)
 	if !isChecked {
-		fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: this peer is too old to say whether other brokers accept messages for all topics")
+		fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: this peer is too old to check "+
+			"whether every topic has another writable broker")
 	}
 	if !c.Bool(flagWait) {
 		return kit.Show(c, result, result.printDrained)
@@ -123,7 +124,7 @@ func (d *drainedBroker) harms(limit int) (lines []string) {
 	names := func(topics []string) string {
 		text := joinTopics(topics, limit)
 		if len(topics) > limit {
-			text += " (--dry-run names all)"
+			text += " (--dry-run lists them all)"
 		}
 		return text
 	}
@@ -153,13 +154,14 @@ func (d *drainedBroker) confirm(c *cli.Context, order orderCheck) error {
 func (d *drainedBroker) printDryRun(w io.Writer) {
 	harms := d.harms(math.MaxInt)
 	if len(harms) == 0 {
-		harms = []string{fmt.Sprintf("without %s, no topic loses its last writable broker", kit.Cell(d.Broker))}
+		harms = []string{fmt.Sprintf("no topic depends on %s as its only writable broker", kit.Cell(d.Broker))}
 	}
 	fmt.Fprintf(w, "%s\nnothing was changed\n", strings.Join(harms, "\n"))
 }
 
 func (d *drainedBroker) printDrained(w io.Writer) {
-	fmt.Fprintf(w, "drained %s: clients notice it when they next ask for routes, usually within 30 s\n", kit.Cell(d.Broker))
+	fmt.Fprintf(w, "drained %s: clients will notice at their next route refresh, usually within 30 s\n",
+		kit.Cell(d.Broker))
 }
 
 // proxyAdvice covers what --wait cannot see: a proxy is one client of the name server, but its own clients cache routes.
@@ -169,17 +171,20 @@ const proxyAdvice = "Clients behind a RocketMQ proxy can keep sending for anothe
 // printWaited prints the result of --wait. isChecked says whether the peer has looked for topics that suffer.
 func (d *drainedBroker) printWaited(w io.Writer, isChecked bool) {
 	if len(d.Unsure) > 0 {
-		fmt.Fprintf(w, "%s may not know all clients, so the command has waited until these had asked again\n", kit.Cell(strings.Join(d.Unsure, ", ")))
+		fmt.Fprintf(w, "the client list on %s may be incomplete, so the command also waited "+
+			"for unlisted clients to refresh their routes\n",
+			kit.Cell(strings.Join(d.Unsure, ", ")))
 	}
 	harms := d.harms(maxNamedTopics)
 	if isChecked && len(harms) == 0 {
-		fmt.Fprintf(w, "safe to stop %s: %d of %d clients, %d s (not counting clients behind a proxy)\n",
+		fmt.Fprintf(w, "safe to stop %s: %d of %d clients updated in %d s (not counting clients behind a proxy)\n",
 			kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
 		fmt.Fprintln(w, "These clients no longer write to it. Consumers may still have messages to read.")
 		fmt.Fprintln(w, proxyAdvice)
 		return
 	}
-	fmt.Fprintf(w, "drained %s: %d of %d clients have a new route, %d s\n", kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
+	fmt.Fprintf(w, "drained %s: %d of %d clients have a new route after %d s\n",
+		kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
 	for _, harm := range harms {
 		fmt.Fprintf(w, "Warning: %s\n", harm)
 	}
@@ -223,7 +228,8 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 			progress.say("%v", err) // a temporary error, for example during a change of leadership
 		}
 		if last.Undrained {
-			return fmt.Errorf("the drain of %s has ended in the meantime, so producers write to it again; see: namesrv events", kit.Cell(result.Broker))
+			return fmt.Errorf("%s is no longer drained, so producers can write to it again; see: namesrv events",
+				kit.Cell(result.Broker))
 		}
 		if time.Since(begin) > drainTimeout {
 			return &kit.ExitError{Code: kit.ExitTimeout, Err: fmt.Errorf("%s is drained, but %d clients, such as %s, may still write to it", result.Broker, last.Writers, last.Example)}

@@ -62,7 +62,7 @@ func TestSafeToStopExcludesProxies(t *testing.T) {
 	var out strings.Builder
 	(&drainedBroker{Broker: "b", Clients: 2, Seconds: 33}).printWaited(&out, true)
 	verdict, advice, _ := strings.Cut(out.String(), "\n")
-	if want := "safe to stop b: 2 of 2 clients, 33 s (not counting clients behind a proxy)"; verdict != want {
+	if want := "safe to stop b: 2 of 2 clients updated in 33 s (not counting clients behind a proxy)"; verdict != want {
 		t.Errorf("%q, want %q", verdict, want)
 	}
 	if !strings.Contains(advice, "commitLogMaxOffset") {
@@ -72,7 +72,7 @@ func TestSafeToStopExcludesProxies(t *testing.T) {
 
 func TestDrainEndsDuringTheWait(t *testing.T) {
 	servePeer(t, "")
-	if got := runProgram(t, "broker", "drain", "undrained", "--wait"); got.code != kit.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "has ended") {
+	if got := runProgram(t, "broker", "drain", "undrained", "--wait"); got.code != kit.ExitFailed || got.stdout != "" || !strings.Contains(got.stderr, "is no longer drained") {
 		t.Errorf("%+v", got)
 	}
 }

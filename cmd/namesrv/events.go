@@ -85,7 +85,7 @@ func followEvents(c *cli.Context, filter api.EventFilter) error {
 		case !wasConnected, errors.Is(err, errOutput):
 			return err
 		case hasAnswered:
-			fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: the peer has stopped answering; connecting again")
+			fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: the peer stopped responding; reconnecting")
 		}
 		kit.PreferNextPeer(c) // a peer can answer the health check although its events hang
 		select {
@@ -96,11 +96,11 @@ func followEvents(c *cli.Context, filter api.EventFilter) error {
 }
 
 // errOutput means that events cannot be printed, usually because the program that reads the output has ended.
-var errOutput = errors.New("write the output")
+var errOutput = errors.New("cannot write the output")
 
 func printNew(c *cli.Context, found api.Events) error {
 	if found.Reset {
-		fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: some changes are missing here, because the history is limited")
+		fmt.Fprintln(c.App.ErrWriter, "namesrv: warning: some events are missing because the history has been truncated")
 	}
 	w := &kit.CheckedWriter{W: c.App.Writer}
 	if c.String(kit.FlagOutput) == kit.OutputJSON {

@@ -71,7 +71,7 @@ func readTextArgument(c *cli.Context, limit int64) (name, text string, err error
 		return "", "", err
 	}
 	if int64(len(raw)) > limit {
-		return "", "", fmt.Errorf("%s has more than the limit of %d bytes", name, limit)
+		return "", "", fmt.Errorf("%s exceeds the limit of %d bytes", name, limit)
 	}
 	if text, err = input.Text(raw); err != nil {
 		return "", "", fmt.Errorf("%s: %w; nothing was changed", name, err)

@@ -133,8 +133,8 @@ func TestListsDurationsAndVariables(t *testing.T) {
 	if got := runProgram(t, "events", "--since", "7d", "--admin", p.url+";"+p.url+"/;"); got.code != kit.ExitDone {
 		t.Errorf("%+v", got)
 	}
-	runProgram(t, "server", "-p", "--changes-from", ";").oneLine(t, kit.ExitFailed, "names no network")
-	runProgram(t, "server", "--check", "--listen", ":1;:2").oneLine(t, kit.ExitFailed, "only the last address")
+	runProgram(t, "server", "-p", "--changes-from", ";").oneLine(t, kit.ExitFailed, "at least one network")
+	runProgram(t, "server", "--check", "--listen", ":1;:2").oneLine(t, kit.ExitFailed, "only the last unnamed address")
 	policy := writeFile(t, "allow:\n- role: broker\n  from: 10.0.0.1; 10.0.0.2,\n  names: a, b\n")
 	if got := runProgram(t, "access", "test", policy, "--role", "broker", "--from", "10.0.0.2", "--name", "b"); got.code != kit.ExitDone {
 		t.Errorf("%+v", got)

@@ -107,7 +107,7 @@ func mapTable[V any](w io.Writer, heading []string, values map[string]V) {
 }
 
 func countedKeys(keys, namespaces int) string {
-	return kit.Quantity(keys, "key", "keys") + " of " + kit.Quantity(namespaces, "namespace", "namespaces")
+	return kit.Quantity(keys, "key", "keys") + " in " + kit.Quantity(namespaces, "namespace", "namespaces")
 }
 
 // kvFileCommands returns the commands that import and export all KV entries in the file format of
@@ -170,7 +170,7 @@ func readKVFile(file string, stdin io.Reader) (tables map[string]map[string]stri
 	case err != nil:
 		return nil, nil, err
 	case tables == nil:
-		return nil, nil, errors.New(`it is not a kvConfig.json in Apache format: it has no object "configTable"`)
+		return nil, nil, errors.New(`it is not a kvConfig.json in Apache format: the "configTable" object is missing`)
 	}
 	for _, namespace := range slices.Sorted(maps.Keys(tables)) {
 		for _, key := range slices.Sorted(maps.Keys(tables[namespace])) {
@@ -203,7 +203,7 @@ func readKVStream(stdin io.Reader) (map[string]map[string]string, error) {
 func checkKV(e api.KV) error {
 	const overhead = 32 // maximum number of bytes that a log entry needs besides namespace, key and value
 	if size := len(fsm.EncodePutKV(e.Namespace, e.Key, e.Value)) + overhead; size > fsm.MaxCommand {
-		return fmt.Errorf("it takes %d bytes of the log, more than the limit of %d", size, fsm.MaxCommand)
+		return fmt.Errorf("its log entry would be %d bytes, more than the limit of %d", size, fsm.MaxCommand)
 	}
 	return client.CheckKV(e.Namespace, e.Key, e.Value)
 }
@@ -222,7 +222,7 @@ func importStopped(stored int, entries []api.KV, err error) error {
 	repeat := ""
 	for _, temporary := range []error{api.ErrNoLeader, client.ErrUnreachable, context.DeadlineExceeded, context.Canceled} {
 		if errors.Is(err, temporary) {
-			repeat = ", run the import again to store all"
+			repeat = " (run the import again to store the rest)"
 		}
 	}
 	return fmt.Errorf("%d of %s stored%s: %s: %w", stored, kit.Quantity(len(entries), "key is", "keys are"), repeat, nameOf(entries[stored]), err)
@@ -240,10 +240,10 @@ func kvExport(c *cli.Context) error {
 		}
 		text, err := json.MarshalIndent(map[string]any{"configTable": all}, "", "\t")
 		if err != nil {
-			return fmt.Errorf("encode: %w", err)
+			return fmt.Errorf("cannot encode the export: %w", err)
 		}
 		if err := writeOutput(c, file, append(text, '\n'), 0o644); err != nil {
-			return fmt.Errorf("write the export: %w", err)
+			return fmt.Errorf("cannot write the export: %w", err)
 		}
 		keys := 0
 		for _, table := range all {

@@ -17,9 +17,9 @@ func TestImportIsCheckedWhole(t *testing.T) {
 		file string
 		want []string
 	}{
-		"empty object":    {`{}`, []string{`no object "configTable"`}},
-		"another object":  {`{"other":1}`, []string{`no object "configTable"`}},
-		"no table":        {`{"configTable":null}`, []string{`no object "configTable"`}},
+		"empty object":    {`{}`, []string{`"configTable" object is missing`}},
+		"another object":  {`{"other":1}`, []string{`"configTable" object is missing`}},
+		"no table":        {`{"configTable":null}`, []string{`"configTable" object is missing`}},
 		"empty namespace": {`{"configTable":{"":{"k":"v"},"A":{"k":"v"}}}`, []string{"the namespace is empty"}},
 		"empty key":       {`{"configTable":{"A":{"k":"v"},"B":{"":"v"}}}`, []string{`key "" of namespace "B"`, "the key is empty"}},
 		"no UTF-8":        {"{\"configTable\":{\"A\":{\"k\":\"v\"},\"B\":{\"bad\":\"\xff\"}}}", []string{"UTF-8"}},
@@ -69,7 +69,7 @@ func TestImportSaysWhetherToTryAgain(t *testing.T) {
 // a log entry.
 func TestCheckKVKnowsTheLogLimit(t *testing.T) {
 	entry := api.KV{Namespace: "NS", Key: strings.Repeat("k", 1<<12), Value: strings.Repeat("v", fsm.MaxCommand-1<<12)}
-	if err := checkKV(entry); err == nil || !strings.Contains(err.Error(), "of the log") {
+	if err := checkKV(entry); err == nil || !strings.Contains(err.Error(), "its log entry") {
 		t.Error(err)
 	}
 }

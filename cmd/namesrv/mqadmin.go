@@ -87,7 +87,7 @@ func printClusterList(c *cli.Context, body []byte) error {
 		}
 	}
 	if err := json.Unmarshal(body, &info); err != nil {
-		return fmt.Errorf("read the list of brokers: %w", err)
+		return fmt.Errorf("cannot read the list of brokers: %w", err)
 	}
 	const format = "%-22s  %-22s  %-4v  %s\n"
 	fmt.Fprintf(c.App.Writer, format, "#Cluster Name", "#Broker Name", "#BID", "#Addr")
@@ -106,7 +106,7 @@ func printClusterList(c *cli.Context, body []byte) error {
 func printTopicList(c *cli.Context, body []byte) error {
 	var list struct{ TopicList []string }
 	if err := json.Unmarshal(body, &list); err != nil {
-		return fmt.Errorf("read the list of topics: %w", err)
+		return fmt.Errorf("cannot read the list of topics: %w", err)
 	}
 	for _, topic := range list.TopicList {
 		fmt.Fprintln(c.App.Writer, kit.Cell(topic))

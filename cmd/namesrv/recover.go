@@ -86,7 +86,7 @@ func explainRecover(err error) error {
 		return fmt.Errorf("%w: stop the peer first; nothing was changed", err)
 	}
 	if errors.Is(err, repair.ErrNoAddress) {
-		return fmt.Errorf("%w; give the HOST:PORT of its --peer-advertise", err)
+		return fmt.Errorf("%w; specify this peer's address with --peer-advertise HOST:PORT", err)
 	}
 	return advice.Add(err)
 }
@@ -116,31 +116,36 @@ func surveyTable(w io.Writer, s repair.Survey) {
 	rows = append(rows, entryRows(s.Entries)...)
 	kit.PrintColumns(w, nil, rows)
 	if s.NewCluster == "" && slices.ContainsFunc(s.Entries, repair.Entry.IsDamaged) {
-		fmt.Fprint(w, "\nThis directory is damaged. Use it only if no other peer has an intact one: the change in a damaged entry is lost,\n"+
-			"so an older value can come back. If the other peers work, replace this one as docs/membership.md#replace-a-peer says.\n")
+		fmt.Fprint(w, "\nThis directory is damaged. Use it only if no other peer has an intact copy.\n"+
+			"Writes in damaged log entries are lost, "+
+			"so older values may reappear.\n"+
+			"If the other peers are healthy, replace this one instead: see docs/membership.md#replace-a-peer.\n")
 	}
 	if s.NewCluster == "" {
-		fmt.Fprintf(w, "\nNothing was changed. Compare the last term and the last index with those of every other remaining peer of the same cluster.\n"+
-			"Only if the majority is lost for good, rebuild the cluster from this one. Old peers that find it at its address then stop for good:\n"+
+		fmt.Fprintf(w, "\nNothing was changed. Compare the last term and last index on all surviving peers of this cluster.\n"+
+			"Rebuild only if quorum is permanently lost: old peers that contact the rebuilt peer shut down permanently.\n"+
+			"To rebuild the cluster from this peer, run:\n"+
 			"  namesrv recover --data-dir %s%s --yes\n", findings.Word(s.DataDir), skipFlags(s.Entries))
 		return
 	}
-	fmt.Fprintf(w, "\n%s is now a cluster by itself. Start it as before. Unless this is a rehearsal, move the data directory of every other\n"+
-		"peer aside, start it as before, and run on %s:\n  namesrv cluster join ID PEER_ADDR\n", kit.Cell(s.NodeID), kit.Cell(s.NodeID))
+	fmt.Fprintf(w, "\n%s is now a single-node cluster. Start it as before.\n"+
+		"Unless this is a rehearsal, add each of the other peers back: move its data directory aside,\n"+
+		"start it as before, and run on %s:\n  namesrv cluster join ID PEER_ADDR\n",
+		kit.Cell(s.NodeID), kit.Cell(s.NodeID))
 }
 
 func entryRows(entries []repair.Entry) (rows [][]string) {
 	for _, e := range entries {
 		what := fmt.Sprintf("%s, %d bytes, term %d", e.What, e.Bytes, e.Term)
 		if e.IsDamaged() {
-			what = "damaged: its change is unknown"
+			what = "damaged: contents unknown"
 		}
 		rows = append(rows, []string{"log entry " + kit.Number(e.Index), what})
 		if e.Problem != "" {
 			rows = append(rows, []string{"- cannot be applied", e.Problem})
 		}
 		if e.Skip {
-			rows = append(rows, []string{"- left out by --skip", "yes"})
+			rows = append(rows, []string{"- excluded by --skip", "yes"})
 		}
 	}
 	return rows

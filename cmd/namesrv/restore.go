@@ -63,7 +63,8 @@ func snapshotRestore(c *cli.Context) error {
 		return err
 	}
 	if notCompared != nil {
-		fmt.Fprintf(c.App.ErrWriter, "namesrv: warning: the backup could not be compared with the tables before the restore: %s\n", visible.Text(notCompared.Error()))
+		fmt.Fprintf(c.App.ErrWriter, "namesrv: warning: the backup could not be compared with the data it replaced: %s\n",
+			visible.Text(notCompared.Error()))
 	}
 	return kit.Show(c, r, r.printResult)
 }
@@ -77,10 +78,11 @@ func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *bac
 	}
 	now, from, err := readTables(data, fsm.DefaultOptions(), math.MaxInt64)
 	if err != nil {
-		return fmt.Errorf("read the present tables: %w", err)
+		return fmt.Errorf("cannot read the cluster's current data: %w", err)
 	}
 	if from.Cluster != b.Cluster && from.Cluster != "" && !force {
-		return fmt.Errorf("the backup is of cluster %q, this one is %q: add --force to use it all the same", b.Cluster, from.Cluster)
+		return fmt.Errorf("the backup is from cluster %q, but this is cluster %q: add --force to restore it anyway",
+			b.Cluster, from.Cluster)
 	}
 	saved, _, err := readTables(b.data, now.Options(), max(now.Options().MaxTableBytes, now.Bytes())) // the server has the same limit
 	if err != nil {
@@ -116,13 +118,13 @@ func (r *restoreReport) restore(c *cli.Context, b *backup) error {
 	})
 }
 
-const routesLeftOut = "The topics are too large to restore. Brokers that are running register them again within 30 seconds."
+const routesLeftOut = "The topics are too large to restore. Running brokers will re-register them within 30 seconds."
 
 func (r *restoreReport) printChanges(w io.Writer) {
 	if len(r.Changes) == 0 {
 		fmt.Fprintf(w, "%s has the same brokers, topics, KV entries and settings as the cluster.\n", backupName(r.File))
 	} else {
-		fmt.Fprintf(w, "What a restore of %s does:\n", backupName(r.File))
+		fmt.Fprintf(w, "Effects of restoring %s:\n", backupName(r.File))
 	}
 	for _, change := range r.Changes {
 		fmt.Fprintf(w, "  %-7s  %s\n", change.Effect, visible.Text(change.Text(5)))

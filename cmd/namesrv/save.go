@@ -35,7 +35,7 @@ func snapshotSave(c *cli.Context) error {
 				return err
 			}
 		} else if err := writeOutput(c, file, data, 0o600); err != nil {
-			return fmt.Errorf("write the backup: %w", err)
+			return fmt.Errorf("cannot write the backup: %w", err)
 		}
 		return kit.Show(c, saved, saved.table)
 	})
@@ -65,7 +65,7 @@ func saveTarget(c *cli.Context) (string, error) {
 			return "", kit.Usagef(c, "--keep: %q is not a directory", path)
 		}
 		if err := files.MkdirAll(path, 0o700); err != nil {
-			return "", fmt.Errorf("create the backup directory: %w", err)
+			return "", fmt.Errorf("cannot create the backup directory: %w", err)
 		}
 		return path, nil
 	case path != standardStream:
@@ -84,10 +84,10 @@ func saveAndRotate(path string, b *backup, keep int) (string, error) {
 		return err
 	})
 	if err != nil {
-		return "", fmt.Errorf("write the backup: %w", err)
+		return "", fmt.Errorf("cannot write the backup: %w", err)
 	}
 	if err := dir.Rotate(at, keep); err != nil {
-		return "", fmt.Errorf("%s is saved, but older backups are left: %w", dir.File(at), err)
+		return "", fmt.Errorf("%s was saved, but older backups could not be deleted: %w", dir.File(at), err)
 	}
 	return dir.File(at), nil
 }

@@ -101,7 +101,7 @@ func TestSaveCreatesTheDirectory(t *testing.T) {
 func TestKVThroughStandardStreams(t *testing.T) {
 	p := servePeer(t, "")
 	export := runProgram(t, "kv", "export", "-")
-	if export.code != kit.ExitDone || export.stderr != "wrote 2 keys of 1 namespace\n" {
+	if export.code != kit.ExitDone || export.stderr != "wrote 2 keys in 1 namespace\n" {
 		t.Fatalf("%+v", export)
 	}
 	p.kv = map[string]map[string]string{}

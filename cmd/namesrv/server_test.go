@@ -116,7 +116,7 @@ func TestUnknownVariables(t *testing.T) {
 	runProgram(t, "server", "--check").oneLine(t, kit.ExitFailed, "unknown variable NAMESRV_DATADIR", "did you mean NAMESRV_DATA_DIR?")
 	t.Setenv("NAMESRV_CHANGE_FROM", "10.0.0.0/8")
 	t.Setenv("NAMESRV_TLS_SERVER_MODE", "enforcing")
-	runProgram(t, "server", "-p").oneLine(t, kit.ExitFailed, "did you mean NAMESRV_CHANGES_FROM?", "write the setting tls.server.mode into the file")
+	runProgram(t, "server", "-p").oneLine(t, kit.ExitFailed, "did you mean NAMESRV_CHANGES_FROM?", "set tls.server.mode in the configuration file")
 }
 
 func TestCheck(t *testing.T) {

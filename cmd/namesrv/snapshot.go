@@ -128,7 +128,8 @@ func snapshotStatus(c *cli.Context) error {
 			return err
 		}
 		return kit.Show(c, state, func(w io.Writer) {
-			kit.PrintColumns(w, nil, [][]string{{"last restore", state.Restored}, {"under way", state.Running}, {"bytes of it", fmt.Sprint(state.Bytes)}})
+			kit.PrintColumns(w, nil, [][]string{{"last restore", state.Restored}, {"in progress", state.Running},
+				{"bytes received", fmt.Sprint(state.Bytes)}})
 		})
 	})
 }
@@ -138,7 +139,7 @@ func snapshotStatus(c *cli.Context) error {
 const maxBackup = 1 << 30
 
 // errNoBackup means that a file is not a valid backup.
-var errNoBackup = errors.New("no backup that could be used")
+var errNoBackup = errors.New("not a usable backup")
 
 // backup is a backup file that was read and checked. Package fsm defines the format. The commands "namesrv snapshot save"
 // and "namesrv snapshot inspect" print the exported fields as JSON.

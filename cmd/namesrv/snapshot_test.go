@@ -58,7 +58,7 @@ func TestSnapshotFileAndBack(t *testing.T) {
 	if err := json.Unmarshal([]byte(runProgram(t, "snapshot", "inspect", file, "-o", "json").stdout), &s); err != nil || s.Addresses != 1 || s.Cluster != "u-1" || s.Saved.IsZero() {
 		t.Errorf("%+v, %v", s, err)
 	}
-	if got := runProgram(t, "snapshot", "restore", file); got.code != kit.ExitDone || !strings.HasPrefix(got.stdout, "restored "+file+": 0 topics, 1 broker address, 1 key of 1 namespace\n") || !bytes.Equal(p.restored, p.snapshot) {
+	if got := runProgram(t, "snapshot", "restore", file); got.code != kit.ExitDone || !strings.HasPrefix(got.stdout, "restored "+file+": 0 topics, 1 broker address, 1 key in 1 namespace\n") || !bytes.Equal(p.restored, p.snapshot) {
 		t.Errorf("restored: %+v", got)
 	}
 	p.uuid, p.restored = "u-2", nil
@@ -82,7 +82,7 @@ func TestRestoreShowsWhatItChanges(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "x.save")
 	runProgram(t, "snapshot", "save", file)
 	p.snapshot = tablesOf(t, fsm.EncodePutKV(fsm.DrainNamespace, "b", "drained"), fsm.EncodePutKV("new\x1b", "k", "v"), fsm.EncodePutKV("NS", "k", "w"))
-	changes := "What a restore of " + file + " does:\n  lost     1 drain: b\n  lost     1 KV namespace: new\\x1b\n  lost     1 KV key: new\\x1b/k\n  changed  1 KV key: NS/k\n"
+	changes := "Effects of restoring " + file + ":\n  lost     1 drain: b\n  lost     1 KV namespace: new\\x1b\n  lost     1 KV key: new\\x1b/k\n  changed  1 KV key: NS/k\n"
 	if got := runProgram(t, "snapshot", "restore", file, "--dry-run"); got != (result{stdout: changes + "Nothing was changed, because of --dry-run.\n"}) {
 		t.Errorf("--dry-run: %+v", got)
 	}
@@ -94,13 +94,13 @@ func TestRestoreShowsWhatItChanges(t *testing.T) {
 	if p.restored != nil {
 		t.Fatal("--dry-run restored the backup")
 	}
-	want := result{stdout: "restored " + file + ": 0 topics, 1 broker address, 1 key of 1 namespace\n", stderr: changes}
+	want := result{stdout: "restored " + file + ": 0 topics, 1 broker address, 1 key in 1 namespace\n", stderr: changes}
 	if got := runProgram(t, "snapshot", "restore", file); got != want || p.restored == nil {
 		t.Errorf("in a script: %+v", got)
 	}
 
 	p.snapshot, p.restored = withNewerFormat(t, p.snapshot), nil
-	runProgram(t, "snapshot", "restore", file, "--dry-run").oneLine(t, kit.ExitFailed, "present tables", "nothing was changed")
+	runProgram(t, "snapshot", "restore", file, "--dry-run").oneLine(t, kit.ExitFailed, "current data", "nothing was changed")
 	if p.restored != nil {
 		t.Fatal("--dry-run restored the backup to a newer server")
 	}
@@ -215,7 +215,7 @@ func TestRestoreWithoutRoutes(t *testing.T) {
 	p.uuid, p.snapshot, p.largeTopics = "u-1", tablesOf(t), true
 	file := filepath.Join(t.TempDir(), "x.save")
 	runProgram(t, "snapshot", "save", file)
-	if got := runProgram(t, "snapshot", "restore", file); got.code != kit.ExitDone || !strings.Contains(got.stdout, "register them again within 30 seconds") {
+	if got := runProgram(t, "snapshot", "restore", file); got.code != kit.ExitDone || !strings.Contains(got.stdout, "re-register them within 30 seconds") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -241,11 +241,11 @@ func brokenServer(t *testing.T) (url string) {
 func TestKVFiles(t *testing.T) {
 	p := servePeer(t, "")
 	file := filepath.Join(t.TempDir(), "kvConfig.json")
-	if got := runProgram(t, "kv", "export", file); got != (result{stdout: "wrote 2 keys of 1 namespace\n"}) {
+	if got := runProgram(t, "kv", "export", file); got != (result{stdout: "wrote 2 keys in 1 namespace\n"}) {
 		t.Errorf("export: %+v", got)
 	}
 	p.kv = map[string]map[string]string{}
-	if got := runProgram(t, "kv", "import", file); got != (result{stdout: "stored 2 keys of 1 namespace\n"}) {
+	if got := runProgram(t, "kv", "import", file); got != (result{stdout: "stored 2 keys in 1 namespace\n"}) {
 		t.Errorf("import: %+v", got)
 	}
 	if diff := cmp.Diff(map[string]map[string]string{"NS": {"k": "v", "a": "1"}}, p.kv); diff != "" {
@@ -263,7 +263,7 @@ func TestConfigCommands(t *testing.T) {
 	for _, tc := range []struct{ args, want string }{
 		{"get listenPort orderMessageEnable", "SETTING             VALUE  SCOPE\nlistenPort          9876   peer\norderMessageEnable  true   cluster\n"},
 		{"get orderMessageEnable", "true\n"},
-		{"set orderMessageEnable=false productEnvName=a=b", "orderMessageEnable is false\nproductEnvName is center, and a=b after restart\n" + keepHint},
+		{"set orderMessageEnable=false productEnvName=a=b", "orderMessageEnable is false\nproductEnvName is center and will be a=b after restart\n" + keepHint},
 		{"get", "SETTING             VALUE   SCOPE    AFTER RESTART\nlistenPort          9876    peer     -\norderMessageEnable  false   cluster  -\nproductEnvName      center  peer     a=b\n"},
 	} {
 		if got := runProgram(t, append([]string{"config"}, strings.Fields(tc.args)...)...); got != (result{stdout: tc.want}) {
@@ -303,11 +303,11 @@ func TestRestoreThatNobodyTook(t *testing.T) {
 	t.Cleanup(secure.Close)
 	tests := []struct{ name, url, next string }{
 		{"nobody there", "http://127.0.0.1:1", "is the server running?"},
-		{"a certificate of an unknown CA", secure.URL, "--admin-ca names the file"},
+		{"a certificate of an unknown CA", secure.URL, "use --admin-ca"},
 		{"HTTPS asked by http", strings.Replace(secure.URL, "https", "http", 1), "begin the URL with https://"},
-		{"HTTP asked by https", strings.Replace(plain, "http", "https", 1), "--admin names another peer"},
-		{"no HTTP", "http://" + startTalker(t, "SSH-2.0-x\r\n"), "--admin names another peer"},
-		{"ends connections", "http://" + startTalker(t, ""), "--admin names another peer"},
+		{"HTTP asked by https", strings.Replace(plain, "http", "https", 1), "--admin to select another peer"},
+		{"no HTTP", "http://" + startTalker(t, "SSH-2.0-x\r\n"), "--admin to select another peer"},
+		{"ends connections", "http://" + startTalker(t, ""), "--admin to select another peer"},
 		{"another web server", plain, "is this the HTTP port of a namesrv?"},
 		{"another web server that reads all first", httpServer(t, func(w http.ResponseWriter, r *http.Request) {
 			_, _ = io.Copy(io.Discard, r.Body)

@@ -107,7 +107,8 @@ func tlsCert(c *cli.Context) error {
 	args := c.Args().Slice()
 	name := args[0]
 	if !config.ValidNodeID(name) || name == certs.CAName || strings.HasSuffix(name, "-key") {
-		return kit.Usagef(c, "NAME %q: use letters, digits, dots, hyphens and underscores, but not the name of the CA; the files get this name", name)
+		return kit.Usagef(c, "NAME %q: use letters, digits, dots, hyphens and underscores; "+
+			"it becomes the file name, so it must also differ from the CA's", name)
 	}
 	days, err := daysOf(c)
 	if err != nil {

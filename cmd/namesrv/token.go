@@ -21,7 +21,7 @@ func tokenCommand() *cli.Command {
 		Action: func(c *cli.Context) error {
 			file := c.String(kit.FlagTokenFile)
 			if file == "" {
-				return kit.Usagef(c, "name the token file of the server with --token-file: it is the adminTokenFile in the configuration of the server")
+				return kit.Usagef(c, "--token-file is required: use the path in the server's adminTokenFile setting")
 			}
 			token, err := server.ReadToken(file)
 			if err != nil {

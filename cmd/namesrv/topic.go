@@ -181,7 +181,7 @@ const flagUnused = "unused"
 func parsePeriod(text string) (time.Duration, error) {
 	period, err := input.Duration(text)
 	if err != nil || period <= 0 {
-		return 0, fmt.Errorf("%q is not a period; use 12h or 7d, for example", text)
+		return 0, fmt.Errorf("%q is not a valid duration; use 12h or 7d, for example", text)
 	}
 	return period, nil
 }
@@ -196,9 +196,10 @@ func unusedTopics(ctx context.Context, client *client.Client, period time.Durati
 	if len(unused.Unsure) > 0 {
 		p := unused.Unsure[0]
 		if p.WatchedMS == 0 {
-			return nil, fmt.Errorf("%s did not answer, so nobody knows which topics are unused", p.Peer)
+			return nil, fmt.Errorf("cannot determine unused topics: %s did not respond", p.Peer)
 		}
-		return nil, fmt.Errorf("%s has watched its clients only for %s, so nobody knows which topics are unused: choose a shorter period", p.Peer, kit.FormatAge(p.WatchedMS))
+		return nil, fmt.Errorf("cannot determine unused topics: %s has been tracking clients for only %s; "+
+			"choose a shorter period", p.Peer, kit.FormatAge(p.WatchedMS))
 	}
 	users, err := userTopics(client, ctx)
 	return slices.DeleteFunc(users, func(topic string) bool {

@@ -78,7 +78,7 @@ func setViewEntry(c *cli.Context) error {
 	if err != nil {
 		return kit.Usagef(c, "%v", err)
 	}
-	sentence := fmt.Sprintf("clients of the view %s get %s for %s", e.View, e.Value, kit.Cell(e.Key))
+	sentence := fmt.Sprintf("clients of the view %s get %s instead of %s", e.View, e.Value, kit.Cell(e.Key))
 	if e.Key == views.From {
 		sentence = fmt.Sprintf("the networks of the view %s are now %s", e.View, e.Value)
 	}
@@ -109,9 +109,9 @@ func notesOn(e views.Entry, all []api.View) (lines string) {
 	switch {
 	case e.Key == views.From || slices.ContainsFunc(v.Brokers, isMapped):
 	case slices.ContainsFunc(v.Brokers, func(b api.ViewedBroker) bool { return b.Registered == e.Value }):
-		lines += "\nnote: a broker has registered " + e.Value + ", but the registered address comes first"
+		lines += "\nnote: the arguments may be swapped: " + e.Value + " is a registered address, which goes first"
 	default:
-		lines += "\nnote: the entry gives no registered broker an address"
+		lines += "\nnote: the entry does not apply to any registered broker"
 	}
 	return lines
 }
@@ -127,7 +127,7 @@ func removeFromView(ctx context.Context, client *client.Client, c *cli.Context) 
 
 func viewsText(w io.Writer, all []api.View) {
 	if len(all) == 0 {
-		fmt.Fprintln(w, "There is no view, so all clients get the registered addresses. To add one, see: namesrv view set --help")
+		fmt.Fprintln(w, "No views are defined, so all clients get the registered addresses. To add one, see: namesrv view set --help")
 	}
 	for i, v := range all {
 		if i > 0 {
@@ -156,7 +156,7 @@ func clientsOfView(v api.View) string {
 		ways = append(ways, "in "+strings.Join(v.From, ", "))
 	}
 	if ways == nil {
-		return "for no client of this peer: start it with --listen " + v.Name + "=HOST:PORT"
+		return "not served by this peer: start the peer with --listen " + v.Name + "=HOST:PORT"
 	}
 	return "for clients " + strings.Join(ways, " and ")
 }
@@ -182,7 +182,8 @@ func gapsOfView(ctx context.Context, client *client.Client, view string, route j
 	}
 	for _, b := range all[at].Brokers {
 		if inRoute[b.Name] && b.Source == string(views.FromRegistration) {
-			lines += fmt.Sprintf("\n%s has no address in the view %s, so its clients get %s, which they may not reach.", kit.Cell(b.Name), view, kit.Cell(b.Registered))
+			lines += fmt.Sprintf("\n%s has no address in the view %s, so its clients get %s, which may be unreachable for them.",
+				kit.Cell(b.Name), view, kit.Cell(b.Registered))
 		}
 	}
 	return lines, nil

@@ -98,9 +98,9 @@ func OnUsageError(c *cli.Context, err error, _ bool) error {
 		if hint := similarFlag(c.Command, strings.TrimLeft(name, "-")); hint != "" {
 			reason += hint
 		} else if c.Command.HelpName == "namesrv" || c.Command.HelpName == "" {
-			reason += ` (flags of the server follow the word "server")`
+			reason += ` (server flags go after "namesrv server")`
 		} else if c.Command.ArgsUsage != "" {
-			reason += ` (write -- before a name that begins with "-")`
+			reason += ` (put -- before a name that begins with "-")`
 		}
 	}
 	if start, _, isSwitch := strings.Cut(reason, ": strconv.ParseBool"); isSwitch {
@@ -154,25 +154,27 @@ func Advise(err error, isChange bool) error {
 	case errors.As(err, &otherHost):
 		return fmt.Errorf("%w; use a host name from the certificate in --admin", err)
 	case errors.As(err, &untrusted):
-		return fmt.Errorf("%w; --admin-ca names the file with the CA of the server's certificate", err)
+		return fmt.Errorf("%w; use --admin-ca to specify the CA that signed the server's certificate", err)
 	case errors.As(err, &failed) && failed.Kind == api.KindWaiting:
 		return &ExitError{Code: ExitNoLeader, Err: err} // this error already says how to add the peer to a cluster
 	case errors.As(err, &failed) && failed.Kind == api.KindUnauthorized:
-		return fmt.Errorf("%w; give the server's token with --token-file", err)
+		return fmt.Errorf("%w; pass the server's token with --token-file", err)
 	}
 	uncertain := ""
 	if isChange {
-		uncertain = " (the change may have been made anyway, so check before you repeat it)"
+		uncertain = " (the change may still have been applied, so check before retrying)"
 	}
 	for _, advice := range []struct {
 		err  error // the advice is for errors that wrap this one
 		code int   // exit code of the program after such an error
 		next string
 	}{
-		{api.ErrNoLeader, ExitNoLeader, "changes and current answers need a working disk, and a majority of the voters: run namesrv doctor, or namesrv cluster status at each peer"},
+		{api.ErrNoLeader, ExitNoLeader, "this operation requires a quorum and a working disk: " +
+			"run namesrv doctor, or namesrv cluster status on each peer"},
 		{context.DeadlineExceeded, ExitTimeout, "try again or raise --timeout" + uncertain},
 		{context.Canceled, ExitFailed, "interrupted" + uncertain},
-		{client.ErrUnreachable, ExitFailed, "is the server running? --admin names another peer, which needs --admin-listen if it is on another host"},
+		{client.ErrUnreachable, ExitFailed, "is the server running? Use --admin to select another peer " +
+			"(a remote peer must be started with --admin-listen)"},
 	} {
 		if errors.Is(err, advice.err) {
 			return &ExitError{Code: advice.code, Err: fmt.Errorf("%w; %s", err, advice.next)}

@@ -154,7 +154,8 @@ func OutputArgument(c *cli.Context) (string, error) {
 		return path, nil
 	}
 	if isStandardOutput(path) { // if standard output is a file, replacing this file would delete the output of other commands
-		return "", Usagef(c, "%s is the standard output of this command, which cannot be replaced: give the name of a file, or -", path)
+		return "", Usagef(c, "%s is the standard output of this command and cannot be overwritten: "+
+			"specify a regular file, or - for standard output", path)
 	}
 	_, err := files.Target(path)
 	return path, err

@@ -37,7 +37,8 @@ func (l *loader) listenAsController() {
 		l.problems = append(l.problems, settings.Problem{Severity: settings.Notice, Text: settings.ControllerPeers + fmt.Sprintf(format, args...)})
 	}
 	if len(entries) > 1 && cfg.BootstrapExpect == config.Standalone {
-		note(" names %d controllers, but this server runs alone, and they could elect different masters: form a cluster, see docs/deploy.md", len(entries))
+		note(" lists %d controllers, but this server is standalone, so they could elect different masters: "+
+			"form a cluster (see docs/deploy.md)", len(entries))
 	}
 	for _, entry := range entries {
 		id, text, _ := strings.Cut(entry, "-")

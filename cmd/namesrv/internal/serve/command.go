@@ -35,7 +35,7 @@ func Command(version, commit string) *cli.Command {
 		Usage: "run a name server",
 		Description: "Without flags, the server runs as a single-node cluster and stores its data in ~/namesrv/raft.\n" +
 			"To try it out without leaving anything behind, use --dev.\n\n" +
-			"Flags take precedence over environment variables, and these over the properties file of -c. The file\n" +
+			"Flags take precedence over environment variables, which override the properties file (-c). The file\n" +
 			"accepts Apache's settings and every flag except the general options, written in camel case:\n" +
 			"--peer-listen is peerListen.\n\n" +
 			"Examples:\n" +

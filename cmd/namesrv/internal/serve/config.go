@@ -96,7 +96,7 @@ func (l *loader) readFile(home string) error {
 	if path != "" {
 		file, err := properties.ReadFile(path)
 		if err != nil {
-			return fmt.Errorf("read the file of -c: %w", err)
+			return fmt.Errorf("cannot read the configuration file (-c): %w", err)
 		}
 		src.Lines = file.Lines
 	}
@@ -194,7 +194,7 @@ func (l *loader) setValues() {
 		cfg.ChangesFrom = append(cfg.ChangesFrom, network)
 	}
 	if text := values[settings.ChangesFrom]; text != "" && cfg.ChangesFrom == nil {
-		l.refuse("changes-from", text, "the list names no network")
+		l.refuse("changes-from", text, "specify at least one network")
 	}
 	if text := values[settings.MaxConnections]; text != "" {
 		n, err := strconv.Atoi(text)

@@ -19,7 +19,8 @@ func IgnoresArguments(c *cli.Context) bool { return c.Bool(flagDropIn) }
 // imitateApache does what start commands and health checks for the image apache/rocketmq rely on.
 func imitateApache(c *cli.Context, cfg *config.Config) {
 	for _, arg := range c.Args().Slice() {
-		cfg.Logger.Warn("ignoring an argument, as the Apache NameServer does: settings belong in the file of -c", "argument", arg)
+		cfg.Logger.Warn("ignoring an argument, as the Apache NameServer does: settings belong in the configuration file (-c)",
+			"argument", arg)
 	}
 	cfg.Stdout = &bootLog{cfg: cfg, stdout: cfg.Stdout}
 }

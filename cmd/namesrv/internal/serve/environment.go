@@ -52,7 +52,7 @@ func judgeVariable(name string, known map[string]bool) (_ settings.Severity, adv
 	if severity != settings.Fatal { // start scripts have variables such as NAMESRV_LISTEN_PORT for their own use
 		severity = settings.Notice
 	}
-	return severity, "write the setting " + setting + " into the file of -c"
+	return severity, "set " + setting + " in the configuration file (-c) instead"
 }
 
 // variablesOf returns the environment variables of all flags of the given commands.
