@@ -14,6 +14,7 @@ import (
 // Check returns all mistakes in the configuration and in the files that it names, and logs warnings about its ports. It
 // opens no port and changes no file, so it can run beside a server with the same configuration.
 func Check(cfg *config.Config) error {
+	cfg = withDefaults(cfg)
 	warnAboutLoopback(cfg)
 	warnAboutTempDir(cfg)
 	tlsErr := tlsconf.Check(cfg)

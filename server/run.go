@@ -26,13 +26,12 @@ const (
 // and the peer has stopped without a problem, and ErrRemoved after a removal. After an error, the process should exit soon, because goroutines may
 // still wait for a broken disk.
 func Run(ctx context.Context, cfg *config.Config) error {
+	cfg = withDefaults(cfg) // a copy, because the start can choose other ports and another directory
 	slow := time.AfterFunc(slowStart, func() {
-		cfg.Logger.Warn("the start takes long: the disk may be slow, or hang", "--data-dir", cfg.DataDir)
+		cfg.Logger.Warn("startup is taking longer than expected: the disk may be slow or unresponsive", "--data-dir", cfg.DataDir)
 	})
 	lookups, stopLookups := context.WithCancel(context.Background())
 	defer stopLookups()
-	own := *cfg // the start can choose other ports and another directory
-	cfg = &own
 	removeTempDir, err := useTempDir(cfg)
 	if err != nil {
 		slow.Stop()

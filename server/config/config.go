@@ -107,8 +107,9 @@ type Config struct {
 	// Certificates is set by the server, and tracks the expiry of the certificates in use.
 	Certificates *certwatch.Inventory
 
-	Logger hclog.Logger
-	Stdout io.Writer // receives the line "boot success", from which scripts of the Apache name server see that the server is ready
+	Logger hclog.Logger // nil means hclog.Default, which writes to standard error
+	// Stdout receives the line "boot success", which tells Apache's scripts that the server is ready. nil discards it.
+	Stdout io.Writer
 }
 
 // IsTemporary reports whether the running server keeps its data in a directory that it removes on exit.
