@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"namesrv/admin/api"
 	"namesrv/internal/membership"
@@ -30,7 +31,13 @@ func (h *handler) health(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	var expired []string
+	var checking sync.WaitGroup // a hung peer delays both queries
+	if c, ok := h.Cluster.(CertificateChecker); ok {
+		checking.Go(func() { expired = c.ExpiredPeers(r.Context()) })
+	}
 	members, err := h.Cluster.Members(r.Context())
+	checking.Wait()
 	var failed *api.Error
 	if err = h.Translate(err); errors.As(err, &failed) && failed.Kind == api.KindWaiting {
 		return api.Health{Reasons: []string{failed.Message}, Warnings: []string{}}, nil
@@ -39,9 +46,7 @@ func (h *handler) health(r *http.Request) (any, error) {
 	if err != nil {
 		health.complain("this peer cannot list the members: %v", err)
 	}
-	if c, ok := h.Cluster.(CertificateChecker); ok {
-		health.addExpired(members, c.ExpiredPeers(r.Context()))
-	}
+	health.addExpired(members, expired)
 	if hasOwnFault(status) { // healthOf has named the reason why this peer is not ready
 		return health, nil
 	}
@@ -152,7 +157,7 @@ func (h *healthReport) addMember(from string, m membership.Member) {
 	case m.Voter && m.Alone && m.ID != from:
 		h.complain("%s is isolated: see namesrv doctor", m.ID)
 	case !m.Voter:
-		h.warn("%s has no vote yet: it is %d log entries behind", m.ID, m.Lag)
+		h.warn("%s is not a voter yet: it is %d log entries behind", m.ID, m.Lag)
 	case m.Lag > lagLimit:
 		h.complain("%s is %d log entries behind", m.ID, m.Lag)
 	}

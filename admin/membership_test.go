@@ -81,7 +81,7 @@ func TestJudge(t *testing.T) {
 		{"two down", "n1", append(up("n1"), member("n2", down), member("n3", down)), []string{"n2", "n3", "writes are unavailable"}, nil},
 		{"a little behind", "n1", append(up("n1", "n2"), member("n3", func(m *membership.Member) { m.Lag = lagLimit })), nil, nil},
 		{"far behind", "n1", append(up("n1", "n2"), member("n3", func(m *membership.Member) { m.Lag = lagLimit + 1 })), []string{"n3 is 1001 log entries behind"}, nil},
-		{"a newcomer", "n1", append(up("n1", "n2", "n3"), member("n4", func(m *membership.Member) { m.Voter, m.Lag = false, 9 })), nil, []string{"n4 has no vote yet"}},
+		{"a newcomer", "n1", append(up("n1", "n2", "n3"), member("n4", func(m *membership.Member) { m.Voter, m.Lag = false, 9 })), nil, []string{"n4 is not a voter yet"}},
 		{"an upgrade", "n1", append(up("n1", "n2"), member("n3", func(m *membership.Member) { m.Version = "2" })), nil, []string{"different versions: 1, 2"}},
 	}
 	for _, tc := range tests {

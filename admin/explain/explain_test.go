@@ -59,7 +59,7 @@ func TestReturnedBrokerIsNotStarted(t *testing.T) {
 }
 
 func TestAlone(t *testing.T) {
-	const first = "Peer n1 has been isolated since 2026-01-31 15:04:05, because it reaches no leader.\n"
+	const first = "Peer n1 has been isolated since 2026-01-31 15:04:05, because it cannot reach a leader.\n"
 	for _, tt := range []struct {
 		name, differing string
 		refuses         bool

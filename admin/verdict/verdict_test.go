@@ -125,7 +125,7 @@ func TestOfPeersThatAreAlone(t *testing.T) {
 		{own(membership.CauseBehind, true), nil, "bad Peer n1 is isolated because it cannot keep up with the leader" + serves + " on this peer"},
 		{own(membership.CauseNoLeader, false), nil, "warn Waiting to join a cluster"},
 		{own(membership.CauseNoLeader, true), nil, "bad Quorum lost" + serves},
-		{own(membership.CauseNoLeader, true), disks, "bad Quorum lost (the disk of n2 is full and the disk of n3 hangs)" + serves},
+		{own(membership.CauseNoLeader, true), disks, "bad Quorum lost (the disk of n2 is full and the disk of n3 is unresponsive)" + serves},
 		{api.Status{Formed: true, Alone: &membership.Alone{Cause: membership.CauseNoLeader, Refuses: true}}, nil, "bad Quorum lost" + refuses},
 		{well, disks[:1], "bad Serving, but the disk of n2 is full"},
 		{well, []findings.Finding{other("n2", membership.CauseBehind)}, "bad Serving, but 1 problem needs attention"},

@@ -45,7 +45,7 @@ func (d *Doctor) ExpiredPeers(ctx context.Context) (ids []string) {
 	if d.peer.Config.PeerCA == "" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 4*d.peer.Node.RoundTrip()) // as long as the member list waits
 	defer cancel()
 	blocks := func(c findings.Certificate) bool { return c.BlocksPeers }
 	for member, c := range nameserver.AskConditions(ctx, d.peer.Node) {
