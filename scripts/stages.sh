@@ -10,7 +10,7 @@ stage_table() {
 format            | default |                   | gofmt
 unit              | default |                   | unit tests, simulator schedules and the end-to-end test
 seeds             | system  | gcc               | fixed seeds of the simulator, a few with the race detector
-lint              | system  |                   | go vet and staticcheck, also on tagged code; a build for macOS
+lint              | system  |                   | go vet and staticcheck, also on tagged code; a build for macOS; apidiff
 race              | system  | gcc openssl       | unit tests with the race detector
 scenarios         | system  | $all              | real brokers, access control, views, the web UI, the manual, upgrades
 faults            | system  | $all              | faults, hostile input, operations, clients and conformance
@@ -99,6 +99,7 @@ lint() {
   go vet -C tools/manifests ./... || code=1
   go tool -modfile=tools/go.mod staticcheck -tags long ./... || code=1
   GOOS=darwin GOARCH=arm64 go vet ./... || code=1
+  scripts/check-api || [[ $? == "${not_run_code:?}" ]] || code=1
   return "$code"
 }
 
@@ -133,8 +134,8 @@ fault_tests() {
   system_tests -tags system $(printf '%s\n' ./systemtest/*/ | sed 's|/$||' | grep -vxF "$(scenario_packages)" | grep -v /e2e)
 }
 
-# build_release_tools compiles Helm and nfpm before the tests that run them with a timeout. It takes minutes at first.
-build_release_tools() { go tool -C tools/manifests -n helm && go tool -modfile=tools/go.mod -n nfpm; }
+# build_release_tools compiles Helm before the test that runs it with a timeout. It takes minutes at first.
+build_release_tools() { go tool -C tools/manifests -n helm; }
 
 # tests_in prints a pattern for "go test -run" that matches all tests in the given files.
 tests_in() { sed -n 's/^func \(Test[A-Za-z0-9]*\).*/^\1$/p' "$@" | paste -sd '|' -; }
