@@ -31,11 +31,11 @@ func TestAlonePeers(t *testing.T) {
 		{"nobody", Snapshot{Peers: peers("n1")}, nil},
 		{"full", one(membership.CauseDiskFull, 0, 0), []string{is + "its disk is full: /data"}},
 		{"read-only", one(membership.CauseDiskReadOnly, 0, 0), []string{is + "its disk is read-only: /data"}},
-		{"hangs", one(membership.CauseDiskHangs, 0, 0), []string{is + "its disk hangs: /data"}},
-		{"fails", one(membership.CauseDiskFails, 0, 0), []string{is + "its disk fails: /data"}},
+		{"hangs", one(membership.CauseDiskHangs, 0, 0), []string{is + "its disk is unresponsive: /data"}},
+		{"fails", one(membership.CauseDiskFails, 0, 0), []string{is + "its disk is failing: /data"}},
 		{"behind", one(membership.CauseBehind, time.Minute, 0), []string{is + "it cannot keep up with the leader"}},
-		{"no leader", one(membership.CauseNoLeader, 2*time.Second, 0), []string{is + "it reaches no leader"}},
-		{"no leader, with an early clock", one(membership.CauseNoLeader, time.Minute, time.Hour), []string{is + "it reaches no leader"}},
+		{"no leader", one(membership.CauseNoLeader, 2*time.Second, 0), []string{is + "it cannot reach a leader"}},
+		{"no leader, with an early clock", one(membership.CauseNoLeader, time.Minute, time.Hour), []string{is + "it cannot reach a leader"}},
 	})
 }
 

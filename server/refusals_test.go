@@ -38,7 +38,7 @@ func TestRefusedClients(t *testing.T) {
 	for _, r := range r.recentRefusals() {
 		clients = append(clients, r.Reason)
 	}
-	if diff := cmp.Diff([]string{"plain text, and only TLS is served", "TLS, which is disabled or has no usable certificate", "TLS handshake: bad certificate", "malformed PROXY header"}, clients); diff != "" {
+	if diff := cmp.Diff([]string{"the client used plain text, but TLS is required", "the client used TLS, but TLS is disabled or has no usable certificate", "TLS handshake: bad certificate", "malformed PROXY header"}, clients); diff != "" {
 		t.Errorf("recent refusals (-want +got):\n%s", diff)
 	}
 	if text := log.String(); strings.Count(text, "\n") != 1 || !strings.Contains(text, "-Dtls.enable=true") {

@@ -139,7 +139,7 @@ func TestEveryPageSaysThatThePeerIsAlone(t *testing.T) {
 	server := f.serve(t, "")
 	for path, says := range map[string]string{"/": "Producers cannot send to 2 topics", "/topics/orders": "its stored route", "/brokers": "gone", "/kv": "no leader"} {
 		_, text := load(t, server, path)
-		mustContain(t, text, says, "This peer is isolated because it reaches no leader", `href="/brokers/broker-a"`, "&lt;b&gt;</a> and 3 more.")
+		mustContain(t, text, says, "This peer is isolated because it cannot reach a leader", `href="/brokers/broker-a"`, "&lt;b&gt;</a> and 3 more.")
 	}
 }
 

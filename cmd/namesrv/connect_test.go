@@ -30,5 +30,5 @@ func TestTimeoutWarnsOfChanges(t *testing.T) {
 func TestWrongURLIsNamed(t *testing.T) {
 	servePeer(t, "")
 	url := strings.TrimSuffix(os.Getenv("NAMESRV_ADMIN"), "/") + "/elsewhere"
-	runProgram(t, "cluster", "members", "--admin", url).oneLine(t, kit.ExitFailed, url+" answered 404", "is this the HTTP port")
+	runProgram(t, "cluster", "members", "--admin", url).oneLine(t, kit.ExitFailed, url+" returned 404", "is this the HTTP port")
 }

@@ -39,7 +39,7 @@ func TestSettingsFilesAsPeopleSaveThem(t *testing.T) {
 	const clean = "waitSecondsForService=20\norderMessageEnable=true\n"
 	tests := []struct{ name, text, warning, also string }{
 		{"clean", clean, "", "serverWorkerThreads=8"},
-		{"XML licence", "<!--\n  You may use this file (the \"File\"); see http://example.com/\n  -->\n\n" + clean, "line 1: this is no setting", ""},
+		{"XML licence", "<!--\n  You may use this file (the \"File\"); see http://example.com/\n  -->\n\n" + clean, "line 1: this is not a setting", ""},
 		{"jRaft", clean + "controllerType = jRaft\njRaftGroupId = masters\njRaftServerId = ns1:9880\njRaftInitConf = ns1:9880,ns2:9880\njRaftControllerRPCAddr = ns1:9770\n", "", ""},
 		{"namesrvAddr", clean + "namesrvAddr=ns1:9876;ns2:9876\n", `line 3: unknown setting "namesrvAddr"`, ""},
 		{"keys of a broker", clean + "brokerClusterName=c\nbrokerName=b\nbrokerId=0\ndeleteWhen=04\nbrokerRole=ASYNC_MASTER\nflushDiskType=ASYNC_FLUSH\n", "brokerRole", ""},

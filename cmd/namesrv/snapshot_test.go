@@ -136,7 +136,7 @@ func TestSpoiltBackupsAreRefused(t *testing.T) {
 		"cut":              {good[:len(good)-1], "cut short"},
 		"half":             {good[:len(good)/2], "cut short"},
 		"cut in its head":  {good[:20], "not a snapshot"},
-		"too long":         {append(bytes.Clone(good), 'x'), "goes on after its end"},
+		"too long":         {append(bytes.Clone(good), 'x'), "unexpected trailing data"},
 		"damaged header":   {flipped(bytes.Index(good, []byte("u-1"))), "checksum"},
 		"damaged tables":   {flipped(bytes.Index(good, []byte("h:1"))), "damaged"},
 		"damaged checksum": {flipped(len(good) - 1), "checksum"},
@@ -325,7 +325,7 @@ func TestRestoreThatNobodyTook(t *testing.T) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		w.WriteHeader(http.StatusBadGateway)
 	})
-	runProgram(t, "snapshot", "restore", file, "--admin", lost).oneLine(t, kit.ExitTimeout, "not known", "answered 502")
+	runProgram(t, "snapshot", "restore", file, "--admin", lost).oneLine(t, kit.ExitTimeout, "not known", "returned 502")
 }
 
 func httpServer(t *testing.T, h http.HandlerFunc) (url string) {

@@ -126,7 +126,7 @@ func startServers(t *testing.T, dir string, commands []string, hosts []tlsHost) 
 		if _, err := proc.WaitLine(ctx, "The Name Server boot success"); err != nil {
 			t.Fatalf("%v\n%s%s", err, proc.Stdout(), proc.Stderr())
 		}
-		if strings.Contains(proc.Stderr(), "one CA signs") {
+		if strings.Contains(proc.Stderr(), "the same CA signs") {
 			t.Errorf("clients' certificates are good for peers:\n%s", proc.Stderr())
 		}
 	}

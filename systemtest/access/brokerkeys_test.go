@@ -38,7 +38,7 @@ func TestBrokersCheckKeys(t *testing.T) {
 	brokers := harness.StartBrokers(t, config("broker-a", 0), slave)
 	checkRefused := func(n *harness.Node, fix string) {
 		t.Helper()
-		harness.FailingCommand(t, n, 1, []string{"does not create topic"}, "topic", "restore", "broker-a")
+		harness.FailingCommand(t, n, 1, []string{"failed to create topic"}, "topic", "restore", "broker-a")
 		awaitOutput(t, n, []string{"Broker broker-a at " + brokers[0].Addr + " refuses", fix}, "doctor")
 		comeAndGo(t, n, "broker-b")
 		awaitOutput(t, n, []string{"Broker broker-b at " + brokers[1].Addr + " refuses"}, "doctor")

@@ -42,12 +42,12 @@ func TestCloseRunningCluster(t *testing.T) {
 
 	dir := t.TempDir()
 	shown := runBlockOfPage(t, n, dir, 0)
-	harness.CheckWords(t, shown, "in the mode report", "key: brokers", "127.0.0.0/24", "Peer n1 has watched", "Peer n2 has watched", "Peer n3 has watched")
+	harness.CheckWords(t, shown, "in report mode", "key: brokers", "127.0.0.0/24", "Peer n1 has been recording", "Peer n2 has been recording", "Peer n3 has been recording")
 	useNewTopic("reported")
-	if strings.Count(command(t, c.Nodes[1], "access", "show"), "Callers that lack a role: 0") != len(c.Nodes) {
+	if strings.Count(command(t, c.Nodes[1], "access", "show"), "Callers missing a required role: 0") != len(c.Nodes) {
 		t.Error("the suggested policy would refuse a caller")
 	}
-	harness.CheckWords(t, runBlockOfPage(t, c.Nodes[2], dir, 1), "in the mode enforce")
+	harness.CheckWords(t, runBlockOfPage(t, c.Nodes[2], dir, 1), "in enforce mode")
 	useNewTopic("enforced")
 	checkNobodyRefused(t, c)
 

@@ -51,7 +51,7 @@ func TestRefusalShowsBeforeAnElection(t *testing.T) {
 	conn := harness.Dial(t, n.Client)
 	harness.MustCall(t, conn, b.Claim())
 	harness.MustCall(t, conn, rocketmq.Registration{Cluster: b.Cluster, Broker: b.Group, Addr: b.Addr, ID: b.ID, Topics: []string{"t", "u"}}.Frame())
-	awaitOutput(t, n, []string{"Broker group-a at " + b.Addr + " refuses requests of n1", "can lose acknowledged messages", "a user namesrv"}, "doctor")
+	awaitOutput(t, n, []string{"Broker group-a at " + b.Addr + " refuses requests from n1", "can lose acknowledged messages", "a user namesrv"}, "doctor")
 
 	if err := os.WriteFile(keys, []byte(key.Name+" "+key.Secret+"\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -65,15 +65,15 @@ func TestRefusalShowsBeforeAnElection(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.Eventually(t, 15*time.Second, "the peer keeps the key that the file has lost", func() error {
-		return harness.Contains([]byte(harness.Log(t, n)), "--broker-access-key names no key")
+		return harness.Contains([]byte(harness.Log(t, n)), "--broker-access-key does not match any key")
 	})
 }
 
 func TestUnknownBrokerKeyStopsTheStart(t *testing.T) {
 	harness.Parallel(t)
 	flags := []string{"--broker-access-key", "peers", "--access-keys-file", harness.WriteFile(t, "access.keys", "ops secret\n")}
-	harness.FailsToStart(t, harness.PrepareNode(t, "n1", flags...), "--broker-access-key names no key", "ops")
-	for count, want := range map[int]string{2: "give that file, too", 4: "names no key"} {
+	harness.FailsToStart(t, harness.PrepareNode(t, "n1", flags...), "--broker-access-key does not match any key", "ops")
+	for count, want := range map[int]string{2: "requires --access-keys-file", 4: "does not match any key"} {
 		code, stdout, stderr := harness.Run(t, append([]string{"server", "--check", "--data-dir", t.TempDir()}, flags[:count]...)...)
 		if code == 0 || !strings.Contains(stdout+stderr, want) {
 			t.Errorf("--check %v: exit code %d\n%s%s", flags[:count], code, stdout, stderr)

@@ -63,7 +63,7 @@ func TestProducersLeaveAPeerThatIsCutOff(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.Eventually(t, time.Minute, "clients are sent on", func() error {
-		return harness.Contains([]byte(harness.Log(t, c.Nodes[1])+harness.Log(t, c.Nodes[2])), "closing the connections of clients")
+		return harness.Contains([]byte(harness.Log(t, c.Nodes[1])+harness.Log(t, c.Nodes[2])), "closing client connections")
 	})
 	harness.Sleep(t, harness.ShortOrLong(5*time.Second, 100*time.Second))
 	for v, s := range senders {

@@ -31,7 +31,7 @@ func TestSubscriberLeavesPeerThatHangs(t *testing.T) {
 	if got := strings.Count(p.Stdout(), `"key":"before"`); got != 1 {
 		t.Errorf("the first change was printed %d times:\n%s", got, p.Stdout())
 	}
-	harness.CheckWords(t, p.Stderr(), "stopped answering")
+	harness.CheckWords(t, p.Stderr(), "stopped responding")
 	if text := idle.Stderr(); text != "" {
 		t.Errorf("the subscriber of an idle server printed: %s", text)
 	}

@@ -81,7 +81,7 @@ func sendAbsurdTerms(t *testing.T, f *fakePeer, victims *harness.Cluster) {
 			"entries":   send.AppendEntries(id, addr, &raft.AppendEntriesRequest{RPCHeader: header, Term: term, PrevLogEntry: 1, PrevLogTerm: 1}, new(raft.AppendEntriesResponse)),
 			"snapshot":  send.InstallSnapshot(id, addr, &raft.InstallSnapshotRequest{RPCHeader: header, Term: term}, new(raft.InstallSnapshotResponse), strings.NewReader("")),
 		} {
-			if err == nil || !strings.Contains(err.Error(), "too far above") {
+			if err == nil || !strings.Contains(err.Error(), "too far ahead") {
 				t.Errorf("%s at %s: %v, want a refusal", kind, n.ID, err)
 			}
 		}

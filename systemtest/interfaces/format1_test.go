@@ -32,5 +32,5 @@ func TestOldNamesWork(t *testing.T) {
 	}
 
 	newcomer := harness.StartNewcomer(t, "n2")
-	harness.CheckWords(t, harness.MustCommand(t, n, "cluster", "join", "n2", newcomer.Peer, "--wait", "0"), "becomes a voter when")
+	harness.CheckWords(t, harness.MustCommand(t, n, "cluster", "join", "n2", newcomer.Peer, "--wait", "0"), "will become a voter once")
 }

@@ -70,7 +70,7 @@ func TestJoinWait(t *testing.T) {
 	harness.Parallel(t)
 	first, second, third := harness.StartNode(t, "n1"), harness.StartNewcomer(t, "n2"), harness.StartNewcomer(t, "n3")
 	harness.CheckWords(t, harness.MustCommand(t, first, "--wait", "1m", "cluster", "join", "n2", second.Peer), "n2 is a voter")
-	harness.CheckWords(t, harness.MustCommand(t, first, "cluster", "join", "n3", third.Peer, "--wait", "0"), "becomes a voter when it has caught up")
+	harness.CheckWords(t, harness.MustCommand(t, first, "cluster", "join", "n3", third.Peer, "--wait", "0"), "will become a voter once it catches up")
 	harness.FailingCommand(t, first, 1, []string{"unknown-broker"}, "--wait", "broker", "drain", "unknown-broker")
 	if _, help, _ := harness.Run(t, "cluster", "join", "--help"); strings.Contains(help, "--wait") {
 		t.Errorf("the help text shows the former name:\n%s", help)

@@ -14,7 +14,7 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-const oldPeerWords = "runs a release of format 1"
+const oldPeerWords = "runs an old release (data format 1)"
 
 func prepareOld(t *testing.T, id string, flags ...string) *harness.Node {
 	t.Helper()

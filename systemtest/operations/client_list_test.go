@@ -19,7 +19,7 @@ func TestClientList(t *testing.T) {
 	}
 	harness.CheckWords(t, harness.MustCommand(t, c.Nodes[0], "client", "list"), "topic-at-n1", "topic-at-n2", "topic-at-n3")
 	harness.CheckWords(t, harness.MustCommand(t, c.Nodes[0], "client", "list", "--unknown"), "topic-at-n1", "topic-at-n2", "topic-at-n3")
-	harness.FailingCommand(t, c.Nodes[0], 1, []string{"has watched its clients only for"}, "topic", "list", "--unused", "7d")
+	harness.FailingCommand(t, c.Nodes[0], 1, []string{"has been tracking clients for only"}, "topic", "list", "--unused", "7d")
 	c.Nodes[2].Kill()
-	harness.CheckWords(t, harness.MustCommand(t, c.Nodes[0], "client", "list"), "topic-at-n1", "topic-at-n2", "n3 did not answer")
+	harness.CheckWords(t, harness.MustCommand(t, c.Nodes[0], "client", "list"), "topic-at-n1", "topic-at-n2", "n3 did not respond")
 }

@@ -35,7 +35,7 @@ func TestJoinRefused(t *testing.T) {
 		{"an address without a port", []string{"n4", "n4"}, 2, []string{"PEER_ADDR", "HOST:PORT"}},
 		{"no address", []string{"n4"}, 2, []string{"PEER_ADDR"}},
 		{"the wrong node ID", []string{"n9", newcomer.Peer}, 1, []string{"is node n4, not n9"}},
-		{"a node ID in use", []string{"n1", duplicate.Peer}, 1, []string{"n1 is a member with another data directory", "--replace", "namesrv cluster remove n1"}},
+		{"a node ID in use", []string{"n1", duplicate.Peer}, 1, []string{"n1 is already a member with a different data directory", "--replace", "namesrv cluster remove n1"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -49,9 +49,9 @@ func TestJoinRefused(t *testing.T) {
 	harness.CheckNotMember(t, duplicate)
 
 	out := harness.MustCommand(t, followers[0], "cluster", "join", "n4", newcomer.Peer)
-	harness.CheckWords(t, out, "n4 is a voter", "voters: 3 before, of which 2 must be reachable; 4 now, of which 3 must be", "Warning: 4 voters tolerate the loss of 1, the same as 3 voters")
+	harness.CheckWords(t, out, "n4 is a voter", "The cluster now has 4 voters (previously 3) and tolerates 1 failure. A quorum requires 3 voters.", "Warning: 4 voters tolerate the loss of 1, the same as 3 voters")
 	out = harness.MustCommand(t, followers[1], "cluster", "join", "n4", newcomer.Peer)
-	harness.CheckWords(t, out, "n4 is a member already: nothing was changed", "n4 is a voter")
+	harness.CheckWords(t, out, "n4 is already a member: nothing was changed", "n4 is a voter")
 	out = harness.MustCommand(t, leader, "cluster", "health")
 	harness.CheckWords(t, out, "healthy", "4 of 4", "use an odd number")
 	harness.CheckWords(t, harness.MustCommand(t, leader, "events"), "n4 joined the cluster\n", "an operator changed the members (from 127.0.0.1:")
@@ -64,18 +64,18 @@ func TestRemoveRefused(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.StartCluster(t)
 	leader, followers := harness.Leader(t, c)
-	harness.CheckWords(t, harness.MustCommand(t, followers[0], "cluster", "health"), "healthy: "+leader.ID+" leads, 3 of 3")
-	harness.FailingCommand(t, followers[0], 1, []string{`no member is called "nobody"`, "n1, n2, n3"}, "cluster", "remove", "nobody")
+	harness.CheckWords(t, harness.MustCommand(t, followers[0], "cluster", "health"), "healthy: "+leader.ID+" is the leader, 3 of 3")
+	harness.FailingCommand(t, followers[0], 1, []string{`unknown member "nobody"`, "n1, n2, n3"}, "cluster", "remove", "nobody")
 	harness.FailingCommand(t, followers[0], 2, []string{"ID is missing"}, "cluster", "remove")
 
 	followers[0].Kill()
-	harness.FailingCommand(t, followers[1], 1, []string{"of which 2 must be reachable and only 1", "--force"}, "cluster", "remove", followers[1].ID)
-	harness.FailingCommand(t, leader, 1, []string{"of which 2 must be reachable and only 1"}, "cluster", "remove", leader.ID)
+	harness.FailingCommand(t, followers[1], 1, []string{"quorum: 2, reachable: 1", "--force"}, "cluster", "remove", followers[1].ID)
+	harness.FailingCommand(t, leader, 1, []string{"quorum: 2, reachable: 1"}, "cluster", "remove", leader.ID)
 	harness.AwaitVoters(t, leader, c.Nodes...)
 	harness.FailingCommand(t, leader, 1, []string{followers[0].ID, "cannot be reached", "if one more fails, the cluster loses its quorum"}, "cluster", "health")
 
 	out := harness.MustCommand(t, followers[1], "cluster", "remove", followers[0].ID)
-	harness.CheckWords(t, out, "voters: 3 before, of which 2 must be reachable; 2 now, of which 2 must be; 2 can be reached now", "Warning: A cluster of two loses its quorum if either peer fails: add a third.")
+	harness.CheckWords(t, out, "The cluster now has 2 voters (previously 3) and tolerates 0 failures. A quorum requires 2 voters; 2 are reachable.", "Warning: A cluster of two loses its quorum if either peer fails: add a third.")
 	harness.FailingCommand(t, leader, 1, []string{"2 of 2 voters can be reached and 2 are needed"}, "cluster", "health")
 	harness.CheckWords(t, harness.MustCommand(t, leader, "events"), followers[0].ID+" was removed from the cluster\n")
 	harness.FailsToStart(t, followers[0], "removed", "namesrv cluster join "+followers[0].ID)

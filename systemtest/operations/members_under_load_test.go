@@ -87,7 +87,7 @@ func (m *loadedCluster) remove(t *testing.T, n, at *harness.Node) {
 func (m *loadedCluster) changeMembers(t *testing.T, at *harness.Node, args ...string) {
 	t.Helper()
 	began := time.Now()
-	harness.CheckWords(t, harness.MustCommand(t, at, args...), "voters: ")
+	harness.CheckWords(t, harness.MustCommand(t, at, args...), "A quorum requires ")
 	took := time.Since(began)
 	m.writers.AwaitAck(t, time.Now())
 	t.Logf("%v at %s took %v; longest gap between acknowledged writes %v", args, at.ID, took.Round(time.Millisecond), m.writers.LongestGap(began, took))

@@ -124,7 +124,7 @@ func TestPolicyWaitsForOldPeers(t *testing.T) {
 	old.SetBinary(harness.ReleaseBinary(t, "21dde2af"))
 	harness.StartAll(t, c)
 	policy := harness.WriteFile(t, "policy.yaml", closedPolicy)
-	harness.FailingCommand(t, c.Nodes[0], 1, []string{"must wait for the old peers"}, "access", "apply", "--force", policy)
+	harness.FailingCommand(t, c.Nodes[0], 1, []string{"do not support access policies"}, "access", "apply", "--force", policy)
 
 	old.Stop()
 	old.SetBinary(harness.Binary(t))

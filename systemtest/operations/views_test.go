@@ -59,7 +59,7 @@ func TestOperatingViews(t *testing.T) {
 	run("view set outside 239.0.0.2:10911 mq.example.com:2")
 	wantFindings()
 	harness.CheckWords(t, getText(t, n, "/brokers/b"), "In view outside", "mq.example.com:2")
-	harness.CheckWords(t, run("view set outsde h:1 239.0.0.2:10911"), "--listen outsde=", "registered address comes first")
+	harness.CheckWords(t, run("view set outsde h:1 239.0.0.2:10911"), "--listen outsde=", "arguments may be swapped")
 	wantFindings("view-lacks-listener n1")
 	run("view remove outsde")
 
@@ -91,5 +91,5 @@ func TestViewsAndRulesChangeApart(t *testing.T) {
 	harness.MustCommand(t, n, "access", "off")
 	harness.CheckWords(t, show(), "There is no policy", "second:1", "third:1")
 	harness.CheckWords(t, harness.MustCommand(t, n, "access", "apply", harness.WriteFile(t, "none.yaml", "views: {}")), "removed a:1 → second:1 from the view outside")
-	harness.CheckWords(t, harness.MustCommand(t, n, "view", "list"), "There is no view")
+	harness.CheckWords(t, harness.MustCommand(t, n, "view", "list"), "No views are defined")
 }
