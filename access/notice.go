@@ -16,8 +16,9 @@ const (
 // Notice returns the line that warns an operator about the state, or "" if there is nothing to say.
 func (s State) Notice() string {
 	return map[State]string{
-		StateOpen:    "No access policy: anyone who can reach the client port can change routes and settings. To enable access control, start with: namesrv access suggest",
-		StateReport:  "The access policy is in report mode and is not enforced. To see which callers it would refuse: namesrv access show",
+		StateOpen: "No access policy: anyone who can reach the client port can change routes and settings. To enable access control, start with: namesrv access suggest",
+		StateReport: "The access policy is in report mode and is not enforced. " +
+			"To see which callers it would refuse, run: namesrv access show",
 		StateIgnored: "This peer ignores the access policy, because it runs with --access-ignore-policy",
 	}[s]
 }

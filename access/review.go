@@ -34,7 +34,7 @@ func Review(p *Policy, o Overview) Verdict {
 		if hasRules(o.Policy) {
 			v.Obstacles = append(v.Obstacles,
 				"the file has no rules, so applying it would remove the current rules and disable access control: "+
-					"add an allow list, or use namesrv access off")
+					"add an allow list. If you do want to disable access control, run: namesrv access off")
 		}
 		return v
 	}

@@ -126,7 +126,7 @@ func addressWarnings(callers []Admitted) (found []string) {
 			}
 		}
 		for _, group := range slices.Sorted(maps.Keys(groups)) {
-			const advice = "use a key or a certificate to narrow this, and keep the network's subnet fixed"
+			const advice = "require a key or a certificate to restrict this rule, and keep the network's subnet fixed"
 			found = append(found, fmt.Sprintf("the role %s is granted to %s: %s", role, group, advice))
 		}
 		if len(all) > 0 {

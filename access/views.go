@@ -78,8 +78,8 @@ func readPairs(mapping *yaml.Node, expected string, read func(name, value *yaml.
 // CheckView returns an error if a text cannot be the name of a view.
 func CheckView(name string) error {
 	if name == DefaultListener {
-		return errors.New("the view name \"default\" is reserved: " +
-			"brokers need the registered addresses on the default listener")
+		return errors.New("the view name \"default\" is reserved: the default listener must return addresses as " +
+			"registered, because brokers rely on them")
 	}
 	if err := CheckName(name); err != nil {
 		return fmt.Errorf("view %q: %w", name, err)

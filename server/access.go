@@ -99,8 +99,8 @@ func (p *runningPeer) reportPolicy() {
 	state := p.tables.State()
 	stored, _ := input.Text([]byte(state.AccessPolicy())) // an earlier release has stored the file as it was
 	if err != nil || file.Policy != nil && file.Text != stored || file.HasViews && !file.Views.Equal(state.Views()) {
-		p.cfg.Logger.Warn("--access-policy-file is ignored, because it applies only to a new cluster: "+
-			"use namesrv access apply", "file", p.cfg.AccessPolicyFile)
+		p.cfg.Logger.Warn("--access-policy-file is ignored, because it applies only to a new cluster. "+
+			"To change the policy, run: namesrv access apply", "file", p.cfg.AccessPolicyFile)
 	}
 }
 

@@ -60,7 +60,7 @@ func (f *keysFile) load() (access.Keys, error) {
 	keys, err := ReadKeys(f.path)
 	if _, found := keys[f.needed]; err == nil && f.needed != "" && !found {
 		return nil, fmt.Errorf("--broker-access-key does not match any key in --access-keys-file %s (keys: %q): "+
-			"use one of these, or add the key with namesrv access key", f.path, keys.Names())
+			"use one of these, or add the key by running: namesrv access key", f.path, keys.Names())
 	}
 	return keys, err
 }

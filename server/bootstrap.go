@@ -42,7 +42,7 @@ func bootstrapSettings(cfg *config.Config) (map[string]string, error) {
 	switch {
 	case errors.Is(err, ErrEmptyKVFile):
 		cfg.Logger.Warn("starting with no KV entries; if the KV config file has a .bak copy, "+
-			"import it with namesrv kv import", "why", err)
+			"run namesrv kv import to load it", "why", err)
 	case errors.As(err, &unreadable):
 		return nil, fmt.Errorf("%s: %w: make the file readable, or move it aside to start without its KV entries",
 			settings.KVConfigPath, err)

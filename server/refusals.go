@@ -116,7 +116,8 @@ func explainRefusal(err error) (why, advice string) {
 	case errors.Is(err, gate.ErrPlainText):
 		return "plain text", "start the client with -Dtls.enable=true, or set " + settings.TLSServerMode + "=permissive"
 	case errors.Is(err, gate.ErrNoTLS):
-		return "tls", "start the client without tls.enable, or configure TLS as docs/tls.md describes"
+		return "tls", "start the client without tls.enable, or, if it needs TLS, " +
+			"configure TLS on this server (see docs/tls.md)"
 	case errors.Is(err, gate.ErrProxyHeader):
 		return "proxy header", "check the settings of the proxy in front of this port"
 	}

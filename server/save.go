@@ -56,7 +56,7 @@ func mergeIntoFile(path string, changes map[string]string) (undo func() error, e
 	}
 	file, err := properties.ParseFile(old)
 	if err != nil {
-		return nil, fmt.Errorf("%s has changed since the start and is now invalid: %w: correct it first", path, err)
+		return nil, fmt.Errorf("%s has changed since startup and is now invalid: %w: correct it first", path, err)
 	}
 	if !missing {
 		if err := files.Replace(path+".bak", old, 0o600); err != nil {

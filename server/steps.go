@@ -114,8 +114,8 @@ func (p *runningPeer) reportSettings() {
 	options := p.tables.State().Options()
 	for name, value := range p.cfg.Settings.ClusterOptions() {
 		if shared, _ := options.Get(name); shared != value {
-			p.cfg.Logger.Warn("ignoring a setting in the -c file, because the cluster has a different value: "+
-				"change it with namesrv config set", "name", name, "file", value, "cluster", shared)
+			p.cfg.Logger.Warn("ignoring a setting in the -c file, because the cluster has a different value; "+
+				"to change it, run: namesrv config set", "name", name, "file", value, "cluster", shared)
 		}
 	}
 }

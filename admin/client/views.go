@@ -42,7 +42,7 @@ func (c *Client) RemoveFromView(ctx context.Context, view, key string) error {
 func explainNoViews(err error) error {
 	if api.IsUnknownCall(err) || err != nil && strings.Contains(err.Error(), `unknown field "views"`) {
 		return &api.Error{Kind: api.KindRefused, Message: "the queried peer does not support views: " +
-			"upgrade all peers first, see namesrv cluster members"}
+			"upgrade all peers first. To check their versions, run: namesrv cluster members"}
 	}
 	return err
 }

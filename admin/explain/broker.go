@@ -18,8 +18,9 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 	case at < 0 && f.isBlocked(name), f.has("broker-read-only"), f.has("topics-read-only"):
 		return f.explanation("")
 	case len(group) == 0 && f.gone(name).Change == nil:
-		return f.explanation(quoted + " is not registered, and the history does not contain it. Check its name, " +
-			"its namesrvAddr setting, and the refused callers in namesrv access show.")
+		return f.explanation(quoted + " is not registered, and does not appear in the event history. " +
+			"Check its name and its namesrvAddr setting. To see whether the access policy refused it, run: " +
+			"namesrv access show")
 	case len(group) == 0:
 		return f.explanation("", f.gone(name))
 	case at < 0:

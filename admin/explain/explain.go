@@ -117,7 +117,7 @@ func (e Explanation) String() string {
 }
 
 func (n Note) text() string {
-	since := " since before the start of the history."
+	since := " since before the oldest recorded event."
 	if c := n.Change; c != nil {
 		since = fmt.Sprintf(" since %s.\nChange: %s\nReason: %s", c.Time.Local().Format(time.DateTime), visible.Text(c.Title), visible.Text(c.Reason()))
 	}

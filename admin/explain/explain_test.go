@@ -32,7 +32,7 @@ func factsOf(events ...api.Event) Facts { return Facts{Events: events, IsDrained
 
 func TestDrainThatIsOlderThanTheEvents(t *testing.T) {
 	answer, _ := Topic("T", json.RawMessage(strings.ReplaceAll(route, `"perm":6`, `"perm":4`)), Facts{IsDrained: every, IsGone: none})
-	checkAnswer(t, answer.String(), "since before the start of the history.", "namesrv broker undrain a")
+	checkAnswer(t, answer.String(), "since before the oldest recorded event.", "namesrv broker undrain a")
 }
 
 func TestStoredRouteOfStoppedBrokers(t *testing.T) {
@@ -99,14 +99,14 @@ func TestExplainTopic(t *testing.T) {
 		{"write permission removed", strings.ReplaceAll(route, `"perm":6`, `"perm":4`), []api.Event{readOnly, left}, []string{
 			"Producers cannot send to T.\n", "Change: T changed on a\n", "namesrv broker add-write a"}},
 		{"no queues", strings.Replace(route, `"writeQueueNums":8`, `"writeQueueNums":0`, 1), []api.Event{readOnly}, []string{
-			"Producers cannot send to T.\n", "a has no write queues for this topic since 2026", "type and order flag are unknown"}},
+			"Producers cannot send to T.\n", "a has no write queues for this topic since 2026", "message type and order flag"}},
 		{"ordered on a dead broker", `{"orderTopicConf":"nobody:1",` + route[1:], []api.Event{ordered, left}, []string{"cannot send to T, because its order configuration"}},
 		{"ordered on a live broker", `{"orderTopicConf":"b:1;a:1",` + route[1:], nil, []string{"Producers and consumers can use T on a."}},
 		{"broker gone", "", []api.Event{left, other}, []string{"T has no route since 2026-01-31 15:04:05.\n", "Reason: silent for 120 s\n", "It was on b. Start b: "}},
 		{"two brokers gone", "", []api.Event{left, gone}, []string{"It was on b and d. Start them: "}},
 		{"topic deleted", "", []api.Event{left, deleted}, []string{"Reason: a program deleted the topic (from h:9, JAVA 5.5.0, at peer n1)\n", "mqadmin updateTopic"}},
 		{"not named", "", []api.Event{other}, []string{"One of the changes below may be the reason"}},
-		{"never existed", "", nil, []string{"the history does not contain the topic"}},
+		{"never existed", "", nil, []string{"does not appear in the event history"}},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
@@ -141,7 +141,7 @@ func TestExplainBroker(t *testing.T) {
 		{"drained", []api.Broker{{Name: "b", Address: "h:1", Topics: 3, Drained: true}}, []api.Event{readOnly, drained}, []string{"Change: b was drained\n", "namesrv broker undrain b"}},
 		{"only a slave", []api.Broker{{Name: "b", ID: 1, Address: "h:2"}}, events, []string{"b has no master."}},
 		{"gone", nil, events, []string{"b is gone since", "Change: b lost its master h:1\n"}},
-		{"never seen", nil, nil, []string{"the history does not contain it"}},
+		{"never seen", nil, nil, []string{"does not appear in the event history"}},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
@@ -167,7 +167,7 @@ func TestForeignNamesAreQuoted(t *testing.T) {
 		"queueDatas":  []any{map[string]any{"brokerName": name, "writeQueueNums": 8, "perm": 4}},
 	})
 	got, err := Topic("T", readOnly, factsOf())
-	if want := "Producers cannot send to T.\n\n" + quoted + " accepts no messages for this topic since before the start of the history.\n" +
+	if want := "Producers cannot send to T.\n\n" + quoted + " accepts no messages for this topic since before the oldest recorded event.\n" +
 		"To allow them again, run: namesrv broker add-write " + quoted; err != nil || got.String() != want {
 		t.Errorf("%v, got:\n%s\nwant:\n%s", err, got, want)
 	}

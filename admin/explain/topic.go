@@ -45,7 +45,8 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 	case r.Order != "" && !slices.ContainsFunc(usable, func(broker string) bool { return strings.Contains(";"+r.Order, ";"+broker+":") }):
 		answer = fmt.Sprintf("Producers cannot send to %s, because its order configuration lists no broker that accepts its messages.", name)
 	case f.has("no-readers"):
-		answer = fmt.Sprintf("%s has a route on %s, but the access policy has no rule for its clients.", name, joinNames(usable))
+		answer = fmt.Sprintf("%s has a route on %s, but the access policy has no rule that lets clients read it.",
+			name, joinNames(usable))
 	case f.has("topic-types-differ"):
 		answer = fmt.Sprintf("%s has a route on %s, but sends through a proxy can fail.", name, joinNames(usable))
 	case f.blocksAny("peer"):
@@ -90,7 +91,7 @@ func (f Facts) createCommand(topic string) string {
 	}
 	slices.Sort(clusters)
 	if clusters = slices.Compact(clusters); len(clusters) > 1 {
-		note += "; for other clusters, see namesrv broker list"
+		note += "; to list other clusters, run: namesrv broker list"
 	}
 	return fmt.Sprintf("mqadmin updateTopic %s %s %s -a +message.type=TYPE%s",
 		findings.Option("-n", cmp.Or(nameServers, "NAMESRV_ADDR")),
@@ -107,9 +108,11 @@ func (f Facts) missingTopic(topic string) Explanation {
 	case last == nil && restore != nil && time.Since(restore.Time) < registrationTime:
 		return f.explanation("", f.notInBackup(topic, restore))
 	case last == nil && slices.ContainsFunc(f.Events, func(e api.Event) bool { return e.MoreTopics > 0 }):
-		return f.explanation(title + ". One of the changes below may be the reason: for brokers with many topics, the history records only some of them.")
+		return f.explanation(title + ". One of the changes below may be the reason: for brokers with many topics, " +
+			"the history records only some topic names.")
 	case last == nil:
-		return f.explanation(title + ", and the history does not contain the topic. Check its name, or create it with: " + f.createCommand(topic))
+		return f.explanation(title + ", and does not appear in the event history. Check its name. " +
+			"If the topic is new, create it with: " + f.createCommand(topic))
 	}
 	var gone []string // brokers that had the topic, in the order of their first events
 	for _, e := range f.Events {
@@ -142,7 +145,8 @@ func (f Facts) notInBackup(topic string, restore *api.Event) Note {
 		n.Advice = "It is not in the backup. If a broker has the topic, it returns with that broker's next registration, " +
 			"within a minute. Otherwise, check its name."
 	} else {
-		n.Advice = "It is not in the backup, and no broker has registered it since. If no stopped broker has it, create it with:"
+		n.Advice = "It is not in the backup, and no broker has registered it since. " +
+			"Unless it is on a stopped broker, create it with:"
 		n.Command = f.createCommand(topic)
 	}
 	return n

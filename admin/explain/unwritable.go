@@ -16,7 +16,8 @@ func isNote(f findings.Finding) bool { return f.Rule == findings.TopicNotWritabl
 func (f Facts) noWriteQueues(broker string) Note {
 	return Note{Title: findings.Word(broker) + " has no write queues for this topic", Broker: broker,
 		Change: f.last(func(e api.Event) bool { return e.Broker == broker && e.Kind != history.Broker }),
-		Advice: "Its type and order flag are unknown here. Keep both when you add queues with mqadmin updateTopic."}
+		Advice: "The name server does not know the topic's message type and order flag. " +
+			"Pass their current values when you run mqadmin updateTopic to add queues."}
 }
 
 // withBrokerFix replaces the advice of a note if the cause is the broker's own configuration.

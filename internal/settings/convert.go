@@ -61,12 +61,13 @@ func (k Key) counted(bits int) string {
 func (k Key) check(value string) string {
 	switch {
 	case k.Name == BindAddress && value == "":
-		return "is empty: give an address, or 0.0.0.0 for all"
+		return "is empty: give an address, or 0.0.0.0 for all interfaces"
 	case k.Kind == Text && !k.Own && len(value) > maxText:
 		return fmt.Sprintf("has %d bytes, more than the limit of %d", len(value), maxText)
 	case k.NoEffect:
 	case k.Name == MaxIdleSeconds && k.outside(value):
-		return fmt.Sprintf("is %s: it must be from %d to %d, because brokers may register only every 60 s and need their connection until then", value, k.min, k.max)
+		return fmt.Sprintf("is %s: it must be from %d to %d, because brokers can be idle for up to 60 s between "+
+			"registrations", value, k.min, k.max)
 	case k.zeroIsOff && k.outside(value):
 		return fmt.Sprintf("is %s: it must be from %d to %d, or 0 to turn it off", value, k.min, k.max)
 	case (k.Kind == Int || k.Kind == Long) && k.outside(value):

@@ -45,14 +45,15 @@ func For(err error) string {
 	case errors.Is(err, disk.ErrInUse):
 		return "stop that process, or choose another directory with --data-dir"
 	case errors.Is(err, disk.ErrOtherNode):
-		return "use the --node-id that the directory belongs to, or choose another directory with --data-dir"
+		return "to keep using this data, pass its original --node-id; to start a new peer, " +
+			"choose another directory with --data-dir"
 	case errors.Is(err, disk.ErrDamaged):
 		return "if no other peer has the data, see docs/reference/damage.md. Otherwise move the directory aside, start this peer, and run on another peer: namesrv cluster join ID HOST:PORT --replace"
 	case errors.As(err, &problem):
 		return adviseOn(problem)
 	case errors.As(err, &badEntry):
-		return fmt.Sprintf("if no newer version can apply this entry, skip it with namesrv recover --skip %d: "+
-			"see docs/reference/damage.md", badEntry.Index)
+		return fmt.Sprintf("if no newer version can apply this entry, skip it by running \"namesrv recover --skip "+
+			"%d\" (see docs/reference/damage.md)", badEntry.Index)
 	case errors.As(err, &duplicate):
 		return "stop one of the two; each additional peer needs an empty --data-dir and a unique --node-id"
 	case errors.As(err, &untrusted), errors.Is(err, cluster.ErrPeerUsesTLS):
@@ -74,38 +75,42 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.LostDirectory: "if this peer lost its directory, run on a member: namesrv cluster join NODE ADDRESS --replace",
 	cluster.NotAMember:    "run on a member of that cluster: namesrv cluster join NODE ADDRESS",
 	cluster.SameAddress:   "give each peer its own address: start that one with --peer-advertise ADDRESS",
-	cluster.FormedAlone: "restart it without --bootstrap-expect and --join, then add the other peers to it; " +
-		"or move its data directory aside",
-	cluster.BadAddress:    "use the HOST:PORT from the peer's --peer-advertise",
-	cluster.UnknownHost:   "is it running? A container's name resolves only while it runs. Otherwise, check that name and the DNS of this host",
-	cluster.Unreachable:   startAdvice,
-	cluster.NotAPeer:      startAdvice,
-	cluster.OtherSecret:   sameSecretAdvice,
-	cluster.OldRelease:    "stop all peers of the old release before you start the new one",
-	cluster.OtherCluster:  "check --data-dir, or move the directory aside and add the peer to the cluster again",
+	cluster.FormedAlone: "to keep its data, restart it without --bootstrap-expect and --join, " +
+		"then add the other peers to it; to start empty, move its data directory aside",
+	cluster.BadAddress: "use the HOST:PORT from the peer's --peer-advertise",
+	cluster.UnknownHost: "is it running? A container's name resolves only while it runs. If it is running, " +
+		"check the host name and this machine's DNS configuration",
+	cluster.Unreachable: startAdvice,
+	cluster.NotAPeer:    startAdvice,
+	cluster.OtherSecret: sameSecretAdvice,
+	cluster.OldRelease:  "stop all peers of the old release before you start the new one",
+	cluster.OtherCluster: "check --data-dir. If the path is correct, move the directory aside and add the peer to " +
+		"the cluster again",
 	cluster.OtherNode:     "check its address and --node-id",
-	cluster.OtherAddress:  "use that address, or start it with --peer-advertise ADDRESS",
+	cluster.OtherAddress:  "use that address; if it is wrong, restart the peer with --peer-advertise ADDRESS",
 	cluster.OtherJoinList: "give all peers the same --join list",
 	cluster.SameNode:      "give each peer a unique --node-id",
 	cluster.WasRemoved:    newPeerAdvice,
 	cluster.NodeInUse: "if the existing member is permanently lost, use --replace, or first run: " +
 		"namesrv cluster remove NODE",
-	cluster.NewNodeID:       "if the data of OLD is lost, replace it: namesrv cluster join NODE ADDRESS --replace",
-	cluster.UnrelatedPeer:   "to replace OLD with this peer, run: namesrv cluster remove OLD && namesrv cluster join NODE ADDRESS",
-	cluster.AddressInUse:    "give the new peer a different --peer-advertise, or first run: namesrv cluster remove NODE",
+	cluster.NewNodeID:     "if the data of OLD is lost, replace it: namesrv cluster join NODE ADDRESS --replace",
+	cluster.UnrelatedPeer: "to replace OLD with this peer, run: namesrv cluster remove OLD && namesrv cluster join NODE ADDRESS",
+	cluster.AddressInUse: "give the new peer a different --peer-advertise. " +
+		"If the existing member is no longer needed, first run: namesrv cluster remove NODE",
 	cluster.LoopbackAddress: "restart it with --peer-listen and --peer-advertise HOST:PORT, then run: namesrv cluster join NODE HOST:PORT",
-	cluster.MembersChanged:  "check namesrv cluster members, then try again",
+	cluster.MembersChanged:  "run \"namesrv cluster members\" to review the membership, then try again",
 	cluster.NoMajority: "start the other voters first (--force removes it anyway, " +
 		"but writes are then unavailable until the quorum is restored)",
-	cluster.NotCaughtUp:  "check it with namesrv cluster members, or omit the target to let the leader choose one",
+	cluster.NotCaughtUp: "run \"namesrv cluster members\" to check its progress, " +
+		"or omit the target to let the leader choose one",
 	cluster.IsReplica:    "choose a voter, or first run: namesrv cluster promote NODE",
 	cluster.KeepsRole:    "start the other voters first",
-	cluster.StaysReplica: "check it with namesrv cluster members",
+	cluster.StaysReplica: "to check its status, run: namesrv cluster members",
 	cluster.Replaced:     "move the directory aside, start this peer, and run on a member of the new cluster: namesrv cluster join NODE ADDRESS. See docs/recover.md#a-lost-site-returns",
 	cluster.Contradicted: "it may have writes that the other peers are missing. To discard them, " +
 		"move the directory aside, start this peer, and run on another peer: " +
 		"namesrv cluster join NODE ADDRESS --replace. See docs/recover.md#the-majority-contradicts-a-peer",
-	cluster.NotVoter: "wait until namesrv cluster members shows it as a follower",
+	cluster.NotVoter: "wait until \"namesrv cluster members\" shows it as a follower",
 }
 
 // adviseOn returns what an operator can do about an error of package cluster, or "" if there is no advice.

@@ -110,7 +110,7 @@ func (v accessView) review(ctx context.Context, policy *access.Policy, force boo
 	}
 	if v.peer.Node.Status().FeatureLevel < fsm.Needs(fsm.EncodeSetPolicy("")) {
 		return nil, &api.Error{Kind: api.KindRefused, Message: "some peers do not support access policies: " +
-			"upgrade all peers first, see namesrv cluster members"}
+			"upgrade all peers first. To check their versions, run: namesrv cluster members"}
 	}
 	verdict := access.Review(policy, o)
 	if len(verdict.Obstacles) > 0 && !force {
@@ -123,7 +123,7 @@ func obstacleText(obstacles []string) string {
 	const most = 3
 	text := strings.Join(obstacles[:min(len(obstacles), most)], "; ")
 	if more := len(obstacles) - most; more > 0 {
-		text += fmt.Sprintf("; namesrv access test lists %d more", more)
+		text += fmt.Sprintf("; run \"namesrv access test\" to see %d more", more)
 	}
 	return text + "; nothing was changed (--force applies it anyway)"
 }

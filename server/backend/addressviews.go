@@ -59,7 +59,8 @@ func (v addressViews) hasListener(name string) bool {
 func (v addressViews) Route(ctx context.Context, view, topic string) (json.RawMessage, bool, error) {
 	route, found, err := v.peer.Service.RouteIn(ctx, view, topic)
 	if err == nil && view != views.Default && !v.hasListener(view) && !slices.Contains(v.peer.Tables.State().ViewNames(), view) {
-		err = &api.Error{Kind: api.KindRefused, Message: fmt.Sprintf("there is no view %q: see namesrv view list", view)}
+		err = &api.Error{Kind: api.KindRefused, Message: fmt.Sprintf(
+			"there is no view %q: to list the views, run namesrv view list", view)}
 	}
 	return route, found, err
 }
@@ -108,7 +109,7 @@ func (v addressViews) Known() *views.Set { return v.peer.Tables.State().Views() 
 func (p *Peer) checkViewsLevel() error {
 	if p.Node.FeatureLevel() < fsm.ViewsLevel {
 		return &api.Error{Kind: api.KindRefused, Message: "some peers do not support views: " +
-			"upgrade all peers first, see namesrv cluster members"}
+			"upgrade all peers first. To check their versions, run: namesrv cluster members"}
 	}
 	return nil
 }

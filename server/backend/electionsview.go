@@ -52,7 +52,8 @@ func (v *tablesView) controllerOff() error {
 	if v.tables.State().Options().EnableControllerInNamesrv {
 		return nil
 	}
-	return &api.Error{Kind: api.KindRefused, Message: "the controller is turned off: turn it on with namesrv config set enableControllerInNamesrv=true"}
+	return &api.Error{Kind: api.KindRefused, Message: "the controller is turned off: to enable it, " +
+		"run namesrv config set enableControllerInNamesrv=true"}
 }
 
 // translateRefusal converts errors of the controller, which elects the masters of brokers, to errors of the HTTP API.

@@ -116,8 +116,9 @@ func (c *Config) validateSecurity() error {
 	}
 	if !c.PeersAuthenticated() && !c.PeerNetworkTrusted {
 		return fmt.Errorf("other machines can connect to --peer-listen %s, and any of them could pose as a peer: "+
-			"add --peer-secret-file FILE, with the same FILE on all peers (namesrv cluster secret FILE creates it), "+
-			"or --peer-network-trusted if only peers can connect", c.describe(c.PeerListen))
+			"add --peer-secret-file FILE, with the same FILE on all peers (to create it, run: "+
+			"namesrv cluster secret FILE). If only peers can reach this port, you can use --peer-network-trusted instead",
+			c.describe(c.PeerListen))
 	}
 	if c.BrokerAccessKey != "" && c.AccessKeysFile == "" {
 		return errors.New("--broker-access-key requires --access-keys-file, which must contain that key")

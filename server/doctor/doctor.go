@@ -224,7 +224,8 @@ func sinceOf(c *peerpb.Condition) map[uint64]time.Time {
 func (d *Doctor) Collectors() (all []prometheus.Collector) {
 	for _, rule := range findings.Rules() {
 		all = append(all, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "namesrv", Name: "findings",
-			Help: "Problems that namesrv doctor shows, by rule.", ConstLabels: prometheus.Labels{"rule": rule.Name}}, func() float64 {
+			Help:        "Problems reported by the doctor command, by rule.",
+			ConstLabels: prometheus.Labels{"rule": rule.Name}}, func() float64 {
 			count := 0
 			if last := d.last.Load(); last != nil {
 				for _, f := range last.Findings {

@@ -51,7 +51,8 @@ func (d *Doctor) findNameServers(ctx context.Context) {
 		list := nameServersIn(result.Response.Body)
 		if len(list) > 1 && !slices.Equal(d.nameServers, list) {
 			d.peer.Config.Logger.Warn("brokers use several name servers, but this one is a cluster of its own, and shares no data with the others",
-				"name servers", strings.Join(list, ";"), "advice", "namesrv doctor shows how to make them one cluster")
+				"name servers", strings.Join(list, ";"), "advice",
+				"for the steps to merge them into one cluster, run: namesrv doctor")
 		}
 		d.nameServers = list
 		return

@@ -32,8 +32,8 @@ func Peer(cfg *config.Config) (*tls.Config, error) {
 func secretTLS(cfg *config.Config) (*tls.Config, error) {
 	conf, err := secret.TLS(cfg.PeerSecretFile, cfg.Logger)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("--peer-secret-file: %w: copy it from another peer (in a container, with "+
-			"namesrv cluster import-secret), or create the first one with %s",
+		return nil, fmt.Errorf("--peer-secret-file: %w: copy it from another peer (in a container, "+
+			"run namesrv cluster import-secret). If this is the first peer, create it by running: %s",
 			err, findings.Command("namesrv cluster secret", cfg.PeerSecretFile))
 	}
 	if err != nil {
