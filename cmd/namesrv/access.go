@@ -43,7 +43,7 @@ func accessCommand() *cli.Command {
 					"is -, the policy is read from standard input.\n\n" +
 					"The command rejects a policy that would lock out a registered broker, or that refers to a key or\n" +
 					"listener that is missing on any peer. It also rejects a file without rules if applying it would\n" +
-					"remove the existing rules; use namesrv access off for that. In a terminal, it asks for\n" +
+					"remove the existing rules; to do that, run \"namesrv access off\". In a terminal, it asks for\n" +
 					"confirmation before enforcing a policy that grants nobody the read role.\n\n" +
 					"The file can also define address views, which then replace all existing views. A file without\n" +
 					"views leaves the views unchanged, and a file that contains only views leaves the rules unchanged.\n\n" +
@@ -129,8 +129,8 @@ func applyPolicy(c *cli.Context) error {
 		}
 		fmt.Fprintf(w, "applied %s in %s mode\n", kit.Quantity(len(policy.Allow), "rule", "rules"), policy.Mode)
 		if policy.Mode == access.Report {
-			fmt.Fprintln(w, "Nobody is refused yet. Once namesrv access show lists no legitimate callers, "+
-				"set mode: enforce and apply the policy again.")
+			fmt.Fprintln(w, "Nobody is refused yet. Run \"namesrv access show\" to see who would "+
+				"be. Once it lists no legitimate callers, set \"mode: enforce\" and apply the policy again.")
 		}
 	})(c)
 }
@@ -180,7 +180,7 @@ func accessTestCommand() *cli.Command {
 		Description: "Evaluates FILE, or the cluster's current policy, as if it were in enforce mode. By default, the\n" +
 			"policy is checked against the brokers and tools that the peers have seen. With --role, it is checked only\n" +
 			"against the caller that the flags describe; if you also pass FILE, no server is needed.\n\n" +
-			"The exit code is 1 if namesrv access apply would reject the policy, or if the caller does not have the\n" +
+			"The exit code is 1 if \"namesrv access apply\" would reject the policy, or if the caller does not have the\n" +
 			"role.\n\n" +
 			"Examples:\n" +
 			"  namesrv access test policy.yaml\n" +

@@ -85,7 +85,7 @@ func importKeysCommand() *cli.Command {
 	return &cli.Command{
 		Name: "import-keys", Usage: "install a file of access keys on this peer", ArgsUsage: "FILE",
 		Description: "Validates FILE and copies it to --access-keys-file, which a running peer reloads within a second.\n" +
-			"If FILE is -, it is read from standard input, which is how keys get into a container without a shell.\n" +
+			"If FILE is -, it is read from standard input, which is useful for containers that have no shell.\n" +
 			"Run the command on every peer, as the server's user. It does not contact a server.\n\n" +
 			"Removing or changing an existing key requires --force, because it locks out the programs that use it.\n\n" +
 			"Example:\n  namesrv access import-keys access.keys --access-keys-file /secrets/access.keys",

@@ -16,7 +16,7 @@ func newApp(stdin io.Reader, stdout, stderr io.Writer) *cli.App {
 		Name:    "namesrv",
 		Usage:   "a name server for Apache RocketMQ, replicated with Raft",
 		Version: programVersion(),
-		Description: "With no flags, namesrv server serves clients and brokers on port 9876 and stores its state on\n" +
+		Description: "With no flags, \"namesrv server\" serves clients and brokers on port 9876 and stores its state on\n" +
 			"disk. Commands that print data accept -o json. Errors are printed as a single line on standard error.\n\n" +
 			"When the cluster has no leader, KV reads fail. Other read commands show the peer's local data, which may\n" +
 			"be stale, and print a warning on standard error.\n\n" +

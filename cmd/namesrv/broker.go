@@ -23,7 +23,7 @@ func brokerCommand() *cli.Command {
 		Name:  "broker",
 		Usage: "list, diagnose, drain and evict brokers",
 		Description: "Drain a broker before you stop it for maintenance, and undrain it afterwards.\n\n" +
-			"A command that moves the keys of FIFO or ordered topics to other queues lists those topics first. In a\n" +
+			"A command that remaps sharding keys in FIFO or ordered topics lists those topics first. In a\n" +
 			"terminal, it asks for confirmation. In a script, it prints a warning and continues.\n\n" +
 			"Examples:\n" +
 			"  namesrv broker list\n" +
@@ -33,7 +33,8 @@ func brokerCommand() *cli.Command {
 			{
 				Name: "list", Usage: "list all registered broker addresses",
 				Description: "Prints one row per address. TOPICS is the number of topics, including system topics\n" +
-					"other than the one that only lists the group's members. WRITE is \"no\" after wipe-write or drain.\n" +
+					"except the internal one that tracks broker group membership. WRITE is \"no\" after wipe-write " +
+					"or drain.\n" +
 					"PEERS lists the peers that the broker is connected to. HEARTBEAT is the time since any of them\n" +
 					"last received a heartbeat from the broker, and CONNECTED is how long the broker has been\n" +
 					"connected to that peer.\n\n" +
@@ -70,7 +71,7 @@ func brokerCommand() *cli.Command {
 				Name: "evict", Usage: "remove the registration of a broker address", ArgsUsage: "ADDRESS",
 				Description: "Use this when a misconfigured broker has registered with another broker's name and ID.\n" +
 					"The server log reports this as \"two live addresses claim one broker id\". ADDRESS is the HOST:PORT\n" +
-					"shown by namesrv broker list. The correct broker reappears with its next registration, which\n" +
+					"shown by \"namesrv broker list\". The correct broker reappears with its next registration, which\n" +
 					"takes up to 30 s by default and never more than a minute.\n\n" +
 					"Stop the misconfigured broker first, or block it with a firewall, because it can register again\n" +
 					"at any time. The same log line identifies its connection.\n\n" +

@@ -30,7 +30,7 @@ func clientCommand() *cli.Command {
 			Flags: kit.ClientFlags(&cli.StringFlag{Name: "topic",
 				Usage: "list only clients that have queried the topic `NAME`"},
 				&cli.BoolFlag{Name: "unknown",
-					Usage: "list only clients that have queried nonexistent topics, and those topics"}),
+					Usage: "list only clients that have queried nonexistent topics, and show which topics they queried"}),
 			Action: kit.PrintAction(kit.RunQuery, clientList, clientTable),
 		}},
 	}

@@ -93,8 +93,8 @@ func membershipCommands() []*cli.Command {
 				"voters are reachable to form a quorum. If the peer is the leader, it transfers leadership first. The\n" +
 				"removed peer shuts itself down, and the command waits until it has stopped. Its data directory cannot\n" +
 				"be reused.\n\n" +
-				"If brokers depend on this peer alone, the command lists them, prints the mqadmin command that gives\n" +
-				"them the remaining peers, and asks for confirmation when run in a terminal.\n\n" +
+				"If brokers depend only on this peer, the command lists them, prints the mqadmin command that points\n" +
+				"them at the remaining peers, and asks for confirmation when run in a terminal.\n\n" +
 				"Examples:\n  namesrv cluster remove n4 --dry-run\n  namesrv cluster remove n4",
 			Flags: kit.ClientFlagsWithin(membershipTimeout, &cli.BoolFlag{Name: flagForce,
 				Usage: "remove the peer even if the cluster loses its quorum as a result"},

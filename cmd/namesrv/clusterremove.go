@@ -62,7 +62,7 @@ func clusterRemove(c *cli.Context) error {
 		}
 		if lookupErr != nil {
 			change.Warnings = append(change.Warnings, "Could not check which brokers depended on this peer. "+
-				"Look for brokers without peers in: namesrv broker list")
+				"To find brokers that are no longer connected to any peer, run: namesrv broker list")
 		}
 		return kit.Show(c, removal{change, found}, func(w io.Writer) {
 			fmt.Fprintf(w, "removed %s (%s)\n", kit.Cell(change.ID), kit.Cell(change.Member))
@@ -153,7 +153,7 @@ func (d *dependents) print(w io.Writer) {
 		fmt.Fprintf(w, "  %s (%s)\n", kit.Cell(b.Name), kit.Cell(b.Address))
 	}
 	if more := len(d.Brokers) - maxDependentsShown; more > 0 {
-		fmt.Fprintf(w, "  and %d more; -o json lists all\n", more)
+		fmt.Fprintf(w, "  and %d more; use -o json to list them all\n", more)
 	}
 	fmt.Fprintf(w, "Point them at the remaining peers:\n  %s\n", strings.ReplaceAll(d.Fix, "\n", "\n  "))
 }

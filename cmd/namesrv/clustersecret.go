@@ -90,12 +90,13 @@ func importSecretCommand() *cli.Command {
 	return &cli.Command{
 		Name: "import-secret", Usage: "install or rotate the shared secret on this peer", ArgsUsage: "FILE",
 		Description: "Validates FILE and copies it to --peer-secret-file, which a running peer uses for new connections.\n" +
-			"If FILE is -, it is read from standard input, which is how a secret gets into a container without a shell.\n" +
+			"If FILE is -, it is read from standard input, which is useful for containers that have no shell.\n" +
 			"Run the command on every peer, as the server's user. It does not contact a server.\n\n" +
-			"To rotate the secret, import three files, each on all peers before the next: the old secret followed by\n" +
-			"the new one, the same two lines swapped, and only the new secret. Skipping a step requires --force.\n\n" +
+			"To rotate the secret, import three files in turn, finishing on all peers before you start the next.\n" +
+			"The first lists the old secret and then the new one, the second lists them in reverse order, and " +
+			"the third contains only the new secret. Skipping a step requires --force.\n\n" +
 			"Example:\n  namesrv cluster import-secret peer.secret --peer-secret-file /secrets/peer.secret",
-		Flags:  importFlags(flagSecretFile, "replace the secret even if peers with the current one can no longer connect"),
+		Flags:  importFlags(flagSecretFile, "replace the secret even if this locks out peers that still use the current one"),
 		Action: func(c *cli.Context) error { return importFile(c, flagSecretFile, secret.Check, secret.CheckRotation) },
 	}
 }

@@ -17,7 +17,7 @@ func memberList(w io.Writer, members []membership.Member) {
 	memberTable(w, members)
 	for _, m := range members {
 		if m.Suspended {
-			fmt.Fprintf(w, "Warning: %s cannot write to its disk: see namesrv doctor\n", kit.Cell(m.ID))
+			fmt.Fprintf(w, "Warning: %s cannot write to its disk; for details, run: namesrv doctor\n", kit.Cell(m.ID))
 		}
 	}
 }

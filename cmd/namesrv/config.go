@@ -167,8 +167,8 @@ func setSettings(c *cli.Context, changes map[string]string) error {
 }
 
 // keepHint says how to start a server so that it keeps changed settings after a restart.
-const keepHint = "To keep this peer's settings after a restart, start it with -c, and remove what overrides them:\n" +
-	"flags, environment variables, and lines in that file such as listen=.\n"
+const keepHint = "To keep this peer's settings after a restart, start it with -c FILE, and remove any flags,\n" +
+	"environment variables or lines in FILE (such as listen=) that override them.\n"
 
 // changedTable prints the new values of changed settings. If one of them applies to a single peer, it also prints
 // keepHint. Settings of the whole cluster need no hint, because a restart never resets them.

@@ -39,7 +39,7 @@ func controllerCommand() *cli.Command {
 			},
 			{
 				Name: "elect", Usage: "make a broker the master of its group", ArgsUsage: "NAME ID",
-				Description: "The broker must be alive and in sync. Use namesrv controller show to find its ID.\n\n" +
+				Description: "The broker must be alive and in sync. Run \"namesrv controller show\" to find its ID.\n\n" +
 					"The current master steps down first, and the chosen broker is elected only if it has the master's\n" +
 					"entire log. Otherwise, the current master keeps its role. The command makes up to four attempts\n" +
 					"before it fails.\n\n" +

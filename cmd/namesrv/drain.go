@@ -34,8 +34,8 @@ func brokerDrainCommand() *cli.Command {
 		Name: "drain", Usage: "stop producers from writing to a broker before maintenance", ArgsUsage: "NAME",
 		Description: "Producers switch to other brokers, while consumers keep reading from this one. The broker stays\n" +
 			"drained until you undrain it, even if it restarts or gets new topics.\n\n" +
-			"Before draining, the command lists topics that have no other writable broker, static topics, whose\n" +
-			"producers ignore a drain, and FIFO and ordered topics whose keys move to other queues. If it finds any,\n" +
+			"Before draining, the command lists topics that have no other writable broker, static topics (whose\n" +
+			"producers ignore a drain), and FIFO and ordered topics whose sharding keys will be remapped. If it finds any,\n" +
 			"it asks for confirmation in a terminal. In a script, it prints a warning and continues.\n\n" +
 			"With --wait, the command returns once every client of the name servers has fetched the updated routes.\n" +
 			"Most clients refresh their routes every 30 s. If a client has stopped querying, the wait can take up to\n" +
@@ -183,7 +183,7 @@ func (d *drainedBroker) printWaited(w io.Writer, isChecked bool) {
 		fmt.Fprintln(w, proxyAdvice)
 		return
 	}
-	fmt.Fprintf(w, "drained %s: %d of %d clients have a new route after %d s\n",
+	fmt.Fprintf(w, "drained %s: %d of %d clients have refreshed their routes after %d s\n",
 		kit.Cell(d.Broker), d.Clients, d.Clients, d.Seconds)
 	for _, harm := range harms {
 		fmt.Fprintf(w, "Warning: %s\n", harm)
@@ -221,7 +221,7 @@ func awaitWriters(c *cli.Context, index uint64, result *drainedBroker) error {
 				return err
 			}
 			last, done = now, seen.isSafe(now, time.Now())
-			progress.say("%d of %d clients have a new route", now.Clients-now.Writers, now.Clients)
+			progress.say("%d of %d clients have refreshed their routes", now.Clients-now.Writers, now.Clients)
 			return nil
 		})
 		if err != nil {

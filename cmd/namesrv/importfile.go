@@ -24,7 +24,8 @@ type importedFile struct {
 // importFlags returns the flags for importFile. The destination is a flag of the server and shares its environment
 // variable, so that it can be omitted in a peer's container.
 func importFlags(destination, forceUsage string) []cli.Flag {
-	flags := kit.WithEnvironment([]cli.Flag{&cli.StringFlag{Name: destination, Usage: "`FILE` that the peer reads"}})
+	flags := kit.WithEnvironment([]cli.Flag{&cli.StringFlag{Name: destination, Usage: "destination " +
+		"`FILE`, as configured on the peer"}})
 	return append(flags, &cli.BoolFlag{Name: flagForce, Usage: forceUsage}, kit.OutputFlag())
 }
 

@@ -41,11 +41,11 @@ func checkOrder(c *cli.Context, ops ...api.Operation) (check orderCheck) {
 // warn names the affected topics on standard error.
 func (o orderCheck) warn(c *cli.Context) {
 	if n := len(o.Ordered); n > 0 {
-		warnf(c, "this moves the keys of %s to other queues: %s\n"+
+		warnf(c, "this remaps sharding keys to different queues in %s: %s\n"+
 			"To keep messages in order, first pause the producers until the consumers have caught up.",
 			kit.Quantity(n, "FIFO or ordered topic", "FIFO or ordered topics"), joinTopics(o.Ordered, math.MaxInt))
 	}
-	warnAboutTopics(c, "this moves the keys of %s of unknown type (possibly FIFO) to other queues", o.Unknown)
+	warnAboutTopics(c, "this remaps sharding keys to different queues in %s of unknown type (possibly FIFO)", o.Unknown)
 }
 
 func (o orderCheck) warnIfFailed(c *cli.Context) {

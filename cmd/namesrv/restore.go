@@ -53,7 +53,7 @@ func snapshotRestore(c *cli.Context) error {
 	if c.Bool(kit.FlagDryRun) {
 		return kit.Show(c, r, func(w io.Writer) {
 			r.printChanges(w)
-			fmt.Fprintln(w, "Nothing was changed, because of --dry-run.")
+			fmt.Fprintln(w, "Dry run: nothing was changed.")
 		})
 	}
 	if c.String(kit.FlagOutput) != kit.OutputJSON && (len(r.Changes) > 0 || r.RoutesLeftOut) {

@@ -83,7 +83,7 @@ func TestRestoreShowsWhatItChanges(t *testing.T) {
 	runProgram(t, "snapshot", "save", file)
 	p.snapshot = tablesOf(t, fsm.EncodePutKV(fsm.DrainNamespace, "b", "drained"), fsm.EncodePutKV("new\x1b", "k", "v"), fsm.EncodePutKV("NS", "k", "w"))
 	changes := "Effects of restoring " + file + ":\n  lost     1 drain: b\n  lost     1 KV namespace: new\\x1b\n  lost     1 KV key: new\\x1b/k\n  changed  1 KV key: NS/k\n"
-	if got := runProgram(t, "snapshot", "restore", file, "--dry-run"); got != (result{stdout: changes + "Nothing was changed, because of --dry-run.\n"}) {
+	if got := runProgram(t, "snapshot", "restore", file, "--dry-run"); got != (result{stdout: changes + "Dry run: nothing was changed.\n"}) {
 		t.Errorf("--dry-run: %+v", got)
 	}
 	var report restoreReport

@@ -31,7 +31,8 @@ func statusCommand() *cli.Command {
 		Name:  "status",
 		Usage: "show peers, brokers, topics and problems at a glance",
 		Description: "The first line says whether producers can send, and whether there are problems. The web UI shows the same line.\n" +
-			"The exit code is 0 whenever a cluster member responds. For scripts, use namesrv cluster health.\n\n" +
+			"The exit code is 0 whenever a cluster member responds. In scripts, run \"namesrv cluster " +
+			"health\" instead.\n\n" +
 			"Examples:\n  namesrv status --watch\n  namesrv status --admin http://ns1:9874,http://ns2:9874",
 		Flags: kit.ClientFlags(&cli.BoolFlag{Name: flagWatch, Aliases: []string{"w"}, Usage: "refresh every two seconds until Ctrl+C"}),
 		Action: func(c *cli.Context) error {

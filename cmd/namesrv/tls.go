@@ -107,8 +107,8 @@ func tlsCert(c *cli.Context) error {
 	args := c.Args().Slice()
 	name := args[0]
 	if !config.ValidNodeID(name) || name == certs.CAName || strings.HasSuffix(name, "-key") {
-		return kit.Usagef(c, "NAME %q: use letters, digits, dots, hyphens and underscores; "+
-			"it becomes the file name, so it must also differ from the CA's", name)
+		return kit.Usagef(c, "NAME %q: use letters, digits, dots, hyphens and underscores; NAME is "+
+			"used as the file name, so it must not clash with the CA's files", name)
 	}
 	days, err := daysOf(c)
 	if err != nil {

@@ -25,7 +25,7 @@ func topicCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "topic",
 		Usage: "list, diagnose and restore topics, and show or delete their routes",
-		Description: "Topics are created on the brokers. To create one, use mqadmin updateTopic.\n\n" +
+		Description: "Topics are created on the brokers. To create one, run \"mqadmin updateTopic\".\n\n" +
 			"Examples:\n  namesrv topic list\n  namesrv topic route TopicA",
 		Subcommands: []*cli.Command{
 			{
@@ -54,7 +54,8 @@ func topicCommand() *cli.Command {
 			{
 				Name: "delete", Usage: "delete a topic's routes", ArgsUsage: "TOPIC",
 				Description: "Delete the topic on its brokers first; otherwise, they add the routes back with their\n" +
-					"next registration. Alternatively, use mqadmin deleteTopic, which deletes both the topic and its\n" +
+					"next registration. Alternatively, run \"mqadmin deleteTopic\", which deletes both the topic " +
+					"and its\n" +
 					"routes.\n\n" +
 					"Example:\n  namesrv topic delete TopicA --cluster DefaultCluster",
 				Flags: kit.ClientFlags(&cli.StringFlag{Name: "cluster",

@@ -27,17 +27,19 @@ const restoreTopicsTimeout = 20 * time.Second
 func topicRestoreCommand() *cli.Command {
 	return &cli.Command{
 		Name: "restore", Usage: "recreate the topics that a broker has lost", ArgsUsage: "BROKER",
-		Description: "Use this when a broker has restarted with an empty disk, which namesrv doctor detects. The name\n" +
+		Description: "Use this when a broker has restarted with an empty disk, which \"namesrv " +
+			"doctor\" detects. The name\n" +
 			"server remembers the broker's previous topics, and this command recreates them on the master of BROKER\n" +
 			"with the same queues, permissions, message types and order flags. It cannot restore messages, consumer\n" +
 			"offsets, other topic attributes or static topics.\n\n" +
 			"The command first lists the topics that will be read-only, those whose type is unknown, and the FIFO and\n" +
-			"ordered topics whose keys will move to other queues. If the broker ran with brokerPermission=4, all its\n" +
+			"ordered topics whose sharding keys will be remapped. If the broker ran with brokerPermission=4, all its\n" +
 			"topics are remembered as read-only: use --perm 6 to make them writable.\n\n" +
 			"If the broker requires client certificates, set tls.client.certPath and tls.client.keyPath on the name\n" +
 			"servers.\n\n" +
 			"If the topics were deleted on purpose, or the broker is not coming back, use --forget to discard the\n" +
-			"remembered topics and their routes. After that, namesrv doctor no longer reports the broker as missing.\n\n" +
+			"remembered topics and their routes. After that, \"namesrv doctor\" no longer reports the broker " +
+			"as missing.\n\n" +
 			"Examples:\n  namesrv topic restore broker-a --dry-run\n  namesrv topic restore broker-a\n" +
 			"  namesrv topic restore broker-a --perm 6\n  namesrv topic restore broker-a --forget",
 		Flags: kit.ClientFlagsWithin(restoreTopicsTimeout, &cli.BoolFlag{Name: flagForget,

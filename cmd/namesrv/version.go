@@ -60,7 +60,7 @@ func versionCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "version",
 		Usage: "print the version, Git commit and commit date of this binary",
-		Description: "To see the versions of running peers, use namesrv cluster members.\n\n" +
+		Description: "To see the versions of running peers, run \"namesrv cluster members\".\n\n" +
 			"Example:\n  namesrv version -o json",
 		Flags: []cli.Flag{kit.OutputFlag()},
 		Action: func(c *cli.Context) error {

@@ -115,7 +115,8 @@ func configure(c *cli.Context, cfg *client.Config) error {
 	if file := c.String(FlagTokenFile); file != "" {
 		cfg.Token, err = server.ReadToken(file)
 		if errors.Is(err, fs.ErrNotExist) {
-			return Usagef(c, "--token-file: %v; if the server creates this file, check its log for a failed start", err)
+			return Usagef(c, "--token-file: %v; if the server should have created this file, check "+
+				"its log for startup errors", err)
 		}
 		if err != nil {
 			return Usagef(c, "--token-file: %v", err)

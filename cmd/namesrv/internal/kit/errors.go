@@ -38,7 +38,7 @@ type ExitCode struct {
 func ExitCodes() []ExitCode {
 	return []ExitCode{
 		{ExitDone, "success"},
-		{ExitFailed, "failed or refused; for namesrv server, also invalid usage"},
+		{ExitFailed, "the command failed or was refused (\"namesrv server\" also exits with 1 on invalid usage)"},
 		{ExitUsage, "invalid usage: no server was contacted"},
 		{ExitNoLeader, "no leader: nothing was changed"},
 		{ExitTimeout, "timeout: a write may still have taken effect"},
@@ -170,7 +170,7 @@ func Advise(err error, isChange bool) error {
 		next string
 	}{
 		{api.ErrNoLeader, ExitNoLeader, "this operation requires a quorum and a working disk: " +
-			"run namesrv doctor, or namesrv cluster status on each peer"},
+			"run namesrv doctor to find the cause; if that fails, run namesrv cluster status on each peer"},
 		{context.DeadlineExceeded, ExitTimeout, "try again or raise --timeout" + uncertain},
 		{context.Canceled, ExitFailed, "interrupted" + uncertain},
 		{client.ErrUnreachable, ExitFailed, "is the server running? Use --admin to select another peer " +

@@ -94,8 +94,8 @@ func (l *loader) setListeners() {
 	for _, list := range l.listenValues() {
 		if unnamed := slices.DeleteFunc(input.List(list), func(value string) bool { return strings.Contains(value, "=") }); len(unnamed) > 1 {
 			l.problems = append(l.problems, settings.Problem{Severity: settings.Mistake,
-				Text: fmt.Sprintf("--listen %q: only the last unnamed address is used: "+
-					"give the others a name, as in NAME=HOST:PORT", list)})
+				Text: fmt.Sprintf("--listen %q: only the last unnamed address is used; to listen on "+
+					"several addresses, name the others, as in NAME=HOST:PORT", list)})
 		}
 	}
 	given := l.listeners()

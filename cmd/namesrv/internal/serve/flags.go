@@ -76,21 +76,22 @@ var settingGroups = map[string][]serverSetting{
 			usage: "`HOST:PORT` to listen on for clients and brokers; NAME=HOST:PORT adds a named listener, " +
 				"which serves the view NAME and can be used in the access policy"},
 		{flag: "advertise", setting: settings.Advertise,
-			defText: "the host of --listen, or the host name; the host of --peer-advertise replaces a container ID",
+			defText: "the host of --listen, or the host name; if that is a container ID, the host of --peer-advertise",
 			usage:   "`HOST:PORT` at which clients and brokers reach this peer"},
 		{flag: "controller-listen", setting: settings.ControlListen, defText: "none",
-			usage: "second `HOST:PORT` to listen on, for brokers whose controllerAddr has another port"},
+			usage: "second `HOST:PORT` to listen on, for brokers whose controllerAddr does not use the client port"},
 		{flag: "read-consistency", setting: settings.ReadConsistency, def: "linearizable", choices: []string{"linearizable", "local"},
 			usage: "`MODE` for route queries: linearizable, or local, which is faster but can be slightly stale"},
 		{flag: "on-no-leader", setting: settings.OnNoLeader, def: "routes", choices: []string{"routes", "serve", "refuse"},
-			usage: "`MODE` without a leader: routes keeps serving routes and accepting registrations, " +
-				"serve also returns the last known KV entries, refuse returns errors"},
+			usage: "`MODE` to use when there is no leader: \"routes\" keeps serving routes and " +
+				"accepting registrations; \"serve\" also returns the last known KV entries; \"refuse\" returns errors"},
 		{flag: "max-connections", setting: settings.MaxConnections, defText: "one per 48 KiB of the memory limit",
 			usage: "maximum `NUMBER` of client connections; above it, a new connection replaces an idle one"},
 	},
 	groupCluster: {
 		{flag: "bootstrap-expect", setting: settings.BootstrapExpect, defText: "run as a single-node cluster",
-			usage: "bootstrap a new cluster from the `N` peers in --join; 0 waits for namesrv cluster join"},
+			usage: "bootstrap a new cluster from the `N` peers in --join; with 0, wait to be added " +
+				"by \"namesrv cluster join\""},
 		{flag: "join", setting: settings.Join, isList: true,
 			usage: "peer addresses (`HOST:PORT,...`) of all initial peers, the same list on each; " +
 				"also used to find peers whose addresses have changed"},
@@ -106,32 +107,34 @@ var settingGroups = map[string][]serverSetting{
 			usage: "`HOST:PORT` to listen on for commands, the web UI, health checks and metrics"},
 		{flag: "admin-token-file", setting: settings.AdminTokenFile,
 			usage: "`FILE` with the token for the HTTP API, required unless --admin-listen is a loopback address; " +
-				"created if it is missing and in --data-dir"},
+				"a missing file is created if its path is inside --data-dir"},
 		{flag: "admin-cert", setting: settings.AdminCert,
 			usage: "`FILE` with the certificate of the HTTP API, which then accepts only HTTPS"},
-		{flag: "admin-key", setting: settings.AdminKey, usage: "`FILE` with the key of --admin-cert"},
+		{flag: "admin-key", setting: settings.AdminKey, usage: "`FILE` with the private key for --admin-cert"},
 	},
 	groupSecurity: {
 		{flag: "peer-secret-file", setting: settings.PeerSecretFile,
-			usage: "`FILE` with the secret that all peers share, from namesrv cluster secret; " +
-				"this or --peer-ca is required unless --peer-listen is a loopback address"},
+			usage: "`FILE` with the secret that all peers share (create it with \"namesrv cluster " +
+				"secret\"); either this flag or --peer-ca is required unless --peer-listen is a loopback address"},
 		{flag: "peer-network-trusted", setting: settings.TrustedNetwork, def: "false", choices: onOff,
-			usage: "accept peers without a secret or a certificate, if only peers can reach --peer-listen"},
+			usage: "accept peers without a secret or a certificate; safe only if nothing but peers can reach --peer-listen"},
 		{flag: "peer-ca", setting: settings.PeerCA,
 			usage: "`FILE` with the CA certificates for verifying other peers, instead of a secret"},
 		{flag: "peer-cert", setting: settings.PeerCert, usage: "`FILE` with the certificate of this peer"},
-		{flag: "peer-key", setting: settings.PeerKey, usage: "`FILE` with the key of --peer-cert"},
+		{flag: "peer-key", setting: settings.PeerKey, usage: "`FILE` with the private key for --peer-cert"},
 		{flag: "changes-from", setting: settings.ChangesFrom, isList: true,
 			usage: "`NETWORKS` that may write, for example 10.1.0.0/16,10.2.0.7; " +
 				"all other clients are read-only, regardless of the access policy"},
 		{flag: FlagKeysFile, setting: settings.AccessKeys,
-			usage: "`FILE` with the keys that the access policy refers to, from namesrv access key; reloaded when it changes"},
+			usage: "`FILE` with the keys that the access policy refers to (create them with " +
+				"\"namesrv access key\"); reloaded when it changes"},
 		{flag: "broker-access-key", setting: settings.BrokerAccessKey,
 			usage: "`NAME` of the key in --access-keys-file that signs this peer's requests to brokers with ACLs"},
 		{flag: "access-policy-file", setting: settings.AccessPolicy,
-			usage: "`FILE` with the initial access policy of a new cluster; change it later with namesrv access apply"},
+			usage: "`FILE` with the initial access policy of a new cluster; change it later with \"namesrv access apply\""},
 		{flag: "access-ignore-policy", setting: settings.AccessIgnore, def: "false", choices: onOff,
-			usage: "disable access control on this peer; for emergencies in which namesrv access off fails for lack of a leader"},
+			usage: "disable access control on this peer in an emergency; use it when \"namesrv " +
+				"access off\" fails because there is no leader"},
 	},
 }
 
@@ -142,7 +145,7 @@ func serverFlags() []cli.Flag {
 			Usage: "validate the settings and the files they refer to, and exit; opens no port and writes nothing"},
 		&cli.BoolFlag{Name: flagPrintConfig, Aliases: []string{"p"}, Category: groupGeneral, Usage: "print the effective settings and exit"},
 		&cli.StringFlag{Name: flagNamesrvAddr, Aliases: []string{"n"}, Category: groupGeneral,
-			Usage: "`ADDRESS` is accepted and ignored, as in the Apache NameServer"},
+			Usage: "name server `ADDRESS`; ignored, and accepted only for compatibility with the Apache NameServer"},
 	}
 	for _, s := range serverSettings() {
 		switch {
@@ -157,7 +160,7 @@ func serverFlags() []cli.Flag {
 	// These have no environment variables: a forgotten one could make a production server discard its data.
 	dev := &cli.BoolFlag{Name: flagDev, Category: groupGeneral,
 		Usage: "run a single server for development: loopback only, with temporary data that is removed on exit"}
-	dropIn := &cli.BoolFlag{Name: flagDropIn, Hidden: true, Usage: "behave like the server in the image apache/rocketmq"}
+	dropIn := &cli.BoolFlag{Name: flagDropIn, Hidden: true, Usage: "behave like the NameServer in the apache/rocketmq image"}
 	return append(append([]cli.Flag{dev}, kit.WithEnvironment(flags)...), propertyFlag(), dropIn)
 }
 
