@@ -44,7 +44,8 @@ func policiesWithoutReaders(s *Snapshot) []Finding {
 		Title:   "The access policy has no rule for producers and consumers",
 		Affects: "Clients get no routes unless they happen to match a rule for brokers or administrators.",
 		About:   about(kindPeer, ids...),
-		Fix: byHand("add the rule \"- role: read\" to the policy that namesrv access show prints, and apply it with namesrv access apply") + "\n" +
+		Fix: byHand("add the rule \"- role: read\" to the policy printed by \"namesrv access show\", "+
+			"then run \"namesrv access apply\"") + "\n" +
 			byHand("the rule can be as narrow as you like, such as {role: read, from: 10.0.0.0/8}"),
 		Blocks: true, Broken: isBroken, reach: everything, detail: "policy",
 	}}

@@ -37,8 +37,10 @@ func reachFix(name string, b Broker) string {
 		return byHand(setAddress, name)
 	}
 	host, _ := netip.ParseAddr(b.Sources[at])
-	return byHand("publish the port of %s, start the peers with --listen outside=0.0.0.0:19876, and give clients that port", name) + "\n" +
-		Command("namesrv view set outside", b.Address, netip.AddrPortFrom(host.Unmap(), registered.Port()).String()) + "\n" + byHand("or "+setAddress, name)
+	return byHand("publish the port of %s, start the peers with --listen outside=0.0.0.0:19876, "+
+		"and point clients at that port", name) + "\n" +
+		Command("namesrv view set outside", b.Address, netip.AddrPortFrom(host.Unmap(), registered.Port()).String()) + "\n" +
+		byHand("or, if one address works for all clients, "+setAddress, name)
 }
 
 // whyUnreachable returns the reason why clients cannot reach the address of a broker, or "" if there is none.

@@ -45,12 +45,13 @@ func refusingBrokers(s *Snapshot) (found []Finding) {
 		f := Finding{
 			Title: replaceHidden(fmt.Sprintf("Broker %s at %s refuses requests from %s: %s",
 				g.Name, first.Address, joinNames(peers), first.Remark)),
-			Affects: "namesrv topic restore can fail, and a slave may be slow to take over as acting master.",
+			Affects: "Restoring topics can fail, and a slave may be slow to take over as acting master.",
 			About:   append(about(kindBroker, g.Name), about(kindPeer, peers...)...),
 			Fix:     first.fix(),
 		}
 		if g.Elected {
-			f.Affects = "A planned master switch can lose acknowledged messages, a failover takes up to 5 s longer, and namesrv topic restore can fail."
+			f.Affects = "A planned master switch can lose acknowledged messages, a failover takes up to 5 s longer, " +
+				"and restoring topics can fail."
 		}
 		found = append(found, f)
 	}
@@ -60,9 +61,12 @@ func refusingBrokers(s *Snapshot) (found []Finding) {
 func (r BrokerRefusal) fix() string {
 	switch {
 	case r.Key == "":
-		return byHand("create a key for the peers and a user for it at the broker, and start all peers with --broker-access-key NAME: see docs/reference/access.md")
+		return byHand("create an access key and a matching ACL user on the broker, " +
+			"then restart all peers with --broker-access-key NAME: see docs/reference/access.md")
 	case r.LacksRight:
-		return byHand("give the user %s permission for request %d on the broker: see docs/reference/access.md. This finding clears when such a request succeeds, or after an hour", r.Key, r.Code)
+		return byHand("give the user %s permission for request code %d on the broker: "+
+			"see docs/reference/access.md. This finding clears when such a request succeeds, or after an hour", r.Key, r.Code)
 	}
-	return byHand("give the broker a user %s with the secret from --access-keys-file: see docs/reference/access.md. The peers retry every minute", r.Key)
+	return byHand("create ACL user %s on the broker, with the secret from --access-keys-file: "+
+		"see docs/reference/access.md. The peers retry every minute", r.Key)
 }

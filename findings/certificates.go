@@ -86,7 +86,7 @@ func presentedCertificate(_ *Peer, c Certificate) Finding {
 		Title:   "The client certificate " + replaceHidden(c.Subject),
 		Affects: "After that date, the brokers and clients that use it cannot reconnect to the peers.",
 		Fix: byHand("replace tls.client.certPath on all brokers and clients that use it, and restart them") + "\n" +
-			byHand("the latest connection with it came from %s", c.From),
+			byHand("the certificate was last presented by %s", c.From),
 		detail: "client",
 	}
 }

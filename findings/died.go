@@ -9,7 +9,7 @@ import (
 // unregister themselves, and are not reported.
 func deadBrokers(s *Snapshot) (found []Finding) {
 	for _, d := range s.Died {
-		affects := "Other brokers have all its topics."
+		affects := "All its topics are still available on other brokers."
 		switch {
 		case len(d.Unrouted) > 0 && s.IsAlone:
 			affects = sentenceStart(d.Unrouted, len(d.Unrouted), "No other broker has topic %s.", "No other broker has topics %s.") + " Clients get the stored route, or an error."
@@ -24,11 +24,13 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 		cause := d.Why
 		if symptom, ok := d.unheardSymptom(); ok && len(s.downPeers()) > 0 {
 			cause = fmt.Sprintf("%s. It may be running but unable to register, because %s", symptom, s.downClause())
-			first = byHand("bring back %s, or give %s all peers (start it first if it is down):", joinNames(s.downPeers()), d.Name) +
+			first = byHand("bring back %s, or list all peers in the namesrvAddr of %s "+
+				"(start the broker first if it is down):", joinNames(s.downPeers()), d.Name) +
 				"\n" + s.repointCommand(Option("-b", d.Address))
 		}
 		if denied := s.denialOf(d.Name); denied != nil {
-			first += "\n" + byHand("%s was refused under this name. If you know this caller, %s", denied.Caller, denied.Remedy)
+			first += "\n" + byHand("%s was refused when registering under this broker name. "+
+				"If you know this caller, %s", denied.Caller, denied.Remedy)
 		}
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("Broker %s at %s is gone", d.Name, d.Address),

@@ -19,7 +19,7 @@ func TestDeadBrokers(t *testing.T) {
 	}
 	died.Topics = []string{"t"}
 	for unrouted, want := range map[string]string{
-		"":          "Other brokers have all its topics. Cause: last connection closed.",
+		"":          "All its topics are still available on other brokers. Cause: last connection closed.",
 		"t":         "Clients find no route for topic t. Cause: last connection closed.",
 		"t u v w x": "Clients find no route for topics t, u, v and 2 more. Cause: last connection closed.",
 	} {

@@ -34,11 +34,13 @@ func slowDisks(s *Snapshot) (found []Finding) {
 			continue
 		}
 		f := Finding{
-			Title:   fmt.Sprintf("The disk of peer %s is slow: a write takes %v", p.ID, p.WriteTime.Round(10*time.Millisecond)),
-			Affects: fmt.Sprintf("Writes and elections that depend on %s are slow or fail, as do its responses to queries right after a write.", p.ID),
-			About:   about(kindPeer, p.ID),
+			Title: fmt.Sprintf("The disk of peer %s is slow: a write takes %v", p.ID, p.WriteTime.Round(10*time.Millisecond)),
+			Affects: fmt.Sprintf("Writes and elections that depend on %s are slow or fail. "+
+				"The same applies to queries to this peer right after a write.", p.ID),
+			About: about(kindPeer, p.ID),
 			Fix: byHand("reduce other I/O on the storage of %s on %s, or raise its IOPS limit", p.DataDir, p.ID) + "\n" +
-				byHand("or stop %s, move that directory to a faster disk, and start the peer with the new --data-dir", p.ID),
+				byHand("if that does not help, stop %s, "+
+					"move that directory to a faster disk, and start the peer with the new --data-dir", p.ID),
 		}
 		if p.Leader {
 			f.Affects = fmt.Sprintf("%s is the leader, so all writes wait for this disk and can fail.", p.ID)
@@ -60,7 +62,7 @@ func unsafeSnapshots(s *Snapshot) (found []Finding) {
 			f.Affects = "Its Raft log grows until the disk is full."
 			f.Fix = byHand("repair the storage of %s on %s. The error is: %s", p.DataDir, p.ID, p.SnapshotError)
 		case p.SyncsNoFolders:
-			f.Title = fmt.Sprintf("The file system of peer %s cannot sync directories, like some network shares", p.ID)
+			f.Title = fmt.Sprintf("The file system of peer %s cannot sync directories (a limitation of some network shares)", p.ID)
 			f.Affects = "Snapshots work, but a power failure can corrupt the data directory."
 			f.Fix = byHand("stop %s, move %s to a local disk, and start the peer with the new --data-dir", p.ID, p.DataDir)
 		default:

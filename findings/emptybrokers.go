@@ -41,10 +41,11 @@ func (s *Snapshot) addBrokerFix(g Group, example Topic) string {
 	return strings.Join([]string{
 		byHand("drain it first, or consumers can skip messages; see docs/maintenance.md#add-a-broker"),
 		Command("namesrv broker drain", g.Name),
-		byHand("unless it is a spare, create each topic that it should serve, with its own type. For example:"),
+		byHand("unless it is a spare, create each topic that it should serve, with the correct message type. For example:"),
 		create.step(),
 		keyWarningLine(s.survey().keyed[g.Cluster]) +
-			byHand("when all consumer groups have the new queues: %s", Command("namesrv broker undrain", g.Name)),
+			byHand("once all consumer groups have rebalanced onto the new queues, "+
+				"make them writable: %s", Command("namesrv broker undrain", g.Name)),
 	}, "\n")
 }
 

@@ -21,7 +21,7 @@ func (s *Snapshot) hasOrderConfig(topic string) bool {
 
 // KeyWarning describes the effect of new writable queues on n FIFO or ordered topics. It needs the first three names.
 func KeyWarning(topics []string, n int) string {
-	return "allowing writes moves keys of " +
+	return "allowing writes remaps the sharding keys of " +
 		sentenceStart(topics, n, "FIFO or ordered topic %s", "FIFO or ordered topics %s") +
 		" to other queues; to keep their order, first pause the producers and let the consumers catch up"
 }

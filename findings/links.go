@@ -108,10 +108,11 @@ func failingLookups(s *Snapshot) (found []Finding) {
 		})
 		if at >= 0 {
 			found = append(found, Finding{
-				Title:   fmt.Sprintf("DNS is slow or fails at peer %s: %s", p.ID, p.Lookups[s.Peers[at].ID].Problem),
-				Affects: "It uses the last known addresses. Until a lookup succeeds, it cannot find a peer that has moved, or any peer after its own restart.",
-				About:   about(kindPeer, p.ID),
-				Fix:     byHand("check each server in /etc/resolv.conf on %s. Do not restart the peer until DNS works", p.ID),
+				Title: fmt.Sprintf("DNS is slow or fails at peer %s: %s", p.ID, p.Lookups[s.Peers[at].ID].Problem),
+				Affects: "It uses the last known addresses. Until DNS recovers, it cannot find a peer whose address changes, " +
+					"and cannot find any peer if it restarts.",
+				About: about(kindPeer, p.ID),
+				Fix:   byHand("check each server in /etc/resolv.conf on %s. Do not restart the peer until DNS works", p.ID),
 			})
 		}
 	}

@@ -13,10 +13,10 @@ func groupsWithoutMaster(s *Snapshot) (found []Finding) {
 		case g.Elected && s.IsAlone:
 			fix = byHand("fix this peer's isolation first: electing a master requires a Raft leader, and other peers may already list a master for %s", g.Name)
 		case g.Elected:
-			fix = byHand("start a broker of %s that namesrv controller list shows as in sync", g.Name)
+			fix = byHand("start an in-sync broker of %s; to find one, run: namesrv controller list", g.Name)
 			if len(g.InSync) > 0 { // a broker that has lost its store returns as a slave with a new ID
 				fix += "\n" + byHand("only if the stores of all those brokers are permanently lost, elect a running broker, "+
-					"which loses all messages that are missing from it: %s", cleanCommand(g.Name, g.InSync))
+					"which loses all messages that it has not replicated: %s", cleanCommand(g.Name, g.InSync))
 			}
 		}
 		found = append(found, Finding{

@@ -104,7 +104,7 @@ func downMembers(s *Snapshot) (found []Finding) {
 			if s.hasNoLeader() {
 				condition += ", and the cluster has a quorum again"
 			}
-			f.Fix = byHand("if its old directory still exists, start %s with it, unless the peer rejected it at startup",
+			f.Fix = byHand("if its old directory still exists, start %s with it, unless the peer rejected that directory at startup",
 				p.ID) + "\n" +
 				byHand("%s, run on another peer: %s", condition, replaceCommand(p, p.WaitsAt))
 		case s.isUntrusted(&p):
@@ -114,7 +114,7 @@ func downMembers(s *Snapshot) (found []Finding) {
 		default:
 			f.Fix = byHand("start namesrv on %s again", p.ID) + "\n" +
 				byHand("if its data is lost, or its log says that the data must not be served, see docs/membership.md#replace-a-peer") + "\n" +
-				byHand("only if it is permanently lost, because this cannot be undone: %s", Command("namesrv cluster remove", p.ID))
+				byHand("only if it is permanently lost, remove it (this cannot be undone): %s", Command("namesrv cluster remove", p.ID))
 		}
 		found = append(found, f)
 	}

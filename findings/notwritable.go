@@ -25,7 +25,7 @@ func (s *Snapshot) unwritableQueues(t Topic) (found []Finding) {
 		case q.Write <= 0:
 			f.Title, f.Fix = fmt.Sprintf("%s has no write queues for %s", g.Name, t.Name), s.addQueuesFix(g, t, q)
 		case q.isDeclaredReadOnly() && !g.Drained:
-			f.Title = fmt.Sprintf("%s registers %s read-only", g.Name, t.Name)
+			f.Title = fmt.Sprintf("%s registers %s as read-only", g.Name, t.Name)
 			f.Fix = byHand("the broker itself registers the topic read-only") + "\n" +
 				byHand("if its brokerPermission is not 6, correct that setting instead of the topic") + "\n" +
 				s.openQueuesFix(g, t, q)

@@ -79,7 +79,7 @@ func (s *Snapshot) extendTopicFix(topic string, q Queue) string {
 		return isNeighbor && isServing && !losesType && s.countTopics(g.Name) > 0
 	})
 	if at < 0 {
-		return byHand("when another broker accepts messages of its type, add %s to it; see %s", Word(topic), guide)
+		return byHand("add %s to a second broker once one accepts its message type; see %s", Word(topic), guide)
 	}
 	create := s.topicUpdate(&s.Groups[at], topic, q)
 	open := create
@@ -90,7 +90,8 @@ func (s *Snapshot) extendTopicFix(topic string, q Queue) string {
 	}
 	return byHand("create the queues read-only first, or consumers can skip messages; see %s", guide) + "\n" +
 		create.step() + "\n" + keyWarningLine(keyed) +
-		byHand("when all consumer groups have the new queues: %s", open.Command())
+		byHand("once all consumer groups have rebalanced onto the new queues, "+
+			"make them writable: %s", open.Command())
 }
 
 // exemptTopics returns the topics that topicsOnOneBroker must not report. For ordered topics, somebody has chosen the

@@ -23,10 +23,10 @@ func mismatchedOrders(s *Snapshot) (found []Finding) {
 		found = append(found, Finding{
 			Title: fmt.Sprintf("The order configuration of topic %s does not match its route: %s",
 				o.Topic, joinNames(differences)),
-			Affects: "Producers take their queues from the configuration. Sends to queues that do not exist can fail, " +
+			Affects: "Producers select queues from the order configuration. Sends to queues that do not exist can fail, " +
 				"and queues that it omits get no messages.",
 			About: about(kindTopic, o.Topic),
-			Fix: byHand("changing the configuration moves keys of ordered topic %s to other queues", Word(o.Topic)) + "\n" +
+			Fix: byHand("changing the configuration remaps the sharding keys of ordered topic %s to other queues", Word(o.Topic)) + "\n" +
 				byHand("pause its producers, let its consumers catch up, and then run: %s", orderCommand(o.Topic, corrected)),
 		})
 		if len(found) == maxPerRule {

@@ -29,7 +29,7 @@ func wrongOrders(s *Snapshot) (found []Finding) {
 		fix := orderCommand(o.Topic, rest)
 		found = append(found, Finding{
 			Title:   fmt.Sprintf("The order configuration of topic %s lists %s, which is not registered", o.Topic, joinNames(missing)),
-			Affects: "Producers that send to this topic in order get errors for some messages.",
+			Affects: "Some ordered messages sent to this topic fail.",
 			About:   append(about(kindTopic, o.Topic), about(kindBroker, missing...)...),
 			Fix: byHand("start %s", joinNames(missing)) + "\n" +
 				byHand("only if it will never return, remove it from the configuration, which reorders messages: %s", fix),

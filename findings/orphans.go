@@ -13,7 +13,7 @@ const probesFailAfter = 25 * time.Second
 const (
 	probesFail   = "Probes have started to fail, so the routes will be removed within a minute."
 	neverProbed  = "No probe has succeeded yet. Unless one does, the routes time out, by default after 2 to 3 minutes."
-	keptByProbes = "Probes succeed, and the existing routes stay for as long as they do."
+	keptByProbes = "The existing routes are kept as long as the brokers keep responding to probes."
 	unverified   = "Without a leader, the stored routes are not verified by probes."
 )
 
@@ -68,7 +68,7 @@ func (s *Snapshot) orphanFinding(brokers []BrokerRef, outlook string) Finding {
 	names := f.names(kindBroker)
 	f.Title = fmt.Sprintf("%s cannot register, because %s",
 		sentenceStart(names, len(names), "Broker %s", "Brokers %s"), s.downClause())
-	f.Fix = byHand("bring back %s, or give the brokers all peers:", joinNames(s.downPeers())) + "\n" +
+	f.Fix = byHand("bring back %s, or list all peers in the brokers' namesrvAddr:", joinNames(s.downPeers())) + "\n" +
 		s.RepointCommands(brokers)
 	if f.Broken {
 		f.Fix += "\n" + byHand("also check that the brokers are running, and that the peers can reach their ports")

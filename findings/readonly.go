@@ -14,7 +14,8 @@ func readOnlyBrokers(s *Snapshot) (found []Finding) {
 		if len(topics) == 0 || !g.hasMaster() {
 			continue
 		}
-		state, fix := "read only", byHand("unless %s is read-only on purpose: %s", g.Name, Command("namesrv broker add-write", g.Name))
+		state, fix := "read only", byHand("unless %s is read-only on purpose, make it writable: %s", g.Name,
+			Command("namesrv broker add-write", g.Name))
 		if g.Drained {
 			state, fix = "drained", byHand("when the maintenance of %s is over: %s", g.Name, Command("namesrv broker undrain", g.Name))
 		}

@@ -31,7 +31,7 @@ func TestReadOnlyBrokers(t *testing.T) {
 	if want := "Producers get errors: no other broker accepts messages for 1 topic. Cause: a program (from h:9)."; f.Affects != want || !f.Since.Equal(now) {
 		t.Errorf("affects %q since %s, want %q since %s", f.Affects, f.Since, want, now)
 	}
-	if want := "# unless a is read-only on purpose: namesrv broker add-write a"; f.Fix != want {
+	if want := "# unless a is read-only on purpose, make it writable: namesrv broker add-write a"; f.Fix != want {
 		t.Errorf("fix %q, want %q", f.Fix, want)
 	}
 }

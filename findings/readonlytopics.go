@@ -24,7 +24,8 @@ func readOnlyTopics(s *Snapshot) (found []Finding) {
 
 // allowWritesFix covers both causes, because a registration does not show whether brokerPermission has masked a topic.
 func (s *Snapshot) allowWritesFix(g *Group, example string) string {
-	fix := byHand("if its brokerPermission is not 6: %s", brokerPermissionCommand(g.Brokers[0].Address)) + "\n"
+	fix := byHand("if its brokerPermission is not 6 (read and write), run: %s",
+		brokerPermissionCommand(g.Brokers[0].Address)) + "\n"
 	if q := s.lookUp(example).queueOn(g.Name); q != nil {
 		update := s.topicUpdate(g, example, *q)
 		update.Queue.Perm |= permRead | permWrite

@@ -34,7 +34,7 @@ func sameAddresses(s *Snapshot) (found []Finding) {
 			detail:  address,
 			// Anyone can register the address of a broker under another name. Therefore nobody should run one of these
 			// shell commands before looking up the right name, and both are part of a shell comment.
-			Fix: byHand("look up brokerName in the configuration of the broker at %s, and remove the other name:", address) +
+			Fix: byHand("look up brokerName in the configuration of the broker at %s, then evict the name it does not use:", address) +
 				"\n" + byHand("%s", Command("namesrv broker evict --broker "+Word(old), address)) +
 				"\n" + byHand("%s", Command("namesrv broker evict --broker "+Word(last), address)),
 		})

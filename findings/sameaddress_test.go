@@ -10,7 +10,7 @@ func TestSameAddresses(t *testing.T) {
 		{"the same", Snapshot{Groups: []Group{a, b, c}}, []string{"Brokers b and a have the same address, 10.0.0.1:10911"}},
 	})
 	found := sameAddresses(&Snapshot{Groups: []Group{a, b}})
-	want := "# look up brokerName in the configuration of the broker at 10.0.0.1:10911, and remove the other name:\n" +
+	want := "# look up brokerName in the configuration of the broker at 10.0.0.1:10911, then evict the name it does not use:\n" +
 		"# namesrv broker evict --broker b 10.0.0.1:10911\n# namesrv broker evict --broker a 10.0.0.1:10911"
 	if found[0].Fix != want {
 		t.Errorf("%q, want %q", found[0].Fix, want)

@@ -22,13 +22,16 @@ func separateServers(s *Snapshot) []Finding {
 		Fix: byHand("to make them one cluster with the data of %s, "+
 			"follow docs/membership.md#from-one-server-to-three. "+
 			"Remove any other name servers from the brokers' namesrvAddr", self) +
-			"\n" + byHand("only if no server has data to keep: start each with a new --data-dir and these variables. HOST is its own name, and FILE a copy of the same secret from: namesrv cluster secret FILE") +
+			"\n" + byHand("only if no server has data to keep: start each with a new --data-dir and the variables below. "+
+			"HOST is the server's hostname, and FILE is a copy of the shared secret. "+
+			"To generate the secret, run once: namesrv cluster secret FILE") +
 			"\n" + byHand("%s", joinSettings(s.NameServers)),
 	}
 	if len(s.LostMembers) > 0 {
 		f.Title = fmt.Sprintf("Peer %s was recovered, and the other peers have not joined it yet", self)
 		f.Affects = "Its data directory is the only copy of the data."
-		f.Fix = byHand("unless this is a rehearsal: move the directories of the other peers aside, start them, and run on %s:", self)
+		f.Fix = byHand("unless this is a recovery drill, move the other peers' data directories aside, "+
+			"start those peers, and run on %s:", self)
 		for _, id := range slices.Sorted(maps.Keys(s.LostMembers)) {
 			f.Fix += "\n" + Command("namesrv cluster join", id, s.LostMembers[id])
 		}

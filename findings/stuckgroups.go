@@ -23,7 +23,8 @@ func stuckGroups(s *Snapshot) (found []Finding) {
 				"A broker whose store was deleted gets a new ID.", joinNames(g.Waiting), joinNames(ids)),
 			About: about(kindBroker, g.Name),
 			Fix: byHand("if the store of broker ID %s still exists, start a broker with it", joinNames(ids)) + "\n" +
-				byHand("only if that store is permanently lost, elect a running broker, which loses all messages that are missing from it: %s", clean),
+				byHand("only if that store is permanently lost, elect a running broker, "+
+					"which loses all messages that it has not replicated: %s", clean),
 			Blocks: true,
 		})
 	}

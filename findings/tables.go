@@ -23,10 +23,10 @@ func differentTables(s *Snapshot) (found []Finding) {
 	}
 	if s.Disputed {
 		found = append(found, Finding{
-			Title:   "The peers have different tables, and no majority has decided which are right",
+			Title:   "The peers' tables have diverged, and no majority agrees on a checksum",
 			Affects: "Responses depend on which peer a client queries.",
 			About:   about(kindPeer, all...),
-			Fix: byHand("start the voters that are down, so that the next checksum verification can decide.") + "\n" +
+			Fix: byHand("start the voters that are down, so that the next checksum verification can reach a majority.") + "\n" +
 				byHand("If all are running, see docs/reference/damage.md#peers-have-different-tables"),
 			detail: "no majority",
 		})

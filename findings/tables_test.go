@@ -11,7 +11,7 @@ func TestDifferentTables(t *testing.T) {
 	testRule(t, differentTables, []ruleTest{
 		{"equal", Snapshot{Peers: peers("n1", "n2")}, nil},
 		{"outvoted", Snapshot{Peers: one}, []string{"Peer n1 has diverged: its tables differ from those of the majority of voters"}},
-		{"no majority", Snapshot{Peers: peers("n1", "n2"), Disputed: true}, []string{"The peers have different tables, and no majority has decided which are right"}},
+		{"no majority", Snapshot{Peers: peers("n1", "n2"), Disputed: true}, []string{"The peers' tables have diverged, and no majority agrees on a checksum"}},
 	})
 }
 

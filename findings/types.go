@@ -29,10 +29,11 @@ func differentTypes(s *Snapshot) (found []Finding) {
 			}
 		}
 		found = append(found, Finding{
-			Title:   fmt.Sprintf("Topic %s has different message types: %s", t.Name, strings.Join(parts, "; ")),
-			Affects: "Sends through a proxy fail intermittently: it takes the type from a random broker and caches it for 20 s.",
-			About:   objects,
-			Fix:     s.setTypeFix(t, likely),
+			Title: fmt.Sprintf("Topic %s has different message types: %s", t.Name, strings.Join(parts, "; ")),
+			Affects: "Sends through a proxy fail intermittently: the proxy reads the type from a random broker " +
+				"and caches it for 20 s.",
+			About: objects,
+			Fix:   s.setTypeFix(t, likely),
 		})
 	}
 	return found
@@ -54,7 +55,7 @@ func hasTypeConflict(queues []Queue) bool {
 
 // setTypeFix returns comments only, because only the operator knows what the producers send.
 func (s *Snapshot) setTypeFix(t Topic, want protocol.MessageType) string {
-	steps := []string{byHand("give %s the type that its producers send, on every master", Word(t.Name))}
+	steps := []string{byHand("on every master, set the message type of %s to the one its producers send", Word(t.Name))}
 	for _, q := range t.Queues {
 		g := s.group(q.Group)
 		isWrong := q.Traits.Type.IsSet() && q.Traits.Type != want
@@ -66,7 +67,7 @@ func (s *Snapshot) setTypeFix(t Topic, want protocol.MessageType) string {
 			break
 		}
 		q.Traits.Type = want
-		steps = append(steps, s.topicUpdate(g, t.Name, q).manualStep("if that is "+want.String()))
+		steps = append(steps, s.topicUpdate(g, t.Name, q).manualStep("if they send "+want.String()))
 	}
 	return strings.Join(steps, "\n")
 }

@@ -65,7 +65,7 @@ func (u topicUpdate) caveat() string {
 	}
 	if u.Queue.isOrdered() {
 		caveats = append(caveats, fmt.Sprintf(
-			"-o true also rewrites the order configuration of %s, which can move keys to other queues", Word(u.Topic)))
+			"-o true also rewrites the order configuration of %s, which can remap sharding keys to other queues", Word(u.Topic)))
 	}
 	return strings.Join(caveats, "; ")
 }

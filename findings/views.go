@@ -53,7 +53,7 @@ func viewsWithoutListeners(s *Snapshot) (found []Finding) {
 			continue
 		case len(lack) < voters:
 			f.Title = fmt.Sprintf("The listener %s is missing at %s", v.Name, joinNames(lack))
-			f.Affects = "Clients of the view get its addresses only from the other peers."
+			f.Affects = "Clients can get this view's addresses only from peers that have the listener."
 		case len(have) == 0 && !v.HasNetworks && len(s.answeredPeers()) == len(s.Peers):
 			f.Title = fmt.Sprintf("No client uses the view %s, because no peer has a listener with this name", v.Name)
 			f.Affects = "Its addresses have no effect."
@@ -98,7 +98,8 @@ func brokersOutsideViews(s *Snapshot) (found []Finding) {
 
 func addressFix(view, name string, b Broker) string {
 	if text, isDeclared := b.Declared[view]; isDeclared {
-		return byHand("%s declares %q: write HOST:PORT after %s= in its variable ROCKETMQ_ZONE, and restart it", name, text, view)
+		return byHand("%s declares the invalid address %q: set %s=HOST:PORT in its ROCKETMQ_ZONE variable, "+
+			"and restart it", name, text, view)
 	}
 	return byHand("using an address at which these clients can reach %s, run: %s HOST:PORT",
 		name, Command("namesrv view set", view, b.Address))
@@ -128,7 +129,7 @@ func sameAddressesInViews(s *Snapshot) (found []Finding) {
 			}
 			found = append(found, Finding{
 				Title:   replaceHidden(fmt.Sprintf("%s have the same address %s in the view %s", joinNames(described), addr, view)),
-				Affects: "Clients of the view reach only one of them, and send it the messages for the others, too.",
+				Affects: "Clients of the view reach only one of these brokers, which also gets the messages meant for the others.",
 				About:   about(kindBroker, slices.Compact(names)...),
 				detail:  view + " " + addr,
 				Fix:     byHand("forward a separate port to each broker, and run: %s HOST:PORT", Command("namesrv view set", view, users[addr][1].registered)),
@@ -146,7 +147,9 @@ func brokersUsingViews(s *Snapshot) (found []Finding) {
 	}
 	slices.SortStableFunc(all, func(a, b BrokerInView) int { return strings.Compare(a.Broker, b.Broker) })
 	for _, view := range s.servedViews() {
-		f := Finding{detail: "view " + view, Affects: "Brokers query routes like clients, and may not reach each other at these addresses. Messages that one broker passes to another can fail."}
+		f := Finding{detail: "view " + view, Affects: "These brokers get the view's addresses, " +
+			"at which they may not be able to reach each other. " +
+			"Forwarding messages between brokers can fail."}
 		for _, b := range all {
 			if b.View == view && s.isRegistered(b.Broker, b.Address) && !slices.Contains(f.About, Object{kindBroker, b.Broker}) {
 				f.add(Object{kindBroker, b.Broker}, b.fix)
@@ -162,9 +165,10 @@ func brokersUsingViews(s *Snapshot) (found []Finding) {
 
 func (b BrokerInView) fix() string {
 	if b.ByNetwork {
-		return byHand("exclude the network of %s: %s NETWORKS", b.Broker, Command("namesrv view set", b.View, "from"))
+		return byHand("set the view's networks to a list that excludes broker %s: %s NETWORKS", b.Broker,
+			Command("namesrv view set", b.View, "from"))
 	}
-	return byHand("give %s the port of the default listener in namesrvAddr, and restart it", b.Broker)
+	return byHand("point the namesrvAddr of %s at the default listener's port, and restart the broker", b.Broker)
 }
 
 func (s *Snapshot) isRegistered(name, address string) bool {

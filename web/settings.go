@@ -38,7 +38,7 @@ type settingRow struct {
 var accessConditions = map[access.State]condition{
 	access.StateOpen:        {"warn", "open to everyone"},
 	access.StateLocal:       {"good", "no policy, and only this machine can connect"},
-	access.StateChangesFrom: {"good", "no policy, and changes are limited to some networks"},
+	access.StateChangesFrom: {"good", "no policy; writes are accepted only from allowed networks"},
 	access.StateReport:      {"warn", "the policy is in report mode"},
 	access.StateEnforce:     {"good", "the policy is enforced"},
 	access.StateIgnored:     {"bad", "this peer ignores the policy"},
