@@ -59,7 +59,7 @@ func (b *backupServer) restore(ctx context.Context, body io.Reader, r *http.Requ
 	}
 	if from := r.URL.Query().Get("cluster"); from != status.Cluster && !force {
 		return api.Restored{}, failure(api.KindRefused,
-			"refused: the snapshot belongs to cluster %q, but this is cluster %q: use --force to restore it anyway",
+			"refused: the snapshot is from cluster %q, but this is cluster %q: use --force to restore it anyway",
 			from, status.Cluster)
 	}
 	id, err := restoreID(r)

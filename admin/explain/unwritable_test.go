@@ -16,7 +16,7 @@ func TestAdviceForReadOnlyTopic(t *testing.T) {
 		want, never string
 	}{
 		{[]findings.Finding{byBroker}, "Check this. To allow writes: mqadmin updateTopic", "add-write"},
-		{nil, "moves keys of FIFO or ordered topic T", "updateTopic"},
+		{nil, "remaps the sharding keys of FIFO or ordered topic T", "updateTopic"},
 	} {
 		f := factsOf()
 		f.Findings = tt.found

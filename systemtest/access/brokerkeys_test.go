@@ -44,7 +44,7 @@ func TestBrokersCheckKeys(t *testing.T) {
 		awaitOutput(t, n, []string{"Broker broker-b at " + brokers[1].Addr + " refuses"}, "doctor")
 	}
 	checkRefused(unsigned, "--broker-access-key NAME")
-	checkRefused(signed, "give the broker a user peers")
+	checkRefused(signed, "create ACL user peers")
 	atAllBrokers(t, signed, "createUser", "-u", key.Name, "-p", key.Secret)
 	checkRefused(signed, "give the user peers permission for request")
 	atAllBrokers(t, signed, "createAcl", "-s", "User:peers", "-r", "Cluster:DefaultCluster", "-a", "Update", "-d", "Allow", "-i", "127.0.0.0/8")

@@ -51,7 +51,7 @@ func TestRefusalShowsBeforeAnElection(t *testing.T) {
 	conn := harness.Dial(t, n.Client)
 	harness.MustCall(t, conn, b.Claim())
 	harness.MustCall(t, conn, rocketmq.Registration{Cluster: b.Cluster, Broker: b.Group, Addr: b.Addr, ID: b.ID, Topics: []string{"t", "u"}}.Frame())
-	awaitOutput(t, n, []string{"Broker group-a at " + b.Addr + " refuses requests from n1", "can lose acknowledged messages", "a user namesrv"}, "doctor")
+	awaitOutput(t, n, []string{"Broker group-a at " + b.Addr + " refuses requests from n1", "can lose acknowledged messages", "ACL user namesrv"}, "doctor")
 
 	if err := os.WriteFile(keys, []byte(key.Name+" "+key.Secret+"\n"), 0o600); err != nil {
 		t.Fatal(err)

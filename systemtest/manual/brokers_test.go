@@ -25,7 +25,7 @@ func TestNoRoutePage(t *testing.T) {
 		p.run(t, "topic explain", quotes...)
 		harness.CheckWords(t, harness.PageText(t, p.name), quotes...)
 	}
-	explains("has no route, and the history does not contain the topic")
+	explains("has no route, and does not appear in the event history")
 
 	a := broker("broker-a", "239.0.4.10:10911", "TopicA")
 	master := p.register(t, a)

@@ -85,7 +85,7 @@ var incidents = []incident{
 	{name: "the policy forgets the clients", cause: func(s *scene) {
 		s.apply("{role: broker, from: 10.0.4.0/24}", "--force")
 		harness.Ask(s.T, s.peers[0].Client, rocketmq.RouteOf("orders"))
-	}, rule: "no-readers", title: "no rule for producers and consumers", verdict: "because of the access policy", topic: "orders", answer: "no rule for its clients", never: "can use",
+	}, rule: "no-readers", title: "no rule for producers and consumers", verdict: "because of the access policy", topic: "orders", answer: "no rule that lets clients read it", never: "can use",
 		then: func(s *scene) { s.apply("{role: broker, from: 127.0.0.1}, {role: read}") }},
 	{name: "the policy refuses a new broker", cause: func(s *scene) {
 		s.apply("{role: broker, from: 127.0.0.1, names: [broker-a, broker-b]}, {role: read}")

@@ -43,7 +43,7 @@ func TestRestoreIntoAnotherCluster(t *testing.T) {
 
 	fresh := harness.StartCluster(t)
 	_, followers = harness.Leader(t, fresh)
-	harness.FailingCommand(t, followers[0], 1, []string{"belongs to cluster", saved.Cluster, "--force"}, "snapshot", "restore", file)
+	harness.FailingCommand(t, followers[0], 1, []string{"is from cluster", saved.Cluster, "--force"}, "snapshot", "restore", file)
 	begin = time.Now()
 	harness.MustCommand(t, followers[0], "snapshot", "restore", file, "--force", "--timeout", restoreTimeout.String())
 	t.Logf("restored into another cluster in %v", harness.Since(begin))
