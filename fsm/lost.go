@@ -131,7 +131,7 @@ func (d *draft) lose(g *BrokerGroup, names iter.Seq[string]) {
 		if e, at = t.entryOf(g.Name, at); e == nil || e.Declared == (QueueSettings{}) {
 			continue
 		}
-		if !of.foreign.Has(name) && !protocol.IsSystemTopic(name) && name != g.Name && name != g.Cluster {
+		if !of.foreign.Has(name) && !g.createsItself(name) {
 			declared = append(declared, LostTopic{Name: t.Name, Declared: e.Declared, Traits: e.Traits})
 		}
 	}
@@ -140,6 +140,11 @@ func (d *draft) lose(g *BrokerGroup, names iter.Seq[string]) {
 		next.host = l.Host
 	}
 	d.setLost(g.Name, next)
+}
+
+// createsItself reports whether brokers create a topic without an administrator, so that it never counts as lost.
+func (g *BrokerGroup) createsItself(topic string) bool {
+	return protocol.IsSystemTopic(topic) || topic == g.Name || topic == g.Cluster
 }
 
 // mergeLost merges two sorted lists of lost topics. If both contain a topic, the result has the settings from the

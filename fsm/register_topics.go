@@ -58,6 +58,10 @@ func (g *registering) registerTopics() {
 // settings of all these topics take effect. With keepsSettings, stored topics only get their declared settings.
 func (g *registering) putTopics(isNew, keepsSettings bool) {
 	readOnly := g.isReadOnly()
+	var awaited lostTopics // not listed since the master's restart; they may follow in parts with the same DataVersion
+	if g.r.Level7 && g.r.ID == masterID {
+		awaited, _ = g.s.lost.Get(g.after.Name)
+	}
 	entries := g.d.entriesOf(g.after.Name)
 	added := g.d.moved[g.after.Name]
 	if g.before == nil {
@@ -71,7 +75,8 @@ func (g *registering) putTopics(isNew, keepsSettings bool) {
 		}
 		topic, found := t.stored, t.entry != nil
 		traits := g.s.traitsAfter(g.r, t)
-		isRepeated := found && t.entry.Declared == declared && (!isNew || t.entry.Settings == settings)
+		takesEffect := isNew || awaited.has(t.config.Name)
+		isRepeated := found && t.entry.Declared == declared && (!takesEffect || t.entry.Settings == settings)
 		if isRepeated && t.entry.Traits == traits {
 			continue
 		}
@@ -96,13 +101,14 @@ func (g *registering) putTopics(isNew, keepsSettings bool) {
 	entries.keep()
 }
 
-// reopenUnlisted restores the permissions of the topics that a returning master serves without registering them. After a
-// wipe, or after a slave has acted as the master, they would otherwise stay read-only for good.
+// reopenUnlisted restores the permissions of the topics that a returning master serves, although it lists them never,
+// or in a later part. After a wipe, or after a slave has acted as the master, they would otherwise stay read-only.
 func (g *registering) reopenUnlisted() {
 	entries := g.d.entriesOf(g.after.Name)
 	declared := func(e *QueueEntry) int32 { return cmp.Or(e.Declared.Perm, permReadWrite) } // request 217 declares none
 	for name := range g.s.TopicNamesAt(g.after.Name).All() {
-		if protocol.IsUnlistedTopic(name) {
+		isBuiltIn := g.after.createsItself(name) && !g.s.IsLeftToSlaves(g.after.Name, name)
+		if isBuiltIn || protocol.IsUnlistedTopic(name) {
 			t := g.d.topic(name)
 			g.d.replaceTopic(t, t.withPerm(entries, declared))
 		}

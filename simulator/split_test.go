@@ -53,3 +53,10 @@ func TestBusySplittingBrokerDeletesTopics(t *testing.T) {
 		s.end()
 	})
 }
+
+// TestReturningMasterReopensAllParts has a master whose parts share one data version, after its slave has acted for it.
+func TestReturningMasterReopensAllParts(t *testing.T) {
+	small := []Settings{{PartSize: 2}, {PartSize: 2}}
+	group := Group{Mode: Acting, Slaves: 1, Splits: true, Release: keepsDataVersion, Settings: small}
+	playUntil(t, 160, Layout{Voters: 1, Groups: []Group{group}}, CreateTopic("a").At(40), Stop("a0").At(80).For(10))
+}
