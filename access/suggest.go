@@ -126,7 +126,8 @@ func addressWarnings(callers []Admitted) (found []string) {
 			}
 		}
 		for _, group := range slices.Sorted(maps.Keys(groups)) {
-			const advice = "require a key or a certificate to restrict this rule, and keep the network's subnet fixed"
+			const advice = "to narrow this rule, add a key or a certificate. Pin the container network's subnet, " +
+				"because the rule stops matching if it changes"
 			found = append(found, fmt.Sprintf("the role %s is granted to %s: %s", role, group, advice))
 		}
 		if len(all) > 0 {

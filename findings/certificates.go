@@ -78,7 +78,7 @@ func presentedCertificate(_ *Peer, c Certificate) Finding {
 		return Finding{
 			Title:   "The broker certificate " + replaceHidden(c.Subject),
 			Affects: "After that date, peers cannot connect to the brokers that use it.",
-			Fix:     byHand("replace tls.server.certPath on all brokers that use it, such as %s", c.From),
+			Fix:     byHand("renew this certificate (tls.server.certPath) on all brokers that use it, such as %s", c.From),
 			detail:  "broker",
 		}
 	}

@@ -100,11 +100,11 @@ func downMembers(s *Snapshot) (found []Finding) {
 				f.Title += " under the new node ID " + p.WaitsAs
 			}
 			f.Affects, f.Follows = "It does not serve clients or vote.", ""
-			condition := "only if that directory is lost"
+			condition := "only if it is lost or was rejected"
 			if s.hasNoLeader() {
 				condition += ", and the cluster has a quorum again"
 			}
-			f.Fix = byHand("if its old directory still exists, start %s with it, unless the peer rejected that directory at startup",
+			f.Fix = byHand("if its old data directory exists and was not rejected at startup, start %s with it",
 				p.ID) + "\n" +
 				byHand("%s, run on another peer: %s", condition, replaceCommand(p, p.WaitsAt))
 		case s.isUntrusted(&p):

@@ -19,8 +19,8 @@ func stuckGroups(s *Snapshot) (found []Finding) {
 		ids, clean := formatIDs(g.Awaited), cleanCommand(g.Name, g.Awaited)
 		found = append(found, Finding{
 			Title: fmt.Sprintf("Broker %s cannot start, because no in-sync replica is running", g.Name),
-			Affects: fmt.Sprintf("Clients cannot use it. It runs at %s, but only broker ID %s has all acknowledged messages. "+
-				"A broker whose store was deleted gets a new ID.", joinNames(g.Waiting), joinNames(ids)),
+			Affects: fmt.Sprintf("Clients cannot use it. It is waiting at %s, because only broker ID %s has all "+
+				"acknowledged messages. A broker whose store was deleted gets a new ID.", joinNames(g.Waiting), joinNames(ids)),
 			About: about(kindBroker, g.Name),
 			Fix: byHand("if the store of broker ID %s still exists, start a broker with it", joinNames(ids)) + "\n" +
 				byHand("only if that store is permanently lost, elect a running broker, "+

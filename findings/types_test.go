@@ -46,7 +46,7 @@ func TestExtendKeepsTraits(t *testing.T) {
 		commands int
 	}{
 		{"FIFO", func(*Topic, *Queue) {}, "=FIFO -o false -p 4\n# allowing writes remaps the sharding keys of FIFO or ordered topic t", 1},
-		{"delay", func(t *Topic, _ *Queue) { *t = typed(protocol.TypeDelay) }, "=DELAY -o false -p 4\n# when", 1},
+		{"delay", func(t *Topic, _ *Queue) { *t = typed(protocol.TypeDelay) }, "=DELAY -o false -p 4\n# once", 1},
 		{"4.9", func(t *Topic, _ *Queue) { *t = typed(protocol.TypeNone) }, "-w 4 -o false -p 4", 1},
 		{"4.9 target", func(_ *Topic, q *Queue) { q.Traits.Type = protocol.TypeNone }, "accepts its message type", 0},
 		{"unknown type", func(t *Topic, _ *Queue) { *t = typed(protocol.TypeUnknown) }, "unknown message type", 0},

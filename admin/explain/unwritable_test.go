@@ -30,10 +30,10 @@ func TestAdviceForReadOnlyTopic(t *testing.T) {
 
 func TestType(t *testing.T) {
 	for want, topic := range map[string]api.TopicType{
-		"FIFO, ordered":   {Type: "FIFO", Ordered: true},
-		"differs":         {Type: "FIFO,NORMAL"},
-		"before 5.0":      {Type: "none"},
-		"no registration": {Type: api.Unknown},
+		"FIFO, ordered":             {Type: "FIFO", Ordered: true},
+		"differs":                   {Type: "FIFO,NORMAL"},
+		"before 5.0":                {Type: "none"},
+		"no broker has reported it": {Type: api.Unknown},
 	} {
 		checkAnswer(t, Type(topic), want)
 	}

@@ -30,8 +30,8 @@ func TestRemoveListsDependents(t *testing.T) {
 		removals   int32
 	}{
 		{args: "n1", want: "-n n2:9876 -b h:1 -k namesrvAddr -v 'n2:9876;n3:9876'", removals: 1},
-		{args: "n3", want: ":\n  b (h:2)\nGive", removals: 1},
-		{args: "n1-3f --dry-run --yes --force", want: ":\n  a (h:1)\nGive"},
+		{args: "n3", want: ":\n  b (h:2)\nPoint", removals: 1},
+		{args: "n1-3f --dry-run --yes --force", want: ":\n  a (h:1)\nPoint"},
 		{args: "n1 --dry-run -o json", want: `"address": "h:1"`},
 		{args: "n2 --dry-run", want: "No registered broker"},
 		{args: "n9 --dry-run", want: "unknown", code: kit.ExitFailed},

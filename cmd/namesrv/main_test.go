@@ -141,7 +141,7 @@ func TestUsageErrors(t *testing.T) {
 	}{
 		{"unknown command", []string{"serve"}, kit.ExitUsage, []string{`unknown command "serve"`, "did you mean", "namesrv --help"}},
 		{"unknown subcommand", []string{"kv", "gett"}, kit.ExitUsage, []string{`"gett"`, `did you mean "get"`, "namesrv kv --help"}},
-		{"the stock server's command line", []string{"-c", "file"}, kit.ExitUsage, []string{"unknown flag -c", `"server"`}},
+		{"the stock server's command line", []string{"-c", "file"}, kit.ExitUsage, []string{"unknown flag -c", `"namesrv server"`}},
 		{"unknown flag", []string{"kv", "get", "NS", "KEY", "--bogus"}, kit.ExitUsage, []string{"unknown flag --bogus", "namesrv kv get --help"}},
 		{"missing argument", []string{"kv", "get", "NS"}, kit.ExitUsage, []string{"KEY is missing"}},
 		{"empty argument", []string{"kv", "get", "", "KEY"}, kit.ExitUsage, []string{"NAMESPACE is empty"}},

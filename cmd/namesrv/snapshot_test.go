@@ -280,7 +280,7 @@ func TestConfigCommands(t *testing.T) {
 	if got := runProgram(t, "config", "get", "productEnvName"); got != (result{stdout: "center\n", stderr: "productEnvName: a=b after restart\n"}) {
 		t.Errorf("a value that waits for a restart: %+v", got)
 	}
-	runProgram(t, "config", "get", "nothing").oneLine(t, kit.ExitFailed, "no setting nothing", "namesrv config get")
+	runProgram(t, "config", "get", "nothing").oneLine(t, kit.ExitFailed, "setting nothing is unknown", "namesrv config get")
 	runProgram(t, "config", "set").oneLine(t, kit.ExitUsage, "KEY=VALUE is missing")
 	runProgram(t, "config", "set", "x").oneLine(t, kit.ExitUsage, `"x"`, "KEY=VALUE")
 	runProgram(t, "config", "set", "x=1", "x=2").oneLine(t, kit.ExitUsage, "x is given twice")
