@@ -80,7 +80,7 @@ func TestRemoveRefused(t *testing.T) {
 	harness.CheckWords(t, harness.MustCommand(t, leader, "events"), followers[0].ID+" was removed from the cluster\n")
 	harness.FailsToStart(t, followers[0], "removed", "namesrv cluster join "+followers[0].ID)
 
-	harness.CheckWords(t, harness.MustCommand(t, followers[1], "cluster", "remove", followers[1].ID), "1 now", "Warning: Only one voter is left")
+	harness.CheckWords(t, harness.MustCommand(t, followers[1], "cluster", "remove", followers[1].ID), "The cluster now has 1 voter (previously 2)", "Warning: Only one voter is left")
 	harness.AwaitRemoved(t, followers[1])
 	if log := followers[1].Process().Stderr(); strings.Contains(log, "[ERROR]") || strings.Contains(log, "\nnamesrv: ") {
 		t.Errorf("a peer that was removed on purpose reports an error:\n%s", log)
