@@ -56,5 +56,5 @@ func TestBackup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	harness.FailingCommand(t, n, 1, []string{"cut short", "nothing was changed"}, "snapshot", "restore", harness.WriteFile(t, "half", string(data[:len(data)/2])), "--force")
+	harness.FailingCommand(t, n, 1, []string{"truncated", "nothing was changed"}, "snapshot", "restore", harness.WriteFile(t, "half", string(data[:len(data)/2])), "--force")
 }
