@@ -9,7 +9,7 @@ name: namesrv-peer # keeps the volumes' names independent of this directory
 
 services:
   namesrv:
-    image: ${PEER_IMAGE:-localhost/namesrv:1.3.0}
+    image: ${PEER_IMAGE:-localhost/namesrv:1.4.0}
     network_mode: host # published ports can hide the clients' addresses from access rules and views
     env_file: .env # for any other NAMESRV_ variable
     environment:
