@@ -272,8 +272,8 @@ func applyBoth(t *rapid.T, a, b *FSM, index uint64, command []byte) Result {
 	if diff := cmp.Diff(r, b.Apply(index, 0, mustDecode(command))); diff != "" {
 		t.Fatalf("results differ:\n%s", diff)
 	}
-	if diff := cmp.Diff(image(t, a.State(), index), image(t, b.State(), index)); diff != "" {
-		t.Fatalf("snapshots differ:\n%s", diff)
+	if one, other := image(t, a.State(), index), image(t, b.State(), index); !bytes.Equal(one, other) {
+		t.Fatalf("snapshots differ:\n%s", cmp.Diff(one, other))
 	}
 	if one, other := a.State().Bytes(), b.State().Bytes(); one != other {
 		t.Fatalf("sizes differ: %d and %d", one, other)
