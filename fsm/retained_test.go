@@ -6,7 +6,6 @@ package fsm
 
 import (
 	"fmt"
-	"io"
 	"runtime"
 	"strings"
 	"testing"
@@ -102,35 +101,6 @@ func TestRepeatedTopicNamesAreCounted(t *testing.T) {
 	}
 }
 
-func TestBrokersAreCounted(t *testing.T) {
-	t.Run("long names", func(t *testing.T) {
-		checkCounted(t, func(w *world) {
-			w.set("maxHistoryBytes", "1")
-			for _, name := range longNames(200) {
-				for i := range int64(60) {
-					w.register(reg(name, i/2, fmt.Sprint(i/2), version(0, 1, i)))
-				}
-			}
-		})
-	})
-	t.Run("queue entries of deleted topics", func(t *testing.T) {
-		checkCounted(t, func(w *world) {
-			w.set("maxHistoryBytes", "1")
-			r := reg("x", 0, "A", topics(manyNames(maxShared)...))
-			for i := range r.Topics {
-				r.Topics[i].Perm = int32(i)
-			}
-			for i := range 1000 {
-				r.Broker = fmt.Sprint(i)
-				w.register(r)
-			}
-			for _, topic := range r.Topics {
-				w.apply(EncodeDeleteTopic(topic.Name, ""))
-			}
-		})
-	})
-}
-
 func TestPermissionChangesShareTheBrokerName(t *testing.T) {
 	checkCounted(t, func(w *world) {
 		w.set("maxHistoryBytes", "1")
@@ -159,34 +129,6 @@ func TestShrunkListsFreeTheirRoom(t *testing.T) {
 	if room := cap(w.state().Broker("x").Addrs); room > 2 {
 		t.Errorf("a group with one member has room for %d", room)
 	}
-}
-
-// heapAtEnd is an empty reader that stores the size of the heap when it is read.
-type heapAtEnd struct{ bytes int64 }
-
-func (h *heapAtEnd) Read([]byte) (int, error) {
-	h.bytes = int64(heap())
-	return 0, io.EOF
-}
-
-// TestRestoreOfUnequalQueuesNeedsLittleMemory covers tables in which no topics can share their queue entries.
-func TestRestoreOfUnequalQueuesNeedsLittleMemory(t *testing.T) {
-	w := newWorld(t)
-	r := reg("x", 0, "A", topics(manyNames(8000)...))
-	for i := range r.Topics {
-		r.Topics[i].ReadQueueNums, r.Topics[i].WriteQueueNums, r.Topics[i].Perm = int32(-i), -1, -1
-	}
-	for i := range 30 {
-		r.Broker = fmt.Sprint(i)
-		w.register(r)
-	}
-	saved := w.snapshot()
-	before, end := int64(heap()), new(heapAtEnd)
-	must(0, w.f.RestoreSnapshot(io.MultiReader(reader(saved), end)))
-	if used, counted := end.bytes-before, w.state().Bytes(); used > counted*3/2 {
-		t.Errorf("restoring tables of %d bytes takes %d", counted, used)
-	}
-	runtime.KeepAlive(saved)
 }
 
 // peakWriter discards its input, and stores the largest size that the heap has during a write.

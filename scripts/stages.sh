@@ -10,6 +10,7 @@ stage_table() {
 format            | default |                   | gofmt
 unit              | default |                   | unit tests, simulator schedules and the end-to-end test
 seeds             | system  | gcc               | fixed seeds of the simulator, a few with the race detector
+large             | system  |                   | memory use of large tables, and the longer simulator schedules
 lint              | system  |                   | go vet and staticcheck, also on tagged code; a build for macOS; apidiff
 race              | system  | gcc openssl       | unit tests with the race detector
 scenarios         | system  | $all              | real brokers, access control, views, the web UI, the manual, upgrades
@@ -18,6 +19,7 @@ containers        | system  | $docker_programs  | the images and docker-compose.
 fuzz              | long    |                   | all fuzz targets
 outages           | long    |                   | simulated network outages of every length and phase
 fresh-seeds       | long    |                   | 20 minutes of fresh simulator seeds
+replay            | long    |                   | twenty seeds replay exactly, also under CPU load
 long-cluster      | long    |                   | faults of package cluster, in one process
 $(for package in $long_packages; do echo "long-$package | long | $all | long form of systemtest/$package"; done)
 master-lost       | long    | $all              | real brokers lose their master; left out of long-faults
@@ -48,14 +50,16 @@ run_stage() {
     format) check_format ;;
     unit) unit_tests ;;
     seeds) fixed_seeds ;;
+    large) large_tests ;;
     lint) lint ;;
     race) race_tests ;;
     scenarios) scenario_tests ;;
     faults) fault_tests ;;
     containers | long-containers) scripts/compose-test ;;
     fuzz) fuzz ;;
-    outages) go test -count=1 -timeout 30m -run '^TestOutages$' ./simulator ;;
+    outages) go test -count=1 -tags long -timeout 30m -run '^TestOutages$' ./simulator ;;
     fresh-seeds) scripts/simulate 20m ;;
+    replay) go test -count=1 -tags long -timeout 60m -v -run '^TestExactReplay$' ./simulator/simulate ;;
     long-cluster) go test -count=1 -v -timeout 30m -run "$(tests_in cluster/fault_*_test.go)" ./cluster ;;
     long-tools) system_tests -v -tags long ./internal/testutil/rocketmq ;;
     long-operations) build_release_tools && system_tests -v -tags long ./systemtest/operations ;;
@@ -81,8 +85,17 @@ check_format() {
   [[ -z $files ]] || die "run gofmt -w on these files:"$'\n'"$files"
 }
 
+# lean_test is "go test" with a cheaper build:
+#   - The end-to-end test builds the binary without cgo, so disabling cgo here lets it reuse the compiled packages.
+#   - A higher GOGC saves a quarter of the compiler's CPU time. The tests themselves run with the default.
+#   - The lint stage runs vet.
+lean_test() { CGO_ENABLED=0 GOGC=400 go test -exec 'env -u GOGC' -vet=off -count=1 -timeout 20m "$@"; }
+
 # unit_tests starts the slowest packages first. It runs three at a time, because some mostly wait.
-unit_tests() { go test -count=1 -p 3 -parallel 8 -timeout 20m ./simulator ./cluster ./fsm ./...; }
+unit_tests() { lean_test -p 3 -parallel 8 ./simulator ./cluster ./fsm ./...; }
+
+# large_tests selects its tests by name, because the build tag alone would also repeat those of the first tier.
+large_tests() { lean_test -tags system -run "$(tests_in {simulator,fsm}/large_test.go)" ./simulator ./fsm; }
 
 fixed_seeds() {
   local code=0

@@ -2,7 +2,6 @@ package simulator
 
 import (
 	"bytes"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -32,40 +31,12 @@ func TestRestartEndsAWipeWithoutAMajority(t *testing.T) {
 	play(t, fleet, Wipe("d").At(80), Crash("n0").At(90).For(40), Crash("n1").At(90).For(40), Stop("d0").At(100).For(5))
 }
 
-func TestMastersDieWithoutAMajority(t *testing.T) {
-	layout := Layout{Voters: 3, Groups: slices.Repeat([]Group{{Mode: Controlled, Slaves: 1}}, 8)}
-	steps := []Step{Crash("n0").At(90).For(50), Crash("n1").At(90).For(50), DiskSlow("n2", 0.1).At(130).For(30)}
-	for i := range layout.Groups {
-		steps = append(steps, CreateTopic(groupName(i)).At(95), Crash(groupName(i)+"0").At(100).For(80))
-	}
-	play(t, layout, steps...)
-}
-
 func TestSlowFollowerShowsChanges(t *testing.T) {
 	steps := []Step{CreateTopic("e").At(70), DiskSlow("n2", 4).At(80).For(100), Wipe("d").At(110), DeleteTopic("e").At(111), Crash("f0").At(112).For(70)}
 	for at := 81.0; at < 180; at += 2 {
 		steps = append(steps, CreateTopic("a").At(at), Drain("b").At(at+1))
 	}
 	play(t, fleet, steps...)
-}
-
-func TestReplicaWithAFullDiskPassesTopicsOn(t *testing.T) {
-	layout := Layout{Voters: 3, Replicas: 1, Groups: []Group{{Knows: "n3"}, {}}}
-	play(t, layout, DiskFull("n3").At(80).For(200), CreateTopic("b").At(81), CreateTopic("a").At(90))
-}
-
-// TestOutages lets the whole network fail for up to a minute, at each phase of the brokers' rhythm. No broker may be removed from the
-// stored tables, or be missing one second after a peer has a leader again. The eight brokers have different phases themselves.
-func TestOutages(t *testing.T) {
-	lengths, phases := 20.0, 15.0
-	if os.Getenv("NAMESRV_LONG") != "" {
-		lengths, phases = 5, 5
-	}
-	for length := lengths; length <= 60; length += lengths {
-		for at := 110.0; at < 140 && !t.Failed(); at += phases {
-			playOutage(t, at, length)
-		}
-	}
 }
 
 // TestOutageEndsDuringAProbe ends an outage just before broker d closes a connection on which a registration has timed out.
@@ -157,10 +128,6 @@ func TestMachineDiesWithTheLeader(t *testing.T) {
 	play(t, fleet, PowerOff("n0").At(110).For(50), shows("n1", "/v1/topics/shared/route", "192.0.2.2:", "192.0.2.1:").At(150))
 }
 
-func TestDisksOfTheLeadersFail(t *testing.T) {
-	play(t, fleet, DiskFull("n0").At(60).For(100), DiskHangs("n1").At(170).For(110))
-}
-
 func TestProxyForgetsABroker(t *testing.T) { play(t, fleet, Forget("d0").At(126)) }
 
 func TestDeletionOfATopicThatOnlyAJournalHas(t *testing.T) {
@@ -177,18 +144,6 @@ func TestRestartIsSeenInTwoParts(t *testing.T) {
 // TestDemotedWhileTheDiskIsFull promises that a replica keeps its brokers even if it cannot learn that it is one.
 func TestDemotedWhileTheDiskIsFull(t *testing.T) {
 	play(t, Layout{Voters: 3, Groups: []Group{{Mode: Acting, Slaves: 1, Knows: "n2"}, {}}}, DiskFull("n2").At(100).For(140), ChangeRole("n2").At(130))
-}
-
-// TestSlowPeerWithAJournalAnswersInTime promises that the waits of one query do not add up to the client's timeout. The disk is
-// just so slow that the peer is alone only now and then.
-func TestSlowPeerWithAJournalAnswersInTime(t *testing.T) {
-	for _, write := range []float64{0.9, 1.1, 1.9} {
-		steps := []Step{CreateTopic("e").At(60), DeleteTopic("e").At(70), DiskSlow("n2", write).At(80).For(100)}
-		for at := 81.0; at < 180; at += 0.7 {
-			steps = append(steps, CreateTopic(groupName(int(at)%4)).At(at))
-		}
-		play(t, fleet, steps...)
-	}
 }
 
 // TestOnlyPeerOfABrokerIsCutOff promises that the majority keeps the broker for two minutes after its last registration.

@@ -10,31 +10,6 @@ import (
 	"namesrv/simulator/network"
 )
 
-// TestOrphansOutliveTheirPeer keeps brokers beyond every timeout, and then lets two of them die.
-func TestOrphansOutliveTheirPeer(t *testing.T) {
-	for name, c := range map[string]struct {
-		peer  string
-		fault Step
-	}{
-		"leader":      {"n0", Crash("n0")},
-		"follower":    {"n1", Stop("n1")},
-		"replica":     {"n3", PowerOff("n3")},
-		"partitioned": {"n1", Cut("n1", "*")},
-	} {
-		t.Run(name, func(t *testing.T) {
-			groups := []Group{{Knows: c.peer, Slaves: 1}, {Knows: c.peer, Mode: Acting}, {Knows: c.peer, Mode: Controlled}}
-			playStory(t, Layout{Voters: 3, Replicas: 1, Groups: groups}, 60, func(s story) {
-				s.begin(c.fault)
-				s.wait(200)
-				s.seeNow(s.peers[2:3], s.layoutListed()...)
-				s.begin(Crash("a0"), PowerOff("a1"))
-				s.see(60, s.peers[2:3], unlisted(s.broker("a0").run.addr), unlisted(s.broker("a1").run.addr))
-				s.end()
-			})
-		})
-	}
-}
-
 // crashLeader kills the leader, and restarts it after the election.
 func (s story) crashLeader() {
 	at := slices.IndexFunc(s.peers, func(p *peer) bool { return p.isActive() && s.metric(p, "namesrv_raft_is_leader") == 1 })
@@ -58,14 +33,6 @@ func TestOrphansAcrossLeaderChanges(t *testing.T) {
 		s.see(25, s.peers[:3], unlisted(s.broker("a0").run.addr))
 		s.end()
 	})
-}
-
-// TestOrphansRegisterAgain also replaces the leader, so that the new one has never seen a member unreachable.
-func TestOrphansRegisterAgain(t *testing.T) {
-	layout := Layout{Voters: 3, Groups: []Group{{Knows: "n0"}, {Knows: "n0", Mode: Acting}}}
-	steps := []Step{Crash("n0").At(45).For(200), Cut("a0", "n0").At(240).For(35)}
-	lacksLine(t, playUntil(t, 330, layout, steps...), removedLine)
-	lacksLine(t, playUntil(t, 330, layout, append(steps, Transfer("n0").At(258))...), removedLine)
 }
 
 // TestOrphansBehindACLsAndFirewalls expects the usual timeout for c0, which could be a replaced DLedger master, and for d0.
@@ -146,19 +113,4 @@ func TestOrphanChangesItsIdentity(t *testing.T) {
 		s.seeNow(s.peers[:1], append(listed(unchanged.Registration), unlisted(neverVerified.Addr))...)
 		s.end()
 	})
-}
-
-// TestOrphansInALargeFleet includes a network failure that lasts longer than a single dead orphan stays.
-func TestOrphansInALargeFleet(t *testing.T) {
-	result := playStory(t, threePeers, 20, func(s story) {
-		orphans := s.inventOrphans(400)
-		s.wait(20)
-		heal := s.net.Cut(func(from, to *network.Host) bool { return from == s.host || to == s.host })
-		s.wait(70)
-		heal()
-		s.wait(170) // beyond the second timeout that a silent fleet gets
-		s.seeNow(s.peers[:1], listed(orphans[0].Registration, orphans[399].Registration)...)
-		s.end()
-	})
-	lacksLine(t, result, removedLine)
 }

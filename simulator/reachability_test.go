@@ -1,8 +1,6 @@
 package simulator
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -27,14 +25,6 @@ func TestAnyResponseMeansAlive(t *testing.T) {
 	}
 }
 
-// TestFirewallAndOutage lets the network fail where only brokers may open connections.
-func TestFirewallAndOutage(t *testing.T) {
-	layout := Layout{Voters: 3, Groups: slices.Repeat([]Group{{Firewalled: true}}, 8)}
-	for _, at := range []float64{80, 90, 100} {
-		lacksLine(t, playUntil(t, at+70, layout, Outage().At(at).For(20)), removedLine)
-	}
-}
-
 // TestSilentBrokerBehindAFirewall promises Apache's timeout, and an explanation. The other broker leaves within 40 s.
 func TestSilentBrokerBehindAFirewall(t *testing.T) {
 	layout := Layout{Voters: 3, Groups: []Group{{Firewalled: true}, {}, {}, {}, {}}}
@@ -54,28 +44,4 @@ func TestNoRecurringErrorsAtBrokers(t *testing.T) {
 	if errors := strings.Count(strings.Join(result.Log, "\n"), "logs an ACL error"); errors != 1 {
 		t.Errorf("the broker has logged %d errors, want one", errors)
 	}
-}
-
-// atDistances runs a schedule with round trips between regions, in the profile for each.
-func atDistances(t *testing.T, seconds float64, layout Layout, steps ...Step) {
-	for _, layout.RoundTripMS = range []int{150, 240, 400} {
-		layout.WAN = layout.RoundTripMS > 250
-		t.Run(fmt.Sprint(layout.RoundTripMS, "ms"), func(t *testing.T) { playUntil(t, seconds, layout, steps...) })
-	}
-}
-
-func TestTransferAcrossRegions(t *testing.T) {
-	atDistances(t, 170, Layout{Voters: 3, Sites: 3, Groups: []Group{{}}},
-		Transfer("n1").At(60), Transfer("n2").At(105), Transfer("n0").At(150))
-}
-
-// TestOutageAcrossRegions has brokers in sites without a voter. With the WAN profile, it also shows that route queries get
-// their responses before the peers are alone.
-func TestOutageAcrossRegions(t *testing.T) {
-	atDistances(t, 190, Layout{Voters: 3, Sites: 6, Groups: make([]Group, 6)}, PowerOff("f0").At(115), Outage().At(160).For(20))
-}
-
-func TestMasterMovesAndDiesAcrossRegions(t *testing.T) {
-	atDistances(t, 170, Layout{Voters: 3, Sites: 3, Groups: []Group{{Mode: Controlled, Slaves: 2}}},
-		Elect("a").At(80), PowerOff("a0").At(120))
 }

@@ -48,31 +48,6 @@ func TestHungBrokerLeavesAndReturns(t *testing.T) {
 	})
 }
 
-// TestSilentBrokersStay promises that the peers ask a broker whose registration is overdue, and keep it in these cases.
-func TestSilentBrokersStay(t *testing.T) {
-	const seconds = 60
-	cutOff := func(cuts ...Step) func(story) {
-		return func(s story) {
-			defer s.begin(cuts...)()
-			s.wait(seconds)
-		}
-	}
-	for name, silence := range map[string]func(story){
-		"one peer hears it":       cutOff(Cut("a0", "n0"), Cut("b0", "n1"), Cut("b0", "n2")),
-		"no other broker answers": cutOff(Cut("a0", "*"), Cut("b0", "*"), Cut("c0", "*")),
-		"it answers":              func(s story) { s.inTurn(s.broker("a0").run.registering, func() { s.wait(seconds + 10) }) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			result := playStory(t, threeBrokers, 110, func(s story) {
-				defer s.keep(s.peers, s.layoutListed()...)()
-				silence(s)
-				s.checkAsked(true)
-			})
-			lacksLine(t, result, "broker removed")
-		})
-	}
-}
-
 // TestProgramsThatAnswerNothingStay promises that a program that answers no question is not asked and stays, if it registers only
 // once or at a steady interval. This interval is longer than askSilentBrokerAfterMillis and the time for an answer.
 func TestProgramsThatAnswerNothingStay(t *testing.T) {
@@ -125,10 +100,11 @@ func TestBrokerOfOneFollowerFallsSilent(t *testing.T) {
 }
 
 // TestQuestionMeetsAReset is a machine that has restarted without its broker: the question to the broker is answered with a reset.
-func TestQuestionMeetsAReset(t *testing.T) {
-	for at := 200.0; at < 230; at += 4 {
-		play(t, Layout{Voters: 3, Groups: []Group{{}, {}, {}}}, Move("a0").At(at).For(100))
-	}
+func TestQuestionMeetsAReset(t *testing.T) { playProbeReset(t, 200) }
+
+func playProbeReset(t *testing.T, at float64) {
+	t.Helper()
+	play(t, Layout{Voters: 3, Groups: []Group{{}, {}, {}}}, Move("a0").At(at).For(100))
 }
 
 // TestBlockedHeartbeats has a broker whose four threads wait for unreachable peers. It still sends queries to the fifth

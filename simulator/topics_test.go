@@ -149,33 +149,6 @@ func TestPromotedSlaveKeepsCopiedTopics(t *testing.T) {
 	}
 }
 
-// TestUnchangedFleetIsIdle checks that nothing is logged, and that a broker with forceRegister=false sends no tables.
-func TestUnchangedFleetIsIdle(t *testing.T) {
-	groups := []Group{
-		{Slaves: 1, Settings: []Settings{{AsksFirst: true}, {AsksFirst: true}}}, {},
-		{Splits: true, Slaves: 1, Settings: []Settings{{Compresses: true}}}, {Splits: true, Release: keepsDataVersion},
-	}
-	for _, deletes := range []bool{false, true} {
-		playStory(t, Layout{Voters: 3, DeletesTopics: deletes, Groups: groups}, 40, func(s story) {
-			s.begin(CreateLMQ("a"), CreateTopic("a"), CreateLMQ("c"), ChangeQueues("c"))
-			s.wait(1)
-			s.restartAndDial(s.peers[2])
-			measure := func() (entries, tables int) {
-				s.within(5, "the KV counter is stored", func() bool { return s.stored == s.written })
-				entries = int(s.metric(s.peers[0], "namesrv_raft_applied_index")) - s.written
-				return entries, s.broker("a0").run.tablesSent + s.broker("a1").run.tablesSent
-			}
-			s.wait(100)
-			entries, tables := measure()
-			s.wait(130)
-			entriesNow, tablesNow := measure()
-			s.check(entriesNow == entries, "%d new log entries", entriesNow-entries)
-			s.check(tablesNow == tables, "%d more tables", tablesNow-tables)
-			s.end()
-		})
-	}
-}
-
 func TestReturningMasterReopensLMQ(t *testing.T) {
 	for _, uses217 := range []bool{false, true} {
 		playUntil(t, 160, Layout{Voters: 1, Groups: []Group{{Mode: Acting, Slaves: 1, Uses217: uses217}}},

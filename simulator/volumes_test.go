@@ -53,31 +53,6 @@ func setBackAll(lateStart float64, steps ...Step) []Step {
 		SetBack("n0").At(100).For(1), SetBack("n1").At(100).For(1), SetBack("n2").At(100).For(lateStart-100), CreateTopic("c").At(115))
 }
 
-// TestVolumesAreSecondsApart promises that the peer which the others contradict gives no current answer, and that writes after the
-// restore stay. After an election between the copies, both histories have the same term, or the lost one has a later one.
-func TestVolumesAreSecondsApart(t *testing.T) {
-	for name, steps := range map[string][]Step{
-		"earlier term": setBackAll(130),
-		"same term":    setBackAll(130, Transfer("n1").At(80.5)),
-		"later term":   setBackAll(130, Transfer("n1").At(80.5), Transfer("n0").At(83), Transfer("n2").At(85)),
-		"late line":    setBackAll(101, Transfer("n1").At(80.5), Cut("n2", "*").At(100).For(30)),
-	} {
-		t.Run(name, func(t *testing.T) {
-			result := play(t, fleet, steps...)
-			hasLine(t, result, "n2 ", "exits", "restore of volumes")
-			lacksLine(t, result, "n0    exits")
-			lacksLine(t, result, "n1    exits")
-		})
-	}
-}
-
-func TestVolumesStartTogether(t *testing.T) {
-	for seed := range uint64(4) {
-		report(t, Run(t, Schedule{Seed: seed, Layout: threePeers, Steps: []Step{Copy("n0").At(40), Copy("n1").At(40), CreateTopic("a").At(41), Copy("n2").At(50),
-			SetBack("n0").At(60).For(1), SetBack("n1").At(60).For(1), SetBack("n2").At(60).For(1)}}))
-	}
-}
-
 var controlled = Layout{Voters: 1, Groups: []Group{{Mode: Controlled, Slaves: 1}, {}}}
 
 // TestVolumeIsOlderThanAFailOver promises that the real master is routed within 35 s, whichever broker registers first, and that
