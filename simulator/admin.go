@@ -116,7 +116,8 @@ func (p *peer) becomesLeader() bool {
 
 // isLeader reports whether a peer considers itself the leader.
 func (p *peer) isLeader() bool {
-	text, _ := p.http(http.MethodGet, "/metrics", "")
+	// Other metrics describe the real process, so the size of the response would vary between runs.
+	text, _ := p.http(http.MethodGet, "/metrics?name[]=namesrv_raft_is_leader", "")
 	return bytes.Contains(text, []byte("\nnamesrv_raft_is_leader 1"))
 }
 
@@ -184,7 +185,7 @@ func (p *peer) join() bool {
 	}
 	var members []membership.Member
 	isDone := func(m membership.Member) bool { return m.ID == p.name && m.Reachable && m.Voter == p.isVoter }
-	return p.get("/v1/members", &members) && slices.ContainsFunc(members, isDone) && p.client.call(p, rocketmq.PutKV("joined", p.name, "yes")).isOK()
+	return p.get("/v1/members", &members) && slices.ContainsFunc(members, isDone) && p.put("joined", p.name, "yes").isOK()
 }
 
 // changeMembers repeats a change until it succeeds. Meanwhile, it is unknown who votes.

@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -180,10 +181,19 @@ func (w *world) writeValues() {
 func (p *peer) writeValue() bool {
 	w := p.w
 	w.written++
-	answer := p.client.call(p, rocketmq.PutKV(cluster, "counter", strconv.Itoa(w.written)+padding))
+	answer := p.put(cluster, "counter", strconv.Itoa(w.written)+padding)
 	if w.checkWrite(answer); !answer.isOK() || w.written <= w.lostUpTo {
 		return false
 	}
 	w.stored = w.written
 	return true
+}
+
+// put writes a KV entry, and records the write and its outcome in the timeline.
+func (p *peer) put(namespace, key, value string) reply {
+	write := fmt.Sprintf("put %s/%s=%s at %s", namespace, key, strings.TrimSpace(value), p)
+	p.w.timeline.add("kv", write)
+	answer := p.client.call(p, rocketmq.PutKV(namespace, key, value))
+	p.w.timeline.add("kv", fmt.Sprintf("%s: %s", write, answer))
+	return answer
 }

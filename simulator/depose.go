@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"namesrv/internal/testutil/rocketmq"
 	"namesrv/simulator/network"
 )
 
@@ -118,7 +117,7 @@ func (p *peer) writeAfterElection() bool {
 
 // startWrite sends a write that nobody reads, and returns when the peer begins to store it.
 func (p *peer) startWrite() {
-	p.w.spawn(func() { p.client.call(p, rocketmq.PutKV("deposed", p.name, time.Now().String())) })
+	p.w.spawn(func() { p.put("deposed", p.name, time.Since(p.w.began).String()) })
 	p.awaitDiskWrite()
 }
 

@@ -10,10 +10,11 @@
 //	clients.go                         asks the peers all the time
 //	truth.go, promises.go, masters.go  what is true, and what the answers must then be
 //	report.go, shrink.go               explain a broken promise, and shorten its schedule
+//	exact.go, simulate/                exact replay, and the program behind scripts/simulate
 //	coverage.go                        counts the rare paths that a run has reached
 //
 // All simulated programs share the lock of their world, and release it only while they wait. So they read and change the truth
-// without further care. A seed repeats the schedule, but not the order of goroutines.
+// without further care. A seed repeats the schedule. Under scripts/simulate, it also repeats the order of goroutines.
 //
 // Out of reach are steps of the clock, unsynced data after a loss of power, and TLS. A paused peer is an approximation,
 // because its timers keep running. Package systemtest covers these with real processes.

@@ -4,7 +4,8 @@ package simulator
 
 import "testing"
 
-// TestFixedSeeds runs the first seeds. With -short, it runs few enough for the race detector.
+// TestFixedSeeds runs the first seeds under the ordinary runtime, which preempts goroutines. With -short, it runs few
+// enough for the race detector.
 func TestFixedSeeds(t *testing.T) {
 	last := uint64(20)
 	if testing.Short() {
@@ -12,7 +13,10 @@ func TestFixedSeeds(t *testing.T) {
 	}
 	for seed := uint64(1); seed <= last; seed++ {
 		if result := Run(t, Random(seed)); result.Failure != nil {
-			t.Errorf("%v\nrepeat it with: scripts/simulate --seed %d", result.Failure, seed)
+			path, err := result.SaveLog(seed)
+			must(err)
+			t.Errorf("%v\nthe whole timeline: %s\nsearch for a run that replays: scripts/simulate --seed %d --runs 20",
+				result.Failure, path, seed)
 			printShrunk(t, seed, result)
 		}
 	}

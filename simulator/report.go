@@ -3,8 +3,10 @@ package simulator
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,7 +20,17 @@ type Result struct {
 	Steps, Checks Counts
 	Reached       Counts   // rare paths of the product, see RarePaths
 	Failure       *Failure // the first broken promise, or nil
-	Log           []string // the steps, and everything that the programs have logged
+	Log           []string // the steps, the clients' writes, and everything that the programs have logged
+}
+
+// SaveLog writes the timeline and the failure of a seed to a temporary file, and returns its path.
+func (r Result) SaveLog(seed uint64) (string, error) {
+	file, err := os.CreateTemp("", fmt.Sprintf("namesrv-seed-%d-*.log", seed))
+	if err != nil {
+		return "", err
+	}
+	_, err = fmt.Fprintf(file, "%s\n%v\n", strings.Join(r.Log, "\n"), r.Failure)
+	return file.Name(), errors.Join(err, file.Close())
 }
 
 // Counts counts things by their kind.
@@ -87,12 +99,14 @@ func (r *route) String() string {
 // timeline collects what happens. It has a lock of its own, because the peers write to it.
 type timeline struct {
 	began time.Time
+	dir   string // differs between runs, so it is removed from paths
 
 	mu    sync.Mutex // this mutex guards the field below
 	lines []string
 }
 
 func (t *timeline) add(who, what string) {
+	what = strings.ReplaceAll(what, t.dir, "")
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.lines = append(t.lines, fmt.Sprintf("%8.3f %-5s %s", time.Since(t.began).Seconds(), who, strings.TrimSpace(what)))
@@ -111,6 +125,7 @@ func (t *timeline) about(subject string) (chosen []string) {
 		room    int
 	}{
 		{regexp.MustCompile(`^ *\S+ step `), 12},
+		{regexp.MustCompile(`^ *\S+ kv `), 4},
 		{regexp.MustCompile(`leading|peer is (no longer )?alone: (its|after)`), 6},
 		{regexp.MustCompile(fmt.Sprintf(`^ *\S+ %s\d? |(broker=|/|for )%[1]s\b`, cmp.Or(subject, "n"))), 13},
 	}

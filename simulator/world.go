@@ -3,10 +3,12 @@ package simulator
 import (
 	"cmp"
 	"context"
+	cryptorand "crypto/rand"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"syscall"
@@ -41,8 +43,9 @@ type world struct {
 
 // Run plays a schedule until it ends or breaks a promise.
 func Run(t *testing.T, s Schedule) (result Result) {
-	dir, err := os.MkdirTemp(memoryDir(), "namesrv-simulator-")
-	if err != nil {
+	// The name has a fixed length, because it can end up in a message, whose size must not vary between runs.
+	dir := filepath.Join(memoryDir(), "namesrv-simulator-"+cryptorand.Text())
+	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	defer os.RemoveAll(dir)
@@ -54,8 +57,11 @@ func Run(t *testing.T, s Schedule) (result Result) {
 		}
 		result = w.result
 	}()
-	synctest.Test(t, func(*testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		w = newWorld(s, dir)
+		if isExact() {
+			w.makeExact(t)
+		}
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.play()
@@ -64,11 +70,11 @@ func Run(t *testing.T, s Schedule) (result Result) {
 	return
 }
 
-// memoryDir returns a folder in which a sync costs nothing, or "" for the usual one.
+// memoryDir returns a folder in which a sync costs nothing, or else the usual temporary one.
 func memoryDir() string {
 	var fs syscall.Statfs_t
 	if syscall.Statfs("/dev/shm", &fs) != nil || uint64(fs.Bavail)*uint64(fs.Bsize) < 32<<20 {
-		return ""
+		return os.TempDir()
 	}
 	return "/dev/shm"
 }
@@ -80,7 +86,7 @@ func newWorld(s Schedule, dir string) *world {
 	w.ctx, w.end = context.WithCancel(context.Background())
 	w.result.Steps, w.result.Checks, w.result.Reached = make(Counts), make(Counts), make(Counts)
 	w.net.SetRoundTrip(w.roundTrip())
-	w.timeline.began = w.began
+	w.timeline.began, w.timeline.dir = w.began, dir
 	w.counterTurn = make(chan struct{}, 1)
 	w.bodies, w.occupants = make(map[string]*routeBody), make(map[string]*brokerRun)
 	for i := range s.Voters + s.Replicas {

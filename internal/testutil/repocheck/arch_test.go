@@ -117,8 +117,9 @@ var rules = []rule{
 		why: "it looks at the built program from outside",
 	},
 	{
-		dir: "simulator", rooms: []string{"server", "internal"}, modules: []string{logging, "github.com/hashicorp/raft-boltdb"},
-		why: "it runs whole peers, and its checks must not share a mistake with the tables or the rules for live brokers",
+		dir: "simulator", rooms: []string{"server", "internal"},
+		modules: []string{logging, "github.com/hashicorp/raft-boltdb", "golang.org/x/sync/errgroup"},
+		why:     "it runs whole peers, and its checks must not share a mistake with the tables or the rules for live brokers",
 	},
 	{dir: "cmd", rooms: []string{everything}, modules: []string{everything}, why: "it holds the commands, which may use every package"},
 	{dir: "scripts", rooms: []string{everything}, modules: []string{everything}, why: "it holds programs for those who work on this one"},
