@@ -3,6 +3,7 @@ package nameserver
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -34,6 +35,7 @@ type kvBatch struct {
 	namespace string
 	began     time.Time
 	writes    []fsm.KVWrite
+	requests  []context.Context // of the writes
 	keys      map[string]bool
 	done      chan struct{} // closed when the batch is applied or has failed
 	err       error
@@ -46,7 +48,7 @@ var errNotBatched = errors.New("not stored in a batch")
 // put stores a KV entry together with other waiting writes. The first write of a batch replicates the whole batch, with
 // its own context. Therefore all callers must have the same time limit, and must not cancel their contexts earlier.
 func (b *kvBatcher) put(ctx context.Context, namespace, key, value string) error {
-	batch, isFirst := b.join(namespace, fsm.KVWrite{Key: key, Value: value, Cause: store.CauseOf(ctx)})
+	batch, isFirst := b.join(ctx, namespace, fsm.KVWrite{Key: key, Value: value, Cause: store.CauseOf(ctx)})
 	if batch == nil {
 		return errNotBatched
 	}
@@ -57,14 +59,16 @@ func (b *kvBatcher) put(ctx context.Context, namespace, key, value string) error
 	if batch.tables != nil && hasKV(batch.tables, namespace, key, value) {
 		return nil
 	}
-	if errors.Is(batch.err, store.ErrRefused) && len(batch.writes) > 1 || errors.Is(batch.err, cluster.ErrNoLeader) && !isFirst {
-		return errNotBatched // a single write can still succeed, because it needs less room than the batch and has a later deadline
+	// A single write can still succeed: it needs less room, has its own deadline, and depends on no other client.
+	hadNoEffect := errors.Is(batch.err, store.ErrRefused) || errors.Is(batch.err, cluster.ErrNoLeader)
+	if hadNoEffect && len(batch.writes) > 1 && ctx.Err() == nil {
+		return errNotBatched
 	}
 	return batch.err
 }
 
 // join adds a KV write to the open batch, or begins a new batch. It returns nil if the write does not fit in.
-func (b *kvBatcher) join(namespace string, w fsm.KVWrite) (batch *kvBatch, isFirst bool) {
+func (b *kvBatcher) join(ctx context.Context, namespace string, w fsm.KVWrite) (batch *kvBatch, isFirst bool) {
 	if len(namespace)+len(w.Key)+len(w.Value) > maxBatchedWrite {
 		return nil, false
 	}
@@ -78,6 +82,7 @@ func (b *kvBatcher) join(namespace string, w fsm.KVWrite) (batch *kvBatch, isFir
 		return nil, false
 	}
 	batch.writes, batch.keys[w.Key] = append(batch.writes, w), true
+	batch.requests = append(batch.requests, ctx)
 	return batch, len(batch.writes) == 1
 }
 
@@ -89,10 +94,16 @@ func (b *kvBatcher) replicate(ctx context.Context, batch *kvBatch) {
 	b.mu.Lock()
 	b.open = nil
 	b.mu.Unlock()
+	ctx = cluster.WhileWanted(ctx, batch.isWanted)
 	_, batch.err = b.store.ChangeOrFail(ctx, batch.command(), func(current *fsm.State) bool {
 		batch.tables = current
 		return false // each write of the batch looks for its own key in these tables
 	})
+}
+
+// isWanted reports whether no client has abandoned its write.
+func (b *kvBatch) isWanted() bool {
+	return !slices.ContainsFunc(b.requests, func(ctx context.Context) bool { return !cluster.IsWanted(ctx) })
 }
 
 func (b *kvBatch) command() []byte {

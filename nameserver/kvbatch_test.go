@@ -63,7 +63,7 @@ func TestFailedKVBatch(t *testing.T) {
 		want  []error
 	}{
 		"full tables":           {&fakeGroup{tables: full, index: 1}, []error{errNotBatched, errNotBatched}},
-		"no leader":             {&fakeGroup{tables: store.NewTables(), propose: cluster.ErrNoLeader}, []error{cluster.ErrNoLeader, errNotBatched}},
+		"no leader":             {&fakeGroup{tables: store.NewTables(), propose: cluster.ErrNoLeader}, []error{errNotBatched, errNotBatched}},
 		"no answer":             {&fakeGroup{tables: store.NewTables(), propose: cluster.ErrUnknownOutcome}, []error{cluster.ErrUnknownOutcome, cluster.ErrUnknownOutcome}},
 		"no answer, but stored": {&fakeGroup{tables: store.NewTables(), propose: cluster.ErrUnknownOutcome, apply: true}, []error{nil, nil}},
 	} {

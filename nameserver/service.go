@@ -125,6 +125,7 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 	plain := func(h remoting.Handler) remoting.Processor {
 		return remoting.Processor{Handle: s.admission.WithTimeLimit(answer.RequestLimit, store.WithClientName(h)), Pool: pools.Default}
 	}
+	write := func(h remoting.Handler) remoting.Processor { return plain(answer.WhileConnected(h)) }
 	awaited := func(h remoting.Handler) remoting.Processor {
 		return remoting.Processor{Handle: s.admission.WhileAwaited(answer.RequestLimit, store.WithClientName(h)), Pool: pools.Default}
 	}
@@ -171,13 +172,13 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 		protocol.QueryDataVersion:       {theBroker, signOfLife(dataVersion)},
 		protocol.RegisterTopicInNamesrv: {theBrokersOfQueues, awaited(ifAlone(remarkNotStored, s.registerTopic))},
 
-		protocol.PutKVConfig:           {anAdmin, plain(s.putKV)},
-		protocol.DeleteKVConfig:        {anAdmin, plain(s.deleteKV)},
-		protocol.DeleteTopicInNamesrv:  {anAdmin, plain(s.deleteTopic)},
-		protocol.UpdateNamesrvConfig:   {anAdmin, plain(s.updateConfig)},
+		protocol.PutKVConfig:           {anAdmin, write(s.putKV)},
+		protocol.DeleteKVConfig:        {anAdmin, write(s.deleteKV)},
+		protocol.DeleteTopicInNamesrv:  {anAdmin, write(s.deleteTopic)},
+		protocol.UpdateNamesrvConfig:   {anAdmin, write(s.updateConfig)},
 		protocol.GetNamesrvConfig:      {aReadingAdmin, plain(s.getConfig)},
-		protocol.WipeWritePermOfBroker: {anAdmin, plain(s.permissionChange("wipe write permission", "wipeTopicCount", s.WipeWrite))},
-		protocol.AddWritePermOfBroker:  {anAdmin, plain(s.permissionChange("add write permission", "addTopicCount", s.AddWrite))},
+		protocol.WipeWritePermOfBroker: {anAdmin, write(s.permissionChange("wipe write permission", "wipeTopicCount", s.WipeWrite))},
+		protocol.AddWritePermOfBroker:  {anAdmin, write(s.permissionChange("add write permission", "addTopicCount", s.AddWrite))},
 
 		protocol.AlterSyncStateSet:      {theBroker, plain(controls[protocol.AlterSyncStateSet])},
 		protocol.ControllerRegister:     {theBroker, plain(controls[protocol.ControllerRegister])},
@@ -187,8 +188,8 @@ func (s *Service) Processors(pools Pools) map[protocol.Code]remoting.Processor {
 		protocol.ElectMaster:            {theElector, plain(controls[protocol.ElectMaster])},
 		protocol.GetControllerMetadata:  {brokerOrAdmin, plain(controls[protocol.GetControllerMetadata])},
 		protocol.GetSyncStateData:       {anAdmin, list(controls[protocol.GetSyncStateData])},
-		protocol.CleanBrokerData:        {anAdmin, plain(controls[protocol.CleanBrokerData])},
-		protocol.UpdateControllerConfig: {anAdmin, plain(s.Controller.IfEnabled(s.updateConfig))},
+		protocol.CleanBrokerData:        {anAdmin, write(controls[protocol.CleanBrokerData])},
+		protocol.UpdateControllerConfig: {anAdmin, write(s.Controller.IfEnabled(s.updateConfig))},
 		protocol.GetControllerConfig:    {aReadingAdmin, plain(s.Controller.IfEnabled(s.getConfig))},
 	}
 	processors := make(map[protocol.Code]remoting.Processor, len(table))

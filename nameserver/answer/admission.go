@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"namesrv/cluster"
 	"namesrv/internal/awake"
 	"namesrv/internal/wait"
 	"namesrv/remoting"
@@ -48,6 +49,17 @@ func (a *Admission) WithTimeLimit(limit time.Duration, h remoting.Handler) remot
 		}
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
+		return h(ctx, c, req)
+	}
+}
+
+// WhileConnected returns a handler whose writes are not sent to a leader after the client has disconnected, because
+// it may have sent a newer write to another peer. The sender of a one-way request is free to disconnect.
+func WhileConnected(h remoting.Handler) remoting.Handler {
+	return func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
+		if !req.OneWay() {
+			ctx = cluster.WhileWanted(ctx, c.IsOpen)
+		}
 		return h(ctx, c, req)
 	}
 }

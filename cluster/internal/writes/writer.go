@@ -125,6 +125,9 @@ func (w *Writer) ProposeEntry(ctx context.Context, e machine.Entry) ([]byte, err
 		if err := w.Health.Unavailable(); err != nil {
 			return nil, err
 		}
+		if !IsWanted(ctx) {
+			return nil, errAbandoned
+		}
 		index, res, err := w.proposeOnce(ctx, e)
 		if err == nil {
 			if err := w.awaitApplied(ctx, index); err != nil {
