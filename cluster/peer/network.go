@@ -67,6 +67,7 @@ type limits struct {
 	write     time.Duration // time to send one request or response
 	silence   time.Duration // time without any response after which a connection is closed
 	duplicate time.Duration // time to find out whether another process runs as the same member
+	resend    time.Duration // time after which a vote is also requested on another connection
 
 	// A snapshot is given up after these times without progress. The receiver is less patient, because it cannot vote
 	// meanwhile. The sender may have to wait until the receiver has applied its log.
@@ -76,7 +77,7 @@ type limits struct {
 func limitsFor(roundTrip time.Duration) limits {
 	return limits{
 		dial: 4 * roundTrip, write: 8 * roundTrip, silence: 12 * roundTrip, duplicate: 2 * roundTrip,
-		receiveSnapshot: 20 * roundTrip, sendSnapshot: 120 * roundTrip,
+		resend: roundTrip, receiveSnapshot: 20 * roundTrip, sendSnapshot: 120 * roundTrip,
 	}
 }
 

@@ -68,3 +68,10 @@ func (r *redialLimit) dialEnded(member string, answered bool) {
 	delete(r.silent, member)
 	close(silent)
 }
+
+// isSilent reports whether a member is being dialed again after a failure.
+func (r *redialLimit) isSilent(member string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.silent[member] != nil
+}

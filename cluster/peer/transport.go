@@ -163,22 +163,6 @@ func (t *Transport) Consumer() <-chan raft.RPC { return t.messages }
 // configuration. The method of NetworkTransport would add the member ID.
 func (t *Transport) EncodePeer(_ raft.ServerID, addr raft.ServerAddress) []byte { return []byte(addr) }
 
-// RequestVote implements raft.Transport.
-func (t *Transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	if err := t.NetworkTransport.RequestVote(id, addr, req, resp); err != nil {
-		return err
-	}
-	return t.terms.check(resp.Term, string(id))
-}
-
-// RequestPreVote implements raft.WithPreVote.
-func (t *Transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	if err := t.NetworkTransport.RequestPreVote(id, addr, req, resp); err != nil {
-		return err
-	}
-	return t.terms.check(resp.Term, string(id))
-}
-
 // Connect fills Raft's pool of connections to a member, and reports whether the member has answered on all of them
 // before ctx ends. Raft connects on demand, which takes several round trips: across regions, that is longer than an
 // election may take. Connect uses pre-votes for term 0, which every member rejects without any effect.

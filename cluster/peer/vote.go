@@ -1,6 +1,10 @@
 package peer
 
-import "github.com/hashicorp/raft"
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+)
 
 // Candidate is a member that asks for a vote or a pre-vote.
 type Candidate struct {
@@ -21,4 +25,57 @@ func (t *Transport) admitCandidate(rpc raft.RPC) {
 	case *raft.RequestPreVoteRequest:
 		req.ID = []byte(t.cfg.VoterFor(Candidate{raft.ServerID(req.ID), req.LastLogTerm, req.LastLogIndex}))
 	}
+}
+
+// RequestVote implements raft.Transport.
+func (t *Transport) RequestVote(
+	id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
+) error {
+	send := func(r *raft.RequestVoteResponse) error { return t.NetworkTransport.RequestVote(id, addr, req, r) }
+	if err := firstResponse(t.network, id, send, resp); err != nil {
+		return err
+	}
+	return t.terms.check(resp.Term, string(id))
+}
+
+// RequestPreVote implements raft.WithPreVote.
+func (t *Transport) RequestPreVote(
+	id raft.ServerID, addr raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
+) error {
+	send := func(r *raft.RequestPreVoteResponse) error { return t.NetworkTransport.RequestPreVote(id, addr, req, r) }
+	if err := firstResponse(t.network, id, send, resp); err != nil {
+		return err
+	}
+	return t.terms.check(resp.Term, string(id))
+}
+
+// firstResponse resends a request that fails or is late, until it has used up Raft's idle connections to a member.
+// Followers do not use these between elections, so a restart or a proxy may have broken all of them, and Raft would
+// lose one election per connection. A voter responds to a duplicate as it did to the original.
+func firstResponse[R any](n *Network, member raft.ServerID, send func(*R) error, response *R) (err error) {
+	const maxAttempts = maxIdleConns + 1
+	responses, failures := make(chan R, maxAttempts), make(chan error, maxAttempts)
+	attempt := func() {
+		var r R
+		if err := send(&r); err != nil {
+			failures <- err
+			return
+		}
+		responses <- r
+	}
+	go attempt()
+	for sent, failed := 1, 0; failed < sent; {
+		select {
+		case *response = <-responses:
+			return nil
+		case err = <-failures:
+			failed++
+		case <-time.After(n.limits.resend):
+		}
+		if sent < maxAttempts && !n.redials.isSilent(string(member)) {
+			sent++
+			go attempt()
+		}
+	}
+	return err
 }
