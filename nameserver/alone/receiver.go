@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"golang.org/x/sync/singleflight"
@@ -28,6 +29,7 @@ type Receiver struct {
 	Expirer *presence.Expirer
 
 	running singleflight.Group // a message arrives once over each way between two peers
+	turns   turns
 }
 
 // Receive stores what is new in the entries of a journal. The caller also passes their encoded message.
@@ -53,16 +55,60 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 			entries = append(entries, late.AtLevel(level))
 		}
 	}
+	if len(entries) == 0 {
+		return &peerpb.Receipt{Index: r.Node.Applied()}, nil
+	}
 	for i, l := range entries {
 		if l.IsEnd() && !slices.ContainsFunc(entries[i+1:], func(later fsm.Late) bool { return later.Key == l.Key }) {
 			entries[i].Since = r.Node.Applied() // doubt checks whether the broker is gone now
 		}
 	}
-	doubted, err := r.doubt(ctx, deadlines, entries)
+	doubted, release, err := r.verify(ctx, deadlines, entries)
 	if err != nil {
 		return nil, err
 	}
-	entries = slices.DeleteFunc(entries, func(l fsm.Late) bool { return slices.Contains(doubted, l.Key) })
+	defer release()
+	if r.Tables.State().AccessPolicy() == policy {
+		if err := r.write(ctx, deadlines, without(entries, doubted)); err != nil {
+			return nil, err
+		}
+	}
+	return &peerpb.Receipt{Index: r.Node.Applied(), Doubted: doubted}, nil
+}
+
+func without(entries []fsm.Late, keys []string) []fsm.Late {
+	return slices.DeleteFunc(slices.Clone(entries), func(l fsm.Late) bool { return slices.Contains(keys, l.Key) })
+}
+
+// verify probes every broker that the entries of one group would add or remove. It returns holding the group's turn, so
+// that no other journal invalidates the result. Otherwise, one peer's journal could replace a broker's address, and
+// another's could put the old address back without a probe.
+func (r *Receiver) verify(ctx context.Context, deadlines *presence.Deadlines, entries []fsm.Late) (
+	doubted []string, release func(), err error,
+) {
+	for probed := make(moves); ; {
+		if release, err = r.turns.take(ctx, entries[0].Group); err != nil {
+			return nil, nil, err
+		}
+		unprobed := joiningOrLeaving(r.Tables.State(), without(entries, doubted))
+		for key := range probed {
+			delete(unprobed, key)
+		}
+		if len(unprobed) == 0 {
+			return doubted, release, nil
+		}
+		release() // probes can take seconds
+		more, err := r.doubt(ctx, deadlines, unprobed)
+		if err != nil {
+			return nil, nil, err
+		}
+		doubted = append(doubted, more...)
+		maps.Copy(probed, unprobed)
+	}
+}
+
+// write logs those entries that change the tables.
+func (r *Receiver) write(ctx context.Context, deadlines *presence.Deadlines, entries []fsm.Late) error {
 	var needed []fsm.Late
 	isMarked := make(map[string]bool) // before the tables are read, because the mark ends with the removal
 	for _, l := range entries {
@@ -73,37 +119,45 @@ func (r *Receiver) receive(ctx context.Context, journal *peerpb.Journal) (*peerp
 			needed = append(needed, l)
 		}
 	})
-	if len(needed) > 0 && r.Tables.State().AccessPolicy() == policy {
-		command := fsm.AtLevel(fsm.EncodeJournal(needed), level)
-		if _, err := r.Node.ProposeInTerm(ctx, r.Term, command); err != nil && !errors.Is(err, cluster.ErrTooLarge) {
-			return nil, err
+	if len(needed) == 0 {
+		return nil
+	}
+	command := fsm.AtLevel(fsm.EncodeJournal(needed), r.Node.FeatureLevel())
+	if _, err := r.Node.ProposeInTerm(ctx, r.Term, command); !errors.Is(err, cluster.ErrTooLarge) {
+		return err
+	}
+	return nil
+}
+
+// moves has the stored registrations of brokers that would leave the routes, and nil for those that would enter them.
+type moves map[string]*fsm.Live
+
+func joiningOrLeaving(before *fsm.State, entries []fsm.Late) moves {
+	found := make(moves)
+	after := before.PreviewJournal(entries, func(fsm.Late, fsm.Result) {})
+	for _, l := range entries {
+		if stored := before.LiveByKey(l.Key); (stored == nil) != (after.LiveByKey(l.Key) == nil) {
+			found[l.Key] = stored
 		}
 	}
-	return &peerpb.Receipt{Index: r.Node.Applied(), Doubted: doubted}, nil
+	return found
 }
 
 var errProbeNotSent = errors.New("this peer or another one is too busy to probe a broker")
 
 // doubt returns the brokers that would enter the routes but do not answer, or would leave them but answer.
-func (r *Receiver) doubt(ctx context.Context, deadlines *presence.Deadlines, entries []fsm.Late) (doubted []string, err error) {
-	var keys []string
-	before := r.Tables.State()
-	after := before.PreviewJournal(entries, func(fsm.Late, fsm.Result) {})
-	for _, l := range entries {
-		stored := before.LiveByKey(l.Key)
-		if (stored == nil) == (after.LiveByKey(l.Key) == nil) || slices.Contains(keys, l.Key) {
-			continue
-		}
-		if keys = append(keys, l.Key); stored != nil {
-			deadlines.Mark(l.Key, stored.Registered) // if it starts after the question, its registration overtakes the end
+func (r *Receiver) doubt(ctx context.Context, deadlines *presence.Deadlines, m moves) (doubted []string, err error) {
+	for key, stored := range m {
+		if stored != nil {
+			deadlines.Mark(key, stored.Registered) // if it starts after the question, its registration overtakes the end
 		}
 	}
+	keys := slices.Sorted(maps.Keys(m))
 	for i, liveness := range presence.ProbeEverywhere(ctx, r.Node, keys) {
 		if liveness == brokerclient.Unknown {
 			return nil, cmp.Or(ctx.Err(), errProbeNotSent) // the sender retries
 		}
-		isAlive, enters := liveness == brokerclient.Alive, after.LiveByKey(keys[i]) != nil
-		if isAlive != enters {
+		if isAlive, enters := liveness == brokerclient.Alive, m[keys[i]] == nil; isAlive != enters {
 			doubted = append(doubted, keys[i])
 		}
 	}

@@ -35,7 +35,7 @@ func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger
 			return
 		case <-s.ended:
 		}
-		for keys := s.RecentlyGone(); len(keys) > 0 && ctx.Err() == nil; keys = s.RecentlyGone() {
+		for keys := s.goneForLeader(); len(keys) > 0 && ctx.Err() == nil; keys = s.goneForLeader() {
 			now := s.clock.Now()
 			if err := ReportGone(ctx, members, keys); err != nil {
 				logger.Debug("failed to report disconnected brokers to the leader", "brokers", len(keys), "error", err)
@@ -49,6 +49,18 @@ func (s *Sessions) Run(ctx context.Context, members Members, logger hclog.Logger
 			<-asking.Done()
 		}
 	}
+}
+
+// goneForLeader is like RecentlyGone, but leaves out brokers whose silence a partition of this peer can explain. The
+// leader would not wait for a replica to retract such a report.
+func (s *Sessions) goneForLeader() []string {
+	keys := s.RecentlyGone()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.DeleteFunc(keys, func(key string) bool {
+		e := s.byBroker[key]
+		return s.cutOff != 0 && e != nil && e.state == unresponsive
+	})
 }
 
 // ReportGone tells the leader that at most MaxGone brokers have left this peer.

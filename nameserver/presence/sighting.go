@@ -124,7 +124,10 @@ func askEverybody(ctx context.Context, members Members, keys []string) []Sightin
 	seen := askAll(ctx, members, keys)
 	ctx, cancel := context.WithTimeout(ctx, 2*briefWait(members))
 	defer cancel()
-	for _, brokers := range askEach(ctx, peers.Replicas(members), keys) {
+	askReplica := func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
+		return ask(ctx, members, member, &peerpb.Question{Brokers: part, Decides: true})
+	}
+	for _, brokers := range peers.AboutBrokers(peers.Replicas(members), keys, askReplica) {
 		for i, b := range brokers {
 			seen[i].add(b)
 		}

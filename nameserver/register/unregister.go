@@ -47,7 +47,7 @@ func (h *Handlers) unregister(ctx context.Context, c *remoting.Conn, req *protoc
 			return err
 		}
 		live := state.LiveByKey(key)
-		if live == nil || live.ID != id && !isElectedAs(state, live, id) {
+		if live == nil || live.ID != id && !isElectedAs(h.Tables.State(), live, id) { // the copy has no elections
 			if live == nil && c.ClientIsThere() { // another peer has removed the broker, but this one still gets its heartbeats
 				h.elections.Heartbeats.Unregistered(req.ExtFields["brokerName"], req.ExtFields["brokerAddr"])
 			}
