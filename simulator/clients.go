@@ -181,7 +181,9 @@ func (w *world) writeValues() {
 func (p *peer) writeValue() bool {
 	w := p.w
 	w.written++
+	w.sentAt[w.written] = time.Now()
 	answer := p.put(cluster, "counter", strconv.Itoa(w.written)+padding)
+	w.unanswered[w.written] = answer.over != nil && answer.Frame == nil && w.stored < w.written
 	if w.checkWrite(answer); !answer.isOK() || w.written <= w.lostUpTo {
 		return false
 	}

@@ -42,6 +42,8 @@ const (
 	passOnTime   = 10 * time.Second // for a peer that is alone but reaches the leader, until the others know what it has heard
 	verdictTime  = 3 * time.Second  // from the last question to a broker until its removal
 
+	writeLifetime = 2500 * time.Millisecond // from the arrival of a write until no leader accepts it any more
+
 	// longestDeadline is for a broker of which a new leader knows nothing: the timeout, a minute, and time for the election.
 	longestDeadline = 3*time.Minute + recoveryTime
 )
@@ -90,6 +92,9 @@ func (w *world) checkAfterPause(answer reply, topic string) {
 // those that have registered at other peers.
 func (w *world) checkListed(r route, b *brokerRun) {
 	id, isListed := r.ids[b.addr]
+	if isListed && b.ended.IsZero() {
+		b.knownTo[r.from.run] = true
+	}
 	for p, l := range b.listings {
 		since, hasTopic := l.topics[r.topic]
 		if !b.isAlive() || !hasTopic || !since.Before(r.asked) || b.group.deleted[r.topic] != nil || l.ID != 0 && r.topic != sharedTopic {
@@ -168,7 +173,7 @@ func (w *world) deadline(r route, b *brokerRun) time.Time {
 	switch {
 	case !r.isCurrent() && !w.hasOtherGroup(r.from, b.group):
 		return time.Time{} // a peer that is alone gives the stored route of a topic that would have none
-	case !r.isCurrent() && !b.wasBusy:
+	case !r.isCurrent() && !b.wasBusy && b.knownTo[r.from.run]:
 		return b.goodbyes[r.from.run]
 	case !r.isCurrent():
 		return time.Time{}
@@ -209,19 +214,40 @@ func (w *world) checkChanges(r route, g *group) {
 	case r.masters[g.name] == "" || g.deleted[r.topic] != nil || slices.Contains(g.reset.lost, r.topic):
 	case g.drained.surely(true, since), g.wiped.surely(true, since) && r.topic == sharedTopic:
 		w.expect(keepsChanges, !writable, g.name, "%s is writable at %s, which is wiped or drained", &r, g)
-	case g.drained.surely(false, since) && g.wiped.surely(false, since):
+	case g.drained.surely(false, since) && g.wiped.surely(false, since) && !w.awaitsPart(r, g):
 		w.expect(keepsChanges, writable, g.name, "%s is read-only at %s, which is neither wiped nor drained", &r, g)
 	}
 }
 
-// checkValue: a read gives a value between the last one that was acknowledged or read before, and the last one that was sent.
-func (w *world) checkValue(least int, r reply) {
-	if r.isOK() || r.Frame != nil && r.Code == rocketmq.QueryNotFound {
-		value, _ := strconv.Atoi(strings.TrimSpace(r.Fields["value"]))
-		w.expect(keepsValues, least <= value && value <= w.written, r.from.name, "%s answers %d, want %d to %d", r.from, value, least, w.written)
-		if value > w.lostUpTo {
-			w.stored = max(w.stored, value)
+// awaitsPart reports whether a routed master splits its table, and its current round has not delivered a topic yet. No
+// server can know the topic's permission before that.
+func (w *world) awaitsPart(r route, g *group) bool {
+	if !g.Splits {
+		return false
+	}
+	for _, l := range w.occupants[r.masters[g.name]].listings {
+		if since, hasTopic := l.topics[r.topic]; hasTopic && l.ID == 0 && since.Before(r.asked) && w.isStored(l, r.asked) {
+			return false
 		}
+	}
+	return true
+}
+
+// checkValue: a read gives a value between the last one that was acknowledged or read before, and the last one that was
+// sent. A write without a response is concurrent with those that follow within writeLifetime, and can be applied last.
+func (w *world) checkValue(least int, r reply) {
+	if !r.isOK() && (r.Frame == nil || r.Code != rocketmq.QueryNotFound) {
+		return
+	}
+	value, _ := strconv.Atoi(strings.TrimSpace(r.Fields["value"]))
+	if value == w.written {
+		delete(w.unanswered, value) // it has been applied before any later write
+	}
+	isConcurrent := w.unanswered[value] && w.sentAt[least].Sub(w.sentAt[value]) < writeLifetime
+	isRight := (least <= value || isConcurrent) && value <= w.written
+	w.expect(keepsValues, isRight, r.from.name, "%s answers %d, want %d to %d", r.from, value, least, w.written)
+	if value > w.lostUpTo {
+		w.stored = max(w.stored, value)
 	}
 }
 

@@ -44,3 +44,23 @@ func TestReturningMasterReopensAllParts(t *testing.T) {
 	group := Group{Mode: Acting, Slaves: 1, Splits: true, Release: keepsDataVersion, Settings: small}
 	playUntil(t, 160, Layout{Voters: 1, Groups: []Group{group}}, CreateTopic("a").At(40), Stop("a0").At(80).For(10))
 }
+
+// TestQueriesBetweenTheParts queries a topic of a returning master before the part that lists it has arrived.
+func TestQueriesBetweenTheParts(t *testing.T) {
+	small := []Settings{{PartSize: 2}, {PartSize: 2}}
+	group := Group{Mode: Acting, Slaves: 1, Splits: true, Settings: small}
+	playStory(t, Layout{Voters: 1, Groups: []Group{group}}, 40, func(s story) {
+		s.begin(CreateTopic("a"))
+		s.wait(35)
+		restart := s.begin(Stop("a0"))
+		s.wait(5)
+		restart()
+		s.begin(DiskSlow("n0", 0.1))
+		for range 100 {
+			s.peers[0].askRoute("a-1")
+			s.wait(0.05)
+		}
+		s.seeNow(s.peers, sight{topic: "a-1", has: `"perm":6`})
+		s.end()
+	})
+}

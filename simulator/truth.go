@@ -31,9 +31,11 @@ type truth struct {
 
 	occupants map[string]*brokerRun // the last process at each address
 
-	written, stored int       // the KV counter as it was last sent, and as it was last acknowledged or read
-	lostUpTo        int       // values of the counter up to this one may have been lost
-	setBack         time.Time // a volume was set back, or the cluster was recovered
+	written, stored int               // the KV counter as it was last sent, and as it was last acknowledged or read
+	sentAt          map[int]time.Time // when each value was sent
+	unanswered      map[int]bool      // values whose writes got no response
+	lostUpTo        int               // values of the counter up to this one may have been lost
+	setBack         time.Time         // a volume was set back, or the cluster was recovered
 	backup          *backup
 	restores        int       // of a backup that are under way; any response may then come from the backup
 	failingSince    time.Time // since when no write has succeeded
@@ -76,6 +78,7 @@ type brokerTruth struct {
 	started     time.Time // or resumed
 	forgotten   time.Time
 	listings    map[*peer]*listing
+	knownTo     map[*peerRun]bool   // the peer has received its registration, or has listed it while it ran
 	renewed     map[*peer]time.Time // it sent a heartbeat or a registration
 	unreached   map[*peer]time.Time // it hung, or the running peer had no link to it
 	lastReached time.Time           // some peer had a link to it
@@ -295,7 +298,7 @@ func (b *broker) isRegistering() bool {
 
 func (r *brokerRun) begin(previous *brokerRun) {
 	r.listings, r.unreached, r.goodbyes = make(map[*peer]*listing), make(map[*peer]time.Time), make(map[*peerRun]time.Time)
-	r.renewed = make(map[*peer]time.Time)
+	r.renewed, r.knownTo = make(map[*peer]time.Time), make(map[*peerRun]bool)
 	r.previous, r.group.changed = previous, time.Now()
 }
 
@@ -314,6 +317,9 @@ func (r *brokerRun) dies(how ending) {
 	}
 }
 
+// remarkIncremental rejects a registration with one topic if the group has no broker with that ID yet.
+const remarkIncremental = "register broker failed"
+
 func (r *brokerRun) registered(reg rocketmq.Registration, answer reply) {
 	r.note("registers version %d as %d at %s: %s", reg.Counter, reg.ID, answer.from, answer)
 	if answer.Frame == nil {
@@ -322,6 +328,10 @@ func (r *brokerRun) registered(reg rocketmq.Registration, answer reply) {
 		}
 		return
 	}
+	if answer.Remark == remarkIncremental {
+		return // Apache's server also ignores it, so an earlier listing stays as it is
+	}
+	r.knownTo[answer.from.run] = true
 	l := &listing{Registration: reg, reply: answer, topics: make(map[string]time.Time), since: time.Now()}
 	for _, topic := range reg.Topics {
 		l.topics[topic] = l.since

@@ -44,7 +44,7 @@ type world struct {
 // Run plays a schedule until it ends or breaks a promise.
 func Run(t *testing.T, s Schedule) (result Result) {
 	// The name has a fixed length, because it can end up in a message, whose size must not vary between runs.
-	dir := filepath.Join(memoryDir(), "namesrv-simulator-"+cryptorand.Text())
+	dir := dataPrefix(os.Getpid()) + cryptorand.Text()
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -70,6 +70,18 @@ func Run(t *testing.T, s Schedule) (result Result) {
 	return
 }
 
+func dataPrefix(pid int) string {
+	return filepath.Join(memoryDir(), fmt.Sprintf("namesrv-simulator-%010d-", pid))
+}
+
+// RemoveData deletes the files that a killed or crashed simulator process has left behind.
+func RemoveData(pid int) {
+	dirs, _ := filepath.Glob(dataPrefix(pid) + "*")
+	for _, dir := range dirs {
+		os.RemoveAll(dir)
+	}
+}
+
 // memoryDir returns a folder in which a sync costs nothing, or else the usual temporary one.
 func memoryDir() string {
 	var fs syscall.Statfs_t
@@ -88,6 +100,7 @@ func newWorld(s Schedule, dir string) *world {
 	w.net.SetRoundTrip(w.roundTrip())
 	w.timeline.began, w.timeline.dir = w.began, dir
 	w.counterTurn = make(chan struct{}, 1)
+	w.sentAt, w.unanswered = make(map[int]time.Time), make(map[int]bool)
 	w.bodies, w.occupants = make(map[string]*routeBody), make(map[string]*brokerRun)
 	for i := range s.Voters + s.Replicas {
 		w.peers = append(w.peers, w.newPeer(i))

@@ -74,7 +74,11 @@ func (b binary) execute(ctx context.Context, r run, output io.Writer, flags ...s
 	if b.isExact {
 		cmd.Env = append(cmd.Env, fmt.Sprintf("%s=%d/%d", simulator.RuntimeSeedVariable, r.seed, r.order))
 	}
-	err := cmd.Run()
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	defer simulator.RemoveData(cmd.Process.Pid)
+	err := cmd.Wait()
 	if ctx.Err() == context.DeadlineExceeded {
 		return fmt.Errorf("the run did not finish within %v", runTimeout)
 	}
