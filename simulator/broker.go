@@ -317,6 +317,11 @@ func (r *brokerRun) registerInParts(whole rocketmq.Registration) {
 		part := r.registration()
 		part.Topics = topics
 		r.sendRegistration(part, func(answer reply) {
+			// Apache's server also rejects a single topic if no broker has the ID yet. The earlier listing stays.
+			if len(topics) == 1 && answer.Frame != nil && answer.Remark == "register broker failed" {
+				r.note("registers a part with one topic as %d at %s: %s", part.ID, answer.from, answer)
+				return
+			}
 			soFar := part
 			if c := r.conns[answer.from]; c != nil && answer.Frame != nil {
 				accepted[c] = slices.Concat(accepted[c], topics)

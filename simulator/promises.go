@@ -219,10 +219,10 @@ func (w *world) checkChanges(r route, g *group) {
 	}
 }
 
-// awaitsPart reports whether a routed master splits its table, and its current round has not delivered a topic yet. No
-// server can know the topic's permission before that.
+// awaitsPart reports whether a master may have just returned, and the part of its table that lists a topic has not
+// arrived yet. No server can know the topic's permission before that.
 func (w *world) awaitsPart(r route, g *group) bool {
-	if !g.Splits {
+	if !g.Splits || g.isSettled(r.asked) {
 		return false
 	}
 	for _, l := range w.occupants[r.masters[g.name]].listings {
@@ -246,6 +246,12 @@ func (w *world) checkValue(least int, r reply) {
 	isConcurrent := w.unanswered[value] && w.sentAt[least].Sub(w.sentAt[value]) < writeLifetime
 	isRight := (least <= value || isConcurrent) && value <= w.written
 	w.expect(keepsValues, isRight, r.from.name, "%s answers %d, want %d to %d", r.from, value, least, w.written)
+	if at, ok := w.overwritten[value]; ok && value > w.lostUpTo {
+		w.expect(keepsValues, !r.asked.After(at), r.from.name, "%s answers %d, which a late write had replaced", r.from, value)
+	}
+	if _, ok := w.overwritten[least]; !ok && value < least && isConcurrent {
+		w.overwritten[least] = time.Now()
+	}
 	if value > w.lostUpTo {
 		w.stored = max(w.stored, value)
 	}

@@ -34,6 +34,7 @@ type truth struct {
 	written, stored int               // the KV counter as it was last sent, and as it was last acknowledged or read
 	sentAt          map[int]time.Time // when each value was sent
 	unanswered      map[int]bool      // values whose writes got no response
+	overwritten     map[int]time.Time // when a read showed that such a write had replaced a later value
 	lostUpTo        int               // values of the counter up to this one may have been lost
 	setBack         time.Time         // a volume was set back, or the cluster was recovered
 	backup          *backup
@@ -317,9 +318,6 @@ func (r *brokerRun) dies(how ending) {
 	}
 }
 
-// remarkIncremental rejects a registration with one topic if the group has no broker with that ID yet.
-const remarkIncremental = "register broker failed"
-
 func (r *brokerRun) registered(reg rocketmq.Registration, answer reply) {
 	r.note("registers version %d as %d at %s: %s", reg.Counter, reg.ID, answer.from, answer)
 	if answer.Frame == nil {
@@ -327,9 +325,6 @@ func (r *brokerRun) registered(reg rocketmq.Registration, answer reply) {
 			r.unsettled = time.Now()
 		}
 		return
-	}
-	if answer.Remark == remarkIncremental {
-		return // Apache's server also ignores it, so an earlier listing stays as it is
 	}
 	r.knownTo[answer.from.run] = true
 	l := &listing{Registration: reg, reply: answer, topics: make(map[string]time.Time), since: time.Now()}

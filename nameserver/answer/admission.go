@@ -58,7 +58,7 @@ func (a *Admission) WithTimeLimit(limit time.Duration, h remoting.Handler) remot
 func WhileConnected(h remoting.Handler) remoting.Handler {
 	return func(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
 		if !req.OneWay() {
-			ctx = cluster.WhileWanted(ctx, c.IsOpen)
+			ctx = cluster.WhileWanted(ctx, c.ClientIsThere)
 		}
 		return h(ctx, c, req)
 	}
