@@ -304,6 +304,7 @@ func (r *brokerRun) needsToRegister(reg rocketmq.Registration) (isChanged bool) 
 // registerInParts sends each part to all peers, and waits for them before it sends the next.
 func (r *brokerRun) registerInParts(whole rocketmq.Registration) {
 	accepted := make(map[*conn][]string) // topics by connection
+	began := time.Now()
 	size := cmp.Or(r.settings.PartSize, partSize)
 	parts := slices.Collect(slices.Chunk(whole.Topics, size))
 	if len(whole.Topics)%size == 0 {
@@ -312,6 +313,9 @@ func (r *brokerRun) registerInParts(whole rocketmq.Registration) {
 	for _, topics := range parts {
 		if !r.runs() || !r.isOnline {
 			return
+		}
+		if r.w.tablesLost.After(began) {
+			clear(accepted) // a restore has undone the earlier parts
 		}
 		r.partsSent++
 		part := r.registration()

@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -72,6 +73,22 @@ func (w *world) checkStaleMaster(stale *brokerRun, p *peer) {
 		w.expect(oneMaster, r.masters[g.name] != stale.addr, g.name, "%s has the replaced master %s", &r, stale)
 		w.result.Reached[staleMasterRejected]++
 	}
+}
+
+// hasElectedSuccessor reports whether a leader has logged an election that replaces the master of an epoch. The group's
+// epoch does not show that until a broker or a client has heard of it.
+func (w *world) hasElectedSuccessor(master *brokerRun, epoch int) bool {
+	const format = "%f %s namesrv.controller: new master elected: broker=%s master=%s id=%d epoch=%d"
+	for _, line := range slices.Backward(w.timeline.all()) {
+		var at float64
+		var leader, group string
+		var e rocketmq.Elected
+		_, err := fmt.Sscanf(line, format, &at, &leader, &group, &e.Addr, &e.Master, &e.Epoch)
+		if err == nil && group == master.group.name {
+			return e.Epoch > epoch && e.Addr != master.addr && w.began.Add(duration(at)).After(w.setBack)
+		}
+	}
+	return false
 }
 
 // canMove reports whether nothing stands in the way of a planned move to a slave.

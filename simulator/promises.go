@@ -101,7 +101,8 @@ func (w *world) checkListed(r route, b *brokerRun) {
 			continue
 		}
 		if (p == r.from || r.isCurrent() && w.isStored(l, r.asked)) && l.holds(b) && !mayLack(r, b, l) {
-			w.expect(listsLive, isListed && (id == 0 || l.ID != 0), b.group.name, "%s lacks %s as %d, which has registered at %s", &r, b, l.ID, p)
+			isRight := isListed && (id == 0 || l.ID != 0) || l.ID == 0 && w.hasElectedSuccessor(b, l.Epoch)
+			w.expect(listsLive, isRight, b.group.name, "%s lacks %s as %d, which has registered at %s", &r, b, l.ID, p)
 		}
 	}
 }

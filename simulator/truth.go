@@ -37,6 +37,7 @@ type truth struct {
 	overwritten     map[int]time.Time // when a read showed that such a write had replaced a later value
 	lostUpTo        int               // values of the counter up to this one may have been lost
 	setBack         time.Time         // a volume was set back, or the cluster was recovered
+	tablesLost      time.Time         // the same, or a backup was restored
 	backup          *backup
 	restores        int       // of a backup that are under way; any response may then come from the backup
 	failingSince    time.Time // since when no write has succeeded
@@ -325,6 +326,9 @@ func (r *brokerRun) registered(reg rocketmq.Registration, answer reply) {
 			r.unsettled = time.Now()
 		}
 		return
+	}
+	if answer.asked.Before(r.w.tablesLost) {
+		return // a restore may have undone it
 	}
 	r.knownTo[answer.from.run] = true
 	l := &listing{Registration: reg, reply: answer, topics: make(map[string]time.Time), since: time.Now()}

@@ -134,6 +134,7 @@ func (w *world) loseAfter(m moment) {
 
 // loseTablesAfter is like loseAfter, but keeps the elections, as the restore of a backup does.
 func (w *world) loseTablesAfter(m moment) {
+	w.tablesLost = time.Now()
 	w.stored, w.lostUpTo = min(w.stored, m.stored), w.written
 	for _, g := range w.groups {
 		g.reset.ended = time.Time{} // the restored tables may have the old routes again
