@@ -41,6 +41,9 @@ func (w *world) checkOrphan(r route, b *brokerRun) {
 		return
 	}
 	id, isListed := r.ids[b.addr]
+	if _, hasGroup := r.masters[b.group.name]; !hasGroup {
+		isListed = false // the address can be listed under the name of its previous broker
+	}
 	since := b.protectedSince()
 	if b.group.Mode == Controlled {
 		since = latest(since, b.group.changed)

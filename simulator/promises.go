@@ -267,7 +267,9 @@ func (w *world) checkNoTrace(r route, g *group) {
 	w.expect(leavesNoTrace, r.isCurrent(), r.from.name, "%s is not current", &r)
 	for _, b := range g.brokers {
 		if id, isListed := r.ids[b.run.addr]; b.isAlive() && r.topic == sharedTopic {
-			w.expect(leavesNoTrace, isListed && id == b.run.role && b.run.epoch == g.epoch, g.name, "%s lacks %s as %d in epoch %d", &r, b, b.run.role, g.epoch)
+			isSlaveInLostEpoch := b.run.role != 0 && g.epoch < b.run.epoch && b.run.epoch <= g.lostEpoch
+			hasItsRole := isListed && id == b.run.role && (b.run.epoch == g.epoch || isSlaveInLostEpoch)
+			w.expect(leavesNoTrace, hasItsRole, g.name, "%s lacks %s as %d in epoch %d", &r, b, b.run.role, g.epoch)
 		}
 	}
 	if !slices.ContainsFunc(g.brokers, func(b *broker) bool { return !b.run.ended.IsZero() || b.run.started.IsZero() }) {

@@ -158,11 +158,11 @@ func (w *world) isRestoring() bool {
 	return slices.ContainsFunc(w.voters(), func(p *peer) bool { return p.wasCurrent.Before(w.setBack) })
 }
 
-// hasGoneBackTo reports whether a broker is master in an earlier epoch, no running broker knows a later one, and the later
-// master has not had the time to tell the peers.
+// hasGoneBackTo reports whether a broker is master in an earlier epoch, no running broker is master in a later one,
+// and the later master has not had the time to tell the peers.
 func (g *group) hasGoneBackTo(epoch int) bool {
 	leads := func(b *broker) bool { return b.isAlive() && b.run.role == 0 && b.run.epoch == epoch }
-	knowsMore := func(b *broker) bool { return b.run.ended.IsZero() && b.run.epoch > epoch }
+	knowsMore := func(b *broker) bool { return b.run.ended.IsZero() && b.run.role == 0 && b.run.epoch > epoch }
 	return epoch < g.epoch && !g.couldTell && slices.ContainsFunc(g.brokers, leads) && !slices.ContainsFunc(g.brokers, knowsMore)
 }
 
