@@ -48,8 +48,8 @@ func IsWanted(ctx context.Context) bool { return writes.IsWanted(ctx) }
 // machine has applied the command.
 //
 // After [ErrNoLeader], [ErrTooLarge], [ErrTooNew] and [ErrInvalidEntry], the command was certainly not applied. After
-// [ErrUnknownOutcome] or the error of the context, nobody knows whether it was or will be applied. Propose never sends
-// a command twice. A command that is still waiting when Propose returns cannot be logged after a newer one, unless the
+// [ErrUnknownOutcome] or the error of the context, nobody knows whether it was or will be applied. A command is never
+// applied twice. A command that is still waiting when Propose returns cannot be logged after a newer one, unless the
 // caller has cancelled the context before its deadline.
 func (n *Node) Propose(ctx context.Context, command []byte) ([]byte, error) {
 	return n.writes.Propose(ctx, command)

@@ -17,7 +17,7 @@ import (
 )
 
 // TestLateCopyUndoesNothing promises that a forwarded command is not applied if it reaches the leader after Propose has
-// returned an error. Otherwise, the command could undo newer changes.
+// returned. Otherwise, the command could undo newer changes.
 func TestLateCopyUndoesNothing(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -59,8 +59,12 @@ func TestLateCopyUndoesNothing(t *testing.T) {
 			rs.set(nil)
 			rs.closeLink(asker.cfg.NodeID, leader.cfg.NodeID)
 			tt.meanwhile(t, leader, nodes)
-			if err := <-returned; !errors.Is(err, ErrUnknownOutcome) {
-				t.Fatalf("%v, want an unknown outcome", err)
+			want := ErrUnknownOutcome
+			if tt.early {
+				want = nil // the end of the term shows that it is safe to send the command again
+			}
+			if err := <-returned; !errors.Is(err, want) {
+				t.Fatalf("%v, want %v", err, want)
 			}
 			if early := ctx.Err() == nil; early != tt.early {
 				t.Errorf("returned before the time was over: %v, want %v", early, tt.early)
@@ -74,7 +78,7 @@ func TestLateCopyUndoesNothing(t *testing.T) {
 			if _, err := leader.ReadIndex(soon(t)); err != nil {
 				t.Fatal(err)
 			}
-			if all := leader.machine.All(); slices.Index(all, "late") > slices.Index(all, "newer") {
+			if all := leader.machine.All(); all[len(all)-1] != "newer" {
 				t.Errorf("it took effect after what was acknowledged later: %q", all)
 			}
 		})

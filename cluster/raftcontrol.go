@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/peer"
 )
 
 // raftControl implements failover.Elections with the Raft instance and its transport.
@@ -26,6 +28,20 @@ func (c raftControl) RequestElection(at raft.Server) error {
 
 func (c raftControl) StartElection(ctx context.Context) {
 	c.state.running.Load().transport.StartElection(ctx)
+}
+
+func (c raftControl) StartElectionAfter(ctx context.Context, term uint64) {
+	c.state.running.Load().transport.StartElectionAfter(ctx, term)
+}
+
+// LastContact also counts log entries, which arrive on another connection than heartbeats.
+func (c raftControl) LastContact() peer.Contact {
+	rt := c.state.running.Load()
+	last := rt.transport.LastHeartbeat()
+	if at := rt.raft.LastContact(); at.After(last.At) {
+		last.At = at
+	}
+	return last
 }
 
 func (c raftControl) Timeouts() raft.ReloadableConfig { return c.state.raft().ReloadableConfig() }

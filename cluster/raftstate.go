@@ -45,6 +45,7 @@ type raftState struct {
 	notStarted error // what NoLeader returns until Raft runs
 
 	running atomic.Pointer[raftParts]
+	tenure  tenure
 }
 
 // raft returns nil until this peer is a member.
@@ -109,13 +110,21 @@ func (s *raftState) Leader() string {
 }
 
 // remoteLeader implements rpc.Client.Leader.
-func (s *raftState) remoteLeader() (raft.Server, error) {
+func (s *raftState) remoteLeader() (raft.Server, context.Context, error) {
 	if r := s.raft(); r != nil {
-		if addr, id := r.LeaderWithID(); id != "" && string(id) != s.self {
-			return raft.Server{ID: id, Address: addr}, nil
+		if leader, tenure := s.tenure.current(r); leader.ID != "" && string(leader.ID) != s.self {
+			return leader, tenure, nil
 		}
 	}
-	return raft.Server{}, s.NoLeader()
+	return raft.Server{}, nil, s.NoLeader()
+}
+
+// Tenure returns a context that ends when the remote leader is replaced. Without such a leader, it never ends.
+func (s *raftState) Tenure() context.Context {
+	if _, tenure, err := s.remoteLeader(); err == nil {
+		return tenure
+	}
+	return context.Background()
 }
 
 // IsRaftLeader reports whether Raft has elected this member. It may not have applied the first entry of its term yet.

@@ -94,6 +94,8 @@ func (s *peerServer) Serve(ctx context.Context, req peer.Request) peer.Response 
 		return s.writes.Serve(ctx, req)
 	case peer.KindRefused:
 		return s.failover.Crashes.ServeRefused(ctx, req)
+	case peer.KindSilent:
+		return s.failover.Crashes.ServeSilent(ctx, req)
 	case peer.KindChange:
 		return s.members.Serve(ctx, req)
 	case peer.KindConnect:

@@ -96,7 +96,7 @@ func (n *Node) runRaft(store *disk.Store, leaderships chan<- bool) (*raftParts, 
 		}
 		return nil, errors.Join(err, transport.Close())
 	}
-	for _, observe := range []raft.FilterFn{n.metrics.observe, n.events.observe} {
+	for _, observe := range []raft.FilterFn{n.metrics.observe, n.events.observe, state.tenure.observe} {
 		r.RegisterObserver(raft.NewObserver(nil, false, observe))
 	}
 	rt := &raftParts{

@@ -83,7 +83,8 @@ func (n *Node) wireRequests() {
 	})
 	n.writes = writes.New(n.ctx, writes.Config{
 		Self: self, Clock: n.clock, Raft: n.state, Machine: n.machine, Peers: n.peers, Health: n.health, Disk: n.disk,
-		Leases: leases, Metrics: n.metrics, Log: cfg.Logger, Needs: cfg.Machine.Needs, CheckLevel: n.levels.Check,
+		Limits: limits, Leases: leases, Metrics: n.metrics, Log: cfg.Logger,
+		Needs: cfg.Machine.Needs, CheckLevel: n.levels.Check,
 	})
 	if !n.wasMember { // a restarted member must first look for a cluster that has replaced its own, see startRaft
 		n.writes.Enable()

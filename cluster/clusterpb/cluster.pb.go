@@ -1185,12 +1185,15 @@ func (x *Message) GetTo() string {
 
 // Envelope is one log entry.
 type Envelope struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Version       uint32                 `protobuf:"varint,1,opt,name=version" json:"version,omitempty"`
-	Kind          Envelope_Kind          `protobuf:"varint,2,opt,name=kind,enum=namesrv.cluster.v1.Envelope_Kind" json:"kind,omitempty"`
-	Payload       []byte                 `protobuf:"bytes,3,opt,name=payload" json:"payload,omitempty"`
-	Term          uint64                 `protobuf:"varint,4,opt,name=term" json:"term,omitempty"`    // the entry only has an effect if it is logged in this term; 0 = in every term
-	Member        string                 `protobuf:"bytes,5,opt,name=member" json:"member,omitempty"` // member ID of the leader that wrote a KIND_NOOP
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Version uint32                 `protobuf:"varint,1,opt,name=version" json:"version,omitempty"`
+	Kind    Envelope_Kind          `protobuf:"varint,2,opt,name=kind,enum=namesrv.cluster.v1.Envelope_Kind" json:"kind,omitempty"`
+	Payload []byte                 `protobuf:"bytes,3,opt,name=payload" json:"payload,omitempty"`
+	Term    uint64                 `protobuf:"varint,4,opt,name=term" json:"term,omitempty"`    // the entry only has an effect if it is logged in this term; 0 = in every term
+	Member  string                 `protobuf:"bytes,5,opt,name=member" json:"member,omitempty"` // member ID of the leader that wrote a KIND_NOOP
+	// id lets a member recognize an entry that it has forwarded. It has no effect on the state, and older leaders log it
+	// unchanged, so it needs no feature level.
+	Id            uint64 `protobuf:"fixed64,6,opt,name=id" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1258,6 +1261,13 @@ func (x *Envelope) GetMember() string {
 		return x.Member
 	}
 	return ""
+}
+
+func (x *Envelope) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
 }
 
 type Init struct {
@@ -1818,13 +1828,14 @@ const file_cluster_proto_rawDesc = "" +
 	"\aMessage\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x18\n" +
 	"\apayload\x18\x02 \x01(\fR\apayload\x12\x0e\n" +
-	"\x02to\x18\x03 \x01(\tR\x02to\"\x99\x02\n" +
+	"\x02to\x18\x03 \x01(\tR\x02to\"\xa9\x02\n" +
 	"\bEnvelope\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x125\n" +
 	"\x04kind\x18\x02 \x01(\x0e2!.namesrv.cluster.v1.Envelope.KindR\x04kind\x12\x18\n" +
 	"\apayload\x18\x03 \x01(\fR\apayload\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x16\n" +
-	"\x06member\x18\x05 \x01(\tR\x06member\"v\n" +
+	"\x06member\x18\x05 \x01(\tR\x06member\x12\x0e\n" +
+	"\x02id\x18\x06 \x01(\x06R\x02id\"v\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bKIND_APP\x10\x01\x12\r\n" +

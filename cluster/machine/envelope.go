@@ -49,12 +49,13 @@ func NewEntryWith(e *clusterpb.Envelope, payload proto.Message) (Entry, error) {
 	return NewEntry(e)
 }
 
-// MaxTermField is the maximum number of bytes by which an encoded log entry grows when a Raft term is added to it.
+// MaxTermField is the maximum number of bytes that [Entry.Forwarded] adds: nine for the ID, and seven for the term.
 const MaxTermField = 16
 
-// InTerm adds a Raft term to the encoded log entry. The entry has no effect if it is logged in another term.
-func (e Entry) InTerm(term uint64) ([]byte, error) {
-	field, err := proto.Marshal(&clusterpb.Envelope{Term: term})
+// Forwarded adds the term and the ID of a watch to the encoded log entry. The entry has no effect if it is logged in
+// another term.
+func (e Entry) Forwarded(w *Watch) ([]byte, error) {
+	field, err := proto.Marshal(&clusterpb.Envelope{Term: w.term, Id: w.id})
 	if err != nil {
 		return nil, fmt.Errorf("encode log entry: %w", err)
 	}

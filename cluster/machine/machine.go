@@ -28,6 +28,7 @@ type Machine struct {
 	app     StateMachine
 	member  string // ID of this member
 	Applied AppliedIndex
+	Watches Watches
 	fail    func(error) // called when this member must stop for good
 	Log     hclog.Logger
 
@@ -122,18 +123,19 @@ func (m *Machine) advance(l *raft.Log) (Result, error) {
 	if m.wanted != nil && !l.AppendedAt.Before(m.wanted.before) {
 		m.takeCheckpoint()
 	}
-	res, err := m.applyEntry(l)
-	if err == nil {
-		m.Applied.setApplied(l.Index)
-	}
-	return res, err
-}
-
-func (m *Machine) applyEntry(l *raft.Log) (Result, error) {
 	e, err := DecodeEnvelope(l.Data)
 	if err != nil {
 		return Result{}, err
 	}
+	res, err := m.applyEntry(l, e)
+	if err == nil {
+		m.Applied.setApplied(l.Index)
+		m.Watches.applied(l, e.Id, res)
+	}
+	return res, err
+}
+
+func (m *Machine) applyEntry(l *raft.Log, e *clusterpb.Envelope) (Result, error) {
 	if e.Term != 0 && e.Term != l.Term {
 		return Result{Err: ErrFenced}, nil // the entry was only valid in an earlier Raft term, so it has no effect and its command is not decoded
 	}
@@ -240,6 +242,7 @@ func (m *Machine) Restore(rc io.ReadCloser) error {
 		s.Conf = s.Conf.fromSnapshot(st, m.member)
 	})
 	m.Applied.setApplied(st.Applied)
+	m.Watches.skipped()
 	return nil
 }
 

@@ -2,6 +2,7 @@ package peer
 
 import (
 	"context"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -30,6 +31,7 @@ func (t *Transport) answerHeartbeat(rpc raft.RPC) {
 	req, own := rpc.Command.(*raft.AppendEntriesRequest), t.cfg.Term()
 	isCurrent := req.Term >= own
 	if isCurrent {
+		t.contact.Store(&Contact{Leader: string(req.ID), Term: req.Term, At: time.Now()})
 		select {
 		case t.heartbeats <- req:
 		default: // Raft is busy, and another heartbeat waits for it already
@@ -49,4 +51,20 @@ func (t *Transport) passHeartbeats(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// Contact is the arrival of a message from a leader.
+type Contact struct {
+	Leader string // member ID
+	Term   uint64
+	At     time.Time
+}
+
+// LastHeartbeat returns the zero Contact until a heartbeat has arrived. Unlike Raft's own record, it also advances while
+// Raft waits for the disk.
+func (t *Transport) LastHeartbeat() Contact {
+	if last := t.contact.Load(); last != nil {
+		return *last
+	}
+	return Contact{}
 }

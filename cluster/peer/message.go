@@ -27,6 +27,7 @@ const (
 	KindTrial      Kind = 13 // asks a voter for its status, with the time in which it could commit
 	KindConnect    Kind = 14 // asks a voter to open Raft connections to the other voters; the response is empty
 	KindRevoke     Kind = 15 // revokes a member's read lease; the request and the response are empty
+	KindSilent     Kind = 16 // asks a voter for its status if it finds the leader silent; the payload is the 8-byte term
 )
 
 // Status tells how a request ended.

@@ -63,6 +63,7 @@ type Transport struct {
 	stop     context.CancelFunc
 
 	heartbeats chan *raft.AppendEntriesRequest // holds one answered heartbeat that Raft has not seen yet
+	contact    atomic.Pointer[Contact]         // see LastHeartbeat
 	answered   sync.Map                        // when each member last answered a heartbeat; key: raft.ServerID, value: time.Time
 	logged     sync.Map                        // last log index that each member has named in an answer
 
@@ -154,6 +155,18 @@ func (t *Transport) Close() error {
 // TimeoutNow message, with which a leader normally hands over its leadership.
 func (t *Transport) StartElection(ctx context.Context) {
 	t.ask(ctx, raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}})
+}
+
+// StartElectionAfter is like StartElection, but does nothing if Raft has left the given term, in which another member
+// must have been the leader.
+//
+// Raft ignores TimeoutNow while it waits for pre-votes. An empty request from a nameless leader of that term makes it a
+// follower first, and Raft rejects that request in any later term.
+func (t *Transport) StartElectionAfter(ctx context.Context, term uint64) {
+	req := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: term}
+	if resp, ok := t.ask(ctx, raft.RPC{Command: req}).Response.(*raft.AppendEntriesResponse); ok && resp.Success {
+		t.StartElection(ctx)
+	}
 }
 
 // Consumer implements raft.Transport.

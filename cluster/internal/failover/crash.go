@@ -21,7 +21,8 @@ import (
 // redialDelay is the time between two attempts to connect to a member that may have crashed.
 const redialDelay = 5 * time.Millisecond
 
-// CrashDetector starts an election without waiting for the timeout if the leader's process has ended.
+// CrashDetector starts an election without waiting for the timeout if the leader's process has ended. For a
+// leader whose host has died, see silence.go.
 //
 // A process has ended if its port refuses connections from a majority of the voters. One voter is not enough, because a
 // single broken link must not replace the leader. A leader that is only slow still accepts connections.

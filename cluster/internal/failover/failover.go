@@ -35,8 +35,10 @@ type Elections interface {
 	// TransferLeadership starts a transfer. The caller must cancel ctx when it stops waiting for the future. That
 	// does not abort the transfer, but lets the transport hold back repeated requests again.
 	TransferLeadership(ctx context.Context, to raft.Server) raft.Future
-	RequestElection(at raft.Server) error // makes another voter a candidate, without this member's Raft
-	StartElection(ctx context.Context)    // makes this member a candidate
+	RequestElection(at raft.Server) error                // makes another voter a candidate, without this member's Raft
+	StartElection(ctx context.Context)                   // makes this member a candidate
+	StartElectionAfter(ctx context.Context, term uint64) // the same, unless a later term has begun
+	LastContact() peer.Contact
 	Timeouts() raft.ReloadableConfig
 	SetTimeouts(raft.ReloadableConfig) error
 }
@@ -106,6 +108,7 @@ func New(ctx context.Context, cfg Config) *Failover {
 func (f *Failover) Start() {
 	f.env.tasks.Go(f.Progress.run)
 	f.env.tasks.Go(f.Timeouts.run)
+	f.env.tasks.Go(f.Crashes.watchSilence)
 }
 
 // Wait returns when all goroutines have ended.

@@ -23,6 +23,7 @@ type Raft interface {
 	Members() machine.Members
 	Leader() string
 	IsLeader() bool
+	Tenure() context.Context // ends when the leader is replaced
 }
 
 // Peers sends requests to other members.
@@ -49,11 +50,11 @@ func (m *Messenger) Ask(ctx context.Context, receiver string, payload []byte) ([
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := m.whileReceiver(ctx, receiver)
 	state, direct := m.State(), cmp.Or(receiver, m.Raft.Leader())
 	others := m.Raft.Members().Without(m.Self).Only(func(s raft.Server) bool {
 		return string(s.ID) == direct || !state.IsReplica(s)
 	})
-	ctx, cancel := context.WithCancel(ctx)
 	headStart, startRelays := context.WithTimeout(context.Background(), m.headStart(ctx))
 	defer func() { cancel(); startRelays() }() // in this order, so that a response cancels the relays
 	responses := make(chan peer.Response, len(others))
@@ -78,6 +79,16 @@ func (m *Messenger) Ask(ctx context.Context, receiver string, payload []byte) ([
 		return nil, errs.ErrNoLeader
 	}
 	return nil, errs.ErrUnreachable
+}
+
+// whileReceiver returns the context of a message. One for the leader ends when that leader is replaced.
+func (m *Messenger) whileReceiver(ctx context.Context, receiver string) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	if receiver != "" {
+		return ctx, cancel
+	}
+	stop := context.AfterFunc(m.Raft.Tenure(), cancel)
+	return ctx, func() { stop(); cancel() }
 }
 
 // headStart returns how long only the direct link is used.
@@ -115,6 +126,8 @@ func (m *Messenger) Serve(ctx context.Context, req peer.Request) peer.Response {
 		return rpc.Failure(fmt.Errorf("%s is not a member", in.From), peer.StatusForbidden)
 	}
 	if !m.isReceiver(in.To) {
+		ctx, cancel := m.whileReceiver(ctx, in.To)
+		defer cancel()
 		receiver, ok := m.Raft.Members().Without(m.Self).Find(cmp.Or(in.To, m.Raft.Leader()))
 		if wasRelayed := in.From != req.From; !ok || wasRelayed {
 			return peer.Response{Status: peer.StatusUnreachable}

@@ -13,6 +13,7 @@ import (
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/peer"
+	"namesrv/internal/wait"
 )
 
 // Client sends requests to other peers.
@@ -20,7 +21,8 @@ type Client struct {
 	Network *peer.Network
 	Limits  timing.Limits
 	// Leader returns the leader if it is another member, and otherwise an error that wraps [errs.ErrNoLeader].
-	Leader func() (raft.Server, error)
+	// The context ends when another leader is known.
+	Leader func() (leader raft.Server, tenure context.Context, err error)
 }
 
 // Call sends a request to a member.
@@ -28,13 +30,21 @@ func (c *Client) Call(ctx context.Context, to raft.Server, kind peer.Kind, paylo
 	return c.Network.Call(ctx, string(to.ID), string(to.Address), kind, payload)
 }
 
-// CallLeader sends a request to the leader. An error wraps [errs.ErrNoLeader] if the leader has certainly not received
-// the request, and otherwise [errs.ErrUnknownOutcome].
+// CallLeader sends a request to the leader, and stops waiting if that leader is replaced. An error wraps
+// [errs.ErrNoLeader] if the leader has certainly not received the request, and otherwise [errs.ErrUnknownOutcome].
 func (c *Client) CallLeader(ctx context.Context, kind peer.Kind, payload []byte) (peer.Response, error) {
-	leader, err := c.Leader()
+	leader, tenure, err := c.Leader()
 	if err != nil {
 		return peer.Response{}, err
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(tenure, func() {
+		if kind == peer.KindChange { // the request itself can replace the leader, which still reports the result
+			wait.Until(ctx, c.Limits.RoundTrip, func() bool { return !c.responds(ctx, leader) })
+		}
+		cancel()
+	})()
 	response, err := c.Call(ctx, leader, kind, payload)
 	switch {
 	case errors.Is(err, peer.ErrNotSent):
@@ -43,6 +53,12 @@ func (c *Client) CallLeader(ctx context.Context, kind peer.Kind, payload []byte)
 		return response, fmt.Errorf("%w: %w", errs.ErrUnknownOutcome, err)
 	}
 	return response, nil
+}
+
+func (c *Client) responds(ctx context.Context, s raft.Server) bool {
+	ctx, cancel := context.WithTimeout(ctx, c.Limits.Request)
+	defer cancel()
+	return c.TermOf(ctx, s) != 0
 }
 
 // TermOf returns the current term of another member, or 0 if it does not respond.

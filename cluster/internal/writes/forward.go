@@ -29,19 +29,23 @@ func (w *Writer) forward(ctx context.Context, e machine.Entry) (uint64, []byte, 
 	if term == 0 {        // Raft has not started, and the leader would not check this term
 		return 0, nil, w.Raft.NoLeader()
 	}
-	raw, err := e.InTerm(term)
+	watch := w.Machine.Watches.Add(term)
+	defer w.Machine.Watches.Remove(watch)
+	raw, err := e.Forwarded(watch)
 	if err != nil {
 		return 0, nil, err
 	}
 	response, err := w.Peers.CallLeader(ctx, peer.KindPropose, raw)
-	if err != nil {
-		if errors.Is(err, errs.ErrUnknownOutcome) {
-			w.awaitTermEnd(ctx, term)
-		}
-		return 0, nil, err
+	if err == nil {
+		w.Metrics.CountForwarded()
+		err = rpc.ErrorIn(response)
+	} else if errors.Is(err, errs.ErrUnknownOutcome) {
+		w.awaitTermEnd(ctx, term)
 	}
-	w.Metrics.CountForwarded()
-	if err := rpc.ErrorIn(response); err != nil {
+	if errors.Is(err, errs.ErrUnknownOutcome) {
+		return w.outcomeInLog(ctx, watch, err)
+	}
+	if err != nil {
 		return 0, nil, err
 	}
 	var reply clusterpb.ProposeReply
@@ -52,6 +56,25 @@ func (w *Writer) forward(ctx context.Context, e machine.Entry) (uint64, []byte, 
 		w.Raft.MarkCommitted(ctx, reply.Index, term)
 	}
 	return reply.Index, reply.Result, nil
+}
+
+// outcomeInLog waits until this member's log shows what became of a forwarded entry. The error wraps [errs.ErrNoLeader]
+// only if the entry can never take effect, so that it is safe to send again. If the log does not tell, it is unknown.
+func (w *Writer) outcomeInLog(ctx context.Context, watch *machine.Watch, unknown error) (uint64, []byte, error) {
+	select {
+	case <-watch.Done:
+	case <-time.After(w.Limits.Alone): // no new leader has reached this peer
+	case <-ctx.Done():
+	case <-w.ctx.Done():
+	}
+	switch index, res := watch.Outcome(); {
+	case errors.Is(res.Err, machine.ErrNoOutcome):
+		return 0, nil, unknown
+	case errors.Is(res.Err, machine.ErrFenced):
+		return 0, nil, fmt.Errorf("%w: the leader was replaced before it committed the write", errs.ErrNoLeader)
+	default:
+		return index, res.Value, res.Err
+	}
 }
 
 // maxForward is the longest time that forwarding an entry to the leader may take.

@@ -13,6 +13,7 @@ import (
 	"namesrv/cluster/clusterpb"
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/health"
+	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/machine"
 	"namesrv/cluster/peer"
 	"namesrv/internal/awake"
@@ -58,6 +59,7 @@ type Metrics interface {
 // Config holds the dependencies of a [Writer].
 type Config struct {
 	Self    string // member ID
+	Limits  timing.Limits
 	Clock   *awake.Clock
 	Raft    Raft
 	Machine *machine.Machine
@@ -118,8 +120,8 @@ func (w *Writer) ProposeInTerm(ctx context.Context, term uint64, command []byte)
 	return res, err
 }
 
-// ProposeEntry writes an entry to the log, and waits until this peer has applied it. It retries only if the entry was
-// certainly not logged.
+// ProposeEntry writes an entry to the log, and waits until this peer has applied it. It retries only if the earlier
+// attempt can never take effect.
 func (w *Writer) ProposeEntry(ctx context.Context, e machine.Entry) ([]byte, error) {
 	for {
 		if err := w.Health.Unavailable(); err != nil {
