@@ -18,6 +18,7 @@ faults            | system  | $all              | faults, hostile input, operati
 containers        | system  | $docker_programs  | the images and docker-compose.yml
 fuzz              | long    |                   | all fuzz targets
 outages           | long    |                   | simulated network outages of every length and phase
+host-losses       | long    |                   | 400 simulated power failures, which no request may notice
 fresh-seeds       | long    |                   | 20 minutes of fresh simulator seeds
 replay            | long    |                   | twenty seeds replay exactly, also under CPU load
 long-cluster      | long    |                   | faults of package cluster, in one process
@@ -58,6 +59,7 @@ run_stage() {
     containers | long-containers) scripts/compose-test ;;
     fuzz) fuzz ;;
     outages) go test -count=1 -tags long -timeout 30m -run '^TestOutages$' ./simulator ;;
+    host-losses) go test -count=1 -tags long -timeout 30m -v -run '^TestManyHostLosses$' ./simulator ;;
     fresh-seeds) scripts/simulate 20m ;;
     replay) go test -count=1 -tags long -timeout 60m -v -run '^TestExactReplay$' ./simulator/simulate ;;
     long-cluster) go test -count=1 -v -timeout 30m -run "$(tests_in cluster/fault_*_test.go)" ./cluster ;;

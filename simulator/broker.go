@@ -26,6 +26,9 @@ const (
 	partSize       = 3 // splitRegistrationSize
 )
 
+// remarkIncremental rejects a registration with a single topic if no broker has its ID yet, as in Apache's server.
+const remarkIncremental = "register broker failed"
+
 // builtInTopics are some of the topics that every broker creates by itself.
 var builtInTopics = []string{"OFFSET_MOVED_EVENT", "SCHEDULE_TOPIC_XXXX", "SELF_TEST_TOPIC"}
 
@@ -321,10 +324,9 @@ func (r *brokerRun) registerInParts(whole rocketmq.Registration) {
 		part := r.registration()
 		part.Topics = topics
 		r.sendRegistration(part, func(answer reply) {
-			// Apache's server also rejects a single topic if no broker has the ID yet. The earlier listing stays.
-			if len(topics) == 1 && answer.Frame != nil && answer.Remark == "register broker failed" {
+			if len(topics) == 1 && answer.Frame != nil && answer.Remark == remarkIncremental {
 				r.note("registers a part with one topic as %d at %s: %s", part.ID, answer.from, answer)
-				return
+				return // the earlier listing stays
 			}
 			soFar := part
 			if c := r.conns[answer.from]; c != nil && answer.Frame != nil {

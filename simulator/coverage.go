@@ -15,10 +15,13 @@ const (
 	orphanKept          = "routes with a broker whose only peer had been down for two minutes"
 	orphanRemoved       = "routes without a broker that died while its only peer was down"
 	deposedLeaderRead   = "reads at a deposed leader after a write through its successor"
+	soleHostLoss        = "host losses without another fault"
 )
 
 // RarePaths lists the keys of Result.Reached. A long search that misses one of them has lost coverage.
-var RarePaths = []string{snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved, deposedLeaderRead}
+var RarePaths = []string{
+	snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved, deposedLeaderRead, soleHostLoss,
+}
 
 // countCompactions looks at the data directories of the stopped peers.
 func (w *world) countCompactions() {

@@ -3,6 +3,7 @@
 //
 //	schedule.go, faults.go, admin.go   what can happen, as steps of a schedule
 //	depose.go                          reads at a leader that does not know yet that it has been replaced
+//	hostloss.go                        the loss of one host, which clients of the other peers must not notice
 //	volumes.go                         restored volumes and backups, recoveries, and what they may lose
 //	reset.go                           brokers that lose their store or their name while all peers are down
 //	random.go                          the schedule of a seed

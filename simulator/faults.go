@@ -21,6 +21,7 @@ func Crash(name string) Step {
 func PowerOff(name string) Step {
 	return step("PowerOff", func(w *world) func() {
 		h := w.program(name).machine()
+		w.expectUnnoticed(h)
 		undo := []func(){w.net.Cut(func(from, to *network.Host) bool { return from == h || to == h })}
 		for _, p := range w.peers {
 			if p.host == h {
@@ -48,7 +49,7 @@ func Hang(broker string) Step {
 			return nil
 		}
 		r.dies(vanished)
-		r.resumed = make(chan struct{})
+		r.resumed, r.hasHung = make(chan struct{}), true
 		return func() {
 			close(r.resumed)
 			if r.resumed = nil; r.isOnline {

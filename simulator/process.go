@@ -25,6 +25,7 @@ type process struct {
 	ctx     context.Context // ends with the process
 	cancel  context.CancelFunc
 	resumed chan struct{} // nil unless the process hangs
+	hasHung bool
 	conns   map[*peer]*conn
 	opaque  int32
 }
@@ -165,5 +166,6 @@ func (p *process) callWithin(limit time.Duration, to *peer, f *rocketmq.Frame) r
 		r.Frame = nil
 		p.hangUp(to, r.over)
 	}
+	p.checkHostLoss(f, r)
 	return r
 }

@@ -26,6 +26,7 @@ const (
 	getsMaster    Promise = "5 a group gets a master"
 	leavesNoTrace Promise = "6 a fault leaves no trace"
 	takesWrites   Promise = "7 a healthy majority takes writes"
+	hidesHostLoss Promise = "7 no request fails when one host dies"
 	obeysAdmins   Promise = "7 a transfer or a move succeeds when nothing is broken"
 	doctorSpeaks  Promise = "7 doctor reports a peer that is alone"
 )

@@ -60,6 +60,9 @@ func Random(seed uint64) Schedule {
 		}
 	}
 	s.Steps = append(s.Steps, d.depositions(starts[1:])...)
+	if s.hidesHostLoss() && !staysBroken { // last, so that it meets the connections that the storms have left behind
+		s.Steps = append(s.Steps, LoseHost(pick(d.Rand, []string{"leader", "leader", "follower"})).At(at+20))
+	}
 	return s
 }
 

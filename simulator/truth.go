@@ -22,6 +22,8 @@ type truth struct {
 	membersChanged time.Time // one was
 	otherFaults    time.Time // there was a fault besides these changes
 
+	hostLoss hostLoss // the last one
+
 	withoutDNS int       // faults of the resolver that have not ended
 	lostDNS    time.Time // when the first of them began
 
