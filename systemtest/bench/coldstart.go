@@ -33,6 +33,10 @@ func playColdStart(stagger float64) measureFunc {
 			play:       play{fleet: f, tables: tables, intervals: longestColdStart, begin: time.Now()},
 			registered: make([]atomic.Int32, f.clusters()),
 		}
+		firstTerm, err := s.newestTerm(ctx)
+		if err != nil {
+			return err
+		}
 		run, cancel := context.WithDeadline(ctx, p.end())
 		for i := range f.brokers {
 			p.running.Go(func() { p.runNewBroker(run, i, stagger*float64(i)/float64(f.brokers), s.addrs) })
@@ -45,8 +49,22 @@ func playColdStart(stagger float64) measureFunc {
 		sleepUntil(run, p.at(shortestColdStart))
 		cancel()
 		p.running.Wait()
-		return cmp.Or(ctx.Err(), p.report(ctx, s, add))
+		lastTerm, err := s.newestTerm(ctx)
+		add("Raft elections", lastTerm-firstTerm)
+		return cmp.Or(ctx.Err(), err, p.report(ctx, s, add))
 	}
+}
+
+// newestTerm returns the highest Raft term of any peer, or 0 for the Apache NameServer.
+func (s *system) newestTerm(ctx context.Context) (newest float64, err error) {
+	for _, n := range s.peers {
+		term, err := n.Metric(ctx, "namesrv_raft_term")
+		if err != nil {
+			return 0, err
+		}
+		newest = max(newest, term)
+	}
+	return newest, nil
 }
 
 func (p *coldStart) report(ctx context.Context, s site, add addFunc) error {

@@ -70,6 +70,7 @@ func (o options) scenarios() []scenario {
 	return append(all,
 		scenario{"failover-leader-stopped", readers, peers, outage{true, syscall.SIGTERM}.measurePause, false},
 		scenario{"failover-leader-killed", readers, peers, outage{true, syscall.SIGKILL}.measurePause, false},
+		scenario{"failover-leader-silent", readers, peers, outage{true, syscall.SIGSTOP}.measurePause, false},
 		scenario{"failover-follower-killed", readers, peers, outage{false, syscall.SIGKILL}.measurePause, false},
 	)
 }

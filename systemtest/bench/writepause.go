@@ -50,6 +50,12 @@ func (o outage) measurePause(ctx context.Context, f fleet, tables []table, s sit
 		return err
 	}
 	writer := &link{from: hostOf(probeNet, 0), to: followers[0].Client, timeout: queryTimeout}
+	if o.signal == syscall.SIGSTOP { // like a dead host, it neither exits nor closes its connections
+		defer victim.Kill()
+		silent := make(chan struct{})
+		close(silent)
+		return timeWrites(ctx, writer, silent, add)
+	}
 	return timeWrites(ctx, writer, victim.Process().Done(), add)
 }
 
