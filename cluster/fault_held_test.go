@@ -115,7 +115,7 @@ func TestAnswersHeldBackConfirmNothing(t *testing.T) {
 }
 
 // TestForwardedCommandWithoutAnAnswer promises that a follower forwards a command to the leader only once, even if the
-// request or the response is lost or delayed. Propose must then report that the outcome is unknown.
+// request or the response is lost or delayed. The outcome is then unknown, unless the follower has applied it.
 func TestForwardedCommandWithoutAnAnswer(t *testing.T) {
 	nodes, rs := relayedThree(t, nil)
 	tests := []struct {
@@ -142,7 +142,7 @@ func TestForwardedCommandWithoutAnAnswer(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 			defer cancel()
 			_, err := asker.Propose(ctx, []byte(command))
-			if err == nil || errors.Is(err, ErrNoLeader) {
+			if isFoundInLog := err == nil && tt.applied; !isFoundInLog && !errors.Is(err, ErrUnknownOutcome) {
 				t.Errorf("%v, want an unknown outcome", err)
 			}
 			rs.set(nil)

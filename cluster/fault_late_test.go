@@ -59,9 +59,9 @@ func TestLateCopyUndoesNothing(t *testing.T) {
 			rs.set(nil)
 			rs.closeLink(asker.cfg.NodeID, leader.cfg.NodeID)
 			tt.meanwhile(t, leader, nodes)
-			want := ErrUnknownOutcome
+			want, applied := ErrUnknownOutcome, []string{"newer"}
 			if tt.early {
-				want = nil // the end of the term shows that it is safe to send the command again
+				want, applied = nil, []string{"late", "newer"} // after its term, it is safe to send it again
 			}
 			if err := <-returned; !errors.Is(err, want) {
 				t.Fatalf("%v, want %v", err, want)
@@ -78,7 +78,7 @@ func TestLateCopyUndoesNothing(t *testing.T) {
 			if _, err := leader.ReadIndex(soon(t)); err != nil {
 				t.Fatal(err)
 			}
-			if all := leader.machine.All(); all[len(all)-1] != "newer" {
+			if all := leader.machine.All(); !slices.Equal(all[slices.Index(all, "before")+1:], applied) {
 				t.Errorf("it took effect after what was acknowledged later: %q", all)
 			}
 		})

@@ -119,9 +119,10 @@ func (s *raftState) remoteLeader() (raft.Server, context.Context, error) {
 	return raft.Server{}, nil, s.NoLeader()
 }
 
-// Tenure returns a context that ends when the remote leader is replaced. Without such a leader, it never ends.
+// Tenure returns a context that ends when the last known leader is replaced.
 func (s *raftState) Tenure() context.Context {
-	if _, tenure, err := s.remoteLeader(); err == nil {
+	if r := s.raft(); r != nil {
+		_, tenure := s.tenure.current(r)
 		return tenure
 	}
 	return context.Background()

@@ -17,15 +17,12 @@ type tenure struct {
 }
 
 // current returns the leader, and a context that ends when another leader is known. Merely losing contact does not end
-// it, because the leader may still respond. Both results are zero while no leader is known.
+// it, because the leader may still respond. The server is zero while no leader is known.
 func (t *tenure) current(r *raft.Raft) (raft.Server, context.Context) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	addr, id := r.LeaderWithID()
-	if id == "" {
-		return raft.Server{}, nil
-	}
-	if id != t.leader {
+	if isReplaced := id != "" && id != t.leader; isReplaced || t.ctx == nil {
 		if t.end != nil {
 			t.end()
 		}

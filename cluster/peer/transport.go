@@ -158,7 +158,7 @@ func (t *Transport) StartElection(ctx context.Context) {
 }
 
 // StartElectionAfter is like StartElection, but does nothing if Raft has left the given term, in which another member
-// must have been the leader.
+// must have been the leader. A vote that arrives during the call can still cause a second election.
 //
 // Raft ignores TimeoutNow while it waits for pre-votes. An empty request from a nameless leader of that term makes it a
 // follower first, and Raft rejects that request in any later term.

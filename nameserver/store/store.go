@@ -290,7 +290,7 @@ func (s *Store) ChangeOrFail(ctx context.Context, command []byte, done func(*fsm
 // Change replicates a command, and returns its result once this peer has applied the command. The result can be a
 // refusal.
 //
-// Change never sends a command twice. If it does not learn the outcome, it passes current tables to the given function,
+// Change never applies a command twice. If it does not learn the outcome, it passes current tables to the given function,
 // which reports whether the command has taken effect. A fifth of the time limit is reserved for this check. If the
 // function is nil, Change returns cluster.ErrUnknownOutcome instead. In both cases, it sets Result.Unknown.
 func (s *Store) Change(ctx context.Context, command []byte, done func(*fsm.State) bool) (fsm.Result, error) {

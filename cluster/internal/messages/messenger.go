@@ -46,6 +46,9 @@ func (m *Messenger) Ask(ctx context.Context, receiver string, payload []byte) ([
 	if m.isReceiver(receiver) {
 		return m.Handle(ctx, m.Self, payload)
 	}
+	if receiver == "" && m.Raft.Leader() == m.Self {
+		return nil, errs.ErrNoLeader // elected, but not ready yet
+	}
 	message, err := proto.Marshal(&clusterpb.Message{From: m.Self, To: receiver, Payload: payload})
 	if err != nil {
 		return nil, err

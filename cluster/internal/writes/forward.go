@@ -40,7 +40,7 @@ func (w *Writer) forward(ctx context.Context, e machine.Entry) (uint64, []byte, 
 		w.Metrics.CountForwarded()
 		err = rpc.ErrorIn(response)
 	} else if errors.Is(err, errs.ErrUnknownOutcome) {
-		w.awaitTermEnd(ctx, term)
+		w.awaitTermEnd(ctx, term, watch)
 	}
 	if errors.Is(err, errs.ErrUnknownOutcome) {
 		return w.outcomeInLog(ctx, watch, err)
@@ -80,11 +80,15 @@ func (w *Writer) outcomeInLog(ctx context.Context, watch *machine.Watch, unknown
 // maxForward is the longest time that forwarding an entry to the leader may take.
 const maxForward = 30 * time.Second
 
-// awaitTermEnd waits until this member's Raft term has changed. It also returns when ctx ends or this member stops.
-func (w *Writer) awaitTermEnd(ctx context.Context, term uint64) {
+// awaitTermEnd waits until this member's Raft term has changed. It also returns when the watched entry has an
+// outcome, ctx ends or this member stops.
+func (w *Writer) awaitTermEnd(ctx context.Context, term uint64, watch *machine.Watch) {
 	t := time.NewTicker(5 * time.Millisecond)
 	defer t.Stop()
 	for w.Raft.Term() == term {
+		if _, res := watch.Outcome(); !errors.Is(res.Err, machine.ErrNoOutcome) {
+			return
+		}
 		select {
 		case <-t.C:
 		case <-ctx.Done():
