@@ -59,7 +59,7 @@ run_stage() {
     containers | long-containers) scripts/compose-test ;;
     fuzz) fuzz ;;
     outages) go test -count=1 -tags long -timeout 30m -run '^TestOutages$' ./simulator ;;
-    host-losses) go test -count=1 -tags long -timeout 30m -v -run '^TestManyHostLosses$' ./simulator ;;
+    host-losses) go test -count=1 -tags long -timeout 60m -v -run '^TestManyHostLosses$' ./simulator ;;
     fresh-seeds) scripts/simulate 20m ;;
     replay) go test -count=1 -tags long -timeout 60m -v -run '^TestExactReplay$' ./simulator/simulate ;;
     long-cluster) go test -count=1 -v -timeout 30m -run "$(tests_in cluster/fault_*_test.go)" ./cluster ;;

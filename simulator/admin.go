@@ -178,9 +178,14 @@ func Replace(peer string) Step {
 
 // join adds a peer to the cluster, and reports whether it has its role.
 func (p *peer) join() bool {
-	request := fmt.Sprintf(`{"id":%q,"address":%q,"replace":true,"replica":%t}`, p, p.peerAddr(), !p.isVoter)
+	const request = `{"id":%q,"address":%q,"replace":true,"replica":%t}`
 	others := slices.DeleteFunc(slices.Clone(p.w.peers), func(other *peer) bool { return other == p }) // it cannot add itself
-	if !p.w.postAt(p.w.someoneOf(others), "/v1/members", request) {
+	at := p.w.someoneOf(others)
+	text, ok := at.post("/v1/members", fmt.Sprintf(request, p, p.peerAddr(), !p.isVoter))
+	if bytes.Contains(text, []byte("add its replacement as a replica")) { // its promotion is still pending
+		at.post("/v1/members", fmt.Sprintf(request, p, p.peerAddr(), true))
+	}
+	if !ok {
 		return false
 	}
 	var members []membership.Member
@@ -220,12 +225,17 @@ func (w *world) tell(code int, name, value string) reply {
 func (w *world) post(path, body string) bool { return w.postAt(w.someone(), path, body) }
 
 func (w *world) postAt(p *peer, path, body string) bool {
-	text, ok := p.http(http.MethodPost, path, body)
-	w.timeline.add("admin", fmt.Sprintf("POST %s at %s: %t %s", path, p, ok, text))
+	_, ok := p.post(path, body)
+	return ok
+}
+
+func (p *peer) post(path, body string) (text []byte, ok bool) {
+	text, ok = p.http(http.MethodPost, path, body)
+	p.w.timeline.add("admin", fmt.Sprintf("POST %s at %s: %t %s", path, p, ok, text))
 	if bytes.Contains(text, []byte(`"bad_request"`)) {
 		panic(fmt.Sprintf("the simulator has sent a wrong request to %s: %s", path, text))
 	}
-	return ok
+	return text, ok
 }
 
 func (p *peer) get(path string, into any) bool {
