@@ -138,6 +138,8 @@ func mayLack(r route, b *brokerRun, l *listing) bool {
 		return true // the peer is alone, and could not reach the broker
 	case b.orphaned.After(since) && latest(b.unreached[l.from], l.from.detached).After(since.Add(-passOnTime)):
 		return true // the leader could reach the broker neither itself nor through its peer
+	case l.isAlone() && b.group.Firewalled && latest(l.from.forgotten, b.forgotten).After(l.asked):
+		return true // the same during journal replay: a firewall blocked the probes, and a proxy the pings
 	case l.from != r.from && l.from.detached.After(l.asked) && time.Since(l.asked) > 2*time.Minute:
 		return true // for two minutes, it has sent only heartbeats, to a peer that was cut off from the leader
 	case b.group.Mode == Controlled && l.ID == 0 && (l.Epoch < b.group.epoch || master != "" && master != b.addr):
