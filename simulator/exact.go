@@ -24,6 +24,7 @@ func isExact() bool { return os.Getenv(RuntimeSeedVariable) != "" }
 func (w *world) makeExact(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, w.Seed)
 	debug.SetGCPercent(-1)
+	debug.SetMemoryLimit(2 << 30) // in case a goroutine spins, so that the next collection never comes
 	runtime.GC()
 	runtime.GC() // a sync.Pool keeps its contents for two collections
 	w.spawn(func() {

@@ -55,11 +55,36 @@ func replaySeed() {
 	insertAfter("runtime/sema.go", "func internal_sync_nanotime() int64 {\n", "return 1\n"),
 	// Never take the processor away from a goroutine that has run for long, or that is in a slow system call.
 	insertAfter("runtime/proc.go", "func retake(now int64) uint32 {\n", "if replayState != 0 { return 0 }\n"),
-	// Do not poll the global run queue on every 61st switch, because background goroutines advance that count.
-	insertBefore("runtime/proc.go", "pp.schedtick%61 == 0", "replayState == 0 && "),
-	// Do not let a background goroutine, such as the scavenger, displace the goroutine that runs next.
+	// Count wakeups instead. Without time slices, two goroutines that keep waking each other would starve the rest, as
+	// Raft's replication loop does during a shutdown.
+	insertBefore("runtime/proc.go", "type sysmontick struct {\n", `
+const replayTimeSlice = 100_000 // wakeups at one simulated instant
+
+var replayInstant, replayWakeups int64
+
+func replayMayRunNext(gp *g) bool {
+	if gp.bubble == nil {
+		return false
+	}
+	if gp.bubble.now != replayInstant {
+		replayInstant, replayWakeups = gp.bubble.now, 0
+	}
+	replayWakeups++
+	return replayWakeups < replayTimeSlice
+}
+
+func replayPollsGlobal(tick uint32) bool {
+	if replayState == 0 {
+		return tick%61 == 0
+	}
+	return replayWakeups >= replayTimeSlice && replayWakeups%61 == 0
+}
+`),
+	// Use that count to poll the global run queue, because background goroutines advance the scheduler's own count.
+	replace("runtime/proc.go", "pp.schedtick%61 == 0", "replayPollsGlobal(pp.schedtick)"),
+	// Let a goroutine skip the run queue only within that slice, and never a background one such as the scavenger.
 	insertAfter("runtime/proc.go", "func runqput(pp *p, gp *g, next bool) {\n",
-		"next = next && (replayState == 0 || gp.bubble != nil)\n"),
+		"next = next && (replayState == 0 || replayMayRunNext(gp))\n"),
 
 	// Addresses differ between runs, so give all keys that can be addresses the same hash. The order of such a map,
 	// for example of the children of a context, then depends only on the order of insertion.
