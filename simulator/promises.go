@@ -160,7 +160,7 @@ func (w *world) checkDead(r route, b *brokerRun) {
 	}
 	switch {
 	case !r.isCurrent():
-	case b.wasBusy || b.ended.Sub(b.unsettled) < 2*time.Minute: // exception: a registration may still be on its way
+	case b.wasBusy || b.wasInFlight || b.ended.Sub(b.unsettled) < 2*time.Minute: // exception: a registration may still be on its way
 	case b.missed.IsZero():
 		if !isListed {
 			b.missed = time.Now()
@@ -181,7 +181,7 @@ func (w *world) deadline(r route, b *brokerRun) time.Time {
 		return b.goodbyes[r.from.run]
 	case !r.isCurrent():
 		return time.Time{}
-	case !b.dismissed.IsZero() && !b.wasBusy:
+	case !b.dismissed.IsZero() && !b.wasBusy && !b.wasInFlight:
 		return b.dismissed
 	case isCalm && b.how == killed:
 		return b.ended.Add(2*time.Second + w.latencyOf(b.group))
