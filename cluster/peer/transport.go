@@ -62,6 +62,7 @@ type Transport struct {
 	wg       sync.WaitGroup
 	stop     context.CancelFunc
 
+	endedTerms chan uint64                     // see StartElectionAfter
 	heartbeats chan *raft.AppendEntriesRequest // holds one answered heartbeat that Raft has not seen yet
 	contact    atomic.Pointer[Contact]         // see LastHeartbeat
 	answered   sync.Map                        // when each member last answered a heartbeat; key: raft.ServerID, value: time.Time
@@ -80,7 +81,7 @@ func (n *Network) NewTransport(cfg TransportConfig) *Transport {
 		}),
 		network: n, cfg: cfg, terms: termCheck{own: cfg.Term, warn: n.warn}, stop: stop,
 		messages: make(chan raft.RPC), resumed: make(chan struct{}), heartbeats: make(chan *raft.AppendEntriesRequest, 1),
-		skipHold: make(chan struct{}),
+		skipHold: make(chan struct{}), endedTerms: make(chan uint64),
 	}
 	t.wg.Go(func() { t.receive(ctx) })
 	t.wg.Go(func() { t.passHeartbeats(ctx) })
@@ -111,6 +112,8 @@ func (t *Transport) receive(ctx context.Context) {
 			}
 			t.admitCandidate(rpc)
 			t.deliver(ctx, rpc)
+		case term := <-t.endedTerms:
+			t.campaign(ctx, term)
 		case <-ctx.Done():
 			return
 		}
@@ -158,11 +161,20 @@ func (t *Transport) StartElection(ctx context.Context) {
 }
 
 // StartElectionAfter is like StartElection, but does nothing if Raft has left the given term, in which another member
-// must have been the leader. A vote that arrives during the call can still cause a second election.
+// must have been the leader.
+func (t *Transport) StartElectionAfter(ctx context.Context, term uint64) {
+	select {
+	case t.endedTerms <- term:
+	case <-ctx.Done():
+	}
+}
+
+// campaign runs on the goroutine that delivers vote requests. If Raft granted one between the two steps, this member
+// would depose the leader that it has just elected.
 //
 // Raft ignores TimeoutNow while it waits for pre-votes. An empty request from a nameless leader of that term makes it a
 // follower first, and Raft rejects that request in any later term.
-func (t *Transport) StartElectionAfter(ctx context.Context, term uint64) {
+func (t *Transport) campaign(ctx context.Context, term uint64) {
 	req := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: term}
 	if resp, ok := t.ask(ctx, raft.RPC{Command: req}).Response.(*raft.AppendEntriesResponse); ok && resp.Success {
 		t.StartElection(ctx)
