@@ -44,7 +44,7 @@ func Rename(name string, keepsAddress bool) Step {
 			spec := g.Group
 			spec.Slaves, spec.On = 0, ""
 			next := w.addGroup(name+"r", spec).brokers[0]
-			if keepsAddress {
+			if mayBePoweredOff := old.halts > 1; keepsAddress && !mayBePoweredOff {
 				next.host, next.port = old.host, old.port
 			}
 			next.start(bootTime)
