@@ -11,12 +11,14 @@ services:
   namesrv:
     image: ${PEER_IMAGE:-localhost/namesrv:1.4.0}
     network_mode: host # published ports can hide the clients' addresses from access rules and views
+    # Host networking would give the container the machine's name, which others may be unable to resolve. With a name in
+    # the form of a container ID, the peer advertises PEER_HOST instead, with the ports that it actually listens on.
+    hostname: "c0ffee000000"
     env_file: .env # for any other NAMESRV_ variable
     environment:
       NAMESRV_PEER_ADVERTISE: ${PEER_HOST:?set it in .env to the IP address or DNS name of this host}:9875
       NAMESRV_JOIN: ${PEERS:?set it in .env to all peers, as in 10.0.0.1:9875,10.0.0.2:9875,10.0.0.3:9875}
       NAMESRV_NODE_ID: ${NAMESRV_NODE_ID:-${PEER_HOST:-}}
-      NAMESRV_ADVERTISE: ${NAMESRV_ADVERTISE:-${PEER_HOST:-}:9876}
       NAMESRV_BOOTSTRAP_EXPECT: ${NAMESRV_BOOTSTRAP_EXPECT:-3}
       NAMESRV_ADMIN_LISTEN: ${NAMESRV_ADMIN_LISTEN:-0.0.0.0:9874}
       NAMESRV_ADMIN_TOKEN_FILE: /data/admin-token
@@ -24,7 +26,11 @@ services:
       NAMESRV_ACCESS_KEYS_FILE: /secrets/access.keys
       NAMESRV_BACKUP_DIR: ${NAMESRV_BACKUP_DIR-/backups} # an empty value in .env disables backups
       GOMEMLIMIT: ${PEER_GOMEMLIMIT:-800MiB} # the rest of mem_limit is for the kernel's socket buffers
-    volumes: ["data:/data", "secrets:/secrets", "backups:/backups"]
+    volumes:
+      - data:/data
+      - secrets:/secrets
+      - backups:/backups
+      - ./config:/etc/rocketmq:z # optional certificates and properties files; tls.properties is loaded automatically
     restart: unless-stopped
     stop_grace_period: 45s # longer than the slowest graceful shutdown
     healthcheck:

@@ -54,6 +54,7 @@ func (l *loader) setAddresses() {
 
 // replaceContainerID keeps a container ID out of the default client and HTTP addresses, if the operator has given a
 // usable host. A real host name stays, because --peer-advertise may be on a network that clients cannot reach.
+// deploy/compose/compose.yaml relies on this to advertise PEER_HOST.
 func (l *loader) replaceContainerID() {
 	if !containerIDs.MatchString(l.host) {
 		return
