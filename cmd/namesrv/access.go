@@ -179,7 +179,8 @@ func accessTestCommand() *cli.Command {
 		Name: "test", Usage: "check which callers a policy would deny, without applying it", ArgsUsage: "[FILE]",
 		Description: "Evaluates FILE, or the cluster's current policy, as if it were in enforce mode. By default, the\n" +
 			"policy is checked against the brokers and tools that the peers have seen. With --role, it is checked only\n" +
-			"against the caller that the flags describe; if you also pass FILE, no server is needed.\n\n" +
+			"against the caller that the flags describe; if you also pass FILE, no server is needed.\n" +
+			"If FILE is -, it is read from standard input.\n\n" +
 			"The exit code is 1 if \"namesrv access apply\" would reject the policy, or if the caller does not have the\n" +
 			"role.\n\n" +
 			"Examples:\n" +

@@ -34,9 +34,12 @@ func debugCommand() *cli.Command {
 		Description: "Collects versions, settings, status, findings, recent events, metrics, and goroutine, heap\n" +
 			"and CPU profiles from every peer in --admin. It works without a quorum, and lists what it could not\n" +
 			"collect. The exit code is 0 if an archive was written, even a partial one.\n\n" +
-			"FILE must not exist, and defaults to namesrv-debug-TIME.tar.gz. The archive reveals names and\n" +
+			"FILE must not exist, and defaults to namesrv-debug-TIME.tar.gz. If FILE is -, the archive is\n" +
+			"written to standard output and its summary to standard error. The archive reveals names and\n" +
 			"addresses, but no secrets or KV values: see docs/troubleshooting.md.\n\n" +
+			"If each peer has its own token, as is the default in Compose and Kubernetes, run it on each peer.\n\n" +
 			"Examples:\n  namesrv debug\n" +
+			"  kubectl exec namesrv-0 -- namesrv debug - > namesrv-0.tar.gz\n" +
 			"  namesrv debug report.tar.gz --admin ns1:9874,ns2:9874,ns3:9874 --token-file admin-token",
 		Flags: flags, Action: runDebug,
 	}
@@ -59,31 +62,49 @@ func runDebug(c *cli.Context) error {
 		return err
 	}
 	started := time.Now().UTC().Truncate(time.Second)
-	file, err := createDebugFile(c, cmp.Or(c.Args().First(), started.Format(datedDebug)+".tar.gz"))
-	if err != nil {
-		return err
-	}
 	progress := log.New(c.App.ErrWriter, "", 0)
 	if c.String(kit.FlagOutput) == kit.OutputJSON {
 		progress.SetOutput(io.Discard)
 	}
 	collector := debugCollector{timeout: c.Duration(kit.FlagTimeout), duration: duration, progress: progress}
-	collected, missing, err := collector.collect(c.Context, peers)
-	if err == nil {
-		err = writeDebugArchive(file, started, collected, missing)
-	}
-	if err := cmp.Or(err, file.Close()); err != nil {
-		_ = os.Remove(file.Name()) // the first error is the one to report
+	result := debugResult{File: cmp.Or(c.Args().First(), started.Format(datedDebug)+".tar.gz")}
+	err = withDebugOutput(c, result.File, func(w io.Writer) error {
+		collected, missing, err := collector.collect(c.Context, peers)
+		if err != nil {
+			return err
+		}
+		result.Collected, result.Missing = len(collected), missing
+		return writeDebugArchive(w, started, collected, missing)
+	})
+	if err != nil {
 		return err
 	}
-	result := debugResult{File: file.Name(), Collected: len(collected), Missing: missing}
 	return kit.Show(c, result, result.text)
 }
 
-func createDebugFile(c *cli.Context, path string) (*os.File, error) {
-	if path == "-" {
-		return nil, kit.Usagef(c, "the archive cannot be written to standard output: give a file name")
+// withDebugOutput calls write with a new file, which it removes on failure, or with standard output. In the latter
+// case, the rest of the command's output goes to standard error.
+func withDebugOutput(c *cli.Context, path string, write func(io.Writer) error) error {
+	if path == standardStream {
+		if err := refuseTerminalOutput(c); err != nil {
+			return err
+		}
+		stdout := c.App.Writer
+		c.App.Writer = c.App.ErrWriter
+		return write(stdout)
 	}
+	file, err := createDebugFile(path)
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(write(file), file.Close()); err != nil {
+		_ = os.Remove(path) // the first error is the one to report
+		return err
+	}
+	return nil
+}
+
+func createDebugFile(path string) (*os.File, error) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return nil, fmt.Errorf("%s already exists: choose another file name", path)
@@ -101,6 +122,10 @@ func (r debugResult) text(w io.Writer) {
 	for _, line := range r.Missing {
 		fmt.Fprintln(w, "  "+visible.Text(line))
 	}
+	written := visible.Text(r.File)
+	if r.File == standardStream {
+		written = "the archive to standard output"
+	}
 	fmt.Fprintf(w, "Wrote %s (%d of %d items). It reveals names and addresses, so review it before sharing.\n",
-		visible.Text(r.File), r.Collected, r.Collected+len(r.Missing))
+		written, r.Collected, r.Collected+len(r.Missing))
 }

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"compress/gzip"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"strings"
 	"testing"
 
 	"namesrv/cmd/namesrv/internal/kit"
@@ -32,5 +35,32 @@ func TestDebugLeavesNoEmptyArchive(t *testing.T) {
 	runProgram(t, "debug", "--admin", peer.URL, "-o", "json").oneLine(t, kit.ExitFailed, "nothing was collected")
 	if left, _ := os.ReadDir("."); len(left) > 0 {
 		t.Errorf("left %v", left)
+	}
+}
+
+func TestDebugToStandardOutput(t *testing.T) {
+	peer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/metrics" {
+			_, _ = io.WriteString(w, "sample_metric 1")
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusUnauthorized)
+		_, _ = io.WriteString(w, `{"error":"wrong token","kind":"unauthorized"}`)
+	}))
+	defer peer.Close()
+	for _, output := range []string{"table", "json"} {
+		r := runProgram(t, "debug", "-", "--admin", peer.URL, "-o", output)
+		if r.code != kit.ExitDone || !strings.Contains(r.stderr, "run namesrv debug on its host") {
+			t.Fatalf("exit code %d: %s", r.code, r.stderr)
+		}
+		archive, err := gzip.NewReader(strings.NewReader(r.stdout))
+		if err != nil {
+			t.Fatal(err)
+		}
+		data, err := io.ReadAll(archive) // fails if the summary follows the archive
+		if err != nil || !strings.Contains(string(data), "sample_metric 1") {
+			t.Errorf("archive %q: %v", data, err)
+		}
 	}
 }

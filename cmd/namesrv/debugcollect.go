@@ -96,7 +96,10 @@ func (d debugCollector) fetch(ctx context.Context, peer *client.Client, dir stri
 		data, err = source.redact(data)
 	}
 	item := debugItem{name: dir + "/" + source.name, data: data, err: err}
+	var failed *api.Error
 	switch {
+	case errors.As(err, &failed) && failed.Kind == api.KindUnauthorized:
+		item.reason = "requires this peer's token: run namesrv debug on its host or in its pod, or use --token-file"
 	case api.IsUnknownCall(err):
 		item.reason = "not supported by this peer's version"
 	case errors.Is(err, client.ErrUnreachable):

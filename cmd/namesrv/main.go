@@ -61,5 +61,10 @@ func watchSignals(signals <-chan os.Signal, timeout time.Duration, stop, kill fu
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	kit.TrimEnvironment()
 	app := newApp(stdin, stdout, stderr)
-	return kit.ReportError(stderr, app.RunContext(ctx, kit.Arrange(app.Commands, args)))
+	err := app.RunContext(ctx, kit.Arrange(app.Commands, args))
+	if err != nil && runsInImage() {
+		command, _, _, _ := kit.Find(app.Commands, args)
+		err = adviseOnHostFiles(command, err)
+	}
+	return kit.ReportError(stderr, err)
 }

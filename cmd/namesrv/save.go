@@ -70,10 +70,17 @@ func saveTarget(c *cli.Context) (string, error) {
 		return path, nil
 	case path != standardStream:
 		return kit.OutputArgument(c)
-	case kit.IsTerminal(c.App.Writer):
-		return "", kit.Usagef(c, "FILE is -, but standard output is a terminal: redirect it to a file, and run kubectl exec or docker exec without -t")
 	}
-	return path, nil
+	return path, refuseTerminalOutput(c)
+}
+
+// refuseTerminalOutput returns an error if standard output is a terminal, which would corrupt binary data.
+func refuseTerminalOutput(c *cli.Context) error {
+	if kit.IsTerminal(c.App.Writer) {
+		return kit.Usagef(c, "FILE is -, but standard output is a terminal: redirect it to a file, "+
+			"and run kubectl exec or docker exec without -t")
+	}
+	return nil
 }
 
 // saveAndRotate adds a backup to a directory, deletes its cluster's oldest ones, and returns the path of the new file.
