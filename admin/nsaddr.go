@@ -134,7 +134,7 @@ func (a *addressServer) resolve(ctx context.Context, address string) string {
 
 // resolveAddress replaces the host name in a HOST:PORT address by an IP address. If the host name has several IP
 // addresses, the function prefers those that are not loopback addresses, then IPv4, which all clients support, and then
-// the smallest. Therefore the result is always the same.
+// the smallest. Therefore the result is always the same. If it has only loopback addresses, see reachableIP.
 func (a *addressServer) resolveAddress(ctx context.Context, address string) (netip.AddrPort, error) {
 	host, service, err := net.SplitHostPort(address)
 	if err != nil {
@@ -156,5 +156,17 @@ func (a *addressServer) resolveAddress(ctx context.Context, address string) (net
 	}
 	slices.SortFunc(ips, netip.Addr.Compare) // sorts IPv4 addresses before IPv6 addresses
 	best := max(0, slices.IndexFunc(ips, func(ip netip.Addr) bool { return !ip.IsLoopback() }))
-	return netip.AddrPortFrom(ips[best], uint16(port)), nil
+	return netip.AddrPortFrom(reachableIP(ctx, host, ips[best]), uint16(port)), nil
+}
+
+// reachableIP returns the IP address of a host for the caller of the HTTP request in ctx. Debian resolves a machine's
+// own name to 127.0.1.1, which is useless elsewhere, so a remote caller gets the address that it has connected to.
+func reachableIP(ctx context.Context, host string, resolved netip.Addr) netip.Addr {
+	isExplicit := host == "localhost" || net.ParseIP(host) != nil
+	isOwnName := resolved.IsLoopback() && !isExplicit
+	local, isTCP := ctx.Value(http.LocalAddrContextKey).(*net.TCPAddr)
+	if isOwnName && isTCP && local.IP.IsGlobalUnicast() {
+		return local.AddrPort().Addr().Unmap()
+	}
+	return resolved
 }

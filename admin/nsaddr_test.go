@@ -3,6 +3,9 @@ package admin
 import (
 	"context"
 	"errors"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"slices"
 	"strings"
@@ -85,6 +88,33 @@ func TestUnresolvedMemberIsLoggedOnce(t *testing.T) {
 		want := 1 + i/3 // one log line each time the host name stops resolving
 		if got := strings.Count(f.log.String(), "failed to resolve"); got != want {
 			t.Errorf("%d lines after question %d, want %d", got, i, want)
+		}
+	}
+}
+
+func TestOwnNameResolvesToLoopback(t *testing.T) {
+	hosts := map[string]string{
+		"host1": "127.0.1.1", "host2": "10.0.0.2", "localhost": "127.0.0.1", "127.0.0.1": "127.0.0.1",
+	}
+	f := serve(t, func(cfg *Config) {
+		cfg.Token = "secret"
+		cfg.Resolve = func(_ context.Context, _, host string) ([]netip.Addr, error) {
+			return []netip.Addr{netip.MustParseAddr(hosts[host])}, nil
+		}
+	})
+	for _, tc := range []struct{ advertised, connectedTo, want string }{
+		{"host1:9877;host2:9876", "10.0.0.1", "10.0.0.1:9877;10.0.0.2:9876"},
+		{"host1:9876", "2001:db8::1", "[2001:db8::1]:9876"},
+		{"host1:9876", "127.0.0.1", "127.0.1.1:9876"},
+		{"localhost:9876;127.0.0.1:9877", "10.0.0.1", "127.0.0.1:9876;127.0.0.1:9877"},
+	} {
+		f.cluster.addresses = strings.Split(tc.advertised, ";")
+		local := &net.TCPAddr{IP: net.ParseIP(tc.connectedTo), Port: 9874}
+		ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, local)
+		response := httptest.NewRecorder()
+		f.handler.ServeHTTP(response, httptest.NewRequestWithContext(ctx, "GET", "/rocketmq/nsaddr", nil))
+		if got := response.Body.String(); got != tc.want {
+			t.Errorf("%s through %s: got %q, want %q", tc.advertised, tc.connectedTo, got, tc.want)
 		}
 	}
 }
