@@ -142,6 +142,12 @@ func (n *Node) FindReplacements(ctx context.Context, all []membership.Member) ma
 	return n.discovery.Bootstrap.FindReplacements(ctx, all)
 }
 
+// OtherClusterAt returns the UUID of the cluster that responds at a member's peer address instead of this one, or "".
+// The result can be a few seconds old.
+func (n *Node) OtherClusterAt(address string) string {
+	return n.discovery.Finder.OtherClusterAt(address)
+}
+
 // LostDirectory reports whether this peer belongs to no cluster, while a peer in Config.Join has a member with the same
 // node ID. It also returns the request with which an admin replaces that member.
 func (n *Node) LostDirectory(ctx context.Context) (replace membership.JoinRequest, lost bool) {

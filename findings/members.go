@@ -37,7 +37,8 @@ func lostMajority(s *Snapshot) []Finding {
 	}
 	voters, up := s.countVoters()
 	title := fmt.Sprintf("Quorum lost: %d of %d voters are required, but %s", voters/2+1, voters, withNoun(up, "is reachable", "are reachable"))
-	steps := []string{byHand("start the missing voters (%s) with their data directories. If they are running, check the network.", joinNames(missing))}
+	steps := []string{byHand("start the missing voters (%s) with their data directories. "+
+		"If they are running, check the network, and that firewalls allow the peer port.", joinNames(missing))}
 	if len(suspended) > 0 {
 		title = fmt.Sprintf("Quorum lost: %d of %d voters are required, but %s cannot write to disk, and %s unreachable", voters/2+1, voters,
 			joinNames(suspended), sentenceStart(missing, len(missing), "%s is", "%s are"))
@@ -53,10 +54,17 @@ func lostMajority(s *Snapshot) []Finding {
 	if len(untrusted) > 0 {
 		steps = append([]string{authenticationStep(untrusted...)}, steps...)
 	}
+	affects := s.remainingSentence() + "Without a quorum, writes, master elections and membership changes are unavailable."
+	if foreign := s.votersInOtherCluster(); voters-len(foreign) <= voters/2 {
+		title = "Quorum lost: " + sentenceStart(foreign, len(foreign), "%s now belongs", "%s now belong") +
+			" to another cluster"
+		affects += " The clusters share no data, so responses depend on which peer a client queries."
+		follows, steps = "", s.splitClusterSteps(foreign)
+	}
 	return []Finding{{
 		Follows: follows,
 		Title:   title,
-		Affects: s.remainingSentence() + "Without a quorum, writes, master elections and membership changes are unavailable.",
+		Affects: affects,
 		About:   about(kindPeer, missing...),
 		Fix:     strings.Join(steps, "\n"),
 		detail:  "majority",
@@ -107,12 +115,16 @@ func downMembers(s *Snapshot) (found []Finding) {
 			f.Fix = byHand("if its old data directory exists and was not rejected at startup, start %s with it",
 				p.ID) + "\n" +
 				byHand("%s, run on another peer: %s", condition, replaceCommand(p, p.WaitsAt))
+		case p.isInOtherCluster():
+			f.Title = replaceHidden(fmt.Sprintf("Peer %s is running, but belongs to another cluster (%s)",
+				p.ID, p.OtherCluster))
+			f.Fix = s.otherClusterFix(p)
 		case s.isUntrusted(&p):
 			f.Fix = authenticationStep(p.ID)
 		case s.hasNoLeader():
-			f.Fix = byHand("start namesrv on %s again", p.ID)
+			f.Fix = reconnectSteps(p)
 		default:
-			f.Fix = byHand("start namesrv on %s again", p.ID) + "\n" +
+			f.Fix = reconnectSteps(p) + "\n" +
 				byHand("if its data is lost, or its log says that the data must not be served, see docs/membership.md#replace-a-peer") + "\n" +
 				byHand("only if the peer is permanently lost, "+
 					"remove it (this cannot be undone): %s", Command("namesrv cluster remove", p.ID))
@@ -120,6 +132,13 @@ func downMembers(s *Snapshot) (found []Finding) {
 		found = append(found, f)
 	}
 	return found
+}
+
+// reconnectSteps covers both causes of silence, because a firewall can look exactly like a stopped peer or host.
+func reconnectSteps(p Peer) string {
+	return byHand("if namesrv is not running on %s, start it", p.ID) + "\n" +
+		byHand("if it is running, check that firewalls and routes allow traffic between %s and the other peers, "+
+			"in both directions", p.Address)
 }
 
 // replaceCommand returns the command that replaces a member by a peer with an empty data directory.

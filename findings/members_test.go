@@ -80,3 +80,29 @@ func TestWaitingMemberWithNewNodeID(t *testing.T) {
 		t.Errorf("%+v", found)
 	}
 }
+
+func TestSilentMemberMayBeBehindFirewall(t *testing.T) {
+	s := withFirstPeerDown()
+	s.Peers[0].Address = "10.0.0.1:9875"
+	wantParts(t, downMembers(s)[0], "if it is running, check that firewalls", "10.0.0.1:9875")
+}
+
+func TestMembersInOtherCluster(t *testing.T) {
+	s := &Snapshot{Peers: peers("n1", "n2", "n3", "n4"), HasLeader: true}
+	for i := range s.Peers {
+		s.Peers[i].Address = s.Peers[i].ID + ":9875"
+	}
+	s.Peers[0].Answered, s.Peers[0].OtherCluster = false, "new"
+	wantParts(t, find(s)[0], "n1 is running, but belongs to another cluster", "join n1 n1:9875 --replace")
+
+	s.HasLeader, s.Peers[1].Answered = false, false
+	wantParts(t, find(s)[0], "start the missing voters") // n2 would restore the quorum
+
+	s.Peers[1].OtherCluster = "new"
+	problems := Problems(find(s))
+	if len(problems) != 1 || strings.Contains(problems[0].Fix, "\nnamesrv") {
+		t.Fatalf("want one problem whose steps are all comments: %+v", problems)
+	}
+	wantParts(t, problems[0].Finding, "n1 and n2 now belong to another cluster", "on n3 or n4",
+		"run on n1: namesrv cluster join n4 n4:9875")
+}

@@ -77,6 +77,8 @@ type Peer struct {
 	WaitsAt  string // HOST:PORT at which the peer runs with an empty data directory and waits to be added; "" if it does not
 	WaitsAs  string // node ID of the peer at WaitsAt; "" means ID
 
+	OtherCluster string `json:"-"` // UUID of another cluster whose peer responds at Address instead; "" if none does
+
 	Answered       bool              // whether the peer has answered all requests for the data below
 	Clock          time.Duration     // how far the clock of the peer is ahead of the clock of the peer that made the snapshot
 	Settings       map[string]string // settings that should be the same at all peers

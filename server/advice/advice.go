@@ -86,8 +86,9 @@ var reasonAdvice = map[cluster.Reason]string{
 	cluster.NotAPeer:    startAdvice,
 	cluster.OtherSecret: sameSecretAdvice,
 	cluster.OldRelease:  "stop all peers of the old release before you start the new one",
-	cluster.OtherCluster: "check --data-dir. If the path is correct, move the directory aside and add the peer to " +
-		"the cluster again",
+	cluster.OtherCluster: "check --data-dir. If the other peers lost their data and formed a new cluster, " +
+		"this directory may be the only copy: to keep it, stop them and see docs/recover.md. " +
+		"Otherwise, move the directory aside and add the peer to the cluster again",
 	cluster.OtherNode:     "check its address and --node-id",
 	cluster.OtherAddress:  "use that address; if it is wrong, restart the peer with --peer-advertise ADDRESS",
 	cluster.OtherJoinList: "give all peers the same --join list",

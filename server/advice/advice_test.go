@@ -31,6 +31,7 @@ func TestAdvice(t *testing.T) {
 		"removed":           {&cluster.Error{Kind: cluster.ErrRemoved, Node: "n4"}, "namesrv cluster join n4 HOST:PORT"},
 		"removed container": {&cluster.Error{Kind: cluster.ErrRemoved}, "its data volume"},
 		"stopped container": {refused(cluster.UnknownHost), "a removed peer cannot start"},
+		"other cluster":     {&cluster.Error{Reason: cluster.OtherCluster}, "the only copy"},
 		"closed port":       {refused(cluster.Unreachable), "a removed peer cannot start"},
 		"new node ID":       {refused(cluster.NewNodeID), "namesrv cluster join n4 ns4:9875 --replace"},
 		"unrelated replica": {

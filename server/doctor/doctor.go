@@ -198,6 +198,7 @@ func (d *Doctor) addPeers(s *findings.Snapshot, members []membership.Member, con
 		c, answered := conditions[m.Member]
 		p := peerOf(m, c, answered)
 		p.WaitsAt, p.WaitsAs = waiting[m.Member].Address, waiting[m.Member].ID
+		p.OtherCluster = node.OtherClusterAt(m.Peer)
 		p.Outvoted = slices.Contains(compared.Outvoted, m.Member)
 		if m.Member == node.MemberID() && p.Answered { // this peer may have become alone while the check waited
 			p.UntrustedLinks = node.UntrustedLinks()

@@ -87,3 +87,30 @@ func TestDoctorWithEmptyDisk(t *testing.T) {
 	runFixLine(t, followers[1], want)
 	awaitFindings(t, followers[1])
 }
+
+// If all initial peers lose their data, they bootstrap again without a member that joined later. Its doctor must say
+// so, and the recovery that it suggests must keep the data.
+func TestDoctorAfterSecondBootstrap(t *testing.T) {
+	harness.Parallel(t)
+	c := harness.StartCluster(t)
+	fourth := harness.StartNewcomer(t, "n4", "--join", c.Nodes[0].Peer)
+	harness.MustCommand(t, c.Nodes[0], "kv", "put", "app", "key", "kept")
+	harness.MustCommand(t, c.Nodes[0], "cluster", "join", fourth.ID, fourth.Peer)
+	awaitFindings(t, fourth)
+	c.Kill()
+	for _, n := range c.Nodes {
+		if err := os.RemoveAll(n.DataDir()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	harness.StartAll(t, c)
+	awaitReport(t, fourth, "doctor", 1, "n1, n2 and n3 now belong to another cluster", "docs/recover.md")
+
+	c.Kill()
+	fourth.Stop()
+	if code, _, stderr := harness.Run(t, "recover", "--data-dir", fourth.DataDir(), "--yes"); code != 0 {
+		t.Fatal(stderr)
+	}
+	harness.Start(t, fourth)
+	awaitReport(t, fourth, "kv get app key", 0, "kept")
+}

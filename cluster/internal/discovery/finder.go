@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -31,6 +32,16 @@ type Finder struct {
 	isRunning map[string]bool   // the members that responded in the last round
 	copies    []string          // clusters that were seen beside the original of their recovered member
 	warnings  loglimit.Limit
+
+	foreign atomic.Pointer[map[string]string] // the other clusters that responded in the last round, by address
+}
+
+// OtherClusterAt implements cluster.Node.OtherClusterAt.
+func (f *Finder) OtherClusterAt(addr string) string {
+	if foreign := f.foreign.Load(); foreign != nil {
+		return (*foreign)[addr]
+	}
+	return ""
 }
 
 // Run calls Find periodically until the node stops.
@@ -58,13 +69,16 @@ func (f *Finder) Find() error {
 			f.Network.LearnAddress(p.Member, p.Address)
 		}
 	}
+	foreign := make(map[string]string)
 	for i, p := range replies {
 		if p.GetCluster() != own && p.GetCluster() != "" {
+			foreign[addrs[i]] = p.Cluster
 			if err := f.checkForeignPeer(addrs[i], p); err != nil {
 				return err
 			}
 		}
 	}
+	f.foreign.Store(&foreign)
 	return nil
 }
 
