@@ -44,8 +44,8 @@ func policiesWithoutReaders(s *Snapshot) []Finding {
 		Title:   "The access policy has no rule for producers and consumers",
 		Affects: "Clients get no routes unless they happen to match a rule for brokers or administrators.",
 		About:   about(kindPeer, ids...),
-		Fix: byHand("add the rule \"- role: read\" to the policy printed by \"namesrv access show\", "+
-			"then run \"namesrv access apply\"") + "\n" +
+		Fix: byHand("save the policy: namesrv access show > new-policy.yaml") + "\n" +
+			byHand("add the rule \"- role: read\", then run: namesrv access apply - < new-policy.yaml") + "\n" +
 			byHand("to allow only some clients, restrict the rule, for example {role: read, from: 10.0.0.0/8}"),
 		Blocks: true, Broken: isBroken, reach: everything, detail: "policy",
 	}}

@@ -31,7 +31,7 @@ func differentClocks(s *Snapshot) (found []Finding) {
 			Title:   fmt.Sprintf("The clock of peer %s is %s %s the others", p.ID, ahead, way),
 			Affects: "Timestamps in its log and in the event history are wrong, and certificates may appear invalid.",
 			About:   about(kindPeer, p.ID),
-			Fix:     byHand("synchronize the clock of %s, for example with: chronyc makestep", p.ID),
+			Fix:     byHand("synchronize the clock of %s, for example by running on its host: chronyc makestep", p.ID),
 		})
 	}
 	return found

@@ -27,7 +27,7 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 			cause = fmt.Sprintf("%s. It may be running but unable to register, because %s", symptom, s.downClause())
 			first = byHand("bring back %s, or list all peers in the namesrvAddr of %s with this command (the broker "+
 				"must be running):", joinNames(s.downPeers()), d.Name) +
-				"\n" + s.repointCommand(Option("-b", d.Address))
+				"\n" + s.repointCommand(Option("-b", d.Address)) + "\n" + repointDelay
 		}
 		if denied := s.denialOf(d.Name); denied != nil {
 			first += "\n" + byHand("%s was refused when registering under this broker name. "+

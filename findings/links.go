@@ -96,7 +96,7 @@ func narrowLinks(s *Snapshot) []Finding {
 		Affects: "Heartbeats get through, but writes do not. A peer behind such a link is isolated and can appear to be down.",
 		About:   about(kindPeer, ids...),
 		Fix: byHand("compare the MTU of the interfaces, tunnels and switches along the path, starting at %s, "+
-			"and allow ICMP. To test the path, run: ping -M do -s 1472 HOST", ids[0]),
+			"and allow ICMP. To test the path, run on that host: ping -M do -s 1472 OTHER_HOST", ids[0]),
 		detail: "mtu",
 	}}
 }

@@ -10,6 +10,11 @@ const (
 	maxRepointLines  = 10 // commands in one fix
 )
 
+// repointDelay accompanies commands that change namesrvAddr. A broker applies the setting every two minutes, and then
+// waits for its next registration.
+const repointDelay = "# after updateBrokerConfig, a broker can take two and a half minutes " +
+	"to register with the added peers"
+
 // BrokerRef identifies a broker whose namesrvAddr should change.
 type BrokerRef struct {
 	Cluster string `json:"cluster"`

@@ -70,7 +70,7 @@ func (s *Snapshot) orphanFinding(brokers []BrokerRef, outlook string) Finding {
 	f.Title = fmt.Sprintf("%s cannot register, because %s",
 		sentenceStart(names, len(names), "Broker %s", "Brokers %s"), s.downClause())
 	f.Fix = byHand("bring back %s, or list all peers in the brokers' namesrvAddr:", joinNames(s.downPeers())) + "\n" +
-		s.RepointCommands(brokers)
+		s.RepointCommands(brokers) + "\n" + repointDelay + ". Until then, its new topics have no routes"
 	if f.Broken {
 		f.Fix += "\n" + byHand("also check that the brokers are running, and that the peers can reach their ports")
 	}

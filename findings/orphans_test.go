@@ -38,7 +38,7 @@ func TestOrphanOutlook(t *testing.T) {
 	} {
 		s := withFirstPeerDown(group("b", "$(h):1"))
 		s.Groups[0].Brokers[0].Verified = verified
-		wantParts(t, orphanedBrokers(s)[0], outlook,
+		wantParts(t, orphanedBrokers(s)[0], outlook, repointDelay,
 			"mqadmin updateBrokerConfig -n n2:9876 -b '$(h):1' -k namesrvAddr -v 'n1:9876;n2:9876;n3:9876'")
 		s.IsAlone = true
 		wantParts(t, orphanedBrokers(s)[0], unverified)
@@ -67,7 +67,7 @@ func TestOrphanThatTimedOut(t *testing.T) {
 	}
 	found := new(History).Check(s)
 	wantParts(t, found[0], "Peer n1 is unreachable")
-	wantParts(t, found[1], "peer n1 is unreachable", "-b h:1 ")
+	wantParts(t, found[1], "peer n1 is unreachable", "-b h:1 ", repointDelay)
 	if strings.Contains(found[1].Affects, "hangs") || strings.Contains(found[2].Affects, "n1") {
 		t.Errorf("wrong causes: %+v", found)
 	}

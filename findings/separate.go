@@ -26,6 +26,7 @@ func separateServers(s *Snapshot) []Finding {
 			"start each with a new --data-dir and the variables below. HOST is the server's hostname, "+
 			"and FILE is the path of its copy of the shared secret. To generate the secret, "+
 			"run once: namesrv cluster secret FILE") +
+			"\n" + byHand("if the command runs in a container, give it - as the file name and redirect its output") +
 			"\n" + byHand("%s", joinSettings(s.NameServers)),
 	}
 	if len(s.LostMembers) > 0 {

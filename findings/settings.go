@@ -46,15 +46,18 @@ func differentSettings(s *Snapshot) (found []Finding) {
 	return found
 }
 
+// changeSetting returns steps for the peer's own host, because each peer can have its own token, and its HTTP port may
+// be unreachable from elsewhere. The command is a comment: pasted on another host, it would change the wrong peer.
 func changeSetting(p *Peer, name, value string) string {
+	restart := byHand("restart %s with the setting %s=%s, like the others", p.ID, name, value)
 	if key, _ := settings.Lookup(name); !key.Live || p.Admin == "" {
-		return byHand("restart %s with the setting %s=%s, like the others", p.ID, name, value)
+		return restart
 	}
-	command := fmt.Sprintf("namesrv config set %s --admin %s", Word(name+"="+value), Word(p.Admin))
-	if ip, ok := ipOf(p.Admin); ok && ip.IsLoopback() { // a loopback address works only on the peer's own machine
-		command += "  " + byHand("on %s", p.ID)
+	command := Command("namesrv config set", name+"="+value)
+	if ip, ok := ipOf(p.Admin); ok && ip.IsLoopback() { // several peers may share the host
+		command += " --admin " + Word(p.Admin)
 	}
-	return command
+	return restart + "\n" + byHand("or, unless it has a read-only properties file, run on %s: %s", p.ID, command)
 }
 
 // mostFrequent returns the most frequent value of a setting, and the peers that have another value. If two values are

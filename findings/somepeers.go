@@ -36,6 +36,7 @@ func brokersAtSomePeers(s *Snapshot) (found []Finding) {
 	}
 	for i := range found {
 		f := &found[i]
+		f.Fix += "\n" + repointDelay
 		brokers, missing := f.names(kindBroker), f.names(kindPeer)
 		f.Title = fmt.Sprintf("%s not connected to %s", sentenceStart(brokers, len(brokers), "Broker %s is", "Brokers %s are"), joinNames(missing))
 	}
