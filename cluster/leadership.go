@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -106,7 +107,10 @@ func (l *leaderLoop) raiseLevel(ctx context.Context, term uint64) {
 				l.log.Warn("the feature level could not be raised", "level", to, "error", err)
 			}
 		}
-		if !wait.Tick(ctx, levelPause) {
+		select {
+		case <-l.levels.learned:
+		case <-time.After(wait.UntilTick(levelPause)):
+		case <-ctx.Done():
 			return
 		}
 	}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"sync"
@@ -10,7 +11,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"namesrv/cluster/internal/timing"
 	"namesrv/cluster/machine"
+	"namesrv/internal/wait"
 )
 
 // The feature level decides which log entries a cluster can contain. In each handshake, a peer names the newest level
@@ -29,6 +32,7 @@ type featureLevels struct {
 	machine *machine.Machine
 	log     hclog.Logger
 	tooOld  atomic.Pointer[error] // set if this binary is too old for its cluster
+	learned chan struct{}         // holds an element after a handshake, which may allow a higher level
 
 	mu    sync.Mutex // this mutex guards the field below
 	known map[string]uint32
@@ -80,6 +84,16 @@ func (f *featureLevels) Check(needs uint32, all machine.Members) error {
 	return fmt.Errorf("%w: it needs feature level %d and the group is at %d%s", ErrTooNew, needs, level, advice)
 }
 
+// await is like Check, but waits if the leader is about to raise the level, as it is just after a bootstrap or an upgrade.
+func (f *featureLevels) await(ctx context.Context, needs uint32, state *raftState) error {
+	for f.clusterLevel() < needs && f.CommonTo(state.Members()) >= needs {
+		if !state.IsLeader() || !wait.Sleep(ctx, timing.CommitTimeout) {
+			return ErrNoLeader
+		}
+	}
+	return f.Check(needs, state.Members())
+}
+
 // checkPeer stores which feature level the binary of another member supports. It returns an error if the binary of one
 // of the two members is too old for the cluster.
 func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
@@ -98,5 +112,9 @@ func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
 		f.known = make(map[string]uint32)
 	}
 	f.known[member] = max(known, machine.FirstLevel)
+	select {
+	case f.learned <- struct{}{}:
+	default:
+	}
 	return nil
 }

@@ -65,7 +65,9 @@ func (n *Node) wireState() {
 	n.statuses = &statusExchange{
 		version: cfg.Version, state: n.state, machine: n.machine, health: n.health, disk: n.disk, peers: n.peers,
 	}
-	n.levels = &featureLevels{member: id.MemberID, own: cfg.Machine.Knows(), machine: n.machine, log: cfg.Logger}
+	n.levels = &featureLevels{
+		member: id.MemberID, own: cfg.Machine.Knows(), machine: n.machine, log: cfg.Logger, learned: make(chan struct{}, 1),
+	}
 	elections := newElectionWatch(n.state, cfg.Profile, n.clock, n.health.WasAlone)
 	elections.isRecovered = len(id.Former) > 0 && id.Since == 0 // a recovery resets Since
 	n.events = newEventLog(cfg.Logger, n.state, elections)
@@ -84,7 +86,8 @@ func (n *Node) wireRequests() {
 	n.writes = writes.New(n.ctx, writes.Config{
 		Self: self, Clock: n.clock, Raft: n.state, Machine: n.machine, Peers: n.peers, Health: n.health, Disk: n.disk,
 		Limits: limits, Leases: leases, Metrics: n.metrics, Log: cfg.Logger,
-		Needs: cfg.Machine.Needs, CheckLevel: n.levels.Check,
+		Needs:      cfg.Machine.Needs,
+		CheckLevel: func(ctx context.Context, needs uint32) error { return n.levels.await(ctx, needs, n.state) },
 	})
 	if !n.wasMember { // a restarted member must first look for a cluster that has replaced its own, see startRaft
 		n.writes.Enable()

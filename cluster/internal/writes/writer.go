@@ -71,7 +71,7 @@ type Config struct {
 	Log     hclog.Logger
 
 	Needs      func(command []byte) uint32                   // returns the feature level that a command requires
-	CheckLevel func(needs uint32, all machine.Members) error // fails if the cluster is below that level
+	CheckLevel func(ctx context.Context, needs uint32) error // fails if the cluster stays below that level
 }
 
 // Writer commits the log entries of one peer.
@@ -172,7 +172,7 @@ func (w *Writer) Commit(ctx context.Context, e machine.Entry) (index uint64, res
 	if mayLog := w.ctx.Err() == nil && w.Raft.IsRaftLeader() && w.isEnabled.Load(); !mayLog {
 		return 0, nil, errs.ErrNoLeader
 	}
-	if err := w.checkLevel(e.Envelope); err != nil {
+	if err := w.checkLevel(ctx, e.Envelope); err != nil {
 		return 0, nil, err
 	}
 	queue := w.inFlight
@@ -196,7 +196,7 @@ func (w *Writer) Commit(ctx context.Context, e machine.Entry) (index uint64, res
 
 // checkLevel returns [errs.ErrTooNew] if the binary of some member may be too old to apply a command. A new leader knows
 // this only after it has applied all entries of earlier terms. Until then, it accepts only what every binary can apply.
-func (w *Writer) checkLevel(e *clusterpb.Envelope) error {
+func (w *Writer) checkLevel(ctx context.Context, e *clusterpb.Envelope) error {
 	if e.Kind != clusterpb.Envelope_KIND_APP {
 		return nil
 	}
@@ -207,5 +207,5 @@ func (w *Writer) checkLevel(e *clusterpb.Envelope) error {
 	if !w.Raft.IsLeader() {
 		return errs.ErrNoLeader
 	}
-	return w.CheckLevel(needs, w.Raft.Members())
+	return w.CheckLevel(ctx, needs)
 }
