@@ -58,7 +58,13 @@ func findingsText(w io.Writer, found []findings.Finding) {
 	for _, p := range findings.Problems(found) {
 		fmt.Fprintf(w, "%s\n\n", explain.Problem(p))
 	}
-	if slices.ContainsFunc(found, func(f findings.Finding) bool { return strings.Contains(f.Fix, "docs/") }) {
+	mentions := func(text string) bool {
+		return slices.ContainsFunc(found, func(f findings.Finding) bool { return strings.Contains(f.Fix, text) })
+	}
+	if mentions("mqadmin ") {
+		fmt.Fprintln(w, "Run mqadmin on a host that has RocketMQ, such as a broker's.")
+	}
+	if mentions("docs/") {
 		fmt.Fprintln(w, manualHint)
 	}
 }

@@ -17,5 +17,7 @@ contents:
   - {src: deploy/systemd/namesrv.env, dst: /usr/share/doc/namesrv/namesrv.env, file_info: {mode: 0644}}
   # "type: tree" would keep the modification times of the checkout, so two builds would differ.
   - {src: docs/, dst: /usr/share/doc/namesrv/docs, file_info: {mode: 0644}}
+  - {src: deploy/keepalived/, dst: /usr/share/doc/namesrv/deploy/keepalived, file_info: {mode: 0644}}
+  - {src: deploy/haproxy/, dst: /usr/share/doc/namesrv/deploy/haproxy, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/doc/namesrv/copyright, file_info: {mode: 0644}}
   - {dst: /etc/namesrv, type: dir, file_info: {mode: 0755}}

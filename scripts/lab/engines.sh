@@ -62,6 +62,7 @@ boot() {
 # _host runs the engine, whose socket is in the box's private /run. The shell remains PID 1 to reap orphans.
 _host() {
   hostname "${1/10.0.0./host}"
+  [[ ! -d /etc/keepalived ]] || mount -t tmpfs -o mode=755 tmpfs /etc/keepalived
   await 30 ip route get 10.0.0.200
   echo '{"features": {"containerd-snapshotter": true}}' >/run/daemon.json
   dockerd --config-file /run/daemon.json --data-root "$LAB/$1/data" &

@@ -39,6 +39,7 @@ func TestLifecycle(t *testing.T) {
 		voters  []string
 	}{
 		{"Connect brokers", o.connectBroker, hosts},
+		{addressSection, o.giveOneAddress, hosts},
 		{"Open the web UI", o.openWebUI, hosts},
 		{"Add a peer", func(section string) { o.run(section, 1, 2, 3) }, []string{host1, host2, host3, host4}},
 		{"Remove a peer", o.removePeer, hosts},
@@ -48,6 +49,9 @@ func TestLifecycle(t *testing.T) {
 		{accessSection, o.enableAccessControl, hosts},
 		{"Rotate the secret", o.rotateSecret, hosts},
 		{"Recover from one volume", o.recoverFromOneVolume, hosts},
+		{"Enable TLS", o.enableTLS, hosts},
+		{"Collect diagnostics", o.collectDiagnostics, hosts},
+		{"Settings", o.usePropertiesFile, hosts},
 	} {
 		begin := time.Now()
 		step.run(step.section)
@@ -56,6 +60,7 @@ func TestLifecycle(t *testing.T) {
 		t.Logf("=== %s: %v", step.section, harness.Since(begin))
 	}
 	o.traffic.finish()
+	o.useAnotherPort("Use another client port")
 	o.checkAllUsed()
 }
 
@@ -64,8 +69,9 @@ func TestLifecycle(t *testing.T) {
 func (o *operator) connectBroker(section string) {
 	o.run(accessSection, 1)
 	signing := strings.ReplaceAll(o.block(accessSection, "properties", 1).Text, "SECRET", o.key("brokers").Secret)
-	o.traffic = startTraffic(o.t, o.block(section, "properties", 1).Text+signing, o.key("ops"))
-	harness.CheckWords(o.t, o.run(section, 1), brokerName)
+	options := strings.Fields(on(o.t, workstation, o.commands(section, 1)+"printenv JAVA_OPT_EXT"))
+	o.traffic = startTraffic(o.t, o.block(section, "properties", 1).Text+signing, options, o.key("ops"))
+	harness.CheckWords(o.t, o.run(section, 2), brokerName)
 }
 
 func (o *operator) removePeer(section string) {
@@ -75,7 +81,7 @@ func (o *operator) removePeer(section string) {
 
 func (o *operator) replaceLeader(section string) {
 	dead := o.leader()
-	survivors := slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return host == dead })
+	survivors := without(hosts, dead)
 	lab(o.t, "erase", dead)
 	o.traffic.check(survivors...)
 	o.startNewHost(dead)
@@ -87,6 +93,7 @@ func (o *operator) startNewHost(host string) {
 	lab(o.t, "boot", host)
 	on(o.t, workstation, strings.ReplaceAll(o.commands("Add a peer", 1), host4, host))
 	on(o.t, host, withPeerHost(o.commands("Add a peer", 2), host))
+	on(o.t, host, o.commands(addressSection, 2))
 }
 
 // upgrade installs the same source under the page's next version. systemtest/releases covers earlier releases.
@@ -95,11 +102,13 @@ func (o *operator) upgrade(section string) {
 	on(o.t, workstation, fmt.Sprintf(`sed -i -E 's/(release = "|namesrv:)[0-9.]+/\1%s/' %s`,
 		next, "cmd/namesrv/version.go deploy/compose/compose.yaml"))
 	o.run(section, 1)
-	for _, host := range hosts {
-		on(o.t, host, o.commands(section, 2))
-		o.traffic.checkRoute(hosts...)
-		harness.CheckWords(o.t, on(o.t, host, "docker compose exec -T namesrv namesrv version"), next)
-	}
+	o.traffic.reportDuring("rolling upgrade", func() {
+		for _, host := range hosts {
+			on(o.t, host, o.commands(section, 2))
+			o.traffic.checkRoute(hosts...)
+			harness.CheckWords(o.t, on(o.t, host, "docker compose exec -T namesrv namesrv version"), next)
+		}
+	}, floatingAddr, balancerAddr, nameServers())
 }
 
 // backUpAndRestore pauses the KV writer, because a restore is meant to undo later writes.

@@ -28,10 +28,10 @@ type traffic struct {
 func nameServers() string { return strings.Join(clientAddrs(hosts...), ";") }
 
 // startTraffic starts the load. The broker finds the cluster only through the given lines of broker.conf.
-func startTraffic(t *testing.T, brokerConf string, admin rocketmq.Key) *traffic {
+func startTraffic(t *testing.T, brokerConf string, jvmOptions []string, admin rocketmq.Key) *traffic {
 	t.Helper()
 	broker := harness.StartBroker(t, rocketmq.BrokerConfig{
-		Name: brokerName, Host: outside, Port: 10911, Topics: []string{ledgerTopic},
+		Name: brokerName, Host: outside, Port: 10911, Topics: []string{ledgerTopic}, Options: jvmOptions,
 		// With automatic topic creation, a producer without a route would use that of the default topic.
 		Properties: []string{brokerConf, "timerWheelEnable=true", "autoCreateTopicEnable=false"},
 	})

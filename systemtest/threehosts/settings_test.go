@@ -1,0 +1,61 @@
+//go:build long
+
+package threehosts
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"strings"
+
+	"namesrv/internal/testutil/rocketmq"
+	"namesrv/systemtest/harness"
+)
+
+// enableTLS moves the floating IP away before each restart, as the page recommends.
+func (o *operator) enableTLS(section string) {
+	o.run(section, 1)
+	o.traffic.reportDuring("rolling restart with keepalived stopped", func() {
+		for _, host := range hosts {
+			on(o.t, host, "systemctl stop keepalived\n"+o.commands(section, 2)+
+				"sed -i s/http:/https:/ /etc/keepalived/keepalived.conf\nsystemctl start keepalived")
+		}
+	}, floatingAddr)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(on(o.t, workstation, "cat ~/namesrv-ca/ca.pem")))
+	dialer := tls.Dialer{Config: &tls.Config{RootCAs: roots}}
+	for _, addr := range append(clientAddrs(hosts...), floatingAddr, host1+":9874") {
+		conn, err := dialer.DialContext(harness.Context(o.t, limit), "tcp", addr)
+		if err != nil {
+			o.t.Fatalf("TLS at %s: %v", addr, err)
+		}
+		conn.Close()
+	}
+	host := o.awaitHolder(hosts...)
+	on(o.t, host, "docker compose stop")
+	o.awaitHolder(without(hosts, host)...)
+	on(o.t, host, "docker compose up -d --wait\n"+awaitHealth) // --wait needs the container's health check
+}
+
+func (o *operator) collectDiagnostics(section string) {
+	o.run(section, 1)
+	harness.CheckWords(o.t, on(o.t, host2, "tar -tzf debug-host2.tar.gz"), "manifest.json", "status", "heap")
+}
+
+func (o *operator) usePropertiesFile(section string) {
+	on(o.t, host1, o.commands(section, 1)+"docker compose up -d\n"+awaitHealth)
+	harness.CheckWords(o.t, on(o.t, host1, "./namesrv config get serverChannelMaxIdleTimeSeconds"), "300")
+}
+
+// useAnotherPort must come last, because the broker and the clients keep the old port.
+func (o *operator) useAnotherPort(section string) {
+	o.run(section, 1)
+	list := on(o.t, host1, "curl -fsS --cacert config/ca.pem https://"+host2+":9874/rocketmq/nsaddr")
+	if want := strings.ReplaceAll(nameServers(), "9876", "9877"); list != want {
+		o.t.Errorf("the address server lists %q, want %q", list, want)
+	}
+	for addr := range strings.SplitSeq(list+";"+floatingIP+":9877", ";") {
+		if err := rocketmq.ErrorOf(harness.Try(o.t, addr, rocketmq.ClusterInfo())); err != nil {
+			o.t.Errorf("%s: %v", addr, err)
+		}
+	}
+}
