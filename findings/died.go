@@ -2,7 +2,14 @@ package findings
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+	"time"
+)
+
+const (
+	registrationInterval = 30 * time.Second // a broker's default
+	noticeDelay          = 17 * time.Second // how long after a member's failure the periodic check reports it
 )
 
 // deadBrokers finds broker groups whose last broker has died and not come back. Brokers that were shut down properly
@@ -23,10 +30,10 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 		}
 		first := byHand("start %s again; if it is running, check that it can reach the name servers", d.Name)
 		cause := d.Why
-		if symptom, ok := d.unheardSymptom(); ok && len(s.downPeers()) > 0 {
-			cause = fmt.Sprintf("%s. It may be running but unable to register, because %s", symptom, s.downClause())
-			first = byHand("bring back %s, or list all peers in the namesrvAddr of %s with this command (the broker "+
-				"must be running):", joinNames(s.downPeers()), d.Name) +
+		if down := s.peersThatExplain(d); len(down) > 0 {
+			cause = fmt.Sprintf("%s. It may be running but unable to register, because %s", d.symptom(), downClause(down))
+			first = byHand("if %s is not running, start it", d.Name) + "\n" +
+				byHand("otherwise, bring back %s, or list all peers in the broker's namesrvAddr:", joinNames(down)) +
 				"\n" + s.repointCommand(Option("-b", d.Address)) + "\n" + repointDelay
 		}
 		if denied := s.denialOf(d.Name); denied != nil {
@@ -49,14 +56,35 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 	return found
 }
 
-// unheardSymptom returns d.Why without its guess at the cause, if the broker was removed because no peer heard from it.
-// The history stores the reason only as text.
-func (d Died) unheardSymptom() (symptom string, ok bool) {
-	symptom, _, _ = strings.Cut(d.Why, ": ")
-	for _, prefix := range []string{"silent for", "did not register", "registered with no reachable peer"} {
-		if strings.HasPrefix(symptom, prefix) {
-			return symptom, true
+// peersThatExplain returns the unreachable members whose failure may have kept a running broker from registering.
+func (s *Snapshot) peersThatExplain(d Died) []string {
+	missed, ok := d.missedBy()
+	if !ok {
+		return nil
+	}
+	down := slices.DeleteFunc(s.downPeers(), func(id string) bool { return s.downSince[id].Sub(missed) > noticeDelay })
+	for _, id := range s.lastPeers[brokerAt{d.Name, d.Address}] {
+		if !slices.Contains(down, id) { // the broker could have registered there
+			return nil
 		}
 	}
-	return "", false
+	return down
+}
+
+// missedBy returns the time by which the broker had missed a registration, if it was removed because no peer heard
+// from it. The history stores the reason only as text.
+func (d Died) missedBy() (_ time.Time, ok bool) {
+	var seconds int64
+	if _, err := fmt.Sscanf(d.Why, "silent for %d s", &seconds); err == nil {
+		overdue := max(0, time.Duration(seconds)*time.Second-registrationInterval)
+		return d.Time.Add(-overdue), true
+	}
+	return d.Time, strings.HasPrefix(d.Why, "did not register") ||
+		strings.HasPrefix(d.Why, "registered with no reachable peer")
+}
+
+// symptom returns d.Why without its guess at the cause.
+func (d Died) symptom() string {
+	symptom, _, _ := strings.Cut(d.Why, ": ")
+	return symptom
 }

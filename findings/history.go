@@ -11,6 +11,8 @@ type History struct {
 	mu    sync.Mutex           // guards the fields below
 	since map[uint64]time.Time // time at which each problem was first noticed, by Finding.ID
 
+	lastPeers connections
+
 	// byRule contains the last results of the rules with ReadsTopics, for these tables and client addresses.
 	tables    any
 	addresses string
@@ -45,12 +47,19 @@ func (h *History) findLocked(s *Snapshot) (all []Finding) {
 func (h *History) Check(s *Snapshot, others ...map[uint64]time.Time) []Finding {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	others = append(others, h.since)
+	h.lastPeers = h.lastPeers.updated(s)
+	s.lastPeers, s.downSince = h.lastPeers, make(map[string]time.Time)
+	for _, id := range s.downPeers() {
+		down := Finding{Rule: "member-down", About: about(kindPeer, id)}
+		s.downSince[id] = earliest(down.ID(), s.Now, others...)
+	}
 	next := make(map[uint64]time.Time)
 	reported := []Finding{}
 	for _, f := range h.findLocked(s) {
 		id := f.ID()
 		if f.Since.IsZero() {
-			f.Since = earliest(id, s.Now, append(others, h.since)...)
+			f.Since = earliest(id, s.Now, others...)
 		}
 		next[id] = f.Since
 		if s.Now.Sub(f.Since) >= f.lasting {
@@ -59,6 +68,30 @@ func (h *History) Check(s *Snapshot, others ...map[uint64]time.Time) []Finding {
 	}
 	h.since = next
 	return reported
+}
+
+// connections lists the peers to which each broker was last seen connected. It is immutable.
+type connections map[brokerAt][]string
+
+type brokerAt struct{ name, address string }
+
+// updated returns the connections of a snapshot. Disconnected and dead brokers keep their last entry.
+func (c connections) updated(s *Snapshot) connections {
+	next := make(connections, len(c))
+	for _, d := range s.Died {
+		key := brokerAt{d.Name, d.Address}
+		next[key] = c[key]
+	}
+	for _, g := range s.Groups {
+		for _, b := range g.Brokers {
+			key := brokerAt{g.Name, b.Address}
+			next[key] = c[key]
+			if len(b.Peers) > 0 {
+				next[key] = b.Peers
+			}
+		}
+	}
+	return next
 }
 
 func earliest(id uint64, first time.Time, lists ...map[uint64]time.Time) time.Time {

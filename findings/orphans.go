@@ -9,6 +9,9 @@ import (
 // probesFailAfter is the age at which a successful probe shows that the next two, 10 s apart, have failed.
 const probesFailAfter = 25 * time.Second
 
+// stuckAfter is longer than any registration interval.
+const stuckAfter = 75 * time.Second
+
 // What happens to the routes of an orphaned broker.
 const (
 	probesFail  = "The brokers have stopped responding to probes, so their routes will be removed within a minute."
@@ -18,7 +21,7 @@ const (
 	unverified   = "Without a leader, the brokers are not probed, so their routes may be stale."
 )
 
-// orphanedBrokers finds brokers that are connected to no reachable peer while a member is down. Brokers whose routes
+// orphanedBrokers finds brokers that register with no reachable peer while a member is down. Brokers whose routes
 // have the same outlook share a finding.
 func orphanedBrokers(s *Snapshot) (found []Finding) {
 	if len(s.downPeers()) == 0 {
@@ -27,7 +30,7 @@ func orphanedBrokers(s *Snapshot) (found []Finding) {
 	orphans := make(map[string][]BrokerRef)
 	for _, g := range s.Groups {
 		for _, b := range g.Brokers {
-			if len(b.Peers) == 0 {
+			if len(b.Peers) == 0 || s.isStuck(b) {
 				outlook := s.outlookOf(b)
 				orphans[outlook] = append(orphans[outlook], BrokerRef{g.Cluster, g.Name, b.ID, b.Address})
 			}
@@ -39,6 +42,11 @@ func orphanedBrokers(s *Snapshot) (found []Finding) {
 		}
 	}
 	return found
+}
+
+// isStuck reports whether probes keep a broker that is still connected, but has stopped registering.
+func (s *Snapshot) isStuck(b Broker) bool {
+	return b.Verified.After(b.Heard) && s.Now.Sub(b.Heard) > stuckAfter
 }
 
 func (s *Snapshot) outlookOf(b Broker) string {
@@ -67,12 +75,15 @@ func (s *Snapshot) orphanFinding(brokers []BrokerRef, outlook string) Finding {
 	}
 	f.About = append(slices.Compact(f.About), about(kindPeer, s.downPeers()...)...)
 	names := f.names(kindBroker)
-	f.Title = fmt.Sprintf("%s cannot register, because %s",
-		sentenceStart(names, len(names), "Broker %s", "Brokers %s"), s.downClause())
+	f.Title = fmt.Sprintf("%s cannot register, possibly because %s",
+		sentenceStart(names, len(names), "Broker %s", "Brokers %s"), downClause(s.downPeers()))
 	f.Fix = byHand("bring back %s, or list all peers in the brokers' namesrvAddr:", joinNames(s.downPeers())) + "\n" +
 		s.RepointCommands(brokers) + "\n" + repointDelay + ". Until then, its new topics have no routes"
 	if f.Broken {
 		f.Fix += "\n" + byHand("also check that the brokers are running, and that the peers can reach their ports")
+	}
+	if outlook != unverified { // an eviction requires a leader
+		f.Fix += "\n" + evictSteps(brokers)
 	}
 	f.forBroker = func(name string) (title, fix string) {
 		own := slices.DeleteFunc(slices.Clone(brokers), func(b BrokerRef) bool { return b.Name != name })
@@ -80,6 +91,19 @@ func (s *Snapshot) orphanFinding(brokers []BrokerRef, outlook string) Finding {
 		return narrowed.Title, narrowed.Fix
 	}
 	return f
+}
+
+// evictSteps returns only comments, because evicting a working orphan cuts off its clients until it can register again.
+func evictSteps(brokers []BrokerRef) string {
+	steps := byHand("only if a broker has moved to other name servers or is stuck, remove it from the routes:")
+	listed := make(map[string]bool)
+	for _, b := range brokers {
+		if listed[b.Name] = true; len(listed) > maxCommands {
+			return steps + "\n" + byHand("for the other brokers' commands, run: namesrv broker explain NAME")
+		}
+		steps += "\n" + byHand("%s", Command("namesrv broker evict --broker "+Word(b.Name), b.Address))
+	}
+	return steps
 }
 
 // downPeers returns the IDs of the members that have not answered.
@@ -92,7 +116,6 @@ func (s *Snapshot) downPeers() (ids []string) {
 	return ids
 }
 
-func (s *Snapshot) downClause() string {
-	down := s.downPeers()
+func downClause(down []string) string {
 	return sentenceStart(down, len(down), "peer %s is unreachable", "peers %s are unreachable")
 }

@@ -28,7 +28,7 @@ func TestOrphanedBrokers(t *testing.T) {
 		{"all peers are up", Snapshot{Peers: peers("n1"), Groups: []Group{group("b", "h:1")}}, nil},
 		{"connected elsewhere", *withFirstPeerDown(group("b", "h:1", "n2")), nil},
 		{"orphans", *withFirstPeerDown(group("a", "h:1"), group("b", "h:2")),
-			[]string{"Brokers a and b cannot register, because peer n1 is unreachable"}},
+			[]string{"Brokers a and b cannot register, possibly because peer n1 is unreachable"}},
 	})
 }
 
@@ -55,7 +55,7 @@ func TestManyOrphans(t *testing.T) {
 	if len(found) != 2 || found[0].Rule != "member-down" || strings.Count(found[1].Fix, "mqadmin") != 2 {
 		t.Fatalf("%+v", found)
 	}
-	wantParts(t, OfBroker(found, "b399")[0], "Broker b399 cannot", "-b h:399 ")
+	wantParts(t, OfBroker(found, "b399")[0], "Broker b399 cannot", "-b h:399 ", "evict --broker b399 h:399")
 	wantParts(t, found[1], "397 more", "-c c ", "-b slave:1 ")
 }
 
@@ -65,10 +65,41 @@ func TestOrphanThatTimedOut(t *testing.T) {
 		{Name: "a", Address: "h:1", Why: "silent for 120 s: the process hangs, or its machine or network has failed"},
 		{Name: "b", Address: "h:2", Why: "last connection closed: its process has probably ended"},
 	}
-	found := new(History).Check(s)
+	var h History
+	h.Check(withFirstPeerDown())
+	s.Now = now.Add(2 * time.Minute)
+	s.Died[0].Time, s.Died[1].Time = s.Now, s.Now
+	found := h.Check(s)
 	wantParts(t, found[0], "Peer n1 is unreachable")
 	wantParts(t, found[1], "peer n1 is unreachable", "-b h:1 ", repointDelay)
 	if strings.Contains(found[1].Affects, "hangs") || strings.Contains(found[2].Affects, "n1") {
 		t.Errorf("wrong causes: %+v", found)
+	}
+}
+
+func TestStuckBrokerWithOpenConnection(t *testing.T) {
+	s := withFirstPeerDown(group("$(b)", "h:1", "n2"))
+	b := &s.Groups[0].Brokers[0]
+	b.Verified, b.Heard = now, now.Add(-time.Minute)
+	if found := orphanedBrokers(s); found != nil {
+		t.Errorf("between two registrations: %+v", found)
+	}
+	b.Heard = now.Add(-2 * time.Minute)
+	wantParts(t, orphanedBrokers(s)[0], "\n# namesrv broker evict --broker '$(b)' h:1")
+}
+
+func TestLaterPeerFailureIsNoCause(t *testing.T) {
+	for why, removed := range map[string]time.Duration{
+		"silent for 120 s": 30 * time.Second,
+		"silent for 10 s":  -30 * time.Second,
+		"did not register after the name servers restarted": -30 * time.Second,
+	} {
+		var h History
+		s := withFirstPeerDown()
+		h.Check(s)
+		s.Now, s.Died = now.Add(time.Minute), []Died{{Name: "b", Time: now.Add(removed), Why: why}}
+		if f := h.Check(s)[1]; strings.Contains(f.Affects+f.Fix, "n1") {
+			t.Errorf("%s: %+v", why, f)
+		}
 	}
 }

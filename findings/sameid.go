@@ -3,10 +3,11 @@ package findings
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 )
 
-// Dispute describes two live brokers that take one broker ID from each other at each registration.
+// Dispute describes two live brokers that claim one broker ID. More brokers are reported as several pairs.
 type Dispute struct {
 	Broker    string
 	ID        int64
@@ -15,20 +16,28 @@ type Dispute struct {
 
 // sameIDs finds live brokers with the same name and ID, usually from a copied configuration file.
 func sameIDs(s *Snapshot) (found []Finding) {
-	var all []Dispute
-	for _, p := range s.answeredPeers() {
-		all = append(all, p.Disputes...)
+	type identity struct {
+		broker string
+		id     int64
 	}
-	slices.SortFunc(all, func(a, b Dispute) int {
-		return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.ID, b.ID), slices.Compare(a.Addresses[:], b.Addresses[:]))
-	})
-	for _, d := range slices.Compact(all) {
+	claims := make(map[identity][]string)
+	for _, p := range s.answeredPeers() {
+		for _, d := range p.Disputes {
+			who := identity{d.Broker, d.ID}
+			claims[who] = append(claims[who], d.Addresses[:]...)
+		}
+	}
+	byName := func(a, b identity) int { return cmp.Or(cmp.Compare(a.broker, b.broker), cmp.Compare(a.id, b.id)) }
+	for _, who := range slices.SortedFunc(maps.Keys(claims), byName) {
+		addresses := slices.Compact(slices.Sorted(slices.Values(claims[who])))
 		found = append(found, Finding{
-			Title:   replaceHidden(fmt.Sprintf("Two live brokers claim to be %s with ID %d: %s and %s", d.Broker, d.ID, d.Addresses[0], d.Addresses[1])),
+			Title: replaceHidden(fmt.Sprintf("%d live brokers claim to be %s with ID %d: %s",
+				len(addresses), who.broker, who.id, joinNames(addresses))),
 			Affects: "They replace each other in the routes, so producers and consumers may use different ones. Other findings about this broker can be wrong.",
-			About:   about(kindBroker, d.Broker),
-			detail:  fmt.Sprint(d),
-			Fix:     byHand("stop the misconfigured broker, and give it another brokerName or brokerId; this finding clears a few minutes later"),
+			About:   about(kindBroker, who.broker),
+			detail:  fmt.Sprint(who),
+			Fix: byHand("stop all but one of them, and give each its own brokerName or brokerId; " +
+				"this finding clears a few minutes later"),
 		})
 	}
 	return found

@@ -51,6 +51,10 @@ type Snapshot struct {
 	// LostMembers contains the peer addresses of the other members before a recovery of this peer, by node ID.
 	LostMembers map[string]string
 
+	// History.Check sets these two fields from earlier snapshots.
+	downSince map[string]time.Time // when each unreachable member was first missed, by node ID
+	lastPeers connections
+
 	topicSums
 }
 
@@ -183,6 +187,7 @@ type Broker struct {
 	Peers      []string // IDs of the peers to which the broker is connected
 	Sources    []string // IP addresses from which the broker connects to the peers
 
+	Heard    time.Time // when one of Peers last received a request from it
 	Verified time.Time // when it last responded to a probe for orphaned brokers; zero if it has not
 
 	InViews  map[string]string // address of the broker in each view that has one

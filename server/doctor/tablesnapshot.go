@@ -34,14 +34,14 @@ const traceTopic = "RMQ_SYS_TRACE_TOPIC"
 // addTables adds brokers, topics and order configurations to a snapshot, which package findings checks for problems.
 // state is what clients get. Only the stored tables know which groups elect their master.
 func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence.Contacts) {
-	stops := state.WriteStops()
+	stops, latest := state.WriteStops(), contactsOf(contacts.Connections, s.Now)
 	names, sole, traces := state.ViewNames(), state.BrokersWithSoleLoss(), state.Topic(traceTopic)
 	for _, name := range names {
 		s.Views = append(s.Views, findings.View{Name: name, HasNetworks: state.Views().Value(name, views.From) != ""})
 	}
 	for g := range state.Brokers() {
 		group := findings.Group{Name: g.Name, Cluster: g.Cluster, Elected: state.Options().EnableControllerInNamesrv && stored.ElectionGroup(g.Name) != nil,
-			Drained: state.IsDrained(g.Name), LostSole: slices.Contains(sole, g.Name),
+			Drained:   state.IsDrained(g.Name),
 			HasTraces: traces != nil && slices.ContainsFunc(traces.Queues, func(q *fsm.QueueEntry) bool { return q.Broker == g.Name })}
 		if group.Elected {
 			group.InSync = stored.ElectionGroup(g.Name).InSync
@@ -51,7 +51,8 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 		}
 		for l := range state.LivesOf(g) {
 			key := fsm.Key(l.Cluster, l.Broker, l.Addr)
-			b := findings.Broker{ID: l.ID, Address: l.Addr, Registered: l.Registered, Verified: contacts.Verified[key]}
+			b := findings.Broker{ID: l.ID, Address: l.Addr, Registered: l.Registered,
+				Heard: latest[key].Heard, Verified: contacts.Verified[key]}
 			for _, c := range contacts.Connections[key] {
 				b.Peers, b.Sources = append(b.Peers, cluster.NodeID(c.Member)), append(b.Sources, c.Source)
 			}
@@ -61,7 +62,7 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 			group.Brokers = append(group.Brokers, b)
 		}
 		for _, t := range state.Lost(g.Name) {
-			if len(t.Name) <= maxTopicName {
+			if isReportable(t.Name) {
 				group.Lost = append(group.Lost, t.Name)
 				if t.Declared.Perm&permWrite == 0 {
 					group.LostReadOnly++
@@ -71,6 +72,8 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 				}
 			}
 		}
+		group.LostSole = slices.Contains(sole, g.Name) &&
+			slices.ContainsFunc(group.Lost, func(topic string) bool { return !state.IsServed(topic) })
 		s.Groups = append(s.Groups, group)
 	}
 	for _, e := range state.Died() {
@@ -80,6 +83,11 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 	s.Topics, s.Orders, s.Tables = userTopics(state), ordersOf(state), weak.Make(state)
 	s.LookUp = func(name string) findings.Topic { return lookUpTopic(state, name) }
 	s.ServesOrders = state.Options().OrderMessageEnable
+}
+
+// isReportable reports whether a name can be that of a user's topic.
+func isReportable(topic string) bool {
+	return len(topic) <= maxTopicName && !findings.IsBuiltInTopic(topic)
 }
 
 // restoreMovesKeys reports whether a lost topic is FIFO or ordered, and its keys have moved to other brokers.
@@ -92,7 +100,7 @@ func restoreMovesKeys(state *fsm.State, t fsm.LostTopic) bool {
 func diedBroker(state *fsm.State, e *history.Event) findings.Died {
 	d := findings.Died{Name: e.Broker, Address: e.Address, Time: time.UnixMilli(e.Millis), Why: e.Why}
 	for _, t := range state.Lost(e.Broker) {
-		if len(t.Name) > maxTopicName {
+		if !isReportable(t.Name) {
 			continue
 		}
 		d.Topics = append(d.Topics, t.Name)
@@ -136,8 +144,8 @@ func userTopics(state *fsm.State) iter.Seq[findings.Topic] {
 	return func(yield func(findings.Topic) bool) {
 		lists := make(map[**fsm.QueueEntry][]findings.Queue)
 		for t := range state.Topics() {
-			mayBeInternal := protocol.IsSystemTopic(t.Name) || state.Broker(t.Name) != nil || clusters[t.Name] // IsInternal looks at each queue
-			if len(t.Name) > maxTopicName || mayBeInternal && state.IsInternal(t) {
+			mayBeInternal := state.Broker(t.Name) != nil || clusters[t.Name] // IsInternal looks at each queue
+			if !isReportable(t.Name) || mayBeInternal && state.IsInternal(t) {
 				continue
 			}
 			queues := lists[&t.Queues[0]]
@@ -162,7 +170,7 @@ func lookUpTopic(state *fsm.State, name string) findings.Topic {
 		return findings.Topic{Name: name}
 	}
 	return findings.Topic{Name: name, Queues: queuesOf(state, t),
-		IsStatic: len(t.Mappings) > 0, IsInternal: state.IsInternal(t)}
+		IsStatic: len(t.Mappings) > 0, IsInternal: findings.IsBuiltInTopic(name) || state.IsInternal(t)}
 }
 
 func queuesOf(state *fsm.State, t *fsm.Topic) []findings.Queue {
