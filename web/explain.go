@@ -48,7 +48,8 @@ func (v *visit) routeOf(t *fsm.Topic) *protocol.TopicRoute {
 			perm &^= permWrite
 		}
 		route.Queues = append(route.Queues, protocol.QueueData{BrokerName: q.Broker, Write: q.Settings.Write, Perm: perm})
-		route.Brokers = append(route.Brokers, protocol.BrokerData{Name: q.Broker, Addrs: v.State.Broker(q.Broker).Addrs})
+		g := v.State.Broker(q.Broker)
+		route.Brokers = append(route.Brokers, protocol.BrokerData{Cluster: g.Cluster, Name: g.Name, Addrs: g.Addrs})
 	}
 	if v.State.Options().OrderMessageEnable {
 		order, _ := v.State.KV(fsm.OrderNamespace, t.Name)

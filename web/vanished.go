@@ -22,6 +22,9 @@ func (v *visit) vanishedTopic(topic string) (*content, error) {
 	changes := v.changesOf(api.EventFilter{Topic: topic, Limit: explainedEvents})
 	d := vanishedData{Section: "topics", Explanation: v.explainTopic(topic, changes), Changes: v.recent(changes),
 		Text: "No broker has this topic. Producers and consumers get the error \"No route info of this topic\".", Similar: v.similarTopics(topic)}
+	if v.isSystemTopic(topic) {
+		d.Text = "No broker has this system topic."
+	}
 	if v.Status.Alone != nil {
 		d.Text = "This peer has no record of a live broker with this topic. " +
 			"Producers and consumers get the last committed route, or an error."

@@ -28,6 +28,8 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 	}
 	master, usable := group[at], "all its topics"
 	switch {
+	case f.has("same-id"):
+		return f.explanation(quoted + " is in the routes, but several brokers share its name and one ID.")
 	case master.WriteTopics == 0 && master.Topics > 0:
 		return f.explanation("", f.readOnly(name, "", history.Permission))
 	case master.HeartbeatMS < 0 && f.has("broker-orphaned"):
@@ -35,12 +37,20 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 			quoted, findings.Word(master.Address)))
 	case master.HeartbeatMS < 0:
 		return f.explanation(fmt.Sprintf("%s is in the routes, but its master %s is not connected to any reachable peer. Check that it is running.", quoted, findings.Word(master.Address)))
-	case f.isBlocked(name) || f.has("access-refused") || f.has("no-readers") || f.has("broker-orphaned"):
+	case f.isBlocked(name) || f.has("access-refused") || f.has("no-readers") || f.hasBrokerProblem():
 		return f.explanation(fmt.Sprintf("%s is in the routes, and its master is %s.", quoted, findings.Word(master.Address)))
 	case master.WriteTopics < master.Topics:
 		usable = fmt.Sprintf("%d of its %d topics", master.WriteTopics, master.Topics)
 	}
 	return f.explanation(fmt.Sprintf("%s is healthy: its master is %s, and producers can send to %s.", quoted, findings.Word(master.Address), usable))
+}
+
+// hasBrokerProblem reports whether doctor finds fault with the broker, rather than with peers or topic placement.
+func (f Facts) hasBrokerProblem() bool {
+	isBroker := func(o findings.Object) bool { return o.Kind == "broker" }
+	return slices.ContainsFunc(f.Findings, func(f findings.Finding) bool {
+		return f.Rule != "one-broker-only" && slices.ContainsFunc(f.About, isBroker)
+	})
 }
 
 // Probes returns a line for each broker that some peers cannot probe, or "" if there is none.

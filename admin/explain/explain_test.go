@@ -185,3 +185,36 @@ func TestTopicThatIsNotInARestoredBackup(t *testing.T) {
 		}
 	}
 }
+
+func TestBrokerWithAFindingIsNotHealthy(t *testing.T) {
+	for _, rule := range []string{"same-id", "same-address", "unreachable-address", "broker-orphaned"} {
+		f := factsOf()
+		f.Findings = []findings.Finding{{Rule: rule, About: []findings.Object{{Kind: "broker", Name: "b"}}}}
+		checkAnswer(t, Broker("b", []api.Broker{{Address: "h:1"}}, f).Answer, "b is in the routes")
+	}
+}
+
+func TestMissingBuiltInTopics(t *testing.T) {
+	for topic, want := range map[string]string{
+		"TBW102": "autoCreateTopicEnable", "AUTO_CREATE_TOPIC_KEY": "4.3.0", "RMQ_SYS_TRACE_TOPIC": "traceTopicEnable",
+		"%RETRY%g": "consumer group", "%DLQ%g": "dead-letter", "BenchmarkTest": "system topic", "a": "system topic",
+	} {
+		for _, kind := range []string{history.Broker, history.Topic, history.Table, history.KV} {
+			e, _ := Topic(topic, nil, factsOf(api.Event{Event: history.Event{Kind: kind, Broker: "a", Topics: []string{topic}}}))
+			if checkAnswer(t, e.Answer, want); strings.Contains(e.String(), "updateTopic") {
+				t.Errorf("after an event of kind %s: %s", kind, e)
+			}
+		}
+	}
+}
+
+func TestClosedBuiltInTopics(t *testing.T) {
+	const closed = `{"brokerDatas":[{"brokerName":"a","cluster":"c","brokerAddrs":{"0":"h:1"}}],` +
+		`"queueDatas":[{"brokerName":"a","writeQueueNums":1,"perm":1}]}`
+	for topic, want := range map[string]string{
+		"a": "brokerTopicEnable", "c": "clusterTopicEnable", "rmq_sys_SYNC_BROKER_MEMBER_a": "normal", "T": "add-write",
+	} {
+		e, _ := Topic(topic, json.RawMessage(closed), factsOf())
+		checkAnswer(t, e.String(), want)
+	}
+}

@@ -17,8 +17,9 @@ import (
 type topicRoute struct {
 	Order   string `json:"orderTopicConf"` // such as "broker-a:4;broker-b:4"; producers then use only these brokers
 	Brokers []struct {
-		Name  string            `json:"brokerName"`
-		Addrs map[string]string `json:"brokerAddrs"`
+		Name    string            `json:"brokerName"`
+		Cluster string            `json:"cluster"`
+		Addrs   map[string]string `json:"brokerAddrs"`
 	} `json:"brokerDatas"`
 	Queues []struct {
 		Broker string `json:"brokerName"`
@@ -37,6 +38,9 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 	if err := json.Unmarshal(route, &r); err != nil {
 		return Explanation{}, fmt.Errorf("read the route: %w", err)
 	}
+	if advice := r.closedAdvice(topic); advice != "" {
+		return f.explanation(fmt.Sprintf("Producers cannot send to %s. %s", findings.Word(topic), advice)), nil
+	}
 	usable, notes := f.usableBrokers(&r)
 	name, answer := findings.Word(topic), ""
 	switch {
@@ -46,6 +50,9 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 		answer = fmt.Sprintf("Producers cannot send to %s, because its order configuration lists no broker that accepts its messages.", name)
 	case f.has("no-readers"):
 		answer = fmt.Sprintf("%s has a route on %s, but the access policy has no rule that lets clients read it.",
+			name, joinNames(usable))
+	case f.has("same-id"):
+		answer = fmt.Sprintf("%s has a route on %s, but it keeps changing, because several brokers share a name and ID.",
 			name, joinNames(usable))
 	case f.has("topic-types-differ"):
 		answer = fmt.Sprintf("%s has a route on %s, but sends through a proxy can fail.", name, joinNames(usable))
@@ -104,9 +111,12 @@ func (f Facts) missingTopic(topic string) Explanation {
 	last := f.last(func(e api.Event) bool { return e.Kind != history.KV && slices.Contains(e.Topics, topic) })
 	restore := f.last(func(e api.Event) bool { return e.Kind == history.Table })
 	title := findings.Word(topic) + " has no route"
+	gone, builtIn := f.goneWith(topic, last), f.builtInAdvice(topic)
 	switch {
 	case f.blocksAny("broker"):
 		return f.explanation(title + ".")
+	case builtIn != "" && len(gone) == 0:
+		return f.explanation(title + ". " + builtIn)
 	case last == nil && restore != nil && time.Since(restore.Time) < registrationTime:
 		return f.explanation("", f.notInBackup(topic, restore))
 	case last == nil && slices.ContainsFunc(f.Events, func(e api.Event) bool { return e.MoreTopics > 0 }):
@@ -115,12 +125,6 @@ func (f Facts) missingTopic(topic string) Explanation {
 	case last == nil:
 		return f.explanation(title + ", and does not appear in the event history. Check its name. " +
 			"If the topic is new, create it with: " + f.createCommand(topic))
-	}
-	var gone []string // brokers that had the topic, in the order of their first events
-	for _, e := range f.Events {
-		if last.Kind == history.Broker && e.Kind == history.Broker && slices.Contains(e.Topics, topic) && !slices.Contains(gone, e.Broker) && f.IsGone(e.Broker) {
-			gone = append(gone, e.Broker)
-		}
 	}
 	if len(gone) == 0 && restore != nil && restore.Index > last.Index {
 		return f.explanation("", f.notInBackup(topic, restore))
@@ -135,6 +139,20 @@ func (f Facts) missingTopic(topic string) Explanation {
 		n.Advice = fmt.Sprintf("It was on %s. Start them: the topic returns as soon as one of them registers.", names)
 	}
 	return f.explanation("", n)
+}
+
+// goneWith returns the unregistered brokers that had a topic, if its last change concerned a broker.
+func (f Facts) goneWith(topic string, last *api.Event) (gone []string) {
+	if last == nil || last.Kind != history.Broker {
+		return nil
+	}
+	for _, e := range f.Events {
+		hadTopic := e.Kind == history.Broker && slices.Contains(e.Topics, topic)
+		if hadTopic && !slices.Contains(gone, e.Broker) && f.IsGone(e.Broker) {
+			gone = append(gone, e.Broker)
+		}
+	}
+	return gone
 }
 
 // registrationTime is longer than the interval at which brokers register.

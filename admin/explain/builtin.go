@@ -1,0 +1,68 @@
+package explain
+
+import (
+	"slices"
+	"strings"
+
+	"namesrv/admin/api"
+	"namesrv/findings"
+	"namesrv/remoting/protocol"
+)
+
+// builtInAdvice explains why a topic that brokers create by themselves may have no route. It returns "" for other
+// topics. It never suggests mqadmin updateTopic, which brokers reject for most of these names.
+func (f Facts) builtInAdvice(topic string) string {
+	switch {
+	case topic == "TBW102":
+		return "This is harmless unless you rely on automatic topic creation: clients poll this template topic, " +
+			"but only brokers with autoCreateTopicEnable=true register it."
+	case topic == findings.OldAutoCreateTopic:
+		return "This is harmless unless you rely on automatic topic creation: 4.3.0 clients poll this template topic, " +
+			"but only 4.3.0 brokers with autoCreateTopicEnable=true register it. Other versions use TBW102."
+	case topic == "RMQ_SYS_TRACE_TOPIC":
+		return "This is harmless unless you need message traces: only brokers with traceTopicEnable=true register it."
+	case topic == "rmq_sys_wheel_timer":
+		return "This is harmless unless you send timer messages: only 5.x brokers with timerWheelEnable=true register it."
+	case topic == "DefaultHeartBeatSyncerTopic":
+		return "This is harmless unless you run a RocketMQ proxy in cluster mode, which creates this topic at startup."
+	case strings.HasPrefix(topic, "%RETRY%"):
+		return "This is normal for a new consumer group: brokers create its retry topic when a consumer connects " +
+			"or a message is retried. With autoCreateSubscriptionGroup=false, create the group first."
+	case strings.HasPrefix(topic, "%DLQ%"):
+		return "This is normal: brokers create a dead-letter topic when a message first exceeds its retry limit."
+	case strings.HasSuffix(topic, protocol.ReplyTopicSuffix):
+		return "Brokers that support request-reply messages register such a topic under their cluster's name. " +
+			"If this is your own topic instead, check its name, or create it."
+	case findings.IsBuiltInTopic(topic) || f.isBrokerOrCluster(topic):
+		return "This is a system topic, so do not create it: brokers register it if their version and settings require it."
+	}
+	return ""
+}
+
+// isBrokerOrCluster recognizes the topics that brokers name after themselves and their cluster.
+func (f Facts) isBrokerOrCluster(topic string) bool {
+	return slices.ContainsFunc(f.Events, func(e api.Event) bool { return e.Broker == topic || e.BrokerCluster == topic })
+}
+
+// closedAdvice explains a built-in topic that all its brokers register without read and write permission, which
+// "broker add-write" would not fix. It returns "" for other routes.
+func (r *topicRoute) closedAdvice(topic string) string {
+	const readWrite = 6
+	for _, q := range r.Queues {
+		if q.Perm&readWrite != 0 {
+			return ""
+		}
+	}
+	if strings.HasPrefix(topic, protocol.SyncTopicPrefix) {
+		return "This is normal: brokers use this system topic only to find the members of their group."
+	}
+	for _, b := range r.Brokers {
+		switch topic {
+		case b.Name:
+			return "This system topic accepts messages only if the broker has brokerTopicEnable=true."
+		case b.Cluster:
+			return "This system topic accepts messages only on brokers with clusterTopicEnable=true."
+		}
+	}
+	return ""
+}
