@@ -22,7 +22,7 @@ func (v *visit) goneRows() (rows []brokerRow) {
 		rows = append(rows, brokerRow{
 			BrokerGroup: &fsm.BrokerGroup{Name: e.Broker, Addrs: []protocol.BrokerAddr{{Addr: e.Address}}},
 			Condition:   condition{"bad", "gone"}, Gone: since, Topics: len(v.State.Lost(e.Broker)),
-			Heard: v.sinceText(since), lastHeard: since, Changed: e.Index,
+			Changed: e.Index, // Heard stays empty: the history has the time of the removal, not of the last request
 		})
 	}
 	return rows

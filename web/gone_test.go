@@ -115,3 +115,13 @@ func TestUnknownTopic(t *testing.T) {
 		t.Errorf("the name in a link became a command:\n%s", text)
 	}
 }
+
+func TestRemovalIsNotShownAsLastSeen(t *testing.T) {
+	_, text := load(t, brokenFixture().serve(t, ""), "/brokers?q=-b")
+	mustContain(t, text, "since <time", `data-label="Last seen">–<`)
+}
+
+func TestMissingSystemTopic(t *testing.T) {
+	_, text := load(t, brokenFixture().serve(t, ""), "/topics/TBW102")
+	mustContain(t, text, "No broker has this system topic", "harmless", "autoCreateTopicEnable=true")
+}
