@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -20,7 +22,18 @@ import (
 	"namesrv/internal/testutil/testmachine"
 )
 
+// useMemoryForData keeps the data directories off the shared disk if there is room. While other packages are being
+// linked, one sync can block for seconds, which costs a test cluster its leader. The long tests use the real disk.
+func useMemoryForData() {
+	var fs syscall.Statfs_t
+	hasRoom := syscall.Statfs("/dev/shm", &fs) == nil && uint64(fs.Bavail)*uint64(fs.Bsize) >= 2<<30
+	if hasRoom && os.Getenv("NAMESRV_LONG") == "" {
+		os.Setenv("TMPDIR", "/dev/shm")
+	}
+}
+
 func TestMain(m *testing.M) {
+	useMemoryForData()
 	// Ignore the transfer that TestStuckLeaderGivesUp makes hang inside Raft.
 	goleak.VerifyTestMain(m,
 		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*Raft).leadershipTransfer"),
