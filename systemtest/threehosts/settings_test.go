@@ -16,8 +16,7 @@ func (o *operator) enableTLS(section string) {
 	o.run(section, 1)
 	o.traffic.reportDuring("rolling restart with keepalived stopped", func() {
 		for _, host := range hosts {
-			on(o.t, host, "systemctl stop keepalived\n"+o.commands(section, 2)+
-				"sed -i s/http:/https:/ /etc/keepalived/keepalived.conf\nsystemctl start keepalived")
+			on(o.t, host, "systemctl stop keepalived\n"+o.commands(section, 2)+o.commands(section, 3))
 		}
 	}, floatingAddr)
 	roots := x509.NewCertPool()
@@ -42,7 +41,8 @@ func (o *operator) collectDiagnostics(section string) {
 }
 
 func (o *operator) usePropertiesFile(section string) {
-	on(o.t, host1, o.commands(section, 1)+"docker compose up -d\n"+awaitHealth)
+	o.run(section, 1, 2)
+	on(o.t, host1, "docker compose up -d\n"+awaitHealth)
 	harness.CheckWords(o.t, on(o.t, host1, "./namesrv config get serverChannelMaxIdleTimeSeconds"), "300")
 }
 
