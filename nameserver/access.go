@@ -101,6 +101,7 @@ func (s *Service) guardedHandler(needOf need, handle remoting.Handler) remoting.
 		}
 		policy := s.guard.Policy()
 		if err := s.guard.Check(visitOf(c), n, req); err != nil {
+			s.registrations.RecordDenial(c, req)
 			return protocol.NewResponse(protocol.NoPermission, err.Error())
 		}
 		switch {

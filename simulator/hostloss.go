@@ -27,7 +27,7 @@ func (l Layout) hidesHostLoss() bool { return l.Voters >= 3 && !l.WAN && l.Round
 func (w *world) expectUnnoticed(h *network.Host) {
 	at := slices.IndexFunc(w.peers, func(p *peer) bool { return p.host == h })
 	isCalm := w.faults == 0 && time.Since(w.faulty) > calmTime
-	if at >= 0 && isCalm && w.hidesHostLoss() && len(w.voters()) >= 3 {
+	if at >= 0 && isCalm && w.hidesHostLoss() && len(w.voters()) >= 3 && !w.hasWANVoter() {
 		w.hostLoss = hostLoss{victim: w.peers[at], fault: w.faultsBegun + 1}
 		w.result.Reached[soleHostLoss]++
 	}

@@ -75,20 +75,26 @@ type probedBroker struct {
 	config string
 }
 
+// inventProbed returns a broker that has not registered yet.
+func (s story) inventProbed(number int) *probedBroker {
+	l, b := s.newProcess(s.host), &probedBroker{Registration: invent(number, 0)}
+	b.Addr, b.config = fmt.Sprint(s.host.IP, ":", 10000+number), "brokerName="+b.Broker
+	port, err := l.Listen(net.ListenConfig{}, b.Addr)
+	must(err)
+	serve := func(*rocketmq.Frame) *rocketmq.Frame { return &rocketmq.Frame{Body: []byte(b.config)} }
+	go func() {
+		for nc, err := port.Accept(); err == nil; nc, err = port.Accept() {
+			s.spawn(func() { l.read(&conn{Conn: nc.(*network.Conn)}, serve) })
+		}
+	}()
+	return b
+}
+
 // inventOrphans registers brokers with n1, and then kills n1.
 func (s story) inventOrphans(n int) (all []*probedBroker) {
 	l := s.dial(s.peer("n1"))
 	for i := range n {
-		b := &probedBroker{Registration: invent(i, 0)}
-		b.Addr, b.config = fmt.Sprint(s.host.IP, ":", 10000+i), "brokerName="+b.Broker
-		port, err := l.Listen(net.ListenConfig{}, b.Addr)
-		must(err)
-		serve := func(*rocketmq.Frame) *rocketmq.Frame { return &rocketmq.Frame{Body: []byte(b.config)} }
-		go func() {
-			for nc, err := port.Accept(); err == nil; nc, err = port.Accept() {
-				s.spawn(func() { l.read(&conn{Conn: nc.(*network.Conn)}, serve) })
-			}
-		}()
+		b := s.inventProbed(i)
 		l.send(b.Frame())
 		all = append(all, b)
 	}
@@ -111,6 +117,61 @@ func TestOrphanChangesItsIdentity(t *testing.T) {
 		s.seeNow(s.peers[:1], listed(neverVerified.Registration)...)
 		s.wait(105)
 		s.seeNow(s.peers[:1], append(listed(unchanged.Registration), unlisted(neverVerified.Addr))...)
+		s.end()
+	})
+}
+
+// TestUnwantedBrokersAreNotOrphans has brokers that respond to probes, but whose silence a dead replica cannot explain.
+// A real orphan stays, although a stranger on its host sends denied registrations in its name.
+func TestUnwantedBrokersAreNotOrphans(t *testing.T) {
+	playStory(t, Layout{Voters: 3, Replicas: 1, Groups: []Group{{}}}, 20, func(s story) {
+		voters := s.peers[:3]
+		stuck, moved, denied, orphan := s.inventProbed(0), s.inventProbed(1), s.inventProbed(2), s.inventProbed(3)
+		s.renewAt(denied.Registration, 30, voters...)
+		closeLines(s.registerAt(orphan.Registration, s.peers...)[:3]...)
+		policy := fmt.Sprintf(`mode: enforce\nallow: [{role: read}, {role: admin, from: [%s, %s, %s]}, `+
+			`{role: broker, names: [a, invented-0, invented-1]}]`, voters[0].host.IP, voters[1].host.IP, voters[2].host.IP)
+		response, ok := voters[0].http("PUT", "/v1/access", `{"force": true, "policy": "`+policy+`"}`)
+		s.check(ok, "apply the policy: %s", response)
+		s.begin(Crash("n3"))
+		stranger := s.dial(voters[0])
+		stranger.every(duration(1), duration(10), func() { stranger.ask(orphan.Frame()) })
+		s.check(!stranger.ask(denied.Frame()).isOK(), "the policy denies nothing")
+		s.wait(15)
+		s.registerAt(stuck.Registration, voters...)
+		closeLines(s.registerAt(moved.Registration, voters...)...)
+		s.see(125, voters, unlisted(stuck.Addr), unlisted(moved.Addr), unlisted(denied.Addr))
+		s.seeNow(voters, listed(orphan.Registration)...)
+		s.end()
+	})
+}
+
+// TestMovedBrokerBecomesAnOrphan has brokers that move to one peer while a replica is down. That peer then fails too.
+func TestMovedBrokerBecomesAnOrphan(t *testing.T) {
+	for _, to := range []string{"n0", "n1"} {
+		playStory(t, Layout{Voters: 3, Replicas: 1, Groups: []Group{{}}}, 20, func(s story) {
+			s.begin(Crash("n3"))
+			s.wait(10)
+			closes, staysConnected := s.inventProbed(0).Registration, s.inventProbed(1).Registration
+			s.registerAt(staysConnected, s.peer("n2"), s.peer(to))
+			closeLines(s.registerAt(closes, s.peer("n2"), s.peer(to))[0])
+			s.wait(2)
+			s.begin(Crash(to))
+			s.wait(190)
+			s.seeNow(s.peers[2:3], listed(closes, staysConnected)...)
+			s.end()
+		})
+	}
+}
+
+// TestHungOrphanWithMixedProfiles has a replica that would probe for longer than the leader waits.
+func TestHungOrphanWithMixedProfiles(t *testing.T) {
+	layout := Layout{Voters: 3, Replicas: 1, WANReplicas: true, Groups: []Group{{Knows: "n1"}}}
+	playStory(t, layout, 30, func(s story) {
+		s.begin(Crash("n1"))
+		s.wait(30)
+		s.begin(Hang("a0"))
+		s.see(60, s.peers[:1], unlisted(s.broker("a0").run.addr))
 		s.end()
 	})
 }

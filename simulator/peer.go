@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -122,6 +123,12 @@ func (p *peer) start() {
 	})
 }
 
+func (p *peer) isWAN() bool {
+	return p.w.WAN || p.w.WANReplicas && !slices.Contains(p.w.peers[:p.w.Voters], p)
+}
+
+func (w *world) hasWANVoter() bool { return slices.ContainsFunc(w.voters(), (*peer).isWAN) }
+
 func (p *peer) config(r *peerRun) *config.Config {
 	defaults, _ := settings.Load(settings.Source{Home: p.dir}) // without a file, there are no problems
 	values, err := defaults.With(map[string]string{
@@ -133,7 +140,7 @@ func (p *peer) config(r *peerRun) *config.Config {
 		Settings: values, NodeID: p.name, NodeIDGiven: true, DataDir: p.dir, PeerNetworkTrusted: true,
 		Listen: p.addr(clientPort), Advertise: p.addr(clientPort), PeerListen: p.addr(peerPort), PeerAdvertise: p.peerAddr(),
 		AdminListen: p.addr(adminPort), AdminAdvertise: p.addr(adminPort), AdminTokenFile: p.w.file(token),
-		WAN: p.w.WAN, SnapshotBytes: p.w.SnapshotBytes, IsPaused: r.IsPaused,
+		WAN: p.isWAN(), SnapshotBytes: p.w.SnapshotBytes, IsPaused: r.IsPaused,
 		Network: r.Process, Disk: func(write func() error) error { return p.write(r, write) }, Stdout: io.Discard,
 		Logger: hclog.New(&hclog.LoggerOptions{Output: logOf{&p.w.timeline, p.name, r.alive}, DisableTime: true}),
 	}

@@ -197,7 +197,7 @@ func (w *world) deadline(r route, b *brokerRun) time.Time {
 // exchange a few messages. With the WAN profile, they probe a broker that they have not measured for 1.6 s.
 func (w *world) latencyOf(g *group) time.Duration {
 	extra := 10*w.roundTrip() + 2*g.delay()
-	if w.WAN {
+	if w.hasWANVoter() {
 		extra += 1200 * time.Millisecond
 	}
 	return extra

@@ -105,6 +105,7 @@ func (d *dice) layout() Layout {
 		d.Sites, d.RoundTripMS = max(d.Sites, 2), pick(d.Rand, []int{30, 80, 150, 240, 400})
 		d.WAN = d.RoundTripMS > 250 || d.oneIn(4)
 	}
+	d.WANReplicas = d.Replicas > 0 && !d.WAN && !d.oneIn(3)
 	if d.oneIn(2) {
 		d.SnapshotBytes = pick(d.Rand, []int64{8_000, 50_000})
 	}

@@ -103,7 +103,7 @@ func (g *group) resetLimit() time.Duration {
 
 // electionTime is how much longer than on a LAN it takes restarted peers to elect a leader.
 func (w *world) electionTime() time.Duration {
-	if w.WAN {
+	if w.hasWANVoter() {
 		return 15 * time.Second
 	}
 	return 0

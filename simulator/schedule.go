@@ -18,6 +18,7 @@ type Layout struct {
 
 	RoundTripMS   int   // latency between sites
 	WAN           bool  // --raft-profile wan
+	WANReplicas   bool  // the same only for the peers that begin as replicas, even after a promotion
 	SnapshotBytes int64 // size of the log between two snapshots; 0 is the product's default, which no run reaches
 }
 

@@ -44,7 +44,7 @@ func Shrink(s Schedule, failed Result, run func(Schedule) Result) (Schedule, Res
 
 // simplifications remove traits from a layout. They keep all programs, because steps refer to them by name.
 var simplifications = []func(*Layout){
-	func(l *Layout) { l.RoundTripMS, l.WAN = 0, false },
+	func(l *Layout) { l.RoundTripMS, l.WAN, l.WANReplicas = 0, false, false },
 	func(l *Layout) { l.SnapshotBytes = 0 },
 	func(l *Layout) {
 		for i, g := range l.Groups {

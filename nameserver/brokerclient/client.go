@@ -63,14 +63,25 @@ func (c *Client) Query(ctx context.Context, b Broker, code protocol.Code, timeou
 }
 
 // Probe is like Query, but uses a new connection: an old one can stay silent because a proxy has dropped it. It
-// requests the configuration, which identifies the broker in every release. A probe that ctx cuts short is Canceled,
-// even if the cause is a deadline.
+// requests the configuration, which identifies the broker in every release.
+//
+// It ends before the deadline of ctx, which comes from a leader whose Raft profile may be faster than this peer's. If
+// that leaves less than half of the given timeout, silence proves nothing and the probe is Canceled.
 func (c *Client) Probe(ctx context.Context, b Broker, timeout time.Duration) Result {
-	r := c.query(ctx, c.cfg.Fresh, b, protocol.GetBrokerConfig, c.Timeout(b, timeout))
+	available := FitDeadline(ctx, c.Timeout(b, timeout))
+	r := c.query(ctx, c.cfg.Fresh, b, protocol.GetBrokerConfig, max(available, timeout/2))
 	if r.Outcome == NoResponse && ctx.Err() != nil {
 		r.Outcome = Canceled
 	}
 	return r
+}
+
+// FitDeadline shortens a timeout so that a tenth of the time until the deadline of ctx remains to report the result.
+func FitDeadline(ctx context.Context, timeout time.Duration) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		return min(timeout, time.Until(deadline)/10*9)
+	}
+	return timeout
 }
 
 func (c *Client) query(ctx context.Context, t Transport, b Broker, code protocol.Code, timeout time.Duration) Result {

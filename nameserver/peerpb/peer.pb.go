@@ -1569,6 +1569,7 @@ type Answer_Broker struct {
 	Inconclusive       bool    `protobuf:"varint,14,opt,name=inconclusive" json:"inconclusive,omitempty"`                                        // the probe was canceled or not sent; answers is set too
 	// verified_ago_millis is the time since the last successful probe for verify. It is absent without a recent one.
 	VerifiedAgoMillis *uint64 `protobuf:"varint,15,opt,name=verified_ago_millis,json=verifiedAgoMillis" json:"verified_ago_millis,omitempty"`
+	Denied            bool    `protobuf:"varint,16,opt,name=denied" json:"denied,omitempty"` // access control has denied the broker's latest request, within a registration interval
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1699,6 +1700,13 @@ func (x *Answer_Broker) GetVerifiedAgoMillis() uint64 {
 		return *x.VerifiedAgoMillis
 	}
 	return 0
+}
+
+func (x *Answer_Broker) GetDenied() bool {
+	if x != nil {
+		return x.Denied
+	}
+	return false
 }
 
 type GroupAnswer_Member struct {
@@ -1887,9 +1895,9 @@ const file_peer_proto_rawDesc = "" +
 	"\x05probe\x18\x03 \x03(\tR\x05probe\x12\x16\n" +
 	"\x06insist\x18\x04 \x01(\bR\x06insist\x12#\n" +
 	"\rprobe_unheard\x18\x05 \x01(\bR\fprobeUnheard\x12\x16\n" +
-	"\x06verify\x18\x06 \x01(\bR\x06verify\"\xb4\x04\n" +
+	"\x06verify\x18\x06 \x01(\bR\x06verify\"\xcc\x04\n" +
 	"\x06Answer\x128\n" +
-	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\xef\x03\n" +
+	"\abrokers\x18\x01 \x03(\v2\x1e.namesrv.peer.v1.Answer.BrokerR\abrokers\x1a\x87\x04\n" +
 	"\x06Broker\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12/\n" +
 	"\x10heard_ago_millis\x18\x02 \x01(\x04B\x05\xaa\x01\x02\b\x01R\x0eheardAgoMillis\x12\x16\n" +
@@ -1908,7 +1916,8 @@ const file_peer_proto_rawDesc = "" +
 	"\vproven_gone\x18\r \x01(\bR\n" +
 	"provenGone\x12\"\n" +
 	"\finconclusive\x18\x0e \x01(\bR\finconclusive\x125\n" +
-	"\x13verified_ago_millis\x18\x0f \x01(\x04B\x05\xaa\x01\x02\b\x01R\x11verifiedAgoMillisJ\x04\b\a\x10\b\">\n" +
+	"\x13verified_ago_millis\x18\x0f \x01(\x04B\x05\xaa\x01\x02\b\x01R\x11verifiedAgoMillis\x12\x16\n" +
+	"\x06denied\x18\x10 \x01(\bR\x06deniedJ\x04\b\a\x10\b\">\n" +
 	"\x04Mark\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x1e\n" +
 	"\n" +

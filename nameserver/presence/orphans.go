@@ -13,9 +13,9 @@ import (
 	"namesrv/nameserver/peers"
 )
 
-// While a member is unreachable, an orphan is a broker that no other member hears from. It may know only that member,
-// so the leader keeps it for as long as it responds to probes. A removed orphan cannot register again, which is why it
-// gets much longer to respond than a broker that is merely overdue.
+// While a member is unreachable, an orphan is a broker that no other member has heard from since. It may know only that
+// member, so the leader keeps it for as long as it responds to probes. A removed orphan cannot register again, which is
+// why it gets much longer to respond than a broker that is merely overdue.
 
 const (
 	orphanPoll     = time.Second      // pause between two rounds
@@ -40,6 +40,9 @@ type orphanKeeper struct {
 	// sparedUntil is orphanTimeout after the probes of most brokers were last failing, so that all of them can recover.
 	sparedUntil time.Duration
 	checks      map[string]*orphanCheck
+
+	reachable      []string      // the members that responded to the last query, sorted
+	reachableSince time.Duration // when that list last changed
 }
 
 // orphanCheck schedules the checks of one broker, which may or may not be an orphan.
@@ -54,11 +57,11 @@ func (e *Expirer) keepOrphans(ctx context.Context, members Members, deadlines *D
 	for wait.Sleep(ctx, orphanPoll) {
 		if !k.isActive() && !slices.ContainsFunc(members.MemberIDs(), k.missesHeartbeats) {
 			clear(k.checks)
+			k.reachable = nil
 			continue
 		}
-		orphans, reachable := k.findOrphans(ctx, k.due())
-		for part := range slices.Chunk(orphans, maxVerified) {
-			k.verify(ctx, reachable, part)
+		for part := range slices.Chunk(k.findOrphans(ctx, k.due()), maxVerified) {
+			k.verify(ctx, peers.Only(members, k.reachable), part)
 		}
 	}
 }
@@ -86,9 +89,13 @@ func (k *orphanKeeper) due() (keys []string) {
 	return keys
 }
 
-// findOrphans returns the orphans among some brokers, and the members that have responded. A member that misses Raft
+// findOrphans returns the orphans among some brokers, and records which members respond. A member that misses Raft
 // heartbeats can still respond through another one.
-func (k *orphanKeeper) findOrphans(ctx context.Context, keys []string) (orphans []string, reachable peers.Members) {
+func (k *orphanKeeper) findOrphans(ctx context.Context, keys []string) (orphans []string) {
+	if len(keys) == 0 {
+		return nil
+	}
+	asked := k.clock.Now()
 	brief, cancel := context.WithTimeout(ctx, briefWait(k.members))
 	defer cancel()
 	answers := peers.AboutBrokers(k.members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
@@ -100,15 +107,19 @@ func (k *orphanKeeper) findOrphans(ctx context.Context, keys []string) (orphans 
 	if len(answers) < len(k.members.MemberIDs()) {
 		k.activeUntil = k.clock.Now() + interval.MaxWait
 	}
+	if reachable := slices.Sorted(maps.Keys(answers)); !slices.Equal(reachable, k.reachable) {
+		k.reachable, k.reachableSince = reachable, k.clock.Now()
+	}
 	for i, seen := range combine(ctx, answers, len(keys)) {
 		isHeard := seen.Connected && seen.Ago < interval.MaxWait
-		if k.isActive() && !isHeard {
+		outlastedLoss := seen.Heard && asked-seen.Ago > k.reachableSince // so no missing member explains its silence
+		if k.isActive() && !isHeard && !outlastedLoss && !seen.Denied {
 			orphans = append(orphans, keys[i])
 		} else {
 			k.checks[keys[i]].failingSince = 0
 		}
 	}
-	return orphans, peers.Only(k.members, slices.Collect(maps.Keys(answers)))
+	return orphans
 }
 
 // verify has some members probe orphans, and extends or ends their registrations.

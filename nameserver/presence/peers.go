@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/protobuf/proto"
 
+	"namesrv/nameserver/interval"
 	"namesrv/nameserver/peerpb"
 	"namesrv/nameserver/peers"
 )
@@ -123,6 +124,7 @@ func (s *Sessions) AnswerQuestion(q *peerpb.Question) *peerpb.Answer {
 			a.Brokers[i].Connected, a.Brokers[i].Gone, a.Brokers[i].Mute = e.isConnected(), gone, gone && e.state == unresponsive
 			a.Brokers[i].Registered = slices.ContainsFunc(e.conns, func(c brokerConn) bool { return c.registered })
 			a.Brokers[i].Unreachable = e.whyUnreachable()
+			a.Brokers[i].Denied = e.denied > e.heard && now-e.denied < interval.MaxWait
 			if len(e.conns) > 0 {
 				newest := e.conns[len(e.conns)-1]
 				a.Brokers[i].Source = newest.RemoteAddr()

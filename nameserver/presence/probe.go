@@ -2,7 +2,6 @@ package presence
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -133,17 +132,11 @@ func (s *Sessions) probePort(ctx context.Context, key string) brokerclient.Liven
 	return s.client.Probe(ctx, brokerOf(key), probeTimeout).Liveness()
 }
 
-// probeAndPing counts a broker as absent if it stays silent until the leader's deadline. With a distant broker, or mixed
-// Raft profiles, the two timeouts add up to more than the leader allows, so a retry would not get a result either.
 func (s *Sessions) probeAndPing(ctx context.Context, key string) brokerclient.Liveness {
-	liveness := s.probePort(ctx, key)
-	if liveness == brokerclient.Absent {
-		liveness = s.awaitPing(ctx, key)
+	if liveness := s.probePort(ctx, key); liveness != brokerclient.Absent {
+		return liveness
 	}
-	if liveness == brokerclient.Unknown && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return brokerclient.Absent
-	}
-	return liveness
+	return s.awaitPing(ctx, key)
 }
 
 // setProbeResult encodes the result of a probe for another peer. Releases before 1.3.0 read only Answers, and must not
@@ -170,7 +163,7 @@ func (s *Sessions) awaitPing(ctx context.Context, key string) brokerclient.Liven
 	if p == nil {
 		return brokerclient.Absent
 	}
-	timeout := time.After(insistTrips * s.client.RoundTrip())
+	timeout := time.After(brokerclient.FitDeadline(ctx, insistTrips*s.client.RoundTrip()))
 	for !p.isAnswered() {
 		select {
 		case <-time.After(10 * time.Millisecond):

@@ -19,22 +19,31 @@ func (droppedPackets) InvokeSync(ctx context.Context, _ string, _ *protocol.Comm
 	return nil, ctx.Err()
 }
 
-// TestReplayProbeOutlastsDeadline has a peer that would wait for a broker longer than the leader allows. If that were
-// inconclusive, as a canceled probe is, the journal would never be settled. Found by seeds 4 and 9 of TestChaos.
-func TestReplayProbeOutlastsDeadline(t *testing.T) {
-	for _, isCanceled := range []bool{false, true} {
+// TestProbesFitTheDeadline has a peer that would wait for a broker longer than the leader allows. If that were
+// inconclusive, a dead broker would stay, and a journal would never be settled.
+func TestProbesFitTheDeadline(t *testing.T) {
+	for name, tc := range map[string]struct {
+		deadline, cancelAfter time.Duration
+		isInconclusive        bool
+	}{
+		"short deadline": {1500 * time.Millisecond, time.Hour, false},
+		"late query":     {50 * time.Millisecond, time.Hour, true},
+		"canceled":       {time.Hour, time.Millisecond, true},
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			s, key := sessionsWithBroker(t)
 			s.client = brokerclient.New(brokerclient.Config{Pooled: droppedPackets{}, RoundTrip: time.Second})
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			defer cancel()
-			if isCanceled {
-				time.AfterFunc(time.Millisecond, cancel)
-			}
 			keys := []string{key}
-			b := s.AnswerPeer(ctx, &peerpb.Question{Brokers: keys, Probe: keys, Insist: true}).Brokers[0]
-			if b.Inconclusive != isCanceled || hasResponded(b) {
-				t.Errorf("canceled %t: got %v", isCanceled, b)
+			for _, q := range []*peerpb.Question{
+				{Brokers: keys, Probe: keys, Insist: true},
+				{Brokers: keys, Probe: keys, Decides: true},
+				{Brokers: keys, Verify: true},
+			} {
+				ctx, cancel := context.WithTimeout(t.Context(), tc.deadline)
+				defer time.AfterFunc(tc.cancelAfter, cancel).Stop()
+				if b := s.AnswerPeer(ctx, q).Brokers[0]; b.Inconclusive != tc.isInconclusive || hasResponded(b) {
+					t.Errorf("%s, %v: got %v", name, q, b)
+				}
 			}
 		})
 	}

@@ -64,6 +64,7 @@ type session struct {
 	key    string        // key of the broker in the tables
 	conns  []brokerConn  // open connections of the broker, oldest first
 	heard  time.Duration // time of the last request that this peer has received from the broker
+	denied time.Duration // time of its last request that access control has denied
 	closed bool          // the broker has closed a connection over which it had registered, but has others that are still open
 
 	state     state
@@ -174,6 +175,16 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 // sends only heartbeats for up to 30 s, and must not seem disconnected in this time.
 func (s *Sessions) RecordRequest(key string, c *remoting.Conn, version int32) {
 	s.record(key, c, version, false)
+}
+
+// RecordDenial stores that access control has denied a request in a broker's name. Anyone can send one, so it counts only
+// on a connection over which that broker's requests were accepted before.
+func (s *Sessions) RecordDenial(key string, conn uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e := s.byBroker[key]; e.find(conn) != nil {
+		e.denied = s.clock.Now()
+	}
 }
 
 // Detach must be called when a broker has unregistered over a connection, or could not register over it because another

@@ -19,6 +19,7 @@ type Sighting struct {
 	Gone    bool // the broker has left some peer, and has not been found at another one since
 	Mute    bool // the broker has not answered the question of some peer
 	Watched bool // some peer gets the registrations of the broker, or did so until it left
+	Denied  bool // some peer's access control is denying the broker's requests
 
 	Responded    bool // the broker has responded to some peer's probe
 	Inconclusive bool // a probe or the whole query was canceled or not sent, so the broker may be alive
@@ -41,7 +42,7 @@ func (s *Sighting) add(b *peerpb.Answer_Broker) {
 	s.Connected, s.Gone, s.Mute = s.Connected || b.Connected || hasResponded(b), s.Gone || b.Gone, s.Mute || b.Mute
 	s.Responded, s.Inconclusive = s.Responded || hasResponded(b), s.Inconclusive || b.Inconclusive
 	s.Watched = s.Watched || b.Connected && b.Registered || b.Gone
-	s.ProvenGone = s.ProvenGone || b.ProvenGone
+	s.ProvenGone, s.Denied = s.ProvenGone || b.ProvenGone, s.Denied || b.Denied
 	if ago := peers.FromMillis(b.GetVerifiedAgoMillis()); b.VerifiedAgoMillis != nil && (!s.Verified || ago < s.VerifiedAgo) {
 		s.Verified, s.VerifiedAgo = true, ago
 	}
