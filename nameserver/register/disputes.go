@@ -11,9 +11,13 @@ import (
 const (
 	disputeMemory = 2*interval.Max + interval.Default // two registrations, with a margin
 	maxDisputes   = 100
+
+	// minRetakeGap separates a second takeover from concurrent requests that all saw the same previous holder.
+	minRetakeGap = 5 * time.Second
 )
 
-// Dispute describes two brokers that take one broker ID from each other at each registration. The smaller address comes first.
+// Dispute describes two live brokers that claim one broker ID. The smaller address comes first. More brokers are
+// reported as several pairs.
 type Dispute struct {
 	Broker    string
 	ID        int64
@@ -22,36 +26,48 @@ type Dispute struct {
 
 // disputes remembers who has lately taken a broker ID from whom. A broker that has moved takes it only once.
 type disputes struct {
-	mu    sync.Mutex                // this mutex guards the field below
-	taken map[Dispute]*[2]time.Time // when each of the two addresses has last taken the ID
+	mu    sync.Mutex            // guards the field below
+	taken map[brokerID]takeover // each broker's latest takeover
+}
+
+type takeover struct {
+	from       string // address of the previous holder
+	at         time.Time
+	heldBefore time.Time // when the taker was last seen with the ID before that; zero if never
 }
 
 func (d *disputes) note(taker brokerID, holder string, now time.Time) {
-	key, side := Dispute{taker.broker, taker.id, [2]string{taker.addr, holder}}, 0
-	if holder < taker.addr {
-		key.Addresses, side = [2]string{holder, taker.addr}, 1
-	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	maps.DeleteFunc(d.taken, func(_ Dispute, at *[2]time.Time) bool { return min(now.Sub(at[0]), now.Sub(at[1])) > disputeMemory })
+	maps.DeleteFunc(d.taken, func(_ brokerID, t takeover) bool { return now.Sub(t.at) > disputeMemory })
 	if d.taken == nil {
-		d.taken = make(map[Dispute]*[2]time.Time)
+		d.taken = make(map[brokerID]takeover)
 	}
-	if d.taken[key] == nil && len(d.taken) < maxDisputes {
-		d.taken[key] = new([2]time.Time)
+	last, isKnown := d.taken[taker]
+	if !isKnown && len(d.taken) >= maxDisputes {
+		return
 	}
-	if at := d.taken[key]; at != nil {
-		at[side] = now
+	next := takeover{from: holder, at: now, heldBefore: last.heldBefore}
+	if now.Sub(last.at) >= minRetakeGap { // it may have lost the ID through another peer
+		next.heldBefore = last.at
 	}
+	for rival, t := range d.taken {
+		displacedTaker := rival.broker == taker.broker && rival.id == taker.id && t.from == taker.addr
+		if displacedTaker && t.at.After(next.heldBefore) {
+			next.heldBefore = t.at
+		}
+	}
+	d.taken[taker] = next
 }
 
-// current returns the disputes in which both brokers have lately taken the ID, in any order.
+// current returns a dispute for each broker that has recently taken its ID back, in any order.
 func (d *disputes) current(now time.Time) (all []Dispute) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for key, at := range d.taken {
-		if max(now.Sub(at[0]), now.Sub(at[1])) <= disputeMemory {
-			all = append(all, key)
+	for taker, t := range d.taken {
+		if now.Sub(t.heldBefore) <= disputeMemory {
+			pair := [2]string{min(taker.addr, t.from), max(taker.addr, t.from)}
+			all = append(all, Dispute{taker.broker, taker.id, pair})
 		}
 	}
 	return all
