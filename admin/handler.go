@@ -84,7 +84,7 @@ func (h *handler) api() http.Handler {
 	mux.Handle("GET /v1/status", h.readHandler(h.status))
 	mux.Handle("GET /v1/debug/pprof/goroutine", profileHandler("goroutine"))
 	mux.Handle("GET /v1/debug/pprof/heap", profileHandler("heap"))
-	mux.Handle("GET /v1/debug/pprof/profile", profileHandler("cpu"))
+	mux.Handle("GET /v1/debug/pprof/profile", profileHandler(cpuProfile))
 	mux.Handle("GET /v1/kv", h.fewAtATime(h.readHandler(h.allKV)))
 	mux.Handle("GET /v1/config", h.readShared(listCall(h.Tables.Settings)))
 	mux.Handle("PATCH /v1/config", h.changeHandler("set config", h.setSettings))

@@ -1,42 +1,145 @@
 package admin
 
 import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
 	"net/http"
-	"net/http/pprof"
+	"runtime"
+	"runtime/pprof"
 	"strconv"
+	"time"
+
+	"github.com/google/pprof/profile"
 
 	"namesrv/admin/api"
+	"namesrv/internal/wait"
 )
 
-// profileHandler serves the runtime profile with the given name, or the CPU profile for "cpu". The routes list each
-// profile, because pprof's full set includes the command line, which can contain passwords.
-//
-// The pprof handlers extend the server's write deadline by the duration of the profile.
+const (
+	cpuProfile          = "cpu"
+	defaultCPUPeriod    = 30 * time.Second
+	profileWriteTimeout = time.Minute // starts when the recording ends
+)
+
+// profileHandler serves the runtime profile with the given name, or the CPU profile. It takes the same parameters as
+// net/http/pprof. Importing that package would expose profiles on an embedding program's http.DefaultServeMux.
 func profileHandler(name string) http.Handler {
-	next := pprof.Handler(name)
-	if name == "cpu" {
-		next = http.HandlerFunc(cpuProfile)
-	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r.Form = r.URL.Query() // otherwise pprof would also accept unchecked parameters from a multipart body
-		if r.Form.Has("seconds") {
-			seconds, err := strconv.Atoi(r.Form.Get("seconds"))
-			if err != nil || seconds < 1 || seconds > api.MaxProfileSeconds {
-				fail(w, failure(api.KindBadRequest, "seconds must be an integer from 1 to %d", api.MaxProfileSeconds))
+		req, err := parseProfileRequest(name, r)
+		if err != nil {
+			fail(w, asError(err))
+			return
+		}
+		ctx := r.Context()
+		if req.period > 0 {
+			var release func()
+			if ctx, release, err = KeepOpen(r); err != nil { // a recording must not delay a graceful shutdown
+				fail(w, asError(err))
 				return
 			}
+			defer release()
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(req.period + profileWriteTimeout))
 		}
-		next.ServeHTTP(w, r)
+		req.setHeaders(w.Header())
+		if err := req.write(ctx, w); err != nil {
+			w.Header().Del("Content-Disposition")
+			w.Header().Set("X-Go-Pprof", "1") // makes "go tool pprof" print the message
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+		}
 	})
 }
 
-// cpuProfile ends the profile early when the server stops, so that it does not delay a graceful shutdown.
-func cpuProfile(w http.ResponseWriter, r *http.Request) {
-	ctx, release, err := KeepOpen(r)
-	if err != nil {
-		fail(w, asError(err))
+type profileRequest struct {
+	name   string
+	period time.Duration // how long to record; 0 for a snapshot
+	debug  int           // see pprof.Profile.WriteTo
+	runsGC bool
+}
+
+func parseProfileRequest(name string, r *http.Request) (profileRequest, error) {
+	req, query := profileRequest{name: name}, r.URL.Query()
+	if query.Has("seconds") {
+		seconds, err := strconv.Atoi(query.Get("seconds"))
+		if err != nil || seconds < 1 || seconds > api.MaxProfileSeconds {
+			return req, failure(api.KindBadRequest, "seconds must be an integer from 1 to %d", api.MaxProfileSeconds)
+		}
+		req.period = time.Duration(seconds) * time.Second
+	}
+	if name == cpuProfile {
+		req.period = cmp.Or(req.period, defaultCPUPeriod)
+		return req, nil
+	}
+	gc, _ := strconv.Atoi(query.Get("gc"))
+	req.runsGC = name == "heap" && gc > 0
+	req.debug, _ = strconv.Atoi(query.Get("debug"))
+	if req.period > 0 && req.debug != 0 {
+		return req, failure(api.KindBadRequest, "seconds cannot be combined with debug")
+	}
+	return req, nil
+}
+
+func (p profileRequest) setHeaders(header http.Header) {
+	if p.debug != 0 {
+		header.Set("Content-Type", "text/plain; charset=utf-8")
 		return
 	}
-	defer release()
-	pprof.Profile(w, r.WithContext(ctx))
+	header.Set("Content-Type", "application/octet-stream")
+	header.Set("Content-Disposition", "attachment")
+}
+
+func (p profileRequest) write(ctx context.Context, w io.Writer) error {
+	switch {
+	case p.name == cpuProfile:
+		return p.writeCPU(ctx, w)
+	case p.period > 0:
+		return p.writeDelta(ctx, w)
+	}
+	return p.writeSnapshot(w)
+}
+
+func (p profileRequest) writeCPU(ctx context.Context, w io.Writer) error {
+	if err := pprof.StartCPUProfile(w); err != nil {
+		return fmt.Errorf("cannot start the CPU profile: %w", err)
+	}
+	defer pprof.StopCPUProfile()
+	wait.Sleep(ctx, p.period)
+	return nil
+}
+
+func (p profileRequest) writeSnapshot(w io.Writer) error {
+	if p.runsGC {
+		runtime.GC()
+	}
+	return pprof.Lookup(p.name).WriteTo(w, p.debug)
+}
+
+// writeDelta writes the difference between the snapshots at the start and the end of the period.
+func (p profileRequest) writeDelta(ctx context.Context, w io.Writer) error {
+	before, err := p.snapshot()
+	if err != nil {
+		return err
+	}
+	wait.Sleep(ctx, p.period)
+	after, err := p.snapshot()
+	if err != nil {
+		return err
+	}
+	before.Scale(-1)
+	delta, err := profile.Merge([]*profile.Profile{before, after})
+	if err != nil {
+		return err
+	}
+	delta.TimeNanos, delta.DurationNanos = after.TimeNanos, after.TimeNanos-before.TimeNanos
+	return delta.Write(w)
+}
+
+func (p profileRequest) snapshot() (*profile.Profile, error) {
+	var encoded bytes.Buffer
+	if err := p.writeSnapshot(&encoded); err != nil {
+		return nil, err
+	}
+	return profile.Parse(&encoded)
 }

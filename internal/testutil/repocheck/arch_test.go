@@ -96,8 +96,9 @@ var rules = []rule{
 		why: "it turns data of the first release into format 2 before anything runs; only server and cmd call it",
 	},
 	{
-		dir: "admin", rooms: []string{"access", "findings", "fsm", "remoting/protocol", "internal"}, modules: []string{logging, metrics},
-		why: "it declares what it asks for as interfaces of its own, so that it can be served and tested without a cluster",
+		dir: "admin", rooms: []string{"access", "findings", "fsm", "remoting/protocol", "internal"},
+		modules: []string{logging, metrics, "github.com/google/pprof/profile"},
+		why:     "it declares what it asks for as interfaces of its own, so that it can be served and tested without a cluster",
 	},
 	{
 		dir: "web", rooms: []string{"access", "admin", "findings", "fsm", "remoting/protocol", "internal/membership", "internal/settings", "internal/trend", "internal/visible"}, forbidden: []string{"os", "log", "syscall"},
