@@ -1,0 +1,24 @@
+package client
+
+import (
+	"namesrv/internal/membership"
+	"namesrv/internal/settings"
+)
+
+// These aliases let other modules name the types in the API of this package and of package cluster.
+type (
+	// Member is one member of the cluster.
+	Member = membership.Member
+	// Listener is a member's port for clients and brokers.
+	Listener = membership.Listener
+	// JoinRequest asks the cluster to add a peer.
+	JoinRequest = membership.JoinRequest
+	// Change is the result of a membership change or a leadership transfer.
+	Change = membership.Change
+	// Alone describes an isolated peer.
+	Alone = membership.Alone
+	// Cause says why a peer is isolated.
+	Cause = membership.Cause
+	// Setting is a setting and its current value.
+	Setting = settings.Setting
+)
