@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"namesrv/cluster/disk"
+	"namesrv/server/backups"
 	"namesrv/server/config"
 	"namesrv/server/tlsconf"
 )
@@ -21,7 +22,7 @@ func Check(cfg *config.Config) error {
 	_, kvErr := bootstrapSettings(cfg)
 	_, tokenErr := adminToken(cfg, func(*config.Config) (string, error) { return "", nil })
 	_, keysErr := openKeysFile(cfg)
-	return errors.Join(cfg.Validate(), keysErr, checkDataDir(cfg), tokenErr, tlsErr, kvErr)
+	return errors.Join(cfg.Validate(), keysErr, checkDataDir(cfg), checkBackupDir(cfg), tokenErr, tlsErr, kvErr)
 }
 
 // checkDataDir checks the data directory without creating it or writing to it.
@@ -41,4 +42,15 @@ func checkDataDir(cfg *config.Config) error {
 		return fmt.Errorf("--data-dir %s belongs to node %s, but --node-id is %s", cfg.DataDir, owner, cfg.NodeID)
 	}
 	return id.CheckFormat(cfg.DataDir)
+}
+
+// checkBackupDir is stricter than startup, where a bad backup directory must not keep the peer from serving routes.
+func checkBackupDir(cfg *config.Config) error {
+	if cfg.BackupDir == "" {
+		return nil
+	}
+	if err := backups.CheckDir(cfg.BackupDir); err != nil {
+		return fmt.Errorf("--backup-dir: %w", err)
+	}
+	return nil
 }

@@ -64,6 +64,9 @@ func saveTarget(c *cli.Context) (string, error) {
 		if info, err := os.Stat(path); path == standardStream || path == "" || err == nil && !info.IsDir() {
 			return "", kit.Usagef(c, "--keep: %q is not a directory", path)
 		}
+		if err := backups.CheckDir(path); err != nil {
+			return "", fmt.Errorf("cannot create the backup directory: %w", err)
+		}
 		if err := files.MkdirAll(path, 0o700); err != nil {
 			return "", fmt.Errorf("cannot create the backup directory: %w", err)
 		}

@@ -2,6 +2,7 @@ package backups
 
 import (
 	"context"
+	"errors"
 	"io"
 	"sync"
 	"time"
@@ -36,6 +37,7 @@ type Scheduler struct {
 	busySince   time.Time  // zero between attempts
 	lastSuccess time.Time
 	lastError   string
+	isBadPath   bool // the last attempt found that Dir is not a directory
 }
 
 // New returns a Scheduler, or nil if cfg.Dir is empty.
@@ -76,6 +78,9 @@ func (s *Scheduler) Run(ctx context.Context) {
 
 // saveIfDue takes a backup unless the directory has a recent one, and returns the timestamp of the newest.
 func (s *Scheduler) saveIfDue(ctx context.Context) (time.Time, error) {
+	if err := CheckDir(s.cfg.Dir); err != nil {
+		return time.Time{}, err
+	}
 	dir := Dir{Path: s.cfg.Dir, Cluster: s.cfg.Cluster()}
 	last, err := dir.newest(time.Now().Add(maxClockSkew))
 	if err != nil {
@@ -113,6 +118,7 @@ func (s *Scheduler) finish(err error) (isNew bool) {
 	defer s.mu.Unlock()
 	previous := s.lastError
 	s.busySince, s.lastError = time.Time{}, ""
+	s.isBadPath = errors.Is(err, errNotDirectory)
 	if err != nil {
 		s.lastError = err.Error()
 	}

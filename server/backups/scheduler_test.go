@@ -113,3 +113,19 @@ func TestHungDirectoryIsReported(t *testing.T) {
 		synctest.Wait()
 	})
 }
+
+func TestBadPathIsOverdueAtOnce(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("file", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		for _, path := range []string{"s3://bucket/x", "file", "file/below"} {
+			s := hourly(Dir{Path: path, Cluster: "c"})
+			runFor(time.Millisecond, s)
+			if got := s.Status(); !got.IsOverdue || !got.LastSuccess.IsZero() {
+				t.Errorf("%s: %+v", path, got)
+			}
+		}
+	})
+}

@@ -28,7 +28,7 @@ func (s *Scheduler) Status() Status {
 	interval := s.cfg.Interval
 	st := Status{Enabled: true, Dir: s.cfg.Dir, Interval: interval, LastSuccess: s.lastSuccess, LastError: s.lastError}
 	if s.lastSuccess.IsZero() {
-		st.IsOverdue = isOlder(s.started, min(interval, maxFirstDelay))
+		st.IsOverdue = s.isBadPath || isOlder(s.started, min(interval, maxFirstDelay))
 	} else {
 		st.IsOverdue = isOlder(s.lastSuccess.Add(interval), min(interval, maxDelay))
 	}
