@@ -27,7 +27,8 @@ type dependents struct {
 	Brokers []findings.BrokerRef `json:"dependent_brokers"`
 	Fix     string               `json:"fix"`
 
-	peer membership.Member
+	peer      membership.Member
+	remaining []membership.Member
 }
 
 // removal is the output of "cluster remove".
@@ -38,20 +39,16 @@ type removal struct {
 
 func clusterRemove(c *cli.Context) error {
 	found := dependents{Brokers: []findings.BrokerRef{}}
-	call := kit.RunChange // prints no warning about stale data, because the removal reports a missing leader itself
-	if c.Bool(kit.FlagDryRun) {
-		call = kit.RunQuery
-	}
-	lookupErr := call(c, func(ctx context.Context, client *client.Client) error {
+	lookUp := func(ctx context.Context, client *client.Client) error {
 		return found.lookUp(ctx, client, c.Args().First())
-	})
-	if c.Bool(kit.FlagDryRun) {
-		if lookupErr != nil {
-			return lookupErr
-		}
-		change := membership.Change{ID: found.peer.ID, Member: found.peer.Member, Outcome: "dry-run", Warnings: []string{}}
-		return kit.Show(c, removal{change, found}, found.printDryRun)
 	}
+	if c.Bool(kit.FlagDryRun) {
+		if err := kit.RunDryRun(c, lookUp); err != nil {
+			return err
+		}
+		return found.predictRemoval(c)
+	}
+	lookupErr := kit.RunChange(c, lookUp) // does not warn about stale data: the removal reports a missing leader itself
 	if err := found.confirm(c); err != nil {
 		return err
 	}
@@ -71,6 +68,31 @@ func clusterRemove(c *cli.Context) error {
 	})
 }
 
+// predictRemoval applies the leader's quorum rule to the member list. It sends no removal request, because an older
+// server would ignore a dry-run parameter and remove the peer.
+func (d *dependents) predictRemoval(c *cli.Context) error {
+	var voters, reachable int
+	for _, m := range d.remaining {
+		if m.Voter {
+			voters++
+		}
+		if m.Voter && m.Reachable {
+			reachable++
+		}
+	}
+	change := membership.Change{ID: d.peer.ID, Member: d.peer.Member, Outcome: "dry-run", Warnings: []string{}}
+	quorum := voters/2 + 1
+	if losesQuorum := d.peer.Voter && reachable < quorum; losesQuorum {
+		problem := fmt.Sprintf("the cluster would lose quorum without %s (voters: %d, quorum: %d, reachable: %d)",
+			kit.Cell(d.peer.ID), voters, quorum, reachable)
+		if !c.Bool(flagForce) {
+			return fmt.Errorf("the removal would be refused: %s; start the other voters first", problem)
+		}
+		warnf(c, "%s", problem)
+	}
+	return kit.Show(c, removal{change, *d}, d.printDryRun)
+}
+
 // lookUp finds the dependents of a member. It uses only calls that older servers support too.
 func (d *dependents) lookUp(ctx context.Context, client *client.Client, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, dependentsTimeout)
@@ -86,6 +108,7 @@ func (d *dependents) lookUp(ctx context.Context, client *client.Client, id strin
 	if !slices.ContainsFunc(members, func(m membership.Member) bool { return m.Voter }) {
 		return fmt.Errorf("%s is the last voter and cannot be removed", d.peer.ID)
 	}
+	d.remaining = members
 	brokers, err := client.Brokers(ctx)
 	if err != nil {
 		return err
@@ -164,5 +187,5 @@ func (d *dependents) printDryRun(w io.Writer) {
 	} else {
 		d.print(w)
 	}
-	fmt.Fprintln(w, "Dry run: nothing was changed, and the quorum was not checked.")
+	fmt.Fprintln(w, "Dry run: nothing was changed.")
 }

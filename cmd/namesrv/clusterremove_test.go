@@ -12,6 +12,7 @@ import (
 // serveDependents starts a fake peer at which broker a depends on n1, and broker b on n3, which is down.
 func serveDependents(t *testing.T) *fakePeer {
 	p := servePeer(t, "")
+	p.leader = "n1"
 	for _, id := range []string{"n1", "n2", "n3"} {
 		p.members = append(p.members,
 			membership.Member{ID: id, Member: id + "-3f", Client: id + ":9876", Voter: true, Reachable: id != "n3"})
@@ -32,8 +33,11 @@ func TestRemoveListsDependents(t *testing.T) {
 		{args: "n1", want: "-n n2:9876 -b h:1 -k namesrvAddr -v 'n2:9876;n3:9876'", removals: 1},
 		{args: "n3", want: ":\n  b (h:2)\nPoint", removals: 1},
 		{args: "n1-3f --dry-run --yes --force", want: ":\n  a (h:1)\nPoint"},
-		{args: "n1 --dry-run -o json", want: `"address": "h:1"`},
-		{args: "n2 --dry-run", want: "No registered broker"},
+		{args: "n1 --dry-run --force -o json", want: `"address": "h:1"`},
+		{args: "n2 --dry-run --force", want: "No registered broker"},
+		{args: "n2 --dry-run --force", want: "warning: the cluster would lose quorum"},
+		{args: "n2 --dry-run", want: "would be refused", code: kit.ExitFailed},
+		{args: "n3 --dry-run", want: "nothing was changed"},
 		{args: "n9 --dry-run", want: "unknown", code: kit.ExitFailed},
 		{args: "n1", lookupErr: api.ErrNoLeader, want: "Could not check", removals: 1},
 		{args: "n1 --dry-run", lookupErr: api.ErrNoLeader, want: "no leader", code: kit.ExitNoLeader},

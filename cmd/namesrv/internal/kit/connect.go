@@ -8,10 +8,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"namesrv/admin/api"
 	"namesrv/admin/client"
 	"namesrv/internal/input"
 	"namesrv/internal/membership"
@@ -168,4 +170,15 @@ func adminURLs(c *cli.Context) []string {
 	lists := slices.Clone(c.StringSlice(FlagAdmin))
 	slices.Reverse(lists)
 	return input.List(lists...)
+}
+
+// RunDryRun is like [RunQuery] for the dry run of a write. A stale response means that the peer has no leader, so
+// RunDryRun then fails as the write would.
+func RunDryRun(c *cli.Context, useClient func(ctx context.Context, client *client.Client) error) error {
+	var isStale atomic.Bool
+	err := connect(c, client.Config{Unconfirmed: func(membership.Cause) { isStale.Store(true) }}, useClient)
+	if isStale.Load() {
+		err = api.ErrNoLeader
+	}
+	return Advise(err, false)
 }
