@@ -12,6 +12,7 @@ import (
 	"namesrv/fsm"
 	"namesrv/internal/settings"
 	"namesrv/server/config"
+	"namesrv/server/kvfile"
 )
 
 // bootstrapSettings returns what this peer contributes to a new cluster: the settings that apply to the whole cluster,
@@ -30,7 +31,7 @@ func bootstrapSettings(cfg *config.Config) (map[string]string, error) {
 		values[policySetting] = policy
 	}
 	path := cfg.Settings.Text(settings.KVConfigPath)
-	tables, err := ReadKVFile(path)
+	file, err := kvfile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) { // ENOTDIR means that a part of the path is a file instead of a directory
 		if filepath.Base(filepath.Dir(path)) != "namesrv" || !filepath.IsAbs(path) { // most servers have no file at the default path
 			cfg.Logger.Warn("KV config file not found; a new cluster will start with no KV entries",
@@ -50,7 +51,10 @@ func bootstrapSettings(cfg *config.Config) (map[string]string, error) {
 		return nil, fmt.Errorf("%w: import failed, and nothing was changed: "+
 			"repair the file (check for a .bak copy), or move it aside to start without its KV entries", err)
 	}
-	for namespace, table := range tables {
+	if len(file.Nulls) > 0 {
+		cfg.Logger.Warn("skipping null values in the KV config file", "count", len(file.Nulls), "first", file.Nulls[0])
+	}
+	for namespace, table := range file.Tables {
 		values[fmt.Sprintf(kvFormat, namespace, "")] = ""
 		for key, value := range table {
 			values[fmt.Sprintf(kvFormat, namespace, key)] = value

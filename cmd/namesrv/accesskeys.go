@@ -90,13 +90,19 @@ func importKeysCommand() *cli.Command {
 			"Removing or changing an existing key requires --force, because it locks out the programs that use it.\n\n" +
 			"Example:\n  namesrv access import-keys access.keys --access-keys-file /secrets/access.keys",
 		Flags:  importFlags(serve.FlagKeysFile, "remove or change existing keys"),
-		Action: func(c *cli.Context) error { return importFile(c, serve.FlagKeysFile, checkKeys, checkKeysKept) },
+		Action: importKeys,
 	}
 }
 
-func checkKeys(text string) error {
-	_, err := access.ParseKeys(text)
-	return err
+func importKeys(c *cli.Context) error {
+	check := func(text string) error {
+		keys, err := access.ParseKeys(text)
+		if isEmpty := err == nil && len(keys) == 0; isEmpty && !c.Bool(flagForce) {
+			return errors.New("it contains no keys (use --force to install it anyway)")
+		}
+		return err
+	}
+	return importFile(c, serve.FlagKeysFile, check, checkKeysKept)
 }
 
 // checkKeysKept returns an error if a key of the current file is missing or different in the next one.

@@ -16,6 +16,8 @@ import (
 // maxImportBytes is the size of the largest secret file or keys file that a server reads.
 const maxImportBytes = 1 << 20
 
+var errEmptyStdin = errors.New("standard input is empty (kubectl exec and docker exec need -i)")
+
 // importedFile is the JSON output of the commands that install a file of secrets.
 type importedFile struct {
 	File string `json:"file"`
@@ -76,6 +78,9 @@ func readTextArgument(c *cli.Context, limit int64) (name, text string, err error
 	}
 	if text, err = input.Text(raw); err != nil {
 		return "", "", fmt.Errorf("%s: %w; nothing was changed", name, err)
+	}
+	if c.Args().First() == standardStream && input.Trim(text) == "" {
+		return "", "", fmt.Errorf("%w; nothing was changed", errEmptyStdin)
 	}
 	return name, text, nil
 }

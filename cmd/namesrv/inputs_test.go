@@ -86,7 +86,7 @@ func TestKVFilesAsPeopleSaveThem(t *testing.T) {
 	const clean = `{"configTable":{"APP":{"name":"订单","url":"http://h/,}"}}}`
 	want := map[string]map[string]string{"APP": {"name": "订单", "url": "http://h/,}"}}
 	for _, text := range []string{clean, byteOrderMark + clean, asUTF16(clean), "// from ns1\n" + clean + "/* end */", strings.Replace(clean, `"}}}`, `", /**/ },},}`, 1)} {
-		if got, _, err := readKVFile(writeFile(t, text), nil); err != nil || !cmp.Equal(want, got) {
+		if got, _, err := readKVFile(writeFile(t, text), nil); err != nil || !cmp.Equal(want, got.Tables) {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 	"namesrv/internal/files"
 	"namesrv/internal/input"
 	"namesrv/remoting/protocol"
-	"namesrv/server"
+	"namesrv/server/kvfile"
 )
 
 // kvCommand returns the command "kv", which replaces updateKvConfig and deleteKvConfig of mqadmin.
@@ -117,7 +117,8 @@ func kvFileCommands() []*cli.Command {
 		{
 			Name: "import", Usage: "import keys from an Apache NameServer kvConfig.json file", ArgsUsage: "FILE",
 			Description: "Existing keys that are not in the file are kept. The whole file is validated first: if any\n" +
-				"entry is invalid, nothing is imported. If FILE is -, it is read from standard input.\n\n" +
+				"entry is invalid, nothing is imported. Null values are skipped with a warning.\n" +
+				"If FILE is -, it is read from standard input.\n\n" +
 				"Example:\n  namesrv kv import kvConfig.json",
 			Flags: kit.ClientFlags(yesFlag()), Action: kvImport,
 		},
@@ -136,11 +137,16 @@ func kvImport(c *cli.Context) error {
 	if args[0] == standardStream && kit.ReadsTerminal(c) {
 		return kit.Usagef(c, "FILE is -, but standard input is a terminal: redirect it from a file")
 	}
-	tables, entries, err := readKVFile(args[0], c.App.Reader)
+	file, entries, err := readKVFile(args[0], c.App.Reader)
 	if err != nil {
 		return fmt.Errorf("%s: nothing was changed: %w", args[0], err)
 	}
-	return checkKVOrder(c, entries...).run(c, func(c *cli.Context) error { return putEntries(c, entries, len(tables)) })
+	if len(file.Nulls) > 0 {
+		warnf(c, "skipping %s: %s", kit.Quantity(len(file.Nulls), "null value", "null values"),
+			joinTopics(file.Nulls, maxNamedTopics))
+	}
+	put := func(c *cli.Context) error { return putEntries(c, entries, len(file.Tables)) }
+	return checkKVOrder(c, entries...).run(c, put)
 }
 
 func putEntries(c *cli.Context, entries []api.KV, namespaces int) error {
@@ -158,45 +164,45 @@ func putEntries(c *cli.Context, entries []api.KV, namespaces int) error {
 
 // readKVFile reads a kvConfig.json of the Apache name server. It returns an error if any entry is invalid, because an
 // import that stops halfway would leave a mixture of old and new values. It sorts the entries by namespace and key.
-func readKVFile(file string, stdin io.Reader) (tables map[string]map[string]string, entries []api.KV, err error) {
-	if file == standardStream {
-		tables, err = readKVStream(stdin)
+func readKVFile(path string, stdin io.Reader) (file kvfile.File, entries []api.KV, err error) {
+	if path == standardStream {
+		file, err = readKVStream(stdin)
 	} else {
-		tables, err = server.ReadKVFile(file)
+		file, err = kvfile.Read(path)
 	}
 	switch {
 	case errors.Is(err, protocol.ErrBody):
-		return nil, nil, fmt.Errorf("it is not a kvConfig.json in Apache format: %w", err)
+		return file, nil, fmt.Errorf("it is not a kvConfig.json in Apache format: %w", err)
 	case err != nil:
-		return nil, nil, err
-	case tables == nil:
-		return nil, nil, errors.New(`it is not a kvConfig.json in Apache format: the "configTable" object is missing`)
+		return file, nil, err
+	case file.Tables == nil:
+		return file, nil, errors.New(`it is not a kvConfig.json in Apache format: the "configTable" object is missing`)
 	}
-	for _, namespace := range slices.Sorted(maps.Keys(tables)) {
-		for _, key := range slices.Sorted(maps.Keys(tables[namespace])) {
-			entry := api.KV{Namespace: namespace, Key: key, Value: tables[namespace][key]}
+	for _, namespace := range slices.Sorted(maps.Keys(file.Tables)) {
+		for _, key := range slices.Sorted(maps.Keys(file.Tables[namespace])) {
+			entry := api.KV{Namespace: namespace, Key: key, Value: file.Tables[namespace][key]}
 			if err := checkKV(entry); err != nil {
-				return nil, nil, fmt.Errorf("%s cannot be stored: %w", nameOf(entry), err)
+				return file, nil, fmt.Errorf("%s cannot be stored: %w", nameOf(entry), err)
 			}
 			entries = append(entries, entry)
 		}
 	}
-	return tables, entries, nil
+	return file, entries, nil
 }
 
-func readKVStream(stdin io.Reader) (map[string]map[string]string, error) {
-	raw, err := files.ReadAll(stdin, server.MaxKVFile)
+func readKVStream(stdin io.Reader) (kvfile.File, error) {
+	raw, err := files.ReadAll(stdin, kvfile.MaxBytes)
 	if err != nil {
-		return nil, err
+		return kvfile.File{}, err
 	}
 	if len(raw) == 0 {
-		return nil, errors.New("standard input is empty (kubectl exec and docker exec need -i)")
+		return kvfile.File{}, errEmptyStdin
 	}
 	text, err := input.Text(raw)
 	if err != nil {
-		return nil, err
+		return kvfile.File{}, err
 	}
-	return server.ParseKVFile(text)
+	return kvfile.Parse(text)
 }
 
 // checkKV returns an error if a server would refuse to store this KV entry.

@@ -73,3 +73,13 @@ func TestCheckKVKnowsTheLogLimit(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestImportWarnsAboutNulls(t *testing.T) {
+	p := servePeer(t, "")
+	p.kv = map[string]map[string]string{}
+	file := writeFile(t, `{"configTable":{"NS":{"a":null, /* "x":null */ "null":"\":null", "b": /* unset */ null,}}}`)
+	got := runProgram(t, "kv", "import", file)
+	if got.code != 0 || len(p.kv["NS"]) != 1 || !strings.Contains(got.stderr, `skipping 2 null values: "a", "b"`) {
+		t.Errorf("%+v, stored %v", got, p.kv)
+	}
+}

@@ -185,7 +185,7 @@ func readBackupFrom(path string, file io.Reader) (*backup, error) {
 		return nil, err
 	}
 	if len(begin) == 0 && path == standardStream {
-		return nil, fmt.Errorf("%w: standard input is empty (kubectl exec and docker exec need -i)", errNoBackup)
+		return nil, fmt.Errorf("%w: %w", errNoBackup, errEmptyStdin)
 	}
 	// Check the header before reading the rest of the file. Otherwise, the program would read much useless data if the
 	// user names an endless device such as /dev/zero.

@@ -1,0 +1,2 @@
+// Package kvfile reads the Apache NameServer's kvConfig.json, for bootstrap and for "namesrv kv import".
+package kvfile
