@@ -33,7 +33,7 @@ serves() {
   say "the drop-in image starts and stops like $what"
 }
 
-# check_health_checks starts a Compose project in which a service waits for four name servers, each with another of the
+# check_health_checks starts a Compose project in which a service waits for five name servers, each with another of the
 # health checks that are common for apache/rocketmq.
 check_health_checks() {
   local file=$dir/health.yml name check
@@ -47,6 +47,7 @@ tcp [CMD, bash, -c, "echo > /dev/tcp/127.0.0.1/9876"]
 clusters [CMD, sh, mqadmin, clusterList, -n, "localhost:9876"]
 topics [CMD-SHELL, "</dev/tcp/localhost/9876 && sh mqadmin topicList -n localhost:9876"]
 log [CMD-SHELL, "grep -q 'The Name Server boot success' ~/logs/rocketmqlogs/namesrv.log"]
+process [CMD-SHELL, "ps -ef | grep 'Namesrv[S]tartup'"]
 CHECKS
   cat >>"$file" <<SERVICE
   broker:
@@ -54,7 +55,7 @@ CHECKS
     network_mode: none
     command: [sh, -c, "! sh mqadmin clusterList && ! sh mqadmin updateTopic && echo has waited"]
     depends_on:
-$(printf '      %s: {condition: service_healthy}\n' tcp clusters topics log)
+$(printf '      %s: {condition: service_healthy}\n' tcp clusters topics log process)
 SERVICE
   timeout 120 "${project[@]}" run -T --rm broker >"$dir/health.log" 2>&1 </dev/null || true
   "${project[@]}" down -t 30 >/dev/null 2>&1
