@@ -19,7 +19,26 @@ const (
 	quietTime      = 10 * time.Millisecond // without grants after a write, so that a burst of writes revokes only once
 	slowRevocation = 50 * time.Millisecond // a member that takes longer to acknowledge gets no more leases
 	retestInterval = 10 * time.Second      // between two tests of whether such a member is still slow
+
+	// One good retest says little about a flapping member, so each relapse postpones the first retest further.
+	backoffFactor = 8
+	maxBackoff    = 10 * time.Minute
+	forgiveAfter  = 30 * time.Minute // without a relapse, counted from the successful retest
 )
+
+// backoff is the history of a member that has been slow.
+type backoff struct {
+	pause     time.Duration // before its first retest, the last time that it was slow
+	recovered time.Time     // when it passed a retest
+}
+
+// afterRelapse returns the backoff of a member that has just become slow.
+func (b backoff) afterRelapse() backoff {
+	if b.pause == 0 || time.Since(b.recovered) >= forgiveAfter {
+		return backoff{pause: retestInterval}
+	}
+	return backoff{pause: min(b.pause*backoffFactor, maxBackoff)}
+}
 
 // Grantor is the leader's side of the leases.
 type Grantor struct {
@@ -34,6 +53,7 @@ type Grantor struct {
 	term      uint64               // the term for which holders includes the leases of earlier leaders
 	holders   map[string]time.Time // when each member's lease expires
 	slow      map[string]time.Time // when each slow member may be tested again
+	backoffs  map[string]backoff   // of the members that have been slow in this term
 	writes    int                  // calls of Suspend that have not been resumed
 	lastWrite time.Time            // when the last one was resumed
 }
@@ -66,7 +86,7 @@ func (g *Grantor) record(member string) bool {
 
 func (g *Grantor) addHolderLocked(member string) {
 	if g.holders == nil {
-		g.holders, g.slow = map[string]time.Time{}, map[string]time.Time{}
+		g.holders, g.slow, g.backoffs = map[string]time.Time{}, map[string]time.Time{}, map[string]backoff{}
 	}
 	g.holders[member] = time.Now().Add(MaxWait)
 }
@@ -112,6 +132,7 @@ func (g *Grantor) holdersIn(term uint64) map[string]time.Time {
 	if term != g.term {
 		g.term = term
 		clear(g.slow)
+		clear(g.backoffs)
 		for _, member := range members {
 			g.addHolderLocked(member)
 		}
@@ -143,10 +164,13 @@ func (g *Grantor) timeRevocation(member string, deadline time.Time) (isAcknowled
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	switch {
-	case delay > slowRevocation:
-		g.slow[member] = time.Now().Add(retestInterval)
-	case isAcknowledged:
+	_, wasSlow := g.slow[member]
+	switch isSlow := delay > slowRevocation; {
+	case isSlow && !wasSlow:
+		g.backoffs[member] = g.backoffs[member].afterRelapse()
+		g.slow[member] = time.Now().Add(g.backoffs[member].pause)
+	case wasSlow && !isSlow && isAcknowledged:
+		g.backoffs[member] = backoff{pause: g.backoffs[member].pause, recovered: time.Now()}
 		delete(g.slow, member)
 	}
 	return isAcknowledged

@@ -121,6 +121,30 @@ func TestSlowHolderDelaysOneWrite(t *testing.T) {
 	}
 }
 
+func TestFlappingHolderBacksOff(t *testing.T) {
+	withLeader(t, func(t *testing.T, l *leader) {
+		for i, round := range []struct{ healthy, denied time.Duration }{
+			{0, retestInterval}, {0, 80 * time.Second}, {time.Minute, maxBackoff}, {forgiveAfter - time.Minute, maxBackoff},
+			{forgiveAfter, retestInterval},
+		} {
+			time.Sleep(round.healthy)
+			l.wantGrant("while it is healthy", "b", true)
+			l.wantWait("a write before the stall", trip)
+			l.wantGrant("before the stall", "b", true)
+			l.delay.Store(int64(time.Hour))
+			l.wantWait("a write during the stall", MaxWait)
+			l.delay.Store(int64(trip))
+			began := time.Now()
+			for !l.Grant("b") && time.Since(began) < time.Hour {
+				time.Sleep(time.Second)
+			}
+			if got := time.Since(began).Truncate(retestInterval); got != round.denied {
+				t.Errorf("stall %d: no leases for %v, want %v", i, got, round.denied)
+			}
+		}
+	})
+}
+
 func TestWhoAsksForALease(t *testing.T) {
 	for name, c := range map[string]struct {
 		pause, trip time.Duration // between two queries, and for a read index
