@@ -45,6 +45,9 @@ func EncodeRegister(r *Registration) []byte {
 	if r.Level7 {
 		version = CycleLevel
 	}
+	if r.Level8 {
+		version = LateSlaveLevel
+	}
 	if proto.Size(m) < deflateFrom {
 		return marshal(&fsmpb.Command{Version: version, Kind: &fsmpb.Command_Register{Register: m}})
 	}

@@ -9,7 +9,10 @@ import (
 const (
 	// Level is the feature level of this binary: the highest command version that it can
 	// apply. Increase it by one for each change that older binaries cannot apply.
-	Level = 7
+	Level = 8
+
+	// LateSlaveLevel is the version of a [Registration] with Level8.
+	LateSlaveLevel = 8
 
 	// CycleLevel is the version of a [Registration] with Level7, and of a [Drop] with a reason other than [MasterLacks].
 	// From this version on, [EncodeEndWipe] skips topics without declared settings.

@@ -114,6 +114,14 @@ func (m *model) hasElectedPlace(r *Registration) bool {
 	})
 }
 
+func (m *model) isLateSlave(r *Registration, known Live) bool {
+	set, epoch := m.elected(r.Broker), r.DataVersion.StateVersion
+	if !r.Level8 || !m.hasElectedPlace(r) || r.ID != set.Master {
+		return false
+	}
+	return known.ID == 0 && known.DataVersion.StateVersion != 0 && epoch > 0 && epoch < int64(set.MasterEpoch)
+}
+
 func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 	g := m.Groups[r.Broker]
 	if g == nil {
@@ -134,6 +142,11 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 		return protocol.SystemError
 	}
 	known, wasLive := m.Lives[here]
+	if wasLive && m.isLateSlave(r, known) {
+		known.Registered = index
+		m.Lives[here] = known
+		return protocol.Success
+	}
 	existed := m.Groups[r.Broker] != nil
 	maps.DeleteFunc(m.Lives, func(key modelKey, l Live) bool {
 		return key != here && key.Broker == r.Broker && (key.Addr == r.Addr || l.ID == r.ID)

@@ -61,6 +61,7 @@ func drawRegistration(t *rapid.T) *Registration {
 		Request:       rapid.Uint64Range(0, 2).Draw(t, "request"),
 		Level7:        rapid.Bool().Draw(t, "level 7"),
 	}
+	r.Level8 = r.Level7 && rapid.Bool().Draw(t, "level 8")
 	for _, name := range rapid.SliceOfNDistinct(drawTopic, 0, 4, rapid.ID).Draw(t, "topics") {
 		r.Topics = append(r.Topics, protocol.TopicConfig{Name: name, ReadQueueNums: 8, WriteQueueNums: 4, Perm: drawPerm.Draw(t, "perm"),
 			Traits: rapid.SampledFrom([]protocol.TopicTraits{{}, {Type: protocol.TypeDelay}, fifo}).Draw(t, "traits")})

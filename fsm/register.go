@@ -74,6 +74,10 @@ type Registration struct {
 	// topics, because only a [Drop] does.
 	Level7 bool
 
+	// Level8 says that the command has at least version 8, and requires Level7. A returning master's topics then keep
+	// permission 0, and [State.IsLateSlave] applies.
+	Level8 bool
+
 	// AtAddr says that the host name in Addr stands for the IP address in Host. Only release 21dde2af has set it.
 	AtAddr bool
 }
@@ -140,8 +144,24 @@ func (s *State) Register(r *Registration, index uint64) (*State, RegisterOutcome
 		// Refuse an incremental registration of an unknown broker. It contains only one topic, and clients would
 		// believe that the broker has no others.
 		return s, RegisterOutcome{Refused: remarkRefused}
+	case s.IsLateSlave(r):
+		return g.renew()
 	}
 	return g.accept()
+}
+
+// IsLateSlave reports whether the routed and elected master of a group sent r as a slave, before it learned of its
+// election. Such a registration only renews the stored one.
+func (s *State) IsLateSlave(r *Registration) bool {
+	set := s.elected(r.Broker)
+	if !r.Level8 || set == nil || set.IsHandingOver() { // in a handover, the master does become a slave
+		return false
+	}
+	known, epoch := s.Live(r.Cluster, r.Broker, r.Addr), r.DataVersion.StateVersion
+	isElected := r.ID == set.Master && r.Addr == set.MasterAddr() && set.HasVerified(r.Addr)
+	isRouted := known != nil && known.ID == masterID && known.DataVersion.StateVersion != 0
+	predatesElection := epoch > 0 && epoch < int64(set.MasterEpoch)
+	return isElected && isRouted && predatesElection
 }
 
 // registering contains the data of one call of Register.
@@ -226,6 +246,14 @@ func (g *registering) rejectConflict() (*State, RegisterOutcome) {
 	}
 	notices := g.d.remove([]*Live{g.known})
 	return g.d.commit(), RegisterOutcome{Conflict: true, Changed: true, Notices: notices}
+}
+
+// renew updates only the log index of the stored registration, which cancels a pending removal.
+func (g *registering) renew() (*State, RegisterOutcome) {
+	live := *g.known
+	live.Registered = g.index
+	g.d.putLive(g.known, &live)
+	return g.d.commit(), RegisterOutcome{}
 }
 
 func (g *registering) accept() (*State, RegisterOutcome) {

@@ -12,6 +12,7 @@ import (
 // Permission bits of a queue.
 const (
 	permWrite     = 2
+	permRead      = 4
 	permReadWrite = 6
 )
 
@@ -105,15 +106,27 @@ func (g *registering) putTopics(isNew, keepsSettings bool) {
 // or in a later part. After a wipe, or after a slave has acted as the master, they would otherwise stay read-only.
 func (g *registering) reopenUnlisted() {
 	entries := g.d.entriesOf(g.after.Name)
-	declared := func(e *QueueEntry) int32 { return cmp.Or(e.Declared.Perm, permReadWrite) } // request 217 declares none
 	for name := range g.s.TopicNamesAt(g.after.Name).All() {
 		isBuiltIn := g.after.createsItself(name) && !g.s.IsLeftToSlaves(g.after.Name, name)
 		if isBuiltIn || protocol.IsUnlistedTopic(name) {
 			t := g.d.topic(name)
-			g.d.replaceTopic(t, t.withPerm(entries, declared))
+			g.d.replaceTopic(t, t.withPerm(entries, g.reopenedPerm))
 		}
 	}
 	entries.keep()
+}
+
+// reopenedPerm returns the permission that reopenUnlisted gives a queue entry.
+func (g *registering) reopenedPerm(e *QueueEntry) int32 {
+	switch {
+	case !g.r.Level8: // frozen for old log entries, although it mistakes permission 0 for a missing one
+		return cmp.Or(e.Declared.Perm, permReadWrite)
+	case e.Declared != QueueSettings{}:
+		return e.Declared.Perm
+	case e.Settings.Perm&permRead != 0: // request 217 declares nothing, so assume that the topic was writable
+		return e.Settings.Perm | permWrite
+	}
+	return e.Settings.Perm
 }
 
 func (g *registering) isThis(broker string) bool { return broker == g.after.Name }

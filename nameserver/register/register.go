@@ -35,6 +35,7 @@ type common struct {
 	elections   *controller.Handlers
 	repeats     repeats
 	inventories inventories
+	lateSlaves  lateSlaves
 	Conflicts   conflictLog
 	refusals    loglimit.Limit // limits the log lines about refused registrations
 	changes     loglimit.Limit // limits the log lines about changed registrations
@@ -101,8 +102,10 @@ func (h *Handlers) Register(ctx context.Context, c *remoting.Conn, req *protocol
 		h.sessions.Detach(r.who.key(), c.ID())
 	} else {
 		h.sessions.RecordRegistration(r.who.key(), c, req.Version)
-		h.repeats.accepted(r, h.State(), h.IsCopy())
-		h.inventories.accepted(r, h.IsCopy())
+		if isIgnored := r.reg != nil && h.State().IsLateSlave(r.reg); !isIgnored {
+			h.repeats.accepted(r, h.State(), h.IsCopy())
+			h.inventories.accepted(r, h.IsCopy())
+		}
 		h.awaitNewMaster(ctx, r.who)
 	}
 	return h.registerAnswer(r.who, outcome.Conflict)
@@ -147,7 +150,10 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	r.isFirstSight = !h.repeats.isKnown(r)
 	level := h.Group.FeatureLevel() // after the read index, the level is current
 	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), fsm.IsLevel1(level)
-	reg.Level7 = level >= fsm.CycleLevel
+	reg.Level7, reg.Level8 = level >= fsm.CycleLevel, level >= fsm.LateSlaveLevel
+	if h.remainsSlave(ctx, reg) {
+		reg.Level8 = false // version 7 takes the broker at its word
+	}
 	h.splitZone(reg, level)
 	if !mustLog && h.skipVersion(r) {
 		h.Unchanged.Add(1)

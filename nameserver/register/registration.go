@@ -92,7 +92,7 @@ func (r *registration) storedVersion() protocol.DataVersion {
 func (h *Handlers) preview(r *registration) fsm.RegisterOutcome {
 	state := h.State()
 	outcome := state.Preview(r.reg)
-	if outcome.IsUnchanged() {
+	if outcome.IsUnchanged() && !state.IsLateSlave(r.reg) { // remainsSlave must see every repetition
 		h.repeats.remember(r, r.digest, unchanged, state)
 	}
 	return outcome
