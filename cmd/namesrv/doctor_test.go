@@ -66,7 +66,7 @@ func TestFixesForNamesLikeOptions(t *testing.T) {
 			}
 		}
 	}
-	if len(commands) != 10 {
+	if len(commands) != 12 {
 		t.Errorf("commands: %q", commands)
 	}
 	for _, command := range commands {
