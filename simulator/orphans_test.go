@@ -164,9 +164,10 @@ func TestMovedBrokerBecomesAnOrphan(t *testing.T) {
 	}
 }
 
-// TestHungOrphanWithMixedProfiles has a replica that would probe for longer than the leader waits.
+// TestHungOrphanWithMixedProfiles has replicas that would probe for longer than the leader waits. It takes several for
+// one "unknown" result to arrive just before each deadline.
 func TestHungOrphanWithMixedProfiles(t *testing.T) {
-	layout := Layout{Voters: 3, Replicas: 1, WANReplicas: true, Groups: []Group{{Knows: "n1"}}}
+	layout := Layout{Voters: 3, Replicas: 5, WANReplicas: true, Groups: []Group{{Knows: "n1"}}}
 	playStory(t, layout, 30, func(s story) {
 		s.begin(Crash("n1"))
 		s.wait(30)
