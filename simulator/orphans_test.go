@@ -164,13 +164,15 @@ func TestMovedBrokerBecomesAnOrphan(t *testing.T) {
 	}
 }
 
-// TestHungOrphanWithMixedProfiles has replicas that would probe for longer than the leader waits. It takes several for
-// one "unknown" result to arrive just before each deadline.
+// TestHungOrphanWithMixedProfiles has a replica that would probe for longer than the leader waits. Its link becomes
+// faster than it was during the handshake, so a result sent at the replica's deadline arrives before the leader's.
 func TestHungOrphanWithMixedProfiles(t *testing.T) {
-	layout := Layout{Voters: 3, Replicas: 5, WANReplicas: true, Groups: []Group{{Knows: "n1"}}}
-	playStory(t, layout, 30, func(s story) {
+	layout := Layout{Voters: 3, Replicas: 1, WANReplicas: true, Sites: 2, RoundTripMS: 80, Groups: []Group{{Knows: "n1"}}}
+	playStory(t, layout, 60, func(s story) {
+		s.net.SetRoundTrip(duration(0.06))
 		s.begin(Crash("n1"))
 		s.wait(30)
+		s.seeNow(s.peers[:1], s.layoutListed()...)
 		s.begin(Hang("a0"))
 		s.see(60, s.peers[:1], unlisted(s.broker("a0").run.addr))
 		s.end()
