@@ -179,8 +179,9 @@ func (s *Sessions) awaitPing(ctx context.Context, key string) brokerclient.Liven
 // ProbeEverywhere has all members probe and ping a few brokers, and returns their liveness in the same order. One
 // response makes a broker alive.
 func ProbeEverywhere(ctx context.Context, members peers.Members, keys []string) []brokerclient.Liveness {
-	asking, cancel := context.WithCancel(ctx)
+	asking, cancel := context.WithCancel(context.WithoutCancel(ctx)) // a caller in a hurry must not shorten the probes
 	defer cancel()
+	defer context.AfterFunc(ctx, cancel)()
 	answers := peers.AboutBrokers(members, keys, func(member string, part []string) ([]*peerpb.Answer_Broker, error) {
 		brokers, err := ask(asking, members, member, &peerpb.Question{Brokers: part, Probe: part, Insist: true})
 		if err == nil && !slices.ContainsFunc(brokers, func(b *peerpb.Answer_Broker) bool { return !hasResponded(b) }) {
