@@ -47,11 +47,15 @@ func restartOf(k settings.Key) string {
 	return "yes"
 }
 
+// flagTable leaves the meanings to docs/commands/server.md. It keeps the defaults, because "config get" refers to them.
 func flagTable() string {
-	text := "\n## Settings that are also flags\n\n| setting | flag | meaning | default | restart |\n|---|---|---|---|---|\n"
+	text := "\n## Settings that are also flags\n\n" +
+		"[`namesrv server`](../commands/server.md) describes each flag and lists its variable.\n\n" +
+		"| setting | flag | default | restart |\n|---|---|---|---|\n"
 	for _, s := range serverSettings() {
 		key, _ := settings.Lookup(s.setting)
-		text += fmt.Sprintf("| `%s` | `--%s` | %s | %s | %s |\n", s.setting, s.flag, strings.ReplaceAll(s.usage, "`", ""), cmp.Or(s.defText, s.def, "none"), restartOf(key))
+		def := cmp.Or(s.defText, s.def, "none")
+		text += fmt.Sprintf("| `%s` | `--%s` | %s | %s |\n", s.setting, s.flag, def, restartOf(key))
 	}
 	return text
 }
@@ -75,12 +79,18 @@ func keyTable(t *testing.T, heading string, belongs func(settings.Key) bool) str
 }
 
 func withoutEffect() string {
-	text := "\n## Settings without effect\n\nOnly the Apache NameServer uses these. They accept any value, so that you can keep its file.\n\n" +
-		"| setting | default | effect here |\n|---|---|---|\n"
+	var entries []string
 	for _, k := range settings.All() {
-		if k.NoEffect {
-			text += fmt.Sprintf("| `%s` | %s | none |\n", k.Name, cmp.Or(k.Default, "–"))
+		if !k.NoEffect {
+			continue
 		}
+		entry := "`" + k.Name + "`"
+		if k.Default != "" {
+			entry += " (" + k.Default + ")"
+		}
+		entries = append(entries, entry)
 	}
-	return text
+	return "\n## Settings without effect\n\n" +
+		"Only the Apache NameServer uses these. They accept any value, so that you can keep its file. " +
+		"Defaults are in parentheses.\n\n" + strings.Join(entries, ",\n") + "\n"
 }
