@@ -108,7 +108,7 @@ func (o *operator) upgrade(section string) {
 			o.traffic.checkRoute(hosts...)
 			harness.CheckWords(o.t, on(o.t, host, "docker compose exec -T namesrv namesrv version"), next)
 		}
-	}, floatingAddr, balancerAddr, nameServers())
+	}, singleAddrs...)
 }
 
 // backUpAndRestore pauses the KV writer, because a restore is meant to undo later writes.

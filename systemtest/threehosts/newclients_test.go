@@ -61,11 +61,13 @@ func (c newClients) between(nameServers string, from, to time.Time) (found []roc
 	return found
 }
 
-// report logs the failed attempts with their start relative to origin, and returns their number.
+// report logs late and failed attempts with their start relative to origin, and returns how many failed.
 func (c newClients) report(what string, origin time.Time, attempts []rocketmq.FirstAttempt) (failed int) {
 	for _, a := range attempts {
-		if a.Result != "ok" {
+		if a.Result != "ok" && a.Result != "late" {
 			failed++
+		}
+		if a.Result != "ok" {
 			c.t.Logf("%s at %+.1f s: %s", a.Kind, a.Began.Sub(origin).Seconds(), a.Result)
 		}
 	}

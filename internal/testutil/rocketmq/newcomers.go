@@ -17,7 +17,7 @@ type FirstAttempt struct {
 	Kind        string // "producer" or "consumer"
 	NameServers string
 	Began       time.Time
-	Result      string // "ok", an error, or "" while the attempt is running
+	Result      string // "ok", "late" for a first message after over 15 s, an error, or "" while the attempt is running
 }
 
 // StartNewcomers starts clients of an existing topic with each of the given values for namesrvAddr.

@@ -16,7 +16,8 @@ import org.apache.rocketmq.common.message.Message;
 public class Newcomers {
     private static final long PAUSE_MILLIS = 400;
     private static final int PRODUCERS_PER_CONSUMER = 8;
-    private static final long MESSAGE_SECONDS = 15; // less than the 20 s after which a consumer would try again
+    private static final long PROMPT_SECONDS = 15;
+    private static final long HEARTBEAT_SECONDS = 30;
     private static final String OK = "ok";
 
     public static void main(String[] arguments) throws Exception {
@@ -73,7 +74,11 @@ public class Newcomers {
         });
         try {
             consumer.start();
-            return received.await(MESSAGE_SECONDS, TimeUnit.SECONDS) ? OK : "received no message";
+            if (received.await(PROMPT_SECONDS, TimeUnit.SECONDS)) {
+                return OK;
+            }
+            // A consumer that rebalances during its first heartbeat cannot pull until the next one.
+            return received.await(HEARTBEAT_SECONDS, TimeUnit.SECONDS) ? "late" : "received no message";
         } finally {
             consumer.shutdown();
         }
