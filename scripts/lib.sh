@@ -88,7 +88,8 @@ need_prometheus() {
   local folder code=0
   have prometheus && have promtool && return
   folder=$(mktemp -d)
-  if apt_unpack prometheus "$folder"; then
+  # Debian 13 has a separate package for promtool.
+  if apt_unpack prometheus "$folder" && { [[ -e $folder/usr/bin/promtool ]] || apt_unpack promtool "$folder"; }; then
     install -m 755 "$folder/usr/bin/prometheus" "$folder/usr/bin/promtool" /usr/local/bin/
   else
     code=1

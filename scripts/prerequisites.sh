@@ -13,7 +13,8 @@ packages_of() {
     mkfs.ext4) echo e2fsprogs ;;
     mvn) echo maven ;;
     npm) echo nodejs npm ;;
-    prometheus | promtool) echo prometheus ;;
+    prometheus) echo prometheus ;;
+    promtool) echo "promtool (prometheus before Debian 13)" ;; # only printed; need_prometheus installs it
     systemd-analyze) echo systemd ;;
     *) die "no Debian package is known for $1" ;;
   esac

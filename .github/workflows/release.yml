@@ -12,7 +12,7 @@ concurrency: release
 jobs:
   # The tests and the packaging tools run without write access.
   build:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     permissions:
       contents: read
@@ -24,6 +24,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26" # the latest patch release, as in the Dockerfile; go.mod would select the first one
+          check-latest: true
           check-latest: true
           cache: false
       - run: scripts/test
@@ -37,7 +38,7 @@ jobs:
 
   publish:
     needs: build
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90 # the arm64 images are built under emulation
     permissions:
       contents: write # create the release

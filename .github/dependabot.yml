@@ -1,0 +1,16 @@
+version: 2
+updates:
+  - package-ecosystem: gomod
+    directories: [/, /tools, /tools/manifests]
+    schedule: {interval: monthly}
+    groups:
+      go: {patterns: ["*"]}
+    ignore:
+      # Upgrade these together and by hand: cluster/DESIGN.md lists workarounds that depend on Raft's internals.
+      - dependency-name: github.com/hashicorp/raft
+      - dependency-name: github.com/hashicorp/raft-boltdb/v2
+  - package-ecosystem: github-actions
+    directory: /
+    schedule: {interval: monthly}
+    groups:
+      actions: {patterns: ["*"]}
