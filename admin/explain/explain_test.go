@@ -201,8 +201,11 @@ func TestMissingBuiltInTopics(t *testing.T) {
 	} {
 		for _, kind := range []string{history.Broker, history.Topic, history.Table, history.KV} {
 			e, _ := Topic(topic, nil, factsOf(api.Event{Event: history.Event{Kind: kind, Broker: "a", Topics: []string{topic}}}))
-			if checkAnswer(t, e.Answer, want); strings.Contains(e.String(), "updateTopic") {
+			if checkAnswer(t, e.String(), want); strings.Contains(e.String(), "updateTopic") {
 				t.Errorf("after an event of kind %s: %s", kind, e)
+			}
+			if kind == history.Topic {
+				checkAnswer(t, e.String(), "has no route since")
 			}
 		}
 	}

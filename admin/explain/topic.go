@@ -115,6 +115,8 @@ func (f Facts) missingTopic(topic string) Explanation {
 	switch {
 	case f.blocksAny("broker"):
 		return f.explanation(title + ".")
+	case builtIn != "" && last != nil && last.Kind == history.Topic:
+		return f.explanation("", Note{Title: title, Change: last, Advice: builtIn})
 	case builtIn != "" && len(gone) == 0:
 		return f.explanation(title + ". " + builtIn)
 	case last == nil && restore != nil && time.Since(restore.Time) < registrationTime:
