@@ -115,7 +115,8 @@ func (h *Handlers) QueryDataVersion(ctx context.Context, conn *remoting.Conn, re
 	}
 	c.Body = shown.AppendJSON(nil)
 	needsTable := given && h.inventories.requestsTable(key, conn, asked, h.Group.FeatureLevel())
-	if !mustLog && !needsTable && given && version == asked {
+	isHidden := h.Tables.Copy.State().LiveByKey(key) == nil // this peer removed it while isolated
+	if mustRegister := mustLog || needsTable || isHidden; !mustRegister && given && version == asked {
 		c.ExtFields["changed"] = "false"
 	}
 	return c
