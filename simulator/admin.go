@@ -59,9 +59,7 @@ func Drain(name string) Step { return setDrained("Drain", name, true) }
 func Undrain(name string) Step { return setDrained("Undrain", name, false) }
 
 func setDrained(verb, name string, drained bool) Step {
-	return changeGroup(verb, name, func(w *world, g *group) {
-		g.drained.change(drained, func() bool { return w.post("/v1/brokers/"+name+"/"+strings.ToLower(verb), "") })
-	})
+	return changeGroup(verb, name, func(w *world, g *group) { w.someone().setDrained(g, drained) })
 }
 
 // Elect moves the master of a group in controller mode to its first slave.
@@ -143,10 +141,14 @@ func TransferAndDrain(peer, name string) Step {
 }
 
 // toggleDrain changes a group's routes through this peer. The caller must have the group's admin turn.
-func (p *peer) toggleDrain(g *group) {
-	drained := !g.drained.surely(true, time.Now())
+func (p *peer) toggleDrain(g *group) { p.setDrained(g, !g.drained.surely(true, time.Now())) }
+
+func (p *peer) setDrained(g *group, drained bool) {
 	verb := map[bool]string{true: "drain", false: "undrain"}[drained]
 	g.drained.change(drained, func() bool { return p.w.postAt(p, "/v1/brokers/"+g.name+"/"+verb, "") })
+	if p.run.IsPaused() {
+		g.drained.queuedAt = append(g.drained.queuedAt, p.run)
+	}
 }
 
 // ChangeRole promotes a replica, or demotes one of at least three voters.

@@ -115,13 +115,16 @@ type fact struct {
 	pending bool
 	changed time.Time
 	lost    time.Time // a volume was set back to before the change
+
+	queuedAt []*peerRun // paused peers that can execute an unanswered change when they resume
 }
 
 // change sends a request, which reports whether it has certainly taken effect.
 func (f *fact) change(to bool, request func() bool) {
 	f.pending = true
+	f.queuedAt = slices.DeleteFunc(f.queuedAt, func(r *peerRun) bool { return !r.IsPaused() || r.alive.Err() != nil })
 	if began := time.Now(); request() && f.lost.Before(began) {
-		f.is, f.unsure = to, false
+		f.is, f.unsure = to, len(f.queuedAt) > 0
 	} else if f.is != to {
 		f.unsure = true
 	}
