@@ -33,7 +33,7 @@ func adviseOnHostFiles(command *cli.Command, err error) error {
 		return fmt.Errorf("%w; %s: give - as FILE, and redirect with < or >", err, cause)
 	case slices.ContainsFunc(command.Flags, isDirFlag):
 		return fmt.Errorf(`%w; %s: on the machine that keeps the CA, use `+
-			`docker run --rm -u "$(id -u)" -v "$PWD:/work" -w /work IMAGE tls ...`, err, cause)
+			`docker run --rm -u "$(id -u)" -v "$PWD:/work" -w /work IMAGE tls COMMAND`, err, cause)
 	}
 	return fmt.Errorf("%w; %s", err, cause)
 }
