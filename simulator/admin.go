@@ -146,7 +146,7 @@ func (p *peer) toggleDrain(g *group) { p.setDrained(g, !g.drained.surely(true, t
 func (p *peer) setDrained(g *group, drained bool) {
 	verb := map[bool]string{true: "drain", false: "undrain"}[drained]
 	g.drained.change(drained, func() bool { return p.w.postAt(p, "/v1/brokers/"+g.name+"/"+verb, "") })
-	if p.run.IsPaused() {
+	if p.run != nil && p.run.IsPaused() {
 		g.drained.queuedAt = append(g.drained.queuedAt, p.run)
 	}
 }
