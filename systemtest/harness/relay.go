@@ -78,10 +78,7 @@ func (r *Relay) Reset() {
 // Heal accepts connections again after [Relay.Cut].
 func (r *Relay) Heal(t *testing.T) {
 	t.Helper()
-	l, err := net.Listen("tcp", r.Addr)
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := Listen(t, r.Addr)
 	r.mu.Lock()
 	r.listener = l
 	r.mu.Unlock()

@@ -6,7 +6,6 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
-	"net"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -37,10 +36,7 @@ type fakePeer struct {
 // start listens at addr until the test ends. Without a TLS configuration, all connections use plain text.
 func (f *fakePeer) start(t *testing.T, addr string, conf *tls.Config) {
 	t.Helper()
-	listener, err := net.Listen("tcp", addr)
-	if err != nil {
-		t.Fatal(err)
-	}
+	listener := harness.Listen(t, addr)
 	f.network = peer.New(peer.Config{Listener: listener, Advertise: listener.Addr().String(), TLS: conf, RoundTrip: 5 * time.Second,
 		Local: f, Logger: hclog.NewNullLogger(), Advise: func(error) string { return "" }})
 	f.network.Start()
