@@ -172,21 +172,28 @@ func (c *Copy) insertLocked(e *Entry, before, after *fsm.State) (wasPassed bool)
 			entries = append(entries, other)
 		}
 	}
-	hidden := slices.DeleteFunc(c.hideDisplacedLocked(e, before, after), func(hide *Entry) bool {
-		return slices.ContainsFunc(later, func(l *Entry) bool { return l.Key == hide.Key })
-	})
-	c.journal[e.Group] = slices.Concat(entries, []*Entry{e}, hidden, later)
+	entries = append(entries, e)
+	entries = append(entries, c.hideDisplacedLocked(e, before, after, later)...)
+	for i, other := range later { // these can displace e's broker in turn
+		before = after
+		after, _ = before.WithLate(other.Late, other.index, other.At.UnixMilli())
+		entries = append(entries, other)
+		entries = append(entries, c.hideDisplacedLocked(other, before, after, later[i+1:])...)
+	}
+	c.journal[e.Group] = entries
 	return len(later) > 0
 }
 
 // hideDisplacedLocked returns entries that hide the brokers whose place an entry has taken. Otherwise, they would return when
-// the end of their successor replaces that entry.
-func (c *Copy) hideDisplacedLocked(by *Entry, before, after *fsm.State) (hidden []*Entry) {
+// the end of their successor replaces that entry. It skips brokers that have a later entry.
+func (c *Copy) hideDisplacedLocked(by *Entry, before, after *fsm.State, later []*Entry) (hidden []*Entry) {
 	if before.Broker(by.Group) == nil {
 		return nil
 	}
 	for l := range before.LivesOf(before.Broker(by.Group)) {
-		if key := fsm.Key(l.Cluster, l.Broker, l.Addr); key != by.Key && after.LiveByKey(key) == nil {
+		key := fsm.Key(l.Cluster, l.Broker, l.Addr)
+		isDisplaced := key != by.Key && after.LiveByKey(key) == nil
+		if isDisplaced && !slices.ContainsFunc(later, func(e *Entry) bool { return e.Key == key }) {
 			removal := fsm.Removal{Key: key, Registered: l.Registered, Why: "another broker has registered with its id"}
 			if end, err := fsm.DecodeLate(fsm.EncodeRemove([]fsm.Removal{removal}), by.Since); err == nil {
 				c.index++
