@@ -213,3 +213,19 @@ func TestOppositeChangeAfterAnUnknownOutcome(t *testing.T) {
 		s.check(!admin.ask(rocketmq.PutKV("test", "switch", "on")).isOK(), "the second change was acknowledged before the first took effect")
 	})
 }
+
+// TestPauseRevivesNoBroker pauses an isolated peer for longer than the broker was silent before the peer removed it.
+func TestPauseRevivesNoBroker(t *testing.T) {
+	playStory(t, threePeers, 60, func(s story) {
+		lone, others := s.roles("follower")
+		silent := invent(1, 10*time.Second)
+		s.registerAt(silent, lone)
+		defer s.begin(Cut(lone.name, others[0].name), Cut(lone.name, others[1].name))()
+		s.see(30, []*peer{lone}, unlisted(silent.Addr))
+		resume := s.begin(Pause(lone.name))
+		s.wait(30)
+		resume()
+		defer s.keep([]*peer{lone}, unlisted(silent.Addr))()
+		s.wait(10)
+	})
+}

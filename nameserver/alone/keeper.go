@@ -87,7 +87,7 @@ func (k *Keeper) reveal(answering []string) (hidden []string) {
 	isBack := make(map[*store.Entry]bool)
 	for _, entries := range k.copy.Entries(isSilence) {
 		for _, e := range entries {
-			if isBack[e] = slices.Contains(answering, e.Key) || k.Sessions.WasAliveWithin(e.Key, time.Since(e.At)); !isBack[e] {
+			if isBack[e] = slices.Contains(answering, e.Key) || k.Sessions.WasAliveSince(e.Key, e.At); !isBack[e] {
 				hidden = append(hidden, e.Key)
 			}
 		}

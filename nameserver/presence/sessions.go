@@ -59,7 +59,7 @@ type Sessions struct {
 	returned, backOff time.Duration // when that ended last, and for how long afterwards old connections may stay silent
 }
 
-// session is what this peer knows about one registered broker. All times are measured by the field Sessions.clock.
+// session is what this peer knows about one registered broker. Times of type Duration are readings of Sessions.clock.
 type session struct {
 	key    string        // key of the broker in the tables
 	conns  []brokerConn  // open connections of the broker, oldest first
@@ -70,6 +70,7 @@ type session struct {
 	state     state
 	ping      *ping         // nil unless state.awaitsPing
 	aliveAt   time.Duration // time of the broker's last request or response to a ping
+	aliveTime time.Time     // aliveAt in real time, which keeps running while this process is paused
 	goneAt    time.Duration // since when state.isGone
 	goneIndex uint64        // log index of the broker's registration at that time
 
@@ -299,12 +300,12 @@ func (s *Sessions) OtherClients(key string, conn uint64) []string {
 	return remotes
 }
 
-// WasAliveWithin reports whether a broker has sent a request or an answer over its own connection in the given time.
-func (s *Sessions) WasAliveWithin(key string, d time.Duration) bool {
+// WasAliveSince reports whether a broker has sent a request or a response over its own connection since the given time.
+func (s *Sessions) WasAliveSince(key string, since time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.byBroker[key]
-	return e != nil && s.clock.Now()-e.aliveAt <= d
+	return e != nil && !e.aliveTime.Before(since)
 }
 
 // HasBroker reports whether a registered broker uses a connection.

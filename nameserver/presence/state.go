@@ -88,7 +88,7 @@ func (s *Sessions) transitionLocked(e *session, ev event, now time.Duration) {
 	before := e.state
 	e.state = before.next(ev)
 	if ev == signOfLife {
-		e.aliveAt = now
+		e.aliveAt, e.aliveTime = now, time.Now()
 	}
 	if !e.state.awaitsPing() {
 		e.ping = nil
