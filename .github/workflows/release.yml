@@ -25,7 +25,6 @@ jobs:
         with:
           go-version: "1.26" # the latest patch release, as in the Dockerfile; go.mod would select the first one
           check-latest: true
-          check-latest: true
           cache: false
       - run: scripts/test
       - run: scripts/release "${GITHUB_REF_NAME#v}"
