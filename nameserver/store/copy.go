@@ -150,7 +150,8 @@ func (c *Copy) Add(command []byte, arrival Arrival, isSilence bool) (fsm.Result,
 		return res, nil
 	}
 	c.rememberEndLocked(e)
-	if wasPassed := c.insertLocked(e, built.state, next); wasPassed || built.from.HasOvertaken(late) {
+	isSuperseded := built.from.HasOvertaken(late)
+	if wasPassed := c.insertLocked(e, built.state, next, isSuperseded); wasPassed || isSuperseded {
 		c.buildLocked()
 	} else {
 		c.built.Store(&builtCopy{built.from, next, built.keepUntil})
@@ -163,7 +164,7 @@ func (c *Copy) Add(command []byte, arrival Arrival, isSilence bool) (fsm.Result,
 }
 
 // insertLocked puts an entry in its place, and reports whether others have arrived while it was waiting for the log.
-func (c *Copy) insertLocked(e *Entry, before, after *fsm.State) (wasPassed bool) {
+func (c *Copy) insertLocked(e *Entry, before, after *fsm.State, isSuperseded bool) (wasPassed bool) {
 	var entries, later []*Entry
 	for _, other := range c.journal[e.Group] {
 		if other.arrived.After(e.arrived) {
@@ -172,16 +173,26 @@ func (c *Copy) insertLocked(e *Entry, before, after *fsm.State) (wasPassed bool)
 			entries = append(entries, other)
 		}
 	}
-	entries = append(entries, e)
-	entries = append(entries, c.hideDisplacedLocked(e, before, after, later)...)
-	for i, other := range later { // these can displace e's broker in turn
-		before = after
-		after, _ = before.WithLate(other.Late, other.index, other.At.UnixMilli())
-		entries = append(entries, other)
-		entries = append(entries, c.hideDisplacedLocked(other, before, after, later[i+1:])...)
+	tail := append([]*Entry{e}, later...)
+	if !isSuperseded { // otherwise, buildLocked drops e, so it displaces nobody
+		tail = c.withHiddenLocked(tail, before, after)
 	}
-	c.journal[e.Group] = entries
+	c.journal[e.Group] = append(entries, tail...)
 	return len(later) > 0
+}
+
+// withHiddenLocked returns the entries, each followed by those that hide the brokers it displaces. The two states are
+// from before and after the first entry.
+func (c *Copy) withHiddenLocked(entries []*Entry, before, after *fsm.State) (all []*Entry) {
+	for i, e := range entries {
+		if i > 0 {
+			before = after
+			after, _ = before.WithLate(e.Late, e.index, e.At.UnixMilli())
+		}
+		all = append(all, e)
+		all = append(all, c.hideDisplacedLocked(e, before, after, entries[i+1:])...)
+	}
+	return all
 }
 
 // hideDisplacedLocked returns entries that hide the brokers whose place an entry has taken. Otherwise, they would return when

@@ -39,3 +39,30 @@ func TestDisplacedBrokerStaysHidden(t *testing.T) {
 		})
 	}
 }
+
+// TestSupersededRegistrationHidesNoBroker journals a master's registration after the log has made that broker a slave.
+func TestSupersededRegistrationHidesNoBroker(t *testing.T) {
+	register := func(addr string, id int64) []byte {
+		return fsm.EncodeRegister(&fsm.Registration{
+			Cluster: "c", Broker: "b", Addr: addr, ID: id, HasTable: true,
+			Topics: []protocol.TopicConfig{{Name: "first"}, {Name: "second"}},
+		})
+	}
+	tables, now := NewTables(), time.Now()
+	demotion, err := tables.Decode(register("old:1", 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	tables.Apply(11, now, demotion)
+	if _, err := tables.Copy.Add(register("new:1", 0), Arrival{at: now, since: 11}, false); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := tables.Copy.Add(register("old:1", 0), Arrival{at: now.Add(-time.Second), since: 10}, false); err != nil {
+		t.Fatal(err)
+	}
+	for addr, id := range map[string]int64{"new:1": 0, "old:1": 1} {
+		if l := tables.Copy.State().Live("c", "b", addr); l == nil || l.ID != id {
+			t.Errorf("%s is registered as %+v, want ID %d", addr, l, id)
+		}
+	}
+}
