@@ -324,7 +324,8 @@ func (r *brokerRun) dies(how ending) {
 		r.wasBusy = r.wasBusy || len(c.calls) > 0
 	}
 	for _, l := range r.listings {
-		isBeingReplayed := l.isOK() && l.isAlone() && time.Since(l.since) < passOnTime
+		hasJustRejoined := time.Since(l.from.detached) > sampleTime && time.Since(l.from.detached) < recoveryTime
+		isBeingReplayed := l.isOK() && l.isAlone() && (time.Since(l.since) < passOnTime || hasJustRejoined)
 		r.wasInFlight = r.wasInFlight || isBeingReplayed
 	}
 }
