@@ -146,7 +146,8 @@ func (w *world) loseTablesAfter(m moment) {
 	}
 	for _, r := range w.occupants {
 		clear(r.listings)
-		if r.ended.IsZero() || !r.ended.Before(m.at.Add(-longestDeadline)) {
+		wasRemovedLater := r.missed.After(m.at) // an outage can delay that beyond any deadline
+		if r.ended.IsZero() || wasRemovedLater || !r.ended.Before(m.at.Add(-longestDeadline)) {
 			r.dismissed, r.missed, r.wasBusy = time.Time{}, time.Time{}, !r.ended.IsZero()
 			clear(r.goodbyes)
 		}

@@ -176,3 +176,17 @@ func TestContradictionAppearsOnOpenConnections(t *testing.T) {
 		DiskFull("n1").At(101.001).For(22), DiskFull("n2").At(115).For(25))
 	hasLine(t, result, "n2 ", "exits")
 }
+
+// TestOldVolumesHaveALongDeadBroker copies the volumes after a long outage, before the cluster removes a broker that
+// died at its start. Restoring the copies brings that broker back, and the cluster must remove it again.
+func TestOldVolumesHaveALongDeadBroker(t *testing.T) {
+	steps := []Step{Rename("b", false).At(80).For(220)}
+	for _, name := range []string{"n0", "n1", "n2"} {
+		steps = append(steps, Copy(name).At(315))
+	}
+	for _, name := range []string{"n0", "n1", "n2"} {
+		steps = append(steps, SetBack(name).At(380).For(3))
+	}
+	steps = append(steps, shows("n0", "/v1/topics/shared/route", `"a"`, `"b"`).At(460))
+	play(t, Layout{Voters: 3, Groups: []Group{{}, {}}}, steps...)
+}
