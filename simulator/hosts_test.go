@@ -97,3 +97,11 @@ func TestPeersConnectionsAreForgotten(t *testing.T) {
 		s.within(15, "writes", func() bool { return s.takesLargeWrite(s.peers[2]) })
 	})
 }
+
+// TestQuorumWithAPeerThatResolvesNoNames has a leader whose only follower has started during a DNS outage. The leader
+// still has that follower's address, so it can commit the removal of a broker that is partitioned with the third peer.
+func TestQuorumWithAPeerThatResolvesNoNames(t *testing.T) {
+	result := play(t, Layout{Voters: 3, Groups: []Group{{On: "n1"}, {}, {}, {}}},
+		Transfer("n2").At(90), Crash("n0").At(120).For(10), NoDNS().At(125).For(100), Cut("*", "n1").At(140).For(80))
+	hasLine(t, result, "n2 ", "liveness: broker removed: broker=a ")
+}

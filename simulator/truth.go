@@ -181,7 +181,7 @@ func (w *world) observe() {
 	var leaders []*peer // those that could lead
 	for _, p := range w.peers {
 		reached := count(voters, func(v *peer) bool { return w.linked(p, v) })
-		if p.isVoter && 2*reached > len(voters) || w.memberChanges > 0 {
+		if p.isVoter && 2*count(voters, p.canDial) > len(voters) || w.memberChanges > 0 {
 			leaders = append(leaders, p)
 		}
 		if w.majority == nil || reached < count(voters, (*peer).isActive) || slices.ContainsFunc(w.peers, (*peer).isForgotten) {
@@ -207,8 +207,11 @@ func (w *world) voters() []*peer {
 	return slices.DeleteFunc(slices.Clone(w.peers), func(p *peer) bool { return !p.isVoter })
 }
 
-func (w *world) linked(a, b *peer) bool {
-	return a.isActive() && b.isActive() && w.net.Linked(a.host, b.host) && (a == b || a.knowsNames() && b.knowsNames())
+func (w *world) linked(a, b *peer) bool { return a.canDial(b) && b.canDial(a) }
+
+// canDial reports whether a peer can connect to another one. That is all a leader needs.
+func (p *peer) canDial(to *peer) bool {
+	return p.isActive() && to.isActive() && p.w.net.Linked(p.host, to.host) && (p == to || p.knowsNames())
 }
 
 // knowsNames reports whether a running peer can resolve names, or has had the time for it as a member.
