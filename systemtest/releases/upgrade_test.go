@@ -23,7 +23,7 @@ const metricCompared = "namesrv_tables_compared_index"
 func TestRollingUpgrade(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
 	t.Parallel()
-	for _, commit := range harness.ShortOrLong([]string{harness.Format2, "0e30d9b5"}, releases(t)) {
+	for _, commit := range harness.ShortOrLong([]string{harness.Format2, "8674b12a"}, releases(t)) {
 		t.Run(commit, func(t *testing.T) {
 			harness.Parallel(t)
 			c := must(harness.NewCluster(harness.ReleaseBinary(t, commit), t.TempDir(), 3))(t)
