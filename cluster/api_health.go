@@ -18,6 +18,10 @@ func (n *Node) NotReady() []string { return n.reporter.notReady(n.ctx) }
 // immediately with [ErrNoLeader]. [Status].Alone names the cause.
 func (n *Node) IsAlone() bool { return n.health.IsAlone() }
 
+// SeemsRemoved reports whether another member has committed this one's removal, although no majority has confirmed it.
+// Clients should use other peers meanwhile.
+func (n *Node) SeemsRemoved() bool { return n.health.RemovalClaim() != nil }
+
 // HasBeenCurrent reports whether this peer has caught up with all committed log entries at least once since its start.
 // Before that, clients could get older data from this peer than before its restart.
 func (n *Node) HasBeenCurrent() bool { return n.health.HasCaughtUp() && !n.health.IsRemoved() }

@@ -65,6 +65,9 @@ func (p *reporter) members(ctx context.Context) ([]membership.Member, error) {
 	if p.state.raft() == nil {
 		return nil, p.state.NoLeader()
 	}
+	if claim := p.health.RemovalClaim(); claim != nil {
+		return nil, claim // the stored members are obsolete, and would suggest that the quorum is lost
+	}
 	all := p.state.Members()
 	out := make([]membership.Member, len(all))
 	leader, state := p.state.Leader(), p.machine.Now()
@@ -162,6 +165,9 @@ func (p *reporter) notReady(ctx context.Context) []string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	if p.dir.Identity().Removed || p.health.RemovalClaim() != nil {
+		return []string{"removed from its cluster"}
+	}
 	if p.state.raft() == nil {
 		return []string{"not in a cluster yet"}
 	}

@@ -51,6 +51,9 @@ func (h *settingHandlers) IdleTimeout() time.Duration {
 	return h.live.get().Seconds(settings.MaxIdleSeconds)
 }
 
+// OwnSettings returns the settings of this peer, including the changes since its start.
+func (h *settingHandlers) OwnSettings() settings.Settings { return h.live.get() }
+
 // SameEverywhere returns the settings of this peer that should be the same at all peers.
 func (h *settingHandlers) SameEverywhere() map[string]string { return h.live.get().SameEverywhere() }
 

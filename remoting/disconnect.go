@@ -39,3 +39,10 @@ func (c *Conn) mayBeSentOn() bool {
 	c.foundAsking = 0
 	return quiet <= quietMax
 }
+
+// DisconnectAll closes each connection as soon as its pending requests have their responses.
+func (s *Server) DisconnectAll() {
+	for _, c := range s.openConns() {
+		c.drain()
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"namesrv/cluster"
+	"namesrv/cluster/disk"
 	"namesrv/cluster/repair"
 	"namesrv/format1"
 	"namesrv/fsm"
@@ -21,11 +22,20 @@ type Recovery struct {
 	Logger             hclog.Logger
 }
 
-// Run makes a new cluster from the data directory of a stopped peer, and describes what it has found there.
+// Run makes a new cluster from the data directory of a stopped peer, and describes what it has found there. For a
+// removed peer that waits to rejoin, it uses the data that was set aside.
 func (r Recovery) Run() (repair.Survey, error) {
 	cfg := repair.Config{DataDir: r.DataDir, Advertise: r.Advertise, Skip: r.Skip, Machine: store.NewTables(), Describe: fsm.Describe, Logger: r.Logger}
 	if r.OnlyLooks {
-		return format1.Survey(cfg)
+		if disk.ReadIdentity(r.DataDir).IsSetAside() {
+			cfg.DataDir = disk.AsideDir(r.DataDir)
+		}
+		found, err := format1.Survey(cfg)
+		found.DataDir = r.DataDir
+		return found, err
+	}
+	if err := disk.TakeBack(r.DataDir, r.Logger); err != nil {
+		return repair.Survey{}, err
 	}
 	return format1.Recover(cfg)
 }

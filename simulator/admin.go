@@ -178,8 +178,7 @@ func Replace(peer string) Step {
 // join adds a peer to the cluster, and reports whether it has its role.
 func (p *peer) join() bool {
 	const request = `{"id":%q,"address":%q,"replace":true,"replica":%t}`
-	others := slices.DeleteFunc(slices.Clone(p.w.peers), func(other *peer) bool { return other == p }) // it cannot add itself
-	at := p.w.someoneOf(others)
+	at := p.w.someoneOf(p.others()) // it cannot add itself
 	text, ok := at.post("/v1/members", fmt.Sprintf(request, p, p.peerAddr(), !p.isVoter))
 	if bytes.Contains(text, []byte("add its replacement as a replica")) { // its promotion is still pending
 		at.post("/v1/members", fmt.Sprintf(request, p, p.peerAddr(), true))

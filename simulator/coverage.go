@@ -16,11 +16,13 @@ const (
 	orphanRemoved       = "routes without a broker that died while its only peer was down"
 	deposedLeaderRead   = "reads at a deposed leader after a write through its successor"
 	soleHostLoss        = "host losses without another fault"
+	crashedInMove       = "crashes while a removed peer was setting its data aside"
 )
 
 // RarePaths lists the keys of Result.Reached. A long search that misses one of them has lost coverage.
 var RarePaths = []string{
 	snapshotTaken, logTruncated, staleMasterRejected, orphanKept, orphanRemoved, deposedLeaderRead, soleHostLoss,
+	crashedInMove,
 }
 
 // countCompactions looks at the data directories of the stopped peers.

@@ -6,6 +6,7 @@
 //	hostloss.go                        the loss of one host, which clients of the other peers must not notice
 //	volumes.go                         restored volumes and backups, recoveries, and what they may lose
 //	reset.go                           brokers that lose their store or their name while all peers are down
+//	removal.go                         peers that are removed and rejoin
 //	hits.go                            faults that are aimed at a role and at a disk write
 //	random.go, dense.go                the schedule of a seed
 //	world.go, peer.go, broker*.go      the programs; a peer is the unchanged server.Run

@@ -83,6 +83,8 @@ func (w *world) strike(victim *peer, fault string, writes int, seconds float64) 
 // lastLeader returns the peer that was elected last. It may have been deposed since.
 func (w *world) lastLeader() *peer { return w.peer(w.timeline.lastLeader()) }
 
-func (w *world) otherThan(p *peer) *peer {
-	return pick(w.rng, slices.DeleteFunc(slices.Clone(w.peers), func(other *peer) bool { return other == p }))
+func (w *world) otherThan(p *peer) *peer { return pick(w.rng, p.others()) }
+
+func (p *peer) others() []*peer {
+	return slices.DeleteFunc(slices.Clone(p.w.peers), func(other *peer) bool { return other == p })
 }

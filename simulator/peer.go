@@ -143,7 +143,7 @@ func (p *peer) config(r *peerRun) *config.Config {
 		Settings: values, NodeID: p.name, NodeIDGiven: true, DataDir: p.dir, PeerNetworkTrusted: true,
 		Listen: p.addr(clientPort), Advertise: p.addr(clientPort), PeerListen: p.addr(peerPort), PeerAdvertise: p.peerAddr(),
 		AdminListen: p.addr(adminPort), AdminAdvertise: p.addr(adminPort), AdminTokenFile: p.w.file(token),
-		WAN: p.isWAN(), SnapshotBytes: p.w.SnapshotBytes, IsPaused: r.IsPaused,
+		WAN: p.isWAN(), SnapshotBytes: p.w.SnapshotBytes, IsPaused: r.IsPaused, WaitIfRemoved: true,
 		Network: r.Process, Disk: func(write func() error) error { return p.write(r, write) }, Stdout: io.Discard,
 		Logger: hclog.New(&hclog.LoggerOptions{Output: logOf{&p.w.timeline, p.name, r.alive}, DisableTime: true}),
 	}

@@ -71,6 +71,9 @@ func stormy(seed uint64) Schedule {
 	if s.hidesHostLoss() && !staysBroken { // last, so that it meets the connections that the storms have left behind
 		s.Steps = append(s.Steps, LoseHost(pick(d.Rand, []string{"leader", "leader", "follower"})).At(at+20))
 	}
+	if !staysBroken && d.oneIn(2) {
+		s.Steps = append(s.Steps, d.rejoin().At(at+60))
+	}
 	return s
 }
 
@@ -177,6 +180,7 @@ func (d *dice) changes() []kind {
 		on(ChangeQueues, d.group), on(ChangeQueues, d.group), on(CreateLMQ, d.group),
 		on(Drain, d.group), on(Undrain, d.group), on(Elect, d.group), restart(Stop), restart(Stop), restart(Crash),
 		on(Transfer, d.peer), one(func() Step { return TransferAndDrain(d.peer(), d.group()) }), on(ChangeRole, d.peer), on(Replace, d.peer),
+		one(d.rejoin),
 	}
 }
 

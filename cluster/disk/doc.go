@@ -9,6 +9,7 @@
 //	lock           this file is locked while a process uses the directory
 //	probe          exists for a moment while a failed disk is tried
 //	raft.db        Raft log, term and vote, in a bbolt database
+//	removed/       the data of the member that was last removed, see [SetAside]
 //	snapshots/     the two newest snapshots, in the format of hashicorp/raft, each with a file meta.crc
 //
 // raft.db is created when the peer forms or joins a cluster.

@@ -26,7 +26,6 @@ type Raft interface {
 // Statuses gets the status of members.
 type Statuses interface {
 	Of(ctx context.Context, s raft.Server, atLeast uint64) (*clusterpb.StatusReply, error)
-	OfAll(ctx context.Context, all machine.Members) []*clusterpb.StatusReply
 }
 
 // Stopper stops this member.

@@ -18,10 +18,13 @@ import (
 func (b *Bootstrap) ServeIntroduce() peer.Response {
 	b.joining.Lock()
 	defer b.joining.Unlock()
-	id := b.Dir.Identity()
+	id, join := b.Dir.Identity(), b.Join
+	if id.Removed {
+		join = nil // otherwise, empty peers would bootstrap a cluster with this one as a voter
+	}
 	return rpc.Success(&clusterpb.Introduction{
 		Member: id.MemberID, Node: id.NodeID, Address: b.Advertise, Cluster: id.UUID, Former: id.Former,
-		Join: b.Join, Settings: b.Settings,
+		Join: join, Settings: b.Settings,
 		MemberSince: id.Since, Members: b.Raft.Members().IDs(), KnownLevel: b.KnownLevel,
 	})
 }
@@ -69,7 +72,7 @@ func (b *Bootstrap) FindReplacements(ctx context.Context, all []membership.Membe
 
 // LostDirectory implements cluster.Node.LostDirectory.
 func (b *Bootstrap) LostDirectory(ctx context.Context) (replace membership.JoinRequest, lost bool) {
-	if b.Dir.Identity().UUID != "" {
+	if id := b.Dir.Identity(); id.UUID != "" || id.Removed {
 		return replace, false
 	}
 	replies, _ := b.introduceAll(ctx, b.Join)

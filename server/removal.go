@@ -1,0 +1,40 @@
+package server
+
+import (
+	"context"
+	"time"
+
+	"namesrv/cluster/disk"
+	"namesrv/internal/loglimit"
+	"namesrv/internal/wait"
+	"namesrv/server/advice"
+	"namesrv/server/config"
+)
+
+const setAsideRetry = 2 * time.Second
+
+// setDataAside prepares the data directory of a removed peer for its next membership. It retries until the disk works,
+// because a failing disk is a common reason to remove a peer. It returns false if ctx has ended.
+func setDataAside(ctx context.Context, cfg *config.Config) bool {
+	var warnings loglimit.Limit
+	for {
+		done := make(chan error, 1)
+		go func() { done <- disk.SetAside(cfg.DataDir, cfg.Disk, cfg.Logger) }()
+		select {
+		case <-ctx.Done(): // a hung disk must not block the shutdown
+			return false
+		case err := <-done:
+			if err == nil {
+				cfg.Logger.Info("set this removed peer's data aside", "dir", disk.AsideDir(cfg.DataDir))
+				return true
+			}
+			if warnings.Allow("") {
+				cfg.Logger.Error("failed to set this removed peer's data aside; retrying",
+					"error", advice.AddOnPermission(err, cfg.DataDir))
+			}
+		}
+		if !wait.Sleep(ctx, setAsideRetry) {
+			return false
+		}
+	}
+}

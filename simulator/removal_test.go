@@ -1,0 +1,132 @@
+package simulator
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"testing"
+
+	"namesrv/cluster/disk"
+	"namesrv/internal/testutil/rocketmq"
+)
+
+// unsettleMembers tells the checks that it is unknown who votes, until the result is called.
+func (s story) unsettleMembers() (end func()) {
+	s.memberChanges++
+	return s.fault(func() { s.memberChanges-- })
+}
+
+func (s story) removePeer(p *peer) {
+	s.within(30, p.name+" is removed", func() bool { return p.remove(p.name) })
+}
+
+// awaitOutOfService waits until a peer's status has a text, and checks that clients cannot use it.
+func (s story) awaitOutOfService(p *peer, status string) {
+	s.within(10, p.name+" says: "+status, func() bool {
+		text, _ := p.http(http.MethodGet, "/v1/members", "")
+		return bytes.Contains(text, []byte(status)) && bytes.Contains(text, []byte("namesrv cluster join"))
+	})
+	s.wait(10) // a restarted peer opens its client port after five seconds without a leader
+	s.check(p.client.call(p, rocketmq.RouteOf(sharedTopic)).over == nil, "%s accepts clients", p)
+	s.check(!s.isReady(p), "%s is ready", p)
+}
+
+func TestEveryPeerRejoinsDespiteCrashes(t *testing.T) {
+	var steps []Step
+	for write := range 1 + setAsideWrites {
+		steps = append(steps, Rejoin(peerName(write%3), write).At(float64(10+15*write)))
+	}
+	result := play(t, Layout{Voters: 3, Groups: []Group{{}}, SnapshotBytes: 8_000}, steps...)
+	if got := result.Reached[crashedInMove]; got != setAsideWrites {
+		t.Errorf("%d crashes during a move, want %d", got, setAsideWrites)
+	}
+}
+
+func TestRemovedPeerOutlastsAFullDisk(t *testing.T) {
+	playStory(t, threePeers, 10, func(s story) {
+		defer s.unsettleMembers()()
+		p, _ := s.roles("follower")
+		freeSpace := s.begin(DiskFull(p.name))
+		s.removePeer(p)
+		s.within(20, "the log names the cause", func() bool { return s.countLines("data aside; retrying") > 0 })
+		freeSpace()
+		s.awaitOutOfService(p, "To retire it, stop it")
+		s.within(20, "it rejoins", p.join)
+	})
+}
+
+// TestWaitingPeersFormNoCluster restarts two removed peers and an empty one with their original bootstrap flags.
+func TestWaitingPeersFormNoCluster(t *testing.T) {
+	playStory(t, threePeers, 10, func(s story) {
+		s.unsettleMembers()
+		for _, p := range s.peers[1:] {
+			s.removePeer(p)
+			s.awaitOutOfService(p, "waits to rejoin")
+		}
+		restart := s.begin(Crash("n0"), Crash("n1"), Crash("n2"))
+		s.peers[0].dir = s.newDir()
+		restart()
+		s.awaitOutOfService(s.peers[1], "waits to rejoin")
+		for _, p := range s.peers {
+			s.check(disk.ReadIdentity(p.dir).UUID == "", "%s has formed a cluster", p)
+		}
+		s.end()
+	})
+}
+
+// TestSuccessorsConfirmARemoval gives both other voters new member IDs while a removed peer is down.
+func TestSuccessorsConfirmARemoval(t *testing.T) {
+	playStory(t, threePeers, 10, func(s story) {
+		defer s.unsettleMembers()()
+		away := s.peers[2]
+		restart := s.stopPeer(away)
+		s.removePeer(away)
+		for _, p := range away.others() {
+			s.removePeer(p)
+			s.within(30, p.name+" rejoins", p.join)
+		}
+		restart()
+		s.within(20, "it rejoins", away.join)
+	})
+}
+
+func TestUnconfirmedRemovalSendsClientsElsewhere(t *testing.T) {
+	for _, absence := range []func(string) Step{Stop, Isolate} {
+		t.Run(fmt.Sprint(absence("n2")), func(t *testing.T) {
+			playStory(t, threePeers, 40, func(s story) {
+				s.unsettleMembers()
+				away, comeBack := s.peers[2], s.begin(absence("n2"))
+				s.wait(5)
+				s.removePeer(away)
+				s.removePeer(s.peers[1])
+				s.stopPeer(s.peers[1])
+				comeBack()
+				s.awaitOutOfService(away, "n0 reports that this peer was removed")
+				s.check(!disk.ReadIdentity(away.dir).Removed, "one member's claim has changed its data")
+				s.end()
+			})
+		})
+	}
+}
+
+// TestWrongRemovalClaimEnds restores a volume from before the removal, so that a majority contradicts the claim.
+func TestWrongRemovalClaimEnds(t *testing.T) {
+	playStory(t, threePeers, 10, func(s story) {
+		s.unsettleMembers()
+		restored, away := s.peers[1], s.peers[2]
+		comeBack := s.stopPeer(away)
+		s.begin(Copy(restored.name))
+		s.removePeer(away)
+		s.wait(1)
+		restart := s.begin(Crash(restored.name))
+		comeBack()
+		s.awaitOutOfService(away, "n0 reports that this peer was removed")
+
+		s.begin(Crash("n0"))
+		restored.dir = restored.copied.dir
+		s.loseAfter(restored.copied.moment)
+		restart()
+		s.awaitReady(away)
+		s.end()
+	})
+}
