@@ -104,21 +104,36 @@ func narrowLinks(s *Snapshot) []Finding {
 // failingLookups finds peers that resolve the names of others slowly or not at all.
 func failingLookups(s *Snapshot) (found []Finding) {
 	for _, p := range s.answeredPeers() {
-		at := slices.IndexFunc(s.Peers, func(other Peer) bool {
-			lookup, fails := p.Lookups[other.ID]
-			return fails && (other.Answered || !lookup.DoesNotExist)
-		})
-		if at >= 0 {
-			found = append(found, Finding{
-				Title: fmt.Sprintf("DNS lookups are slow or failing on peer %s: %s", p.ID, p.Lookups[s.Peers[at].ID].Problem),
-				Affects: "This peer is using cached IP addresses for the other peers. " +
-					"It will lose contact with any peer whose address changes, " +
-					"and with all peers if it restarts before DNS recovers.",
-				About: about(kindPeer, p.ID),
-				Fix: byHand("check the DNS servers in /etc/resolv.conf on %s. "+
-					"Do not restart the peer until DNS works", p.ID),
-			})
+		problem, follows := s.lookupProblem(p)
+		if problem == "" {
+			continue
 		}
+		found = append(found, Finding{
+			Title: fmt.Sprintf("DNS lookups are slow or failing on peer %s: %s", p.ID, problem),
+			Affects: "This peer is using cached IP addresses for the other peers. " +
+				"It will lose contact with any peer whose address changes, " +
+				"and with all peers if it restarts before DNS recovers.",
+			About:   about(kindPeer, p.ID),
+			Follows: follows,
+			Fix: byHand("check the DNS servers in /etc/resolv.conf on %s. "+
+				"Do not restart the peer until DNS works", p.ID),
+		})
 	}
 	return found
+}
+
+// lookupProblem returns a peer's DNS error, or "". Only the name of a running peer proves that DNS is broken, because
+// a stopped container loses its name, and the upstream resolver may then fail in any way. Without a quorum, no such
+// name may be left, so the error is listed under that finding.
+func (s *Snapshot) lookupProblem(p *Peer) (problem, follows string) {
+	for _, other := range s.Peers {
+		lookup, fails := p.Lookups[other.ID]
+		switch {
+		case fails && other.Answered:
+			return lookup.Problem, ""
+		case fails && !lookup.DoesNotExist && s.hasLostMajority():
+			problem, follows = lookup.Problem, "majority-lost"
+		}
+	}
+	return problem, follows
 }

@@ -74,3 +74,23 @@ func TestNeverSilentAboutAPeerThatIsAlone(t *testing.T) {
 		}
 	}
 }
+
+// Docker forwards the name of a stopped container to the upstream resolver, which can fail in any way.
+func TestLookupOfStoppedPeerIsNoSecondProblem(t *testing.T) {
+	s := withFirstPeerDown(group("b", "10.0.0.1:1", "n2", "n3"))
+	refused := Lookup{Problem: "server misbehaving"}
+	s.Peers[1].Lookups, s.Peers[2].Lookups = map[string]Lookup{"n1": refused}, map[string]Lookup{"n1": refused}
+	if found := find(s); len(found) != 1 || found[0].Rule != "member-down" {
+		t.Errorf("one peer is stopped: %+v", found)
+	}
+
+	s.Peers[1].Lookups["n3"] = refused
+	if problems := Problems(find(s)); len(problems) != 2 || problems[1].Rule != "dns-fails" {
+		t.Errorf("the name of a running peer fails too: %+v", problems)
+	}
+
+	s.HasLeader, s.Peers[2].Answered = false, false
+	if problems := Problems(find(s)); len(problems) != 1 || len(failingLookups(s)) != 1 {
+		t.Errorf("want the DNS error listed under the lost quorum: %+v", problems)
+	}
+}

@@ -82,6 +82,17 @@ func choose(found []Finding, isWanted func(*Finding) bool) []Finding {
 	return chosen
 }
 
+// Blames reports whether an object in About has the problem itself, as opposed to being only mentioned.
+func (f *Finding) Blames(o Object) bool {
+	switch f.Rule {
+	case "alone": // also lists the brokers that differ from the stored tables
+		return o.Kind == kindPeer
+	case "some-peers-only": // also lists the peers that the brokers do not use
+		return o.Kind == kindBroker
+	}
+	return true
+}
+
 func (f *Finding) isAbout(kind, name string) bool {
 	return slices.Contains(f.objects, Object{Kind: kind, Name: name})
 }

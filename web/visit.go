@@ -47,7 +47,7 @@ func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State)
 	}
 	for _, f := range v.Check.Findings {
 		for _, o := range f.About {
-			if f.Rule != "alone" || o.Kind == "peer" { // a broker that differs from the stored tables has no problem itself
+			if f.Blames(o) {
 				v.about[o] = append(v.about[o], f)
 			}
 		}
