@@ -19,3 +19,16 @@ func TestBrokerWithShortListLeavesPeersHealthy(t *testing.T) {
 		}
 	}
 }
+
+func TestOverviewWithPeerDown(t *testing.T) {
+	f := newFixture(3)
+	f.peers[2].Report.Answered, f.peers[0].Member.Peer = false, "ns1:9875"
+	f.check()
+	server := f.serve(t, "")
+	_, text := load(t, server, "/")
+	aboveFindings, rest, _ := strings.Cut(text, `<article class="finding`)
+	mustContain(t, aboveFindings, `href="/peers/ns1"`, `href="/peers/ns3"`, "unreachable")
+	mustContain(t, rest, "What to do", "ns1:9875")
+	_, text = load(t, server, "/peers")
+	mustContain(t, text, "ns1:9875")
+}
