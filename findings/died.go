@@ -29,15 +29,7 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 		case len(d.Topics) == 0:
 			affects = "This broker had no known topics other than system topics."
 		}
-		first := byHand("start %s again; if it is running, check that it can reach the name servers", d.Name)
-		cause := d.Why
-		if down := s.peersThatExplain(d); len(down) > 0 {
-			cause = fmt.Sprintf("%s. It may be running but unable to register, because %s",
-				removal.Parse(d.Why).Symptom(), downClause(down))
-			first = byHand("if %s is not running, start it", d.Name) + "\n" +
-				byHand("otherwise, bring back %s, or list all peers in the broker's namesrvAddr:", joinNames(down)) +
-				"\n" + s.repointCommand(Option("-b", d.Address)) + "\n" + repointDelay
-		}
+		cause, first := s.diagnose(d)
 		if denied := s.denialOf(d.Name); denied != nil {
 			first += "\n" + byHand("%s was refused when registering under this broker name. "+
 				"If you know this caller, %s", denied.Caller, denied.Remedy)
@@ -56,6 +48,29 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 		})
 	}
 	return found
+}
+
+// diagnose returns the probable cause of a broker's removal, and the steps that bring it back.
+func (s *Snapshot) diagnose(d Died) (cause, fix string) {
+	restart := byHand("start %s again; if it is running, check that it can reach the name servers", d.Name)
+	if _, wasSilent := d.missedBy(); !wasSilent {
+		return d.Why, restart
+	}
+	var reason string
+	absent := s.peersThatExplain(d)
+	used := s.lastPeers[brokerAt{d.Name, d.Address}]
+	usedMember := slices.ContainsFunc(s.Peers, func(p Peer) bool { return slices.Contains(used, p.ID) })
+	switch {
+	case len(absent) > 0:
+		reason = downClause(absent)
+	case len(used) > 0 && !usedMember:
+		absent, reason = used, fmt.Sprintf("it was connected only to %s, which left the cluster", joinNames(used))
+	default:
+		return d.Why, restart + "\n" + byHand("also check that its namesrvAddr lists the peers. %s", oldBrokerTrap)
+	}
+	cause = removal.Parse(d.Why).Symptom() + ". It may be running but unable to register, because " + reason
+	return cause, byHand("if %s is not running, start it", d.Name) + "\n" +
+		s.NewListAdvice([]BrokerRef{{Name: d.Name, Address: d.Address}}, absent...)
 }
 
 // peersThatExplain returns the unreachable members whose failure may have kept a running broker from registering.

@@ -125,9 +125,9 @@ func downMembers(s *Snapshot) (found []Finding) {
 			f.Fix = reconnectSteps(p)
 		default:
 			f.Fix = reconnectSteps(p) + "\n" +
-				byHand("if its data is lost, or its log says that the data must not be served, see docs/membership.md#replace-a-peer") + "\n" +
-				byHand("only if the peer is permanently lost, "+
-					"remove it (this cannot be undone): %s", Command("namesrv cluster remove", p.ID))
+				byHand("replace it if its data is lost or was rejected at startup; "+
+					"see docs/membership.md#replace-a-peer") + "\n" +
+				byHand("remove it if it will stay down: %s", Command("namesrv cluster remove", p.ID))
 		}
 		found = append(found, f)
 	}
@@ -136,7 +136,7 @@ func downMembers(s *Snapshot) (found []Finding) {
 
 // reconnectSteps covers both causes of silence, because a firewall can look exactly like a stopped peer or host.
 func reconnectSteps(p Peer) string {
-	return byHand("if namesrv is not running on %s, start it", p.ID) + "\n" +
+	return byHand("start namesrv on %s if it is stopped", p.ID) + "\n" +
 		byHand("if it is running, check that firewalls and routes allow traffic between %s and the other peers, "+
 			"in both directions", p.Address)
 }

@@ -15,12 +15,40 @@ const (
 const repointDelay = "# after updateBrokerConfig, a broker can take two and a half minutes " +
 	"to register with the added peers"
 
+// Caveats of mqadmin updateBrokerConfig. The first applies to every setting, and the second to namesrvAddr.
+const (
+	updateTraps = "updateBrokerConfig is undone by a restart if the broker's file is read-only. " +
+		"It rewrites a writable file, pinning the current IP address as brokerIP1"
+	oldBrokerTrap = "Brokers before 4.9.4 use a new list only after a restart"
+)
+
 // BrokerRef identifies a broker whose namesrvAddr should change.
 type BrokerRef struct {
 	Cluster string `json:"cluster"`
 	Name    string `json:"name"`
 	ID      int64  `json:"id"`
 	Address string `json:"address"`
+}
+
+// NewListAdvice returns the ways to connect some brokers to all voters in s.Peers, best first. absent names the peers
+// that the brokers may be relying on, if those are down or leaving. Every line is a shell comment, because
+// updateBrokerConfig can break a broker at its next restart.
+func (s *Snapshot) NewListAdvice(brokers []BrokerRef, absent ...string) string {
+	var steps []string
+	edit := "set namesrvAddr=" + s.ClientAddresses() +
+		" in each broker's own configuration (file, -n or NAMESRV_ADDR), and restart the brokers one at a time"
+	if len(absent) > 0 {
+		steps = append(steps, byHand("brokers need no change if you bring back %s, "+
+			"or give a replacement the same name or address", joinNames(absent)))
+		edit = "otherwise, " + edit
+	}
+	steps = append(steps, byHand("%s", edit),
+		byHand("as a last resort, update running brokers as follows; see docs/membership.md#give-brokers-a-new-list"),
+		byHand("caution: %s. %s", updateTraps, oldBrokerTrap))
+	for line := range strings.SplitSeq(s.RepointCommands(brokers), "\n") {
+		steps = append(steps, byHand("%s", strings.TrimPrefix(line, "# ")))
+	}
+	return strings.Join(append(steps, repointDelay), "\n")
 }
 
 // RepointCommands returns shell commands, one per line, that set namesrvAddr of some brokers to all voters in s.Peers.

@@ -77,8 +77,7 @@ func (s *Snapshot) orphanFinding(brokers []BrokerRef, outlook string) Finding {
 	names := f.names(kindBroker)
 	f.Title = fmt.Sprintf("%s cannot register, possibly because %s",
 		sentenceStart(names, len(names), "Broker %s", "Brokers %s"), downClause(s.downPeers()))
-	f.Fix = byHand("bring back %s, or list all peers in the brokers' namesrvAddr:", joinNames(s.downPeers())) + "\n" +
-		s.RepointCommands(brokers) + "\n" + repointDelay + ". Until then, its new topics have no routes"
+	f.Fix = s.NewListAdvice(brokers, s.downPeers()...)
 	if f.Broken {
 		f.Fix += "\n" + byHand("also check that the brokers are running, and that the peers can reach their ports")
 	}

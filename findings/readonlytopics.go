@@ -24,12 +24,12 @@ func readOnlyTopics(s *Snapshot) (found []Finding) {
 
 // allowWritesFix covers both causes, because a registration does not show whether brokerPermission has masked a topic.
 func (s *Snapshot) allowWritesFix(g *Group, example string) string {
-	fix := byHand("if its brokerPermission is not 6 (read and write), run: %s",
-		brokerPermissionCommand(g.Brokers[0].Address)) + "\n"
+	fix := byHand("if its brokerPermission is not 6 (read and write), correct its configuration and restart it, "+
+		"or run: %s", brokerPermissionCommand(g.Brokers[0].Address)) + "\n" + byHand("caution: %s", updateTraps) + "\n"
 	if q := s.lookUp(example).queueOn(g.Name); q != nil {
 		update := s.topicUpdate(g, example, *q)
 		update.Queue.Perm |= permRead | permWrite
-		fix += update.manualStep("otherwise, update each topic on the broker, for example") + "\n"
+		fix += update.manualStep("if it is already 6, update each topic on the broker, for example") + "\n"
 	}
 	return fix + byHand("if the broker is read-only on purpose, "+
 		"drain it to clear this finding: %s", Command("namesrv broker drain", g.Name))

@@ -11,6 +11,7 @@ import (
 // peer.
 func brokersAtSomePeers(s *Snapshot) (found []Finding) {
 	at := make(map[string]int) // index of the finding, by the list of peers to which its brokers have no connection
+	affected := make(map[string][]BrokerRef)
 	for _, g := range s.Groups {
 		for _, b := range g.Brokers {
 			missing := s.missingPeers(b)
@@ -29,14 +30,15 @@ func brokersAtSomePeers(s *Snapshot) (found []Finding) {
 					detail: key,
 				})
 			}
-			found[i].add(Object{Kind: kindBroker, Name: g.Name}, func() string {
-				return fmt.Sprintf("mqadmin updateBrokerConfig %s -k namesrvAddr -v %s", Option("-b", b.Address), Word(s.ClientAddresses()))
-			})
+			found[i].About = append(found[i].About, Object{Kind: kindBroker, Name: g.Name})
+			affected[key] = append(affected[key], BrokerRef{g.Cluster, g.Name, b.ID, b.Address})
 		}
 	}
 	for i := range found {
 		f := &found[i]
-		f.Fix += "\n" + repointDelay
+		f.About = slices.Compact(f.About) // a master and its slaves have the same name
+		f.Fix = s.NewListAdvice(affected[f.detail]) + "\n" +
+			byHand("if a broker was started with the full list, check the firewalls between it and the peers")
 		brokers, missing := f.names(kindBroker), f.names(kindPeer)
 		f.Title = fmt.Sprintf("%s not connected to %s", sentenceStart(brokers, len(brokers), "Broker %s is", "Brokers %s are"), joinNames(missing))
 	}

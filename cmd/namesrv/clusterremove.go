@@ -29,6 +29,7 @@ type dependents struct {
 
 	peer      membership.Member
 	remaining []membership.Member
+	advice    string // the alternatives to Fix, and its caveats
 }
 
 // removal is the output of "cluster remove".
@@ -122,7 +123,7 @@ func (d *dependents) lookUp(ctx context.Context, client *client.Client, id strin
 	for _, m := range members {
 		rest.Peers = append(rest.Peers, findings.Peer{Client: m.Client, Replica: m.Replica, Answered: m.Reachable})
 	}
-	d.Fix = rest.RepointCommands(d.Brokers)
+	d.Fix, d.advice = rest.RepointCommands(d.Brokers), rest.NewListAdvice(d.Brokers, d.peer.ID)
 	return nil
 }
 
@@ -178,12 +179,14 @@ func (d *dependents) print(w io.Writer) {
 	if more := len(d.Brokers) - maxDependentsShown; more > 0 {
 		fmt.Fprintf(w, "  and %d more; use -o json to list them all\n", more)
 	}
-	fmt.Fprintf(w, "Point them at the remaining peers:\n  %s\n", strings.ReplaceAll(d.Fix, "\n", "\n  "))
+	fmt.Fprintf(w, "To keep them registered:\n  %s\n", strings.ReplaceAll(d.advice, "\n", "\n  "))
 }
 
 func (d *dependents) printDryRun(w io.Writer) {
 	if len(d.Brokers) == 0 {
 		fmt.Fprintf(w, "No registered broker depends solely on %s.\n", kit.Cell(d.peer.ID))
+		fmt.Fprintln(w, "Only current connections were checked. After a restart, a broker uses the list in its own "+
+			"configuration; see docs/membership.md#give-brokers-a-new-list.")
 	} else {
 		d.print(w)
 	}

@@ -31,13 +31,16 @@ func TestRemoveListsDependents(t *testing.T) {
 		removals   int32
 	}{
 		{args: "n1", want: "-n n2:9876 -b h:1 -k namesrvAddr -v 'n2:9876;n3:9876'", removals: 1},
-		{args: "n3", want: ":\n  b (h:2)\nPoint", removals: 1},
-		{args: "n1-3f --dry-run --yes --force", want: ":\n  a (h:1)\nPoint"},
+		{args: "n3", want: ":\n  b (h:2)\nTo keep", removals: 1},
+		{args: "n1-3f --dry-run --yes --force", want: ":\n  a (h:1)\nTo keep"},
 		{args: "n1 --dry-run --force -o json", want: `"address": "h:1"`},
 		{args: "n2 --dry-run --force", want: "No registered broker"},
 		{args: "n2 --dry-run --force", want: "warning: the cluster would lose quorum"},
 		{args: "n2 --dry-run", want: "would be refused", code: kit.ExitFailed},
 		{args: "n3 --dry-run", want: "nothing was changed"},
+		{args: "n3 --dry-run", want: "the same name or address"},
+		{args: "n3 --dry-run -o json", want: `"fix": "mqadmin updateBrokerConfig`},
+		{args: "n2 --dry-run --force", want: "Only current connections"},
 		{args: "n9 --dry-run", want: "unknown", code: kit.ExitFailed},
 		{args: "n1", lookupErr: api.ErrNoLeader, want: "Could not check", removals: 1},
 		{args: "n1 --dry-run", lookupErr: api.ErrNoLeader, want: "no leader", code: kit.ExitNoLeader},

@@ -42,7 +42,7 @@ func TestGrowPage(t *testing.T) {
 			return nil
 		})
 	}
-	setBrokerList(t, hosts, harness.PageBlocks(t, p.name, "mqadmin")[0].Text)
+	setBrokerList(t, hosts, harness.PageBlocks(t, "membership.md#Give brokers a new list", "mqadmin")[0].Text)
 	for _, host := range hosts {
 		if err := broker.AwaitRegistered(harness.Context(t, time.Minute), host.Address+":9876"); err != nil {
 			t.Error(err)

@@ -1,0 +1,35 @@
+package findings
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestUpdateBrokerConfigIsTheLastResort(t *testing.T) {
+	timedOut := withFirstPeerDown()
+	timedOut.Died = []Died{{Name: "b", Address: "h:1", Time: now, Why: "silent for 120 s"}}
+	for _, f := range []Finding{
+		brokersAtSomePeers(withFirstPeerDown(group("b", "h:1", "n2")))[0],
+		orphanedBrokers(withFirstPeerDown(group("b", "h:1")))[0],
+		deadBrokers(timedOut)[0],
+	} {
+		before, _, found := strings.Cut(f.Fix, "\n# mqadmin updateBrokerConfig")
+		if !found {
+			t.Errorf("%s: want the command as a comment:\n%s", f.Title, f.Fix)
+		}
+		wantParts(t, Finding{Fix: before}, "namesrvAddr=n1:9876;n2:9876;n3:9876", "read-only", "brokerIP1", "4.9.4")
+	}
+}
+
+func TestBrokerOfRemovedPeerIsNoNetworkFailure(t *testing.T) {
+	var h History
+	h.Check(&Snapshot{Peers: peers("n1", "n2", "n3"), Groups: []Group{group("b", "h:1", "n3")}})
+	s := &Snapshot{Now: now, Peers: peers("n1", "n2"), Died: []Died{{Name: "b", Address: "h:1", Time: now,
+		Why: "silent for 120 s: the process hangs, or its machine or network has failed"}}}
+	f := h.Check(s)[0]
+	wantParts(t, f, "only to n3", "4.9.4")
+	if strings.Contains(f.Affects, "network") {
+		t.Error(f.Affects)
+	}
+	wantParts(t, new(History).Check(s)[0], "namesrvAddr", "4.9.4") // a restarted peer has forgotten the connections
+}
