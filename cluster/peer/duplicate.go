@@ -41,6 +41,11 @@ func (n *Network) FindDuplicate(addrs ...string) error {
 	return nil
 }
 
+// RunsAt reports whether the peer that responds at an address has the given member ID.
+func (n *Network) RunsAt(ctx context.Context, member, addr string) bool {
+	return n.processAt(ctx, member, addr) != 0
+}
+
 // processAt returns the random number of the process that answers at an address. It returns 0 if nobody answers there,
 // or if the process belongs to another member.
 func (n *Network) processAt(ctx context.Context, member, addr string) uint64 {
