@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -73,12 +74,16 @@ func (f *Finder) Find() error {
 	for i, p := range replies {
 		if p.GetCluster() != own && p.GetCluster() != "" {
 			foreign[addrs[i]] = p.Cluster
+		}
+	}
+	f.foreign.Store(&foreign)
+	for i, p := range replies {
+		if foreign[addrs[i]] != "" {
 			if err := f.checkForeignPeer(addrs[i], p); err != nil {
 				return err
 			}
 		}
 	}
-	f.foreign.Store(&foreign)
 	return nil
 }
 
@@ -93,6 +98,7 @@ func (f *Finder) doubtfulAddresses() []string {
 			f.memberAt[string(s.Address)] = string(s.ID)
 		}
 	}
+	maps.DeleteFunc(f.memberAt, func(addr, _ string) bool { return !slices.Contains(addrs, addr) })
 	slices.Sort(addrs)
 	return slices.DeleteFunc(slices.Compact(addrs), func(addr string) bool { return f.isRunning[f.memberAt[addr]] })
 }
@@ -146,17 +152,39 @@ func (f *Finder) checkForeignPeer(addr string, p *clusterpb.Introduction) error 
 	err := &errs.Error{Kind: errs.ErrOtherCluster, Reason: errs.OtherCluster, Address: addr,
 		Text: fmt.Sprintf("%s belongs to cluster %s, but peer %s belongs to cluster %s",
 			f.DataDir, id.UUID, addr, p.Cluster)}
+	_, isMemberAddress := f.Raft.Members().WithAddress(addr)
 	switch {
 	case slices.Contains(id.Former, p.Cluster):
 		f.warnings.For(f.Log, addr).Warn(
 			"a peer is still running in the pre-recovery cluster; this is expected only during a recovery rehearsal",
 			"peer", addr, "cluster", p.Cluster)
-	case f.hasFoundOwnCluster() || !slices.Contains(f.Join, addr):
+	case slices.Contains(f.Join, addr) && !f.hasFoundOwnCluster() && f.hasWrongDirectory(p):
+		return err
+	case isMemberAddress:
 		f.warnings.For(f.Log, addr).Warn("a peer belongs to another cluster", "error", err)
 	default:
-		return err // the operator has given this peer the wrong directory
+		f.warnings.For(f.Log, addr).Warn("a peer belongs to another cluster", "error", err,
+			"advice", "no member has this address: remove it from --join (PEERS under Compose), or check --data-dir")
 	}
 	return nil
+}
+
+// hasWrongDirectory reports whether this peer was meant to be in the cluster of a foreign peer in Config.Join. The list
+// alone does not show that, because it often still has retired hosts.
+func (f *Finder) hasWrongDirectory(foreign *clusterpb.Introduction) bool {
+	stored := f.Raft.Members()
+	if len(stored) == 0 {
+		return false // just admitted
+	}
+	hasOwnNodeID := func(member string) bool { return machine.NodeOf(member) == f.NodeID }
+	isExpectedThere := slices.Contains(foreign.Join, f.Advertise) && slices.ContainsFunc(foreign.Members, hasOwnNodeID)
+	matchesFlags := slices.ContainsFunc(stored, func(s raft.Server) bool {
+		return string(s.Address) == f.Advertise || slices.Contains(f.Join, string(s.Address))
+	})
+	isStandalone := f.Dir.Identity().Alone && len(stored) == 1
+	remaining := stored.Voters().Only(func(s raft.Server) bool { return f.OtherClusterAt(string(s.Address)) == "" })
+	canReachQuorum := len(remaining) >= stored.Voters().Majority()
+	return isExpectedThere || !matchesFlags || isStandalone || !canReachQuorum
 }
 
 // hasFoundOwnCluster reports whether other members have confirmed that this peer has the right data directory.
