@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"maps"
 	"sync"
 
 	"namesrv/cluster/machine"
@@ -73,6 +74,13 @@ func (g *eventLog) heartbeatDone(id raft.ServerID, answered bool) {
 		return
 	}
 	g.log.Warn("a member does not answer heartbeats", "node", machine.NodeOf(id), "member", id, "index", index)
+}
+
+// forget drops the heartbeat state of former members.
+func (g *eventLog) forget(isGone func(member string) bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	maps.DeleteFunc(g.silent, func(id raft.ServerID, _ bool) bool { return isGone(string(id)) })
 }
 
 // raftLogger returns a logger for the Raft library. Its lines only appear if the log level is debug, because Raft logs

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -117,4 +118,11 @@ func (f *featureLevels) checkPeer(member string, known, cluster uint32) error {
 	default:
 	}
 	return nil
+}
+
+// forget drops the levels of former members.
+func (f *featureLevels) forget(isGone func(member string) bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	maps.DeleteFunc(f.known, func(member string, _ uint32) bool { return isGone(member) })
 }

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"maps"
 	"sync"
 	"time"
 )
@@ -75,4 +76,11 @@ func (a *addressBook) NewAddress(member, configured string) (addr string, ok boo
 	}
 	known.retry = time.Now().Add(moveRetry)
 	return known.addr, true
+}
+
+// forgetAddresses drops the addresses of former members.
+func (a *addressBook) forgetAddresses(isGone func(member string) bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	maps.DeleteFunc(a.byMember, func(member string, _ *address) bool { return isGone(member) })
 }

@@ -23,7 +23,7 @@ func (t *Transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 		lost := time.AfterFunc(3*t.network.limits.silence, func() { t.network.conns.closeRaft(string(id)) })
 		defer lost.Stop()
 	}
-	if err := t.NetworkTransport.AppendEntries(id, addr, req, resp); err != nil {
+	if err := t.senders.to(id).AppendEntries(id, addr, req, resp); err != nil {
 		return err
 	}
 	if isHeartbeat(req) {
@@ -61,7 +61,7 @@ func isHeartbeat(req *raft.AppendEntriesRequest) bool {
 
 // AppendEntriesPipeline implements raft.Transport.
 func (t *Transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddress) (raft.AppendPipeline, error) {
-	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, addr)
+	inner, err := t.senders.to(id).AppendEntriesPipeline(id, addr)
 	if err != nil {
 		return nil, err
 	}

@@ -82,6 +82,18 @@ func (s *connSet) ofOtherProcesses(member string, process uint64) (conns []net.C
 	return conns
 }
 
+// has reports whether a connection with a member is open.
+func (s *connSet) has(member string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, from := range s.conns {
+		if from.member == member {
+			return true
+		}
+	}
+	return false
+}
+
 // markRaft records that a connection carries Raft's messages to or from a member. While Raft is suspended, it closes
 // the connection instead.
 func (s *connSet) markRaft(c *trackedConn, member string) {

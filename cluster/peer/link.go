@@ -159,3 +159,9 @@ func (l *link) isBroken() bool {
 	defer l.mu.Unlock()
 	return l.broken != nil
 }
+
+func (l *link) isIdle() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.pending) == 0
+}

@@ -38,12 +38,14 @@ type pool struct {
 	wg      sync.WaitGroup
 
 	mu     sync.Mutex // this mutex guards the fields below
-	dials  map[string]*pooled
+	dials  map[target]*pooled
 	closed bool
 }
 
 // pooled is the connection to one member, or the attempt to open it.
 type pooled struct {
+	wasUsed bool // since the last prune; guarded by the mutex of the pool
+
 	done chan struct{} // this channel is closed when the fields below are set
 	link *link
 	err  error
@@ -56,6 +58,16 @@ func (c *pooled) isUsable() bool {
 		return c.err == nil && !c.link.isBroken()
 	default:
 		return true
+	}
+}
+
+// isIdle reports whether the attempt to connect has ended, and no request is in flight.
+func (c *pooled) isIdle() bool {
+	select {
+	case <-c.done:
+		return c.err != nil || c.link.isIdle()
+	default:
+		return false
 	}
 }
 
@@ -76,18 +88,19 @@ func (p *pool) get(ctx context.Context, member, addr string) (*link, error) {
 // open begins to connect to a member, unless there is a usable connection. The attempt continues after its caller has
 // given up: on a slow network, callers with short deadlines would otherwise never get a connection.
 func (p *pool) open(member, addr string) (*pooled, error) {
-	key := member + "@" + addr
+	key := target{member, addr}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
 		return nil, ErrClosed
 	}
 	if c := p.dials[key]; c != nil && c.isUsable() {
+		c.wasUsed = true
 		return c, nil
 	}
-	c := &pooled{done: make(chan struct{})}
+	c := &pooled{wasUsed: true, done: make(chan struct{})}
 	if p.dials == nil {
-		p.dials = make(map[string]*pooled)
+		p.dials = make(map[target]*pooled)
 	}
 	p.dials[key] = c
 	p.wg.Go(func() { p.run(c, member, addr) })
@@ -106,6 +119,26 @@ func (p *pool) run(c *pooled, member, addr string) {
 	close(c.done)
 	defer context.AfterFunc(p.network.ctx, func() { c.link.closeWith(ErrClosed) })()
 	c.link.read()
+}
+
+// prune closes the connections to removed members and former addresses, unless they were used since the previous call:
+// a member that lags behind also calls a leader that its configuration does not have yet.
+func (p *pool) prune() {
+	var obsolete []*pooled
+	p.mu.Lock()
+	for key, c := range p.dials {
+		if !c.wasUsed && !p.network.isConfigured(key) && c.isIdle() {
+			obsolete = append(obsolete, c)
+			delete(p.dials, key)
+		}
+		c.wasUsed = false
+	}
+	p.mu.Unlock()
+	for _, c := range obsolete {
+		if c.link != nil {
+			c.link.closeWith(errors.New("connection no longer needed"))
+		}
+	}
 }
 
 // close waits until all connections have ended. The Network must have been stopped before.

@@ -18,8 +18,9 @@ const dialPause = 100 * time.Millisecond
 // stream gives Raft its connections. It implements raft.StreamLayer and raft.ServerAddressProvider. Its addresses have
 // the form member@host:port, because the handshake needs the member ID.
 type stream struct {
-	network *Network
-	closed  chan struct{}
+	network  *Network
+	incoming <-chan net.Conn
+	closed   chan struct{}
 }
 
 // ServerAddr implements raft.ServerAddressProvider.
@@ -79,7 +80,7 @@ func (s *stream) Dial(target raft.ServerAddress, timeout time.Duration) (net.Con
 // Accept implements net.Listener.
 func (s *stream) Accept() (net.Conn, error) {
 	select {
-	case c := <-s.network.raft:
+	case c := <-s.incoming:
 		return c, nil
 	case <-s.closed:
 		return nil, net.ErrClosed

@@ -13,7 +13,7 @@ import (
 func (t *Transport) InstallSnapshot(id raft.ServerID, addr raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	watched := t.watchSnapshot(string(id), data, t.network.limits.sendSnapshot)
 	defer watched.timer.Stop()
-	if err := t.NetworkTransport.InstallSnapshot(id, addr, req, resp, watched); err != nil {
+	if err := t.senders.to(id).InstallSnapshot(id, addr, req, resp, watched); err != nil {
 		return err
 	}
 	return t.terms.check(resp.Term, string(id))

@@ -52,7 +52,9 @@ type TransportConfig struct {
 // Transport carries Raft's messages over a [Network]. It extends the network transport of hashicorp/raft: it limits the
 // size of requests, refuses messages with absurd terms, and reports which members answer the heartbeats of this leader.
 type Transport struct {
-	*raft.NetworkTransport
+	*raft.NetworkTransport // only receives
+
+	senders  senders
 	network  *Network
 	cfg      TransportConfig
 	terms    termCheck
@@ -73,12 +75,11 @@ type Transport struct {
 
 // NewTransport returns a Transport that works until Close. A Network has at most one Transport at a time.
 func (n *Network) NewTransport(cfg TransportConfig) *Transport {
-	s := &stream{network: n, closed: make(chan struct{})}
 	ctx, stop := context.WithCancel(n.ctx)
 	t := &Transport{
-		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream: s, ServerAddressProvider: s, MaxPool: maxIdleConns, Timeout: maxWait, Logger: cfg.Logger,
-		}),
+		NetworkTransport: n.newRaftTransport(n.raft, cfg.Logger),
+		senders:          senders{network: n, log: cfg.Logger, byTarget: make(map[target]*raft.NetworkTransport)},
+
 		network: n, cfg: cfg, terms: termCheck{own: cfg.Term, warn: n.warn}, stop: stop,
 		messages: make(chan raft.RPC), resumed: make(chan struct{}), heartbeats: make(chan *raft.AppendEntriesRequest, 1),
 		skipHold: make(chan struct{}), endedTerms: make(chan uint64),
@@ -149,6 +150,7 @@ func (t *Transport) ask(ctx context.Context, rpc raft.RPC) raft.RPCResponse {
 func (t *Transport) Close() error {
 	t.stop()
 	t.wg.Wait()
+	t.senders.close()
 	t.NetworkTransport.CloseStreams()
 	return t.NetworkTransport.Close()
 }
@@ -197,7 +199,7 @@ func (t *Transport) Connect(ctx context.Context, member raft.Server) bool {
 		go func() {
 			req := &raft.RequestPreVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
 			results <- onLiveConn(ctx, func() error {
-				return t.NetworkTransport.RequestPreVote(member.ID, member.Address, req, new(raft.RequestPreVoteResponse))
+				return t.senders.to(member.ID).RequestPreVote(member.ID, member.Address, req, new(raft.RequestPreVoteResponse))
 			})
 		}()
 	}
@@ -233,7 +235,7 @@ func (t *Transport) TimeoutNow(id raft.ServerID, addr raft.ServerAddress, req *r
 	answered := make(chan error, 1)
 	answer := new(raft.TimeoutNowResponse) // use a separate response, because Raft reuses resp after this method has returned
 	go func() {
-		answered <- onLiveConn(ctx, func() error { return t.NetworkTransport.TimeoutNow(id, addr, req, answer) })
+		answered <- onLiveConn(ctx, func() error { return t.senders.to(id).TimeoutNow(id, addr, req, answer) })
 	}()
 	select {
 	case err := <-answered:

@@ -31,7 +31,7 @@ func (t *Transport) admitCandidate(rpc raft.RPC) {
 func (t *Transport) RequestVote(
 	id raft.ServerID, addr raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
 ) error {
-	send := func(r *raft.RequestVoteResponse) error { return t.NetworkTransport.RequestVote(id, addr, req, r) }
+	send := func(r *raft.RequestVoteResponse) error { return t.senders.to(id).RequestVote(id, addr, req, r) }
 	if err := firstResponse(t.network, id, send, resp); err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (t *Transport) RequestVote(
 func (t *Transport) RequestPreVote(
 	id raft.ServerID, addr raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
-	send := func(r *raft.RequestPreVoteResponse) error { return t.NetworkTransport.RequestPreVote(id, addr, req, r) }
+	send := func(r *raft.RequestPreVoteResponse) error { return t.senders.to(id).RequestPreVote(id, addr, req, r) }
 	if err := firstResponse(t.network, id, send, resp); err != nil {
 		return err
 	}

@@ -1,0 +1,20 @@
+package cluster
+
+import (
+	"time"
+
+	"namesrv/cluster/peer"
+	"namesrv/internal/wait"
+)
+
+const pruneInterval = 5 * time.Second
+
+// keepPruning releases what this peer holds for removed members and former addresses. Doing so once per configuration
+// change would miss what requests in flight leave behind.
+func (n *Node) keepPruning(transport *peer.Transport) {
+	for wait.Tick(n.ctx, pruneInterval) {
+		transport.Prune()
+		n.levels.forget(n.network.IsGone)
+		n.events.forget(n.network.IsGone)
+	}
+}
