@@ -127,7 +127,7 @@ func sizeWarnings(voters int) []string {
 	case voters == 2:
 		return []string{"A cluster of two loses its quorum if either peer fails: add a third."}
 	case voters > 0 && voters%2 == 0:
-		return []string{fmt.Sprintf("%d voters tolerate the loss of %d, the same as %d voters: use an odd number", voters, voters/2-1, voters-1)}
+		return []string{fmt.Sprintf("%d voters tolerate no more failures than %d: use an odd number", voters, voters-1)}
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestSizeWarnings(t *testing.T) {
-	for voters, want := range map[int]string{1: "", 2: "cluster of two", 3: "", 4: "tolerate the loss of 1, the same as 3 voters", 5: "", 6: "loss of 2"} {
+	for voters, want := range map[int]string{1: "", 2: "cluster of two", 3: "", 4: "tolerate no more failures than 3", 5: "", 6: "than 5"} {
 		if got := strings.Join(sizeWarnings(voters), " "); (want == "") != (got == "") || !strings.Contains(got, want) {
 			t.Errorf("%d voters: %q", voters, got)
 		}

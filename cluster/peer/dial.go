@@ -73,6 +73,9 @@ func (n *Network) dialWith(ctx context.Context, conf *tls.Config, addr string, k
 	if conf != nil {
 		if c, err = tlslimit.Client(ctx, raw, forHost(conf, addr)); err != nil {
 			raw.Close()
+			if isHTTP(err) {
+				return nil, receiver{}, noPeer(errHTTP)
+			}
 			if isUntrusted(err) {
 				return nil, receiver{}, n.untrustedError(addr, err)
 			}

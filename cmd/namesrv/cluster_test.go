@@ -19,13 +19,13 @@ func TestMembershipCommandsPrint(t *testing.T) {
 	}{
 		{
 			name: "join", args: []string{"cluster", "join", "n4", "ns4:9875"},
-			want: "n4 is a voter\nThe cluster now has 4 voters (previously 3) and tolerates 1 failure. A quorum requires 3 voters.\nWarning: 4 voters tolerate the loss of 1, the same as 3 voters: use an odd number\n",
-			json: `{"id":"n4","member":"n4-6c","outcome":"added","voters_before":3,"voters_after":4,"majority_before":2,"majority_after":3,"reachable":0,"warnings":["4 voters tolerate the loss of 1, the same as 3 voters: use an odd number"]}`,
+			want: "n4 is a voter\nThe cluster now has 4 voters (previously 3) and tolerates 1 failure. A quorum requires 3 voters; 4 are reachable.\nWarning: 4 voters tolerate no more failures than 3: use an odd number\n",
+			json: `{"id":"n4","member":"n4-6c","outcome":"added","voters_before":3,"voters_after":4,"majority_before":2,"majority_after":3,"reachable":4,"warnings":["4 voters tolerate no more failures than 3: use an odd number"]}`,
 		},
 		{
 			name: "join without waiting", args: []string{"cluster", "join", "n4", "ns4:9875", "--vote-timeout", "0s", "--replace"},
 			want: "n4 has joined and will become a voter once it catches up; see: namesrv cluster members\n" +
-				"The cluster will have 4 voters (previously 3) and tolerate 1 failure. A quorum requires 3 voters.\nWarning: 4 voters tolerate the loss of 1, the same as 3 voters: use an odd number\n",
+				"The cluster will have 4 voters (previously 3) and tolerate 1 failure. A quorum requires 3 voters; 4 are reachable.\nWarning: 4 voters tolerate no more failures than 3: use an odd number\n",
 		},
 		{
 			name: "remove", args: []string{"cluster", "remove", "n3"},
@@ -62,7 +62,12 @@ func TestMembershipCommandsFail(t *testing.T) {
 	}{
 		{"refused", []string{"cluster", "remove", "n1", "--force"}, refused, kit.ExitFailed, []string{"refused: it is the last peer"}},
 		{"no leader", []string{"cluster", "join", "n4", "ns4:9875"}, api.ErrNoLeader, kit.ExitNoLeader, []string{"no leader", "cluster status"}},
-		{"no address", []string{"cluster", "join", "n4", "ns4"}, nil, kit.ExitUsage, []string{"PEER_ADDR", "HOST:PORT"}},
+		{"no address", []string{"cluster", "join", "n4", "9875"}, nil, kit.ExitUsage, []string{"PEER_ADDR", "HOST:PORT"}},
+		{"no arguments", []string{"cluster", "join"}, nil, kit.ExitUsage, []string{"PEER_ADDR is missing"}},
+		{"swapped arguments", []string{"cluster", "join", "ns4:9875", "n4"}, nil, kit.ExitUsage, []string{"not a node ID"}},
+		{"bare IPv6", []string{"cluster", "join", "2001:db8::3:9875"}, nil, kit.ExitUsage, []string{"brackets"}},
+		{"old peer", []string{"cluster", "join", "ns4"}, &api.Error{Kind: api.KindBadRequest, Message: `the body needs "id" and "address"`},
+			kit.ExitFailed, []string{"before 1.6.0", "join ID HOST:PORT"}},
 		{"no id", []string{"cluster", "remove"}, nil, kit.ExitUsage, []string{"ID is missing"}},
 		{"two ids", []string{"cluster", "transfer", "n1", "n2"}, nil, kit.ExitUsage, []string{`"n2"`}},
 	}
@@ -123,7 +128,7 @@ func TestClusterHealthOfOtherGroups(t *testing.T) {
 		{"one lags", group(3, func(m []membership.Member) { m[2].Lag = 5000 }), kit.ExitFailed, "n3 is 5000 log entries behind"},
 		{"one of five is away", group(5, func(m []membership.Member) { m[4].Reachable = false }), kit.ExitFailed, "n5 (n5:9875) cannot be reached from n1"},
 		{"two", group(2, nil), kit.ExitFailed, "if one more fails, the cluster loses its quorum"},
-		{"four", group(4, nil), kit.ExitDone, "healthy: n1 is the leader, 4 of 4 voters are reachable\nWarning: 4 voters tolerate the loss of 1, the same as 3 voters: use an odd number\n"},
+		{"four", group(4, nil), kit.ExitDone, "healthy: n1 is the leader, 4 of 4 voters are reachable\nWarning: 4 voters tolerate no more failures than 3: use an odd number\n"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {

@@ -35,8 +35,9 @@ type fakePeer struct {
 
 	unconfirmed bool // pretend that there is no leader when a command reads data
 
-	joined    string              // ID of the node that Join added; it becomes a voter when the members are listed again
-	wasMember bool                // Join finds the node a member already
+	joined    string // ID of the node that Join added; it becomes a voter when the members are listed again
+	wasMember bool   // Join finds the node a member already
+	onJoin    func(membership.JoinRequest) error
 	slowVote  bool                // the added node never becomes a voter
 	members   []membership.Member // result of Members; nil for three default members
 	uuid      string              // cluster UUID in the result of Status
@@ -101,11 +102,16 @@ func (p *fakePeer) ClientAddresses() []string { return nil }
 func (p *fakePeer) ServesLastKnownState() bool { return false }
 
 func (p *fakePeer) Join(ctx context.Context, req membership.JoinRequest) (membership.Change, error) {
+	if p.onJoin != nil {
+		if err := p.onJoin(req); err != nil {
+			return membership.Change{}, err
+		}
+	}
 	p.joined = req.ID
 	if p.wasMember {
 		return membership.Change{ID: req.ID, Member: req.ID + "-6c", Outcome: membership.OutcomeMember}, nil
 	}
-	return membership.Change{ID: req.ID, Member: req.ID + "-6c", Replica: req.Replica, Outcome: membership.OutcomeAdded, VotersBefore: 3, VotersAfter: 4, MajorityBefore: 2, MajorityAfter: 3}, p.fail(ctx)
+	return membership.Change{ID: req.ID, Member: req.ID + "-6c", Replica: req.Replica, Outcome: membership.OutcomeAdded, VotersBefore: 3, VotersAfter: 4, MajorityBefore: 2, MajorityAfter: 3, Reachable: 4}, p.fail(ctx)
 }
 
 func (p *fakePeer) Remove(ctx context.Context, id string, force bool) (membership.Change, error) {
@@ -127,7 +133,7 @@ func (p *fakePeer) Transfer(ctx context.Context, id string) (membership.Change, 
 
 func (p *fakePeer) Members(ctx context.Context) ([]membership.Member, error) {
 	if p.joined != "" {
-		return []membership.Member{{ID: p.joined, Member: p.joined + "-6c", Voter: !p.slowVote, Reachable: true}}, p.fail(ctx)
+		return []membership.Member{{ID: p.joined, Member: p.joined + "-6c", Peer: "ns4:9875", Voter: !p.slowVote, Reachable: true}}, p.fail(ctx)
 	}
 	if p.members != nil {
 		return p.members, p.fail(ctx)

@@ -29,7 +29,7 @@ func TestAdvice(t *testing.T) {
 		"waiting":           {refused(cluster.NotAdmitted), "namesrv cluster join n4 ns4:9875"},
 		"lost directory":    {refused(cluster.LostDirectory), "namesrv cluster join n4 ns4:9875 --replace"},
 		"removed":           {&cluster.Error{Kind: cluster.ErrRemoved, Node: "n4"}, "namesrv cluster join n4 HOST:PORT"},
-		"removed container": {&cluster.Error{Kind: cluster.ErrRemoved}, "its data volume"},
+		"removed container": {&cluster.Error{Kind: cluster.ErrRemoved}, "NAMESRV_ON_REMOVED=wait"},
 		"stopped container": {refused(cluster.UnknownHost), "a removed peer cannot start"},
 		"other cluster":     {&cluster.Error{Reason: cluster.OtherCluster}, "the only copy"},
 		"closed port":       {refused(cluster.Unreachable), "a removed peer cannot start"},

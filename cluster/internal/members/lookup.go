@@ -52,3 +52,8 @@ func (m *Manager) unreachable(ctx context.Context, all machine.Members) (down ma
 	}
 	return down
 }
+
+func (m *Manager) responds(ctx context.Context, s raft.Server) bool {
+	_, err := m.Statuses.Of(ctx, s, 0)
+	return err == nil
+}

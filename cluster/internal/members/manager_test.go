@@ -131,6 +131,7 @@ func TestNewcomersGetTheirVote(t *testing.T) {
 	}{
 		{"after two seconds", "a b?", "", "", 3 * time.Second, "AddVoter b-1"},
 		{"two in one pass", "a b? c?", "", "", 2100 * time.Millisecond, "AddVoter b-1, AddVoter c-1"},
+		{"beside a dead voter", "a b c d?", "c", "", 3 * time.Second, "AddVoter d-1"},
 		{"not earlier", "a b?", "", "", 1900 * time.Millisecond, ""},
 		{"not while it is down", "a b?", "b", "", time.Minute, ""},
 		{"never a replica", "a b?", "", "b-1", time.Minute, "KIND_ROLE"},
@@ -144,6 +145,32 @@ func TestNewcomersGetTheirVote(t *testing.T) {
 			m.Run(ctx)
 			if got := f.outcome(err); got != tt.want {
 				t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+			}
+		})
+	}
+}
+
+func TestJoinWithoutID(t *testing.T) {
+	const added = "Admit d:1, AddNonvoter d-2"
+	for _, tt := range []struct {
+		name, node, down   string
+		hangUps, reachable int
+		want               string
+	}{
+		{"a new peer", "d", "", 0, 4, added},
+		{"beside a dead voter", "d", "c", 0, 3, added},
+		{"a restarting peer", "d", "", 1, 4, added},
+		{"not a peer", "d", "", 100, 0, "not a peer"},
+		{"replaces a dead member", "c", "c", 0, 3, "RemoveServer c-1, Admit d:1, AddNonvoter c-2"},
+		{"spares a running member", "c", "", 0, 0, "refused: the peer at d:1 has the node ID of member c"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m, f := newCluster(t, "a b c")
+			f.down, f.hangUps = strings.Fields(tt.down), tt.hangUps
+			f.waiting = &clusterpb.Introduction{Member: tt.node + "-2", Node: tt.node, Address: "d:1", KnownLevel: ReplicaLevel}
+			res, err := m.join(t.Context(), membership.JoinRequest{Address: "d:1", Replace: true})
+			if got := f.outcome(err); !strings.HasPrefix(got, tt.want) || res.Reachable != tt.reachable {
+				t.Errorf("%s: got %q and %d reachable, want %q and %d", tt.name, got, res.Reachable, tt.want, tt.reachable)
 			}
 		})
 	}

@@ -47,8 +47,8 @@ func (m *Manager) promote(ctx context.Context, id string) (membership.Change, er
 	if target.Suffrage == raft.Voter {
 		return res, nil
 	}
-	if _, err := m.Statuses.Of(ctx, target, m.Raft.CommitIndex()); err != nil {
-		return res, peerOf(target).Refusal(errs.StaysReplica, "cannot promote %s: %v", res.ID, errs.ErrNotCaughtUp)
+	if err := m.checkLinks(ctx, target, conf.Members.Voters()); err != nil {
+		return res, peerOf(target).Refusal(errs.StaysReplica, "cannot promote %s: %v", res.ID, err)
 	}
 	voters, after := conf.Members.Voters(), append(conf.Members.Voters(), target)
 	down := m.unreachable(ctx, voters)

@@ -1,0 +1,69 @@
+package members
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"namesrv/cluster/internal/errs"
+	"namesrv/cluster/machine"
+	"namesrv/cluster/peer"
+	"namesrv/internal/hostport"
+	"namesrv/internal/membership"
+	"namesrv/internal/wait"
+)
+
+// A peer that is restarting, as after its removal, drops connections just like a server that is not a peer.
+const (
+	restartRetries = 2
+	restartPause   = 500 * time.Millisecond
+)
+
+// otherPorts names the default ports that are easily mistaken for the peer port.
+var otherPorts = map[int]string{9874: "HTTP", 9876: "client"}
+
+// introduce asks the new peer who it is.
+func (a *admission) introduce(ctx context.Context) error {
+	addr, err := hostport.Parse(a.req.Address)
+	if err != nil || addr.CheckReachable() != nil {
+		return a.refuse(errs.BadAddress, "%q is not a valid peer address", a.req.Address)
+	}
+	for retries := 0; ; retries++ {
+		if a.peer, err = a.m.Peers.Introduce(ctx, a.req.Address); err == nil {
+			return nil
+		}
+		if name := otherPorts[addr.Port]; name != "" && !usesPeerPort(a.conf.Members, addr.Port) {
+			likely := hostport.Addr{Host: addr.Host, Port: membership.DefaultPeerPort}
+			return a.refuse(errs.BadAddress, "%d is normally the %s port, and no peer was reached there: "+
+				"the default peer port is %s", addr.Port, name, likely)
+		}
+		reason := reasonOf(err)
+		if mayRetry := reason == errs.NotAPeer && retries < restartRetries; !mayRetry || !wait.Sleep(ctx, restartPause) {
+			return a.refuse(reason, "%v (checked from the leader, %s)", err, machine.NodeOf(a.m.Self))
+		}
+	}
+}
+
+func usesPeerPort(all machine.Members, port int) bool {
+	_, found := all.First(func(s raft.Server) bool {
+		addr, err := hostport.Parse(string(s.Address))
+		return err == nil && addr.Port == port
+	})
+	return found
+}
+
+// reasonOf classifies a failed introduction.
+func reasonOf(err error) errs.Reason {
+	if problem, ok := errors.AsType[*errs.Error](err); ok {
+		return problem.Reason
+	}
+	if _, ok := errors.AsType[*peer.UntrustedError](err); ok {
+		return errs.OtherSecret
+	}
+	if peer.IsSilent(err) {
+		return errs.Unreachable
+	}
+	return errs.NotAPeer
+}

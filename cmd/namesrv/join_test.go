@@ -1,0 +1,59 @@
+package main
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"namesrv/admin/api"
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/internal/membership"
+)
+
+func TestJoinWithoutIDOrPort(t *testing.T) {
+	servePeer(t, "").onJoin = func(req membership.JoinRequest) error {
+		return &api.Error{Kind: api.KindRefused, Message: "<" + req.ID + "@" + req.Address + ">"}
+	}
+	for args, want := range map[string]string{
+		"ns4": "<@ns4:9875>", "NS4:7": "<@ns4:7>", "n4 ns4": "<n4@ns4:9875>", "[::1]": "<@[::1]:9875>", "[::1]:7": "<@[::1]:7>",
+	} {
+		runProgram(t, strings.Fields("cluster join "+args)...).oneLine(t, kit.ExitFailed, want)
+	}
+}
+
+// refuseJoin refuses only the nth request.
+func refuseJoin(nth int32, message string) func(membership.JoinRequest) error {
+	var count atomic.Int32
+	return func(membership.JoinRequest) error {
+		if count.Add(1) != nth {
+			return nil
+		}
+		return &api.Error{Kind: api.KindRefused, Message: message}
+	}
+}
+
+func TestJoinWaitsForARemovedPeer(t *testing.T) {
+	servePeer(t, "").onJoin = refuseJoin(1, "refused: the peer at ns4:9875 was removed from this cluster")
+	if got := runProgram(t, "cluster", "join", "n4", "ns4:9875"); got.code != kit.ExitDone {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestJoinReportsABlockedLink(t *testing.T) {
+	p := servePeer(t, "")
+	p.slowVote, p.onJoin = true, refuseJoin(2, "n4 cannot connect to n1")
+	runProgram(t, "cluster", "join", "n4", "ns4:9875", "--vote-timeout", "30s").oneLine(t, kit.ExitFailed, "n4 cannot connect to n1")
+}
+
+func TestToleranceCountsReachableVoters(t *testing.T) {
+	for reachable, want := range map[int]string{
+		4: "tolerates 1 failure.", 3: "tolerates 0 failures.",
+		2: "(previously 3). A quorum requires 3 voters; 2 are reachable.", 0: "(previously 3). A quorum requires 3 voters.",
+	} {
+		var out strings.Builder
+		printMajorities(&out, membership.Change{VotersBefore: 3, VotersAfter: 4, MajorityAfter: 3, Reachable: reachable}, false)
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%d reachable: got %q, want %q", reachable, &out, want)
+		}
+	}
+}
