@@ -9,8 +9,8 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestReplacePeerPage promises that the commands in docs/upgrade.md replace a peer that has lost its disk, and move
-// another one to a new host. Both new peers get all data.
+// TestReplacePeerPage promises that the commands in docs/membership.md replace a peer that has lost its disk, add a new
+// one, and remove and rejoin a third, whether it exits or waits. All of them get the data.
 func TestReplacePeerPage(t *testing.T) {
 	harness.Parallel(t)
 	p := openPage(t, "membership.md#Replace a peer#Add or remove a peer", "ns1", "ns2", "ns3", "ns4")
@@ -25,7 +25,11 @@ func TestReplacePeerPage(t *testing.T) {
 	p.run(t, "join ns4")
 	p.run(t, "remove ns3", "removed ns3", "ns4:9875", "healthy")
 	p.hosts["ns3"].AwaitExit(t)
-	for _, name := range []string{"ns2", "ns4"} {
+	p.hosts["ns3"].Serve(t, strings.ReplaceAll(p.block(t, "--node-id ns4").Text, "ns4", "ns3")) // with --on-removed wait
+	p.run(t, "join ns3")
+	p.run(t, "remove ns3", "removed ns3")
+	p.run(t, "join ns3")
+	for _, name := range []string{"ns2", "ns3", "ns4"} {
 		harness.CheckWords(t, p.hosts[name].Run(t, "namesrv kv get "+harness.Namespace+" before"), "kept")
 	}
 }
