@@ -71,7 +71,6 @@ func (r peerRow) state() condition {
 var peerTable = tableSpec[peerRow]{sort: "name", state: peerRow.state, columns: []column[peerRow]{
 	textColumn("Name", peerRow.ID), stateColumn(peerRow.state),
 	textColumn("Client address", func(r peerRow) string { return r.Member.Client }),
-	textColumn("Peer address", func(r peerRow) string { return r.Member.Peer }),
 	textColumn("Version", func(r peerRow) string { return r.Member.Version }),
 	numberColumn("Lag", func(r peerRow) uint64 { return r.Member.Lag }),
 	numberColumn("Broker addresses", func(r peerRow) int { return r.Brokers }),
