@@ -11,14 +11,15 @@
 x-environment: &environment
   NAMESRV_LISTEN: 0.0.0.0:9876,outside=0.0.0.0:19876
   NAMESRV_PEER_LISTEN: 0.0.0.0:9875
-  # The HTTP port for health checks, metrics, commands and the web page can be reached only from these containers and, for
-  # ns1, from this host. Commands need a token. Each peer creates one in its volume, where commands that run in its container find it.
+  # The HTTP port (health checks, metrics, commands and the web UI) is reachable only from these containers and this host.
+  # Commands need a token. Each peer creates one in its volume, where commands that run in its container find it.
   NAMESRV_ADMIN_LISTEN: 0.0.0.0:9874
   NAMESRV_ADMIN_TOKEN_FILE: /data/admin-token
   # The service "secret" creates this file before the peers start.
   NAMESRV_PEER_SECRET_FILE: /secret/peer
   # All peers need the same list. They form the cluster with it, and find each other if their addresses change.
   NAMESRV_JOIN: ns1:9875,ns2:9875,ns3:9875
+  NAMESRV_ON_REMOVED: wait # for "namesrv cluster join"; a peer that exits would restart in a loop
   NAMESRV_LOG_LEVEL: ${NAMESRV_LOG_LEVEL:-info}
   NAMESRV_LOG_JSON: ${NAMESRV_LOG_JSON:-false}
   GOMEMLIMIT: ${NAMESRV_GOMEMLIMIT:-800MiB} # the rest of mem_limit is for the buffers in the kernel
@@ -96,7 +97,7 @@ services:
       NAMESRV_NODE_ID: ns2
       NAMESRV_ADVERTISE: ns2:9876
       NAMESRV_PEER_ADVERTISE: ns2:9875
-    ports: ["${NS2_PORT:-9877}:${NS_TARGET_PORT:-19876}"]
+    ports: ["${NS2_PORT:-9877}:${NS_TARGET_PORT:-19876}", "${NS2_HTTP_PORT:-127.0.0.1:9884}:9874"]
     volumes: ["ns2:/data", "secret:/secret:ro"]
   ns3:
     <<: *peer
@@ -107,11 +108,12 @@ services:
       NAMESRV_NODE_ID: ns3
       NAMESRV_ADVERTISE: ns3:9876
       NAMESRV_PEER_ADVERTISE: ns3:9875
-    ports: ["${NS3_PORT:-9878}:${NS_TARGET_PORT:-19876}"]
+    ports: ["${NS3_PORT:-9878}:${NS_TARGET_PORT:-19876}", "${NS3_HTTP_PORT:-127.0.0.1:9894}:9874"]
     volumes: ["ns3:/data", "secret:/secret:ro"]
 
   # With NAMESRV_BOOTSTRAP_EXPECT=0, a peer forms no cluster. It waits until you run "namesrv cluster join" on a member.
-  # To add more peers, copy this service and change its name.
+  # For a fifth peer, copy this service, replace every ns4 with ns5 and NS4_PORT:-9879 with NS5_PORT:-9880, and add ns5
+  # to the volumes at the end of this file.
   ns4:
     <<: *peer
     profiles: ["four"]
@@ -147,10 +149,7 @@ services:
       BROKER_PORT: ${BROKER_PORT:-10911}
       NAMESRV_ADDR: ${BROKER_NAMESRV_ADDR:-ns1:9876;ns2:9876;ns3:9876}
       JAVA_OPT_EXT: -Xms512m -Xmx512m -Xmn256m
-    depends_on:
-      ns1: {condition: service_healthy}
-      ns2: {condition: service_healthy}
-      ns3: {condition: service_healthy}
+    # No depends_on: the broker retries until a peer responds, and must start and keep running without any one of them.
     restart: unless-stopped
     stop_grace_period: 60s
     mem_limit: 2g

@@ -20,6 +20,7 @@ services:
       NAMESRV_JOIN: ${PEERS:?set it in .env to all peers, as in 10.0.0.1:9875,10.0.0.2:9875,10.0.0.3:9875}
       NAMESRV_NODE_ID: ${NAMESRV_NODE_ID:-${PEER_HOST:-}}
       NAMESRV_BOOTSTRAP_EXPECT: ${NAMESRV_BOOTSTRAP_EXPECT:-3}
+      NAMESRV_ON_REMOVED: ${NAMESRV_ON_REMOVED:-wait} # a peer that exits would restart in a loop
       NAMESRV_ADMIN_LISTEN: ${NAMESRV_ADMIN_LISTEN:-0.0.0.0:9874}
       NAMESRV_ADMIN_TOKEN_FILE: /data/admin-token
       NAMESRV_PEER_SECRET_FILE: /secrets/peer.secret

@@ -20,12 +20,8 @@ const topic = "compose-orders"
 // TestBrokerProfile promises that the unchanged docker-compose.yml with the profile "broker" serves clients on the host
 // and clients in the network of the containers, and that a broker on the host can register through the published ports.
 func TestBrokerProfile(t *testing.T) {
-	if os.Getenv("COMPOSE_COMMAND") == "" {
-		t.Fatal("run this test with scripts/compose-broker-test")
-	}
-	harness.NeedJava(t, rocketmq.V550)
-	peers, published := []string{os.Getenv("NS1_PORT"), os.Getenv("NS2_PORT"), os.Getenv("NS3_PORT")}, os.Getenv("BROKER_PORT")
-	buildBrokerImage(t)
+	newProject(t)
+	peers, published := publishedPeers(), os.Getenv("BROKER_PORT")
 	compose(t, "--profile", "broker", "up", "-d")
 	awaitRoute(t, peers, "TBW102", "broker-a")
 	if err := rocketmq.CreateTopic(harness.Context(t, time.Minute), published, topic); err != nil {
@@ -60,8 +56,7 @@ func TestBrokerProfile(t *testing.T) {
 	})
 	t.Run("suggested policy survives new containers", func(t *testing.T) {
 		const namesrv, later = "docker compose exec ns1 namesrv ", "after-recreating"
-		t.Log(run(t, "bash", "-euc", composeFunction+namesrv+"access suggest --mode enforce | tee /dev/stderr | "+
-			namesrv+"access apply -"))
+		shell(t, namesrv+"access suggest --mode enforce | tee /dev/stderr | "+namesrv+"access apply -")
 		compose(t, "--profile", "broker", "down", "-t", "5")
 		compose(t, "--profile", "four", "up", "-d") // ns4 takes the broker's former address
 		compose(t, "--profile", "broker", "up", "-d")
@@ -71,6 +66,23 @@ func TestBrokerProfile(t *testing.T) {
 		})
 		awaitRoute(t, peers, later, "broker-a")
 	})
+}
+
+// newProject builds the broker's image, and deletes the containers and volumes of the previous test. Those of the last
+// test remain, so that the script can print their logs.
+func newProject(t *testing.T) {
+	t.Helper()
+	if os.Getenv("COMPOSE_COMMAND") == "" {
+		t.Fatal("run this test with scripts/compose-broker-test")
+	}
+	harness.NeedJava(t, rocketmq.V550)
+	buildBrokerImage(t)
+	compose(t, "--profile", "broker", "--profile", "four", "down", "-v", "-t", "1")
+}
+
+// publishedPeers returns the addresses at which the host reaches ns1, ns2 and ns3.
+func publishedPeers() []string {
+	return []string{os.Getenv("NS1_PORT"), os.Getenv("NS2_PORT"), os.Getenv("NS3_PORT")}
 }
 
 // buildBrokerImage adds the jar files of RocketMQ to the image with the JDK.

@@ -12,8 +12,13 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// testOnlyPeerStops continues the README's example, whose broker knows only ns1.
-func testOnlyPeerStops(t *testing.T) {
+// TestOnlyPeerStops interrupts the README's example while its broker knows only ns1.
+func TestOnlyPeerStops(t *testing.T) {
+	newProject(t)
+	demo := readDemo(t)
+	shell(t, demo.start+demo.startBroker+demo.listBrokers)
+	harness.CheckWords(t, shell(t, printBrokersPeers), "[ns1:9876]")
+
 	survivors := []string{os.Getenv("NS2_PORT"), os.Getenv("NS3_PORT")}
 	var topics []string // one for each new client, which expects to consume only its own messages
 	for i := range 11 {

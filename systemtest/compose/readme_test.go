@@ -3,14 +3,14 @@
 package compose
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
+	"slices"
 	"testing"
 	"time"
 
-	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 
@@ -26,16 +26,13 @@ const composeFunction = `docker() {
 }
 `
 
-// TestReadmeCluster runs the Compose example in README.md with a real broker.
-func TestReadmeCluster(t *testing.T) {
-	if os.Getenv("COMPOSE_COMMAND") == "" {
-		t.Fatal("run this test with scripts/compose-broker-test")
-	}
-	harness.NeedJava(t, rocketmq.V550)
-	buildBrokerImage(t)
-	compose(t, "--profile", "broker", "down", "-v", "-t", "1")
-	defer compose(t, "--profile", "broker", "--profile", "four", "down", "-v", "-t", "1")
+const printBrokersPeers = `docker compose exec broker sh -c 'echo "[$NAMESRV_ADDR]"'`
 
+// demo holds the blocks of the Compose example in README.md.
+type demo struct{ start, startBroker, listBrokers, restartBroker, rejoin string }
+
+func readDemo(t *testing.T) demo {
+	t.Helper()
 	readme, err := os.ReadFile(filepath.Join("..", "..", "README.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -44,23 +41,57 @@ func TestReadmeCluster(t *testing.T) {
 	if len(blocks) != 5 {
 		t.Fatalf("README.md has %d Compose blocks, want 5", len(blocks))
 	}
-	start, startBroker, listBrokers, join, remove := blocks[0][1], blocks[1][1], blocks[2][1], blocks[3][1], blocks[4][1]
-	shell := func(commands string) string { return run(t, "bash", "-euc", composeFunction+commands) }
-	const listMembers = "docker compose exec ns2 namesrv cluster members"
+	return demo{blocks[0][1], blocks[1][1], blocks[2][1], blocks[3][1], blocks[4][1]}
+}
 
-	harness.CheckWords(t, shell(start), "ns1", "ns2", "ns3", "leader")
-	shell(startBroker)
-	if got := shell("docker compose exec broker sh -c 'echo \"[$NAMESRV_ADDR]\"'"); !strings.Contains(got, "[ns1:9876]") {
-		t.Errorf("the broker registers with %s, want only ns1", got)
+// shell runs commands from the manual, and logs and returns their output.
+func shell(t *testing.T, commands string) string {
+	t.Helper()
+	out := run(t, "bash", "-euc", composeFunction+commands)
+	t.Logf("$ %s\n%s", commands, out)
+	return out
+}
+
+// TestReadmeCluster pastes the Compose example in README.md without pauses. It must print no error and no empty table,
+// and leave a cluster in which doctor finds nothing, and exactly one problem once a peer has stopped.
+func TestReadmeCluster(t *testing.T) {
+	newProject(t)
+	run(t, "docker", "rmi", "-f", "namesrv:local", "namesrv:local-secret") // Compose tries to pull only missing images
+	demo := readDemo(t)
+	out := shell(t, demo.start+demo.startBroker+demo.listBrokers+demo.restartBroker+demo.rejoin)
+	if lines := regexp.MustCompile(`(?im)^namesrv: .*|.*\b(error|denied|failed)\b.*`).FindAllString(out, -1); lines != nil {
+		t.Errorf("the example prints errors: %q", lines)
 	}
-	harness.Eventually(t, 3*time.Minute, "the broker on ns3", func() error {
-		return harness.Contains([]byte(shell(listBrokers)), "broker-a")
-	})
-	shell(join)
-	harness.CheckWords(t, shell(listMembers), "ns4:9875")
-	shell(remove)
-	if members := shell(listMembers); strings.Contains(members, "ns4") {
-		t.Errorf("ns4 is still a member:\n%s", members)
+	harness.CheckWords(t, out, "ns1:9875", "ns2:9875", "ns3:9875", "leader", "broker-a", "ns3 is a voter")
+	harness.CheckWords(t, shell(t, printBrokersPeers), "[ns1:9876;ns2:9876;ns3:9876]")
+
+	awaitRoute(t, publishedPeers(), "TBW102", "broker-a")
+	watchFindings(t, []string{"ns1", "ns2", "ns3"})
+	compose(t, "stop", "ns3")
+	watchFindings(t, []string{"ns1", "ns2"}, "member-down")
+}
+
+// watchFindings requires that doctor reports exactly the given rules at each peer for two minutes, which is longer than
+// any rule waits before it reports a problem.
+func watchFindings(t *testing.T, peers []string, want ...string) {
+	t.Helper()
+	poll := time.Tick(10 * time.Second)
+	for begin := time.Now(); time.Since(begin) < 2*time.Minute; {
+		<-poll
+		for _, peer := range peers {
+			out := run(t, "bash", "-c", composeFunction+"docker compose exec "+peer+" namesrv doctor -o json 2>/dev/null || true")
+			var findings []struct{ Rule string }
+			if err := json.Unmarshal([]byte(out), &findings); err != nil {
+				t.Fatalf("doctor at %s: %v\n%s", peer, err, out)
+			}
+			var got []string
+			for _, finding := range findings {
+				got = append(got, finding.Rule)
+			}
+			if !slices.Equal(got, want) {
+				t.Fatalf("after %v, doctor at %s reports %v, want %v:\n%s", harness.Since(begin), peer, got, want, out)
+			}
+		}
 	}
-	t.Run("the broker's only peer stops", testOnlyPeerStops)
+	shell(t, "docker compose exec ns1 namesrv doctor || true") // for the log
 }

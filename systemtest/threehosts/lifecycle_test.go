@@ -75,7 +75,12 @@ func (o *operator) connectBroker(section string) {
 	harness.CheckWords(o.t, o.run(section, 2), brokerName)
 }
 
+// removePeer removes the fourth peer, adds it again, and then retires it.
 func (o *operator) removePeer(section string) {
+	o.run(section, 1)
+	o.checkVoters(hosts)
+	o.run("Add a peer", 3)
+	o.checkVoters([]string{host1, host2, host3, host4})
 	o.run(section, 1, 2)
 	on(o.t, host4, "docker volume inspect namesrv-peer_backups")
 }
