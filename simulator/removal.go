@@ -2,13 +2,12 @@ package simulator
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
 	"time"
-
-	"namesrv/cluster/disk"
 )
 
 // setAsideWrites is the number of disk writes with which a removed peer sets its data aside.
@@ -22,7 +21,7 @@ func Rejoin(peer string, crashAt int) Step {
 		if w.memberChanges > 0 || w.isRestoring() || p.isVoter && len(w.voters()) < 3 {
 			return
 		}
-		member := disk.ReadIdentity(p.dir).MemberID
+		member := identityIn(p.dir).MemberID
 		w.spawn(func() { p.followRemoval(member, crashAt) })
 		isRemoved := false
 		w.changeMembers(func() bool {
@@ -45,9 +44,9 @@ func (p *peer) remove(id string) bool {
 // followRemoval crashes a removed peer while it moves its data, and checks that the data survives.
 func (p *peer) followRemoval(member string, crashAt int) {
 	w := p.w
-	for disk.ReadIdentity(p.dir).MemberID == member && w.ctx.Err() == nil {
+	for identityIn(p.dir).MemberID == member && w.ctx.Err() == nil {
 		p.awaitDiskWrite()
-		if id := disk.ReadIdentity(p.dir); !id.Removed || id.MemberID != member {
+		if id := identityIn(p.dir); !id.Removed || id.MemberID != member {
 			continue
 		}
 		p.wasCurrent = time.Time{}
@@ -58,8 +57,23 @@ func (p *peer) followRemoval(member string, crashAt int) {
 			p.halt(killed)()
 		}
 	}
-	aside := disk.AsideDir(p.dir)
+	aside := filepath.Join(p.dir, "removed")
 	_, err := os.Stat(filepath.Join(aside, "raft.db"))
-	isKept := err == nil && disk.ReadIdentity(aside).MemberID == member
+	isKept := err == nil && identityIn(aside).MemberID == member
 	w.expect(obeysAdmins, isKept, p.name, "%s has not kept the data of %s", p, member)
+}
+
+// identity is what a data directory says about its member.
+type identity struct {
+	MemberID string `json:"member_id"`
+	UUID     string `json:"cluster_uuid"`
+	Removed  bool   `json:"removed"`
+}
+
+// identityIn returns the zero identity for an empty directory.
+func identityIn(dir string) (id identity) {
+	if text, err := os.ReadFile(filepath.Join(dir, "identity.json")); err == nil {
+		must(json.Unmarshal(text, &id))
+	}
+	return id
 }

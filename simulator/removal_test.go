@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"testing"
 
-	"namesrv/cluster/disk"
 	"namesrv/internal/testutil/rocketmq"
 )
 
@@ -68,7 +67,7 @@ func TestWaitingPeersFormNoCluster(t *testing.T) {
 		restart()
 		s.awaitOutOfService(s.peers[1], "waits to rejoin")
 		for _, p := range s.peers {
-			s.check(disk.ReadIdentity(p.dir).UUID == "", "%s has formed a cluster", p)
+			s.check(identityIn(p.dir).UUID == "", "%s has formed a cluster", p)
 		}
 		s.end()
 	})
@@ -102,7 +101,7 @@ func TestUnconfirmedRemovalSendsClientsElsewhere(t *testing.T) {
 				s.stopPeer(s.peers[1])
 				comeBack()
 				s.awaitOutOfService(away, "n0 reports that this peer was removed")
-				s.check(!disk.ReadIdentity(away.dir).Removed, "one member's claim has changed its data")
+				s.check(!identityIn(away.dir).Removed, "one member's claim has changed its data")
 				s.end()
 			})
 		})

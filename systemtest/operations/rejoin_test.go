@@ -31,7 +31,8 @@ func TestRemovedFounderWaits(t *testing.T) {
 	harness.MustCommand(t, other, "cluster", "remove", founder.ID)
 	harness.AwaitRemoved(t, founder)
 
-	founder.Env = append(founder.Env, "NAMESRV_ON_REMOVED=wait")
+	oldFounder := *founder // 1.5.0 does not know the flag
+	founder.AddFlags("--on-removed", "wait")
 	if err := founder.Launch(); err != nil {
 		t.Fatal(err)
 	}
@@ -44,6 +45,7 @@ func TestRemovedFounderWaits(t *testing.T) {
 
 	founder.Stop()
 	other.Stop()
+	*founder = oldFounder
 	founder.SetBinary(harness.ReleaseBinary(t, "8674b12a"))
 	harness.FailsToStart(t, founder, "removed")
 
