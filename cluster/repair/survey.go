@@ -83,6 +83,7 @@ func survey(cfg *Config, id disk.Identity, store *disk.Store) (Survey, error) {
 	for _, other := range all.Voters().Without(s.MemberID) {
 		s.Others[machine.NodeOf(string(other.ID))] = string(other.Address)
 	}
+	s.Advertise = id.Address // a removed member is not in its last configuration
 	if self, isMember := all.Find(s.MemberID); isMember {
 		s.Advertise = string(self.Address)
 	}
