@@ -129,3 +129,20 @@ func TestWrongRemovalClaimEnds(t *testing.T) {
 		s.end()
 	})
 }
+
+// TestRecoveringARemovedPeerStopsNobody recovers a peer that the members still list in --join.
+func TestRecoveringARemovedPeerStopsNobody(t *testing.T) {
+	playStory(t, threePeers, 10, func(s story) {
+		s.unsettleMembers()
+		p := s.peers[2]
+		s.removePeer(p)
+		s.awaitOutOfService(p, "waits to rejoin")
+		restart := s.begin(Crash(p.name))
+		recoverDir(p.dir)
+		p.client.Kill() // its responses would contradict those of the cluster
+		restart()
+		s.within(20, "both members warn", func() bool { return s.countLines("remove it from --join", "peer n2:") == 2 })
+		s.awaitReady(p.others()...)
+		s.end()
+	})
+}

@@ -122,10 +122,14 @@ func surveyTable(w io.Writer, s repair.Survey) {
 			"If the other peers are healthy, replace this one instead: see docs/membership.md#replace-a-peer.\n")
 	}
 	if s.NewCluster == "" {
+		oldPeers := "old peers that contact the rebuilt peer shut down permanently"
+		if s.Removed {
+			oldPeers = "this peer was removed, so you must stop the old peers yourself"
+		}
 		fmt.Fprintf(w, "\nNothing was changed. Compare the last term and last index on all surviving peers of this cluster.\n"+
-			"Rebuild only if quorum is permanently lost: old peers that contact the rebuilt peer shut down permanently.\n"+
+			"Rebuild only if quorum is permanently lost: %s.\n"+
 			"To rebuild the cluster from this peer, run:\n"+
-			"  namesrv recover --data-dir %s%s --yes\n", findings.Word(s.DataDir), skipFlags(s.Entries))
+			"  namesrv recover --data-dir %s%s --yes\n", oldPeers, findings.Word(s.DataDir), skipFlags(s.Entries))
 		return
 	}
 	fmt.Fprintf(w, "\n%s is now a single-node cluster. Start it as before.\n"+
