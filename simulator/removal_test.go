@@ -146,3 +146,19 @@ func TestRecoveringARemovedPeerStopsNobody(t *testing.T) {
 		s.end()
 	})
 }
+
+// TestRemovedPeerFinishesItsQueries removes a peer while a query waits for its disk.
+func TestRemovedPeerFinishesItsQueries(t *testing.T) {
+	playStory(t, threePeers, 40, func(s story) {
+		s.unsettleMembers()
+		p, others := s.roles("follower")
+		s.begin(DiskHangs(p.name))
+		others[0].put("app", "key", "value")
+		s.spawn(func() { s.removePeer(p) })
+		s.wait(0.3)
+		answer := p.client.call(p, rocketmq.RouteOf(sharedTopic))
+		s.check(answer.isOK(), "the query has failed: %s", answer)
+		s.check(s.countLines("this peer stops serving") == 1, "the query did not overlap the removal")
+		s.end()
+	})
+}
