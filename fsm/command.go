@@ -48,6 +48,9 @@ func EncodeRegister(r *Registration) []byte {
 	if r.Level8 {
 		version = LateSlaveLevel
 	}
+	if r.Level10 {
+		version = StrayLevel
+	}
 	if proto.Size(m) < deflateFrom {
 		return marshal(&fsmpb.Command{Version: version, Kind: &fsmpb.Command_Register{Register: m}})
 	}

@@ -63,7 +63,7 @@ func Decode(encoded []byte) (Command, error) {
 	switch known := c.(type) {
 	case registerCommand:
 		known.r.Host, known.r.Level1, known.r.Level7 = cause.Host, IsLevel1(m.Version), m.Version >= CycleLevel
-		known.r.Level8 = m.Version >= LateSlaveLevel
+		known.r.Level8, known.r.Level10 = m.Version >= LateSlaveLevel, m.Version >= StrayLevel
 	case registerTopicCommand:
 		known.host, known.level1, known.findsLost = cause.Host, IsLevel1(m.Version), m.Version >= DropLevel
 		c = known

@@ -9,7 +9,10 @@ import (
 const (
 	// Level is the feature level of this binary: the highest command version that it can
 	// apply. Increase it by one for each change that older binaries cannot apply.
-	Level = 9
+	Level = 10
+
+	// StrayLevel is the version of a [Registration] with Level10.
+	StrayLevel = 10
 
 	// PromotionLevel is the version of a [Drop] with the reason [NewMasterLacks].
 	PromotionLevel = 9

@@ -8,7 +8,7 @@ import (
 )
 
 func atLevel(level int) func(*Registration) {
-	return func(r *Registration) { r.Level7, r.Level8 = level >= 7, level >= 8 }
+	return func(r *Registration) { r.Level7, r.Level8, r.Level10 = level >= 7, level >= 8, level >= 10 }
 }
 
 func TestReturningMasterKeepsClosedTopics(t *testing.T) {

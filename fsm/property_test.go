@@ -62,6 +62,7 @@ func drawRegistration(t *rapid.T) *Registration {
 		Level7:        rapid.Bool().Draw(t, "level 7"),
 	}
 	r.Level8 = r.Level7 && rapid.Bool().Draw(t, "level 8")
+	r.Level10 = r.Level8 && rapid.Bool().Draw(t, "level 10")
 	for _, name := range rapid.SliceOfNDistinct(drawTopic, 0, 4, rapid.ID).Draw(t, "topics") {
 		r.Topics = append(r.Topics, protocol.TopicConfig{Name: name, ReadQueueNums: 8, WriteQueueNums: 4, Perm: drawPerm.Draw(t, "perm"),
 			Traits: rapid.SampledFrom([]protocol.TopicTraits{{}, {Type: protocol.TypeDelay}, fifo}).Draw(t, "traits")})

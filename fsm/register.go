@@ -78,6 +78,9 @@ type Registration struct {
 	// permission 0, and [State.IsLateSlave] applies.
 	Level8 bool
 
+	// Level10 says that the command has at least version 10, and requires Level8. DESIGN.md lists its rules.
+	Level10 bool
+
 	// AtAddr says that the host name in Addr stands for the IP address in Host. Only release 21dde2af has set it.
 	AtAddr bool
 }

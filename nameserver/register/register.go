@@ -151,9 +151,9 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	r.isFirstSight = !h.repeats.isKnown(r)
 	level := h.Group.FeatureLevel() // after the read index, the level is current
 	reg.Request, reg.Host, reg.Level1 = r.digest, r.from.Host(), fsm.IsLevel1(level)
-	reg.Level7, reg.Level8 = level >= fsm.CycleLevel, level >= fsm.LateSlaveLevel
+	reg.Level7, reg.Level8, reg.Level10 = level >= fsm.CycleLevel, level >= fsm.LateSlaveLevel, level >= fsm.StrayLevel
 	if h.remainsSlave(ctx, reg) {
-		reg.Level8 = false // version 7 takes the broker at its word
+		reg.Level8, reg.Level10 = false, false // version 7 takes the broker at its word
 	}
 	h.splitZone(reg, level)
 	if !mustLog && h.skipVersion(r) {
