@@ -123,13 +123,23 @@ func (m *model) isLateSlave(r *Registration, known Live) bool {
 	return known.ID == 0 && known.DataVersion.StateVersion != 0 && epoch > 0 && epoch < int64(set.MasterEpoch)
 }
 
+func (m *model) isStray(r *Registration) bool {
+	known, wasLive := m.Lives[modelKey{r.Cluster, r.Broker, r.Addr}]
+	if !r.Level10 || r.DataVersion.StateVersion != 0 || wasLive && known.DataVersion.StateVersion == 0 {
+		return false
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Values(m.Lives)), func(l Live) bool {
+		return l.Broker == r.Broker && l.ID == r.ID && l.Addr != r.Addr && l.DataVersion.StateVersion > 0
+	})
+}
+
 func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 	g := m.Groups[r.Broker]
 	if g == nil {
 		g = &modelGroup{Addrs: map[int64]string{}}
 	}
 	here := modelKey{r.Cluster, r.Broker, r.Addr}
-	if m.isOldMaster(r, g) {
+	if m.isOldMaster(r, g) || m.isStray(r) {
 		m.remove(here)
 		return protocol.Success
 	}

@@ -195,10 +195,10 @@ func newRegistering(s *State, r *Registration, index uint64) *registering {
 // master more recently than the sender. Every election gives the new master a higher state version than the masters
 // before it.
 func (g *registering) conflicts() bool {
-	if g.isOldMaster() {
+	if g.isOldMaster() || g.s.ElectedRival(g.r) != nil {
 		return true
 	}
-	if g.holder == "" || g.holder == g.r.Addr || g.r.DataVersion.StateVersion == 0 { // a broker without a controller has the state version 0, and takes part in no election
+	if g.holder == "" || g.holder == g.r.Addr || g.r.DataVersion.StateVersion == 0 {
 		return false
 	}
 	l := g.s.Live(g.r.Cluster, g.r.Broker, g.holder)

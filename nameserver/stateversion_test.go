@@ -46,6 +46,12 @@ func TestStateVersionZeroFailover(t *testing.T) {
 	c.register(withoutEpoch(1, 0, 3))
 	wantMaster("after it has registered without heartbeats", "host:2")
 
+	stray := withoutEpoch(9, 0, 1)
+	c.register(stray)
+	wantMaster("after a stray broker has registered", "host:2")
+	c.want(protocol.Success, protocol.UnregisterBroker, stray.unregister())
+	wantMaster("after it has unregistered", "host:2")
+
 	r.killAll()
 	c.register(withoutEpoch(1, 0, 4))
 	wantMaster("after the group has left controller mode", "host:1")

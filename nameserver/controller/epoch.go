@@ -18,13 +18,12 @@ type Registrant struct {
 // the election record to the epoch in the heartbeats, which lags behind a role change and can differ between peers.
 // An isolated peer queries no other peers, and allows for elections that it has missed.
 func (h *Handlers) EpochOf(ctx context.Context, who Registrant, isIsolated bool) int64 {
-	state := h.Store.State()
-	set := state.ElectionGroup(who.Broker)
-	if !state.Options().EnableControllerInNamesrv || set == nil || !set.HasVerified(who.Addr) {
+	set := h.recordWith(who.Broker, who.Addr)
+	if set == nil {
 		return 0
 	}
 	known := h.Heartbeats.of(set)
-	if !statusAt(set, known, who.Addr).Alive && !isIsolated && hasEpochs(state, who.Broker) {
+	if !statusAt(set, known, who.Addr).Alive && !isIsolated && hasEpochs(h.Store.State(), who.Broker) {
 		known = askAll(ctx, h.Group, []string{set.Name})[0] // controllerAddr may not list this peer
 	}
 	own, epoch := statusAt(set, known, who.Addr), int64(set.MasterEpoch)
@@ -39,10 +38,37 @@ func (h *Handlers) EpochOf(ctx context.Context, who Registrant, isIsolated bool)
 		return epoch
 	case isIsolated && own.End.Epoch == set.MasterEpoch: // its role may come from a later election
 		return 0
+	case isIsolated && h.Group.FeatureLevel() >= fsm.StrayLevel && !own.Alive: // the copy lets an equal epoch win
+		return max(epoch-1, 0)
 	case who.IsMaster: // its role predates the election
 		return max(epoch-1, 1)
 	}
 	return max(epoch-1, 0)
+}
+
+// HearsFrom reports whether this peer receives controller heartbeats from the broker at an address.
+func (h *Handlers) HearsFrom(broker, addr string) bool {
+	set := h.recordWith(broker, addr)
+	return set != nil && statusAt(set, h.Heartbeats.of(set), addr).Alive
+}
+
+// IsSilentMember reports whether a broker has joined this controller, but no peer receives its heartbeats.
+func (h *Handlers) IsSilentMember(ctx context.Context, broker, addr string) bool {
+	set := h.recordWith(broker, addr)
+	if set == nil || h.HearsFrom(broker, addr) {
+		return false
+	}
+	return !statusAt(set, askAll(ctx, h.Group, []string{broker})[0], addr).Alive
+}
+
+// recordWith returns a group's election record, or nil if the controller is off or has no member at the address.
+func (h *Handlers) recordWith(broker, addr string) *elections.Set {
+	state := h.Store.State()
+	set := state.ElectionGroup(broker)
+	if !state.Options().EnableControllerInNamesrv || set == nil || !set.HasVerified(addr) {
+		return nil
+	}
+	return set
 }
 
 // statusAt returns the status of the live member at an address, or the zero value.

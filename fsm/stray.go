@@ -1,0 +1,21 @@
+package fsm
+
+// ElectedRival returns the broker that keeps its ID against a registration with the state version 0, or nil. Such a
+// registration usually comes from a stray broker, which was started without controller mode by mistake.
+//
+// Split registrations under another controller also have the state version 0. But a slave that is promoted has already
+// registered with it, whereas a stray broker claims the ID in its first registration.
+func (s *State) ElectedRival(r *Registration) *Live {
+	g := s.Broker(r.Broker)
+	if !r.Level10 || r.DataVersion.StateVersion != 0 || g == nil {
+		return nil
+	}
+	addr, _ := g.Addr(r.ID)
+	holder, sender := s.LiveOf(g, addr), s.Live(r.Cluster, r.Broker, r.Addr)
+	isElected := holder != nil && addr != r.Addr && holder.DataVersion.StateVersion > 0
+	isPromoted := sender != nil && sender.DataVersion.StateVersion == 0
+	if !isElected || isPromoted {
+		return nil
+	}
+	return holder
+}

@@ -1,0 +1,38 @@
+package fsm
+
+import "testing"
+
+func TestStrayBroker(t *testing.T) {
+	member := func(id int64, addr string, epoch int64) *Registration {
+		return reg("x", id, addr, version(epoch, 1, 1), atLevel(10))
+	}
+	inOtherCluster := member(0, "S", 0)
+	inOtherCluster.Cluster = "other"
+	for name, tc := range map[string]struct {
+		slaveEpoch int64
+		r          *Registration
+		want       string
+	}{
+		"at a new address":                       {3, member(0, "S", 0), "0=A 2=B"},
+		"in another cluster":                     {3, inOtherCluster, "0=A 2=B"},
+		"with a slave's ID":                      {3, member(2, "S", 0), "0=A 2=B"},
+		"at a slave's address":                   {3, member(0, "B", 0), "0=A"},
+		"version 8":                              {3, reg("x", 0, "S", version(0, 1, 1), atLevel(8)), "0=S 2=B"},
+		"the master leaves controller mode":      {3, member(0, "A", 0), "0=A 2=B"},
+		"promoted slave with split registration": {0, member(0, "B", 0), "0=B"},
+	} {
+		for _, isJournaled := range []bool{false, true} {
+			w := newWorld(t)
+			w.register(member(0, "A", 3))
+			w.register(member(2, "B", tc.slaveEpoch))
+			command := EncodeRegister(tc.r)
+			if isJournaled {
+				command = EncodeJournal([]Late{{Encoded: command, Since: w.index}})
+			}
+			w.apply(AtLevel(command, Level))
+			if got := w.members("x"); got != tc.want {
+				t.Errorf("%s (journaled: %t): members are %s, want %s", name, isJournaled, got, tc.want)
+			}
+		}
+	}
+}
