@@ -133,6 +133,20 @@ func (m *model) isStray(r *Registration) bool {
 	})
 }
 
+func (m *model) clusterAfter(r *Registration, g *modelGroup) string {
+	cluster := r.Cluster
+	for _, l := range m.Lives {
+		switch {
+		case !r.Level10 || r.ID == 0 || l.Broker != r.Broker || l.Addr == r.Addr:
+		case l.ID == 0:
+			return l.Cluster
+		case l.Cluster == g.Cluster:
+			cluster = g.Cluster
+		}
+	}
+	return cluster
+}
+
 func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 	g := m.Groups[r.Broker]
 	if g == nil {
@@ -164,7 +178,7 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 	})
 	maps.DeleteFunc(g.Addrs, func(_ int64, addr string) bool { return addr == r.Addr })
 	g.Addrs[r.ID] = r.Addr
-	g.Cluster, g.Zone, g.Acting = r.Cluster, r.Zone, r.Acting == ActingTrue
+	g.Cluster, g.Zone, g.Acting = m.clusterAfter(r, g), r.Zone, r.Acting == ActingTrue
 	m.Groups[r.Broker] = g
 
 	isNew := holder == "" || !wasLive || known.DataVersion != r.DataVersion

@@ -316,21 +316,36 @@ func (g *registering) followOtherController() {
 	}
 }
 
-// join adds the address to its broker group. The group also gets the cluster, the zone and the setting
-// enableActingMaster from this registration, even if a slave sent it.
+// join adds the address to its broker group. The group also gets the zone and the setting enableActingMaster from
+// this registration, even if a slave sent it.
 func (g *registering) join() {
 	next := &BrokerGroup{Name: g.r.Broker}
 	if g.before != nil {
 		next = g.before
 	}
 	next = next.with(g.r.ID, g.r.Addr, g.r.Cluster)
-	next.Cluster, next.Zone, next.Acting = g.r.Cluster, g.r.Zone, g.r.Acting == ActingTrue
+	next.Cluster, next.Zone, next.Acting = g.clusterOf(next), g.r.Zone, g.r.Acting == ActingTrue
 	g.after = next
 	if g.before != nil && g.before.same(next) {
 		g.after = g.before
 		return
 	}
 	g.d.putGroup(next)
+}
+
+// clusterOf returns the cluster of the group that the sender has joined. If the members disagree, the master decides,
+// because tools look up masters by cluster. Without one, the group stays in its cluster while any member names it.
+func (g *registering) clusterOf(next *BrokerGroup) string {
+	master := slices.IndexFunc(next.Addrs, func(a protocol.BrokerAddr) bool { return a.ID == masterID })
+	switch {
+	case !g.r.Level10 || g.before == nil:
+		return g.r.Cluster
+	case master >= 0:
+		return next.clusters[master]
+	case slices.Contains(next.clusters, g.before.Cluster):
+		return g.before.Cluster
+	}
+	return g.r.Cluster
 }
 
 // enter stores the new registration of the address.
