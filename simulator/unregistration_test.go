@@ -46,6 +46,39 @@ func TestFormerMasterUnregisters(t *testing.T) {
 	})
 }
 
+// TestFailedStartUnregistersNobody has a broker that fails to start on the port of another one in its group. It
+// unregisters their common address at every peer, also at those that the running broker does not know.
+func TestFailedStartUnregistersNobody(t *testing.T) {
+	playStory(t, threePeers, 10, func(s story) {
+		master := invent(1, 2*time.Minute)
+		slave := master
+		slave.Addr, slave.ID = "239.8.0.1:10911", 1
+		s.registerAt(master, s.peers[0])
+		s.registerAt(slave, s.peers[0])
+		master.ID, slave.ID = slave.ID, master.ID
+		for _, p := range s.peers {
+			closeLines(s.dial(p).send(master.Unregister(), slave.Unregister()))
+		}
+		s.wait(2)
+		s.seeNow(s.peers, listed(master, slave)...)
+	})
+}
+
+// TestElectedBrokerUnregistersOverANewConnection uses the IDs that brokers have on the other side of a failover.
+func TestElectedBrokerUnregistersOverANewConnection(t *testing.T) {
+	for _, name := range []string{"a0", "a1"} {
+		playStory(t, Layout{Voters: 3, Groups: []Group{{Mode: Controlled, Slaves: 1}}}, 60, func(s story) {
+			b := s.broker(name)
+			goodbye := b.run.registration()
+			goodbye.ID = b.id - goodbye.ID // a master uses its ID as a slave, and a slave uses 0
+			s.begin(PowerOff(name))
+			s.dial(s.peers[0]).send(goodbye.Unregister())
+			s.seeNow(s.peers, unlisted(goodbye.Addr))
+			s.end()
+		})
+	}
+}
+
 // TestUnregistrationWithANewID has a slave that becomes master and stops, while an isolated peer still knows its old ID.
 func TestUnregistrationWithANewID(t *testing.T) {
 	playStory(t, threePeers, 10, func(s story) {
@@ -54,11 +87,12 @@ func TestUnregistrationWithANewID(t *testing.T) {
 		slave := master
 		slave.Addr, slave.ID = "239.8.0.1:10911", 1
 		s.registerAt(master, s.peers...)
-		s.registerAt(slave, s.peers...)
+		s.registerAt(slave, isolated.others()...)
+		own := s.registerAt(slave, isolated)[0]
 		s.begin(Isolate(isolated.name))
 		s.awaitAlone(isolated)
 		slave.ID = 0
-		s.dial(isolated).send(slave.Unregister())
+		own.send(slave.Unregister())
 		s.seeNow([]*peer{isolated}, append(listed(master), unlisted(slave.Addr))...)
 		s.end()
 	})

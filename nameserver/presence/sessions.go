@@ -308,6 +308,13 @@ func (s *Sessions) WasAliveSince(key string, since time.Time) bool {
 	return e != nil && !e.aliveTime.Before(since)
 }
 
+// Uses reports whether a broker has sent its registrations or heartbeats over a connection.
+func (s *Sessions) Uses(key string, c *remoting.Conn) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.byBroker[key].find(c.ID()) != nil
+}
+
 // HasBroker reports whether a registered broker uses a connection.
 func (s *Sessions) HasBroker(c *remoting.Conn) bool {
 	s.mu.Lock()

@@ -2,6 +2,7 @@ package register
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -20,7 +21,8 @@ import (
 // then have no effect. Therefore a request only counts while the client that has sent it is still connected and waits
 // for the answer.
 func (h *Handlers) Unregister(ctx context.Context, c *remoting.Conn, req *protocol.Command) *protocol.Command {
-	if _, err := strconv.ParseInt(req.ExtFields["brokerId"], 10, 64); err != nil {
+	id, err := strconv.ParseInt(req.ExtFields["brokerId"], 10, 64)
+	if err != nil {
 		return answer.Failure(fmt.Sprintf("brokerId %.80q is no number", req.ExtFields["brokerId"]))
 	}
 	key, err := brokerKeyOf(req)
@@ -28,8 +30,11 @@ func (h *Handlers) Unregister(ctx context.Context, c *remoting.Conn, req *protoc
 		return answer.Failure(err.Error())
 	}
 	res, err := store.OrAlone(ctx, h.Store, req.ExtFields["brokerName"], key, func(ctx context.Context, s *store.Store) (*protocol.Command, error) {
-		return answer.Success, h.on(s).unregister(ctx, c, req)
+		return answer.Success, h.on(s).unregister(ctx, c, req, id)
 	})
+	if errors.Is(err, errStray) {
+		return answer.Success
+	}
 	if err != nil {
 		return answer.FailureOf(err)
 	}
@@ -40,9 +45,10 @@ func (h *Handlers) Unregister(ctx context.Context, c *remoting.Conn, req *protoc
 	return res
 }
 
-// unregister removes the broker at the address in a valid request. Like the Apache NameServer, it ignores the ID: after
-// a failover, either the broker or this peer may not know the new one yet.
-func (h *Handlers) unregister(ctx context.Context, c *remoting.Conn, req *protocol.Command) error {
+var errStray = errors.New("the sender is not the registered broker")
+
+// unregister removes the broker at the address in a valid request, or returns errStray.
+func (h *Handlers) unregister(ctx context.Context, c *remoting.Conn, req *protocol.Command, id int64) error {
 	key, _ := brokerKeyOf(req)
 	for {
 		state, err := h.Current(ctx)
@@ -56,10 +62,29 @@ func (h *Handlers) unregister(ctx context.Context, c *remoting.Conn, req *protoc
 			}
 			return nil
 		}
+		if !h.isSender(live, c, id) {
+			return errStray
+		}
 		if done, err := h.removeFor(ctx, c, key, live); err != nil || done {
 			return err
 		}
 	}
+}
+
+// isSender reports whether an unregistration with the given ID comes from the registered broker. A broker that fails to
+// start because another one has its port unregisters their common address. The ID alone does not tell them apart: after
+// a failover, either the broker or this peer may not know the new one yet.
+func (h *Handlers) isSender(live *fsm.Live, c *remoting.Conn, id int64) bool {
+	if live.ID == id || h.sessions.Uses(fsm.Key(live.Cluster, live.Broker, live.Addr), c) {
+		return true
+	}
+	set := h.Tables.State().ElectionGroup(live.Broker) // the copy has no elections
+	if set == nil {
+		return false
+	}
+	slave, _ := set.Member(id)
+	isElectable := set.HasVerified(live.Addr)
+	return slave.Addr == live.Addr || id == 0 && isElectable
 }
 
 // removeFor removes a registration for the client that has unregistered the broker. It returns false if the broker has
