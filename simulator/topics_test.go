@@ -177,3 +177,14 @@ func TestNewTopicIsLoggedOncePerPeer(t *testing.T) {
 		s.end()
 	})
 }
+
+// TestLaterPartUndoesRequest217 changes a topic's queues and changes them back, but the peer misses the second request.
+func TestLaterPartUndoesRequest217(t *testing.T) {
+	playStory(t, onePeer, 5, func(s story) {
+		master := s.dial(s.peers[0]).send(tableOf(0, 1, "a", "b"), rocketmq.RegisterTopic("a", invent(1, 0).Broker, 12))
+		s.seeNow(s.peers, sight{topic: "a", has: `"writeQueueNums":12`})
+		master.send(tableOf(0, 3), partOf(0, 3, "a", "b").Frame())
+		s.seeNow(s.peers, sight{topic: "a", has: `"writeQueueNums":8`})
+		s.end()
+	})
+}
