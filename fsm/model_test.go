@@ -231,7 +231,8 @@ func (m *model) registerTopics(r *Registration, g *modelGroup, isNew, prime bool
 		put(m.Topics, topic, r.Broker, e)
 	}
 	for _, x := range r.Mappings {
-		if old, ok := m.Mappings[x.Topic][r.Broker]; r.ID >= 0 && x.BrokerName == r.Broker && (!ok || x.Epoch >= old.Epoch) {
+		counts := (r.Level10 || r.ID >= 0) && x.BrokerName == r.Broker
+		if old, ok := m.Mappings[x.Topic][r.Broker]; counts && (!ok || x.Epoch >= old.Epoch) {
 			put(m.Mappings, x.Topic, r.Broker, x)
 		}
 	}

@@ -50,7 +50,7 @@ func (g *registering) registerTopics() {
 	if g.r.Level7 && isFirst && g.r.ID == masterID {
 		g.reopenUnlisted()
 	}
-	if g.r.ID >= masterID {
+	if g.r.Level10 || g.r.ID >= masterID { // older log entries ignore the mappings of a DLedger candidate
 		g.putMappings()
 	}
 }

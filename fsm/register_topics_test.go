@@ -141,6 +141,17 @@ func TestOldMappingDoesNotReplaceNewerOne(t *testing.T) {
 	}
 }
 
+// After a DLedger group restarts, a candidate registers first. Its static topics must not be routed as normal ones.
+func TestCandidateRegistersStaticMappings(t *testing.T) {
+	for level, want := range map[int]int{9: 0, 10: 1} {
+		w := newWorld(t)
+		w.register(reg("x", -1, "A", acting(ActingFalse), mappings(mapping("t1", "x", 7)), atLevel(level)))
+		if perm, got := w.perm("t1", "x"), len(w.epochs("t1")); perm != 6 || got != want {
+			t.Errorf("level %d: permission %d and %d mappings, want 6 and %d", level, perm, got, want)
+		}
+	}
+}
+
 func TestRecreatedTopicIsNotStatic(t *testing.T) {
 	static := reg("x", 0, "A", mappings(mapping("t1", "x", 7)))
 	for name, remove := range map[string]func(w *world){
