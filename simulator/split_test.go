@@ -38,6 +38,29 @@ func TestBusySplittingBrokerDeletesTopics(t *testing.T) {
 	})
 }
 
+// TestUnchangedTableDeletesForeignTopics routes a topic that the master does not have, through a peer that the master
+// does not register with. The master's table never changes.
+func TestUnchangedTableDeletesForeignTopics(t *testing.T) {
+	playStory(t, Layout{Voters: 3, Groups: []Group{{}}}, 10, func(s story) {
+		master, tool := s.dial(s.peers[0]), s.dial(s.peers[1])
+		tool.send(rocketmq.UpdateConfig("deleteTopicWithBrokerRegistration=true"))
+		b := invent(1, 0)
+		b.Topics = []string{"kept", builtInTopics[0]}
+		registerTwice := func() {
+			for range 2 {
+				master.send(b.Frame())
+				s.wait(2)
+			}
+		}
+		registerTwice()
+		tool.send(rocketmq.RegisterTopic("foreign", b.Broker, 4))
+		s.seeNow(s.peers, writableTopic("foreign"))
+		registerTwice()
+		s.seeNow(s.peers, unroutedTopic("foreign"), writableTopic("kept"))
+		s.end()
+	})
+}
+
 // TestReturningMasterReopensAllParts has a master whose parts share one data version, after its slave has acted for it.
 func TestReturningMasterReopensAllParts(t *testing.T) {
 	small := []Settings{{PartSize: 2}, {PartSize: 2}}

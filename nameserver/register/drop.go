@@ -151,7 +151,7 @@ func (g *groupInventory) missingAtSlaves(group *fsm.BrokerGroup, state *fsm.Stat
 	for name := range g.leftovers.All() {
 		if !state.IsLeftToSlaves(group.Name, name) {
 			// It was recreated, or an administrator has made all topics writable. Only a new inventory can tell which.
-			*g = groupInventory{byBroker: make(map[string]*inventory)}
+			*g = groupInventory{name: g.name, byBroker: make(map[string]*inventory)}
 			return nil
 		}
 		topics = append(topics, name)

@@ -12,7 +12,7 @@ import (
 
 // The Apache NameServer forgets all topics when it restarts. Ours are stored, so a peer takes an inventory instead: it
 // ticks off a group's stored topics until a broker has sent a complete cycle. It does so once after it starts, when a
-// slave becomes master, and with deleteTopicWithBrokerRegistration after each change.
+// slave becomes master, and with deleteTopicWithBrokerRegistration after each change of the table or the stored topics.
 // drop.go acts on the result.
 
 // inventory compares the stored topics of a group with the registrations of one of its brokers.
@@ -27,6 +27,7 @@ type inventory struct {
 	isOutdated bool                 // the table or the role may have changed since the last cycle began
 	role       int64                // broker ID in the last registration
 	version    protocol.DataVersion // in the last registration
+	basis      fsm.Basis            // the stored group when the last cycle began
 
 	promotion promotion
 
@@ -70,6 +71,7 @@ func (v *inventory) follows(l *fsm.Live) bool {
 
 // groupInventory has the inventories of one broker group.
 type groupInventory struct {
+	name      string
 	byBroker  map[string]*inventory // see fsm.Key
 	isChecked bool                  // this peer has acted on an inventory of the master
 	leftovers table.NameSet         // topics that stay readable because a slave may still have them
@@ -78,10 +80,14 @@ type groupInventory struct {
 // isDue reports whether a broker's next registration must begin a cycle. A running one finishes first, or a broker whose
 // table keeps changing would never complete any.
 func (g *groupInventory) isDue(v *inventory, state *fsm.State) bool {
-	isNeeded := !g.isChecked || g.leftovers.Len() > 0 || v.promotion.isPending ||
-		state.Options().DeleteTopicWithBrokerRegistration
-	return isNeeded && v.isOutdated && !v.isRunning()
+	deletes := state.Options().DeleteTopicWithBrokerRegistration
+	isNeeded := !g.isChecked || g.leftovers.Len() > 0 || v.promotion.isPending || deletes
+	mayHaveForeignTopics := deletes && v.role == 0 && v.basis != g.basisIn(state) // from another member or a tool
+	return isNeeded && (v.isOutdated || mayHaveForeignTopics) && !v.isRunning()
 }
+
+// basisIn changes whenever the group's stored topics do. It names no address, so data versions do not affect it.
+func (g *groupInventory) basisIn(state *fsm.State) fsm.Basis { return state.Basis("", g.name, "") }
 
 // inventories holds the inventories of the brokers that register with this peer.
 type inventories struct {
@@ -95,7 +101,7 @@ func (in *inventories) getLocked(key string) (*groupInventory, *inventory) {
 	name, _ := fsm.SplitKey(key)
 	g := in.byGroup[name]
 	if g == nil {
-		g = &groupInventory{byBroker: make(map[string]*inventory)}
+		g = &groupInventory{name: name, byBroker: make(map[string]*inventory)}
 		in.byGroup[name] = g
 	}
 	if g.byBroker[key] == nil {
@@ -148,6 +154,7 @@ func (in *inventories) accepted(r *registration, isJournaled bool) {
 	}
 	if state := in.state(); g.isDue(v, state) {
 		v.unseen, v.cycle, v.isOutdated = state.TopicNamesAt(r.who.broker), cycle{}, false
+		v.basis = g.basisIn(state)
 		v.hasResult = v.hasResult || !v.isRunning()
 	}
 	v.add(r.reg, isInStream)
