@@ -175,9 +175,14 @@ var deviations = []deviation{
 		reason: "tables survive restarts, so a known route is right",
 	},
 	{
-		key: "static-topics-leave", scenario: "static", label: "(the other left|new): .*", stock: `"static-[bo]":\{"bname"`,
+		key: "static-topics-leave", scenario: "static", label: "the other left: .*", stock: `"static-[bo]":\{"bname"`,
 		ours:   `"queueDatas":\[[^]]*\]\}, |"topicQueueMappingByBroker":\{"static-b":\{[^{}]*\{[^{}]*\}[^{}]*\}\}\}, `,
 		reason: "static topics go with their broker; the stock server shows those of brokers that are long gone",
+	},
+	{
+		key: "static-topics-return", scenario: "static", label: "new: .*", stock: `"static-[bo]":\{"bname"`,
+		ours:   `"queueDatas":\[[^]]*\]\}, `,
+		reason: "the mappings were removed with the group, and the topic may no longer be static",
 	},
 	{
 		key: "clusters-leave", scenario: "slaves", label: "acting .*: 106 at the end", stock: `"slaves-other":\["slaves-b"\]`, ours: `"clusterAddrTable":\{\}`,
