@@ -134,6 +134,7 @@ func Rules() []Rule {
 		{Name: "broker-orphaned", Find: orphanedBrokers},
 		{Name: "unreachable-address", Find: unreachableAddresses},
 		{Name: "same-address", Find: sameAddresses},
+		{Name: "cluster-names-differ", Find: differentClusters},
 		{Name: "view-lacks-listener", Find: viewsWithoutListeners},
 		{Name: "view-lacks-broker", Find: brokersOutsideViews},
 		{Name: "view-same-address", Find: sameAddressesInViews},

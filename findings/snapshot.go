@@ -188,6 +188,8 @@ type Broker struct {
 	Peers      []string // IDs of the peers to which the broker is connected
 	Sources    []string // IP addresses from which the broker connects to the peers
 
+	OtherCluster string // its brokerClusterName, if that differs from the group's cluster
+
 	Heard    time.Time // when one of Peers last received a request from it
 	Verified time.Time // when it last responded to a probe for orphaned brokers; zero if it has not
 

@@ -54,6 +54,9 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 			key := fsm.Key(l.Cluster, l.Broker, l.Addr)
 			b := findings.Broker{ID: l.ID, Address: l.Addr, Registered: l.Registered,
 				Heard: latest[key].Heard, Verified: contacts.Verified[key]}
+			if l.Cluster != g.Cluster {
+				b.OtherCluster = l.Cluster
+			}
 			for _, c := range contacts.Connections[key] {
 				b.Peers, b.Sources = append(b.Peers, cluster.NodeID(c.Member)), append(b.Sources, c.Source)
 			}

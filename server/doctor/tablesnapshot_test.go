@@ -122,3 +122,11 @@ func TestSnapshotLimitsOrderConfigurations(t *testing.T) {
 		t.Errorf("%d order configurations, want %d", got, fitting)
 	}
 }
+
+func TestSnapshotNamesOtherCluster(t *testing.T) {
+	slave := &fsm.Registration{Cluster: "D", Broker: "a", Addr: "a:2", ID: 1, Level7: true, Level8: true, Level10: true}
+	g := snapshotAfter(t, presence.Contacts{}, register("a"), fsm.EncodeRegister(slave)).Groups[0]
+	if g.Cluster != "C" || g.Brokers[0].OtherCluster != "" || g.Brokers[1].OtherCluster != "D" {
+		t.Errorf("got %+v, want only the slave in cluster D", g)
+	}
+}

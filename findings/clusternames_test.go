@@ -1,0 +1,13 @@
+package findings
+
+import "testing"
+
+func TestDifferentClusters(t *testing.T) {
+	mixed := Group{Name: "a", Cluster: "prod", Brokers: []Broker{
+		{Address: "m:1"}, {ID: 1, Address: "s:1", OtherCluster: "DefaultCluster"},
+	}}
+	testRule(t, differentClusters, []ruleTest{
+		{"the same", Snapshot{Groups: []Group{group("a", "m:1")}}, nil},
+		{"different", Snapshot{Groups: []Group{mixed}}, []string{"Broker a is in cluster prod, but s:1 is in DefaultCluster"}},
+	})
+}
