@@ -48,6 +48,7 @@ func TestRemovedFounderWaits(t *testing.T) {
 	*founder = oldFounder
 	founder.SetBinary(harness.ReleaseBinary(t, "8674b12a"))
 	harness.FailsToStart(t, founder, "removed")
+	*founder = oldFounder // 1.5.0 cannot open data of a later feature level
 
 	_, stdout, stderr := harness.Run(t, "recover", "--data-dir", founder.DataDir())
 	harness.CheckWords(t, stdout+stderr, "the cluster continued without this peer")

@@ -67,7 +67,7 @@ func (s *scenario) play(round string) {
 	s.round, s.rounds = round, s.rounds+1
 	for _, part := range []func(){
 		s.keys, s.brokers, s.permissions, s.lostTopics, s.deletedTopics, s.droppedTopics, s.actingMasterTopics,
-		s.promotedSlave,
+		s.promotedSlave, s.misconfiguredMembers,
 		s.foreignRegistrations, s.replacedHosts, s.singleTopics, s.typedTopics, s.topicLimits,
 		s.elections, s.verifiedMembers, s.pendingMembers, s.policies, s.views, s.fullTables,
 	} {

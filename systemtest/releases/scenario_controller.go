@@ -80,6 +80,17 @@ func (s *scenario) elections() {
 	s.admin(http.MethodDelete, "/v1/replicas/"+cleaned.Group, "")
 }
 
+// misconfiguredMembers registers a broker without controller mode, and a slave in another cluster. From feature level
+// 10, the group keeps its master and its cluster.
+func (s *scenario) misconfiguredMembers() {
+	const group, epoch = "misconfigured", 3
+	s.must(ownHost, registration(s.replica(group, 1, ownHost), 0, epoch))
+	s.try(ownHost, registration(s.replica(group, 2, ownHost), 0, 0))
+	slave := s.replica(group, 3, ownHost)
+	slave.Cluster += "-other"
+	s.try(ownHost, registration(slave, 3, epoch))
+}
+
 // verifiedMembers verifies members in each possible way. An election then makes them masters in the routes.
 func (s *scenario) verifiedMembers() {
 	before := s.replica("verified-before", 1, natHost)
