@@ -98,7 +98,8 @@ func (l Late) Replaces(earlier Late, isOld bool) bool {
 	switch c := earlier.decoded.command.(type) {
 	case registerCommand:
 		isMissing := func(t protocol.TopicConfig) bool { return !l.hasTopic(t.Name) }
-		return r != nil && (earlier.Key == l.Key || c.r.ID == r.ID) && (isOld && len(r.Topics) > 1 || !slices.ContainsFunc(c.r.Topics, isMissing))
+		takesID := r != nil && r.ID == c.r.ID && r.DataVersion.StateVersion >= c.r.DataVersion.StateVersion
+		return r != nil && (earlier.Key == l.Key || takesID) && (isOld && len(r.Topics) > 1 || !slices.ContainsFunc(c.r.Topics, isMissing))
 	case registerTopicCommand:
 		if later, ok := l.decoded.command.(registerTopicCommand); ok {
 			isSame := func(a, b protocol.QueueData) bool { return a.BrokerName == b.BrokerName }

@@ -36,3 +36,21 @@ func TestStrayBroker(t *testing.T) {
 		}
 	}
 }
+
+// A refused registration enters a journal if it removes its sender from the group.
+func TestStrayBrokerLeavesMasterInJournal(t *testing.T) {
+	late := func(addr string, epoch int64) Late {
+		l, err := DecodeLate(EncodeRegister(reg("x", 0, addr, version(epoch, 1, 1), atLevel(10))), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return l
+	}
+	master, stray := late("A", 3), late("S", 0)
+	if stray.Replaces(master, true) {
+		t.Error("the stray broker's entry replaces the master's")
+	}
+	if !master.Replaces(stray, true) {
+		t.Error("the master's entry does not replace the stray broker's")
+	}
+}

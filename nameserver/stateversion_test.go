@@ -79,3 +79,19 @@ func TestStateVersionZeroSteadyState(t *testing.T) {
 		return res.ExtFields["changed"] == "false" && string(res.Body) == string(version)
 	})
 }
+
+func TestStrayBrokerAtIsolatedPeer(t *testing.T) {
+	t.Parallel()
+	r := newControllerRig(t, 2)
+	c, elected, stray := r.dial(), withoutEpoch(1, 0, 1), withoutEpoch(2, 0, 1)
+	c.register(elected)
+	c.register(withoutEpoch(2, 2, 1))
+	r.brokers[1].Close()
+	r.brokers[1] = r.dial()
+	r.eventually("the slave is silent", func() bool { return strings.Contains(r.shown(), `"alive":false`) })
+	r.loseMajority()
+	c.register(stray)
+	if !c.routes("t", elected) || c.routes("t", stray) {
+		t.Error("the stray broker has displaced the master")
+	}
+}
