@@ -24,17 +24,21 @@ func (b *backupServer) saveSnapshot(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := extendDeadlines(w, r)
 	defer cancel()
 	var index uint64
+	out := &partialResponse{ResponseWriter: w}
 	status, err := b.Cluster.Status(ctx)
 	if err == nil {
 		w.Header().Set("Content-Type", "application/octet-stream")
 		w.Header().Set("Namesrv-Cluster", status.Cluster)                            // PUT /v1/snapshot asks for this UUID
 		w.Header().Set("Namesrv-Index", strconv.FormatUint(status.AppliedIndex, 10)) // the backup includes at least this log entry
-		index, err = b.Tables.SaveSnapshot(ctx, status.Cluster, w)
+		index, err = b.Tables.SaveSnapshot(ctx, status.Cluster, out)
 		err = b.Translate(err)
 	}
 	b.auditLine("save snapshot", r, append([]any{"saved_index", index}, b.resultOf(ctx, nil, err)...))
 	if err != nil {
-		fail(w, asError(err)) // has no effect if parts of the backup were sent: the only possible error is then a broken connection
+		if out.hasBegun {
+			abortResponse()
+		}
+		fail(w, asError(err))
 	}
 }
 

@@ -73,21 +73,24 @@ func fail(w http.ResponseWriter, err *api.Error) {
 	writeJSON(w, statuses[err.Kind], err)
 }
 
-// writeJSON sends an answer with value as JSON. It writes a json.RawMessage unchanged. It ignores write errors, because
-// they mean that the client has disconnected.
+// writeJSON sends an answer with value as JSON. It writes a json.RawMessage unchanged. After an error, it aborts the
+// response.
 func writeJSON(w http.ResponseWriter, status int, value any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	if encoded, ok := value.(json.RawMessage); ok {
-		_, _ = w.Write(append(slices.Clip(encoded), '\n'))
-		return
+	var err error
+	switch value := value.(type) {
+	case json.RawMessage:
+		_, err = w.Write(append(slices.Clip(value), '\n'))
+	case api.Events:
+		err = writeEvents(w, value)
+	default:
+		if err = writeValue(w, reflect.ValueOf(value)); err == nil {
+			_, err = io.WriteString(w, "\n")
+		}
 	}
-	if events, ok := value.(api.Events); ok {
-		_ = writeEvents(w, events)
-		return
-	}
-	if writeValue(w, reflect.ValueOf(value)) == nil {
-		_, _ = w.Write([]byte("\n"))
+	if err != nil {
+		abortResponse()
 	}
 }
 

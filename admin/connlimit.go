@@ -38,7 +38,7 @@ const maxStreams = 1100
 // The returned context ends when the client disconnects or the server stops. The caller must call release when the
 // request ends.
 func KeepOpen(r *http.Request) (ctx context.Context, release func(), err error) {
-	ctx, cancel := context.WithCancel(r.Context())
+	ctx, cancel := context.WithCancel(whileSending(r))
 	conn, ok := ctx.Value(connKey{}).(*trackedConn)
 	if !ok { // there is no connection limit, because this HTTP server was not created by NewServer
 		return ctx, cancel, nil

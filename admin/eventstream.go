@@ -68,7 +68,11 @@ func (e *eventServer) streamEvents(w http.ResponseWriter, r *http.Request) {
 		fail(w, asError(err))
 		return
 	}
-	e.subscribe(ctx, newStream(w), filter)
+	out := &partialResponse{ResponseWriter: w}
+	e.subscribe(ctx, newStream(out), filter)
+	if !out.hasBegun {
+		fail(w, failure(api.KindBusy, "no events were sent: the client has closed the connection, or this peer is stopping"))
+	}
 }
 
 // subscribe sends events until ctx ends or the client is gone.
@@ -83,7 +87,11 @@ func (e *eventServer) subscribe(ctx context.Context, out *stream, filter api.Eve
 		filter.Limit, filter.Cluster, filter.After = 0, events.Cluster, events.Index
 		last, last.Events = events, nil // do not keep a long list while waiting
 	}
-	s := &subscriber{send: func() { sent(e.sendNew(out, e.Tables.Changed(), filter)) }}
+	s := &subscriber{send: func() {
+		if ctx.Err() == nil { // otherwise, the backlog may not have been sent
+			sent(e.sendNew(out, e.Tables.Changed(), filter))
+		}
+	}}
 	s.mu.Lock()
 	defer e.subscribers.add(s)() // subscribe before the old events are read, so that no change is missed
 	sent(e.sendBacklog(ctx, out, filter))

@@ -38,6 +38,7 @@ func (c *calls) inTurns(turns chan struct{}, what string, next http.Handler) htt
 			fail(w, failure(api.KindBusy, "this peer is already serving %d %s: try again, or use another peer",
 				cap(turns), what))
 		case <-r.Context().Done():
+			fail(w, clientClosed(api.KindBusy, "the request was dropped"))
 		}
 	})
 }

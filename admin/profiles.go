@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -23,6 +24,8 @@ const (
 	defaultCPUPeriod    = 30 * time.Second
 	profileWriteTimeout = time.Minute // starts when the recording ends
 )
+
+var errInterrupted = errors.New("recording interrupted: the client has closed the connection, or this peer is stopping")
 
 // profileHandler serves the runtime profile with the given name, or the CPU profile. It takes the same parameters as
 // net/http/pprof. Importing that package would expose profiles on an embedding program's http.DefaultServeMux.
@@ -44,7 +47,11 @@ func profileHandler(name string) http.Handler {
 			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(req.period + profileWriteTimeout))
 		}
 		req.setHeaders(w.Header())
-		if err := req.write(ctx, w); err != nil {
+		out := &partialResponse{ResponseWriter: w}
+		if err := req.write(ctx, out); err != nil {
+			if out.hasBegun {
+				abortResponse()
+			}
 			w.Header().Del("Content-Disposition")
 			w.Header().Set("X-Go-Pprof", "1") // makes "go tool pprof" print the message
 			http.Error(w, err.Error(), http.StatusInternalServerError)
@@ -101,12 +108,17 @@ func (p profileRequest) write(ctx context.Context, w io.Writer) error {
 }
 
 func (p profileRequest) writeCPU(ctx context.Context, w io.Writer) error {
-	if err := pprof.StartCPUProfile(w); err != nil {
+	var recorded bytes.Buffer
+	if err := pprof.StartCPUProfile(&recorded); err != nil {
 		return fmt.Errorf("cannot start the CPU profile: %w", err)
 	}
-	defer pprof.StopCPUProfile()
-	wait.Sleep(ctx, p.period)
-	return nil
+	isComplete := wait.Sleep(ctx, p.period)
+	pprof.StopCPUProfile()
+	if !isComplete {
+		return errInterrupted
+	}
+	_, err := recorded.WriteTo(w)
+	return err
 }
 
 func (p profileRequest) writeSnapshot(w io.Writer) error {
@@ -122,7 +134,9 @@ func (p profileRequest) writeDelta(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	wait.Sleep(ctx, p.period)
+	if !wait.Sleep(ctx, p.period) {
+		return errInterrupted
+	}
 	after, err := p.snapshot()
 	if err != nil {
 		return err

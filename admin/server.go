@@ -25,7 +25,7 @@ const (
 // NewServer returns an HTTP server that answers at most 64 requests at the same time, not counting health checks.
 func NewServer(handler http.Handler, logger hclog.Logger) *http.Server {
 	server := &http.Server{
-		Handler:           handler,
+		Handler:           toleratingHalfClose(handler),
 		ReadHeaderTimeout: HeaderTimeout,
 		ReadTimeout:       readTimeout,
 		WriteTimeout:      writeTimeout,

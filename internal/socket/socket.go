@@ -3,6 +3,7 @@ package socket
 import (
 	"net"
 	"syscall"
+	"time"
 )
 
 // Control calls use with the file descriptor of a connection. It does nothing if the connection is closed, or has none.
@@ -31,4 +32,15 @@ func IsEstablished(nc net.Conn) bool {
 		return established
 	}
 	return true
+}
+
+// RequestAge estimates how long ago the other end sent its current request, and errs on the long side. The kernel keeps
+// counting while this process is paused. ok is false if the connection is closed or reset, and on systems other than
+// Linux.
+func RequestAge(nc net.Conn) (age time.Duration, ok bool) {
+	if wrapper, isWrapper := nc.(interface{ NetConn() net.Conn }); isWrapper {
+		return RequestAge(wrapper.NetConn())
+	}
+	Control(nc, func(fd int) { age, ok = requestAge(fd) })
+	return age, ok
 }
