@@ -10,18 +10,21 @@ import (
 // Owner is the user and group that get the files which root creates, so that a command run with sudo does not lock the
 // server out. Files change hands as they are created, not at the end of a command, which may fail or be killed.
 //
-// For other users, and where the system refuses the change, as on NFS with root_squash, files stay with their creator.
-// The zero Owner changes nothing.
+// Files stay with their creator if that is not root, if root could no longer use them itself, or if the system refuses
+// the change, as on NFS with root_squash. The zero Owner changes nothing.
 type Owner struct {
-	uid, gid int
-	isKnown  bool
+	uid, gid   int
+	isKnown    bool
+	needsChown bool
 }
 
 // OwnerOf returns the owner of a file or, if it does not exist, of the nearest directory above it.
 func OwnerOf(path string) Owner {
 	for {
 		if info, err := os.Stat(path); err == nil {
-			return ownerIn(info)
+			o := ownerIn(info)
+			o.needsChown = o.isKnown && os.Geteuid() == 0 && o.wouldBeLockedOut(path, info)
+			return o
 		}
 		if path == filepath.Dir(path) {
 			return Owner{}
@@ -33,19 +36,26 @@ func OwnerOf(path string) Owner {
 // IsCurrentUser reports whether this process runs as the owner.
 func (o Owner) IsCurrentUser() bool { return o.isKnown && o.uid == os.Geteuid() }
 
-func (o Owner) needsChown() bool {
-	return o.isKnown && os.Geteuid() == 0 && (o.uid != 0 || o.gid != os.Getegid())
+// wouldBeLockedOut reports whether the owner of path depends on getting the files that root creates there.
+func (o Owner) wouldBeLockedOut(path string, info fs.FileInfo) bool {
+	switch {
+	case o.uid == 0: // the server may read a file of root through its group
+		return !info.IsDir() && o.gid != os.Getegid()
+	case info.Mode()&fs.ModeSticky != 0: // shared by many users, like /tmp
+		return false
+	}
+	return canActFor(o.uid, path)
 }
 
 func (o Owner) giveFile(f *os.File) error {
-	if !o.needsChown() {
+	if !o.needsChown {
 		return nil
 	}
 	return unlessRefused(f.Chown(o.uid, o.gid))
 }
 
 func (o Owner) givePath(path string) error {
-	if !o.needsChown() {
+	if !o.needsChown {
 		return nil
 	}
 	return unlessRefused(os.Lchown(path, o.uid, o.gid))
@@ -53,7 +63,7 @@ func (o Owner) givePath(path string) error {
 
 // GiveDir gives the owner a directory that this process has just created, with everything in it.
 func (o Owner) GiveDir(path string) error {
-	if !o.needsChown() {
+	if !o.needsChown {
 		return nil
 	}
 	parent, err := os.OpenRoot(filepath.Dir(path)) // no symbolic link can lead out of it
@@ -78,7 +88,7 @@ func unlessRefused(err error) error {
 
 // OpenFile is like [os.OpenFile]. If it creates the file, it gives it to the owner.
 func (o Owner) OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
-	if flag&os.O_CREATE == 0 || !o.needsChown() {
+	if flag&os.O_CREATE == 0 || !o.needsChown {
 		return os.OpenFile(path, flag, mode)
 	}
 	f, err := os.OpenFile(path, flag|os.O_EXCL, mode)
