@@ -64,7 +64,7 @@ func TestListenerRefusesLargeMessage(t *testing.T) {
 	}
 }
 
-// TestListenerEndsTurns has one turn, which neither a finished nor a failed handshake may keep.
+// TestListenerEndsTurns has more clients than turns, which neither a finished nor a failed handshake may keep.
 func TestListenerEndsTurns(t *testing.T) {
 	useProcessors(t, 1)
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
@@ -83,7 +83,7 @@ func TestListenerEndsTurns(t *testing.T) {
 		go func() { served <- server.Serve(NewListener(l, cfg, time.Minute)) }()
 		insecure := &tls.Config{InsecureSkipVerify: true, MaxVersion: version, ClientSessionCache: tls.NewLRUClientSessionCache(1)}
 		client := &http.Client{Transport: &http.Transport{TLSClientConfig: insecure}}
-		for i := range 3 {
+		for i := range maxTurns() + 1 {
 			post(t, client, "http://"+l.Addr().String(), "")
 			response, err := client.Get("https://" + l.Addr().String())
 			if err != nil {

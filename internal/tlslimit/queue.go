@@ -10,8 +10,13 @@ import (
 // presenceCheck is how often a waiting handshake checks whether its client has left.
 const presenceCheck = time.Second
 
-// Queue lets the handshakes of one port compute on at most half of the processors. A handshake takes a turn whenever it
-// has received data, and ends the turn before it uses the network again, so a slow or silent client holds none.
+// maxTurns returns how many handshakes of one port may be runnable at once. On a busy peer, a turn mostly waits in Go's
+// run queue behind every active connection, so a single one would starve new clients. In a storm, each turn delays
+// Raft's goroutines by about a millisecond.
+func maxTurns() int { return 16 * max(1, runtime.GOMAXPROCS(0)/2) }
+
+// Queue limits how many handshakes of one port compete for the processors. A handshake takes a turn whenever it has
+// received data, and ends the turn before it uses the network again, so a slow or silent client holds none.
 //
 // Handshakes that have had a turn go first. Of the others, the newest goes first: under overload, the oldest client is
 // about to give up, and serving it first could waste every turn.
@@ -52,7 +57,7 @@ func (q *Queue) takeNext() {
 }
 
 // yield lets other goroutines run at the beginning of a turn. With one processor, each handshake would otherwise find
-// the turn free, and they would all wait in the run queue.
+// a turn free, and they would all wait in the run queue.
 func yield() { runtime.Gosched() }
 
 func (q *Queue) enqueue(push func(any) *list.Element) (granted chan struct{}, place *list.Element) {
@@ -86,7 +91,7 @@ func (q *Queue) release() {
 }
 
 func (q *Queue) grantLocked() {
-	limit := max(1, runtime.GOMAXPROCS(0)/2)
+	limit := maxTurns()
 	for _, waiting := range []*list.List{&q.begun, &q.fresh} {
 		for waiting.Len() > 0 && q.computing < limit {
 			q.computing++

@@ -19,6 +19,9 @@ func useProcessors(t *testing.T, n int) {
 	t.Cleanup(func() { runtime.GOMAXPROCS(before) })
 }
 
+// leaveTurns occupies all but n of the turns.
+func (q *Queue) leaveTurns(n int) { q.computing = maxTurns() - n }
+
 // testPort is a server whose handshakes compute until the test lets them go on. It needs package synctest.
 type testPort struct {
 	t      *testing.T
@@ -30,8 +33,9 @@ type testPort struct {
 	computed []string   // the clients whose handshakes have begun to compute
 }
 
-func newTestPort(t *testing.T) *testPort {
+func newTestPort(t *testing.T, turns int) *testPort {
 	p := &testPort{t: t, cfg: configWith(t, 1), finish: make(chan struct{})}
+	p.queue.leaveTurns(turns)
 	p.cfg.ClientAuth, p.cfg.SessionTicketsDisabled = tls.NoClientCert, true
 	p.cfg.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		p.mu.Lock()
@@ -101,7 +105,7 @@ func (p *testPort) wantSuccess(clients ...*testClient) {
 func TestHandshakesTakeTurns(t *testing.T) {
 	useProcessors(t, 4)
 	synctest.Test(t, func(t *testing.T) {
-		p := newTestPort(t)
+		p := newTestPort(t, 2)
 		a, b, c, d := p.connect("a"), p.connect("b"), p.connect("c"), p.connect("d")
 		p.wantComputed("a", "b")
 		time.Sleep(testTimeout - time.Second)
@@ -128,7 +132,7 @@ func (c neverReads) Read([]byte) (int, error) {
 func TestSlowClientsHoldNoTurn(t *testing.T) {
 	useProcessors(t, 1)
 	synctest.Test(t, func(t *testing.T) {
-		p := newTestPort(t)
+		p := newTestPort(t, 1)
 		close(p.finish)
 		p.accept() // silent
 		trickling, deaf := p.accept(), p.accept()
@@ -150,7 +154,7 @@ func TestSlowClientsHoldNoTurn(t *testing.T) {
 func TestDepartedClientGetsNoTurn(t *testing.T) {
 	useProcessors(t, 1)
 	synctest.Test(t, func(t *testing.T) {
-		p := newTestPort(t)
+		p := newTestPort(t, 1)
 		first, patient, early, late := p.connect("first"), p.connect("patient"), p.connect("early"), p.connect("late")
 		wantDropped := func(c *testClient) {
 			if err := <-c.result; !errors.Is(err, net.ErrClosed) {
@@ -171,6 +175,7 @@ func TestBegunHandshakeGoesFirst(t *testing.T) {
 	useProcessors(t, 1)
 	synctest.Test(t, func(t *testing.T) {
 		var q Queue
+		q.leaveTurns(1)
 		q.takeNext()
 		order := make(chan string, 2)
 		go func() { q.takeNext(); order <- "begun"; q.release() }()
@@ -183,22 +188,27 @@ func TestBegunHandshakeGoesFirst(t *testing.T) {
 	})
 }
 
-// TestOtherGoroutinesRunBetweenTurns has one processor, on which no handshake would find the turn taken unless its
-// holder yielded. All of them would then run before a heartbeat that has become due.
-func TestOtherGoroutinesRunBetweenTurns(t *testing.T) {
+// TestTurnsShareTheProcessor has one processor, on which no handshake would find the turns taken unless their
+// holders yielded. All of them would then run before a heartbeat that has become due. On the other hand, a pass
+// through the run queue takes long on a busy peer, so each must serve several handshakes.
+func TestTurnsShareTheProcessor(t *testing.T) {
 	useProcessors(t, 1)
-	const handshakes = 50
+	const handshakes = 500
 	var q Queue
 	var turns atomic.Int32
 	var running sync.WaitGroup
+	start := make(chan struct{})
 	for range handshakes {
 		running.Go(func() {
+			<-start
 			q.takeFirst(func() bool { return true })
 			turns.Add(1)
 			q.release()
 		})
 	}
-	for seen := int32(0); seen < handshakes; {
+	close(start)
+	passes := 0
+	for seen := int32(0); seen < handshakes; passes++ {
 		runtime.Gosched()
 		before := seen
 		if seen = turns.Load(); seen-before > handshakes/5 {
@@ -206,13 +216,16 @@ func TestOtherGoroutinesRunBetweenTurns(t *testing.T) {
 		}
 	}
 	running.Wait()
+	if passes > handshakes/4 {
+		t.Errorf("%d handshakes have needed %d passes through the run queue", handshakes, passes)
+	}
 }
 
 func TestSlowSecretFileHoldsNoTurn(t *testing.T) {
 	useProcessors(t, 1)
 	synctest.Test(t, func(t *testing.T) {
 		const readTime = 100 * time.Millisecond
-		p := newTestPort(t)
+		p := newTestPort(t, 1)
 		close(p.finish)
 		p.cfg.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 			time.Sleep(readTime)
@@ -224,8 +237,9 @@ func TestSlowSecretFileHoldsNoTurn(t *testing.T) {
 		}
 		began := time.Now()
 		p.wantSuccess(p.connect("a"), p.connect("b"), p.connect("c"))
-		if took := time.Since(began); took != 2*readTime || p.queue.computing != 0 {
-			t.Errorf("three handshakes took %v and kept %d turns, want %v and none", took, p.queue.computing, 2*readTime)
+		kept := p.queue.computing - (maxTurns() - 1)
+		if took := time.Since(began); took != 2*readTime || kept != 0 {
+			t.Errorf("three handshakes took %v and kept %d turns, want %v and none", took, kept, 2*readTime)
 		}
 	})
 }

@@ -33,6 +33,7 @@ type fleet struct {
 	isTyped                  bool // a fifth of the topics have a message type other than NORMAL
 	hasFullMix               bool // brokers have enableSlaveActingMaster, and half the clients poll TBW102
 	hasRSA                   bool // our servers have an RSA certificate, instead of their own ECDSA certificate
+	busy                     int  // additional plaintext connections that query in a tight loop during a storm
 }
 
 // split says how brokers with enableSplitRegistration send their tables. The zero value stands for whole tables.

@@ -60,6 +60,7 @@ func (o options) scenarios() []scenario {
 		{"fleet-growth-brokers", growing(300, 1000, 1500), single, unrest{}.playFleet, true},
 		{"fleet-failover", fleetA, []string{"leader", "other-leader"}, playFailover, false},
 		{"burst-tls", fleetStorm, atOne, playStorm, true},
+		{"burst-tls-busy", fleetBusyStorm, atOne, playStorm, true},
 		{"burst-topics", fleetNewTopics, three, playNewTopics, true},
 		{"idle-cluster", fleet{interval: 15 * time.Second}, peers, measureIdle, false},
 		{"cold-start", fleetB.inParts(800, true), three, playColdStart(1), false},

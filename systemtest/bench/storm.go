@@ -21,7 +21,10 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-var fleetStorm = fleet{brokers: clusterSize, topics: 1000, clients: 3000, hasRSA: true}
+var (
+	fleetStorm     = fleet{brokers: clusterSize, topics: 1000, clients: 3000, hasRSA: true}
+	fleetBusyStorm = fleet{brokers: clusterSize, topics: 1000, clients: 200, hasRSA: true, busy: 1000}
+)
 
 // javaTLS accepts any certificate, like the Java client by default.
 var javaTLS = &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}}
@@ -62,9 +65,10 @@ func playStorm(ctx context.Context, f fleet, tables []table, s site, add addFunc
 	if err := cmp.Or(termErr, cpuErr); err != nil {
 		return err
 	}
-	began := time.Now()
+	began, earlier := time.Now(), len(p.queries.timesSoFar())
 	p.connectAll(ctx, s)
-	add("until every new client has a route (s)", time.Since(began).Seconds())
+	took, queries := time.Since(began), len(p.queries.timesSoFar())-earlier
+	add("until every new client has a route (s)", took.Seconds())
 	stopBystanders()
 	lift() // an overwhelmed server recovers sooner
 	after, cpuErr := s.cpu()
@@ -75,6 +79,7 @@ func playStorm(ctx context.Context, f fleet, tables []table, s site, add addFunc
 	add("slowest query of an established client (ms)", slices.Max(append(p.queries.times, 0)).Seconds()*1000)
 	add("failed queries of established clients", float64(p.queries.failed))
 	add("Raft elections", lastTerm-firstTerm)
+	add("queries of established clients per second", float64(queries)/took.Seconds())
 	add(rowBurstCPU, (after-before).Seconds()*1000/float64(p.clients))
 	add(rowFleetPeak, float64(peak)/(1<<20))
 	return cmp.Or(ctx.Err(), cpuErr, termErr, peakErr, p.tries.ownFault, p.queries.check("queries"), p.removeBrokers(ctx, s))
@@ -83,15 +88,25 @@ func playStorm(ctx context.Context, f fleet, tables []table, s site, add addFunc
 // startBystanders connects the established clients, and lets them query until stop is called.
 func (p *storm) startBystanders(ctx context.Context, s site) (stop func(), err error) {
 	asking, cancel := context.WithCancel(ctx)
-	for i := range bystanders {
+	clients := make([]*client, bystanders+p.busy)
+	for i := range clients {
 		c := p.newClient(p.clients+i, s.serverOf(0))
-		c.tls = javaTLS
+		if i < bystanders {
+			c.tls = javaTLS
+		}
 		if _, err := c.route(ctx, c.topics[0]); err != nil {
 			cancel()
 			return nil, fmt.Errorf("connect before the storm: %w", err)
 		}
+		clients[i] = c
+	}
+	for i, c := range clients {
+		var pause time.Duration
+		if i < bystanders {
+			pause = bystanderPause
+		}
 		p.running.Go(func() {
-			for sleepUntil(asking, time.Now().Add(bystanderPause)) {
+			for sleepUntil(asking, time.Now().Add(pause)) {
 				p.ask(ctx, c, c.topics[:1])
 			}
 		})
@@ -117,7 +132,9 @@ func (p *storm) connectAll(ctx context.Context, s site) {
 				}
 			}
 		})
-		runtime.Gosched() // otherwise, the established clients would wait behind the new ones in this process
+		if p.busy == 0 { // yielding to busy connections would turn the burst into a trickle
+			runtime.Gosched() // otherwise, the established clients would wait behind the new ones in this process
+		}
 	}
 	connecting.Wait()
 }
