@@ -64,6 +64,24 @@ func TestFailedStartUnregistersNobody(t *testing.T) {
 	})
 }
 
+// TestFailedStartAfterControllerMode has a stray slave with the ID that the controller once gave to the master.
+func TestFailedStartAfterControllerMode(t *testing.T) {
+	playStory(t, Layout{Voters: 1, Groups: []Group{{Mode: Controlled}}}, 60, func(s story) {
+		b := s.broker("a0")
+		master := b.run.registration()
+		master.Epoch = 0
+		s.begin(PowerOff("a0"))
+		delete(s.occupants, master.Addr) // the story plays its next run
+		s.wait(15)
+		s.registerAt(master, s.peers...)
+		slave := master
+		slave.ID = b.id
+		s.dial(s.peers[0]).send(slave.Unregister())
+		s.seeNow(s.peers, listed(master)...)
+		s.end()
+	})
+}
+
 // TestElectedBrokerUnregistersOverANewConnection uses the IDs that brokers have on the other side of a failover.
 func TestElectedBrokerUnregistersOverANewConnection(t *testing.T) {
 	for _, name := range []string{"a0", "a1"} {

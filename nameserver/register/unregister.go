@@ -79,7 +79,7 @@ func (h *Handlers) isSender(live *fsm.Live, c *remoting.Conn, id int64) bool {
 		return true
 	}
 	set := h.Tables.State().ElectionGroup(live.Broker) // the copy has no elections
-	if set == nil {
+	if usesController := set != nil && live.DataVersion.StateVersion != 0; !usesController {
 		return false
 	}
 	slave, _ := set.Member(id)
