@@ -20,9 +20,12 @@ func (s *State) Difference(r *Registration, applied uint64) *Registration {
 	}
 	changes := *r
 	changes.Compared, changes.Topics = applied, nil
+	_, hasMaster := s.Broker(r.Broker).Addr(masterID)
+	mayActAsMaster := r.Acting == ActingTrue && !hasMaster
 	for t := range declaredTopics(r.Broker, r.Topics, s.topics.Cursor()) {
 		want, e := settingsOf(t.config), t.entry
-		if e == nil || e.Declared != want || e.Settings != want || e.Traits != s.traitsAfter(r, t) {
+		losesWrite := mayActAsMaster && want.Perm&permWrite != 0
+		if e == nil || losesWrite || e.Declared != want || e.Settings != want || e.Traits != s.traitsAfter(r, t) {
 			changes.Topics = append(changes.Topics, *t.config)
 		}
 	}

@@ -79,6 +79,19 @@ func TestSlaveStartsToActAsMaster(t *testing.T) {
 	}
 }
 
+// A master that becomes a slave leaves its topics writable until the acting master registers a new data version.
+func TestActingMasterStopsWritesToUnchangedTopics(t *testing.T) {
+	w := newWorld(t)
+	w.register(reg("b", 0, "A", acting(ActingTrue)))
+	w.register(reg("b", 1, "B", acting(ActingTrue)))
+	w.register(reg("b", 2, "A", acting(ActingTrue)))
+	next := reg("b", 1, "B", acting(ActingTrue), version(0, 1, 2))
+	w.register(w.state().Difference(next, w.index))
+	if perm := w.perm("t1", "b"); perm != 4 {
+		t.Errorf("permission %d, want 4", perm)
+	}
+}
+
 func TestDifferenceContainsOnlyChangedTopics(t *testing.T) {
 	w := newWorld(t)
 	w.register(reg("b", 0, "A"))
