@@ -10,6 +10,10 @@
 // Some differences are intended. The files deviations_test.go and docs/reference/deviations.md list them with their reasons. The
 // test fails if it finds any other difference, or if a listed difference does not occur.
 //
+// The files random_*_test.go add a seeded comparison. Random steps drive a fleet of modeled brokers, and a trial sends
+// each resulting request to all servers. It then splits their responses to all reads into facts, and every fact that
+// differs needs a rule. Timeouts, one-way requests, notifications and the controller are left to the scenarios.
+//
 // The package does not test response times, TLS or the command line. It does not use the name server's own code for the
 // RocketMQ protocol, because a test that uses this code cannot find mistakes in it.
 package conformance
