@@ -95,3 +95,32 @@ func TestStrayBrokerAtIsolatedPeer(t *testing.T) {
 		t.Error("the stray broker has displaced the master")
 	}
 }
+
+func TestLeavingControllerModeWithStoredEpoch(t *testing.T) {
+	t.Parallel()
+	r := newControllerRig(t, 2)
+	c := r.dial()
+	register := func(member, id int, wantMaster string) {
+		t.Helper()
+		b := withoutEpoch(member, id, 1)
+		b.epoch = int64(r.tables.State().ElectionGroup("g").MasterEpoch)
+		c.register(b)
+		if l := r.tables.State().MasterOf("c", "g"); l == nil || l.Addr != wantMaster {
+			t.Fatalf("the master is %+v, want %s", l, wantMaster)
+		}
+	}
+	register(1, 0, "host:1")
+	r.brokers[1].Close()
+	r.brokers[1] = r.dial()
+	r.eventually("the slave is silent", func() bool { return strings.Contains(r.shown(), `"alive":false`) })
+	register(2, 0, "host:1")
+
+	r.killAll()
+	register(2, 0, "host:2")
+	register(1, 1, "host:2")
+	before := r.group.entries()
+	register(2, 0, "host:2")
+	if n := r.group.entries() - before; n != 0 {
+		t.Errorf("an unchanged table caused %d log entries", n)
+	}
+}

@@ -46,6 +46,27 @@ func (h *Handlers) EpochOf(ctx context.Context, who Registrant, isIsolated bool)
 	return max(epoch-1, 0)
 }
 
+// HasLeft reports whether a member that registers as master without being elected has left controller mode: neither it
+// nor the elected master sends heartbeats. An isolated or just started peer only upholds an earlier decision.
+func (h *Handlers) HasLeft(ctx context.Context, r *fsm.Registration, isIsolated bool) bool {
+	set := h.recordWith(r.Broker, r.Addr)
+	if set == nil || set.Master == 0 || r.ID != 0 || r.Addr == set.MasterAddr() {
+		return false
+	}
+	if r.DataVersion.StateVersion > int64(set.MasterEpoch) || h.HearsFrom(r.Broker, r.Addr) {
+		return false
+	}
+	routed := h.Store.State().MasterOf(r.Cluster, r.Broker)
+	if routed != nil && routed.Addr == r.Addr && routed.DataVersion.StateVersion == 0 {
+		return true
+	}
+	if isIsolated {
+		return false
+	}
+	known := askAll(ctx, h.Group, []string{set.Name})[0]
+	return !statusAt(set, known, r.Addr).Alive && !h.Heartbeats.hasMaster(set, known)
+}
+
 // HearsFrom reports whether this peer receives controller heartbeats from the broker at an address.
 func (h *Handlers) HearsFrom(broker, addr string) bool {
 	set := h.recordWith(broker, addr)

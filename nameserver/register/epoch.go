@@ -27,3 +27,11 @@ func (h *Handlers) keepEpoch(r *registration) {
 		r.version.StateVersion = live.DataVersion.StateVersion
 	}
 }
+
+// dropEpoch resets the state version of a decoded registration if its sender has left controller mode. A broker keeps
+// its last epoch in topics.json, and would otherwise be refused as a replaced master.
+func (h *Handlers) dropEpoch(ctx context.Context, r *registration) {
+	if r.reg.Level10 && !r.lacksEpoch && h.elections.HasLeft(ctx, r.reg, h.IsCopy()) {
+		r.version.StateVersion, r.reg.DataVersion.StateVersion = 0, 0
+	}
+}

@@ -155,6 +155,7 @@ func (h *Handlers) registerBroker(ctx context.Context, r *registration) (fsm.Reg
 	if h.remainsSlave(ctx, reg) {
 		reg.Level8, reg.Level10 = false, false // version 7 takes the broker at its word
 	}
+	h.dropEpoch(ctx, r)
 	if h.replacesElected(ctx, reg) {
 		reg.Level10 = false // version 8 gives the broker the ID
 	}
