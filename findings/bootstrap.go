@@ -6,9 +6,6 @@ import (
 	"slices"
 )
 
-// BootstrapBlocked is the rule that reports why a new cluster has not formed.
-const BootstrapBlocked = "bootstrap-blocked"
-
 // ExpectedPeer is an address in --join, as seen by a peer that is waiting to bootstrap.
 type ExpectedPeer struct {
 	Address string

@@ -3,6 +3,7 @@ package findings
 import (
 	"fmt"
 	"hash/fnv"
+	"slices"
 	"strings"
 	"time"
 
@@ -63,6 +64,14 @@ func (f *Finding) ID() uint64 {
 	return h.Sum64()
 }
 
+// MayQuoteKV reports whether the finding may contain KV values. That includes the unknown rules of a newer peer.
+func (f *Finding) MayQuoteKV() bool {
+	return !slices.ContainsFunc(Rules(), func(r Rule) bool { return r.Name == f.Rule && !r.ReadsKV })
+}
+
+// ListsChangedBrokers reports whether Affects lists the brokers that differ from an isolated peer's stored tables.
+func (f Finding) ListsChangedBrokers() bool { return f.Rule == Alone && len(f.About) > 1 }
+
 // add adds an object that has the problem, such as a broker, to the finding. It also adds the shell command that solves
 // the problem for this object, but not more than maxCommands commands for the whole finding.
 func (f *Finding) add(o Object, solution func() string) {
@@ -99,6 +108,10 @@ type Rule struct {
 	// Snapshot.ClientAddresses, because History runs it again only when one of these has changed.
 	ReadsTopics bool
 
+	// ReadsKV is set if Find needs KV values (Order.Value), which are empty for all other rules. Bug reports omit the
+	// text of such a rule's findings.
+	ReadsKV bool
+
 	// Find returns the problems that a snapshot shows. It sets Finding.Since only if the snapshot contains the time
 	// when the problem began. The caller sets the fields that are the same for all findings of the rule, such as
 	// Finding.Rule.
@@ -111,27 +124,27 @@ func Rules() []Rule {
 	return []Rule{
 		// These rules come first, because their problems can cause others, or keep other fixes from working.
 		{Name: "loopback-port", Find: loopbackPorts},
-		{Name: "bootstrap-blocked", Broken: true, Find: blockedBootstrap},
-		{Name: "peer-untrusted", Broken: true, Find: untrustedPeers},
-		{Name: "large-packets-lost", Broken: true, Find: narrowLinks},
-		{Name: "majority-lost", Broken: true, Find: lostMajority},
-		{Name: "link-broken", Broken: true, Find: brokenLinks},
-		{Name: "no-leader", Broken: true, Find: failedElections},
-		{Name: "alone", Broken: true, Find: alonePeers},
+		{Name: BootstrapBlocked, Broken: true, Find: blockedBootstrap},
+		{Name: PeerUntrusted, Broken: true, Find: untrustedPeers},
+		{Name: LargePacketsLost, Broken: true, Find: narrowLinks},
+		{Name: MajorityLost, Broken: true, Find: lostMajority},
+		{Name: LinkBroken, Broken: true, Find: brokenLinks},
+		{Name: NoLeader, Broken: true, Find: failedElections},
+		{Name: Alone, Broken: true, Find: alonePeers},
 		{Name: "tables-differ", Broken: true, Find: differentTables},
-		{Name: "member-down", Broken: true, Find: downMembers},
+		{Name: MemberDown, Broken: true, Find: downMembers},
 
 		// These rules find problems that cause errors or wrong answers for clients.
-		{Name: "no-readers", Find: policiesWithoutReaders},
+		{Name: NoReaders, Find: policiesWithoutReaders},
 		{Name: "no-in-sync-replica", Broken: true, Lasting: 10 * time.Second, Find: stuckGroups}, // a group may just be starting
 		{Name: "broker-died", Broken: true, Find: deadBrokers},
-		{Name: "same-id", Broken: true, Find: sameIDs},
-		{Name: "broker-read-only", Broken: true, ReadsTopics: true, Find: readOnlyBrokers},
+		{Name: SameID, Broken: true, Find: sameIDs},
+		{Name: BrokerReadOnly, Broken: true, ReadsTopics: true, Find: readOnlyBrokers},
 		{Name: "no-master", Broken: true, ReadsTopics: true, Find: groupsWithoutMaster},
 		{Name: "lost-topics", Broken: true, ReadsTopics: true, Find: lostTopics},
-		{Name: "topic-types-differ", Broken: true, ReadsTopics: true, Find: differentTypes},
-		{Name: "topics-read-only", ReadsTopics: true, Find: readOnlyTopics},
-		{Name: "broker-orphaned", Find: orphanedBrokers},
+		{Name: TopicTypesDiffer, Broken: true, ReadsTopics: true, Find: differentTypes},
+		{Name: TopicsReadOnly, ReadsTopics: true, Find: readOnlyTopics},
+		{Name: BrokerOrphaned, Find: orphanedBrokers},
 		{Name: "unreachable-address", Find: unreachableAddresses},
 		{Name: "same-address", Find: sameAddresses},
 		{Name: "cluster-names-differ", Find: differentClusters},
@@ -140,10 +153,10 @@ func Rules() []Rule {
 		{Name: "view-same-address", Find: sameAddressesInViews},
 		{Name: "broker-uses-view", Find: brokersUsingViews},
 		{Name: "refused-clients", Find: refusedClients},
-		{Name: "access-refused", Find: deniedCallers},
-		{Name: "order-config", Find: wrongOrders},
+		{Name: AccessRefused, Find: deniedCallers},
+		{Name: "order-config", ReadsKV: true, Find: wrongOrders},
 		// mqadmin updates the brokers first, and then the order configuration.
-		{Name: "order-mismatch", Lasting: 10 * time.Second, ReadsTopics: true, Find: mismatchedOrders},
+		{Name: "order-mismatch", Lasting: 10 * time.Second, ReadsTopics: true, ReadsKV: true, Find: mismatchedOrders},
 		{Name: "separate-servers", Find: separateServers},
 
 		// These rules find problems of the peers.
@@ -157,7 +170,7 @@ func Rules() []Rule {
 		// These rules find risks.
 		{Name: "policy-ignored", Find: ignoredPolicies},
 		{Name: "tables-full", Find: fullTables},
-		{Name: "some-peers-only", Lasting: 75 * time.Second, Find: brokersAtSomePeers}, // brokers connect to a restarted peer within 60 s
+		{Name: SomePeersOnly, Lasting: 75 * time.Second, Find: brokersAtSomePeers}, // brokers connect to a restarted peer within 60 s
 		{Name: "certificate-expires", Find: oldCertificates},
 		{Name: "backup-overdue", Find: overdueBackups},
 		{Name: "clocks-differ", Find: differentClocks},
@@ -166,7 +179,7 @@ func Rules() []Rule {
 		{Name: "access-keys-differ", Find: differentKeys},
 		{Name: "versions-differ", Find: differentVersions},
 		{Name: "broker-without-topics", ReadsTopics: true, Find: emptyBrokers},
-		{Name: "one-broker-only", ReadsTopics: true, Find: topicsOnOneBroker},
+		{Name: OneBrokerOnly, ReadsTopics: true, Find: topicsOnOneBroker},
 	}
 }
 

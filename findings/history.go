@@ -20,14 +20,20 @@ type History struct {
 	sums      topicSums // what these rules have left in their snapshot
 }
 
-// findLocked applies all rules to a snapshot.
-func (h *History) findLocked(s *Snapshot) (all []Finding) {
+// findLocked applies rules to a snapshot.
+func (h *History) findLocked(s *Snapshot, rules []Rule) (all []Finding) {
 	if s.Tables == nil || s.Tables != h.tables || s.ClientAddresses() != h.addresses {
 		h.tables, h.addresses, h.byRule = s.Tables, s.ClientAddresses(), make(map[string][]Finding)
 	} else {
 		s.topicSums = h.sums // web pages apply a rule to one topic of the snapshot, and need the sums of all
 	}
-	for _, rule := range Rules() {
+	orders, redacted := s.Orders, withoutValues(s.Orders)
+	defer func() { s.Orders = orders }()
+	for _, rule := range rules {
+		s.Orders = redacted
+		if rule.ReadsKV {
+			s.Orders = orders
+		}
 		found, known := h.byRule[rule.Name]
 		if !known {
 			found = rule.apply(s)
@@ -51,12 +57,12 @@ func (h *History) Check(s *Snapshot, others ...map[uint64]time.Time) []Finding {
 	h.lastPeers = h.lastPeers.updated(s)
 	s.lastPeers, s.downSince = h.lastPeers, make(map[string]time.Time)
 	for _, id := range s.downPeers() {
-		down := Finding{Rule: "member-down", About: about(kindPeer, id)}
+		down := Finding{Rule: MemberDown, About: about(kindPeer, id)}
 		s.downSince[id] = earliest(down.ID(), s.Now, others...)
 	}
 	next := make(map[uint64]time.Time)
 	reported := []Finding{}
-	for _, f := range h.findLocked(s) {
+	for _, f := range h.findLocked(s, Rules()) {
 		id := f.ID()
 		if f.Since.IsZero() {
 			f.Since = earliest(id, s.Now, others...)

@@ -27,7 +27,7 @@ func TestTopicsAreReadOnlyAfterAChange(t *testing.T) {
 }
 
 func find(s *Snapshot) []Finding {
-	found := new(History).findLocked(s)
+	found := new(History).findLocked(s, Rules())
 	for _, f := range found {
 		for line := range strings.Lines(f.Fix) {
 			if !safeToPaste.MatchString(line) {

@@ -46,7 +46,7 @@ func (s *Snapshot) linkFinding(from, to *Peer) Finding {
 		f.Affects += " They cannot vote for each other."
 	}
 	if from.failsToAuthenticate(to) || to.failsToAuthenticate(from) {
-		f.Follows, f.Fix = "peer-untrusted", authenticationStep(to.ID)
+		f.Follows, f.Fix = PeerUntrusted, authenticationStep(to.ID)
 		return f
 	}
 	steps := []string{
@@ -132,7 +132,7 @@ func (s *Snapshot) lookupProblem(p *Peer) (problem, follows string) {
 		case fails && other.Answered:
 			return lookup.Problem, ""
 		case fails && !lookup.DoesNotExist && s.hasLostMajority():
-			problem, follows = lookup.Problem, "majority-lost"
+			problem, follows = lookup.Problem, MajorityLost
 		}
 	}
 	return problem, follows

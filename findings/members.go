@@ -17,7 +17,7 @@ func (s *Snapshot) hasLostMajority() bool {
 // rule "alone" reports these.
 func lostMajority(s *Snapshot) []Finding {
 	var missing, suspended, untrusted []string
-	follows := "large-packets-lost"
+	follows := LargePacketsLost
 	for _, p := range s.Peers {
 		switch {
 		case p.Learner:
@@ -49,7 +49,7 @@ func lostMajority(s *Snapshot) []Finding {
 		steps = append(steps, byHand("Only if the missing voters cannot return: follow docs/recover.md."))
 	}
 	if up+len(untrusted) > voters/2 { // enough voters are running
-		follows, steps = "peer-untrusted", nil
+		follows, steps = PeerUntrusted, nil
 	}
 	if len(untrusted) > 0 {
 		steps = append([]string{authenticationStep(untrusted...)}, steps...)

@@ -7,8 +7,6 @@ import (
 	"namesrv/remoting/protocol"
 )
 
-const oneBrokerOnly = "one-broker-only"
-
 // maxSpread is how many lists of queues topicsOnOneBroker remembers.
 const maxSpread = 1024
 

@@ -46,3 +46,11 @@ func orderCommand(topic string, entries []string) string {
 	}
 	return Command("namesrv kv put", OrderNamespace, topic, strings.Join(entries, ";"))
 }
+
+func withoutValues(orders []Order) []Order {
+	redacted := make([]Order, len(orders))
+	for i, o := range orders {
+		redacted[i].Topic = o.Topic
+	}
+	return redacted
+}

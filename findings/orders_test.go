@@ -22,3 +22,12 @@ func TestWrongOrders(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyDeclaredRulesSeeKVValues(t *testing.T) {
+	quote := func(s *Snapshot) []Finding { return []Finding{{Title: s.Orders[0].Topic + "=" + s.Orders[0].Value}} }
+	s := &Snapshot{Orders: []Order{{Topic: "t", Value: "secret"}}}
+	found := new(History).findLocked(s, []Rule{{Name: "declared", ReadsKV: true, Find: quote}, {Name: "new", Find: quote}})
+	if found[0].Title != "t=secret" || found[1].Title != "t=" || s.Orders[0].Value != "secret" {
+		t.Errorf("found %+v, and left %+v", found, s.Orders)
+	}
+}

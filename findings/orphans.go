@@ -68,7 +68,7 @@ func (s *Snapshot) orphanFinding(brokers []BrokerRef, outlook string) Finding {
 		detail:  outlook,
 	}
 	if s.hasLostMajority() {
-		f.Follows = "majority-lost"
+		f.Follows = MajorityLost
 	}
 	for _, b := range brokers {
 		f.About = append(f.About, Object{Kind: kindBroker, Name: b.Name})

@@ -27,8 +27,8 @@ func Problems(found []Finding) (problems []Problem) {
 
 // Isolates reports whether the finding says why the given peer is alone.
 func (f Finding) Isolates(peer string) bool {
-	causes := []string{"peer-untrusted", "large-packets-lost", "majority-lost", "no-leader"}
-	return slices.Contains(causes, f.Rule) || f.Rule == "alone" && f.About[0].Name == peer
+	causes := []string{PeerUntrusted, LargePacketsLost, MajorityLost, NoLeader}
+	return slices.Contains(causes, f.Rule) || f.Rule == Alone && f.About[0].Name == peer
 }
 
 // causeOfAbsence returns the rule that explains why a voter is silent or reaches no leader, or "". Its findings come earlier in Rules.
@@ -36,13 +36,13 @@ func (s *Snapshot) causeOfAbsence(p *Peer) string {
 	isCutOff := func(other Peer) bool { return slices.Contains(other.NarrowLinks, p.ID) }
 	switch {
 	case s.isUntrusted(p):
-		return "peer-untrusted"
+		return PeerUntrusted
 	case len(p.NarrowLinks) > 0 || slices.ContainsFunc(s.Peers, isCutOff):
-		return "large-packets-lost"
+		return LargePacketsLost
 	case p.Learner && !p.Answered || !s.hasNoLeader():
 		return ""
 	case s.hasLostMajority():
-		return "majority-lost"
+		return MajorityLost
 	}
-	return "no-leader"
+	return NoLeader
 }

@@ -29,7 +29,7 @@ func (s *Snapshot) OfTopic(found []Finding, t Topic, former []string) []Finding 
 			_, has := slices.BinarySearch(f.topics, t.Name)
 			return has
 		}
-		return f.reach == everything || f.Rule != oneBrokerOnly && f.isAbout(kindTopic, t.Name) ||
+		return f.reach == everything || f.Rule != OneBrokerOnly && f.isAbout(kindTopic, t.Name) ||
 			f.hasOnlyWholeBrokers() && slices.ContainsFunc(f.objects, func(o Object) bool { return o.Kind == kindBroker && groups[o.Name] })
 	})
 	chosen = append(chosen, s.unwritableQueues(s.lookUp(t.Name))...)
@@ -45,7 +45,7 @@ const maxRefused = 2
 
 // oneBrokerOnly narrows the finding of this name to one topic.
 func (s *Snapshot) oneBrokerOnly(found []Finding, t Topic) []Finding {
-	chosen, at := []Finding{}, slices.IndexFunc(found, func(f Finding) bool { return f.Rule == oneBrokerOnly })
+	chosen, at := []Finding{}, slices.IndexFunc(found, func(f Finding) bool { return f.Rule == OneBrokerOnly })
 	if at < 0 {
 		return chosen
 	}
@@ -55,7 +55,7 @@ func (s *Snapshot) oneBrokerOnly(found []Finding, t Topic) []Finding {
 	only := *s // the finding about all topics has commands for other topics
 	only.Topics = slices.Values([]Topic{t})
 	for _, f := range topicsOnOneBroker(&only) {
-		f.Rule, f.Since = oneBrokerOnly, found[at].Since
+		f.Rule, f.Since = OneBrokerOnly, found[at].Since
 		chosen = append(chosen, f)
 	}
 	return chosen
@@ -85,9 +85,9 @@ func choose(found []Finding, isWanted func(*Finding) bool) []Finding {
 // Blames reports whether an object in About has the problem itself, as opposed to being only mentioned.
 func (f *Finding) Blames(o Object) bool {
 	switch f.Rule {
-	case "alone": // also lists the brokers that differ from the stored tables
+	case Alone: // also lists the brokers that differ from the stored tables
 		return o.Kind == kindPeer
-	case "some-peers-only": // also lists the peers that the brokers do not use
+	case SomePeersOnly: // also lists the peers that the brokers do not use
 		return o.Kind == kindBroker
 	}
 	return true

@@ -15,7 +15,7 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 	quoted := findings.Word(name)
 	at := slices.IndexFunc(group, func(b api.Broker) bool { return b.ID == 0 })
 	switch {
-	case at < 0 && f.isBlocked(name), f.has("broker-read-only"), f.has("topics-read-only"):
+	case at < 0 && f.isBlocked(name), f.has(findings.BrokerReadOnly), f.has(findings.TopicsReadOnly):
 		return f.explanation("")
 	case len(group) == 0 && f.gone(name).Change == nil:
 		return f.explanation(quoted + " is not registered, and does not appear in the event history. " +
@@ -28,16 +28,16 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 	}
 	master, usable := group[at], "all its topics"
 	switch {
-	case f.has("same-id"):
+	case f.has(findings.SameID):
 		return f.explanation(quoted + " is in the routes, but several brokers share its name and one ID.")
 	case master.WriteTopics == 0 && master.Topics > 0:
 		return f.explanation("", f.readOnly(name, "", history.Permission))
-	case master.HeartbeatMS < 0 && f.has("broker-orphaned"):
+	case master.HeartbeatMS < 0 && f.has(findings.BrokerOrphaned):
 		return f.explanation(fmt.Sprintf("%s is in the routes, but its master %s is not connected to any reachable peer.",
 			quoted, findings.Word(master.Address)))
 	case master.HeartbeatMS < 0:
 		return f.explanation(fmt.Sprintf("%s is in the routes, but its master %s is not connected to any reachable peer. Check that it is running.", quoted, findings.Word(master.Address)))
-	case f.isBlocked(name) || f.has("access-refused") || f.has("no-readers") || f.hasBrokerProblem():
+	case f.isBlocked(name) || f.has(findings.AccessRefused) || f.has(findings.NoReaders) || f.hasBrokerProblem():
 		return f.explanation(fmt.Sprintf("%s is in the routes, and its master is %s.", quoted, findings.Word(master.Address)))
 	case master.WriteTopics < master.Topics:
 		usable = fmt.Sprintf("%d of its %d topics", master.WriteTopics, master.Topics)
@@ -49,7 +49,7 @@ func Broker(name string, group []api.Broker, f Facts) Explanation {
 func (f Facts) hasBrokerProblem() bool {
 	isBroker := func(o findings.Object) bool { return o.Kind == "broker" }
 	return slices.ContainsFunc(f.Findings, func(f findings.Finding) bool {
-		return f.Rule != "one-broker-only" && slices.ContainsFunc(f.About, isBroker)
+		return f.Rule != findings.OneBrokerOnly && slices.ContainsFunc(f.About, isBroker)
 	})
 }
 

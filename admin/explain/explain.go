@@ -147,7 +147,7 @@ func Finding(f findings.Finding) string {
 func Problem(p findings.Problem) string {
 	text := Finding(p.Finding)
 	for _, f := range p.Effects {
-		if text += "\n  related:  " + visible.Text(f.Title); len(f.About) > 1 && f.Rule == "alone" { // it names brokers
+		if text += "\n  related:  " + visible.Text(f.Title); f.ListsChangedBrokers() {
 			text += ". " + visible.Text(f.Affects)
 		}
 	}

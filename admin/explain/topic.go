@@ -57,13 +57,13 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 		answer = fmt.Sprintf("Producers cannot send to %s.", name)
 	case failsOrder:
 		answer = fmt.Sprintf("Producers cannot send to %s, because its order configuration lists no broker that accepts its messages.", name)
-	case f.has("no-readers"):
+	case f.has(findings.NoReaders):
 		answer = fmt.Sprintf("%s has a route on %s, but the access policy has no rule that lets clients read it.",
 			name, joinNames(usable))
-	case f.has("same-id"):
+	case f.has(findings.SameID):
 		answer = fmt.Sprintf("%s has a route on %s, but it keeps changing, because several brokers share a name and ID.",
 			name, joinNames(usable))
-	case f.has("topic-types-differ"):
+	case f.has(findings.TopicTypesDiffer):
 		answer = fmt.Sprintf("%s has a route on %s, but sends through a proxy can fail.", name, joinNames(usable))
 	case len(unread) > 0:
 		answer = fmt.Sprintf("Producers can send to %s on %s, but consumers do not receive all its messages.",

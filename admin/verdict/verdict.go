@@ -14,7 +14,7 @@ import (
 // Of returns the verdict about a cluster, from the status and the tables of one peer, and the problems that it has found.
 func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdict {
 	disks := failedDisks(found, status.ID)
-	isClosed := slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == "no-readers" && f.Broken })
+	isClosed := slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == findings.NoReaders && f.Broken })
 	switch alone := status.Alone; {
 	case alone != nil && alone.Cause != membership.CauseNoLeader && (status.Formed || alone.Cause.IsDisk()):
 		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is isolated because "+alone.Cause.Clause(), " on this peer", status, state, isClosed)}

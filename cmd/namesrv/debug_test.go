@@ -64,3 +64,13 @@ func TestDebugToStandardOutput(t *testing.T) {
 		}
 	}
 }
+
+func TestDebugWithholdsKVValues(t *testing.T) {
+	for rule, want := range map[string]int{"no-master": 4, "order-config": 0, "order-mismatch": 0, "from-a-newer-peer": 0} {
+		data, err := redactFindings([]byte(`[{"rule":"` + rule + `","title":"VALUE","affects":"VALUE","fix":"VALUE",
+			"about":[{"kind":"topic","name":"t"},{"kind":"broker","name":"VALUE"}]}]`))
+		if err != nil || strings.Count(string(data), "VALUE") != want {
+			t.Errorf("%s: want %d values in %s: %v", rule, want, data, err)
+		}
+	}
+}

@@ -10,7 +10,7 @@ import (
 
 const redactedText = "(redacted)"
 
-// redactFindings removes the text that quotes order configurations, which are KV values. Redacting in the command
+// redactFindings removes the text that may quote KV values, such as order configurations. Redacting in the command
 // also covers peers that run an older version.
 func redactFindings(data []byte) ([]byte, error) {
 	var found []findings.Finding
@@ -18,9 +18,9 @@ func redactFindings(data []byte) ([]byte, error) {
 		return nil, err
 	}
 	for i := range found {
-		if f := &found[i]; f.Rule == "order-config" || f.Rule == "order-mismatch" {
-			f.Title, f.Fix = redactedText, redactedText
-			f.About = f.About[:min(1, len(f.About))] // the topic; the brokers after it come from the value
+		if f := &found[i]; f.MayQuoteKV() {
+			f.Title, f.Affects, f.Fix = redactedText, redactedText, redactedText
+			f.About = f.About[:min(1, len(f.About))] // the subject; the objects after it may come from the value
 		}
 	}
 	return json.MarshalIndent(found, "", "  ")

@@ -101,7 +101,7 @@ func overviewTable(w io.Writer, o overview) {
 		problems = slices.Delete(problems, at, at+1)
 	case o.Alone != nil:
 		fmt.Fprintln(w, o.aloneText)
-	case at < 0 && !slices.ContainsFunc(o.Findings, func(f findings.Finding) bool { return f.Rule == "member-down" || f.Rule == "alone" }):
+	case at < 0 && !slices.ContainsFunc(o.Findings, func(f findings.Finding) bool { return f.Rule == findings.MemberDown || f.Rule == findings.Alone }):
 		for _, reason := range o.Health.Reasons {
 			fmt.Fprintf(w, "Warning: %s\n", visible.Text(reason))
 		}
