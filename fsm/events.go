@@ -8,8 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"slices"
-
 	"namesrv/fsm/history"
 )
 
@@ -39,7 +37,7 @@ func (s *State) recordEvents(c Command, done effect, index uint64, millis int64)
 		}
 	}
 	limits := history.Limits{Bytes: s.options.MaxHistoryBytes, AddressDays: s.options.HistoryAddressDays}
-	s.history = s.history.With(limits, events...)
+	s.history = s.history.WithPinned(limits, s.pinnedEvents, events...)
 }
 
 func (c registerCommand) events(done effect) []*history.Event {
@@ -296,26 +294,4 @@ func counted(n int, what string) string {
 		return "1 " + what
 	}
 	return strconv.Itoa(n) + " " + what + "s"
-}
-
-// Died returns the broker groups whose brokers have all died, and that have not registered again. Each group is
-// represented by the event about the removal of its last broker.
-//
-// The result leaves out groups that a client has unregistered or told the name server to forget. The last event of
-// such a group names the peer that received the request. The field Peer is empty if the leader removed a dead broker
-// by itself.
-//
-// The newest event comes first.
-func (s *State) Died() (last []*history.Event) {
-	seen := make(map[string]bool)
-	for _, e := range slices.Backward(s.history.All()) {
-		if e.Kind != history.Broker || seen[e.Broker] {
-			continue
-		}
-		seen[e.Broker] = true
-		if e.Peer == "" && s.Broker(e.Broker) == nil {
-			last = append(last, e)
-		}
-	}
-	return last
 }

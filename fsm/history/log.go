@@ -73,7 +73,11 @@ func (l Log) Last() uint64 {
 
 // With adds events and returns the new Log. The events must have a higher log index than the existing ones. Call this
 // method only on the newest Log, because all versions of a Log share one array.
-func (l Log) With(limits Limits, events ...*Event) Log {
+func (l Log) With(limits Limits, events ...*Event) Log { return l.WithPinned(limits, nil, events...) }
+
+// WithPinned is like [Log.With], but if the Log is full, it calls pinned with all events to select those that must stay.
+// Eviction removes only their topic names. The caller must bound their number, because they can exceed the limit.
+func (l Log) WithPinned(limits Limits, pinned func(all []*Event) []*Event, events ...*Event) Log {
 	for _, e := range events {
 		e.shorten()
 		if n := len(l.events); n > 0 && dayOf(e) != dayOf(l.events[n-1]) {
@@ -81,10 +85,14 @@ func (l Log) With(limits Limits, events ...*Event) Log {
 		}
 		l.add(e)
 	}
-	if l.bytes > limits.Bytes {
-		l = l.reduceTo(limits.Bytes / 8 * 7) // free more than necessary, because reduceTo takes long: it looks at all events
+	if l.bytes <= limits.Bytes {
+		return l
 	}
-	return l
+	var keep []*Event
+	if pinned != nil {
+		keep = pinned(l.events)
+	}
+	return l.reduceTo(limits.Bytes/8*7, keep) // free more than necessary, because reduceTo looks at all events
 }
 
 func dayOf(e *Event) int64 { return e.Millis / (24 * 60 * 60 * 1000) }
@@ -109,19 +117,46 @@ func (l Log) withoutAddresses(day int64) Log {
 //
 // The newest event of a broker stays even if it is larger than the broker's share. Older events of the same host are
 // dropped instead.
-func (l Log) reduceTo(size int64) Log {
-	sources := l.sources(size)
-	for i, event := range slices.Backward(l.summaries) {
-		if !sources[i].keeps(int64(event.bytes)) {
+//
+// Pinned events take up to half of the size from the others, and exceed it if they need more.
+func (l Log) reduceTo(size int64, pinned []*Event) Log {
+	remains, reserved := make(map[*Event]*Event, len(pinned)), int64(0)
+	for _, e := range pinned {
+		bare := *e
+		bare.Topics, bare.MoreTopics = nil, 0
+		remains[e], reserved = &bare, reserved+bare.size()
+	}
+	sources := l.sources(size - min(reserved, size/2))
+	newestStays := make(map[subject]bool)
+	for i, e := range slices.Backward(l.events) {
+		about, isStatus := subjectOf(e)
+		stays, seen := false, false
+		if isStatus {
+			stays, seen = newestStays[about]
+		}
+		wouldSeemCurrent := seen && !stays
+		if wouldSeemCurrent || !sources[i].keeps(int64(l.summaries[i].bytes)) {
 			sources[i] = nil // marks an event to drop
 		}
+		if isStatus && !seen {
+			newestStays[about] = sources[i] != nil || remains[e] != nil
+		}
 	}
+	return l.keeping(sources, remains)
+}
+
+// keeping returns the Log with the events that have a source. Each other event is replaced by its remains, if any.
+func (l Log) keeping(sources []*source, remains map[*Event]*Event) Log {
 	room := len(l.events) + len(l.events)/16 // with this reserve, append rarely copies the lists before the Log is full again
 	next := Log{events: make([]*Event, 0, room), summaries: make([]summary, 0, room), dropped: l.dropped}
 	var previous *source
 	for i, s := range sources {
 		if s == nil {
 			next.dropped = max(next.dropped, l.events[i].Index)
+			if bare := remains[l.events[i]]; bare != nil {
+				next.add(bare)
+				previous = nil
+			}
 			continue
 		}
 		bytes := l.summaries[i].bytes
@@ -129,6 +164,17 @@ func (l Log) reduceTo(size int64) Log {
 		next.bytes, previous = next.bytes+int64(bytes), s
 	}
 	return next
+}
+
+// subject identifies a series of events of which readers take the newest for the current status.
+type subject struct{ kind, broker string }
+
+func subjectOf(e *Event) (_ subject, isStatus bool) {
+	switch e.Kind {
+	case Broker, Drain, Permission, Table:
+		return subject{e.Kind, e.Broker}, true
+	}
+	return subject{}, false
 }
 
 // source stands for the events that one host has caused about one broker, while a full history is reduced.
