@@ -14,10 +14,6 @@ const (
 	// StrayLevel is the version of a [Registration] with Level10.
 	StrayLevel = 10
 
-	// redeclareVersion is the version from which request 217 also changes the declared settings of a registered topic.
-	// Otherwise, a later part of a split table that has the old settings again would count as a repetition.
-	redeclareVersion = 10
-
 	// PromotionLevel is the version of a [Drop] with the reason [NewMasterLacks].
 	PromotionLevel = 9
 
@@ -96,8 +92,6 @@ func AtLevel(command []byte, level uint32) []byte {
 	const deleteTopic, setPerm, restore, forgetLost, journal = 7, 9, 14, 16, 23
 	needs, version := Needs(command), uint32(EventsLevel)
 	switch {
-	case level >= redeclareVersion && hasField(command, registerTopic):
-		version = redeclareVersion
 	case level >= CycleLevel && hasField(command, setPerm):
 		version = CycleLevel
 	case level >= DropLevel && hasField(command, deleteTopic, restore, forgetLost, journal, registerTopic):

@@ -188,6 +188,9 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 			m.lose(r.Broker)
 		}
 		m.registerTopics(r, g, isNew, prime)
+		if r.Level10 && (holder == "" || !wasLive || r.DataVersion.Counter > known.DataVersion.Counter+1) {
+			m.declareQueueCounts(r.Broker)
+		}
 	}
 	m.enter(r, index, known, wasLive)
 	if set := m.elected(r.Broker); set != nil && r.ID == 0 && r.DataVersion.StateVersion > int64(set.MasterEpoch) {
@@ -390,6 +393,15 @@ func (m *model) deleteTopic(topic, cluster string) {
 		}
 	}
 	m.tidy()
+}
+
+func (m *model) declareQueueCounts(broker string) {
+	for _, queues := range m.Topics {
+		if e := queues[broker]; e.Declared != (QueueSettings{}) {
+			e.Declared.Read, e.Declared.Write = e.Settings.Read, e.Settings.Write
+			queues[broker] = e
+		}
+	}
 }
 
 func (m *model) registerTopic(topic string, queues []protocol.QueueData) {

@@ -47,6 +47,10 @@ func (g *registering) registerTopics() {
 		g.dropDeleted(isFirst || g.known.DataVersion != g.r.DataVersion, nil) // it has not seen skipped parts
 	}
 	g.putTopics(isNew, keepsSettings)
+	missedChanges := isFirst || g.r.DataVersion.Counter > g.r.Skipped.VersionOf(g.known).Counter+1
+	if g.r.Level10 && missedChanges {
+		g.declareQueueCounts()
+	}
 	if g.r.Level7 && isFirst && g.r.ID == masterID {
 		g.reopenUnlisted()
 	}
@@ -98,6 +102,25 @@ func (g *registering) putTopics(isNew, keepsSettings bool) {
 	}
 	if len(added) > 0 {
 		g.d.moved[g.after.Name] = added
+	}
+	entries.keep()
+}
+
+// declareQueueCounts records the queue counts that request 217 has set as the declared ones. The broker may have
+// changed them back unnoticed, and a later part of its split table must then not count as a repetition.
+func (g *registering) declareQueueCounts() {
+	entries := g.d.entriesOf(g.after.Name)
+	for name := range g.s.TopicNamesAt(g.after.Name).All() {
+		t := g.d.topic(name)
+		e, at := t.entryOf(g.after.Name, 0)
+		if e == nil || e.Declared == (QueueSettings{}) {
+			continue
+		}
+		declared := e.Declared
+		declared.Read, declared.Write = e.Settings.Read, e.Settings.Write
+		if declared != e.Declared {
+			g.d.replaceTopic(t, t.withQueue(at, true, entries.get(declared, e.Settings, e.Traits), entries.lists))
+		}
 	}
 	entries.keep()
 }

@@ -67,12 +67,8 @@ func (c registerTopicCommand) setQueues(d *draft) (changed []*QueueEntry) {
 			}
 			before = *t.Queues[at]
 		}
-		declared := before.Declared
-		if c.redeclares && declared != (QueueSettings{}) {
-			declared = want
-		}
 		entries := d.entriesOf(d.base.Broker(q.BrokerName).Name)
-		changed = append(changed, entries.get(declared, want, before.Traits))
+		changed = append(changed, entries.get(before.Declared, want, before.Traits))
 		entries.keep()
 	}
 	if len(changed) > 0 {
