@@ -83,6 +83,14 @@ var rules = []rule{
 		isReopened := d.ours == d.declared[d.fact] || d.declared[d.fact] == "" && d.onlyOursIsWritable()
 		return d.isAsListed() || d.kind == permFact && !slices.Contains([]string{"T", "U"}, d.topic) && isReopened
 	}},
+	{"103-conflict-traces", kinds{permFact}, func(d difference) bool { // the acting-master mode applies when a member leaves
+		options, want := fact{kind: optionsFact, group: d.group}, number(d.oursBefore[d.fact])
+		if strings.HasSuffix(d.oursNow[options], "true") {
+			want &^= writeBit
+		}
+		hasLeft := d.from.name == d.group && d.oursBefore.routes(d.from) && !d.oursNow.routes(d.from)
+		return hasLeft && d.explained[options] != "" && d.oursNow.members(d.group)[0] == "" && number(d.ours) == want
+	}},
 	{"104-unknown", kinds{permFact}, func(d difference) bool {
 		return d.code == unregisterBroker && !d.oursBefore.routes(d.from) && d.isUnchanged() && d.onlyOursIsWritable()
 	}},
