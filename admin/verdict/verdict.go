@@ -38,18 +38,30 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 		return api.Verdict{Level: api.Bad, Text: "Producers cannot send to " + strconv.Itoa(blocked) + " topics"}
 	case disks != "":
 		return api.Verdict{Level: api.Bad, Text: "Serving, but " + disks}
-	case stopped == 1: // no finding reports this, because somebody has stopped the broker on purpose
-		return api.Verdict{Level: level, Text: "1 topic has no route, because its broker was stopped"}
-	case stopped > 1:
-		return api.Verdict{Level: level, Text: strconv.Itoa(stopped) + " topics have no route, because their brokers were stopped"}
-	case problems == 1:
-		return api.Verdict{Level: level, Text: "Serving, but 1 problem needs attention"}
-	case problems > 1:
-		return api.Verdict{Level: level, Text: "Serving, but " + strconv.Itoa(problems) + " problems need attention"}
+	case problems > 0 && stopped > 0:
+		return api.Verdict{Level: level, Text: needAttention(problems) + ". " + haveNoRoute(stopped)}
+	case problems > 0:
+		return api.Verdict{Level: level, Text: needAttention(problems)}
+	case stopped > 0: // no finding reports this, because somebody has stopped the broker on purpose
+		return api.Verdict{Level: level, Text: haveNoRoute(stopped)}
 	case state.Counts().Brokers == 0:
 		return api.Verdict{Level: api.Warn, Text: "Serving, but no broker is registered"}
 	}
 	return api.Verdict{Level: api.Good, Text: "Serving, no problems found"}
+}
+
+func needAttention(problems int) string {
+	if problems == 1 {
+		return "Serving, but 1 problem needs attention"
+	}
+	return "Serving, but " + strconv.Itoa(problems) + " problems need attention"
+}
+
+func haveNoRoute(topics int) string {
+	if topics == 1 {
+		return "1 topic has no route, because its broker was stopped"
+	}
+	return strconv.Itoa(topics) + " topics have no route, because their brokers were stopped"
 }
 
 // outage is the verdict of a peer without current tables. It begins with what operators ask first.

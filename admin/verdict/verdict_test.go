@@ -147,6 +147,10 @@ func TestTopicOfAStoppedBroker(t *testing.T) {
 			t.Errorf("%+v, want %q", got, want)
 		}
 	}
+	const want = "Serving, but 2 problems need attention. 1 topic has no route, because its broker was stopped"
+	if got := Of(serving, stateOf(t, master("a"), stop), []findings.Finding{{}, {}}); got.Text != want {
+		t.Errorf("%+v, want %q", got, want)
+	}
 }
 
 func TestOldSystemTopicIsNotCounted(t *testing.T) {
