@@ -5,6 +5,9 @@ import "fmt"
 // lostTopics finds masters that have restarted without their topics, or have taken over before they had copied them.
 func lostTopics(s *Snapshot) (found []Finding) {
 	for _, g := range s.Groups {
+		if len(g.Shrunk) > 0 {
+			found = append(found, shrunkTopics(&g))
+		}
 		if !s.hasLostTopics(&g) {
 			continue
 		}
@@ -21,10 +24,25 @@ func lostTopics(s *Snapshot) (found []Finding) {
 	return found
 }
 
+// shrunkTopics reports the lost topics that a group has again, but with fewer queues.
+func shrunkTopics(g *Group) Finding {
+	return Finding{
+		Title: fmt.Sprintf("Broker %s has %s with fewer queues than before",
+			g.Name, withNoun(len(g.Shrunk), "topic", "topics")),
+		Affects: fmt.Sprintf("Consumers cannot read any messages in the missing queues of %s. "+
+			"This happens when a producer auto-creates a topic that the master has lost.", joinNames(g.Shrunk)),
+		About: append(about(kindBroker, g.Name), about(kindTopic, g.Shrunk...)...),
+		Fix: keyWarningLine(sample{g.LostKeyed, len(g.LostKeyed)}) + restoreSteps(g) + "\n" +
+			byHand("only if the queues were removed on purpose, clear this finding instead: %s",
+				Command("namesrv topic restore --forget", g.Name)),
+		detail: "queues", topics: g.Shrunk,
+	}
+}
+
 // restoreSteps leaves the permission to the operator if brokerPermission may have masked it. A restore cannot be repeated.
 func restoreSteps(g *Group) string {
 	restore := Command("namesrv topic restore", g.Name)
-	if g.LostReadOnly < len(g.Lost) {
+	if g.LostReadOnly < len(g.Lost)+len(g.Shrunk) {
 		return restore
 	}
 	return byHand("these topics were registered as read-only, possibly because of brokerPermission") + "\n" +

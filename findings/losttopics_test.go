@@ -13,6 +13,8 @@ func TestLostTopics(t *testing.T) {
 	stale.Topics = slices.Values([]Topic{topic("a1", "b"), topic("a2", "b"), topic("kept", "b")})
 	testRule(t, lostTopics, []ruleTest{
 		{"lost, but still in the tables", stale, []string{"Broker b came back without 2 topics"}},
+		{"back with fewer queues", Snapshot{Groups: []Group{{Name: "b", Shrunk: []string{"a1"}}}, Topics: stale.Topics},
+			[]string{"Broker b has 1 topic with fewer queues than before"}},
 		{"nothing lost", lost(), nil},
 		{"one of two moved to another broker", lost("a"), nil},
 		{"one of two that no other broker has", Snapshot{Groups: []Group{{Name: "b", Lost: []string{"a"}, LostSole: true}}, Topics: stale.Topics}, []string{"Broker b came back without 1 topic"}},

@@ -151,10 +151,11 @@ type Group struct {
 	Elected      bool     // whether the name servers elect the master
 	InSync       []int64  // controller IDs of the brokers that can be elected
 	Lost         []string // topics that the master no longer had after a restart or a failover, sorted by name
-	LostKeyed    []string // the FIFO and ordered topics in Lost that other groups still have
+	Shrunk       []string // topics that it had lost, and has again with fewer read queues; not in Lost
+	LostKeyed    []string // the FIFO and ordered topics in Lost and Shrunk that are still served
 	LostSole     bool     // whether Lost contains a topic that no other group has, or had when it left
 	LostWritable bool     // whether the route of a topic in Lost still lets producers send to this group
-	LostReadOnly int      // number of topics in Lost that were registered without write permission
+	LostReadOnly int      // number of topics in Lost and Shrunk that were registered without write permission
 	HasTraces    bool     // whether the group has the system topic for message traces
 	Drained      bool     // whether an administrator has drained the group, so that it gets no messages
 	Stop         Change   // latest change that stopped all writes to the group

@@ -35,7 +35,8 @@ type registerTopicCommand struct {
 	host   string // host that sent the request; Decode takes it from the cause of the command
 	level1 bool   // the command has version 1, so that its effect depends on host
 
-	findsLost bool // from [DropLevel] on, the topic no longer counts as lost
+	findsLost   bool // from [DropLevel] on, the topic no longer counts as lost
+	keepsShrunk bool // from shrunkVersion on
 }
 
 type setPermCommand struct {

@@ -66,6 +66,7 @@ func Decode(encoded []byte) (Command, error) {
 		known.r.Level8, known.r.Level10 = m.Version >= LateSlaveLevel, m.Version >= StrayLevel
 	case registerTopicCommand:
 		known.host, known.level1, known.findsLost = cause.Host, IsLevel1(m.Version), m.Version >= DropLevel
+		known.keepsShrunk = m.Version >= shrunkVersion
 		c = known
 	}
 	return Command{command: c, cause: cause, version: m.Version}, err

@@ -14,6 +14,13 @@ const (
 	// StrayLevel is the version of a [Registration] with Level10.
 	StrayLevel = 10
 
+	// shrunkVersion is the version from which request 217 leaves a topic with fewer queues on the lost list, and
+	// forgetting that topic keeps its route.
+	shrunkVersion = 10
+
+	// deleteStoppedVersion is the version from which deleting a topic in one cluster also concerns stopped groups.
+	deleteStoppedVersion = 10
+
 	// PromotionLevel is the version of a [Drop] with the reason [NewMasterLacks].
 	PromotionLevel = 9
 
@@ -92,6 +99,10 @@ func AtLevel(command []byte, level uint32) []byte {
 	const deleteTopic, setPerm, restore, forgetLost, journal = 7, 9, 14, 16, 23
 	needs, version := Needs(command), uint32(EventsLevel)
 	switch {
+	case level >= shrunkVersion && hasField(command, forgetLost, registerTopic):
+		version = shrunkVersion
+	case level >= deleteStoppedVersion && hasField(command, deleteTopic):
+		version = deleteStoppedVersion
 	case level >= CycleLevel && hasField(command, setPerm):
 		version = CycleLevel
 	case level >= DropLevel && hasField(command, deleteTopic, restore, forgetLost, journal, registerTopic):

@@ -14,7 +14,7 @@ import (
 
 // A broker that restarts with an empty disk registers almost no topics. An administrator who wants to create the topics
 // again must know which ones the broker had. Therefore the tables remember the topics of a broker after its last
-// registration is removed. When the broker registers a topic again, the topic is no longer lost.
+// registration is removed. When the broker registers a topic again with all its queues, it is no longer lost.
 
 // LostTopic is a topic that a broker registered before its last restart, but not since.
 type LostTopic struct {
@@ -49,6 +49,7 @@ func sizeOfLost(broker string, l lostTopics) int {
 
 // Lost returns the topics that a broker group had before its master restarted or took over without them, sorted by name.
 // If no broker of the group is registered, it returns the topics that the group had before its last broker was removed.
+// It includes the topics for which [State.IsShrunk] holds.
 func (s *State) Lost(broker string) []LostTopic {
 	l, _ := s.lost.Get(broker)
 	return l.topics
@@ -79,7 +80,7 @@ func (s *State) IsServed(topic string) bool {
 	t := s.Topic(topic)
 	return t != nil && slices.ContainsFunc(t.Queues, func(q *QueueEntry) bool {
 		l, _ := s.lost.Get(q.Broker)
-		return !l.has(topic)
+		return !l.has(topic) || s.IsShrunk(q.Broker, topic)
 	})
 }
 
@@ -145,7 +146,8 @@ func (d *draft) lose(g *BrokerGroup, names iter.Seq[string], settingsOf func(*Qu
 		if e, at = t.entryOf(g.Name, at); e == nil || settingsOf(e) == (QueueSettings{}) {
 			continue
 		}
-		if !of.foreign.Has(name) && !g.createsItself(name) {
+		isShrunk := e.Declared != QueueSettings{} && lost.hadMoreQueues(name, e.Declared.Read) // only from level 10
+		if !isShrunk && !of.foreign.Has(name) && !g.createsItself(name) {
 			declared = append(declared, LostTopic{Name: t.Name, Declared: settingsOf(e), Traits: e.Traits})
 		}
 	}
@@ -229,10 +231,13 @@ func (g *registering) masterRestarted() bool {
 }
 
 // findLost updates the lost topics of the broker group. If the master has restarted, all topics first count as lost.
-// The topics that the registration contains are then removed from the list.
+// The topics that the registration contains are then removed from the list, unless they have shrunk.
 func (g *registering) findLost() {
 	if g.masterRestarted() {
 		g.d.loseTopics(g.before)
+	}
+	if g.r.Level10 && g.takesOver() {
+		g.loseShrunk()
 	}
 	lost, found := g.d.lost.Get(g.after.Name)
 	if !found {
@@ -243,7 +248,8 @@ func (g *registering) findLost() {
 		for len(named) > 0 && named[0].Name < t.Name {
 			named = named[1:]
 		}
-		return len(named) > 0 && named[0].Name == t.Name
+		isListed := len(named) > 0 && named[0].Name == t.Name
+		return isListed && (!g.r.Level10 || named[0].ReadQueueNums >= t.Declared.Read)
 	})
 	if len(kept) < len(lost.topics) {
 		lost.topics = slices.Clone(kept) // frees the unused capacity, which sizeOfLost does not count
@@ -251,11 +257,10 @@ func (g *registering) findLost() {
 	}
 }
 
-// forgetLost removes a deleted topic from the lists of lost topics, because no broker needs it any more. If a cluster
-// is given, this concerns only the brokers of that cluster.
-func (d *draft) forgetLost(topic, cluster string) {
-	for _, broker := range d.base.LostBy(topic, cluster) {
-		d.forgetLostAt(broker, topic)
+// forgetLost removes a deleted topic from the lists of lost topics, because no broker needs it any more.
+func (d *draft) forgetLost(c deleteTopicCommand) {
+	for _, broker := range d.base.ForgottenByDeletion(c.Topic, c.Cluster, c.version) {
+		d.forgetLostAt(broker, c.Topic)
 	}
 }
 
@@ -281,7 +286,9 @@ func (c forgetLostCommand) apply(s *State, _ uint64) (*State, Result) {
 	if c.version >= DropLevel {
 		var names []string
 		for _, t := range s.Lost(c.Broker) {
-			names = append(names, t.Name)
+			if c.version < shrunkVersion || !s.IsShrunk(c.Broker, t.Name) {
+				names = append(names, t.Name)
+			}
 		}
 		d.removeRoutes(c.Broker, names)
 	}

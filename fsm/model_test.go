@@ -187,6 +187,10 @@ func (m *model) register(r *Registration, index uint64) (code protocol.Code) {
 		if existed && r.ID == 0 && (!wasLive || r.DataVersion.Counter < known.DataVersion.Counter) {
 			m.lose(r.Broker)
 		}
+		takesOver := wasLive && r.ID == 0 && (known.ID != 0 || r.DataVersion.StateVersion > known.DataVersion.StateVersion)
+		if r.Level10 && takesOver {
+			m.loseShrunk(r)
+		}
 		m.registerTopics(r, g, isNew, prime)
 		if r.Level10 && (holder == "" || !wasLive || r.DataVersion.Counter > known.DataVersion.Counter+1) {
 			m.declareQueueCounts(r.Broker)
@@ -212,7 +216,9 @@ func (m *model) registerTopics(r *Registration, g *modelGroup, isNew, prime bool
 		} else {
 			e.Traits = e.Traits.Or(m.Lost[r.Broker][t.Name].Traits)
 		}
-		delete(m.Lost[r.Broker], t.Name)
+		if !r.Level10 || q.Read >= lost[t.Name].Declared.Read {
+			delete(m.Lost[r.Broker], t.Name)
+		}
 		if prime && g.Acting && g.Addrs[0] == "" {
 			e.Settings.Perm &^= permWrite
 		}
@@ -227,7 +233,8 @@ func (m *model) registerTopics(r *Registration, g *modelGroup, isNew, prime bool
 			delete(m.Mappings[topic], r.Broker)
 		}
 		_, wasLost := lost[topic]
-		takesEffect := isNew || wasLost && r.Level7 && r.ID == 0
+		_, staysLost := m.Lost[r.Broker][topic]
+		takesEffect := isNew || wasLost && !staysLost && r.Level7 && r.ID == 0
 		if ok && !takesEffect && old.Declared == e.Declared {
 			e.Settings = old.Settings
 		}
@@ -299,7 +306,22 @@ func (m *model) enter(r *Registration, index uint64, known Live, wasLive bool) {
 func (m *model) lose(broker string) {
 	for topic, queues := range m.Topics {
 		if e := queues[broker]; e.Declared != (QueueSettings{}) {
-			put(m.Lost, broker, topic, LostTopic{topic, e.Declared, e.Traits})
+			m.loseTopic(topic, e)
+		}
+	}
+}
+
+func (m *model) loseTopic(topic string, e QueueEntry) {
+	if e.Declared == (QueueSettings{}) || e.Declared.Read >= m.Lost[e.Broker][topic].Declared.Read {
+		put(m.Lost, e.Broker, topic, LostTopic{topic, cmp.Or(e.Declared, e.Settings), e.Traits})
+	}
+}
+
+func (m *model) loseShrunk(r *Registration) {
+	for _, t := range r.Topics {
+		e := m.Topics[t.Name][r.Broker]
+		if _, isLost := m.Lost[r.Broker][t.Name]; !isLost && t.ReadQueueNums < e.Settings.Read {
+			m.loseTopic(t.Name, e)
 		}
 	}
 }
@@ -321,7 +343,7 @@ func (m *model) drop(key modelKey, d Drop) {
 		e, isRouted := m.Topics[topic][key.Broker]
 		if d.Reason == NewMasterLacks {
 			if settings := cmp.Or(e.Declared, e.Settings); settings != (QueueSettings{}) {
-				put(m.Lost, key.Broker, topic, LostTopic{topic, settings, e.Traits})
+				m.loseTopic(topic, e)
 			}
 			continue
 		}
@@ -329,7 +351,7 @@ func (m *model) drop(key modelKey, d Drop) {
 			continue
 		}
 		if e.Declared != (QueueSettings{}) && !isDeletion {
-			put(m.Lost, key.Broker, topic, LostTopic{topic, e.Declared, e.Traits})
+			m.loseTopic(topic, e)
 		}
 		if len(m.Groups[key.Broker].Addrs) == 1 || isDeletion || d.Reason == SlavesLack {
 			delete(m.Topics[topic], key.Broker)

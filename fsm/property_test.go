@@ -64,7 +64,8 @@ func drawRegistration(t *rapid.T) *Registration {
 	r.Level8 = r.Level7 && rapid.Bool().Draw(t, "level 8")
 	r.Level10 = r.Level8 && rapid.Bool().Draw(t, "level 10")
 	for _, name := range rapid.SliceOfNDistinct(drawTopic, 0, 4, rapid.ID).Draw(t, "topics") {
-		r.Topics = append(r.Topics, protocol.TopicConfig{Name: name, ReadQueueNums: 8, WriteQueueNums: 4, Perm: drawPerm.Draw(t, "perm"),
+		read := rapid.SampledFrom([]int32{8, 4}).Draw(t, "read queues")
+		r.Topics = append(r.Topics, protocol.TopicConfig{Name: name, ReadQueueNums: read, WriteQueueNums: 4, Perm: drawPerm.Draw(t, "perm"),
 			Traits: rapid.SampledFrom([]protocol.TopicTraits{{}, {Type: protocol.TypeDelay}, fifo}).Draw(t, "traits")})
 	}
 	for range rapid.IntRange(0, 1).Draw(t, "mappings") {

@@ -263,6 +263,9 @@ func (g *registering) accept() (*State, RegisterOutcome) {
 	g.dropReplaced()
 	g.join()
 	g.followOtherController()
+	if isNewName := g.before == nil && len(g.s.Lost(g.r.Broker)) == 0; isNewName && g.r.Level10 {
+		g.d.trimStopped()
+	}
 	if g.suppliesTopics() {
 		g.findLost()
 		g.registerTopics()

@@ -80,7 +80,8 @@ func (g *registering) putTopics(isNew, keepsSettings bool) {
 		}
 		topic, found := t.stored, t.entry != nil
 		traits := g.s.traitsAfter(g.r, t)
-		takesEffect := isNew || awaited.has(t.config.Name)
+		staysLost := g.r.Level10 && awaited.hadMoreQueues(t.config.Name, declared.Read)
+		takesEffect := isNew || awaited.has(t.config.Name) && !staysLost
 		isRepeated := found && t.entry.Declared == declared && (!takesEffect || t.entry.Settings == settings)
 		if isRepeated && t.entry.Traits == traits {
 			continue

@@ -16,7 +16,7 @@ func (c deleteTopicCommand) apply(s *State, _ uint64) (*State, Result) {
 		if c.version < DeleteLostLevel {
 			return s, Result{Code: protocol.Success}
 		}
-		d.forgetLost(c.Topic, c.Cluster)
+		d.forgetLost(c)
 		return d.commit(), Result{Code: protocol.Success, Changed: d.dirty()}
 	}
 	next := t.without(func(broker string) bool {
@@ -24,7 +24,7 @@ func (c deleteTopicCommand) apply(s *State, _ uint64) (*State, Result) {
 		return c.Cluster == "" || g != nil && g.Cluster == c.Cluster
 	}, queueLists{})
 	d.replaceTopic(t, next)
-	d.forgetLost(c.Topic, c.Cluster)
+	d.forgetLost(c)
 	return d.commit(), Result{
 		Code:    protocol.Success,
 		Count:   len(t.Queues) - len(next.Queues),
@@ -44,7 +44,9 @@ func (c registerTopicCommand) apply(s *State, _ uint64) (*State, Result) {
 	d := s.edit()
 	if c.findsLost {
 		for _, q := range c.queues {
-			d.forgetLostAt(q.BrokerName, c.topic)
+			if lost, _ := s.lost.Get(q.BrokerName); !c.keepsShrunk || !lost.hadMoreQueues(c.topic, q.Read) {
+				d.forgetLostAt(q.BrokerName, c.topic)
+			}
 		}
 	}
 	return c.commit(d, c.setQueues(d), s.topicLimit())

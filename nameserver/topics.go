@@ -155,7 +155,7 @@ func (h *topicHandlers) DeleteTopic(ctx context.Context, topic, cluster string) 
 		encode = fsm.EncodeDeleteLostTopic
 	}
 	gone := func(st *fsm.State) bool {
-		if forgets && len(st.LostBy(topic, cluster)) > 0 {
+		if forgets && len(st.ForgottenByDeletion(topic, cluster, h.Group.FeatureLevel())) > 0 {
 			return false
 		}
 		t := st.Topic(topic)

@@ -77,7 +77,19 @@ func TestNewMasterLacksATopic(t *testing.T) {
 				s.check(slices.Equal(s.lostTopicsOf(master.Broker), want), "the lost topics are not %v", want)
 				s.seeNow(s.peers, sight{topic: "new", has: `"perm":6`})
 
-				slave.Counter, slave.Topics = 3, []string{"new"}
+				if !tt.isReady { // a producer auto-creates the topic
+					slave.Counter, slave.Topics, slave.Queues = 3, []string{"new"}, 4
+					creation = slave.Frame()
+					if tt.uses217 {
+						creation = rocketmq.RegisterTopic("new", master.Broker, 4)
+					}
+					toSlave.send(creation)
+					s.wait(60)
+					s.shows(s.peers[0], "/v1/findings?topic=new", "1 topic with fewer queues")
+					s.check(slices.Equal(s.lostTopicsOf(master.Broker), want), "the queues cannot be restored")
+				}
+
+				slave.Counter, slave.Topics, slave.Queues = 4, []string{"new"}, 8
 				toSlave.send(slave.Frame())
 				s.wait(2)
 				s.check(len(s.lostTopicsOf(master.Broker)) == 0, "the restored topic still counts as lost")

@@ -35,7 +35,7 @@ func editOf(state *fsm.State, op api.Operation) (edit, error) {
 		lost := lostSettings(state, op.Name)
 		return removeBrokers(func(topic, broker string) bool {
 			_, isLost := lost[topic]
-			return isLost && broker == op.Name
+			return isLost && broker == op.Name && !state.IsShrunk(broker, topic)
 		}), nil
 	case api.ActionRestoreTopics:
 		perm, err := strconv.ParseInt(cmp.Or(op.Value, "0"), 10, 32)

@@ -67,14 +67,7 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 		}
 		for _, t := range system.LostByUsers(g.Name) {
 			if isReportable(t.Name) {
-				group.Lost = append(group.Lost, t.Name)
-				if t.Declared.Perm&permWrite == 0 {
-					group.LostReadOnly++
-				}
-				group.LostWritable = group.LostWritable || isWritableAt(state, t.Name, g.Name)
-				if restoreMovesKeys(state, t) {
-					group.LostKeyed = append(group.LostKeyed, t.Name)
-				}
+				addLost(&group, state, t)
 			}
 		}
 		group.LostSole = slices.Contains(sole, g.Name) &&
@@ -88,6 +81,21 @@ func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence
 	s.Topics, s.Orders, s.Tables = userTopics(state, system), ordersOf(state), weak.Make(state)
 	s.LookUp = func(name string) findings.Topic { return lookUpTopic(state, system, name) }
 	s.ServesOrders = state.Options().OrderMessageEnable
+}
+
+func addLost(group *findings.Group, state *fsm.State, t fsm.LostTopic) {
+	if state.IsShrunk(group.Name, t.Name) {
+		group.Shrunk = append(group.Shrunk, t.Name)
+	} else {
+		group.Lost = append(group.Lost, t.Name)
+		group.LostWritable = group.LostWritable || isWritableAt(state, t.Name, group.Name)
+	}
+	if t.Declared.Perm&permWrite == 0 {
+		group.LostReadOnly++
+	}
+	if restoreMovesKeys(state, t) {
+		group.LostKeyed = append(group.LostKeyed, t.Name)
+	}
 }
 
 // isReportable reports whether a name can be that of a topic on a broker.

@@ -1,0 +1,70 @@
+package fsm
+
+import (
+	"testing"
+
+	"namesrv/remoting/protocol"
+)
+
+func newest(r *Registration) { r.Level7, r.Level8, r.Level10 = true, true, true }
+
+func halveT1(r *Registration) { r.Topics[0].ReadQueueNums, r.Topics[0].WriteQueueNums = 4, 4 }
+
+// worldWithoutT1 has a master that has restarted without the topic t1.
+func worldWithoutT1(t *testing.T) *world {
+	w := newWorld(t)
+	w.register(reg("x", 0, "A", newest))
+	w.removeAll()
+	w.register(reg("x", 0, "A", newest, topics("t2", "t3")))
+	return w
+}
+
+func TestShrunkTopicStaysLost(t *testing.T) {
+	small := reg("x", 0, "A", newest, halveT1)
+	single := func(queues int32, level uint32) []byte {
+		q := protocol.QueueData{BrokerName: "x", Read: queues, Write: queues, Perm: 6}
+		return AtLevel(EncodeRegisterTopic("t1", []protocol.QueueData{q}), level)
+	}
+	table, restart := EncodeRegister(small), EncodeRegister(reg("x", 0, "B", newest, halveT1))
+	for name, tt := range map[string]struct {
+		commands [][]byte
+		isShrunk bool
+	}{
+		"table":                  {[][]byte{table}, true},
+		"request 217":            {[][]byte{single(4, 10)}, true},
+		"another restart":        {[][]byte{table, restart}, true},
+		"restored by a table":    {[][]byte{table, EncodeRegister(reg("x", 0, "A", newest))}, false},
+		"restored by 217":        {[][]byte{table, single(8, 10)}, false},
+		"dismissed":              {[][]byte{table, AtLevel(EncodeForgetLost("x"), 10)}, false},
+		"reduced on purpose":     {[][]byte{single(8, 10), table, restart}, false},
+		"table at level 8":       {[][]byte{EncodeRegister(reg("x", 0, "A", atLevel(8), halveT1))}, false},
+		"request 217 at level 9": {[][]byte{single(4, 9)}, false},
+	} {
+		w := worldWithoutT1(t)
+		for _, command := range tt.commands {
+			w.apply(command)
+		}
+		if s := w.state(); s.IsShrunk("x", "t1") != tt.isShrunk || !s.IsServed("t1") {
+			t.Errorf("%s: lost %v, served: %v", name, s.Lost("x"), s.IsServed("t1"))
+		}
+	}
+}
+
+func TestShrunkTopicStaysWiped(t *testing.T) {
+	w, small := worldWithoutT1(t), reg("x", 0, "A", newest, halveT1)
+	w.register(small)
+	w.apply(EncodeWipeWrite("x"))
+	if w.register(small).Changed {
+		t.Errorf("a repeated registration has changed the tables; t1 has permission %d", w.perm("t1", "x"))
+	}
+}
+
+func TestShrunkByTakeover(t *testing.T) {
+	w := newWorld(t)
+	w.register(reg("x", 0, "A", newest))
+	w.register(reg("x", 1, "B", newest))
+	w.register(reg("x", 0, "B", newest, halveT1))
+	if !w.state().IsShrunk("x", "t1") || len(w.lost("x")) != 1 {
+		t.Errorf("lost %v, want t1 with 8 queues", w.state().Lost("x"))
+	}
+}
