@@ -44,7 +44,7 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 				// This command makes the name server forget the topics of the broker, which is wrong if the broker can
 				// return. It is in a shell comment, so that nobody runs it by copying all lines into a shell.
 				byHand("only if the broker will never return, "+
-					"discard its saved topic list to clear this finding: %s", Command("namesrv topic restore --forget", d.Name)),
+					"discard its saved topic list to clear this finding: %s", Command("namesrv broker forget", d.Name)),
 		})
 	}
 	return found

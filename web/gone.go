@@ -13,7 +13,7 @@ import (
 
 // The replicated tables contain neither brokers that have died, nor topics that only these brokers had. The pages
 // find both in the history of changes. They leave out brokers that somebody has stopped on purpose, or has given up
-// with the command "namesrv topic restore --forget".
+// with the command "namesrv broker forget".
 
 // goneRows returns the rows for dead brokers.
 func (v *visit) goneRows() (rows []brokerRow) {

@@ -80,6 +80,7 @@ func brokerCommand() *cli.Command {
 					Usage: "remove only the registration under this broker `NAME`"}, yesFlag()),
 				Action: withOrderCheck(api.ActionEvict, "broker", kit.PrintAction(kit.RunChange, brokerEvict, evictedText)),
 			},
+			brokerForgetCommand(),
 			brokerExplainCommand(),
 		},
 	}

@@ -83,6 +83,7 @@ var outputs = map[string]string{
 	"topic delete":      "T",
 	"broker list":       "",
 	"broker drain":      "b",
+	"broker forget":     "b",
 	"broker undrain":    "b",
 	"broker wipe-write": "b",
 	"broker add-write":  "b",

@@ -37,9 +37,8 @@ func topicRestoreCommand() *cli.Command {
 			"topics are remembered as read-only: use --perm 6 to make them writable.\n\n" +
 			"If the broker requires client certificates, set tls.client.certPath and tls.client.keyPath on the name\n" +
 			"servers.\n\n" +
-			"If the topics were deleted on purpose, or the broker is not coming back, use --forget to discard the\n" +
-			"remembered topics and their routes. After that, \"namesrv doctor\" no longer reports the broker " +
-			"as missing.\n\n" +
+			"If the topics were deleted on purpose, use --forget to discard them and their routes. If the broker is\n" +
+			"not coming back, use \"namesrv broker forget\".\n\n" +
 			"Examples:\n  namesrv topic restore broker-a --dry-run\n  namesrv topic restore broker-a\n" +
 			"  namesrv topic restore broker-a --perm 6\n  namesrv topic restore broker-a --forget",
 		Flags: kit.ClientFlagsWithin(restoreTopicsTimeout, &cli.BoolFlag{Name: flagForget,

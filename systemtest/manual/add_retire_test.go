@@ -55,7 +55,7 @@ func TestAddAndRetireABroker(t *testing.T) {
 	p.awaitEmptyBroker(t)
 	old.Stop()
 	p.await(t, "namesrv broker explain broker-a", "broker-a is gone")
-	p.run(t, "--forget")
+	p.run(t, "broker forget")
 	awaitSent(t, ledger, "broker-b", ledger.Balance().Sent["broker-b"]+100)
 
 	checkLedger(t, ledger)

@@ -89,7 +89,7 @@ func TestMaintenancePage(t *testing.T) {
 	port.Close()
 	conn.Close()
 	p.await(t, "namesrv doctor -o json", "broker-died")
-	p.run(t, "--forget")
+	p.run(t, "broker forget")
 	if _, out := ns1.Try(t, "namesrv doctor -o json"); strings.Contains(out, "broker-died") {
 		t.Errorf("doctor still reports the forgotten broker: %s", out)
 	}

@@ -132,7 +132,7 @@ func TestDoctor(t *testing.T) {
 		}
 		return nil
 	})
-	harness.MustCommand(t, c.Nodes[1], "topic", "restore", "dead", "--forget")
+	harness.MustCommand(t, c.Nodes[1], "broker", "forget", "dead")
 	if left := describeFindings(findings(t, c.Nodes[0])); slices.Contains(left, "broker-died dead") {
 		t.Errorf("after the dead broker was forgotten: %v", left)
 	}
