@@ -11,7 +11,8 @@ import (
 func TestListsAreComplete(t *testing.T) {
 	const findings, api = "docs/reference/findings.md", "docs/reference/http-api.md"
 	for _, list := range []struct{ what, page, inPage, source, inSource string }{
-		{"findings", findings, "(?m)^\\| `([a-z-]+)` \\|", "findings/finding.go", `\{Name: "([^"]+)"`},
+		{"findings", findings, "(?m)^\\| `([a-z-]+)` \\|",
+			"findings/finding.go findings/names.go", `(?:\{Name:|\t[A-Z]\w+ +=) "([^"]+)"`},
 		{"alerts", findings, "(?m)^\\| `(Namesrv\\w+)` \\| (\\w+) \\|",
 			"deploy/prometheus/rules.yml", `(?s)- alert: (\w+).*?severity: (\w+)`},
 		{"routes", api, "(?m)^\\| `([A-Z]+ /[^`]*)` \\|", "admin/handler.go", `\.Handle(?:Func)?\("([A-Z]+ /[^"]*)"`},
@@ -19,7 +20,10 @@ func TestListsAreComplete(t *testing.T) {
 	} {
 		t.Run(list.what, func(t *testing.T) {
 			listed := joinedGroups(list.inPage, textOf(t, list.page))
-			existing := joinedGroups(list.inSource, textOf(t, list.source))
+			var existing []string
+			for source := range strings.FieldsSeq(list.source) {
+				existing = append(existing, joinedGroups(list.inSource, textOf(t, source))...)
+			}
 			if len(existing) == 0 {
 				t.Fatalf("found no %s in %s", list.what, list.source)
 			}
