@@ -46,12 +46,15 @@ func reachFix(name string, b Broker) string {
 // whyUnreachable returns the reason why clients cannot reach the address of a broker, or "" if there is none.
 func (s *Snapshot) whyUnreachable(b Broker) string {
 	ip, ok := ipOf(b.Address)
+	if strings.LastIndexByte(b.Address, ':') == 0 { // brokerIP1 is empty, so clients connect to their own host
+		ip, ok = netip.IPv6Loopback(), true
+	}
 	switch {
 	case !ok:
 		return ""
 	case ip.IsUnspecified():
 		return "does not identify a host"
-	case slices.ContainsFunc(s.servedViews(), func(view string) bool { return b.InViews[view] != "" }):
+	case s.isReplacedInView(b):
 		return ""
 	case ip.IsLoopback() && s.isRemote():
 		return "is a loopback address"
@@ -59,6 +62,11 @@ func (s *Snapshot) whyUnreachable(b Broker) string {
 		return "belongs to a container network"
 	}
 	return ""
+}
+
+// isReplacedInView reports whether some clients get another address than the one that the broker has registered.
+func (s *Snapshot) isReplacedInView(b Broker) bool {
+	return slices.ContainsFunc(s.servedViews(), func(view string) bool { return b.InViews[view] != "" })
 }
 
 // isRemote reports whether clients on other machines can use the name servers. If all peers have a loopback address,

@@ -11,6 +11,7 @@ func TestUnreachableAddresses(t *testing.T) {
 		{"usual", broker(peers("n1"), "10.0.0.1:10911", "10.0.0.1"), nil},
 		{"host name", broker(peers("n1"), "broker-a:10911", "10.0.0.1"), nil},
 		{"loopback", broker(peers("n1"), "127.0.0.1:10911", "127.0.0.1"), []string{"Clients cannot reach broker b at 127.0.0.1:10911"}},
+		{"empty host", broker(peers("n1"), ":10911", "10.0.0.1"), []string{"Clients cannot reach broker b at :10911"}},
 		{"everything on one machine", broker(local, "127.0.0.1:10911", "127.0.0.1"), nil},
 		{"all interfaces", broker(local, "0.0.0.0:10911", "127.0.0.1"), []string{"Clients cannot reach broker b at 0.0.0.0:10911"}},
 		{"container on another host", broker(peers("n1"), "172.17.0.2:10911", "10.0.0.9"), []string{"Clients cannot reach broker b at 172.17.0.2:10911"}},

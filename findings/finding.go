@@ -145,6 +145,7 @@ func Rules() []Rule {
 		{Name: TopicTypesDiffer, Broken: true, ReadsTopics: true, Find: differentTypes},
 		{Name: TopicsReadOnly, ReadsTopics: true, Find: readOnlyTopics},
 		{Name: BrokerOrphaned, Find: orphanedBrokers},
+		{Name: "invalid-address", Find: invalidAddresses},
 		{Name: "unreachable-address", Find: unreachableAddresses},
 		{Name: "same-address", Find: sameAddresses},
 		{Name: "cluster-names-differ", Find: differentClusters},
