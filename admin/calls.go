@@ -30,8 +30,8 @@ func newCalls(cfg Config) *calls {
 // call handles one API request and returns the value for the JSON answer. nil means an answer without a body.
 type call func(r *http.Request) (any, error)
 
-// readHandler serves an API call that changes nothing.
-func (c *calls) readHandler(do call) http.Handler {
+// readUnmarked serves a read whose body itself says whether there is a leader. All others use readHandler.
+func (c *calls) readUnmarked(do call) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer, err := c.run(w, r, c.Timeout, do)
 		respond(w, answer, err)

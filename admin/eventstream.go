@@ -60,7 +60,7 @@ func (e *eventServer) streamEvents(w http.ResponseWriter, r *http.Request) {
 	defer release()
 	filter, err := filterOf(r.URL.Query())
 	if err == nil {
-		_, err = e.run(w, r.WithContext(e.Reading(r.Context(), func() {})), e.Timeout, func(r *http.Request) (any, error) {
+		_, err = e.read(w, r, func(r *http.Request) (any, error) {
 			return e.Tables.Events(r.Context(), api.EventFilter{Limit: 1}) // this call waits until the peer knows all events
 		})
 	}
@@ -209,7 +209,7 @@ func split(e api.Events) (first, rest api.Events) {
 
 // readOrStream answers with a list of events, or with a stream if the client accepts one.
 func (e *eventServer) readOrStream() http.Handler {
-	list := e.readShared(e.events)
+	list := e.readHandler(e.events)
 	longList := e.fewAtATime(list)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if wantsStream(r) {

@@ -8,17 +8,23 @@ import (
 	"namesrv/admin/api"
 )
 
-// readShared serves a read of replicated data. It adds the header Namesrv-Unconfirmed if the answer may be outdated.
-func (c *calls) readShared(do call) http.Handler {
+// readHandler serves a read. It adds the header Namesrv-Unconfirmed if the response may be stale.
+func (c *calls) readHandler(do call) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var old atomic.Bool
-		r = r.WithContext(c.Reading(r.Context(), func() { old.Store(true) }))
-		answer, err := c.run(w, r, c.Timeout, do)
-		if err == nil {
-			c.markUnconfirmed(r.Context(), w.Header(), old.Load())
-		}
+		answer, err := c.read(w, r, do)
 		respond(w, answer, err)
 	})
+}
+
+// read is like run, and marks a result that may be stale.
+func (c *calls) read(w http.ResponseWriter, r *http.Request, do call) (any, error) {
+	var old atomic.Bool
+	r = r.WithContext(c.Reading(r.Context(), func() { old.Store(true) }))
+	answer, err := c.run(w, r, c.Timeout, do)
+	if err == nil {
+		c.markUnconfirmed(r.Context(), w.Header(), old.Load())
+	}
+	return answer, err
 }
 
 func (c *calls) markUnconfirmed(ctx context.Context, header http.Header, isOld bool) {

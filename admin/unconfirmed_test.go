@@ -24,6 +24,8 @@ func TestUnconfirmedAnswersAreMarked(t *testing.T) {
 		{"no leader is known", "", false, "/v1/brokers", 200, true},
 		{"the members, without a leader", "", false, "/v1/members", 200, true},
 		{"the status, without a leader", "", false, "/v1/status", 200, false},
+		{"all KV entries", "", false, "/v1/kv", 200, true},
+		{"event stream", "n1", true, "/v1/events", 200, true},
 		{"a failure", "", true, "/v1/kv/none", 404, false},
 	}
 	for _, tc := range tests {
@@ -40,6 +42,9 @@ func TestUnconfirmedAnswersAreMarked(t *testing.T) {
 			r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, f.url+tc.path, http.NoBody)
 			if err != nil {
 				t.Fatal(err)
+			}
+			if tc.path == "/v1/events" {
+				r.Header.Set("Accept", "text/event-stream")
 			}
 			answer, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(r)
 			if err != nil {
