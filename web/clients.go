@@ -14,6 +14,8 @@ type clientsData struct {
 	Topic     string   // topic for which the clients have asked; "" for any
 	Listeners bool     // whether some client uses a listener with a name
 	LeftOut   int      // number of clients that the peers do not list
+	Departed  int      // number of departed clients that are hidden
+	AllLink   string   // shows them
 	Silent    []string // node IDs of the peers that have not answered
 }
 
@@ -67,8 +69,14 @@ func (v *visit) clientsOf(topic string, rows int) (*clientsData, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, all := &clientsData{Topic: topic, LeftOut: list.LeftOut}, make([]clientRow, len(list.Clients))
-	for i, c := range list.Clients {
+	clients := list.Clients
+	if v.query.Get("departed") != "show" {
+		clients = slices.DeleteFunc(slices.Clone(clients), api.RouteClient.HasDeparted)
+	}
+	d := &clientsData{Topic: topic, LeftOut: list.LeftOut, Departed: len(list.Clients) - len(clients),
+		AllLink: v.LinkWith("departed", "show")}
+	all := make([]clientRow, len(clients))
+	for i, c := range clients {
 		all[i] = clientRow{RouteClient: c, Condition: condition{Word: "disconnected"}}
 		switch {
 		case !c.Connected:

@@ -25,6 +25,14 @@ type RouteClient struct {
 	MoreTopics    int      `json:"more_topics"`     // number of further topics, because Topics contains at most 100
 }
 
+// departureTime keeps clients in view that connect for each query, or have just failed.
+const departureTime = 5 * time.Minute
+
+// HasDeparted reports whether the client has disconnected, and has sent no query for five minutes.
+func (c RouteClient) HasDeparted() bool {
+	return !c.Connected && c.LastRequestMS >= departureTime.Milliseconds()
+}
+
 // Watching says since when a peer has recorded all programs that ask it for routes.
 type Watching struct {
 	Peer     string    `json:"peer"` // node ID

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -22,8 +23,8 @@ func clientCommand() *cli.Command {
 			Name: "list", Usage: "list the clients of all peers and the topics that they query",
 			Description: "A client is any program that queries topic routes: producers, consumers, proxies, tools and\n" +
 				"some brokers. LAST REQUEST is the time since the client last queried one of its topics; most clients\n" +
-				"do so every 30 s. CONNECTED is \"no\" for clients that have disconnected. Disconnected clients with the\n" +
-				"same host, language and version are merged into one row.\n\n" +
+				"do so every 30 s. Disconnected clients with the same host, language and version share one row.\n" +
+				"Five minutes after their last query, the table only counts them; -o json still lists them.\n\n" +
 				"Peers keep this list in memory only. After a restart, it is incomplete until the clients have queried\n" +
 				"their routes again.\n\n" +
 				"Examples:\n  namesrv client list --topic TopicA\n  namesrv client list --unknown",
@@ -55,11 +56,15 @@ func clientRows(w io.Writer, clients []api.RouteClient) {
 }
 
 func clientTable(w io.Writer, list api.ClientList) {
-	clientRows(w, list.Clients)
-	if list.LeftOut > 0 {
-		fmt.Fprintf(w, "\n%s not shown: filter with --topic\n", kit.Quantity(list.LeftOut, "more client is", "more clients are"))
+	current := slices.DeleteFunc(slices.Clone(list.Clients), api.RouteClient.HasDeparted)
+	clientRows(w, current)
+	fmt.Fprintf(w, "\n%s\n", kit.Quantity(len(current), "current client", "current clients"))
+	if departed := len(list.Clients) - len(current); departed > 0 {
+		fmt.Fprintf(w, "%s not shown: use -o json\n", kit.Quantity(departed, "departed client is", "departed clients are"))
 	}
-	fmt.Fprintln(w)
+	if list.LeftOut > 0 {
+		fmt.Fprintf(w, "%s not shown: filter with --topic\n", kit.Quantity(list.LeftOut, "more client is", "more clients are"))
+	}
 	for _, p := range list.Peers {
 		if p.Answered {
 			fmt.Fprintf(w, "%s has been tracking clients since %s\n", kit.Cell(p.Peer), p.Since.Local().Format("2006-01-02 15:04:05"))

@@ -52,12 +52,14 @@ func TestCommandsPrint(t *testing.T) {
 			name: "client list", args: []string{"client", "list"},
 			want: "ADDRESS  LANGUAGE  VERSION  TOPICS                           LAST REQUEST  CONNECTED  PEER\n" +
 				"h:4242   JAVA      5.5.0    TopicA,TopicB,TopicC and 1 more  5s            yes        n1\n\n" +
+				"1 current client\n" +
 				"n1 has been tracking clients since 2026-01-02 03:04:05\nn2 did not respond, so its clients are not listed\n",
 		},
 		{name: "unused topics", args: []string{"topic", "list", "--unused", "30m"}, want: "TopicA\n", json: `["TopicA"]`},
 		{
 			name: "unknown topics", args: []string{"client", "list", "--unknown"},
 			want: "ADDRESS  LANGUAGE  VERSION  TOPICS  LAST REQUEST  CONNECTED  PEER\nh:4242   JAVA      5.5.0    Typo    5s            yes        n1\n\n" +
+				"1 current client\n" +
 				"n1 has been tracking clients since 2026-01-02 03:04:05\nn2 did not respond, so its clients are not listed\n",
 		},
 		{
@@ -124,7 +126,8 @@ func decoded(t *testing.T, text string) any {
 // possibly outdated. Commands that change something print no warning, and neither does "cluster status", whose output
 // says that there is no leader.
 func TestStaleReadsWarn(t *testing.T) {
-	reads := []string{"topic list", "topic route %RETRY%g/中", "broker list", "kv get NS k", "kv list NS", "config get", "config get listenPort", "cluster members"}
+	reads := []string{"topic list", "topic route %RETRY%g/中", "broker list", "kv get NS k", "kv list NS", "config get",
+		"config get listenPort", "cluster members", "access show", "access suggest"}
 	peers := map[string]struct {
 		change func(*fakePeer)
 		warned []string

@@ -208,7 +208,8 @@ func explanationText(w io.Writer, e explanation) {
 		clientRows(w, e.Clients[:min(len(e.Clients), explainedClients)])
 	}
 	if more := len(e.Clients) - explainedClients; more > 0 {
-		fmt.Fprintf(w, "and %d more; to list them all, run: namesrv client list --topic %s\n", more, findings.Word(e.topic))
+		fmt.Fprintf(w, "and %d more; to list them all, run: namesrv client list --topic %s -o json\n",
+			more, findings.Word(e.topic))
 	}
 	if e.Route != nil {
 		fmt.Fprintf(w, "\n%s\n\n", visible.Text(explain.Type(api.TopicType{Type: e.Type, Ordered: e.Ordered})))
