@@ -13,8 +13,8 @@ import (
 
 // Remarks of the successful answers of a peer that is alone. Brokers and clients ignore them.
 const (
-	remarkOutdated  = "this peer is alone: the answer may be outdated"
-	remarkNotStored = "this peer is alone: the change is not stored yet"
+	remarkOutdated  = protocol.RemarkAlone + ": the answer may be outdated"
+	remarkNotStored = protocol.RemarkAlone + ": the change is not stored yet"
 )
 
 // ifAlone returns a handler that adds a remark to the successful answers of h that no majority has confirmed.

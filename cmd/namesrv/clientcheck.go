@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 
@@ -14,8 +15,8 @@ import (
 	"namesrv/cmd/namesrv/internal/clientcheck"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/cmd/namesrv/internal/serve"
-	"namesrv/internal/hostport"
 	"namesrv/internal/input"
+	"namesrv/internal/system"
 	"namesrv/internal/visible"
 	"namesrv/nameserver/brokerclient"
 	"namesrv/remoting"
@@ -32,16 +33,26 @@ const (
 	flagTLSKey      = "tls-key"
 )
 
+const nameServersVariable = "NAMESRV_ADDR"
+
+// untrimmedNameServers is read before kit.TrimEnvironment runs, because Java clients keep the spaces.
+var untrimmedNameServers = os.Getenv(nameServersVariable)
+
 func clientCheckCommand() *cli.Command {
-	nameServers := &cli.StringFlag{Name: flagNameServers, Aliases: []string{"n"}, EnvVars: []string{"NAMESRV_ADDR"},
-		Usage: "the name server `ADDRESSES` that clients use, separated by semicolons"}
+	nameServers := &cli.StringSliceFlag{Name: flagNameServers, Aliases: []string{"n"}, EnvVars: []string{nameServersVariable},
+		KeepSpace: true,
+		Usage:     "the name server `ADDRESSES` exactly as clients have them, separated by semicolons"}
 	return &cli.Command{
 		Name: "check", Usage: "check whether a client on this machine would work", ArgsUsage: "[TOPIC...]",
 		Description: "Run this on a client's machine. It checks that every name server responds and that they agree, that\n" +
-			"producers and consumers can use each TOPIC, that its brokers can be reached, and that its masters have it.\n" +
-			"Without topics, it checks all brokers.\n\n" +
-			"It needs only the client ports, changes nothing, and also works with the Apache NameServer. It finishes\n" +
-			"within 10 s, and exits with 1 if a client would fail. A check that it cannot perform is skipped.\n\n" +
+			"each TOPIC has usable queues, that its brokers can be reached, and that its masters have it and have disk\n" +
+			"space. Without topics, it checks all brokers. If the client has a namespace, write NAMESPACE%TOPIC.\n\n" +
+			"It needs only the client ports, sends no message, and also works with the Apache NameServer. It finishes\n" +
+			"within 10 s, and exits with 1 if a Java client would fail, or if a topic is missing or a listed name server\n" +
+			"or master is unreachable. Reduced redundancy is a warning, with exit code 0.\n\n" +
+			"It cannot see consumer groups, ACL permissions for topics and groups, the VIP channel (port 10909),\n" +
+			"replication to slaves, or the brokers behind a proxy. It skips brokers with an ACL unless you pass\n" +
+			"--access-key, and assumes that producers retry on another broker unless the topic has an order configuration.\n\n" +
 			"Example:\n  namesrv client check -n '10.0.0.1:9876;10.0.0.2:9876' orders payments",
 		// The last flags have no variables, because a server must keep reporting names such as NAMESRV_TLS_CERT as unknown.
 		Flags: []cli.Flag{
@@ -65,16 +76,18 @@ type checkReport struct {
 }
 
 func checkClient(c *cli.Context) error {
-	addrs, err := nameServersOf(c)
+	list, addrs, err := nameServersOf(c)
 	if err != nil {
 		return err
 	}
-	cfg := clientcheck.Config{NameServers: addrs, Topics: input.List(c.Args().Slice()...)}
+	network := &clientcheck.Network{Network: system.OrKernel(nil)}
+	cfg := clientcheck.Config{List: list, Network: network, NameServers: addrs, Topics: input.List(c.Args().Slice()...)}
 	cfg.UsesTLS = c.Bool(flagTLS) || c.String(flagTLSCA) != "" || c.String(flagTLSCert) != "" || c.String(flagTLSKey) != ""
-	var connections remoting.ClientConfig
+	connections := remoting.ClientConfig{Dial: network.Dial}
 	if cfg.UsesTLS {
 		identity := gate.Identity{CertFile: c.String(flagTLSCert), KeyFile: c.String(flagTLSKey)}
 		tls := gate.ClientTLS{Identity: identity, VerifyServer: c.String(flagTLSCA) != "", TrustFile: c.String(flagTLSCA)}
+		tls.Network = network
 		if connections.Dial, err = gate.NewDialer(tls, hclog.NewNullLogger()); err != nil {
 			return kit.Usagef(c, "%v", err)
 		}
@@ -100,17 +113,29 @@ func checkClient(c *cli.Context) error {
 	return fmt.Errorf("%s failed", kit.Quantity(failures, "check", "checks"))
 }
 
-func nameServersOf(c *cli.Context) ([]string, error) {
-	addrs := input.List(c.String(flagNameServers))
+func nameServersOf(c *cli.Context) (list string, addrs []string, err error) {
+	lists := c.StringSlice(flagNameServers)
+	if len(lists) > 1 {
+		return "", nil, kit.Usagef(c, "-n is repeated: give one list, separated by semicolons")
+	}
+	list = strings.Join(lists, "")
+	if isFromVariable := !isOnCommandLine(c, flagNameServers); isFromVariable && list == input.Trim(untrimmedNameServers) {
+		list = untrimmedNameServers
+	}
+	if addrs, err = clientcheck.ParseList(list); err != nil {
+		return "", nil, kit.Usagef(c, "-n: %v", err)
+	}
 	if len(addrs) == 0 {
-		return nil, kit.Usagef(c, "no name server is given: use -n HOST:PORT, or set NAMESRV_ADDR")
+		return "", nil, kit.Usagef(c, "no name server is given: use -n HOST:PORT, or set NAMESRV_ADDR")
 	}
-	for _, addr := range addrs {
-		if _, err := hostport.Parse(addr); err != nil {
-			return nil, kit.Usagef(c, "-n: %v", err)
-		}
-	}
-	return addrs, nil
+	return list, addrs, nil
+}
+
+// isOnCommandLine ignores the environment, unlike c.IsSet. A context without a command has only the parsed flags.
+func isOnCommandLine(c *cli.Context, flag string) bool {
+	parsed := *c
+	parsed.Command = new(cli.Command)
+	return slices.Contains(parsed.LocalFlagNames(), flag)
 }
 
 // withAccessKey returns a transport that signs its requests if the command line names a key.

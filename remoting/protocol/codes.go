@@ -38,6 +38,7 @@ const (
 const (
 	UpdateAndCreateTopic Code = 17
 	GetBrokerConfig      Code = 26
+	GetBrokerRuntimeInfo Code = 28
 	GetTopicStats        Code = 202
 )
 

@@ -33,7 +33,7 @@ func TestNoRoutePage(t *testing.T) {
 	check := p.block(t, "client check")
 	p.markUsed(check)
 	_, out := ns1.Try(t, check.Text) // nobody can connect to a simulated broker
-	harness.CheckWords(t, out, "producers and consumers can use TopicA", a.Addr+" cannot be reached", "brokerIP1")
+	harness.CheckWords(t, out, "TopicA has a route with writable", a.Addr+" cannot be reached", "brokerIP1")
 	client := harness.Dial(t, p.clientPort("ns1"))
 	harness.MustCall(t, client, rocketmq.RouteOf("TopicA"))
 	harness.Ask(t, p.clientPort("ns1"), rocketmq.RouteOf("TopikA"))

@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -41,12 +43,14 @@ func (l listing) String() string {
 type broker struct {
 	listing
 	mayBeSlave bool     // a route can list a slave as the acting master
-	topics     []string // that a master must have
+	topics     []string // whose routes list it
+	isFull     bool     // a master that rejects messages for lack of space
+	isReadOnly bool     // a master whose brokerPermission forbids writing
 	results    []Result
 }
 
 // brokersIn returns the brokers in the routes of the topics, or all brokers if there are no topics.
-func (c *checker) brokersIn(servers []*server) []*broker {
+func (c *checker) brokersIn(servers []*server) fleet {
 	all := make(map[listing]*broker)
 	add := func(g group, topics ...string) {
 		for id, addr := range g.Addrs {
@@ -54,9 +58,7 @@ func (c *checker) brokersIn(servers []*server) []*broker {
 			if all[l] == nil {
 				all[l] = &broker{listing: l, mayBeSlave: id != 0 || g.IsActing}
 			}
-			if b := all[l]; id == 0 {
-				b.topics = slices.Compact(append(b.topics, topics...))
-			}
+			all[l].topics = slices.Compact(append(all[l].topics, topics...))
 		}
 	}
 	for _, topic := range c.Topics {
@@ -85,19 +87,31 @@ func (c *checker) probeBrokers(ctx context.Context, brokers []*broker) {
 		probing.Go(func() error {
 			identity := c.send(ctx, b, &protocol.Command{Code: protocol.GetBrokerConfig})
 			b.results = append(b.results, c.judgeIdentity(b, identity)...)
-			isUsable := identity.Liveness() == brokerclient.Alive && !slices.ContainsFunc(b.results, isFailed)
-			for _, topic := range b.topics {
-				r := Result{Check: "master-has-topic", Subject: topic}
-				r = r.with(Skipped, fmt.Sprintf("cannot ask %s for %s", b, findings.Word(topic)))
-				if isUsable {
-					r = c.probeTopic(ctx, b, r)
-				}
-				b.results = append(b.results, r)
+			if b.id == 0 {
+				c.probeMaster(ctx, b, identity)
 			}
 			return nil
 		})
 	}
 	_ = probing.Wait() // no task returns an error
+}
+
+func (c *checker) probeMaster(ctx context.Context, b *broker, identity brokerclient.Result) {
+	isUsable := identity.Liveness() == brokerclient.Alive && !slices.ContainsFunc(b.results, isFailed)
+	if isUsable {
+		settings := brokerclient.Settings(identity.Response.Body)
+		perm, err := strconv.Atoi(settings.Get("brokerPermission"))
+		b.isReadOnly = err == nil && perm&permWrite == 0
+		b.results = append(b.results, c.probeDisk(ctx, b, settings)...)
+	}
+	for _, topic := range b.topics {
+		r := Result{Check: "master-has-topic", Subject: topic}
+		r = r.with(Skipped, fmt.Sprintf("cannot ask %s for %s", b, findings.Word(topic)))
+		if isUsable {
+			r = c.probeTopic(ctx, b, r)
+		}
+		b.results = append(b.results, r)
+	}
 }
 
 // send reports a request as canceled if the whole check has run out of time, because silence then proves nothing.
@@ -115,21 +129,29 @@ func (c *checker) send(ctx context.Context, b *broker, request *protocol.Command
 const addressAdvice = "Set brokerIP1 to an address that clients can reach, and restart the broker. " +
 	"If clients are in several networks, use views: see docs/views.md."
 
+// badKey matches the remarks with which ACL 2.0 and 1.0 reject a key, whatever the request. Other denials prove nothing,
+// because users who may publish and consume are denied these queries, too.
+var badKey = regexp.MustCompile(`(?i)check signature failed|User:\S+ is (not found|disabled)|No acl config for [^\s,]+`)
+
 func (c *checker) judgeIdentity(b *broker, identity brokerclient.Result) []Result {
 	r := Result{Check: "broker", Subject: b.addr}
 	switch identity.Outcome {
 	case brokerclient.NoResponse:
-		how := c.classify(identity.Err())
+		how := c.classify(b.addr, identity.Err())
 		cause := cmp.Or(how.advice, "A broker in a container or behind NAT registers its inner address. "+addressAdvice+
 			"\nOtherwise, check that the broker is running, and that no firewall blocks its port.")
-		return []Result{r.with(Failed, fmt.Sprintf("%s %s", b, how.text), cause)}
+		return []Result{r.with(Failed, fmt.Sprintf("%s %s", b, how.text), c.Network.explainChoice(b.addr)+cause)}
 	case brokerclient.OtherBroker:
 		other := brokerclient.Settings(identity.Response.Body).Get("brokerName")
 		return []Result{r.with(Failed, fmt.Sprintf("%s is really %s", b, findings.Word(other)),
 			"From this machine, the address leads to another broker. "+addressAdvice)}
 	case brokerclient.Rejected:
+		if cause := badKey.FindString(identity.Response.Remark); cause != "" {
+			return []Result{r.with(Failed, fmt.Sprintf("%s rejects the access key: %.200s", b, cause),
+				"Use the name and the secret of an enabled user in this broker's ACL, or add the user there.")}
+		}
 		return []Result{
-			r.with(Passed, fmt.Sprintf("%s responds", b)),
+			r.with(Passed, fmt.Sprintf("the address of %s responds", b)),
 			r.with(Skipped, fmt.Sprintf("cannot identify %s: %s", b, whyNot(identity))),
 		}
 	case brokerclient.Answered:
@@ -173,13 +195,13 @@ func whyNot(result brokerclient.Result) string {
 }
 
 // judgeBrokers does not count the failure of a broker that the routes no longer list in the same role.
-func (c *checker) judgeBrokers(brokers []*broker, later []*server) (results []Result) {
+func (c *checker) judgeBrokers(brokers fleet, later []*server) (results []Result) {
 	current, listed := c.brokersIn(later), make(map[listing]*broker)
 	for _, b := range current {
 		listed[b.listing] = b
 	}
 	if len(c.Topics) == 0 {
-		results = judgeMasters(current)
+		results = brokers.judgeMasters(current, later)
 	}
 	for _, b := range brokers {
 		now := listed[b.listing]
@@ -187,6 +209,9 @@ func (c *checker) judgeBrokers(brokers []*broker, later []*server) (results []Re
 			hasLeft := now == nil || r.Check == "master-has-topic" && !slices.Contains(now.topics, r.Subject)
 			if isFailed(r) && hasLeft {
 				r = r.with(Skipped, fmt.Sprintf("%s has left the routes during the check", b))
+			}
+			if isFailed(r) && brokers.isTolerated(b, r, later) {
+				r.Status = Warning
 			}
 			results = append(results, r)
 		}
@@ -196,22 +221,6 @@ func (c *checker) judgeBrokers(brokers []*broker, later []*server) (results []Re
 		if listed[b.listing] != nil {
 			r := Result{Check: "broker", Subject: b.addr}
 			results = append(results, r.with(Skipped, fmt.Sprintf("%s has entered the routes during the check", b)))
-		}
-	}
-	return results
-}
-
-// judgeMasters fails for each group that cannot take messages. The brokers must be sorted by name and ID.
-func judgeMasters(brokers []*broker) (results []Result) {
-	if len(brokers) == 0 {
-		return []Result{Result{Check: "broker"}.with(Failed, "no broker is registered",
-			"Check that the brokers are running, and that their namesrvAddr lists these name servers.")}
-	}
-	for i, b := range brokers {
-		if isFirstOfGroup := i == 0 || brokers[i-1].name != b.name; isFirstOfGroup && b.id != 0 {
-			r := Result{Check: "broker", Subject: b.addr}
-			results = append(results, r.with(Failed, findings.Word(b.name)+" has no master",
-				"Producers cannot send to this group. Start its master, or run \"namesrv doctor\" on a peer for the cause."))
 		}
 	}
 	return results

@@ -21,9 +21,11 @@ const (
 
 // Config says what to check.
 type Config struct {
-	NameServers []string
+	List        string   // of name servers, exactly as clients have it
+	NameServers []string // the result of ParseList
 	Topics      []string // if there are none, all brokers are checked
 	Transport   brokerclient.Transport
+	Network     *Network // that Transport uses
 	UsesTLS     bool
 }
 
@@ -33,14 +35,17 @@ type Status string
 // The outcomes of a check.
 const (
 	Passed  Status = "ok"
+	Warning Status = "warning" // clients work, but with less redundancy
 	Failed  Status = "failed"
 	Skipped Status = "skipped" // it could not be performed
 )
 
+const checkDisk = "disk"
+
 // Result is one check.
 type Result struct {
-	Check   string `json:"check"`   // name-server, agreement, route, broker or master-has-topic
-	Subject string `json:"subject"` // an address or a topic; "" for the agreement
+	Check   string `json:"check"`   // name-server, agreement, route, broker, disk or master-has-topic
+	Subject string `json:"subject"` // an address or a topic; "" if the check concerns all
 	Status  Status `json:"status"`
 	Text    string `json:"text"`
 	Advice  string `json:"advice"` // the likely cause and the next step, in one or more lines
@@ -69,7 +74,7 @@ func Run(ctx context.Context, cfg Config) []Result {
 	}
 	var servers []*server
 	step(serversDone, func(ctx context.Context) { servers = c.queryServers(ctx, cfg.NameServers) })
-	var results []Result
+	results := c.judgeList()
 	for _, s := range servers {
 		results = append(results, s.result)
 	}
@@ -90,12 +95,12 @@ func Run(ctx context.Context, cfg Config) []Result {
 }
 
 // judge returns the results for two rounds of responses from the same name servers.
-func (c *checker) judge(first, later []*server, brokers []*broker) (results []Result) {
-	if len(first) > 1 {
+func (c *checker) judge(first, later []*server, brokers fleet) (results []Result) {
+	if first, later := withoutProxies(first), withoutProxies(later); len(first) > 1 { // each proxy lists its own address
 		results = append(results, agreement(first, later))
 	}
 	for _, topic := range c.Topics {
-		results = append(results, c.judgeRoute(topic, later))
+		results = append(results, c.judgeRoute(topic, later, brokers))
 	}
 	return append(results, c.judgeBrokers(brokers, later)...)
 }

@@ -102,6 +102,15 @@ func changing(before, after handler) handler {
 	}
 }
 
+func configFor(t *testing.T, list, topics string, n *network) Config {
+	t.Helper()
+	addrs, err := ParseList(list)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Config{List: list, NameServers: addrs, Topics: strings.Fields(topics), Transport: n, Network: new(Network)}
+}
+
 func TestRun(t *testing.T) {
 	a, moved := groupAt("a", "a:1"), groupAt("a", "moved:1")
 	masterless := groupAt("a", "a:1")
@@ -114,7 +123,7 @@ func TestRun(t *testing.T) {
 		want   string // the statuses of all checks
 		says   string
 	}{
-		"healthy":           {nil, "orders", "ok ok ok ok ok ok", "producers and consumers can use orders on a"},
+		"healthy":           {nil, "orders", "ok ok ok ok ok ok", "orders has a route with writable"},
 		"all brokers":       {nil, "", "ok ok ok ok", "master a at a:1 responds"},
 		"no brokers":        {all(nameServer(open)), "", "ok ok ok failed", "namesrvAddr"},
 		"firewall":          {map[string]handler{"ns1:1": nil}, "orders", "failed ok ok ok ok", "firewall"},
@@ -129,7 +138,7 @@ func TestRun(t *testing.T) {
 		"failover": {map[string]handler{"a:1": refused, "ns1:1": changing(nameServer(open, a), nameServer(open, moved)),
 			"ns2:1": changing(nameServer(open, a), nameServer(open, moved))}, "", "ok ok ok skipped skipped",
 			"has left the routes during the check } {broker moved:1 skipped master a at moved:1 has entered"},
-		"no master":    {all(nameServer(open, masterless)), "", "ok ok ok failed ok", "a has no master"},
+		"no master":    {all(nameServer(open, masterless)), "", "ok ok ok warning failed ok", "a has no master"},
 		"invalid name": {nil, "订单", "ok ok ok failed", "not a valid topic name"},
 		"no route":     {nil, "typo", "ok ok ok failed", "mqadmin updateTopic -n 'ns1:1;ns2:1' -c c -t typo"},
 		"read-only": {all(nameServer(protocol.QueueData{Read: 8, Write: 8, Perm: 4}, a)),
@@ -151,7 +160,7 @@ func TestRun(t *testing.T) {
 			n := &network{hosts: all(nameServer(open, a))}
 			n.hosts["a:1"] = brokerWith("brokerName=a", "orders")
 			maps.Copy(n.hosts, tt.hosts)
-			results := Run(t.Context(), Config{NameServers: []string{"ns1:1", "ns2:1"}, Topics: strings.Fields(tt.topics), Transport: n})
+			results := Run(t.Context(), configFor(t, "ns1:1;ns2:1", tt.topics, n))
 			var statuses []string
 			for _, r := range results {
 				statuses = append(statuses, string(r.Status))
@@ -172,7 +181,7 @@ func TestSilentFleet(t *testing.T) {
 				groups = append(groups, groupAt(fmt.Sprint("b", i), fmt.Sprintf("b%d:1", i)))
 			}
 			n, began := &network{hosts: map[string]handler{"ns1:1": nameServer(open, groups...)}}, time.Now()
-			results := Run(t.Context(), Config{NameServers: []string{"ns1:1", "silent:1"}, Transport: n})
+			results := Run(t.Context(), configFor(t, "ns1:1;silent:1", "", n))
 			failed := slices.DeleteFunc(results, func(r Result) bool { return r.Check != "broker" || !isFailed(r) })
 			if took := time.Since(began); took >= 10*time.Second || n.most > maxBrokers || len(failed) != wantFailed {
 				t.Errorf("%d brokers: %d failed after %v, with %d requests at once", brokers, len(failed), took, n.most)

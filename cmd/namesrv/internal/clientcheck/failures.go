@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net"
 	"os"
+
+	"namesrv/internal/hostport"
 )
 
 // connectionFailure explains a request that got no response.
@@ -19,18 +21,30 @@ const floatingAdvice = "\nIf this is a floating IP or a load balancer, run this 
 	"\nIf keepalived's checks fail on every host, check their URL, and with SELinux run: " +
 	"setsebool -P keepalived_connect_any 1"
 
-func (c *checker) classify(err error) connectionFailure {
+func (c *checker) classify(addr string, err error) connectionFailure {
+	parsed, invalid := hostport.Parse(addr)
 	dial, isNetwork := errors.AsType[*net.OpError](err)
 	lookup, isLookup := errors.AsType[*net.DNSError](err)
+	isTimeout := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
+	isUnreachable := isNetwork && dial.Op == "dial"
 	switch {
+	case invalid != nil:
+		return connectionFailure{text: "has an invalid address",
+			advice: "Leave only the address after brokerIP1=, without a comment or a space, and restart the broker."}
 	case isLookup:
 		return connectionFailure{text: "cannot be resolved: " + lookup.Err,
-			serverAdvice: "Check the host name, and this machine's DNS configuration."}
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
+			advice: "Check the host name, which for a broker is its brokerIP1, and this machine's DNS configuration."}
+	case isTimeout && parsed.Loopback():
+		return connectionFailure{text: "does not respond",
+			advice: "The process at this port of this machine hangs, or it is not a RocketMQ client port."}
+	case isTimeout:
 		return connectionFailure{text: "does not respond",
 			serverAdvice: "A firewall drops the packets to this port, or the host is down or hangs. " +
 				"Allow the port from this machine, and check that it is the client port, usually 9876." + floatingAdvice}
-	case isNetwork && dial.Op == "dial":
+	case isUnreachable && parsed.Loopback():
+		return connectionFailure{text: "cannot be reached: " + dial.Err.Error(),
+			serverAdvice: "Nothing listens at this port of this machine or container. Start the server, or correct the address."}
+	case isUnreachable:
 		return connectionFailure{text: "cannot be reached: " + dial.Err.Error(),
 			serverAdvice: "The server is stopped or listens on another address, or a firewall rejects this port." + floatingAdvice}
 	case c.UsesTLS:

@@ -9,6 +9,7 @@ import (
 
 	"namesrv/admin/explain"
 	"namesrv/findings"
+	"namesrv/remoting/protocol"
 )
 
 // agreement fails if two name servers differ in both rounds, and neither has changed in between.
@@ -44,8 +45,7 @@ func agreement(first, later []*server) Result {
 // validTopic is the rule of RocketMQ's TopicValidator.
 var validTopic = regexp.MustCompile(`^[%|a-zA-Z0-9_-]{1,127}$`)
 
-// judgeRoute uses the first route that any name server has. Other ones are a matter of their agreement.
-func (c *checker) judgeRoute(topic string, servers []*server) Result {
+func (c *checker) judgeRoute(topic string, servers []*server, brokers fleet) Result {
 	r := Result{Check: "route", Subject: topic}
 	never := func(string) bool { return false }
 	facts := explain.Facts{IsDrained: never, IsGone: never, Fleet: func() (nameServers string, clusters []string) {
@@ -54,25 +54,44 @@ func (c *checker) judgeRoute(topic string, servers []*server) Result {
 		}
 		return strings.Join(c.NameServers, ";"), clusters
 	}}
-	at := slices.IndexFunc(servers, func(s *server) bool { return s.routes[topic] != nil })
-	if at < 0 && !validTopic.MatchString(topic) {
+	route := routeOf(topic, servers)
+	if route == nil && !validTopic.MatchString(topic) {
 		return r.with(Failed, findings.Word(topic)+" is not a valid topic name",
 			"RocketMQ allows up to 127 ASCII letters, digits and the characters %|_-.")
 	}
-	if at < 0 {
-		return r.with(Failed, findings.Word(topic)+" has no route", explain.NoRoute(topic, facts), explainStep(topic))
+	if route == nil {
+		return r.with(Failed, findings.Word(topic)+" has no route", noRouteAdvice(topic, servers[0], facts)...)
 	}
-	e, err := explain.Topic(topic, servers[at].routes[topic].body, facts)
+	if route.Order != "" {
+		return judgeOrder(topic, route, brokers)
+	}
+	e, err := explain.Topic(topic, route.body, facts)
 	if err != nil {
 		return r.with(Failed, fmt.Sprintf("the route of %s is invalid: %v", findings.Word(topic), err))
 	}
-	var advice []string
+	return judgeQueues(r, e)
+}
+
+func noRouteAdvice(topic string, s *server, facts explain.Facts) (advice []string) {
+	if s.autoCreates && !protocol.HasSystemName(topic) {
+		advice = append(advice, "A broker has autoCreateTopicEnable=true, so a producer's first message creates the topic. "+
+			"Until then, consumers find no route.")
+	}
+	if !strings.Contains(topic, "%") {
+		advice = append(advice, "If the client has a namespace, check NAMESPACE%"+topic+" instead.")
+	}
+	return append(advice, explain.NoRoute(topic, facts), explainStep(topic))
+}
+
+func judgeQueues(r Result, e explain.Explanation) Result {
+	topic := r.Subject
+	var titles, advice []string
+	for _, n := range e.Notes { // their advice would need facts that only a peer has
+		titles = append(titles, n.Title+".")
+	}
 	switch {
 	case e.FailsProducers:
-		for _, n := range e.Notes { // their advice would need facts that only a peer has
-			advice = append(advice, n.Title+".")
-		}
-		return r.with(Failed, asClause(e.Answer), append(advice, explainStep(topic))...)
+		return r.with(Failed, asClause(e.Answer), append(titles, explainStep(topic))...)
 	case e.FailsConsumers:
 		for _, n := range e.Notes {
 			if n.IsAboutConsumers {
@@ -80,8 +99,11 @@ func (c *checker) judgeRoute(topic string, servers []*server) Result {
 			}
 		}
 		return r.with(Failed, asClause(e.Answer), advice...)
+	case len(titles) > 0:
+		return r.with(Warning, "only some brokers of "+findings.Word(topic)+" have writable queues",
+			append(titles, explainStep(topic))...)
 	}
-	return r.with(Passed, asClause(e.Answer))
+	return r.with(Passed, findings.Word(topic)+" has a route with writable and readable queues")
 }
 
 func explainStep(topic string) string {

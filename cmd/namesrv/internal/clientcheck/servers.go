@@ -23,6 +23,10 @@ type server struct {
 	addr   string
 	result Result
 
+	isProxy     bool            // it serves routes, but no list of brokers
+	autoCreates bool            // a topic is missing, and a producer's first message would create it
+	readOnly    map[string]bool // by group name; only if there are no topics
+
 	mu      sync.Mutex        // guards the fields below while queries run
 	groups  map[string]group  // all broker groups by name
 	routes  map[string]*route // by topic; nil if the topic has no route
@@ -37,16 +41,49 @@ type group struct {
 }
 
 type route struct {
-	Groups []group `json:"brokerDatas"`
-	Queues []struct {
-		Broker string `json:"brokerName"`
-		Read   int    `json:"readQueueNums"`
-		Write  int    `json:"writeQueueNums"`
-		Perm   int    `json:"perm"`
-	} `json:"queueDatas"`
-	Order string `json:"orderTopicConf"`
+	Groups []group  `json:"brokerDatas"`
+	Queues []queues `json:"queueDatas"`
+	Order  string   `json:"orderTopicConf"`
 
 	body []byte // in standard JSON
+}
+
+const permWrite, permRead = 2, 4
+
+type queues struct {
+	Broker string `json:"brokerName"`
+	Read   int    `json:"readQueueNums"`
+	Write  int    `json:"writeQueueNums"`
+	Perm   int    `json:"perm"`
+}
+
+func (q queues) isWritable() bool { return q.Write > 0 && q.Perm&permWrite != 0 }
+
+func (r *route) queuesOn(broker string) queues {
+	for _, q := range r.Queues {
+		if q.Broker == broker {
+			return q
+		}
+	}
+	return queues{}
+}
+
+func (r *route) hasMaster(broker string) bool {
+	return slices.ContainsFunc(r.Groups, func(g group) bool { return g.Name == broker && g.Addrs[0] != "" })
+}
+
+// routeOf returns the first route that any name server has, or nil. Other ones are a matter of their agreement.
+func routeOf(topic string, servers []*server) *route {
+	for _, s := range servers {
+		if r := s.routes[topic]; r != nil {
+			return r
+		}
+	}
+	return nil
+}
+
+func withoutProxies(servers []*server) []*server {
+	return slices.DeleteFunc(slices.Clone(servers), func(s *server) bool { return s.isProxy })
 }
 
 // queryServers queries name servers in parallel.
@@ -69,7 +106,7 @@ func (c *checker) queryAgain(ctx context.Context, servers []*server) []*server {
 	}
 	later := c.queryServers(ctx, addrs)
 	for i, s := range later {
-		if isFailed(s.result) {
+		if isFailed(s.result) || s.isProxy != servers[i].isProxy {
 			later[i] = servers[i]
 		}
 	}
@@ -78,18 +115,64 @@ func (c *checker) queryAgain(ctx context.Context, servers []*server) []*server {
 
 func (c *checker) queryServer(ctx context.Context, s *server) error {
 	var all struct{ BrokerAddrTable map[string]group }
-	if _, err := c.query(ctx, s, &protocol.Command{Code: protocol.GetBrokerClusterInfo}, &all); err != nil {
+	_, err := c.query(ctx, s, &protocol.Command{Code: protocol.GetBrokerClusterInfo}, &all)
+	rejected, isRejected := errors.AsType[rejection](err)
+	s.groups, s.isProxy = all.BrokerAddrTable, isRejected && rejected.Code == protocol.RequestCodeNotSupported
+	switch {
+	case err != nil && !s.isProxy:
+		return err
+	case len(c.Topics) > 0:
+		return c.queryTopics(ctx, s)
+	case s.isProxy: // or a broker, which rejects this query too
+		_, err = c.queryRoute(ctx, s, templateTopic)
 		return err
 	}
-	s.groups = all.BrokerAddrTable
+	c.queryPermissions(ctx, s)
+	return nil
+}
+
+// templateTopic is where producers send the messages of a topic without a route.
+const templateTopic = "TBW102"
+
+// queryPermissions finds read-only groups through the topic that each broker registers under its cluster's name. With
+// clusterTopicEnable=false, that topic is not even readable, and shows nothing.
+func (c *checker) queryPermissions(ctx context.Context, s *server) {
+	clusters := make(map[string]bool)
+	for _, g := range s.groups {
+		clusters[g.Cluster] = true
+	}
+	s.readOnly = make(map[string]bool)
+	for cluster := range clusters {
+		if r, _ := c.queryRoute(ctx, s, cluster); r != nil { // clients do not need this query to succeed
+			for _, q := range r.Queues {
+				s.readOnly[q.Broker] = s.readOnly[q.Broker] || q.Perm&(permRead|permWrite) == permRead
+			}
+		}
+	}
+}
+
+// queryRoute returns nil if the topic has no route.
+func (c *checker) queryRoute(ctx context.Context, s *server, topic string) (r *route, err error) {
+	request := &protocol.Command{Code: protocol.GetRouteInfoByTopic, ExtFields: map[string]string{"topic": topic}}
+	r = new(route)
+	if r.body, err = c.query(ctx, s, request, r); r.body == nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+func (c *checker) queryTopics(ctx context.Context, s *server) error {
+	queryTemplate := sync.OnceFunc(func() {
+		r, _ := c.queryRoute(ctx, s, templateTopic) // it only improves the advice
+		s.autoCreates = r != nil && slices.ContainsFunc(r.Queues, queues.isWritable)
+	})
 	queries, ctx := errgroup.WithContext(ctx)
 	queries.SetLimit(maxQueries)
 	for _, topic := range c.Topics {
-		queries.Go(func() (err error) {
-			request := &protocol.Command{Code: protocol.GetRouteInfoByTopic, ExtFields: map[string]string{"topic": topic}}
-			r := new(route)
-			if r.body, err = c.query(ctx, s, request, r); r.body == nil {
-				r = nil
+		queries.Go(func() error {
+			r, err := c.queryRoute(ctx, s, topic)
+			if r == nil && err == nil {
+				queryTemplate()
 			}
 			s.mu.Lock()
 			defer s.mu.Unlock()
@@ -118,7 +201,7 @@ func (c *checker) query(ctx context.Context, s *server, request *protocol.Comman
 		return nil, rejection{response}
 	}
 	s.mu.Lock()
-	s.isStale = s.isStale || strings.Contains(response.Remark, "alone")
+	s.isStale = s.isStale || strings.HasPrefix(response.Remark, protocol.RemarkAlone)
 	s.mu.Unlock()
 	body := protocol.QuoteIntegerKeys(response.Body)
 	if err := json.Unmarshal(body, into); err != nil {
@@ -132,12 +215,14 @@ func (c *checker) judgeServer(s *server, err error) Result {
 	rejected, isRejected := errors.AsType[rejection](err)
 	switch {
 	case err == nil && s.isStale:
-		return r.with(Passed, name+" responds, but it is isolated and its routes may be stale")
+		return r.with(Warning, name+" responds, but it is isolated and its routes may be stale", "Run on that peer: namesrv doctor")
+	case err == nil && s.isProxy:
+		return r.with(Passed, "proxy "+s.addr+" responds")
 	case err == nil:
 		return r.with(Passed, name+" responds")
 	case !isRejected:
-		how := c.classify(err)
-		return r.with(Failed, name+" "+how.text, cmp.Or(how.advice, how.serverAdvice))
+		how := c.classify(s.addr, err)
+		return r.with(Failed, name+" "+how.text, c.Network.explainChoice(s.addr)+cmp.Or(how.advice, how.serverAdvice))
 	case rejected.Code == protocol.RequestCodeNotSupported:
 		return r.with(Failed, s.addr+" is not a name server", "This may be a broker's port. A name server's is usually 9876.")
 	case brokerclient.Classify(brokerclient.Broker{}, 0, rejected.Command, nil).IsDenied():
