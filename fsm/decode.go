@@ -35,6 +35,8 @@ type Command struct {
 	command
 	cause   history.Cause
 	version uint32
+
+	predatesPinning bool // see [Command.LoggedAt]
 }
 
 // command is implemented by each kind of command. Applying a command never fails, because Decode refuses invalid

@@ -93,3 +93,16 @@ func TestEvictionExposesNoEarlierDrain(t *testing.T) {
 		t.Errorf("the drain is attributed to %s", e.Host)
 	}
 }
+
+func TestOldLogEntriesPinNothing(t *testing.T) {
+	for level, want := range map[uint32]int{pinningLevel - 1: 0, pinningLevel: 1} {
+		w, r := newWorld(t), reg("b", 0, "A")
+		w.set("maxHistoryBytes", "1")
+		w.apply(EncodeRegister(r))
+		death := mustDecode(EncodeRemove([]Removal{w.removal(r)}))
+		w.f.Apply(w.index+1, 0, death.LoggedAt(level).(Command))
+		if got := len(w.state().History().All()); got != want {
+			t.Errorf("level %d: %d events, want %d", level, got, want)
+		}
+	}
+}

@@ -37,7 +37,11 @@ func (s *State) recordEvents(c Command, done effect, index uint64, millis int64)
 		}
 	}
 	limits := history.Limits{Bytes: s.options.MaxHistoryBytes, AddressDays: s.options.HistoryAddressDays}
-	s.history = s.history.WithPinned(limits, s.pinnedEvents, events...)
+	if c.predatesPinning {
+		s.history = s.history.With(limits, events...)
+	} else {
+		s.history = s.history.WithPinned(limits, s.pinnedEvents, events...)
+	}
 }
 
 func (c registerCommand) events(done effect) []*history.Event {

@@ -21,6 +21,9 @@ const (
 	// deleteStoppedVersion is the version from which deleting a topic in one cluster also concerns stopped groups.
 	deleteStoppedVersion = 10
 
+	// pinningLevel is the feature level from which eviction keeps the events that diagnoses depend on.
+	pinningLevel = 10
+
 	// PromotionLevel is the version of a [Drop] with the reason [NewMasterLacks].
 	PromotionLevel = 9
 

@@ -96,7 +96,13 @@ func (m *Machine) decodeCommand(command []byte) (change, error) {
 	if err != nil {
 		return nil, err
 	}
-	return func(l *raft.Log) Result { return Result{Value: m.app.Apply(l.Index, l.AppendedAt, c)} }, nil
+	return func(l *raft.Log) Result {
+		decoded := c
+		if c, ok := c.(leveled); ok {
+			decoded = c.LoggedAt(m.Now().Level)
+		}
+		return Result{Value: m.app.Apply(l.Index, l.AppendedAt, decoded)}
+	}, nil
 }
 
 // decodeInit decodes the log entry with which a new cluster begins. The entry contains the UUID of the cluster and the

@@ -33,3 +33,9 @@ type StateMachine interface {
 	// Restore replaces the state with the one in a snapshot. If it returns an error, the state has not changed.
 	Restore(r io.Reader) error
 }
+
+// leveled is a decoded command whose effect also depends on the feature level of the cluster at its place in the log.
+type leveled interface {
+	// LoggedAt returns the command to pass to [StateMachine.Apply].
+	LoggedAt(level uint32) (decoded any)
+}

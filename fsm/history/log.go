@@ -88,11 +88,7 @@ func (l Log) WithPinned(limits Limits, pinned func(all []*Event) []*Event, event
 	if l.bytes <= limits.Bytes {
 		return l
 	}
-	var keep []*Event
-	if pinned != nil {
-		keep = pinned(l.events)
-	}
-	return l.reduceTo(limits.Bytes/8*7, keep) // free more than necessary, because reduceTo looks at all events
+	return l.reduceTo(limits.Bytes/8*7, pinned) // free more than necessary, because reduceTo looks at all events
 }
 
 func dayOf(e *Event) int64 { return e.Millis / (24 * 60 * 60 * 1000) }
@@ -118,8 +114,13 @@ func (l Log) withoutAddresses(day int64) Log {
 // The newest event of a broker stays even if it is larger than the broker's share. Older events of the same host are
 // dropped instead.
 //
-// Pinned events take up to half of the size from the others, and exceed it if they need more.
-func (l Log) reduceTo(size int64, pinned []*Event) Log {
+// Pinned events take up to half of the size from the others, and exceed it if they need more. If selectPinned is nil,
+// only the shares apply, as they did for old log entries.
+func (l Log) reduceTo(size int64, selectPinned func([]*Event) []*Event) Log {
+	var pinned []*Event
+	if selectPinned != nil {
+		pinned = selectPinned(l.events)
+	}
 	remains, reserved := make(map[*Event]*Event, len(pinned)), int64(0)
 	for _, e := range pinned {
 		bare := *e
@@ -134,7 +135,7 @@ func (l Log) reduceTo(size int64, pinned []*Event) Log {
 		if isStatus {
 			stays, seen = newestStays[about]
 		}
-		wouldSeemCurrent := seen && !stays
+		wouldSeemCurrent := selectPinned != nil && seen && !stays
 		if wouldSeemCurrent || !sources[i].keeps(int64(l.summaries[i].bytes)) {
 			sources[i] = nil // marks an event to drop
 		}
