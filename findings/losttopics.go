@@ -1,27 +1,41 @@
 package findings
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // lostTopics finds masters that have restarted without their topics, or have taken over before they had copied them.
 func lostTopics(s *Snapshot) (found []Finding) {
 	for _, g := range s.Groups {
-		if len(g.Shrunk) > 0 {
+		switch {
+		case s.hasLostTopics(&g):
+			found = append(found, missingTopics(&g))
+		case len(g.Shrunk) > 0:
 			found = append(found, shrunkTopics(&g))
 		}
-		if !s.hasLostTopics(&g) {
-			continue
-		}
-		found = append(found, Finding{
-			Title: fmt.Sprintf("Broker %s came back without %s", g.Name, withNoun(len(g.Lost), "topic", "topics")),
-			Affects: fmt.Sprintf("Clients cannot use %s on this broker. Its master has lost its store, "+
-				"or took over before it had copied all topics.", joinNames(g.Lost)),
-			About: append(about(kindBroker, g.Name), about(kindTopic, g.Lost...)...),
-			Fix: keyWarningLine(sample{g.LostKeyed, len(g.LostKeyed)}) + restoreSteps(&g) + "\n" +
-				byHand("only if the topics were deleted on purpose, clear this finding instead: %s", Command("namesrv topic restore --forget", g.Name)),
-			Blocks: true, topics: g.Lost,
-		})
 	}
 	return found
+}
+
+// missingTopics also covers the group's shrunk topics, because both remedies apply to them, too.
+func missingTopics(g *Group) Finding {
+	affects := fmt.Sprintf("Clients cannot use %s on this broker. Its master has lost its store, "+
+		"or took over before it had copied all topics.", joinNames(g.Lost))
+	if len(g.Shrunk) > 0 {
+		affects += fmt.Sprintf(" It also has %s with fewer queues than before.", joinNames(g.Shrunk))
+	}
+	topics := slices.Concat(g.Lost, g.Shrunk)
+	slices.Sort(topics)
+	return Finding{
+		Title:   fmt.Sprintf("Broker %s came back without %s", g.Name, withNoun(len(g.Lost), "topic", "topics")),
+		Affects: affects,
+		About:   append(about(kindBroker, g.Name), about(kindTopic, topics...)...),
+		Fix: keyWarningLine(sample{g.LostKeyed, len(g.LostKeyed)}) + restoreSteps(g) + "\n" +
+			byHand("only if the topics were deleted on purpose, clear this finding instead: %s",
+				Command("namesrv topic restore --forget", g.Name)),
+		Blocks: true, topics: topics,
+	}
 }
 
 // shrunkTopics reports the lost topics that a group has again, but with fewer queues.
@@ -35,7 +49,7 @@ func shrunkTopics(g *Group) Finding {
 		Fix: keyWarningLine(sample{g.LostKeyed, len(g.LostKeyed)}) + restoreSteps(g) + "\n" +
 			byHand("only if the queues were removed on purpose, clear this finding instead: %s",
 				Command("namesrv topic restore --forget", g.Name)),
-		detail: "queues", topics: g.Shrunk,
+		topics: g.Shrunk,
 	}
 }
 
