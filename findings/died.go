@@ -26,8 +26,8 @@ func deadBrokers(s *Snapshot) (found []Finding) {
 			affects = sentenceStart(d.Unrouted, len(d.Unrouted), "Clients find no route for topic %s.", "Clients find no route for topics %s.")
 		case len(s.Groups) == 0:
 			affects = "No broker is left, so clients find no routes."
-		case len(d.Topics) == 0:
-			affects = "This broker had no known topics other than system topics."
+		case len(d.Topics) == 0: // it had only system topics, or its list was trimmed
+			affects = "No topic is known to depend on this broker."
 		}
 		cause, first := s.diagnose(d)
 		if denied := s.denialOf(d.Name); denied != nil {

@@ -12,7 +12,7 @@ func TestDeadBrokers(t *testing.T) {
 		{"a broker has died", Snapshot{Died: []Died{died}}, []string{"Broker b at 10.0.0.1:10911 is gone"}},
 	})
 	others := []Group{{Name: "a"}}
-	for want, groups := range map[string][]Group{"No broker is left": nil, "This broker had no known topics": others} {
+	for want, groups := range map[string][]Group{"No broker is left": nil, "No topic is known to depend": others} {
 		if got := deadBrokers(&Snapshot{Died: []Died{died}, Groups: groups})[0]; !strings.HasPrefix(got.Affects, want) {
 			t.Errorf("affects %q, want %q", got.Affects, want)
 		}

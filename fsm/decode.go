@@ -36,7 +36,8 @@ type Command struct {
 	cause   history.Cause
 	version uint32
 
-	predatesPinning bool // see [Command.LoggedAt]
+	predatesPinning bool   // see [Command.LoggedAt]
+	level           uint32 // likewise; 0 if unknown
 }
 
 // command is implemented by each kind of command. Applying a command never fails, because Decode refuses invalid

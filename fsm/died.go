@@ -67,13 +67,13 @@ func (s *State) formerNamesIn(events []*history.Event) (found []*history.Event) 
 }
 
 // LoggedAt returns the [Command] as it applies in a cluster with the given feature level. Any command can fill the
-// history, so the rules for eviction follow that level, and not the version of the command.
+// history, and many can stop a group, so the rules for both follow that level, and not the version of the command.
 func (c Command) LoggedAt(level uint32) any {
-	c.predatesPinning = level < pinningLevel
+	c.level, c.predatesPinning = level, level < pinningLevel
 	if journal, ok := c.command.(journalCommand); ok {
 		journal = slices.Clone(journal)
 		for i := range journal {
-			journal[i].decoded.predatesPinning = c.predatesPinning
+			journal[i].decoded.level, journal[i].decoded.predatesPinning = level, c.predatesPinning
 		}
 		c.command = journal
 	}

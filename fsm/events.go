@@ -142,7 +142,7 @@ func (c deleteTopicCommand) events(done effect) []*history.Event {
 	switch {
 	case len(done.topics) > 0:
 		e.Detail = "it was on " + brokersOf(done.topics[0].old)
-	case c.version >= DeleteLostLevel && len(done.before.LostBy(c.Topic, c.Cluster)) > 0:
+	case c.version >= DeleteLostLevel && len(done.before.ForgottenByDeletion(c.Topic, c.Cluster, c.version)) > 0:
 		e.Detail = "its brokers were gone or had lost it"
 	default:
 		return nil

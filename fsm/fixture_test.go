@@ -16,10 +16,13 @@ type world struct {
 	f     *FSM
 	index uint64
 
-	level1 bool // apply changes the version of each command to 1
+	level  uint32 // the cluster's feature level, if set
+	level1 bool   // apply changes the version of each command to 1
 }
 
 func newWorld(t testing.TB) *world { return &world{t: t, f: New()} }
+
+func newWorldAt(t testing.TB, level uint32) *world { return &world{t: t, f: New(), level: level} }
 
 func (w *world) apply(command []byte) Result {
 	w.t.Helper()
@@ -27,7 +30,11 @@ func (w *world) apply(command []byte) Result {
 	if w.level1 {
 		command = slices.Concat(command, encodeCommand(new(fsmpb.Command))) // of a repeated field, the last value counts
 	}
-	return w.f.Apply(w.index, 0, mustDecode(command))
+	c := mustDecode(command)
+	if w.level > 0 {
+		c = c.LoggedAt(w.level).(Command)
+	}
+	return w.f.Apply(w.index, 0, c)
 }
 
 // mustDecode decodes a valid command.

@@ -35,7 +35,7 @@ func (s *State) with(c Command, index uint64, millis int64) (*State, Result) {
 		return journal.applyAt(s, index, millis)
 	}
 	before, base := s, *s
-	base.applying, base.changes = index, new(changedTopics)
+	base.applying, base.level, base.changes = index, c.level, new(changedTopics)
 	if register, ok := c.command.(registerCommand); ok {
 		base.changes.topics = make([]topicChange, 0, len(register.r.Topics))
 	}

@@ -21,6 +21,10 @@ const (
 	// deleteStoppedVersion is the version from which deleting a topic in one cluster also concerns stopped groups.
 	deleteStoppedVersion = 10
 
+	// lastStateLevel is the feature level from which a list of lost topics has the queue counts of request 217, and
+	// the cluster and fleet size at the time when its group stopped.
+	lastStateLevel = 10
+
 	// pinningLevel is the feature level from which eviction keeps the events that diagnoses depend on.
 	pinningLevel = 10
 

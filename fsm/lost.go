@@ -25,9 +25,13 @@ type LostTopic struct {
 
 // lostTopics are the topics that one broker group registered before the last restart of its master, but not since.
 type lostTopics struct {
-	index  uint64      // log index of the last command that added topics to this list
+	index  uint64      // log index of the last command that added topics to this list, or recorded a stop
 	host   string      // host that had registered the broker
 	topics []LostTopic // lost topics, sorted by name; never empty
+
+	// Set by [draft.recordStop], and meaningful only while the group is stopped.
+	cluster string
+	fleet   uint32 // groups that were registered, including this one; 0 if it stopped below feature level 10
 }
 
 // Limits for the lost topics of all brokers together. Without them, a client could use up the memory by registering and
@@ -40,7 +44,7 @@ const (
 // sizeOfLost estimates the memory of a list of lost topics. This memory does not count towards [Options.MaxTableBytes].
 // When a broker is removed, its topics are added to the lost topics, and this must work even if the tables are full.
 func sizeOfLost(broker string, l lostTopics) int {
-	n := 128 + len(broker)
+	n := 128 + len(broker) + len(l.cluster)
 	for i := range l.topics {
 		n += 48 + len(l.topics[i].Name)
 	}
@@ -146,9 +150,13 @@ func (d *draft) lose(g *BrokerGroup, names iter.Seq[string], settingsOf func(*Qu
 		if e, at = t.entryOf(g.Name, at); e == nil || settingsOf(e) == (QueueSettings{}) {
 			continue
 		}
-		isShrunk := e.Declared != QueueSettings{} && lost.hadMoreQueues(name, e.Declared.Read) // only from level 10
+		settings := settingsOf(e)
+		if d.base.level >= lastStateLevel { // request 217 changes the counts without declaring them
+			settings.Read, settings.Write = e.Settings.Read, e.Settings.Write
+		}
+		isShrunk := e.Declared != QueueSettings{} && lost.hadMoreQueues(name, settings.Read) // only from level 10
 		if !isShrunk && !of.foreign.Has(name) && !g.createsItself(name) {
-			declared = append(declared, LostTopic{Name: t.Name, Declared: settingsOf(e), Traits: e.Traits})
+			declared = append(declared, LostTopic{Name: t.Name, Declared: settings, Traits: e.Traits})
 		}
 	}
 	next := lostTopics{index: d.base.applying, topics: mergeLost(lost.topics, declared)}
@@ -189,15 +197,16 @@ func (d *draft) setLost(broker string, next lostTopics) {
 	case found:
 		d.lost.Delete(broker)
 	}
-	if d.lost.Bytes() > maxLostBytes || d.lost.Len() > maxLostGroups {
-		d.limitLost()
-	}
+	d.limitLost()
 }
 
 // limitLost deletes lists of lost topics when there are too many, or when they take too much memory. It begins with
 // the oldest lists of the host whose brokers have lost the most topics. Therefore one host cannot displace the lost
 // topics of others. If there are too many lists, it deletes an eighth of them, so that this slow function runs rarely.
 func (d *draft) limitLost() {
+	if d.lost.Bytes() <= maxLostBytes && d.lost.Len() <= maxLostGroups {
+		return
+	}
 	type group struct {
 		broker, host string
 		index        uint64
@@ -299,6 +308,7 @@ func (c forgetLostCommand) apply(s *State, _ uint64) (*State, Result) {
 func (sw *snapshotWriter) lost(s *State) {
 	for broker, l := range s.lost.Pairs() {
 		m := &fsmpb.Lost{Broker: broker, Index: l.index, Host: l.host, Queues: new(fsmpb.Queues)}
+		m.Cluster, m.Fleet = l.cluster, l.fleet
 		m.Traits = storeTraits(l.topics, func(t LostTopic) protocol.TopicTraits { return t.Traits })
 		for _, t := range l.topics {
 			m.Topics = append(m.Topics, t.Name)
@@ -321,7 +331,7 @@ func (l *loader) addLost(m *fsmpb.Lost) error {
 	if err := checkTraits(m.Traits, rows); err != nil {
 		return fmt.Errorf("lost topics of %q: %w", m.Broker, err)
 	}
-	next := lostTopics{index: m.Index, host: m.Host, topics: make([]LostTopic, rows)}
+	next := lostTopics{index: m.Index, host: m.Host, cluster: m.Cluster, fleet: m.Fleet, topics: make([]LostTopic, rows)}
 	for i, name := range m.Topics {
 		next.topics[i] = LostTopic{Name: name, Declared: row(m.Queues, i), Traits: traitsAt(m.Traits, i)}
 		if i > 0 && next.topics[i].Name <= next.topics[i-1].Name {

@@ -20,6 +20,7 @@ type model struct {
 	KV       map[string]map[string]string
 	Options  Options
 	Init     bool
+	Level    uint32 // the cluster's feature level, which is not part of the tables
 
 	Replicas   map[string]*elections.Set
 	FirstEpoch int32
@@ -312,8 +313,12 @@ func (m *model) lose(broker string) {
 }
 
 func (m *model) loseTopic(topic string, e QueueEntry) {
-	if e.Declared == (QueueSettings{}) || e.Declared.Read >= m.Lost[e.Broker][topic].Declared.Read {
-		put(m.Lost, e.Broker, topic, LostTopic{topic, cmp.Or(e.Declared, e.Settings), e.Traits})
+	last := cmp.Or(e.Declared, e.Settings)
+	if m.Level >= 10 {
+		last.Read, last.Write = e.Settings.Read, e.Settings.Write
+	}
+	if e.Declared == (QueueSettings{}) || last.Read >= m.Lost[e.Broker][topic].Declared.Read {
+		put(m.Lost, e.Broker, topic, LostTopic{topic, last, e.Traits})
 	}
 }
 
@@ -322,6 +327,10 @@ func (m *model) loseShrunk(r *Registration) {
 		e := m.Topics[t.Name][r.Broker]
 		if _, isLost := m.Lost[r.Broker][t.Name]; !isLost && t.ReadQueueNums < e.Settings.Read {
 			m.loseTopic(t.Name, e)
+		}
+		if t.ReadQueueNums < e.Settings.Read {
+			e.Declared = QueueSettings{} // so that the registration is no repetition
+			m.Topics[t.Name][r.Broker] = e
 		}
 	}
 }

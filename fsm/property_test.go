@@ -91,7 +91,8 @@ func drawStep(t *rapid.T, s *State, past []*Registration) step {
 		topic := drawTopic.Draw(t, "topic")
 		var queues []protocol.QueueData
 		for _, b := range rapid.SliceOfNDistinct(drawBroker, 0, 2, rapid.ID).Draw(t, "brokers") {
-			queues = append(queues, protocol.QueueData{BrokerName: b, Read: 1, Perm: drawPerm.Draw(t, "perm")})
+			read := rapid.SampledFrom([]int32{1, 16}).Draw(t, "read queues")
+			queues = append(queues, protocol.QueueData{BrokerName: b, Read: read, Perm: drawPerm.Draw(t, "perm")})
 		}
 		return step{command: EncodeRegisterTopic(topic, queues), model: succeed(func(m *model) { m.registerTopic(topic, queues) })}
 	case "set perm":
@@ -234,6 +235,7 @@ func TestRandomCommands(t *testing.T) {
 		var past []*Registration
 		remembered := make(map[*Registration]Basis)
 		all := rapid.Bool().Draw(t, "all options on")
+		level := rapid.Uint32Range(9, 10).Draw(t, "feature level")
 		for index := range uint64(rapid.IntRange(1, 60).Draw(t, "commands")) {
 			s := a.State()
 			st := drawStep(t, s, past)
@@ -244,18 +246,19 @@ func TestRandomCommands(t *testing.T) {
 				checkBasis(t, s, r, remembered)
 				past = append(past, r)
 			}
-			result := applyBoth(t, a, b, index, st.command)
+			result := applyBoth(t, a, b, index, loggedAt(level, st.command))
 			if st.count != nil {
 				if want := st.count(m); result.Count != want {
 					t.Fatalf("count %d, want %d", result.Count, want)
 				}
 			}
 			before := modelOf(s).withoutIndexes()
+			m.Level = level
 			if code := st.model(m, index); result.Code != code {
 				t.Fatalf("code %d, want %d", result.Code, code)
 			}
 			now := modelOf(a.State())
-			if diff := cmp.Diff(m, now, cmpopts.EquateEmpty()); diff != "" {
+			if diff := cmp.Diff(m, now, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(model{}, "Level")); diff != "" {
 				t.Fatalf("tables differ from the model (-model +state):\n%s", diff)
 			}
 			if same := cmp.Equal(before, now.withoutIndexes(), cmpopts.EquateEmpty()); same == result.Changed && !st.restore {
@@ -270,9 +273,14 @@ func TestRandomCommands(t *testing.T) {
 	})
 }
 
-func applyBoth(t *rapid.T, a, b *FSM, index uint64, command []byte) Result {
-	r := a.Apply(index, 0, mustDecode(command))
-	if diff := cmp.Diff(r, b.Apply(index, 0, mustDecode(command))); diff != "" {
+// loggedAt returns a decoder, so that each state machine gets its own copy of a command.
+func loggedAt(level uint32, command []byte) func() Command {
+	return func() Command { return mustDecode(command).LoggedAt(level).(Command) }
+}
+
+func applyBoth(t *rapid.T, a, b *FSM, index uint64, decode func() Command) Result {
+	r := a.Apply(index, 0, decode())
+	if diff := cmp.Diff(r, b.Apply(index, 0, decode())); diff != "" {
 		t.Fatalf("results differ:\n%s", diff)
 	}
 	if one, other := image(t, a.State(), index), image(t, b.State(), index); !bytes.Equal(one, other) {

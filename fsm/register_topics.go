@@ -62,7 +62,7 @@ func (g *registering) registerTopics() {
 // putTopics stores the topics of the registration. isNew says that the DataVersion is new, so that the
 // settings of all these topics take effect. With keepsSettings, stored topics only get their declared settings.
 func (g *registering) putTopics(isNew, keepsSettings bool) {
-	readOnly := g.isReadOnly()
+	readOnly, takesOver := g.isReadOnly(), g.r.Level10 && g.takesOver()
 	var awaited lostTopics // not listed since the master's restart; they may follow in parts with the same DataVersion
 	if g.r.Level7 && g.r.ID == masterID {
 		awaited, _ = g.s.lost.Get(g.after.Name)
@@ -81,7 +81,8 @@ func (g *registering) putTopics(isNew, keepsSettings bool) {
 		topic, found := t.stored, t.entry != nil
 		traits := g.s.traitsAfter(g.r, t)
 		staysLost := g.r.Level10 && awaited.hadMoreQueues(t.config.Name, declared.Read)
-		takesEffect := isNew || awaited.has(t.config.Name) && !staysLost
+		shrinks := takesOver && found && declared.Read < t.entry.Settings.Read // the new master missed a request 217
+		takesEffect := isNew || shrinks || awaited.has(t.config.Name) && !staysLost
 		isRepeated := found && t.entry.Declared == declared && (!takesEffect || t.entry.Settings == settings)
 		if isRepeated && t.entry.Traits == traits {
 			continue

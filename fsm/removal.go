@@ -52,6 +52,7 @@ func (d *draft) remove(lives []*Live) (notices []MinIDNotice) {
 		g := before.without(func(a protocol.BrokerAddr) bool { return lost[name][a.ID] })
 		if len(g.Addrs) == 0 {
 			d.loseTopics(before)
+			d.recordStop(before)
 			d.brokers.Delete(name)
 			gone = append(gone, name)
 			continue

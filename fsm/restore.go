@@ -144,6 +144,8 @@ func loadRestore(m *fsmpb.Restore, version uint32) (command, error) {
 		return nil, fmt.Errorf("%w: restore: %w", ErrUnknownCommand, err)
 	case err != nil:
 		return nil, fmt.Errorf("%w: restore: %w", ErrBadCommand, err)
+	case version < lastStateLevel && saved.hasRecordedStops():
+		return nil, fmt.Errorf("%w: command version %d does not support stopped groups", ErrBadCommand, version)
 	}
 	return restoreCommand{saved: saved, keepKV: m.KeepKv, summary: m.Summary}, nil
 }

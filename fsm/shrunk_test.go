@@ -68,3 +68,31 @@ func TestShrunkByTakeover(t *testing.T) {
 		t.Errorf("lost %v, want t1 with 8 queues", w.state().Lost("x"))
 	}
 }
+
+func TestLostTopicsHaveCountsOfRequest217(t *testing.T) {
+	resized := func(level uint32, queues int32) *world {
+		w := newWorldAt(t, level)
+		w.register(reg("x", 0, "A"))
+		w.register(reg("x", 1, "B"))
+		q := protocol.QueueData{BrokerName: "x", Read: queues, Write: queues, Perm: 6}
+		w.apply(AtLevel(EncodeRegisterTopic("t1", []protocol.QueueData{q}), level))
+		return w
+	}
+	w := resized(10, 16)
+	if w.register(reg("x", 0, "B", newest)); !w.state().IsShrunk("x", "t1") {
+		t.Error("a takeover with 8 of 16 queues is not reported")
+	}
+	w = resized(10, 4)
+	w.removeAll()
+	if w.register(reg("x", 0, "A", newest, halveT1)); len(w.lost("x")) > 0 {
+		t.Errorf("lost %v after an intended reduction and a restart", w.lost("x"))
+	}
+	for level, queues := range map[uint32]int32{9: 8, 10: 4} {
+		w = resized(level, 4)
+		w.apply(EncodeWipeWrite("x"))
+		w.removeAll()
+		if got := w.state().Lost("x")[0].Declared; got != (QueueSettings{Read: queues, Write: queues, Perm: 6}) {
+			t.Errorf("level %d remembers %+v", level, got)
+		}
+	}
+}

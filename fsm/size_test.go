@@ -20,11 +20,12 @@ func TestFullTables(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := New(), New()
 		first := rapid.Int64Range(1, 15_000).Draw(t, "limit")
-		applyBoth(t, a, b, 0, EncodeSetOptions(map[string]string{"maxTableBytes": strconv.FormatInt(first, 10)}))
+		setLimit := EncodeSetOptions(map[string]string{"maxTableBytes": strconv.FormatInt(first, 10)})
+		applyBoth(t, a, b, 0, loggedAt(Level, setLimit))
 		for index := range uint64(rapid.IntRange(1, 40).Draw(t, "commands")) {
 			before := a.State()
 			st := drawStep(t, before, nil)
-			result := applyBoth(t, a, b, index+1, st.command)
+			result := applyBoth(t, a, b, index+1, loggedAt(Level, st.command))
 			now := a.State()
 			limit := before.Options().MaxTableBytes // a Restore command can change the limit
 			if now.Bytes() > max(limit, before.Bytes()) && before.initialized == now.initialized {

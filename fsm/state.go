@@ -35,6 +35,7 @@ type State struct {
 	initialized bool
 	restored    Version        // changes with each Restore command; not part of snapshots
 	applying    uint64         // log index of the command that is being applied to this state, for draft
+	level       uint32         // feature level at which that command was logged; see [Command.LoggedAt]
 	changes     *changedTopics // collects the changes of the command that is being applied, for the history; nil outside of FSM.Apply
 	history     history.Log
 	deletions   []*fsmpb.Deletion // see withDeletion

@@ -12,6 +12,8 @@ const (
 	minStoppedKept = 8
 	// trimmedPerNewGroup is more than one, so that a backlog shrinks.
 	trimmedPerNewGroup = 2
+	// fleetsKept is more than one, so that groups that come and go during an outage do not displace the stopped fleet.
+	fleetsKept = 2
 )
 
 // stoppedGroups returns the names of the stopped groups, starting with the oldest list.
@@ -26,32 +28,65 @@ func (s *State) stoppedGroups() (names []string) {
 	return names
 }
 
+// recordStop stores what the tables no longer show once a group's last broker is removed.
+func (d *draft) recordStop(g *BrokerGroup) {
+	if l, found := d.lost.Get(g.Name); found && d.base.level >= lastStateLevel {
+		l.index, l.cluster, l.fleet = d.base.applying, g.Cluster, uint32(d.base.brokers.Len())
+		d.lost.Put(g.Name, l)
+		d.limitLost()
+	}
+}
+
+// hasRecordedStops reports whether a snapshot has fields that binaries below [lastStateLevel] do not know.
+func (s *State) hasRecordedStops() bool {
+	for _, l := range s.lost.Pairs() {
+		if l.fleet != 0 || l.cluster != "" {
+			return true
+		}
+	}
+	return false
+}
+
 // trimStopped is called when a group with an unknown name registers, which suggests that it replaces a stopped one.
-// The oldest stopped groups forget the topics that other groups serve. As many as are registered keep everything.
+// The oldest stopped groups forget the topics that other groups serve. As many as are registered keep everything, and
+// so does a group that may have stopped with its whole fleet, along with all that stopped after it.
 func (d *draft) trimStopped() {
 	stopped, kept := d.base.stoppedGroups(), max(minStoppedKept, d.base.brokers.Len())
 	isServed := func(t LostTopic) bool { return d.base.IsServed(t.Name) }
 	trimmed := 0
 	for i := 0; i < len(stopped)-kept && trimmed < trimmedPerNewGroup; i++ {
-		if l, _ := d.lost.Get(stopped[i]); slices.ContainsFunc(l.topics, isServed) {
-			l.topics = slices.Clone(remaining(l.topics, isServed)) // frees the unused capacity
-			d.setLost(stopped[i], l)
-			trimmed++
+		l, _ := d.lost.Get(stopped[i])
+		if !slices.ContainsFunc(l.topics, isServed) {
+			continue
 		}
+		if len(stopped)-i <= fleetsKept*int(l.fleet) {
+			return
+		}
+		l.topics = slices.Clone(remaining(l.topics, isServed)) // frees the unused capacity
+		d.setLost(stopped[i], l)
+		trimmed++
 	}
 }
 
-// ForgottenByDeletion returns the groups that forget a lost topic when it is deleted at a feature level. The tables do
-// not know the cluster of a stopped group, so such a group forgets the topic once no other cluster has it.
+// ForgottenByDeletion returns the groups that forget a lost topic when it is deleted at a feature level. The cluster of
+// a group that stopped below level 10 is unknown, so such a group forgets the topic once no other cluster has it.
 func (s *State) ForgottenByDeletion(topic, cluster string, level uint32) []string {
-	isElsewhere := func(broker string) bool {
-		g := s.Broker(broker)
-		return g != nil && g.Cluster != cluster
-	}
-	t := s.Topic(topic)
-	staysRouted := t != nil && slices.ContainsFunc(t.Queues, func(q *QueueEntry) bool { return isElsewhere(q.Broker) })
-	if level < deleteStoppedVersion || staysRouted || len(s.ClusterBrokers(cluster)) == 0 {
+	if level < deleteStoppedVersion || cluster == "" {
 		return s.LostBy(topic, cluster)
 	}
-	return slices.DeleteFunc(s.LostBy(topic, ""), isElsewhere)
+	t := s.Topic(topic)
+	staysRouted := t != nil && slices.ContainsFunc(t.Queues, func(q *QueueEntry) bool {
+		g := s.Broker(q.Broker)
+		return g != nil && g.Cluster != cluster
+	})
+	sparesUnknown := staysRouted || len(s.ClusterBrokers(cluster)) == 0
+	return slices.DeleteFunc(s.LostBy(topic, ""), func(broker string) bool {
+		if g := s.Broker(broker); g != nil {
+			return g.Cluster != cluster
+		}
+		if l, _ := s.lost.Get(broker); l.fleet > 0 {
+			return l.cluster != cluster
+		}
+		return sparesUnknown
+	})
 }

@@ -1,9 +1,14 @@
 package fsm
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"testing"
+
+	"namesrv/fsm/fsmpb"
 )
 
 func TestStoppedGroupForgetsDeletedTopic(t *testing.T) {
@@ -45,6 +50,7 @@ func TestStoppedGroupsAreTrimmed(t *testing.T) {
 	if n := churn("old", atLevel(8)); n != 51 {
 		t.Errorf("old log entries leave %d lists, want all", n)
 	}
+	w.level = 10
 	if n := churn("new", newest); n != minStoppedKept+2 || len(w.lost("new42")) != 2 {
 		t.Errorf("lists of %v, want the newest", w.state().BrokersWithLost())
 	}
@@ -65,6 +71,71 @@ func TestStoppedFleetCanBeRestored(t *testing.T) {
 		name := fmt.Sprint("x", i)
 		if w.register(reg(name, 0, "A", newest, topics("TBW102", name))); len(w.lost(name)) != 2 {
 			t.Errorf("%s can restore %v", name, w.lost(name))
+		}
+	}
+}
+
+func TestTrimmingDoesNotCascade(t *testing.T) {
+	const fleet = 50
+	for _, oneByOne := range []bool{false, true} {
+		w := newWorldAt(t, 10)
+		member := func(i int) *Registration { return reg(fmt.Sprintf("x%02d", i), 0, "A", newest) }
+		for i := range fleet {
+			w.register(member(i))
+		}
+		for i := 0; oneByOne && i < fleet; i++ {
+			w.remove(member(i))
+		}
+		w.removeAll()
+		w.register(member(0))
+		for i := range 5 { // new names come and go
+			w.register(member(fleet + i))
+			w.remove(member(fleet + i))
+		}
+		for i := 1; i < fleet; i++ {
+			name := member(i).Broker
+			if w.register(reg(name, 0, "A", newest, topics("TBW102", name))); len(w.lost(name)) != 2 {
+				t.Fatalf("one by one: %v: %s can restore %v", oneByOne, name, w.lost(name))
+			}
+		}
+	}
+}
+
+func TestDeletionReachesOnlyItsCluster(t *testing.T) {
+	for name, forgotten := range map[string]int{"c": 0, "d": 1, "": 1} {
+		w := newWorldAt(t, 10)
+		w.register(reg("y", 0, "A", newest))
+		w.removeAll()
+		w.register(reg("y", 0, "A", newest, cluster("d"), topics("TBW102", "y"))) // moves with the same list
+		w.removeAll()
+		w.register(reg("x", 0, "B", newest, topics("t2", "t3")))
+		before := len(w.state().History().All())
+		w.apply(AtLevel(EncodeDeleteLostTopic("t1", name), 10))
+		if events := len(w.state().History().All()) - before; len(w.lost("y")) != 2-forgotten || events != forgotten {
+			t.Errorf("deletion in %q: lost %v, %d events", name, w.lost("y"), events)
+		}
+	}
+}
+
+func TestStopIsStoredFromLevel10(t *testing.T) {
+	for level, want := range map[uint32]lostTopics{9: {}, 10: {cluster: "c", fleet: 1}} {
+		w := newWorldAt(t, level)
+		w.register(reg("x", 0, "A"))
+		w.removeAll()
+		saved, _, err := readSnapshot(bytes.NewReader(w.snapshot()), snapshotLimits{record: MaxCommand, tables: math.MaxInt64})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := saved.lost.Get("x"); got.cluster != want.cluster || got.fleet != want.fleet {
+			t.Errorf("level %d stores %+v", level, got)
+		}
+		_, err = loadRestore(&fsmpb.Restore{Snapshot: deflate(w.snapshot())}, 9)
+		if errors.Is(err, ErrBadCommand) != (level == 10) {
+			t.Errorf("tables of level %d in a restore of version 9: %v", level, err)
+		}
+		restore, err := EncodeRestore(saved)
+		if err != nil || !w.apply(restore.Command).Changed {
+			t.Errorf("a backup of level %d was not restored: %v", level, err)
 		}
 	}
 }

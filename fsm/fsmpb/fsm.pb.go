@@ -3845,11 +3845,13 @@ func (x *Topic) GetTraits() []byte {
 type Lost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Broker        string                 `protobuf:"bytes,1,opt,name=broker" json:"broker,omitempty"`
-	Index         uint64                 `protobuf:"varint,2,opt,name=index" json:"index,omitempty"`  // log index of the command that has last added a topic
-	Topics        []string               `protobuf:"bytes,3,rep,name=topics" json:"topics,omitempty"` // sorted
-	Queues        *Queues                `protobuf:"bytes,4,opt,name=queues" json:"queues,omitempty"` // declared settings, one row for each topic
-	Host          string                 `protobuf:"bytes,5,opt,name=host" json:"host,omitempty"`     // host that had registered the broker
-	Traits        []byte                 `protobuf:"bytes,6,opt,name=traits" json:"traits,omitempty"` // as in Register
+	Index         uint64                 `protobuf:"varint,2,opt,name=index" json:"index,omitempty"`    // log index of the command that has last added a topic
+	Topics        []string               `protobuf:"bytes,3,rep,name=topics" json:"topics,omitempty"`   // sorted
+	Queues        *Queues                `protobuf:"bytes,4,opt,name=queues" json:"queues,omitempty"`   // declared settings, one row for each topic
+	Host          string                 `protobuf:"bytes,5,opt,name=host" json:"host,omitempty"`       // host that had registered the broker
+	Traits        []byte                 `protobuf:"bytes,6,opt,name=traits" json:"traits,omitempty"`   // as in Register
+	Cluster       string                 `protobuf:"bytes,7,opt,name=cluster" json:"cluster,omitempty"` // of the group when it last stopped; from feature level 10
+	Fleet         uint32                 `protobuf:"varint,8,opt,name=fleet" json:"fleet,omitempty"`    // groups that were registered then, including this one; from feature level 10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3924,6 +3926,20 @@ func (x *Lost) GetTraits() []byte {
 		return x.Traits
 	}
 	return nil
+}
+
+func (x *Lost) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *Lost) GetFleet() uint32 {
+	if x != nil {
+		return x.Fleet
+	}
+	return 0
 }
 
 // Event is one change in the history. See package history.
@@ -4593,14 +4609,16 @@ const file_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06queues\x18\x03 \x01(\v2\x13.namesrv.fsm.QueuesR\x06queues\x120\n" +
 	"\bmappings\x18\x04 \x03(\v2\x14.namesrv.fsm.MappingR\bmappings\x12/\n" +
 	"\bdeclared\x18\x05 \x01(\v2\x13.namesrv.fsm.QueuesR\bdeclared\x12\x16\n" +
-	"\x06traits\x18\x06 \x01(\fR\x06traits\"\xa5\x01\n" +
+	"\x06traits\x18\x06 \x01(\fR\x06traits\"\xd5\x01\n" +
 	"\x04Lost\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\tR\x06broker\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06topics\x18\x03 \x03(\tR\x06topics\x12+\n" +
 	"\x06queues\x18\x04 \x01(\v2\x13.namesrv.fsm.QueuesR\x06queues\x12\x12\n" +
 	"\x04host\x18\x05 \x01(\tR\x04host\x12\x16\n" +
-	"\x06traits\x18\x06 \x01(\fR\x06traits\"\xa7\x03\n" +
+	"\x06traits\x18\x06 \x01(\fR\x06traits\x12\x18\n" +
+	"\acluster\x18\a \x01(\tR\acluster\x12\x14\n" +
+	"\x05fleet\x18\b \x01(\rR\x05fleet\"\xa7\x03\n" +
 	"\x05Event\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06millis\x18\x02 \x01(\x12R\x06millis\x12\x12\n" +
