@@ -11,12 +11,8 @@ import (
 func invalidAddresses(s *Snapshot) (found []Finding) {
 	for _, g := range s.Groups {
 		for _, b := range g.Brokers {
-			colon := strings.LastIndexByte(b.Address, ':') // as in RocketMQ, where IPv6 needs no brackets
-			if colon <= 0 {
-				continue // clients take an empty host for their own
-			}
-			host := b.Address[:colon]
-			if isHost(host) || s.isReplacedInView(b) {
+			defect := AddressDefect(b.Address)
+			if defect == "" || s.isReplacedInView(b) {
 				continue
 			}
 			isMaster, effect := b.ID == 0, "Consumers cannot read from this slave."
@@ -25,7 +21,7 @@ func invalidAddresses(s *Snapshot) (found []Finding) {
 			}
 			found = append(found, Finding{
 				Title:   fmt.Sprintf("Broker %s has registered the invalid address %.300q", g.Name, b.Address),
-				Affects: fmt.Sprintf("The address %s. %s", hostDefect(host), effect),
+				Affects: fmt.Sprintf("The address %s. %s", defect, effect),
 				About:   about(kindBroker, g.Name),
 				Fix: byHand("set brokerIP1 in the configuration file of %s to one IP address or host name, "+
 					"with nothing else on the line, and restart the broker", g.Name),
@@ -50,9 +46,12 @@ func isHost(host string) bool {
 	return hostName.MatchString(host)
 }
 
-// hostDefect names the likely mistake in an invalid host.
-func hostDefect(host string) string {
-	switch {
+// AddressDefect names the likely mistake in an address whose host no client can resolve, and otherwise returns "".
+func AddressDefect(address string) string {
+	colon := strings.LastIndexByte(address, ':') // as in RocketMQ, where IPv6 needs no brackets
+	switch host := address[:max(colon, 0)]; {
+	case host == "" || isHost(host): // clients take an empty host for their own
+		return ""
 	case strings.Contains(host, "#"):
 		return "contains a comment, which needs its own line in a properties file"
 	case strings.ContainsAny(host, "${"):

@@ -49,7 +49,8 @@ func clientCheckCommand() *cli.Command {
 			"space. Without topics, it checks all brokers. If the client has a namespace, write NAMESPACE%TOPIC.\n\n" +
 			"It needs only the client ports, sends no message, and also works with the Apache NameServer. It finishes\n" +
 			"within 10 s, and exits with 1 if a Java client would fail, or if a topic is missing or a listed name server\n" +
-			"or master is unreachable. Reduced redundancy is a warning, with exit code 0.\n\n" +
+			"or master is unreachable. Reduced redundancy is a warning, with exit code 0. Without topics, so is one\n" +
+			"group without a master.\n\n" +
 			"It cannot see consumer groups, ACL permissions for topics and groups, the VIP channel (port 10909),\n" +
 			"replication to slaves, or the brokers behind a proxy. It skips brokers with an ACL unless you pass\n" +
 			"--access-key, and assumes that producers retry on another broker unless the topic has an order configuration.\n\n" +

@@ -72,7 +72,7 @@ func TestSeverity(t *testing.T) {
 		"isolated":           {hosts{"ns:1": isolated}, "orders", Warning, "isolated"},
 		"ACL 1.0":            {hosts{"a:1": oldACL}, "orders", Failed, "key: No acl config for app"},
 		"namespace":          {nil, "carts", Failed, "NAMESPACE%carts"},
-		"comment in address": {hosts{"ns:1": nameServer(open, groupAt("a", "a # x:1"))}, "", Failed, "without a comment"},
+		"comment in address": {hosts{"ns:1": nameServer(open, groupAt("a", "a # x:1"))}, "", Failed, "contains a comment"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			n := &network{hosts: hosts{"ns:1": one, "a:1": withDisk("0.5", ""), "b:1": withDisk("0.5", "")}}

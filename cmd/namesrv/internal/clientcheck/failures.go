@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 
+	"namesrv/findings"
 	"namesrv/internal/hostport"
 )
 
@@ -22,15 +23,16 @@ const floatingAdvice = "\nIf this is a floating IP or a load balancer, run this 
 	"setsebool -P keepalived_connect_any 1"
 
 func (c *checker) classify(addr string, err error) connectionFailure {
-	parsed, invalid := hostport.Parse(addr)
+	parsed, _ := hostport.Parse(addr)
+	defect := findings.AddressDefect(addr)
 	dial, isNetwork := errors.AsType[*net.OpError](err)
 	lookup, isLookup := errors.AsType[*net.DNSError](err)
 	isTimeout := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
 	isUnreachable := isNetwork && dial.Op == "dial"
 	switch {
-	case invalid != nil:
-		return connectionFailure{text: "has an invalid address",
-			advice: "Leave only the address after brokerIP1=, without a comment or a space, and restart the broker."}
+	case defect != "":
+		return connectionFailure{text: "has an invalid address, which " + defect,
+			advice: "Write only the IP address or host name. For a broker, correct brokerIP1 and restart it."}
 	case isLookup:
 		return connectionFailure{text: "cannot be resolved: " + lookup.Err,
 			advice: "Check the host name, which for a broker is its brokerIP1, and this machine's DNS configuration."}
