@@ -74,18 +74,20 @@ func TestSeverity(t *testing.T) {
 		"namespace":          {nil, "carts", Failed, "NAMESPACE%carts"},
 		"comment in address": {hosts{"ns:1": nameServer(open, groupAt("a", "a # x:1"))}, "", Failed, "contains a comment"},
 	} {
-		synctest.Test(t, func(t *testing.T) {
-			n := &network{hosts: hosts{"ns:1": one, "a:1": withDisk("0.5", ""), "b:1": withDisk("0.5", "")}}
-			maps.Copy(n.hosts, tt.hosts)
-			results, got := Run(t.Context(), configFor(t, "ns:1", tt.topics, n)), Passed
-			for _, status := range []Status{Warning, Failed} {
-				if slices.ContainsFunc(results, func(r Result) bool { return r.Status == status }) {
-					got = status
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := &network{hosts: hosts{"ns:1": one, "a:1": withDisk("0.5", ""), "b:1": withDisk("0.5", "")}}
+				maps.Copy(n.hosts, tt.hosts)
+				results, got := Run(t.Context(), configFor(t, "ns:1", tt.topics, n)), Passed
+				for _, status := range []Status{Warning, Failed} {
+					if slices.ContainsFunc(results, func(r Result) bool { return r.Status == status }) {
+						got = status
+					}
 				}
-			}
-			if got != tt.want || !strings.Contains(fmt.Sprint(results), tt.says) {
-				t.Errorf("%s: got %s, want %s and %q: %+v", name, got, tt.want, tt.says, results)
-			}
+				if got != tt.want || !strings.Contains(fmt.Sprint(results), tt.says) {
+					t.Errorf("got %s, want %s and %q: %+v", got, tt.want, tt.says, results)
+				}
+			})
 		})
 	}
 }
