@@ -40,6 +40,21 @@ func TestReturningMasterKeepsClosedTopics(t *testing.T) {
 	}
 }
 
+func TestReturningMasterKeepsOpenedTopics(t *testing.T) {
+	for level, want := range map[int]int32{9: 4, 10: 6} {
+		w, master := newWorld(t), reg("x", 0, "A", atLevel(level))
+		w.register(master)
+		w.register(reg("x", 1, "B"))
+		w.register(reg("x", 0, "A", topics("%LMQ%q"), perms(4), atLevel(level)))
+		w.apply(EncodeRegisterTopic("%LMQ%q", []protocol.QueueData{{BrokerName: "x", Read: 1, Write: 1, Perm: 6}}))
+		w.remove(master)
+		w.register(master)
+		if got := w.perm("%LMQ%q", "x"); got != want {
+			t.Errorf("level %d: permission %d, want %d", level, got, want)
+		}
+	}
+}
+
 func TestLateSlaveRegistration(t *testing.T) {
 	slave := func(id, epoch int64) *Registration { return reg("x", id, "B", version(epoch, 1, 1), atLevel(8)) }
 	late := slave(2, 1)

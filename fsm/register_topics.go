@@ -146,6 +146,8 @@ func (g *registering) reopenedPerm(e *QueueEntry) int32 {
 	switch {
 	case !g.r.Level8: // frozen for old log entries, although it mistakes permission 0 for a missing one
 		return cmp.Or(e.Declared.Perm, permReadWrite)
+	case g.r.Level10 && e.Settings.Perm&permWrite != 0: // request 217 may have opened a read-only topic
+		return e.Settings.Perm
 	case e.Declared != QueueSettings{}:
 		return e.Declared.Perm
 	case e.Settings.Perm&permRead != 0: // request 217 declares nothing, so assume that the topic was writable

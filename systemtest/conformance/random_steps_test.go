@@ -202,12 +202,15 @@ func (f *fleet) updateTopic(p *process) {
 // mapStaticTopic is "mqadmin updateStaticTopic -c".
 func (f *fleet) mapStaticTopic(p *process) {
 	t, epoch := topic{name: f.static, read: 4, write: 4, perm: 6}, f.now()
-	for i, master := range f.masters(p.cluster) {
+	masters := f.masters(p.cluster)
+	for _, master := range masters {
 		if master.ordinal < v5 {
 			continue
 		}
 		master.table[t.name] = t
-		master.mappings = []staticTopic{{topic: t.name, epoch: epoch, ids: map[string]int{fmt.Sprint(i): 0}}}
+		// The tool assigns queues to groups, so rival masters get the same one.
+		queue := slices.IndexFunc(masters, func(other *process) bool { return other.name == master.name })
+		master.mappings = []staticTopic{{topic: t.name, epoch: epoch, ids: map[string]int{fmt.Sprint(queue): 0}}}
 		f.nextVersion(master)
 		f.register(master, []topic{master.visible(t)}, master.mappings)
 	}
