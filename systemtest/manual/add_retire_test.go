@@ -19,6 +19,7 @@ import (
 func TestAddAndRetireABroker(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550, rocketmq.V551)
+	harness.NeedProgram(t, "jq", "jq")
 	p := openPage(t, "maintenance.md#Add a broker#Retire a broker", "ns1", "mq1", "mq2")
 	ns1 := p.hosts["ns1"]
 	installTrial(t, ns1)
@@ -31,13 +32,18 @@ func TestAddAndRetireABroker(t *testing.T) {
 	}
 	t.Cleanup(ledger.Kill)
 
+	ns1.Run(t, "mqadmin updateTopic -n ns1:9876 -b mq1:10911 -t steps -r 3 -w 2 -o true -a +message.type=FIFO")
+
 	p.startBroker(t, "mq2", "broker-b", rocketmq.V551)
-	if out := p.run(t, "topic list", "orders", "writeQueueNums"); strings.Contains(out, `"brokerName":"broker-b"`) {
+	p.run(t, "exportMetadata", "success")
+	if out := ns1.Run(t, "namesrv topic route orders"); strings.Contains(out, "broker-b") {
 		t.Error("the new broker has the topic before anybody has created it")
 	}
 	p.run(t, "drain broker-b")
 	p.run(t, "updateSubGroup", "success")
-	p.run(t, "updateTopic", "success", "broker-b")
+	p.run(t, "updateTopicList", "success", "broker-b")
+	p.checkCopiedTopics(t)
+	ns1.Run(t, "mqadmin deleteTopic -n ns1:9876 -c DefaultCluster -t steps; namesrv kv delete ORDER_TOPIC_CONFIG steps")
 	harness.Eventually(t, 3*time.Minute, "a consumer for the new queues", func() error {
 		progress := p.block(t, "consumerProgress")
 		p.markUsed(progress)
@@ -64,6 +70,19 @@ func TestAddAndRetireABroker(t *testing.T) {
 	}
 	if _, out := ns1.Try(t, "namesrv doctor; namesrv status"); strings.Contains(out, "broker-a") {
 		t.Errorf("the retired broker is still reported: %s", out)
+	}
+}
+
+// checkCopiedTopics requires that the new broker has the same topics as the old one, with the same settings.
+func (p *page) checkCopiedTopics(t *testing.T) {
+	t.Helper()
+	ns1 := p.hosts["ns1"]
+	ns1.Run(t, "mqadmin exportMetadata -n ns1:9876 -b mq2:10911 -t -f copied")
+	const topics = "jq -cS .topicConfigTable "
+	got, want := ns1.Run(t, topics+"copied/topic.json"), ns1.Run(t, topics+"topic.json")
+	harness.CheckWords(t, got, `"message.type":"FIFO"`, `"order":true`, `"readQueueNums":3`)
+	if got != want {
+		t.Fatalf("the new broker has %s, want %s", got, want)
 	}
 }
 
