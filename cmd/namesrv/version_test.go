@@ -33,9 +33,13 @@ func TestVersionOfADownloadedModule(t *testing.T) {
 }
 
 func TestThreeHostImagesReportTheirTag(t *testing.T) {
-	page, err := os.ReadFile("../../docs/compose-cluster.md")
-	if err != nil {
-		t.Fatal(err)
+	var page []byte
+	for _, name := range []string{"compose-cluster.md", "compose-operations.md"} {
+		text, err := os.ReadFile("../../docs/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		page = append(page, text...)
 	}
 	builds := regexp.MustCompile(`docker build -t localhost/namesrv:(\S+) .*`).FindAllStringSubmatch(string(page), -1)
 	if len(builds) == 0 {

@@ -59,7 +59,7 @@ type deposed struct {
 }
 
 // StartBrokerGroup starts the given number of brokers, and producers that send messages to them. The brokers have the
-// settings that docs/maintenance.md#automatic-failover recommends for a group of this size, and the given ones.
+// settings that docs/failover.md recommends for a group of this size, and the given ones.
 func StartBrokerGroup(t *testing.T, size int, nameServers, controllers []string, properties ...string) *BrokerGroup {
 	t.Helper()
 	return (&BrokerGroup{Controllers: controllers, nameServers: nameServers, properties: properties}).start(t, size)

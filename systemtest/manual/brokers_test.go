@@ -53,12 +53,13 @@ func TestNoRoutePage(t *testing.T) {
 	explains("has no route since", "To create the topic again")
 }
 
-// TestMaintenancePage promises that the commands in docs/maintenance.md take a broker through a restart with an empty
-// disk, remove a wrong broker, and forget a dead one. Most of its time is api.PollInterval, for which "drain --wait"
-// watches the clients of a new peer.
+// TestMaintenancePage promises that the commands in docs/maintenance.md and docs/broker-failures.md take a broker
+// through a restart with an empty disk, remove a wrong broker, and forget a dead one. Most of its time is
+// api.PollInterval, for which "drain --wait" watches the clients of a new peer.
 func TestMaintenancePage(t *testing.T) {
 	harness.Parallel(t)
-	p := openPage(t, "maintenance.md#Drain a broker#When a broker dies#The broker has lost its topics#A wrong broker has registered", "ns1")
+	p := openPage(t, "maintenance.md#Drain a broker", "ns1")
+	p.add(t, "broker-failures.md")
 	ns1 := p.hosts["ns1"]
 	ns1.Serve(t, "namesrv server")
 	port, created := acceptTopics(t, p.clientPort("ns1"))

@@ -107,7 +107,8 @@ func TestKubernetesManifests(t *testing.T) {
 // about installation and deployment exist.
 func TestDeployPages(t *testing.T) {
 	var page string
-	for _, name := range []string{"install.md", "deploy.md", "compose.md", "kubernetes.md", "reference/hosts.md"} {
+	names := "install.md deploy.md compose.md kubernetes.md reference/compose.md reference/hosts.md"
+	for name := range strings.FieldsSeq(names) {
 		page += readFile(t, filepath.Join("..", "..", "docs", name))
 	}
 	for _, c := range regexp.MustCompile(`(?m)\bnamesrv ((?:cluster|server|snapshot)(?: [a-z]+)?)`).FindAllStringSubmatch(page, -1) {

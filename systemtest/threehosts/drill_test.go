@@ -25,11 +25,26 @@ const hasMoved = "the address has moved"
 
 // drillWithFaults shows that the drill fails for each fault that the peers cannot see, and passes after its remedy.
 func (o *operator) drillWithFaults(string) {
+	o.checkSystemdDrill()
 	o.blockClientPort()
 	o.denyChecks()
 	o.drill()
 	watch := harness.PageBlocks(o.t, "monitoring.md#Watch the clients' address", "sh")[0]
 	harness.CheckWords(o.t, on(o.t, client, watch.Text), ledgerTopic)
+}
+
+// checkSystemdDrill requires that the blocks for systemd, which these hosts cannot run, differ from those for Compose
+// only in how they reach the peer.
+func (o *operator) checkSystemdDrill() {
+	forSystemd := strings.NewReplacer("./namesrv", "namesrv",
+		"docker compose pause", "sudo systemctl kill -s STOP namesrv",
+		"docker compose unpause", "sudo systemctl kill -s CONT namesrv")
+	for i, number := range []int{freezeHolder, resumeHolder} {
+		got, want := o.block(drillSection, "shell", i+1).Text, forSystemd.Replace(o.commands(drillSection, number))
+		if got != want {
+			o.t.Errorf("the drill for systemd has %q, want %q", got, want)
+		}
+	}
 }
 
 // drill runs the drill as written, and requires that it passes.

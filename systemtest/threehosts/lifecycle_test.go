@@ -70,9 +70,9 @@ func TestLifecycle(t *testing.T) {
 func (o *operator) connectBroker(section string) {
 	o.run(accessSection, 1)
 	signing := strings.ReplaceAll(o.block(accessSection, "properties", 1).Text, "SECRET", o.key("brokers").Secret)
-	options := strings.Fields(on(o.t, workstation, o.commands(section, 1)+"printenv JAVA_OPT_EXT"))
+	options := strings.Fields(on(o.t, workstation, o.commands(section, 2)+"printenv JAVA_OPT_EXT"))
 	o.traffic = startTraffic(o.t, o.block(section, "properties", 1).Text+signing, options, o.key("ops"))
-	harness.CheckWords(o.t, o.run(section, 2), brokerName)
+	harness.CheckWords(o.t, o.run(section, 1), brokerName)
 }
 
 // removePeer removes the fourth peer, adds it again, and then retires it.

@@ -10,7 +10,8 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-const pageName = "compose-cluster.md"
+// pageNames lists the guides that the test reads as one page. Sections with the same heading count as one.
+var pageNames = []string{"compose-cluster.md", "connect.md", "compose-operations.md"}
 
 // blockID identifies a code block by its number, from 1, among a section's blocks in the same language.
 type blockID struct {
@@ -24,14 +25,29 @@ type page struct {
 	used map[blockID]bool
 }
 
+// blocks returns all code blocks of the guides.
+func (p page) blocks() map[blockID]harness.PageBlock {
+	p.t.Helper()
+	blocks, counts := map[blockID]harness.PageBlock{}, map[[2]string]int{}
+	for _, name := range pageNames {
+		for _, block := range harness.AllPageBlocks(p.t, name) {
+			kind := [2]string{block.Section, block.Language}
+			counts[kind]++
+			blocks[blockID{block.Section, block.Language, counts[kind]}] = block
+		}
+	}
+	return blocks
+}
+
 func (p page) block(section, language string, number int) harness.PageBlock {
 	p.t.Helper()
-	blocks := harness.PageBlocks(p.t, pageName+"#"+section, language)
-	if number > len(blocks) {
+	id := blockID{section, language, number}
+	block, ok := p.blocks()[id]
+	if !ok {
 		p.t.Fatalf("%q has no %s block %d", section, language, number)
 	}
-	p.used[blockID{section, language, number}] = true
-	return blocks[number-1]
+	p.used[id] = true
+	return block
 }
 
 // commands returns the text of a shell block, for steps in which the page tells the reader to substitute an address.
@@ -69,16 +85,9 @@ func withPeerHost(commands, host string) string {
 // checkAllUsed fails the test if it has skipped a block, in any language.
 func (p page) checkAllUsed() {
 	p.t.Helper()
-	fence := regexp.MustCompile("(?ms)^ *```(\\w*).*?^ *```$")
-	for text := range strings.SplitSeq(harness.PageText(p.t, pageName), "\n## ") {
-		section, _, _ := strings.Cut(text, "\n")
-		count := map[string]int{}
-		for _, block := range fence.FindAllStringSubmatch(text, -1) {
-			language := block[1]
-			count[language]++
-			if !p.used[blockID{section, language, count[language]}] {
-				p.t.Errorf("the test does not use this block of %q:\n%s", section, block[0])
-			}
+	for id, block := range p.blocks() {
+		if !p.used[id] {
+			p.t.Errorf("the test does not use this block of %q:\n%s", id.section, block.Text)
 		}
 	}
 	p.t.Logf("used %d code blocks", len(p.used))

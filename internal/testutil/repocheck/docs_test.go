@@ -122,8 +122,9 @@ func TestTranslationsHaveTheSameCommands(t *testing.T) {
 		return map[string][]string{"commands": codeBlock.FindAllString(text, -1), "figures": found(figure, text), "links": slices.Compact(links)}
 	}
 	originals := map[string]string{"README.zh-CN.md": "README.md"}
-	for _, page := range strings.Fields("install deploy compose-cluster migrate membership backup recover troubleshooting") {
-		originals["docs/zh-CN/"+page+".md"] = "docs/" + page + ".md"
+	translations, _ := fs.Glob(os.DirFS("."), "docs/zh-CN/*.md") // the pattern is valid
+	for _, page := range translations {
+		originals[page] = "docs/" + path.Base(page)
 	}
 	for translation, original := range originals {
 		if diff := cmp.Diff(contentOf(original), contentOf(translation)); diff != "" {
