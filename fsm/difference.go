@@ -79,3 +79,15 @@ func (g *registering) isComparedWithThis() bool {
 	of, _ := g.s.index.Get(g.r.Broker)
 	return g.known != nil && g.known.Registered <= g.r.Compared && of.changed <= g.r.Compared && !g.s.deletesTopics(g.r)
 }
+
+// IsOutdated reports whether a command is a result of [State.Difference] that no longer applies to s. It does not
+// examine large commands, because decoding them could cost more than logging them.
+func (s *State) IsOutdated(command []byte) bool {
+	if len(command) > deflateFrom {
+		return false
+	}
+	decoded, err := Decode(command)
+	c, isRegistration := decoded.command.(registerCommand)
+	isDifference := err == nil && isRegistration && c.r.Compared != 0
+	return isDifference && !newRegistering(s, c.r, 0).isComparedWithThis()
+}

@@ -157,22 +157,32 @@ func TestReturningMasterReopensLMQ(t *testing.T) {
 	}
 }
 
-// TestNewTopicIsLoggedOncePerPeer has a broker that sends a new topic to all peers at the same moment. Those that lose
-// the race must not log it again.
-func TestNewTopicIsLoggedOncePerPeer(t *testing.T) {
+// TestNewTopicIsLoggedOnce has a broker that sends a new topic to all peers at the same moment. The disks are so slow
+// that all peers propose it, and one follower has not stored the first copy when the leader refuses its own.
+func TestNewTopicIsLoggedOnce(t *testing.T) {
 	playStory(t, threePeers, 10, func(s story) {
-		leader, _ := s.roles("leader")
+		leader, followers := s.roles("leader")
 		b := invent(1, 2*time.Minute)
 		lines := s.registerAt(b, s.peers...)
-		before := s.metric(leader, "namesrv_raft_last_log_index")
+		s.wait(2)
+		count := func() (entries, logged float64) {
+			for _, p := range s.peers {
+				logged += s.metric(p, `namesrv_registrations_total{result="logged"}`)
+			}
+			return s.metric(leader, "namesrv_raft_last_log_index"), logged
+		}
+		entriesBefore, loggedBefore := count()
+		s.begin(DiskSlow(followers[0].name, 0.05), DiskSlow(followers[1].name, 0.2))
 		b.Topics, b.Counter = append(b.Topics, "new"), b.Counter+1
 		answered := 0
 		for _, l := range lines {
 			s.spawn(func() { l.send(b.Frame()); answered++ })
 		}
 		s.within(1, "all peers respond", func() bool { return answered == len(lines) })
-		entries := s.metric(leader, "namesrv_raft_last_log_index") - before
-		s.check(entries >= 1 && entries <= 3, "a new topic has taken %v log entries", entries)
+		entries, logged := count()
+		s.check(entries == entriesBefore+1 && logged == loggedBefore+1,
+			"a new topic took %v log entries, and was counted as logged %v times",
+			entries-entriesBefore, logged-loggedBefore)
 		s.seeNow(s.peers, sight{topic: "new", has: b.Addr})
 		s.end()
 	})

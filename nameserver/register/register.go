@@ -219,9 +219,11 @@ func (h *Handlers) logRegistration(ctx context.Context, r *registration) (fsm.Re
 		again.Request = 0 // 0 tells State.Register that this is not a repeated request of the broker
 		return state.Preview(&again).IsUnchanged()
 	}
+	isSkipped := false
 	isRedundant := func() bool {
 		isRenewed := !r.confirmed.IsZero() // otherwise, only an entry of its own keeps the broker in the routes
-		return isRenewed && h.preview(r).IsUnchanged()
+		isSkipped = isRenewed && h.preview(r).IsUnchanged()
+		return isSkipped
 	}
 	res, err := h.proposeRegistration(ctx, r.reg, isRedundant, isDone)
 	logChange := func(level hclog.Level, what string, more ...any) {
@@ -233,7 +235,9 @@ func (h *Handlers) logRegistration(ctx context.Context, r *registration) (fsm.Re
 	if err != nil {
 		return fsm.RegisterOutcome{}, err
 	}
-	if !h.IsCopy() {
+	if isSkipped {
+		h.Unchanged.Add(1)
+	} else if !h.IsCopy() {
 		h.Logged.Add(1)
 	}
 	if res.Code != protocol.Success {

@@ -11,6 +11,7 @@ import (
 
 	"namesrv/cluster"
 	"namesrv/fsm"
+	"namesrv/remoting/protocol"
 )
 
 // Tables is the state machine that the Raft cluster replicates. It adapts package fsm to cluster.StateMachine.
@@ -55,6 +56,14 @@ func (t *Tables) Needs(command []byte) uint32 { return fsm.Needs(command) }
 // Decode implements cluster.StateMachine.
 func (t *Tables) Decode(command []byte) (decoded any, err error) {
 	return fsm.Decode(command)
+}
+
+// Refusal implements machine.Refuser. All peers propose a broker's new topic, and the first copy outdates the others.
+func (t *Tables) Refusal(command []byte) []byte {
+	if !t.State().IsOutdated(command) {
+		return nil
+	}
+	return fsm.EncodeResult(fsm.Result{Code: protocol.SystemError, Remark: fsm.RemarkOutdated})
 }
 
 // Apply implements cluster.StateMachine.

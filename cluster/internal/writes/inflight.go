@@ -79,13 +79,16 @@ type proposal struct {
 	release      func() // called when the entry is applied or has finally failed
 	isSoleMember bool   // the cluster has no other member, so that small batches cost little
 
+	refuse func() *machine.Refusal // called when earlier batches are applied; returns nil if the entry must be logged
+
 	// claimed decides a race between the batch that gives the entry to Raft, and a caller that stops waiting. If the
 	// caller sets this flag first, the entry is never logged.
 	claimed atomic.Bool
 
-	done   chan struct{}    // closed when the entry is applied or has finally failed
-	future raft.ApplyFuture // nil if Raft has not got the entry
-	err    error            // result of future.Error, whose second call can fail after a shutdown although the first succeeded
+	done    chan struct{}    // closed when the entry is applied or has finally failed
+	refusal *machine.Refusal // result of refuse
+	future  raft.ApplyFuture // nil if Raft has not got the entry
+	err     error            // result of future.Error, whose second call can fail after a shutdown although the first succeeded
 }
 
 // commit writes an entry to the leader's log, and returns its index and result when the leader has applied it.
@@ -192,14 +195,16 @@ func (f *inFlight) nextBatch() []*proposal {
 	return batch
 }
 
-// submit gives a log entry to Raft, unless its deadline has passed or its caller has stopped waiting.
+// submit gives a log entry to Raft, unless it is refused, its deadline has passed or its caller has stopped waiting.
 func (p *proposal) submit() {
 	left := time.Second // how long Raft may take to accept an entry without a deadline
 	if deadline, ok := p.ctx.Deadline(); ok {
 		left = time.Until(deadline)
 	}
 	if left > 0 && p.ctx.Err() == nil && p.claimed.CompareAndSwap(false, true) {
-		p.future = p.raft.Apply(p.data, left)
+		if p.refusal = p.refuse(); p.refusal == nil {
+			p.future = p.raft.Apply(p.data, left)
+		}
 	}
 }
 
@@ -213,6 +218,9 @@ func (p *proposal) awaitRaft() bool {
 }
 
 func (p *proposal) result() (index uint64, res []byte, err error) {
+	if p.refusal != nil {
+		return p.refusal.Index, p.refusal.Result, nil
+	}
 	if p.future == nil && p.raft.Role() != raft.Leader {
 		return 0, nil, errs.ErrNoLeader
 	}

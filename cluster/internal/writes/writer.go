@@ -1,6 +1,7 @@
 package writes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -207,7 +208,23 @@ func (w *Writer) Commit(ctx context.Context, e machine.Entry) (index uint64, res
 	return queue.commit(&proposal{
 		ctx: ctx, suspended: w.Disk.Working().Done(), raft: w.Raft,
 		data: e.Raw, release: release, isSoleMember: w.IsSoleMember(),
+		refuse: func() *machine.Refusal { return w.refusal(e.Envelope) },
 	})
+}
+
+// refusal returns nil if an entry must be logged. The index of a refusal must belong to the term in which the entry was
+// sent, because the sender marks it as committed in that term. If a deposed leader returned the index of its
+// successor's entry, the sender could commit the entry that the successor has overwritten.
+func (w *Writer) refusal(e *clusterpb.Envelope) *machine.Refusal {
+	term := cmp.Or(e.Term, w.Raft.Term())
+	if !w.Raft.IsLeader() {
+		return nil
+	}
+	refusal := w.Machine.Refusal(e)
+	if w.Raft.Term() != term {
+		return nil
+	}
+	return refusal
 }
 
 // checkLevel returns [errs.ErrTooNew] if the binary of some member may be too old to apply a command. A new leader knows

@@ -1,0 +1,31 @@
+package machine
+
+import "namesrv/cluster/clusterpb"
+
+// Refuser is a [StateMachine] that lets the leader refuse a command without logging it.
+type Refuser interface {
+	// Refusal returns the result of a command that is not worth logging, or nil. It can run concurrently with Apply.
+	// The leader may have been deposed, so the result must only make the sender check its own state and try again.
+	Refusal(command []byte) (result []byte)
+}
+
+// Refusal is the outcome of an entry that was not logged.
+type Refusal struct {
+	Result []byte
+	Index  uint64 // a member that has applied this log entry sees the reason
+}
+
+// Refusal returns nil if an entry must be logged.
+func (m *Machine) Refusal(e *clusterpb.Envelope) *Refusal {
+	app, canRefuse := m.app.(Refuser)
+	if !canRefuse || e.Kind != clusterpb.Envelope_KIND_APP {
+		return nil
+	}
+	result := app.Refusal(e.Payload)
+	if result == nil {
+		return nil
+	}
+	m.applying.Lock() // the reason may be the entry that is being applied
+	defer m.applying.Unlock()
+	return &Refusal{Result: result, Index: m.Applied.Get()}
+}
