@@ -24,7 +24,8 @@ var (
 	jsonField   = regexp.MustCompile("^\\| `([a-z_.]+)` \\|")
 )
 
-// documentedFields returns the JSON fields that docs/commands/json.md describes, by command.
+// documentedFields returns the JSON fields that docs/commands/json.md describes, by command. Commands with the
+// same fields share a heading.
 func documentedFields(t *testing.T) map[string][]string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(pagesDir, "json.md"))
@@ -32,14 +33,17 @@ func documentedFields(t *testing.T) map[string][]string {
 		t.Fatal(err)
 	}
 	fields := make(map[string][]string)
-	command := ""
+	var commands []string
 	for line := range strings.Lines(string(text)) {
 		if heading := jsonHeading.FindStringSubmatch(strings.TrimSpace(line)); heading != nil {
-			command = heading[1]
-			fields[command] = nil
+			commands = strings.Split(heading[1], ", ")
 		}
+		var names []string
 		if field := jsonField.FindStringSubmatch(line); field != nil {
-			fields[command] = append(fields[command], field[1])
+			names = field[1:]
+		}
+		for _, command := range commands {
+			fields[command] = append(fields[command], names...) // also records a command without fields
 		}
 	}
 	return fields

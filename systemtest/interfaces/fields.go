@@ -13,12 +13,14 @@ const jsonPage = "docs/commands/json.md"
 var fieldRow = regexp.MustCompile("^\\| `([a-z_.]+)` \\|")
 
 func (s items) addDocumentedFields(page string) {
-	command := ""
+	var commands []string // commands with the same fields share a heading
 	for _, line := range strings.Split(page, "\n") {
 		if heading, ok := strings.CutPrefix(line, "## "); ok {
-			command = heading
+			commands = strings.Split(heading, ", ")
 		} else if m := fieldRow.FindStringSubmatch(line); m != nil {
-			s.add("field namesrv", command+":", m[1])
+			for _, command := range commands {
+				s.add("field namesrv", command+":", m[1])
+			}
 		}
 	}
 }
