@@ -23,3 +23,14 @@ contents:
   - {src: deploy/grafana/, dst: /usr/share/doc/namesrv/deploy/grafana, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/doc/namesrv/copyright, file_info: {mode: 0644}}
   - {dst: /etc/namesrv, type: dir, file_info: {mode: 0755}}
+  # The manual links to these files, directly or through one another.
+  - {src: "./*.md", dst: /usr/share/doc/namesrv/, file_info: {mode: 0644}}
+  - {src: LICENSE, dst: /usr/share/doc/namesrv/LICENSE, file_info: {mode: 0644}}
+  - {src: docker-compose.yml, dst: /usr/share/doc/namesrv/docker-compose.yml, file_info: {mode: 0644}}
+  - {src: cluster/DESIGN.md, dst: /usr/share/doc/namesrv/cluster/DESIGN.md, file_info: {mode: 0644}}
+  - {src: fsm/DESIGN.md, dst: /usr/share/doc/namesrv/fsm/DESIGN.md, file_info: {mode: 0644}}
+  - {src: nameserver/DESIGN.md, dst: /usr/share/doc/namesrv/nameserver/DESIGN.md, file_info: {mode: 0644}}
+  - {src: scripts/lab/README.md, dst: /usr/share/doc/namesrv/scripts/lab/README.md, file_info: {mode: 0644}}
+  - {src: deploy/drop-in/Dockerfile, dst: /usr/share/doc/namesrv/deploy/drop-in/Dockerfile, file_info: {mode: 0644}}
+  - {src: deploy/helm/, dst: /usr/share/doc/namesrv/deploy/helm, file_info: {mode: 0644}}
+  - {src: deploy/systemd/, dst: /usr/share/doc/namesrv/deploy/systemd, file_info: {mode: 0644}}

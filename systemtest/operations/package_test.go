@@ -3,9 +3,11 @@
 package operations
 
 import (
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +16,8 @@ import (
 )
 
 // TestPackage promises that nfpm, which builds deb and rpm packages, accepts the package description, and that the
-// package contains the program, the systemd unit, the licence, the manual, the alert rules and the dashboard.
+// package contains the program, the systemd unit, the licence, the alert rules, the dashboard, and the manual with
+// every file that it links to.
 func TestPackage(t *testing.T) {
 	harness.NeedProgram(t, "dpkg-deb", "dpkg")
 	buildNfpm(t)
@@ -41,6 +44,30 @@ func TestPackage(t *testing.T) {
 		if !strings.Contains(line, " 2001-07-") {
 			t.Errorf("the package is not reproducible, because this entry ignores SOURCE_DATE_EPOCH: %s", line)
 		}
+	}
+	unpacked := t.TempDir()
+	outputOf(t, "dpkg-deb", "--extract", file, unpacked)
+	checkLinkedFilesExist(t, unpacked)
+}
+
+// linkedFile matches a relative Markdown link. Package repocheck checks the anchors.
+var linkedFile = regexp.MustCompile(`\]\(([^\s:#)]+)[#)]`)
+
+func checkLinkedFilesExist(t *testing.T, root string) {
+	t.Helper()
+	err := filepath.WalkDir(root, func(page string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(page) != ".md" {
+			return err
+		}
+		for _, link := range linkedFile.FindAllStringSubmatch(readFile(t, page), -1) {
+			if _, err := os.Stat(filepath.Join(filepath.Dir(page), link[1])); err != nil {
+				t.Errorf("%s links to %s, which nfpm.yaml does not list", strings.TrimPrefix(page, root), link[1])
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
