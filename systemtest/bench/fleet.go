@@ -135,11 +135,16 @@ func (f fleet) encodeTables() []table {
 			topics = slices.Insert(topics, 0, "OFFSET_MOVED_EVENT")
 		}
 		for part := range slices.Chunk(topics, cmp.Or(f.split.size, len(topics))) {
-			body := rocketmq.Registration{Topics: part, Type: f.typeOf}.Frame().Body
-			tables[c] = append(tables[c], body[bytes.Index(body, []byte(`"topicConfigTable"`)):])
+			tables[c] = append(tables[c], f.encodePart(part))
 		}
 	}
 	return tables
+}
+
+// encodePart returns the end of a registration's body, from the topics on.
+func (f fleet) encodePart(topics []string) []byte {
+	body := rocketmq.Registration{Topics: topics, Type: f.typeOf}.Frame().Body
+	return body[bytes.Index(body, []byte(`"topicConfigTable"`)):]
 }
 
 // register sends the table of broker i for the given round. It sends each part over all links at once, and waits for

@@ -17,16 +17,27 @@ var fleetNewTopics = fleet{brokers: 40, topics: 1000}
 // topicsGained is how many topics each broker gains in a run.
 const topicsGained = 10
 
-// playNewTopics measures a burst of new topics. One broker after another gains a topic and sends its whole table to all
-// servers at once, as it does for the retry topic of a new consumer group.
-func playNewTopics(ctx context.Context, f fleet, tables []table, s site, add addFunc) error {
+// topicBurst returns what each cluster's brokers register when they have gained the last topic of a fleet.
+type topicBurst func(fleet) []table
+
+// encodeLastTopic returns an incremental registration for each cluster.
+func (f fleet) encodeLastTopic() []table {
+	tables := make([]table, f.clusters())
+	for c := range tables {
+		tables[c] = table{f.encodePart([]string{fleetTopic(c, f.topics-1)})}
+	}
+	return tables
+}
+
+// play measures a burst of new topics. One broker after another gains a topic and registers with all servers at once.
+func (encode topicBurst) play(ctx context.Context, f fleet, tables []table, s site, add addFunc) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	p := &play{fleet: f, tables: tables}
 	var grown [][]table
 	for range topicsGained {
 		f.topics++
-		grown = append(grown, f.encodeTables())
+		grown = append(grown, encode(f))
 	}
 	if err := p.registerAll(ctx, s); err != nil {
 		return err
