@@ -171,18 +171,20 @@ func TestNewTopicIsLoggedOnce(t *testing.T) {
 			}
 			return s.metric(leader, "namesrv_raft_last_log_index"), logged
 		}
-		entriesBefore, loggedBefore := count()
-		s.begin(DiskSlow(followers[0].name, 0.05), DiskSlow(followers[1].name, 0.2))
-		b.Topics, b.Counter = append(b.Topics, "new"), b.Counter+1
-		answered := 0
-		for _, l := range lines {
-			s.spawn(func() { l.send(b.Frame()); answered++ })
-		}
-		s.within(1, "all peers respond", func() bool { return answered == len(lines) })
-		entries, logged := count()
-		s.check(entries == entriesBefore+1 && logged == loggedBefore+1,
-			"a new topic took %v log entries, and was counted as logged %v times",
-			entries-entriesBefore, logged-loggedBefore)
+		s.inTurn(s.counterTurn, func() { // keeps the KV writer out of the log
+			entriesBefore, loggedBefore := count()
+			s.begin(DiskSlow(followers[0].name, 0.05), DiskSlow(followers[1].name, 0.2))
+			b.Topics, b.Counter = append(b.Topics, "new"), b.Counter+1
+			answered := 0
+			for _, l := range lines {
+				s.spawn(func() { l.send(b.Frame()); answered++ })
+			}
+			s.within(1, "all peers respond", func() bool { return answered == len(lines) })
+			entries, logged := count()
+			s.check(entries == entriesBefore+1 && logged == loggedBefore+1,
+				"a new topic took %v log entries, and was counted as logged %v times",
+				entries-entriesBefore, logged-loggedBefore)
+		})
 		s.seeNow(s.peers, sight{topic: "new", has: b.Addr})
 		s.end()
 	})
