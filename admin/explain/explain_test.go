@@ -104,7 +104,9 @@ func TestExplainTopic(t *testing.T) {
 		{"no queues", strings.Replace(route, `"writeQueueNums":8`, `"writeQueueNums":0`, 1), []api.Event{readOnly}, []string{
 			"Producers cannot send to T.\n", "a has no write queues for this topic since 2026", "message type and order flag"}},
 		{"ordered on a dead broker", `{"orderTopicConf":"nobody:1",` + route[1:], []api.Event{ordered, left}, []string{"cannot send to T, because its order configuration"}},
-		{"ordered on a live broker", `{"orderTopicConf":"b:1;a:1",` + route[1:], nil, []string{"Producers and consumers can use T on a."}},
+		{"ordered on a live and a dead broker", `{"orderTopicConf":"b:1;a:1",` + route[1:], nil, []string{
+			"Some sends to T fail, because its order configuration lists b,"}},
+		{"ordered on a live broker", `{"orderTopicConf":"b:0;a:1;",` + route[1:], nil, []string{"Producers and consumers can use T on a."}},
 		{"broker gone", "", []api.Event{left, other}, []string{"T has no route since 2026-01-31 15:04:05.\n", "Reason: silent for 120 s\n", "It was on b. Start b: "}},
 		{"two brokers gone", "", []api.Event{left, gone}, []string{"It was on b and d. Start them: "}},
 		{"topic deleted", "", []api.Event{left, deleted}, []string{"Reason: a program deleted the topic (from h:9, JAVA 5.5.0, at peer n1)\n", "mqadmin updateTopic"}},

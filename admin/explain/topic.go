@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -51,12 +52,16 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 	unread := f.unreadQueues(topic, &r, usable)
 	isInOrderConf := func(broker string) bool { return strings.Contains(";"+r.Order, ";"+broker+":") }
 	failsOrder := r.Order != "" && !slices.ContainsFunc(usable, isInOrderConf)
+	unusable := r.unusableInOrder(usable)
 	name, answer := findings.Word(topic), ""
 	switch {
 	case len(usable) == 0:
 		answer = fmt.Sprintf("Producers cannot send to %s.", name)
 	case failsOrder:
 		answer = fmt.Sprintf("Producers cannot send to %s, because its order configuration lists no broker that accepts its messages.", name)
+	case len(unusable) > 0:
+		answer = fmt.Sprintf("Some sends to %s fail, because its order configuration lists %s, "+
+			"which cannot accept its messages.", name, joinNames(unusable))
 	case f.has(findings.NoReaders):
 		answer = fmt.Sprintf("%s has a route on %s, but the access policy has no rule that lets clients read it.",
 			name, joinNames(usable))
@@ -75,8 +80,20 @@ func Topic(topic string, route json.RawMessage, f Facts) (Explanation, error) {
 		answer = fmt.Sprintf("Producers and consumers can use %s on %s.", name, joinNames(usable))
 	}
 	e := f.explanation(answer, append(unread, notes...)...)
-	e.FailsProducers, e.FailsConsumers = len(usable) == 0 || failsOrder, len(unread) > 0
+	e.FailsProducers, e.FailsConsumers = len(usable) == 0 || failsOrder || len(unusable) > 0, len(unread) > 0
 	return e, nil
+}
+
+// unusableInOrder returns the brokers that have queues in the order configuration, but are not usable. Each key is bound
+// to one queue, so producers cannot avoid them.
+func (r *topicRoute) unusableInOrder(usable []string) (unusable []string) {
+	for entry := range strings.SplitSeq(r.Order, ";") {
+		broker, count, _ := strings.Cut(entry, ":")
+		if queues, _ := strconv.Atoi(count); queues > 0 && !slices.Contains(usable, broker) {
+			unusable = append(unusable, broker)
+		}
+	}
+	return unusable
 }
 
 // usableBrokers returns the brokers of a route that accept messages, and notes about the others.
