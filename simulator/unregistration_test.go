@@ -3,6 +3,8 @@ package simulator
 import (
 	"testing"
 	"time"
+
+	"namesrv/internal/testutil/rocketmq"
 )
 
 // TestConnectionOutlivesUnregistration promises that a broker leaves soon after its connections have closed, even if older ones,
@@ -143,4 +145,27 @@ func TestElectedBrokerUnregistersAsSlave(t *testing.T) {
 	for _, order := range [][2]string{{"a0", "a1"}, {"a1", "a0"}} {
 		play(t, Layout{Voters: 3, Groups: []Group{{Mode: Controlled, Slaves: 1}}}, Stop(order[0]).At(60).For(20), Stop(order[1]).At(60.1).For(20))
 	}
+}
+
+// TestReplayedEndHidesNoRestartedBroker restarts a broker just as a peer catches up with the log. The leader has already
+// stored the unregistration from that peer's journal, but the journal still has it (seed 889099322).
+func TestReplayedEndHidesNoRestartedBroker(t *testing.T) {
+	playStory(t, threePeers, 10, func(s story) {
+		for round := range 3 { // the peer also prunes its journal periodically, which can mask the bug
+			p, others := s.roles("follower")
+			b := invent(round+1, 2*time.Minute)
+			l := s.dial(p).send(b.Frame())
+			repair := s.begin(DiskFull(p.name))
+			s.awaitAlone(p)
+			l.send(b.Unregister())
+			s.see(10, others, unlisted(b.Addr))
+			s.wait(3 + 0.17*float64(round))
+			repair()
+			for !l.ask(rocketmq.GetKV(cluster, "counter")).isOK() && s.wait(0.01) {
+			}
+			l.send(b.Frame())
+			s.seeNow([]*peer{p}, listed(b)...)
+		}
+		s.end()
+	})
 }
