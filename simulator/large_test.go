@@ -266,3 +266,26 @@ func TestUnregistrationDuringReplay(t *testing.T) {
 		})
 	}
 }
+
+// TestNewLeaderHasDeadConnections elects a leader without the vote of n4, to which all its idle Raft connections were
+// dropped by a proxy. TCP keep-alive has not detected that yet (seed 441543499).
+func TestNewLeaderHasDeadConnections(t *testing.T) {
+	for name, layout := range map[string]Layout{"voter": {Voters: 5}, "replica": {Voters: 4, Replicas: 1}} {
+		t.Run(name, func(t *testing.T) {
+			layout.Groups = []Group{{}}
+			result := playStory(t, layout, 20, func(s story) {
+				for _, next := range []string{"n0", "n1", "n2", "n3", "n0"} { // leaves each with idle connections
+					s.begin(Transfer(next))
+					s.wait(2)
+				}
+				s.begin(Forget("n4"))
+				s.wait((forgetTime + calmTime).Seconds() + 1)
+				s.loseHost("leader")
+				s.end()
+			})
+			if result.Reached[soleHostLoss] != 1 {
+				t.Error("the loss of the host was not checked")
+			}
+		})
+	}
+}

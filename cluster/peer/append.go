@@ -16,6 +16,7 @@ func (t *Transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 		return err
 	}
 	limitCommit(req)
+	t.dropUnprovenConns(id)
 	if isHeartbeat(req) {
 		late := time.AfterFunc(t.cfg.HeartbeatLimit, func() { t.cfg.Heartbeat(id, false) })
 		defer late.Stop()
@@ -28,11 +29,21 @@ func (t *Transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 	}
 	if isHeartbeat(req) {
 		t.answered.Store(id, time.Now())
+		t.reached.Store(id, time.Now())
 		t.cfg.Heartbeat(id, true)
 	} else {
 		t.noteLogged(id, resp)
 	}
 	return t.terms.check(resp.Term, string(id))
+}
+
+// dropUnprovenConns closes the idle connections to a member that has not responded recently. A new leader may not have
+// used them for hours, and if a proxy has dropped them, the member would have no leader for seconds. The voters that
+// elected this leader keep their connections, so its first commit is not delayed.
+func (t *Transport) dropUnprovenConns(id raft.ServerID) {
+	if last, found := t.reached.Load(id); !found || time.Since(last.(time.Time)) > 3*t.network.limits.silence {
+		t.senders.to(id).CloseStreams()
+	}
 }
 
 // noteLogged stores where the log of a member ends, from its answer to a request that was not a heartbeat.

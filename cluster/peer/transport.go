@@ -68,6 +68,7 @@ type Transport struct {
 	heartbeats chan *raft.AppendEntriesRequest // holds one answered heartbeat that Raft has not seen yet
 	contact    atomic.Pointer[Contact]         // see LastHeartbeat
 	answered   sync.Map                        // when each member last answered a heartbeat; key: raft.ServerID, value: time.Time
+	reached    sync.Map                        // like answered, but also for vote requests and Connect
 	logged     sync.Map                        // last log index that each member has named in an answer
 
 	lastAppend atomic.Pointer[raft.AppendEntriesRequest] // newest request in which a leader has sent log entries, without these entries
@@ -209,6 +210,7 @@ func (t *Transport) Connect(ctx context.Context, member raft.Server) bool {
 			if err != nil {
 				return false
 			}
+			t.reached.Store(member.ID, time.Now())
 		case <-ctx.Done():
 			return false
 		}

@@ -35,6 +35,7 @@ func (t *Transport) RequestVote(
 	if err := firstResponse(t.network, id, send, resp); err != nil {
 		return err
 	}
+	t.reached.Store(id, time.Now())
 	return t.terms.check(resp.Term, string(id))
 }
 
