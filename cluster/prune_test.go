@@ -40,29 +40,30 @@ func (c *countedSocket) Close() error {
 }
 
 func TestRemovedMemberLeavesNothingBehind(t *testing.T) {
-	t.Parallel()
-	gone := newWaitingPeer(t, "n3", nil)
-	sockets := &socketCounter{Network: system.OrKernel(nil), addr: gone.cfg.Advertise}
-	cfg, first := testConfig(t, "n1", listen(t))
-	cfg.Single, cfg.Network = true, sockets
-	eventually(t, "n1 leads", open(t, cfg, first).IsLeader)
-	second := newWaitingPeer(t, "n2", func(cfg *Config) { cfg.Network = sockets })
-	join(t, first, second, false)
-	join(t, first, gone, false)
-	wantVoters(t, second, first, second, gone)
-	server := raft.Server{ID: raft.ServerID(gone.MemberID()), Address: raft.ServerAddress(gone.cfg.Advertise)}
-	for _, n := range []*testNode{first, second} {
-		eventually(t, "Raft connects to n3", func() bool { return n.state.running.Load().transport.Connect(soon(t), server) })
-	}
-	if _, err := first.Remove(soon(t), "n3", true); err != nil {
-		t.Fatal(err)
-	}
-	gone.Close()
-	eventuallyWithin(t, 40*time.Second, "all sockets to n3 are closed", func() bool { return sockets.open.Load() == 0 })
-	for _, n := range []*testNode{first, second} {
-		eventually(t, "n3 is forgotten", func() bool {
-			return n.levels.knownBy(server.ID) == 0 && n.state.running.Load().transport.LastLogged(server.ID) == 0
-		})
-	}
-	propose(t, second, "after")
+	simulate(t, func(t *testEnv) {
+		gone := newWaitingPeer(t, "n3", nil)
+		sockets := &socketCounter{Network: t.host, addr: gone.cfg.Advertise}
+		cfg, first := testConfig(t, "n1", listen(t))
+		cfg.Single, cfg.Network = true, sockets
+		eventually(t, "n1 leads", open(t, cfg, first).IsLeader)
+		second := newWaitingPeer(t, "n2", func(cfg *Config) { cfg.Network = sockets })
+		join(t, first, second, false)
+		join(t, first, gone, false)
+		wantVoters(t, second, first, second, gone)
+		server := raft.Server{ID: raft.ServerID(gone.MemberID()), Address: raft.ServerAddress(gone.cfg.Advertise)}
+		for _, n := range []*testNode{first, second} {
+			eventually(t, "Raft connects to n3", func() bool { return n.state.running.Load().transport.Connect(soon(t), server) })
+		}
+		if _, err := first.Remove(soon(t), "n3", true); err != nil {
+			t.Fatal(err)
+		}
+		gone.Close()
+		eventuallyWithin(t, 40*time.Second, "all sockets to n3 are closed", func() bool { return sockets.open.Load() == 0 })
+		for _, n := range []*testNode{first, second} {
+			eventually(t, "n3 is forgotten", func() bool {
+				return n.levels.knownBy(server.ID) == 0 && n.state.running.Load().transport.LastLogged(server.ID) == 0
+			})
+		}
+		propose(t, second, "after")
+	})
 }

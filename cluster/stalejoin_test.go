@@ -2,22 +2,17 @@ package cluster
 
 import (
 	"errors"
-	"net"
 	"testing"
 )
 
 // configAt returns the configuration of a peer with an empty data directory at the address of a closed one.
-func configAt(t *testing.T, id string, closed *testNode) (Config, *testNode) {
+func configAt(t *testEnv, id string, closed *testNode) (Config, *testNode) {
 	t.Helper()
-	l, err := net.Listen("tcp", closed.cfg.Advertise)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return testConfig(t, id, l)
+	return testConfig(t, id, listenAt(t, closed.cfg.Advertise))
 }
 
 // foreignAt starts another cluster at the address of a closed peer. Its node ID is n1, as in most clusters.
-func foreignAt(t *testing.T, closed *testNode) *testNode {
+func foreignAt(t *testEnv, closed *testNode) *testNode {
 	t.Helper()
 	cfg, n := configAt(t, "n1", closed)
 	cfg.Single = true
@@ -33,11 +28,9 @@ func powerOff(nodes []*testNode) []*testNode {
 }
 
 func TestStaleJoinEntryStopsNobody(t *testing.T) {
-	t.Parallel()
 	for name, remaining := range map[string]int{"not removed yet": 3, "removed": 2, "one member remains": 1} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			nodes := threeWith(t, patient)
+		t.Run(name, simulated(func(t *testEnv) {
+			nodes := three(t)
 			for _, n := range nodes[remaining:] {
 				eventually(t, "the member is removed", func() bool {
 					_, _ = nodes[0].Remove(soon(t), n.MemberID(), true)
@@ -53,25 +46,24 @@ func TestStaleJoinEntryStopsNobody(t *testing.T) {
 				reopen(t, nodes[1])
 			}
 			catchUp(t, back)
-		})
+		}))
 	}
 }
 
 func TestWrongDirectoryIsNotAStaleJoinEntry(t *testing.T) {
-	t.Parallel()
 	// Each case returns the configuration with which the data directory of old[0] is started.
-	for name, prepare := range map[string]func(t *testing.T, old []*testNode) Config{
-		"from an unrelated host": func(t *testing.T, _ []*testNode) Config {
+	for name, prepare := range map[string]func(t *testEnv, old []*testNode) Config{
+		"from an unrelated host": func(t *testEnv, _ []*testNode) Config {
 			cfg, _ := testConfig(t, "n1", listen(t))
 			cfg.Join = []string{single(t).cfg.Advertise}
 			return cfg
 		},
-		"no quorum remains": func(t *testing.T, old []*testNode) Config {
+		"no quorum remains": func(t *testEnv, old []*testNode) Config {
 			cfg, _ := configAt(t, "n1", old[0])
 			cfg.Join = []string{foreignAt(t, old[1]).cfg.Advertise, foreignAt(t, old[2]).cfg.Advertise}
 			return cfg
 		},
-		"the host has since joined the other cluster": func(t *testing.T, old []*testNode) Config {
+		"the host has since joined the other cluster": func(t *testEnv, old []*testNode) Config {
 			cfg, n1 := configAt(t, "n1", old[0])
 			other, n2 := testConfig(t, "n2", listen(t))
 			cfg.Expect, cfg.Join = 2, []string{cfg.Advertise, other.Advertise}
@@ -83,24 +75,23 @@ func TestWrongDirectoryIsNotAStaleJoinEntry(t *testing.T) {
 			return cfg
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		t.Run(name, simulated(func(t *testEnv) {
 			old := powerOff(three(t))
 			wantWrongDirectory(t, prepare(t, old), old[0])
-		})
+		}))
 	}
-	t.Run("from a standalone server", func(t *testing.T) {
+	t.Run("from a standalone server", simulated(func(t *testEnv) {
 		old := single(t)
 		old.Close()
 		cfg, _ := configAt(t, "n1", old)
 		cfg.Join = []string{single(t).cfg.Advertise}
 		wantWrongDirectory(t, cfg, old)
-	})
+	}))
 }
 
-func wantWrongDirectory(t *testing.T, cfg Config, owner *testNode) {
+func wantWrongDirectory(t *testEnv, cfg Config, owner *testNode) {
 	t.Helper()
-	cfg.DataDir, cfg.Profile = owner.cfg.DataDir, patient
+	cfg.DataDir = owner.cfg.DataDir
 	n, err := Open(cfg)
 	if err == nil {
 		n.Close()

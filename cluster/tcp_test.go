@@ -1,0 +1,45 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"namesrv/internal/system"
+	"namesrv/internal/testutil/rocketmq"
+)
+
+// overTCP returns an environment with the real clock and loopback sockets.
+func overTCP(t *testing.T) *testEnv {
+	return &testEnv{T: t, host: system.OrKernel(nil), freeAddr: func() string {
+		addr, err := rocketmq.FreeAddr() // no other socket takes this port while a node restarts
+		if err != nil {
+			t.Fatal(err)
+		}
+		return addr
+	}}
+}
+
+// TestClusterOverTCP covers what the simulated network lacks: socket buffers and the kernel's errors. It tolerates
+// any number of elections, because the machine may be busy.
+func TestClusterOverTCP(t *testing.T) {
+	env := overTCP(t)
+	leader, rest := leaderOf(env, three(env)...)
+	closeAll(env, leader)
+	large := strings.Repeat("x", 1<<20)
+	for _, n := range rest {
+		eventually(env, "a large command is committed", func() bool {
+			_, err := n.Propose(soon(env), []byte(large))
+			return err == nil
+		})
+	}
+	back := reopen(env, leader)
+	catchUp(env, back)
+	if !slices.Contains(back.machine.All(), large) {
+		t.Error("the restarted member lacks an acknowledged command")
+	}
+	closeAll(env, rest...)
+	eventually(env, "refused connections show that the others are down", func() bool {
+		return back.OthersAreDown(t.Context())
+	})
+}
