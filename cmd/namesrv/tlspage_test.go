@@ -21,28 +21,16 @@ import (
 
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/internal/files"
+	"namesrv/internal/testutil/markdown"
 	"namesrv/internal/testutil/platform"
 	"namesrv/internal/testutil/process"
 	"namesrv/internal/testutil/rocketmq"
 	"namesrv/remoting/gate"
 )
 
-// fenced is a code block of a Markdown page, and its language.
-type fenced struct{ language, text string }
-
-func blocksOf(page string) []fenced {
-	var blocks []fenced
-	parts := strings.Split(page, "\n```")
-	for i := 1; i < len(parts); i += 2 { // text inside and outside of code blocks alternates
-		language, text, _ := strings.Cut(parts[i], "\n")
-		blocks = append(blocks, fenced{language, text})
-	}
-	return blocks
-}
-
 // commandsOf returns the shell commands of a code block. It joins lines that end in a backslash.
 func commandsOf(block string) []string {
-	return strings.Split(strings.ReplaceAll(block, "\\\n", " "), "\n")
+	return strings.Split(strings.ReplaceAll(strings.TrimSpace(block), "\\\n", " "), "\n")
 }
 
 // tlsHost stands for one of the hosts in docs/tls.md. It has its own loopback address and free
@@ -89,17 +77,19 @@ func TestTLSPage(t *testing.T) {
 	}
 	hosts := []tlsHost{newTLSHost(t, 1), newTLSHost(t, 2), newTLSHost(t, 3)}
 	dir := t.TempDir()
-	for _, block := range blocksOf(onThisMachine(string(page), hosts)) {
+	_, steps, _ := strings.Cut(string(page), "\n## 1. ")
+	steps, _, _ = strings.Cut(steps, "\n## 4. ") // the later steps need a broker
+	for _, block := range markdown.Blocks(onThisMachine(steps, hosts)) {
 		switch {
-		case block.language == "properties":
-			if err := os.WriteFile(filepath.Join(dir, "tls.properties"), []byte(block.text), 0o600); err != nil {
+		case block.Language == "properties":
+			if err := os.WriteFile(filepath.Join(dir, "tls.properties"), []byte(block.Text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-		case block.language != "sh":
-		case strings.HasPrefix(block.text, "namesrv server"):
-			startServers(t, dir, commandsOf(block.text), hosts)
+		case block.Language != "sh":
+		case strings.HasPrefix(block.Text, "namesrv server"):
+			startServers(t, dir, commandsOf(block.Text), hosts)
 		default:
-			runBlock(t, dir, block.text)
+			runBlock(t, dir, block.Text)
 		}
 	}
 	checkClientPort(t, dir, hosts[2].client)

@@ -2,14 +2,10 @@
 # Reads the code blocks of the manual, so that a test runs them as they are written. $LAB/used-blocks records which ones
 # the test has asked for. Name a page by the same path in all calls.
 
+codeblocks=$(cd "$(dirname "${BASH_SOURCE[0]}")/../codeblocks" && pwd)
+
 # fenced_lines PAGE prints each line of each fenced block as HEADING, tab, number of the block in its section, tab, text.
-fenced_lines() {
-  awk '
-    /^ *```/ { fenced = !fenced; n += fenced; indent = index($0, "`"); next }
-    fenced { print heading "\t" n "\t" substr($0, indent); next }
-    /^#+ / { heading = $0; sub(/^#+ +/, "", heading); n = 0 }
-  ' "$1"
-}
+fenced_lines() { go run -C "$codeblocks" . <"$1"; }
 
 # block PAGE HEADING [N] prints the Nth (or first) block between this heading and the next, and fails if there is none.
 # Bash ignores a failure of $(block ...) in the arguments of a command, so assign the text to a variable first.

@@ -4,8 +4,6 @@ package compose
 
 import (
 	"encoding/json"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
@@ -13,9 +11,6 @@ import (
 
 	"namesrv/systemtest/harness"
 )
-
-// composeBlock matches the Compose commands in README.md. TestReadme in systemtest/operations runs the other blocks.
-var composeBlock = regexp.MustCompile("(?ms)^```shell\n(.*?)^```$")
 
 // composeFunction makes "docker compose" run the installed version of Compose, without a terminal.
 const composeFunction = `docker() {
@@ -33,15 +28,11 @@ type demo struct{ start, startBroker, listBrokers, restartBroker, rejoin string 
 
 func readDemo(t *testing.T) demo {
 	t.Helper()
-	readme, err := os.ReadFile(filepath.Join("..", "..", "README.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	blocks := composeBlock.FindAllStringSubmatch(string(readme), -1)
+	blocks := harness.PageBlocks(t, "../README.md", "shell") // TestReadme in systemtest/operations runs the others
 	if len(blocks) != 5 {
 		t.Fatalf("README.md has %d Compose blocks, want 5", len(blocks))
 	}
-	return demo{blocks[0][1], blocks[1][1], blocks[2][1], blocks[3][1], blocks[4][1]}
+	return demo{blocks[0].Text, blocks[1].Text, blocks[2].Text, blocks[3].Text, blocks[4].Text}
 }
 
 // shell runs commands from the manual, and logs and returns their output.

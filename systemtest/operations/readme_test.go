@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -14,9 +13,6 @@ import (
 	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
-
-// readmeBlock matches a block of commands in README.md.
-var readmeBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```$")
 
 // terminals defines shell functions for the commands that a user leaves running in another terminal. "set -m" gives each
 // its own process group, so that press_ctrl_c reaches the program and the "go run" that has started it.
@@ -52,8 +48,8 @@ func TestReadme(t *testing.T) {
 		t.Fatal(err)
 	}
 	script := terminals
-	for _, found := range readmeBlock.FindAllStringSubmatch(readFile(t, filepath.Join(root, "README.md")), -1) {
-		switch block := found[1]; {
+	for _, found := range harness.PageBlocks(t, "../README.md", "sh") {
+		switch block := found.Text; {
 		case block == "scripts/test\n": // skip this command, because scripts/test runs this test
 		case strings.HasPrefix(block, "go run"):
 			script += "in_terminal '" + block + "' 'boot success'\n"

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"namesrv/internal/testutil/markdown"
 	"namesrv/systemtest/harness"
 )
 
@@ -30,7 +31,7 @@ func (p page) blocks() map[blockID]harness.PageBlock {
 	p.t.Helper()
 	blocks, counts := map[blockID]harness.PageBlock{}, map[[2]string]int{}
 	for _, name := range pageNames {
-		for _, block := range harness.AllPageBlocks(p.t, name) {
+		for _, block := range markdown.Blocks(harness.PageText(p.t, name)) {
 			kind := [2]string{block.Section, block.Language}
 			counts[kind]++
 			blocks[blockID{block.Section, block.Language, counts[kind]}] = block

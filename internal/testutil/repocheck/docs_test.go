@@ -10,10 +10,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"namesrv/internal/testutil/markdown"
 )
 
 var (
-	codeBlock   = regexp.MustCompile("(?ms)^ *```.*?^ *```$")
 	codeSpan    = regexp.MustCompile("`[^`\n]*`")
 	linkTarget  = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	headingLine = regexp.MustCompile(`(?m)^#+ (.*)$`)
@@ -39,8 +40,16 @@ func found(pattern *regexp.Regexp, text string) (all []string) {
 	return all
 }
 
+// codeOf returns the code blocks of a page, each after a line with its language and hosts.
+func codeOf(page string) (code []string) {
+	for _, block := range markdown.Blocks(page) {
+		code = append(code, block.Language+" "+strings.Join(block.Hosts, " ")+"\n"+block.Text)
+	}
+	return code
+}
+
 func linksOf(page string) []string {
-	return found(linkTarget, codeSpan.ReplaceAllString(codeBlock.ReplaceAllString(page, ""), "code"))
+	return found(linkTarget, codeSpan.ReplaceAllString(markdown.Prose(page), "code"))
 }
 
 // leadsSomewhere reports whether a file exists, and has the heading that follows a # in the target.
@@ -49,7 +58,7 @@ func leadsSomewhere(t *testing.T, target string) bool {
 	if _, err := os.Stat(file); err != nil || anchor == "" {
 		return err == nil
 	}
-	return slices.ContainsFunc(found(headingLine, codeBlock.ReplaceAllString(textOf(t, file), "")), func(heading string) bool {
+	return slices.ContainsFunc(found(headingLine, markdown.Prose(textOf(t, file))), func(heading string) bool {
 		return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-") == anchor
 	})
 }
@@ -119,7 +128,7 @@ func TestTranslationsHaveTheSameCommands(t *testing.T) {
 			}
 		}
 		slices.Sort(links)
-		return map[string][]string{"commands": codeBlock.FindAllString(text, -1), "figures": found(figure, text), "links": slices.Compact(links)}
+		return map[string][]string{"commands": codeOf(text), "figures": found(figure, text), "links": slices.Compact(links)}
 	}
 	originals := map[string]string{"README.zh-CN.md": "README.md"}
 	translations, _ := fs.Glob(os.DirFS("."), "docs/zh-CN/*.md") // the pattern is valid
@@ -144,7 +153,7 @@ func TestPastedCommandsNeedTheirVariables(t *testing.T) {
 	pages, _ := fs.Glob(os.DirFS("."), "docs/*.md") // the pattern is valid
 	further, _ := fs.Glob(os.DirFS("."), "docs/reference/*.md")
 	for _, page := range append(pages, further...) {
-		for _, line := range destructive.FindAllString(strings.Join(codeBlock.FindAllString(textOf(t, page), -1), "\n"), -1) {
+		for _, line := range destructive.FindAllString(strings.Join(codeOf(textOf(t, page)), "\n"), -1) {
 			if unguarded.MatchString(line) {
 				t.Errorf("%s: %s", page, line)
 			}

@@ -1,0 +1,2 @@
+// Package markdown finds the code blocks of a documentation page, for the tests that run or check them.
+package markdown
