@@ -32,7 +32,7 @@ func TestAddAndRetireABroker(t *testing.T) {
 	}
 	t.Cleanup(ledger.Kill)
 
-	ns1.Run(t, "mqadmin updateTopic -n ns1:9876 -b mq1:10911 -t steps -r 3 -w 2 -o true -a +message.type=FIFO")
+	ns1.Run(t, "mqadmin updateTopic -n ns1:9876 -t steps -r 3 -w 2 -o true -a +message.type=FIFO -b "+old.Addr)
 
 	p.startBroker(t, "mq2", "broker-b", rocketmq.V551)
 	p.run(t, "exportMetadata", "success")
@@ -77,7 +77,7 @@ func TestAddAndRetireABroker(t *testing.T) {
 func (p *page) checkCopiedTopics(t *testing.T) {
 	t.Helper()
 	ns1 := p.hosts["ns1"]
-	ns1.Run(t, "mqadmin exportMetadata -n ns1:9876 -b mq2:10911 -t -f copied")
+	ns1.Run(t, "mqadmin exportMetadata -n ns1:9876 -b mq2:10911 -t -f \"$PWD/copied\"")
 	const topics = "jq -cS .topicConfigTable "
 	got, want := ns1.Run(t, topics+"copied/topic.json"), ns1.Run(t, topics+"topic.json")
 	harness.CheckWords(t, got, `"message.type":"FIFO"`, `"order":true`, `"readQueueNums":3`)
