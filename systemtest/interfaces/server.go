@@ -113,8 +113,11 @@ func (s items) addRoutes(ctx context.Context, n *harness.Node, routes []string) 
 				continue
 			}
 			path = placeholder.ReplaceAllString(pathValues.Replace(path), "0")
-			if route == "PUT /v1/snapshot" {
+			switch route {
+			case "PUT /v1/snapshot":
 				path += "?force=true"
+			case "GET /v1/debug/pprof/profile": // the default would take half of the time limit
+				path += "?seconds=1"
 			}
 			status, answer, err := send(ctx, method, "http://"+n.Admin+path, bodies[route])
 			if err != nil {
