@@ -31,7 +31,7 @@ func (n *Node) HasBeenCurrent() bool { return n.health.HasCaughtUp() && !n.healt
 // second case, the state can be older than the one before the restart.
 func (n *Node) HasLastKnownState() bool {
 	hasReplayed := n.wasMember && n.replay.done.Load() && n.machine.Now().Cluster != ""
-	return n.health.HasCaughtUp() || hasReplayed
+	return (n.health.HasCaughtUp() || hasReplayed) && !n.health.IsRemoved()
 }
 
 // Applied returns the index of the newest log entry that this peer has applied.

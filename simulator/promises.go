@@ -136,6 +136,8 @@ func mayLack(r route, b *brokerRun, l *listing) bool {
 	switch {
 	case !l.isOK() && l.from.wasEmpty.After(since):
 		return true // a new peer had not got the tables yet, and has refused the registration
+	case r.Code == rocketmq.SystemError && r.from.isLeaving:
+		return true // a removed peer refuses its pending queries rather than return stale routes
 	case !r.isCurrent() && b.unreached[r.from].After(since):
 		return true // the peer is alone, and could not reach the broker
 	case b.orphaned.After(since) && latest(b.unreached[l.from], l.from.detached).After(since.Add(-passOnTime)):

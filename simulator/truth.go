@@ -52,6 +52,7 @@ type peerTruth struct {
 	wasCurrent time.Time // it gave an answer as linearizable, since it got its disk
 	wasEmpty   time.Time // it had not done that yet
 	hadStored  int       // the KV counter at least, at that answer
+	isLeaving  bool      // its removal was requested, and it has not been admitted again
 }
 
 // groupTruth is what is known about a broker group.
