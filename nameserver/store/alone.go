@@ -58,9 +58,7 @@ func OrAlone[T any](ctx context.Context, s *Store, group, key string, change fun
 			result, err = change(ctx, s)
 		}
 		if !s.goesToJournal(err) {
-			// The change has bypassed the journal, where an end that was already replayed would hide the broker.
-			applied := s.Group.Applied()
-			s.Tables.Copy.Drop(func(e *Entry) bool { return e.Group == group && e.IsSettledAt(applied) })
+			s.Tables.Copy.dropReplayedEnds(group, s.Group.Applied())
 			return result, err
 		}
 	}

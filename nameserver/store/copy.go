@@ -234,6 +234,16 @@ func (c *Copy) hear(group, key string) (mustQueue bool) {
 	return slices.ContainsFunc(c.journal[group], func(e *Entry) bool { return e.IsPending() && (e.IsEnd() || !e.IsDoubted.Load()) })
 }
 
+// dropReplayedEnds must follow a change that has bypassed the journal, where an end that was already replayed would hide
+// the broker. The group's other settled entries go with it. Without an end, they stay until the replay is over,
+// because each drop rebuilds the copy.
+func (c *Copy) dropReplayedEnds(group string, applied uint64) {
+	isReplayed := func(e *Entry) bool { return e.Group == group && e.IsSettledAt(applied) }
+	if ends := c.Entries(func(e *Entry) bool { return isReplayed(e) && e.IsEnd() }); len(ends) > 0 {
+		c.Drop(isReplayed)
+	}
+}
+
 // Grown returns a channel that holds a value after an entry was added.
 func (c *Copy) Grown() <-chan struct{} { return c.grown }
 
