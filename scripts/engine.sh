@@ -155,7 +155,8 @@ for server in $(echo "$NAMESRV_ADDR" | tr ';' ' '); do
   nc -w 2 "${server%:*}" "${server#*:}" </dev/null || exit 1
   echo "reached $server"
 done
-exec sleep 3600
+trap 'exit 0' TERM
+while :; do sleep 1; done
 SCRIPT
   export ROCKETMQ_IMAGE=namesrv-broker:local
   tar -c -C "$root" . | docker import -c 'WORKDIR /' - "$ROCKETMQ_IMAGE" >/dev/null
