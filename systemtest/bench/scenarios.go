@@ -123,7 +123,8 @@ func runFleets(ctx context.Context, o options) error {
 	for _, sc := range o.selectedScenarios() {
 		columns := slices.DeleteFunc(slices.Clone(chosen), func(s setup) bool { return sc.keys != nil && !slices.Contains(sc.keys, s.key) })
 		if len(columns) > 0 && ctx.Err() == nil {
-			if !sc.steady || sc.fleet != servers.warmFor {
+			isBurst := sc.fleet.interval == 0 // bursts of the same fleet send different requests
+			if !sc.steady || isBurst || sc.fleet != servers.warmFor {
 				servers.stop()
 			}
 			servers.o.hasRSA = sc.fleet.hasRSA
