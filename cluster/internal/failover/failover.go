@@ -73,6 +73,7 @@ type Config struct {
 
 	Commit    func(context.Context, machine.Entry) (index uint64, res []byte, err error)
 	ProbeRead func()
+	ProbeDisk func()                   // writes once, which updates the write times
 	IsOlder   func(raft.ServerID) bool // reports whether a member knows a lower feature level than this binary
 }
 

@@ -17,6 +17,7 @@ import (
 const (
 	progressInterval = 2 * time.Second
 	slowCommit       = 500 * time.Millisecond // a leader that is faster stays
+	slowDisk         = slowCommit / 2         // a commit takes two writes in a row
 	fasterBy         = 4                      // factor by which a successor must beat it
 	never            = time.Hour              // stands for the time of a commit that fails
 )
@@ -50,7 +51,7 @@ func (p *Progress) hasTrouble() bool {
 	if len(voters) < 3 { // every commit needs all of them
 		return false
 	}
-	if p.ownWriteTime() >= slowCommit/2 {
+	if p.ownWriteTime() >= slowDisk {
 		return true
 	}
 	isSilentOrTroubled := func(st *clusterpb.StatusReply) bool { return st == nil || st.Troubled }
@@ -71,12 +72,16 @@ func (p *Progress) ownWriteTime() time.Duration {
 
 // leaveIfSlow hands over the leadership without Raft's transfer, whose steps would each wait for a commit.
 func (p *Progress) leaveIfSlow(term uint64) {
-	own := p.commitTime(p.ctx, p.ownWriteTime())
+	write := p.ownWriteTime()
+	own := p.commitTime(p.ctx, write)
 	if own < slowCommit {
 		return
 	}
 	p.ProbeRead()
 	next, best := p.fasterVoter(own)
+	if best != nil && write >= slowDisk && p.isDiskFastAgain() {
+		return
+	}
 	// A slow leader notices late that it has been replaced.
 	if best != nil && p.Raft.Term() == term && best.Term == term {
 		p.Log.Warn("transferring leadership because another voter could commit writes much faster",
@@ -87,6 +92,12 @@ func (p *Progress) leaveIfSlow(term uint64) {
 	} else if own == never {
 		p.reconnectOnce()
 	}
+}
+
+// isDiskFastAgain measures the disk anew. When shared storage recovers, the voter that writes first only seems faster.
+func (p *Progress) isDiskFastAgain() bool {
+	p.tasks.Go(p.ProbeDisk)
+	return holdsWithin(p.ctx, slowDisk, func() bool { return p.Disk.WriteTimes().Usual < slowDisk })
 }
 
 // fasterVoter returns the voter with the longest log among those that could commit much faster. best is nil if there is none.
