@@ -77,6 +77,7 @@ type brokerRun struct {
 	tablesSent  int
 	partsSent   int64  // each advances the data version, which the broker does not store
 	copiesFrom  string // address of the master in the first answer to the last registration
+	minAddr     string // of the broker with the lowest ID, according to the last notification
 	replica
 	brokerTruth
 	orphanTruth

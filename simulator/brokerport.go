@@ -11,12 +11,17 @@ import (
 // What a broker answers at its own port.
 
 // Requests that a broker answers.
-const codeConfig, codeEpochs, codeRoleChanged = 26, 1007, 1008
+const codeConfig, codeMinIDChanged, codeEpochs, codeRoleChanged = 26, 905, 1007, 1008
 
 // otherSettings makes the configuration larger than a packet. A real one has 14.5 KB.
 var otherSettings = strings.Repeat("setting=value\n", 120)
 
 func (g *group) delay() time.Duration { return time.Duration(g.DelayMS) * time.Millisecond }
+
+// canCommand reports whether a group's brokers accept requests from every peer.
+func (w *world) canCommand(g *group) bool {
+	return !g.Firewalled && !g.HasOldACL && (w.HasKey || !g.ChecksKeys)
+}
 
 // serve answers a request.
 func (r *brokerRun) serve(f *rocketmq.Frame) *rocketmq.Frame {
@@ -33,6 +38,9 @@ func (r *brokerRun) serve(f *rocketmq.Frame) *rocketmq.Frame {
 		return &rocketmq.Frame{Code: rocketmq.NoPermission, Remark: "username cannot be null"}
 	case f.Code == codeConfig:
 		return &rocketmq.Frame{Body: r.config()}
+	case f.Code == codeMinIDChanged:
+		r.minAddr = f.Fields["minBrokerAddr"]
+		return new(rocketmq.Frame)
 	case g.Mode != Controlled:
 		return &rocketmq.Frame{Code: rocketmq.SystemError}
 	case f.Code == codeEpochs:

@@ -8,11 +8,13 @@
 //	reset.go                           brokers that lose their store or their name while all peers are down
 //	removal.go                         peers that are removed and rejoin
 //	hits.go                            faults that are aimed at a role and at a disk write
-//	random.go, dense.go                the schedule of a seed
+//	leaders.go                         single faults of peers, and the elections that they may cause
+//	random.go                          the schedule of a seed, with dense.go, single.go and stranded.go
 //	world.go, peer.go, broker*.go      the programs; a peer is the unchanged server.Run
 //	clients.go                         asks the peers all the time
 //	history.go, linearizable.go        concurrent KV clients, and the checks of their history
 //	truth.go, promises.go, masters.go  what is true, and what the answers must then be
+//	deaths.go, orphans.go              when a dead broker must leave the routes, and until when it must stay
 //	report.go, shrink.go               explain a broken promise, and shorten its schedule
 //	exact.go, simulate/                exact replay, and the program behind scripts/simulate
 //	coverage.go                        counts the rare paths that a run has reached

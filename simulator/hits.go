@@ -1,7 +1,7 @@
 package simulator
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"time"
 )
@@ -18,9 +18,12 @@ var hitFaults = map[string]func(victim, other string) Step{
 	"disk hangs":  func(victim, _ string) Step { return DiskHangs(victim) },
 	"disk lies":   func(victim, _ string) Step { return DiskLies(victim) },
 	"disk full":   func(victim, _ string) Step { return DiskFull(victim) },
+	"disk slow":   func(victim, _ string) Step { return DiskSlow(victim, 4) },
+	"narrow all":  func(victim, _ string) Step { return Narrow(victim, "*") },
 	"isolate":     func(victim, _ string) Step { return Isolate(victim) },
 	"sever":       func(victim, _ string) Step { return Sever(victim) },
 	"cut":         Cut,
+	"refuse":      Refuse,
 	"narrow":      Narrow,
 	"cut output":  CutOneWay,
 	"cut input":   func(victim, other string) Step { return CutOneWay(other, victim) },
@@ -61,11 +64,8 @@ func (w *world) strike(victim *peer, fault string, writes int, seconds float64) 
 	if w.settle(); w.ctx.Err() != nil {
 		return
 	}
-	chosen := hitFaults[fault](victim.name, w.otherThan(victim).name)
-	w.result.Steps[chosen.kind]++
-	w.timeline.add("step", fmt.Sprint(chosen.At(time.Since(w.began).Seconds()).For(seconds)))
 	w.observe()
-	undo := chosen.do(w)
+	undo := w.apply(hitFaults[fault](victim.name, w.otherThan(victim).name).For(seconds))
 	w.observe()
 	w.startClients(callLimit)
 
@@ -81,7 +81,9 @@ func (w *world) strike(victim *peer, fault string, writes int, seconds float64) 
 }
 
 // lastLeader returns the peer that was elected last. It may have been deposed since.
-func (w *world) lastLeader() *peer { return w.peer(w.timeline.lastLeader()) }
+func (w *world) lastLeader() *peer {
+	return w.peer(cmp.Or(w.timeline.lastElection().winner, peerName(0)))
+}
 
 func (w *world) otherThan(p *peer) *peer { return pick(w.rng, p.others()) }
 

@@ -93,8 +93,7 @@ func (w *world) hasElectedSuccessor(master *brokerRun, epoch int) bool {
 
 // canMove reports whether nothing stands in the way of a planned move to a slave.
 func (g *group) canMove(to *broker) bool {
-	w, master := to.w, g.master()
-	isAccessible := !g.Firewalled && (w.HasKey || !g.ChecksKeys)
+	master := g.master()
 	isSteady := time.Since(g.changed) > calmTime && count(g.brokers, (*broker).isAlive) == len(g.brokers)
-	return isAccessible && isSteady && master != nil && slices.Contains(master.inSync, to.id)
+	return to.w.canCommand(g) && isSteady && master != nil && slices.Contains(master.inSync, to.id)
 }

@@ -7,6 +7,7 @@ import "time"
 const (
 	adoptionTime   = 20 * time.Second // for a healthy majority to elect a leader and probe an orphan
 	orphanDeadline = time.Minute      // from the death of an orphan until its removal
+	probeInterval  = 10 * time.Second // between two probes of an orphan
 	massFailure    = 10               // so many silent brokers can look like a network failure
 )
 
@@ -64,16 +65,21 @@ func (w *world) checkOrphan(r route, b *brokerRun) {
 // isSteadySince reports whether there has been a healthy majority, and no fault has begun or ended.
 func (w *world) isSteadySince(t time.Time) bool { return latest(w.majoritySince, w.shaken).Before(t) }
 
-// checkDeadOrphan: an orphan that dies leaves within a minute, unless there is another fault.
+// checkDeadOrphan: an orphan that dies leaves within a minute, unless there is another fault. If most die
+// together, they also time out together, and get a second timeout.
 func (w *world) checkDeadOrphan(r route, b *brokerRun) {
 	wasKept := b.adopted.After(b.protectedSince()) && w.isSteadySince(b.ended.Add(-adoptionTime))
 	if !wasKept || !r.isCurrent() || r.asked.Sub(b.ended) < orphanDeadline+w.latencyOf(b.group) {
 		return
 	}
 	isSilent := func(other *broker) bool { return !other.isAlive() || other.run.unreached[r.from].After(b.ended) }
-	if count(w.brokers, isSilent) < massFailure {
-		_, isListed := r.ids[b.addr]
+	_, isListed := r.ids[b.addr]
+	secondTimeout := b.ended.Add(2*b.group.timeout() - probeInterval - verdictTime)
+	switch {
+	case count(w.brokers, isSilent) < massFailure:
 		w.expect(dropsDead, !isListed, b.group.name, "%s lists %s, which died a minute ago while its peer was down", &r, b)
 		w.result.Reached[orphanRemoved]++
+	case b.endedWithMost() && time.Now().Before(secondTimeout):
+		w.expect(awaitsSilent, isListed, b.group.name, "%s lacks %s, although most brokers are silent", &r, b)
 	}
 }

@@ -136,6 +136,7 @@ func (p *peer) config(r *peerRun) *config.Config {
 	defaults, _ := settings.Load(settings.Source{Home: p.dir}) // without a file, there are no problems
 	values, err := defaults.With(map[string]string{
 		settings.EnableController:           "true",
+		"notifyMinBrokerIdChanged":          strconv.FormatBool(p.w.NotifiesBrokers),
 		"deleteTopicWithBrokerRegistration": strconv.FormatBool(p.w.DeletesTopics),
 	})
 	must(err)

@@ -1,7 +1,6 @@
 package simulator
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,23 +13,27 @@ import (
 type Promise string
 
 const (
-	listsLive     Promise = "1 live brokers are listed"
-	routesTopics  Promise = "1 live topics are routed with their current queues"
-	keepsRunning  Promise = "7 a peer runs and answers"
-	dropsDead     Promise = "2 dead brokers leave"
-	staysDead     Promise = "2 dead brokers do not return"
-	dropsLost     Promise = "3 no route outlives its broker or topic after a full restart"
-	keepsChanges  Promise = "4 routes show acknowledged changes"
-	keepsValues   Promise = "4 KV is linearizable"
-	appliesOnce   Promise = "4 an acknowledged write is neither lost nor repeated"
-	oneMaster     Promise = "5 one master in each epoch"
-	keepsMessages Promise = "5 an elected master has all acknowledged messages"
-	getsMaster    Promise = "5 a group gets a master"
-	leavesNoTrace Promise = "6 a fault leaves no trace"
-	takesWrites   Promise = "7 a healthy majority takes writes"
-	hidesHostLoss Promise = "7 no request fails when one host dies"
-	obeysAdmins   Promise = "7 a transfer or a move succeeds when nothing is broken"
-	doctorSpeaks  Promise = "7 doctor reports a peer that is alone"
+	listsLive      Promise = "1 live brokers are listed"
+	routesTopics   Promise = "1 live topics are routed with their current queues"
+	awaitsSilent   Promise = "1 a silent broker is not removed early"
+	keepsRunning   Promise = "7 a peer runs and answers"
+	dropsDead      Promise = "2 dead brokers leave"
+	staysDead      Promise = "2 dead brokers do not return"
+	getsStandIn    Promise = "2 a slave stands in for a dead master"
+	dropsLost      Promise = "3 no route outlives its broker or topic after a full restart"
+	keepsChanges   Promise = "4 routes show acknowledged changes"
+	keepsValues    Promise = "4 KV is linearizable"
+	appliesOnce    Promise = "4 an acknowledged write is neither lost nor repeated"
+	oneMaster      Promise = "5 one master in each epoch"
+	keepsMessages  Promise = "5 an elected master has all acknowledged messages"
+	getsMaster     Promise = "5 a group gets a master"
+	leavesNoTrace  Promise = "6 a fault leaves no trace"
+	takesWrites    Promise = "7 a healthy majority takes writes"
+	hidesHostLoss  Promise = "7 no request fails when one host dies"
+	keepsLeader    Promise = "7 a healthy leader is not deposed"
+	replacesLeader Promise = "7 a failed leader is replaced in time"
+	obeysAdmins    Promise = "7 a transfer or a move succeeds when nothing is broken"
+	doctorSpeaks   Promise = "7 doctor reports a peer that is alone"
 )
 
 // isUndoneByRestore reports whether a promise is about the data that the restore of a backup replaces.
@@ -74,6 +77,8 @@ func (w *world) checkRoute(r route) {
 	for _, b := range w.occupants {
 		if r.topic == sharedTopic && !b.ended.IsZero() {
 			w.checkDead(r, b)
+			w.checkPatience(r, b)
+			w.checkStandIn(r, b)
 			w.checkDeadOrphan(r, b)
 		}
 	}
@@ -154,66 +159,6 @@ func mayLack(r route, b *brokerRun, l *listing) bool {
 		return true // a volume was set back, and the peers have yet to find out who is master
 	}
 	return false
-}
-
-// checkDead: dead and stopped brokers leave in the time that docs/reference/dead-brokers.md gives, and do not return.
-func (w *world) checkDead(r route, b *brokerRun) {
-	_, isListed := r.ids[b.addr]
-	if deadline := w.deadline(r, b); !deadline.IsZero() && r.asked.After(deadline) {
-		w.expect(dropsDead, !isListed, b.group.name, "%s lists %s, which ended %v ago", &r, b, time.Since(b.ended).Round(time.Second))
-	}
-	switch {
-	case !r.isCurrent():
-	case b.wasBusy || len(b.replayers) > 0 || b.ended.Sub(b.unsettled) < 2*time.Minute: // exception: a registration may still be on its way
-	case b.missed.IsZero():
-		if !isListed {
-			b.missed = time.Now()
-		}
-	case r.asked.After(b.missed):
-		w.expect(staysDead, !isListed, b.group.name, "%s lists %s again, which had left", &r, b)
-	}
-}
-
-// deadline returns from when an answer must lack a dead broker, or zero.
-func (w *world) deadline(r route, b *brokerRun) time.Time {
-	learning := b.ended.Add(-75*time.Second - 2*b.group.extraPeriod()) // peers need two intervals to measure them
-	isCalm := latest(w.faulty, b.started).Before(learning) && !b.wasBusy
-	switch {
-	case !r.isCurrent() && !w.hasOtherGroup(r.from, b.group):
-		return time.Time{} // a peer that is alone gives the stored route of a topic that would have none
-	case !r.isCurrent() && !b.wasBusy && b.knownTo[r.from.run]:
-		return b.goodbyes[r.from.run]
-	case !r.isCurrent():
-		return time.Time{}
-	case !b.dismissed.IsZero() && !b.wasBusy && len(b.replayers) == 0:
-		return b.dismissed
-	case !b.dismissed.IsZero() && !b.wasBusy && w.canReplayEnd(b):
-		return latest(slices.Collect(maps.Values(b.goodbyes))...).Add(passOnTime)
-	case isCalm && b.how == killed:
-		return b.ended.Add(2*time.Second + w.latencyOf(b.group))
-	case isCalm && w.mostAnswer(b) && !b.group.Firewalled:
-		return b.ended.Add(40*time.Second + b.group.extraPeriod() + w.latencyOf(b.group))
-	case isCalm:
-		return b.ended.Add(b.group.timeout() + 7*time.Second + w.latencyOf(b.group))
-	}
-	return latest(b.ended, w.shaken, w.majoritySince).Add(longestDeadline)
-}
-
-// canReplayEnd reports whether the peers that were replaying a broker's registration know that it has stopped, and have
-// been able to tell a healthy majority ever since.
-func (w *world) canReplayEnd(b *brokerRun) bool {
-	cannotTell := func(p *peer) bool { return b.goodbyes[p.run].IsZero() || p.detached.After(b.ended) }
-	return w.shaken.Before(b.ended) && !slices.ContainsFunc(b.replayers, cannotTell)
-}
-
-// latencyOf is how much longer than on a LAN it takes to remove a broker: the peers probe it for twice its latency, and
-// exchange a few messages. With the WAN profile, they probe a broker that they have not measured for 1.6 s.
-func (w *world) latencyOf(g *group) time.Duration {
-	extra := 10*w.roundTrip() + 2*g.delay()
-	if w.hasWANVoter() {
-		extra += 1200 * time.Millisecond
-	}
-	return extra
 }
 
 // checkChanges: acknowledged wipes, drains and deletions show at once. A peer that is alone only because it is slow shows them later.

@@ -6,9 +6,14 @@ import (
 	"math/rand/v2"
 )
 
-// Random returns the schedule of a seed. Odd seeds test the routes of a varied fleet, and even ones the log.
+// Random returns the schedule of a seed.
 func Random(seed uint64) Schedule {
-	if seed%2 == 0 {
+	switch {
+	case seed%20 == 4:
+		return stranded(seed)
+	case seed%5 == 0:
+		return single(seed)
+	case seed%2 == 0:
 		return dense(seed)
 	}
 	return stormy(seed)
@@ -120,7 +125,7 @@ func (d *dice) layout() Layout {
 	if d.oneIn(2) {
 		d.SnapshotBytes = pick(d.Rand, []int64{8_000, 50_000})
 	}
-	d.DeletesTopics = d.oneIn(3)
+	d.DeletesTopics, d.NotifiesBrokers = d.oneIn(3), d.oneIn(2)
 	hasFirewall := d.oneIn(4)
 	for left := pick(d.Rand, []int{8, 8, 8, 8, 14}); left > 0; {
 		g := Group{Mode: pick(d.Rand, modes), Slaves: d.IntN(2), ChecksKeys: d.oneIn(4), Uses217: d.oneIn(3)}

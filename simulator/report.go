@@ -9,6 +9,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -101,8 +102,17 @@ type timeline struct {
 	began time.Time
 	dir   string // differs between runs, so it is removed from paths
 
-	mu    sync.Mutex // this mutex guards the field below
-	lines []string
+	mu       sync.Mutex // this mutex guards the fields below
+	lines    []string
+	election election // the last one
+}
+
+// election is the moment at which a new leader was ready.
+type election struct {
+	number int // counts from 1
+	winner string
+	term   int
+	at     time.Time
 }
 
 func (t *timeline) add(who, what string) {
@@ -110,6 +120,11 @@ func (t *timeline) add(who, what string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.lines = append(t.lines, fmt.Sprintf("%8.3f %-5s %s", time.Since(t.began).Seconds(), who, strings.TrimSpace(what)))
+	if rest, isElection := strings.CutPrefix(what, "cluster: leading: term="); isElection {
+		term, err := strconv.Atoi(strings.Fields(rest)[0])
+		must(err)
+		t.election = election{t.election.number + 1, who, term, time.Now()}
+	}
 }
 
 func (t *timeline) all() []string {
@@ -118,16 +133,10 @@ func (t *timeline) all() []string {
 	return slices.Clone(t.lines)
 }
 
-// lastLeader returns the name of the peer that has logged the last election.
-func (t *timeline) lastLeader() string {
+func (t *timeline) lastElection() election {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, line := range slices.Backward(t.lines) {
-		if strings.Contains(line, " cluster: leading: ") {
-			return strings.Fields(line)[1]
-		}
-	}
-	return peerName(0)
+	return t.election
 }
 
 // about returns the last lines that help to understand what has happened to a group or a peer.

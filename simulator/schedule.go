@@ -14,6 +14,7 @@ type Layout struct {
 	Sites            int  // peers and the brokers of a group are spread over them in turn; 0 means 1
 	HasKey           bool // the peers sign their requests to brokers
 	DeletesTopics    bool // deleteTopicWithBrokerRegistration
+	NotifiesBrokers  bool // notifyMinBrokerIdChanged
 	Groups           []Group
 
 	RoundTripMS   int   // latency between sites

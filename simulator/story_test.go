@@ -55,8 +55,7 @@ func (s story) begin(faults ...Step) (end func()) {
 	s.settle()
 	for _, fault := range faults {
 		s.observe()
-		s.timeline.add("step", fault.At(time.Since(s.began).Seconds()).String())
-		undo = append(undo, fault.do(s.world))
+		undo = append(undo, s.apply(fault))
 	}
 	s.observe()
 	return func() {

@@ -24,6 +24,9 @@ type truth struct {
 
 	hostLoss hostLoss // the last one
 
+	hasSingleFaults   bool // see ExpectSingleFaults
+	expectedElections int  // since the start
+
 	withoutDNS int       // faults of the resolver that have not ended
 	lostDNS    time.Time // when the first of them began
 

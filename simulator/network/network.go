@@ -15,6 +15,7 @@ type Network struct {
 	hosts     map[string]*Host // by name and by IP address
 	cuts      []*Filter
 	narrow    []*Filter     // these drop only large packets
+	refusals  []*Filter     // cuts at which a firewall refuses connections
 	resolvers []*Resolver   // the newest counts
 	distance  time.Duration // added to each packet between sites
 	port      uint16        // the source port that was given out last
@@ -65,6 +66,12 @@ func (h *Host) Block(port uint16) {
 
 // Cut drops packets between different hosts, until heal is called.
 func (n *Network) Cut(drops Filter) (heal func()) { return add(n, &n.cuts, &drops) }
+
+// Refuse is like Cut, but new connections fail at once, as if nothing listened.
+func (n *Network) Refuse(drops Filter) (heal func()) {
+	pass, accept := n.Cut(drops), add(n, &n.refusals, &drops)
+	return func() { pass(); accept() }
+}
 
 // Narrow is like Cut, but drops only packets with more than mtu bytes, and tells nobody.
 func (n *Network) Narrow(drops Filter) (heal func()) { return add(n, &n.narrow, &drops) }

@@ -1,0 +1,126 @@
+package simulator
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// The checks of when a dead broker leaves the routes: neither later nor earlier than docs/reference/dead-brokers.md says.
+
+const (
+	probedSilence = 38 * time.Second // the shortest silence after which probes remove a broker
+	scanTime      = 7 * time.Second  // from the end of a timeout until the removal
+)
+
+// learningTime is how long the peers need to measure a registration interval.
+func learningTime(period time.Duration) time.Duration { return 2*period + 15*time.Second }
+
+// endedInCalm reports whether the peers knew a broker's interval when it ended, and no other fault has disturbed them.
+func (r *brokerRun) endedInCalm() bool {
+	learning := r.ended.Add(-learningTime(registerPeriod + r.group.extraPeriod()))
+	return latest(r.w.faulty, r.started).Before(learning) && !r.wasBusy
+}
+
+// endedWithMost reports whether so many brokers fell silent at the same time that the leader may double their timeouts.
+func (r *brokerRun) endedWithMost() bool {
+	silent := count(r.w.brokers, func(b *broker) bool { return b.run.how == vanished && b.run.ended.Equal(r.ended) })
+	return silent >= massFailure && 2*silent > len(r.w.brokers)
+}
+
+// checkPatience: a silent broker may only be pausing, so it keeps its routes until its time is up.
+func (w *world) checkPatience(r route, b *brokerRun) {
+	g := b.group
+	mayBeReplaced := b != b.run || g.Mode == Controlled
+	if !w.hasSingleFaults || b.how != vanished || !b.endedInCalm() || mayBeReplaced {
+		return
+	}
+	patience := g.timeout()
+	isProbed, looksLikeOutage := !g.Firewalled || g.On != "", count(w.brokers, (*broker).isAlive) <= 1
+	if isProbed && !looksLikeOutage {
+		patience = min(patience, probedSilence)
+	}
+	if silence := time.Since(b.renewed[g.knows[0]]); silence < patience {
+		_, isListed := r.ids[b.addr]
+		w.expect(awaitsSilent, isListed, g.name, "%s lacks %s, which has been silent for only %v", &r, b, silence)
+	}
+}
+
+// checkDead: dead and stopped brokers leave in the time that docs/reference/dead-brokers.md gives, and do not return.
+func (w *world) checkDead(r route, b *brokerRun) {
+	_, isListed := r.ids[b.addr]
+	if deadline := w.deadline(r, b); !deadline.IsZero() && r.asked.After(deadline) {
+		w.expect(dropsDead, !isListed, b.group.name, "%s lists %s, which ended %v ago", &r, b, time.Since(b.ended).Round(time.Second))
+	}
+	switch {
+	case !r.isCurrent():
+	case b.wasBusy || len(b.replayers) > 0 || b.ended.Sub(b.unsettled) < 2*time.Minute: // exception: a registration may still be on its way
+	case b.missed.IsZero():
+		if !isListed {
+			b.missed = time.Now()
+		}
+	case r.asked.After(b.missed):
+		w.expect(staysDead, !isListed, b.group.name, "%s lists %s again, which had left", &r, b)
+	}
+}
+
+// deadline returns from when an answer must lack a dead broker, or zero.
+func (w *world) deadline(r route, b *brokerRun) time.Time {
+	isCalm, timeout := b.endedInCalm(), b.group.timeout()+scanTime
+	if b.endedWithMost() {
+		timeout *= 2
+	}
+	switch {
+	case !r.isCurrent() && !w.hasOtherGroup(r.from, b.group):
+		return time.Time{} // a peer that is alone gives the stored route of a topic that would have none
+	case !r.isCurrent() && !b.wasBusy && b.knownTo[r.from.run]:
+		return b.goodbyes[r.from.run]
+	case !r.isCurrent():
+		return time.Time{}
+	case !b.dismissed.IsZero() && !b.wasBusy && len(b.replayers) == 0:
+		return b.dismissed
+	case !b.dismissed.IsZero() && !b.wasBusy && w.canReplayEnd(b):
+		return latest(slices.Collect(maps.Values(b.goodbyes))...).Add(passOnTime)
+	case isCalm && b.how == killed:
+		return b.ended.Add(2*time.Second + w.latencyOf(b.group))
+	case isCalm && w.mostAnswer(b) && !b.group.Firewalled:
+		return b.ended.Add(40*time.Second + b.group.extraPeriod() + w.latencyOf(b.group))
+	case isCalm:
+		return b.ended.Add(timeout + w.latencyOf(b.group))
+	}
+	return latest(b.ended, w.shaken, w.majoritySince).Add(max(timeout, longestDeadline))
+}
+
+// canReplayEnd reports whether the peers that were replaying a broker's registration know that it has stopped, and have
+// been able to tell a healthy majority ever since.
+func (w *world) canReplayEnd(b *brokerRun) bool {
+	cannotTell := func(p *peer) bool { return b.goodbyes[p.run].IsZero() || p.detached.After(b.ended) }
+	return w.shaken.Before(b.ended) && !slices.ContainsFunc(b.replayers, cannotTell)
+}
+
+// latencyOf is how much longer than on a LAN it takes to remove a broker: the peers probe it for twice its latency, and
+// exchange a few messages. With the WAN profile, they probe a broker that they have not measured for 1.6 s.
+func (w *world) latencyOf(g *group) time.Duration {
+	extra := 10*w.roundTrip() + 2*g.delay()
+	if w.hasWANVoter() {
+		extra += 1200 * time.Millisecond
+	}
+	return extra
+}
+
+// checkStandIn: once the master of an acting group is removed, the group is read-only, and its slaves are notified.
+func (w *world) checkStandIn(r route, master *brokerRun) {
+	g := master.group
+	isRemoved := master == g.brokers[0].run && !master.missed.IsZero() && r.asked.After(master.missed)
+	isOnlyLoss := w.hasSingleFaults && master.endedInCalm() && count(g.brokers, (*broker).isAlive) == g.Slaves
+	if g.Mode != Acting || !isRemoved || !isOnlyLoss {
+		return
+	}
+	w.expect(getsStandIn, !r.writable[g.name], g.name, "%s is writable at %s, which has no master", &r, g)
+	if w.NotifiesBrokers && w.canCommand(g) && time.Since(master.missed) > time.Second+w.latencyOf(g) {
+		for _, slave := range g.brokers[1:] {
+			isNotified := slave.run.minAddr == g.brokers[1].run.addr
+			w.expect(getsStandIn, isNotified, g.name, "%s was not told that %s has the lowest ID", slave, g.brokers[1])
+		}
+	}
+}
