@@ -124,3 +124,22 @@ func TestBlockedHeartbeats(t *testing.T) {
 	})
 	hasLine(t, result, "broker removed", "silent for 10 s")
 }
+
+// TestPauseDoesNotLengthenTheInterval has a broker that responds to its ping before it registers again.
+func TestPauseDoesNotLengthenTheInterval(t *testing.T) {
+	playStory(t, Layout{Voters: 1, Groups: make([]Group, 2)}, 110, func(s story) {
+		b := s.broker("a0")
+		s.awaitRegistration(b, s.peers[0])
+		s.inTurn(b.run.registering, func() {
+			resume := s.begin(Hang("a0"), Hang("b0")) // together, so that neither is removed
+			s.wait(65)
+			resume()
+			s.wait(2)
+		})
+		s.wait(76)
+		s.awaitRegistration(b, s.peers[0])
+		s.begin(Hang("a0"))
+		s.see(40, s.peers, unlisted(b.run.addr))
+		s.end()
+	})
+}

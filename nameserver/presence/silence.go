@@ -73,6 +73,9 @@ func (s *Sessions) checkSilence(ctx context.Context) (wait time.Duration, excuse
 	now := s.clock.Now()
 	for _, e := range s.byBroker {
 		if e.state.awaitsPing() && e.ping.isAnswered() {
+			if wasPaused := !e.state.in(witness, overdue); wasPaused {
+				e.cadence.last = now // a pause must not lengthen the estimated interval
+			}
 			s.transitionLocked(e, signOfLife, now)
 		}
 	}
