@@ -322,6 +322,14 @@ func (h *Heartbeats) isAlive(broker string, id int64) bool {
 	return b != nil && b.isAlive(h.clock.Now())
 }
 
+// HasExited reports whether a broker's heartbeats ended because it disconnected or unregistered, not with a timeout.
+func (h *Heartbeats) HasExited(broker string, id int64) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	b := h.byMember[member{broker, id}]
+	return b != nil && b.goneAt() == b.gone
+}
+
 // beganAbove reports whether a broker was beyond an epoch already when this peer first heard it.
 func (h *Heartbeats) beganAbove(m member, epoch int32) bool {
 	h.mu.Lock()

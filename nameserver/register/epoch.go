@@ -2,6 +2,7 @@ package register
 
 import (
 	"context"
+	"time"
 
 	"namesrv/fsm"
 	"namesrv/nameserver/controller"
@@ -31,7 +32,33 @@ func (h *Handlers) keepEpoch(r *registration) {
 // dropEpoch resets the state version of a decoded registration if its sender has left controller mode. A broker keeps
 // its last epoch in topics.json, and would otherwise be refused as a replaced master.
 func (h *Handlers) dropEpoch(ctx context.Context, r *registration) {
-	if r.reg.Level10 && !r.lacksEpoch && h.elections.HasLeft(ctx, r.reg, h.IsCopy()) {
-		r.version.StateVersion, r.reg.DataVersion.StateVersion = 0, 0
+	if !r.reg.Level10 || r.who.id != 0 {
+		return
 	}
+	hasLeft := h.elections.HasLeft(ctx, r.reg, h.IsCopy())
+	switch state := h.State(); {
+	case hasLeft && h.mayBeResuming(state, r.who):
+		r.version.StateVersion = max(int64(state.ElectionGroup(r.who.broker).MasterEpoch)-1, 1)
+	case hasLeft:
+		r.version.StateVersion = 0
+	case r.version.StateVersion == 0:
+		h.fillEpoch(ctx, r) // heartbeats may have resumed since the first attempt
+	}
+	r.reg.DataVersion.StateVersion = r.version.StateVersion
+}
+
+// resumeLimit is how long a replaced master has to send a heartbeat again. A restarted broker repeats its first
+// registration after 10 s.
+const resumeLimit = 5 * time.Second
+
+// mayBeResuming reports whether a master may have been paused together with its successor, instead of having left
+// controller mode. Its registration cannot wait for the heartbeat, because both need the same threads of the broker.
+func (h *Handlers) mayBeResuming(state *fsm.State, who brokerID) bool {
+	set, own := state.ElectionGroup(who.broker), state.LiveByKey(who.key())
+	if isRoutedMaster := own != nil && own.ID == 0; isRoutedMaster || set == nil {
+		return false
+	}
+	isSuccessorRouted := state.Live(who.cluster, who.broker, set.MasterAddr()) != nil
+	mayBePaused := isSuccessorRouted && !h.elections.Heartbeats.HasExited(who.broker, set.Master)
+	return mayBePaused && time.Since(h.lateMasters.firstSeen(state, who.broker)) < resumeLimit
 }

@@ -31,14 +31,14 @@ type election struct {
 	epoch int32
 }
 
-// lateSlaves records when the winner of an election first registered with this peer as a slave.
-type lateSlaves struct {
+// lateRoles records when a broker first registered with this peer in the role that it had before an election.
+type lateRoles struct {
 	mu    sync.Mutex // guards first
 	first map[election]time.Time
 }
 
 // firstSeen returns the time of the first call for a group's current election. The group must have an election record.
-func (l *lateSlaves) firstSeen(state *fsm.State, group string) time.Time {
+func (l *lateRoles) firstSeen(state *fsm.State, group string) time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	current := election{group, state.ElectionGroup(group).MasterEpoch}

@@ -35,7 +35,8 @@ type common struct {
 	elections   *controller.Handlers
 	repeats     repeats
 	inventories inventories
-	lateSlaves  lateSlaves
+	lateSlaves  lateRoles
+	lateMasters lateRoles
 	Conflicts   conflictLog
 	refusals    loglimit.Limit // limits the log lines about refused registrations
 	changes     loglimit.Limit // limits the log lines about changed registrations
