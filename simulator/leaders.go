@@ -22,8 +22,6 @@ const (
 	afterExit    = 400 * time.Millisecond // less than the heartbeat timeout
 	afterSilence = 800 * time.Millisecond
 	perSplitVote = time.Second // the longest election timeout
-
-	failoverWait = 30 // seconds; recoveryTime applies to all other faults
 )
 
 // leaderFaults has the faults of hitFaults that cost a peer the leadership, and how long that may take.
@@ -46,7 +44,7 @@ func FailLeader(fault string) Step {
 // checkFailover keeps writing, because some faults show only then, and checks when the next leader is ready.
 func (w *world) checkFailover(before election, limit time.Duration) {
 	old, began := w.peer(before.winner), time.Now()
-	for w.lastLeader() == old && time.Since(began) < recoveryTime && w.sleep(w.ctx, time.Second) {
+	for w.lastLeader() == old && time.Since(began) < w.recoveryLimit() && w.sleep(w.ctx, time.Second) {
 		w.spawn(func() { old.put("failing", old.name, time.Since(w.began).String()+padding) })
 	}
 	next := w.timeline.lastElection()

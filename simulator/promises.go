@@ -155,10 +155,22 @@ func mayLack(r route, b *brokerRun, l *listing) bool {
 		return true // another master has been elected
 	case b.group.Mode == Controlled && b.masterEpoch() > l.Epoch && l.ID != 0 && master != "" && master != b.addr:
 		return true // the same, before the broker could register as the master at this peer
+	case l.ID != 0 && b.group.masterOmits(r.topic, l.from, r.asked):
+		return true // Apache's server also takes a group's topics only from its master
 	case b.group.wasAhead.After(since):
 		return true // a volume was set back, and the peers have yet to find out who is master
 	}
 	return false
+}
+
+// masterOmits reports whether a peer had received only parts of the master's table that lack a topic.
+func (g *group) masterOmits(topic string, p *peer, at time.Time) bool {
+	master := g.master()
+	if !g.Splits || g.isSettled(at) || master == nil || master.listings[p] == nil {
+		return false
+	}
+	since, hasTopic := master.listings[p].topics[topic]
+	return !hasTopic || since.After(at)
 }
 
 // checkChanges: acknowledged wipes, drains and deletions show at once. A peer that is alone only because it is slow shows them later.
@@ -244,8 +256,17 @@ func (w *world) checkWrite(r reply) {
 	}
 	if slices.Contains(w.majority, r.from) {
 		waited := r.asked.Sub(latest(w.failingSince, w.majoritySince))
-		w.expect(takesWrites, r.isOK() || waited < recoveryTime, "", "%v have taken no write for %v; %s answers: %s", w.majority, waited.Round(time.Second), r.from, r)
+		w.expect(takesWrites, r.isOK() || waited < w.recoveryLimit(), "", "%v have taken no write for %v; %s answers: %s", w.majority, waited.Round(time.Second), r.from, r)
 	}
+}
+
+// recoveryLimit allows for one more election with the WAN profile, because it takes most of recoveryTime to find that
+// the leader's disk is slow.
+func (w *world) recoveryLimit() time.Duration {
+	if disk := w.lastLeader().disk.Load(); disk != nil && disk.delay > 0 && disk.delay < 10*time.Second {
+		return recoveryTime + w.electionTime()
+	}
+	return recoveryTime
 }
 
 // checkMembersChange: without other faults, a change of the members succeeds.

@@ -25,9 +25,10 @@ func single(seed uint64) Schedule {
 
 // Times in seconds.
 const (
-	allStarted  = 35
-	pastProbes  = 50  // probes have removed a silent broker
-	pastTimeout = 135 // its timeout has
+	allStarted   = 35
+	pastFailover = 46  // a failed leader has a successor
+	pastProbes   = 50  // probes have removed a silent broker
+	pastTimeout  = 135 // its timeout has
 )
 
 // sequence builds a schedule whose faults do not overlap.
@@ -61,7 +62,7 @@ func (q *sequence) failPeers() {
 		lasts := q.seconds(1, 40)
 		switch q.IntN(9) {
 		case 0, 1, 2:
-			q.add(failoverWait, FailLeader(pick(q.Rand, slices.Sorted(maps.Keys(leaderFaults)))))
+			q.add(pastFailover, FailLeader(pick(q.Rand, slices.Sorted(maps.Keys(leaderFaults)))))
 		case 3, 4:
 			q.add(lasts, FailFollower(pick(q.Rand, slices.Sorted(maps.Keys(hitFaults)))))
 		case 5, 6:
