@@ -74,7 +74,7 @@ func (s *Sessions) checkSilence(ctx context.Context) (wait time.Duration, excuse
 	for _, e := range s.byBroker {
 		if e.state.awaitsPing() && e.ping.isAnswered() {
 			if wasPaused := !e.state.in(witness, overdue); wasPaused {
-				e.cadence.last = now // a pause must not lengthen the estimated interval
+				e.cadence.last = now // only a prompt response shows that the interval has become longer
 			}
 			s.transitionLocked(e, signOfLife, now)
 		}

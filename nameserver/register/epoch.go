@@ -60,5 +60,5 @@ func (h *Handlers) mayBeResuming(state *fsm.State, who brokerID) bool {
 	}
 	isSuccessorRouted := state.Live(who.cluster, who.broker, set.MasterAddr()) != nil
 	mayBePaused := isSuccessorRouted && !h.elections.Heartbeats.HasExited(who.broker, set.Master)
-	return mayBePaused && time.Since(h.lateMasters.firstSeen(state, who.broker)) < resumeLimit
+	return mayBePaused && time.Since(h.lateMasters.firstSeen(state, who.broker, who.addr)) < resumeLimit
 }

@@ -20,35 +20,37 @@ func (h *Handlers) remainsSlave(ctx context.Context, reg *fsm.Registration) bool
 	if !state.IsLateSlave(reg) {
 		return false
 	}
-	if time.Since(h.lateSlaves.firstSeen(state, reg.Broker)) > roleChangeLimit {
+	if time.Since(h.lateSlaves.firstSeen(state, reg.Broker, reg.Addr)) > roleChangeLimit {
 		return true
 	}
 	return h.elections.EpochOf(ctx, controller.Registrant{Broker: reg.Broker, Addr: reg.Addr}, h.IsCopy()) == 0
 }
 
-type election struct {
-	group string
-	epoch int32
+// lateRole identifies a broker and an election that it has missed.
+type lateRole struct {
+	group, addr string
+	epoch       int32
 }
 
 // lateRoles records when a broker first registered with this peer in the role that it had before an election.
 type lateRoles struct {
 	mu    sync.Mutex // guards first
-	first map[election]time.Time
+	first map[lateRole]time.Time
 }
 
-// firstSeen returns the time of the first call for a group's current election. The group must have an election record.
-func (l *lateRoles) firstSeen(state *fsm.State, group string) time.Time {
+// firstSeen returns the time of the first call for a broker since the last election. Its group must have an
+// election record.
+func (l *lateRoles) firstSeen(state *fsm.State, group, addr string) time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	current := election{group, state.ElectionGroup(group).MasterEpoch}
+	current := lateRole{group, addr, state.ElectionGroup(group).MasterEpoch}
 	if at, found := l.first[current]; found {
 		return at
 	}
 	if l.first == nil {
-		l.first = make(map[election]time.Time)
+		l.first = make(map[lateRole]time.Time)
 	}
-	maps.DeleteFunc(l.first, func(e election, _ time.Time) bool {
+	maps.DeleteFunc(l.first, func(e lateRole, _ time.Time) bool {
 		set := state.ElectionGroup(e.group)
 		return set == nil || set.MasterEpoch != e.epoch
 	})
