@@ -50,7 +50,7 @@ func (w *world) checkFailover(before election, limit time.Duration) {
 	next := w.timeline.lastElection()
 	w.expect(replacesLeader, next.winner != old.name, old.name, "%s has no successor", old)
 	if w.hidesHostLoss() {
-		splitVotes, took := next.term-before.term-1, next.at.Sub(began)
+		splitVotes, took := min(next.term-before.term-1, 2), next.at.Sub(began)
 		limit += 10*w.roundTrip() + time.Duration(splitVotes)*perSplitVote
 		w.expect(replacesLeader, took <= limit, old.name, "%s was replaced after %v, want %v", old, took, limit)
 	}

@@ -163,10 +163,11 @@ func mayLack(r route, b *brokerRun, l *listing) bool {
 	return false
 }
 
-// masterOmits reports whether a peer had received only parts of the master's table that lack a topic.
+// masterOmits reports whether a peer had received only parts of a returning master's table that lack a topic.
 func (g *group) masterOmits(topic string, p *peer, at time.Time) bool {
 	master := g.master()
-	if !g.Splits || g.isSettled(at) || master == nil || master.listings[p] == nil {
+	hasJustReturned := master != nil && at.Sub(master.started) < calmTime+g.extraPeriod()
+	if !g.Splits || !hasJustReturned || master.listings[p] == nil {
 		return false
 	}
 	since, hasTopic := master.listings[p].topics[topic]
@@ -263,7 +264,11 @@ func (w *world) checkWrite(r reply) {
 // recoveryLimit allows for one more election with the WAN profile, because it takes most of recoveryTime to find that
 // the leader's disk is slow.
 func (w *world) recoveryLimit() time.Duration {
-	if disk := w.lastLeader().disk.Load(); disk != nil && disk.delay > 0 && disk.delay < 10*time.Second {
+	hasSlowDisk := func(p *peer) bool {
+		disk := p.disk.Load()
+		return disk != nil && disk.delay > 0 && disk.delay < 10*time.Second
+	}
+	if slices.ContainsFunc(w.voters(), hasSlowDisk) {
 		return recoveryTime + w.electionTime()
 	}
 	return recoveryTime
