@@ -120,8 +120,9 @@ func (q *sequence) failFleet() {
 }
 
 // silence is like add, but often changes the leader before the brokers' deadlines, which must not move them.
+// Across regions, that would be a fault of its own, because guarantee 4 allows stale routes during a slow election.
 func (q *sequence) silence(lasts float64, steps ...Step) {
-	if q.oneIn(2) {
+	if q.oneIn(2) && q.hidesHostLoss() {
 		q.steps = append(q.steps, HandOver().At(q.at+q.seconds(1, 4)))
 	}
 	q.add(lasts, steps...)
