@@ -55,7 +55,8 @@ func (s story) writeBesideACut(key string, victim *peer, others []*peer) (stop f
 		})
 	}
 	read := func(l line) reply {
-		least, answer := written, l.ask(rocketmq.GetKV(cluster, key))
+		least := written // in one assignment with the request, Go may read it after the response
+		answer := l.ask(rocketmq.GetKV(cluster, key))
 		if answer.Frame != nil && answer.Code != rocketmq.SystemError {
 			value, _ := strconv.Atoi(answer.Fields["value"])
 			s.check(value >= least, "%s answers %d, but %d was acknowledged before", l.to, value, least)
