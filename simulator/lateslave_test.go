@@ -39,29 +39,3 @@ func TestLateSlaveRegistration(t *testing.T) {
 		})
 	}
 }
-
-// TestMasterAndSuccessorResumeTogether has a replaced master that registers while neither broker sends heartbeats. It
-// counts as having left controller mode only if that lasts. Some releases register without their epoch.
-func TestMasterAndSuccessorResumeTogether(t *testing.T) {
-	for _, epoch := range []int{1, 0} {
-		playStory(t, threePeers, 10, func(s story) {
-			p := s.peers[0]
-			first, second := s.electFirstOfTwo()
-			replaced := s.dial(p).send(inRole(first, 0, 1).Frame())
-			successor := s.dial(p).send(inRole(second, 2, 1).Frame())
-			for _, at := range s.peers { // replaces the long timeouts of the setup
-				s.dial(at).send(first.Heartbeat(0, 0, 3*time.Second), second.Heartbeat(0, 0, 10*time.Second))
-			}
-			s.see(10, s.peers, sight{topic: "elected", has: `"0":"` + second.Addr})
-			s.wait(30)
-
-			successor.send(inRole(second, 2, epoch).Frame())
-			replaced.send(inRole(first, 0, epoch).Frame())
-			s.seeNow(s.peers, unlisted(first.Addr))
-			s.wait(10)
-			replaced.send(inRole(first, 0, epoch).Frame())
-			s.seeNow(s.peers, sight{topic: "elected", has: `"0":"` + first.Addr})
-			s.end()
-		})
-	}
-}

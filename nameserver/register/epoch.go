@@ -2,9 +2,11 @@ package register
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"namesrv/fsm"
+	"namesrv/fsm/elections"
 	"namesrv/nameserver/controller"
 )
 
@@ -51,14 +53,17 @@ func (h *Handlers) dropEpoch(ctx context.Context, r *registration) {
 // registration after 10 s.
 const resumeLimit = 5 * time.Second
 
-// mayBeResuming reports whether a master may have been paused together with its successor, instead of having left
-// controller mode. Its registration cannot wait for the heartbeat, because both need the same threads of the broker.
+// mayBeResuming reports whether a replaced master may have been paused, instead of having left controller mode. Its
+// registration cannot wait for the heartbeat, because both need the same threads of the broker. Without another member
+// in the routes, the tables accept it in either case.
 func (h *Handlers) mayBeResuming(state *fsm.State, who brokerID) bool {
 	set, own := state.ElectionGroup(who.broker), state.LiveByKey(who.key())
 	if isRoutedMaster := own != nil && own.ID == 0; isRoutedMaster || set == nil {
 		return false
 	}
-	isSuccessorRouted := state.Live(who.cluster, who.broker, set.MasterAddr()) != nil
-	mayBePaused := isSuccessorRouted && !h.elections.Heartbeats.HasExited(who.broker, set.Master)
-	return mayBePaused && time.Since(h.lateMasters.firstSeen(state, who.broker, who.addr)) < resumeLimit
+	hasOtherMember := slices.ContainsFunc(set.Members, func(m elections.Member) bool {
+		isRouted := state.Live(who.cluster, who.broker, m.Addr) != nil
+		return m.Addr != who.addr && isRouted && !h.elections.Heartbeats.HasExited(who.broker, m.ID)
+	})
+	return hasOtherMember && time.Since(h.lateMasters.firstSeen(state, who.broker, who.addr)) < resumeLimit
 }
