@@ -2,7 +2,9 @@ package simulator
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"namesrv/internal/testutil/rocketmq"
@@ -63,8 +65,11 @@ func (w *world) checkInSync(r *brokerRun) {
 // checkStaleMaster: a replaced master that registers as master does not displace the elected one.
 func (w *world) checkStaleMaster(stale *brokerRun, p *peer) {
 	g, master := stale.group, stale.group.master()
+	if master == nil || w.hasLostItsPlace(master) {
+		return // exception: there is no master in the routes to displace
+	}
 	answer := p.client.call(p, rocketmq.RouteOf(sharedTopic))
-	hasSuccessor := master != nil && master == g.master() && master.addr != stale.addr
+	hasSuccessor := master == g.master() && master.addr != stale.addr
 	if !answer.isOK() || answer.isAlone() || !hasSuccessor || !w.setBack.IsZero() {
 		return
 	}
@@ -73,6 +78,22 @@ func (w *world) checkStaleMaster(stale *brokerRun, p *peer) {
 		w.expect(oneMaster, r.masters[g.name] != stale.addr, g.name, "%s has the replaced master %s", &r, stale)
 		w.result.Reached[staleMasterRejected]++
 	}
+}
+
+// hasLostItsPlace reports whether a master was removed after its election, and has not registered as master since.
+func (w *world) hasLostItsPlace(master *brokerRun) bool {
+	elected := fmt.Sprintf("new master elected: broker=%s ", master.group)
+	removed := fmt.Sprintf("broker removed: broker=%s id=0 address=%s ", master.group, master.addr)
+	registered := regexp.MustCompile(` ` + master.name + ` +registers version \d+ as 0 at \S+: ok$`)
+	for _, line := range slices.Backward(w.timeline.all()) {
+		if strings.Contains(line, removed) {
+			return true
+		}
+		if strings.Contains(line, elected) || registered.MatchString(line) {
+			return false
+		}
+	}
+	return false
 }
 
 // hasElectedSuccessor reports whether a leader has logged an election that replaces the master of an epoch. The group's
