@@ -31,7 +31,7 @@ func (n *Node) HasBeenCurrent() bool { return n.health.HasCaughtUp() && !n.healt
 // second case, the state can be older than the one before the restart.
 func (n *Node) HasLastKnownState() bool {
 	hasReplayed := n.wasMember && n.replay.done.Load() && n.machine.Now().Cluster != ""
-	return (n.health.HasCaughtUp() || hasReplayed) && !n.health.IsRemoved()
+	return n.health.HasCaughtUp() || hasReplayed
 }
 
 // Applied returns the index of the newest log entry that this peer has applied.
@@ -102,3 +102,16 @@ func (n *Node) CompareRegularly(ctx context.Context) { n.checksums.Run(ctx) }
 
 // Collector returns the metrics of this node, so that the caller can add them to its own registry.
 func (n *Node) Collector() prometheus.Collector { return n.metrics.registry }
+
+// IsJoining reports whether this peer has yet to apply the log entry that adds it to a cluster.
+func (n *Node) IsJoining() bool {
+	return n.machine.Now().Conf.MemberSince == 0 && !n.state.Members().Voters().Has(n.MemberID())
+}
+
+// FirstLogIndex returns the index of the oldest entry in the Raft log, or 0 if there is none or it is unknown.
+func (n *Node) FirstLogIndex() (index uint64) {
+	if rt := n.state.running.Load(); rt != nil {
+		index, _ = rt.store.FirstIndex()
+	}
+	return index
+}

@@ -89,21 +89,25 @@ func newCounters() *counters {
 	c.compared = counter("table_comparisons_total", "Checksum verifications in which this peer compared its tables "+
 		"with at least one other peer.")
 
-	c.proposals = counters("proposals_total", "Writes proposed on this peer, by result.", "result")
+	c.proposals = counters("proposals_total", "Writes proposed on this peer: done, no_leader (not committed), "+
+		"unknown (may be committed), too_large, too_new (needs a higher feature level) or other (mostly timeouts).", "result")
 	for _, result := range []string{"done", "unknown", "no_leader", "too_large", "too_new", "other"} {
 		c.proposals.WithLabelValues(result) // monitoring sees 0 before the first change
 	}
 	c.proposalTime = histogram("proposal_seconds", "Latency of writes on this peer, from proposal to local apply.",
 		waitBuckets)
 
-	for _, names := range [][3]string{
-		{"read_index_calls_total", "read_index_round_failures_total", "read_index_round_seconds"},
-		{"confirm_questions_total", "confirm_round_failures_total", "confirm_round_seconds"}, // for existing dashboards
-	} {
-		calls := counters(names[0], "Linearizable reads and broker re-registrations that waited for a read index, "+
-			"by this peer's Raft role.", "by")
-		failures := counters(names[1], "Read-index rounds that failed.", "by")
-		durations := histograms(names[2], "Duration of a read-index round. Concurrent reads share one round.", "by")
+	for _, m := range [][3]struct{ name, help string }{{
+		{"read_index_calls_total", "Reads and broker re-registrations that waited for a read index."},
+		{"read_index_round_failures_total", "Read-index rounds that failed. Each election causes some."},
+		{"read_index_round_seconds", "Duration of a read-index round."},
+	}, {
+		{"confirm_questions_total", "Former name of namesrv_read_index_calls_total."},
+		{"confirm_round_failures_total", "Former name of namesrv_read_index_round_failures_total."},
+		{"confirm_round_seconds", "Former name of namesrv_read_index_round_seconds."},
+	}} {
+		calls, failures := counters(m[0].name, m[0].help, "by"), counters(m[1].name, m[1].help, "by")
+		durations := histograms(m[2].name, m[2].help, "by")
 		by := func(role string) roundSeries {
 			return roundSeries{calls.WithLabelValues(role), failures.WithLabelValues(role), durations.WithLabelValues(role)}
 		}
@@ -113,7 +117,8 @@ func newCounters() *counters {
 		"log up to the read index.", waitBuckets)
 
 	c.applied = histogram("apply_seconds", "Time to apply one log entry to the tables.", applyBuckets)
-	c.writes = histograms("log_write_seconds", "Latency of writes to the Raft log file, including fsync.", "op")
+	c.writes = histograms("log_write_seconds", "Latency of writes to raft.db, including fsync: append and truncate "+
+		"change log entries; term and state store terms and votes.", "op")
 	for _, op := range []string{"append", "truncate", "state", "term"} {
 		c.writes.WithLabelValues(op)
 	}
@@ -193,28 +198,30 @@ func (c *counters) addGauges(status func() Status, comparison func() checksum.Re
 	add("raft_apply_lag", "Committed entries that this peer has not applied yet.", func(s *Status) float64 { return float64(s.Commit - min(s.Applied, s.Commit)) })
 	add("raft_apply_queue", "Batches of committed entries waiting to be applied.",
 		func(s *Status) float64 { return float64(s.applyQueue) })
-	add("raft_snapshot_index", "Index of the last entry in this peer's newest snapshot.", func(s *Status) float64 { return float64(s.Snapshot) })
-	add("raft_log_file_bytes", "Size of the Raft log file.", func(s *Status) float64 { return float64(s.LogBytes) })
+	add("raft_snapshot_index", "Index of the last entry in this peer's newest snapshot, or 0.", func(s *Status) float64 { return float64(s.Snapshot) })
+	add("raft_log_file_bytes", "Size of raft.db.", func(s *Status) float64 { return float64(s.LogBytes) })
 	add("raft_last_contact_seconds",
 		"Time since the last message from the leader; 0 on the leader, NaN before the first message.", lastContactSeconds)
-	add("raft_is_leader", "1 while this peer is the leader, else 0.", func(s *Status) float64 { return oneIf(s.isLeader) })
+	add("raft_is_leader", "1 while this peer is the leader and has applied all entries of earlier terms.",
+		func(s *Status) float64 { return oneIf(s.isLeader) })
 	add("raft_has_leader", "1 if this peer currently has a leader, else 0.",
 		func(s *Status) float64 { return oneIf(s.Leader != "") })
-	add("raft_members", "Voting and non-voting members in the latest Raft configuration.",
+	add("raft_members", "Voting and non-voting members in the latest Raft configuration; 0 while this peer is not one.",
 		func(s *Status) float64 { return float64(s.Members) })
 	add("raft_voters", "Voting members in the latest Raft configuration.",
 		func(s *Status) float64 { return float64(s.Voters) })
 	add("raft_replicas", "Number of non-voting replicas in the cluster.",
 		func(s *Status) float64 { return float64(s.Replicas) })
+	add("raft_is_voter", "1 while this peer is a voter, else 0.", func(s *Status) float64 { return oneIf(s.isVoter) })
 	add("raft_is_replica", "1 while this peer is a non-voting replica, else 0.",
 		func(s *Status) float64 { return oneIf(s.IsReplica) })
-	add("raft_replica_lag", "Lag of the slowest replica, in log entries; 0 unless this peer is the leader.",
+	add("raft_replica_lag", "Log entries that the slowest replica lacks (all, if it has not responded); 0 except on the leader.",
 		func(s *Status) float64 { return float64(s.replicaLag) })
-	add("feature_level", "Feature level of the cluster. Log entries that require a higher level are rejected.",
+	add("feature_level", "Feature level of the cluster.",
 		func(s *Status) float64 { return float64(s.FeatureLevel) })
 	add("alone", "1 while this peer is isolated and its tables may be stale, else 0.",
 		func(s *Status) float64 { return oneIf(s.Alone != nil) })
-	add("linearizable", "1 while a leader is reachable; 0 while responses come from the last known state.",
+	add("linearizable", "1 while a leader is reachable; 0 while reads return possibly stale data or an error.",
 		func(s *Status) float64 { return oneIf(s.Linearizable) })
 	addComparisonGauges(metrics, comparison)
 }
@@ -227,7 +234,7 @@ func addComparisonGauges(metrics promauto.Factory, comparison func() checksum.Re
 	add("tables_differ", "1 while members are known to have different tables at the same log index, else 0.", func(c Comparison) float64 { return oneIf(c.Disputed || len(c.Outvoted) > 0) })
 	add("tables_not_compared", "Number of members that did not take part in the last checksum verification.",
 		func(c Comparison) float64 { return float64(c.NotCompared) })
-	add("tables_compared_index", "Log index of the last checksum verification.",
+	add("tables_compared_index", "Log index of the last checksum verification; 0 if no two members were compared.",
 		func(c Comparison) float64 { return float64(c.Index) })
 }
 

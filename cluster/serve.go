@@ -33,6 +33,7 @@ type peerServer struct {
 	failover  *failover.Failover
 	members   *members.Manager
 	bootstrap *discovery.Bootstrap
+	removal   *discovery.Removal
 }
 
 // Identity implements peer.Local.
@@ -70,6 +71,8 @@ func (s *peerServer) Serve(ctx context.Context, req peer.Request) peer.Response 
 		return s.bootstrap.ServeIntroduce()
 	case peer.KindAdmit:
 		return s.bootstrap.ServeAdmit(req)
+	case peer.KindDismiss:
+		return s.removal.ServeDismiss(req)
 	case peer.KindTerm:
 		return peer.Response{Payload: binary.BigEndian.AppendUint64(nil, s.state.Term())}
 	case peer.KindRevoke:

@@ -31,6 +31,7 @@ type Status struct {
 	Members, Voters  int
 	Replicas         int
 	IsReplica        bool          // this peer is a replica
+	IsRemoved        bool          // this peer was removed, or a member says so, and it has not rejoined
 	LastContact      time.Duration // time since the last message of the leader; 0 at the leader, negative before the first message
 	Snapshot         uint64        // index of the last entry in the newest snapshot; 0 = there is none
 	LogBytes         int64         // size of the Raft log file in bytes
@@ -42,6 +43,7 @@ type Status struct {
 	Alone *membership.Alone // nil unless this peer is alone
 
 	isLeader   bool   // this peer is the leader and has applied all entries of earlier terms
+	isVoter    bool   // this peer votes in the latest configuration
 	replicaLag uint64 // at the leader: log entries that the slowest replica lacks
 	applyQueue int    // batches of committed entries that wait to be applied
 }
@@ -105,6 +107,7 @@ func (p *reporter) status() Status {
 	id, state := p.dir.Identity(), p.machine.Now()
 	s := Status{ID: id.NodeID, Member: id.MemberID, UUID: id.UUID, State: "Waiting", LastContact: -time.Millisecond, Applied: p.machine.Applied.Get(),
 		Formed: state.Cluster != "", FeatureLevel: state.Level, Knows: p.levels.own, LogBytes: p.dir.Usage().Log, Alone: p.health.Alone()}
+	s.IsRemoved = p.isRemoved()
 	r := p.state.raft()
 	if r == nil {
 		return s
@@ -118,7 +121,10 @@ func (p *reporter) status() Status {
 	}
 	s.isLeader = p.state.IsLeader()
 	all := p.state.Members()
-	s.Members, s.Voters = len(all), len(all.Voters())
+	if s.IsRemoved {
+		all = nil // the stored members are obsolete
+	}
+	s.Members, s.Voters, s.isVoter = len(all), len(all.Voters()), all.Voters().Has(id.MemberID)
 	replicas := all.Only(state.IsReplica)
 	s.Replicas, s.IsReplica = len(replicas), replicas.Has(id.MemberID)
 	for _, replica := range replicas {
@@ -136,6 +142,10 @@ func (p *reporter) status() Status {
 	s.Snapshot, _ = strconv.ParseUint(stats["last_snapshot_index"], 10, 64)
 	s.applyQueue, _ = strconv.Atoi(stats["fsm_pending"])
 	return s
+}
+
+func (p *reporter) isRemoved() bool {
+	return p.dir.Identity().Removed || p.health.RemovalClaim() != nil
 }
 
 // knownMembers implements [Node.KnownMembers].
@@ -165,11 +175,11 @@ func (p *reporter) notReady(ctx context.Context) []string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if p.dir.Identity().Removed || p.health.RemovalClaim() != nil {
-		return []string{"removed from its cluster"}
+	if p.isRemoved() {
+		return []string{membership.NotReadyRemoved}
 	}
 	if p.state.raft() == nil {
-		return []string{"not in a cluster yet"}
+		return []string{membership.NotReadyWaiting}
 	}
 	if err := p.levels.tooOld.Load(); err != nil {
 		return []string{(*err).Error()}

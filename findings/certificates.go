@@ -1,18 +1,20 @@
 package findings
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 )
 
-// expiryWarning is how long before its expiry a certificate is reported.
+// expiryWarning is how long before its expiry a certificate is reported, up to a quarter of its lifetime.
 const expiryWarning = 30 * 24 * time.Hour
 
 // oldCertificates finds certificates that expire soon, or have expired.
 func oldCertificates(s *Snapshot) (found []Finding) {
 	add := func(p *Peer, c Certificate, describe func(*Peer, Certificate) Finding) {
-		if c.Expires.Sub(s.Now) > expiryWarning {
+		warning := min(expiryWarning, cmp.Or(c.Lifetime/4, expiryWarning)) // cert-manager renews when a third is left
+		if c.Expires.Sub(s.Now) > warning {
 			return
 		}
 		f, verb := describe(p, c), " expires on "
@@ -20,7 +22,7 @@ func oldCertificates(s *Snapshot) (found []Finding) {
 			verb, f.Broken = " expired on ", !c.IsCA || c.BlocksPeers
 		}
 		f.Title += verb + c.Expires.UTC().Format("2 January 2006")
-		f.Since, f.About = c.Expires.Add(-expiryWarning), about(kindPeer, p.ID)
+		f.Since, f.About = c.Expires.Add(-warning), about(kindPeer, p.ID)
 		f.detail = fmt.Sprintf("%q %q %d", f.detail, c.Subject, c.Expires.Unix())
 		if !slices.ContainsFunc(found, func(other Finding) bool { return other.detail == f.detail }) {
 			found = append(found, f)

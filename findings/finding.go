@@ -49,7 +49,7 @@ const (
 	kindTopic   = "topic"
 	kindPeer    = "peer"
 	kindSetting = "setting"
-	kindAddress = "address" // of a peer that is not a member yet
+	kindAddress = "address" // of a peer that is not a member
 )
 
 // ID identifies the problem, so that it can be recognised in the next snapshot and at other peers. It is a hash, because names
@@ -123,6 +123,7 @@ type Rule struct {
 func Rules() []Rule {
 	return []Rule{
 		// These rules come first, because their problems can cause others, or keep other fixes from working.
+		{Name: "split-brain", Broken: true, Find: splitBrain},
 		{Name: "loopback-port", Find: loopbackPorts},
 		{Name: BootstrapBlocked, Broken: true, Find: blockedBootstrap},
 		{Name: PeerUntrusted, Broken: true, Find: untrustedPeers},
@@ -139,6 +140,8 @@ func Rules() []Rule {
 		{Name: "no-in-sync-replica", Broken: true, Lasting: 10 * time.Second, Find: stuckGroups}, // a group may just be starting
 		{Name: "broker-died", Broken: true, Find: deadBrokers},
 		{Name: SameID, Broken: true, Find: sameIDs},
+		{Name: "id-refused", Find: refusedIDs},
+		{Name: "slave-without-master", Broken: true, Find: slavesWithoutMaster},
 		{Name: BrokerReadOnly, Broken: true, ReadsTopics: true, Find: readOnlyBrokers},
 		{Name: "no-master", Broken: true, ReadsTopics: true, Find: groupsWithoutMaster},
 		{Name: "lost-topics", Broken: true, ReadsTopics: true, Find: lostTopics},
@@ -169,6 +172,8 @@ func Rules() []Rule {
 		{Name: "member-behind", Lasting: 10 * time.Second, Find: slowMembers},
 
 		// These rules find risks.
+		{Name: "restart-fails", Find: failingRestarts},
+		{Name: "two-voters", Find: twoVoters},
 		{Name: "policy-ignored", Find: ignoredPolicies},
 		{Name: "tables-full", Find: fullTables},
 		{Name: SomePeersOnly, Lasting: 75 * time.Second, Find: brokersAtSomePeers}, // brokers connect to a restarted peer within 60 s

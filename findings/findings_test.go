@@ -90,7 +90,7 @@ func TestHistoryKeepsTheFirstTime(t *testing.T) {
 
 // TestHistoryWaits promises that a state that is normal for a short time is reported only if it lasts.
 func TestHistoryWaits(t *testing.T) {
-	s := &Snapshot{Now: now, Peers: peers("n1", "n2"), Groups: []Group{group("b", "10.0.0.1:1", "n1")}}
+	s := &Snapshot{Now: now, Peers: peers("n1", "n2", "n3"), Groups: []Group{group("b", "10.0.0.1:1", "n1")}}
 	var h History
 	if got := h.Check(s); len(got) != 0 {
 		t.Errorf("at once: %+v", got)

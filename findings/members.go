@@ -3,6 +3,7 @@ package findings
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -127,11 +128,25 @@ func downMembers(s *Snapshot) (found []Finding) {
 			f.Fix = reconnectSteps(p) + "\n" +
 				byHand("replace it if its data is lost or was rejected at startup; "+
 					"see docs/membership.md#replace-a-peer") + "\n" +
-				byHand("remove it if it will stay down: %s", Command("namesrv cluster remove", p.ID))
+				byHand("remove it if it will stay down: %s", Command("namesrv cluster remove", p.ID)) + "\n" +
+				byHand("then add a replacement; see docs/membership.md#add-or-remove-a-peer")
 		}
 		found = append(found, f)
 	}
 	return found
+}
+
+// twoVoters finds a cluster that tolerates no failure, unless any peer's settings show that this is intended.
+func twoVoters(s *Snapshot) []Finding {
+	voters, up := s.countVoters() // a voter that is down has its own finding, and its settings are unknown
+	if voters != 2 || up != 2 || slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.ExpectsTwo }) {
+		return nil
+	}
+	voter := s.Peers[slices.IndexFunc(s.Peers, func(p Peer) bool { return !p.Learner })]
+	return []Finding{{Title: "The cluster has only two voters", About: about(kindPeer, voter.ID),
+		Affects: "If either of them fails, the cluster loses its quorum.",
+		Fix: byHand("if this is intended, restart %s with --bootstrap-expect 2 and both voters in --join", voter.ID) + "\n" +
+			byHand("otherwise, start a third peer with --bootstrap-expect 0, and run: namesrv cluster join HOST")}}
 }
 
 // reconnectSteps covers both causes of silence, because a firewall can look exactly like a stopped peer or host.

@@ -106,3 +106,22 @@ func TestMembersInOtherCluster(t *testing.T) {
 	wantParts(t, problems[0].Finding, "n1 and n2 now belong to another cluster", "on n3 or n4",
 		"run on n1: namesrv cluster join n4 n4:9875")
 }
+
+func TestTwoVoters(t *testing.T) {
+	with := func(change func(*Peer), ids ...string) Snapshot {
+		all := peers(ids...)
+		change(&all[0])
+		return Snapshot{Peers: all}
+	}
+	replica := func(p *Peer) { p.Learner, p.Replica = true, true }
+	found := []string{"The cluster has only two voters"}
+	testRule(t, twoVoters, []ruleTest{
+		{"one", Snapshot{Peers: peers("n1")}, nil},
+		{"two", Snapshot{Peers: peers("n1", "n2")}, found},
+		{"three", Snapshot{Peers: peers("n1", "n2", "n3")}, nil},
+		{"two and a replica", with(replica, "n1", "n2", "n3"), found},
+		{"one and a replica", with(replica, "n1", "n2"), nil},
+		{"intended, and the other joined later", with(func(p *Peer) { p.ExpectsTwo = true }, "n1", "n2"), nil},
+		{"the settings of one are unknown", with(func(p *Peer) { p.Answered = false }, "n1", "n2"), nil},
+	})
+}

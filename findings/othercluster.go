@@ -1,6 +1,31 @@
 package findings
 
-import "strings"
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// splitBrain finds running clusters that a recovery has split from this one.
+func splitBrain(s *Snapshot) []Finding {
+	rivals := make(map[string]string)
+	for _, p := range s.answeredPeers() {
+		maps.Copy(rivals, p.RivalClusters)
+	}
+	if len(rivals) == 0 {
+		return nil
+	}
+	addrs := slices.Sorted(maps.Keys(rivals))
+	return []Finding{{
+		Title:   fmt.Sprintf("Split brain: after a recovery, a separate cluster is running at %s", joinNames(addrs)),
+		Affects: "Each cluster can accept its own writes, return different routes and elect a different master.",
+		About:   about(kindAddress, addrs...),
+		Fix: byHand("choose one cluster to keep, and stop the peers of the others, whose writes will be lost. "+
+			"Then follow docs/recover.md#two-clusters-are-running") +
+			"\n" + byHand("if a cluster is a deliberate copy, give it its own --join list and cluster secret"),
+	}}
+}
 
 // isInOtherCluster reports whether a peer of another cluster runs in place of this member. OtherCluster can be older
 // than the other fields, so they take precedence.

@@ -10,6 +10,8 @@ func TestSeparateServers(t *testing.T) {
 	testRule(t, separateServers, []ruleTest{
 		{"a single server", Snapshot{Peers: peers("n1"), NameServers: list[:1]}, nil},
 		{"a cluster", Snapshot{Peers: peers("n1", "n2", "n3"), NameServers: list}, nil},
+		{"after two removals", Snapshot{Peers: peers("n1"), NameServers: list, RemovedPeers: []string{"n2", "n3", "n1"}},
+			[]string{"Peer n1 is the only member after the removal of n2 and n3"}},
 		{"three servers that work alone", Snapshot{Peers: peers("n1"), NameServers: list}, []string{"Brokers use the name servers ns1:9876, ns2:9876 and ns3:9876, but these do not share data"}},
 	})
 }

@@ -48,6 +48,8 @@ type Snapshot struct {
 	// NameServers is the list of name servers that a broker has in its configuration. It is empty if the cluster has
 	// more than one peer.
 	NameServers []string
+	// RemovedPeers contains the node IDs of removed members, as far back as the event history goes.
+	RemovedPeers []string
 	// LostMembers contains the peer addresses of the other members before a recovery of this peer, by node ID.
 	LostMembers map[string]string
 
@@ -89,6 +91,7 @@ type Peer struct {
 	Certificates   []Certificate
 	Presented      []Certificate     // verified certificates of clients and brokers
 	OverdueBackup  *Backup           // nil unless a scheduled backup is overdue
+	RivalClusters  map[string]string // UUIDs of running clusters that a recovery has split from this one, by peer address
 	UntrustedLinks map[string]string // for each peer with which authentication fails: the error
 	Alone          *membership.Alone // nil unless the peer is alone; always nil from releases without this state
 	BrokenLinks    map[string]string // for each peer that answers this one only through a third peer: the error of direct requests
@@ -112,6 +115,10 @@ type Peer struct {
 	LoopbackPorts []LoopbackPort
 	IgnoredPolicy string // path of --access-policy-file if the client port is open although this file would close it
 	NoReaders     bool   // whether the access policy is enforced, and has no rule for producers and consumers
+
+	Restart    *RestartProblem `json:",omitempty"` // nil if the peer would restart, and from releases up to 1.6.0
+	ExpectsTwo bool            `json:",omitempty"` // whether the peer runs with --bootstrap-expect 2
+	Setbacks   []Setback       `json:",omitempty"` // nil from releases up to 1.6.0
 }
 
 // Lookup says what is wrong with the resolution of a host name.
@@ -130,9 +137,10 @@ type Refusal struct {
 
 // Certificate is a TLS certificate that a peer uses.
 type Certificate struct {
-	File    string
-	Expires time.Time
-	Restart bool // whether the peer reads the certificate file only when it starts
+	File     string
+	Expires  time.Time
+	Lifetime time.Duration // 0 from releases up to 1.6.0
+	Restart  bool          // whether the peer reads the certificate file only when it starts
 
 	// Releases up to 1.2.0 do not send the fields below.
 	Subject     string // untrusted text

@@ -3,6 +3,9 @@ package fsm
 import (
 	"iter"
 
+	"google.golang.org/protobuf/proto"
+
+	"namesrv/fsm/fsmpb"
 	"namesrv/fsm/table"
 	"namesrv/remoting/protocol"
 )
@@ -73,21 +76,26 @@ func declaredTopics(broker string, topics []protocol.TopicConfig, stored *table.
 	}
 }
 
-// isComparedWithThis reports whether the broker group and its topics are unchanged since [State.Difference] shortened
-// the registration, and it deletes no topics, which would need the complete topic table.
-func (g *registering) isComparedWithThis() bool {
-	of, _ := g.s.index.Get(g.r.Broker)
-	return g.known != nil && g.known.Registered <= g.r.Compared && of.changed <= g.r.Compared && !g.s.deletesTopics(g.r)
+// isOutdated reports whether [State.Difference] has shortened a registration, and the broker group or its topics have
+// changed since. The same holds if it now deletes topics, which would need the complete topic table.
+func (s *State) isOutdated(r *Registration) bool {
+	if r.Compared == 0 {
+		return false
+	}
+	of, _ := s.index.Get(r.Broker)
+	known := s.Live(r.Cluster, r.Broker, r.Addr)
+	return known == nil || known.Registered > r.Compared || of.changed > r.Compared || s.deletesTopics(r)
 }
 
 // IsOutdated reports whether a command is a result of [State.Difference] that no longer applies to s. It does not
-// examine large commands, because decoding them could cost more than logging them.
+// examine large or compressed commands, because decoding them could cost more than logging them.
 func (s *State) IsOutdated(command []byte) bool {
-	if len(command) > deflateFrom {
+	var c fsmpb.Command
+	if len(command) > deflateFrom || proto.Unmarshal(command, &c) != nil {
 		return false
 	}
-	decoded, err := Decode(command)
-	c, isRegistration := decoded.command.(registerCommand)
-	isDifference := err == nil && isRegistration && c.r.Compared != 0
-	return isDifference && !newRegistering(s, c.r, 0).isComparedWithThis()
+	m := c.GetRegister()
+	return m != nil && s.isOutdated(&Registration{
+		Cluster: m.Cluster, Broker: m.Broker, Addr: m.Addr, Compared: m.Compared, Version: c.Version,
+	})
 }

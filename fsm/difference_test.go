@@ -102,7 +102,13 @@ func TestDifferenceContainsOnlyChangedTopics(t *testing.T) {
 	if len(short.Topics) != 1 || short.Topics[0].Name != next.Topics[1].Name {
 		t.Fatalf("difference %+v, want the changed topic only", short.Topics)
 	}
+	if w.state().IsOutdated(EncodeRegister(short)) {
+		t.Error("the leader would refuse a current difference")
+	}
 	w.apply(EncodeWipeWrite("b"))
+	if s := w.state(); !s.IsOutdated(EncodeRegister(short)) || s.IsOutdated(EncodeRegister(next)) {
+		t.Error("the leader must refuse the outdated difference, but not the complete registration")
+	}
 	if res := w.register(short); res.Remark != RemarkOutdated {
 		t.Errorf("%+v after an administrator has changed the topics, want a refusal", res)
 	}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"weak"
 
 	"namesrv/fsm/elections"
@@ -29,6 +30,11 @@ type brokerIndex struct {
 	// Only the rules in level1.go set foreign and host, except that host is UnknownHost for converted topics.
 	foreign table.NameSet // topics that the broker itself has never registered, but a client on another host has
 	host    string        // host that has registered the topics of the broker
+}
+
+// mayHaveEntry returns false only if no queue entry of the broker matches. Until shared is full, it contains them all.
+func (of brokerIndex) mayHaveEntry(matches func(*QueueEntry) bool) bool {
+	return len(of.shared) == maxShared || slices.ContainsFunc(of.shared, matches)
 }
 
 // entrySource returns queue entries for the topics of one broker name. Topics with equal settings share one queue

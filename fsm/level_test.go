@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -46,6 +47,26 @@ func TestNeeds(t *testing.T) {
 				t.Errorf("%d, want %d", got, tc.want)
 			}
 		})
+	}
+}
+
+// The expected versions are those that release 1.6.0 logs.
+func TestVersionOfRegistrations(t *testing.T) {
+	for level, want := range map[uint32]uint32{1: 1, 2: 2, 3: 3, 4: 3, 5: 3, 6: 3, 7: 7, 8: 8, 9: 8, 10: 10} {
+		byNumber := EncodeRegister(&Registration{Version: level})
+		byFields := EncodeRegister(&Registration{
+			Level1: level == 1, Level7: level >= 7, Level8: level >= 8, Level10: level >= 10,
+		})
+		if got := Needs(AtLevel(byNumber, level)); got != want || !bytes.Equal(byNumber, byFields) {
+			t.Errorf("level %d: version %d, want %d; commands %x and %x", level, got, want, byNumber, byFields)
+		}
+	}
+}
+
+// Peers compare this text with the answer of a leader that may run another release.
+func TestTextOfRemarkOutdated(t *testing.T) {
+	if want := "register broker failed: the tables have changed"; RemarkOutdated != want {
+		t.Errorf("got %q, want %q", RemarkOutdated, want)
 	}
 }
 

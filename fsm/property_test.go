@@ -351,6 +351,9 @@ func checkTopicsOf(t *rapid.T, s *State) {
 		brokers := make(map[string]bool)
 		for _, e := range topic.Queues {
 			brokers[e.Broker] = true
+			if of, _ := s.index.Get(e.Broker); !of.mayHaveEntry(func(other *QueueEntry) bool { return *other == *e }) {
+				t.Fatalf("the index lacks the queue entry %+v of %s", e, topic.Name)
+			}
 		}
 		for _, m := range topic.Mappings {
 			brokers[m.BrokerName] = true

@@ -209,3 +209,22 @@ func TestRegisterKeepsUntouchedTopics(t *testing.T) {
 		t.Error("the topic table has its old version")
 	}
 }
+
+// The effect must not depend on whether the index can hold all the different queue entries of the broker.
+func TestLaterPartUndoesRequest217(t *testing.T) {
+	for _, count := range []int{2, 2 * maxShared} {
+		w, first := newWorld(t), reg("x", 0, "A", newest, topics(manyNames(count)...))
+		for i := range first.Topics {
+			first.Topics[i].SysFlag = int32(i)
+		}
+		w.register(first)
+		w.register(reg("x", 0, "A", newest))
+		w.apply(EncodeRegisterTopic("t1", []protocol.QueueData{{BrokerName: "x", Read: 16, Write: 16, Perm: 6}}))
+		first.DataVersion.Counter = 5
+		w.register(first)
+		w.register(reg("x", 0, "A", newest, version(0, 1, 5)))
+		if got := w.state().Topic("t1").Queue("x").Read; got != 8 {
+			t.Errorf("with %d other topics, t1 has %d queues, want 8", count, got)
+		}
+	}
+}

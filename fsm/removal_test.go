@@ -83,6 +83,8 @@ func TestRemoveWholeActingGroupAtOnce(t *testing.T) {
 	}
 }
 
+// Known fault (apache/rocketmq#9882): the notification about a new smallest broker ID is lost, or blocks the
+// server.
 func TestNotices(t *testing.T) {
 	lost := func(w *world, r *Registration) []MinIDNotice { return w.remove(r).Notices }
 	slave := reg("x", 1, "B", acting(ActingTrue))

@@ -112,6 +112,24 @@ func BenchmarkRegister(b *testing.B) {
 			s.Register(r, 1)
 		}
 	})
+	b.Run("after_version_gap", func(b *testing.B) {
+		r, s := fullTable(3), w.state()
+		r.Version, r.Topics[5].Perm = Level, 4
+		r.DataVersion.Counter += 2
+		short := s.Difference(r, w.index)
+		for b.Loop() {
+			s.Register(short, 1)
+		}
+	})
+	b.Run("is_outdated", func(b *testing.B) {
+		r, s := fullTable(3), w.state()
+		r.Topics = r.Topics[:1000]
+		perms(4)(r)
+		command := EncodeRegister(s.Difference(r, w.index))
+		for b.Loop() {
+			s.IsOutdated(command)
+		}
+	})
 	b.Run("encode", func(b *testing.B) {
 		r := fullTable(3)
 		size := 0

@@ -89,7 +89,7 @@ func (l *LeaderTasks) Renew(keys []string) (refused []string) {
 func (l *LeaderTasks) Collectors() []prometheus.Collector {
 	expired := func(reason string, n *atomic.Uint64) prometheus.Collector {
 		return counterOf("expired_addresses_total",
-			"Broker addresses removed by this peer as leader, by reason: unresponsive, or last connection closed.",
+			"Broker addresses removed by this peer as leader, after silence or because their last connection closed.",
 			prometheus.Labels{"reason": reason}, n)
 	}
 	return []prometheus.Collector{

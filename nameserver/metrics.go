@@ -17,13 +17,14 @@ func (s *Service) Collectors() []prometheus.Collector {
 	}
 	registrations := func(result string, n *atomic.Uint64) prometheus.Collector {
 		return counterOf("registrations_total",
-			"Broker registrations received by this peer, by outcome: logged, unchanged (no log entry), refused.",
+			"Broker registrations on this peer: unchanged (no write was needed), logged (the changes were written to "+
+				"the Raft log), refused (invalid or over a limit, but not \"busy\") or touched (always 0).",
 			prometheus.Labels{"result": result}, n)
 	}
 	conflicts := func(result string, n *atomic.Uint64) prometheus.Collector {
 		return counterOf("broker_id_conflicts_total",
-			"Registrations on this peer that claimed the broker ID of another live address, by outcome: "+
-				"taken over by the new address, or ignored.",
+			"Registrations on this peer that claimed the broker ID of another live address: "+
+				"taken (by the new address) or ignored (the other address has a higher state version).",
 			prometheus.Labels{"result": result}, n)
 	}
 	return []prometheus.Collector{
@@ -44,7 +45,7 @@ func (s *Service) Collectors() []prometheus.Collector {
 		conflicts("taken", &s.registrations.Conflicts.Taken),
 		conflicts("ignored", &s.registrations.Conflicts.Ignored),
 		counterOf("unconfirmed_answers_total",
-			"Responses served from the last known state because no leader could be reached.", nil, &s.Unconfirmed),
+			"Possibly stale responses, because the leader took more than 2 s or this peer was isolated.", nil, &s.Unconfirmed),
 	}
 }
 

@@ -104,6 +104,9 @@ func (s *Service) DropMissingTopics(ctx context.Context) { s.registrations.DropM
 // Disputes returns the pairs of live brokers that claim one broker ID at this peer.
 func (s *Service) Disputes() []register.Dispute { return s.registrations.Disputes() }
 
+// Setbacks returns the brokers that keep being refused their ID, or told no master, at this peer.
+func (s *Service) Setbacks() []register.Setback { return s.registrations.Setbacks() }
+
 // Pools are the queues in which requests wait for a worker. Route queries have their own queue, as on the Apache name
 // server, so that no other request delays them. Requests for lists also have their own queue, because a long list takes
 // time to build and must not delay brokers.

@@ -149,6 +149,8 @@ func TestBrokenFramesEndTheConnection(t *testing.T) {
 	}
 }
 
+// Known fault (apache/rocketmq#5296): a broker with a registration that is too large for a frame is removed. Not
+// tested: a registration of 15 MiB with three peers.
 func TestFrameLimit(t *testing.T) {
 	const limit = 1024
 	addr := serve(t, newTestServer(ServerConfig{Processors: testProcessors(), MaxFrame: limit}))

@@ -35,7 +35,7 @@ func firstPolicy(cfg *config.Config) (string, error) {
 // newGuard returns the guard of the client port, and the counter of the requests that it refuses.
 func (p *runningPeer) newGuard() (*access.Guard, prometheus.Collector) {
 	counter := prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "access_refused_total",
-		Help: "Requests from callers without the required role. With enforced=false, they were reported but allowed."}, []string{"role", "enforced"})
+		Help: "Requests denied by the access policy or --changes-from. With enforced=false, they were only reported."}, []string{"role", "enforced"})
 	for _, role := range []access.Role{access.Read, access.Broker, access.Admin, access.BrokerOrAdmin} {
 		counter.WithLabelValues(string(role), "true") // create the counters, so that monitoring sees 0 before the first refusal
 		counter.WithLabelValues(string(role), "false")

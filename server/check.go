@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -47,7 +48,13 @@ func checkDataDir(cfg *config.Config) error {
 	if owner := id.NodeID; owner != "" && cfg.NodeIDGiven && owner != cfg.NodeID {
 		return fmt.Errorf("--data-dir %s belongs to node %s, but --node-id is %s", cfg.DataDir, owner, cfg.NodeID)
 	}
-	return id.CheckFormat(cfg.DataDir)
+	err = disk.Check(cfg.DataDir, 1) // a running peer has locked its log, so assume that the log is complete
+	isOfAnotherUser := errors.Is(files.CheckWritable(cfg.DataDir), fs.ErrPermission)
+	if errors.Is(err, fs.ErrPermission) && isOfAnotherUser { // the server may well run as that user
+		cfg.Logger.Warn("the server would not start as this user", "error", err)
+		err = nil
+	}
+	return cmp.Or(id.CheckFormat(cfg.DataDir), err)
 }
 
 // checkBackupDir is stricter than startup, where a bad backup directory must not keep the peer from serving routes.

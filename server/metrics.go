@@ -70,7 +70,8 @@ func (m *metrics) registerRequests(codes []protocol.Code) {
 	m.requests = prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "requests_total",
 		Help: "Requests from brokers, clients and tools, by request code and response code."}, []string{"code", "result"})
 	took := prometheus.NewHistogramVec(prometheus.HistogramOpts{Namespace: metricsNamespace, Name: "request_seconds",
-		Help:    "Request processing time, excluding the wait for a worker. Includes earlier requests in the same batch.",
+		Help: "Request processing time, excluding the wait for a worker. Includes earlier requests in the same batch, " +
+			"and the commit of any write.",
 		Buckets: prometheus.ExponentialBuckets(5e-6, 4, 11)}, []string{"code"})
 	m.registry.MustRegister(m.requests, took)
 	of := func(code string) *requestMetrics {
@@ -98,10 +99,11 @@ func (m *metrics) countRequest(code, result protocol.Code, took time.Duration) {
 
 func (m *metrics) registerConnections() {
 	m.opened = prometheus.NewCounter(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "connections_opened_total",
-		Help: "Connections accepted on the client port. TLS connections are counted after the handshake."})
+		Help: "Connections to the client port that have sent their first bytes, or completed the TLS handshake."})
 	ended := prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: metricsNamespace, Name: "connections_ended_total",
-		Help: "Closed client connections, by cause: closed by the client, abandoned while awaiting a response, " +
-			"errored, idle for too long, stopped at server shutdown, or evicted to make room for others."}, []string{"how"})
+		Help: "Closed client connections: closed by the client, abandoned while awaiting a response, errored " +
+			"(malformed frame, unread response or network failure), idle (including a first request that timed out), " +
+			"stopped at server shutdown, or evicted to make room for others."}, []string{"how"})
 	m.registry.MustRegister(m.opened, ended)
 	m.ended = make(map[remoting.EventKind]prometheus.Counter)
 	for _, kind := range []remoting.EventKind{remoting.Closed, remoting.Abandoned, remoting.Errored, remoting.Idle, remoting.Stopped, remoting.Evicted} {
@@ -130,7 +132,7 @@ func (m *metrics) watch(server *remoting.Server, pools ...*remoting.Pool) {
 		nil, server.MemoryUsed)
 	for _, pool := range pools {
 		labels := prometheus.Labels{"pool": pool.Name()}
-		gauge("pool_busy", "Requests being processed, by worker pool.", labels, pool.Busy)
-		gauge("pool_queued", "Queued requests, by worker pool.", labels, pool.Queued)
+		gauge("pool_busy", "Requests in progress, by worker pool: routes, lists or default.", labels, pool.Busy)
+		gauge("pool_queued", "Requests waiting for a worker. Most route queries do not need one.", labels, pool.Queued)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"namesrv/access"
 	"namesrv/cluster"
+	"namesrv/findings"
 	"namesrv/format1"
 	"namesrv/internal/awake"
 	"namesrv/internal/certwatch"
@@ -61,6 +62,8 @@ type runningPeer struct {
 	verifyBroker func(context.Context, string) (net.Conn, error) // see doctor.Peer
 
 	filePolicy atomic.Pointer[access.Policy] // policy in --access-policy-file at the start; nil if there is none
+
+	restartProblem atomic.Pointer[findings.RestartProblem] // nil if a restart would succeed
 
 	listening atomic.Bool // whether the client port is open for new connections
 	adminAddr string      // HOST:PORT of the admin port, for the message at the first start
@@ -187,6 +190,7 @@ func (p *runningPeer) join(peerPort, admins net.Listener) error {
 	if err != nil {
 		return err
 	}
+	p.cfg.Logger.Info("starting", "version", p.cfg.Version)
 	p.node, err = cluster.Open(conf)
 	return err
 }

@@ -186,7 +186,6 @@ func (p *peer) join() bool {
 	if !ok {
 		return false
 	}
-	p.isLeaving = false
 	var members []membership.Member
 	isDone := func(m membership.Member) bool { return m.ID == p.name && m.Reachable && m.Voter == p.isVoter }
 	return p.get("/v1/members", &members) && slices.ContainsFunc(members, isDone) && p.put("joined", p.name, "yes").isOK()

@@ -12,6 +12,8 @@ const closedLimit = 1.5
 
 // TestConnectionsClosed promises that a broker stays as long as one of its connections is open, and leaves soon after the last
 // one has closed. This also holds for two brokers that share their connections, like those in a broker container.
+//
+// Known fault (apache/rocketmq#2297): one broken connection to one server removes a live broker.
 func TestConnectionsClosed(t *testing.T) {
 	playStory(t, threePeers, 10, func(s story) {
 		for _, shared := range []bool{false, true} {

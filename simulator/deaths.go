@@ -11,6 +11,7 @@ import (
 const (
 	probedSilence = 38 * time.Second // the shortest silence after which probes remove a broker
 	scanTime      = 7 * time.Second  // from the end of a timeout until the removal
+	witnessTime   = 65 * time.Second // the longest silence before a peer pings other brokers as witnesses
 )
 
 // learningTime is how long the peers need to measure a registration interval.
@@ -26,6 +27,13 @@ func (r *brokerRun) endedInCalm() bool {
 func (r *brokerRun) endedWithMost() bool {
 	silent := count(r.w.brokers, func(b *broker) bool { return b.run.how == vanished && b.run.ended.Equal(r.ended) })
 	return silent >= massFailure && 2*silent > len(r.w.brokers)
+}
+
+// mayBeResetAsWitness reports whether a peer may have pinged a dead broker because of another one, and lost its
+// connection. The broker then keeps its timeout, because a live one behind a proxy would look the same.
+func (r *brokerRun) mayBeResetAsWitness() bool {
+	isNear := func(ended time.Time) bool { return ended.Sub(r.ended).Abs() < witnessTime }
+	return r.hasMoved && count(r.w.vanishings, isNear) > 1 // one of them is its own
 }
 
 // checkPatience: a silent broker may only be pausing, so it keeps its routes until its time is up.
@@ -83,7 +91,7 @@ func (w *world) deadline(r route, b *brokerRun) time.Time {
 		return latest(slices.Collect(maps.Values(b.goodbyes))...).Add(passOnTime)
 	case isCalm && b.how == killed:
 		return b.ended.Add(2*time.Second + w.latencyOf(b.group))
-	case isCalm && w.mostAnswer(b) && !b.group.Firewalled:
+	case isCalm && w.mostAnswer(b) && !b.group.Firewalled && !b.mayBeResetAsWitness():
 		return b.ended.Add(40*time.Second + b.group.extraPeriod() + w.latencyOf(b.group))
 	case isCalm:
 		return b.ended.Add(timeout + w.latencyOf(b.group))

@@ -15,6 +15,7 @@
 //	history.go, linearizable.go        concurrent KV clients, and the checks of their history
 //	truth.go, promises.go, masters.go  what is true, and what the answers must then be
 //	deaths.go, orphans.go              when a dead broker must leave the routes, and until when it must stay
+//	evictions.go                       the running brokers that a leader must not remove
 //	report.go, shrink.go               explain a broken promise, and shorten its schedule
 //	exact.go, simulate/                exact replay, and the program behind scripts/simulate
 //	coverage.go                        counts the rare paths that a run has reached

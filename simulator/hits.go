@@ -22,6 +22,8 @@ var hitFaults = map[string]func(victim, other string) Step{
 	"narrow all":  func(victim, _ string) Step { return Narrow(victim, "*") },
 	"isolate":     func(victim, _ string) Step { return Isolate(victim) },
 	"sever":       func(victim, _ string) Step { return Sever(victim) },
+	"block all":   func(victim, _ string) Step { return Block("*", victim) },
+	"block":       Block,
 	"cut":         Cut,
 	"refuse":      Refuse,
 	"narrow":      Narrow,

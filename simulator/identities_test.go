@@ -24,6 +24,8 @@ func TestTwoBrokersWithOneID(t *testing.T) {
 
 // TestBrokerAtANewAddress promises that a restarted broker with a new address replaces its old address immediately. It stays when
 // the registration with the old address expires, whose connection is still open.
+//
+// Known fault (apache/rocketmq#5989): clients keep the old address of a restarted broker.
 func TestBrokerAtANewAddress(t *testing.T) {
 	playStory(t, threePeers, 10, func(s story) {
 		before := invent(1, 10*time.Second)
@@ -38,6 +40,8 @@ func TestBrokerAtANewAddress(t *testing.T) {
 
 // TestTwoBrokersWithOneAddress promises that two live brokers with different names stay if both register the same address. This
 // happens if the name of their host resolves to 127.0.0.1 (https://github.com/apache/rocketmq/issues/8607).
+//
+// Known fault (apache/rocketmq#8607): two brokers with the same address remove each other's topics.
 func TestTwoBrokersWithOneAddress(t *testing.T) {
 	playStory(t, threePeers, 10, func(s story) {
 		first, second := invent(1, 2*time.Minute), invent(2, 2*time.Minute)

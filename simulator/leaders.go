@@ -29,6 +29,7 @@ var leaderFaults = map[string]time.Duration{
 	"crash": afterExit, "stop": afterExit,
 	"power off": afterSilence, "pause": afterSilence, "isolate": afterSilence, "cut outputs": afterSilence,
 	"disk hangs": recoveryTime, "disk full": recoveryTime, "disk slow": recoveryTime, "narrow all": recoveryTime,
+	"block all": recoveryTime,
 }
 
 // FailLeader applies one of leaderFaults to the leader, and expects exactly one election.

@@ -94,6 +94,8 @@ func (s story) writeBesideACut(key string, victim *peer, others []*peer) (stop f
 
 // TestEachBrokerAtOnePeer promises that all peers show the same brokers if each broker is connected to a single peer, even while
 // two of the peers cannot reach each other for longer than the timeout of the brokers.
+//
+// Known fault (apache/rocketmq#4807): two servers give different routes for one topic.
 func TestEachBrokerAtOnePeer(t *testing.T) {
 	layout := Layout{Voters: 3, Groups: []Group{{Mode: Acting, Knows: "n0"}, {Mode: Acting, Knows: "n1"}, {Mode: Acting, Knows: "n2"}}}
 	result := playStory(t, layout, 40, func(s story) {

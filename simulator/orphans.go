@@ -22,9 +22,14 @@ func (r *brokerRun) isProtectedOrphan() bool {
 	w, g := r.w, r.group
 	isOrphan := g.Knows != "" && !g.knows[0].isActive() && w.memberChanges == 0
 	isPartitioned := count(w.peers, func(p *peer) bool { return p.isActive() && !w.net.Linked(p.host, r.host) }) > 0
-	rejectsProbes := g.HasOldACL || g.ChecksKeys && !w.HasKey
-	mayBeReplaced := rejectsProbes && r.role == 0 && g.Mode != Controlled && len(g.brokers) >= 3
-	return isOrphan && r.isAlive() && !isPartitioned && !g.Firewalled && !mayBeReplaced && r.epoch == g.epoch
+	return isOrphan && r.isAlive() && !isPartitioned && !g.Firewalled && !r.hidesItsRole() && r.epoch == g.epoch
+}
+
+// hidesItsRole reports whether a broker rejects probes, and is a master that DLedger could have replaced.
+func (r *brokerRun) hidesItsRole() bool {
+	g := r.group
+	rejectsProbes := g.HasOldACL || g.ChecksKeys && !r.w.HasKey
+	return rejectsProbes && r.role == 0 && g.Mode != Controlled && len(g.brokers) >= 3
 }
 
 func (r *brokerRun) observeOrphan() {

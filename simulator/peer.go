@@ -140,13 +140,14 @@ func (p *peer) config(r *peerRun) *config.Config {
 		"deleteTopicWithBrokerRegistration": strconv.FormatBool(p.w.DeletesTopics),
 	})
 	must(err)
+	log := io.MultiWriter(logOf{&p.w.timeline, p.name, r.alive}, evictionWatch{p, r})
 	cfg := &config.Config{
 		Settings: values, NodeID: p.name, NodeIDGiven: true, DataDir: p.dir, PeerNetworkTrusted: true,
 		Listen: p.addr(clientPort), Advertise: p.addr(clientPort), PeerListen: p.addr(peerPort), PeerAdvertise: p.peerAddr(),
 		AdminListen: p.addr(adminPort), AdminAdvertise: p.addr(adminPort), AdminTokenFile: p.w.file(token),
 		WAN: p.isWAN(), SnapshotBytes: p.w.SnapshotBytes, IsPaused: r.IsPaused, WaitIfRemoved: true,
 		Network: r.Process, Disk: func(write func() error) error { return p.write(r, write) }, Stdout: io.Discard,
-		Logger: hclog.New(&hclog.LoggerOptions{Output: logOf{&p.w.timeline, p.name, r.alive}, DisableTime: true}),
+		Logger: hclog.New(&hclog.LoggerOptions{Output: log, DisableTime: true}),
 	}
 	if p.w.HasKey {
 		cfg.AccessKeysFile, cfg.BrokerAccessKey = p.w.file("peers "+token), "peers"

@@ -16,6 +16,7 @@ const (
 	listsLive      Promise = "1 live brokers are listed"
 	routesTopics   Promise = "1 live topics are routed with their current queues"
 	awaitsSilent   Promise = "1 a silent broker is not removed early"
+	keepsReachable Promise = "1 a broker that the leader can reach is not removed early"
 	keepsRunning   Promise = "7 a peer runs and answers"
 	dropsDead      Promise = "2 dead brokers leave"
 	staysDead      Promise = "2 dead brokers do not return"
@@ -55,11 +56,14 @@ const (
 )
 
 // checkAnswered: a peer that has accepted a query answers it, unless it closes the connection to send its clients on.
+// In a calm cluster, it has no reason for that.
 func (w *world) checkAnswered(r reply) {
 	if r.over != nil {
 		w.expect(keepsRunning, r.Frame != nil || time.Since(r.asked) < callLimit, r.from.name, "%s has not answered a route query", r.from)
-	} else if time.Since(w.faulty) > calmTime {
-		w.broken(leavesNoTrace, r.from.name, "%s refuses connections", r.from)
+	}
+	if time.Since(w.faulty) > calmTime {
+		w.expect(leavesNoTrace, r.over != nil, r.from.name, "%s refuses connections", r.from)
+		w.expect(keepsRunning, r.Frame != nil, r.from.name, "%s has closed a connection without a response", r.from)
 	}
 }
 
@@ -141,14 +145,14 @@ func mayLack(r route, b *brokerRun, l *listing) bool {
 	switch {
 	case !l.isOK() && l.from.wasEmpty.After(since):
 		return true // a new peer had not got the tables yet, and has refused the registration
-	case r.Code == rocketmq.SystemError && r.from.isLeaving:
-		return true // a removed peer refuses its pending queries rather than return stale routes
 	case !r.isCurrent() && b.unreached[r.from].After(since):
 		return true // the peer is alone, and could not reach the broker
 	case b.orphaned.After(since) && latest(b.unreached[l.from], l.from.detached).After(since.Add(-passOnTime)):
 		return true // the leader could reach the broker neither itself nor through its peer
 	case l.isAlone() && b.group.Firewalled && latest(l.from.forgotten, b.forgotten).After(l.asked):
 		return true // the same during journal replay: a firewall blocked the probes, and a proxy the pings
+	case l.hasMissedAJoin && b.group.Firewalled && r.isCurrent():
+		return true // the same: the peer sends no pings for a leader that it does not know
 	case l.from != r.from && l.from.detached.After(l.asked) && time.Since(l.asked) > 2*time.Minute:
 		return true // for two minutes, it has sent only heartbeats, to a peer that was cut off from the leader
 	case b.group.Mode == Controlled && l.ID == 0 && (l.Epoch < b.group.epoch || master != "" && master != b.addr):

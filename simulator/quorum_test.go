@@ -11,6 +11,8 @@ import (
 // TestWithoutQuorum promises what a peer still does after the other two were killed. It returns the routes of existing topics without
 // waiting, and accepts registrations. It refuses all other writes immediately, and they have no effect later. It never claims that
 // a topic or a key does not exist. Soon after a second peer has started, writes succeed again.
+//
+// Known fault (apache/rocketmq#4726): a failed change is reported as successful.
 func TestWithoutQuorum(t *testing.T) {
 	playStory(t, threePeers, 10, func(s story) {
 		steady, changing := invent(1, 10*time.Second), invent(2, 10*time.Second)

@@ -11,6 +11,8 @@ func Random(seed uint64) Schedule {
 	switch {
 	case seed%20 == 4:
 		return stranded(seed)
+	case seed%20 == 14:
+		return reshuffled(seed)
 	case seed%5 == 0:
 		return single(seed)
 	case seed%2 == 0:
@@ -164,6 +166,7 @@ func (d *dice) faults() []kind {
 		on(Isolate, d.peer), on(Sever, d.peer),
 		on(LoseStore, d.group), one(func() Step { return Rename(d.group(), d.oneIn(2)) }),
 		one(func() Step { return Narrow(d.peer(), pick(d.Rand, []string{"*", "*", d.peer()})) }),
+		one(func() Step { return Block(pick(d.Rand, []string{"*", "*", d.peer()}), d.peer()) }),
 		one(func() Step { return Cut(d.anyone(), "*") }),
 		one(func() Step { return Cut(d.peer(), d.anyone()) }),
 		one(func() Step { return CutSite(d.IntN(d.Sites), d.IntN(4) == 0) }),

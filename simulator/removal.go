@@ -35,7 +35,6 @@ func (d *dice) rejoin() Step { return Rejoin(d.peer(), d.IntN(1+setAsideWrites))
 
 // remove asks another peer to remove this one, and reports whether it is no longer a member.
 func (p *peer) remove(id string) bool {
-	p.isLeaving = true
 	at := p.w.someoneOf(p.others())
 	text, ok := at.http(http.MethodDelete, "/v1/members/"+id, "")
 	p.w.timeline.add("admin", fmt.Sprintf("DELETE %s at %s: %t %s", id, at, ok, text))

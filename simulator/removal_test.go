@@ -142,13 +142,16 @@ func TestRecoveringARemovedPeerStopsNobody(t *testing.T) {
 		p.client.Kill() // its responses would contradict those of the cluster
 		restart()
 		s.within(20, "both members warn", func() bool { return s.countLines("remove it from --join", "peer n2:") == 2 })
+		for _, member := range p.others() {
+			s.awaitFinding(member, "split-brain")
+		}
 		s.awaitReady(p.others()...)
 		s.end()
 	})
 }
 
-// TestRemovedPeerReturnsNoStaleRoute removes a peer while a query waits for its disk.
-func TestRemovedPeerReturnsNoStaleRoute(t *testing.T) {
+// TestRemovedPeerFinishesItsQueries removes a peer while a query waits for its disk.
+func TestRemovedPeerFinishesItsQueries(t *testing.T) {
 	playStory(t, threePeers, 40, func(s story) {
 		s.unsettleMembers()
 		p, others := s.roles("follower")
@@ -157,7 +160,7 @@ func TestRemovedPeerReturnsNoStaleRoute(t *testing.T) {
 		s.spawn(func() { s.removePeer(p) })
 		s.wait(0.3)
 		answer := p.client.call(p, rocketmq.RouteOf(sharedTopic))
-		s.check(answer.Frame != nil && answer.Code == rocketmq.SystemError, "want a refusal: %s", answer)
+		s.check(answer.isOK(), "the query has failed: %s", answer)
 		s.check(s.countLines("this peer stops serving") == 1, "the query did not overlap the removal")
 		s.end()
 	})

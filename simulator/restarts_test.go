@@ -11,6 +11,9 @@ import (
 
 // TestPeersRestartedOneByOne promises that no broker is removed if all peers restart one after the other. A peer that stops closes
 // its connections to brokers. The other peers must not conclude that these brokers have stopped.
+//
+// Known fault (apache/rocketmq#9182, apache/rocketmq#11073): a server never becomes ready, or keeps answering while
+// it stops.
 func TestPeersRestartedOneByOne(t *testing.T) {
 	result := playStory(t, fleet, 50, func(s story) {
 		defer s.keep(s.peers, s.layoutListed()...)()
@@ -27,6 +30,8 @@ func TestPeersRestartedOneByOne(t *testing.T) {
 
 // TestRestartedPeerKnowsAllTopics promises that a restarted peer never says that an existing topic does not exist. While it catches
 // up with a leader, it refuses connections or answers with errors.
+//
+// Known fault (apache/rocketmq#5322): a server that has just started says that topics do not exist.
 func TestRestartedPeerKnowsAllTopics(t *testing.T) {
 	playStory(t, fleet, 50, func(s story) {
 		defer s.keep(s.peers, s.layoutListed()...)()

@@ -143,3 +143,20 @@ func TestPauseDoesNotLengthenTheInterval(t *testing.T) {
 		s.end()
 	})
 }
+
+// TestOutageDoesNotLengthenTheInterval makes a broker give up its connection to one peer, and miss a registration there.
+func TestOutageDoesNotLengthenTheInterval(t *testing.T) {
+	playStory(t, Layout{Voters: 3, Groups: make([]Group, 2)}, 110, func(s story) {
+		b, cutOff := s.broker("a0"), s.peers[0]
+		s.awaitRegistration(b, cutOff)
+		s.wait(20)
+		heal := s.begin(CutOneWay(cutOff.name, "*"))
+		s.wait(46)
+		heal()
+		s.wait(70)
+		s.awaitRegistration(b, cutOff)
+		s.begin(PowerOff("a0"))
+		s.see(40, s.peers, unlisted(b.run.addr))
+		s.end()
+	})
+}

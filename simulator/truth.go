@@ -34,7 +34,8 @@ type truth struct {
 	majoritySince time.Time
 	shaken        time.Time // any peer has begun or ceased to be healthy, so that the leader may have changed
 
-	occupants map[string]*brokerRun // the last process at each address
+	occupants  map[string]*brokerRun // the last process at each address
+	vanishings []time.Time           // when brokers ended without closing their connections
 
 	written, stored int       // the KV counter as it was last sent, and as it was last acknowledged or read
 	lostUpTo        int       // values of the counter up to this one may have been lost
@@ -55,7 +56,6 @@ type peerTruth struct {
 	wasCurrent time.Time // it gave an answer as linearizable, since it got its disk
 	wasEmpty   time.Time // it had not done that yet
 	hadStored  int       // the KV counter at least, at that answer
-	isLeaving  bool      // its removal was requested, and it has not been admitted again
 }
 
 // groupTruth is what is known about a broker group.
@@ -88,9 +88,11 @@ type brokerTruth struct {
 	unreached   map[*peer]time.Time // it hung, or the running peer had no link to it
 	lastReached time.Time           // some peer had a link to it
 	orphaned    time.Time           // that was so for a voter that could lead
+	accepted    time.Time           // it sent a registration in the newest epoch that a majority confirmed
 	unsettled   time.Time           // a registration had no answer
 
 	ended     time.Time // or began to hang; zero while it runs
+	hasMoved  bool      // its old host resets the connections that it had
 	how       ending
 	wasBusy   bool                   // it waited for an answer at that time
 	replayers []*peer                // isolated peers that may have been replaying its registration to the leader
@@ -107,6 +109,8 @@ type listing struct {
 	reply
 	topics map[string]time.Time // when each was answered
 	since  time.Time            // when the whole table was
+
+	hasMissedAJoin bool // the peer was alone, and may not have known the leader as a member
 }
 
 // fact is something that administrators turn on and off.
@@ -209,7 +213,8 @@ func (w *world) linked(a, b *peer) bool { return a.canDial(b) && b.canDial(a) }
 
 // canDial reports whether a peer can connect to another one. That is all a leader needs.
 func (p *peer) canDial(to *peer) bool {
-	return p.isActive() && to.isActive() && p.w.net.Linked(p.host, to.host) && (p == to || p.knowsNames())
+	isOpen := p.w.net.Linked(p.host, to.host) && p.w.net.Admits(p.host, to.host, peerPort)
+	return p.isActive() && to.isActive() && isOpen && (p == to || p.knowsNames())
 }
 
 // knowsNames reports whether a running peer can resolve names, or has had the time for it as a member.
@@ -321,6 +326,9 @@ func (r *brokerRun) dies(how ending) {
 		return
 	}
 	r.ended, r.how, r.group.changed = time.Now(), how, time.Now()
+	if how == vanished {
+		r.w.vanishings = append(r.w.vanishings, r.ended)
+	}
 	for _, c := range r.conns {
 		r.wasBusy = r.wasBusy || len(c.calls) > 0
 	}
@@ -350,8 +358,14 @@ func (r *brokerRun) registered(reg rocketmq.Registration, answer reply) {
 	for _, topic := range reg.Topics {
 		l.topics[topic] = l.since
 	}
+	l.hasMissedAJoin = answer.isAlone() && slices.ContainsFunc(answer.from.others(), func(p *peer) bool {
+		return p.wasEmpty.After(answer.from.wasCurrent)
+	})
 	r.listings[answer.from] = l
 	g := r.group
+	if reg.Epoch == g.epoch && answer.isOK() && !answer.isAlone() {
+		r.accepted = latest(r.accepted, answer.asked)
+	}
 	if reg.ID == 0 && reg.Epoch < g.epoch && answer.isOK() && !answer.isAlone() {
 		r.w.spawn(func() { r.w.checkStaleMaster(r, answer.from) })
 	}

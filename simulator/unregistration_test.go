@@ -37,6 +37,8 @@ func TestUnregistrationRightAfterRegistration(t *testing.T) {
 }
 
 // TestFormerMasterUnregisters stops a replaced master. Its unregistration has the ID 0, like the new master.
+//
+// Known fault (apache/rocketmq#5374): a former master that unregisters late also removes the new master.
 func TestFormerMasterUnregisters(t *testing.T) {
 	playStory(t, threePeers, 10, func(s story) {
 		former := invent(1, 2*time.Minute)

@@ -18,7 +18,6 @@ type overviewData struct {
 	Findings         []findings.Finding
 	More             int // number of problems that are not shown
 	Peers            []peerRow
-	Expected         []findings.ExpectedPeer // until the cluster has bootstrapped
 	Brokers          *table[brokerRow]
 	Groups, Gone     int         // numbers of all broker groups, and of the dead ones among them
 	Topics, Unrouted int         // numbers of all topics of the user, and of those without a route among them
@@ -27,7 +26,7 @@ type overviewData struct {
 }
 
 func (v *visit) overview() (*content, error) {
-	d := overviewData{Verdict: v.clusterCondition(), Findings: v.Check.Findings, Peers: v.peerRows(), Expected: v.Check.Snapshot.Expected,
+	d := overviewData{Verdict: v.clusterCondition(), Findings: v.Check.Findings, Peers: v.peerRows(),
 		Changes: v.recent(v.changesOf(api.EventFilter{Limit: recentChanges}))}
 	if d.More = len(d.Findings) - maxShownFindings; d.More > 0 {
 		d.Findings = d.Findings[:maxShownFindings]

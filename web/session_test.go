@@ -86,6 +86,7 @@ func TestSignInNamesThePeer(t *testing.T) {
 	mustContain(t, text, "This is peer <strong>ns2</strong>")
 	_, text = submit(t, server, "token-of-ns1", http.Header{})
 	mustContain(t, text, "Incorrect token for peer ns2")
+	mustContain(t, text, "needs a restart")
 }
 
 func TestFormOfAnotherSite(t *testing.T) {

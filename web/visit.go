@@ -42,7 +42,7 @@ func (p *Pages) newVisit(ctx context.Context, r *http.Request, state *fsm.State)
 	source := yieldingSource{p.Source, p.building}
 	v := &visit{ctx: ctx, path: r.PathValue, query: r.URL.Query(), source: source, counts: state.CountTopics(),
 		State: state, Status: status, Check: p.Source.Check(ctx), Now: time.Now(), about: make(map[findings.Object][]findings.Finding)}
-	if v.Check == nil {
+	if v.Check == nil || status.Removed { // a check from before the removal is obsolete
 		v.Check = new(Check)
 	}
 	for _, f := range v.Check.Findings {
@@ -80,6 +80,11 @@ func (v *visit) Brand() string {
 
 // ClientAddresses returns the value that brokers and clients need for their setting namesrvAddr.
 func (v *visit) ClientAddresses() string { return v.Check.Snapshot.ClientAddresses() }
+
+// JoinCommand returns the command that adds this peer to a cluster.
+func (v *visit) JoinCommand() string {
+	return findings.Command("namesrv cluster join", v.Status.ID, v.Status.Peer)
+}
 
 // sinceText returns how long ago something happened, or "" if it never did.
 func (v *visit) sinceText(t time.Time) string {

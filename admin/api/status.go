@@ -14,6 +14,8 @@ type Status struct {
 	Cluster      string    `json:"cluster"` // UUID of the cluster; "" before the cluster was formed
 	State        string    `json:"state"`   // Raft state: leader, follower, candidate, …
 	Role         string    `json:"role"`    // leader, follower, replica or joining; "" if this peer is not a member
+	Removed      bool      `json:"removed"` // whether this peer was removed from its cluster and has not rejoined
+	Peer         string    `json:"peer"`    // HOST:PORT that this peer advertises to the other peers
 	Term         uint64    `json:"term"`
 	Leader       string    `json:"leader"` // node ID of the leader; "" if unknown
 	AppliedIndex uint64    `json:"applied_index"`

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -8,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -60,7 +62,8 @@ func New(cfg Config) (*Client, error) {
 // answerLimit is how long FirstAnswering waits for one peer.
 const answerLimit = time.Second
 
-// FirstAnswering tries the peers in a list of URLs, and returns a client for the first one that answers. The
+// FirstAnswering tries the peers in a list of URLs, and returns a client for the first cluster member that answers. If
+// only removed or waiting peers answer, it returns the first of those, whose errors explain its state. The
 // field URL of cfg is ignored. If the list has a single URL, FirstAnswering returns a client without trying the peer. The
 // client never switches to another peer, because repeating a change there could make the change twice.
 func FirstAnswering(ctx context.Context, urls []string, cfg Config) (*Client, error) {
@@ -80,12 +83,19 @@ func FirstAnswering(ctx context.Context, urls []string, cfg Config) (*Client, er
 		return clients[0], nil
 	}
 	var failed []string
+	var waiting *Client
 	for _, client := range clients {
-		err := client.probe(ctx)
-		if err == nil {
+		switch err := client.probe(ctx); {
+		case err != nil:
+			failed = append(failed, strings.TrimPrefix(err.Error(), ErrUnreachable.Error()+": "))
+		case client.isWaiting(ctx):
+			waiting = cmp.Or(waiting, client)
+		default:
 			return client, nil
 		}
-		failed = append(failed, strings.TrimPrefix(err.Error(), ErrUnreachable.Error()+": "))
+	}
+	if waiting != nil {
+		return waiting, nil
 	}
 	return nil, fmt.Errorf("%w: %s", ErrUnreachable, strings.Join(failed, "; "))
 }
@@ -96,6 +106,15 @@ func (c *Client) probe(ctx context.Context) error {
 	defer cancel()
 	_, _, err := c.do(ctx, request{method: http.MethodGet, path: "/livez"})
 	return err
+}
+
+// isWaiting reports whether the peer says that it is not a member. Such a peer responds at once, so a timeout means
+// that a member is looking for its leader.
+func (c *Client) isWaiting(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	defer cancel()
+	reasons, _ := c.NotReady(ctx)
+	return slices.Contains(reasons, membership.NotReadyRemoved) || slices.Contains(reasons, membership.NotReadyWaiting)
 }
 
 func baseURL(given string) (string, error) {

@@ -16,6 +16,8 @@ func Of(status api.Status, state *fsm.State, found []findings.Finding) api.Verdi
 	disks := failedDisks(found, status.ID)
 	isClosed := slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == findings.NoReaders && f.Broken })
 	switch alone := status.Alone; {
+	case status.Removed:
+		return api.Verdict{Level: api.Warn, Text: "Peer " + status.ID + " was removed from its cluster"}
 	case alone != nil && alone.Cause != membership.CauseNoLeader && (status.Formed || alone.Cause.IsDisk()):
 		return api.Verdict{Level: api.Bad, Text: outage("Peer "+status.ID+" is isolated because "+alone.Cause.Clause(), " on this peer", status, state, isClosed)}
 	case !status.Formed:

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/hashicorp/go-hclog"
 	"go.etcd.io/bbolt"
@@ -30,6 +31,7 @@ func (d *Dir) removeUnfinished() error {
 	if err != nil {
 		return fmt.Errorf("find unfinished snapshots: %w", err)
 	}
+	unfinished = slices.DeleteFunc(unfinished, func(name string) bool { return !isSnapshotName(filepath.Base(name)) })
 	for _, name := range append(unfinished, logFile+compactedSuffix, probeFile) {
 		_ = os.RemoveAll(filepath.Join(d.path, name)) // these files only take space, and the disk may be read-only
 	}

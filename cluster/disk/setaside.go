@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -95,7 +96,35 @@ func makeRoomAside(dir string) error {
 	if err := Owner(dir).MkdirAll(aside, privateDir); err != nil {
 		return err
 	}
-	return remove(aside, identityFile, logFile, snapshotsDir, appliedFile)
+	if err := remove(aside, identityFile, logFile, appliedFile); err != nil {
+		return err
+	}
+	return removeSnapshots(aside)
+}
+
+// removeSnapshots removes the snapshot folder of a directory. If the folder also has a user's files, such as a backup,
+// it keeps them under another name. Of a symbolic link, only the link is removed.
+func removeSnapshots(dir string) error {
+	folder := filepath.Join(dir, snapshotsDir)
+	if info, err := os.Lstat(folder); err == nil && info.IsDir() {
+		entries, err := os.ReadDir(folder)
+		for _, e := range entries {
+			if snapshot := filepath.Join(folder, e.Name()); e.IsDir() && isSnapshotName(e.Name()) {
+				err = errors.Join(err, remove(snapshot, "meta.json", "state.bin", metaChecksum))
+				_ = os.Remove(snapshot) // fails if it has a user's files: a date also looks like a snapshot's name
+			}
+		}
+		if err == nil && !isEmptyDir(folder) {
+			err = os.Rename(folder, fmt.Sprintf("%s-kept-%d", folder, time.Now().UnixNano()))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := os.Remove(folder); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return files.SyncDir(dir)
 }
 
 func remove(dir string, names ...string) error {
@@ -117,7 +146,10 @@ func move(name, fromDir, toDir string) error {
 		}
 	}
 	if !isMissing(from) && !isEmptyDir(from) {
-		if err := os.Rename(from, to); err != nil {
+		if err := os.Rename(from, to); err != nil && isMountPoint(from) {
+			return fmt.Errorf("%w: a mount point cannot be moved: mount that disk elsewhere, and replace %s with a "+
+				"symbolic link to it", err, from)
+		} else if err != nil {
 			return err
 		}
 	}

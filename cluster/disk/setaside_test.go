@@ -2,26 +2,36 @@ package disk
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+
+	"namesrv/internal/testutil/platform"
 )
 
 func memberFiles(cluster string) []string {
-	return []string{logFile, appliedFile, filepath.Join(snapshotsDir, cluster)}
+	return []string{logFile, appliedFile, filepath.Join(snapshotsDir, fmt.Sprint("1-1-", len(cluster)), "state.bin")}
 }
 
 // fillAsRemoved gives a directory the files of a removed member. Each contains the UUID of the cluster.
 func fillAsRemoved(t *testing.T, dir, cluster string) {
 	t.Helper()
 	id := Identity{Format: Format, NodeID: "n1", MemberID: "n1-" + cluster, UUID: cluster, Removed: true}
-	err := errors.Join(os.MkdirAll(filepath.Join(dir, snapshotsDir), privateDir), id.save(dir))
 	for _, name := range memberFiles(cluster) {
-		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(cluster), privateFile))
+		createFile(t, filepath.Join(dir, name), cluster)
 	}
+	if err := id.save(dir); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func createFile(t *testing.T, path, content string) {
+	t.Helper()
+	err := errors.Join(os.MkdirAll(filepath.Dir(path), privateDir), os.WriteFile(path, []byte(content), privateFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,4 +115,46 @@ func TestSetAsideKeepsARecoveredCopy(t *testing.T) {
 	}
 	checkHolds(t, dir, "latest")
 	checkHolds(t, AsideDir(dir), "recovered")
+}
+
+func TestRemovalsKeepAUsersFiles(t *testing.T) {
+	for _, name := range []string{"backup", "2026-10-15", "2026-10-15/backup"} {
+		dir, clusters := t.TempDir(), []string{"one", "three", "second"}
+		for _, cluster := range clusters {
+			fillAsRemoved(t, dir, cluster)
+			createFile(t, filepath.Join(dir, snapshotsDir, name), cluster)
+			if err := SetAside(dir, nil, hclog.NewNullLogger()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		backups, _ := filepath.Glob(filepath.Join(AsideDir(dir), "*", name))
+		snapshots, _ := filepath.Glob(filepath.Join(AsideDir(dir), "*", "1-1-*"))
+		if len(backups) != len(clusters) || len(snapshots) != 1 {
+			t.Errorf("%s: got the backups %v and the snapshots %v, want all backups and the last snapshot",
+				name, backups, snapshots)
+		}
+	}
+}
+
+func TestRemovalsWithLinkedSnapshots(t *testing.T) {
+	platform.NeedUnix(t, "symbolic links")
+	dir, otherDisk, log := t.TempDir(), t.TempDir(), hclog.NewNullLogger()
+	if err := os.Symlink(otherDisk, filepath.Join(dir, snapshotsDir)); err != nil {
+		t.Fatal(err)
+	}
+	fillAsRemoved(t, dir, "earlier")
+	if err := errors.Join(SetAside(dir, nil, log), TakeBack(dir, log), SetAside(dir, nil, log)); err != nil {
+		t.Fatal(err)
+	}
+	checkHolds(t, AsideDir(dir), "earlier")
+
+	backup := filepath.Join(otherDisk, "backup")
+	fillAsRemoved(t, dir, "latest")
+	if err := errors.Join(os.WriteFile(backup, nil, privateFile), SetAside(dir, nil, log)); err != nil {
+		t.Fatal(err)
+	}
+	checkHolds(t, AsideDir(dir), "latest")
+	if isMissing(backup) {
+		t.Error("the backup on the other disk is gone")
+	}
 }

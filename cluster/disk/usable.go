@@ -8,9 +8,12 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
+
+	"namesrv/internal/files"
 )
 
 // Raft skips a snapshot that it cannot read, and starts from an older one or from nothing. That is correct only if the
@@ -72,4 +75,24 @@ func checkNewestSnapshot(files *snapshotFiles) error {
 	}
 	_, err = usableSnapshot(files, salvagedLog{db, files})
 	return errors.Join(err, db.Close())
+}
+
+// Check returns an error if a member whose log begins at firstIndex could not start from a directory. It changes
+// nothing and takes no lock, so the member may be running.
+func Check(dir string, firstIndex uint64) error {
+	if logSize(dir) == 0 {
+		return nil
+	}
+	for _, name := range []string{".", "lock", logFile} {
+		if err := files.CheckWritable(filepath.Join(dir, name)); errors.Is(err, fs.ErrPermission) { // a read-only disk is fine
+			return notWritable(dir, err)
+		}
+	}
+	if ReadIdentity(dir).MemberID == "" {
+		return fmt.Errorf("%w: %s is missing, unreadable or invalid", ErrDamaged, filepath.Join(dir, identityFile))
+	}
+	log := raft.NewInmemStore()
+	_ = log.StoreLog(&raft.Log{Index: firstIndex}) // cannot fail
+	_, err := usableSnapshot(&snapshotFiles{dir: dir, log: hclog.NewNullLogger(), trustsSize: true}, log)
+	return err
 }

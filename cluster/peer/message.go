@@ -28,6 +28,7 @@ const (
 	KindConnect    Kind = 14 // asks a voter to open Raft connections to the other voters; the response is empty
 	KindRevoke     Kind = 15 // revokes a member's read lease; the request and the response are empty
 	KindSilent     Kind = 16 // asks a voter for its status if it finds the leader silent; the payload is the 8-byte term
+	KindDismiss    Kind = 17 // confirms a peer's removal; the payload is the 8-byte index of a configuration without it
 )
 
 // Status tells how a request ended.

@@ -62,13 +62,17 @@ func Recover(cfg Config) (found Survey, err error) {
 	// Write the identity file after the snapshot. If the process ends before that, the identity file and the log name
 	// different clusters, and the peer refuses to start.
 	err = dir.ChangeIdentity(func(id *disk.Identity) {
-		replaced := id.Former
-		if !id.Removed { // a cluster that continued without this peer must not stop, even if --join still lists it
-			replaced = append(replaced, id.UUID)
+		former := id.UUID
+		if id.Removed { // a cluster that continued without this peer must not stop, even if --join still lists it
+			former += disk.AfterRemoval
+		}
+		lost := found.Others
+		if len(lost) == 0 {
+			lost = id.Lost // the recovery is being repeated
 		}
 		*id = disk.Identity{
 			Format: disk.Format, NodeID: id.NodeID, MemberID: id.MemberID,
-			UUID: found.NewCluster, Former: replaced, Lost: found.Others,
+			UUID: found.NewCluster, Former: append(id.Former, former), Lost: lost,
 		}
 	})
 	if err != nil {

@@ -54,8 +54,8 @@ func brokerCommand() *cli.Command {
 			{
 				Name: "wipe-write", Usage: "revoke write permission on a broker's queues", ArgsUsage: "NAME",
 				Description: "Producers stop sending to the broker, while consumers keep reading from it. Unlike\n" +
-					"drain, this does not apply to topics created later, and a topic regains its write permission when\n" +
-					"it is changed on the broker.\n\n" +
+					"drain, this does not apply to topics created later. Changing a topic on the broker reopens the topics\n" +
+					"that its next registration lists: all of them, or just the changed one.\n\n" +
 					"Example:\n  namesrv broker wipe-write broker-a",
 				Flags:  kit.ClientFlags(yesFlag()),
 				Action: withOrderCheck(api.ActionWipeWrite, "", changePermission((*client.Client).WipeWrite)),

@@ -117,7 +117,8 @@ func checkClient(c *cli.Context) error {
 func nameServersOf(c *cli.Context) (list string, addrs []string, err error) {
 	lists := c.StringSlice(flagNameServers)
 	if len(lists) > 1 {
-		return "", nil, kit.Usagef(c, "-n is repeated: give one list, separated by semicolons")
+		warnf(c, "-n is repeated, so only the last one applies: separate several addresses with semicolons")
+		lists = lists[len(lists)-1:]
 	}
 	list = strings.Join(lists, "")
 	if isFromVariable := !isOnCommandLine(c, flagNameServers); isFromVariable && list == input.Trim(untrimmedNameServers) {

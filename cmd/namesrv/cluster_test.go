@@ -30,7 +30,9 @@ func TestMembershipCommandsPrint(t *testing.T) {
 		{
 			name: "remove", args: []string{"cluster", "remove", "n3"},
 			want: "removed n3 (n3-3f)\nThe cluster now has 2 voters (previously 3) and tolerates 0 failures. A quorum requires 2 voters; 2 are reachable.\n" +
-				"Warning: A cluster of two loses its quorum if either peer fails: add a third.\n",
+				"Warning: A cluster of two loses its quorum if either peer fails: add a third.\n" +
+				"To undo this, make sure that n3 is running with --on-removed wait, and run on n1:\n" +
+				"  namesrv cluster join n3 ns3:9875\n",
 		},
 		{name: "transfer", args: []string{"cluster", "transfer", "n2"}, want: "n2 is now the leader\n"},
 		{name: "transfer to anybody", args: []string{"cluster", "transfer"}, want: "leadership was transferred; see: namesrv cluster members\n"},

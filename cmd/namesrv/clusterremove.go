@@ -65,8 +65,23 @@ func clusterRemove(c *cli.Context) error {
 		return kit.Show(c, removal{change, found}, func(w io.Writer) {
 			fmt.Fprintf(w, "removed %s (%s)\n", kit.Cell(change.ID), kit.Cell(change.Member))
 			printMajorities(w, change, false)
+			found.printUndo(w)
 		})
 	})
+}
+
+// printUndo names a member to run the command on, because the queried peer may be the removed one.
+func (d *dependents) printUndo(w io.Writer) {
+	at := slices.IndexFunc(d.remaining, func(m membership.Member) bool { return m.Voter && m.Reachable })
+	if at < 0 {
+		return
+	}
+	join := "namesrv cluster join"
+	if d.peer.Replica {
+		join += " --replica"
+	}
+	fmt.Fprintf(w, "To undo this, make sure that %s is running with --on-removed wait, and run on %s:\n  %s\n",
+		kit.Cell(d.peer.ID), kit.Cell(d.remaining[at].ID), findings.Command(join, d.peer.ID, d.peer.Peer))
 }
 
 // predictRemoval applies the leader's quorum rule to the member list. It sends no removal request, because an older

@@ -23,6 +23,20 @@ func serveDependents(t *testing.T) *fakePeer {
 	return p
 }
 
+func TestRemovePrintsHowToUndoIt(t *testing.T) {
+	p := serveDependents(t)
+	p.members[0].Peer = "ns1:9875"
+	p.members[2].Peer, p.members[2].Voter, p.members[2].Replica = "[::1]:9875", false, true
+	for id, want := range map[string]string{
+		"n1": "run on n2:\n  namesrv cluster join n1 ns1:9875\n",
+		"n3": "run on n1:\n  namesrv cluster join --replica n3 '[::1]:9875'\n",
+	} {
+		if got := runProgram(t, "cluster", "remove", id); !strings.HasSuffix(got.stdout, want) {
+			t.Errorf("%s: %+v", id, got)
+		}
+	}
+}
+
 func TestRemoveListsDependents(t *testing.T) {
 	for _, tc := range []struct {
 		args, want string

@@ -221,7 +221,7 @@ func TestCommandsFail(t *testing.T) {
 
 func TestTokenOfACommand(t *testing.T) {
 	servePeer(t, "secret")
-	runProgram(t, "topic", "list").oneLine(t, kit.ExitFailed, "token", "--token-file")
+	runProgram(t, "topic", "list").oneLine(t, kit.ExitFailed, "token", "--token-file", "restart the server")
 	file := writeFile(t, "secret\n")
 	if got := runProgram(t, "topic", "list", "--token-file", file); got.code != kit.ExitDone {
 		t.Errorf("with the token: %+v", got)

@@ -43,8 +43,8 @@ func controllerCommand() *cli.Command {
 					"The current master steps down first, and the chosen broker is elected only if it has the master's\n" +
 					"entire log. Otherwise, the current master keeps its role. The command makes up to four attempts\n" +
 					"before it fails.\n\n" +
-					"If the current master hangs or crashes during the switch, or if any peer runs a release older\n" +
-					"than 1.1.0, the election goes ahead and the command warns that messages may have been lost.\n\n" +
+					"If the current master hangs or crashes during the switch, the election goes ahead and the\n" +
+					"command warns that messages may have been lost.\n\n" +
 					"Example:\n  namesrv controller elect broker-a 2",
 				Flags: kit.ClientFlagsWithin(time.Minute), Action: kit.ChangeAction("namesrv controller list", controllerElect),
 			},

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"fmt"
-	"net/netip"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -21,22 +19,10 @@ func joinRequest(c *cli.Context) (membership.JoinRequest, error) {
 	if strings.Contains(req.ID, ":") {
 		return req, kit.Usagef(c, "%q is not a node ID: specify one PEER_ADDR, after the ID", req.ID)
 	}
-	addr, err := parsePeerAddress(c.Args().Get(c.NArg() - 1))
+	addr, err := hostport.ParseWithDefault(c.Args().Get(c.NArg()-1), membership.DefaultPeerPort)
 	if err != nil {
 		return req, kit.Usagef(c, "PEER_ADDR: %v", err)
 	}
 	req.Address = addr.String()
 	return req, nil
-}
-
-// parsePeerAddress parses HOST[:PORT]. An IPv6 address always needs brackets, because its last group could be a port.
-func parsePeerAddress(text string) (hostport.Addr, error) {
-	if ip, err := netip.ParseAddr(text); err == nil && ip.Is6() {
-		return hostport.Addr{}, fmt.Errorf("%q: an IPv6 address needs brackets, as in [ADDRESS] or [ADDRESS]:PORT", text)
-	}
-	isNumber := strings.Trim(text, "0123456789") == ""
-	if lacksPort := !strings.Contains(text, ":") || strings.HasSuffix(text, "]"); lacksPort && !isNumber {
-		text = fmt.Sprintf("%s:%d", text, membership.DefaultPeerPort)
-	}
-	return hostport.Parse(text)
 }

@@ -21,7 +21,7 @@ import (
 
 var (
 	jsonHeading = regexp.MustCompile(`^## (.+)$`)
-	jsonField   = regexp.MustCompile("^\\| `([a-z_.]+)` \\|")
+	jsonField   = regexp.MustCompile("^\\| `([a-z_.]+(?:`, `[a-z_.]+)*)` \\|")
 )
 
 // documentedFields returns the JSON fields that docs/commands/json.md describes, by command. Commands with the
@@ -40,7 +40,7 @@ func documentedFields(t *testing.T) map[string][]string {
 		}
 		var names []string
 		if field := jsonField.FindStringSubmatch(line); field != nil {
-			names = field[1:]
+			names = strings.Split(field[1], "`, `")
 		}
 		for _, command := range commands {
 			fields[command] = append(fields[command], names...) // also records a command without fields

@@ -1,12 +1,16 @@
 package main
 
 import (
+	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
+	"math"
+	"os"
 	"slices"
 
 	"github.com/urfave/cli/v2"
@@ -15,6 +19,7 @@ import (
 	"namesrv/admin/client"
 	"namesrv/cmd/namesrv/internal/kit"
 	"namesrv/findings"
+	"namesrv/format1"
 	"namesrv/fsm"
 	"namesrv/internal/files"
 	"namesrv/internal/input"
@@ -29,7 +34,7 @@ func kvCommand() *cli.Command {
 		Usage: "read and write KV entries, such as the configuration of ordered topics",
 		Description: "KV entries are replicated to all peers.\n\n" +
 			"Examples:\n  namesrv kv list ORDER_TOPIC_CONFIG\n  namesrv kv put ORDER_TOPIC_CONFIG TopicA broker-a:8",
-		Subcommands: append([]*cli.Command{
+		Subcommands: []*cli.Command{
 			{
 				Name: "get", Usage: "print the value of a key", ArgsUsage: "NAMESPACE KEY",
 				Description: "Example:\n  namesrv kv get ORDER_TOPIC_CONFIG TopicA",
@@ -52,7 +57,22 @@ func kvCommand() *cli.Command {
 				Description: "Examples:\n  namesrv kv list\n  namesrv kv list ORDER_TOPIC_CONFIG -o json",
 				Flags:       kit.ClientFlags(), Action: kvList,
 			},
-		}, kvFileCommands()...),
+			{
+				Name: "import", Usage: "import keys from a backup or an Apache NameServer kvConfig.json", ArgsUsage: "FILE",
+				Description: "Keys in the file are overwritten, and all others are kept. A backup's drains are skipped. The\n" +
+					"whole file is validated first: if any entry is invalid, nothing is imported. Null values are\n" +
+					"skipped with a warning. If FILE is -, it is read from standard input.\n\n" +
+					"Examples:\n  namesrv kv import kvConfig.json\n  namesrv kv import /var/backups/namesrv.save",
+				Flags: kit.ClientFlags(yesFlag()), Action: kvImport,
+			},
+			{
+				Name: "export", Usage: "export all keys in the Apache NameServer's kvConfig.json format", ArgsUsage: "FILE",
+				Description: "If FILE already exists, it must be a regular file, and it is overwritten. If FILE is -,\n" +
+					"the keys are written to standard output and the summary to standard error.\n\n" +
+					"Example:\n  namesrv kv export kvConfig.json",
+				Flags: kit.ClientFlags(), Action: kvExport,
+			},
+		},
 	}
 }
 
@@ -110,28 +130,6 @@ func countedKeys(keys, namespaces int) string {
 	return kit.Quantity(keys, "key", "keys") + " in " + kit.Quantity(namespaces, "namespace", "namespaces")
 }
 
-// kvFileCommands returns the commands that import and export all KV entries in the file format of
-// the Apache name server.
-func kvFileCommands() []*cli.Command {
-	return []*cli.Command{
-		{
-			Name: "import", Usage: "import keys from an Apache NameServer kvConfig.json file", ArgsUsage: "FILE",
-			Description: "Existing keys that are not in the file are kept. The whole file is validated first: if any\n" +
-				"entry is invalid, nothing is imported. Null values are skipped with a warning.\n" +
-				"If FILE is -, it is read from standard input.\n\n" +
-				"Example:\n  namesrv kv import kvConfig.json",
-			Flags: kit.ClientFlags(yesFlag()), Action: kvImport,
-		},
-		{
-			Name: "export", Usage: "export all keys in the Apache NameServer's kvConfig.json format", ArgsUsage: "FILE",
-			Description: "If FILE already exists, it must be a regular file, and it is overwritten. If FILE is -,\n" +
-				"the keys are written to standard output and the summary to standard error.\n\n" +
-				"Example:\n  namesrv kv export kvConfig.json",
-			Flags: kit.ClientFlags(), Action: kvExport,
-		},
-	}
-}
-
 func kvImport(c *cli.Context) error {
 	args := c.Args().Slice()
 	if args[0] == standardStream && kit.ReadsTerminal(c) {
@@ -145,8 +143,7 @@ func kvImport(c *cli.Context) error {
 		warnf(c, "skipping %s: %s", kit.Quantity(len(file.Nulls), "null value", "null values"),
 			joinTopics(file.Nulls, maxNamedTopics))
 	}
-	put := func(c *cli.Context) error { return putEntries(c, entries, len(file.Tables)) }
-	return checkKVOrder(c, entries...).run(c, put)
+	return checkKVOrder(c, entries...).run(c, func(c *cli.Context) error { return putEntries(c, entries, len(file.Tables)) })
 }
 
 func putEntries(c *cli.Context, entries []api.KV, namespaces int) error {
@@ -162,15 +159,10 @@ func putEntries(c *cli.Context, entries []api.KV, namespaces int) error {
 	return kit.Show(c, shown, func(w io.Writer) { fmt.Fprintf(w, "stored %s\n", countedKeys(len(entries), namespaces)) })
 }
 
-// readKVFile reads a kvConfig.json of the Apache name server. It returns an error if any entry is invalid, because an
-// import that stops halfway would leave a mixture of old and new values. It sorts the entries by namespace and key.
+// readKVFile reads a backup or a kvConfig.json. It returns an error if any entry is invalid, because an import that
+// stops halfway would leave a mixture of old and new values. It sorts the entries by namespace and key.
 func readKVFile(path string, stdin io.Reader) (file kvfile.File, entries []api.KV, err error) {
-	if path == standardStream {
-		file, err = readKVStream(stdin)
-	} else {
-		file, err = kvfile.Read(path)
-	}
-	switch {
+	switch file, err = readKVSource(path, stdin); {
 	case errors.Is(err, protocol.ErrBody):
 		return file, nil, fmt.Errorf("it is not a kvConfig.json in Apache format: %w", err)
 	case err != nil:
@@ -190,12 +182,25 @@ func readKVFile(path string, stdin io.Reader) (file kvfile.File, entries []api.K
 	return file, entries, nil
 }
 
-func readKVStream(stdin io.Reader) (kvfile.File, error) {
-	raw, err := files.ReadAll(stdin, kvfile.MaxBytes)
+func readKVSource(path string, from io.Reader) (kvfile.File, error) {
+	if path != standardStream {
+		file, err := os.Open(path) // only once, because it may be a pipe
+		if err != nil {
+			return kvfile.File{}, err
+		}
+		defer file.Close()
+		from = file
+	}
+	r := bufio.NewReader(from)
+	begin, _ := r.Peek(12)                                                         // only the signature, so that a backup with a damaged header is still reported as a backup
+	if format1.IsBackup(begin) || bytes.Contains(begin, []byte("\n\x0enamesrv")) { // the encoded fsmpb.Header.Kind
+		return readBackupKV(r)
+	}
+	raw, err := files.ReadAll(r, kvfile.MaxBytes)
 	if err != nil {
 		return kvfile.File{}, err
 	}
-	if len(raw) == 0 {
+	if len(raw) == 0 && path == standardStream {
 		return kvfile.File{}, errEmptyStdin
 	}
 	text, err := input.Text(raw)
@@ -203,6 +208,23 @@ func readKVStream(stdin io.Reader) (kvfile.File, error) {
 		return kvfile.File{}, err
 	}
 	return kvfile.Parse(text)
+}
+
+func readBackupKV(r io.Reader) (kvfile.File, error) {
+	data, err := files.ReadAll(r, maxBackup)
+	if err != nil {
+		return kvfile.File{}, err
+	}
+	saved, _, err := readTables(data, fsm.DefaultOptions(), math.MaxInt64)
+	if err != nil {
+		return kvfile.File{}, fmt.Errorf("%w: %w", errNoBackup, err)
+	}
+	tables := make(map[string]map[string]string)
+	for ns := range saved.Namespaces() {
+		tables[ns.Name] = maps.Collect(ns.All())
+	}
+	delete(tables, fsm.DrainNamespace) // an old drain would take a running broker out of service
+	return kvfile.File{Tables: tables}, nil
 }
 
 // checkKV returns an error if a server would refuse to store this KV entry.

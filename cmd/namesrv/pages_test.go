@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -77,17 +78,18 @@ func index(app *cli.App) string {
 	description, examples := splitExamples(app.Description)
 	fmt.Fprintf(&page, "# %s\n\n%s.\n\n%s\n", app.Name, capitalize(app.Usage), strings.TrimSpace(strings.TrimSuffix(description, kit.ExitCodeText())))
 	writeExamples(&page, examples)
-	page.WriteString("\n| command | |\n|---|---|\n")
+	page.WriteString("\n| command | purpose | subcommands |\n|---|---|---|\n")
 	for _, command := range app.Commands {
 		if command.Hidden {
 			continue
 		}
-		fmt.Fprintf(&page, "| [%s](%s.md) | %s |\n", command.Name, command.Name, cellText(command.Usage))
+		var links []string
 		for _, sub := range command.VisibleCommands() {
-			fmt.Fprintf(&page, "| [%s %s](%s.md#%s) | %s |\n", command.Name, sub.Name, command.Name, anchor("namesrv "+command.Name+" "+sub.Name), cellText(sub.Usage))
+			links = append(links, fmt.Sprintf("[%s](%s.md#%s)", sub.Name, command.Name, anchor("namesrv "+command.Name+" "+sub.Name)))
 		}
+		fmt.Fprintf(&page, "| [%s](%[1]s.md) | %s | %s |\n", command.Name, cellText(command.Usage), strings.Join(links, ", "))
 	}
-	page.WriteString("\n## Common options\n\nThe commands that ask a peer have these options. Their pages list only further ones, and other defaults.\n")
+	page.WriteString("\n## Common options\n\nCommands that query a peer have these options. Their pages list only further ones, and other defaults.\n")
 	writeFlags(&page, kit.ClientFlags())
 	page.WriteString("\n## Exit codes\n\n| code | meaning |\n|---|---|\n")
 	for _, e := range kit.ExitCodes() {
@@ -101,32 +103,48 @@ func index(app *cli.App) string {
 func writeCommand(page *strings.Builder, command *cli.Command, parent string, level int) {
 	name := parent + " " + command.Name
 	description, examples := splitExamples(command.Description)
-	usage := name
-	if len(command.VisibleFlags()) > 0 {
-		usage += " [options]"
+	isGroup := len(command.Subcommands) > 0
+	fmt.Fprintf(page, "%s %s\n\n%s.\n", strings.Repeat("#", level), name, capitalize(command.Usage))
+	if command.ArgsUsage != "" && !isGroup { // otherwise, the heading is the synopsis
+		fmt.Fprintf(page, "\n```\n%s %s\n```\n", name, command.ArgsUsage)
 	}
-	switch {
-	case command.ArgsUsage != "":
-		usage += " " + command.ArgsUsage
-	case len(command.Subcommands) > 0:
-		usage += " COMMAND"
-	}
-	fmt.Fprintf(page, "%s %s\n\n%s.\n\n```\n%s\n```\n", strings.Repeat("#", level), name, capitalize(command.Usage), usage)
 	if description != "" {
 		fmt.Fprintf(page, "\n%s\n", description)
 	}
-	writeExamples(page, examples)
-	flags := command.VisibleFlags()
-	if slices.ContainsFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == kit.FlagAdmin }) {
-		flags = slices.DeleteFunc(flags, isCommon)
+	if !isGroup && !repeatsSynopsis(examples, name) { // the subcommands have their own examples
+		writeExamples(page, examples)
 	}
-	writeFlags(page, flags)
-	for _, sub := range command.Subcommands {
-		if !sub.Hidden {
-			page.WriteString("\n")
-			writeCommand(page, sub, name, level+1)
+	writeOwnFlags(page, command.VisibleFlags())
+	for _, sub := range command.VisibleCommands() {
+		page.WriteString("\n")
+		writeCommand(page, sub, name, level+1)
+	}
+}
+
+// repeatsSynopsis reports whether the examples consist of just the command, with at most a plain name as its argument.
+func repeatsSynopsis(examples, command string) bool {
+	return regexp.MustCompile(`^` + command + `( \w[\w.-]*)?$`).MatchString(examples)
+}
+
+// writeOwnFlags describes the flags of a command, and refers to the index page for the common ones.
+func writeOwnFlags(page *strings.Builder, flags []cli.Flag) {
+	queriesPeer := slices.ContainsFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == kit.FlagAdmin })
+	var own []cli.Flag
+	var references string
+	for _, f := range flags {
+		name := f.Names()[0]
+		switch {
+		case queriesPeer && isCommon(f):
+		case queriesPeer && name == kit.FlagTimeout:
+			references += fmt.Sprintf("\nThe default [`--timeout`](README.md#common-options) is %s.\n", defaultOf(f.(cli.DocGenerationFlag)))
+		case isCommon(f):
+			references += fmt.Sprintf("\nThis command accepts [`--%s`](README.md#common-options).\n", name)
+		default:
+			own = append(own, f)
 		}
 	}
+	writeFlags(page, own)
+	page.WriteString(references)
 }
 
 func isCommon(f cli.Flag) bool {
@@ -143,18 +161,23 @@ func writeFlags(page *strings.Builder, flags []cli.Flag) {
 	if len(flags) == 0 {
 		return
 	}
-	page.WriteString("\n| option | meaning | default | variable |\n|---|---|---|---|\n")
+	page.WriteString("\n")
 	for _, f := range flags {
 		documented, ok := f.(cli.DocGenerationFlag)
 		if !ok {
 			continue
 		}
 		_, usage := splitUsage(documented.GetUsage())
-		var variables []string
-		for _, variable := range documented.GetEnvVars() {
-			variables = append(variables, "`"+variable+"`")
+		fmt.Fprintf(page, "* `%s`: %s.", synopsisOf(documented), usage)
+		if def := defaultOf(documented); def == "." {
+			page.WriteString(" Default: the current directory.")
+		} else if def != "" {
+			fmt.Fprintf(page, " Default: %s.", def)
 		}
-		fmt.Fprintf(page, "| `%s` | %s | %s | %s |\n", synopsisOf(documented), cellText(usage), cellText(defaultOf(documented)), strings.Join(variables, ", "))
+		if variables := documented.GetEnvVars(); len(variables) > 0 {
+			fmt.Fprintf(page, " Variable: `%s`.", strings.Join(variables, "`, `"))
+		}
+		page.WriteString("\n")
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -33,7 +34,8 @@ type restoreReport struct {
 	Compared      bool             `json:"compared"` // whether Changes is known
 	Changes       []preview.Change `json:"changes"`
 
-	order orderCheck
+	order         orderCheck
+	rewindsRoutes bool // the cluster has brokers, and the restore changes routes
 }
 
 func snapshotRestore(c *cli.Context) error {
@@ -50,6 +52,10 @@ func snapshotRestore(c *cli.Context) error {
 		return fmt.Errorf("%w; nothing was changed", notCompared)
 	}
 	r.order.warn(c)
+	if r.rewindsRoutes {
+		warnf(c, "this rewinds running brokers' routes for about 30 s: producers can auto-create topics on the wrong "+
+			"broker, and ordered messages can change queues.\nTo get back only KV entries, run: namesrv kv import FILE")
+	}
 	if c.Bool(kit.FlagDryRun) {
 		return kit.Show(c, r, func(w io.Writer) {
 			r.printChanges(w)
@@ -63,8 +69,7 @@ func snapshotRestore(c *cli.Context) error {
 		return err
 	}
 	if notCompared != nil {
-		fmt.Fprintf(c.App.ErrWriter, "namesrv: warning: the backup could not be compared with the data it replaced: %s\n",
-			visible.Text(notCompared.Error()))
+		warnf(c, "the backup could not be compared with the data it replaced: %s", visible.Text(notCompared.Error()))
 	}
 	return kit.Show(c, r, r.printResult)
 }
@@ -94,6 +99,9 @@ func (r *restoreReport) compare(ctx context.Context, peer *client.Client, b *bac
 	}
 	r.order.KeyMoves = keymoves.Between(now, saved)
 	r.Compared, r.Changes, r.RoutesLeftOut = true, preview.Restore(now, saved), command.RoutesLeftOut
+	routeKinds := []string{preview.Broker, preview.Topic, preview.WritePermission}
+	isRouteChange := func(c preview.Change) bool { return slices.Contains(routeKinds, c.Kind) }
+	r.rewindsRoutes = now.Counts().Addresses > 0 && (r.RoutesLeftOut || slices.ContainsFunc(r.Changes, isRouteChange))
 	return nil
 }
 

@@ -28,11 +28,6 @@ import (
 	"namesrv/remoting/gate"
 )
 
-// commandsOf returns the shell commands of a code block. It joins lines that end in a backslash.
-func commandsOf(block string) []string {
-	return strings.Split(strings.ReplaceAll(strings.TrimSpace(block), "\\\n", " "), "\n")
-}
-
 // tlsHost stands for one of the hosts in docs/tls.md. It has its own loopback address and free
 // ports.
 type tlsHost struct {
@@ -87,7 +82,7 @@ func TestTLSPage(t *testing.T) {
 			}
 		case block.Language != "sh":
 		case strings.HasPrefix(block.Text, "namesrv server"):
-			startServers(t, dir, commandsOf(block.Text), hosts)
+			startServers(t, dir, block.Text, hosts)
 		default:
 			runBlock(t, dir, block.Text)
 		}
@@ -96,17 +91,16 @@ func TestTLSPage(t *testing.T) {
 	checkPeerPort(t, dir, hosts[1].peer)
 }
 
-// startServers runs each command in the background and waits until all name servers are ready.
-func startServers(t *testing.T, dir string, commands []string, hosts []tlsHost) {
+// startServers runs the first host's command on every host, under its own name, and waits until all are ready.
+func startServers(t *testing.T, dir, firstCommand string, hosts []tlsHost) {
 	t.Helper()
-	if len(commands) != len(hosts) {
-		t.Fatalf("%d commands for %d hosts", len(commands), len(hosts))
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var started []*process.Process
-	for i, command := range commands {
-		script := fmt.Sprintf("export NAMESRV_LISTEN=%s NAMESRV_PEER_LISTEN=%s NAMESRV_ADMIN_LISTEN=%s; exec %s", hosts[i].client, hosts[i].peer, hosts[i].admin, command)
+	first := hosts[0]
+	for _, h := range hosts {
+		command := strings.NewReplacer(first.client, h.client, first.peer, h.peer, first.ip, h.ip).Replace(firstCommand)
+		script := fmt.Sprintf("export NAMESRV_LISTEN=%s NAMESRV_PEER_LISTEN=%s NAMESRV_ADMIN_LISTEN=%s; exec %s", h.client, h.peer, h.admin, command)
 		proc, err := process.Start(process.Config{Path: "/bin/bash", Args: []string{"-c", script}, Dir: dir})
 		if err != nil {
 			t.Fatal(err)

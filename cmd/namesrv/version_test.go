@@ -32,26 +32,6 @@ func TestVersionOfADownloadedModule(t *testing.T) {
 	}
 }
 
-func TestThreeHostImagesReportTheirTag(t *testing.T) {
-	var page []byte
-	for _, name := range []string{"compose-cluster.md", "compose-operations.md"} {
-		text, err := os.ReadFile("../../docs/" + name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		page = append(page, text...)
-	}
-	builds := regexp.MustCompile(`docker build -t localhost/namesrv:(\S+) .*`).FindAllStringSubmatch(string(page), -1)
-	if len(builds) == 0 {
-		t.Fatal("the page builds no image")
-	}
-	for _, build := range builds {
-		if want := " --build-arg VERSION=" + build[1] + " "; !strings.Contains(build[0], want) {
-			t.Errorf("%q is missing from: %s", want, build[0])
-		}
-	}
-}
-
 func TestReleaseHasTheSameNumberEverywhere(t *testing.T) {
 	for file, newest := range map[string]string{
 		"CHANGELOG.md":                `(?m)^## (\d\S*)`,

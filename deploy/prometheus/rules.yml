@@ -10,19 +10,28 @@ groups:
       - record: namesrv:up
         expr: up{job="namesrv"} or up and on (job, instance) (namesrv_build_info or last_over_time(namesrv:up[1h]))
 
-      # The number of peers that answer. With service discovery, even "up" disappears with the last peer. The result is
+      # 0 for each peer that is running, but was removed or has not joined yet. It serves no clients.
+      - record: namesrv:not_member
+        expr: namesrv_raft_members == 0
+
+      # Exists for each running peer without a vote. Releases before 1.7.0 lack namesrv_raft_is_voter.
+      - record: namesrv:not_voter
+        expr: namesrv_raft_is_voter == 0 or namesrv_raft_is_replica == 1 or namesrv:not_member
+
+      # The number of members that answer. With service discovery, even "up" disappears with the last peer. The result is
       # then 0, and keeps its job, so that alerts go on firing.
       # While another job has peers, only the job "namesrv" is remembered, for a day.
       - record: namesrv:up:sum
         expr: |
-          sum by (job) (namesrv:up) or 0 * max by (job) (last_over_time(namesrv:up{job="namesrv"}[1d]))
+          sum by (job) (namesrv:not_member or on (job, instance) namesrv:up)
+          or 0 * max by (job) (last_over_time(namesrv:up{job="namesrv"}[1d]))
           or on () 0 * namesrv:up:sum or on () 0 * absent(namesrv:up{job="namesrv"})
 
       # Exists while a majority of the voters is connected to all brokers, so that every quorum hears from every broker.
       # The remaining voters, such as the tiebreaker of a two-site cluster, then need no brokers.
       - record: namesrv:voters_with_all_brokers:majority
         expr: |
-          count by (job) (namesrv_broker_sessions >= namesrv_broker_addresses unless namesrv_raft_is_replica == 1)
+          count by (job) (namesrv_broker_sessions >= namesrv_broker_addresses unless namesrv:not_voter)
             > max by (job) (namesrv_raft_voters) / 2
 
       # The usual time to confirm a read. The latency alerts allow for it, because distant peers are always slow.
@@ -37,6 +46,14 @@ groups:
           summary: "name server {{ $labels.instance }} is unreachable"
           do: "run 'namesrv cluster health' on another peer, then check the unreachable peer's log"
 
+      - alert: NamesrvNotMember
+        expr: namesrv:not_member
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is running, but was removed from the cluster or has not joined it"
+          do: "run 'namesrv status' on this peer to see how to add it. To retire it, stop it and remove it from the scrape targets"
+
       # All alerts that rest on the metrics of the peers end when no peer answers.
       - alert: NamesrvAllDown
         expr: namesrv:up:sum == 0
@@ -44,14 +61,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "all name servers are unreachable: clients cannot get routes"
-          do: "start the peers and check their logs. If they are running, check that Prometheus can reach them"
+          do: "start the peers and check their logs. If they are running, check that they are members and that Prometheus can reach them"
 
-      # Replicas do not count. The last line keeps the alert firing when the last peer stops and nobody reports the
+      # Only voters count. The last line keeps the alert firing when the last peer stops and nobody reports the
       # number of voters.
       - alert: NamesrvNoSpare
         expr: |
-          sum by (job) (namesrv:up unless on (job, instance) namesrv_raft_is_replica == 1)
-            <= max by (job) (floor(namesrv_raft_voters / 2) + 1) and max by (job) (namesrv_raft_voters) > 2
+          sum by (job) (namesrv:up unless on (job, instance) namesrv:not_voter)
+            <= max by (job) (floor(namesrv_raft_voters / 2) + 1) < max by (job) (namesrv_raft_voters)
           or namesrv:up:sum == 0
         for: 5m
         labels: {severity: critical}
@@ -61,7 +78,7 @@ groups:
 
       # A peer whose disk has failed keeps running, so only this alert reports it at once. Earlier releases lack namesrv_alone.
       - alert: NamesrvNoLeader
-        expr: namesrv_alone == 1 or namesrv_linearizable == 0
+        expr: (namesrv_alone == 1 or namesrv_linearizable == 0) unless namesrv:not_member
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -77,7 +94,7 @@ groups:
           do: "run 'namesrv doctor' to see which peer to replace, and how"
 
       - alert: NamesrvTablesNotCompared
-        expr: min by (job) (namesrv_tables_not_compared) > 0
+        expr: min by (job) (namesrv_tables_not_compared unless namesrv:not_member) > 0
         for: 1h
         labels: {severity: info}
         annotations:
@@ -92,7 +109,7 @@ groups:
           do: "run 'namesrv doctor'. If it finds nothing, search the peer's log for 'this peer is alone'"
 
       - alert: NamesrvBehind
-        expr: max by (job) (namesrv_raft_commit_index) - on (job) group_right () namesrv_raft_applied_index > 1000
+        expr: max by (job) (namesrv_raft_commit_index) - on (job) group_right () (namesrv_raft_applied_index unless namesrv:not_member) > 1000
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -160,7 +177,7 @@ groups:
       - alert: NamesrvBrokersElsewhere
         expr: |
           namesrv_broker_sessions < on (job) group_left () 0.5 * max by (job) (namesrv_broker_addresses)
-          unless on (job, instance) namesrv_raft_is_replica == 1
+          unless on (job, instance) namesrv:not_voter
           unless on (job) namesrv:voters_with_all_brokers:majority
         for: 10m
         labels: {severity: warning}
@@ -177,16 +194,21 @@ groups:
           do: "raise the limit (LimitNOFILE in systemd, ulimits in Compose), because each connection needs a file descriptor"
 
       - alert: NamesrvVersionsDiffer
-        expr: count by (job) (count by (job, version) (namesrv_build_info)) > 1
+        expr: count by (job) (count by (job, version) (namesrv_build_info unless on (job, instance) namesrv:not_member)) > 1
         for: 1h
         labels: {severity: info}
         annotations:
           summary: "the name servers run {{ $value }} different versions"
           do: "finish the upgrade"
 
-      # NamesrvFinding warns 30 days ahead. CAs do not page, because a bundle can contain some that nobody uses.
+      # NamesrvFinding warns earlier. CAs do not page, because a bundle can contain some that nobody uses.
+      # Releases up to 1.6.0 export only the expiry.
       - alert: NamesrvCertificateExpires
-        expr: min by (job, use, kind) (namesrv_certificate_expiry_timestamp_seconds{kind!="ca"}) - time() < 3 * 86400
+        expr: |
+          min by (job, use, kind) (
+            namesrv_certificate_renew_by_timestamp_seconds{kind!="ca"}
+            or namesrv_certificate_expiry_timestamp_seconds{kind!="ca"} - 3 * 86400
+          ) < time()
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -194,7 +216,7 @@ groups:
           do: "run 'namesrv doctor' to identify the certificate, then renew it"
 
       - alert: NamesrvBackupOverdue
-        expr: namesrv_backup_overdue == 1
+        expr: namesrv_backup_overdue == 1 unless namesrv:not_member
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -97,7 +97,7 @@ tests:
           - exp_labels: {severity: critical, job: namesrv}
             exp_annotations:
               summary: "all name servers are unreachable: clients cannot get routes"
-              do: "start the peers and check their logs. If they are running, check that Prometheus can reach them"
+              do: "start the peers and check their logs. If they are running, check that they are members and that Prometheus can reach them"
       - {eval_time: 2h, alertname: NamesrvAllDown, exp_alerts: *all_down}
 
   - name: all disks fail for ten minutes, and the peers go on answering
@@ -364,3 +364,74 @@ tests:
             exp_annotations:
               summary: "a certificate for client connections has expired, or expires within three days"
               do: "run 'namesrv doctor' to identify the certificate, then renew it"
+
+  - name: a three-day certificate pages only in the last tenth of its lifetime, which begins at 58m
+    interval: 1m
+    input_series:
+      - series: 'namesrv_certificate_expiry_timestamp_seconds{job="namesrv", use="peer", kind="own"}'
+        values: "29400x70"
+      - series: 'namesrv_certificate_renew_by_timestamp_seconds{job="namesrv", use="peer", kind="own"}'
+        values: "3480x70"
+    alert_rule_test:
+      - {eval_time: 20m, alertname: NamesrvCertificateExpires}
+      - {eval_time: 57m, alertname: NamesrvCertificateExpires}
+      - eval_time: 70m
+        alertname: NamesrvCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: critical, job: namesrv, use: peer, kind: own}
+            exp_annotations:
+              summary: "a certificate for peer connections has expired, or expires within three days"
+              do: "run 'namesrv doctor' to identify the certificate, then renew it"
+
+  - name: a removed peer pages nobody, and does not hide the loss of a voter
+    interval: 1m
+    input_series:
+      - {series: 'up{job="namesrv", instance="ns1"}', values: "1x30"}
+      - {series: 'up{job="namesrv", instance="ns2"}', values: "1x30"}
+      - {series: 'up{job="namesrv", instance="ns3"}', values: "1x15 0x15"}
+      - {series: 'up{job="namesrv", instance="ns4"}', values: "1x30"}
+      - {series: 'namesrv_raft_voters{job="namesrv", instance="ns1"}', values: "3x30"}
+      - {series: 'namesrv_raft_commit_index{job="namesrv", instance="ns1"}', values: "5000x30"}
+      - {series: 'namesrv_broker_addresses{job="namesrv", instance="ns1"}', values: "10x30"}
+      - {series: 'namesrv_raft_members{job="namesrv", instance="ns4"}', values: "0x30"}
+      - {series: 'namesrv_linearizable{job="namesrv", instance="ns4"}', values: "0x30"}
+      - {series: 'namesrv_raft_applied_index{job="namesrv", instance="ns4"}', values: "0x30"}
+      - {series: 'namesrv_broker_sessions{job="namesrv", instance="ns4"}', values: "0x30"}
+    promql_expr_test:
+      - eval_time: 15m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="NamesrvNotMember"}', value: 1}
+      - eval_time: 30m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="NamesrvDown"}', value: 1}
+          - {labels: '{alertname="NamesrvNoSpare"}', value: 1}
+          - {labels: '{alertname="NamesrvNotMember"}', value: 1}
+
+  - name: a peer that is still joining is no spare
+    interval: 1m
+    input_series:
+      - {series: 'up{job="namesrv", instance="ns1"}', values: "1x30"}
+      - {series: 'up{job="namesrv", instance="ns2"}', values: "1x30"}
+      - {series: 'up{job="namesrv", instance="ns3"}', values: "0x30"}
+      - {series: 'up{job="namesrv", instance="ns4"}', values: "1x30"}
+      - {series: 'namesrv_raft_voters{job="namesrv", instance="ns1"}', values: "3x30"}
+      - {series: 'namesrv_raft_is_voter{job="namesrv", instance="ns4"}', values: "0x30"}
+    promql_expr_test:
+      - eval_time: 15m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="NamesrvDown"}', value: 1}
+          - {labels: '{alertname="NamesrvNoSpare"}', value: 1}
+
+  - name: a cluster that never forms pages
+    interval: 1m
+    input_series:
+      - {series: 'up{job="namesrv", instance="ns1"}', values: "1x30"}
+      - {series: 'namesrv_raft_members{job="namesrv", instance="ns1"}', values: "0x30"}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="NamesrvAllDown"}', value: 1}

@@ -32,6 +32,7 @@ type Certificate struct {
 	Use, Kind   string
 	Subject     string // untrusted text
 	Expires     time.Time
+	Lifetime    time.Duration
 	File        string // "" if Kind is Presented
 	From        string // the address that presented it last
 	ReloadError string // why newer files were rejected
@@ -48,7 +49,8 @@ func Describe(use, kind, file string, certs []*x509.Certificate) (all []Certific
 				bytes.Equal(other.RawSubjectPublicKeyInfo, c.RawSubjectPublicKeyInfo)
 		}
 		if !c.IsCA || !slices.ContainsFunc(certs, renews) {
-			all = append(all, Certificate{Use: use, Kind: kind, File: file, Subject: subject(c), Expires: c.NotAfter})
+			all = append(all, Certificate{Use: use, Kind: kind, File: file, Subject: subject(c), Expires: c.NotAfter,
+				Lifetime: c.NotAfter.Sub(c.NotBefore)})
 		}
 	}
 	return earliest(all)

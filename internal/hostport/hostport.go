@@ -37,6 +37,18 @@ func Parse(text string) (Addr, error) {
 	return Addr{Host: strings.ToLower(host), Port: int(port)}, nil
 }
 
+// ParseWithDefault parses HOST[:PORT]. An IPv6 address always needs brackets, because its last group could be a port.
+func ParseWithDefault(text string, port int) (Addr, error) {
+	if ip, err := netip.ParseAddr(text); err == nil && ip.Is6() {
+		return Addr{}, fmt.Errorf("%q: an IPv6 address needs brackets, as in [ADDRESS] or [ADDRESS]:PORT", text)
+	}
+	isNumber := strings.Trim(text, "0123456789") == ""
+	if lacksPort := !strings.Contains(text, ":") || strings.HasSuffix(text, "]"); lacksPort && !isNumber {
+		text = fmt.Sprintf("%s:%d", text, port)
+	}
+	return Parse(text)
+}
+
 // String returns HOST:PORT, with brackets around an IPv6 address.
 func (a Addr) String() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
 

@@ -59,6 +59,8 @@ type Handlers struct {
 	notices *notices
 	lines   loglimit.Limit // limits the log lines about changes that clients cause
 	listing chan struct{}  // contains an element while a request for the state of many groups is being answered
+
+	lateSlaves, lateMasters lateRoles
 }
 
 // NewHandlers returns the handlers of one peer.

@@ -322,8 +322,8 @@ func (h *Heartbeats) isAlive(broker string, id int64) bool {
 	return b != nil && b.isAlive(h.clock.Now())
 }
 
-// HasExited reports whether a broker's heartbeats ended because it disconnected or unregistered, not with a timeout.
-func (h *Heartbeats) HasExited(broker string, id int64) bool {
+// hasExited reports whether a broker's heartbeats ended because it disconnected or unregistered, not with a timeout.
+func (h *Heartbeats) hasExited(broker string, id int64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	b := h.byMember[member{broker, id}]

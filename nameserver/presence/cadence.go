@@ -12,17 +12,22 @@ const (
 
 // cadence estimates a broker's registration interval from the times of its requests.
 type cadence struct {
-	first, last time.Duration    // times of the first and the last request that count; 0 before the first one
-	gaps        [4]time.Duration // times between the last requests, the newest first
+	first, last  time.Duration    // times of the first and the last request that count; 0 before the first one
+	gaps         [4]time.Duration // times between the last requests, the newest first
+	wasReconnect bool             // the broker had no connection before its last request
 }
 
-func (c *cadence) add(now time.Duration) {
+// add notes a request. The gap before a reconnect may be an outage, so it counts only if the broker keeps reconnecting.
+func (c *cadence) add(now time.Duration, isReconnect bool) {
 	switch {
 	case c.first == 0:
-		c.first, c.last = now, now
+		c.first, c.last, c.wasReconnect = now, now, isReconnect
 	case now-c.last >= shortestGap:
-		copy(c.gaps[1:], c.gaps[:])
-		c.gaps[0], c.last = now-c.last, now
+		if !isReconnect || c.wasReconnect {
+			copy(c.gaps[1:], c.gaps[:])
+			c.gaps[0] = now - c.last
+		}
+		c.last, c.wasReconnect = now, isReconnect
 	}
 }
 

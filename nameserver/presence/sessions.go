@@ -156,7 +156,7 @@ func (s *Sessions) record(key string, c *remoting.Conn, version int32, isRegistr
 	if e.state.isSilent() {
 		e.cadence.last = e.heard // a pause must not lengthen the estimated interval
 	}
-	e.cadence.add(e.heard)
+	e.cadence.add(e.heard, len(e.conns) == 0)
 	s.transitionLocked(e, signOfLife, e.heard)
 	if known := e.find(c.ID()); known != nil {
 		known.used, known.registered = e.heard, known.registered || isRegistration

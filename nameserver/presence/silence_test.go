@@ -3,6 +3,7 @@ package presence
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -29,7 +30,27 @@ func TestCadence(t *testing.T) {
 	} {
 		var r cadence
 		for _, at := range tc.requests {
-			r.add(time.Hour + at)
+			r.add(time.Hour+at, at == 0)
+		}
+		if got := r.maxSilence(earliest); got != tc.want {
+			t.Errorf("%s: asked after %v, want %v", name, got, tc.want)
+		}
+	}
+}
+
+func TestCadenceAcrossReconnects(t *testing.T) {
+	const s, earliest = time.Second, 33 * time.Second
+	for name, tc := range map[string]struct {
+		requests, reconnects []time.Duration
+		want                 time.Duration
+	}{
+		"an outage":                       {[]time.Duration{0, 30 * s, 90 * s}, []time.Duration{0, 90 * s}, 33 * s},
+		"a new connection for each":       {[]time.Duration{0, 60 * s}, []time.Duration{0, 60 * s}, 63 * s},
+		"a proxy closes idle connections": {[]time.Duration{0, 10 * s, 70 * s, 130 * s}, []time.Duration{0, 70 * s, 130 * s}, 63 * s},
+	} {
+		var r cadence
+		for _, at := range tc.requests {
+			r.add(time.Hour+at, slices.Contains(tc.reconnects, at))
 		}
 		if got := r.maxSilence(earliest); got != tc.want {
 			t.Errorf("%s: asked after %v, want %v", name, got, tc.want)
@@ -109,6 +130,42 @@ func TestOverdueBrokerIsAsked(t *testing.T) {
 	f.want(t, "after 38 s", 2, 0)
 	f.answer(0)
 	f.want(t, "back", 2)
+}
+
+// TestResetsAreNoNetworkFailure has a dead broker, and a proxy that has forgotten the connections of most others.
+func TestResetsAreNoNetworkFailure(t *testing.T) {
+	f := newSilentFleet(t, 0, 0, 0, 0)
+	f.pass(20)
+	f.answer(1, 2, 3)
+	f.pass(15)
+	for _, key := range f.keys[1:3] {
+		f.ConnectionEnded(f.byBroker[key].conns[0].ID(), false)
+	}
+	f.answer(3)
+	f.pass(3)
+	f.want(t, "after 38 s", 4, 0)
+}
+
+// TestResetWitnessesKeepTheirTimeout has a dead broker, and a proxy that resets the connections of most others, which
+// then cannot be reached. Without a connection, nothing could show that these are alive.
+func TestResetWitnessesKeepTheirTimeout(t *testing.T) {
+	f := newSilentFleet(t, 0, 0, 0, 0, 0, 0)
+	for behindProxy := 1; behindProxy <= 3; behindProxy++ {
+		f.pass(9)
+		f.answer(behindProxy, 4, 5)
+	}
+	f.pass(8)
+	for _, key := range f.keys[1:4] {
+		f.ConnectionEnded(f.byBroker[key].conns[0].ID(), false)
+	}
+	isLive := func(key string) bool { return key != f.keys[0] }
+	for range 40 {
+		f.answer(4, 5)
+		f.pass(1)
+		if gone := f.RecentlyGone(); slices.ContainsFunc(gone, isLive) {
+			t.Fatalf("gone: %q", gone)
+		}
+	}
 }
 
 // TestMostBrokersDoNotAnswer covers a network failure. Brokers become overdue, and return, one after another.

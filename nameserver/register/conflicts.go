@@ -80,11 +80,11 @@ func (h *Handlers) warnOfSameID(holder *fsm.Live, r *registration, res fsm.Resul
 }
 
 // ignoreOtherMaster logs and counts a registration that has no effect, because the broker claims to be master, but the
-// controller of this cluster does not accept it as master. See Contradicts in package controller.
+// controller of this cluster does not accept it as master. See [controller.DecideRole].
 func (h *Handlers) ignoreOtherMaster(r *registration) fsm.RegisterOutcome {
 	h.Conflicts.Ignored.Add(1)
 	log := h.Conflicts.warnings.For(h.log, "master "+r.who.broker+" "+r.who.addr)
-	log.Warn("ignored a broker's registration as master: the controller has elected another broker, which is still alive",
+	log.Warn("ignored a broker's registration as master: the controller has elected another broker",
 		"broker", r.who.broker, "address", r.who.addr, "epoch", r.reg.DataVersion.StateVersion, "connection", r.from.RemoteAddr())
 	return fsm.RegisterOutcome{Conflict: true}
 }

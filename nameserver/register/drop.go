@@ -59,6 +59,7 @@ func (in *inventories) review(level uint32) (drops []fsm.Drop) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	state := in.state()
+	in.resetIfRestoredLocked(state)
 	for name, g := range in.byGroup {
 		g.forgetGone(state)
 		group := state.Broker(name)

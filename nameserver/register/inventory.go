@@ -11,9 +11,9 @@ import (
 )
 
 // The Apache NameServer forgets all topics when it restarts. Ours are stored, so a peer takes an inventory instead: it
-// ticks off a group's stored topics until a broker has sent a complete cycle. It does so once after it starts, when a
-// slave becomes master, and with deleteTopicWithBrokerRegistration after each change of the table or the stored topics.
-// drop.go acts on the result.
+// ticks off a group's stored topics until a broker has sent a complete cycle. It does so once after it starts or a
+// backup is restored, when a slave becomes master, and with deleteTopicWithBrokerRegistration after each change of the
+// table or the stored topics. drop.go acts on the result.
 
 // inventory compares the stored topics of a group with the registrations of one of its brokers.
 type inventory struct {
@@ -93,11 +93,21 @@ func (g *groupInventory) basisIn(state *fsm.State) fsm.Basis { return state.Basi
 type inventories struct {
 	state func() *fsm.State // the replicated tables
 
-	mu      sync.Mutex // guards the field below, and everything in it
-	byGroup map[string]*groupInventory
+	mu       sync.Mutex // guards the fields below, and everything in them
+	byGroup  map[string]*groupInventory
+	restored fsm.Version // State.Restored of the tables that byGroup describes
+}
+
+// resetIfRestoredLocked starts over after a restore, because a backup may have topics that the brokers no longer have.
+func (in *inventories) resetIfRestoredLocked(state *fsm.State) {
+	if in.restored != state.Restored() {
+		in.restored = state.Restored()
+		clear(in.byGroup)
+	}
 }
 
 func (in *inventories) getLocked(key string) (*groupInventory, *inventory) {
+	in.resetIfRestoredLocked(in.state())
 	name, _ := fsm.SplitKey(key)
 	g := in.byGroup[name]
 	if g == nil {

@@ -92,7 +92,7 @@ func (r *registration) storedVersion() protocol.DataVersion {
 func (h *Handlers) preview(r *registration) fsm.RegisterOutcome {
 	state := h.State()
 	outcome := state.Preview(r.reg)
-	if outcome.IsUnchanged() && !state.IsLateSlave(r.reg) { // remainsSlave must see every repetition
+	if outcome.IsUnchanged() && !state.IsLateSlave(r.reg) { // settleRole must see every repetition
 		h.repeats.remember(r, r.digest, unchanged, state)
 	}
 	return outcome
@@ -168,9 +168,9 @@ func decodeRegistration(req *protocol.Command, who brokerID, limits protocol.Reg
 }
 
 // splitZone takes the addresses that a broker declares for views out of its zone, if the cluster can store them.
-func (h *Handlers) splitZone(reg *fsm.Registration, featureLevel uint32) {
+func (h *Handlers) splitZone(reg *fsm.Registration) {
 	zone, declared := views.SplitZone(reg.Zone)
-	if featureLevel >= fsm.ViewsLevel {
+	if h.Group.FeatureLevel() >= fsm.ViewsLevel {
 		reg.Zone, reg.Declared = zone, declared
 	} else if declared != "" && h.refusals.Allow("declarations") {
 		h.log.Warn("the view addresses that brokers declare have no effect until all peers are upgraded",

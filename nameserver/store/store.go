@@ -228,7 +228,9 @@ func (s *Store) readIndexOr(ctx context.Context, outdated bool) (View, error) {
 	if err == nil {
 		return viewOf(s.source, true), nil
 	}
-	if errors.Is(err, cluster.ErrNoLeader) && outdated && s.Group.HasLastKnownState() {
+	// A removed peer closes its client port at once, but the queries that it has accepted must not fail.
+	hasNoLeader := errors.Is(err, cluster.ErrNoLeader) || errors.Is(err, cluster.ErrRemoved)
+	if hasNoLeader && outdated && s.Group.HasLastKnownState() {
 		s.Unconfirmed.Add(1)
 		markUnconfirmed(ctx)
 		return viewOf(s.source, false), nil

@@ -1,6 +1,7 @@
 package backend
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -81,6 +82,25 @@ func (v *tablesView) Evict(ctx context.Context, address, broker string) ([]api.B
 func (v *tablesView) RestoreTopics(ctx context.Context, broker string, perm int32) (created, left int, err error) {
 	created, left, err = v.Service.RestoreTopics(ctx, broker, perm)
 	return created, left, advice.AddOnCertificate(err)
+}
+
+func (v *tablesView) GetKV(ctx context.Context, namespace, key string) (string, bool, error) {
+	value, found, err := v.Service.GetKV(ctx, namespace, key)
+	return value, found, v.preferRemoval(ctx, err)
+}
+
+func (v *tablesView) ListKV(ctx context.Context, namespace string) (map[string]string, bool, error) {
+	values, found, err := v.Service.ListKV(ctx, namespace)
+	return values, found, v.preferRemoval(ctx, err)
+}
+
+// preferRemoval replaces ErrOldKV, which suggests that the cluster is down, with the error that explains a removal.
+func (v *tablesView) preferRemoval(ctx context.Context, err error) error {
+	if !errors.Is(err, store.ErrOldKV) || !v.node.SeemsRemoved() {
+		return err
+	}
+	_, removal := v.node.ReadIndex(ctx)
+	return cmp.Or(removal, err)
 }
 
 // Translate converts errors of the packages cluster and nameserver to errors of the HTTP API.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"namesrv/cluster/disk"
 	"namesrv/internal/hostport"
 )
 
@@ -82,7 +83,7 @@ func (c *Config) validateCluster() error {
 	switch {
 	case n == Standalone && len(c.Join) > 0:
 		return fmt.Errorf("--join needs --bootstrap-expect: %d to form a new cluster of the listed peers, or 0 to join an existing one", len(c.Join))
-	case n == Standalone || n == 0 || n == 1 && len(c.Join) == 0:
+	case n == Standalone || n == 0 || n == 1 && len(c.Join) == 0, c.isPastBootstrap():
 		return c.validateJoin()
 	case len(c.Join) != n:
 		return fmt.Errorf("--bootstrap-expect %d needs --join with exactly %d addresses, including this peer's own "+
@@ -93,6 +94,14 @@ func (c *Config) validateCluster() error {
 			n, joinAddrs(c.Join), c.PeerAdvertise, addPeerAdvice)
 	}
 	return c.validateJoin()
+}
+
+// isPastBootstrap reports whether --join may list the present members instead of the initial ones. It is false for a
+// member's data at an address that neither the data nor --join knows, which is what a cloned machine looks like.
+func (c *Config) isPastBootstrap() bool {
+	id := disk.ReadIdentity(c.DataDir)
+	isAtKnownAddress := id.Address == c.PeerAdvertise.String() || slices.Contains(c.Join, c.PeerAdvertise)
+	return id.Removed || id.UUID != "" && isAtKnownAddress
 }
 
 func (c *Config) validateJoin() error {

@@ -20,7 +20,7 @@ const systemdCredentials = "/run/credentials/"
 func (d *Doctor) certificates() (loaded, presented []findings.Certificate) {
 	for _, c := range d.peer.Config.Certificates.List() {
 		next := findings.Certificate{File: c.File, Expires: c.Expires, Subject: c.Subject, From: c.From,
-			IsCA: c.Kind == certwatch.CA, ReloadError: c.ReloadError,
+			IsCA: c.Kind == certwatch.CA, ReloadError: c.ReloadError, Lifetime: c.Lifetime,
 			Restart:     c.IsReadOnce || strings.HasPrefix(c.File, systemdCredentials),
 			BlocksPeers: c.Use == certwatch.PeerPort && c.IsUnusable && time.Now().After(c.Expires)}
 		same := slices.IndexFunc(loaded, func(other findings.Certificate) bool { // ports can share a file

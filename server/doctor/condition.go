@@ -26,6 +26,7 @@ func (d *Doctor) OwnCondition() (*peerpb.Condition, error) {
 	report.DataDir, report.OverdueBackup = d.peer.Config.DataDir, d.overdueBackup()
 	report.Certificates, report.Presented = d.certificates()
 	report.UntrustedLinks = d.peer.Node.UntrustedLinks()
+	report.RivalClusters = d.peer.Node.RivalClusters()
 	report.Alone = DescribeAlone(d.peer.Node.Status().Alone, d.peer.Config, d.peer.Tables)
 	report.BrokenLinks, report.NarrowLinks, report.Lookups = d.peer.Node.BrokenLinks(), d.peer.Node.NarrowLinks(), d.lookups()
 	report.SnapshotError, report.SyncsNoFolders = d.peer.Node.SnapshotTrouble()

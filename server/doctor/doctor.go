@@ -228,7 +228,7 @@ func sinceOf(c *peerpb.Condition) map[uint64]time.Time {
 func (d *Doctor) Collectors() (all []prometheus.Collector) {
 	for _, rule := range findings.Rules() {
 		all = append(all, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "namesrv", Name: "findings",
-			Help:        "Problems reported by the doctor command, by rule.",
+			Help:        "Problems that the doctor command reports. Every peer checks the whole cluster every 15 s.",
 			ConstLabels: prometheus.Labels{"rule": rule.Name}}, func() float64 {
 			count := 0
 			if last := d.last.Load(); last != nil {
@@ -241,5 +241,5 @@ func (d *Doctor) Collectors() (all []prometheus.Collector) {
 			return float64(count)
 		}))
 	}
-	return append(all, expiryCollector{d})
+	return append(all, expiryCollector{d, expiryMetric, 0}, expiryCollector{d, renewByMetric, 72 * time.Hour})
 }

@@ -137,6 +137,20 @@ func TestExpiryMetricReportsTheEarliestCertificate(t *testing.T) {
 	}
 }
 
+func TestRenewByMetricDependsOnEachLifetime(t *testing.T) {
+	const day = 86400
+	certificate := func(use string, expires int64, lifetime time.Duration) certwatch.Certificate {
+		return certwatch.Certificate{Use: use, Kind: certwatch.Own, Expires: time.Unix(expires*day, 0),
+			Lifetime: lifetime * day * time.Second}
+	}
+	d := withCertificates(certificate(certwatch.PeerPort, 100, 10),
+		certificate(certwatch.ClientPort, 100, 10), certificate(certwatch.ClientPort, 101, 365))
+	want := map[string]float64{"own/peer": 99 * day, "own/client": 98 * day}
+	if diff := cmp.Diff(want, gauges(t, d, "namesrv_certificate_renew_by_timestamp_seconds")); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
 func TestCertificates(t *testing.T) {
 	past, future := time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
 	const credential = systemdCredentials + "ca.pem"

@@ -35,6 +35,7 @@ const traceTopic = "RMQ_SYS_TRACE_TOPIC"
 // state is what clients get. Only the stored tables know which groups elect their master.
 func addTables(s *findings.Snapshot, state, stored *fsm.State, contacts presence.Contacts) {
 	stops, latest := state.WriteStops(), contactsOf(contacts.Connections, s.Now)
+	s.RemovedPeers = removedPeers(stored.History().All())
 	system := state.SystemTopics()
 	names, sole, traces := state.ViewNames(), state.BrokersWithSoleLoss(), state.Topic(traceTopic)
 	for _, name := range names {

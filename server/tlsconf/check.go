@@ -2,6 +2,7 @@ package tlsconf
 
 import (
 	"errors"
+	"fmt"
 
 	"namesrv/remoting/gate"
 	"namesrv/server/config"
@@ -11,10 +12,14 @@ import (
 func Check(cfg *config.Config) error {
 	mode := ClientMode(cfg)
 	_, refusal, dialErr := brokerDial(cfg, mode)
-	if mode == gate.Permissive {
-		mode = gate.Enforcing // report unusable TLS files as a mistake, although a server that also accepts plain text only logs a warning about them
+	isOptional := mode == gate.Permissive
+	if isOptional {
+		mode = gate.Enforcing // unusable files are a mistake, although startup only warns of them
 	}
 	_, gateErr := ClientGate(cfg, mode)
+	if gateErr != nil && isOptional {
+		gateErr = fmt.Errorf("%w; only plain text would work", gateErr)
+	}
 	_, peerErr := Peer(cfg)
 	_, adminErr := loadAdminCert(cfg)
 	return errors.Join(gateErr, refusal, dialErr, peerErr, adminErr)

@@ -3,9 +3,12 @@ package tlsconf
 import (
 	"io/fs"
 	"os"
+	"slices"
 	"sync"
 
 	"namesrv/internal/properties"
+	"namesrv/internal/settings"
+	"namesrv/server/config"
 )
 
 // pipes holds the TLS property files that came through a pipe. The client port and the connections to brokers each ask
@@ -21,10 +24,15 @@ type pipe struct {
 	err  error
 }
 
+// isPipe reports whether a file can be read only once, which also applies to a terminal.
+func isPipe(path string, info fs.FileInfo) bool {
+	return info.Mode()&(fs.ModeNamedPipe|fs.ModeCharDevice) != 0 && path != os.DevNull
+}
+
 // readTLSFile reads the TLS property file. It reads a pipe only once.
 func readTLSFile(path string) (*properties.File, error) {
 	info, err := os.Stat(path)
-	if err != nil || info.Mode()&fs.ModeNamedPipe == 0 {
+	if err != nil || !isPipe(path, info) {
 		return properties.ReadFile(path)
 	}
 	pipes.Lock()
@@ -37,4 +45,19 @@ func readTLSFile(path string) (*properties.File, error) {
 	file, err := properties.ReadFile(path)
 	pipes.read = append(pipes.read, pipe{info, file, err})
 	return file, err
+}
+
+// NamesPipe reports whether any setting, not only for TLS, names a file that can be read only once.
+func NamesPipe(cfg *config.Config) bool {
+	values, _ := loadTLSSettings(cfg) // Check reports the error
+	paths := []string{cfg.ConfigFile}
+	for _, key := range settings.All() {
+		if settings.IsPath(key.Name) && key.Name != settings.BackupDir { // a share for backups may hang
+			paths = append(paths, values.text(key.Name))
+		}
+	}
+	return slices.ContainsFunc(paths, func(path string) bool {
+		info, err := os.Stat(path)
+		return err == nil && isPipe(path, info)
+	})
 }

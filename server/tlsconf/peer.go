@@ -58,6 +58,9 @@ func reloadingTLS(cfg *config.Config) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkOwn(cfg, current()); err != nil { // not fatal, because the other peers may trust more CAs
+		cfg.Logger.Warn("other peers may reject this peer's certificate", "error", err)
+	}
 	conf := current().Clone()
 	conf.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return current(), nil }
 	return conf, nil
@@ -81,6 +84,22 @@ func certificateTLS(cfg *config.Config) (*tls.Config, error) {
 		RootCAs:          pool, ClientCAs: pool, ClientAuth: tls.RequireAnyClientCert,  // checkPeer verifies the certificate
 		VerifyConnection: func(state tls.ConnectionState) error { return checkPeer(state.PeerCertificates, pool) },
 	}, nil
+}
+
+// CheckOwnCertificate returns an error if a peer with the same --peer-ca would reject this peer's certificate.
+func CheckOwnCertificate(cfg *config.Config) error {
+	if own, err := certificateTLS(cfg); err == nil { // otherwise, the peer has none, or Check reports the error
+		return checkOwn(cfg, own)
+	}
+	return nil
+}
+
+func checkOwn(cfg *config.Config, own *tls.Config) error {
+	hostErr := own.Certificates[0].Leaf.VerifyHostname(cfg.PeerAdvertise.Host)
+	if err := errors.Join(checkPeer(gate.OwnChain(own), own.RootCAs), hostErr); err != nil {
+		return fmt.Errorf("--peer-cert %s: %w", cfg.PeerCert, err)
+	}
+	return nil
 }
 
 // checkPeer returns an error if the certificate of another peer is not valid for clients and for servers. A peer uses

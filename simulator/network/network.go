@@ -14,8 +14,9 @@ type Network struct {
 	rng       *rand.Rand
 	hosts     map[string]*Host // by name and by IP address
 	cuts      []*Filter
-	narrow    []*Filter     // these drop only large packets
-	refusals  []*Filter     // cuts at which a firewall refuses connections
+	narrow    []*Filter // these drop only large packets
+	refusals  []*Filter // cuts at which a firewall refuses connections
+	firewalls []*firewall
 	resolvers []*Resolver   // the newest counts
 	distance  time.Duration // added to each packet between sites
 	port      uint16        // the source port that was given out last
@@ -62,6 +63,28 @@ func (h *Host) Block(port uint16) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	h.blocked = append(h.blocked, port)
+}
+
+type firewall struct {
+	port  uint16
+	drops Filter
+}
+
+// Firewall drops new connections to a port, until heal is called. Those that the receiver opens work in both directions.
+func (n *Network) Firewall(port uint16, drops Filter) (heal func()) {
+	return add(n, &n.firewalls, &firewall{port, drops})
+}
+
+// Admits reports whether the firewalls let one host connect to a port of another.
+func (n *Network) Admits(from, to *Host, port uint16) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.admits(from, to, port)
+}
+
+func (n *Network) admits(from, to *Host, port uint16) bool {
+	drops := func(f *firewall) bool { return f.port == port && f.drops(from, to) }
+	return from == to || !slices.Contains(to.blocked, port) && !slices.ContainsFunc(n.firewalls, drops)
 }
 
 // Cut drops packets between different hosts, until heal is called.

@@ -46,6 +46,8 @@ type Config struct {
 	KnownLevel uint32 // the highest feature level of this binary
 	Limits     timing.Limits
 
+	WaitIfRemoved bool
+
 	Dir      *disk.Dir
 	Machine  *machine.Machine
 	Network  *peer.Network

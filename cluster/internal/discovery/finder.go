@@ -20,7 +20,10 @@ import (
 	"namesrv/internal/wait"
 )
 
-const findInterval = 5 * time.Second
+const (
+	findInterval    = 5 * time.Second
+	handshakeRounds = 12 // rounds between two handshakes with a member that is connected already
+)
 
 // Finder asks who responds at the addresses in Config.Join and in the Raft configuration. It finds members at new
 // addresses, and a cluster that has replaced this one through a recovery.
@@ -33,8 +36,10 @@ type Finder struct {
 	isRunning map[string]bool   // the members that responded in the last round
 	copies    []string          // clusters that were seen beside the original of their recovered member
 	warnings  loglimit.Limit
+	rounds    int
 
 	foreign atomic.Pointer[map[string]string] // the other clusters that responded in the last round, by address
+	rivals  atomic.Pointer[map[string]string] // likewise, the clusters that a recovery has split from this one
 }
 
 // OtherClusterAt implements cluster.Node.OtherClusterAt.
@@ -56,10 +61,11 @@ func (f *Finder) Run() {
 
 // Find runs one round, and returns an error if this member must stop. Calls must not overlap.
 func (f *Finder) Find() error {
+	f.rounds++
 	addrs := f.doubtfulAddresses()
 	checked := make(chan error, 1)
 	go func() { checked <- f.callMembers() }()
-	replies, _ := f.introduceAll(f.ctx, addrs)
+	replies := f.probe(addrs)
 	if err := <-checked; err != nil {
 		return err
 	}
@@ -125,15 +131,17 @@ func (f *Finder) callMembers() error {
 }
 
 // call returns nil if a member responds. A peer that is alone also repeats the handshake, because the logs may have
-// diverged since the connection was opened.
+// diverged since the connection was opened. Others repeat it now and then, because an open connection hides that a
+// secret or certificate is no longer accepted.
 func (f *Finder) call(ctx context.Context, s raft.Server) error {
-	if _, err := f.Statuses.Of(ctx, s, 0); err != nil || !f.Health.IsAlone() {
+	isDue := f.rounds%handshakeRounds == 0 || f.Network.Rejections()[string(s.ID)] != ""
+	if _, err := f.Statuses.Of(ctx, s, 0); err != nil || !isDue && !f.Health.IsAlone() {
 		return err
 	}
 	_, hangUp, err := f.Network.Connect(ctx, string(s.ID), string(s.Address))
 	if err == nil {
 		hangUp()
-	} else if errors.Is(err, peer.ErrOtherHistory) {
+	} else if errors.Is(err, peer.ErrOtherHistory) && f.Health.IsAlone() {
 		return err
 	}
 	return nil

@@ -46,7 +46,7 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	if e.Kind == nil {
+	if e.Kind == nil || e.Reason == NotAdmitted { // "no leader" would suggest that the cluster is down
 		return e.Text
 	}
 	return e.Kind.Error() + ": " + e.Text

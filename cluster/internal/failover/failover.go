@@ -75,6 +75,8 @@ type Config struct {
 	ProbeRead func()
 	ProbeDisk func()                   // writes once, which updates the write times
 	IsOlder   func(raft.ServerID) bool // reports whether a member knows a lower feature level than this binary
+
+	Reaches func(ctx context.Context, from, to raft.Server) bool // asks another member to send a request to any member
 }
 
 // env is what the four parts have in common.

@@ -36,26 +36,36 @@ type Progress struct {
 // run runs at every member, because a trial also tells the doctor which links lose large packets.
 func (p *Progress) run() {
 	for wait.Sleep(p.ctx, progressInterval) {
-		switch term, leads := p.Raft.Term(), p.Raft.IsRaftLeader(); {
-		case leads && p.hasTrouble():
-			p.leaveIfSlow(term)
-		case !leads && p.Health.IsTroubled():
+		switch term := p.Raft.Term(); {
+		case p.Raft.IsRaftLeader():
+			p.checkLeadership(term)
+		case p.Health.IsTroubled():
 			p.commitTime(p.ctx, 0)
 		}
 	}
 }
 
-// hasTrouble reports whether a trial is worth its cost.
-func (p *Progress) hasTrouble() bool {
+// checkLeadership polls the voters, and holds the trials that their statuses call for.
+func (p *Progress) checkLeadership(term uint64) {
 	voters, logged := p.Raft.Members().Voters(), p.Raft.LastIndex()
 	if len(voters) < 3 { // every commit needs all of them
-		return false
+		return
 	}
-	if p.ownWriteTime() >= slowDisk {
-		return true
+	statuses := p.Statuses.OfAll(p.ctx, voters)
+	var trial sync.WaitGroup // each trial can wait out several timeouts, so neither may delay the other
+	defer trial.Wait()
+	if slices.ContainsFunc(statuses, (*clusterpb.StatusReply).GetAlone) && !servesMajority(statuses) {
+		trial.Go(func() { p.leaveIfUnreachable(term, voters) })
 	}
+	if p.hasTrouble(statuses, logged) {
+		p.leaveIfSlow(term)
+	}
+}
+
+// hasTrouble reports whether a trial is worth its cost. logged is the last log index before the poll.
+func (p *Progress) hasTrouble(statuses []*clusterpb.StatusReply, logged uint64) bool {
 	isSilentOrTroubled := func(st *clusterpb.StatusReply) bool { return st == nil || st.Troubled }
-	if slices.ContainsFunc(p.Statuses.OfAll(p.ctx, voters), isSilentOrTroubled) {
+	if p.ownWriteTime() >= slowDisk || slices.ContainsFunc(statuses, isSilentOrTroubled) {
 		return true
 	}
 	isPending := func() bool { return p.Raft.CommitIndex() < logged }

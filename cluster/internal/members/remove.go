@@ -8,6 +8,7 @@ import (
 
 	"namesrv/cluster/internal/errs"
 	"namesrv/cluster/internal/writes"
+	"namesrv/cluster/machine"
 	"namesrv/internal/membership"
 )
 
@@ -19,10 +20,18 @@ func (m *Manager) remove(ctx context.Context, id string, force bool) (membership
 	if err != nil {
 		return membership.Change{}, err
 	}
+	res, err := m.checkRemoval(ctx, conf.Members, target, force)
+	if err != nil {
+		return res, err
+	}
+	return res, m.commitRemoval(ctx, conf, target, force)
+}
+
+func (m *Manager) checkRemoval(ctx context.Context, all machine.Members, target raft.Server, force bool) (membership.Change, error) {
 	res := changeOf(target, membership.OutcomeRemoved)
-	voters := conf.Members.Voters()
+	voters := all.Voters()
 	left := voters.Without(res.Member)
-	if len(left) == 0 && len(conf.Members) > 1 {
+	if len(left) == 0 && len(all) > 1 {
 		return membership.Change{}, errs.Refusal("", "%s is the last voter", res.ID)
 	}
 	if len(left) == 0 {
@@ -34,11 +43,16 @@ func (m *Manager) remove(ctx context.Context, id string, force bool) (membership
 		err := peerOf(target).Refusal(errs.NoMajority, tooFewWithout, res.ID, len(left), left.Majority(), res.Reachable)
 		return membership.Change{}, err
 	}
-	if res.Member == m.Self {
-		return membership.Change{}, m.stepDown(ctx)
+	return res, nil
+}
+
+func (m *Manager) commitRemoval(ctx context.Context, conf machine.Configuration, target raft.Server, force bool) error {
+	id := string(target.ID)
+	if id == m.Self {
+		return m.stepDown(ctx)
 	}
-	m.Log.Info("removing a member", "member", res.Member, "voters", len(left), "force", force)
-	return res, m.Writer.ChangeMembers(ctx, conf.Index, writes.Change{Command: raft.RemoveServer, ID: target.ID})
+	m.Log.Info("removing a member", "member", id, "voters", len(conf.Members.Voters().Without(id)), "force", force)
+	return m.Writer.ChangeMembers(ctx, conf.Index, writes.Change{Command: raft.RemoveServer, ID: target.ID})
 }
 
 // stepDown transfers the leadership, so that the next leader can remove or demote this member. After a transfer, it

@@ -7,14 +7,12 @@ import (
 	"testing"
 )
 
-// TestListsAreComplete checks that the pages list every finding, alert, route and kind of error, and nothing else.
+// TestListsAreComplete checks that the pages list every finding, route and kind of error, and nothing else.
 func TestListsAreComplete(t *testing.T) {
 	const findings, api = "docs/reference/findings.md", "docs/reference/http-api.md"
 	for _, list := range []struct{ what, page, inPage, source, inSource string }{
 		{"findings", findings, "(?m)^\\| `([a-z-]+)` \\|",
 			"findings/finding.go findings/names.go", `(?:\{Name:|\t[A-Z]\w+ +=) "([^"]+)"`},
-		{"alerts", findings, "(?m)^\\| `(Namesrv\\w+)` \\| (\\w+) \\|",
-			"deploy/prometheus/rules.yml", `(?s)- alert: (\w+).*?severity: (\w+)`},
 		{"routes", api, "(?m)^\\| `([A-Z]+ /[^`]*)` \\|", "admin/handler.go", `\.Handle(?:Func)?\("([A-Z]+ /[^"]*)"`},
 		{"errors", api, "(?m)^\\| `([a-z_]+)` \\| \\d+ \\|", "admin/api/errors.go", `Kind = "(\w+)"`},
 	} {

@@ -48,7 +48,7 @@ func ClientFlagsWithin(timeout time.Duration, own ...cli.Flag) []cli.Flag {
 func ConnectionFlags(timeout time.Duration) []cli.Flag {
 	return WithEnvironment([]cli.Flag{
 		&cli.StringSliceFlag{Name: FlagAdmin,
-			Usage: "HTTP API addresses (`URL,...`) of one or more peers; the first peer that responds is used",
+			Usage: "HTTP API addresses (`URL,...`) of one or more peers; the first member that responds is used",
 			Value: cli.NewStringSlice(server.DefaultAdminURL)},
 		&cli.StringFlag{Name: FlagAdminCA, Usage: "`FILE` containing the CA certificates used to verify an https URL",
 			DefaultText: "system CA certificates"},

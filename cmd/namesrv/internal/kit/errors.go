@@ -158,7 +158,8 @@ func Advise(err error, isChange bool) error {
 	case errors.As(err, &failed) && failed.Kind == api.KindWaiting:
 		return &ExitError{Code: ExitNoLeader, Err: err} // this error already says how to add the peer to a cluster
 	case errors.As(err, &failed) && failed.Kind == api.KindUnauthorized:
-		return fmt.Errorf("%w; pass the server's token with --token-file", err)
+		return fmt.Errorf("%w; pass the server's token with --token-file, "+
+			"or restart the server if its token file was replaced", err)
 	}
 	uncertain := ""
 	if isChange {

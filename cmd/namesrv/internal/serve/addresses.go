@@ -9,6 +9,7 @@ import (
 	"namesrv/access"
 	"namesrv/internal/hostport"
 	"namesrv/internal/input"
+	"namesrv/internal/membership"
 	"namesrv/internal/settings"
 	"namesrv/server/config"
 )
@@ -48,7 +49,11 @@ func (l *loader) setAddresses() {
 		cfg.AdminAdvertise = cfg.Resolved(cfg.AdminListen)
 	}
 	for _, entry := range input.List(values[settings.Join]) {
-		cfg.Join = append(cfg.Join, l.address("join", entry))
+		addr, err := hostport.ParseWithDefault(entry, membership.DefaultPeerPort)
+		if err != nil {
+			l.errs = append(l.errs, fmt.Errorf("--join%s: %w", l.origins["join"], err))
+		}
+		cfg.Join = append(cfg.Join, addr)
 	}
 }
 

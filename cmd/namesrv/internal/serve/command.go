@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/urfave/cli/v2"
 
@@ -56,7 +57,7 @@ func Command(version, commit string) *cli.Command {
 
 // inspect prints or checks the settings, and starts no server.
 func inspect(c *cli.Context, version, commit string) error {
-	cfg, err := loadConfig(c, version, commit)
+	cfg, err := loadConfig(c, c.App.ErrWriter, version, commit)
 	if err != nil {
 		return advice.AddOnPermission(err, "")
 	}
@@ -77,10 +78,11 @@ func serve(c *cli.Context, version, commit string) error {
 	out := console.Open(c.App.Writer, c.App.ErrWriter)
 	defer out.Close()
 	c.App.Writer, c.App.ErrWriter = out.Stdout, out.Stderr
-	cfg, err := loadConfig(c, version, commit)
+	cfg, err := loadConfig(c, c.App.ErrWriter, version, commit)
 	if err = advice.AddOnPermission(err, ""); err == nil {
 		json, _ := cfg.Settings.Value(settings.LogJSON)
 		out.ReportTo(cfg.Logger, json == "true")
+		cfg.Reload = func() (*config.Config, error) { return loadConfig(c, io.Discard, version, commit) }
 		cfg.DroppedLogLines = out.Stderr.Dropped
 		if c.Bool(flagDropIn) {
 			imitateApache(c, cfg)

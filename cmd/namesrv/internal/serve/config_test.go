@@ -48,7 +48,7 @@ func configOf(t *testing.T, args ...string) (*config.Config, error) {
 	var out bytes.Buffer
 	app := &cli.App{Commands: []*cli.Command{Command("", "")}, Writer: &out, ErrWriter: &out}
 	app.Command(kit.ServerName).Action = func(c *cli.Context) (err error) {
-		cfg, err = loadConfig(c, "", "")
+		cfg, err = loadConfig(c, c.App.ErrWriter, "", "")
 		return err
 	}
 	err := app.RunContext(t.Context(), append([]string{"namesrv", kit.ServerName}, args...))

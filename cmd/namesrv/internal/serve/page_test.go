@@ -25,7 +25,7 @@ func TestPagesListEverySetting(t *testing.T) {
 		t.Fatal(err)
 	}
 	introduction, tables, _ := strings.Cut(string(page), tablesBegin)
-	want := flagTable() + keyTable(t, "Settings of the cluster", func(k settings.Key) bool { return k.Cluster }) +
+	want := flagSettings() + keyTable(t, "Settings of the cluster", func(k settings.Key) bool { return k.Cluster }) +
 		keyTable(t, "Settings of one peer", func(k settings.Key) bool { return !k.Cluster && !k.Own && !k.NoEffect }) +
 		keyTable(t, "TLS of the client port", func(k settings.Key) bool { return k.Own && !isFlag(k) }) + withoutEffect()
 	if *update {
@@ -47,17 +47,18 @@ func restartOf(k settings.Key) string {
 	return "yes"
 }
 
-// flagTable leaves the meanings to docs/commands/server.md. It keeps the defaults, because "config get" refers to them.
-func flagTable() string {
-	text := "\n## Settings that are also flags\n\n" +
-		"[`namesrv server`](../commands/server.md) describes each flag and lists its variable.\n\n" +
-		"| setting | flag | default | restart |\n|---|---|---|---|\n"
+// flagSettings leaves the meanings and defaults to docs/commands/server.md.
+func flagSettings() string {
+	var names, live []string
 	for _, s := range serverSettings() {
-		key, _ := settings.Lookup(s.setting)
-		def := cmp.Or(s.defText, s.def, "none")
-		text += fmt.Sprintf("| `%s` | `--%s` | %s | %s |\n", s.setting, s.flag, def, restartOf(key))
+		names = append(names, "`"+s.setting+"`")
+		if key, _ := settings.Lookup(s.setting); key.Live {
+			live = append(live, "`"+s.setting+"`")
+		}
 	}
-	return text
+	return "\n## Settings that are also flags\n\n" +
+		"[`namesrv server`](../commands/server.md) gives the meaning, default and variable of each: `dataDir` is `--data-dir`.\n" +
+		"A change needs a restart, except for " + strings.Join(live, ", ") + ".\n\n" + strings.Join(names, ",\n") + "\n"
 }
 
 func keyTable(t *testing.T, heading string, belongs func(settings.Key) bool) string {

@@ -1,0 +1,186 @@
+package main
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"google.golang.org/protobuf/encoding/protodelim"
+
+	"namesrv/cmd/namesrv/internal/kit"
+	"namesrv/format1/format1pb"
+	"namesrv/fsm"
+	"namesrv/fsm/fsmpb"
+	"namesrv/internal/testutil/platform"
+	"namesrv/remoting/protocol"
+	"namesrv/server/kvfile"
+)
+
+// kvSources run "kv import" with the same content from each kind of source.
+var kvSources = map[string]func(t *testing.T, content []byte) result{
+	"file": func(t *testing.T, content []byte) result {
+		return runProgram(t, "kv", "import", writeFile(t, string(content)))
+	},
+	"standard input": func(t *testing.T, content []byte) result {
+		var stdout, stderr bytes.Buffer
+		code := run(t.Context(), []string{"namesrv", "kv", "import", "-"}, bytes.NewReader(content), &stdout, &stderr)
+		return result{code, stdout.String(), stderr.String()}
+	},
+	"pipe": func(t *testing.T, content []byte) result { // can be read only once
+		platform.NeedUnix(t, "/dev/fd")
+		r, w, err := os.Pipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer r.Close()
+		if _, err := w.Write(content); err != nil {
+			t.Fatal(err)
+		}
+		w.Close()
+		return runProgram(t, "kv", "import", fmt.Sprint("/dev/fd/", r.Fd()))
+	},
+}
+
+// format1Backups returns a file of "namesrv snapshot save" and the bare tables of the HTTP API, both in format 1.
+func format1Backups(t *testing.T) (saved, tables []byte) {
+	withChecksum := func(data []byte) []byte {
+		return binary.BigEndian.AppendUint32(data, crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)))
+	}
+	records := bytes.NewBuffer(binary.BigEndian.AppendUint64([]byte("NSRVSNAP\x00\x00\x00\x01"), 42))
+	for _, record := range []*format1pb.Record{
+		{Kind: &format1pb.Record_Namespace{Namespace: "NS"}},
+		{Kind: &format1pb.Record_Value{Value: &fsmpb.Pair{Key: "k", Value: "v"}}},
+	} {
+		if _, err := protodelim.MarshalTo(records, record); err != nil {
+			t.Fatal(err)
+		}
+	}
+	tables = withChecksum(append(records.Bytes(), 0))
+	saved = binary.BigEndian.AppendUint64([]byte("NSRVSAVE\x00\x00\x00\x01\x00\x00\x00\x02{}"), uint64(len(tables)))
+	return withChecksum(append(saved, tables...)), tables
+}
+
+// backupsOfAllFormats returns backups that have the entry NS/k=v. The current format also has a drain.
+func backupsOfAllFormats(t *testing.T) map[string][]byte {
+	saved, tables := format1Backups(t)
+	return map[string][]byte{
+		"format 2":        tablesOf(t, fsm.EncodePutKV(fsm.DrainNamespace, "drained-then", "drained")),
+		"format 1":        saved,
+		"format 1 tables": tables,
+	}
+}
+
+func TestImportOfABackup(t *testing.T) {
+	for format, content := range backupsOfAllFormats(t) {
+		for source, importFrom := range kvSources {
+			t.Run(format+"/"+source, func(t *testing.T) {
+				p := servePeer(t, "")
+				p.kv = map[string]map[string]string{"NS": {"k": "changed", "newer": "1"}, fsm.DrainNamespace: {"b": "drained"}}
+				if got := importFrom(t, content); got != (result{stdout: "stored 1 key in 1 namespace\n"}) {
+					t.Errorf("%+v", got)
+				}
+				want := map[string]map[string]string{"NS": {"k": "v", "newer": "1"}, fsm.DrainNamespace: {"b": "drained"}}
+				if diff := cmp.Diff(want, p.kv); diff != "" || p.restored != nil {
+					t.Errorf("restored: %v, keys: %s", p.restored != nil, diff)
+				}
+			})
+		}
+	}
+}
+
+func TestImportOfABackupAboveTheLimitForJSON(t *testing.T) {
+	const valueBytes = 2 << 20
+	var drains [][]byte // they are skipped, so the peer need not store them
+	for i := range kvfile.MaxBytes/valueBytes + 1 {
+		drains = append(drains, fsm.EncodePutKV(fsm.DrainNamespace, fmt.Sprint(i), strings.Repeat("v", valueBytes)))
+	}
+	large := tablesOf(t, drains...)
+	servePeer(t, "")
+	if got := kvSources["standard input"](t, large); got.code != kit.ExitDone || len(large) <= kvfile.MaxBytes {
+		t.Errorf("%d bytes: %+v", len(large), got)
+	}
+}
+
+func TestImportOfADamagedBackup(t *testing.T) {
+	p := servePeer(t, "")
+	p.kv = map[string]map[string]string{}
+	for format, good := range backupsOfAllFormats(t) {
+		for source, importFrom := range kvSources {
+			t.Run(format+"/"+source, func(t *testing.T) {
+				for at := 12; at < len(good); at += 7 { // after the signature
+					flipped := bytes.Clone(good)
+					flipped[at] ^= 1
+					importFrom(t, flipped).oneLine(t, kit.ExitFailed, "not a usable backup", "nothing was changed")
+					importFrom(t, good[:at]).oneLine(t, kit.ExitFailed, "not a usable backup", "nothing was changed")
+				}
+			})
+		}
+	}
+	importFrom, good := kvSources["file"], tablesOf(t)
+	importFrom(t, good[:len(good)-1]).oneLine(t, kit.ExitFailed, "cut short")
+	importFrom(t, withNewerFormat(t, good)).oneLine(t, kit.ExitFailed, "use a newer namesrv")
+	tooLong := fsm.EncodePutKV("Z", strings.Repeat("k", 1<<16), "v")
+	importFrom(t, tablesOf(t, tooLong)).oneLine(t, kit.ExitFailed, "too long", "nothing was changed")
+	if len(p.kv) > 0 {
+		t.Errorf("stored %v", p.kv)
+	}
+}
+
+// TestImportOfAnExportKeepsItsDrains also has a key that looks like the beginning of a backup.
+func TestImportOfAnExportKeepsItsDrains(t *testing.T) {
+	const export = `{"configTable":{"namesrv tables":{"NSRVSAVE":"v"},"DRAINED_BROKERS":{"b":"drained"}}}`
+	want := map[string]map[string]string{"namesrv tables": {"NSRVSAVE": "v"}, fsm.DrainNamespace: {"b": "drained"}}
+	for source, importFrom := range kvSources {
+		t.Run(source, func(t *testing.T) {
+			for _, start := range []string{"", "\ufeff", "\n"} {
+				p := servePeer(t, "")
+				p.kv = map[string]map[string]string{}
+				if got := importFrom(t, []byte(start+export)); got.code != kit.ExitDone || !cmp.Equal(want, p.kv) {
+					t.Errorf("after %q: %+v, stored %v", start, got, p.kv)
+				}
+			}
+		})
+	}
+}
+
+func TestRestoreWarnsAboutRoutes(t *testing.T) {
+	withTopic := func(perm int32) []byte {
+		return tablesOf(t, fsm.EncodeRegister(&fsm.Registration{Broker: "b2", Addr: "h:2", Cluster: "C", HasTable: true,
+			Topics: []protocol.TopicConfig{{Name: "T", Perm: perm}, {Name: "U", Perm: 6}}}))
+	}
+	withBroker := tablesOf(t, fsm.EncodeRegister(&fsm.Registration{Broker: "b2", Addr: "h:2", Cluster: "C"}))
+	var empty bytes.Buffer
+	if err := fsm.New().State().WriteSnapshot(&empty, fsm.Origin{Cluster: "u-1"}); err != nil {
+		t.Fatal(err)
+	}
+	for name, tc := range map[string]struct {
+		now, saved []byte
+		warns      bool
+	}{
+		"newer topic":       {withTopic(6), withBroker, true},
+		"deleted topic":     {withBroker, withTopic(6), true},
+		"write permission":  {withTopic(4), withTopic(6), true},
+		"newer broker":      {withBroker, tablesOf(t), true},
+		"only a key":        {tablesOf(t, fsm.EncodePutKV("NS", "k", "w")), tablesOf(t), false},
+		"no running broker": {empty.Bytes(), withTopic(6), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := servePeer(t, "")
+			p.uuid, p.snapshot = "u-1", tc.now
+			file := writeFile(t, string(tc.saved))
+			for _, flags := range []string{"", "--dry-run", "-o json", "--dry-run -o json"} {
+				got := runProgram(t, append([]string{"snapshot", "restore", file}, strings.Fields(flags)...)...)
+				warns := strings.Contains(got.stderr, "wrong broker") && strings.Contains(got.stderr, "namesrv kv import")
+				if got.code != kit.ExitDone || warns != tc.warns || json.Valid([]byte(got.stdout)) != strings.Contains(flags, "json") {
+					t.Errorf("%q: %+v", flags, got)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,27 @@
+package findings
+
+import "strings"
+
+// RestartProblem says why a running peer has failed its startup checks twice in a row.
+type RestartProblem struct {
+	Reason    string // untrusted text, with one error per line
+	LacksData bool   // whether files in the data directory are missing or damaged
+}
+
+// failingRestarts finds peers that work only because of what they loaded, or connected to, before their files changed.
+func failingRestarts(s *Snapshot) (found []Finding) {
+	for _, p := range s.answeredPeers() {
+		if p.Restart == nil || s.isUntrusted(p) { // "peer-untrusted" reports the handshakes that already matter
+			continue
+		}
+		fix := byHand("correct this before you restart %s", p.ID)
+		if p.Restart.LacksData {
+			fix = "namesrv snapshot save before-repair.save\n" +
+				byHand("then put the files back, or replace %s; see docs/membership.md#replace-a-peer", p.ID)
+		}
+		found = append(found, Finding{Title: "Peer " + p.ID + " would not restart with its present files",
+			Affects: "It works now, but would not fully return after a restart or a power failure.",
+			About:   about(kindPeer, p.ID), Fix: byHand("%s", strings.ReplaceAll(p.Restart.Reason, "\n", "; ")) + "\n" + fix})
+	}
+	return found
+}

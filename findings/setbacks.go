@@ -1,0 +1,45 @@
+package findings
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// Setback describes a running broker that keeps being refused its ID, or else told no master although one is routed.
+type Setback struct {
+	Broker, Addr string
+	ID           int64
+	IsRefused    bool
+}
+
+func refusedIDs(s *Snapshot) []Finding {
+	return setbacks(s, true, "Broker %s at %s keeps being refused ID %d",
+		"It is not in the routes, because the ID belongs to a broker that was elected.",
+		"if it was started by mistake, stop it; if it should be a member, set enableControllerMode=true")
+}
+
+func slavesWithoutMaster(s *Snapshot) []Finding {
+	return setbacks(s, false, "The slave of %s at %s (ID %d) is told no master, although one is routed",
+		"It does not replicate messages, because the routed master is not the elected one.",
+		"start the elected master, which namesrv controller list shows")
+}
+
+func setbacks(s *Snapshot, isRefused bool, title, affects, fix string) (found []Finding) {
+	var all []Setback
+	for _, p := range s.answeredPeers() {
+		all = append(all, p.Setbacks...)
+	}
+	slices.SortFunc(all, func(a, b Setback) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+	for _, b := range slices.Compact(all) {
+		if b.IsRefused == isRefused {
+			found = append(found, Finding{
+				Title: replaceHidden(fmt.Sprintf(title, b.Broker, b.Addr, b.ID)), Affects: affects,
+				About: about(kindBroker, b.Broker), detail: fmt.Sprint(b),
+				Fix: byHand("%s", fix) + "\n" + byHand("only if the group has left this controller, "+
+					"and all members have restarted without it: %s", cleanCommand(b.Broker, nil)),
+			})
+		}
+	}
+	return found
+}

@@ -1,0 +1,22 @@
+package findings
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestSetbacksAreReportedOnce(t *testing.T) {
+	refused, slave := Setback{"a", "stray:1", 0, true}, Setback{"a", "slave:1", 3, false}
+	s := &Snapshot{Peers: peers("n1", "n2", "n3")} // n3 runs a release that reports none
+	s.Peers[0].Setbacks, s.Peers[1].Setbacks = []Setback{refused, slave}, []Setback{slave, refused}
+	for addr, found := range map[string][]Finding{"stray:1": refusedIDs(s), "slave:1": slavesWithoutMaster(s)} {
+		if len(found) != 1 || !strings.Contains(found[0].Title, addr) {
+			t.Fatalf("for %s, found %+v", addr, found)
+		}
+		for line := range strings.Lines(found[0].Fix) {
+			if !strings.HasPrefix(line, "#") {
+				t.Errorf("pasting the fix would run %q", line)
+			}
+		}
+	}
+}

@@ -1,0 +1,112 @@
+package controller
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"namesrv/fsm"
+	"namesrv/fsm/elections"
+	"namesrv/nameserver/brokerclient"
+	"namesrv/nameserver/presence"
+	"namesrv/nameserver/store"
+)
+
+// RoleFacts is what role.go knows about a registration. Only anywhere and failsProbe query other peers.
+type RoleFacts struct {
+	*fsm.Registration
+	level      uint32            // feature level
+	isIsolated bool              // the peer works on its copy of the tables
+	set        *elections.Set    // election record; nil if the controller is off or does not know the group
+	tables     func() *fsm.State // the tables that will apply the registration
+	stored     func() *fsm.State // the replicated tables, even at an isolated peer
+
+	h          *Handlers
+	anywhere   func() map[int64]Status // what all voters know from heartbeats
+	failsProbe func(*fsm.Live) bool
+}
+
+// FactsOf returns the facts about a registration with a store. Only [DecideRole] needs more than its header.
+func (h *Handlers) FactsOf(ctx context.Context, s *store.Store, r *fsm.Registration) *RoleFacts {
+	f := &RoleFacts{Registration: r, level: s.Group.FeatureLevel(), isIsolated: s.IsCopy(),
+		tables: s.State, stored: h.Store.State, h: h}
+	if state := f.stored(); state.Options().EnableControllerInNamesrv {
+		f.set = state.ElectionGroup(r.Broker)
+	}
+	f.anywhere = sync.OnceValue(func() map[int64]Status { return askAll(ctx, h.Group, []string{r.Broker})[0] })
+	f.failsProbe = func(l *fsm.Live) bool {
+		return presence.ProbeEverywhere(ctx, h.Group, []string{fsm.Key(l.Cluster, l.Broker, l.Addr)})[0] == brokerclient.Absent
+	}
+	return f
+}
+
+func (f *RoleFacts) hasElected() bool          { return f.set != nil && f.set.Master != 0 }
+func (f *RoleFacts) isMember(addr string) bool { return f.set != nil && f.set.HasVerified(addr) }
+func (f *RoleFacts) here() map[int64]Status    { return f.h.Heartbeats.of(f.set) }
+func (f *RoleFacts) hasLiveMaster() bool       { return f.h.Heartbeats.hasMaster(f.set, f.anywhere()) }
+func (f *RoleFacts) hasExited(id int64) bool   { return f.h.Heartbeats.hasExited(f.Broker, id) }
+func (f *RoleFacts) hears(addr string) bool {
+	return f.isMember(addr) && f.status(f.here(), addr).Alive
+}
+
+func (f *RoleFacts) timeAsLateSlave() time.Duration  { return f.h.lateSlaves.since(f) }
+func (f *RoleFacts) timeAsLateMaster() time.Duration { return f.h.lateMasters.since(f) }
+
+func (f *RoleFacts) isAheadOfRecord(l *fsm.Live) bool {
+	return l != nil && l.DataVersion.StateVersion > int64(f.set.MasterEpoch)
+}
+
+// wasSetBack reports whether the brokers were beyond their record before this peer heard from a member.
+func (f *RoleFacts) wasSetBack(id int64) bool {
+	return epochAsSlave(f.stored(), f.set) != 0 || f.h.Heartbeats.beganAbove(member{f.Broker, id}, f.set.MasterEpoch)
+}
+
+// status returns the status of the live member at an address, or the zero value.
+func (f *RoleFacts) status(known map[int64]Status, addr string) Status {
+	for _, m := range f.set.Members {
+		if m.Addr == addr && known[m.ID].Alive {
+			return known[m.ID]
+		}
+	}
+	return Status{}
+}
+
+// hasRouted reports whether any registered broker of the group satisfies a condition.
+func (f *RoleFacts) hasRouted(satisfies func(*fsm.Live) bool) bool {
+	state := f.tables()
+	g := state.Broker(f.Broker)
+	return g != nil && slices.ContainsFunc(slices.Collect(state.LivesOf(g)), satisfies)
+}
+
+// lateRole identifies a broker and an election that it has missed.
+type lateRole struct {
+	group, addr string
+	epoch       int32
+}
+
+// lateRoles records when a broker first registered with this peer in the role that it had before an election.
+type lateRoles struct {
+	mu    sync.Mutex // guards first
+	first map[lateRole]time.Time
+}
+
+// since returns the time since the first call for a broker after the last election.
+func (l *lateRoles) since(f *RoleFacts) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	current := lateRole{f.Broker, f.Addr, f.set.MasterEpoch}
+	if at, found := l.first[current]; found {
+		return time.Since(at)
+	}
+	if l.first == nil {
+		l.first = make(map[lateRole]time.Time)
+	}
+	maps.DeleteFunc(l.first, func(e lateRole, _ time.Time) bool {
+		set := f.stored().ElectionGroup(e.group)
+		return set == nil || set.MasterEpoch != e.epoch
+	})
+	l.first[current] = time.Now()
+	return 0
+}
