@@ -143,7 +143,10 @@ services:
         if [ -n "$$BROKER_ADDRESS" ] || ! grep -q '^ *brokerIP1' /etc/rocketmq/broker.conf; then
           export ROCKETMQ_ZONE="$$ROCKETMQ_ZONE;outside=$$address"
         fi
-        exec sh mqbroker -c /etc/rocketmq/broker.conf
+        # mqbroker does not forward SIGTERM to the JVM, so stop that with mqshutdown, and wait until it has exited.
+        trap 'sh mqshutdown broker && wait' TERM
+        sh mqbroker -c /etc/rocketmq/broker.conf &
+        wait $$!
     environment:
       BROKER_ADDRESS: ${BROKER_ADDRESS:-}
       BROKER_PORT: ${BROKER_PORT:-10911}

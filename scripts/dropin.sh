@@ -120,6 +120,9 @@ test_drop_in() {
   serves "the chart rocketmq-helm" "./mqshutdown namesrv" -e ROCKETMQ_PROCESS_ROLE=nameserver --entrypoint sh "$image" -c \
     "java -version; java -server -XX:+UseG1GC -Xms600M -cp .:/conf org.apache.rocketmq.namesrv.NamesrvStartup; exit"
 
+  # github.com/apache/rocketmq-dashboard: deploy/rocketmq/docker-compose.yml
+  serves "the compose file of rocketmq-dashboard" "" -e JAVA_OPT_EXT="-Xms512m -Xmx512m" "$image" sh bin/mqnamesrv
+
   # This command uses a path that contains the version of another image. The user has no name, as on OpenShift.
   serves "a chart with fixed paths" "" -u 1000660000:0 --cap-drop ALL --entrypoint bash "$image" -c \
     "cd /home/rocketmq/rocketmq-4.9.4/bin && ./mqnamesrv"

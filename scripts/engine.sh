@@ -140,24 +140,41 @@ stand_in_prometheus() {
   tar -c -C "$root" . | docker import -c 'ENTRYPOINT ["/bin/prometheus"]' - "$PROMETHEUS_IMAGE" >/dev/null
 }
 
+# broker_scripts writes mqbroker and mqshutdown into a folder. Its other arguments are options for java. Like Apache's
+# scripts, mqbroker stays the parent of the JVM and forwards no signals, and mqshutdown signals the JVM without waiting.
+broker_scripts() {
+  cat >"$1/mqbroker" <<SCRIPT
+java \$JAVA_OPT_EXT ${*:2} org.apache.rocketmq.broker.BrokerStartup "\$@"
+exit # keeps the shell from replacing itself with its last command
+SCRIPT
+  cat >"$1/mqshutdown" <<'SCRIPT'
+[ "$1" = broker ] && jvm=$(pidof java) && kill $jvm
+SCRIPT
+}
+
 # stand_in_broker builds an image that replaces the image of the broker. Instead of running a broker, it checks that the
 # configuration file exists and that it can connect to all name servers. It also prints the address that it would declare.
+# After SIGTERM, it takes a second to stop.
 stand_in_broker() {
   local root=$dir/broker-root applet
   static_busybox
   mkdir -p "$root/bin" "$root/tmp"
   cp "$(command -v busybox)" "$root/bin/busybox"
-  for applet in sh grep tr nc sleep; do ln -s busybox "$root/bin/$applet"; done
-  cat >"$root/mqbroker" <<'SCRIPT'
+  for applet in sh grep tr nc sleep pidof; do ln -s busybox "$root/bin/$applet"; done
+  broker_scripts "$root"
+  cat >"$root/bin/java" <<'SCRIPT'
+#!/bin/sh
+trap 'sleep 1; echo "shutdown complete"; exit 143' TERM
+shift $(($# - 2))
 [ "$1" = -c ] && grep -q '^brokerClusterName=' "$2" || exit 1
 echo "zone $ROCKETMQ_ZONE"
 for server in $(echo "$NAMESRV_ADDR" | tr ';' ' '); do
   nc -w 2 "${server%:*}" "${server#*:}" </dev/null || exit 1
   echo "reached $server"
 done
-trap 'exit 0' TERM
 while :; do sleep 1; done
 SCRIPT
+  chmod +x "$root/bin/java"
   export ROCKETMQ_IMAGE=namesrv-broker:local
   tar -c -C "$root" . | docker import -c 'WORKDIR /' - "$ROCKETMQ_IMAGE" >/dev/null
 }
@@ -174,12 +191,8 @@ java_image() {
     [[ $file == "$jdk"/* ]] || install -D "$file" "$root$file"
     [[ $file != */libc.so.6 ]] || cp "${file%/*}"/lib{pthread.so.0,dl.so.2,rt.so.1} "$root${file%/*}/" # for RocksDB in the broker
   done
-  cat >"$root/rocketmq/mqbroker" <<'SCRIPT'
-exec java $JAVA_OPT_EXT -XX:TieredStopAtLevel=1 -cp '/rocketmq/lib/*' \
-  --add-exports java.base/jdk.internal.ref=ALL-UNNAMED --add-exports java.base/sun.nio.ch=ALL-UNNAMED \
-  --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED \
-  org.apache.rocketmq.broker.BrokerStartup "$@"
-SCRIPT
+  broker_scripts "$root/rocketmq" -XX:TieredStopAtLevel=1 -cp "'/rocketmq/lib/*'" \
+    --add-exports=java.base/{jdk.internal.ref,sun.nio.ch}=ALL-UNNAMED --add-opens=java.base/java.{nio,lang}=ALL-UNNAMED
   export JAVA_IMAGE=namesrv-java:local
   tar -c -C "$root" . | docker import -c 'ENV PATH=/jdk/bin:/bin ROCKETMQ_HOME=/rocketmq' -c 'WORKDIR /rocketmq' - "$JAVA_IMAGE" >/dev/null
 }

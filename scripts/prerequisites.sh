@@ -4,7 +4,7 @@
 # packages_of prints the Debian packages that provide a program.
 packages_of() {
   case $1 in
-    chromium | curl | git | haproxy | iptables | jq | keepalived | openssl | strace | unzip) echo "$1" ;;
+    chromium | curl | git | haproxy | iptables | jq | keepalived | openssl | shellcheck | strace | unzip) echo "$1" ;;
     docker) echo docker.io ca-certificates ;;
     docker-compose) echo docker-compose ;;
     gcc) echo gcc libc6-dev ;;
@@ -15,6 +15,7 @@ packages_of() {
     npm) echo nodejs npm ;;
     prometheus) echo prometheus ;;
     promtool) echo "promtool (prometheus before Debian 13)" ;; # only printed; need_prometheus installs it
+    sshd) echo openssh-server ;;
     systemd-analyze) echo systemd ;;
     *) die "no Debian package is known for $1" ;;
   esac

@@ -24,6 +24,8 @@ RUN ln -s "$PWD/java" "$PWD/mqadmin" /bin/ && mkdir -p /opt && ln -s "$ROCKETMQ_
     for version in $OTHER_VERSIONS; do \
       ln -s "$ROCKETMQ_HOME" "/home/rocketmq/rocketmq-$version" && ln -s "$ROCKETMQ_HOME" "/opt/rocketmq-$version"; \
     done
+# Images that start in ROCKETMQ_HOME are run with "sh bin/mqnamesrv".
+RUN ln -s . bin
 # The user is the one of apache/rocketmq. Some installations choose another one, so every user can create the data directory.
 # To keep KV entries when the container is replaced, mount a volume at /home/rocketmq/namesrv.
 RUN echo "rocketmq:x:3000:3000::/home/rocketmq:/bin/sh" >>/etc/passwd && echo "rocketmq:x:3000:" >>/etc/group && \

@@ -11,8 +11,9 @@
 #   engines.sh down                  stops everything and deletes $LAB
 #
 # HOST is an address or "workstation". The workstation has a clone of the last commit in ~/namesrv, and a stand-in for
-# the Go image. scp copies between home directories, which are $LAB/HOST/home. All other paths are those of this
-# machine, so do not write to them.
+# the Go image. All machines can log in to each other as root with SSH, also by the names host1.lab to host9.lab. Each
+# has its own home directory, $LAB/HOST/home, and its own /etc/keepalived. All other paths are those of this machine, so
+# do not write to them.
 set -euo pipefail
 shopt -s inherit_errexit
 . "$(dirname "$0")/lib.sh"
@@ -29,6 +30,7 @@ up() {
   current_engine_programs
   mkdir "$LAB/stand-ins" && cp scripts/lab/stand-ins/* "$LAB/stand-ins"
   save_environment
+  configure_ssh
   start_box hub _hub
   for n in $(seq "${1:-4}"); do boot "10.0.0.$n"; done
   boot workstation
@@ -49,24 +51,62 @@ save_environment() {
   } >"$LAB/environment"
 }
 
+# configure_ssh creates the files that replace /etc/ssh and /etc/hosts in the boxes, with keys for this lab only.
+configure_ssh() {
+  local n
+  mkdir "$LAB/ssh"
+  ssh-keygen -q -t ed25519 -N '' -f "$LAB/ssh/host_key"
+  ssh-keygen -q -t ed25519 -N '' -f "$LAB/ssh/user_key"
+  echo "* $(<"$LAB/ssh/host_key.pub")" >"$LAB/ssh/ssh_known_hosts"
+  echo "IdentityFile /etc/ssh/user_key" >"$LAB/ssh/ssh_config"
+  cat >"$LAB/ssh/sshd_config" <<EOF
+HostKey /etc/ssh/host_key
+AuthorizedKeysFile /etc/ssh/user_key.pub
+AuthenticationMethods publickey
+StrictModes no
+Subsystem sftp internal-sftp
+SetEnv $(sed 's/.*/"&"/' "$LAB/environment" | tr '\n' ' ')
+EOF
+  {
+    echo "127.0.0.1 localhost"
+    echo "10.0.0.100 workstation.lab workstation"
+    for n in {1..9}; do echo "10.0.0.$n host$n.lab host$n"; done
+  } >"$LAB/hosts"
+}
+
 _hub() { bridge 10.0.0.200 && sleep inf; }
 
 boot() {
   [[ ! -e $LAB/$1/pid ]] || die "$1 is already running"
-  mkdir -p "$LAB/$1/home"
+  mkdir -p "$LAB/$1"/{home,keepalived}
   PATH=$(sed -n 's/^PATH=//p' "$LAB/environment") start_box "$1" _host "$1"
   plug "$1" "${1/workstation/10.0.0.100}"
   await 120 on "$1" 'docker info' || { tail "$LAB/$1/log" >&2 && return 1; }
 }
 
-# _host runs the engine, whose socket is in the box's private /run. The shell remains PID 1 to reap orphans.
+# _host runs sshd, keepalived if it is enabled, and the engine, whose socket is in the box's private /run. The shell
+# remains PID 1 to reap orphans.
 _host() {
   hostname "${1/10.0.0./host}"
-  [[ ! -d /etc/keepalived ]] || mount -t tmpfs -o mode=755 tmpfs /etc/keepalived
+  export HOME=$LAB/$1/home
+  mount_own_settings "$1"
   await 30 ip route get 10.0.0.200
+  mkdir -m 755 /run/sshd && /usr/sbin/sshd -E "$LAB/$1/sshd.log"
+  ! systemctl is-enabled --quiet keepalived || systemctl start keepalived
   echo '{"features": {"containerd-snapshotter": true}}' >/run/daemon.json
   dockerd --config-file /run/daemon.json --data-root "$LAB/$1/data" &
   wait
+}
+
+# mount_own_settings hides files of this machine from the box. ssh and sshd take the home directory from /etc/passwd.
+mount_own_settings() {
+  { echo "root:x:0:0:root:$HOME:/bin/bash" && grep -v ^root: /etc/passwd; } >/run/passwd
+  mount --bind /run/passwd /etc/passwd
+  echo "root:*:::::::" >/run/shadow # no password, but not locked, which sshd would refuse
+  mount --bind /run/shadow /etc/shadow
+  mount --bind "$LAB/hosts" /etc/hosts
+  mount --bind "$LAB/ssh" /etc/ssh
+  [[ ! -d /etc/keepalived ]] || mount --bind "$LAB/$1/keepalived" /etc/keepalived
 }
 
 on() {

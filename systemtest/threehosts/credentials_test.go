@@ -40,10 +40,10 @@ func (o *operator) key(name string) rocketmq.Key {
 
 // enableAccessControl also checks that the policy and the keys survive recreating the containers.
 func (o *operator) enableAccessControl(section string) {
-	o.run(section, 2, 3)
-	// Instead of restarting the broker, wait until it has registered again, now that the peers know its key.
+	o.run(section, 2)
+	// Instead of restarting the broker, wait until it has registered again under the policy.
 	on(o.t, host3, "until ./namesrv access test; do sleep 1; done")
-	o.run(section, 4)
+	o.run(section, 3)
 	o.checkEnforced()
 	for _, host := range hosts {
 		on(o.t, host, "docker compose down\ndocker compose up -d\n"+awaitHealth)
@@ -66,11 +66,12 @@ func (o *operator) checkEnforced() {
 // rotateSecret restarts a peer afterwards, because only new connections prove that the others have the new secret.
 func (o *operator) rotateSecret(section string) {
 	old := strings.TrimSpace(on(o.t, host1, "cat peer.secret"))
+	on(o.t, host1, "truncate -s -1 peer.secret") // as from an editor that drops the last newline
 	o.run(section, 1, 2, 3, 4)
 	for _, host := range hosts {
 		if strings.Contains(on(o.t, host, "docker compose cp namesrv:/secrets/peer.secret - | tar -xO"), old) {
 			o.t.Errorf("%s still has the old secret", host)
 		}
 	}
-	o.restart(host2, "")
+	o.restart(host2)
 }

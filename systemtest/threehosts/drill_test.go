@@ -58,6 +58,7 @@ func (o *operator) drill() {
 		o.t.Fatalf("want the floating IP on one host:\n%s", found)
 	}
 	harness.CheckWords(o.t, on(o.t, holder, o.commands(drillSection, freezeHolder)), hasMoved)
+	o.awaitHolder(without(hosts, holder)...) // both others may take the address for a moment
 	harness.CheckWords(o.t, o.run(drillSection, checkFloatingIP), brokerName)
 	o.resume(holder)
 }

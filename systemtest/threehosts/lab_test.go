@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 
@@ -23,7 +24,7 @@ const (
 	host4       = "10.0.0.4"
 	outside     = "10.0.0.200" // this process, the broker and the clients
 
-	limit = 5 * time.Minute // for one command or one wait, on a busy machine
+	limit = 10 * time.Minute // for one command or one wait, on a busy machine
 )
 
 var hosts = []string{host1, host2, host3}
@@ -41,6 +42,23 @@ func lab(t *testing.T, args ...string) (stdout, stderr string) {
 		t.Fatalf("%s: %v\n%s%s", args, err, &out, &errs)
 	}
 	return out.String(), errs.String()
+}
+
+// freshLab gives a test empty hosts, and a workstation that has only the clone and its images. It does not clean up
+// afterwards, so that scripts/three-hosts-test can print the logs of a failure.
+func freshLab(t *testing.T) {
+	t.Helper()
+	if os.Getenv("LAB") == "" {
+		t.Fatal("run this test with scripts/three-hosts-test")
+	}
+	harness.NeedJava(t, rocketmq.V550)
+	for _, host := range []string{host1, host2, host3, host4} {
+		if _, err := os.Stat(filepath.Join(os.Getenv("LAB"), host, "home", "namesrv-peer")); err == nil {
+			lab(t, "erase", host)
+			lab(t, "boot", host)
+		}
+	}
+	on(t, workstation, "rm -rf ~/namesrv-peer ~/namesrv-ca && git fetch -q origin HEAD && git checkout -qf FETCH_HEAD")
 }
 
 // on runs shell commands in the directory that the page prescribes for the host, and returns their standard output.

@@ -4,15 +4,11 @@ package threehosts
 
 import (
 	"encoding/json"
-	"fmt"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
 
@@ -27,24 +23,22 @@ type operator struct {
 // TestLifecycle follows the page from deployment to recovery. No send may fail, no acknowledged message or KV write
 // may be lost, and a new client must get its route after each step.
 func TestLifecycle(t *testing.T) {
-	if os.Getenv("LAB") == "" {
-		t.Fatal("run this test with scripts/three-hosts-test")
-	}
-	harness.NeedJava(t, rocketmq.V550)
-	o := &operator{page: page{t: t, used: map[blockID]bool{}}}
-	o.run("Deploy", 1, 2, 3)
+	freshLab(t)
+	o := &operator{page: currentPage(t)}
+	o.checkSummary(o.run("Deploy", 1))
 	for _, step := range []struct {
 		section string
 		run     func(section string)
 		voters  []string
 	}{
 		{"Connect brokers", o.connectBroker, hosts},
+		{"Deploy", o.deployAgain, hosts},
+		{"Replace a dead host", o.replaceTwoHosts, hosts},
 		{addressSection, o.giveOneAddress, hosts},
 		{drillSection, o.drillWithFaults, hosts},
 		{"Open the web UI", o.openWebUI, hosts},
-		{"Add a peer", func(section string) { o.run(section, 1, 2, 3) }, []string{host1, host2, host3, host4}},
+		{"Add a peer", o.addPeer, []string{host1, host2, host3, host4}},
 		{"Remove a peer", o.removePeer, hosts},
-		{"Replace a dead host", o.replaceLeader, hosts},
 		{"Upgrade", o.upgrade, hosts},
 		{"Back up and restore", o.backUpAndRestore, hosts},
 		{accessSection, o.enableAccessControl, hosts},
@@ -68,7 +62,7 @@ func TestLifecycle(t *testing.T) {
 // connectBroker creates the access keys ahead of their section, so that the broker signs from the start. Restarting
 // the only broker later would make sends fail.
 func (o *operator) connectBroker(section string) {
-	o.run(accessSection, 1)
+	on(o.t, workstation, strings.ReplaceAll(o.commands(accessSection, 1), deployAll, ""))
 	signing := strings.ReplaceAll(o.block(accessSection, "properties", 1).Text, "SECRET", o.key("brokers").Secret)
 	options := strings.Fields(on(o.t, workstation, o.commands(section, 2)+"printenv JAVA_OPT_EXT"))
 	o.traffic = startTraffic(o.t, o.block(section, "properties", 1).Text+signing, options, o.key("ops"))
@@ -77,57 +71,23 @@ func (o *operator) connectBroker(section string) {
 
 // removePeer removes the fourth peer, adds it again, and then retires it.
 func (o *operator) removePeer(section string) {
+	const disableKeepalived = "sudo systemctl disable --now keepalived"
+	on(o.t, host4, disableKeepalived)
 	o.run(section, 1)
 	o.checkVoters(hosts)
-	o.run("Add a peer", 3)
+	o.addPeer("Add a peer")
 	o.checkVoters([]string{host1, host2, host3, host4})
+	on(o.t, host4, disableKeepalived)
 	o.run(section, 1, 2)
 	on(o.t, host4, "docker volume inspect namesrv-peer_backups")
 }
 
-func (o *operator) replaceLeader(section string) {
-	dead := o.leader()
-	survivors := without(hosts, dead)
-	lab(o.t, "erase", dead)
-	o.traffic.check(survivors...)
-	o.startNewHost(dead)
-	on(o.t, survivors[0], strings.ReplaceAll(o.commands(section, 1), host2, dead))
-}
-
-// startNewHost boots an empty host, and starts its peer "as in Add a peer".
-func (o *operator) startNewHost(host string) {
-	lab(o.t, "boot", host)
-	on(o.t, workstation, strings.ReplaceAll(o.commands("Add a peer", 1), host4, host))
-	on(o.t, host, withPeerHost(o.commands("Add a peer", 2), host))
-	on(o.t, host, o.commands(addressSection, 2))
-}
-
-// restart gives a host its turn in a rolling restart, after the commands that change its settings.
-func (o *operator) restart(host, changes string) {
-	const started = "docker inspect -f '{{.State.StartedAt}}' namesrv-peer-namesrv-1"
-	before := on(o.t, host, started)
-	on(o.t, host, changes+o.commands("Rolling restart", 1))
-	if on(o.t, host, started) == before {
-		o.t.Fatalf("the peer on %s has not restarted", host)
-	}
-}
-
-// upgrade installs the same source under the page's next version. systemtest/releases covers earlier releases.
+// upgrade installs the same source under another version. systemtest/releases covers earlier releases.
 func (o *operator) upgrade(section string) {
-	next := regexp.MustCompile(`\d+\.\d+\.\d+`).FindString(o.commands(section, 1))
-	on(o.t, workstation, fmt.Sprintf(`sed -i -E 's/(release = "|namesrv:)[0-9.]+/\1%s/' %s`,
-		next, "cmd/namesrv/version.go deploy/compose/compose.yaml"))
-	for number := 1; number <= 3; number++ {
-		o.run(section, number)
-		on(o.t, host3, "./namesrv status") // must work on a host that still waits for its turn
-	}
-	o.traffic.reportDuring("rolling upgrade", func() {
-		for _, host := range hosts {
-			o.restart(host, "")
-			o.traffic.checkRoute(hosts...)
-			harness.CheckWords(o.t, on(o.t, host, "docker compose exec -T namesrv namesrv version"), next)
-		}
-	}, singleAddrs...)
+	const next = "99.0.0"
+	on(o.t, workstation, "sed -i -E 's/namesrv:[0-9.]+/namesrv:"+next+"/' deploy/compose/compose.yaml")
+	o.traffic.reportDuring("rolling upgrade", func() { o.run(section, 1) }, singleAddrs...)
+	o.checkVersion(next)
 }
 
 // backUpAndRestore pauses the KV writer, because a restore is meant to undo later writes.
@@ -152,10 +112,9 @@ func (o *operator) recoverFromOneVolume(section string) {
 	o.run(section, 1)
 	o.traffic.checkRoute(host1)
 	o.traffic.writer.start()
-	for _, host := range []string{host2, host3} {
-		o.startNewHost(host)
-		on(o.t, host, o.commands(accessSection, 2))
-	}
+	lab(o.t, "boot", host2)
+	lab(o.t, "boot", host3)
+	harness.CheckWords(o.t, on(o.t, workstation, deployAll), "cluster join "+host2+"\n", "cluster join "+host3+"\n")
 	o.run(section, 2)
 	o.checkEnforced()
 }

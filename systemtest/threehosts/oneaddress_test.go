@@ -25,14 +25,15 @@ const (
 
 var singleAddrs = []string{floatingAddr, balancerAddr}
 
-// giveOneAddress sets up both the floating IP and the load balancer, and takes their peer away in three ways.
+// giveOneAddress adds the load balancer to the floating IP, and takes their peer away in three ways. It starts with
+// the only host that has not been replaced.
 func (o *operator) giveOneAddress(section string) {
-	o.run(section, 1, 2)
 	haproxy := exec.CommandContext(o.t.Context(), "haproxy", "-db", "-f", "../../deploy/haproxy/haproxy.cfg")
 	if err := haproxy.Start(); err != nil {
 		o.t.Fatal(err)
 	}
 	o.t.Cleanup(func() { _ = haproxy.Wait() }) // the context has killed it
+	o.moveAddressTo(host1)
 	o.powerOffHolder()
 	user := on(o.t, client, fmt.Sprint("ps -o user= -p ", haproxy.Process.Pid))
 	if strings.TrimSpace(user) != "haproxy" {
@@ -40,6 +41,7 @@ func (o *operator) giveOneAddress(section string) {
 	}
 	o.partitionHolder()
 	o.loseQuorum()
+	o.run(section, 1) // the manual installation, which later runs of deploy must accept
 }
 
 func without(all []string, host string) []string {
@@ -60,6 +62,16 @@ func (o *operator) awaitHolder(candidates ...string) string {
 		return nil
 	})
 	return holders[0]
+}
+
+// moveAddressTo starts keepalived only where it has stopped it, so it cannot hide that a host runs none.
+func (o *operator) moveAddressTo(host string) {
+	candidates := hosts
+	for holder := o.awaitHolder(candidates...); holder != host; holder = o.awaitHolder(candidates...) {
+		on(o.t, holder, "systemctl stop keepalived")
+		defer on(o.t, holder, "systemctl start keepalived")
+		candidates = without(candidates, holder)
+	}
 }
 
 // powerOffHolder powers off the host that has both the floating IP and the leader. Clients with the plain list of
@@ -88,7 +100,7 @@ func (o *operator) powerOffHolder() {
 	}
 	clients.Kill()
 	lab(o.t, "boot", dead)
-	on(o.t, dead, o.commands(addressSection, 2)+awaitHealth)
+	on(o.t, dead, awaitHealth)
 	o.awaitHolder(without(hosts, dead)...)
 }
 

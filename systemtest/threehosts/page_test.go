@@ -3,6 +3,7 @@
 package threehosts
 
 import (
+	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -23,7 +24,23 @@ type blockID struct {
 // page runs the code blocks of the page, and tracks which ones the test has used.
 type page struct {
 	t    *testing.T
+	text func(t *testing.T, name string) string
 	used map[blockID]bool
+}
+
+func currentPage(t *testing.T) page { return page{t, harness.PageText, map[blockID]bool{}} }
+
+// pageAt reads the guides from the Git history.
+func pageAt(t *testing.T, commit string) page {
+	text := func(t *testing.T, name string) string {
+		t.Helper()
+		out, err := exec.Command("git", "show", commit+":docs/"+name).Output()
+		if err != nil {
+			t.Fatalf("read docs/%s of commit %s: %v", name, commit, err)
+		}
+		return string(out)
+	}
+	return page{t, text, map[blockID]bool{}}
 }
 
 // blocks returns all code blocks of the guides.
@@ -31,7 +48,7 @@ func (p page) blocks() map[blockID]harness.PageBlock {
 	p.t.Helper()
 	blocks, counts := map[blockID]harness.PageBlock{}, map[[2]string]int{}
 	for _, name := range pageNames {
-		for _, block := range markdown.Blocks(harness.PageText(p.t, name)) {
+		for _, block := range markdown.Blocks(p.text(p.t, name)) {
 			kind := [2]string{block.Section, block.Language}
 			counts[kind]++
 			blocks[blockID{block.Section, block.Language, counts[kind]}] = block

@@ -14,11 +14,7 @@ import (
 // enableTLS ends with the drill, which fails unless keepalived's checks have switched to HTTPS.
 func (o *operator) enableTLS(section string) {
 	o.run(section, 1)
-	o.traffic.reportDuring("rolling restart", func() {
-		for _, host := range hosts {
-			o.restart(host, o.commands(section, 2)+o.commands(section, 3))
-		}
-	}, floatingAddr)
+	o.traffic.reportDuring("rolling restart", func() { o.run(section, 2) }, floatingAddr)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(on(o.t, workstation, "cat ~/namesrv-ca/ca.pem")))
 	dialer := tls.Dialer{Config: &tls.Config{RootCAs: roots}}
@@ -39,15 +35,14 @@ func (o *operator) collectDiagnostics(section string) {
 }
 
 func (o *operator) usePropertiesFile(section string) {
-	o.run(section, 1, 2)
-	o.restart(host1, "")
+	o.run(section, 1)
 	harness.CheckWords(o.t, on(o.t, host1, "./namesrv config get serverChannelMaxIdleTimeSeconds"), "300")
 }
 
 // useAnotherPort must come last, because the broker and the clients keep the old port.
 func (o *operator) useAnotherPort(section string) {
+	on(o.t, workstation, o.commands(section, 1)+deployAll)
 	for _, host := range hosts {
-		o.restart(host, o.commands(section, 1)+o.commands(section, 2))
 		o.awaitCheck(host, "listening", "succeeded")
 	}
 	list := on(o.t, host1, "curl -fsS --cacert config/ca.pem https://"+host2+":9874/rocketmq/nsaddr")

@@ -1,0 +1,50 @@
+//go:build long
+
+package threehosts
+
+import (
+	"strings"
+	"testing"
+
+	"namesrv/systemtest/harness"
+)
+
+// TestAdoption deploys 1.6.0 by hand, as its page says, and then upgrades it with the deploy command. No send may
+// fail, that page's rolling restart must keep working, and deploy must be able to roll back.
+func TestAdoption(t *testing.T) {
+	const (
+		oldRelease, oldCommit = "1.6.0", "a9b7ed0c"
+		ownLine               = "NAMESRV_BACKUP_KEEP=7"
+	)
+	freshLab(t)
+	release := strings.TrimSpace(on(t, workstation, `grep -oP 'localhost/namesrv:\K[\d.]+' deploy/compose/compose.yaml`))
+	on(t, workstation, "git checkout -q "+oldCommit)
+	o := &operator{page: pageAt(t, oldCommit)}
+	o.run("Deploy", 1, 2, 3)
+	o.run(addressSection, 1, 2)
+	o.connectBroker("Connect brokers")
+	on(t, host2, "echo "+ownLine+" >> .env")
+	check := func(version string) {
+		t.Helper()
+		o.checkVersion(version)
+		o.checkVoters(hosts)
+		o.awaitHolder(hosts...)
+		o.traffic.check(hosts...)
+	}
+	check(oldRelease)
+
+	on(t, workstation, "git checkout -q -")
+	o.traffic.reportDuring("adoption", func() { o.checkSummary(currentPage(t).run("Upgrade", 1)) }, floatingAddr)
+	check(release)
+	harness.CheckWords(t, on(t, host2, "docker inspect -f '{{.Config.Env}}' namesrv-peer-namesrv-1"), ownLine)
+
+	for _, host := range hosts {
+		o.restart(host)
+	}
+	check(release)
+	o.withoutRestart(hosts, func() { on(t, workstation, deployAll) })
+
+	on(t, workstation, "echo PEER_IMAGE=localhost/namesrv:"+oldRelease+" >> ~/namesrv-peer/cluster.env\n"+deployAll)
+	check(oldRelease)
+	o.traffic.finish()
+}
