@@ -3,6 +3,7 @@
 package clients
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"testing"
@@ -52,6 +53,12 @@ func TestControllerModeAndStrayBroker(t *testing.T) {
 	if err := a.Signal(process.SIGSTOP); err != nil { // like a dead host, it closes no connection
 		t.Fatal(err)
 	}
+	harness.Eventually(t, time.Minute, "the group can be cleaned", func() error { // once the heartbeats have timed out
+		if code, _, stderr := harness.Command(t, n, "controller", "clean", modeGroup); code != 0 {
+			return errors.New(stderr)
+		}
+		return nil
+	})
 	b.restart(t)
 	awaitMessageAt(t, n, b)
 	a.Kill()

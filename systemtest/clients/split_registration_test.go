@@ -18,6 +18,8 @@ const splitTopics = 900
 // TestSplitRegistration promises that every peer shows the new permission of all topics after a broker has changed it,
 // even if the broker sends its topics in several registrations. The broker must also keep all its topics if the name
 // server deletes topics that a broker no longer sends (deleteTopicWithBrokerRegistration=true).
+//
+// Known fault (apache/rocketmq#7326): changes are ignored if a broker sends its topics in several parts.
 func TestSplitRegistration(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)

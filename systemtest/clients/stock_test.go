@@ -18,6 +18,8 @@ const splitSize = 3
 
 // TestLikeTheStockServer promises that mqadmin and brokers get the same answers from a cluster of this name server as
 // from the Apache name server. The brokers register at both. The subtests share all servers and brokers.
+//
+// Known fault (apache/rocketmq#11073): a broker gets wrong members of its own group.
 func TestLikeTheStockServer(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)

@@ -78,6 +78,8 @@ func registerOverTLS(t *testing.T, n *harness.Node, client ...tls.Certificate) {
 
 // TestPlainAndTLSOnOnePort promises that the port for clients gives the same answers over TLS and in plain text,
 // without any configuration.
+//
+// Known fault (apache/rocketmq#6047, apache/rocketmq#207): plain text and TLS on one port are confused.
 func TestPlainAndTLSOnOnePort(t *testing.T) {
 	harness.NeedProgram(t, "openssl", "openssl")
 	n := harness.StartNode(t, "n1")

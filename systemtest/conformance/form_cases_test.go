@@ -31,10 +31,14 @@ func (f form) String() string {
 }
 
 var formCases = []scenario{
+	// Known fault (apache/rocketmq#3369, apache/rocketmq#4471): some clients need numbers as JSON keys, others
+	// strings.
 	{"forms", together, everyForm},
 	{"packed", together, packedForms},
 	{"packedbad", together, packedBad},
 	{"crc", together, checksums},
+	// Known fault (apache/rocketmq#6923, apache/rocketmq#9987): IPv6 addresses and PROXY headers are cut at the wrong
+	// colon.
 	{"text", together, routeTexts},
 }
 

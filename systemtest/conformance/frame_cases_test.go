@@ -9,7 +9,10 @@ import (
 )
 
 var frameCases = []scenario{
+	// Known fault (apache/rocketmq#10832, apache/rocketmq#2164): broken frames and port probes fill the log, leak
+	// memory or disturb other clients. Not tested: 100,000 probes with checks of memory and open files.
 	{"frames", together, brokenFrames},
+	// Known fault (apache/rocketmq-client-go#638): a client in an unknown language is disconnected.
 	{"headers", together, oddHeaders},
 	{"codes", together, unknownCodes},
 	{"pieces", together, sendPieces},

@@ -7,6 +7,7 @@ import "fmt"
 // freshCases are scenarios that compare the exact bytes of lists of all brokers or topics. They need servers without
 // data, because these lists would otherwise contain the names of other scenarios.
 var freshCases = []scenario{
+	// Known fault (apache/rocketmq#11122): an unknown cluster looks like an empty one, and lists have wrong entries.
 	{"empty", fresh, emptyServer},
 	{"first", fresh, firstBroker},
 }

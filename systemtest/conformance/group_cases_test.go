@@ -3,10 +3,13 @@
 package conformance
 
 var groupCases = []scenario{
+	// Known fault (apache/rocketmq#3003, apache/rocketmq#9879): without a master, consumers lose their routes and
+	// slaves do not find the new master.
 	{"slaves", together, slaves},
 	{"primeabsent", together, func(r *run) { primeSlave(r, "") }},
 	{"primefalse", together, func(r *run) { primeSlave(r, "false") }},
 	{"primetrue", together, func(r *run) { primeSlave(r, "true") }},
+	// Known fault (apache/rocketmq#7626): topics become read-only when a member without an id joins.
 	{"candidate", together, candidate},
 	{"zones", together, zones},
 	{"acting", exclusive, actingMaster},

@@ -6,12 +6,16 @@ import "fmt"
 
 var registerCases = []scenario{
 	{"regbody", together, registerBodies},
+	// Known fault (apache/rocketmq#4522): a first registration with one new topic hides all other topics.
 	{"guard", together, singleTopicGuard},
 	{"conflict", together, stateConflict},
 	{"roles", together, roleSwitch},
+	// Known fault (apache/rocketmq#10438): a change with an old data version never appears.
 	{"versions", together, dataVersions},
+	// Known fault (apache/rocketmq#3381): a broker that changed its role gets the answer that nothing has changed.
 	{"query", together, versionQueries},
 	{"split", together, splitRegistration},
+	// Known fault (apache/rocketmq#1450): one broker name in two clusters, or a renamed cluster, mixes up the brokers.
 	{"rename", together, otherNames},
 }
 

@@ -9,10 +9,16 @@ import (
 )
 
 var settingCases = []scenario{
+	// Known fault (apache/rocketmq#340, apache/rocketmq#8913): the displayed settings are not those in effect.
 	{"settings", exclusive, settings},
+	// Known fault (apache/rocketmq#7542, apache/rocketmq#1842): any client can change settings to invalid values.
 	{"blacklist", exclusive, blackList},
+	// Known fault (apache/rocketmq#11127): a mistake in the order configuration stops clients from updating their
+	// routes.
 	{"order", exclusive, orderTables},
 	{"switches", exclusive, listSwitches},
+	// Known fault (apache/rocketmq#288, apache/rocketmq#7052): a topic that its broker no longer has stays in the
+	// routes forever.
 	{"tabledelete", exclusive, deleteWithRegistration},
 	{"waiting", exclusive, needWait},
 }

@@ -3,6 +3,7 @@
 package conformance
 
 var topicCases = []scenario{
+	// Known fault (apache/rocketmq#10030): a topic that was deleted comes back with an old registration.
 	{"deltopic", together, deletedTopics},
 	{"regtopic", together, registeredTopics},
 	{"perm", together, permissions},

@@ -9,6 +9,9 @@ import (
 )
 
 // TestAllPeersKilled promises that no acknowledged write is lost if all peers are killed while clients write.
+//
+// Known fault (apache/rocketmq#5905, apache/rocketmq#10258): acknowledged values are lost after a crash, or were
+// never written.
 func TestAllPeersKilled(t *testing.T) {
 	harness.Parallel(t)
 	t.Run("one peer", func(t *testing.T) {

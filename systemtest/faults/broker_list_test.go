@@ -19,6 +19,8 @@ import (
 // TestBrokerListIsConsistent promises that the list of all brokers is always consistent while brokers register and
 // unregister. The list has two parts: the broker names in each RocketMQ cluster, and the addresses of each broker.
 // Every broker must be in both parts or in none.
+//
+// Known fault (apache/rocketmq#1432): lists fail or are inconsistent while brokers register and unregister.
 func TestBrokerListIsConsistent(t *testing.T) {
 	c := harness.StartCluster(t)
 	ctx, cancel := context.WithTimeout(t.Context(), harness.ShortOrLong(6*time.Second, time.Minute))

@@ -14,6 +14,9 @@ import (
 
 // TestFollowerPaused promises that a paused follower delays only the clients that are connected to it. The other peers
 // answer all requests.
+//
+// Known fault (apache/rocketmq#7056, apache/rocketmq#9290): one slow or hanging server makes requests of all
+// clients fail.
 func TestFollowerPaused(t *testing.T) {
 	c := harness.StartCluster(t)
 	brokers := harness.Registrations("paused", 6, 2*time.Minute)

@@ -15,6 +15,9 @@ import (
 // even if one of the peers hangs. If the hanging peer was the leader, the election of a new one takes additional time.
 // The test then starts the broker again, and lets the hanging peer continue. This peer now reads an old request, with
 // which the broker unregistered before its restart. This request must not remove the restarted broker.
+//
+// Known fault (apache/rocketmq#11043): a timeout, a closed connection or a late unregistration removes a broker
+// that has registered again.
 func TestUnregistrationWhileAPeerHangs(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.StartCluster(t)

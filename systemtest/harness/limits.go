@@ -17,11 +17,11 @@ func ShortOrLong[T any](short, long T) T {
 	return short
 }
 
-// Limits for the number of tests that run at the same time. Tests that start JVMs are slow. They have their own limit,
-// so that other tests do not wait for them. The -parallel flag of "go test" must be larger than the sum of both limits.
+// Limits for the number of tests that run at the same time. Tests that keep a processor busy have their own limit, so
+// that other tests do not wait for them. The -parallel flag of "go test" must be larger than the sum of both limits.
 var (
 	waitingTests = make(chan struct{}, 6)
-	jvmTests     = make(chan struct{}, 2) // only two tests of a package at the same time, because a JVM needs much memory, and two processors while it starts
+	busyTests    = make(chan struct{}, 2)
 )
 
 // Parallel lets a test that mostly waits run at the same time as others. Call it at the beginning of the test.
@@ -30,11 +30,17 @@ func Parallel(t *testing.T) {
 	parallel(t, waitingTests)
 }
 
-// ParallelJVMs lets a test that starts Java programs run at the same time as others. Call it at the beginning of the
-// test.
+// ParallelBusy is [Parallel] for a test that keeps a processor busy.
+func ParallelBusy(t *testing.T) {
+	t.Helper()
+	parallel(t, busyTests)
+}
+
+// ParallelJVMs is [Parallel] for a test that starts Java programs. A JVM needs much memory, and two processors while it
+// starts.
 func ParallelJVMs(t *testing.T) {
 	t.Helper()
-	parallel(t, jvmTests)
+	ParallelBusy(t)
 }
 
 func parallel(t *testing.T, running chan struct{}) {

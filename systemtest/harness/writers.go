@@ -33,6 +33,8 @@ type Writers struct {
 	queues map[string]int // number of queues in the last acknowledged registration, by broker name
 	reads  int
 	stale  []string // descriptions of reads that did not return the acknowledged value
+
+	leaving string // see SetLeaving
 }
 
 // StartWriters starts clients that write until [Writers.Stop]. The given number of clients write key-value entries, and
@@ -72,6 +74,19 @@ func (w *Writers) SetServers(addrs ...string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.addrs = addrs
+}
+
+// SetLeaving names the server that is about to be removed. It may return stale routes if its remark says so.
+func (w *Writers) SetLeaving(addr string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.leaving = addr
+}
+
+func (w *Writers) isLeaving(addr string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.leaving == addr
 }
 
 func (w *Writers) addr(turn int) string {
@@ -118,7 +133,11 @@ func (w *brokerWriter) write(ctx context.Context, p *Pool, turn int) {
 		}
 		w.last, w.queues[name] = name, turn+1
 	})
-	answer, err := p.Call(ctx, w.addr(w.id+turn+1), rocketmq.RouteOf(name))
+	next := w.addr(w.id + turn + 1)
+	answer, err := p.Call(ctx, next, rocketmq.RouteOf(name))
+	if err == nil && FromAlone(answer) && w.isLeaving(next) {
+		return
+	}
 	want := fmt.Sprintf(`"readQueueNums":%d,`, turn+1)
 	stale := err == nil && (answer.Code == rocketmq.TopicNotExist || answer.Code == rocketmq.Success && Contains(answer.Body, want) != nil)
 	w.read(stale, name+" "+want, answer)

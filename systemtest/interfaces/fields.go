@@ -10,7 +10,8 @@ import (
 // therefore covers the commands and states that a single server cannot show.
 const jsonPage = "docs/commands/json.md"
 
-var fieldRow = regexp.MustCompile("^\\| `([a-z_.]+)` \\|")
+// fieldRow matches a row of one field, or of several with the same meaning.
+var fieldRow = regexp.MustCompile("^\\| `([a-z_.]+(?:`, `[a-z_.]+)*)` \\|")
 
 func (s items) addDocumentedFields(page string) {
 	var commands []string // commands with the same fields share a heading
@@ -19,7 +20,9 @@ func (s items) addDocumentedFields(page string) {
 			commands = strings.Split(heading, ", ")
 		} else if m := fieldRow.FindStringSubmatch(line); m != nil {
 			for _, command := range commands {
-				s.add("field namesrv", command+":", m[1])
+				for field := range strings.SplitSeq(m[1], "`, `") {
+					s.add("field namesrv", command+":", field)
+				}
 			}
 		}
 	}

@@ -204,7 +204,11 @@ func (r *restoreTest) checkVerdict(p *process.Process, code int, effect bool, at
 	default:
 		r.t.Errorf("exit code %d, took effect: %v: %s", code, effect, p.Stderr())
 	}
-	if strings.Count(p.Stderr(), "\n") > 1 {
+	verdict := p.Stderr()
+	if _, afterWarning, hasWarning := strings.Cut(verdict, "namesrv kv import FILE\n"); hasWarning {
+		verdict = afterWarning
+	}
+	if strings.Count(verdict, "\n") > 1 {
 		r.t.Errorf("more than one line: %s", p.Stderr())
 	}
 }

@@ -258,6 +258,7 @@ func TestBackupPage(t *testing.T) {
 	}
 	ns1 := hosts["ns1"].Node
 	fillWith(t, &harness.Cluster{Nodes: []*harness.Node{ns1}}, 2, 20)
+	harness.MustCommand(t, ns1, "kv", "put", "ORDER_TOPIC_CONFIG", "TopicA", "broker-a:8")
 	want := digest(t, ns1)
 	restored := 0
 	for _, block := range harness.PageBlocks(t, "backup.md", "sh") {
@@ -266,6 +267,9 @@ func TestBackupPage(t *testing.T) {
 			if strings.Contains(block.Text, "snapshot restore") {
 				harness.Put(t, n.Client, "mistake", fmt.Sprint(restored)) // the restore must remove this key
 				restored++
+			}
+			if strings.Contains(block.Text, "kv import") {
+				harness.MustCommand(t, n, "kv", "delete", "ORDER_TOPIC_CONFIG", "TopicA") // the nightly backup must have it again
 			}
 			hosts[name].runCommands(t, strings.ReplaceAll(block.Text, "/var/backups/namesrv", dir))
 			if got := digest(t, n); strings.Contains(block.Text, "snapshot restore") && got != want {

@@ -40,7 +40,7 @@ func (ca testCA) check(err error) {
 	}
 }
 
-// issue writes a certificate and a new key to one file.
+// issue writes a certificate and a new key to one file. The certificate has been valid for a year.
 func (ca testCA) issue(file string, lifetime time.Duration) {
 	ca.t.Helper()
 	made, err := certs.New(filepath.Dir(ca.CertFile),
@@ -50,6 +50,7 @@ func (ca testCA) issue(file string, lifetime time.Duration) {
 	ca.check(err)
 	leaf := made.Cert
 	leaf.NotAfter, leaf.RawSubject, leaf.Subject.CommonName = time.Now().Add(lifetime), nil, filepath.Base(file)
+	leaf.NotBefore = time.Now().Add(-certificateYear)
 	der, err := x509.CreateCertificate(rand.Reader, leaf, signer.Leaf, leaf.PublicKey, signer.PrivateKey)
 	ca.check(err)
 	text := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})) + readFile(ca.t, made.KeyFile)
@@ -170,5 +171,32 @@ func TestClientCertificateRenewal(t *testing.T) {
 	}
 	old.Close()
 	defer connect(certificateYear).Close()
+	awaitReport(t, n, "doctor", 0)
+}
+
+// TestNewShortLivedCertificates promises that new three-day certificates, own or presented, raise no finding or alert.
+func TestNewShortLivedCertificates(t *testing.T) {
+	harness.Parallel(t)
+	ca := newTestCA(t)
+	made, err := certs.New(filepath.Dir(ca.CertFile), certs.Request{Name: "short", Hosts: []string{"127.0.0.1"}, Days: 3})
+	ca.check(err)
+	n := harness.StartCluster(t, "-D", "tls.test.mode.enable=false", "-D", "tls.server.certPath="+made.CertFile,
+		"-D", "tls.server.keyPath="+made.KeyFile, "-D", "tls.server.trustCertPath="+ca.CertFile,
+		"-D", "tls.server.authClient=true", "-D", "tls.server.need.client.auth=require").Nodes[0]
+	pair, err := tls.LoadX509KeyPair(made.CertFile, made.KeyFile)
+	ca.check(err)
+	conn, err := tls.Dial("tcp", n.Client, &tls.Config{Certificates: []tls.Certificate{pair}, InsecureSkipVerify: true})
+	ca.check(err)
+	defer conn.Close()
+	renewBy := made.Cert.NotAfter.Add(-made.Cert.NotAfter.Sub(made.Cert.NotBefore) / 10)
+	for _, kind := range []string{"own", "presented"} {
+		want := fmt.Sprintf(`renew_by_timestamp_seconds{kind=%q,use="client"} %g`, kind, float64(renewBy.Unix()))
+		harness.Eventually(t, time.Minute, want, func() error {
+			if metrics, err := n.Scrape(t.Context()); !strings.Contains(string(metrics), want) {
+				return fmt.Errorf("not in the metrics (%v)", err)
+			}
+			return nil
+		})
+	}
 	awaitReport(t, n, "doctor", 0)
 }

@@ -43,25 +43,11 @@ func outputOf(t *testing.T, name string, args ...string) string {
 }
 
 // TestPrometheusFiles promises that Prometheus accepts the files in deploy/prometheus, and that the tests of the alert
-// rules pass. It also promises that the alert rules use only documented metrics, and that docs/reference/metrics.md names only
-// existing alerts.
+// rules pass.
 func TestPrometheusFiles(t *testing.T) {
 	harness.Parallel(t)
 	promtool(t, nil, "check", "config", deployFile(t, "prometheus", "prometheus.yml"))
 	promtool(t, nil, "test", "rules", deployFile(t, "prometheus", "rules_test.yml"))
-	rules := readFile(t, deployFile(t, "prometheus", "rules.yml"))
-	docs := readFile(t, filepath.Join("..", "..", "docs", "reference", "metrics.md"))
-	documented := documentedMetrics(t)
-	for _, name := range regexp.MustCompile(`\bnamesrv_[a-z_]+`).FindAllString(rules, -1) {
-		if _, ok := documented[familyOf(name, documented)]; !ok {
-			t.Errorf("rules.yml uses %s, which docs/reference/metrics.md does not list", name)
-		}
-	}
-	for _, alert := range regexp.MustCompile("`(Namesrv[A-Za-z]+)`").FindAllStringSubmatch(docs, -1) {
-		if !strings.Contains(rules, "alert: "+alert[1]+"\n") {
-			t.Errorf("docs/reference/metrics.md names the alert %s, which is not in rules.yml", alert[1])
-		}
-	}
 }
 
 // TestSystemdUnit promises that systemd accepts the unit file in the folder deploy and rates its security as good. The

@@ -21,7 +21,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"namesrv/internal/certs"
 	"namesrv/internal/testutil/rocketmq"
 	"namesrv/systemtest/harness"
 )
@@ -149,17 +148,10 @@ func clusterWithProblems(t *testing.T) *harness.Cluster {
 		t.Fatal(err)
 	}
 	harness.CleanUp(t, c.Nodes...)
-	ca := t.TempDir()
-	_, err = certs.NewCA(ca, "CA", 20)
-	if err != nil {
-		t.Fatal(err)
-	}
-	pair, err := certs.New(ca, certs.Request{Name: "n1", Hosts: []string{"127.0.0.1"}, Days: 10})
-	if err != nil {
-		t.Fatal(err)
-	}
+	file := filepath.Join(t.TempDir(), "n1")
+	newTestCA(t).issue(file, 10*24*time.Hour)
 	c.Nodes[0].AddFlags("-c", harness.WriteFile(t, "n1.properties",
-		"tls.test.mode.enable=false\ntls.server.certPath="+pair.CertFile+"\ntls.server.keyPath="+pair.KeyFile+"\n"))
+		"tls.test.mode.enable=false\ntls.server.certPath="+file+"\ntls.server.keyPath="+file+"\n"))
 	harness.MountDisk(t, c.Nodes[1], 300)
 	c.Nodes[2].AddFlags("-c", harness.WriteFile(t, "n3.properties", ""))
 	c.Nodes[2].SetBinary(buildVersion(t, "99.0.0"))

@@ -25,6 +25,9 @@ const (
 
 // TestIdleClusterLogsNothing promises that brokers add no entries to the Raft log if they register again without
 // changes. In the long form of the test, they register every 30 s, like real brokers.
+//
+// Known fault (apache/rocketmq#4245, apache/rocketmq#3792): many brokers with many topics overload a server. 300
+// brokers with 10,000 topics run only in `scripts/bench`.
 func TestIdleClusterLogsNothing(t *testing.T) {
 	harness.Parallel(t)
 	c := harness.StartCluster(t)

@@ -7,9 +7,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,34 +18,35 @@ import (
 	"namesrv/systemtest/harness"
 )
 
-// TestMetricsAreDocumented promises that docs/reference/metrics.md lists exactly the metrics of a peer, with their types and
-// labels, and that Prometheus accepts the metrics.
-func TestMetricsAreDocumented(t *testing.T) {
+// TestMetricsOfACluster promises that Prometheus accepts the metrics, that the alert rules use only existing ones, and
+// that members have the same metrics as the single server from which docs/reference/metrics.md is generated.
+func TestMetricsOfACluster(t *testing.T) {
 	harness.Parallel(t)
-	c := harness.StartCluster(t)
+	single, c := harness.StartNode(t, "single"), harness.StartCluster(t)
 	sendAllKinds(t, c)
-	documented := documentedMetrics(t)
+	want := shownMetrics(t, metricsText(t, single))
 	for _, n := range c.Nodes {
-		text, err := n.Scrape(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		shown := shownMetrics(t, text)
-		for _, name := range slices.Sorted(maps.Keys(shown)) {
-			switch want, ok := documented[name]; {
-			case !ok:
-				t.Errorf("%s has the metric %s, which docs/reference/metrics.md does not list", n.ID, name)
-			case want != shown[name]:
-				t.Errorf("%s has %s as %v, but docs/reference/metrics.md says %v", n.ID, name, shown[name], want)
-			}
-		}
-		for name := range documented {
-			if _, ok := shown[name]; !ok {
-				t.Errorf("docs/reference/metrics.md lists %s, which %s does not have", name, n.ID)
-			}
+		text := metricsText(t, n)
+		if shown := shownMetrics(t, text); !maps.Equal(shown, want) {
+			t.Errorf("%s has the metrics\n%v\nbut a single server has\n%v", n.ID, shown, want)
 		}
 		promtool(t, text, "check", "metrics")
 	}
+	rules := readFile(t, deployFile(t, "prometheus", "rules.yml"))
+	for _, name := range regexp.MustCompile(`\bnamesrv_[a-z_]+`).FindAllString(rules, -1) {
+		if _, ok := want[familyOf(name, want)]; !ok {
+			t.Errorf("rules.yml uses %s, which no peer has", name)
+		}
+	}
+}
+
+func metricsText(t *testing.T, n *harness.Node) []byte {
+	t.Helper()
+	text, err := n.Scrape(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
 }
 
 // sendAllKinds sends successful, failing and unknown requests, because some metrics appear only after the first
@@ -71,14 +70,13 @@ func sendAllKinds(t *testing.T, c *harness.Cluster) {
 	}
 }
 
-// metric is what docs/reference/metrics.md must say about a metric: its type and its sorted labels.
+// metric is the type and the sorted labels of a metric.
 type metric struct{ kind, labels string }
 
 var (
 	metricType   = regexp.MustCompile(`(?m)^# TYPE (\S+) (\S+)$`)
 	metricSample = regexp.MustCompile(`(?m)^([a-z_]+)(?:\{(.*)\})? `)
 	metricLabel  = regexp.MustCompile(`([a-z_]+)="`)
-	metricRow    = regexp.MustCompile("(?m)^\\| `([a-z_]+)` \\| (\\w+) \\| [^|]+ \\|([^|]*)\\|[^|]+\\|")
 )
 
 // shownMetrics parses the answer to GET /metrics. It omits the metrics of the Prometheus library itself.
@@ -120,27 +118,6 @@ func familyOf(sample string, known map[string]metric) string {
 		}
 	}
 	return sample
-}
-
-// documentedMetrics parses the tables in docs/reference/metrics.md.
-func documentedMetrics(t *testing.T) map[string]metric {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "metrics.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	documented := make(map[string]metric)
-	for _, m := range metricRow.FindAllSubmatch(text, -1) {
-		if _, twice := documented[string(m[1])]; twice {
-			t.Errorf("docs/reference/metrics.md lists %s twice", m[1])
-		}
-		labels := strings.FieldsFunc(string(m[3]), func(r rune) bool { return strings.ContainsRune("`, ", r) })
-		documented[string(m[1])] = metric{kind: string(m[2]), labels: strings.Join(slices.Sorted(slices.Values(labels)), " ")}
-	}
-	if len(documented) == 0 {
-		t.Fatal("no metrics found in docs/reference/metrics.md")
-	}
-	return documented
 }
 
 // promtool checks the input with the Prometheus program promtool, and fails the test if the program finds a problem.

@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -42,6 +44,35 @@ func TestOutageInPrometheus(t *testing.T) {
 	}, "NamesrvAllDown", "NamesrvDown", "NamesrvNoSpare")
 }
 
+// TestRemovedPeerInPrometheus checks that a waiting peer neither pages nor hides the loss of the members.
+func TestRemovedPeerInPrometheus(t *testing.T) {
+	harness.Parallel(t)
+	harness.NeedProgram(t, "prometheus", "prometheus")
+	c := harness.StartCluster(t, "--on-removed", "wait")
+	p := startPrometheus(t, c)
+
+	harness.MustCommand(t, c.Nodes[1], "cluster", "remove", c.Nodes[0].ID)
+	p.await("a removed peer", map[string]string{"Peers with a leader": "1"}, "NamesrvNotMember")
+	c.Nodes[1].Kill()
+	p.await("a lost quorum", nil, "NamesrvDown", "NamesrvNoLeader", "NamesrvNoSpare", "NamesrvNotMember")
+	c.Nodes[2].Kill()
+	p.await("an outage", nil, "NamesrvAllDown", "NamesrvDown", "NamesrvNoSpare", "NamesrvNotMember")
+}
+
+func TestRemovedPeerIsNoSpare(t *testing.T) {
+	harness.Parallel(t)
+	harness.NeedProgram(t, "prometheus", "prometheus")
+	c, fourth := harness.StartCluster(t, "--on-removed", "wait"), harness.StartNewcomer(t, "n4")
+	join(t, c.Nodes[0], fourth)
+	c.Nodes = append(c.Nodes, fourth)
+	p := startPrometheus(t, c)
+
+	harness.MustCommand(t, c.Nodes[1], "cluster", "remove", c.Nodes[0].ID)
+	p.await("three voters and a removed peer", nil, "NamesrvNotMember")
+	c.Nodes[1].Kill()
+	p.await("two of three voters", nil, "NamesrvDown", "NamesrvNoSpare", "NamesrvNotMember")
+}
+
 const noData = "no data"
 
 // firingAlerts leaves out the alerts that depend on the load of the test machine, or on the phase of a periodic check.
@@ -57,11 +88,15 @@ type prometheusServer struct {
 func startPrometheus(t *testing.T, c *harness.Cluster) prometheusServer {
 	rules := readFile(t, deployFile(t, "prometheus", "rules.yml"))
 	rules = regexp.MustCompile(`(?m)^ +for: .*\n`).ReplaceAllString(rules, "")
+	var targets []string
+	for _, n := range c.Nodes {
+		targets = append(targets, strconv.Quote(n.Admin))
+	}
 	config := fmt.Sprintf(`
 global: {scrape_interval: 2s, evaluation_interval: 1s}
 rule_files: [%q]
-scrape_configs: [{job_name: namesrv, static_configs: [{targets: [%q, %q, %q]}]}]
-`, harness.WriteFile(t, "rules.yml", rules), c.Nodes[0].Admin, c.Nodes[1].Admin, c.Nodes[2].Admin)
+scrape_configs: [{job_name: namesrv, static_configs: [{targets: [%s]}]}]
+`, harness.WriteFile(t, "rules.yml", rules), strings.Join(targets, ", "))
 	addr, err := rocketmq.FreeAddr()
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +111,7 @@ scrape_configs: [{job_name: namesrv, static_configs: [{targets: [%q, %q, %q]}]}]
 	t.Cleanup(server.Kill)
 	p := prometheusServer{t, addr}
 	harness.Eventually(t, 2*time.Minute, "Prometheus evaluates the rules", func() error {
-		if up, err := p.query("namesrv:up:sum offset 2s == 3"); len(up) == 0 {
+		if up, err := p.query(fmt.Sprint("namesrv:up:sum offset 2s == ", len(targets))); len(up) == 0 {
 			return errors.Join(err, errors.New(server.Stderr()))
 		}
 		return nil

@@ -32,13 +32,13 @@ press_ctrl_c() {
 trap 'press_ctrl_c; scripts/cluster down' EXIT
 `
 
-// compileTime is the time limit for commands that compile the program while other tests keep the machine busy.
+// compileTime is the time limit for commands that compile the program.
 const compileTime = 10 * time.Minute
 
 // TestReadme promises that a user can run all commands in README.md, one after the other, and receives the message.
-// The trial broker can also delete the topic.
+// The trial broker can also delete the topic. It runs alone, because mqadmin gives up on a message after 3 s, and a JVM
+// that has just started needs longer than that on a busy machine.
 func TestReadme(t *testing.T) {
-	harness.ParallelJVMs(t)
 	root, err := filepath.Abs(filepath.Join("..", ".."))
 	if err != nil {
 		t.Fatal(err)

@@ -16,6 +16,9 @@ import (
 // and an empty disk. Brokers and clients use three addresses that stay the same, like DNS names. No write is lost and
 // no answer is wrong. A new peer has all data as soon as it has joined. A removed peer gives correct answers until it
 // closes its client connections.
+//
+// Known fault (apache/rocketmq#2042, apache/rocketmq#2310): a removed server keeps answering, or a new one has no
+// data.
 func TestAllPeersReplacedUnderLoad(t *testing.T) {
 	c := harness.StartCluster(t)
 	peers := slices.Clone(c.Nodes)
@@ -40,6 +43,7 @@ func TestAllPeersReplacedUnderLoad(t *testing.T) {
 		hasRoutes(t, replacement, brokers)
 		t.Logf("%s joined and had all data after %v", replacement.ID, harness.Since(began))
 		relay.SetTarget(replacement.Client)
+		writers.SetLeaving(relay.Addr)
 		removeUnderLoad(t, other, old, brokers[0])
 		peers[i] = replacement
 	}
@@ -66,7 +70,7 @@ func hasRoutes(t *testing.T, n *harness.Node, brokers []rocketmq.Registration) {
 
 const (
 	servingLimit = 5 * time.Second // longest time that a removed peer may keep a client connection open
-	maxRefusals  = 5               // highest number of refused requests before a removed peer closes the connection
+	maxRefusals  = 5               // highest number of GO_AWAY responses before a removed peer closes the connection
 )
 
 // removeUnderLoad removes a peer from the cluster while a client sends route queries to that peer. The answers must be
@@ -84,7 +88,7 @@ func removeUnderLoad(t *testing.T, at, removed *harness.Node, b rocketmq.Registr
 			switch {
 			case err != nil:
 				return
-			case answer.Code == rocketmq.SystemError || answer.Code == rocketmq.GoAway:
+			case answer.Code == rocketmq.GoAway:
 				refused++
 			case harness.Contains(answer.Body, `"`+b.Addr+`"`) != nil:
 				t.Errorf("%s answered wrongly while it was removed: code %d %s: %.200s", removed.ID, answer.Code, answer.Remark, answer.Body)

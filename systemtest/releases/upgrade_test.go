@@ -20,12 +20,14 @@ const metricCompared = "namesrv_tables_compared_index"
 // leader has two old followers, and then an old leader has two new ones. Both clusters play the whole scenario. No
 // acknowledged write is lost, all peers answer the same, and the feature level rises only after the last upgrade. Until
 // then, views and read replicas are refused. The short form upgrades only the oldest release and the latest one.
+//
+// It does not run beside the other tests. On an overloaded machine, a write of 1 MiB misses its deadline, and the
+// scenario's connections are closed as idle.
 func TestRollingUpgrade(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
-	t.Parallel()
-	for _, commit := range harness.ShortOrLong([]string{harness.Format2, "8674b12a"}, releases(t)) {
+	for _, commit := range harness.ShortOrLong([]string{harness.Format2, "a9b7ed0c"}, releases(t)) {
 		t.Run(commit, func(t *testing.T) {
-			harness.Parallel(t)
+			harness.ParallelBusy(t)
 			c := must(harness.NewCluster(harness.ReleaseBinary(t, commit), t.TempDir(), 3))(t)
 			harness.CleanUp(t, c.Nodes...)
 			harness.StartAll(t, c)
@@ -80,10 +82,15 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 }
 
-// upgrade restarts a peer with the present binary. Writes are acknowledged while the peer is down.
 func upgrade(t *testing.T, n *harness.Node, writers *harness.Writers) {
 	t.Helper()
-	n.SetBinary(harness.Binary(t))
+	restartWith(t, harness.Binary(t), n, writers)
+}
+
+// restartWith restarts a peer with another binary. Writes are acknowledged while the peer is down.
+func restartWith(t *testing.T, binary string, n *harness.Node, writers *harness.Writers) {
+	t.Helper()
+	n.SetBinary(binary)
 	if !n.Stop() {
 		t.Errorf("%s did not stop in time", n.ID)
 	}
