@@ -13,10 +13,9 @@ import (
 )
 
 // TestRollbackInPlace promises that a fully upgraded cluster can return to 1.6.0 with its data directories, whatever it
-// has done in between, and that 1.6.0 restores its backups.
+// has done in between, and that 1.6.0 restores its backups. Like [TestRollingUpgrade], it does not run beside other tests.
 func TestRollbackInPlace(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
-	harness.Parallel(t)
 	previous := harness.ReleaseBinary(t, "a9b7ed0c")
 	c := must(harness.NewCluster(previous, t.TempDir(), 3, "--on-removed", "wait"))(t)
 	harness.CleanUp(t, c.Nodes...)

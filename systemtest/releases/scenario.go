@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +25,9 @@ const (
 
 // bulkPrefix begins the names of topics that only serve to reach a limit.
 const bulkPrefix = "bulk-"
+
+// timedOut matches the remarks of requests that the cluster has neither carried out in time nor refused.
+var timedOut = regexp.MustCompile(`may or may not have been made|no answer from the group|no leader can be reached`)
 
 // scenario sends requests that lead to every kind of log entry, and that use every rule about the host of a broker. Each
 // rule gets a broker of its own, so that later requests do not hide its effect. After the first error, a scenario sends
@@ -87,11 +91,25 @@ func (s *scenario) try(host string, f *rocketmq.Frame) *rocketmq.Frame {
 	if s.err != nil {
 		return answer
 	}
-	got, err := s.conns[host].Call(s.ctx, f)
+	got, err := untilDecided(s.ctx, func() (*rocketmq.Frame, error) { return s.conns[host].Call(s.ctx, f) })
 	if s.err = err; err != nil {
 		return answer
 	}
 	return got
+}
+
+// untilDecided repeats a request while the peer answers that it has timed out, for at most 30 seconds. A peer gives up
+// after 2.5 s, and a disk that is shared with other programs can stall for longer. A refusal is never repeated.
+func untilDecided(ctx context.Context, request func() (*rocketmq.Frame, error)) (answer *rocketmq.Frame, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	undecided := harness.Poll(ctx, func() error {
+		if answer, err = request(); err == nil && timedOut.MatchString(answer.Remark) {
+			return rocketmq.ErrorOf(answer, nil)
+		}
+		return nil
+	})
+	return answer, cmp.Or(err, undecided)
 }
 
 // must sends a request from a host. The answer must be a success.

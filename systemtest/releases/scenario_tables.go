@@ -27,7 +27,9 @@ func (s *scenario) putTogether(prefix, value string) []error {
 	var writers sync.WaitGroup
 	for i := range errs {
 		writers.Go(func() {
-			errs[i] = rocketmq.ErrorOf(rocketmq.Ask(s.ctx, s.node.Client, rocketmq.PutKV(s.round, prefix+strconv.Itoa(i), value)))
+			errs[i] = rocketmq.ErrorOf(untilDecided(s.ctx, func() (*rocketmq.Frame, error) {
+				return rocketmq.Ask(s.ctx, s.node.Client, rocketmq.PutKV(s.round, prefix+strconv.Itoa(i), value))
+			}))
 		})
 	}
 	writers.Wait()

@@ -21,8 +21,7 @@ const metricCompared = "namesrv_tables_compared_index"
 // acknowledged write is lost, all peers answer the same, and the feature level rises only after the last upgrade. Until
 // then, views and read replicas are refused. The short form upgrades only the oldest release and the latest one.
 //
-// It does not run beside the other tests. On an overloaded machine, a write of 1 MiB misses its deadline, and the
-// scenario's connections are closed as idle.
+// It does not run beside the other tests. On an overloaded machine, the scenario's connections are closed as idle.
 func TestRollingUpgrade(t *testing.T) {
 	harness.NeedLinux(t, "requests from several addresses in 127.0.0.0/8")
 	for _, commit := range harness.ShortOrLong([]string{harness.Format2, "a9b7ed0c"}, releases(t)) {
