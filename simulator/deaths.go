@@ -36,6 +36,12 @@ func (r *brokerRun) mayBeResetAsWitness() bool {
 	return r.hasMoved && count(r.w.vanishings, isNear) > 1 // one of them is its own
 }
 
+// mayBeReplayedTo reports whether another peer's journal may add a broker to the log after its unregistration. A peer
+// that has just rejoined then lists it, and still marks its answers as stale until its own journal is empty.
+func (r *brokerRun) mayBeReplayedTo(p *peer) bool {
+	return !r.dismissed.IsZero() && slices.ContainsFunc(r.replayers, func(other *peer) bool { return other != p })
+}
+
 // checkPatience: a silent broker may only be pausing, so it keeps its routes until its time is up.
 func (w *world) checkPatience(r route, b *brokerRun) {
 	g := b.group
@@ -81,7 +87,7 @@ func (w *world) deadline(r route, b *brokerRun) time.Time {
 	switch {
 	case !r.isCurrent() && !w.hasOtherGroup(r.from, b.group):
 		return time.Time{} // a peer that is alone gives the stored route of a topic that would have none
-	case !r.isCurrent() && !b.wasBusy && b.knownTo[r.from.run]:
+	case !r.isCurrent() && !b.wasBusy && b.knownTo[r.from.run] && !b.mayBeReplayedTo(r.from):
 		return b.goodbyes[r.from.run]
 	case !r.isCurrent():
 		return time.Time{}
