@@ -34,9 +34,9 @@ func leaveAtNewAddresses(t *testing.T) {
 	p.slave.Stop()
 	p.master.Stop()
 	p.master.config.Port, p.slave.config.Port = 0, 0
-	p.master.start(t, "brokerRole=SYNC_MASTER")
+	p.master.start(t, "brokerRole=SYNC_MASTER", "totalReplicas=2", "inSyncReplicas=2")
 	p.slave.start(t, "brokerId=1", "brokerRole=SLAVE")
-	p.sendTo(t, p.master) // a synchronous master acknowledges only what its slave has copied
+	p.sendTo(t, p.master) // with inSyncReplicas=2, it acknowledges only what its slave has copied
 	p.checkMessages(t, p.master, p.slave)
 }
 
