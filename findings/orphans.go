@@ -100,9 +100,13 @@ func evictSteps(brokers []BrokerRef) string {
 		if listed[b.Name] = true; len(listed) > maxCommands {
 			return steps + "\n" + byHand("for the other brokers' commands, run: namesrv broker explain NAME")
 		}
-		steps += "\n" + byHand("%s", Command("namesrv broker evict --broker "+Word(b.Name), b.Address))
+		steps += "\n" + byHand("%s", evictCommand(b.Name, b.Address))
 	}
 	return steps
+}
+
+func evictCommand(group, address string) string {
+	return Command("namesrv broker evict --broker "+Word(group), address)
 }
 
 // downPeers returns the IDs of the members that have not answered.

@@ -36,10 +36,26 @@ func setbacks(s *Snapshot, isRefused bool, title, affects, fix string) (found []
 			found = append(found, Finding{
 				Title: replaceHidden(fmt.Sprintf(title, b.Broker, b.Addr, b.ID)), Affects: affects,
 				About: about(kindBroker, b.Broker), detail: fmt.Sprint(b),
-				Fix: byHand("%s", fix) + "\n" + byHand("only if the group has left this controller, "+
-					"and all members have restarted without it: %s", cleanCommand(b.Broker, nil)),
+				Fix: byHand("%s", fix) + "\n" + s.leavingSteps(b),
 			})
 		}
 	}
 	return found
+}
+
+// leavingSteps finishes a group's move away from this controller. Cleaning leaves the routes alone, so a dead broker
+// keeps its ID against one with an older epoch until it is removed.
+func (s *Snapshot) leavingSteps(b Setback) string {
+	steps := byHand("only if the group has left this controller, and no member uses it any more: %s",
+		cleanCommand(b.Broker, nil))
+	group := s.group(b.Broker)
+	if group == nil || !b.IsRefused {
+		return steps
+	}
+	for _, holder := range group.Brokers {
+		if holder.ID == b.ID && holder.Address != b.Addr {
+			steps += "\n" + byHand("then, only if the broker that holds the ID is dead: %s", evictCommand(b.Broker, holder.Address))
+		}
+	}
+	return steps
 }

@@ -25,6 +25,8 @@ type puppet struct {
 	last   rocketmq.Registration
 	topics []string
 	beats  bool // it sends controller heartbeats
+
+	onlyController *peer // the peer that gets the heartbeats; nil means all
 }
 
 const puppetGroup = "puppets"
@@ -94,6 +96,12 @@ func (s *roleStory) clean() {
 	s.check(ok, "controller clean failed: %s", text)
 }
 
+// evict runs "namesrv broker evict".
+func (s *roleStory) evict(b *puppet) {
+	text, ok := s.up[0].http("DELETE", "/v1/brokers/"+b.Addr+"?broker="+puppetGroup, "")
+	s.check(ok, "broker evict failed: %s", text)
+}
+
 func (s *roleStory) wantMaster(b *puppet) { s.seeNow(s.up, routedAs(0, b.Replica)) }
 
 func (s *roleStory) wantNotMaster(b *puppet) {
@@ -145,7 +153,7 @@ func (b *puppet) join() {
 		conn := b.s.newProcess(b.s.host)
 		b.s.spawn(func() {
 			for b.s.wait(0.5) {
-				if b.beats {
+				if b.beats && (b.onlyController == nil || b.onlyController == p) {
 					conn.callAndHang(p, b.Heartbeat(0, 0, 4*time.Second))
 				}
 			}

@@ -18,7 +18,8 @@ import (
 )
 
 // TestLeavingTheController checks that real brokers get the right roles, and lose no acknowledged message, when they stop
-// using the peers as their controller. No case runs "controller clean", because operators can forget that step.
+// using the peers as their controller. Only a move to another controller needs "controller clean". The other cases skip
+// that step, because operators can forget it.
 func TestLeavingTheController(t *testing.T) {
 	harness.ParallelJVMs(t)
 	harness.NeedJava(t, rocketmq.V550)
@@ -79,6 +80,7 @@ func leaveForApacheController(t *testing.T) {
 	p := startControlledPair(t)
 	p.slave.Stop()
 	p.master.Stop()
+	harness.MustCommand(t, p.peer, "controller", "clean", pairName)
 	apache, err := rocketmq.StartStock(harness.Context(t, 3*time.Minute), rocketmq.StockConfig{Dir: t.TempDir(), Controller: true})
 	if err != nil {
 		t.Fatal(err)
